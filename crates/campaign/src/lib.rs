@@ -102,9 +102,9 @@
 //! | `story` | the report of a failure |
 //! | `logs` | the lines that the processes of one run print |
 //! | `runner` | many seeds on several threads |
-//! | `report` | the merged results: coverage, health, recovery times, behaviours |
+//! | `report` | the merged results: groups of failures, incidents, coverage, health, recovery times, behaviours |
 //! | `sweep` | the variants that strike the points of seeds |
-//! | `run` | one run: its case, its inputs, its failure, and the shrinker |
+//! | `run` | one run: its case, its inputs, the errors of its servers, its failure, and the shrinker |
 //! | `scenario` | a system under test with its expectations |
 //! | `code_coverage` | the lines and functions that a campaign has run |
 //! | `environment` | variables, files, wall time |

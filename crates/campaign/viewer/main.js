@@ -36,6 +36,7 @@ const PLAN_MAX = 5;
 
 function showHeading() {
   element("explanation").textContent = failure ? failure.explanation : `${view.scenario}: all properties hold`;
+  element("opening").textContent = failure?.opening.join("\n") ?? "";
   const isLarge = view.plan.length > PLAN_MAX;
   const plan = isLarge ? [] : view.plan.length > 0 ? view.plan : ["no faults"];
   element("facts").textContent = [failure?.signature, `seed ${view.seed}`, ...plan].filter(Boolean).join(" · ");
@@ -52,7 +53,10 @@ function showFilters() {
   element("lanes").append(...run.lanes.map((name, lane) => {
     const button = document.createElement("button");
     button.type = "button";
-    button.textContent = name;
+    // A name such as `worker1` is wider than its lane.
+    const host = run.labels[lane].slice(name.length + 1);
+    button.textContent = host || name;
+    button.className = host ? "named" : "";
     button.title = run.labels[lane];
     button.style.width = `${LANE}px`;
     button.ariaPressed = false;
@@ -108,9 +112,9 @@ function start() {
   goToLink();
 }
 
-/** Goes to the event in the address, or to the failure. */
+/** Goes to the event in the address, or to the fault, or to the failure. */
 function goToLink() {
-  const event = Number(location.hash.split("event=")[1] ?? failure?.event ?? rows.event[0]);
+  const event = Number(location.hash.split("event=")[1] ?? failure?.fault ?? failure?.event ?? rows.event[0]);
   select(rowOf(event), true);
 }
 

@@ -448,6 +448,11 @@ pub enum Output {
     Remains(Vec<u8>),
 }
 
+/// Whether a signal is `SIGILL`, `SIGTRAP`, `SIGABRT`, `SIGBUS`, `SIGFPE`, `SIGSEGV` or `SIGSYS`. No parent ends a healthy child by one of these.
+pub fn is_crash_signal(signal: i32) -> bool {
+    matches!(signal, 4..=8 | 11 | 31)
+}
+
 /// An event of a child process.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Child {
@@ -458,10 +463,14 @@ pub enum Child {
         /// The beginning of its command line.
         words: Vec<String>,
     },
-    /// It has exited after that.
+    /// It has exited. A worker that its parent has only forked has never [started](Child::Started).
     Exited {
         /// Its id.
         id: u32,
+        /// The name of its thread.
+        name: String,
+        /// The time since its `fork`.
+        lasted_ns: u64,
         /// Its exit code.
         code: u8,
     },

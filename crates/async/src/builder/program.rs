@@ -36,6 +36,7 @@ use crate::host::Hosted;
 use crate::host::blueprint::{Blueprint, BootArguments, SetupOf, Setups};
 use crate::host::choices;
 use crate::host::containers::Containers;
+use crate::host::errors::FreshErrors;
 use crate::host::first_start::FirstStarts;
 use crate::host::real_files;
 use crate::launch::fingerprints::Fingerprints;
@@ -423,7 +424,8 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         let builder = if layout.hosts.is_some() { builder.default_knob(DNS, 1..=1) } else { builder };
         // A warm-up brings its own property `recovery`.
         let answers = Answers::new(matches!(mains.client, Main::Linked(_)) && !starts.has_warm_up());
-        let first_starts = (FirstStarts::new(has_executables && layout.hosts.is_none()), Containers::default());
+        let first_starts =
+            (FirstStarts::new(has_executables && layout.hosts.is_none()), Containers::default(), FreshErrors);
         let scenario =
             builder.checks((answers, fingerprints, Assertions, (Malformed::default(), first_starts))).build();
         let scenario = match starts.accept(scenario) {
@@ -431,8 +433,12 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
             // Not in a closure: the panic would report its location in place of the caller's.
             Err(mistake) => panic!("{mistake}"),
         };
-        let scenario =
-            if has_executables { real_files::attach(scenario, folders.unwrap_or_default()) } else { scenario };
+        let from_path = setups.supervised.as_ref().map(|supervised| supervised.from_path.clone()).unwrap_or_default();
+        let scenario = if has_executables {
+            real_files::attach(scenario, folders.unwrap_or_default(), from_path)
+        } else {
+            scenario
+        };
         let (name, spec) = (scenario.name(), scenario.spec());
         if let Some(refusal) = choices::refusal(&spec.knobs) {
             panic!("scenario `{name}`: {refusal}");

@@ -99,8 +99,7 @@ impl Starts {
                 return Err(format!("scenario `{}`: known failure {:?}: {mistake}", scenario.name(), failure.name));
             }
         }
-        let known = Arc::clone(&self.known);
-        Ok(if known.is_empty() { scenario } else { scenario.accepting(move |outcome| known::find(&known, outcome)) })
+        Ok(if self.known.is_empty() { scenario } else { known::accept(scenario, &self.known, Vec::new()) })
     }
 
     /// Returns the supervisors, unless they would have nothing to do.
@@ -113,6 +112,7 @@ impl Starts {
         (self.has_warm_up() || !self.known.is_empty()).then(|| Supervised {
             start: Box::new(start),
             executables: self.executables().map(PathBuf::from).collect(),
+            from_path: Vec::new(),
             copies: Copies::new(),
             folders: None,
         })
@@ -226,6 +226,14 @@ impl Supervisor for Watch {
         true
     }
 
+    fn is_server(&self) -> bool {
+        true
+    }
+
+    fn is_ready(&self) -> bool {
+        self.server.as_ref().is_none_or(Server::is_ready)
+    }
+
     fn on_report(&self, lines: &[String], io: &Io<'_, Vocabulary>) {
         lines.iter().for_each(|line| known::hear(line, io));
     }
@@ -288,7 +296,6 @@ impl Liveness<Vocabulary> for NodesRecover {
 
     fn missing(&self) -> String {
         let startup = &self.run.lock().startup;
-        let node = startup.unrecovered(startup.core.iter().flatten());
-        node.map(|id| startup.missing(id)).or_else(|| startup.spinning()).unwrap_or_default()
+        startup.shortfall(startup.core.iter().flatten()).or_else(|| startup.spinning()).unwrap_or_default()
     }
 }

@@ -4,11 +4,13 @@
 //! |---|---|
 //! | `output` | the text that a program prints |
 //! | `sanitizer` | the reports of sanitizers in this text |
+//! | `errors` | the error lines and tracebacks in this text |
 //! | `streams` | splits stdout and stderr into lines |
 //! | `ending` | the reason of its end, and its backtrace |
 //! | `lines` | the lines of source at its addresses |
 
 pub(crate) mod ending;
+pub(crate) mod errors;
 pub(crate) mod lines;
 pub(crate) mod output;
 pub(crate) mod sanitizer;

@@ -17,6 +17,7 @@ use sim::{Io, NodeId, OperationId, RunContext};
 
 use super::contacts::Contacts;
 use super::disk;
+use super::errors::ErrorWatch;
 use super::points::Points;
 use super::supervisor::Supervisor;
 use crate::launch::container::Container;
@@ -56,6 +57,8 @@ pub(crate) struct Supervised {
     pub(crate) start: Box<Start>,
     /// All executables that a set-up can name.
     pub(crate) executables: Vec<PathBuf>,
+    /// Those of them that were found in the user's `PATH`.
+    pub(crate) from_path: Vec<PathBuf>,
     pub(crate) copies: Copies,
     /// Only a scenario file has them. See [`os::inputs::RealSettings::folders`].
     pub(crate) folders: Option<Vec<String>>,
@@ -103,6 +106,7 @@ pub(crate) struct Prepared {
     pub(crate) supervisor: Option<Box<dyn Supervisor>>,
     pub(crate) contacts: Option<Contacts>,
     pub(crate) points: Option<Points>,
+    pub(super) errors: Option<ErrorWatch>,
 }
 
 /// Starts a process, and puts the initial files on a new disk. A mistake in the set-up ends the run.
@@ -126,7 +130,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
         take_calls(&mut place, io);
         (blueprint.setups.of(&place, io.context()), None)
     };
-    let program = place.group().unwrap_or(io.scenario());
+    let program = &place.group().unwrap_or(io.scenario()).to_owned();
     let runs_main = supervisor.as_ref().is_none_or(|supervisor| supervisor.runs_main());
     let is_executable = setup.executable.is_some() || (runs_main && blueprint.is_executable(&place));
     let (hosts, zone) = blueprint.hosts(&place, io);
@@ -149,7 +153,12 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
     }
     supervisor.iter().for_each(|supervisor| supervisor.on_mount(io));
     let counts_contacts = blueprint.has_executables && supervisor.as_ref().is_none_or(|it| it.counts_contacts());
+    // The harness knows too little of a linked program without a supervisor. It may be a storage engine.
+    let is_server = supervisor.as_ref().map_or(is_executable, |it| it.is_server() && !it.is_workload());
+    let errors =
+        (is_server && !place.is_client).then(|| ErrorWatch::new(program.clone(), place.host().name.clone(), io));
     Prepared {
+        errors: errors.flatten(),
         process: Runner::new(blueprint.route.nursery(), container.memory_limit(is_executable), io.follows_boot_seed()),
         hosts,
         zone,

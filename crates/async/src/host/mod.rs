@@ -3,11 +3,13 @@
 //! | module | holds |
 //! |---|---|
 //! | here | the process that the engine calls |
+//! | `outputs` | what the engine does for each output of a step |
 //! | `blueprint` | what the engine needs to boot the processes of a scenario |
 //! | `supervisor` | the engine's side of a program's input and output |
 //! | `visit` | the command of `squall exec` |
 //! | `listener` | shows the programs to a command while they run |
 //! | `exit` | which ends of a program are failures |
+//! | `errors`, `connections` | the errors and incidents of a server, and the connections on which a program waits |
 //! | `first_start` | the hint for a node that fails on the remains of its first start |
 //! | `disk_errors` | whether a program has recovered from its disk errors |
 //! | `transport` | the messages to and from its process |
@@ -28,15 +30,18 @@
 pub(crate) mod blueprint;
 mod breakpoints;
 pub(crate) mod choices;
+mod connections;
 mod contacts;
 pub(crate) mod containers;
 pub(crate) mod disk;
 mod disk_errors;
+pub(crate) mod errors;
 pub(crate) mod event;
 pub(crate) mod exit;
 pub(crate) mod first_start;
 pub(crate) mod listener;
 mod obstacles;
+mod outputs;
 pub(crate) mod points;
 pub(crate) mod real_files;
 mod retransmissions;
@@ -50,19 +55,17 @@ mod visit;
 use std::sync::Arc;
 
 use os::Ended;
-use os::disk::{DiskOutput, Mount};
+use os::disk::Mount;
 use os::inputs::Access;
-use os::message::{Boot, Exit, Input, JobId, JobOutput, Output, Panic, Pause, Subject, killed_by, signal_text};
-use os::shared::Act;
-use sim::internal::labels::CHILD_NOTE;
-use sim::internal::set_unserved;
+use os::message::{Boot, Exit, Input, Output, Panic, Pause};
 use sim::internal::sweep::{Interference, add_work, take_interference};
-use sim::{Io, NodeId, OperationId, Process, Refusal, Request, Signal, Stop, THREAD_NOTE, Time};
+use sim::{Io, NodeId, Process, Refusal, Request, Signal, Stop, Time};
 
 use self::blueprint::{Prepared, prepare};
 use self::contacts::Contacts;
 use self::containers::Presence;
 use self::disk::Disk;
+use self::errors::{Circumstances, ErrorWatch};
 use self::event::Event;
 use self::exit::{Ending, ExitPolicy};
 use self::listener::{OutputEvent, OutputListener};
@@ -72,24 +75,19 @@ use self::search_path::SearchPath;
 use self::shared::Share;
 use self::supervisor::{Order, Supervision};
 use self::transport::{Transport, encode, is_healed, until_heal_ns};
-use crate::checks::assertions::pass_goal;
 use crate::checks::{activity, assertions};
-use crate::diagnostics::ending::{frames_of_program, give_up, give_up_on_host, shortened};
+use crate::diagnostics::ending::{frames_of_program, give_up, give_up_on_host};
 use crate::diagnostics::output::Printed;
 use crate::diagnostics::sanitizer::{Report, Scanner};
 use crate::launch::keys::Keys;
-use crate::record::{ProgramFact, Told, interned};
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::addresses::Addresses;
 use crate::vocabulary::packet::Packet;
-use crate::vocabulary::wire::{self, Receivers};
+use crate::vocabulary::wire;
 
 /// The [work](add_work) of a step and of a boot, in system calls. It has only to be right within a factor of two.
 const STEP_WORK: u64 = 10;
 const BOOT_WORK: u64 = 5_000;
-
-/// The exit code of a shell or a container whose program is missing.
-const NOT_FOUND: u8 = 127;
 
 /// A hosted program, on a node or as a client. It runs in an operating system process of its own, from a boot to the next crash.
 ///
@@ -108,6 +106,8 @@ pub struct Hosted {
     printed: Printed,
     /// Only an executable has one.
     scanner: Option<Scanner>,
+    /// Only a server has one.
+    errors: Option<ErrorWatch>,
     /// Only an executable without an image has one, in a run that somebody reads.
     search_path: Option<SearchPath>,
     assertions: assertions::Reader,
@@ -147,6 +147,7 @@ impl Process for Hosted {
     }
 
     fn on_message(&mut self, from: NodeId, packet: Packet, io: &mut Io<'_, Vocabulary>) {
+        connections::follow(from, &packet, io);
         let packet = wire::incoming(from, self.own, packet, &self.addresses);
         self.contacts.iter_mut().for_each(|contacts| contacts.on_receive(from, &packet, io));
         if contacts::has_data(&packet) {
@@ -182,6 +183,7 @@ impl Process for Hosted {
         self.exit_policy.on_signal(signal, io.now());
         if matches!(signal, Signal::Terminate | Signal::KillChild) {
             self.assertions.on_kill();
+            self.errors.iter_mut().for_each(ErrorWatch::on_signal);
             self.tell(Event::Signal, io);
         }
         let input = match signal {
@@ -215,7 +217,7 @@ impl Process for Hosted {
             sim::halt();
         }
         self.fail_by_any_report(io);
-        self.supervision = None;
+        (self.supervision, self.errors) = (None, None);
         self.share.iter().for_each(Share::leave);
         self.presence = None;
         self.printed.finish(io);
@@ -269,6 +271,7 @@ impl Hosted {
             supervisor,
             contacts,
             points,
+            errors,
         } = prepare(io);
         add_work(io, BOOT_WORK);
         choices::decide_failed_pages(io);
@@ -295,6 +298,7 @@ impl Hosted {
             presence,
             printed: Printed::default(),
             scanner: is_executable.then(Scanner::default),
+            errors,
             search_path: (is_executable && container.image.is_none() && is_watched).then(SearchPath::default),
             assertions: assertions::Reader::new(choices::has_verdict_rules(io)),
             supervision: supervisor.map(Supervision::new),
@@ -396,7 +400,10 @@ impl Hosted {
         if self.exit_policy.has_disk_excuse() {
             self.tell(Event::DiskExcuse, io);
         }
+        let circumstances = self.circumstances();
         let ending = self.supervision.take().map_or(Ending::of(&exit), |supervision| supervision.end(&exit, io));
+        self.errors.iter_mut().for_each(|errors| errors.on_exit(&exit, ending == Ending::Planned, circumstances, io));
+        self.end_at_incident(io);
         self.printed.last_read.take_if(|_| ending == Ending::Planned);
         self.printed.finish(io);
         if matches!(ending, Ending::Failed | Ending::Undeclared) {
@@ -404,6 +411,19 @@ impl Hosted {
             first_start::on_failure(io);
         }
         self.exit_policy.stop(exit, ending, io);
+    }
+
+    fn circumstances(&self) -> Circumstances {
+        let is_ready = self.supervision.as_ref().is_none_or(|it| it.supervisor.is_ready());
+        Circumstances { is_ready, has_disk_excuse: self.exit_policy.has_disk_excuse() }
+    }
+
+    /// Ends the run if it is that of the case of an incident, and the incident has come.
+    fn end_at_incident(&mut self, io: &mut Io<'_, Vocabulary>) {
+        if let Some(errors) = self.errors.as_mut().filter(|errors| errors.is_due()) {
+            self.printed.rescue(io);
+            errors.fail(io);
+        }
     }
 
     /// Lets go of a program that has ended without an exit code.
@@ -456,6 +476,7 @@ impl Hosted {
             self.tell(Event::OpenPorts(open), io);
         }
         self.fail_by_due_report(io);
+        self.end_at_incident(io);
         self.printed.end_call();
         self.contacts.iter_mut().for_each(|contacts| contacts.end_step(io));
     }
@@ -489,180 +510,6 @@ impl Hosted {
             self.supervision.iter().for_each(|it| it.supervisor.on_report(&report.lines, io));
             self.printed.rescue(io);
             report.fail();
-        }
-    }
-
-    fn carry_out(&mut self, output: Output, io: &mut Io<'_, Vocabulary>) {
-        self.show(OutputEvent::Output(&output), io);
-        if matches!(
-            output,
-            Output::Exited(_) | Output::Killed { .. } | Output::Unsupported { .. } | Output::Deadlocked { .. }
-        ) {
-            self.fail_by_any_report(io);
-        }
-        match output {
-            Output::Packet(packet) => self.send(packet, io),
-            Output::Message(message) => self.points.iter().for_each(|points| points.on_message(&message, io)),
-            Output::Work(work) => self.points.iter().for_each(|points| points.on_work(&work, io)),
-            Output::Absent(feature) => obstacles::count_absent(&feature, io),
-            Output::Exhausted(quota) => obstacles::count_limit(quota, io),
-            Output::Disk(output) => {
-                if let DiskOutput::Failed(file, _) = output {
-                    self.exit_policy.on_disk_error(file);
-                }
-                activity::on_disk(&output, io);
-                self.points.iter_mut().for_each(|points| points.on_disk(&output, io));
-                self.disk.carry_out(output, io.file_system());
-            }
-            Output::Shared(report) => {
-                if let Act::Change(change) = &report.act {
-                    activity::on_disk(change, io);
-                    self.points.iter_mut().for_each(|points| points.on_shared(&report.path, change, io));
-                }
-                self.share.as_ref().expect("only a shared mount has reports").take(*report, io);
-            }
-            Output::Print(stream, text) => {
-                self.printed.print(&text, io);
-                self.explain_missing(&text, io);
-                self.scanner.iter_mut().for_each(|scanner| scanner.hear(stream, &text, io.now()));
-                // A supervisor could take a line of the report for a bad answer, and end the run first.
-                if self.report().is_none() {
-                    self.supervision.iter_mut().for_each(|supervision| supervision.hear(stream, &text, io));
-                }
-            }
-            Output::Job(visit::JOB, output) => visit::hear(output, io),
-            Output::Job(job, output) => self.hear_job(job, &output, io),
-            Output::Listening { address, .. } => {
-                activity::on_port(io);
-                first_start::on_port(io);
-                self.presence.iter_mut().for_each(Presence::on_port);
-                self.tell(Event::Port(address), io);
-            }
-            Output::Call(_) => {}
-            Output::Asserted(text) => {
-                if self.assertions.hear(&text, io) {
-                    self.supervision.iter_mut().for_each(|it| it.supervisor.on_setup(io));
-                }
-            }
-            Output::Tell(message) => self.listen(&message, io),
-            Output::Panicked(panic) => self.fail(panic, io),
-            Output::Killed { signal } if self.exit_policy.excuses_death_by(signal) => {
-                self.end_program(io);
-                io.stop("SIGTERM has no handler");
-            }
-            Output::Killed { signal } if self.exit_policy.excuses_all() => {
-                self.end_program(io);
-                io.stop_to_restart(killed_by(signal));
-            }
-            // A linked program aborts only for a bug.
-            Output::Killed { signal } if self.scanner.is_some() && self.exit_policy.excuses_abort(signal) => {
-                self.end_program(io);
-                io.stop_with_error(killed_by(signal));
-            }
-            Output::Killed { signal } => self.fail(Panic { message: killed_by(signal), ..Panic::default() }, io),
-            Output::Exited(exit) => self.exit(exit, io),
-            Output::ChildKilled { id, name, signal } => {
-                self.printed.note(format!("{CHILD_NOTE}{id} {name:?} was killed by {}", signal_text(signal)), io);
-            }
-            Output::Child(child) => self.tell(Event::Child(child), io),
-            // What has started before is no mistake in the scenario: the program has lost its own file.
-            Output::CannotStart { subject, reason, .. }
-                if self.supervision.as_ref().is_some_and(|it| it.supervisor.has_started_before(&subject, io)) =>
-            {
-                if !matches!(subject, Subject::Job(_)) {
-                    self.exit(Exit { reason, code: NOT_FOUND }, io);
-                }
-            }
-            Output::CannotStart { subject: Subject::Job(_), .. }
-                if self.is_visited || !choices::has_verdict_rules(io) => {}
-            Output::CannotStart { subject, reason, way_out } => self.keys.refuse(&subject, &reason, &way_out, io.now()),
-            Output::Unsupported { limit, way_out } => {
-                self.printed.rescue(io);
-                give_up(&limit, &way_out, &self.backtrace());
-            }
-            Output::Deadlocked { waits, identity } => {
-                self.printed.rescue(io);
-                if sim::takes_notes() {
-                    Hosted::threads(self).iter().for_each(|thread| sim::note(format_args!("{THREAD_NOTE}{thread}")));
-                }
-                sim::fail_by_deadlock(&shortened(waits), identity);
-            }
-            Output::Backtrace(_) | Output::Remains(_) | Output::Threads(_) => {
-                unreachable!("a node sends these only on request")
-            }
-        }
-    }
-
-    fn explain_missing(&mut self, text: &[u8], io: &mut Io<'_, Vocabulary>) {
-        let hints = self.search_path.as_mut().map(|search_path| search_path.hear(text));
-        self.give_hints(hints.unwrap_or_default(), io);
-    }
-
-    fn give_hints(&mut self, hints: Vec<String>, io: &mut Io<'_, Vocabulary>) {
-        for hint in hints {
-            self.show(OutputEvent::Hint(&hint), io);
-            self.printed.note(format!("sim: {hint}"), io);
-        }
-    }
-
-    /// The exit code of a job would explain less than its sanitizer's report, so the supervisor learns no more of such a job.
-    fn hear_job(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
-        if let JobOutput::Print(_, text) = output {
-            self.explain_missing(text, io);
-        }
-        if !self.scanner.as_mut().is_some_and(|scanner| scanner.hear_job(job, output, io.now())) {
-            self.supervision.iter_mut().for_each(|it| it.supervisor.on_job(job, output, io));
-        } else if let JobOutput::Print(_, text) = output {
-            self.printed.print(text, io);
-        }
-    }
-
-    fn send(&mut self, packet: os::packet::Packet, io: &mut Io<'_, Vocabulary>) {
-        self.contacts.iter_mut().for_each(|contacts| contacts.on_send(&packet, &self.addresses, io));
-        if matches!(packet, os::packet::Packet::Datagram(_)) && contacts::has_data(&packet) {
-            self.supervision.iter_mut().for_each(|it| it.supervisor.on_data(io));
-        }
-        if let (os::packet::Packet::Datagram(datagram), Some(points)) = (&packet, &self.points) {
-            points.on_datagram(datagram, io);
-        }
-        if contacts::is_answer(&packet) {
-            io.answers(std::mem::take(&mut self.has_synced));
-        }
-        match wire::outgoing(packet, &self.addresses) {
-            Some((Receivers::One(receiver), packet)) => {
-                self.retransmissions.on_send(receiver, &packet, io);
-                io.send(receiver, packet);
-            }
-            Some((Receivers::All, packet)) => {
-                let others: Vec<NodeId> =
-                    io.nodes().iter().chain(io.clients()).copied().filter(|id| *id != self.own).collect();
-                others.into_iter().for_each(|receiver| io.send(receiver, packet.clone()));
-            }
-            None => {}
-        }
-    }
-
-    /// Takes a message of the program.
-    fn listen(&self, message: &[u8], io: &mut Io<'_, Vocabulary>) {
-        let id = |ordinal| OperationId { client: self.own, ordinal };
-        match postcard::from_bytes(message).expect("the program uses this crate") {
-            Told::Fact { label, subject, value } => io.fact(ProgramFact::new(&label, subject, value)),
-            Told::Reached(label) => {
-                io.reached(interned(&label));
-                pass_goal(&label, io);
-            }
-            Told::Invoked { ordinal, operation } => {
-                set_unserved(choices::has_verdict_rules(io), io);
-                io.invoke(id(ordinal), operation);
-            }
-            Told::Responded { ordinal, reply } => {
-                if reply.is_returned() {
-                    set_unserved(false, io);
-                }
-                io.respond(id(ordinal), reply);
-            }
-            Told::Finished => io.set_finished(true),
-            Told::Restart(reason) => io.stop_to_restart(reason),
         }
     }
 }

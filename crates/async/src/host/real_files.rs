@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::io::{self, Write};
 use std::path::Path;
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use campaign::{RealInputs, Scenario};
@@ -29,8 +30,8 @@ struct Watch {
 }
 
 /// Watches the executables of a scenario. A scenario file has [folders](RealSettings::folders).
-pub(crate) fn attach(scenario: Scenario, folders: Vec<String>) -> Scenario {
-    let tree = RealTree { folders };
+pub(crate) fn attach(scenario: Scenario, folders: Vec<String>, from_path: Vec<PathBuf>) -> Scenario {
+    let tree = RealTree { folders, from_path };
     let (selects, hashes) = (tree.clone(), tree.clone());
     let inputs = RealInputs::new(move |paths| selects.select(&paths), move |name| hashes.fingerprint(name));
     scenario.with_constant(Arc::new(inputs)).with_constant(Arc::new(Watch { tree, warned: Mutex::default() }))

@@ -40,6 +40,16 @@ pub(crate) trait Supervisor: Send + Sync {
         false
     }
 
+    /// Whether its program is a server, and no command that prepares or tests one.
+    fn is_server(&self) -> bool {
+        false
+    }
+
+    /// Whether that server is ready.
+    fn is_ready(&self) -> bool {
+        false
+    }
+
     /// The time from a stop signal to the kill, unless it is that of the case.
     fn grace(&self) -> Option<Duration> {
         None

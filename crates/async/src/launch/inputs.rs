@@ -3,9 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::env;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
-use campaign::internal::sort_by_key;
+use campaign::internal::{CONTENT_MARK, TIMED_BITS, sort_by_key};
 use os::inputs::{SCENARIO_FOLDER, from_scenario};
 use sim::content_hash;
 
@@ -25,6 +25,8 @@ const CORPUS: &str = "sim-seeds";
 pub(crate) struct RealTree {
     /// See [`os::inputs::RealSettings::folders`].
     pub(crate) folders: Vec<String>,
+    /// The programs that were found in the user's `PATH`. A program sees its own path, so its run depends on that.
+    pub(crate) from_path: Vec<PathBuf>,
 }
 
 impl RealTree {
@@ -38,7 +40,7 @@ impl RealTree {
 
     /// The sorted names in a folder.
     pub(crate) fn list(&self, folder: &str) -> Vec<String> {
-        let names = os::describe_real(&format!("{folder}/"), &self.folders).unwrap_or_default();
+        let names = os::describe_real(&format!("{folder}/"), &self.folders, false).unwrap_or_default();
         String::from_utf8_lossy(&names).split_terminator('/').filter(|name| *name != CORPUS).map(String::from).collect()
     }
 
@@ -53,12 +55,12 @@ impl RealTree {
         let mut count: usize = by_folder.values().map(Vec::len).sum();
         let mut by_folder = Vec::from_iter(by_folder);
         sort_by_key(&mut by_folder, |(_, names)| Reverse(names.len()));
-        let mut selected = Vec::new();
+        let mut selected = Vec::from_iter(self.from_path.iter().map(|program| path_name(program)));
         for (folder, mut names) in by_folder {
             let before = names.len();
             if count > NAMES_MAX && self.is_shared(folder) {
                 // Temporary files have ever new names.
-                names.retain(|name| self.hash(&format!("{folder}/{name}")).is_some());
+                names.retain(|name| self.hash(&format!("{folder}/{name}"), false).is_some());
             } else if count > NAMES_MAX && before > 1 {
                 names = vec!["*"];
             }
@@ -70,21 +72,31 @@ impl RealTree {
 
     /// Returns the present fingerprint for a [selected](Self::select) name.
     pub(crate) fn fingerprint(&self, name: &str) -> u64 {
+        if let Some(program) = self.from_path.iter().find(|program| path_name(program) == name) {
+            return content_hash(&program.display().to_string()) >> (u64::BITS - BITS);
+        }
         let path = absolute(name);
-        let hash = match path.rsplit_once('/') {
+        let hash = |has_time| match path.rsplit_once('/') {
             Some((folder, "")) => Some(content_hash(&self.list(folder))),
             Some((folder, "*")) => {
-                let files = self.list(folder).into_iter().map(|name| (self.hash(&format!("{folder}/{name}")), name));
-                Some(content_hash(&Vec::from_iter(files)))
+                let hashed = |name: String| (self.hash(&format!("{folder}/{name}"), has_time), name);
+                Some(content_hash(&Vec::from_iter(self.list(folder).into_iter().map(hashed))))
             }
-            _ => self.hash(&path),
+            _ => self.hash(&path, has_time),
         };
-        hash.map_or(0, |hash| (hash >> (u64::BITS - BITS)).max(1))
+        let Some((content, timed)) = hash(false).zip(hash(true)) else { return 0 };
+        let [content, timed] = [content, timed].map(|hash| hash >> (u64::BITS - BITS));
+        CONTENT_MARK | content >> TIMED_BITS << TIMED_BITS | timed % (1 << TIMED_BITS)
     }
 
-    fn hash(&self, path: &str) -> Option<u64> {
-        os::describe_real(path, &self.folders).map(|description| content_hash(&description))
+    fn hash(&self, path: &str, has_time: bool) -> Option<u64> {
+        os::describe_real(path, &self.folders, has_time).map(|description| content_hash(&description))
     }
+}
+
+/// The name under which a case records where a program is.
+fn path_name(program: &Path) -> String {
+    format!("path of {}", program.file_name().unwrap_or_default().display())
 }
 
 /// Names a file near the scenario as its user does.

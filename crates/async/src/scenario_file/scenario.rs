@@ -9,7 +9,6 @@ use sim::internal::labels::RECOVERY;
 use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority};
 
 use super::inputs::Inputs;
-use super::model::command::Command;
 use super::model::nodes::{Budget, Nodes};
 use super::model::template::SCRIPT_INTERVAL_MS;
 use super::model::{Action, Description};
@@ -86,7 +85,11 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
     let servers = |group| Servers::new(&description, group);
     let groups = Vec::from_iter((0..description.nodes.len()).map(servers));
     let commands = groups.iter().flat_map(Servers::commands).chain(client::commands(&description));
-    let (executables, known) = (commands.filter_map(Command::executable).collect(), Arc::clone(&description.known));
+    let commands = Vec::from_iter(commands);
+    let executables = commands.iter().filter_map(|command| command.executable()).collect();
+    let from_path =
+        commands.iter().filter(|it| !it.executable.contains('/')).filter_map(|it| it.executable()).collect();
+    let (known, fail_on) = (Arc::clone(&description.known), description.fail_on_incidents.clone());
     let start = move |place: &mut ProgramContext, _: &Setups, io: &mut Io<'_, Vocabulary>| {
         take_calls(place, io);
         match place.group {
@@ -97,13 +100,11 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
     program.setups.supervised = Some(Supervised {
         start: Box::new(start),
         executables,
+        from_path,
         copies: inputs.fingerprints(),
         folders: Some(inputs.local_files.folders),
     });
-    program
-        .build()
-        .accepting(move |outcome| known::find(&known, outcome))
-        .with_code_coverage(crate::code::report::measure)
+    known::accept(program.build(), &known, fail_on).with_code_coverage(crate::code::report::measure)
 }
 
 /// The wait for a port that never opens takes `recover_within`, and the set-up must still have its time after that.

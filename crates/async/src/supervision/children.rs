@@ -5,13 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use os::message::{Child, signal_text};
+use os::message::{Child, is_crash_signal, signal_text};
 use sim::Time;
 
 use super::moment::{Moment, UPTIME};
-
-/// `SIGILL`, `SIGTRAP`, `SIGABRT`, `SIGBUS`, `SIGFPE`, `SIGSEGV` and `SIGSYS`. No parent ends a healthy child by one of these.
-const CRASH_SIGNALS: [i32; 7] = [4, 5, 6, 7, 8, 11, 31];
 
 /// The limit of `short_lived`. A script can start ever new commands, such as one for each key.
 const COMMANDS_MAX: usize = 256;
@@ -47,7 +44,7 @@ impl Children {
                 self.running.insert(id, Running { words, since: at.run_time, may_be_worker });
                 None
             }
-            Child::Exited { id, code } => {
+            Child::Exited { id, code, .. } => {
                 let words = self.end(id, at.run_time)?;
                 if code == 0 || at.is_warming_up {
                     self.workers.remove(&words);
@@ -63,7 +60,7 @@ impl Children {
             }
             Child::Killed { id, name, signal } => {
                 self.end(id, at.run_time);
-                CRASH_SIGNALS.contains(&signal).then(|| format!("lost its child {name:?} to {}", signal_text(signal)))
+                is_crash_signal(signal).then(|| format!("lost its child {name:?} to {}", signal_text(signal)))
             }
         }
     }

@@ -5,6 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use campaign::Scenario;
+use campaign::internal::{IncidentKind, IncidentRules, ServerError, released_wording};
 use sim::{
     ASSERTION_PREFIX, Checks, Event, FaultKind, Finding, Io, NodeId, Observed, Outcome, PROCESS_PREFIX, ProcessEvent,
     RunContext, RunState, Violation,
@@ -14,9 +16,21 @@ use super::pattern::Pattern;
 use crate::record::interned;
 use crate::vocabulary::Vocabulary;
 
+/// The property by which a known failure silences an incident.
+const INCIDENT: &str = "incident";
+
 /// The properties that the engine judges in each scenario.
-const OF_ENGINE: [&str; 8] =
-    ["stopped", "panic", "deadlock", "sanitizer", "not_ready", "no_progress", "message_storm", "too_many_events"];
+const OF_ENGINE: [&str; 9] = [
+    INCIDENT,
+    "stopped",
+    "panic",
+    "deadlock",
+    "sanitizer",
+    "not_ready",
+    "no_progress",
+    "message_storm",
+    "too_many_events",
+];
 
 /// A failure that a test [accepts](crate::Program::known), such as a bug of a server that you cannot fix. A failure must meet all its
 /// conditions.
@@ -43,6 +57,7 @@ impl KnownFailure {
     /// Describes a failure of this property: the signature after `FAILED` in the report, or its second half. Reports print the reason.
     ///
     /// It also needs a [message](Self::message) or an [output](Self::output), or it would hide each further bug of the property.
+    /// The property `incident` silences an incident.
     pub fn new(property: &str, reason: &str) -> KnownFailure {
         let (property, reason) = (second_half(property).to_owned(), reason.to_owned());
         KnownFailure { name: String::new(), reason, property, message: None, output: None, fault: None }
@@ -62,6 +77,22 @@ impl KnownFailure {
     /// Demands that this kind of fault has struck in the run, on any node.
     pub fn fault(self, kind: FaultKind) -> KnownFailure {
         KnownFailure { fault: Some(kind), ..self }
+    }
+
+    fn has_fault(&self, outcome: &Outcome) -> bool {
+        self.fault.is_none_or(|kind| outcome.faults.get(&kind).is_some_and(|count| count.fired > 0))
+    }
+
+    /// The line of any known failure is no news as an incident either. Only its own lines count, or it would silence each later one.
+    fn silences(&self, error: &ServerError, outcome: &Outcome) -> bool {
+        let message = format!("{} {}", error.host, error.sentence);
+        let is_described = |pattern: &Pattern| pattern.is_match(&message);
+        let has_output = self.output.as_ref().map(|pattern| error.lines.iter().any(|line| pattern.is_match(line)));
+        self.has_fault(outcome)
+            && match self.property == INCIDENT {
+                true => has_output != Some(false) && self.message.as_ref().is_none_or(is_described),
+                false => has_output == Some(true),
+            }
     }
 
     /// Returns its first mistake, in a scenario with these signatures.
@@ -127,14 +158,28 @@ pub(crate) fn listener(failures: &Arc<[KnownFailure]>) -> Listener {
     Listener(heard)
 }
 
+/// Lets a scenario accept these failures, and gives it its rules for incidents.
+pub(crate) fn accept(scenario: Scenario, failures: &Arc<[KnownFailure]>, fail_on: Vec<IncidentKind>) -> Scenario {
+    let (accepted, silenced) = (Arc::clone(failures), Arc::clone(failures));
+    let is_known =
+        Box::new(move |error: &ServerError, outcome: &Outcome| silenced.iter().any(|it| it.silences(error, outcome)));
+    scenario
+        .accepting(move |outcome| find(&accepted, outcome))
+        .with_constant(Arc::new(IncidentRules { fail_on, is_known }))
+}
+
 /// Returns the name and the reason of the first known failure that describes the failure of a run, as one line.
-pub(crate) fn find(failures: &[KnownFailure], outcome: &Outcome) -> Option<String> {
+fn find(failures: &[KnownFailure], outcome: &Outcome) -> Option<String> {
     let violation = outcome.violation()?;
+    let explanations = [violation.explanation.clone(), released_wording(&violation.explanation)];
     let known = failures.iter().find(|known| {
+        let describes = |explanation: &String| {
+            known.message.as_ref().is_none_or(|pattern| pattern.is_match(explanation))
+                && (known.output.is_none() || was_printed(&known.name, violation, explanation, outcome))
+        };
         second_half(&violation.signature) == known.property
-            && known.message.as_ref().is_none_or(|pattern| pattern.is_match(&violation.explanation))
-            && known.fault.is_none_or(|kind| outcome.faults.get(&kind).is_some_and(|count| count.fired > 0))
-            && (known.output.is_none() || was_printed(&known.name, violation, outcome))
+            && known.has_fault(outcome)
+            && explanations.iter().any(describes)
     })?;
     let reason = known.reason.replace(char::is_control, " ");
     Some(format!("{}: {}", known.name, reason.split_whitespace().collect::<Vec<_>>().join(" ")))
@@ -142,17 +187,12 @@ pub(crate) fn find(failures: &[KnownFailure], outcome: &Outcome) -> Option<Strin
 
 /// The line of one node must not excuse the exit of another. A failure of the whole cluster can have its cause in any node.
 /// The line of a client excuses only a failure of this client.
-fn was_printed(name: &str, violation: &Violation, outcome: &Outcome) -> bool {
+fn was_printed(name: &str, violation: &Violation, explanation: &str, outcome: &Outcome) -> bool {
     let failed = match violation.node {
         // A client that crashes has a bug of its own.
         Some(node) => (!node.is_client() || violation.signature.starts_with("sim::")).then_some(node),
         // The explanation of a missing recovery begins with the node that is not ready.
-        None => violation
-            .explanation
-            .split(' ')
-            .next()
-            .and_then(|word| word.parse::<NodeId>().ok())
-            .filter(|it| !it.is_client()),
+        None => explanation.split(' ').next().and_then(|word| word.parse::<NodeId>().ok()).filter(|it| !it.is_client()),
     };
     let end = label_end(name);
     let mut nodes = outcome.reached.keys().filter_map(|label| label.strip_prefix(PROCESS_PREFIX)?.strip_suffix(&end));

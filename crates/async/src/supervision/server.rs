@@ -66,7 +66,6 @@ impl<M: Member> Server<M> {
         self.health.deadline()
     }
 
-    #[cfg(feature = "toml")]
     pub(crate) fn is_ready(&self) -> bool {
         self.health.is_ready
     }

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::{env, io, panic, thread};
 
+use sim::internal::knobs::INCIDENT;
 use sim::{Case, Checks, End, Expansion, Process, Seed, Survival};
 
 use self::printer::Test;
@@ -169,6 +170,7 @@ impl Check<'_> {
         }
         let findings = self.pipeline.run(&[self.scenario], Seeds::All);
         self.print_ignored(&findings);
+        self.print_incidents(&findings);
         self.passed(&findings)?;
         let result @ ScenarioResult { report, failures, warnings, .. } = &findings.scenarios[0];
         let cases = match findings.stored.len() {
@@ -234,8 +236,16 @@ impl Check<'_> {
         if let Some(line) = self.inspect(&stored, &self.test.replay_case(path, &BTreeSet::new()))? {
             return Ok(line);
         }
+        let runs = self.pipeline.runs(self.scenario);
+        if stored.case.knobs.contains_key(INCIDENT)
+            && let Some(incident) = runs.today(&stored).filter(Failure::is_incident)
+        {
+            let report = FailureReport::of(&runs, &incident, None, &self.test.replay_case(path, &BTreeSet::new()));
+            self.pipeline.watchdog.progress().print(report.to_string().trim_start_matches("sim: "));
+            return Ok(format!("{} shows an incident", self.pipeline.place.shown(path).display()));
+        }
         let mut findings = Findings::default();
-        self.pipeline.run_stored(self.scenario, path, stored.clone(), None, &mut findings);
+        self.pipeline.run_stored(self.scenario, path, stored.clone(), &mut findings);
         self.passed(&findings)?;
         self.print_trace(&stored.case);
         Ok(format!("{} passed", self.pipeline.place.shown(path).display()))
@@ -319,6 +329,11 @@ impl Check<'_> {
         for warning in warnings.filter(|warning| matches!(warning, Warning::Ignored(_))) {
             self.warn(&warning.seen());
         }
+    }
+
+    fn print_incidents(&self, findings: &Findings<'_>) {
+        let lines = findings.scenarios.iter().flat_map(|result| result.incidents.lines());
+        lines.for_each(|line| self.pipeline.watchdog.progress().print(&format!("{}: {line}", self.scenario.name())));
     }
 
     fn warn(&self, text: &str) {

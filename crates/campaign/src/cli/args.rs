@@ -364,6 +364,9 @@ pub struct Why {
     /// Number of runs for each moment
     #[arg(long, value_name = "N", value_parser = count::<NonZeroU32>, default_value_t = BRANCHES)]
     pub(super) branches: NonZeroU32,
+    /// Time limit for the search; it prints the results so far, as after Ctrl-C [default: none]
+    #[arg(long, value_name = "DURATION", value_parser = duration)]
+    pub(super) time: Option<Duration>,
     /// Number of threads [default: one for each core]
     #[arg(long, value_name = "J", value_parser = count::<NonZeroUsize>)]
     pub(super) jobs: Option<NonZeroUsize>,

@@ -1,15 +1,20 @@
 //! Changes to the plan of a case, in the words in which it is printed: `at 1.2s crash n2 for 50ms`.
 
+use std::time::Duration;
+
 use clap::Args;
-use sim::internal::{model, order_before_boot};
-use sim::{Case, FaultKind, Item};
+use sim::internal::model::{self, NamedMessage};
+use sim::internal::order_before_boot;
+use sim::{Case, Event, FaultKind, Item, Record, Time};
 
 use crate::environment::shell_quoted;
+use crate::logs::plain;
+use crate::run::Runs;
 
 /// Changes to the faults of a case.
 #[derive(Args, Debug)]
 pub(super) struct Changes {
-    /// Add a fault, such as 'at 1.2s crash n2 for 50ms'; can be repeated
+    /// Add an item of a printed plan, such as 'at 1.2s crash n2 for 50ms'; can be repeated
     #[arg(long, value_name = "ITEM", value_parser = added)]
     with: Vec<Added>,
     /// Leave out the fault with this item number; can be repeated
@@ -26,8 +31,14 @@ pub(super) struct Changes {
 /// An item with its words. Its printed form would round the times.
 #[derive(Clone, Debug)]
 struct Added {
-    item: Item,
+    what: What,
     words: String,
+}
+
+#[derive(Clone, Debug)]
+enum What {
+    Item(Item),
+    Message(NamedMessage),
 }
 
 impl Changes {
@@ -36,11 +47,16 @@ impl Changes {
         !self.without_items.is_empty() || !self.with.is_empty()
     }
 
-    /// Changes a case.
+    /// Returns the number of items that it adds to the end of a plan.
+    pub(super) fn added_count(&self) -> usize {
+        self.with.len()
+    }
+
+    /// Changes a case. Each message that is named by its text takes a run.
     ///
     /// # Errors
-    /// Returns one line if the case has no such item, or no id for a new one.
-    pub(super) fn apply(&self, case: &mut Case) -> Result<(), String> {
+    /// Returns one line if the case has no such item or message, or no id for a new item.
+    pub(super) fn apply(&self, runs: &Runs<'_>, case: &mut Case) -> Result<(), String> {
         let items = &mut case.plan.items;
         for id in &self.without_items {
             let position = items.iter().position(|item| item.id == *id);
@@ -51,7 +67,11 @@ impl Changes {
             })?;
             items.remove(position);
         }
-        for Added { item, .. } in &self.with {
+        for Added { what, words } in &self.with {
+            let item = &match what {
+                What::Item(item) => item.clone(),
+                What::Message(message) => find(runs, case, message).map_err(|it| format!("--with `{words}`: {it}"))?,
+            };
             let last = case.plan.items.iter().map(|item| item.id).max().unwrap_or(0);
             case.plan.add(item.clone()).ok_or_else(|| format!("--with: no id is left after that of item {last}"))?;
             order_before_boot(item, &mut case.knobs);
@@ -74,10 +94,29 @@ pub(super) fn fault_kind(text: &str) -> Result<FaultKind, String> {
 }
 
 fn added(text: &str) -> Result<Added, String> {
-    Ok(Added { item: item(text)?, words: text.trim().to_owned() })
+    let what = NamedMessage::parse(text).map_or_else(|| item(text).map(What::Item), |it| Ok(What::Message(it)))?;
+    Ok(Added { what, words: text.trim().to_owned() })
 }
 
-/// Parses an item with a time.
+/// Returns the item for the message with this text that a run of the case sends closest to its time.
+fn find(runs: &Runs<'_>, case: &Case, wanted: &NamedMessage) -> Result<Item, String> {
+    let mut sent = Vec::new();
+    let mut observe = |record: &Record| match &record.what {
+        Event::Sent { to, tag, occurrence, message, .. }
+            if (record.node, *to) == (Some(wanted.from), wanted.to) && plain(message) == wanted.text =>
+        {
+            sent.push((record.time, wanted.item(*tag, *occurrence)));
+        }
+        _ => {}
+    };
+    let outcome = runs.run_traced(case, &mut observe).map_err(|error| error.to_string())?;
+    // A printed time lacks the rest of its millisecond.
+    let printed = |time: Time| Duration::from_millis(outcome.plan_time(time).as_duration().as_millis() as u64);
+    let closest = sent.into_iter().min_by_key(|(time, _)| printed(*time).abs_diff(wanted.time.as_duration()));
+    closest.map(|(_, item)| item.encode()).ok_or_else(|| "the run sends no such message".to_owned())
+}
+
+/// Parses a printed item.
 fn item(text: &str) -> Result<Item, String> {
     model::Item::parse(text).map(model::Item::encode).ok_or_else(|| {
         "expected an item as in the printed plan, such as `at 1.2s crash n2 for 50ms` or `at 3s cut off n1+n2 for 1s`"

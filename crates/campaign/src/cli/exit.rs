@@ -4,8 +4,8 @@ use std::process::ExitCode;
 
 use crate::pipeline::shards::ShardFault;
 use crate::pipeline::{Cause, Problem};
-use crate::run::FailureClass;
 use crate::run::mistake::is_mistake;
+use crate::run::{Failure, FailureClass};
 
 /// The result of a command. Its number is the exit code.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -58,6 +58,11 @@ const ORDER: [Exit; 13] = [
 ];
 
 impl Exit {
+    /// An incident changes no exit code.
+    pub(super) fn of_failure(failure: &Failure) -> Exit {
+        if failure.is_incident() { Exit::Clean } else { failure.class.into() }
+    }
+
     /// Returns the result with this exit code.
     pub fn of_code(code: u8) -> Option<Exit> {
         ORDER.into_iter().find(|exit| *exit as u8 == code)

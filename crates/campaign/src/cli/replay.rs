@@ -3,7 +3,9 @@
 use std::fs;
 use std::path::Path;
 
-use sim::{Case, End, FaultKind, Outcome};
+use sim::internal::is_hosted;
+use sim::internal::knobs::INCIDENT;
+use sim::{Case, End, FaultKind, ItemOutcome, Outcome};
 
 use super::args::{Replay, TraceForm, WhichCase};
 use super::{CommandResult, Context, Exit, trace};
@@ -13,10 +15,16 @@ use crate::environment::{date, shell_quoted};
 use crate::export::{Export, ExportError};
 use crate::logs::{LogFiles, plain};
 use crate::pipeline::Error;
+use crate::pipeline::incidents::LISTED_MAX;
+use crate::run::errors::{Errors, ServerError};
 use crate::run::failure::with_results;
 use crate::run::{Failure, Found, RunError, Runs, StoredCase};
 use crate::scenario::Scenario;
+use crate::sorting::sort_by_key;
 use crate::story::FailureReport;
+
+/// A longer plan in a file comes from a seed.
+const WRITTEN_MAX: usize = 10;
 
 impl Context<'_> {
     pub(super) fn replay(&self, arguments: Replay) -> CommandResult {
@@ -63,13 +71,13 @@ impl Context<'_> {
         let name = which.name();
         let runs = Runs { scenario, watchdog: &self.watchdog };
         let run = |case: &Case| match arguments.break_at {
-            Some(event) => runs.run_to_break(case, event),
+            Some(event) => runs.run_to_break(case, event).map(|outcome| (outcome, Errors::default())),
             None => trace::run(&runs, case, arguments.trace, logs),
         };
         let mut saved = stored.clone();
         let ran = if arguments.save.is_some() { runs.recording_inputs(&mut saved.case, run) } else { run(case) };
-        let outcome = match ran {
-            Ok(outcome) => outcome,
+        let (outcome, errors) = match ran {
+            Ok(ran) => ran,
             Err(RunError::Case(error)) => return Err(format!("{name}: {error}").into()),
             Err(RunError::Bug(message)) => {
                 eprintln!("sim: {}  seed {}: {message}", case.scenario, case.seed);
@@ -77,6 +85,7 @@ impl Context<'_> {
             }
         };
         runs.warn_of_inputs(stored, &outcome);
+        warn_of_idle_items(which, stored, &outcome);
         stored.case.knobs.extend(outcome.learned_knobs());
         if let Some(path) = &arguments.save {
             save(&self.program.path(path), scenario, &saved, &outcome)?;
@@ -85,12 +94,20 @@ impl Context<'_> {
             if arguments.break_at.is_some() {
                 // A story needs more runs, and they would stop at the user's other breakpoints.
                 eprintln!("{}", plain(&failure.to_string()));
-                return Ok(failure.class.into());
+                return Ok(Exit::of_failure(&failure));
             }
-            eprintln!("{}", FailureReport::of(&runs, &failure, original_run(stored, &outcome), &line));
-            return Ok(failure.class.into());
+            // Each further run of a hosted program can take minutes.
+            let is_slow = is_hosted(scenario.spec());
+            if is_slow {
+                eprintln!("{}\n", plain(&failure.to_string()));
+            }
+            let report = FailureReport::of(&runs, &failure, original_run(stored, &outcome), &line);
+            eprintln!("{}", if is_slow { report.without_verdict(&failure) } else { report });
+            return Ok(Exit::of_failure(&failure));
         }
-        Ok(print_result(scenario, stored, &outcome, &name, arguments.trace))
+        let exit = print_result(scenario, stored, &outcome, &name, arguments.trace);
+        print_incidents(&runs, &stored.case, &outcome, &errors);
+        Ok(exit)
     }
 
     /// Judges a commit by a stored case. An older commit may lack the scenario or a knob, or fail in another way. If a recorded fault
@@ -208,8 +225,40 @@ fn print_result(
             let ignored: Vec<String> = scenario.ignored(&stored.case).into_iter().collect();
             let ignored = if ignored.is_empty() { String::new() } else { format!("; ignored: {}", ignored.join(", ")) };
             print(format!("  all properties hold{ignored}"));
+            if stored.found.is_some() || stored.case.knobs.contains_key(INCIDENT) {
+                print("  this case now passes".to_owned());
+            }
             Exit::Clean
         }
+    }
+}
+
+/// Prints the most serious incidents of a run without a violation.
+fn print_incidents(runs: &Runs<'_>, case: &Case, outcome: &Outcome, errors: &Errors) {
+    let mut incidents = errors.incidents(runs.scenario, case, outcome);
+    let Some(last) = incidents.last() else { return };
+    let usual = runs.usual_errors(case, outcome.plan_time(last.time)).unwrap_or_default();
+    incidents.retain(|error| !usual.has(error.key));
+    sort_by_key(&mut incidents, |error| error.incident);
+    for ServerError { time, host, sentence, .. } in incidents.into_iter().take(LISTED_MAX) {
+        eprintln!("{}", plain(&format!("  incident: at {time}, {host} {sentence}")));
+    }
+}
+
+/// Warns of each item that a user has written and that has not fired. A seed has many such items, and a stored case knows its own.
+fn warn_of_idle_items(which: &WhichCase, stored: &StoredCase, outcome: &Outcome) {
+    let (items, added) = (&stored.case.plan.items, which.changes.added_count());
+    let is_written = which.case.is_some() && !which.changes.concern_items() && stored.fired.is_empty();
+    let is_written = is_written && stored.found.is_none() && !stored.case.knobs.contains_key(INCIDENT);
+    let first = if is_written && items.len() <= WRITTEN_MAX { 0 } else { items.len() - added };
+    for (item, result) in items.iter().zip(&outcome.items).skip(first) {
+        let reason = match result {
+            ItemOutcome::Fired(_) => continue,
+            ItemOutcome::Withheld(reason) => reason,
+            ItemOutcome::Never if outcome.violation().is_some() => "the run failed before its time or its trigger came",
+            ItemOutcome::Never => "its time or its trigger did not come before the heal",
+        };
+        eprintln!("{}", plain(&format!("sim: warning: the item `{item}` never fired: {reason}")));
     }
 }
 

@@ -133,7 +133,7 @@ impl Context<'_> {
         stored.case.ignored_properties.append(&mut which.ignored.of(&[scenario])?);
         stored.case.unbounded |= which.changes.unbounded;
         if which.changes.concern_items() {
-            which.changes.apply(&mut stored.case)?;
+            which.changes.apply(&Runs { scenario, watchdog: &self.watchdog }, &mut stored.case)?;
             // The recorded failure belongs to the unchanged case.
             stored = stored.case.into();
         }

@@ -57,9 +57,13 @@ impl Context<'_> {
         tried: Option<NotOnExt4>,
         runs: &Runs<'_>,
     ) -> CommandResult {
-        let exit = Exit::from(failure.class);
+        let exit = Exit::of_failure(failure);
         let path: PathBuf = match &arguments.save {
             Some(path) => self.program.path(path),
+            // An incident enters no corpus.
+            None if let Some(path) = arguments.which.case.as_ref().filter(|_| failure.is_incident()) => {
+                self.resolve(path)
+            }
             None => {
                 let named = arguments.which.case.as_ref().map(|path| self.resolve(path));
                 let corpus = &self.place.corpus;

@@ -6,13 +6,14 @@ use std::thread;
 use std::time::Duration;
 
 use serde::Serialize;
-use sim::{Case, FileNames, Outcome, Record, Seed};
+use sim::{Case, FileNames, Outcome, Record, RunOptions, Seed};
 
 use super::args::TraceForm;
 use super::columns::Columns;
 use crate::environment::threads::spawn_in;
 use crate::inert::inert_json;
 use crate::logs::{LogFiles, plain};
+use crate::run::errors::Errors;
 use crate::run::{RunError, Runs};
 
 /// The format number of `--trace jsonl`.
@@ -34,9 +35,9 @@ pub(super) fn run(
     case: &Case,
     form: Option<TraceForm>,
     mut logs: Option<&mut LogFiles>,
-) -> Result<Outcome, RunError> {
+) -> Result<(Outcome, Errors), RunError> {
     if form.is_none() && logs.is_none() {
-        return runs.run(case);
+        return runs.run_with_errors(case, RunOptions::default());
     }
     let (out, is_json) = (Output(Mutex::new(BufWriter::new(io::stdout()))), matches!(form, Some(TraceForm::Jsonl)));
     let (mut trace, mut last_event) = (form.map(|form| Trace::begin(form, case, &out)), 0);
@@ -52,7 +53,10 @@ pub(super) fn run(
         trace.iter_mut().for_each(|trace| trace.print(record));
     };
     // The format has one heading and each event once. So it waits for the last attempt of a run that can start again.
-    out.flushing(|| if is_json { runs.run_traced(case, &mut observe) } else { runs.run_live(case, &mut observe) })
+    out.flushing(|| match is_json {
+        true => runs.run_with_errors(case, RunOptions { trace: Some(&mut observe), ..RunOptions::default() }),
+        false => runs.run_live(case, &mut observe),
+    })
 }
 
 /// The standard output with a buffer. Its users ignore a closed pipe, such as that of `head`, so the exit code stays correct.

@@ -15,7 +15,7 @@ impl Context<'_> {
         let (stored, scenario) = self.case("view", which)?;
         let replay = self.replay_command(which, &stored.case);
         let runs = Runs { scenario, watchdog: &self.watchdog };
-        let why = arguments.why.then(|| Search { branches: BRANCHES.get(), jobs: jobs(None) });
+        let why = arguments.why.then(|| Search { branches: BRANCHES.get(), jobs: jobs(None), time: None });
         let (page, outcome) =
             view::page(&runs, &stored, &replay, why).map_err(|error| format!("{}: {error}", which.name()))?;
         let path = arguments.out.as_ref().map_or_else(|| self.page_path(&stored), |path| self.program.path(path));

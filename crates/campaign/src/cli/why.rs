@@ -1,14 +1,18 @@
 //! The command `why` finds the moment at which a failure became likely.
 
+use std::sync::atomic::Ordering;
+
 use sim::{Event, FileNames, Record};
 
 use super::args::Why;
+use super::progress::interruption;
 use super::{CommandResult, Context, Exit, jobs};
+use crate::logs::plain;
 use crate::run::Runs;
-use crate::run::branches::{Branches, Likelihood, Search};
+use crate::run::branches::{Branches, Likelihood, Rate, Search};
 
 /// The width of the longest bar.
-const BAR: u32 = 40;
+const BAR: u64 = 40;
 
 /// The most printed records of the decisive interval.
 const RECORDS_MAX: usize = 20;
@@ -21,25 +25,32 @@ impl Context<'_> {
         let (outcome, records) = runs.run_recorded(case).map_err(|error| format!("{name}: {error}"))?;
         let Some(violation) = outcome.violation() else { return Err(format!("{name}: this run does not fail").into()) };
         let case = &case.clone().with_learned(&outcome);
-        let search = Search { branches: arguments.branches.get(), jobs: jobs(arguments.jobs) };
+        print_line!("{}  {}", violation.signature, plain(&violation.explanation));
+        let interrupted = interruption();
+        let search = Search { branches: arguments.branches.get(), jobs: jobs(arguments.jobs), time: arguments.time };
         let branches = Branches { runs, case, violation, outcome: &outcome, search };
         let times = records.iter().map(|record| record.time);
         let likelihood = branches.search(times.collect()).map_err(|error| format!("{name}: {error}"))?;
-        print_line!("{}  {}", violation.signature, violation.explanation);
         print(&likelihood, &records);
-        Ok(Exit::Clean)
+        Ok(if interrupted.load(Ordering::Relaxed) { Exit::Interrupted } else { Exit::Clean })
     }
 }
 
 fn print(likelihood: &Likelihood, records: &[Record]) {
-    let Likelihood { branches, failed, rise } = likelihood;
+    let Likelihood { rates, rise, is_cut_short } = likelihood;
     print_line!("  runs that fail again if chance decides anew from a moment on:");
-    for (time, count) in failed {
-        let bar = "█".repeat((count * BAR / branches) as usize);
-        print_line!("  {:>9}  {count:>4} of {branches}  {bar}", time.to_string());
+    for (time, Rate { failed, runs }) in rates {
+        let bar = "█".repeat((u64::from(*failed) * BAR / u64::from(*runs)) as usize);
+        print_line!("  {:>9}  {failed:>4} of {runs}  {bar}", time.to_string());
+    }
+    if *is_cut_short {
+        print_line!("  the search was cut short; more time can tell more");
     }
     let Some((from, to)) = rise else {
-        return print_line!("  the failure did not become likely at any moment: it needs the whole run");
+        return match is_cut_short {
+            true => print_line!("  these runs are too few to show when the failure became likely"),
+            false => print_line!("  the failure did not become likely at any moment: it needs the whole run"),
+        };
     };
     print_line!("  the failure became likely after {from:?}, by {to:?}:");
     let mut names = FileNames::default();

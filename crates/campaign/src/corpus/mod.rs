@@ -33,6 +33,9 @@ use crate::run::{CASE_FORMAT, Expect, Failure, Found, StoredCase};
 use crate::sorting::sort_by_key;
 use crate::story::FailureReport;
 
+/// The folder for the cases of a scenario's incidents. They are no stored cases, even within a corpus.
+pub(crate) const INCIDENTS: &str = "incidents";
+
 /// The reason why a file cannot be used as a case.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Unreadable {
@@ -230,7 +233,12 @@ pub(crate) fn list_all(directory: &Path) -> io::Result<Vec<PathBuf>> {
         for entry in fs::read_dir(directory)? {
             let path = entry?.path();
             if path.is_dir() {
-                paths.extend(list_all(&path)?);
+                let is_incident = |case: &PathBuf| {
+                    case.parent().is_some_and(|it| it.ends_with(INCIDENTS))
+                        && read(case)
+                            .is_ok_and(|stored| !case.parent().is_some_and(|it| it.ends_with(&stored.case.scenario)))
+                };
+                paths.extend(list_all(&path)?.into_iter().filter(|case| !is_incident(case)));
             }
         }
     }

@@ -3,6 +3,7 @@
 use sim::internal::is_instrumented;
 use sim::{End, INSTRUMENTED, Outcome};
 
+use crate::run::errors::is_incident;
 use crate::run::failure::fired;
 use crate::run::{Expect, Failure, RunError, Runs, StoredCase};
 use crate::scenario::Scenario;
@@ -47,6 +48,9 @@ pub(crate) fn judge(runs: &Runs<'_>, stored: &StoredCase) -> (CaseStatus, Option
 /// Returns the status of a case after a run with this outcome.
 pub fn status_of(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> CaseStatus {
     let shown = outcome.violation().map(|violation| violation.signature.as_str());
+    if shown.is_some_and(is_incident) {
+        return CaseStatus::AsExpected { known: false };
+    }
     let as_expected = |known| lost(stored, outcome).map_or(CaseStatus::AsExpected { known }, CaseStatus::Stale);
     match (&stored.expect, shown) {
         (Expect::Signature(expected), Some(shown)) if expected == shown => as_expected(false),

@@ -5,6 +5,7 @@ use std::sync::atomic::AtomicBool;
 use std::{fs, io};
 
 use sim::CrashModel;
+use sim::internal::sweep::is_variant;
 
 use super::known::KnownCase;
 use super::similar::SimilarityKey;
@@ -159,7 +160,11 @@ impl CaseStore<'_> {
             }
             // Similar cases can still have different failures: one log lost an entry, another has it twice.
             let today = if is_same_run(&other, stored) { Some(failure.clone()) } else { self.runs.today(&other) };
-            let equal = today.filter(|today| FailureKey::of(today) == failure_key);
+            // The variants of one seed have its file name, whatever their faults are.
+            let is_rival = |today: &Failure| {
+                (is_variant(&other.case) || is_variant(&stored.case)) && today.suspects() != failure.suspects()
+            };
+            let equal = today.filter(|today| FailureKey::of(today) == failure_key && !(path == own && is_rival(today)));
             similar.extend(equal.map(|failure| SimilarCase { path, stored: other, failure }));
         }
         sort_by_key(&mut similar, |similar| (rank(&similar.stored), similar.path.clone()));

@@ -93,8 +93,8 @@ impl Variations<'_> {
         let Some(found) = self.stored.found.as_ref().filter(|found| self.are_needed(&found.signature)) else {
             return Verdict::Clean;
         };
-        let scratch = place.scratch.join(self.runs.scenario.name()).join(path.file_name().unwrap_or_default());
-        let mut tally = Tally::read(scratch.with_extension("variations"), self.stored, self.outcome);
+        let scratch = self.scratch(path, place);
+        let mut tally = self.tally(&scratch);
         let before = tally.clean;
         let verdict = self.run_rest(found, place.shown(path), &scratch, place, &mut tally.clean);
         if tally.clean > before {
@@ -103,10 +103,29 @@ impl Variations<'_> {
         verdict
     }
 
-    /// Runs the variations after the `clean` ones, and counts them in. `scratch` is the name of the case outside of the corpus.
+    /// Whether a [search](Self::search) would run any.
+    pub(crate) fn are_due(&self, path: &Path, place: &Place) -> bool {
+        self.stored.found.as_ref().is_some_and(|found| self.are_needed(&found.signature))
+            && self.tally(&self.scratch(path, place)).clean < self.count()
+    }
+
+    /// The name of the case outside of the corpus.
+    fn scratch(&self, path: &Path, place: &Place) -> PathBuf {
+        place.scratch.join(self.runs.scenario.name()).join(path.file_name().unwrap_or_default())
+    }
+
+    fn tally(&self, scratch: &Path) -> Tally {
+        Tally::read(scratch.with_extension("variations"), self.stored, self.outcome)
+    }
+
+    fn count(&self) -> u64 {
+        (EVENTS_MAX / self.outcome.events.max(1)).clamp(VARIATIONS_MIN, VARIATIONS)
+    }
+
+    /// Runs the variations after the `clean` ones, and counts them in.
     fn run_rest(&self, found: &Found, shown: &Path, scratch: &Path, place: &Place, clean: &mut u64) -> Verdict {
         let Variations { runs, stored, outcome, took, seed_time, time, stop } = *self;
-        let (count, shown) = ((EVENTS_MAX / outcome.events.max(1)).clamp(VARIATIONS_MIN, VARIATIONS), shown.display());
+        let (count, shown) = (self.count(), shown.display());
         let text = |done| format!("{shown} passes; {done} of its {count} variations");
         let (phase, memo) = (runs.watchdog.progress().phase(text(*clean)), Memo::shared_by(1, false));
         phase.notice(SLOW, "if the failure is fixed, `replay CASE --save CASE` spares its case the variations".into());

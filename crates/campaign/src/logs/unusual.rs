@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use sim::internal::model::Action;
-use sim::{Case, End, Network, NodeId, Record, RunOptions, Time};
+use sim::{Case, End, NodeId, Record, RunOptions, Time};
 
 use super::template::template;
 use super::text::plain;
 use crate::run::Runs;
+use crate::run::errors::{Errors, without_faults};
 use crate::sorting::sort_by_key;
 
 /// The lines of a run, by template.
@@ -35,15 +35,19 @@ impl Kinds {
         }
     }
 
-    /// Returns the kinds that the case does not print without its faults, or none if it does not pass then. This can take one run.
-    pub(crate) fn unusual(mut self, runs: &Runs<'_>, case: &Case) -> Kinds {
-        let calm = without_faults(case);
-        if self.0.is_empty() || calm == *case {
-            return Kinds::default();
+    /// Returns the kinds that the case does not print without its faults, and the errors that it has then. If it does not pass then, it
+    /// returns no kinds. This can take one run.
+    pub(crate) fn unusual(mut self, runs: &Runs<'_>, case: &Case, has_errors: bool) -> (Kinds, Errors) {
+        let calm = without_faults(runs.scenario.spec(), case);
+        if (self.0.is_empty() && !has_errors) || calm == *case {
+            return Default::default();
         }
         let mut forget = |record: &Record| _ = record.printed_line().map(|line| self.0.remove(&template(line)));
-        let outcome = runs.run_variant(&calm, RunOptions { trace: Some(&mut forget), ..RunOptions::default() });
-        if outcome.is_ok_and(|outcome| matches!(outcome.end, End::Passed)) { self } else { Kinds::default() }
+        let options = RunOptions { trace: Some(&mut forget), ..RunOptions::default() };
+        match runs.run_watched(&calm, options, None, &|_| {}) {
+            Ok((outcome, errors)) if matches!(outcome.end, End::Passed) => (self, errors),
+            _ => Default::default(),
+        }
     }
 
     /// Whether a line is of one of these kinds.
@@ -56,22 +60,4 @@ impl Kinds {
         sort_by_key(&mut kinds, |kind| kind.order);
         kinds
     }
-}
-
-/// All else stays, so both runs are the same up to the first fault.
-fn without_faults(case: &Case) -> Case {
-    let mut case = case.clone();
-    case.plan.items.retain(|item| matches!(item.action(), Action::Reseed(..)));
-    case.network = Network {
-        loss_ppm: 0,
-        delay_ppm: 0,
-        duplication_ppm: 0,
-        reordering_ppm: 0,
-        corruption_ppm: 0,
-        bandwidth_bytes_per_s: 0,
-        queue_max_bytes: 0,
-        ..case.network
-    };
-    case.disks.delay_ppm = 0;
-    case
 }

@@ -16,6 +16,7 @@ use crate::corpus;
 use crate::corpus::store::{CaseStore, StoreError, StoredFailure};
 use crate::environment::unless_interrupted;
 use crate::report::Report;
+use crate::report::groups::CauseGroup;
 use crate::run::ext4;
 use crate::run::needs::Needs;
 use crate::run::shrinking::{ShrinkBudget, ShrinkLimits};
@@ -106,7 +107,10 @@ impl Pipeline<'_> {
             let is_new = pending.history.first_seen == self.campaign.base.to_string();
             let (standing, likeness) =
                 (if is_new { Standing::New } else { Standing::Old }, Likeness::of(&pending.failure));
-            let alike = failures.iter_mut().filter(|it| it.standing == standing && it.likeness == likeness);
+            // The failures of servers are grouped already.
+            let is_grouped = pending.history.key.has_cause();
+            let alike =
+                failures.iter_mut().filter(|it| !is_grouped && it.standing == standing && it.likeness == likeness);
             let is_small = pending.failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal);
             let effort = match (&mut alike.collect::<Vec<_>>()[..], self.effort(time)) {
                 (alike, _) if alike.len() >= ALIKE_MAX => {
@@ -173,15 +177,13 @@ impl Pipeline<'_> {
         };
         let open = self.previous.histories(scenario.name()).filter(|old| !old.is_closed(&evidence));
         let (mut earlier, mut compared): (Vec<History>, _) = (open.cloned().collect(), Compared::default());
-        for failed in report.unaccepted() {
+        for CauseGroup { failed, fault } in report.groups().iter().filter(|it| it.failed.failure.accepted().is_none()) {
             let Some(fresh) = self.unless_awaited(scenario, &failed.failure) else { continue };
-            let key = FailureKey::of(&fresh);
-            let old = earlier.extract_if(.., |old| old.key == key).next();
+            let old = earlier.extract_if(.., |old| old.is_of(&fresh, fault.as_deref())).next();
             // The old case is small already, and keeps its name from night to night.
-            let again =
-                |old: &History| self.runs(scenario).today(&old.case).filter(|it| FailureKey::of(it) == old.case_key);
+            let again = |old: &History| self.runs(scenario).today(&old.case).filter(|it| old.case_key.is_of(it));
             let failure = old.as_ref().and_then(again).unwrap_or(fresh);
-            let mut history = old.unwrap_or_else(|| History::new(&failed.failure, &evidence));
+            let mut history = old.unwrap_or_else(|| History::new(&failed.failure, fault.clone(), &evidence));
             history.add_failing(&evidence, failed.hits);
             let found = self.printer.origin(&self.campaign, report, failed);
             compared.pending.push(Pending { failure, seed: failed.seed, hits: failed.hits, found, history });

@@ -14,6 +14,9 @@ use crate::run::{Expect, Failure, FailureKey, StoredCase};
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct History {
     pub(crate) key: FailureKey,
+    /// What separates it from other [groups](crate::report::groups::CauseGroup) with this key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) fault: Option<String>,
     /// The range of the first campaign with this failure.
     pub(crate) first_seen: String,
     /// A seed with this failure, and its explanation.
@@ -50,9 +53,10 @@ pub(crate) struct Fixed {
 
 impl History {
     /// Begins the history of a new failure.
-    pub(crate) fn new(failure: &Failure, evidence: &Evidence) -> History {
+    pub(crate) fn new(failure: &Failure, fault: Option<String>, evidence: &Evidence) -> History {
         History {
             key: FailureKey::of(failure),
+            fault,
             first_seen: evidence.range.clone(),
             seed: failure.seed(),
             message: failure.explanation.clone(),
@@ -62,6 +66,13 @@ impl History {
             failing: BTreeMap::new(),
             clean: BTreeMap::new(),
         }
+    }
+
+    /// Whether a group of this campaign continues it. One campaign may need the sweep for a bug that another finds at a random time.
+    pub(crate) fn is_of(&self, failure: &Failure, fault: Option<&str>) -> bool {
+        let narrows = |narrow: &str, wide: &str| narrow.strip_prefix(wide).is_some_and(|it| it.starts_with(" at "));
+        let faults = self.fault.as_deref().zip(fault);
+        self.key.is_of(failure) && faults.is_none_or(|(old, new)| old == new || narrows(old, new) || narrows(new, old))
     }
 
     /// Replaces the case by that of this failure.

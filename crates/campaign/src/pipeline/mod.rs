@@ -2,9 +2,9 @@
 //!
 //! | stage | module | does |
 //! |---|---|---|
-//! | 1 | `stored` | runs the stored cases |
+//! | 1 | `stored` | runs the stored cases; their variations wait for the fresh seeds |
 //! | 2 | `seeds`, `provisional`, `shards` | runs the fresh seeds and stores each failure at once, or merges the shards that ran them |
-//! | 3 | `warning`, `luck`, `repeats` | judges whether the seeds tested enough, and runs a few of them twice |
+//! | 3 | `warning`, `luck`, `repeats`, `incidents` | judges whether the seeds tested enough, runs a few of them twice, and lists their incidents |
 //! | 4 | `failures`, `effort`, `history`, `previous`, `likeness`, `lines`, `leftovers` | compares each failure with the last campaign, then shrinks and stores it |
 //!
 //! The pipeline prints only its progress. A test and the command line each bring a [`Printer`], and put the findings into words, in the order of `groups`.
@@ -17,6 +17,7 @@ mod error;
 pub(crate) mod failures;
 pub(crate) mod groups;
 pub(crate) mod history;
+pub(crate) mod incidents;
 mod leftovers;
 mod likeness;
 pub(crate) mod lines;
@@ -41,6 +42,7 @@ use sim::Case;
 pub(crate) use self::error::{Error, catches_panics};
 pub(crate) use self::failures::{HandledFailure, Standing};
 use self::history::{Fixed, History};
+use self::incidents::Listed;
 use self::previous::Previous;
 pub(crate) use self::problem::{Cause, Problem};
 use self::provisional::Provisional;
@@ -49,7 +51,6 @@ use self::shards::Shards;
 pub(crate) use self::stored::StoredResult;
 pub(crate) use self::warning::{Warning, untested};
 use crate::environment::cores::Cores;
-use crate::environment::wall::Stopwatch;
 use crate::environment::{Place, Watchdog};
 use crate::report::{Failed, HarnessError, Report};
 use crate::run::Runs;
@@ -138,6 +139,7 @@ pub(crate) struct ScenarioResult<'a> {
     pub(crate) report: Report,
     pub(crate) warnings: Vec<Warning>,
     pub(crate) failures: Vec<HandledFailure>,
+    pub(crate) incidents: Listed,
     pub(crate) fixed: Vec<Fixed>,
     /// Earlier failures that this campaign cannot judge, because they are ignored or hidden by another one.
     pub(crate) unchecked: Vec<History>,
@@ -147,13 +149,8 @@ impl Pipeline<'_> {
     /// Runs all stages.
     pub(crate) fn run<'a>(&self, scenarios: &[&'a Scenario], seeds: Seeds<'_>) -> Findings<'a> {
         let mut findings = Findings::default();
-        if !matches!(seeds, Seeds::Shard) {
-            // Variations have a time of their own, so that fresh seeds keep theirs.
-            let started = Stopwatch::start();
-            for (left, scenario) in (1..=scenarios.len()).rev().zip(scenarios) {
-                self.run_corpus(scenario, share(self.campaign.time, started.elapsed(), left), &mut findings);
-            }
-        }
+        let with_corpus = if matches!(seeds, Seeds::Shard) { &[] } else { scenarios };
+        let fixed = with_corpus.iter().flat_map(|scenario| self.run_corpus(scenario, &mut findings)).collect();
         let (mut shrink_time, provisional) = (self.shrink_time, Provisional::default());
         for (left, scenario) in (1..=scenarios.len()).rev().zip(scenarios) {
             let report = match seeds {
@@ -168,7 +165,9 @@ impl Pipeline<'_> {
             };
             self.add_problems(scenario, &report, &mut findings);
             let (failures, fixed, unchecked) = (Vec::new(), Vec::new(), Vec::new());
-            let mut result = ScenarioResult { scenario, report, warnings, failures, fixed, unchecked };
+            let incidents =
+                if matches!(seeds, Seeds::Shard) { Listed::default() } else { self.list_incidents(scenario, &report) };
+            let mut result = ScenarioResult { scenario, report, warnings, failures, incidents, fixed, unchecked };
             // Only a new failure ends the campaign, so find out now whether it is known.
             if !self.campaign.keep_going {
                 let of_stored = failures_of(&findings.stored);
@@ -176,6 +175,7 @@ impl Pipeline<'_> {
             }
             findings.scenarios.push(result);
         }
+        self.vary_fixed(fixed, &mut findings);
         if self.campaign.keep_going {
             self.handle_failures(
                 &mut findings.scenarios,

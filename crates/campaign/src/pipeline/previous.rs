@@ -20,6 +20,14 @@ struct Scenario {
     name: String,
     failures: Vec<Failure>,
     histories: Vec<History>,
+    /// The reports of the releases lack them.
+    #[serde(default)]
+    incidents: Vec<Incident>,
+}
+
+#[derive(Deserialize)]
+struct Incident {
+    key: String,
 }
 
 #[derive(Deserialize)]
@@ -50,6 +58,10 @@ impl Previous {
 
     pub(crate) fn histories(&self, scenario: &str) -> impl Iterator<Item = &History> {
         self.scenarios.iter().filter(move |it| it.name == scenario).flat_map(|it| &it.histories)
+    }
+
+    pub(crate) fn has_incident(&self, scenario: &str, key: &str) -> bool {
+        self.scenarios.iter().filter(|it| it.name == scenario).flat_map(|it| &it.incidents).any(|it| it.key == key)
     }
 
     /// Returns the range in which the failure of this case was new, if the case failed in the last campaign. It may have been in another folder.

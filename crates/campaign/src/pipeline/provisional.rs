@@ -8,6 +8,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::likeness::{ALIKE_MAX, Likeness};
 use crate::corpus;
+use crate::report::groups::GROUPS_MAX;
 use crate::run::{Failure, FailureKey};
 
 /// The most failures of one signature with such a case. A text with a random word makes each failure unlike all others.
@@ -33,7 +34,8 @@ impl Provisional {
         let mut entries = self.entries();
         let mut earlier = entries.iter().filter(|it| it.scenario == *scenario && it.key.signature() == key.signature());
         let (all, alike) = (earlier.clone().count(), earlier.clone().filter(|it| it.likeness == likeness).count());
-        if all >= SIGNATURE_MAX || alike >= ALIKE_MAX || earlier.any(|it| it.key == key) {
+        let most = if key.has_cause() { GROUPS_MAX } else { SIGNATURE_MAX };
+        if all >= most || alike >= ALIKE_MAX || earlier.any(|it| it.key == key) {
             return None;
         }
         let written = write(failure, directory, by);

@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use sim::Outcome;
+
 use super::effort::Effort;
 use super::likeness::Likeness;
 use super::lines::found_line;
@@ -29,9 +31,19 @@ pub(crate) struct StoredResult {
     pub(crate) failure: Option<HandledFailure>,
 }
 
+/// The case of a hosted program's failure that now passes, perhaps by chance.
+pub(super) struct Passing<'a> {
+    scenario: &'a Scenario,
+    path: PathBuf,
+    stored: StoredCase,
+    outcome: Outcome,
+    /// The real time of its run.
+    took: Duration,
+}
+
 impl Pipeline<'_> {
-    /// Runs the stored cases of a scenario. Their variations share the `time`.
-    pub(super) fn run_corpus(&self, scenario: &Scenario, time: Option<Duration>, findings: &mut Findings<'_>) {
+    /// Runs the stored cases of a scenario. Returns those whose variations are due.
+    pub(super) fn run_corpus<'a>(&self, scenario: &'a Scenario, findings: &mut Findings<'_>) -> Vec<Passing<'a>> {
         let paths = corpus::list(&self.place.corpus, scenario.name()).unwrap_or_else(|error| {
             let folder = self.place.corpus.join(scenario.name());
             self.add(Problem::of(scenario, Cause::Unlisted { folder, error }), findings);
@@ -39,15 +51,13 @@ impl Pipeline<'_> {
         });
         let (all, progress) = (paths.len(), self.watchdog.progress());
         let text = |done| format!("{}: {done} of {all} stored cases", scenario.name());
-        let (phase, started) = (progress.phase(text(0)), Stopwatch::start());
+        let (phase, mut passing) = (progress.phase(text(0)), Vec::new());
         for (done, path) in paths.into_iter().enumerate().take_while(|_| !self.stop.load(Ordering::Relaxed)) {
             phase.update(|| text(done));
             match corpus::read(&path) {
                 Ok(stored) => match corpus::skipped(scenario, &stored) {
                     Some(reason) => progress.print(&format!("{}: {reason}", self.place.shown(&path).display())),
-                    None => {
-                        self.run_stored(scenario, &path, stored, share(time, started.elapsed(), all - done), findings)
-                    }
+                    None => passing.extend(self.judge_stored(scenario, &path, stored, findings)),
                 },
                 Err(unreadable) => self.add(Problem::of(scenario, Cause::Unreadable(unreadable)), findings),
             }
@@ -55,29 +65,75 @@ impl Pipeline<'_> {
                 break;
             }
         }
+        passing
     }
 
-    /// Runs one stored case, and adds its result or its problem. No variation starts after the `time`.
-    pub(crate) fn run_stored(
+    /// Runs one stored case with its variations, and adds its result or its problem.
+    pub(crate) fn run_stored(&self, scenario: &Scenario, path: &Path, stored: StoredCase, findings: &mut Findings<'_>) {
+        let passing = self.judge_stored(scenario, path, stored, findings);
+        self.vary_fixed(passing.into_iter().collect(), findings);
+    }
+
+    /// Runs the variations of these cases. They have a time of their own, so that the fresh seeds keep theirs.
+    pub(super) fn vary_fixed(&self, cases: Vec<Passing<'_>>, findings: &mut Findings<'_>) {
+        let started = Stopwatch::start();
+        for (left, passing) in (1..=cases.len()).rev().zip(cases) {
+            if self.is_over(passing.scenario, findings) {
+                continue;
+            }
+            let Passing { scenario, path, .. } = &passing;
+            let time = share(self.campaign.time, started.elapsed(), left);
+            let verdict = self.variations(&passing, time).search(path, self.place);
+            let result = findings.stored.iter().position(|result| result.path == *path);
+            match (verdict, result) {
+                (Verdict::Failed(varied), Some(at)) => {
+                    findings.stored[at].failure = Some(self.varied_failure(scenario, *varied));
+                }
+                (Verdict::Undecided(reason), Some(at)) => {
+                    let case = self.place.shown(&findings.stored.remove(at).path).to_owned();
+                    self.add(Problem::of(scenario, Cause::UndecidedCase { case, reason }), findings);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn variations<'b>(&'b self, passing: &'b Passing<'_>, time: Option<Duration>) -> Variations<'b> {
+        let Passing { scenario, stored, outcome, took, .. } = passing;
+        let (runs, seed_time) = (self.runs(scenario), self.seed_time);
+        Variations { runs, stored, outcome, took: *took, seed_time, time, stop: self.stop }
+    }
+
+    /// Runs one stored case, and adds its result or its problem. Returns it if its variations are due.
+    fn judge_stored<'a>(
         &self,
-        scenario: &Scenario,
+        scenario: &'a Scenario,
         path: &Path,
         mut stored: StoredCase,
-        time: Option<Duration>,
         findings: &mut Findings<'_>,
-    ) {
+    ) -> Option<Passing<'a>> {
         stored.case.ignored_properties.extend(scenario.own(&self.campaign.ignored_properties));
         let (case, should_pass) = (self.place.shown(path).to_owned(), stored.expect == Expect::Pass);
         let (runs, run_time) = (self.runs(scenario), run_time(self.seed_time, self.campaign.time));
         let started = Stopwatch::start();
         let (status, outcome) = match within(move |age| age >= run_time, || corpus::judge(&runs, &stored)) {
             Ok(judged) => judged,
-            Err(Abandoned { is_interrupted: true, .. }) => return,
+            Err(Abandoned { is_interrupted: true, .. }) => return None,
             Err(Abandoned { reason, .. }) => (CaseStatus::Undecided(reason), None),
         };
-        let (took, seed_time) = (started.elapsed(), self.seed_time);
-        let vary = |outcome| Variations { runs, stored: &stored, outcome, took, seed_time, time, stop: self.stop };
-        let verdict = outcome.as_ref().map_or(Verdict::Clean, |outcome| vary(outcome).search(path, self.place));
+        let violation = outcome.as_ref().and_then(Outcome::violation).map(|violation| violation.signature.clone());
+        let took = started.elapsed();
+        let passing =
+            outcome.map(|outcome| Passing { scenario, path: path.to_owned(), stored: stored.clone(), outcome, took });
+        let mut passing = passing.filter(|passing| self.variations(passing, None).are_due(path, self.place));
+        // A stale case ends a test before its seeds, and a variation may show that it is not fixed at all.
+        let is_urgent = |_: &mut Passing<'_>| !matches!(status, CaseStatus::AsExpected { .. });
+        let vary = |passing| self.variations(&passing, self.campaign.time).search(path, self.place);
+        let verdict = passing.take_if(is_urgent).map_or(Verdict::Clean, vary);
+        if passing.is_some() {
+            let line = format!("{}: this case now passes; its variations follow the fresh seeds", case.display());
+            self.watchdog.progress().print(&line);
+        }
         let (status, varied) = verdict.with_status(status);
         let judged = match status {
             _ if let Some(varied) = varied => Ok((false, Some(self.varied_failure(scenario, varied)))),
@@ -97,13 +153,13 @@ impl Pipeline<'_> {
             Ok((is_known, failure)) => {
                 // A case with an accepted failure neither passes nor documents anything.
                 let (should_pass, is_known) = (should_pass && !is_known, is_known && !should_pass);
-                let violation = outcome.as_ref().and_then(|outcome| outcome.violation());
-                let known = violation.filter(|_| is_known).map(|violation| violation.signature.clone());
+                let known = violation.filter(|_| is_known);
                 let (scenario, path) = (scenario.name().to_owned(), path.to_owned());
                 findings.stored.push(StoredResult { scenario, path, should_pass, known, failure });
             }
             Err(cause) => self.add(Problem::of(scenario, cause), findings),
         }
+        passing
     }
 
     /// Handles the failure of a replayed seed. It is shrunk only if no shrunk case of this seed shows it.

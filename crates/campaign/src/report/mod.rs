@@ -6,9 +6,11 @@ pub(crate) mod choices;
 mod coverage;
 mod dense;
 pub(crate) mod gaps;
+pub(crate) mod groups;
 mod health;
 mod histogram;
 mod ignored;
+pub(crate) mod incidents;
 pub(crate) mod labels;
 pub(crate) mod median_seed;
 mod part;
@@ -29,13 +31,14 @@ use self::dense::Dense;
 pub use self::health::{HEALTH_SEEDS, Symptom};
 use self::health::{HealthData, Signs};
 use self::histogram::Histogram;
+use self::incidents::Incidents;
 use self::median_seed::SeedFigures;
 pub(crate) use self::part::Sample;
 pub use self::part::ShardReport;
 pub use self::recovery::{Closest, Recoveries};
 use self::swept::Swept;
+use crate::run::Failure;
 use crate::run::archive::Explored;
-use crate::run::{Failure, FailureKey};
 use crate::scenario::{HealthCheck, Scenario};
 use crate::sweep::{Survey, Variant};
 
@@ -67,7 +70,8 @@ pub struct Report {
     pub ignored_properties: BTreeSet<String>,
     /// The recovery times of each liveness property, from all runs with full progress.
     pub recoveries: BTreeMap<&'static str, Recoveries>,
-    /// The failures, each with its lowest seed. Failures with the same signature and explanation are merged.
+    /// The failures, each with its lowest seed. Failures with the same signature and explanation are merged. Those of servers are merged
+    /// by their errors and faults, and the one with the cheapest run stays.
     pub failures: Vec<Failed>,
     /// Runs without progress for which it is unknown whether progress was possible.
     pub undecided: Option<Undecided>,
@@ -90,6 +94,7 @@ pub struct Report {
     /// Only a campaign with a sweep has it.
     pub(crate) swept: Option<Swept>,
     pub(crate) dense: Dense,
+    pub(crate) incidents: Incidents,
     figures: SeedFigures,
     pub(crate) coverage: Coverage,
     pub(crate) health_data: HealthData,
@@ -179,6 +184,7 @@ pub(crate) struct Run {
     pub(crate) kinds: Vec<FaultKind>,
     pub(crate) outcome: Outcome,
     pub(crate) failure: Option<Failure>,
+    pub(crate) incidents: Incidents,
     /// The run for the archive of a guided campaign.
     pub(crate) explored: Option<Explored>,
     /// What it tells a sweep, and the variant that it is.
@@ -213,6 +219,7 @@ impl Report {
             first_passed: Vec::new(),
             swept: None,
             dense: Dense::default(),
+            incidents: Incidents::default(),
             figures: SeedFigures::default(),
             coverage: Coverage::new(scenario.spec(), &scenario.expected, expansion),
             health_data: HealthData::new(scenario, expansion, allowed),
@@ -295,7 +302,8 @@ impl Report {
 
     /// Adds the next run.
     pub(crate) fn take(&mut self, run: Run) {
-        let Run { index, seed, is_fresh, kinds, outcome, failure, .. } = run;
+        let Run { index, seed, is_fresh, kinds, outcome, failure, incidents, .. } = run;
+        self.incidents.merge(incidents);
         self.seeds += 1;
         self.events += outcome.events;
         self.virtual_time += outcome.time.as_duration();
@@ -349,22 +357,18 @@ impl Report {
     }
 
     /// Adds the next variant of a sweep. It is no sample of the scenario's seeds, so it enters none of their figures.
-    pub(crate) fn take_variant(&mut self, Run { index, seed, outcome, failure, .. }: Run, variant: &Variant) {
+    pub(crate) fn take_variant(
+        &mut self,
+        Run { index, seed, outcome, failure, incidents, .. }: Run,
+        variant: &Variant,
+    ) {
+        self.incidents.merge(incidents);
         self.swept.get_or_insert_default().take(&outcome, failure.as_ref());
         if let End::Undecided(reason) = &outcome.end {
             let reason = format!("{reason}, {}", variant.describe());
             self.undecided.get_or_insert(Undecided { runs: 0, seed, index, reason }).runs += 1;
         }
         failure.into_iter().for_each(|failure| self.take_failure(failure, index, 1));
-    }
-
-    /// Adds a failure of `hits` seeds. Call this in the order of the indexes.
-    pub(crate) fn take_failure(&mut self, failure: Failure, index: u64, hits: u64) {
-        let fault = FailureKey::of(&failure);
-        match self.failures.iter_mut().find(|known| FailureKey::of(&known.failure) == fault) {
-            Some(known) => known.hits += hits,
-            None => self.failures.push(Failed { seed: failure.seed(), failure, index, hits }),
-        }
     }
 }
 

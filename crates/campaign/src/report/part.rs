@@ -8,8 +8,10 @@ use sim::internal::sweep::is_variant;
 use sim::{Digest, FaultKind, Hex};
 
 use super::coverage::Reached;
+use super::groups::CauseGroup;
 use super::health::Signs;
 use super::ignored::Ignored;
+use super::incidents::Incidents;
 use super::median_seed::SeedFigures;
 use super::swept::Swept;
 use super::{Behaviours, Count, FaultTotal, HarnessError, Recoveries, Report, Undecided, Unrecoverable};
@@ -48,7 +50,10 @@ pub struct ShardReport {
     figures: SeedFigures,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     swept: Option<Swept>,
-    /// The first run without a failure, and the first run of each failure.
+    /// The shards of earlier versions lack them.
+    #[serde(default)]
+    incidents: Incidents,
+    /// The first run without a failure, and one run of each group of failures.
     pub(crate) samples: Vec<Sample>,
 }
 
@@ -79,7 +84,7 @@ impl ShardReport {
 impl Report {
     /// Returns the results as the part of a larger campaign.
     pub fn part(&self) -> ShardReport {
-        let failures = self.failures.iter().map(|failed| Sample {
+        let failures = self.groups().into_iter().map(|CauseGroup { failed, .. }| Sample {
             index: failed.index,
             digest: Hex(failed.failure.digest.as_u64()),
             failure: Some((failed.failure.signature.clone(), failed.hits)),
@@ -108,6 +113,7 @@ impl Report {
             behaviours: self.behaviours.clone(),
             figures: self.figures.clone(),
             swept: self.swept.clone(),
+            incidents: self.incidents.clone(),
             samples: self.first_passed.iter().take(1).cloned().chain(failures).collect(),
         }
     }
@@ -128,6 +134,7 @@ impl Report {
         self.health_data.ignored.merge(&part.ignored);
         self.behaviours.merge(&part.behaviours);
         self.figures.merge(&part.figures);
+        self.incidents.merge(part.incidents.clone());
         part.swept.iter().for_each(|swept| self.swept.get_or_insert_default().merge(swept));
         self.error = self.error.take().into_iter().chain(part.error.clone()).min_by_key(|error| error.seed);
         self.add_stuck(part);

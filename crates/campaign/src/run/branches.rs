@@ -3,9 +3,10 @@
 //! A branch repeats a failed run up to some moment. From there on, all random decisions and all planned faults are drawn anew. Before
 //! the decisive event few branches fail, and after it most of them do.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
-use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
@@ -15,19 +16,29 @@ use sim::{Case, Domain, Hex, ItemOutcome, Outcome, RunOptions, Seed, Spec, Targe
 
 use super::triage::normalized;
 use super::{Memo, RunError, Runs};
+use crate::environment::progress::{INTERRUPTED, Phase};
 use crate::environment::threads::spawn_in;
+use crate::environment::unless_interrupted;
+use crate::environment::wall::Stopwatch;
 
 /// The moments of the first overview, equally spaced in events.
 const MOMENTS: usize = 12;
 
 /// The failure rates along a failed run.
 pub(crate) struct Likelihood {
-    /// The number of branches at each moment.
-    pub(crate) branches: u32,
-    /// The number of failed branches by the moment at which they begin.
-    pub(crate) failed: BTreeMap<Time, u32>,
+    /// The branches by the moment at which they begin.
+    pub(crate) rates: BTreeMap<Time, Rate>,
     /// The shortest interval in which the rate rises significantly.
     pub(crate) rise: Option<(Time, Time)>,
+    /// Whether the time or a signal has ended the search.
+    pub(crate) is_cut_short: bool,
+}
+
+/// The branches of one moment.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Rate {
+    pub(crate) failed: u32,
+    pub(crate) runs: u32,
 }
 
 /// Runs branches of one failed run.
@@ -47,74 +58,37 @@ pub(crate) struct Search {
     pub(crate) branches: u32,
     /// The number of threads. The result does not depend on it.
     pub(crate) jobs: NonZeroUsize,
+    /// The time after which no further branch starts.
+    pub(crate) time: Option<Duration>,
 }
 
 impl Branches<'_> {
-    /// Measures the failure rate along the run, whose events have these times.
+    /// Measures the failure rate along the run, whose events have these times. After a signal it returns what it has.
     pub(crate) fn search(&self, mut times: Vec<Time>) -> Result<Likelihood, RunError> {
         let text = format!("{}: running branches of {}", self.runs.scenario.name(), self.violation.signature);
-        let _phase = self.runs.watchdog.progress().main_phase(text);
+        let phase = self.runs.watchdog.progress().phase(text.clone());
+        let (memo, started) = (Memo::default(), Stopwatch::start());
+        let survey = Survey { branches: self, memo, started, phase, text, rates: Mutex::default() };
         times.dedup();
-        let (mut failed, memo) = (BTreeMap::new(), Memo::default());
-        let mut rate = |index: usize| -> Result<u32, RunError> {
-            if let Some(known) = failed.get(&times[index]) {
-                return Ok(*known);
-            }
-            let count = self.failures_after(times[index], &memo)?;
-            failed.insert(times[index], count);
-            Ok(count)
-        };
         let last = times.len() - 1;
         let overview: Vec<usize> = (0..=MOMENTS).map(|step| last * step / MOMENTS).collect();
-        let rates = overview.iter().map(|index| rate(*index)).collect::<Result<Vec<u32>, _>>()?;
-        let steepest = (1..overview.len()).max_by_key(|step| rates[*step].saturating_sub(rates[*step - 1]));
-        let mut rise = steepest.map(|step| (overview[step - 1], overview[step]));
-        rise = rise.filter(|(from, to)| from < to);
-        while let Some((from, to)) = rise.filter(|(from, to)| to - from > 1) {
+        let mut is_whole = survey.measure(overview.iter().map(|index| times[*index]).collect())?;
+        let rate = |index: usize| survey.rates().get(&times[index]).copied().unwrap_or_default();
+        let intervals = overview.iter().copied().zip(overview.iter().copied().skip(1));
+        let mut rise = intervals.max_by_key(|(from, to)| rate(*to).above(rate(*from))).filter(|(from, to)| from < to);
+        while let Some((from, to)) = rise.filter(|(from, to)| is_whole && to - from > 1) {
             let middle = (from + to) / 2;
-            let [before, between, after] = [rate(from)?, rate(middle)?, rate(to)?];
-            let (first, second) = (between.saturating_sub(before), after.saturating_sub(between));
-            let (half, from, to) =
-                if first > second { ([before, between], from, middle) } else { ([between, after], middle, to) };
-            if !self.is_significant(half) {
+            is_whole = survey.measure([times[middle]].into())?;
+            let is_early = rate(middle).above(rate(from)) > rate(to).above(rate(middle));
+            let (from, to) = if is_early { (from, middle) } else { (middle, to) };
+            if !rate(to).is_significantly_above(rate(from)) {
                 break;
             }
             rise = Some((from, to));
         }
-        let mut found = None;
-        if let Some((from, to)) = rise
-            && self.is_significant([rate(from)?, rate(to)?])
-        {
-            found = Some((times[from], times[to]));
-        }
-        Ok(Likelihood { branches: self.search.branches, failed, rise: found })
-    }
-
-    /// Whether more branches fail after the later moment, by at least four standard deviations.
-    fn is_significant(&self, [before, after]: [u32; 2]) -> bool {
-        let (count, sum) = (u64::from(self.search.branches), u64::from(before + after));
-        let difference = u64::from(after.saturating_sub(before));
-        difference * difference * 2 * count > 16 * sum * (2 * count - sum)
-    }
-
-    /// Returns the number of failures among the branches that begin after this moment.
-    fn failures_after(&self, time: Time, memo: &Memo) -> Result<u32, RunError> {
-        let next = AtomicU32::new(0);
-        let work = || {
-            let mut failed = 0;
-            loop {
-                let number = next.fetch_add(1, Ordering::Relaxed);
-                if number >= self.search.branches {
-                    return Ok(failed);
-                }
-                let branch = self.branch(time, number);
-                failed += u32::from(memo.run(|| self.fails(&branch))?);
-            }
-        };
-        thread::scope(|scope| {
-            let workers: Vec<_> = (0..self.search.jobs.get()).map(|_| spawn_in(scope, work)).collect();
-            workers.into_iter().map(|worker| worker.join().expect("a bug in a run is an error")).sum()
-        })
+        let rise = rise.filter(|(from, to)| rate(*to).is_significantly_above(rate(*from)));
+        let rates = survey.rates().clone();
+        Ok(Likelihood { rates, rise: rise.map(|(from, to)| (times[from], times[to])), is_cut_short: !is_whole })
     }
 
     fn fails(&self, case: &Case) -> Result<bool, RunError> {
@@ -144,6 +118,67 @@ impl Branches<'_> {
             &self.outcome.items,
             self.runs.scenario.spec(),
         )
+    }
+}
+
+/// The state of one search, shared by its threads.
+struct Survey<'a> {
+    branches: &'a Branches<'a>,
+    memo: Memo,
+    started: Stopwatch,
+    phase: Phase<'a>,
+    text: String,
+    rates: Mutex<BTreeMap<Time, Rate>>,
+}
+
+impl Survey<'_> {
+    /// Runs the branches of these moments, and returns whether it has run all. The moments take turns, so an early end leaves a whole curve.
+    fn measure(&self, moments: BTreeSet<Time>) -> Result<bool, RunError> {
+        let (moments, next) = (Vec::from_iter(moments), AtomicU64::new(0));
+        let Search { branches, jobs, time } = self.branches.search;
+        let (count, all) = (moments.len() as u64, moments.len() as u64 * u64::from(branches));
+        let is_over = || INTERRUPTED.load(Ordering::Relaxed) || time.is_some_and(|time| self.started.elapsed() >= time);
+        let work = || {
+            while let Some(task) = Some(next.fetch_add(1, Ordering::Relaxed)).filter(|task| *task < all) {
+                let moment = moments[(task % count) as usize];
+                let branch = self.branches.branch(moment, (task / count) as u32);
+                let run = || unless_interrupted(|| self.memo.run(|| self.branches.fails(&branch)));
+                let Some(fails) = (!is_over()).then(run).flatten().transpose()? else { return Ok(false) };
+                let mut rates = self.rates();
+                let rate = rates.entry(moment).or_default();
+                *rate = Rate { failed: rate.failed + u32::from(fails), runs: rate.runs + 1 };
+                let step = if count > 1 { "the overview" } else { "a closer look" };
+                self.phase.update(|| format!("{}: {} of the {all} runs of {step}", self.text, task + 1));
+            }
+            Ok(true)
+        };
+        thread::scope(|scope| {
+            let workers: Vec<_> = (0..jobs.get()).map(|_| spawn_in(scope, work)).collect();
+            let results = workers.into_iter().map(|worker| worker.join().expect("a bug in a run is an error"));
+            results.collect::<Result<Vec<bool>, _>>().map(|are_whole| !are_whole.contains(&false))
+        })
+    }
+
+    fn rates(&self) -> MutexGuard<'_, BTreeMap<Time, Rate>> {
+        self.rates.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Rate {
+    /// Returns by how many millionths it exceeds an earlier rate.
+    fn above(self, before: Rate) -> u64 {
+        let [own, before] =
+            [self, before].map(|rate| (u64::from(rate.failed) * 1_000_000).checked_div(rate.runs.into()));
+        own.zip(before).map_or(0, |(own, before)| own.saturating_sub(before))
+    }
+
+    /// Whether it exceeds an earlier rate by at least four standard deviations.
+    fn is_significantly_above(self, before: Rate) -> bool {
+        let [failed, runs, failed_before, runs_before] =
+            [self.failed, self.runs, before.failed, before.runs].map(u128::from);
+        let (difference, all) = ((failed * runs_before).saturating_sub(failed_before * runs), runs + runs_before);
+        let sum = failed + failed_before;
+        (difference * difference).saturating_mul(all) > (16 * sum * (all - sum)).saturating_mul(runs * runs_before)
     }
 }
 

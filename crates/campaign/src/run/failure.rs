@@ -3,10 +3,14 @@
 use std::fmt;
 use std::time::Duration;
 
+use sim::internal::knobs::{CAUSE_KNOBS, INCIDENT};
 use sim::internal::labels::is_reserved;
-use sim::{Case, Class, Digest, End, Item, ItemOutcome, Outcome, Record, RunOptions, Seed, Time};
+use sim::internal::model;
+use sim::{Case, Class, Digest, End, FaultKind, Item, ItemOutcome, Outcome, Record, RunOptions, Seed, Time};
 
 use super::Runs;
+use super::cause::{Cause, Suspects};
+use super::errors::{Errors, INCIDENT_FAILURE, is_incident};
 use super::stored::{Expect, StoredCase};
 use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
@@ -15,6 +19,9 @@ use crate::sorting::sort_by_key;
 
 /// Begins the finding of an [accepted](Failure::accepted) failure, because [`Failure`] cannot get a field. No file has such a finding.
 const ACCEPTED: &str = "accepted as ";
+
+/// A boot of a typical server takes as long as this many events.
+const RESTART_EVENTS: u64 = 500;
 
 /// The failure of one run.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -47,11 +54,13 @@ pub(crate) struct Rerun {
     /// Its trace, if it has kept one, and then also the backtrace of its panic.
     pub(crate) records: Option<Vec<Record>>,
     pub(crate) backtrace: Option<String>,
+    /// The errors of the run with that trace.
+    pub(crate) errors: Errors,
 }
 
 impl From<Outcome> for Rerun {
     fn from(outcome: Outcome) -> Rerun {
-        Rerun { outcome, records: None, backtrace: None }
+        Rerun { outcome, records: None, backtrace: None, errors: Errors::default() }
     }
 }
 
@@ -124,7 +133,33 @@ impl Failure {
 
     /// Returns the knobs that its case has from a run, and not from the seed.
     pub(crate) fn learned_knobs(&self) -> Vec<(String, u64)> {
-        self.stored.case.knobs.clone().into_iter().filter(|(name, _)| name.starts_with(sim::LEARNED_PREFIX)).collect()
+        let is_learned = |name: &str| name.starts_with(sim::LEARNED_PREFIX) && !CAUSE_KNOBS.contains(&name);
+        self.stored.case.knobs.clone().into_iter().filter(|(name, _)| is_learned(name)).collect()
+    }
+
+    /// Whether its case has ended at an incident that is no failure.
+    pub(crate) fn is_incident(&self) -> bool {
+        is_incident(&self.signature)
+    }
+
+    /// Returns the key of its incident, if the scenario makes that a failure.
+    pub(crate) fn incident_key(&self) -> Option<u64> {
+        self.stored.case.knobs.get(INCIDENT).copied().filter(|_| self.signature == INCIDENT_FAILURE)
+    }
+
+    /// Returns the faults of a server's failure, if nothing else tells its cause.
+    pub(crate) fn suspects(&self) -> Option<Suspects> {
+        let is_silent = Cause::of(&self.stored.case).is_some_and(|cause| !cause.has_error());
+        (is_silent && self.identity.is_empty() && self.accepted().is_none())
+            .then(|| Suspects::of(&self.stored.case, &self.struck))
+    }
+
+    /// Estimates the work of a replay, in events. It is the same on each machine.
+    pub(crate) fn cost(&self) -> u64 {
+        let is_restart =
+            |kind| [FaultKind::Crash, FaultKind::PowerLoss, FaultKind::Stop, FaultKind::Wipe].contains(&kind);
+        let restarts = self.struck.iter().filter(|item| model::Item::decode(item).kind().is_some_and(is_restart));
+        self.event + RESTART_EVENTS * restarts.count() as u64
     }
 
     /// Runs the case again, and records its inputs. If the second run differs, the difference replaces the failure, because no result is
@@ -138,7 +173,7 @@ impl Failure {
         // Executables need another run for their logs. A state machine does not, and its trace can have millions of records.
         if !runs.scenario.spec().has_executables() {
             let (failure, outcome) = self.confirmed_by(runs, RunOptions::default());
-            return (failure, outcome.map(Rerun::from));
+            return (failure, outcome.map(|(outcome, _)| Rerun::from(outcome)));
         }
         let (mut records, mut backtrace) = (Vec::new(), None);
         let options = RunOptions {
@@ -147,16 +182,16 @@ impl Failure {
             ..RunOptions::default()
         };
         let (failure, outcome) = self.confirmed_by(runs, options);
-        (failure, outcome.map(|outcome| Rerun { outcome, records: Some(records), backtrace }))
+        (failure, outcome.map(|(outcome, errors)| Rerun { outcome, records: Some(records), backtrace, errors }))
     }
 
-    fn confirmed_by(mut self, runs: &Runs<'_>, options: RunOptions<'_>) -> (Failure, Option<Outcome>) {
+    fn confirmed_by(mut self, runs: &Runs<'_>, options: RunOptions<'_>) -> (Failure, Option<(Outcome, Errors)>) {
         let _phase = self.phase(runs, "confirming");
         let mut case = self.stored.case.clone();
-        let again = unless_interrupted(|| runs.recording_inputs(&mut case, |case| runs.run_with(case, options)));
+        let again = unless_interrupted(|| runs.recording_inputs(&mut case, |case| runs.run_with_errors(case, options)));
         let Some(again) = again else { return (self, None) };
         self.stored.case = case;
-        let Ok(again) = again else { return (self.diverged("the second was refused".into()), None) };
+        let Ok((again, errors)) = again else { return (self.diverged("the second was refused".into()), None) };
         let failure = match again.violation() {
             Some(violation) if violation.signature == self.signature && again.digest == self.digest => self,
             Some(violation) => {
@@ -165,7 +200,7 @@ impl Failure {
             }
             None => self.diverged(format!("the second nothing, with digest {}", again.digest)),
         };
-        (failure, Some(again))
+        (failure, Some((again, errors)))
     }
 
     /// Begins a phase of the work on this failure, such as `explaining`.
@@ -191,7 +226,8 @@ impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Failure { signature, explanation, time, event, digest, stored, .. } = self;
         let Case { scenario, seed, .. } = &stored.case;
-        writeln!(f, "sim: FAILED {scenario}  {signature}  seed {seed}  at {time}  event {event}  digest {digest}")?;
+        let verdict = if self.is_incident() { "INCIDENT" } else { "FAILED" };
+        writeln!(f, "sim: {verdict} {scenario}  {signature}  seed {seed}  at {time}  event {event}  digest {digest}")?;
         write!(f, "  {}", explanation.replace('\n', "\n  "))?;
         self.accepted().map_or(Ok(()), |line| write!(f, "\n  known:  {line}"))
     }
@@ -203,6 +239,7 @@ pub(crate) fn with_results(scenario: &Scenario, stored: &StoredCase, outcome: &O
     with_results.expect = expected(scenario, stored, outcome);
     with_results.case.plan.heal.core = with_results.case.plan.heal.core.or_else(|| outcome.core.clone());
     with_results.case.knobs.extend(outcome.learned_knobs());
+    Cause::record(&mut with_results.case, outcome);
     outcome.name_lines(&mut with_results.case.plan);
     with_results.fired = fired(&stored.case, outcome);
     with_results.reached = reached_labels(outcome);

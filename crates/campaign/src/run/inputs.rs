@@ -7,10 +7,16 @@ use std::collections::BTreeSet;
 
 use sim::{Case, FINGERPRINT_PREFIX, INPUT_PREFIX, Outcome};
 
-use super::{RunError, Runs, StoredCase};
+use super::{Runs, StoredCase};
 
 /// The most files that a warning names.
 const NAMED_MAX: usize = 5;
+
+/// The low bits of a fingerprint also depend on the modification time. The releases have no [`CONTENT_MARK`], and only such bits.
+pub const TIMED_BITS: u32 = 24;
+
+/// Marks a fingerprint whose bits above [`TIMED_BITS`] depend on the content alone.
+pub const CONTENT_MARK: u64 = 1 << 48;
 
 thread_local! {
     /// The paths so far, if the run of this thread lists them.
@@ -49,11 +55,7 @@ impl RealInputs {
 
 impl Runs<'_> {
     /// Makes a run of a case, and replaces the inputs that the case has recorded.
-    pub(crate) fn recording_inputs(
-        &self,
-        case: &mut Case,
-        run: impl FnOnce(&Case) -> Result<Outcome, RunError>,
-    ) -> Result<Outcome, RunError> {
+    pub(crate) fn recording_inputs<T>(&self, case: &mut Case, run: impl FnOnce(&Case) -> T) -> T {
         let Some(inputs) = self.scenario.constant::<RealInputs>() else { return run(case) };
         READ.set(Some(BTreeSet::new()));
         let outcome = run(case);
@@ -66,24 +68,35 @@ impl Runs<'_> {
         outcome
     }
 
-    /// Describes each real file that has changed since a case was stored.
+    /// Describes each real file that has changed since a case was stored. A checkout touches each file, so the modification times
+    /// count only if nothing else has changed.
     pub(crate) fn changed_inputs(&self, case: &Case) -> Vec<String> {
         let Some(inputs) = self.scenario.constant::<RealInputs>() else { return Vec::new() };
-        let describe = |(knob, then): (&String, &u64)| {
-            let name = knob.strip_prefix(INPUT_PREFIX)?;
-            match (*then, (inputs.fingerprint)(name)) {
-                (then, now) if then == now => None,
-                (0, _) => Some(format!("{name:?} is new")),
-                (_, 0) => Some(format!("{name:?} is gone")),
-                _ => Some(format!("{name:?} has changed")),
+        let (mut changed, mut touched) = (Vec::new(), Vec::new());
+        for (name, then) in case.knobs.iter().filter_map(|(knob, then)| Some((knob.strip_prefix(INPUT_PREFIX)?, *then)))
+        {
+            let (now, has_content) = ((inputs.fingerprint)(name), then & CONTENT_MARK != 0);
+            let has_same_time = (then ^ now).trailing_zeros() >= TIMED_BITS;
+            match (then, now) {
+                _ if then == now => {}
+                (0, _) => changed.push(format!("{name:?} is new")),
+                (_, 0) => changed.push(format!("{name:?} is gone")),
+                _ if !has_content && has_same_time => {}
+                _ if has_content && then >> TIMED_BITS == now >> TIMED_BITS => {
+                    touched.push(format!("{name:?} has another modification time"));
+                }
+                _ => changed.push(format!("{name:?} has changed")),
             }
-        };
-        case.knobs.iter().filter_map(describe).collect()
+        }
+        if changed.is_empty() { touched } else { changed }
     }
 
     /// Prints a line if real files have changed since a case was stored. `outcome` is that of its present run.
     pub(crate) fn warn_of_inputs(&self, stored: &StoredCase, outcome: &Outcome) {
         let Case { scenario, seed, .. } = &stored.case;
+        if stored.found.as_ref().is_some_and(|found| found.digest == outcome.digest.to_string()) {
+            return;
+        }
         let mut changes = self.changed_inputs(&stored.case);
         if changes.is_empty() {
             return;

@@ -136,7 +136,7 @@ mod tests {
         let outcome = runs.run(&case).unwrap();
         assert_eq!(seen(), [false]);
 
-        let (violation, search) = (outcome.violation().unwrap(), Search { branches: 2, jobs });
+        let (violation, search) = (outcome.violation().unwrap(), Search { branches: 2, jobs, time: None });
         Branches { runs, case: &case, violation, outcome: &outcome, search }.search(vec![Time::ZERO]).unwrap();
         assert_eq!(seen(), [true]);
 

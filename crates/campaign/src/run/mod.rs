@@ -3,6 +3,8 @@
 pub(crate) mod archive;
 pub(crate) mod boots;
 pub(crate) mod branches;
+pub(crate) mod cause;
+pub(crate) mod errors;
 pub(crate) mod ext4;
 pub(crate) mod failure;
 mod inputs;
@@ -22,17 +24,19 @@ use std::sync::Arc;
 use sim::file_system::ShowDisk;
 #[cfg(feature = "cli")]
 use sim::internal::LiveTrace;
-use sim::internal::StateLog;
 use sim::internal::knobs::WARM_UP_NS;
 use sim::internal::labels::SUSPECTED_MISTAKE;
 use sim::internal::sweep::PointLog;
+use sim::internal::{StateLog, is_hosted};
 use sim::{Case, CaseError, HALTED, NOT_SIMULATED, Outcome, Record, RunContext, RunOptions, Time};
 
+use self::errors::{ErrorLog, Errors, first_fault};
 pub use self::failure::{Failure, FailureClass};
-pub use self::inputs::RealInputs;
+pub use self::inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};
 pub use self::memo::Memo;
 pub use self::shrinking::{SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
 pub use self::stored::{CASE_FORMAT, Expect, Found, StoredCase};
+pub use self::triage::{ALSO, released_wording};
 pub(crate) use self::triage::{FailureKey, normalized};
 use crate::environment::{Watchdog, debugger, unless_interrupted};
 use crate::scenario::Scenario;
@@ -80,18 +84,14 @@ impl Runs<'_> {
 
     /// Runs a case with a [live](LiveTrace) trace.
     #[cfg(feature = "cli")]
-    pub(crate) fn run_live(&self, case: &Case, trace: &mut dyn FnMut(&Record)) -> Result<Outcome, RunError> {
+    pub(crate) fn run_live(&self, case: &Case, trace: &mut dyn FnMut(&Record)) -> Result<(Outcome, Errors), RunError> {
         let options = RunOptions { trace: Some(trace), ..RunOptions::default() };
-        self.unless_at_limit(
-            case,
-            self.run_watched(case, options, None, &|context| context.insert(Arc::new(LiveTrace)))?,
-        )
+        self.run_judged(case, options, &|context| context.insert(Arc::new(LiveTrace)))
     }
 
     /// Runs a case, whose points go to a log.
-    pub(crate) fn run_logging_points(&self, case: &Case, log: &Arc<PointLog>) -> Result<Outcome, RunError> {
-        let add = |context: &mut RunContext| context.insert(Arc::clone(log));
-        self.unless_at_limit(case, self.run_watched(case, RunOptions::default(), None, &add)?)
+    pub(crate) fn run_logging_points(&self, case: &Case, log: &Arc<PointLog>) -> Result<(Outcome, Errors), RunError> {
+        self.run_judged(case, RunOptions::default(), &|context| context.insert(Arc::clone(log)))
     }
 
     /// Runs a case with a trace, and the states of its nodes go to a log.
@@ -100,8 +100,8 @@ impl Runs<'_> {
         case: &Case,
         options: RunOptions<'_>,
         log: &Arc<StateLog>,
-    ) -> Result<Outcome, RunError> {
-        self.unless_at_limit(case, self.run_watched(case, options, None, &|context| context.insert(Arc::clone(log)))?)
+    ) -> Result<(Outcome, Errors), RunError> {
+        self.run_judged(case, options, &|context| context.insert(Arc::clone(log)))
     }
 
     /// Runs a case, and also returns its trace.
@@ -135,7 +135,22 @@ impl Runs<'_> {
     }
 
     pub(crate) fn run_with(&self, case: &Case, options: RunOptions<'_>) -> Result<Outcome, RunError> {
-        self.unless_at_limit(case, self.run_variant(case, options)?)
+        Ok(self.run_with_errors(case, options)?.0)
+    }
+
+    /// Runs a case, and also returns the errors of its servers.
+    pub(crate) fn run_with_errors(&self, case: &Case, options: RunOptions<'_>) -> Result<(Outcome, Errors), RunError> {
+        self.run_judged(case, options, &|_| {})
+    }
+
+    fn run_judged(
+        &self,
+        case: &Case,
+        options: RunOptions<'_>,
+        add_constants: &dyn Fn(&mut RunContext),
+    ) -> Result<(Outcome, Errors), RunError> {
+        let (outcome, errors) = self.run_watched(case, options, None, add_constants)?;
+        self.failing_on_incidents(case, (self.unless_at_limit(case, outcome)?, errors))
     }
 
     /// Turns the outcome of a call that is not simulated, or of a mistake in the scenario file, into an error.
@@ -178,21 +193,24 @@ impl Runs<'_> {
         options: RunOptions<'_>,
         show: Option<&mut ShowDisk<'_>>,
     ) -> Result<Outcome, RunError> {
-        self.run_watched(case, options, show, &|_| {})
+        Ok(self.run_watched(case, options, show, &|_| {})?.0)
     }
 
-    fn run_watched(
+    /// Runs a case without any further run.
+    pub(crate) fn run_watched(
         &self,
         case: &Case,
         options: RunOptions<'_>,
         show: Option<&mut ShowDisk<'_>>,
         add_constants: &dyn Fn(&mut RunContext),
-    ) -> Result<Outcome, RunError> {
+    ) -> Result<(Outcome, Errors), RunError> {
         let RunOptions { fates, features, until_heal, backtrace, break_at, .. } = options;
         // Only Linux tells whether a debugger is attached, but here the user has announced one.
         let watch = break_at.is_none().then(|| self.watchdog.watch(&case.scenario, case.seed));
         let pulse = watch.as_ref().map(|watch| &watch.signs.pulse);
+        let log = is_hosted(self.scenario.spec()).then(Arc::<ErrorLog>::default);
         let add = |context: &mut RunContext| {
+            log.iter().for_each(|log| context.insert(Arc::clone(log)));
             watch.iter().for_each(|watch| context.insert(Arc::clone(&watch.signs.probe)));
             add_constants(context);
         };
@@ -202,11 +220,16 @@ impl Runs<'_> {
         // The engine catches panics of hosted code, so a panic here is a bug of the harness.
         let run = AssertUnwindSafe(|| self.scenario.run_with_constants(add, case, &mut options, show));
         let outcome = panic::catch_unwind(run).map_err(|payload| RunError::Bug(message(payload.as_ref())))?;
-        let outcome = outcome.map_err(RunError::Case)?;
+        let mut outcome = outcome.map_err(RunError::Case)?;
         if outcome.violation().is_some_and(|violation| violation.signature == HALTED) {
             watch.iter().for_each(|watch| watch.halted());
         }
-        Ok(outcome)
+        let errors = log.map(|log| log.take()).unwrap_or_default();
+        if errors.are_watched() {
+            let first_fault = first_fault(self.scenario.spec(), case, &outcome);
+            errors.label(&mut outcome, first_fault);
+        }
+        Ok((outcome, errors))
     }
 }
 

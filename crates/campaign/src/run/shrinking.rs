@@ -6,8 +6,9 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use sim::{Candidate, End, Outcome, Shrinker, Shrunk, Size};
+use sim::{Candidate, Case, End, Outcome, Shrinker, Shrunk, Size};
 
+use super::cause::Cause;
 use super::ext4::{self, NotOnExt4};
 use super::failure::{Failure, FailureClass};
 use super::stored::StoredCase;
@@ -114,6 +115,7 @@ impl ShrinkLimits {
         let search = Search {
             runs,
             shrinker: Mutex::new(shrinker),
+            original: &stored.case,
             accepted: failure.accepted(),
             memo: Memo::default(),
             reported: Condvar::new(),
@@ -200,6 +202,7 @@ impl ShrinkBudget {
 struct Search<'a> {
     runs: &'a Runs<'a>,
     shrinker: Mutex<Shrinker>,
+    original: &'a Case,
     /// The known failure that it matches.
     accepted: Option<&'a str>,
     memo: Memo,
@@ -240,10 +243,11 @@ impl Search<'_> {
         self.reported.notify_all();
     }
 
-    /// A new failure must not shrink to a known failure with the same signature and identity.
+    /// A failure must not shrink to a known one, or to one with another error, although the signature and the identity are the same.
     fn without_other_fault(&self, outcome: Outcome) -> Outcome {
-        let is_other =
-            outcome.violation().is_some() && self.runs.scenario.accepted(&outcome).as_deref() != self.accepted;
+        let is_other = outcome.violation().is_some()
+            && (self.runs.scenario.accepted(&outcome).as_deref() != self.accepted
+                || !Cause::is_kept(self.original, &outcome));
         if is_other { Outcome { end: End::Passed, ..outcome } } else { outcome }
     }
 

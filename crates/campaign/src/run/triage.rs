@@ -1,8 +1,13 @@
-//! Groups failures with the same cause, as far as signature and explanation show it.
+//! Tells whether two failures have the same cause, as far as one run shows it.
 
 use serde::{Deserialize, Serialize};
+use sim::internal::labels::RECOVERY;
 
+use super::cause::Cause;
 use super::failure::Failure;
+
+/// Follows the node that keeps exiting, in the explanation of a missing recovery. The releases named only the node behind it.
+pub const ALSO: &str = "; also, ";
 
 /// The parts that equal failures have in common. Names, times and numbers in the texts are replaced.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -10,29 +15,57 @@ pub(crate) struct FailureKey {
     signature: String,
     identity: String,
     explanation: String,
+    /// Only the failures of servers have one, and not in the reports of the releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    cause: Option<Cause>,
 }
 
 impl FailureKey {
+    /// The wording of a server's failure says little: each `exit(1)` has the same, and one lost write has many.
     pub(crate) fn of(failure: &Failure) -> FailureKey {
+        let worded = FailureKey::worded(failure);
+        let Some(cause) = Cause::of(&failure.stored.case).filter(|_| failure.accepted().is_none()) else {
+            return worded;
+        };
+        let (text, property) = (&failure.explanation, failure.property());
+        let explanation = match text.contains('"') {
+            _ if property == "linearizability" => String::new(),
+            // A check or a client has said what is wrong. The recovery only quotes the error.
+            true if property != RECOVERY && failure.identity.is_empty() => worded.explanation,
+            _ if cause.has_error() => String::new(),
+            _ => normalized([": ", ", with ", " (it last "].iter().fold(text.as_str(), |text, at| before(text, at))),
+        };
+        FailureKey { explanation, cause: Some(cause), ..worded }
+    }
+
+    /// Returns the key of the releases, which has the whole explanation.
+    pub(crate) fn worded(failure: &Failure) -> FailureKey {
         // Two exits can have the same explanation, and only one of them the known line in its log.
         if let Some(line) = failure.accepted() {
             return FailureKey {
                 signature: failure.signature.clone(),
                 identity: line.to_owned(),
                 explanation: String::new(),
+                cause: None,
             };
         }
         FailureKey {
             signature: failure.signature.clone(),
             identity: normalized(&failure.identity),
-            explanation: normalized(&failure.explanation),
+            explanation: normalized(&released_wording(&failure.explanation)),
+            cause: None,
         }
     }
 
     /// Creates the key of a failure with this explanation.
     #[cfg(test)]
     pub(crate) fn of_explanation(explanation: &str) -> FailureKey {
-        FailureKey { signature: String::new(), identity: String::new(), explanation: normalized(explanation) }
+        FailureKey {
+            signature: String::new(),
+            identity: String::new(),
+            explanation: normalized(explanation),
+            cause: None,
+        }
     }
 }
 
@@ -41,10 +74,31 @@ impl FailureKey {
         &self.signature
     }
 
-    /// Whether a failure has the same signature and identity. Its explanation may differ, like that of a shrunk case.
-    pub(crate) fn is_shown_by(&self, failure: &Failure) -> bool {
-        failure.shows(&self.signature, &self.identity) && failure.accepted().is_none()
+    pub(crate) fn has_cause(&self) -> bool {
+        self.cause.is_some()
     }
+
+    /// Whether this key of an earlier report is that of a failure.
+    pub(crate) fn is_of(&self, failure: &Failure) -> bool {
+        *self == if self.has_cause() { FailureKey::of(failure) } else { FailureKey::worded(failure) }
+    }
+
+    /// Whether a failure has the same signature and identity, and no other error. Its explanation may differ, like that of a shrunk case.
+    pub(crate) fn is_shown_by(&self, failure: &Failure) -> bool {
+        let causes = self.cause.zip(Cause::of(&failure.stored.case));
+        let is_other = causes.is_some_and(|(own, other)| own != other && own.has_error() && other.has_error());
+        failure.shows(&self.signature, &self.identity) && failure.accepted().is_none() && !is_other
+    }
+}
+
+fn before<'a>(text: &'a str, end: &str) -> &'a str {
+    text.split_once(end).map_or(text, |(start, _)| start)
+}
+
+/// Returns an explanation in the words of the releases. Their reports and the patterns of known failures have these.
+pub fn released_wording(explanation: &str) -> String {
+    let text = explanation.rsplit_once(ALSO).map_or(explanation, |(_, rest)| rest);
+    text.replacen(" stopped unexpectedly: ", " stopped, although none of its disk requests had failed: ", 1)
 }
 
 impl Failure {

@@ -27,6 +27,7 @@ use crate::environment::progress::INTERRUPTED;
 use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, Base, Watchdog, unless_interrupted, within};
+use crate::report::incidents::Incidents;
 use crate::report::{Failed, HarnessError, Report, Run, Sample, ShardReport, Undecided};
 use crate::run::archive::{Archive, Explored, GENERATION};
 use crate::run::boots::{self, Boots};
@@ -331,11 +332,12 @@ impl Campaign {
         log: Option<PointLog>,
     ) -> Result<Run, RunError> {
         let log = log.map(Arc::new);
-        let outcome = match &log {
+        let (outcome, errors) = match &log {
             Some(log) => runs.run_logging_points(&case, log)?,
-            None => runs.run_with(&case, RunOptions { features: self.guided, ..RunOptions::default() })?,
+            None => runs.run_with_errors(&case, RunOptions { features: self.guided, ..RunOptions::default() })?,
         };
         let (seed, kinds) = (self.seed(runs.scenario, index), case.fault_kinds());
+        let incidents = Incidents::of_run(runs.scenario, &case, &outcome, &errors);
         let stored = case.into();
         let failure = Failure::of(runs.scenario, &stored, &outcome);
         let (survey, explored) = match log {
@@ -346,7 +348,7 @@ impl Campaign {
             }
             None => (None, None),
         };
-        Ok(Run { index, seed, is_fresh: false, kinds, outcome, failure, explored, survey, variant: None })
+        Ok(Run { index, seed, is_fresh: false, kinds, outcome, failure, incidents, explored, survey, variant: None })
     }
 }
 

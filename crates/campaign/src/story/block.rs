@@ -3,6 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
+use sim::internal::sweep::is_swept;
 use sim::{Item, Shrunk, Story, Time};
 
 use super::Strikes;
@@ -22,7 +23,7 @@ pub(super) fn items_shown(failure: &Failure) -> usize {
     if failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal) { usize::MAX } else { ITEMS_SHOWN }
 }
 
-/// Formats a failure.
+/// Formats the lines below the verdict of a failure.
 pub(crate) struct Block<'a> {
     /// The failure.
     pub(crate) failure: &'a Failure,
@@ -61,7 +62,6 @@ impl fmt::Display for Block<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Failure { struck, shrink_time, stored, .. } = self.failure;
         let StoredCase { case, shrunk, .. } = &**stored;
-        writeln!(f, "{}", self.failure)?;
         if !self.output.is_empty() {
             writeln!(f, "  output: {}", self.output.join("\n").replace('\n', "\n          "))?;
         }
@@ -98,6 +98,9 @@ impl fmt::Display for Block<'_> {
                 if earlier.is_empty() { String::new() } else { format!("{} earlier faults · ", earlier.len()) };
             writeln!(f, "  script: {earlier}{}", last.join(" · "))?;
         }
+        if !self.starvations.is_empty() {
+            writeln!(f, "  starved: {}", self.starvations.join(" · "))?;
+        }
         if scripted.is_empty() || !case.plan.items.is_empty() {
             writeln!(f, "  plan:   {}", self.plan(struck, case.plan.items.len(), shown))?;
         }
@@ -125,14 +128,17 @@ impl Block<'_> {
     /// Lists the `shown` most relevant items that struck, in order of time, and counts the others out of `all` items.
     fn plan(&self, struck: &[Item], all: usize, shown: usize) -> String {
         let mut relevant: Vec<(usize, &Item)> = struck.iter().enumerate().rev().collect();
-        sort_by_key(&mut relevant, |(_, item)| !self.is_in_story(item));
+        sort_by_key(&mut relevant, |(_, item)| (!is_swept(item), !self.is_in_story(item)));
         relevant.truncate(shown);
         sort_by_key(&mut relevant, |(order, _)| *order);
         let mut parts: Vec<String> = relevant.iter().map(|(_, item)| self.strikes.describe(item)).collect();
-        parts.extend_from_slice(self.starvations);
         let rest = [(struck.len() - relevant.len(), "more that struck"), (all - struck.len(), "that did not strike")];
         parts.extend(rest.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}")));
-        if parts.is_empty() { "no faults".to_owned() } else { parts.join(" · ") }
+        match parts[..] {
+            [] if self.starvations.is_empty() => "no faults".to_owned(),
+            [] => "empty".to_owned(),
+            _ => parts.join(" · "),
+        }
     }
 
     /// Whether the story shows the event in which an item struck.

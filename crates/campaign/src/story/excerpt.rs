@@ -40,12 +40,15 @@ fn is_shown(line: &str, block: &str) -> bool {
     line.contains('\n') || block.contains(&format!("{line:?}")) || block.contains(&format!(" {line}\n"))
 }
 
-/// Selects lines, in order of time. Servers come before clients, and alarms before the rest. Then a line counts more, the longer its
+/// Selects lines, in order of time. Servers come before clients, alarms before the rest, and the frames of a traceback last. Then a line counts more, the longer its
 /// process had no news: a burst of lines has one cause, and the first of them names it.
-fn most_telling<'a>(kinds: &[&'a Kind], count: usize) -> Vec<&'a Kind> {
+pub(super) fn most_telling<'a>(kinds: &[&'a Kind], count: usize) -> Vec<&'a Kind> {
     let mut last = BTreeMap::new();
     let mut silence = |kind: &Kind| kind.time - last.insert(kind.node, kind.time).unwrap_or(Time::ZERO);
-    let mut rank = |kind: &Kind| (kind.node.is_client(), !is_alarm(&kind.text), Reverse(silence(kind)));
+    let mut rank = |kind: &Kind| {
+        let is_frame = kind.text.starts_with(char::is_whitespace);
+        (kind.node.is_client(), is_frame, !is_alarm(&kind.text), Reverse(silence(kind)))
+    };
     let mut ranked: Vec<_> = kinds.iter().map(|kind| (rank(kind), *kind)).collect();
     sort_by_key(&mut ranked, |(rank, _)| *rank);
     ranked.truncate(count);
@@ -54,7 +57,9 @@ fn most_telling<'a>(kinds: &[&'a Kind], count: usize) -> Vec<&'a Kind> {
 }
 
 fn is_alarm(line: &str) -> bool {
-    line.split(|it: char| !it.is_alphabetic()).any(|word| ALARMS.iter().any(|alarm| word.eq_ignore_ascii_case(alarm)))
+    let is_exception = |word: &str| word.ends_with("Error") || word.ends_with("Exception");
+    let is_level = |word: &str| ALARMS.iter().any(|alarm| word.eq_ignore_ascii_case(alarm));
+    line.split(|it: char| !it.is_alphabetic()).any(|word| is_exception(word) || is_level(word))
 }
 
 fn abridged(line: &str) -> String {

@@ -1,4 +1,4 @@
-//! The report of a failure: the story of its cause, the log lines that matter, then a block with the main facts.
+//! The report of a failure: its cause in a few lines, the story of its events, the log lines that matter, then a block with the main facts.
 
 mod block;
 mod caveats;
@@ -6,6 +6,7 @@ mod clues;
 mod crash;
 mod excerpt;
 mod obstacles;
+mod opening;
 mod output;
 mod restarts;
 mod settings;
@@ -16,18 +17,21 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use sim::internal::{Describer, StateLog, hear_state};
+use sim::internal::sweep::is_swept;
+use sim::internal::{Describer, StateLog, hear_state, is_disturbance};
 use sim::{Class, Event, Item, NodeNames, PlanEvent, Record, RunOptions, Story, StoryTeller, Target, Time};
 
 use self::block::Block;
 pub(crate) use self::block::TRY_CHECK;
 pub use self::clues::Clues;
+use self::opening::{Facts, Opening};
 use self::output::LastLines;
 pub(crate) use self::restarts::Restarts;
 use self::states::States;
 use self::threads::Threads;
 use crate::environment::wants_backtraces;
 use crate::logs::{Kinds, plain};
+use crate::run::errors::{Errors, first_fault};
 use crate::run::ext4::{NotOnExt4, may_lose, needs_loss};
 use crate::run::failure::Rerun;
 use crate::run::{Failure, Runs};
@@ -50,6 +54,10 @@ pub(crate) struct FailureReport {
 
 /// The events and the log lines that led to a violation.
 pub(crate) struct Cause {
+    /// The cause in a few lines. Only the failure of a server has them.
+    pub(crate) opening: Vec<String>,
+    /// The event of the sweep's fault, or else of the first fault that the events show.
+    pub(crate) fault: Option<u64>,
     pub(crate) events: Story,
     /// The threads that have starved, in the words of a plan.
     pub(crate) starvations: Vec<String>,
@@ -61,6 +69,9 @@ pub(crate) struct Cause {
 
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if !self.opening.is_empty() {
+            write!(f, "sim: what happened\n  {}\n\n", self.opening.join("\n  "))?;
+        }
         self.events.fmt(f)?;
         if self.events.left_out == 0 {
             f.write_str("\n  these are all steps of the run")?;
@@ -124,7 +135,7 @@ impl FailureReport {
         let mut seen = Seen::default();
         let outcome = rerun.map(|rerun| &rerun.outcome);
         let (story, output) = rerun.and_then(|rerun| story(runs, failure, rerun, &mut strikes, &mut seen)).unzip();
-        let Seen { clues, restarts, threads, names, printed, states, backtrace } = seen;
+        let Seen { clues, restarts, threads, names, printed, states, backtrace, opening, errors } = seen;
         let explanation = outcome.and_then(|it| it.violation()).map_or("", |violation| &violation.explanation);
         let is_hosted = sim::internal::is_hosted(runs.scenario.spec());
         let clues = if is_hosted { clues.lines(&failure.stored.case, explanation) } else { Vec::new() };
@@ -142,6 +153,9 @@ impl FailureReport {
         let has_files = restarts.follow_a_crash_with_files();
         let schedule = threads.schedule(&failure.stored.case);
         let starvations = threads.starvations.describe(strikes.origin);
+        let settings = outcome.map(|outcome| settings::lines(&failure.stored.case, outcome)).unwrap_or_default();
+        let by_chance = settings.iter().filter(|(title, _)| *title != "choices").map(|(_, text)| text);
+        let other_faults = by_chance.chain(&starvations).cloned().chain(strikes.of_messages(&failure.struck)).collect();
         let block = Block {
             failure,
             output,
@@ -150,7 +164,7 @@ impl FailureReport {
             clues,
             found,
             model,
-            settings: outcome.map(|outcome| settings::lines(&failure.stored.case, outcome)).unwrap_or_default(),
+            settings,
             starvations: &starvations,
             schedule,
             versions: restarts.versions(),
@@ -162,14 +176,42 @@ impl FailureReport {
         }
         .to_string();
         let backtrace = backtrace.map(|frames| format!("sim: backtrace of the panic\n{frames}"));
-        let (block, waits) = (plain(&block), threads.waits().as_deref().map(plain));
-        let story = story.map(|events| {
-            let unusual = printed.unusual(runs, &failure.stored.case);
+        let (block, waits) = (plain(&format!("{failure}\n{block}")), threads.waits().as_deref().map(plain));
+        let story = story.zip(outcome).map(|(events, outcome)| {
+            let case = &failure.stored.case;
+            let (unusual, usual) = printed.unusual(runs, case, !errors.all().is_empty());
+            let violation = outcome.violation().filter(|_| errors.are_watched());
+            let opening = violation.map(|violation| {
+                let first_fault = first_fault(runs.scenario.spec(), case, outcome);
+                let behind = errors.behind(violation, first_fault).filter(|error| !usual.has(error.key));
+                let line = excerpt::most_telling(&unusual.in_order(), 1).pop();
+                let unusual = errors.since(first_fault).filter(|error| !usual.has(error.key)).collect();
+                opening.lines(&Facts { violation, names: &names, errors: &errors, unusual, behind, line, other_faults })
+            });
+            let opening = opening.unwrap_or_default();
             let taken = format!("{events}\n\n{}\n{block}", waits.as_deref().unwrap_or_default()).lines().count();
             let excerpt = excerpt::paragraph(&unusual, &names, &block, REPORT_LINES.saturating_sub(taken));
-            Cause { events, starvations, unusual, excerpt }
+            let shown = |item: &&Item| events.lines.iter().any(|line| Some(line.event) == strikes.event(item));
+            let faults = failure.struck.iter().filter(|item| is_disturbance(runs.scenario.spec(), item)).filter(shown);
+            let fault = faults.min_by_key(|item| !is_swept(item)).and_then(|item| strikes.event(item));
+            Cause { opening, fault, events, starvations, unusual, excerpt }
         });
         FailureReport { story, backtrace, waits, block }
+    }
+}
+
+impl FailureReport {
+    /// Returns the lines with its cause.
+    #[cfg(feature = "cli")]
+    pub(crate) fn opening(&self) -> &[String] {
+        self.story.as_ref().map_or(&[], |story| &story.opening)
+    }
+
+    /// Leaves out the verdict, which the user has seen.
+    #[cfg(feature = "cli")]
+    pub(crate) fn without_verdict(mut self, failure: &Failure) -> FailureReport {
+        self.block = self.block.replacen(&plain(&failure.to_string()), "sim: the case", 1);
+        self
     }
 }
 
@@ -199,6 +241,8 @@ struct Seen {
     printed: Kinds,
     states: States,
     backtrace: Option<String>,
+    opening: Opening,
+    errors: Errors,
 }
 
 /// Returns the story, and the last lines of the process that has failed.
@@ -207,7 +251,7 @@ fn story(
     failure: &Failure,
     rerun: &Rerun,
     strikes: &mut Strikes<'_>,
-    Seen { clues, restarts, threads, names, printed, states, backtrace }: &mut Seen,
+    Seen { clues, restarts, threads, names, printed, states, backtrace, opening, errors }: &mut Seen,
 ) -> Option<(Story, Vec<String>)> {
     let outcome = &rerun.outcome;
     let violation = outcome.violation().filter(|violation| violation.signature == failure.signature)?;
@@ -227,6 +271,7 @@ fn story(
         }
         states.observe(record);
         clues.observe(record);
+        opening.observe(runs.scenario.spec(), record);
         threads.observe(record);
         strikes.observe(record);
         restarts.observe(record);
@@ -239,12 +284,13 @@ fn story(
     };
     if let Some(records) = &rerun.records {
         records.iter().for_each(observe);
+        *errors = rerun.errors.clone();
         *backtrace = rerun.backtrace.clone().filter(|_| violation.class == Class::Panic);
     } else {
         // Only this run keeps a backtrace, because a campaign can have thousands of panics.
         let backtrace = Some(backtrace).filter(|_| violation.class == Class::Panic && wants_backtraces());
         let options = RunOptions { trace: Some(&mut observe), backtrace, ..RunOptions::default() };
-        runs.run_logging_states(&failure.stored.case, options, &log).ok()?;
+        *errors = runs.run_logging_states(&failure.stored.case, options, &log).ok()?.1;
     }
     let mut story = teller.tell();
     story.lines.iter_mut().for_each(|line| line.text = plain(&line.text));
@@ -312,6 +358,11 @@ impl<'a> Strikes<'a> {
             || item.to_string(),
             |sent| item.with_message(Time::from_duration(sent.time - self.origin), &sent.message),
         )
+    }
+
+    /// Describes the first fates of single messages among these items. They have no event of their own.
+    fn of_messages(&self, struck: &[Item]) -> impl Iterator<Item = String> {
+        struck.iter().filter(|item| self.message(item).is_some()).take(3).map(|item| self.describe(item))
     }
 
     fn message(&self, item: &Item) -> Option<&Sent> {

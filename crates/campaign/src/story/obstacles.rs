@@ -8,8 +8,9 @@ pub(super) fn lines(case: &Case, outcome: &Outcome) -> Vec<String> {
         Some(node) => vec![node],
         None => case.nodes.iter().copied().chain(case.workload.clients.iter().map(|load| load.id)).collect(),
     };
-    let absent = list(outcome, &processes, ABSENT_PREFIX, "tried")
-        .map(|list| format!("absent: {list} (a possible limit of the harness, but most programs do without)"));
+    let absent = list(outcome, &processes, ABSENT_PREFIX, "tried").map(|list| {
+        format!("absent: {list} (Squall answers like a kernel without this feature; most programs do without it)")
+    });
     let limits = list(outcome, &processes, LIMIT_PREFIX, "reached").map(|list| format!("limits: {list}"));
     absent.into_iter().chain(limits).collect()
 }

@@ -16,13 +16,13 @@ use std::{fs, io};
 
 use serde::Serialize;
 use sim::internal::StateLog;
-use sim::{Outcome, Part, Record, RunOptions, Seed, Story, StoryLine, Time, Violation};
+use sim::{Outcome, Part, Record, RunOptions, Seed, StoryLine, Time, Violation};
 
 use self::recording::Recording;
 use crate::logs::plain;
 use crate::run::branches::{Branches, Likelihood, Search};
 use crate::run::{Failure, RunError, Runs, StoredCase};
-use crate::story::FailureReport;
+use crate::story::{Cause, FailureReport};
 
 const PAGE: &str = include_str!("../../viewer/page.html");
 const STYLE: &str = include_str!("../../viewer/style.css");
@@ -60,11 +60,11 @@ pub(crate) fn page(
     runs.run_logging_states(case, RunOptions { trace: Some(&mut observe), ..RunOptions::default() }, &log)?;
     let mut view = View::new(stored, replay, recording.finish());
     if let Some(violation) = outcome.violation() {
-        view = view.with_failure(violation, cause.as_ref().map(|cause| &cause.events));
+        view = view.with_failure(violation, cause.as_ref());
         view.plan.extend(cause.iter().flat_map(|cause| &cause.starvations).cloned());
         if let Some(search) = why {
-            view = view
-                .with_likelihood(Branches { runs: *runs, case, violation, outcome: &outcome, search }.search(times)?);
+            let likelihood = Branches { runs: *runs, case, violation, outcome: &outcome, search }.search(times)?;
+            view = view.with_likelihood(likelihood, search.branches);
         }
     }
     let html = view.html();
@@ -104,6 +104,10 @@ struct Curve {
 struct Broken<'a> {
     signature: &'a str,
     explanation: String,
+    /// The cause in a few lines.
+    opening: &'a [String],
+    /// The event of the fault at which the page opens.
+    fault: Option<u64>,
     event: u64,
     story: Vec<Line<'a>>,
 }
@@ -124,22 +128,24 @@ impl<'a> View<'a> {
     }
 
     /// Adds the violation that ended the run.
-    fn with_failure(mut self, violation: &'a Violation, story: Option<&'a Story>) -> View<'a> {
-        let lines = story.into_iter().flat_map(|story| &story.lines);
+    fn with_failure(mut self, violation: &'a Violation, cause: Option<&'a Cause>) -> View<'a> {
+        let lines = cause.into_iter().flat_map(|cause| &cause.events.lines);
         let line = |line: &'a StoryLine| {
             let row = self.run.row_of(line.record)?;
             Some(Line { row, text: &line.text, is_evidence: line.part == Part::Evidence })
         };
         let story = lines.filter_map(line).collect();
         let Violation { signature, explanation, event, .. } = violation;
-        self.failure = Some(Broken { signature, explanation: plain(explanation), event: *event, story });
+        let (opening, fault) = cause.map_or((&[][..], None), |cause| (&cause.opening, cause.fault));
+        self.failure =
+            Some(Broken { signature, explanation: plain(explanation), opening, fault, event: *event, story });
         self
     }
 
     /// Adds the failure rates along the run.
-    fn with_likelihood(mut self, likelihood: Likelihood) -> View<'a> {
-        let Likelihood { branches, failed, rise } = likelihood;
-        let points = failed.into_iter().map(|(time, count)| (time.as_nanos(), count)).collect();
+    fn with_likelihood(mut self, likelihood: Likelihood, branches: u32) -> View<'a> {
+        let Likelihood { rates, rise, .. } = likelihood;
+        let points = rates.into_iter().map(|(time, rate)| (time.as_nanos(), rate.failed)).collect();
         self.likelihood = Some(Curve { branches, points, rise: rise.map(|(from, to)| [from, to].map(Time::as_nanos)) });
         self
     }

@@ -29,7 +29,7 @@ tables! {
     struct KnownKeys {
         /// Why it is accepted, such as a link to the bug. Reports print it.
         reason: String,
-        /// The signature after `FAILED` in the report, or its second half.
+        /// The signature after `FAILED` in the report, or its second half. `"incident"` silences [an incident](../guides/failures/findings.md#incidents).
         property: String,
         /// It must match the explanation, which follows that line.
         message: Option<Regex>,

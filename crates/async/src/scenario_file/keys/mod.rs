@@ -33,6 +33,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use campaign::internal::IncidentKind;
 use regex_lite::Regex;
 use sim::{PlanStyle, TestCommand};
 
@@ -44,7 +45,7 @@ use self::operator::ActionKeys;
 use self::server::ServerKeys;
 use self::table::{Kind, Located, Table, tables};
 use self::tree::Node;
-use self::values::{Between, Date, Exec, Map, Named, OneOf, Within, is_plain, words};
+use self::values::{Between, Date, Exec, Map, Named, OneOf, Within, Words, is_plain, words};
 use super::inputs::Inputs;
 use super::mistake::{Mistake, Position};
 use super::model::clients::OPERATIONS_MAX;
@@ -90,6 +91,8 @@ tables! {
         /// [`sim.writeback`](crash-models.md#writeback), or for [`sim.schedule`](../guides/rust/threads.md#policies). In TOML, a name with
         /// dots needs quotes.
         knobs: Map<Between<Within<u64, 0, { i64::MAX }>>>,
+        /// The [kinds of incident](../guides/failures/findings.md#incidents) that are failures.
+        fail_on_incidents: Vec<OneOf<IncidentKind>>,
         /// The faults of fresh seeds.
         faults: FaultKeys,
         /// Each client has a machine of its own, which never crashes. `setup` and `check` run there too.
@@ -123,6 +126,12 @@ tables! {
 
 words! {
     Processor { "host" = Host, "x86-64" = V1, "x86-64-v1" = V1, "x86-64-v2" = V2, "x86-64-v3" = V3, "x86-64-v4" = V4 }
+}
+
+impl Words for IncidentKind {
+    fn words() -> Vec<(&'static str, IncidentKind)> {
+        IncidentKind::ALL.map(|kind| (kind.name(), kind)).into()
+    }
 }
 
 /// What a reader has made of its groups or services.
@@ -191,6 +200,7 @@ impl TopKeys {
             goals: Goals::new(server::patterns(&self.goals)),
             knobs: self.knobs.iter().map(|(name, values)| knob(name, values)).collect::<Result<_, _>>()?,
             known: self.known.iter().map(|(name, keys)| known::resolve(name, keys)).collect::<Result<_, _>>()?,
+            fail_on_incidents: table::values(&self.fail_on_incidents),
             faults,
             client_machines: self.client_machines(),
             traffic: None,

@@ -22,6 +22,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
+use campaign::internal::IncidentKind;
 use sim::{CrashModel, NodeId, PlanStyle, Plans, Site, TestCommand};
 
 use self::clients::{BuiltIn, ClientProgram, Clients, Workload};
@@ -56,6 +57,7 @@ pub(crate) struct Description {
     pub(crate) goals: Goals,
     /// In the order of their names.
     pub(crate) known: Arc<[KnownFailure]>,
+    pub(crate) fail_on_incidents: Vec<IncidentKind>,
     pub(crate) faults: Faults,
     pub(crate) layout: Layout,
     /// The groups, in the order of the layout.

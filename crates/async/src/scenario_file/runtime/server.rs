@@ -158,6 +158,14 @@ impl Supervisor for Watch {
         self.nodes().service.as_ref().is_some_and(|service| service.only_drives || service.life == Life::MustComplete)
     }
 
+    fn is_server(&self) -> bool {
+        self.nodes().life() == Life::Server
+    }
+
+    fn is_ready(&self) -> bool {
+        self.server.is_ready()
+    }
+
     fn grace(&self) -> Option<Duration> {
         self.nodes().service.as_ref()?.grace
     }

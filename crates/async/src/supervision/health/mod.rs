@@ -78,6 +78,11 @@ impl History {
         self.is_between_runs
     }
 
+    /// Whether the server has ended by itself since it last stayed up.
+    pub(super) fn has_exited(&self) -> bool {
+        self.crash_loop.is_some() || self.last_exit.is_some() || !self.probation.is_zero()
+    }
+
     /// Says why the server has not recovered for good. At each moment of a crash loop something else is missing.
     pub(super) fn shortfall(&self) -> Option<String> {
         let wrong_port = self.wrong_port.as_ref().map_or(String::new(), |it| format!(" (it last {it})"));

@@ -15,11 +15,13 @@ use crate::code_coverage::CodeCoverage;
 use crate::environment::{date, file};
 use crate::inert::inert_json;
 use crate::pipeline::history::{Fixed, History};
+use crate::pipeline::incidents::{Incident, Listed};
 use crate::pipeline::{Error, Findings, HandledFailure, Problem, ScenarioResult, Standing, StoredResult};
 use crate::report::median_seed::MedianSeed;
 use crate::report::recovery::nanos;
 use crate::report::swept::{ClassTotal, Swept};
 use crate::report::{Closest, Failed, GoalTotal, Recoveries, ShardReport};
+use crate::run::errors::IncidentKind;
 use crate::run::{Failure, normalized};
 use crate::sorting::{map_of, sort_by_key};
 
@@ -94,6 +96,11 @@ struct ScenarioDocument<'a> {
     warnings: Vec<WarningDocument>,
     properties: &'a BTreeMap<&'static str, u64>,
     failures: Vec<FailureDocument<'a>>,
+    /// The most serious ones, and the number of others.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    incidents: Vec<IncidentDocument<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    more_incidents: Option<usize>,
     /// Absent without such runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     beyond_help: Option<StuckDocument>,
@@ -225,8 +232,30 @@ struct FailureDocument<'a> {
     known_as: Option<&'a str>,
     first_seen: String,
     message: &'a str,
+    /// The lines with which the report of a server's failure begins.
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    cause: &'a [String],
+    /// The items that have struck, in the words of `--with`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    plan: Vec<String>,
     /// `None` for an unshrunk case.
     shrunk: Option<ShrunkDocument>,
+}
+
+#[derive(Serialize)]
+struct IncidentDocument<'a> {
+    kind: IncidentKind,
+    /// The same in each campaign.
+    key: String,
+    message: String,
+    runs: u64,
+    /// `new`, or `known` if the last campaign has listed it.
+    state: &'static str,
+    seed: Hex,
+    /// The items that have struck before it.
+    plan: &'a [String],
+    case: Option<&'a Path>,
+    replay: Option<&'a str>,
 }
 
 #[derive(Serialize)]
@@ -332,7 +361,26 @@ impl Fuzzed<'_> {
         let mut document =
             scenario(result, cases, self.is_shard.then(|| result.report.part().with_today(result.scenario.spec())));
         document.failures.extend(result.report.accepted().map(|(_, failed)| self.accepted(failed)));
+        let Listed { incidents, more } = &result.incidents;
+        document.incidents = incidents.iter().map(|incident| self.incident(result.scenario.name(), incident)).collect();
+        document.more_incidents = Some(*more).filter(|more| *more > 0);
         document
+    }
+
+    fn incident<'a>(&self, scenario: &str, incident: &'a Incident) -> IncidentDocument<'a> {
+        let Incident { kind, seen, case, replay } = incident;
+        let key = format!("{:08x}", seen.error.key);
+        IncidentDocument {
+            kind: *kind,
+            message: incident.to_string(),
+            runs: seen.runs,
+            state: if self.pipeline.previous.has_incident(scenario, &key) { "known" } else { "new" },
+            key,
+            seed: seen.case.case.seed,
+            plan: &seen.plan,
+            case: case.as_deref(),
+            replay: replay.as_deref(),
+        }
     }
 
     fn accepted<'a>(&self, Failed { failure, seed, hits, .. }: &'a Failed) -> FailureDocument<'a> {
@@ -348,6 +396,8 @@ impl Fuzzed<'_> {
             known_as: failure.accepted(),
             first_seen: self.pipeline.campaign.base.to_string(),
             message: &failure.explanation,
+            cause: &[],
+            plan: Vec::new(),
             shrunk: None,
         }
     }
@@ -380,6 +430,8 @@ fn failure_document(handled: &HandledFailure) -> FailureDocument<'_> {
         known_as: None,
         first_seen: first_seen.clone(),
         message: &failure.explanation,
+        cause: handled.report.opening(),
+        plan: failure.struck.iter().map(ToString::to_string).collect(),
         shrunk: shrunk(failure),
     }
 }
@@ -430,6 +482,8 @@ fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<Shard
         warnings: warnings.collect(),
         properties: &report.properties,
         failures: failures.iter().map(failure_document).collect(),
+        incidents: Vec::new(),
+        more_incidents: None,
         beyond_help: report.unrecoverable.as_ref().map(|stuck| StuckDocument {
             seeds: stuck.runs,
             seed: stuck.seed.to_string(),

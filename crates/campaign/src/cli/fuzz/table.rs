@@ -73,6 +73,7 @@ fn details(out: &mut dyn Write, base: Base, result: &ScenarioResult<'_>) -> io::
     report.swept.iter().try_for_each(|swept| points(out, swept))?;
     properties_and_goals(out, report)?;
     failures.iter().try_for_each(|handled| failure(out, report, handled))?;
+    result.incidents.lines().iter().try_for_each(|line| writeln!(out, "  {line}"))?;
     for symptom in report.symptoms() {
         writeln!(out, "  health: {symptom}")?;
     }

@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use super::findings::Incident;
 use super::text::{escaped, line, printable};
 use super::{Results, Simulation};
 use crate::sorting::sort_by_key;
@@ -38,7 +39,8 @@ fn skipped<'a>(Simulation { failures, problems, untested, .. }: &'a Simulation<'
 }
 
 fn test_case(simulation: &Simulation<'_>, message_max: usize) -> String {
-    let Simulation { name, wall_ms, failures, problems, fixed, silence, warnings, untested, .. } = simulation;
+    let Simulation { name, wall_ms, failures, problems, incidents, fixed, silence, warnings, untested, .. } =
+        simulation;
     let (name, seconds, millis) = (attribute(name), wall_ms / 1_000, wall_ms % 1_000);
     // GitLab shows only the body, and other servers only the attribute.
     let both = |message: &str| (attribute(message), escaped(&printable(message, message_max)));
@@ -48,7 +50,7 @@ fn test_case(simulation: &Simulation<'_>, message_max: usize) -> String {
     sort_by_key(&mut failures, |failure| !failure.is_new());
     for failure in failures {
         let (signature, age) = (attribute(&failure.signature), attribute(&failure.age()));
-        let ((message, body), replay) = (both(&failure.message), escaped(&failure.replay));
+        let ((message, body), replay) = (both(&failure.text()), escaped(&failure.replay));
         let body = format!("{signature} ({age})\n{body}\nreplay: {replay}");
         let _ = writeln!(text, "    <failure type=\"{signature}\" message=\"{message}\">{body}</failure>");
     }
@@ -60,8 +62,14 @@ fn test_case(simulation: &Simulation<'_>, message_max: usize) -> String {
         let _ = writeln!(text, "    <skipped message=\"{}\"/>", attribute(reason));
     }
     let warnings: Vec<String> = warnings.iter().map(|warning| format!("warning: {warning}")).collect();
+    let incident = |it: &Incident| {
+        let replay = it.replay.as_ref().map(|replay| format!("\nreplay: {replay}")).unwrap_or_default();
+        format!("incident ({}): {}{replay}", it.heading(), it.text())
+    };
+    let incidents: Vec<String> = incidents.iter().map(incident).collect();
     let fixed = fixed.iter().flat_map(|fixed| [&fixed.evidence, &fixed.replay]);
-    let lines: Vec<&str> = untested.iter().chain(&warnings).chain(*silence).chain(fixed).map(String::as_str).collect();
+    let lines: Vec<&str> =
+        untested.iter().chain(&incidents).chain(&warnings).chain(*silence).chain(fixed).map(String::as_str).collect();
     if !lines.is_empty() {
         let _ = writeln!(text, "    <system-out>{}</system-out>", escaped(&printable(&lines.join("\n"), MESSAGE_MAX)));
     }

@@ -1,4 +1,4 @@
-//! The results as Markdown: a table, the failures with the new ones first, the warnings, and the worth of the silence.
+//! The results as Markdown: a table, the failures with the new ones first, the incidents, the warnings, and the worth of the silence.
 
 use std::fmt::Write;
 
@@ -34,7 +34,8 @@ impl Results {
         let simulations = self.simulations();
         let mut parts = vec![String::from("| simulation | seeds | result |\n|---|--:|---|\n")];
         parts.extend(simulations.iter().map(|it| format!("| {} | {} | {} |\n", plain(it.name), it.seeds, result(it))));
-        let messages: usize = simulations.iter().map(|it| it.failures.len() + it.fixed.len()).sum();
+        let messages: usize =
+            simulations.iter().map(|it| it.failures.len() + it.incidents.len() + it.fixed.len()).sum();
         let message_max = (MESSAGES_MAX / messages.max(1)).clamp(LINE_MAX, MESSAGE_MAX);
         let section = |scenario: &str, signature: &str, age: &str, message: &str, replay: &str| {
             let (message, replay) = (indented(&printable(message, message_max)), console(replay));
@@ -44,7 +45,10 @@ impl Results {
         let mut failures: Vec<_> = failures.collect();
         sort_by_key(&mut failures, |(_, failure)| !failure.is_new());
         for (name, failure) in failures {
-            parts.push(section(name, &failure.signature, &failure.age(), &failure.message, &failure.replay));
+            parts.push(section(name, &failure.signature, &failure.age(), &failure.text(), &failure.replay));
+        }
+        for (name, it) in simulations.iter().flat_map(|it| it.incidents.iter().map(|incident| (it.name, incident))) {
+            parts.push(section(name, "incident", &it.heading(), &it.text(), it.replay.as_deref().unwrap_or_default()));
         }
         for (name, fixed) in simulations.iter().flat_map(|it| it.fixed.iter().map(|fixed| (it.name, fixed))) {
             parts.push(section(name, &fixed.signature, "fixed", &fixed.message, &fixed.replay));
@@ -70,7 +74,7 @@ impl Results {
     }
 }
 
-fn result(Simulation { failures, problems, fixed, untested, .. }: &Simulation<'_>) -> String {
+fn result(Simulation { failures, problems, incidents, fixed, untested, .. }: &Simulation<'_>) -> String {
     let new = failures.iter().filter(|failure| failure.is_new()).count();
     let mut parts: Vec<String> = Vec::new();
     parts.extend((!failures.is_empty()).then(|| format!("{} failed, {new} new", failures.len())));
@@ -80,6 +84,8 @@ fn result(Simulation { failures, problems, fixed, untested, .. }: &Simulation<'_
         Some(untested) => parts.push(untested.clone()),
         None => parts.extend(parts.is_empty().then(|| "passed".to_owned())),
     }
+    let plural = if incidents.len() == 1 { "" } else { "s" };
+    parts.extend((!incidents.is_empty()).then(|| format!("{} incident{plural}", incidents.len())));
     parts.extend((!fixed.is_empty()).then(|| format!("{} fixed", fixed.len())));
     plain(&parts.join("; "))
 }

@@ -1,5 +1,6 @@
 //! The results of a campaign, read from its JSON. `cargo squall` adds up those of all tests. They can be written as a summary, as JUnit XML and as Markdown.
 
+mod findings;
 mod junit;
 mod markdown;
 mod summary;
@@ -11,6 +12,7 @@ use std::path::Path;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+use self::findings::Incident;
 use super::Exit;
 use crate::environment::file;
 use crate::inert::{inert, inert_json};
@@ -54,6 +56,8 @@ struct Scenario {
     #[serde(skip_serializing_if = "Option::is_none")]
     median_seed: Option<MedianSeed>,
     failures: Vec<Failure>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    incidents: Vec<Incident>,
     #[serde(default)]
     fixed: Vec<Fixed>,
     #[serde(default)]
@@ -152,6 +156,7 @@ struct Simulation<'a> {
     wall_ms: u64,
     failures: Vec<&'a Failure>,
     problems: Vec<&'a Problem>,
+    incidents: &'a [Incident],
     fixed: &'a [Fixed],
     silence: &'a [String],
     /// One line for each warning.
@@ -254,6 +259,7 @@ impl Results {
                 wall_ms,
                 failures,
                 problems: Vec::new(),
+                incidents: &scenario.incidents,
                 fixed,
                 // Seeds that tested nothing give no bound on the rate of failures.
                 silence: if untested.is_some() { &[] } else { &silence.lines },

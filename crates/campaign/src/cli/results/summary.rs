@@ -1,4 +1,4 @@
-//! The results on one screen: a row for each scenario, their total, the medians, the choices, the warnings, and the verdict.
+//! The results on one screen: a row for each scenario, their total, the medians, the choices, the warnings, the incidents, and the verdict.
 
 use std::borrow::Cow;
 use std::fmt::Write;
@@ -9,6 +9,7 @@ use serde_json::{Map, Value};
 use super::super::Exit;
 use super::{Failure, Results, Scenario};
 use crate::inert::inert;
+use crate::logs::plain;
 use crate::quantity::{Quantity, Span};
 use crate::report::choices::{ABSENT_CALLS, CHOICES, REACHED_LIMITS, list_choices};
 
@@ -66,8 +67,10 @@ impl Results {
         }
         let known = self.scenarios.iter().flat_map(|scenario| &scenario.failures).filter(|it| it.known).count();
         let mut groups = self.groups();
-        fold(&mut groups, LINES_MAX.saturating_sub(text.lines().count() + known + 1));
+        let incidents: Vec<String> = self.scenarios.iter().flat_map(Scenario::incident_lines).collect();
+        fold(&mut groups, LINES_MAX.saturating_sub(text.lines().count() + incidents.len() + known + 1));
         groups.iter().for_each(|group| group.write(&mut text, self.scenarios.len()));
+        incidents.iter().for_each(|line| _ = writeln!(text, "{}", plain(line)));
         inert(&(text + &self.verdict(known)))
     }
 
@@ -110,6 +113,9 @@ impl Results {
         };
         if known > 0 {
             let _ = write!(text, ", with {known} known {}", if known == 1 { "failure" } else { "failures" });
+        }
+        if let count @ 1.. = self.scenarios.iter().map(|scenario| scenario.incidents.len()).sum::<usize>() {
+            let _ = write!(text, ", with {count} {}", if count == 1 { "incident" } else { "incidents" });
         }
         let untested = self.scenarios.iter().filter_map(|it| Some(format!("{} {}", it.name, it.untested()?)));
         let untested: Vec<String> = untested.collect();

@@ -43,7 +43,7 @@ pub fn write_address(address: &[u8], out: Pointer, len: Pointer) -> Result<(), E
 /// Checks the arguments of `socket`. Returns the kind, and the flags that were part of it.
 fn check_kind(domain: c_int, kind: c_int, protocol: c_int) -> Result<(c_int, c_int), Error> {
     let (flags, kind) = (check_flags(kind & !0xf, O_CLOEXEC | O_NONBLOCK)?, kind & 0xf);
-    let lacks = |error| Err(lack(&format!("socket_{domain}_{kind}_{protocol}"), error));
+    let lacks = |error| Err(lack(&socket_name(domain, kind, protocol), error));
     let kind = match (domain, kind, protocol) {
         (..=-1 | 46.., ..) => return Err(EAFNOSUPPORT),
         (_, 11.., _) | (AF_INET | AF_INET6, _, ..=-1 | 263..) => return Err(EINVAL),
@@ -62,6 +62,22 @@ fn check_kind(domain: c_int, kind: c_int, protocol: c_int) -> Result<(c_int, c_i
         _ => return lacks(EAFNOSUPPORT),
     };
     Ok((kind, flags))
+}
+
+/// Names a kind of socket for a report.
+fn socket_name(domain: c_int, kind: c_int, protocol: c_int) -> String {
+    let name = match (domain, protocol) {
+        (AF_INET | AF_INET6, libc::IPPROTO_MPTCP) => "Multipath TCP",
+        (AF_INET | AF_INET6, libc::IPPROTO_SCTP) => "SCTP",
+        (AF_INET | AF_INET6, libc::IPPROTO_ICMP | libc::IPPROTO_ICMPV6) => "ICMP",
+        (AF_INET | AF_INET6, _) => return format!("IP sockets of type {kind} and protocol {protocol}"),
+        (libc::AF_NETLINK, libc::NETLINK_AUDIT) => "netlink audit",
+        (libc::AF_NETLINK, _) => return format!("netlink sockets of protocol {protocol}"),
+        (libc::AF_ALG, _) => "AF_ALG",
+        (libc::AF_VSOCK, _) => "AF_VSOCK",
+        _ => return format!("sockets of address family {domain}"),
+    };
+    format!("{name} sockets")
 }
 
 pub fn open(domain: c_int, kind: c_int, protocol: c_int) -> Result<c_int, Error> {

@@ -80,8 +80,8 @@ pub fn heritage() -> &'static Heritage {
 const DESCRIBED_LEN_MAX: usize = 1 << 20;
 
 /// Returns what a node would find at the path of an [`Access::Read`](crate::inputs::Access::Read), or none for a missing file.
-/// A listing is its sorted names, with slashes between them.
-pub fn describe_real(path: &str, folders: &[String]) -> Option<Vec<u8>> {
+/// A listing is its sorted names, with slashes between them. A checkout changes the modification time of each file, so that is optional.
+pub fn describe_real(path: &str, folders: &[String], has_time: bool) -> Option<Vec<u8>> {
     let real = RealView::new(&Host, RealSettings { folders: folders.to_vec(), ..RealSettings::default() });
     let root = File { attributes: Attributes::root(), entries: Vec::new(), len: 0, pages: Vec::new() };
     let empty_disk = |real| Files::mount(Mount { files: vec![root], ..Mount::default() }, real);
@@ -89,11 +89,11 @@ pub fn describe_real(path: &str, folders: &[String]) -> Option<Vec<u8>> {
         "/etc/passwd" => accounts::users(&empty_disk(real)).into(),
         "/etc/group" => accounts::groups(&empty_disk(real)).into(),
         _ if path.ends_with('/') => Vec::from_iter(BTreeSet::from_iter(real.list(path))).join("/").into(),
-        _ => describe_file(path, &real.status(path)?, &real),
+        _ => describe_file(path, &real.status(path)?, &real, has_time),
     })
 }
 
-fn describe_file(path: &str, status: &stat64, real: &RealView) -> Vec<u8> {
+fn describe_file(path: &str, status: &stat64, real: &RealView, has_time: bool) -> Vec<u8> {
     match status.st_mode & S_IFMT {
         S_IFDIR => b"folder".into(),
         S_IFLNK => format!("link {}", real.read_link(path).unwrap_or_default()).into(),
@@ -102,7 +102,8 @@ fn describe_file(path: &str, status: &stat64, real: &RealView) -> Vec<u8> {
             let len = real.open(path).and_then(|file| file.read_at(0, &mut start)).unwrap_or(0);
             let [user, group] = [status.st_uid, status.st_gid].map(|id| if SYSTEM_IDS.contains(&id) { id } else { 0 });
             // Archives and images keep only whole seconds.
-            let head = format!("{} {user} {group} {} {} ", status.st_mode, status.st_size, status.st_mtime);
+            let time = if has_time { status.st_mtime } else { 0 };
+            let head = format!("{} {user} {group} {} {time} ", status.st_mode, status.st_size);
             [head.as_bytes(), &start[..len]].concat()
         }
     }

@@ -192,15 +192,16 @@ impl Kernel {
     /// Tells the engine that the running child is about to end. Its parent may never say so.
     pub fn tell_of(&mut self, death: Death) {
         let (id, is_of_server) = (self.process.ties.id, self.process.job.is_none());
+        let name = self.process.threads.alive.values().next().map(Thread::comm).unwrap_or_default();
+        let name = String::from_utf8_lossy(&name).trim_end_matches('\0').to_owned();
         let signal = match death {
-            Death::Exited(code) if is_of_server && self.process.has_executed => {
-                return self.output(Output::Child(Child::Exited { id, code }));
+            Death::Exited(code) if is_of_server => {
+                let lasted_ns = self.machine.base.now().saturating_sub(self.process.started_ns);
+                return self.output(Output::Child(Child::Exited { id, name, lasted_ns, code }));
             }
             Death::Exited(_) => return,
             Death::Killed(signal) => signal,
         };
-        let name = self.process.threads.alive.values().next().map(Thread::comm).unwrap_or_default();
-        let name = String::from_utf8_lossy(&name).trim_end_matches('\0').to_owned();
         let is_routine = matches!(signal, libc::SIGHUP | libc::SIGINT | libc::SIGPIPE | libc::SIGTERM);
         // The engine kills jobs itself, and hears of the end of their first process.
         let is_known = !is_of_server && (signal == libc::SIGKILL || self.process.ties.parent == 0);

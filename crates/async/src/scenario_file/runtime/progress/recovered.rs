@@ -111,8 +111,8 @@ impl Liveness<Vocabulary> for Recovered {
 
     fn missing(&self) -> String {
         let progress = self.progress.lock();
-        if let Some(node) = progress.startup.unrecovered(progress.healed()) {
-            return progress.startup.missing(node);
+        if let Some(shortfall) = progress.startup.shortfall(progress.healed()) {
+            return shortfall;
         }
         // Those that wait or rest depend on the others.
         let is_busy = |stage| [Stage::SettingUp, Stage::Preparing, Stage::Working, Stage::Checking].contains(&stage);

@@ -1,0 +1,271 @@
+//! The errors in the output of a server: lines with the level error or above, and tracebacks.
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | the reader, which puts the lines of one error together |
+//! | `level` | the level of a line |
+//! | `traceback` | the frames and exceptions of each language |
+//! | `outage` | the errors that only tell of a fault |
+
+mod level;
+mod outage;
+mod traceback;
+
+use std::time::Duration;
+
+use os::message::Stream;
+use sim::{Time, content_hash};
+
+use self::level::{Level, json_message, level};
+use self::outage::is_outage;
+use self::traceback::{Frame, PYTHON_START, continues_chain, frame, is_exception, thread_death};
+
+/// The lines of one error come without a longer pause.
+const PAUSE_MAX: Duration = Duration::from_millis(100);
+
+/// The most that is read of a line, and the most that is quoted.
+const READ_BYTES_MAX: usize = 4_096;
+const QUOTED_BYTES_MAX: usize = 200;
+
+/// The words of a message that tell it from others. Data tends to come later.
+const KEY_WORDS_MAX: usize = 12;
+
+/// The outermost frames tell which part of a program has failed. The inner ones are mostly those of a client library.
+const OUTER_FRAMES_MAX: usize = 3;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
+pub(crate) enum Severity {
+    #[default]
+    Error,
+    Fatal,
+    /// It has ended a thread.
+    Uncaught,
+}
+
+/// One error, from one line or from many.
+#[derive(Clone, Default, Debug)]
+pub(crate) struct Logged {
+    pub(crate) severity: Severity,
+    /// Its first line, as the program has printed it.
+    pub(crate) line: String,
+    /// The message of that line, unless it only announces a traceback.
+    message: Option<String>,
+    pub(crate) exception: Option<String>,
+    /// The outermost one comes first.
+    frames: Vec<String>,
+    innermost: Option<String>,
+}
+
+/// What a line has done to [`Reader::last`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Heard {
+    Nothing,
+    Begins,
+    Continues,
+}
+
+/// What the next line of an error can be.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Part {
+    /// An exception, a frame, or the start of a traceback.
+    Any,
+    /// Python has the exception after its frames.
+    Traceback,
+    /// Rust has the message in a line of its own. So has Python if a logger takes each write for a line.
+    Message,
+    /// The frames of the cause of an exception in Java.
+    Cause,
+}
+
+/// Reads the lines of one boot. It keeps a bounded part of each error.
+#[derive(Default)]
+pub(crate) struct Reader {
+    pub(crate) last: Logged,
+    /// Unless that error has ended: its stream, the time of its last line, and what comes next.
+    open: Option<(Stream, Time, Part)>,
+    /// What a logger has put before its first line. Celery puts the like before each line that a library prints.
+    prefix: String,
+}
+
+impl Reader {
+    pub(crate) fn hear(&mut self, stream: Stream, line: &str, now: Time) -> Heard {
+        let mut line = &line[..line.floor_char_boundary(READ_BYTES_MAX)];
+        let without_colours;
+        if line.contains('\x1b') {
+            without_colours = campaign::plain(line);
+            line = &without_colours;
+        }
+        self.open.take_if(|(_, last, _)| now - *last > PAUSE_MAX);
+        if let Some((_, _, part)) = self.open.filter(|(own, ..)| *own == stream) {
+            let line = self.without_prefix(line);
+            if let Some((part, heard)) = self.go_on(line, part) {
+                self.open = Some((stream, now, part));
+                return heard;
+            }
+            // Another thread, or the source of a frame that a logger has torn from its indentation.
+            self.open.take_if(|_| part != Part::Traceback || level(line).is_some());
+        }
+        let Some((logged, part, prefix)) = begin(line) else { return Heard::Nothing };
+        (self.last, self.open, self.prefix) = (logged, Some((stream, now, part)), prefix.to_owned());
+        Heard::Begins
+    }
+
+    /// Only the time in a prefix changes, and its length stays.
+    fn without_prefix<'a>(&self, line: &'a str) -> &'a str {
+        let end = self.prefix.trim_start_matches(|it: char| !it.is_ascii_alphabetic());
+        let parts =
+            line.split_at_checked(self.prefix.len()).filter(|(start, _)| !end.is_empty() && start.ends_with(end));
+        parts.map_or(line, |(_, rest)| rest)
+    }
+
+    /// Takes a line if it belongs to the open error.
+    fn go_on(&mut self, line: &str, part: Part) -> Option<(Part, Heard)> {
+        let last = &mut self.last;
+        if line.trim().is_empty() || continues_chain(line) {
+            return Some((part, Heard::Nothing));
+        }
+        if line.trim() == ":" {
+            let is_bare = last.exception.as_ref().is_some_and(|name| !name.contains(':'));
+            return Some((if is_bare { Part::Message } else { part }, Heard::Nothing));
+        }
+        let next = match part {
+            Part::Message => {
+                last.exception =
+                    Some(quoted(&last.exception.as_ref().map_or(line.into(), |it| format!("{it}: {line}"))));
+                Part::Any
+            }
+            _ if line.starts_with(PYTHON_START) => {
+                (last.frames, last.innermost) = (Vec::new(), None);
+                return Some((Part::Traceback, Heard::Nothing));
+            }
+            _ if line.starts_with([' ', '\t']) => {
+                let Some(frame) = frame(line).filter(|_| part != Part::Cause) else {
+                    return Some((part, Heard::Nothing));
+                };
+                last.add(&frame);
+                part
+            }
+            _ if let Some(cause) = line.strip_prefix("Caused by: ") => {
+                let first =
+                    last.exception.as_deref().and_then(|it| it.split(", caused by ").next()).unwrap_or_default();
+                last.exception = Some(format!("{first}, caused by {}", quoted(cause)));
+                Part::Cause
+            }
+            Part::Traceback | Part::Any
+                if is_exception(line, part == Part::Traceback)
+                    && (part == Part::Traceback || last.exception.is_none()) =>
+            {
+                last.exception = Some(quoted(line));
+                Part::Any
+            }
+            // The name of the thread, if a logger takes each write for a line.
+            Part::Any if last.message.is_none() && last.exception.is_none() && level(line).is_none() => {
+                return Some((part, Heard::Nothing));
+            }
+            _ => return None,
+        };
+        Some((next, Heard::Continues))
+    }
+}
+
+/// Returns the error that a line begins, what comes next, and the prefix of its logger.
+fn begin(line: &str) -> Option<(Logged, Part, &str)> {
+    let logged = |severity| Logged { severity, line: line.to_owned(), ..Logged::default() };
+    if let Some(at) = thread_death(line) {
+        let (logged, words) = (logged(Severity::Uncaught), &line[at..]);
+        return Some(match words.strip_prefix("Exception in thread \"").and_then(|rest| rest.split_once("\" ")) {
+            Some((_, exception)) => (Logged { exception: Some(quoted(exception)), ..logged }, Part::Any, ""),
+            None if let Some((_, place)) = words.split_once(" panicked at ") => {
+                let part = if place.ends_with(':') { Part::Message } else { Part::Any };
+                (
+                    Logged {
+                        exception: Some(format!("panicked at {}", quoted(place.trim_end_matches(':')))),
+                        ..logged
+                    },
+                    part,
+                    "",
+                )
+            }
+            None if words.contains("in thread ") || words.starts_with("Task exception") => {
+                (logged, Part::Any, &line[..at])
+            }
+            None => (Logged { exception: Some(quoted(words.trim())), ..logged }, Part::Any, ""),
+        });
+    }
+    if let Some(prefix) = line.strip_suffix(PYTHON_START) {
+        return Some((logged(Severity::Error), Part::Traceback, prefix));
+    }
+    if is_exception(line, false) {
+        return Some((Logged { exception: Some(quoted(line)), ..logged(Severity::Error) }, Part::Any, ""));
+    }
+    let (level, at) = level(line).filter(|(level, _)| *level > Level::Low)?;
+    let message = json_message(line).unwrap_or_else(|| line[at..].trim().to_owned());
+    let severity = if level == Level::Fatal { Severity::Fatal } else { Severity::Error };
+    Some((Logged { message: Some(quoted(&message)), ..logged(severity) }, Part::Any, ""))
+}
+
+pub(crate) fn quoted(text: &str) -> String {
+    let end = text.floor_char_boundary(QUOTED_BYTES_MAX);
+    format!("{}{}", &text[..end], if end < text.len() { "…" } else { "" })
+}
+
+impl Logged {
+    /// Stands for the last line of a program that has exited without an error.
+    pub(crate) fn of_line(line: &str) -> Logged {
+        Logged { message: Some(quoted(line)), ..Logged::default() }
+    }
+
+    fn add(&mut self, frame: &Frame<'_>) {
+        match *frame {
+            Frame::Inner(function) if self.frames.len() < OUTER_FRAMES_MAX => self.frames.push(quoted(function)),
+            Frame::Inner(function) => self.innermost = Some(quoted(function)),
+            Frame::Outer(function) => {
+                self.frames.insert(0, quoted(function));
+                let inner = self.frames.drain(self.frames.len().min(OUTER_FRAMES_MAX)..).next();
+                self.innermost = self.innermost.take().or(inner);
+            }
+        }
+    }
+
+    /// A message such as `could not restore a job` is damage, even if its exception is a lost connection.
+    pub(crate) fn is_outage(&self) -> bool {
+        self.message.as_ref().or(self.exception.as_ref()).is_some_and(|text| is_outage(text))
+    }
+
+    /// Returns what its repetitions have in common. One lost connection has many wordings, so its frames stand for it.
+    pub(crate) fn key(&self) -> u64 {
+        let texts =
+            self.message.iter().chain(&self.exception).filter(|text| self.frames.is_empty() || !is_outage(text));
+        content_hash(&(Vec::from_iter(texts.map(|text| key_words(text))), &self.frames))
+    }
+
+    /// For example `"KeyError: 7" in serve > apply`.
+    pub(crate) fn describe(&self) -> String {
+        let texts = Vec::from_iter(self.message.iter().chain(&self.exception).map(|text| format!("\"{text}\"")));
+        let mut text =
+            if texts.is_empty() { format!("\"{}\"", quoted(self.line.trim())) } else { texts.join(" with ") };
+        if !self.frames.is_empty() {
+            text += &format!(" in {}", self.frames.join(" > "));
+        }
+        text + &self.innermost.as_ref().map(|function| format!(" > … > {function}")).unwrap_or_default()
+    }
+}
+
+/// Returns the first words of a message without its data: numbers, ids, texts in single quotes, and all from a brace on.
+fn key_words(text: &str) -> String {
+    let (mut bare, mut is_quoted) = (String::new(), false);
+    for letter in text.split('{').next().filter(|start| !start.is_empty()).unwrap_or(text).chars() {
+        match letter {
+            // An apostrophe follows a letter.
+            '\'' if is_quoted || !bare.ends_with(char::is_alphanumeric) || bare.ends_with(" b") => {
+                is_quoted = !is_quoted
+            }
+            _ if is_quoted => {}
+            _ => bare.push(letter),
+        }
+    }
+    Vec::from_iter(campaign::line_template(&bare).split(' ').take(KEY_WORDS_MAX)).join(" ")
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,216 @@
+//! Watches a server for errors and exits, and tells the campaign which of them are incidents.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use campaign::internal::{ErrorLog, INCIDENT_FAILURE, IncidentKind, IncidentRules, ServerError};
+use os::message::{Child, Exit, Stream, is_crash_signal, signal_text};
+use sim::internal::knobs::INCIDENT;
+use sim::{Checks, Io, RunContext, Time, content_hash};
+
+use crate::diagnostics::errors::{Heard, Logged, Reader, Severity, quoted};
+use crate::diagnostics::streams::Streams;
+use crate::vocabulary::Vocabulary;
+
+/// A program can take this long from an error to its exit.
+const SHUTDOWN_MAX: Duration = Duration::from_secs(5);
+
+/// A shorter child is a command such as `grep`, whose exit code is its answer.
+const WORKER_MIN: Duration = Duration::from_secs(1);
+
+/// Empties the log for each attempt at a run. A scenario that runs without a campaign gets one.
+#[derive(Clone, Copy)]
+pub(crate) struct FreshErrors;
+
+impl Checks<Vocabulary> for FreshErrors {
+    fn share_state(&self, context: &mut RunContext) {
+        match context.get::<ErrorLog>() {
+            Some(log) => _ = log.take(),
+            None => context.insert(Arc::<ErrorLog>::default()),
+        }
+    }
+}
+
+/// The state of a server when something happens to it.
+#[derive(Clone, Copy)]
+pub(super) struct Circumstances {
+    pub(super) is_ready: bool,
+    pub(super) has_disk_excuse: bool,
+}
+
+/// The watch over one boot.
+pub(super) struct ErrorWatch {
+    log: Arc<ErrorLog>,
+    service: String,
+    host: String,
+    streams: Streams,
+    reader: Reader,
+    /// The last line, unless it belongs to an error, and its time.
+    last_line: (String, Time),
+    /// The error that would explain an exit now, and its entry in the log.
+    recent: Option<(Logged, ServerError)>,
+    /// Whether a fault has asked the server to stop, or has killed one of its processes.
+    is_signalled: bool,
+    /// The key of the incident at which this case ends, and that incident once it has come.
+    awaited: Option<u64>,
+    due: Option<ServerError>,
+}
+
+impl ErrorWatch {
+    pub(super) fn new(service: String, host: String, io: &Io<'_, Vocabulary>) -> Option<ErrorWatch> {
+        let log = io.context().get::<ErrorLog>()?;
+        log.lock().watch(io.id(), &service);
+        Some(ErrorWatch {
+            log,
+            service,
+            host,
+            streams: Streams::default(),
+            reader: Reader::default(),
+            last_line: Default::default(),
+            recent: None,
+            is_signalled: false,
+            awaited: io.find_knob(INCIDENT),
+            due: None,
+        })
+    }
+
+    pub(super) fn on_signal(&mut self) {
+        self.is_signalled = true;
+    }
+
+    pub(super) fn hear(&mut self, stream: Stream, text: &[u8], io: &Io<'_, Vocabulary>) {
+        let mut streams = std::mem::take(&mut self.streams);
+        streams.split(stream, text, |line| self.on_line(stream, line, io));
+        self.streams = streams;
+    }
+
+    fn on_line(&mut self, stream: Stream, line: &str, io: &Io<'_, Vocabulary>) {
+        let heard = self.reader.hear(stream, line, io.run_time());
+        if heard == Heard::Nothing {
+            if !line.trim().is_empty() {
+                line[..line.floor_char_boundary(1_000)].clone_into(&mut self.last_line.0);
+                self.last_line.1 = io.run_time();
+            }
+            return;
+        }
+        let logged = &self.reader.last;
+        let (is_outage, described) = (self.is_signalled || logged.is_outage(), logged.describe());
+        // A thread stays dead after the outage that has killed it.
+        let (incident, sentence) = match logged.severity {
+            Severity::Error => (None, format!("logged {described}")),
+            Severity::Fatal if is_outage => (Some(IncidentKind::Outage), format!("logged {described}")),
+            Severity::Fatal => (Some(IncidentKind::Fatal), format!("logged {described}")),
+            Severity::Uncaught => {
+                let kind = if self.is_signalled { IncidentKind::Outage } else { IncidentKind::Thread };
+                (Some(kind), format!("lost a thread to the uncaught error {described}"))
+            }
+        };
+        let error = ServerError { incident, is_outage, ..self.entry("", Some(logged), sentence, io) };
+        // A program that gives up logs further errors on its way out.
+        let is_graver = |(recent, entry): &(Logged, ServerError)| {
+            recent.severity > logged.severity && io.run_time() - entry.time <= SHUTDOWN_MAX
+        };
+        if !self.recent.as_ref().is_some_and(is_graver) {
+            self.recent = Some((logged.clone(), error.clone()));
+        }
+        self.look_for_awaited(&error);
+        if heard == Heard::Begins { self.log.lock().add(error) } else { self.log.lock().amend(error) }
+    }
+
+    /// Takes the exit of the first process. It `is_accepted` if the scenario restarts the server after it.
+    pub(super) fn on_exit(&mut self, exit: &Exit, is_accepted: bool, at: Circumstances, io: &Io<'_, Vocabulary>) {
+        let mut streams = std::mem::take(&mut self.streams);
+        streams.flush(|stream, line| self.on_line(stream, line, io));
+        if self.is_signalled && (is_accepted || exit.is_clean()) {
+            return;
+        }
+        let ending = match exit.reason.starts_with("called exit(") {
+            true => format!("exited by itself with code {}", exit.code),
+            false => format!("ended by itself ({})", quoted(&exit.reason)),
+        };
+        let kind =
+            if at.has_disk_excuse { Some(IncidentKind::Outage) } else { is_accepted.then_some(IncidentKind::Exit) };
+        self.add_exit(&ending, kind.filter(|_| at.is_ready), false, io);
+    }
+
+    /// Takes the death of the first process. Only a fault excuses it.
+    pub(super) fn on_killed(&mut self, signal: i32, io: &Io<'_, Vocabulary>) {
+        self.add_exit(&format!("was killed by {}", signal_text(signal)), None, false, io);
+    }
+
+    pub(super) fn on_child(&mut self, child: &Child, at: Circumstances, io: &Io<'_, Vocabulary>) {
+        let ending = match child {
+            _ if self.is_signalled || !at.is_ready => return,
+            Child::Exited { name, lasted_ns, code, .. } => {
+                let lasted = Duration::from_nanos(*lasted_ns);
+                // A child for one connection or one job ends with 0. A worker is as old as its server.
+                let is_worker = io.now().as_duration().saturating_sub(lasted) < WORKER_MIN;
+                if lasted < WORKER_MIN || (*code == 0 && (!is_worker || self.recent_error(io).is_none())) {
+                    return;
+                }
+                format!("lost its child {name:?}, which exited by itself with code {code}")
+            }
+            Child::Killed { name, signal, .. } if is_crash_signal(*signal) => {
+                format!("lost its child {name:?} to {}", signal_text(*signal))
+            }
+            Child::Started { .. } | Child::Killed { .. } => return,
+        };
+        // PostgreSQL ends a process with each connection that it loses.
+        let is_outage = |(logged, entry): &(Logged, ServerError)| logged.severity == Severity::Fatal && entry.is_outage;
+        let is_outage = at.has_disk_excuse || self.recent_error(io).is_some_and(is_outage);
+        self.add_exit(&ending, Some(if is_outage { IncidentKind::Outage } else { IncidentKind::Child }), true, io);
+    }
+
+    fn recent_error(&self, io: &Io<'_, Vocabulary>) -> Option<&(Logged, ServerError)> {
+        self.recent.as_ref().filter(|(_, entry)| io.run_time() - entry.time <= SHUTDOWN_MAX)
+    }
+
+    fn add_exit(&mut self, ending: &str, incident: Option<IncidentKind>, is_of_child: bool, io: &Io<'_, Vocabulary>) {
+        let (logged, quoted) = self.recent_error(io).cloned().unzip();
+        let after = if logged.is_some() { "error" } else { "line" };
+        // An earlier line is as likely to be that of any request.
+        let (line, time) = &self.last_line;
+        let logged = logged.or_else(|| (*time == io.run_time() && !line.is_empty()).then(|| Logged::of_line(line)));
+        let sentence =
+            logged.as_ref().map_or(ending.into(), |it| format!("{ending}, after the {after} {}", it.describe()));
+        let is_outage = incident == Some(IncidentKind::Outage) || logged.as_ref().is_some_and(Logged::is_outage);
+        let exit = ServerError { incident, is_outage, ..self.entry(ending, logged.as_ref(), sentence, io) };
+        self.look_for_awaited(&exit);
+        self.log.lock().add_exit(exit, quoted.as_ref(), is_of_child);
+    }
+
+    fn entry(&self, ending: &str, logged: Option<&Logged>, sentence: String, io: &Io<'_, Vocabulary>) -> ServerError {
+        // An exit code is no data, so it stays in the key.
+        let ending = if ending.contains('(') { campaign::line_template(ending) } else { ending.to_owned() };
+        let hash = content_hash(&(&self.service, ending, logged.map(|it| (it.severity as u8, it.key()))));
+        let lines = logged.into_iter().flat_map(|it| [Some(&it.line), it.exception.as_ref()]).flatten();
+        ServerError {
+            incident: None,
+            key: (hash >> 32).max(1),
+            node: io.id(),
+            host: self.host.clone(),
+            time: io.run_time(),
+            sentence,
+            lines: lines.cloned().collect(),
+            is_outage: false,
+        }
+    }
+
+    fn look_for_awaited(&mut self, error: &ServerError) {
+        if self.awaited == Some(error.key) && error.incident.is_some() {
+            self.due = Some(error.clone());
+        }
+    }
+
+    pub(super) fn is_due(&self) -> bool {
+        self.due.is_some()
+    }
+
+    /// Ends the run at the incident that [is due](Self::is_due).
+    pub(super) fn fail(&mut self, io: &Io<'_, Vocabulary>) -> ! {
+        let ServerError { incident, sentence, .. } = self.due.take().expect("an incident is due");
+        let kind = incident.expect("only an incident is awaited");
+        let fails = io.context().get::<IncidentRules>().is_some_and(|rules| rules.fail_on.contains(&kind));
+        sim::internal::fail_with(if fails { INCIDENT_FAILURE } else { kind.signature() }, kind.name().into(), sentence)
+    }
+}

@@ -1,0 +1,72 @@
+//! The cause of a failure and the incidents of a scenario, as each form of the results shows them.
+
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+
+use super::{Failure, Scenario};
+
+/// A longer plan has mostly faults that do not matter.
+const ITEMS_MAX: usize = 10;
+
+/// Damage that a system has survived.
+#[derive(Serialize, Deserialize)]
+pub(super) struct Incident {
+    kind: String,
+    message: String,
+    runs: u64,
+    /// `new`, or `known` if the last campaign has listed it.
+    state: String,
+    plan: Vec<String>,
+    pub(super) replay: Option<String>,
+    #[serde(flatten)]
+    rest: Map<String, Value>,
+}
+
+impl Incident {
+    /// For example `exit, in 3 runs`.
+    pub(super) fn heading(&self) -> String {
+        let age = if self.state == "known" { ", as in the last campaign" } else { "" };
+        format!("{}, in {} run{}{age}", self.kind, self.runs, if self.runs == 1 { "" } else { "s" })
+    }
+
+    /// Returns its message and its plan.
+    pub(super) fn text(&self) -> String {
+        format!("{}{}", self.message, plan_line(&self.plan))
+    }
+}
+
+impl Failure {
+    /// Returns its explanation, the lines with its cause, and its plan. A failure of a release has only the first.
+    pub(super) fn text(&self) -> String {
+        let lines = |name: &str| {
+            let all = self.rest.get(name).and_then(Value::as_array).into_iter().flatten();
+            Vec::from_iter(all.filter_map(Value::as_str).map(str::to_owned))
+        };
+        let cause: String = lines("cause").iter().map(|line| format!("\n{line}")).collect();
+        format!("{}{cause}{}", self.message, plan_line(&lines("plan")))
+    }
+}
+
+impl Scenario {
+    /// Returns the lines about its incidents, for a terminal.
+    pub(super) fn incident_lines(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        for incident @ Incident { message, replay, .. } in &self.incidents {
+            lines.push(format!("incident in {} ({}): {message}", self.name, incident.heading()));
+            lines.extend(replay.iter().map(|replay| format!("  to see it: {replay}")));
+        }
+        if let more @ 1.. = self.rest.get("more_incidents").and_then(Value::as_u64).unwrap_or_default() {
+            lines.push(format!("{}: {more} less serious incidents are not listed; `known` can silence one", self.name));
+        }
+        lines
+    }
+}
+
+fn plan_line(items: &[String]) -> String {
+    let (earlier, last) = items.split_at(items.len().saturating_sub(ITEMS_MAX));
+    match (earlier.len(), last.join(" · ")) {
+        (_, last) if last.is_empty() => String::new(),
+        (0, last) => format!("\nplan:     {last}"),
+        (count, last) => format!("\nplan:     {count} earlier faults · {last}"),
+    }
+}

@@ -1,0 +1,95 @@
+//! The incidents of a campaign, each with its simplest case.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use sim::internal::is_disturbance;
+use sim::internal::knobs::INCIDENT;
+use sim::{Case, ItemOutcome, Outcome, Time};
+
+use crate::run::StoredCase;
+use crate::run::errors::{Errors, ServerError, first_fault};
+use crate::scenario::Scenario;
+use crate::sorting::sort_by_key;
+
+/// The most incidents that a report keeps. A server can print a new error for each request.
+const KEPT_MAX: usize = 32;
+
+/// The most keys of usual errors that it keeps.
+const USUAL_MAX: usize = 1_024;
+
+/// The incidents of some runs.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Incidents {
+    /// The most serious one comes first.
+    seen: Vec<Seen>,
+    /// The keys of those that have come before the first fault of a run.
+    usual: BTreeSet<u64>,
+}
+
+/// An incident in the run with the fewest faults before it.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Seen {
+    pub(crate) error: ServerError,
+    /// The number of runs with it.
+    pub(crate) runs: u64,
+    /// Its time in the plan.
+    pub(crate) plan_time: Time,
+    /// The faults before it, in the words of a plan.
+    pub(crate) plan: Vec<String>,
+    /// Its run ends at the incident.
+    pub(crate) case: StoredCase,
+}
+
+impl Incidents {
+    pub(crate) fn of_run(scenario: &Scenario, case: &Case, outcome: &Outcome, errors: &Errors) -> Incidents {
+        if errors.all().iter().all(|error| error.incident.is_none()) {
+            return Incidents::default();
+        }
+        let seen = |error: &ServerError| {
+            let mut case = case.clone().with_learned(outcome);
+            case.knobs.insert(INCIDENT.to_owned(), error.key);
+            let before = |(item, outcome): (&sim::Item, &ItemOutcome)| match *outcome {
+                ItemOutcome::Fired(time) if time <= error.time && is_disturbance(scenario.spec(), item) => {
+                    Some((time, item.to_string()))
+                }
+                _ => None,
+            };
+            let mut plan: Vec<_> = case.plan.items.iter().zip(&outcome.items).filter_map(before).collect();
+            sort_by_key(&mut plan, |(time, _)| *time);
+            let (plan, plan_time) = (plan.into_iter().map(|(_, item)| item).collect(), outcome.plan_time(error.time));
+            Seen { error: error.clone(), runs: 1, plan_time, plan, case: case.into() }
+        };
+        let first_fault = first_fault(scenario.spec(), case, outcome);
+        let usual = errors.all().iter().filter(|error| error.incident.is_some() && error.time < first_fault);
+        let seen = errors.incidents(scenario, case, outcome).into_iter().map(seen).collect();
+        Incidents { seen, usual: usual.map(|error| error.key).collect() }
+    }
+
+    pub(crate) fn merge(&mut self, other: Incidents) {
+        self.usual.extend(other.usual.into_iter().take(USUAL_MAX.saturating_sub(self.usual.len())));
+        for new in other.seen {
+            match self.seen.iter_mut().find(|known| known.error.key == new.error.key) {
+                Some(known) if new.cost() < known.cost() => *known = Seen { runs: known.runs + new.runs, ..new },
+                Some(known) => known.runs += new.runs,
+                None => self.seen.push(new),
+            }
+        }
+        self.seen.retain(|seen| !self.usual.contains(&seen.error.key));
+        sort_by_key(&mut self.seen, |seen| (seen.error.incident, std::cmp::Reverse(seen.runs), seen.error.key));
+        self.seen.truncate(KEPT_MAX);
+    }
+
+    pub(crate) fn all(&self) -> &[Seen] {
+        &self.seen
+    }
+}
+
+impl Seen {
+    /// A fault can make an incident an outage, so the most serious form comes first. A run with random faults has more than its plan.
+    fn cost(&self) -> impl Ord + use<> {
+        let case = &self.case.case;
+        let is_lossy = case.network.rates().into_iter().any(|(_, ppm)| ppm > 0);
+        (self.error.incident, self.plan.len().max(1) + usize::from(is_lossy), self.error.time, case.seed)
+    }
+}

@@ -1,0 +1,256 @@
+//! The errors of the servers in one run. `async` hears them, and a campaign finds its incidents and the causes of its failures among them.
+//!
+//! Nothing here is an event, so no run depends on it. The exception is the case of an incident, whose run ends there.
+
+mod connections;
+mod verdict;
+
+use std::collections::BTreeMap;
+use std::mem;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use serde::{Deserialize, Serialize};
+use sim::internal::labels::{CAUSE_LABELS, RECOVERY};
+use sim::{NodeId, Outcome, Time, Violation, content_hash};
+
+pub use self::connections::OpenConnection;
+pub use self::verdict::IncidentRules;
+pub(crate) use self::verdict::{first_fault, without_faults};
+use super::cause::Cause;
+use crate::sorting::sort_by_key;
+
+/// The signature of an incident that its scenario makes a failure.
+pub const INCIDENT_FAILURE: &str = "sim::incident";
+
+/// The different errors of one kind that a run keeps. A server can print a new one for each request.
+const KEPT_MAX: usize = 16;
+
+/// A kind of damage that a system survives. The most serious one comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum IncidentKind {
+    /// A ready program has exited by itself, with an accepted code.
+    Exit,
+    /// A thread has died of an uncaught error.
+    Thread,
+    /// A child process has exited by itself, or has crashed.
+    Child,
+    /// A line has the level fatal or critical.
+    Fatal,
+    /// One of these only reports the injected fault.
+    Outage,
+}
+
+/// An error line, a traceback or an exit.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct ServerError {
+    /// None for an ordinary error, and for an exit that fails the run.
+    pub incident: Option<IncidentKind>,
+    /// The same in each run and on each node of the service. It has 32 bits, and is not 0.
+    pub key: u64,
+    /// The node.
+    pub node: NodeId,
+    /// The name of its host.
+    pub host: String,
+    /// The time of the run.
+    pub time: Time,
+    /// A sentence without its subject.
+    pub sentence: String,
+    /// The lines that it quotes, for the patterns of known failures.
+    #[serde(skip)]
+    pub lines: Vec<String>,
+    /// Whether it only tells of a fault, as a refused connection does.
+    pub is_outage: bool,
+}
+
+/// The errors of one run.
+#[derive(Clone, Default, Debug)]
+pub struct Errors {
+    /// The service of each watched node.
+    services: BTreeMap<NodeId, String>,
+    /// The first error with each key.
+    kept: Vec<ServerError>,
+    /// The last error of each node. Its traceback may not have ended.
+    open: BTreeMap<NodeId, ServerError>,
+    exits: BTreeMap<NodeId, ServerError>,
+    /// Only a run with a trace has them. The key is the node, its boot, and the number of the connection.
+    pub connections: BTreeMap<(NodeId, u32, u64), OpenConnection>,
+}
+
+/// The constant in the context of a run that receives its errors.
+#[derive(Default)]
+pub struct ErrorLog(Mutex<Errors>);
+
+impl ErrorLog {
+    /// Locks the errors.
+    pub fn lock(&self) -> MutexGuard<'_, Errors> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Takes all errors, in the order of their times.
+    pub fn take(&self) -> Errors {
+        let mut errors = mem::take(&mut *self.lock());
+        mem::take(&mut errors.open).into_values().for_each(|error| errors.keep(error));
+        sort_by_key(&mut errors.kept, |error| error.time);
+        errors
+    }
+}
+
+impl IncidentKind {
+    /// All kinds.
+    pub const ALL: [IncidentKind; 5] =
+        [IncidentKind::Exit, IncidentKind::Thread, IncidentKind::Child, IncidentKind::Fatal, IncidentKind::Outage];
+
+    /// The signature with which the case of such an incident ends, unless the scenario makes it a failure.
+    pub const fn signature(self) -> &'static str {
+        match self {
+            IncidentKind::Exit => "sim::incident::exit",
+            IncidentKind::Thread => "sim::incident::thread",
+            IncidentKind::Child => "sim::incident::child",
+            IncidentKind::Fatal => "sim::incident::fatal",
+            IncidentKind::Outage => "sim::incident::outage",
+        }
+    }
+
+    /// Its name in scenario files and reports.
+    pub fn name(self) -> &'static str {
+        &self.signature()[INCIDENT_FAILURE.len() + "::".len()..]
+    }
+}
+
+/// Whether a run with this signature has ended at an incident that is no failure.
+pub(crate) fn is_incident(signature: &str) -> bool {
+    IncidentKind::ALL.iter().any(|kind| kind.signature() == signature)
+}
+
+impl Errors {
+    /// Tells that a node of this service has booted.
+    pub fn watch(&mut self, node: NodeId, service: &str) {
+        self.services.entry(node).or_insert_with(|| service.to_owned());
+    }
+
+    /// Adds the next error of a node.
+    pub fn add(&mut self, error: ServerError) {
+        self.open.insert(error.node, error).into_iter().for_each(|earlier| self.keep(earlier));
+    }
+
+    /// Replaces the last error of a node, whose traceback has gone on.
+    pub fn amend(&mut self, error: ServerError) {
+        self.open.insert(error.node, error);
+    }
+
+    /// Adds the exit of a program or of its child. It replaces the error that it quotes, so that one crash is one incident.
+    pub fn add_exit(&mut self, exit: ServerError, quoted: Option<&ServerError>, is_of_child: bool) {
+        if !is_of_child {
+            self.exits.insert(exit.node, exit.clone());
+        }
+        self.add(exit);
+        self.kept.retain(|error| Some(error) != quoted);
+    }
+
+    fn keep(&mut self, error: ServerError) {
+        // The nodes end their errors in any order.
+        if let Some(same) = self.kept.iter_mut().find(|it| (it.key, it.incident) == (error.key, error.incident)) {
+            if error.time < same.time {
+                *same = error;
+            }
+        } else if self.kept.iter().filter(|it| it.class() == error.class()).count() < KEPT_MAX {
+            self.kept.push(error);
+        }
+    }
+
+    /// Whether the run has servers.
+    pub(crate) fn are_watched(&self) -> bool {
+        !self.services.is_empty()
+    }
+
+    pub(crate) fn all(&self) -> &[ServerError] {
+        &self.kept
+    }
+
+    /// Returns the errors that no earlier moment has shown.
+    pub(crate) fn since(&self, time: Time) -> impl DoubleEndedIterator<Item = &ServerError> + Clone {
+        let is_new = move |error: &&ServerError| self.kept.iter().all(|it| it.key != error.key || it.time >= time);
+        self.kept.iter().filter(is_new)
+    }
+
+    pub(crate) fn has(&self, key: u64) -> bool {
+        self.kept.iter().any(|error| error.key == key)
+    }
+
+    /// Returns the error that best explains a violation: the exit of the failed node, or else the last new incident or error.
+    pub(crate) fn behind(&self, violation: &Violation, first_fault: Time) -> Option<&ServerError> {
+        if let Some(exit) = self.exit_behind(violation) {
+            return Some(exit);
+        }
+        // A panic, a deadlock or a sanitizer has its cause in its identity.
+        let is_open = violation.identity.is_empty();
+        let mut new = self.since(first_fault).rev().filter(|error| is_open && error.is_telling());
+        new.clone().find(|error| error.incident.is_some()).or_else(|| new.next())
+    }
+
+    fn exit_behind(&self, violation: &Violation) -> Option<&ServerError> {
+        let exit = self.exits.get(&failed_node(violation)?)?;
+        // A node that never recovers can have exited long before.
+        let is_crash_loop = violation.node.is_none() && violation.explanation.contains("(it last called exit");
+        (exit.time == violation.time || is_crash_loop).then_some(exit)
+    }
+
+    /// Adds the labels with the cause of its violation to the outcome of this run.
+    pub(super) fn label(&self, outcome: &mut Outcome, first_fault: Time) {
+        let Some(violation) = outcome.violation().filter(|_| self.are_watched()) else { return };
+        let service = failed_node(violation).and_then(|node| self.services.get(&node)).map_or(0, content_hash);
+        let cause = Cause::new(service, self.behind(violation, first_fault).map(|error| error.key));
+        // Shrinking may remove an error that has only come with another fault. It must not turn one exit into another.
+        let others = self.since(first_fault).filter(|it| it.is_telling() && self.exit_behind(violation).is_none());
+        let bits = others.fold(cause.bit(), |bits, error| bits | Cause::new(service, Some(error.key)).bit());
+        outcome.reached.extend(CAUSE_LABELS.into_iter().zip([cause.as_number(), bits]));
+    }
+}
+
+impl ServerError {
+    /// Each class has its own room, so that a flood of errors hides no incident.
+    fn class(&self) -> (Option<IncidentKind>, bool) {
+        (self.incident, self.is_outage)
+    }
+
+    /// Whether it can tell one bug from another.
+    pub(crate) fn is_telling(&self) -> bool {
+        self.incident.map_or(!self.is_outage, |kind| kind != IncidentKind::Outage)
+    }
+}
+
+/// Returns the server that has failed by itself. The node of a checker's violation has only revealed it.
+fn failed_node(violation: &Violation) -> Option<NodeId> {
+    let named = || violation.explanation.split(' ').next()?.parse().ok();
+    let node = match violation.signature.rsplit("::").next() {
+        _ if violation.signature.starts_with("sim::") => violation.node,
+        Some(RECOVERY) => named(),
+        _ => None,
+    };
+    node.filter(|node| !node.is_client())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn flood_of_errors_is_bounded_and_hides_no_incident() {
+        let error = |key, incident| ServerError {
+            incident,
+            key,
+            node: NodeId::node(1),
+            host: String::new(),
+            time: Time::from_nanos(key),
+            sentence: String::new(),
+            lines: Vec::new(),
+            is_outage: false,
+        };
+        let log = ErrorLog::default();
+        (1..10_000).for_each(|key| log.lock().add(error(key, None)));
+        log.lock().add(error(10_000, Some(IncidentKind::Thread)));
+        let errors = log.take();
+        assert_eq!((errors.all().len(), errors.has(10_000)), (KEPT_MAX + 1, true));
+    }
+}

@@ -1,0 +1,206 @@
+//! The first lines of the report of a server's failure: the fault, what went wrong after it, and the broken promise.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use sim::internal::is_disturbance;
+use sim::internal::model::Item;
+use sim::internal::sweep::is_swept;
+use sim::{Death, Event, NodeId, NodeNames, PlanEvent, ProcessEvent, Record, Spec, Target, Time, Violation};
+
+use crate::logs::{Kind, plain};
+use crate::run::errors::{Errors, INCIDENT_FAILURE, ServerError};
+use crate::sorting::sort_by_key;
+
+const FAULTS_MAX: usize = 3;
+const ERRORS_MAX: usize = 3;
+const SENTENCE_CHARACTERS_MAX: usize = 400;
+
+/// A program gets this long to notice that its peer has rebooted.
+const PATIENCE: Duration = Duration::from_secs(1);
+
+/// Follows the records of a failing run.
+#[derive(Default)]
+pub(super) struct Opening {
+    strikes: Vec<Strike>,
+    /// The last death of each process.
+    deaths: BTreeMap<NodeId, Time>,
+    /// The crashes of each machine, and its last boot.
+    crashes: BTreeMap<NodeId, Vec<Time>>,
+    boots: BTreeMap<NodeId, Time>,
+}
+
+struct Strike {
+    time: Time,
+    event: u64,
+    item: sim::Item,
+    nodes: Vec<NodeId>,
+    /// What it has done to the first damaged file.
+    loss: Option<String>,
+}
+
+/// What else is known of the run.
+pub(super) struct Facts<'a> {
+    pub(super) violation: &'a Violation,
+    pub(super) names: &'a NodeNames,
+    pub(super) errors: &'a Errors,
+    /// The errors that need a fault, in the order of their times.
+    pub(super) unusual: Vec<&'a ServerError>,
+    /// The one that best explains the violation.
+    pub(super) behind: Option<&'a ServerError>,
+    /// The most telling line that needs a fault.
+    pub(super) line: Option<&'a Kind>,
+    /// The faults that are no strikes, such as the loss of messages.
+    pub(super) other_faults: Vec<String>,
+}
+
+/// A time, a title and a text.
+type Line = (Option<Time>, &'static str, String);
+
+impl Opening {
+    pub(super) fn observe(&mut self, spec: &Spec, record: &Record) {
+        let Record { time, event, .. } = *record;
+        match (&record.what, record.node) {
+            (Event::Plan(PlanEvent::Struck { item, nodes, withheld: None }), _) if is_disturbance(spec, item) => {
+                self.strikes.push(Strike { time, event, item: item.clone(), nodes: nodes.clone(), loss: None });
+            }
+            (Event::Note { text }, None) if is_loss(text) => {
+                let strike = self.strikes.last_mut().filter(|strike| strike.event == event);
+                strike.into_iter().for_each(|strike| _ = strike.loss.get_or_insert_with(|| text.clone()));
+            }
+            (Event::Process(ProcessEvent::Died(death)), Some(node)) => {
+                self.deaths.insert(node, time);
+                self.crashes.entry(node).or_default().extend((*death != Death::Process).then_some(time));
+            }
+            (Event::Process(ProcessEvent::Booted { .. }), Some(node)) => _ = self.boots.insert(node, time),
+            _ => {}
+        }
+    }
+
+    /// Returns the lines, in the order of their times.
+    pub(super) fn lines(&self, facts: &Facts<'_>) -> Vec<String> {
+        let mut lines = errors(facts);
+        lines.extend(self.stale_connection(facts));
+        if let Some(Kind { time, node, text, .. }) = facts.line.filter(|_| lines.is_empty()) {
+            lines.push((Some(*time), "then", format!("{node} logged \"{}\"", text.trim())));
+        }
+        let first_wrong = facts.behind.map(|error| error.time).or(lines.iter().filter_map(|line| line.0).min());
+        lines.splice(..0, self.faults(facts, first_wrong.unwrap_or(facts.violation.time)));
+        sort_by_key(&mut lines, |(time, ..)| *time);
+        let Violation { time, explanation, signature, .. } = facts.violation;
+        // The case of an incident ends with the line about it.
+        if !signature.starts_with(INCIDENT_FAILURE) {
+            lines.push((Some(*time), "failure", explanation.lines().next().unwrap_or_default().to_owned()));
+        }
+        let format = |(time, title, text): Line| {
+            let time = time.map(|time| format!("at {time}, ")).unwrap_or_default();
+            plain(&format!("{:9} {time}{}", format!("{title}:"), abridged(&with_names(&text, facts.names))))
+        };
+        lines.into_iter().map(format).collect()
+    }
+
+    /// Of many faults, those of the sweep matter, and the last ones before something went wrong.
+    fn faults(&self, facts: &Facts<'_>, first_wrong: Time) -> Vec<Line> {
+        let mut strikes: Vec<&Strike> = self.strikes.iter().rev().collect();
+        sort_by_key(&mut strikes, |strike| (!is_swept(&strike.item), strike.time > first_wrong));
+        let shown = FAULTS_MAX.max(strikes.iter().filter(|strike| is_swept(&strike.item)).count());
+        let mut others = facts.other_faults.clone();
+        others.extend((strikes.len() > shown).then(|| format!("{} faults, such as those below", strikes.len())));
+        strikes.truncate(shown);
+        sort_by_key(&mut strikes, |strike| strike.event);
+        let others = match &others[..] {
+            [] if strikes.is_empty() => Some("none".to_owned()),
+            [] => None,
+            _ => Some(others.join(" · ")),
+        };
+        let strikes = strikes.iter().map(|strike| (Some(strike.time), "fault", strike.describe()));
+        others.map(|text| (None, "faults", text)).into_iter().chain(strikes).collect()
+    }
+
+    /// A crashed machine closes no connection. Its peer learns of that only when it sends, so one that waits for data waits for ever.
+    fn stale_connection(&self, facts: &Facts<'_>) -> Option<Line> {
+        let stale = facts.errors.connections.iter().filter_map(|((node, ..), open)| {
+            let boot = *self.boots.get(&open.peer)?;
+            let has_rebooted = self.crashes.get(&open.peer)?.iter().any(|crash| (open.heard..=boot).contains(crash));
+            let is_alive = self.deaths.get(node).is_none_or(|death| *death < open.heard);
+            // Each pool has idle connections, so they explain only what nothing else does.
+            let matters = open.request.is_some() || (facts.behind.is_none() && !node.is_client());
+            (has_rebooted && is_alive && matters && facts.violation.time - boot >= PATIENCE)
+                .then_some((node, open, boot))
+        });
+        let (node, open, boot) = stale.min_by_key(|(node, open, _)| (open.request.is_none(), node.is_client()))?;
+        let (peer, port) = (open.peer, open.port);
+        let text = match &open.request {
+            Some(request) => format!(
+                "{peer} has rebooted, and {node} still waits on its old connection to {peer}:{port} for the response to {request}"
+            ),
+            None => format!(
+                "{peer} has rebooted, and {node} has not noticed that its idle connection to {peer}:{port} is dead"
+            ),
+        };
+        Some((Some(boot), "then", text))
+    }
+}
+
+/// Selects the error behind the failure, the first one, and the most serious incidents. An outage counts only if it is all there is.
+fn errors(facts: &Facts<'_>) -> Vec<Line> {
+    let mut telling: Vec<&ServerError> = facts.unusual.iter().copied().filter(|error| error.is_telling()).collect();
+    let first = telling.first().or(facts.unusual.first().filter(|_| facts.behind.is_none())).copied();
+    telling.retain(|error| error.incident.is_some());
+    sort_by_key(&mut telling, |error| error.incident);
+    let mut chosen: Vec<&ServerError> = Vec::new();
+    for error in facts.behind.into_iter().chain(first).chain(telling) {
+        if chosen.len() < ERRORS_MAX && chosen.iter().all(|other| other.key != error.key) {
+            chosen.push(error);
+        }
+    }
+    let line = |error: &ServerError| {
+        let title = if error.incident.is_some() { "incident" } else { "then" };
+        (Some(error.time), title, format!("{} {}", error.node, error.sentence))
+    };
+    chosen.into_iter().map(line).collect()
+}
+
+/// Whether a note of the disk tells of damage, and not of a file that is whole.
+fn is_loss(note: &str) -> bool {
+    note.starts_with('`') && !note.contains("unsynced writes kept") && !note.contains(" installed ")
+}
+
+impl Strike {
+    /// The line has the time of the run, so the item loses that of the plan.
+    fn describe(&self) -> String {
+        let mut item = Item::decode(&self.item);
+        item.onset.time = Time::ZERO;
+        if let (Target::Subject, [node], None) = (&item.target, &self.nodes[..], &item.role) {
+            item.target = Target::Node(*node);
+        }
+        let text = item.to_string();
+        let mut text = text.strip_prefix(&format!("at {} ", Time::ZERO)).unwrap_or(&text).to_owned();
+        if item.target == Target::Subject {
+            text += &format!(" ({})", Vec::from_iter(self.nodes.iter().map(NodeId::to_string)).join(" and "));
+        }
+        // The offsets of the lost writes follow in the events.
+        let parts = self.loss.iter().flat_map(|loss| loss.split(": ").take(2));
+        Some(Vec::from_iter(parts).join(": "))
+            .filter(|loss| !loss.is_empty())
+            .map_or(text.clone(), |loss| format!("{text}; {loss}"))
+    }
+}
+
+/// Replaces each id by the name of its host. A quoted text stays as the program has printed it.
+fn with_names(text: &str, names: &NodeNames) -> String {
+    let (mut named, mut is_quoted) = (String::new(), false);
+    for piece in text.split_inclusive(|it: char| !it.is_alphanumeric()) {
+        let word = piece.trim_end_matches(|it: char| !it.is_alphanumeric());
+        let name = word.parse().ok().and_then(|node| names.of(node)).filter(|_| !is_quoted);
+        let is_escaped = word.is_empty() && named.ends_with('\\');
+        named.extend([name.unwrap_or(word), &piece[word.len()..]]);
+        is_quoted ^= piece.ends_with('"') && !is_escaped;
+    }
+    named
+}
+
+fn abridged(text: &str) -> String {
+    let text = text.replace('\n', " ");
+    text.char_indices().nth(SENTENCE_CHARACTERS_MAX).map_or(text.clone(), |(end, _)| format!("{}…", &text[..end]))
+}
