@@ -160,7 +160,7 @@ fn clean_end_after_sigterm_passes() {
 
 #[test]
 fn error_after_sigterm_fails_unless_the_disk_has() {
-    let failure = |reason| Some(format!("n1 stopped, although none of its disk requests had failed: {reason}"));
+    let failure = |reason| Some(format!("n1 stopped unexpectedly: {reason}"));
     assert_eq!(shutdown::<()>("exits_1", false, || process::exit(1)), failure("called exit(1)"));
     assert_eq!(shutdown("returns_error", false, || Err::<(), _>(7)), failure("main returned an error: 7"));
     assert_eq!(

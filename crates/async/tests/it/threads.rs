@@ -143,7 +143,7 @@ fn report_names_a_starved_thread_as_its_fault() {
         let scenario = program.build();
         let Some((report, _)) = report::of_check(&scenario) else { continue };
         println!("{report}");
-        let plan = report.lines().find_map(|line| line.strip_prefix("  plan:   ")).unwrap_or_default();
+        let plan = report.lines().find_map(|line| line.strip_prefix("  starved: ")).unwrap_or_default();
         assert!(plan.contains(" starve thread ") && plan.contains(&format!("`{name}` of n1 for ")), "{report}");
         assert!(report.contains(&format!("`{name}` starves for ")) && !report.contains("no fault"), "{report}");
     }

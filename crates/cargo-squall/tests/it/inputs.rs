@@ -29,13 +29,22 @@ fn replay_names_the_inputs_that_have_changed_and_no_other_file() {
     folder.run("cd data; mkdir listed; echo 1 | tee edited touched gone listed/a; touch -d @5 edited").shows(0, "");
     is_quiet(&folder, SAVE);
     is_quiet(&folder, "mkdir sim-seeds; echo 2 | tee data/unread data/listed/a; squall replay s.toml case.json");
-    folder.run("cd data; echo 2 | tee edited new listed/b; touch -d @5 edited touched; rm gone").shows(0, "");
+    folder.run("touch -d @5 data/touched; squall replay s.toml case.json").shows(0, "has another modification time");
+    folder.run("cd data; echo 2 | tee edited new listed/b; touch -d @5 edited; rm gone").shows(0, "");
     let ended = folder.run("squall replay s.toml case.json --save case.json");
-    for name in ["edited", "touched", "listed/"] {
+    for name in ["edited", "listed/"] {
         ended.shows(0, &format!("data/{name}\" has changed"));
     }
-    ended.shows(0, "gone\" is gone").shows(0, "new\" is new");
+    assert!(!ended.shows(0, "gone\" is gone").shows(0, "new\" is new").text.contains("touched"), "{ended:?}");
     is_quiet(&folder, "squall replay s.toml case.json");
+}
+
+#[test]
+fn replay_names_a_program_that_has_moved() {
+    let folder = Folder::with(format!("{CALM}nodes.a.command = ['nap', '99']"));
+    folder.run("mkdir one other; cp -p /bin/sleep one/nap; cp -p one/nap other").shows(0, "");
+    is_quiet(&folder, &format!("PATH=$PWD/one:$PATH; {SAVE} && squall replay s.toml case.json"));
+    folder.run("PATH=$PWD/other:$PATH; squall replay s.toml case.json").shows(0, ": \"path of nap\" has changed\n");
 }
 
 #[test]

@@ -64,6 +64,11 @@ fn crash_within_a_compaction_is_found_named_and_replayed() {
     assert!(plan.contains("db's ") && plan.contains("`snapshot"), "{plan}");
     let replayed = folder.run(found.after("replay:"));
     assert_eq!(replayed.shows(1, "").after("sim: FAILED"), found.after("sim: FAILED"));
+    assert!(found.after("fault:").contains("`snapshot"), "{found:?}");
+    // A user can paste the point into another seed.
+    let item = plan.split(" · ").find(|item| item.contains("`snapshot")).unwrap().replace('\'', r"'\''");
+    let pasted = folder.run(&format!("squall replay s.toml --seed 1 --without crash --with '{item}'"));
+    assert!(matches!(pasted.code, Some(0 | 1)), "{pasted:?}");
 }
 
 #[test]

@@ -1,0 +1,75 @@
+//! A campaign keeps one case for each cause of a failure.
+
+use std::collections::BTreeSet;
+use std::fs;
+
+use serde_json::Value;
+
+use crate::folder::Folder;
+
+const FUZZ: &str = "squall fuzz s.toml --base 1 --seeds 24 --keep-going";
+const BUGS: [&str; 4] = ["index is ahead", "lock is stale", "journal is empty", "snapshot is missing"];
+
+/// After a restart, the server meets one of its first `count` bugs. Each one ends with `exit 1`, after an error with data in it.
+fn server(count: usize) -> Folder {
+    let folder = Folder::with(format!(
+        "duration = '1s'\nfaults = {{ only = ['stop', 'crash', 'pause'], styles.cold = 1 }}\nknobs.bug = [1, {count}]
+        nodes.db.command = ['sh', 'db.sh', '{{knob.bug}}']"
+    ));
+    let bugs: String = (1..).zip(BUGS).map(|(at, bug)| format!("{at}) echo ERROR: {bug} at $(date +%N);; ")).collect();
+    let script = format!("if [ -e booted ]; then case $1 in {bugs} esac; exit 1; fi; : > booted; sync; exec sleep 99");
+    folder.write("db.sh", script);
+    folder
+}
+
+fn failures(folder: &Folder, file: &str) -> Vec<Value> {
+    let mut report: Value = serde_json::from_slice(&fs::read(folder.0.join(file)).unwrap()).unwrap();
+    serde_json::from_value(report["scenarios"][0]["failures"].take()).unwrap()
+}
+
+/// Returns the bug that the cause of each failure names.
+fn bugs(failures: &[Value]) -> Vec<&'static str> {
+    let named = |failure: &Value| BUGS.into_iter().find(|bug| failure["cause"].to_string().contains(bug));
+    failures.iter().map(|failure| named(failure).unwrap_or_else(|| panic!("{failure}"))).collect()
+}
+
+#[test]
+fn four_bugs_with_one_wording_keep_four_cases_after_shrinking() {
+    let folder = server(4);
+    folder.run(&format!("{FUZZ} --json r.json --junit r.xml --markdown r.md")).shows(1, "");
+    let failures = failures(&folder, "r.json");
+    assert_eq!((failures.len(), BTreeSet::from_iter(bugs(&failures))), (4, BUGS.into()));
+    for (failure, bug) in failures.iter().zip(bugs(&failures)) {
+        assert!(failure["signature"] == "sim::stopped" && failure["plan"].as_array().unwrap().len() == 1, "{failure}");
+        folder.run(failure["replay"].as_str().unwrap()).shows(1, bug);
+        for file in ["r.xml", "r.md"] {
+            folder.run(&format!("cat {file}")).shows(0, bug).shows(0, "plan:  ");
+        }
+    }
+}
+
+#[test]
+fn one_bug_has_one_case_with_the_fewest_restarts() {
+    let folder = server(1);
+    folder.run(&format!("{FUZZ} --no-shrink --json r.json")).shows(1, "");
+    let failures = failures(&folder, "r.json");
+    assert!(failures.len() == 1 && failures[0]["hits"].as_u64() > Some(5), "{failures:?}");
+    assert_eq!(folder.run("ls sim-seeds/s/*.json").text.lines().count(), 1);
+}
+
+#[test]
+fn groups_survive_a_merge_and_the_next_campaign() {
+    let folder = server(4);
+    for shard in 1..=2 {
+        folder.run(&format!("{FUZZ} --shard {shard}/2 --json {shard}.json")).shows(1, "");
+    }
+    folder.run("squall merge s.toml 1.json 2.json --no-shrink --out merged --json first.json").shows(1, "");
+    assert_eq!(BTreeSet::from_iter(bugs(&failures(&folder, "first.json"))), BUGS.into());
+
+    // The fix of one bug must neither close nor renew the others.
+    folder.run("sed -i 's/2) echo/2) exec sleep 99; echo/' db.sh");
+    folder.run(&format!("{FUZZ} --night 2 --no-shrink --out next --previous first.json --json second.json"));
+    let failures = failures(&folder, "second.json");
+    assert!(failures.len() == 3 && !bugs(&failures).contains(&BUGS[1]), "{failures:?}");
+    assert!(failures.iter().all(|failure| failure["state"] == "known"), "{failures:?}");
+}

@@ -1,0 +1,123 @@
+//! A campaign lists the damage that a server has survived.
+
+use std::fs;
+
+use serde_json::Value;
+
+use crate::folder::{Ended, Folder};
+
+const FUZZ: &str = "squall fuzz s.toml --base 1 --seeds 6";
+const STOP: &str = "squall replay s.toml --seed 1 --with 'at 0.3s stop n1 for 10ms'";
+
+const DEAD_THREAD: &str = r#"printf 'Exception in thread acker:\nTraceback (most recent call last):\n'
+    printf '  File "w.py", line 3, in run\n    ack()\n  File "w.py", line 9, in ack\nKeyError: %s\n' $$"#;
+
+/// The server is ready, and runs these commands if it has booted before.
+fn server(keys: &str, after_restart: &str) -> Folder {
+    let folder = Folder::with(format!(
+        "duration = '2s'\nfaults = {{ only = ['stop'], styles.cold = 1 }}\nknobs.'sim.os.sigterm_ppm' = 0
+        nodes.db = {{ command = ['sh', 'db.sh'], ready = '^started', restart_codes = [3] }}\n{keys}"
+    ));
+    let script = format!("echo started\nif [ -e booted ]; then {after_restart}\nfi\n: > booted; exec sleep 99");
+    folder.write("db.sh", script);
+    folder
+}
+
+fn listed(ended: &Ended) -> Vec<&str> {
+    ended.text.lines().filter_map(|line| line.strip_prefix("incident in s (")).collect()
+}
+
+#[test]
+fn incident_has_a_case_that_replays_and_shrinks_outside_of_the_corpus() {
+    let folder = server("", DEAD_THREAD);
+    let ended = folder.run(FUZZ);
+    ended.shows(0, "passed, with 1 incident").shows(0, "db1 lost a thread to the uncaught error \"KeyError: ");
+    assert!(listed(&ended)[0].starts_with("thread, in ") && !folder.0.join("sim-seeds").exists(), "{ended:?}");
+
+    let replay = ended.after("to see it:");
+    folder.run(replay).shows(0, "sim: INCIDENT s  sim::incident::thread").shows(0, "\" in run > ack");
+    let shrunk = folder.run(&replay.replace("replay", "shrink"));
+    assert_eq!(shrunk.shows(0, "sim: INCIDENT").after("plan:").matches("stop").count(), 1, "{shrunk:?}");
+    assert!(!folder.0.join("sim-seeds").exists());
+
+    folder.write("db.sh", "echo started; exec sleep 99");
+    folder.run(replay).shows(0, "this case now passes");
+}
+
+#[test]
+fn most_serious_incidents_come_first_and_an_outage_last() {
+    let script = format!(
+        "echo FATAL: connection refused; sleep 0.2; echo 'level=fatal msg=\"index is ahead\"'; sleep 0.2; {DEAD_THREAD}
+        sh -c 'kill -SEGV $$'; sleep 6; [ -e exited ] || {{ : > exited; exit 3; }}"
+    );
+    let folder = server("", &script);
+    folder.run("sed -i s/2s/9s/ s.toml");
+    let ended = folder.run(&format!("{STOP} --without stop"));
+    assert!(!ended.shows(0, "all properties hold").text.contains("incident"), "{ended:?}");
+    let ended = folder.run(FUZZ);
+    let kinds = Vec::from_iter(listed(&ended).into_iter().filter_map(|line| line.split(',').next()));
+    assert_eq!(kinds, ["exit", "thread", "child", "fatal", "outage"], "{ended:?}");
+}
+
+#[test]
+fn what_a_run_without_faults_shows_is_no_incident() {
+    let folder = server("", "true");
+    for script in ["echo FATAL: no licence", "sleep 1.5; echo CRITICAL: low on ink", "echo ERROR: an ordinary one"] {
+        folder.write("db.sh", format!("echo started; {script}; exec sleep 99"));
+        let ended = folder.run(FUZZ);
+        assert!(!ended.shows(0, "passed").text.contains("incident"), "{ended:?}");
+    }
+}
+
+#[test]
+fn key_makes_a_kind_a_failure_and_known_silences_one() {
+    server("fail_on_incidents = ['exit', 'fatal']", DEAD_THREAD).run(FUZZ).shows(0, "with 1 incident");
+    server("fail_on_incidents = ['threads']", "true").run(FUZZ).shows(64, "`threads`, expected");
+
+    let failing = "fail_on_incidents = ['thread']\n";
+    let folder = server(failing, DEAD_THREAD);
+    let ended = folder.run(FUZZ);
+    assert!(listed(ended.shows(1, "sim: FAILED s  sim::incident  ")).is_empty(), "{ended:?}");
+    folder.run(ended.after("replay:")).shows(1, "KeyError");
+    folder.run("squall corpus check s.toml").shows(1, "sim::incident");
+    drop(folder);
+
+    for (pattern, code) in [("message = 'db. lost.*ack'", 0), ("output = '^KeyError'", 0), ("output = 'Other'", 1)] {
+        let known = format!("{failing}[known.old]\nreason = 'bug 7'\nproperty = 'incident'\n{pattern}");
+        let ended = server(&known, DEAD_THREAD).run(&format!("{FUZZ} --no-shrink"));
+        assert_eq!((ended.code, ended.text.contains("incident")), (Some(code), code == 1), "{ended:?}");
+    }
+}
+
+#[test]
+fn incidents_survive_shards_and_reach_each_report() {
+    let folder = server("", r"printf 'FATAL: <b>\033]0;x\007 ##[error] `a`\n'");
+    let whole = folder.run(&format!("{FUZZ} --json all.json"));
+    for shard in 1..=2 {
+        folder.run(&format!("{FUZZ} --shard {shard}/2 --json {shard}.json")).shows(0, "");
+    }
+    let merge = "squall merge s.toml 1.json 2.json --out found --json r.json --junit r.xml --markdown r.md";
+    let merged = folder.run(merge);
+    assert_eq!((listed(&merged), listed(&whole).len()), (listed(&whole), 1));
+    folder.run(merged.after("to see it:")).shows(0, "found/s/incidents/fatal-");
+    folder.run("cat r.xml").shows(0, "db1 logged &quot;FATAL: &lt;b&gt;\\u{1b}]0;x").shows(0, "\nplan:  ");
+    folder.run("cat r.md").shows(0, "passed; 1 incident").shows(0, "    plan:  ");
+    assert!(!merged.text.contains(['\x1b', '\x07']) && !merged.text.contains("##["), "{merged:?}");
+
+    folder.run(&format!("{merge} --previous all.json")).shows(0, "as in the last campaign");
+    let report: Value = serde_json::from_slice(&fs::read(folder.0.join("r.json")).unwrap()).unwrap();
+    let incident = &report["scenarios"][0]["incidents"][0];
+    assert_eq!([&incident["kind"], &incident["state"]], ["fatal", "known"]);
+    assert!(incident["plan"][0].as_str().unwrap().contains("stop n1"), "{incident}");
+}
+
+#[test]
+fn flood_of_errors_and_a_traceback_without_end_give_a_short_report() {
+    let errors = "for a in b c d e f g h i j k; do for b in l m n o p q r s; do echo FATAL: no $a$b; done; done";
+    let frames = r#"echo Exception in thread x:; yes '  File "w.py", line 3, in again' | head -n 5000"#;
+    let folder = server("", &format!("{errors}; {frames}"));
+    let ended = folder.run("squall fuzz s.toml --base 1 --seeds 2 --out found");
+    ended.shows(0, "less serious incidents are not listed").shows(0, "in again > again > again > … > again");
+    assert!(listed(&ended).len() == 5 && ended.text.len() < 4_000, "{ended:?}");
+    assert_eq!(fs::read_dir(folder.0.join("found/s/incidents")).unwrap().count(), 5);
+}
