@@ -28,7 +28,7 @@ fn prediction_is_within_a_factor_of_two() {
 #[test]
 fn only_a_silent_campaign_bounds_the_rate() {
     let desk = Desk::new("silence/bound");
-    let line = "  900 fresh seeds have passed, so at most 1 seed in 300 would fail, with 95 % confidence\n";
+    let line = "  no failure in 900 fresh seeds, so at most 1 seed in 300 would fail, with 95 % confidence\n";
     assert!(desk.paste("dice fuzz --seeds 900 --base 1 --verbose").stdout.contains(line));
     let failed = desk.paste("BUGS=one dice fuzz --seeds 900 --base 1 --keep-going --verbose").stdout;
     assert!(failed.contains("new behaviour") && !failed.contains("no failure"), "{failed}");

@@ -6,16 +6,16 @@ use std::time::Duration;
 use campaign::internal::{ErrorLog, INCIDENT_FAILURE, IncidentKind, IncidentRules, ServerError};
 use os::message::{Child, Exit, Stream, is_crash_signal, signal_text};
 use sim::internal::knobs::INCIDENT;
-use sim::{Checks, Io, RunContext, Time, content_hash};
+use sim::{Checks, Io, RunContext, Signal, Time, content_hash};
 
-use crate::diagnostics::errors::{Heard, Logged, Reader, Severity, quoted};
+use crate::diagnostics::errors::{Heard, Logged, Reader, Severity, is_filler, quoted};
 use crate::diagnostics::streams::Streams;
 use crate::vocabulary::Vocabulary;
 
 /// A program can take this long from an error to its exit.
 const SHUTDOWN_MAX: Duration = Duration::from_secs(5);
 
-/// A shorter child is a command such as `grep`, whose exit code is its answer.
+/// A shorter child without a traceback is a command such as `grep`, whose exit code is its answer.
 const WORKER_MIN: Duration = Duration::from_secs(1);
 
 /// Empties the log for each attempt at a run. A scenario that runs without a campaign gets one.
@@ -49,8 +49,10 @@ pub(super) struct ErrorWatch {
     last_line: (String, Time),
     /// The error that would explain an exit now, and its entry in the log.
     recent: Option<(Logged, ServerError)>,
-    /// Whether a fault has asked the server to stop, or has killed one of its processes.
-    is_signalled: bool,
+    /// Whether a fault has asked the server to stop.
+    is_stopping: bool,
+    /// When a fault has last killed one of its children.
+    child_killed: Option<Time>,
     /// The key of the incident at which this case ends, and that incident once it has come.
     awaited: Option<u64>,
     due: Option<ServerError>,
@@ -68,14 +70,21 @@ impl ErrorWatch {
             reader: Reader::default(),
             last_line: Default::default(),
             recent: None,
-            is_signalled: false,
+            is_stopping: false,
+            child_killed: None,
             awaited: io.find_knob(INCIDENT),
             due: None,
         })
     }
 
-    pub(super) fn on_signal(&mut self) {
-        self.is_signalled = true;
+    pub(super) fn on_signal(&mut self, signal: Signal, io: &Io<'_, Vocabulary>) {
+        self.is_stopping |= signal == Signal::Terminate;
+        self.child_killed = (signal == Signal::KillChild).then(|| io.run_time()).or(self.child_killed);
+    }
+
+    /// Whether a signal of a fault can be the reason for an exit now.
+    fn is_signalled(&self, io: &Io<'_, Vocabulary>) -> bool {
+        self.is_stopping || self.child_killed.is_some_and(|time| io.run_time() - time <= SHUTDOWN_MAX)
     }
 
     pub(super) fn hear(&mut self, stream: Stream, text: &[u8], io: &Io<'_, Vocabulary>) {
@@ -87,21 +96,25 @@ impl ErrorWatch {
     fn on_line(&mut self, stream: Stream, line: &str, io: &Io<'_, Vocabulary>) {
         let heard = self.reader.hear(stream, line, io.run_time());
         if heard == Heard::Nothing {
-            if !line.trim().is_empty() {
+            if !is_filler(line) {
                 line[..line.floor_char_boundary(1_000)].clone_into(&mut self.last_line.0);
                 self.last_line.1 = io.run_time();
             }
             return;
         }
         let logged = &self.reader.last;
-        let (is_outage, described) = (self.is_signalled || logged.is_outage(), logged.describe());
+        let is_excused = self.is_stopping || (self.is_signalled(io) && logged.tells_of_a_kill());
+        // A fault can cut a traceback short, and its head alone would count as another error.
+        let is_cut = self.reader.awaits_exception();
+        let (is_outage, described) = (is_excused || is_cut || logged.is_outage(), logged.describe());
         // A thread stays dead after the outage that has killed it.
         let (incident, sentence) = match logged.severity {
+            _ if is_cut => (None, format!("logged {described}")),
             Severity::Error => (None, format!("logged {described}")),
             Severity::Fatal if is_outage => (Some(IncidentKind::Outage), format!("logged {described}")),
             Severity::Fatal => (Some(IncidentKind::Fatal), format!("logged {described}")),
             Severity::Uncaught => {
-                let kind = if self.is_signalled { IncidentKind::Outage } else { IncidentKind::Thread };
+                let kind = if is_excused { IncidentKind::Outage } else { IncidentKind::Thread };
                 (Some(kind), format!("lost a thread to the uncaught error {described}"))
             }
         };
@@ -121,7 +134,7 @@ impl ErrorWatch {
     pub(super) fn on_exit(&mut self, exit: &Exit, is_accepted: bool, at: Circumstances, io: &Io<'_, Vocabulary>) {
         let mut streams = std::mem::take(&mut self.streams);
         streams.flush(|stream, line| self.on_line(stream, line, io));
-        if self.is_signalled && (is_accepted || exit.is_clean()) {
+        if self.is_signalled(io) && (is_accepted || exit.is_clean()) {
             return;
         }
         let ending = match exit.reason.starts_with("called exit(") {
@@ -140,12 +153,20 @@ impl ErrorWatch {
 
     pub(super) fn on_child(&mut self, child: &Child, at: Circumstances, io: &Io<'_, Vocabulary>) {
         let ending = match child {
-            _ if self.is_signalled || !at.is_ready => return,
+            _ if self.is_signalled(io) || !at.is_ready => return,
             Child::Exited { name, lasted_ns, code, .. } => {
                 let lasted = Duration::from_nanos(*lasted_ns);
-                // A child for one connection or one job ends with 0. A worker is as old as its server.
-                let is_worker = io.now().as_duration().saturating_sub(lasted) < WORKER_MIN;
-                if lasted < WORKER_MIN || (*code == 0 && (!is_worker || self.recent_error(io).is_none())) {
+                // The error of a loop that then sleeps is not that of its `sleep`.
+                let own =
+                    self.recent_error(io).filter(|(_, entry)| io.run_time() - entry.time <= lasted.min(WORKER_MIN / 2));
+                let has_failed = match (*code, lasted < WORKER_MIN) {
+                    (0, true) => false,
+                    // A child for one connection or one job ends with 0. A worker is as old as its server.
+                    (0, false) => own.is_some() && io.now().as_duration().saturating_sub(lasted) < WORKER_MIN,
+                    (_, true) => own.is_some_and(|(logged, entry)| logged.has_traceback() && !entry.is_outage),
+                    (_, false) => true,
+                };
+                if !has_failed {
                     return;
                 }
                 format!("lost its child {name:?}, which exited by itself with code {code}")
@@ -174,7 +195,11 @@ impl ErrorWatch {
         let sentence =
             logged.as_ref().map_or(ending.into(), |it| format!("{ending}, after the {after} {}", it.describe()));
         let is_outage = incident == Some(IncidentKind::Outage) || logged.as_ref().is_some_and(Logged::is_outage);
-        let exit = ServerError { incident, is_outage, ..self.entry(ending, logged.as_ref(), sentence, io) };
+        let bare = ServerError { incident, ..self.entry(ending, None, ending.into(), io) };
+        let unexplained = quoted.as_ref().map(|error| (error.key, Box::new(bare)));
+        unexplained.iter().for_each(|(_, bare)| self.look_for_awaited(bare));
+        let exit =
+            ServerError { incident, is_outage, unexplained, ..self.entry(ending, logged.as_ref(), sentence, io) };
         self.look_for_awaited(&exit);
         self.log.lock().add_exit(exit, quoted.as_ref(), is_of_child);
     }
@@ -193,6 +218,7 @@ impl ErrorWatch {
             sentence,
             lines: lines.cloned().collect(),
             is_outage: false,
+            unexplained: None,
         }
     }
 

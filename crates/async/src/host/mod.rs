@@ -183,7 +183,7 @@ impl Process for Hosted {
         self.exit_policy.on_signal(signal, io.now());
         if matches!(signal, Signal::Terminate | Signal::KillChild) {
             self.assertions.on_kill();
-            self.errors.iter_mut().for_each(ErrorWatch::on_signal);
+            self.errors.iter_mut().for_each(|errors| errors.on_signal(signal, io));
             self.tell(Event::Signal, io);
         }
         let input = match signal {

@@ -86,7 +86,7 @@ impl RealTree {
         };
         let Some((content, timed)) = hash(false).zip(hash(true)) else { return 0 };
         let [content, timed] = [content, timed].map(|hash| hash >> (u64::BITS - BITS));
-        CONTENT_MARK | content >> TIMED_BITS << TIMED_BITS | timed % (1 << TIMED_BITS)
+        CONTENT_MARK | (content >> TIMED_BITS << TIMED_BITS) | (timed % (1 << TIMED_BITS))
     }
 
     fn hash(&self, path: &str, has_time: bool) -> Option<u64> {

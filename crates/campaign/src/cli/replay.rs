@@ -225,7 +225,7 @@ fn print_result(
             let ignored: Vec<String> = scenario.ignored(&stored.case).into_iter().collect();
             let ignored = if ignored.is_empty() { String::new() } else { format!("; ignored: {}", ignored.join(", ")) };
             print(format!("  all properties hold{ignored}"));
-            if stored.found.is_some() || stored.case.knobs.contains_key(INCIDENT) {
+            if ignored.is_empty() && (stored.found.is_some() || stored.case.knobs.contains_key(INCIDENT)) {
                 print("  this case now passes".to_owned());
             }
             Exit::Clean

@@ -48,6 +48,9 @@ fn print(likelihood: &Likelihood, records: &[Record]) {
     }
     let Some((from, to)) = rise else {
         return match is_cut_short {
+            _ if rates.values().next().is_some_and(|first| first.runs > 1 && first.failed > first.runs / 2) => {
+                print_line!("  the failure is likely from the start")
+            }
             true => print_line!("  these runs are too few to show when the failure became likely"),
             false => print_line!("  the failure did not become likely at any moment: it needs the whole run"),
         };

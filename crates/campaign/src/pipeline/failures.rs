@@ -177,11 +177,20 @@ impl Pipeline<'_> {
         };
         let open = self.previous.histories(scenario.name()).filter(|old| !old.is_closed(&evidence));
         let (mut earlier, mut compared): (Vec<History>, _) = (open.cloned().collect(), Compared::default());
+        let again = |old: &History| self.runs(scenario).today(&old.case).filter(|it| old.case_key.is_of(it));
+        // A release has one history for all failures with one wording. It belongs to the bug that its case shows.
+        for old in earlier.iter_mut().filter(|old| !old.key.has_cause()) {
+            let mut keys = report.failures.iter().map(|failed| FailureKey::of(&failed.failure));
+            if keys.any(|key| key.has_cause() && key.signature() == old.key.signature())
+                && let Some(today) = again(old)
+            {
+                old.key = FailureKey::of(&today);
+            }
+        }
         for CauseGroup { failed, fault } in report.groups().iter().filter(|it| it.failed.failure.accepted().is_none()) {
             let Some(fresh) = self.unless_awaited(scenario, &failed.failure) else { continue };
             let old = earlier.extract_if(.., |old| old.is_of(&fresh, fault.as_deref())).next();
             // The old case is small already, and keeps its name from night to night.
-            let again = |old: &History| self.runs(scenario).today(&old.case).filter(|it| old.case_key.is_of(it));
             let failure = old.as_ref().and_then(again).unwrap_or(fresh);
             let mut history = old.unwrap_or_else(|| History::new(&failed.failure, fault.clone(), &evidence));
             history.add_failing(&evidence, failed.hits);

@@ -44,9 +44,9 @@ impl Report {
         };
         let is_silent = self.failures.is_empty() && self.error.is_none();
         let bound = (is_silent && clean > RULE_OF_THREE).then(|| match clean / RULE_OF_THREE {
-            1 => format!("{clean} fresh seeds are too few to rule out even a bug that most seeds would show"),
+            1 => format!("no failure in {clean} fresh seeds, which are too few to rule out even a frequent bug"),
             one_in => format!(
-                "{clean} fresh seeds have passed, so at most 1 seed in {one_in} would fail, with 95 % confidence"
+                "no failure in {clean} fresh seeds, so at most 1 seed in {one_in} would fail, with 95 % confidence"
             ),
         });
         [novelty].into_iter().chain(bound).collect()

@@ -39,7 +39,8 @@ impl Cause {
     /// Whether a run can have the cause of a failing case: it has no error, or one that the case has too.
     pub(super) fn is_kept(case: &Case, outcome: &Outcome) -> bool {
         let found = outcome.reached.get(CAUSE_LABELS[0]).copied().map(Cause);
-        case.knobs.get(CAUSE_KNOBS[1]).zip(found).is_none_or(|(bits, found)| found.bit() & !bits == 0)
+        let is_among = |(bits, found): (&u64, Cause)| found.bit() & !bits == 0;
+        found == Cause::of(case) || case.knobs.get(CAUSE_KNOBS[1]).zip(found).is_none_or(is_among)
     }
 
     pub(super) fn as_number(self) -> u64 {

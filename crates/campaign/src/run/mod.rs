@@ -224,9 +224,10 @@ impl Runs<'_> {
         if outcome.violation().is_some_and(|violation| violation.signature == HALTED) {
             watch.iter().for_each(|watch| watch.halted());
         }
-        let errors = log.map(|log| log.take()).unwrap_or_default();
+        let mut errors = log.map(|log| log.take()).unwrap_or_default();
         if errors.are_watched() {
             let first_fault = first_fault(self.scenario.spec(), case, &outcome);
+            errors.forget_routine(first_fault);
             errors.label(&mut outcome, first_fault);
         }
         Ok((outcome, errors))

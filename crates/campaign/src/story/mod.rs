@@ -184,7 +184,7 @@ impl FailureReport {
             let opening = violation.map(|violation| {
                 let first_fault = first_fault(runs.scenario.spec(), case, outcome);
                 let behind = errors.behind(violation, first_fault).filter(|error| !usual.has(error.key));
-                let line = excerpt::most_telling(&unusual.in_order(), 1).pop();
+                let line = excerpt::most_telling(&unusual.in_order(), 1).pop().filter(|kind| !kind.node.is_client());
                 let unusual = errors.since(first_fault).filter(|error| !usual.has(error.key)).collect();
                 opening.lines(&Facts { violation, names: &names, errors: &errors, unusual, behind, line, other_faults })
             });

@@ -48,7 +48,7 @@ pub(super) struct Facts<'a> {
     pub(super) unusual: Vec<&'a ServerError>,
     /// The one that best explains the violation.
     pub(super) behind: Option<&'a ServerError>,
-    /// The most telling line that needs a fault.
+    /// The most telling line of a server that needs a fault.
     pub(super) line: Option<&'a Kind>,
     /// The faults that are no strikes, such as the loss of messages.
     pub(super) other_faults: Vec<String>,
@@ -64,9 +64,9 @@ impl Opening {
             (Event::Plan(PlanEvent::Struck { item, nodes, withheld: None }), _) if is_disturbance(spec, item) => {
                 self.strikes.push(Strike { time, event, item: item.clone(), nodes: nodes.clone(), loss: None });
             }
-            (Event::Note { text }, None) if is_loss(text) => {
+            (Event::Note { text }, None) if let Some(loss) = loss_in(text) => {
                 let strike = self.strikes.last_mut().filter(|strike| strike.event == event);
-                strike.into_iter().for_each(|strike| _ = strike.loss.get_or_insert_with(|| text.clone()));
+                strike.into_iter().for_each(|strike| _ = strike.loss.get_or_insert_with(|| loss.to_owned()));
             }
             (Event::Process(ProcessEvent::Died(death)), Some(node)) => {
                 self.deaths.insert(node, time);
@@ -161,9 +161,10 @@ fn errors(facts: &Facts<'_>) -> Vec<Line> {
     chosen.into_iter().map(line).collect()
 }
 
-/// Whether a note of the disk tells of damage, and not of a file that is whole.
-fn is_loss(note: &str) -> bool {
-    note.starts_with('`') && !note.contains("unsynced writes kept") && !note.contains(" installed ")
+/// Returns a note of the disk from the name of its file on, if it tells of damage.
+fn loss_in(note: &str) -> Option<&str> {
+    let (_number, loss) = note.strip_prefix("file ")?.split_once(' ')?;
+    (!loss.contains("`: unsynced writes kept") && !loss.contains("`: installed")).then_some(loss)
 }
 
 impl Strike {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::folder::Folder;
 
@@ -63,7 +63,7 @@ fn groups_survive_a_merge_and_the_next_campaign() {
     for shard in 1..=2 {
         folder.run(&format!("{FUZZ} --shard {shard}/2 --json {shard}.json")).shows(1, "");
     }
-    folder.run("squall merge s.toml 1.json 2.json --no-shrink --out merged --json first.json").shows(1, "");
+    folder.run("squall merge s.toml 1.json 2.json --shrink-time 1ms --out merged --json first.json").shows(1, "");
     assert_eq!(BTreeSet::from_iter(bugs(&failures(&folder, "first.json"))), BUGS.into());
 
     // The fix of one bug must neither close nor renew the others.
@@ -72,4 +72,34 @@ fn groups_survive_a_merge_and_the_next_campaign() {
     let failures = failures(&folder, "second.json");
     assert!(failures.len() == 3 && !bugs(&failures).contains(&BUGS[1]), "{failures:?}");
     assert!(failures.iter().all(|failure| failure["state"] == "known"), "{failures:?}");
+}
+
+#[test]
+fn case_of_a_release_continues_in_the_group_of_its_own_cause() {
+    let folder = server(4);
+    folder.run(&format!("{FUZZ} --no-shrink --out first --json first.json")).shows(1, "");
+    // A release has one history for this wording, and no causes.
+    let mut report: Value = serde_json::from_slice(&fs::read(folder.0.join("first.json")).unwrap()).unwrap();
+    let mut last = report["scenarios"][0]["histories"][3].take();
+    let explanation = "n# stopped, although none of its disk requests had failed: called exit(#)";
+    last["key"] =
+        json!({ "signature": "sim::stopped", "identity": last["key"]["identity"], "explanation": explanation });
+    last["case_key"] = last["key"].clone();
+    report["scenarios"][0]["histories"] = json!([last]);
+    folder.write("first.json", report.to_string());
+    folder.run(&format!("{FUZZ} --no-shrink --out next --previous first.json --json second.json"));
+    let failures = failures(&folder, "second.json");
+    assert_eq!((failures.len(), BTreeSet::from_iter(bugs(&failures))), (4, BUGS.into()));
+}
+
+#[test]
+fn routine_errors_explain_no_exit() {
+    let folder = server(1);
+    let routine = "(while :; do for it in password route user; do echo ERROR: bad $it; sleep 0.007; done; done) &";
+    let exit = "sleep 0.0$(od -An -N1 -tu1 /dev/urandom | tr -d ' '); exit 1";
+    folder.write("db.sh", format!("{routine}\n[ ! -e booted ] || {{ {exit}; }}; : > booted; sync; exec sleep 99"));
+    folder.run("sed -i s/cold/long/ s.toml; printf \"\\nnodes.db.ready = 'bad user'\" >> s.toml");
+    folder.run("squall fuzz s.toml --base 1 --seeds 8 --keep-going --no-shrink --json r.json").shows(1, "");
+    let failures = failures(&folder, "r.json");
+    assert!(failures.len() == 1 && !failures[0]["cause"].to_string().contains("bad"), "{failures:?}");
 }

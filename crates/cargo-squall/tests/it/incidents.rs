@@ -52,8 +52,8 @@ fn most_serious_incidents_come_first_and_an_outage_last() {
     );
     let folder = server("", &script);
     folder.run("sed -i s/2s/9s/ s.toml");
-    let ended = folder.run(&format!("{STOP} --without stop"));
-    assert!(!ended.shows(0, "all properties hold").text.contains("incident"), "{ended:?}");
+    let replayed = folder.run(&format!("{STOP} --without stop"));
+    replayed.shows(0, "all properties hold\n  incident: at 6.710s, db1 exited by itself with code 3\n");
     let ended = folder.run(FUZZ);
     let kinds = Vec::from_iter(listed(&ended).into_iter().filter_map(|line| line.split(',').next()));
     assert_eq!(kinds, ["exit", "thread", "child", "fatal", "outage"], "{ended:?}");
@@ -101,7 +101,7 @@ fn incidents_survive_shards_and_reach_each_report() {
     assert_eq!((listed(&merged), listed(&whole).len()), (listed(&whole), 1));
     folder.run(merged.after("to see it:")).shows(0, "found/s/incidents/fatal-");
     folder.run("cat r.xml").shows(0, "db1 logged &quot;FATAL: &lt;b&gt;\\u{1b}]0;x").shows(0, "\nplan:  ");
-    folder.run("cat r.md").shows(0, "passed; 1 incident").shows(0, "    plan:  ");
+    folder.run("cat r.md").shows(0, "; 1 incident |").shows(0, "    plan:  ");
     assert!(!merged.text.contains(['\x1b', '\x07']) && !merged.text.contains("##["), "{merged:?}");
 
     folder.run(&format!("{merge} --previous all.json")).shows(0, "as in the last campaign");
@@ -114,10 +114,35 @@ fn incidents_survive_shards_and_reach_each_report() {
 #[test]
 fn flood_of_errors_and_a_traceback_without_end_give_a_short_report() {
     let errors = "for a in b c d e f g h i j k; do for b in l m n o p q r s; do echo FATAL: no $a$b; done; done";
-    let frames = r#"echo Exception in thread x:; yes '  File "w.py", line 3, in again' | head -n 5000"#;
+    let frames = r#"echo Exception in thread x:; yes '  File "w.py", line 3, in again' | head -n 5000; echo KeyError"#;
     let folder = server("", &format!("{errors}; {frames}"));
     let ended = folder.run("squall fuzz s.toml --base 1 --seeds 2 --out found");
     ended.shows(0, "less serious incidents are not listed").shows(0, "in again > again > again > … > again");
     assert!(listed(&ended).len() == 5 && ended.text.len() < 4_000, "{ended:?}");
     assert_eq!(fs::read_dir(folder.0.join("found/s/incidents")).unwrap().count(), 5);
+}
+
+#[test]
+fn key_also_takes_the_error_that_an_exit_quotes() {
+    let script = "[ -e exited ] || { : > exited; echo FATAL: index is corrupt; exit 3; }";
+    assert_eq!(listed(&server("", script).run(FUZZ)).len(), 1);
+    server("fail_on_incidents = ['fatal']", script).run(STOP).shows(1, "index is corrupt");
+}
+
+#[test]
+fn only_a_child_with_an_error_of_its_own_is_an_incident() {
+    let ended = server("", "echo ERROR: no peer yet; sleep 1.2; grep -q x /dev/null").run(FUZZ);
+    assert!(listed(ended.shows(0, "passed")).is_empty(), "{ended:?}");
+    let traceback = r#"printf "Traceback (most recent call last):\n  File \"w.py\", line 3, in run\nKeyError: 7\n""#;
+    server("", &format!("sh -c '{traceback}; exit 1'")).run(FUZZ).shows(0, "incident in s (child, ");
+}
+
+#[test]
+fn killed_child_excuses_only_the_lines_about_it() {
+    let folder = server("knobs.'sim.os.kill_child_ppm' = 1000000", "true");
+    let errors = "echo CRITICAL: worker died; sleep 0.2; echo FATAL: job table is corrupt";
+    folder.write("db.sh", format!("echo started; sleep 5000 & wait $!; {errors}; exec sleep 99"));
+    let ended = folder.run(FUZZ);
+    let [first, second] = listed(&ended)[..] else { panic!("{ended:?}") };
+    assert!(first.starts_with("fatal") && first.contains("corrupt") && second.starts_with("outage"), "{ended:?}");
 }

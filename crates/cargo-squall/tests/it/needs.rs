@@ -53,14 +53,12 @@ fn bug_that_breaks_another_property_on_ext4_is_reported_there_too() {
 }
 
 #[test]
-fn lost_writes_share_one_report_and_keep_their_cases() {
+fn lost_writes_share_one_report_and_one_case() {
     let forgetful = service("register", "sound")
         .replace(r#""./service", "serve", "register", "sound""#, r#""./service", "forget", "register""#);
     let folder = Folder::with(format!("faults.only = ['stop']\nfaults.max_restarts = 2\n{forgetful}skip = ['swap']"));
     let found = folder.run(&format!("{FUZZ} --keep-going --no-shrink --json all.json"));
-    assert_eq!(needs(found.shows(1, "\n  alike:  ")), ["a kill"], "{}", found.text);
-    let entries = found.text.matches("alike:").count() + 1;
-    assert_eq!(folder.run("cat all.json").text.matches(r#""state": "new""#).count(), entries);
-    let case = found.after("alike:").split(' ').next().expect("a path");
-    folder.run(&format!("squall replay s.toml {case}")).shows(1, "s::linearizability");
+    assert_eq!(needs(found.shows(1, "seen in 6 of 12 seeds")), ["a kill"], "{}", found.text);
+    assert_eq!(folder.run("cat all.json").text.matches(r#""state": "new""#).count(), 1);
+    folder.run(found.after("replay:")).shows(1, "s::linearizability");
 }

@@ -120,7 +120,11 @@ fn members_join_with_an_empty_disk_and_lists_follow_them() {
 #[test]
 fn budget_follows_the_members() {
     let withheld = |items: &[&str]| {
-        replay(&POOL.replace("spares = 1", "spares = 2"), items).shows(0, "").text.matches("no majority").count()
+        replay(&POOL.replace("spares = 1", "spares = 2"), items)
+            .shows(0, "")
+            .text
+            .matches("fired: it would leave no majority")
+            .count()
     };
     assert_eq!(withheld(&["at 5s crash n1", "at 6s crash n2"]), 1);
     assert_eq!(withheld(&["at 1s add n4", "at 3s add n5", "at 5s crash n1", "at 6s crash n2"]), 0);

@@ -129,10 +129,13 @@ fn opening(ended: &Ended) -> Vec<&str> {
 fn replay_begins_with_the_verdict_then_the_fault_the_error_and_the_promise() {
     let traceback =
         r#"printf 'Traceback (most recent call last):\n  File "a.py", line 1, in load\nValueError: torn\n'"#;
-    let ended = replay(&server(traceback), CRASH);
+    let ended = server(traceback).run(&format!("squall replay s.toml --seed 7 {CRASH}"));
     assert!(ended.text.starts_with("sim: FAILED s  s::output  seed "), "{ended:?}");
     let [fault, then, failure] = opening(&ended)[..] else { panic!("{ended:?}") };
-    assert!(fault.starts_with("fault:") && fault.contains("crash db1 for 10ms; `/data/journal`"), "{fault}");
+    assert!(
+        fault.starts_with("fault:") && fault.contains("crash db1 for 10ms; `/data/journal`: unsynced writes lost"),
+        "{fault}"
+    );
     assert!(then.starts_with("then:") && then.ends_with(r#"db1 logged "ValueError: torn" in load"#), "{then}");
     assert!(failure.starts_with("failure:") && failure.ends_with(r#"db1 printed "gives up""#), "{failure}");
 }
@@ -144,19 +147,19 @@ fn report_names_a_connection_to_a_peer_that_has_rebooted() {
         faults.only = []
         check.command = ['false']
         nodes.db.command = ['./listener', '7000', '1000']
-        nodes.app.command = ['bash', '-c', 'sleep 0.1; exec 3<>/dev/tcp/db1/7000; echo POP >&3; read <&3']",
+        nodes.app.command = ['bash', '-c', 'sleep 0.3; exec 3<>/dev/tcp/db1/7000; echo POP >&3; read <&3']",
     );
     folder.compile("listener", &[]);
-    let crash = |at| replay(&folder, &format!("--with 'at {at}s crash n1 for 10ms'"));
+    let crash = |at| replay(&folder, &format!("--with 'at {at}s crash n2 for 10ms'"));
     let waits = "db1 has rebooted, and app1 still waits on its old connection to db1:7000 for the response to \"POP";
     assert!(opening(&crash("0.5")).concat().contains(waits), "{:?}", crash("0.5"));
-    assert!(!crash("0.01").shows(1, "what happened").text.contains("has rebooted"));
+    assert!(!crash("0").shows(1, "what happened").text.contains("has rebooted"));
 }
 
 #[test]
 fn item_that_never_fired_gets_a_warning() {
     let ended = replay(&server("true"), r#"--with "before db's line \"unheard of\", crash it for 1s""#);
-    ended.shows(0, "warning: the item `before db's line \"unheard of\", crash it for 1s` never fired");
+    ended.shows(0, "warning: the item `before db's line \"unheard of\", crash it for 1.000s` never fired");
     assert!(!replay(&server("true"), CRASH).text.contains("never fired"));
 }
 

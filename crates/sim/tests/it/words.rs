@@ -23,7 +23,8 @@ fn items_of_fresh_seeds_are_read_again() {
     for faults in [Faults::swarm(), hosted] {
         let spec = Spec { faults, triggers: vec!["elected"], ..Spec::new("words") };
         let items = (0..60).flat_map(|seed| spec.expand(Hex(seed), &Expansion::default()).plan.items);
-        assert!(items.map(|item| reads_again(&Item::decode(&item))).count() > 100);
+        let read = Vec::from_iter(items.map(|item| reads_again(&Item::decode(&item))));
+        assert!(read.len() > 100);
     }
 }
 

@@ -25,6 +25,7 @@ fn page_shows_the_failure_and_reacts_to_its_reader() {
 heading: n3 and n1 both lead term 2: n3 voted for n3 at 0.301s and for n1 at 0.405s
 story: 36 rows
 evidence: 4 rows
+opens at: crash
 term of n1 at the end: leads 2: voted for n1
 term of n1 after a move of the slider: follows 0: has not voted
 next row: n2 boots

@@ -16,8 +16,10 @@ const report = [
   `heading: ${document.querySelector("h1").textContent}`,
   `story: ${visible().length} rows`,
   `evidence: ${document.querySelectorAll(".row.evidence").length} rows`,
-  `term of n1 at the end: ${statusOf("n1")}`,
+  `opens at: ${document.getElementById("what").textContent.match("crash")}`,
 ];
+document.dispatchEvent(new KeyboardEvent("keydown", { key: "End" }));
+report.push(`term of n1 at the end: ${statusOf("n1")}`);
 document.querySelector('[value="all"]').click();
 set("slider", 3, "input");
 report.push(`term of n1 after a move of the slider: ${statusOf("n1")}`);

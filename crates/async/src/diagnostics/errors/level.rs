@@ -7,39 +7,25 @@ const SEARCHED_BYTES_MAX: usize = 160;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Level {
-    /// A warning, or less.
-    Low,
+    Routine,
+    Warning,
     Error,
     Fatal,
 }
 
-const NAMES: [(Level, &[&str]); 3] = [
-    (Level::Fatal, &["fatal", "critical", "crit", "panic", "emerg", "emergency", "alert", "ftl"]),
-    (Level::Error, &["error", "err", "severe"]),
+const NAMES: [(Level, &[&str]); 4] = [
+    (Level::Fatal, &["fatal", "critical", "crit", "panic", "emerg", "emergency", "alert", "ftl", "fata", "pani"]),
+    (Level::Error, &["error", "err", "erro", "severe"]),
+    (Level::Warning, &["warn", "warning", "wrn"]),
     (
-        Level::Low,
-        &[
-            "info",
-            "inf",
-            "debug",
-            "dbg",
-            "trace",
-            "notice",
-            "note",
-            "warn",
-            "warning",
-            "wrn",
-            "log",
-            "detail",
-            "hint",
-            "statement",
-            "context",
-        ],
+        Level::Routine,
+        &["info", "inf", "debug", "dbg", "trace", "notice", "note", "log", "detail", "hint", "statement", "context"],
     ),
 ];
 
 /// The keys for the level in a line of JSON. The last one is that of MongoDB.
-const JSON_KEYS: [&str; 6] = ["\"level\":", "\"severity\":", "\"levelname\":", "\"lvl\":", "\"log.level\":", "\"s\":"];
+const JSON_KEYS: [&str; 7] =
+    ["\"level\"", "\"@level\"", "\"severity\"", "\"levelname\"", "\"lvl\"", "\"log.level\"", "\"s\""];
 
 /// Returns the level of a line, and the position at which its own words begin. The first level counts: `INFO a CRITICAL section` is none.
 pub(super) fn level(line: &str) -> Option<(Level, usize)> {
@@ -54,7 +40,7 @@ pub(super) fn level(line: &str) -> Option<(Level, usize)> {
 pub(super) fn json_message(line: &str) -> Option<String> {
     let fields: Value = serde_json::from_str(line).ok()?;
     let text = |keys: &[&str]| keys.iter().find_map(|key| fields.pointer(key)?.as_str());
-    let message = text(&["/msg", "/message", "/event"])?;
+    let message = text(&["/msg", "/message", "/@message", "/event", "/record/message"])?;
     Some(text(&["/error", "/err", "/err/message"]).map_or(message.to_owned(), |error| format!("{message}: {error}")))
 }
 
@@ -63,12 +49,14 @@ fn named(word: &str) -> Option<Level> {
 }
 
 fn of_json(line: &str) -> Option<Level> {
-    let (_, value) = JSON_KEYS.iter().find_map(|key| line.split_once(key))?;
+    let value = JSON_KEYS.iter().find_map(|key| line.split_once(key)?.1.trim_start().strip_prefix(':'))?.trim_start();
+    // loguru writes an object.
+    let value = if value.starts_with('{') { value.split_once("\"name\":")?.1 } else { value };
     // pino and Bunyan write numbers.
     match value.trim_start_matches([' ', '"']).split(|it: char| !it.is_ascii_alphanumeric()).next()? {
         "60" | "F" => Some(Level::Fatal),
         "50" | "E" => Some(Level::Error),
-        name => named(name).or(Some(Level::Low)),
+        name => named(name).or(Some(Level::Routine)),
     }
 }
 
@@ -87,7 +75,8 @@ fn of_letter(line: &str) -> Option<(Level, usize)> {
     match letter {
         b'F' | b'C' => Some((Level::Fatal, at)),
         b'E' => Some((Level::Error, at)),
-        b'W' | b'N' | b'I' | b'D' => Some((Level::Low, at)),
+        b'W' => Some((Level::Warning, at)),
+        b'N' | b'I' | b'D' => Some((Level::Routine, at)),
         _ => None,
     }
 }
@@ -111,6 +100,9 @@ fn is_level(before: &str, word: &str, after: &str) -> bool {
     match (first, last) {
         ('/' | '_' | '-' | '.' | '=' | '"' | '\'', _) | (_, '_' | '=' | '-' | '.') => false,
         ('[' | '<' | ':', ']' | '>') | ('\t', '\t') | (' ' | '\t', ':') => true,
+        ('[', ' ') if after.trim_start().starts_with(']') => true,
+        // TLS has alerts too.
+        (' ', ' ') if word == "ALERT" => false,
         _ if word.bytes().all(|letter| letter.is_ascii_uppercase()) => true,
         // `Fatal error:` and `Fatal Python error:`
         _ => {
@@ -128,6 +120,11 @@ mod tests {
     fn usual_loggers_are_understood() {
         for line in [
             "CRITICAL:root:the queue is gone",
+            "FATA[0001] gone",
+            "2023-11-14 22:13:20 [critical ] queue gone",
+            r#"{"@level":"fatal","@message":"gone"}"#,
+            r#"{"level" : "fatal"}"#,
+            r#"{"record": {"level": {"icon": "x", "name": "CRITICAL", "no": 50}}}"#,
             "[2023-11-14 22:13:36,429: CRITICAL/MainProcess] Could not restore message",
             "2023-11-14 22:13:20.151 UTC [7] PANIC:  could not locate a valid checkpoint record",
             "22:13:20.151 [main] FATAL org.example.Store - no log",

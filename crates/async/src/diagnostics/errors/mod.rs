@@ -17,10 +17,13 @@ use os::message::Stream;
 use sim::{Time, content_hash};
 
 use self::level::{Level, json_message, level};
-use self::outage::is_outage;
-use self::traceback::{Frame, PYTHON_START, continues_chain, frame, is_exception, thread_death};
+use self::outage::{is_outage, tells_of_a_kill};
+pub(crate) use self::traceback::is_filler;
+use self::traceback::{
+    Frame, PYTHON_START, continues_chain, frame, is_exception, precedes_traceback, thread_death, without_group_marks,
+};
 
-/// The lines of one error come without a longer pause.
+/// The lines of one error come without a longer pause, unless its thread starves in the middle of a traceback.
 const PAUSE_MAX: Duration = Duration::from_millis(100);
 
 /// The most that is read of a line, and the most that is quoted.
@@ -54,6 +57,8 @@ pub(crate) struct Logged {
     /// The outermost one comes first.
     frames: Vec<String>,
     innermost: Option<String>,
+    /// The last line of source in a traceback of Python. It is empty from a frame until its source.
+    source: Option<String>,
 }
 
 /// What a line has done to [`Reader::last`].
@@ -95,19 +100,27 @@ impl Reader {
             without_colours = campaign::plain(line);
             line = &without_colours;
         }
-        self.open.take_if(|(_, last, _)| now - *last > PAUSE_MAX);
+        let may_wait = self.awaits_exception() || line.starts_with(['\t', ' ']);
+        self.open.take_if(|(_, last, _)| now - *last > PAUSE_MAX && !may_wait);
         if let Some((_, _, part)) = self.open.filter(|(own, ..)| *own == stream) {
-            let line = self.without_prefix(line);
+            let line = without_group_marks(self.without_prefix(line));
             if let Some((part, heard)) = self.go_on(line, part) {
                 self.open = Some((stream, now, part));
                 return heard;
             }
             // Another thread, or the source of a frame that a logger has torn from its indentation.
-            self.open.take_if(|_| part != Part::Traceback || level(line).is_some());
+            let awaits = self.awaits_exception();
+            self.open.take_if(|_| !awaits);
         }
         let Some((logged, part, prefix)) = begin(line) else { return Heard::Nothing };
         (self.last, self.open, self.prefix) = (logged, Some((stream, now, part)), prefix.to_owned());
         Heard::Begins
+    }
+
+    /// Whether the last error is a traceback of Python that has not come to its exception yet.
+    pub(crate) fn awaits_exception(&self) -> bool {
+        let is_head = self.last.message.is_none() && self.last.exception.is_none();
+        self.open.is_some_and(|(_, _, part)| part == Part::Traceback || is_head)
     }
 
     /// Only the time in a prefix changes, and its length stays.
@@ -139,6 +152,11 @@ impl Reader {
                 return Some((Part::Traceback, Heard::Nothing));
             }
             _ if line.starts_with([' ', '\t']) => {
+                if line.trim_start().starts_with("File \"") {
+                    last.source = Some(String::new());
+                } else if let Some(source) = last.source.as_mut().filter(|source| source.is_empty()) {
+                    *source = quoted(line.trim());
+                }
                 let Some(frame) = frame(line).filter(|_| part != Part::Cause) else {
                     return Some((part, Heard::Nothing));
                 };
@@ -159,7 +177,7 @@ impl Reader {
                 Part::Any
             }
             // The name of the thread, if a logger takes each write for a line.
-            Part::Any if last.message.is_none() && last.exception.is_none() && level(line).is_none() => {
+            Part::Any if last.message.is_none() && last.exception.is_none() && begin(line).is_none() => {
                 return Some((part, Heard::Nothing));
             }
             _ => return None,
@@ -171,7 +189,8 @@ impl Reader {
 /// Returns the error that a line begins, what comes next, and the prefix of its logger.
 fn begin(line: &str) -> Option<(Logged, Part, &str)> {
     let logged = |severity| Logged { severity, line: line.to_owned(), ..Logged::default() };
-    if let Some(at) = thread_death(line) {
+    let is_remark = |at: usize| level(&line[..at]).is_some_and(|(level, _)| level == Level::Routine);
+    if let Some(at) = thread_death(line).filter(|at| !is_remark(*at)) {
         let (logged, words) = (logged(Severity::Uncaught), &line[at..]);
         return Some(match words.strip_prefix("Exception in thread \"").and_then(|rest| rest.split_once("\" ")) {
             Some((_, exception)) => (Logged { exception: Some(quoted(exception)), ..logged }, Part::Any, ""),
@@ -186,9 +205,7 @@ fn begin(line: &str) -> Option<(Logged, Part, &str)> {
                     "",
                 )
             }
-            None if words.contains("in thread ") || words.starts_with("Task exception") => {
-                (logged, Part::Any, &line[..at])
-            }
+            None if precedes_traceback(words) => (logged, Part::Any, &line[..at]),
             None => (Logged { exception: Some(quoted(words.trim())), ..logged }, Part::Any, ""),
         });
     }
@@ -198,7 +215,7 @@ fn begin(line: &str) -> Option<(Logged, Part, &str)> {
     if is_exception(line, false) {
         return Some((Logged { exception: Some(quoted(line)), ..logged(Severity::Error) }, Part::Any, ""));
     }
-    let (level, at) = level(line).filter(|(level, _)| *level > Level::Low)?;
+    let (level, at) = level(line).filter(|(level, _)| *level > Level::Warning)?;
     let message = json_message(line).unwrap_or_else(|| line[at..].trim().to_owned());
     let severity = if level == Level::Fatal { Severity::Fatal } else { Severity::Error };
     Some((Logged { message: Some(quoted(&message)), ..logged(severity) }, Part::Any, ""))
@@ -232,11 +249,26 @@ impl Logged {
         self.message.as_ref().or(self.exception.as_ref()).is_some_and(|text| is_outage(text))
     }
 
+    /// Whether it is what a program says of a child that was killed.
+    pub(crate) fn tells_of_a_kill(&self) -> bool {
+        self.message.iter().chain(&self.exception).any(|text| tells_of_a_kill(text))
+    }
+
+    pub(crate) fn has_traceback(&self) -> bool {
+        self.severity == Severity::Uncaught || self.source.is_some() || !self.frames.is_empty()
+    }
+
+    /// Only its source tells one `AssertionError` from another.
+    fn telling_source(&self) -> Option<&str> {
+        let is_bare = self.exception.as_ref().is_some_and(|name| !name.contains(':'));
+        self.source.as_deref().filter(|source| is_bare && !source.is_empty())
+    }
+
     /// Returns what its repetitions have in common. One lost connection has many wordings, so its frames stand for it.
     pub(crate) fn key(&self) -> u64 {
         let texts =
             self.message.iter().chain(&self.exception).filter(|text| self.frames.is_empty() || !is_outage(text));
-        content_hash(&(Vec::from_iter(texts.map(|text| key_words(text))), &self.frames))
+        content_hash(&(Vec::from_iter(texts.map(|text| key_words(text))), &self.frames, self.telling_source()))
     }
 
     /// For example `"KeyError: 7" in serve > apply`.
@@ -244,6 +276,7 @@ impl Logged {
         let texts = Vec::from_iter(self.message.iter().chain(&self.exception).map(|text| format!("\"{text}\"")));
         let mut text =
             if texts.is_empty() { format!("\"{}\"", quoted(self.line.trim())) } else { texts.join(" with ") };
+        text.extend(self.telling_source().map(|source| format!(" at `{source}`")));
         if !self.frames.is_empty() {
             text += &format!(" in {}", self.frames.join(" > "));
         }
@@ -251,11 +284,16 @@ impl Logged {
     }
 }
 
-/// Returns the first words of a message without its data: numbers, ids, texts in single quotes, and all from a brace on.
+/// Returns the first words of a message without its data: numbers, ids, quoted names, and the text in braces.
 fn key_words(text: &str) -> String {
-    let (mut bare, mut is_quoted) = (String::new(), false);
-    for letter in text.split('{').next().filter(|start| !start.is_empty()).unwrap_or(text).chars() {
+    // A logger can put the whole message into double quotes.
+    let parts = text.split('"').enumerate().filter(|(at, part)| at % 2 == 0 || part.contains(' '));
+    let (mut bare, mut is_quoted, mut depth) = (String::new(), false, 0_usize);
+    for letter in parts.flat_map(|(_, part)| part.chars()) {
         match letter {
+            '{' if !bare.is_empty() => depth += 1,
+            '}' => depth = depth.saturating_sub(1),
+            _ if depth > 0 => {}
             // An apostrophe follows a letter.
             '\'' if is_quoted || !bare.ends_with(char::is_alphanumeric) || bare.ends_with(" b") => {
                 is_quoted = !is_quoted

@@ -52,6 +52,15 @@ Caused by: java.io.EOFException\n\tat org.example.Log.read(Log.java:9)\n\t... 3 
         ("thread 'io' panicked at 'no entry', src/main.rs:2:5", r#""panicked at 'no entry', src/main.rs:2:5""#),
         ("panic: nil map\n\ngoroutine 7 [running]:\nmain.put()\n\t/app/main.go:7", r#""panic: nil map""#),
         ("2023/11/14 22:13:20 http: panic serving 10.1.0.1:7: nil map", r#""http: panic serving 10.1.0.1:7: nil map""#),
+        ("Uncaught exception: TypeError: no job", r#""Uncaught exception: TypeError: no job""#),
+        (
+            &format!("Exception in callback ack()\nhandle: <Handle ack()>\n{PYTHON_START}\nKeyError: 7"),
+            r#""KeyError: 7""#,
+        ),
+        (
+            &format!("Exception in thread a:\n  + Exception Group {PYTHON_START}\n  | ExceptionGroup: two"),
+            r#""ExceptionGroup: two""#,
+        ),
         ("(node:1) UnhandledPromiseRejectionWarning: Error: no", r#""UnhandledPromiseRejectionWarning: Error: no""#),
     ] {
         assert_eq!(only(output), (Severity::Uncaught, expected.to_owned()));
@@ -87,6 +96,12 @@ fn data_and_the_wording_of_an_outage_do_not_change_a_key() {
     let key = |output: &str| errors(output)[0].key();
     assert_eq!(key("1:2 ERROR no job 7 in 'mail': {a: b}"), key("3:4 ERROR no job 12 in 'sms': {c: d}"));
     assert_ne!(key("ERROR can't find a job"), key("ERROR can't find a queue"));
+    assert_eq!(key(r#"ERROR queue "a" has no owner"#), key(r#"ERROR queue "b" has no owner"#));
+    assert_ne!(key(r#"level=error msg="no job""#), key(r#"level=error msg="no queue""#));
+    assert_ne!(key("ERROR {main} no job"), key("ERROR {main} no queue"));
+    let assertion =
+        |source| key(&format!("{PYTHON_START}\n  File \"a.py\", line 1, in <module>\n    {source}\nAssertionError"));
+    assert_ne!(assertion("assert jobs"), assertion("assert queues"));
     let lost = |function: &str, error: &str| key(&format!("Error: {error}\n    at {function} (a.js:1:1)"));
     assert_eq!(lost("cron", "read ECONNRESET"), lost("cron", "connect ETIMEDOUT"));
     assert_ne!(lost("cron", "read ECONNRESET"), lost("complete", "read ECONNRESET"));
@@ -104,4 +119,27 @@ fn only_a_line_without_damage_is_an_outage() {
 fn traceback_without_end_is_bounded() {
     let frames = "  File \"a.py\", line 1, in recurse\n".repeat(10_000);
     assert!(only(&format!("{PYTHON_START}\n{frames}RecursionError: {}", "ä".repeat(9_000))).1.len() < 400);
+}
+
+#[test]
+fn traceback_outlasts_the_starvation_of_its_thread_and_the_lines_of_others() {
+    let mut reader = Reader::default();
+    for (second, line) in (0..).zip(PYTHON.lines()) {
+        let now = Time::from_nanos(second * 1_000_000_000);
+        reader.hear(Stream::Stderr, line, now);
+        if second < 3 {
+            reader.hear(Stream::Stderr, "INFO another thread", now);
+            assert!(reader.awaits_exception());
+        } else if second == 4 {
+            assert_eq!(
+                (reader.last.severity, reader.last.describe().as_str()),
+                (Severity::Uncaught, r#""OSError: 104" in read"#)
+            );
+        }
+    }
+}
+
+#[test]
+fn remark_about_errors_is_none() {
+    assert!(errors("INFO installed a handler for UnhandledPromiseRejection\nreceived ALERT from a peer").is_empty());
 }

@@ -1,8 +1,16 @@
 //! The lines with which Python, Node.js, Java, Go and Rust tell of an error.
 
 /// Begins the lines about a thread, a task or a goroutine that has died.
-const THREAD_DEATHS: [&str; 9] = [
+const THREAD_DEATHS: [&str; 17] = [
     "Exception in thread ",
+    "Exception in callback ",
+    "Exception occurred during processing of request",
+    "Uncaught exception",
+    "Uncaught Exception",
+    "uncaughtException",
+    "Unhandled Rejection",
+    "Unhandled rejection",
+    "unhandledRejection",
     "Exception ignored in thread started by",
     "Unhandled exception in thread started by",
     "Task exception was never retrieved",
@@ -32,10 +40,26 @@ pub(super) const PYTHON_START: &str = "Traceback (most recent call last):";
 /// Returns the position of the words that tell of the death of a thread.
 pub(super) fn thread_death(line: &str) -> Option<usize> {
     // One look at most lines is enough.
-    let may_be = line.contains("xception") || line.contains("panic") || line.contains("Rejection");
+    let may_be = line.contains("xception") || line.contains("panic") || line.contains("ejection");
     line.starts_with("panic: ")
         .then_some(0)
         .or_else(|| THREAD_DEATHS.iter().filter(|_| may_be).find_map(|it| line.find(it)))
+}
+
+/// Whether the words of a thread's death are those of Python, which names the exception only after a traceback.
+pub(super) fn precedes_traceback(words: &str) -> bool {
+    (words.contains("in thread ") && !words.trim_end().contains(": "))
+        || ["Task exception", "Exception in callback", "Exception occurred"].iter().any(|it| words.starts_with(it))
+}
+
+/// Python draws a box around the traceback of a group of exceptions.
+pub(super) fn without_group_marks(line: &str) -> &str {
+    line.strip_prefix("  + Exception Group ").or_else(|| line.strip_prefix("  | ")).unwrap_or(line)
+}
+
+/// Whether a line says nothing about the exit that follows it.
+pub(crate) fn is_filler(line: &str) -> bool {
+    line.trim().is_empty() || line.starts_with("Node.js v") || line.starts_with("(Use `node ")
 }
 
 /// Whether the traceback of one exception is followed by that of the next.

@@ -61,6 +61,9 @@ pub struct ServerError {
     pub lines: Vec<String>,
     /// Whether it only tells of a fault, as a refused connection does.
     pub is_outage: bool,
+    /// For an exit after an error: the key of that error, and the exit without it.
+    #[serde(skip)]
+    pub unexplained: Option<(u64, Box<ServerError>)>,
 }
 
 /// The errors of one run.
@@ -73,6 +76,8 @@ pub struct Errors {
     /// The last error of each node. Its traceback may not have ended.
     open: BTreeMap<NodeId, ServerError>,
     exits: BTreeMap<NodeId, ServerError>,
+    /// The incidents for which another one stands in reports. A scenario can still make their kind a failure.
+    merged: Vec<ServerError>,
     /// Only a run with a trace has them. The key is the node, its boot, and the number of the connection.
     pub connections: BTreeMap<(NodeId, u32, u64), OpenConnection>,
 }
@@ -139,13 +144,34 @@ impl Errors {
         self.open.insert(error.node, error);
     }
 
-    /// Adds the exit of a program or of its child. It replaces the error that it quotes, so that one crash is one incident.
+    /// Adds the exit of a program or of its child. One crash is one incident, so the exit or the error that it quotes stands for both.
     pub fn add_exit(&mut self, exit: ServerError, quoted: Option<&ServerError>, is_of_child: bool) {
         if !is_of_child {
             self.exits.insert(exit.node, exit.clone());
         }
-        self.add(exit);
-        self.kept.retain(|error| Some(error) != quoted);
+        let merged = if quoted.is_some_and(|error| error.incident.is_some() && error.incident < exit.incident) {
+            Some(exit)
+        } else {
+            self.add(exit);
+            self.kept.retain(|error| Some(error) != quoted);
+            quoted.filter(|error| error.incident.is_some()).cloned()
+        };
+        let has_room = self.merged.len() < KEPT_MAX;
+        let new = merged.filter(|new| has_room && self.merged.iter().all(|error| error.key != new.key));
+        self.merged.extend(new);
+    }
+
+    /// An error that has also come before the first fault explains no exit: a server can log one for each wrong password.
+    pub(super) fn forget_routine(&mut self, first_fault: Time) {
+        let routine = Vec::from_iter(self.kept.iter().filter(|it| it.time < first_fault).map(|it| it.key));
+        let forget = |exit: &mut ServerError| {
+            let is_late = exit.time >= first_fault;
+            if let Some((_, bare)) = exit.unexplained.take_if(|(key, _)| is_late && routine.contains(key)) {
+                *exit = *bare;
+            }
+        };
+        self.exits.values_mut().chain(&mut self.kept).for_each(forget);
+        mem::take(&mut self.kept).into_iter().for_each(|error| self.keep(error));
     }
 
     fn keep(&mut self, error: ServerError) {
@@ -175,7 +201,7 @@ impl Errors {
     }
 
     pub(crate) fn has(&self, key: u64) -> bool {
-        self.kept.iter().any(|error| error.key == key)
+        self.kept.iter().chain(&self.merged).any(|error| error.key == key)
     }
 
     /// Returns the error that best explains a violation: the exit of the failed node, or else the last new incident or error.
@@ -203,7 +229,8 @@ impl Errors {
         let cause = Cause::new(service, self.behind(violation, first_fault).map(|error| error.key));
         // Shrinking may remove an error that has only come with another fault. It must not turn one exit into another.
         let others = self.since(first_fault).filter(|it| it.is_telling() && self.exit_behind(violation).is_none());
-        let bits = others.fold(cause.bit(), |bits, error| bits | Cause::new(service, Some(error.key)).bit());
+        let others = others.map(|error| Cause::new(service, Some(error.key))).filter(|other| *other != cause);
+        let bits = others.fold(0, |bits, other| bits | other.bit());
         outcome.reached.extend(CAUSE_LABELS.into_iter().zip([cause.as_number(), bits]));
     }
 }
@@ -246,6 +273,7 @@ mod tests {
             sentence: String::new(),
             lines: Vec::new(),
             is_outage: false,
+            unexplained: None,
         };
         let log = ErrorLog::default();
         (1..10_000).for_each(|key| log.lock().add(error(key, None)));

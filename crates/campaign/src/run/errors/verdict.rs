@@ -49,8 +49,10 @@ impl Runs<'_> {
             return Ok(passed);
         };
         let mut due = errors.incidents(self.scenario, case, outcome);
+        let first_fault = first_fault(self.scenario.spec(), case, outcome);
+        due.extend(errors.merged.iter().filter(|it| it.time >= first_fault && !(rules.is_known)(it, outcome)));
         due.retain(|error| error.incident.is_some_and(|kind| rules.fail_on.contains(&kind)));
-        let Some(last) = due.last() else { return Ok(passed) };
+        let Some(last) = due.iter().max_by_key(|error| error.time) else { return Ok(passed) };
         let mut case = case.clone().with_learned(outcome);
         let usual = self.usual_errors(&case, outcome.plan_time(last.time))?;
         let Some(key) = due.iter().map(|error| error.key).find(|key| !usual.has(*key)) else { return Ok(passed) };

@@ -46,7 +46,7 @@ fn at_moment(words: &str) -> Option<(Onset, &str)> {
         None => {
             let nouns = Moment::NOUNS.map(|(moment, noun)| (Cue::Moment(moment), noun));
             let mut nouns = nouns.into_iter().chain([(Cue::Line(None), "rare line")]);
-            nouns.find_map(|(cue, noun)| Some((cue, rest.strip_prefix(noun)?)))?
+            nouns.find_map(|(cue, noun)| Some((cue, rest.strip_prefix(noun).filter(|rest| rest.starts_with(' '))?)))?
         }
     };
     let rest = rest.strip_prefix(" of ")?;
@@ -68,9 +68,7 @@ fn point_of_moment(words: &str, cue: &Cue) -> Option<Point> {
         _ if let Some(count) = words.strip_suffix(" into") => Point::Effects(requests(count)?),
         _ => {
             let distance = words.strip_suffix(" after the start of").or(words.strip_suffix(" after"))?;
-            nanos(distance)
-                .map(Point::AfterNs)
-                .or_else(|| Some(Point::Effects(requests(distance)?.checked_add(own)?)))?
+            delay(distance).or_else(|| Some(Point::Effects(requests(distance)?.checked_add(own)?)))?
         }
     })
 }
@@ -85,7 +83,7 @@ fn at_point(words: &str) -> Option<Onset> {
         plain.into_iter().find_map(|(start, point)| Some((words.strip_prefix(start)?, point))).or_else(|| {
             let (distance, key) = words.split_once(" after ")?;
             let by_requests = || Some(Point::Effects(requests(distance)?.checked_add(1)?));
-            Some((key, nanos(distance).map(Point::AfterNs).or_else(by_requests)?))
+            Some((key, delay(distance).or_else(by_requests)?))
         })?;
     let trigger = Trigger { cue: Cue::Point(key.into()), node, nth: nth.unwrap_or(1), point };
     Some(Onset::on(trigger, Time::from_nanos(from.unwrap_or(0))))
@@ -101,6 +99,11 @@ fn without_end<'a, T>(words: &'a str, word: &str, parse: impl Fn(&str) -> Option
 fn without_start(words: &str) -> (Time, &str) {
     let parts = words.strip_prefix("from ").and_then(|rest| rest.split_once(' '));
     parts.and_then(|(time, rest)| Some((Time::from_nanos(nanos(time)?), rest))).unwrap_or((Time::ZERO, words))
+}
+
+/// A delay below a microsecond is printed as `0us`, and no delay has other words.
+fn delay(word: &str) -> Option<Point> {
+    nanos(word).map(|delay_ns| Point::AfterNs(delay_ns.max(1)))
 }
 
 fn ordinal(word: &str) -> Option<u32> {
