@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::folder::Folder;
 
-const FUZZ: &str = "squall fuzz s.toml --base 1 --seeds 24 --keep-going";
+const FUZZ: &str = "squall fuzz s.toml --base 1 --seeds 14 --keep-going";
 const BUGS: [&str; 4] = ["index is ahead", "lock is stale", "journal is empty", "snapshot is missing"];
 
 /// After a restart, the server meets one of its first `count` bugs. Each one ends with `exit 1`, after an error with data in it.

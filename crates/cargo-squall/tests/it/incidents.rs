@@ -47,8 +47,8 @@ fn incident_has_a_case_that_replays_and_shrinks_outside_of_the_corpus() {
 #[test]
 fn most_serious_incidents_come_first_and_an_outage_last() {
     let script = format!(
-        "echo FATAL: connection refused; sleep 0.2; echo 'level=fatal msg=\"index is ahead\"'; sleep 0.2; {DEAD_THREAD}
-        sh -c 'kill -SEGV $$'; sleep 6; [ -e exited ] || {{ : > exited; exit 3; }}"
+        "sh -c 'kill -SEGV $$'; echo FATAL: connection refused; sleep 0.2; echo 'level=fatal msg=\"index is ahead\"'; sleep 0.2; {DEAD_THREAD}
+        sleep 6; [ -e exited ] || {{ : > exited; exit 3; }}"
     );
     let folder = server("", &script);
     folder.run("sed -i s/2s/9s/ s.toml");
