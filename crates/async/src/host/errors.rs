@@ -159,12 +159,15 @@ impl ErrorWatch {
                 // The error of a loop that then sleeps is not that of its `sleep`.
                 let own =
                     self.recent_error(io).filter(|(_, entry)| io.run_time() - entry.time <= lasted.min(WORKER_MIN / 2));
-                let has_failed = match (*code, lasted < WORKER_MIN) {
-                    (0, true) => false,
+                let has_crashed = own.is_some_and(|(logged, entry)| logged.has_traceback() && !entry.is_outage);
+                let has_failed = match *code {
                     // A child for one connection or one job ends with 0. A worker is as old as its server.
-                    (0, false) => own.is_some() && io.now().as_duration().saturating_sub(lasted) < WORKER_MIN,
-                    (_, true) => own.is_some_and(|(logged, entry)| logged.has_traceback() && !entry.is_outage),
-                    (_, false) => true,
+                    0 => {
+                        has_crashed
+                            && lasted >= WORKER_MIN
+                            && io.now().as_duration().saturating_sub(lasted) < WORKER_MIN
+                    }
+                    _ => has_crashed || lasted >= WORKER_MIN,
                 };
                 if !has_failed {
                     return;

@@ -240,6 +240,7 @@ fn print_incidents(runs: &Runs<'_>, case: &Case, outcome: &Outcome, errors: &Err
     let usual = runs.usual_errors(case, outcome.plan_time(last.time)).unwrap_or_default();
     incidents.retain(|error| !usual.has(error.key));
     sort_by_key(&mut incidents, |error| error.incident);
+    incidents.dedup_by(|later, first| later.repeats_outage(first));
     for ServerError { time, host, sentence, .. } in incidents.into_iter().take(LISTED_MAX) {
         eprintln!("{}", plain(&format!("  incident: at {time}, {host} {sentence}")));
     }

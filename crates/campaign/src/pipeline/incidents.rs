@@ -46,6 +46,7 @@ impl Pipeline<'_> {
         all.retain(|seen| !usual.has(seen.error.key));
         // Such an incident has a report of its own.
         all.retain(|seen| report.failures.iter().all(|it| it.failure.incident_key() != Some(seen.error.key)));
+        all.dedup_by(|later, first| later.error.repeats_outage(&first.error));
         let incidents = all.iter().take(LISTED_MAX).filter_map(|seen| self.store_incident(scenario, seen)).collect();
         Listed { incidents, more: all.len().saturating_sub(LISTED_MAX) }
     }

@@ -47,7 +47,7 @@ fn incident_has_a_case_that_replays_and_shrinks_outside_of_the_corpus() {
 #[test]
 fn most_serious_incidents_come_first_and_an_outage_last() {
     let script = format!(
-        "sh -c 'kill -SEGV $$'; echo FATAL: connection refused; sleep 0.2; echo 'level=fatal msg=\"index is ahead\"'; sleep 0.2; {DEAD_THREAD}
+        "sh -c 'kill -SEGV $$'; echo FATAL: connection refused; echo FATAL: timed out; sleep 0.2; echo 'level=fatal msg=\"index is ahead\"'; sleep 0.2; {DEAD_THREAD}
         sleep 6; [ -e exited ] || {{ : > exited; exit 3; }}"
     );
     let folder = server("", &script);
@@ -57,6 +57,7 @@ fn most_serious_incidents_come_first_and_an_outage_last() {
     let ended = folder.run(FUZZ);
     let kinds = Vec::from_iter(listed(&ended).into_iter().filter_map(|line| line.split(',').next()));
     assert_eq!(kinds, ["exit", "thread", "child", "fatal", "outage"], "{ended:?}");
+    assert!(!ended.text.contains("not listed"), "{ended:?}");
 }
 
 #[test]
@@ -131,7 +132,7 @@ fn key_also_takes_the_error_that_an_exit_quotes() {
 
 #[test]
 fn only_a_child_with_an_error_of_its_own_is_an_incident() {
-    let ended = server("", "echo ERROR: no peer yet; sleep 1.2; grep -q x /dev/null").run(FUZZ);
+    let ended = server("", "sh -c 'sleep 1.1; echo ERROR: no peer yet'; grep -q x /dev/null").run(FUZZ);
     assert!(listed(ended.shows(0, "passed")).is_empty(), "{ended:?}");
     let traceback = r#"printf "Traceback (most recent call last):\n  File \"w.py\", line 3, in run\nKeyError: 7\n""#;
     server("", &format!("sh -c '{traceback}; exit 1'")).run(FUZZ).shows(0, "incident in s (child, ");

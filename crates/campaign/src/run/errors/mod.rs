@@ -241,6 +241,11 @@ impl ServerError {
         (self.incident, self.is_outage)
     }
 
+    /// All reports of an outage are the same news: a database that restarts refuses its clients in three wordings.
+    pub(crate) fn repeats_outage(&self, other: &ServerError) -> bool {
+        [self, other].iter().all(|error| error.incident == Some(IncidentKind::Outage))
+    }
+
     /// Whether it can tell one bug from another.
     pub(crate) fn is_telling(&self) -> bool {
         self.incident.map_or(!self.is_outage, |kind| kind != IncidentKind::Outage)
