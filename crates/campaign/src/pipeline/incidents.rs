@@ -34,15 +34,16 @@ pub(crate) struct Incident {
 }
 
 impl Pipeline<'_> {
-    /// It takes one run without faults, so that it costs a campaign little. The latest incident needs the longest such run.
+    /// It takes at most one run without faults, so that it costs a campaign little. The latest incident needs the longest such run.
     pub(super) fn list_incidents(&self, scenario: &Scenario, report: &Report) -> Listed {
         let mut all: Vec<&Seen> = report.incidents.all().iter().collect();
-        let Some(latest) = all.iter().take(2 * LISTED_MAX).max_by_key(|seen| seen.plan_time) else {
-            return Listed::default();
-        };
-        let _phase = self.watchdog.progress().phase(format!("{}: running a seed without faults", scenario.name()));
-        let usual = unless_interrupted(|| self.runs(scenario).usual_errors(&latest.case.case, latest.plan_time));
-        let usual = usual.and_then(Result::ok).unwrap_or_default();
+        // The report of an outage is not worth a run, and a healthy database has no other incident.
+        let serious = all.iter().take(2 * LISTED_MAX).filter(|seen| seen.error.is_telling());
+        let usual = serious.max_by_key(|seen| seen.plan_time).and_then(|latest| {
+            let _phase = self.watchdog.progress().phase(format!("{}: running a seed without faults", scenario.name()));
+            unless_interrupted(|| self.runs(scenario).usual_errors(&latest.case.case, latest.plan_time))?.ok()
+        });
+        let usual = usual.unwrap_or_default();
         all.retain(|seen| !usual.has(seen.error.key));
         // Such an incident has a report of its own.
         all.retain(|seen| report.failures.iter().all(|it| it.failure.incident_key() != Some(seen.error.key)));

@@ -97,7 +97,7 @@ fn object_of(point: &str) -> &str {
 }
 
 impl Class {
-    fn of(item: &sim::Item) -> Option<Class> {
+    pub(crate) fn of(item: &sim::Item) -> Option<Class> {
         use FaultKind as K;
         if matches!(item.action(), Action::Run | Action::ChangeMember(_)) {
             return Some(Class::Operator);

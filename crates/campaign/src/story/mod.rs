@@ -155,7 +155,8 @@ impl FailureReport {
         let starvations = threads.starvations.describe(strikes.origin);
         let settings = outcome.map(|outcome| settings::lines(&failure.stored.case, outcome)).unwrap_or_default();
         let by_chance = settings.iter().filter(|(title, _)| *title != "choices").map(|(_, text)| text);
-        let other_faults = by_chance.chain(&starvations).cloned().chain(strikes.of_messages(&failure.struck)).collect();
+        let starved = if starvations.len() > 1 { vec!["starved threads".to_owned()] } else { starvations.clone() };
+        let other_faults = by_chance.cloned().chain(starved).chain(strikes.of_messages(&failure.struck)).collect();
         let block = Block {
             failure,
             output,
@@ -184,6 +185,7 @@ impl FailureReport {
             let opening = violation.map(|violation| {
                 let first_fault = first_fault(runs.scenario.spec(), case, outcome);
                 let behind = errors.behind(violation, first_fault).filter(|error| !usual.has(error.key));
+                let behind = errors.exit_behind(violation).or(behind);
                 let line = excerpt::most_telling(&unusual.in_order(), 1).pop().filter(|kind| !kind.node.is_client());
                 let unusual = errors.since(first_fault).filter(|error| !usual.has(error.key)).collect();
                 opening.lines(&Facts { violation, names: &names, errors: &errors, unusual, behind, line, other_faults })

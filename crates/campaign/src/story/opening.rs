@@ -9,6 +9,7 @@ use sim::internal::sweep::is_swept;
 use sim::{Death, Event, NodeId, NodeNames, PlanEvent, ProcessEvent, Record, Spec, Target, Time, Violation};
 
 use crate::logs::{Kind, plain};
+use crate::run::cause::Class;
 use crate::run::errors::{Errors, INCIDENT_FAILURE, ServerError};
 use crate::sorting::sort_by_key;
 
@@ -35,8 +36,8 @@ struct Strike {
     event: u64,
     item: sim::Item,
     nodes: Vec<NodeId>,
-    /// What it has done to the first damaged file.
-    loss: Option<String>,
+    /// What it has done to each damaged file.
+    losses: Vec<String>,
 }
 
 /// What else is known of the run.
@@ -62,11 +63,11 @@ impl Opening {
         let Record { time, event, .. } = *record;
         match (&record.what, record.node) {
             (Event::Plan(PlanEvent::Struck { item, nodes, withheld: None }), _) if is_disturbance(spec, item) => {
-                self.strikes.push(Strike { time, event, item: item.clone(), nodes: nodes.clone(), loss: None });
+                self.strikes.push(Strike { time, event, item: item.clone(), nodes: nodes.clone(), losses: Vec::new() });
             }
             (Event::Note { text }, None) if let Some(loss) = loss_in(text) => {
                 let strike = self.strikes.last_mut().filter(|strike| strike.event == event);
-                strike.into_iter().for_each(|strike| _ = strike.loss.get_or_insert_with(|| loss.to_owned()));
+                strike.into_iter().for_each(|strike| strike.losses.push(loss.to_owned()));
             }
             (Event::Process(ProcessEvent::Died(death)), Some(node)) => {
                 self.deaths.insert(node, time);
@@ -99,10 +100,10 @@ impl Opening {
         lines.into_iter().map(format).collect()
     }
 
-    /// Of many faults, those of the sweep matter, and the last ones before something went wrong.
+    /// Of many faults, those of the sweep matter, and the most destructive ones before something went wrong.
     fn faults(&self, facts: &Facts<'_>, first_wrong: Time) -> Vec<Line> {
         let mut strikes: Vec<&Strike> = self.strikes.iter().rev().collect();
-        sort_by_key(&mut strikes, |strike| (!is_swept(&strike.item), strike.time > first_wrong));
+        sort_by_key(&mut strikes, |strike| (!is_swept(&strike.item), strike.time > first_wrong, strike.mildness()));
         let shown = FAULTS_MAX.max(strikes.iter().filter(|strike| is_swept(&strike.item)).count());
         let mut others = facts.other_faults.clone();
         others.extend((strikes.len() > shown).then(|| format!("{} faults, such as those below", strikes.len())));
@@ -168,6 +169,17 @@ fn loss_in(note: &str) -> Option<&str> {
 }
 
 impl Strike {
+    /// A storm has a hundred pauses and jumps of clocks, and one crash that loses data.
+    fn mildness(&self) -> u8 {
+        match Class::of(&self.item) {
+            Some(Class::Restart) if !self.losses.is_empty() => 0,
+            Some(Class::Restart | Class::DiskError | Class::Operator) => 1,
+            Some(Class::Network) => 2,
+            Some(Class::Delay) => 3,
+            Some(Class::Clock) | None => 4,
+        }
+    }
+
     /// The line has the time of the run, so the item loses that of the plan.
     fn describe(&self) -> String {
         let mut item = Item::decode(&self.item);
@@ -181,10 +193,13 @@ impl Strike {
             text += &format!(" ({})", Vec::from_iter(self.nodes.iter().map(NodeId::to_string)).join(" and "));
         }
         // The offsets of the lost writes follow in the events.
-        let parts = self.loss.iter().flat_map(|loss| loss.split(": ").take(2));
-        Some(Vec::from_iter(parts).join(": "))
-            .filter(|loss| !loss.is_empty())
-            .map_or(text.clone(), |loss| format!("{text}; {loss}"))
+        text.extend(
+            self.losses.first().map(|loss| format!("; {}", Vec::from_iter(loss.split(": ").take(2)).join(": "))),
+        );
+        match self.losses.len() {
+            0 | 1 => text,
+            count => format!("{text}; {count} files are damaged in all"),
+        }
     }
 }
 

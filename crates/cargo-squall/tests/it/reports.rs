@@ -168,3 +168,16 @@ fn why_prints_its_results_when_the_time_is_up() {
     let ended = server("true").run(&format!("squall why s.toml --seed 1 {CRASH} --branches 1000000 --time 1s"));
     ended.shows(0, "runs that fail again").shows(0, "the search was cut short");
 }
+
+#[test]
+fn exit_without_a_fault_has_its_error_too() {
+    let ended = Folder::with("").calmly("nodes.db.command = ['sh', '-c', 'echo ERROR: no index; exit 1']");
+    assert!(ended.after("then:").ends_with(r#"after the error "ERROR: no index""#), "{ended:?}");
+}
+
+#[test]
+fn crash_stands_out_among_milder_faults() {
+    let pauses: String = (1..6).map(|at| format!(" --with 'at 0.3{at}s pause n2 for 1ms'")).collect();
+    let ended = replay(&server("true"), &format!("{CRASH}{pauses}"));
+    assert!(opening(&ended).concat().contains("crash db1"), "{ended:?}");
+}

@@ -215,7 +215,8 @@ impl Errors {
         new.clone().find(|error| error.incident.is_some()).or_else(|| new.next())
     }
 
-    fn exit_behind(&self, violation: &Violation) -> Option<&ServerError> {
+    /// Returns the exit that is this violation, or that keeps its node from recovering.
+    pub(crate) fn exit_behind(&self, violation: &Violation) -> Option<&ServerError> {
         let exit = self.exits.get(&failed_node(violation)?)?;
         // A node that never recovers can have exited long before.
         let is_crash_loop = violation.node.is_none() && violation.explanation.contains("(it last called exit");
