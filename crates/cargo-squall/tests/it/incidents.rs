@@ -4,6 +4,7 @@ use std::fs;
 
 use serde_json::Value;
 
+use crate::compose::{project, squall};
 use crate::folder::{Ended, Folder};
 
 const FUZZ: &str = "squall fuzz s.toml --base 1 --seeds 6";
@@ -146,4 +147,17 @@ fn killed_child_excuses_only_the_lines_about_it() {
     let ended = folder.run(FUZZ);
     let [first, second] = listed(&ended)[..] else { panic!("{ended:?}") };
     assert!(first.starts_with("fatal") && first.contains("corrupt") && second.starts_with("outage"), "{ended:?}");
+}
+
+#[test]
+fn worker_without_a_port_has_incidents_too() {
+    let folder = project(
+        "services:
+  worker:
+    image: db
+    healthcheck: { disable: true }
+    command: ['[ ! -e /booted ] || echo FATAL no lease; : > /booted; sleep 99']
+x-squall: { duration: 1s, faults: { only: [] } }",
+    );
+    squall(&folder, "replay --seed 1 --with 'at 0.3s stop n1 for 10ms'").shows(0, r#"worker logged "FATAL no lease""#);
 }

@@ -159,7 +159,8 @@ impl Supervisor for Watch {
     }
 
     fn is_server(&self) -> bool {
-        self.nodes().life() == Life::Server
+        // A worker of a Compose file often has no port and no health check, so it may complete.
+        matches!(self.nodes().life(), Life::Server | Life::MayComplete)
     }
 
     fn is_ready(&self) -> bool {
