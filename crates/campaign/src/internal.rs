@@ -4,7 +4,9 @@ pub use crate::environment::date::{parse as parse_date, resolve as resolve_date}
 pub use crate::environment::{halt_if_abandoned, on_this_machine};
 pub use crate::inert::inert;
 pub use crate::report::gaps::Gap;
-pub use crate::run::errors::{ErrorLog, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection, ServerError};
+pub use crate::run::errors::{
+    ErrorLog, Errors, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection, ServerError,
+};
 pub use crate::run::mistake::{mistake_of, refuse_mistake, refuse_test};
 pub use crate::run::{ALSO, CONTENT_MARK, TIMED_BITS, released_wording};
 pub use crate::scenario::builder::{BoxedBuilder, boxed, default_arrange, default_seeds};
