@@ -38,7 +38,7 @@ pub(super) struct Circumstances {
     pub(super) has_disk_excuse: bool,
 }
 
-/// The watch over one boot.
+/// Follows the output and the exits of one boot of a server.
 pub(super) struct ErrorWatch {
     log: Arc<ErrorLog>,
     service: String,
@@ -146,7 +146,7 @@ impl ErrorWatch {
         self.add_exit(&ending, kind.filter(|_| at.is_ready), false, io);
     }
 
-    /// Takes the death of the first process. Only a fault excuses it.
+    /// Takes the death of the first process by a signal. That fails the run, so it is no incident.
     pub(super) fn on_killed(&mut self, signal: i32, io: &Io<'_, Vocabulary>) {
         self.add_exit(&format!("was killed by {}", signal_text(signal)), None, false, io);
     }
@@ -156,7 +156,7 @@ impl ErrorWatch {
             _ if self.is_signalled(io) || !at.is_ready => return,
             Child::Exited { name, lasted_ns, code, .. } => {
                 let lasted = Duration::from_nanos(*lasted_ns);
-                // The error of a loop that then sleeps is not that of its `sleep`.
+                // A script logs an error and then runs `sleep`. That error is older than the child.
                 let own =
                     self.recent_error(io).filter(|(_, entry)| io.run_time() - entry.time <= lasted.min(WORKER_MIN / 2));
                 let has_crashed = own.is_some_and(|(logged, entry)| logged.has_traceback() && !entry.is_outage);

@@ -57,7 +57,7 @@ pub const WARNING_PREFIX: &str = "sim.on.warning.";
 /// The same for a warning that is due only if its value is 0 in all runs.
 pub const IF_UNUSED_PREFIX: &str = "sim.on.if_unused.";
 
-/// The hash of the cause of a failure, and a set of bits for all errors of its run. They are no counts, like [`PROCESS_PREFIX`].
+/// The hash of the cause of a failure, and a set of bits for the other errors of its run. They are no counts, like [`PROCESS_PREFIX`].
 pub const CAUSE_LABELS: [&str; 2] = ["sim.on.cause", "sim.on.errors"];
 
 /// Begins the line about a mistake in a test, which ends a run without a verdict.
