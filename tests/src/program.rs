@@ -157,8 +157,6 @@ impl Block {
         let start = text.rfind("sim: FAILED ").unwrap_or_else(|| panic!("no block in: {text}"));
         let mut lines = text[start..].lines();
         let heading = lines.next().expect("the block has a heading").to_owned();
-        // The replay of a hosted program has its explanation between the verdict and the rest.
-        let lines = text[start..].split_once("\nsim: the case\n").map_or(lines, |(_, rest)| rest.lines());
         let below = lines.take_while(|line| line.starts_with("  "));
         let replay = below.last().and_then(|line| line.strip_prefix("  replay: "));
         let replay = replay.unwrap_or_else(|| panic!("the block does not end with a replay line: {text}")).to_owned();

@@ -1,5 +1,6 @@
 //! Watches a server for errors and exits, and tells the campaign which of them are incidents.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,6 +18,10 @@ const SHUTDOWN_MAX: Duration = Duration::from_secs(5);
 
 /// A shorter child without a traceback is a command such as `grep`, whose exit code is its answer.
 const WORKER_MIN: Duration = Duration::from_secs(1);
+
+/// The different lines of a boot that are remembered, and the earlier keys of a traceback.
+const LINES_MAX: usize = 256;
+const HEADS_MAX: usize = 64;
 
 /// Empties the log for each attempt at a run. A scenario that runs without a campaign gets one.
 #[derive(Clone, Copy)]
@@ -45,8 +50,12 @@ pub(super) struct ErrorWatch {
     host: String,
     streams: Streams,
     reader: Reader,
-    /// The last line, unless it belongs to an error, and its time.
-    last_line: (String, Time),
+    /// The last line, unless it belongs to an error, and the time until which it would explain an exit.
+    last_line: Option<(Logged, Time)>,
+    /// The keys of such lines.
+    seen: BTreeSet<u64>,
+    /// The keys that the last error has had while its lines came.
+    heads: Vec<u64>,
     /// The error that would explain an exit now, and its entry in the log.
     recent: Option<(Logged, ServerError)>,
     /// Whether a fault has asked the server to stop.
@@ -68,7 +77,9 @@ impl ErrorWatch {
             host,
             streams: Streams::default(),
             reader: Reader::default(),
-            last_line: Default::default(),
+            last_line: None,
+            seen: BTreeSet::new(),
+            heads: Vec::new(),
             recent: None,
             is_stopping: false,
             child_killed: None,
@@ -87,18 +98,17 @@ impl ErrorWatch {
         self.is_stopping || self.child_killed.is_some_and(|time| io.run_time() - time <= SHUTDOWN_MAX)
     }
 
-    pub(super) fn hear(&mut self, stream: Stream, text: &[u8], io: &Io<'_, Vocabulary>) {
+    pub(super) fn hear(&mut self, stream: Stream, text: &[u8], at: Circumstances, io: &Io<'_, Vocabulary>) {
         let mut streams = std::mem::take(&mut self.streams);
-        streams.split(stream, text, |line| self.on_line(stream, line, io));
+        streams.split(stream, text, |line| self.on_line(stream, line, at, io));
         self.streams = streams;
     }
 
-    fn on_line(&mut self, stream: Stream, line: &str, io: &Io<'_, Vocabulary>) {
+    fn on_line(&mut self, stream: Stream, line: &str, at: Circumstances, io: &Io<'_, Vocabulary>) {
         let heard = self.reader.hear(stream, line, io.run_time());
         if heard == Heard::Nothing {
             if !is_filler(line) {
-                line[..line.floor_char_boundary(1_000)].clone_into(&mut self.last_line.0);
-                self.last_line.1 = io.run_time();
+                self.on_plain_line(line, at, io);
             }
             return;
         }
@@ -118,7 +128,14 @@ impl ErrorWatch {
                 (Some(kind), format!("lost a thread to the uncaught error {described}"))
             }
         };
-        let error = ServerError { incident, is_outage, ..self.entry("", Some(logged), sentence, io) };
+        if heard == Heard::Begins {
+            self.heads.clear();
+        }
+        let heads = self.heads.clone();
+        let error = ServerError { incident, is_outage, heads, ..self.entry("", Some(logged), sentence, io) };
+        if self.heads.len() < HEADS_MAX && !self.heads.contains(&error.key) {
+            self.heads.push(error.key);
+        }
         // A program that gives up logs further errors on its way out.
         let is_graver = |(recent, entry): &(Logged, ServerError)| {
             recent.severity > logged.severity && io.run_time() - entry.time <= SHUTDOWN_MAX
@@ -130,10 +147,18 @@ impl ErrorWatch {
         if heard == Heard::Begins { self.log.lock().add(error) } else { self.log.lock().amend(error) }
     }
 
+    /// A line of the start-up, or one that each request prints, explains only an exit at the same moment.
+    fn on_plain_line(&mut self, line: &str, at: Circumstances, io: &Io<'_, Vocabulary>) {
+        let logged = Logged::of_line(line);
+        let is_new = self.seen.len() < LINES_MAX && self.seen.insert(logged.key());
+        let lasts = if is_new && at.is_ready { WORKER_MIN } else { Duration::ZERO };
+        self.last_line = Some((logged, io.run_time() + lasts));
+    }
+
     /// Takes the exit of the first process. It `is_accepted` if the scenario restarts the server after it.
     pub(super) fn on_exit(&mut self, exit: &Exit, is_accepted: bool, at: Circumstances, io: &Io<'_, Vocabulary>) {
         let mut streams = std::mem::take(&mut self.streams);
-        streams.flush(|stream, line| self.on_line(stream, line, io));
+        streams.flush(|stream, line| self.on_line(stream, line, at, io));
         if self.is_signalled(io) && (is_accepted || exit.is_clean()) {
             return;
         }
@@ -192,19 +217,21 @@ impl ErrorWatch {
     fn add_exit(&mut self, ending: &str, incident: Option<IncidentKind>, is_of_child: bool, io: &Io<'_, Vocabulary>) {
         let (logged, quoted) = self.recent_error(io).cloned().unzip();
         let after = if logged.is_some() { "error" } else { "line" };
-        // An earlier line is as likely to be that of any request.
-        let (line, time) = &self.last_line;
-        let logged = logged.or_else(|| (*time == io.run_time() && !line.is_empty()).then(|| Logged::of_line(line)));
+        let line = self.last_line.as_ref().filter(|(_, until)| io.run_time() <= *until);
+        let logged = logged.or_else(|| line.map(|(line, _)| line.clone()));
         let sentence =
             logged.as_ref().map_or(ending.into(), |it| format!("{ending}, after the {after} {}", it.describe()));
         let is_outage = incident == Some(IncidentKind::Outage) || logged.as_ref().is_some_and(Logged::is_outage);
         let bare = ServerError { incident, ..self.entry(ending, None, ending.into(), io) };
-        let unexplained = quoted.as_ref().map(|error| (error.key, Box::new(bare)));
-        unexplained.iter().for_each(|(_, bare)| self.look_for_awaited(bare));
+        let unexplained = quoted.as_ref().map(|error| (error.key, Box::new(bare.clone())));
         let exit =
             ServerError { incident, is_outage, unexplained, ..self.entry(ending, logged.as_ref(), sentence, io) };
         self.look_for_awaited(&exit);
         self.log.lock().add_exit(exit, quoted.as_ref(), is_of_child);
+        // Only a routine error leaves its exit unexplained. The first one of its kind makes that another incident.
+        if quoted.is_some_and(|error| self.log.lock().has_before(error.key, error.time)) {
+            self.look_for_awaited(&bare);
+        }
     }
 
     fn entry(&self, ending: &str, logged: Option<&Logged>, sentence: String, io: &Io<'_, Vocabulary>) -> ServerError {
@@ -221,6 +248,7 @@ impl ErrorWatch {
             sentence,
             lines: lines.cloned().collect(),
             is_outage: false,
+            heads: Vec::new(),
             unexplained: None,
         }
     }

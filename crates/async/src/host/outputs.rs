@@ -54,7 +54,8 @@ impl Hosted {
             Output::Print(stream, text) => {
                 self.printed.print(&text, io);
                 self.explain_missing(&text, io);
-                self.errors.iter_mut().for_each(|errors| errors.hear(stream, &text, io));
+                let circumstances = self.circumstances();
+                self.errors.iter_mut().for_each(|errors| errors.hear(stream, &text, circumstances, io));
                 self.scanner.iter_mut().for_each(|scanner| scanner.hear(stream, &text, io.now()));
                 // A supervisor could take a line of the report for a bad answer, and end the run first.
                 if self.report().is_none() {

@@ -96,13 +96,11 @@ impl Context<'_> {
                 eprintln!("{}", plain(&failure.to_string()));
                 return Ok(Exit::of_failure(&failure));
             }
-            // Each further run of a hosted program can take minutes.
-            let is_slow = is_hosted(scenario.spec());
-            if is_slow {
-                eprintln!("{}\n", plain(&failure.to_string()));
+            // Each further run of a hosted program can take minutes. Scripts expect one line `sim: FAILED`, at the head of the last block.
+            if is_hosted(scenario.spec()) {
+                eprintln!("{}\n", plain(&failure.to_string().replacen("sim: ", "sim: verdict: ", 1)));
             }
-            let report = FailureReport::of(&runs, &failure, original_run(stored, &outcome), &line);
-            eprintln!("{}", if is_slow { report.without_verdict(&failure) } else { report });
+            eprintln!("{}", FailureReport::of(&runs, &failure, original_run(stored, &outcome), &line));
             return Ok(Exit::of_failure(&failure));
         }
         let exit = print_result(scenario, stored, &outcome, &name, arguments.trace);

@@ -36,7 +36,8 @@ pub(crate) struct Incident {
 impl Pipeline<'_> {
     /// It takes at most one run without faults, so that it costs a campaign little. The latest incident needs the longest such run.
     pub(super) fn list_incidents(&self, scenario: &Scenario, report: &Report) -> Listed {
-        let mut all: Vec<&Seen> = report.incidents.all().iter().collect();
+        let is_whole = |seen: &&Seen| report.incidents.all().iter().all(|other| !seen.error.is_head_of(&other.error));
+        let mut all: Vec<&Seen> = report.incidents.all().iter().filter(is_whole).collect();
         // The report of an outage is not worth a run, and a healthy database has no other incident.
         let serious = all.iter().take(2 * LISTED_MAX).filter(|seen| seen.error.is_telling());
         let usual = serious.max_by_key(|seen| seen.plan_time).and_then(|latest| {

@@ -12,6 +12,7 @@ mod restarts;
 mod settings;
 mod states;
 mod threads;
+mod transcript;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -186,9 +187,17 @@ impl FailureReport {
                 let first_fault = first_fault(runs.scenario.spec(), case, outcome);
                 let behind = errors.behind(violation, first_fault).filter(|error| !usual.has(error.key));
                 let behind = errors.exit_behind(violation).or(behind);
-                let line = excerpt::most_telling(&unusual.in_order(), 1).pop().filter(|kind| !kind.node.is_client());
+                let lines = &unusual.in_order();
                 let unusual = errors.since(first_fault).filter(|error| !usual.has(error.key)).collect();
-                opening.lines(&Facts { violation, names: &names, errors: &errors, unusual, behind, line, other_faults })
+                opening.lines(&Facts {
+                    violation,
+                    names: &names,
+                    errors: &errors,
+                    unusual,
+                    behind,
+                    lines,
+                    other_faults,
+                })
             });
             let opening = opening.unwrap_or_default();
             let taken = format!("{events}\n\n{}\n{block}", waits.as_deref().unwrap_or_default()).lines().count();
@@ -200,20 +209,11 @@ impl FailureReport {
         });
         FailureReport { story, backtrace, waits, block }
     }
-}
 
-impl FailureReport {
     /// Returns the lines with its cause.
     #[cfg(feature = "cli")]
     pub(crate) fn opening(&self) -> &[String] {
         self.story.as_ref().map_or(&[], |story| &story.opening)
-    }
-
-    /// Leaves out the verdict, which the user has seen.
-    #[cfg(feature = "cli")]
-    pub(crate) fn without_verdict(mut self, failure: &Failure) -> FailureReport {
-        self.block = self.block.replacen(&plain(&failure.to_string()), "sim: the case", 1);
-        self
     }
 }
 

@@ -1,5 +1,6 @@
 //! The first lines of the report of a server's failure: the fault, what went wrong after it, and the broken promise.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -8,6 +9,8 @@ use sim::internal::model::Item;
 use sim::internal::sweep::is_swept;
 use sim::{Death, Event, NodeId, NodeNames, PlanEvent, ProcessEvent, Record, Spec, Target, Time, Violation};
 
+use super::excerpt::most_telling;
+use super::transcript::{Printed, Transcript};
 use crate::logs::{Kind, plain};
 use crate::run::cause::Class;
 use crate::run::errors::{Errors, INCIDENT_FAILURE, ServerError};
@@ -15,9 +18,11 @@ use crate::sorting::sort_by_key;
 
 const FAULTS_MAX: usize = 3;
 const ERRORS_MAX: usize = 3;
+const MENTIONS_MAX: usize = 2;
+const FILES_MAX: usize = 2;
 const SENTENCE_CHARACTERS_MAX: usize = 400;
 
-/// A program gets this long to notice that its peer has rebooted.
+/// A program gets this long to notice that its peer has rebooted, or to finish what it has announced.
 const PATIENCE: Duration = Duration::from_secs(1);
 
 /// Follows the records of a failing run.
@@ -29,6 +34,7 @@ pub(super) struct Opening {
     /// The crashes of each machine, and its last boot.
     crashes: BTreeMap<NodeId, Vec<Time>>,
     boots: BTreeMap<NodeId, Time>,
+    transcript: Transcript,
 }
 
 struct Strike {
@@ -49,8 +55,8 @@ pub(super) struct Facts<'a> {
     pub(super) unusual: Vec<&'a ServerError>,
     /// The one that best explains the violation.
     pub(super) behind: Option<&'a ServerError>,
-    /// The most telling line of a server that needs a fault.
-    pub(super) line: Option<&'a Kind>,
+    /// The kinds of log line that need a fault.
+    pub(super) lines: &'a [&'a Kind],
     /// The faults that are no strikes, such as the loss of messages.
     pub(super) other_faults: Vec<String>,
 }
@@ -61,6 +67,7 @@ type Line = (Option<Time>, &'static str, String);
 impl Opening {
     pub(super) fn observe(&mut self, spec: &Spec, record: &Record) {
         let Record { time, event, .. } = *record;
+        self.transcript.observe(record);
         match (&record.what, record.node) {
             (Event::Plan(PlanEvent::Struck { item, nodes, withheld: None }), _) if is_disturbance(spec, item) => {
                 self.strikes.push(Strike { time, event, item: item.clone(), nodes: nodes.clone(), losses: Vec::new() });
@@ -82,12 +89,27 @@ impl Opening {
     pub(super) fn lines(&self, facts: &Facts<'_>) -> Vec<String> {
         let mut lines = errors(facts);
         lines.extend(self.stale_connection(facts));
-        if let Some(Kind { time, node, text, .. }) = facts.line.filter(|_| lines.is_empty()) {
-            lines.push((Some(*time), "then", format!("{node} logged \"{}\"", text.trim())));
+        let first_error = facts.behind.map(|error| error.time).or(lines.iter().filter_map(|line| line.0).min());
+        let news = news(facts, ERRORS_MAX.saturating_sub(lines.len()));
+        let first_wrong = first_error.or(news.first().map(|kind| kind.time)).unwrap_or(facts.violation.time);
+        lines.extend(news.iter().map(|kind| logged("then", kind.time, kind.node, &kind.text)));
+
+        let mentions = self.transcript.about(&facts.violation.explanation);
+        let (strikes, others) = self.faults(facts, first_wrong, &mentions);
+        let before = strikes.first().and_then(|strike| strike.line_before(&self.transcript));
+        let first_strike = strikes.iter().map(|strike| strike.event).min().unwrap_or(u64::MAX);
+        for line in before.into_iter().chain(mentions.into_iter().rev().take(MENTIONS_MAX)) {
+            let title = if line.event <= first_strike { "before" } else { "then" };
+            let line = logged(title, line.time, line.node, &line.text);
+            if lines.iter().all(|other| (other.0, &other.2) != (line.0, &line.2)) {
+                lines.insert(0, line);
+            }
         }
-        let first_wrong = facts.behind.map(|error| error.time).or(lines.iter().filter_map(|line| line.0).min());
-        lines.splice(..0, self.faults(facts, first_wrong.unwrap_or(facts.violation.time)));
-        sort_by_key(&mut lines, |(time, ..)| *time);
+        let mut strikes = strikes;
+        sort_by_key(&mut strikes, |strike| strike.event);
+        lines.splice(..0, strikes.iter().map(|strike| (Some(strike.time), "fault", strike.describe())));
+        lines.extend(others.map(|text| (None, "faults", text)));
+        sort_by_key(&mut lines, |(time, title, _)| (*time, *title != "before"));
         let Violation { time, explanation, signature, .. } = facts.violation;
         // The case of an incident ends with the line about it.
         if !signature.starts_with(INCIDENT_FAILURE) {
@@ -100,22 +122,27 @@ impl Opening {
         lines.into_iter().map(format).collect()
     }
 
-    /// Of many faults, those of the sweep matter, and the most destructive ones before something went wrong.
-    fn faults(&self, facts: &Facts<'_>, first_wrong: Time) -> Vec<Line> {
+    /// Returns the strikes that matter most, in this order, and a line about the other faults.
+    ///
+    /// Those of the sweep matter, then the next restart of a server that has mentioned the thing in the failure, then the most
+    /// destructive ones before something went wrong.
+    fn faults(&self, facts: &Facts<'_>, first_wrong: Time, mentions: &[&Printed]) -> (Vec<&Strike>, Option<String>) {
+        let interrupts = |line: &&Printed| self.strikes.iter().find(|strike| strike.interrupts(line));
+        let suspect = mentions.iter().rev().find_map(interrupts).map(|strike| strike.event);
         let mut strikes: Vec<&Strike> = self.strikes.iter().rev().collect();
-        sort_by_key(&mut strikes, |strike| (!is_swept(&strike.item), strike.time > first_wrong, strike.mildness()));
+        sort_by_key(&mut strikes, |strike| {
+            (!is_swept(&strike.item), Some(strike.event) != suspect, strike.time > first_wrong, strike.mildness())
+        });
         let shown = FAULTS_MAX.max(strikes.iter().filter(|strike| is_swept(&strike.item)).count());
         let mut others = facts.other_faults.clone();
         others.extend((strikes.len() > shown).then(|| format!("{} faults, such as those below", strikes.len())));
         strikes.truncate(shown);
-        sort_by_key(&mut strikes, |strike| strike.event);
         let others = match &others[..] {
             [] if strikes.is_empty() => Some("none".to_owned()),
             [] => None,
             _ => Some(others.join(" · ")),
         };
-        let strikes = strikes.iter().map(|strike| (Some(strike.time), "fault", strike.describe()));
-        others.map(|text| (None, "faults", text)).into_iter().chain(strikes).collect()
+        (strikes, others)
     }
 
     /// A crashed machine closes no connection. Its peer learns of that only when it sends, so one that waits for data waits for ever.
@@ -162,6 +189,18 @@ fn errors(facts: &Facts<'_>) -> Vec<Line> {
     chosen.into_iter().map(line).collect()
 }
 
+/// Selects this many log lines of servers that need a fault, such as the one that announces a failover. Errors have lines of their own.
+fn news<'a>(facts: &Facts<'a>, count: usize) -> Vec<&'a Kind> {
+    let is_error = |kind: &Kind| facts.errors.all().iter().any(|it| (it.node, it.time) == (kind.node, kind.time));
+    let is_news =
+        |kind: &&Kind| !kind.node.is_client() && !kind.text.starts_with(char::is_whitespace) && !is_error(kind);
+    most_telling(&Vec::from_iter(facts.lines.iter().copied().filter(is_news)), count)
+}
+
+fn logged(title: &'static str, time: Time, node: NodeId, text: &str) -> Line {
+    (Some(time), title, format!("{node} logged \"{}\"", text.trim()))
+}
+
 /// Returns a note of the disk from the name of its file on, if it tells of damage.
 fn loss_in(note: &str) -> Option<&str> {
     let (_number, loss) = note.strip_prefix("file ")?.split_once(' ')?;
@@ -169,6 +208,17 @@ fn loss_in(note: &str) -> Option<&str> {
 }
 
 impl Strike {
+    /// Whether it has restarted a server soon after this line.
+    fn interrupts(&self, line: &Printed) -> bool {
+        let is_soon = self.event >= line.event && self.time - line.time <= PATIENCE;
+        is_soon && self.nodes.contains(&line.node) && Class::of(&self.item) == Some(Class::Restart)
+    }
+
+    fn line_before<'a>(&self, transcript: &'a Transcript) -> Option<&'a Printed> {
+        let [node] = self.nodes[..] else { return None };
+        transcript.before(node, self.event, self.time)
+    }
+
     /// A storm has a hundred pauses and jumps of clocks, and one crash that loses data.
     fn mildness(&self) -> u8 {
         match Class::of(&self.item) {
@@ -192,14 +242,14 @@ impl Strike {
         if item.target == Target::Subject {
             text += &format!(" ({})", Vec::from_iter(self.nodes.iter().map(NodeId::to_string)).join(" and "));
         }
-        // The offsets of the lost writes follow in the events.
-        text.extend(
-            self.losses.first().map(|loss| format!("; {}", Vec::from_iter(loss.split(": ").take(2)).join(": "))),
-        );
-        match self.losses.len() {
-            0 | 1 => text,
-            count => format!("{text}; {count} files are damaged in all"),
-        }
+        // The largest files have the data, and a small one is a lock file. The offsets of the lost writes follow in the events.
+        let size = |loss: &str| loss.rsplit_once("; now ")?.1.strip_suffix(" bytes")?.parse::<u64>().ok();
+        let mut losses = Vec::from_iter(&self.losses);
+        sort_by_key(&mut losses, |loss| Reverse(size(loss)));
+        let brief = |loss: &&String| format!("; {}", Vec::from_iter(loss.split(": ").take(2)).join(": "));
+        text.extend(losses.iter().take(FILES_MAX).map(brief));
+        text.extend((losses.len() > FILES_MAX).then(|| format!("; {} files are damaged in all", losses.len())));
+        text
     }
 }
 

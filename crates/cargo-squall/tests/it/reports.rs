@@ -130,7 +130,11 @@ fn replay_begins_with_the_verdict_then_the_fault_the_error_and_the_promise() {
     let traceback =
         r#"printf 'Traceback (most recent call last):\n  File "a.py", line 1, in load\nValueError: torn\n'"#;
     let ended = server(traceback).run(&format!("squall replay s.toml --seed 7 {CRASH}"));
-    assert!(ended.text.starts_with("sim: FAILED s  s::output  seed "), "{ended:?}");
+    assert!(ended.text.starts_with("sim: verdict: FAILED s  s::output  seed "), "{ended:?}");
+    let [_, block] = ended.text.split("\nsim: FAILED s  s::output  seed ").collect::<Vec<_>>()[..] else {
+        panic!("expected one block: {ended:?}")
+    };
+    assert!(block.lines().skip(1).all(|line| line.starts_with("  ")) && block.contains("\n  replay: "), "{block}");
     let [fault, then, failure] = opening(&ended)[..] else { panic!("{ended:?}") };
     assert!(
         fault.starts_with("fault:") && fault.contains("crash db1 for 10ms; `/data/journal`: unsynced writes lost"),
@@ -180,4 +184,22 @@ fn crash_stands_out_among_milder_faults() {
     let pauses: String = (1..6).map(|at| format!(" --with 'at 0.3{at}s pause n2 for 1ms'")).collect();
     let ended = replay(&server("true"), &format!("{CRASH}{pauses}"));
     assert!(opening(&ended).concat().contains("crash db1"), "{ended:?}");
+}
+
+#[test]
+fn report_follows_the_job_that_the_failure_names() {
+    let folder = Folder::with(
+        "duration = '4s'
+        faults.only = []
+        check.command = ['sh', '-c', 'echo job-3 is lost; exit 1']
+        nodes.worker.command = ['sh', 'work.sh']",
+    );
+    let next = "job=$(($(cat last) + 1)); echo $job > last; sync; echo begins job-$job; sleep 0.5";
+    folder.write("work.sh", format!("[ -e last ] || echo 0 > last; while :; do {next}; done"));
+    let crashes: String = [0.7, 1.0, 2.2, 2.6, 3.4].map(|at| format!(" --with 'at {at}s crash n1 for 10ms'")).concat();
+    let ended = replay(&folder, &crashes);
+    let lines = opening(&ended);
+    let at = lines.iter().position(|line| line.ends_with(r#"worker1 logged "begins job-3""#));
+    let at = at.unwrap_or_else(|| panic!("{ended:?}"));
+    assert!(lines[at].starts_with("before:") && lines[at + 1].starts_with("fault:    at 1.0"), "{ended:?}");
 }

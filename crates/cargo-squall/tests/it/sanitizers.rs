@@ -39,8 +39,7 @@ fn a_use_after_free_shows_the_report_of_address_sanitizer() {
 #[test]
 fn a_report_can_take_several_steps_or_lack_its_end() {
     printing("WARNING: DATA RACE\n  runtime.mapassign()\n  main.put()\n==================")
-        .shows(1, "Go's race detector: data race in main.put\n")
-        .shows(1, "  output: WARNING: DATA RACE\n");
+        .shows(1, "Go's race detector: data race in main.put\n  output: WARNING: DATA RACE\n");
     printing("WARNING: ThreadSanitizer: data race (pid=9)\nSUMMARY: ThreadSanitizer: data race db.c:5 in main")
         .shows(1, "n1 has a report of ThreadSanitizer: data race db.c:5 in main");
     printing("\x1b[1m\x1b[31m==9==ERROR: AddressSanitizer: SEGV on unknown address")

@@ -3,9 +3,9 @@
 /// The letters of the messages of Linux, of the usual runtimes, and of a database that starts or stops.
 const OUTAGES: &str = "connectionrefused connectionreset connectionclosed connectionaborted connectionlost connectionerror \
     connectionfail connectionterminated connectiontoclientlost lostconnection closedtheconnection closedconnection \
-    closednetworkconnection terminatingconnection notconnect cantconnect failedtoconnect unabletoconnect errorconnecting \
-    disconnected econnre econnaborted brokenpipe epipe timeout timedout deadlineexceeded contextcanceled isunreachable \
-    unreachablehost hostunreach netunreach noroutetohost nameresolution servicenotknown enotfound nosuchhost \
+    closednetworkconnection terminatingconnection notconnect cannotconnect cantconnect failedtoconnect unabletoconnect errorconnecting \
+    disconnected econnre econnaborted brokenpipe epipe timeout timedout etimedout deadlineexceeded contextcanceled isunreachable \
+    unreachablehost hostunreach ehostunreach enetunreach noroutetohost nameresolution servicenotknown enotfound nosuchhost \
     unexpectedeof eoferror streamreaderror nospaceleft enospc inputoutputerror \
     systemisstartingup systemisshuttingdown systemisinrecovery notyetaccepting duetoadministratorcommand";
 
@@ -23,7 +23,48 @@ pub(super) fn tells_of_a_kill(text: &str) -> bool {
 }
 
 fn tells_only_of(faults: &str, text: &str) -> bool {
-    let letters: String = text.chars().filter(char::is_ascii_alphabetic).map(|it| it.to_ascii_lowercase()).collect();
-    let has = |list: &str| list.split(' ').any(|words| letters.contains(words));
-    has(faults) && !has(DAMAGE)
+    let words = Words::of(text);
+    words.have(faults) && !words.have(DAMAGE)
+}
+
+/// The letters of a text in lower case, so that `ConnectionReset` and `connection reset` are the same.
+#[derive(Default)]
+struct Words {
+    letters: String,
+    /// Where a phrase can begin. Otherwise `file not found` would contain `ENOTFOUND`.
+    starts: Vec<usize>,
+    /// Identifiers, which count only as a whole: `connection_refused` is an outage, and `timeout_queue` is a name.
+    names: Vec<String>,
+}
+
+impl Words {
+    fn of(text: &str) -> Words {
+        let mut words = Words::default();
+        for word in text.split(|it: char| !it.is_ascii_alphanumeric() && it != '_') {
+            if word.contains('_') && !word.contains(|it: char| it.is_ascii_uppercase()) {
+                words.names.push(word.replace('_', ""));
+                words.letters.push('_');
+                continue;
+            }
+            let bytes = word.as_bytes();
+            for (at, letter) in bytes.iter().enumerate().filter(|(_, it)| it.is_ascii_alphabetic()) {
+                let is_first = at == 0 || !bytes[at - 1].is_ascii_alphabetic();
+                // `TCPTimeout` has two words.
+                let neighbours = || bytes[at - 1..].iter().step_by(2).take(2);
+                if is_first || (letter.is_ascii_uppercase() && neighbours().any(u8::is_ascii_lowercase)) {
+                    words.starts.push(words.letters.len());
+                }
+                words.letters.push(letter.to_ascii_lowercase().into());
+            }
+        }
+        words
+    }
+
+    fn have(&self, phrases: &str) -> bool {
+        let has = |phrase: &str| {
+            self.starts.iter().any(|at| self.letters[*at..].starts_with(phrase))
+                || self.names.iter().any(|name| name == phrase)
+        };
+        phrases.split(' ').any(has)
+    }
 }

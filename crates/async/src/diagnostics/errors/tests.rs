@@ -116,6 +116,15 @@ fn only_a_line_without_damage_is_an_outage() {
 }
 
 #[test]
+fn outage_is_a_phrase_of_whole_words() {
+    let outages = "connect ETIMEDOUT|java.net.SocketTimeoutException|TCPTimeout|ERR_CONNECTION_REFUSED|{error,connection_refused}\
+        |cannot connect to db1|can't connect|getaddrinfo ENOTFOUND db|write EPIPE|i/o timeout|EOFError";
+    outages.split('|').for_each(|text| assert!(is_outage(text), "{text}"));
+    let others = "timeout_queue is empty|file not found|the pipeline has stalled|connection pool_x reset twice";
+    others.split('|').for_each(|text| assert!(!is_outage(text), "{text}"));
+}
+
+#[test]
 fn traceback_without_end_is_bounded() {
     let frames = "  File \"a.py\", line 1, in recurse\n".repeat(10_000);
     assert!(only(&format!("{PYTHON_START}\n{frames}RecursionError: {}", "ä".repeat(9_000))).1.len() < 400);

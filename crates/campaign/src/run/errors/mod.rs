@@ -61,6 +61,9 @@ pub struct ServerError {
     pub lines: Vec<String>,
     /// Whether it only tells of a fault, as a refused connection does.
     pub is_outage: bool,
+    /// The keys of the beginnings of its traceback. In another run, a crash can come between two of its lines.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub heads: Vec<u64>,
     /// For an exit after an error: the key of that error, and the exit without it.
     #[serde(skip)]
     pub unexplained: Option<(u64, Box<ServerError>)>,
@@ -201,7 +204,12 @@ impl Errors {
     }
 
     pub(crate) fn has(&self, key: u64) -> bool {
-        self.kept.iter().chain(&self.merged).any(|error| error.key == key)
+        self.kept.iter().chain(&self.merged).any(|error| error.key == key || error.heads.contains(&key))
+    }
+
+    /// Whether an error with this key has come before this time.
+    pub fn has_before(&self, key: u64, time: Time) -> bool {
+        self.kept.iter().any(|error| error.key == key && error.time < time)
     }
 
     /// Returns the error that best explains a violation: the exit of the failed node, or else the last new incident or error.
@@ -247,6 +255,11 @@ impl ServerError {
         [self, other].iter().all(|error| error.incident == Some(IncidentKind::Outage))
     }
 
+    /// Whether it is the beginning of the traceback of another error.
+    pub(crate) fn is_head_of(&self, other: &ServerError) -> bool {
+        self.key != other.key && other.heads.contains(&self.key)
+    }
+
     /// Whether it can tell one bug from another.
     pub(crate) fn is_telling(&self) -> bool {
         self.incident.map_or(!self.is_outage, |kind| kind != IncidentKind::Outage)
@@ -279,6 +292,7 @@ mod tests {
             sentence: String::new(),
             lines: Vec::new(),
             is_outage: false,
+            heads: Vec::new(),
             unexplained: None,
         };
         let log = ErrorLog::default();
