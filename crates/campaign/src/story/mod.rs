@@ -192,6 +192,7 @@ impl FailureReport {
                 opening.lines(&Facts {
                     violation,
                     names: &names,
+                    origin: strikes.origin,
                     errors: &errors,
                     unusual,
                     behind,

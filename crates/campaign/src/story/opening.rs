@@ -50,6 +50,8 @@ struct Strike {
 pub(super) struct Facts<'a> {
     pub(super) violation: &'a Violation,
     pub(super) names: &'a NodeNames,
+    /// The end of the warm-up.
+    pub(super) origin: Time,
     pub(super) errors: &'a Errors,
     /// The errors that need a fault, in the order of their times.
     pub(super) unusual: Vec<&'a ServerError>,
@@ -97,6 +99,8 @@ impl Opening {
         let mentions = self.transcript.about(&facts.violation.explanation);
         let (strikes, others) = self.faults(facts, first_wrong, &mentions);
         let before = strikes.first().and_then(|strike| strike.line_before(&self.transcript));
+        // The last line of a start-up says nothing about the fault.
+        let before = before.filter(|line| line.time > facts.origin);
         let first_strike = strikes.iter().map(|strike| strike.event).min().unwrap_or(u64::MAX);
         for line in before.into_iter().chain(mentions.into_iter().rev().take(MENTIONS_MAX)) {
             let title = if line.event <= first_strike { "before" } else { "then" };
