@@ -84,6 +84,7 @@
 //! | `place` | what a program knows about the cluster |
 //! | `operation` | the type of the answer to each operation |
 //! | `record` | facts and operations that a program records |
+//! | `decode` | the requests and responses of HTTP, Redis and PostgreSQL in the bytes of a connection |
 //! | `diagnostics` | a program's output, errors and backtraces |
 //! | `postgres` | what `Group::postgres` and `squall init` know of a stock PostgreSQL |
 //! | `user_cache` | the folder for unpacked images and analysed executables |
@@ -93,6 +94,7 @@ mod builder;
 mod checks;
 #[cfg(feature = "breakpoints")]
 mod code;
+mod decode;
 mod diagnostics;
 mod host;
 #[cfg(feature = "toml")]

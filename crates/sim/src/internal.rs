@@ -51,7 +51,9 @@ pub mod sharing {
 /// The points of a run, and the variants that strike them.
 pub mod sweep {
     pub use crate::case::point::{CHILD_WORK, Occurrence, Passage, PointClass, PointKind, START_OF, THREAD_WORK};
-    pub use crate::case::variant::{Base, HEAL_HORIZON_NS, Strike, Sweeps, Tail, is_swept, is_variant, struck_points};
+    pub use crate::case::variant::{
+        Base, HEAL_HORIZON_NS, Sequel, Strike, Sweeps, Tail, is_calm, is_swept, is_variant, make_calm, struck_points,
+    };
     pub use crate::engine::point_log::PointLog;
     pub use crate::engine::process::Interference;
     pub use crate::engine::process::points::{add_work, pass_point, take_interference, watches_points};

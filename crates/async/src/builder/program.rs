@@ -36,6 +36,7 @@ use crate::host::Hosted;
 use crate::host::blueprint::{Blueprint, BootArguments, SetupOf, Setups};
 use crate::host::choices;
 use crate::host::containers::Containers;
+use crate::host::conversations::FreshConversations;
 use crate::host::errors::FreshErrors;
 use crate::host::first_start::FirstStarts;
 use crate::host::real_files;
@@ -424,8 +425,11 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         let builder = if layout.hosts.is_some() { builder.default_knob(DNS, 1..=1) } else { builder };
         // A warm-up brings its own property `recovery`.
         let answers = Answers::new(matches!(mains.client, Main::Linked(_)) && !starts.has_warm_up());
-        let first_starts =
-            (FirstStarts::new(has_executables && layout.hosts.is_none()), Containers::default(), FreshErrors);
+        let first_starts = (
+            FirstStarts::new(has_executables && layout.hosts.is_none()),
+            Containers::default(),
+            (FreshErrors, FreshConversations),
+        );
         let scenario =
             builder.checks((answers, fingerprints, Assertions, (Malformed::default(), first_starts))).build();
         let scenario = match starts.accept(scenario) {

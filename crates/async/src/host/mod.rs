@@ -24,6 +24,7 @@
 //! | `threads` | the schedule of a program's threads |
 //! | `contacts` | counts whether clients reach the nodes |
 //! | `retransmissions` | marks the segments that its kernel repeats |
+//! | `conversations` | decodes its connections, for points and reports |
 //! | `points` | the keys of its actions, for the sweep |
 //! | `obstacles` | counts the absent calls and the limits that a program meets |
 
@@ -33,6 +34,7 @@ pub(crate) mod choices;
 mod connections;
 mod contacts;
 pub(crate) mod containers;
+pub(crate) mod conversations;
 pub(crate) mod disk;
 mod disk_errors;
 pub(crate) mod errors;
@@ -64,6 +66,7 @@ use sim::{Io, NodeId, Process, Refusal, Request, Signal, Stop, Time};
 use self::blueprint::{Prepared, prepare};
 use self::contacts::Contacts;
 use self::containers::Presence;
+use self::conversations::Conversations;
 use self::disk::Disk;
 use self::errors::{Circumstances, ErrorWatch};
 use self::event::Event;
@@ -108,6 +111,7 @@ pub struct Hosted {
     scanner: Option<Scanner>,
     /// Only a server has one.
     errors: Option<ErrorWatch>,
+    conversations: Option<Conversations>,
     /// Only an executable without an image has one, in a run that somebody reads.
     search_path: Option<SearchPath>,
     assertions: assertions::Reader,
@@ -304,6 +308,7 @@ impl Hosted {
             supervision: supervisor.map(Supervision::new),
             contacts,
             points,
+            conversations: Conversations::new(io),
             retransmissions,
             listener: io.context().get(),
             is_visited: false,

@@ -32,7 +32,11 @@ impl Hosted {
         }
         match output {
             Output::Packet(packet) => self.send(packet, io),
-            Output::Message(message) => self.points.iter().for_each(|points| points.on_message(&message, io)),
+            Output::Message(write) => {
+                if let Some((points, conversations)) = self.points.as_ref().zip(self.conversations.as_ref()) {
+                    points.on_write(&write, conversations, io);
+                }
+            }
             Output::Work(work) => self.points.iter().for_each(|points| points.on_work(&work, io)),
             Output::Absent(feature) => obstacles::count_absent(&feature, io),
             Output::Exhausted(quota) => obstacles::count_limit(quota, io),
@@ -163,6 +167,11 @@ impl Hosted {
         }
         if let (os::packet::Packet::Datagram(datagram), Some(points)) = (&packet, &self.points) {
             points.on_datagram(datagram, io);
+        }
+        if let (os::packet::Packet::Segment(peer, segment), Some(conversations)) = (&packet, &self.conversations) {
+            for message in conversations.on_send(segment, io) {
+                self.points.iter().for_each(|points| points.on_decoded(&message, *peer, &segment.connection, io));
+            }
         }
         if contacts::is_answer(&packet) {
             io.answers(std::mem::take(&mut self.has_synced));

@@ -198,7 +198,11 @@ impl Check<'_> {
             let _ = write!(line, "\n  known in {} of {}: {known}", failed.hits, report.all_runs());
         }
         report.median_seed().iter().for_each(|median| _ = write!(line, "\n{}: {median}", report.scenario));
-        report.swept.iter().for_each(|swept| _ = write!(line, "\n{}: {}", report.scenario, swept.line()));
+        report
+            .swept
+            .iter()
+            .flat_map(|it| it.lines())
+            .for_each(|swept| _ = write!(line, "\n{}: {swept}", report.scenario));
         report.dense.line().iter().for_each(|dense| _ = write!(line, "\n{}: {dense}", report.scenario));
         report.system_lines().iter().for_each(|system| _ = write!(line, "\n  {system}"));
         for warning in warnings.iter().filter(|warning| {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use clap::Args;
 use sim::internal::model::{self, NamedMessage};
 use sim::internal::order_before_boot;
-use sim::{Case, Event, FaultKind, Item, Record, Time};
+use sim::{Case, Event, FaultKind, Item, Record, RunOptions, Time};
 
 use crate::environment::shell_quoted;
 use crate::logs::plain;
@@ -109,7 +109,8 @@ fn find(runs: &Runs<'_>, case: &Case, wanted: &NamedMessage) -> Result<Item, Str
         }
         _ => {}
     };
-    let outcome = runs.run_traced(case, &mut observe).map_err(|error| error.to_string())?;
+    let options = RunOptions { trace: Some(&mut observe), ..RunOptions::default() };
+    let (outcome, _) = runs.run_for_report(case, options).map_err(|error| error.to_string())?;
     // A printed time lacks the rest of its millisecond.
     let printed = |time: Time| Duration::from_millis(outcome.plan_time(time).as_duration().as_millis() as u64);
     let closest = sent.into_iter().min_by_key(|(time, _)| printed(*time).abs_diff(wanted.time.as_duration()));

@@ -7,6 +7,7 @@ use serde::Deserialize;
 use super::Error;
 use super::history::History;
 use crate::environment::file;
+use crate::sweep::SweptPoint;
 
 /// The parts of the last report that concern the next campaign.
 #[derive(Default, Deserialize)]
@@ -23,6 +24,12 @@ struct Scenario {
     /// The reports of the releases lack them.
     #[serde(default)]
     incidents: Vec<Incident>,
+    sweep: Option<Sweep>,
+}
+
+#[derive(Deserialize)]
+struct Sweep {
+    points: Vec<SweptPoint>,
 }
 
 #[derive(Deserialize)]
@@ -58,6 +65,11 @@ impl Previous {
 
     pub(crate) fn histories(&self, scenario: &str) -> impl Iterator<Item = &History> {
         self.scenarios.iter().filter(move |it| it.name == scenario).flat_map(|it| &it.histories)
+    }
+
+    pub(crate) fn swept_points(&self, scenario: &str) -> &[SweptPoint] {
+        let sweep = self.scenarios.iter().find(|it| it.name == scenario).and_then(|it| it.sweep.as_ref());
+        sweep.map_or(&[], |sweep| &sweep.points)
     }
 
     pub(crate) fn has_incident(&self, scenario: &str, key: &str) -> bool {

@@ -93,6 +93,7 @@ impl Pipeline<'_> {
         let control = Control {
             progress: &|report| show(&phase, report),
             sweeps: self.sweeping.applies(scenario),
+            swept_before: self.previous.swept_points(name),
             cores: self.idle_cores,
             seed_time: &|elapsed| run_time(seed_time, time.map(|time| time.saturating_sub(elapsed))),
             on_failure: &on_failure,

@@ -5,7 +5,7 @@ use std::fmt::Write;
 
 use serde::{Deserialize, Serialize};
 use sim::internal::dense::is_dense;
-use sim::internal::sweep::{PointClass, struck_points};
+use sim::internal::sweep::{PointClass, Strike, is_calm, struck_points};
 use sim::{End, Hex, Outcome};
 
 use super::Failed;
@@ -39,11 +39,24 @@ pub(crate) struct ClassTotal {
     known_pairs: u64,
 }
 
+/// The pairs of a point and a fault of the first round. Those of earlier campaigns count as tried.
+#[derive(Clone, Copy, Debug, Serialize)]
+pub(crate) struct FirstRound {
+    tried: usize,
+    known: usize,
+}
+
 impl Failed {
     /// Returns the origin of its seed, and names the variant if it is one.
     pub(crate) fn origin(&self, of_seed: String) -> String {
+        let of_seed = if is_calm(&self.failure.stored.case) {
+            format!("the run without faults before {of_seed}")
+        } else {
+            of_seed
+        };
         match struck_points(&self.failure.stored.case).join(", and then at ") {
             _ if is_dense(&self.failure.stored.case) => format!("by the dense variant of {of_seed}"),
+            points if points.is_empty() && is_calm(&self.failure.stored.case) => format!("by {of_seed}"),
             points if points.is_empty() => of_seed,
             points => format!("by the sweep of {of_seed}, at {points}"),
         }
@@ -78,6 +91,8 @@ impl Swept {
             if is_same {
                 first.seen += later.seen;
                 later.faults.iter().for_each(|(name, struck)| *first.faults.entry(name.clone()).or_default() += struck);
+                // All shards have had the same earlier campaigns.
+                first.earlier.extend(later.earlier.clone());
             }
             is_same
         });
@@ -94,6 +109,23 @@ impl Swept {
             total.known_pairs += faults.len() as u64;
         }
         classes
+    }
+
+    /// Returns the progress, and that of the first round if there is one.
+    pub(crate) fn lines(&self) -> impl Iterator<Item = String> {
+        const FAULTS: &str = "resets and delays of requests and answers";
+        let first = self.first_round().map(|FirstRound { tried, known }| match tried == known {
+            true => format!("the first round is complete, with all {known} {FAULTS}"),
+            false => format!("the first round has tried {tried} of {known} {FAULTS}"),
+        });
+        [self.line()].into_iter().chain(first)
+    }
+
+    pub(crate) fn first_round(&self) -> Option<FirstRound> {
+        let pairs = self.points.iter().flat_map(|point| point.faults.keys().map(move |fault| (point, fault)));
+        let pairs = pairs.filter(|(_, fault)| Strike::is_of_first_round(fault));
+        let tried = pairs.clone().filter(|(point, fault)| point.all_strikes(fault) > 0).count();
+        Some(FirstRound { tried, known: pairs.count() }).filter(|round| round.known > 0)
     }
 
     /// Returns the progress in one line.

@@ -188,7 +188,7 @@ impl Failure {
     fn confirmed_by(mut self, runs: &Runs<'_>, options: RunOptions<'_>) -> (Failure, Option<(Outcome, Errors)>) {
         let _phase = self.phase(runs, "confirming");
         let mut case = self.stored.case.clone();
-        let again = unless_interrupted(|| runs.recording_inputs(&mut case, |case| runs.run_with_errors(case, options)));
+        let again = unless_interrupted(|| runs.recording_inputs(&mut case, |case| runs.run_for_report(case, options)));
         let Some(again) = again else { return (self, None) };
         self.stored.case = case;
         let Ok((again, errors)) = again else { return (self.diverged("the second was refused".into()), None) };

@@ -58,6 +58,9 @@ pub enum RunError {
     Bug(String),
 }
 
+/// The constant in the context of a run whose trace has decoded messages. Other traces keep the bytes, because users have snapshots of them.
+pub struct ForReport;
+
 /// Begins the message about a call that is not simulated. [`RunError`] cannot get a variant for it.
 const LIMIT: &str = "a limit of the harness, and no bug of the program";
 
@@ -101,7 +104,15 @@ impl Runs<'_> {
         options: RunOptions<'_>,
         log: &Arc<StateLog>,
     ) -> Result<(Outcome, Errors), RunError> {
-        self.run_judged(case, options, &|context| context.insert(Arc::clone(log)))
+        self.run_judged(case, options, &|context| {
+            context.insert(Arc::clone(log));
+            context.insert(Arc::new(ForReport));
+        })
+    }
+
+    /// Runs a case whose trace, if it has one, is [for a report](ForReport).
+    pub(crate) fn run_for_report(&self, case: &Case, options: RunOptions<'_>) -> Result<(Outcome, Errors), RunError> {
+        self.run_judged(case, options, &|context| context.insert(Arc::new(ForReport)))
     }
 
     /// Runs a case, and also returns its trace.

@@ -34,7 +34,7 @@ use crate::run::boots::{self, Boots};
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::{HealthCheck, Scenario};
 use crate::sorting::sort_by_key;
-use crate::sweep::{Survey, Sweep, Variant};
+use crate::sweep::{Survey, Sweep, SweptPoint, Variant};
 
 /// The idle cores that a campaign takes after one seed. A thread without a seed returns its core at once, so this also ends the loop.
 const HELPERS_PER_SEED: usize = 4;
@@ -82,6 +82,8 @@ pub(crate) struct Control<'a> {
     pub(crate) dense: Option<&'a Cues>,
     /// Whether variants strike the points of the seeds.
     pub(crate) sweeps: bool,
+    /// The points of the last campaign.
+    pub(crate) swept_before: &'a [SweptPoint],
     /// A campaign with one job also uses the idle ones.
     pub(crate) cores: Option<&'a Cores>,
     /// Returns the real time for a seed that begins at this time of the campaign.
@@ -102,6 +104,7 @@ impl<'a> Control<'a> {
             ends_early: &|_, _| false,
             dense: None,
             sweeps: false,
+            swept_before: &[],
             cores: None,
             seed_time: &|_| Duration::MAX,
             progress: &|_| {},
@@ -187,9 +190,16 @@ impl Campaign {
     pub(crate) fn run_with(&self, scenario: &Scenario, control: Control<'_>) -> Report {
         let Control { watchdog, is_enough, .. } = control;
         let ends = |report: &Report| self.events.is_some_and(|events| report.events >= events) || is_enough(report);
-        let sweep = control.sweeps.then(|| Sweep::new(scenario.spec(), &self.expansion)).flatten();
+        let (spec, Shard { first, of }) = (scenario.spec(), self.shard);
+        let sweep =
+            control.sweeps.then(|| Sweep::new(spec, &self.expansion, (first, of), control.swept_before)).flatten();
+        let has_calm =
+            sweep.as_ref().is_some_and(Sweep::has_first_round) && self.seeds.is_none_or(|seeds| first < seeds);
+        let mut calm =
+            has_calm.then(|| Variant::calm(spec, &self.expansion, first, self.seed(scenario, first))).flatten();
+        calm.iter_mut().for_each(|calm| calm.case = self.with_options(calm.case.clone()));
         let (sweeps, ended) = (sweep.is_some(), Condvar::new());
-        let mut queue = Mutex::new(Queue::new(self, sweep, &ends, self.empty_report(scenario)));
+        let mut queue = Mutex::new(Queue::new(self, sweep, calm, &ends, self.empty_report(scenario)));
         let runs = Runs { scenario, watchdog };
         let started = Stopwatch::start();
         let (mut archive, boots, witness) = (Archive::default(), Boots::new(sweeps), OnceLock::new());
@@ -458,7 +468,7 @@ impl<'b> Worker<'_, 'b> {
         if let Some(variant) = variant {
             let run = |variant: &Variant| {
                 let run = || campaign.run_case(runs, variant.case.clone(), index, Some(variant.log()));
-                boots.memo_of_variant(index).run(run)
+                if variant.is_calm() { boots.memo(index) } else { boots.memo_of_variant(index) }.run(run)
             };
             let short = run(variant)?;
             return if variant.lengthen(&short.outcome) { run(variant) } else { Ok(short) };
@@ -489,7 +499,9 @@ impl<'b> Worker<'_, 'b> {
                 queue.close();
                 return None;
             }
-            match queue.next() {
+            // The first round must leave the first seed its time.
+            let is_due = self.campaign.time.is_some_and(|time| self.started.elapsed() >= time / 2);
+            match queue.next(is_due) {
                 // The end of another run may bring further variants.
                 None if self.sweeps && queue.running > 0 => {
                     queue = self.ended.wait(queue).unwrap_or_else(PoisonError::into_inner);

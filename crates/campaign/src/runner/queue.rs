@@ -2,7 +2,7 @@
 //!
 //! Each run has a position. The variants of a sweep follow the last seed of their generation, and cannot start before all earlier runs
 //! have ended. A thread that would have to wait for them takes a later seed instead, but only one: otherwise many jobs would
-//! spend a short campaign on seeds alone.
+//! spend a short campaign on seeds alone. The calm run and its variants come before the first seed.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -15,6 +15,9 @@ use crate::sweep::{Sweep, Variant};
 
 /// The distance between the positions of two seeds. The variants lie between them.
 const STRIDE: u64 = 1 << 20;
+
+/// The position of the calm run.
+const CALM: u64 = 1;
 
 /// A position that no run has.
 const NO_FAILURE: u64 = u64::MAX;
@@ -70,6 +73,7 @@ impl<'a> Queue<'a> {
     pub(super) fn new(
         campaign: &'a Campaign,
         sweep: Option<Sweep<'a>>,
+        calm: Option<Variant>,
         is_enough: &'a (dyn Fn(&Report) -> bool + Sync),
         mut report: Report,
     ) -> Queue<'a> {
@@ -81,9 +85,9 @@ impl<'a> Queue<'a> {
             explored: Vec::new(),
             running: 0,
             sweep,
-            ready: VecDeque::new(),
             last_variant: 0,
-            folded: 0,
+            folded: if calm.is_some() { CALM } else { position_of(0) },
+            ready: calm.into_iter().map(|calm| (CALM, calm)).collect(),
             failed_at: Arc::new(AtomicU64::new(NO_FAILURE)),
             waiting: BTreeMap::new(),
             is_closed: false,
@@ -92,15 +96,15 @@ impl<'a> Queue<'a> {
         }
     }
 
-    /// Returns the run with the lowest position that can start now.
-    pub(super) fn next(&mut self) -> Option<Task> {
+    /// Returns the run with the lowest position that can start now. If the first seed `is_due`, it overtakes the variants before it.
+    pub(super) fn next(&mut self, is_due: bool) -> Option<Task> {
         if self.is_closed || (self.is_enough)(&self.report) {
             return None;
         }
-        let (position, index, variant) = match self.ready.pop_front() {
+        let (position, index, variant) = match self.ready.pop_front_if(|_| self.started > 0 || !is_due) {
             Some((position, variant)) => (position, variant.index, Some(variant)),
             None if self.is_ahead_of_variants() => return None,
-            None => (self.started * STRIDE, self.index(self.started).filter(|_| self.started < self.end)?, None),
+            None => (position_of(self.started), self.index(self.started).filter(|_| self.started < self.end)?, None),
         };
         if position > self.failed_at.load(Ordering::Relaxed) {
             return None;
@@ -138,8 +142,7 @@ impl<'a> Queue<'a> {
 
     /// Whether a variant is the next run to merge, and each job has taken a later seed.
     fn is_ahead_of_variants(&self) -> bool {
-        !self.folded.is_multiple_of(STRIDE)
-            && self.started - self.folded.div_ceil(STRIDE) >= self.campaign.jobs.get() as u64
+        !self.folded.is_multiple_of(STRIDE) && self.started - self.folded / STRIDE >= self.campaign.jobs.get() as u64
     }
 
     /// Returns the index in the campaign of a seed of this shard, unless the campaign ends before it.
@@ -160,8 +163,8 @@ impl<'a> Queue<'a> {
                 }
                 Err(NoRun::Cancelled) => {}
             }
-            if self.folded.is_multiple_of(STRIDE) && !self.is_closed {
-                self.plan_variants(self.folded / STRIDE);
+            if !self.is_closed {
+                self.plan_variants();
             }
             self.folded =
                 if self.folded < self.last_variant { self.folded + 1 } else { (self.folded | (STRIDE - 1)) + 1 };
@@ -172,7 +175,9 @@ impl<'a> Queue<'a> {
         self.explored.extend(run.explored.take());
         match (&mut self.sweep, run.survey.take(), run.variant.take()) {
             (Some(sweep), Some(survey), Some(variant)) => {
-                sweep.take_variant(&variant, &run.outcome, survey);
+                let serious = run.incidents.all().iter().filter(|seen| seen.error.is_telling());
+                let incidents = Vec::from_iter(serious.map(|seen| (seen.error.key, seen.plan_time)));
+                sweep.take_variant(&variant, &run.outcome, survey, &incidents);
                 return self.report.take_variant(run, &variant);
             }
             (Some(sweep), Some(survey), None) => sweep.take_seed(run.index, survey),
@@ -181,13 +186,25 @@ impl<'a> Queue<'a> {
         self.report.take(run);
     }
 
-    /// Plans the variants after a seed of this shard, if it is the last one of its generation.
-    fn plan_variants(&mut self, number: u64) {
-        let [own, next] = [number, number + 1].map(|number| self.index(number).map(Sweep::generation));
-        if let Some(sweep) = self.sweep.as_mut().filter(|_| own != next) {
-            let positions = self.folded + 1..self.folded + STRIDE;
-            self.ready.extend(positions.zip(sweep.plan(self.campaign.base.seed(0))));
-            self.last_variant = self.folded + self.ready.len() as u64;
+    /// Plans the variants after the run that has just been merged, if that is the calm run or the last seed of a generation.
+    fn plan_variants(&mut self) {
+        if self.sweep.is_none() {
+            return;
         }
+        let generation = |number| self.index(number).map(Sweep::generation);
+        let (seeds, base) = (self.folded / STRIDE, self.campaign.base.seed(0));
+        let ends_generation = self.folded.is_multiple_of(STRIDE) && generation(seeds - 1) != generation(seeds);
+        let variants = match &mut self.sweep {
+            Some(sweep) if self.folded == CALM => sweep.plan_first_round(base),
+            Some(sweep) if ends_generation => sweep.plan(base),
+            _ => return,
+        };
+        self.last_variant = self.folded + variants.len() as u64;
+        self.ready.extend((self.folded + 1..).zip(variants));
     }
+}
+
+/// Returns the position of the seed of this shard with a number.
+fn position_of(number: u64) -> u64 {
+    (number + 1) * STRIDE
 }

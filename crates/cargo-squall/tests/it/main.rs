@@ -41,6 +41,7 @@ mod recovery;
 mod released;
 mod replicated;
 mod reports;
+mod requests;
 mod restarts;
 mod sanitizers;
 mod scenarios;

@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::compose::{project, squall};
 use crate::folder::Folder;
 
-const FUZZ: &str = "squall fuzz s.toml --base 1 --out found";
+pub const FUZZ: &str = "squall fuzz s.toml --base 1 --out found";
 const CRASHES: &str = "only = ['crash', 'unsynced_loss'], max_restarts = 3";
 const ALL: &str = "without = ['torn_write', 'wall_jump']";
 
@@ -30,21 +30,21 @@ fn with_lines(folder: Folder) -> Folder {
 }
 
 /// Runs a campaign, and returns the part of its JSON about the scenario.
-fn report(folder: &Folder, options: &str) -> Value {
+pub fn report(folder: &Folder, options: &str) -> Value {
     let ended = folder.run(&format!("{FUZZ} {options} --no-shrink --json report.json"));
     read(folder, "report.json").unwrap_or_else(|| panic!("{ended:?}"))
 }
 
-fn read(folder: &Folder, name: &str) -> Option<Value> {
+pub fn read(folder: &Folder, name: &str) -> Option<Value> {
     let mut report: Value = serde_json::from_slice(&fs::read(folder.0.join(name)).ok()?).ok()?;
     Some(report["scenarios"][0].take())
 }
 
-fn points(report: &Value) -> impl Iterator<Item = &Value> {
+pub fn points(report: &Value) -> impl Iterator<Item = &Value> {
     report["sweep"]["points"].as_array().expect("a sweep").iter()
 }
 
-fn keys(report: &Value) -> BTreeSet<&str> {
+pub fn keys(report: &Value) -> BTreeSet<&str> {
     points(report).map(|point| point["point"].as_str().unwrap()).collect()
 }
 
@@ -179,7 +179,7 @@ fn fresh_seeds_reset_and_hold_unless_their_kinds_are_off() {
 }
 
 /// Returns a folder with a server in the shell, which does something twice a second.
-fn ticker(keys: &str, each: &str) -> Folder {
+pub fn ticker(keys: &str, each: &str) -> Folder {
     let server = r#"nodes.db = { command = ["sh", "tick.sh"], ready = "^ready", fail_on = "^late" }"#;
     let folder = Folder::with(format!("faults.styles.long = 1\n{keys}\n{server}"));
     folder.write("tick.sh", format!("echo ready; while sleep 0.5; do {each}; done"));
@@ -252,5 +252,5 @@ fn sync_in_a_new_role_is_a_point_of_its_own() {
     let folder = ticker("duration = '4s'\nfaults.only = ['disk_stall']", "echo >> log; sync log");
     folder.run("sed -i 's/fail_on/roles.leader = \"^ready\", &/' s.toml");
     let report = report(&folder, "--seeds 4 --sweep");
-    assert_eq!(keys(&report), ["db's sync of `log` as leader", "db's sync of `log` as new leader"].into());
+    assert_eq!(keys(&report), ["db's first sync of `log` as new leader", "db's sync of `log` as leader"].into());
 }

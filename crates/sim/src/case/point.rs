@@ -67,6 +67,8 @@ pub struct Passage {
     pub peer: Option<NodeId>,
     /// The TCP connection of a message, by a number that both ends know.
     pub connection: Option<u64>,
+    /// The group of the receiver, if the message is a query to a database.
+    pub database: Option<String>,
 }
 
 /// One occurrence of a point in a run.
@@ -114,7 +116,12 @@ impl fmt::Display for PointClass {
 impl Passage {
     /// Describes a point without a peer.
     pub fn new(kind: PointKind, key: String) -> Passage {
-        Passage { kind, key, peer: None, connection: None }
+        Passage { kind, key, peer: None, connection: None, database: None }
+    }
+
+    /// Describes the start of any message on a connection. Fresh seeds count these, and no log has them.
+    pub fn any_message() -> Passage {
+        Passage::new(PointKind::Request, ANY_MESSAGE.to_owned())
     }
 }
 
@@ -127,6 +134,16 @@ impl Occurrence {
     /// The key of its point.
     pub fn key(&self) -> &str {
         &self.passage.key
+    }
+
+    /// The group of the database that it queries.
+    pub fn database(&self) -> Option<&str> {
+        self.passage.database.as_deref()
+    }
+
+    /// Whether a client sends or receives its message.
+    pub fn concerns_a_client(&self) -> bool {
+        self.subject.is_client() || self.passage.peer.is_some_and(NodeId::is_client)
     }
 
     /// Its time in the plan.

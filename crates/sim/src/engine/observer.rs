@@ -1,17 +1,17 @@
 //! The observer receives every event of a run once. It feeds digest, counters and trace, and keeps the violation.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::mem;
 use std::sync::Arc;
 
-use crate::case::stored::labels::{RETRANSMISSION, RETRANSMISSION_NOTE, WARMED_UP};
+use crate::case::stored::labels::{DECODED_NOTE, RETRANSMISSION, RETRANSMISSION_NOTE, WARMED_UP};
 use crate::engine::disk::{Blow, File};
 use crate::engine::features::{Feature, Features};
 use crate::engine::process::HostState;
 use crate::engine::tally::Tally;
-use crate::event::{Causes, Event, FileNames, PlanEvent, Record, TracedEvent};
+use crate::event::{Causes, Event, FileNames, Input, PlanEvent, Record, TracedEvent};
 use crate::judge::check::{Class, Violation};
 use crate::judge::property::Finding;
 use crate::vocabulary::{Digest, Fact, NodeId, Payload, Time};
@@ -50,6 +50,7 @@ struct Trace {
     names: FileNames,
     /// The receiver of the next record, if that is a retransmission.
     retransmits_to: Option<String>,
+    decoded: Box<Decoded>,
 }
 
 /// One step of a run: a scheduled event with all its immediate consequences.
@@ -194,8 +195,50 @@ impl Observer {
     }
 }
 
+/// The texts that a process has given to its messages, in place of their bytes.
+#[derive(Clone, Default)]
+struct Decoded {
+    next: Option<String>,
+    /// By the sender, the receiver and the original text. An arrival has only these.
+    sent: BTreeMap<(NodeId, NodeId, String), String>,
+}
+
+impl Decoded {
+    /// Few messages are in flight at once.
+    const SENT_MAX: usize = 4_096;
+
+    /// Returns false for the note with such a text, which is no record.
+    fn apply(&mut self, own: NodeId, event: &mut TracedEvent) -> bool {
+        match event {
+            Event::Note { text } if let Some(decoded) = text.strip_prefix(DECODED_NOTE) => {
+                self.next = Some(decoded.to_owned());
+                return false;
+            }
+            Event::Note { text } if text.starts_with(RETRANSMISSION_NOTE) => return true,
+            Event::Sent { to, message, .. } if let Some(decoded) = &self.next => {
+                if self.sent.len() == Decoded::SENT_MAX {
+                    self.sent.clear();
+                }
+                self.sent.insert((own, *to, mem::replace(message, decoded.clone())), decoded.clone());
+            }
+            Event::Arrived { from, message, .. } | Event::Took(Input::Message { from, message })
+                if !self.sent.is_empty() =>
+            {
+                self.sent.get(&(*from, own, message.clone())).into_iter().for_each(|text| message.clone_from(text));
+            }
+            _ => {}
+        }
+        // A crash can come between a note and its message.
+        self.next.take_if(|_| !matches!(event, Event::Plan(_)));
+        true
+    }
+}
+
 impl Trace {
     fn push(&mut self, step: Step, digest: Digest, host: &HostState, mut what: TracedEvent) {
+        if !self.decoded.apply(host.id, &mut what) {
+            return;
+        }
         match (&mut what, self.retransmits_to.take()) {
             (Event::Note { text }, _) if let Some(to) = text.strip_prefix(RETRANSMISSION_NOTE) => {
                 self.retransmits_to = Some(to.to_owned());

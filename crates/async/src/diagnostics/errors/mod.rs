@@ -117,6 +117,12 @@ impl Reader {
         Heard::Begins
     }
 
+    /// Whether further lines can belong to the last error.
+    #[cfg(feature = "toml")]
+    pub(crate) fn is_open(&self) -> bool {
+        self.open.is_some()
+    }
+
     /// Whether the last error is a traceback of Python that has not come to its exception yet.
     pub(crate) fn awaits_exception(&self) -> bool {
         let is_head = self.last.message.is_none() && self.last.exception.is_none();

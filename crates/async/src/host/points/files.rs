@@ -16,28 +16,34 @@ use crate::vocabulary::Vocabulary;
 /// A change of role brings syncs of its own. In an idle cluster they would be most of those of a leader, which has not begun to lead yet.
 const NEW_ROLE: Duration = Duration::from_secs(1);
 
+const FOLDERS_MAX: usize = 3;
+
 pub(crate) struct Files {
     entries: BTreeMap<Entry, FileId>,
     /// The last name that each file has got.
     pub(super) names: BTreeMap<FileId, String>,
+    folders: BTreeMap<FileId, FileId>,
     /// The last two syncs, renames and removals, the latest first. A repetition does not count.
     recent: [Option<String>; 2],
     /// What has emptied each file since its last write.
     emptied: BTreeMap<FileId, &'static str>,
     /// The files and folders that have changed since their last sync. A database syncs hundreds of others at its start, in vain.
     dirty: BTreeSet<FileId>,
-}
-
-impl Default for Files {
-    fn default() -> Files {
-        let (entries, names, emptied, dirty) = Default::default();
-        Files { entries, names, recent: [Some("its boot".to_owned()), None], emptied, dirty }
-    }
+    /// The files that have had no sync of data since they got their names, and whether they have such data now.
+    new: BTreeMap<FileId, bool>,
+    has_released_keys: bool,
 }
 
 impl Files {
+    pub(super) fn new(has_released_keys: bool) -> Files {
+        let (entries, names, folders, emptied, dirty, new) = Default::default();
+        let recent = [Some("its boot".to_owned()), None];
+        Files { entries, names, folders, recent, emptied, dirty, new, has_released_keys }
+    }
+
     pub(crate) fn name(&mut self, entry: &Entry, file: FileId) {
         self.names.insert(file, entry.1.clone());
+        self.folders.insert(file, entry.0);
         self.entries.insert(entry.clone(), file);
     }
 
@@ -49,13 +55,18 @@ impl Files {
             DiskOutput::Link(file, entry) => {
                 self.name(entry, *file);
                 self.dirty.extend([entry.0, *file]);
+                self.new.insert(*file, false);
             }
             DiskOutput::Release(file) => {
-                _ = (self.names.remove(file), self.emptied.remove(file), self.dirty.remove(file))
+                _ = (self.names.remove(file), self.emptied.remove(file), self.dirty.remove(file));
+                _ = (self.folders.remove(file), self.new.remove(file));
             }
             DiskOutput::Rename(from, to) | DiskOutput::Exchange(from, to) => {
                 self.change_name("rename to", to, group, io);
-                self.entries.remove(from).into_iter().for_each(|file| self.name(to, file));
+                if let Some(file) = self.entries.remove(from) {
+                    self.name(to, file);
+                    self.new.insert(file, false);
+                }
                 self.dirty.insert(from.0);
             }
             DiskOutput::Remove(entry) => {
@@ -68,6 +79,7 @@ impl Files {
             }
             DiskOutput::Write(file, ..) => {
                 let emptied = self.emptied.remove(file);
+                self.new.entry(*file).and_modify(|has_data| *has_data = true);
                 self.change_data("write to", *file, emptied, group, io);
             }
             DiskOutput::Sync { file, scope, .. } => {
@@ -77,7 +89,9 @@ impl Files {
                     Scope::Disk => !std::mem::take(&mut self.dirty).is_empty(),
                 };
                 if is_dirty {
-                    self.sync(format!("sync of {}", self.shown(*file)), group, io);
+                    let is_first = self.new.get(file) == Some(&true) && self.new.remove(file).is_some();
+                    let first = if is_first && !self.has_released_keys { "first " } else { "" };
+                    self.sync(first, format!("sync of {}", self.shown(*file)), group, io);
                 }
             }
             _ => {}
@@ -87,7 +101,7 @@ impl Files {
     fn change_name(&mut self, verb: &str, (folder, name): &Entry, group: &str, io: &mut Io<'_, Vocabulary>) {
         self.dirty.insert(*folder);
         if !is_cache(name) {
-            let operation = format!("{verb} `{}`", file_template(name));
+            let operation = format!("{verb} `{}`", self.template(Some(*folder), name));
             pass_point(io, |_| Passage::new(PointKind::Change, format!("{group}'s {operation}")));
             self.remember(&operation);
         }
@@ -103,19 +117,19 @@ impl Files {
         }
     }
 
-    fn sync(&mut self, operation: String, group: &str, io: &mut Io<'_, Vocabulary>) {
+    fn sync(&mut self, first: &str, operation: String, group: &str, io: &mut Io<'_, Vocabulary>) {
         pass_point(io, |_| {
             let earlier = match &self.recent {
                 [Some(last), _] if last.strip_prefix("the ") == Some(&operation) => "another one".to_owned(),
                 [Some(last), Some(before)] => format!("{before} and {last}"),
                 [last, _] => last.clone().unwrap_or_default(),
             };
-            Passage::new(PointKind::Sync, format!("{group}'s {operation} (after {earlier})"))
+            Passage::new(PointKind::Sync, format!("{group}'s {first}{operation} (after {earlier})"))
         });
         pass_point(io, |role| {
             let role = role.map(|(role, age)| format!(" as {}{role}", if age < NEW_ROLE { "new " } else { "" }));
             let role = role.unwrap_or_default();
-            Passage::new(PointKind::Wait, format!("{group}'s {operation}{role}"))
+            Passage::new(PointKind::Wait, format!("{group}'s {first}{operation}{role}"))
         });
         self.remember(&operation);
     }
@@ -128,7 +142,22 @@ impl Files {
     }
 
     fn shown(&self, file: FileId) -> String {
-        self.names.get(&file).map_or("a file without a name".to_owned(), |name| format!("`{}`", file_template(name)))
+        self.names.get(&file).map_or("a file without a name".to_owned(), |name| {
+            format!("`{}`", self.template(self.folders.get(&file).copied(), name))
+        })
+    }
+
+    /// A name without letters gets its folders: the log of PostgreSQL is `pg_wal/#`, and a table is `base/#/#`.
+    fn template(&self, mut folder: Option<FileId>, name: &str) -> String {
+        let mut template = file_template(name);
+        for _ in 0..FOLDERS_MAX {
+            let needs_more = !self.has_released_keys && !template.contains(char::is_alphabetic);
+            let Some((id, name)) = folder.filter(|_| needs_more).and_then(|id| self.names.get_key_value(&id)) else {
+                break;
+            };
+            (template, folder) = (format!("{}/{template}", file_template(name)), self.folders.get(id).copied());
+        }
+        template
     }
 }
 

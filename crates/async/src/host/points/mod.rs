@@ -12,15 +12,23 @@ mod files;
 mod words;
 
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 
 use os::disk::DiskOutput;
-use os::message::{Message, Turn};
-use os::packet::{Datagram, Payload, host_of};
+#[cfg(feature = "toml")]
+use os::message::Stream;
+use os::message::{Message as Write, Turn};
+use os::packet::{Connection, Datagram, Payload, host_of};
 use sim::internal::sweep::{Passage, PointKind, START_OF, pass_point, watches_points};
 use sim::{Io, NodeId};
 
 pub(crate) use self::files::Files;
 use self::words::gist;
+use super::choices::has_recovery_rules;
+use super::conversations::Conversations;
+use crate::decode::{Message, Role};
+#[cfg(feature = "toml")]
+use crate::diagnostics::errors::{Heard, Reader};
 use crate::launch::layout::Layout;
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::addresses::Addresses;
@@ -38,6 +46,8 @@ pub(crate) struct Points {
     groups: BTreeMap<NodeId, String>,
     own: String,
     addresses: Addresses,
+    /// Whether the case is one of commit b6068290, whose items wait for the keys of that release.
+    has_released_keys: bool,
     pub(super) files: Files,
 }
 
@@ -51,7 +61,8 @@ impl Points {
             };
             let groups = io.nodes().iter().chain(io.clients()).map(|id| (*id, name(id).to_owned())).collect();
             let (own, addresses) = (name(&io.id()).to_owned(), layout.addresses.clone());
-            Points { groups, own, addresses, files: Files::default() }
+            let has_released_keys = !has_recovery_rules(io);
+            Points { groups, own, addresses, has_released_keys, files: Files::new(has_released_keys) }
         })
     }
 
@@ -72,17 +83,33 @@ impl Points {
         self.on_disk(change, io);
     }
 
-    pub(super) fn on_message(&self, message: &Message, io: &mut Io<'_, Vocabulary>) {
-        let Message { peer, connection, turn, head, len } = message;
-        let Some(peer) = self.addresses.owner(*peer) else { return };
-        self.pass_message(
-            peer,
-            Some(connection.fingerprint()),
-            connection.port,
-            *turn,
-            || gist(head, *len as usize),
-            io,
-        );
+    /// Takes a write that begins a message.
+    pub(super) fn on_write(&self, write: &Write, conversations: &Conversations, io: &mut Io<'_, Vocabulary>) {
+        let Some(peer) = self.addresses.owner(write.peer) else { return };
+        let connection = Some(write.connection.fingerprint());
+        pass_point(io, |_| Passage { peer: Some(peer), connection, ..Passage::any_message() });
+        let named = match self.has_released_keys {
+            true => Some((write.head.clone(), write.len)),
+            false => conversations.undecoded(write),
+        };
+        if let Some((head, len)) = named {
+            let passage = self.passage(peer, write.connection.port, write.turn, &gist(&head, len as usize));
+            passage.into_iter().for_each(|passage| pass_point(io, |_| Passage { connection, ..passage }));
+        }
+    }
+
+    /// Takes a message before the segment that completes it.
+    pub(super) fn on_decoded(&self, message: &Message, to: Ipv4Addr, on: &Connection, io: &mut Io<'_, Vocabulary>) {
+        let (turn, name, is_query) = match &message.role {
+            Role::Request { name, is_query } => (Turn::Request, name, *is_query),
+            Role::Response { name } => (Turn::Answer, name, false),
+            Role::Data => return,
+        };
+        let Some(peer) = self.addresses.owner(to).filter(|_| !self.has_released_keys) else { return };
+        if let Some(passage) = self.passage(peer, on.port, turn, &format!("\"{name}\"")) {
+            let database = self.groups.get(&peer).filter(|_| is_query).cloned();
+            pass_point(io, |_| Passage { connection: Some(on.fingerprint()), database, ..passage });
+        }
     }
 
     /// A datagram to a port of the kernel's choice goes back to a client.
@@ -91,7 +118,8 @@ impl Points {
         let (Some(peer), Payload::Bytes(bytes)) = (peer, payload) else { return };
         let (port, turn) =
             if to.port() < EPHEMERAL_PORTS { (to.port(), Turn::Request) } else { (from.port(), Turn::Push) };
-        self.pass_message(peer, None, port, turn, || gist(bytes, bytes.len()), io);
+        let passage = self.passage(peer, port, turn, &gist(bytes, bytes.len()));
+        passage.into_iter().for_each(|passage| pass_point(io, |_| passage));
     }
 
     pub(super) fn on_work(&self, work: &str, io: &mut Io<'_, Vocabulary>) {
@@ -100,37 +128,38 @@ impl Points {
         }
     }
 
-    fn pass_message(
-        &self,
-        peer: NodeId,
-        connection: Option<u64>,
-        port: u16,
-        turn: Turn,
-        gist: impl FnOnce() -> String,
-        io: &mut Io<'_, Vocabulary>,
-    ) {
-        let (own, Some(other)) = (&self.own, self.groups.get(&peer)) else { return };
-        pass_point(io, |_| {
-            let (port, gist) = (if port < EPHEMERAL_PORTS { format!(":{port}") } else { String::new() }, gist());
-            let (kind, key) = match turn {
-                Turn::Request => (PointKind::Request, format!("{own}'s request to {other}{port} {gist}")),
-                Turn::Answer => (PointKind::Answer, format!("{own}{port}'s answer to {other}'s request {gist}")),
-                Turn::Push => (PointKind::Answer, format!("{own}{port}'s message to {other} {gist}")),
-            };
-            Passage { kind, key, peer: Some(peer), connection }
-        });
+    fn passage(&self, peer: NodeId, port: u16, turn: Turn, name: &str) -> Option<Passage> {
+        let (own, other) = (&self.own, self.groups.get(&peer)?);
+        let port = if port < EPHEMERAL_PORTS { format!(":{port}") } else { String::new() };
+        let (kind, key) = match turn {
+            Turn::Request => (PointKind::Request, format!("{own}'s request to {other}{port} {name}")),
+            Turn::Answer => (PointKind::Answer, format!("{own}{port}'s answer to {other}'s request {name}")),
+            Turn::Push => (PointKind::Answer, format!("{own}{port}'s message to {other} {name}")),
+        };
+        Some(Passage { peer: Some(peer), ..Passage::new(kind, key) })
     }
 }
 
-/// Passes the point of a line that a node of this group has printed.
+/// The points in the output of one boot.
 #[cfg(feature = "toml")]
-pub(crate) fn pass_line(group: &str, line: &str, io: &mut Io<'_, Vocabulary>) {
-    if line.trim().is_empty() {
-        return;
+#[derive(Default)]
+pub(crate) struct LinePoints(Reader);
+
+#[cfg(feature = "toml")]
+impl LinePoints {
+    /// Takes a line that a node of this group has printed. Of a traceback, only the first line is a point.
+    pub(crate) fn pass(&mut self, group: &str, line: &str, io: &mut Io<'_, Vocabulary>) {
+        if !watches_points(io) {
+            return;
+        }
+        let is_within_error = self.0.hear(Stream::Stderr, line, io.run_time()) != Heard::Begins && self.0.is_open();
+        if line.trim().is_empty() || (is_within_error && has_recovery_rules(io)) {
+            return;
+        }
+        pass_point(io, |_| {
+            let template = campaign::line_template(line);
+            let words: Vec<&str> = template.split(' ').take(LINE_WORDS_MAX).map(words::clipped).collect();
+            Passage::new(PointKind::Line, format!("{group}'s line \"{}\"", words.join(" ")))
+        });
     }
-    pass_point(io, |_| {
-        let template = campaign::line_template(line);
-        let words: Vec<&str> = template.split(' ').take(LINE_WORDS_MAX).map(words::clipped).collect();
-        Passage::new(PointKind::Line, format!("{group}'s line \"{}\"", words.join(" ")))
-    });
 }

@@ -15,7 +15,7 @@ use crate::diagnostics::ending::after_line;
 use crate::host::choices::has_verdict_rules;
 use crate::host::event::Event;
 use crate::host::exit::Ending;
-use crate::host::points::pass_line;
+use crate::host::points::LinePoints;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::scenario_file::model::nodes::{Life, Nodes};
 use crate::supervision::health::Reaction;
@@ -59,6 +59,7 @@ pub(super) fn watch(
         check,
         resting: None,
         last_line: None,
+        line_points: LinePoints::default(),
     })
 }
 
@@ -78,6 +79,7 @@ struct Watch {
     resting: Option<(Probe, Time)>,
     /// Only a service keeps it.
     last_line: Option<String>,
+    line_points: LinePoints,
 }
 
 impl Watch {
@@ -187,7 +189,7 @@ impl Supervisor for Watch {
         }
         if !self.nodes().is_spared {
             io.printed(|| template(line));
-            pass_line(&self.nodes().name, line, io);
+            self.line_points.pass(&self.servers.nodes().name, line, io);
         }
         self.on_event(Event::Line(line), io);
     }

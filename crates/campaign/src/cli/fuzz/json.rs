@@ -19,7 +19,7 @@ use crate::pipeline::incidents::{Incident, Listed};
 use crate::pipeline::{Error, Findings, HandledFailure, Problem, ScenarioResult, Standing, StoredResult};
 use crate::report::median_seed::MedianSeed;
 use crate::report::recovery::nanos;
-use crate::report::swept::{ClassTotal, Swept};
+use crate::report::swept::{ClassTotal, FirstRound, Swept};
 use crate::report::{Closest, Failed, GoalTotal, Recoveries, ShardReport};
 use crate::run::errors::IncidentKind;
 use crate::run::{Failure, normalized};
@@ -119,6 +119,8 @@ struct ScenarioDocument<'a> {
 struct SweepDocument<'a> {
     line: String,
     classes: Object<ClassTotal>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    first_round: Option<FirstRound>,
     #[serde(flatten)]
     swept: &'a Swept,
 }
@@ -126,7 +128,12 @@ struct SweepDocument<'a> {
 impl SweepDocument<'_> {
     fn of(swept: &Swept) -> SweepDocument<'_> {
         let classes = swept.classes().into_iter().map(|(class, total)| (class.to_string(), total));
-        SweepDocument { line: swept.line(), classes: Object(classes.collect()), swept }
+        SweepDocument {
+            line: swept.line(),
+            classes: Object(classes.collect()),
+            first_round: swept.first_round(),
+            swept,
+        }
     }
 }
 

@@ -38,7 +38,7 @@ pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult<'
     }
     for ScenarioResult { report, warnings, .. } in results {
         report.median_seed().iter().try_for_each(|median| writeln!(out, "{}: {median}", report.scenario))?;
-        report.swept.iter().try_for_each(|swept| writeln!(out, "{}: {}", report.scenario, swept.line()))?;
+        report.swept.iter().flat_map(Swept::lines).try_for_each(|line| writeln!(out, "{}: {line}", report.scenario))?;
         report.dense.line().iter().try_for_each(|dense| writeln!(out, "{}: {dense}", report.scenario))?;
         // No table shows these warnings.
         for warning in warnings.iter().filter(|it| {

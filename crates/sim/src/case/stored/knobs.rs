@@ -105,6 +105,8 @@ knobs! {
     VALUE_BYTES = "sim.value_bytes" { scope: Scope::Free, is_shrunk: true }
     /// At 1, the case comes from the dense variant of its seed. It does not change a run.
     DENSE = "sim.dense" { scope: Scope::Free, max: Some(1) }
+    /// At 1, the case comes from the calm run of a sweep, to which no seed expands. It does not change a run.
+    CALM = "sim.calm" { scope: Scope::Free, max: Some(1) }
     /// The policy for switches between threads: 1 is a random walk, 2 and 3 are PCT with that depth, and 4 is starvation. At 0, a
     /// thread gives way at one of eight system calls, and no switch is recorded.
     THREAD_SCHEDULE = "sim.schedule" { max: Some(ThreadSchedule::Starvation.to_knob()) }

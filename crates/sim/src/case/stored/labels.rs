@@ -96,6 +96,9 @@ pub const RETRANSMISSION: &str = " (retransmission)";
 /// Begins a note that marks the next message to a process as such. The process follows. No printed line can look like it.
 pub const RETRANSMISSION_NOTE: &str = "\nretransmits to ";
 
+/// Begins a note with a better text for the next message. Only the run of a report has it.
+pub const DECODED_NOTE: &str = "\ndecoded as ";
+
 /// The label for a process that has not ended in time after SIGTERM.
 pub(crate) const KILLED: &str = "sim.killed";
 

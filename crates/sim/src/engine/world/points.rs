@@ -10,12 +10,13 @@ use crate::judge::survival::Permission;
 use crate::vocabulary::Time;
 
 /// The faults that a variant can have.
-const KINDS: [FaultKind; 7] = [
+const KINDS: [FaultKind; 8] = [
     FaultKind::Crash,
     FaultKind::Stop,
     FaultKind::Pause,
     FaultKind::Partition,
     FaultKind::SessionReset,
+    FaultKind::Clog,
     FaultKind::DiskStall,
     FaultKind::IoError,
 ];
@@ -33,7 +34,9 @@ impl dyn Shell {
     /// Counts the passage of a process. Adds the items that strike before its next action to `due`.
     #[cold]
     pub(super) fn pass_point(&mut self, slot: Slot, passage: &Passage, due: &mut Vec<usize>) {
-        self.record_point(slot, passage);
+        if passage.key != ANY_MESSAGE {
+            self.record_point(slot, passage);
+        }
         if self.awaiting.is_empty() {
             return;
         }
@@ -44,7 +47,7 @@ impl dyn Shell {
             else {
                 unreachable!("the item waits for a point")
             };
-            let is_its_key = *key == passage.key || (key == ANY_MESSAGE && passage.connection.is_some());
+            let is_its_key = *key == passage.key;
             awaiting.left -= u32::from(is_its_key && awaiting.from <= now && node.is_none_or(|node| node == id));
             if awaiting.left == 0 {
                 let peer = passage.peer.and_then(|peer| self.slot(peer));

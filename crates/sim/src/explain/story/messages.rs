@@ -47,7 +47,7 @@ impl<'a> Message<'a> {
         match content.strip_suffix(RETRANSMISSION).unwrap_or(content) {
             tcp::CONNECTS => Kind::Connect,
             tcp::FINISHES | tcp::RESETS => Kind::Close,
-            bytes if bytes.starts_with('"') => Kind::Data,
+            bytes if bytes.starts_with(['"', '`']) => Kind::Data,
             _ => Kind::Control,
         }
     }

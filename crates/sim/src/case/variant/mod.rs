@@ -1,19 +1,25 @@
 //! Variants: the case of an earlier run up to one of its [points](super::point), one more fault, and a short tail.
 
+mod strike;
+#[cfg(test)]
+mod tests;
+
 use std::ops::{Range, RangeInclusive};
 
+pub use self::strike::Strike;
+use self::strike::{AFTER, BEFORE, Blow};
 use super::model::{Action, Cue, Item, Onset, Plan, Trigger};
 use super::operator::Site;
-use super::parts::{ClientLoad, Fault, FaultKind, ItemOutcome, Point, Target};
-use super::point::{Occurrence, PointKind, START_OF};
-use super::spec::{Expansion, Spec};
-use super::stored::knobs::SIGTERM_PPM;
+use super::parts::{ClientLoad, Fault, ItemOutcome, Point, Target};
+use super::point::{Occurrence, START_OF};
+use super::spec::Spec;
+use super::stored::knobs::CALM;
 use super::stored::{Case, ids};
 use super::stream::Stream;
 use super::style::Plans;
 use super::swarm::restarts::restarts;
 use crate::case::swarm::dense::is_dense;
-use crate::vocabulary::{Seed, Time, nanos};
+use crate::vocabulary::{NodeId, Seed, Time, nanos};
 
 const MILLISECOND: u64 = 1_000_000;
 const SECOND: u64 = 1_000_000_000;
@@ -28,70 +34,18 @@ const ERROR_NS: RangeInclusive<u64> = MILLISECOND..=64 * MILLISECOND;
 /// The time from the end of the fault to the heal. Later variants strike the recovery within it.
 const RECOVERY_NS: u64 = 2 * SECOND;
 
+/// A calm run outlasts a timer of one minute.
+const CALM_NS: u64 = 65 * SECOND;
+
+/// A repeated fault strikes this often in all, within this time. Each strike may cost a pool one thread.
+const REPETITIONS: u32 = 8;
+const REPETITIONS_NS: u64 = 20 * SECOND;
+
 /// During the fault, the gap between two operations is at least this part of their distance from its start or its end.
 const THINNING: u32 = 4;
 
 /// A node learns of the heal this long before it. With an earlier heal, the run could part from its base before the point.
 pub const HEAL_HORIZON_NS: u64 = 3 * SECOND;
-
-/// What a [`Strike`] does at its point.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Blow {
-    /// Strikes the process at the point.
-    Own(Fault, Point),
-    /// Strikes the receiver of a message, before that arrives.
-    Peer(Fault),
-    /// Resets the connection of a message, which is lost.
-    Reset,
-    Hold,
-    /// Computing takes no time, so no other crash finds work that has been under way for seconds.
-    HoldAndCrash,
-    /// Runs the command of the operator at this position.
-    Run(usize),
-}
-
-const BEFORE: Point = Point::Effects(0);
-const AFTER_REQUEST: Point = Point::Effects(1);
-const AFTER: Point = Point::AfterNs(0);
-
-/// Each fault of each kind of point, with its name and its weight. As in fresh seeds, crashes weigh most.
-const BLOWS: [(PointKind, Blow, &str, u64); 20] = [
-    (PointKind::Sync, Blow::Own(Fault::Crash, BEFORE), "crash", 6),
-    (PointKind::Sync, Blow::Own(Fault::Stop, BEFORE), "kill", 1),
-    (PointKind::Sync, Blow::Own(Fault::IoError, BEFORE), "disk error", 4),
-    (PointKind::Wait, Blow::Own(Fault::DiskStall, BEFORE), "stall", 4),
-    (PointKind::Change, Blow::Own(Fault::Crash, AFTER_REQUEST), "crash", 2),
-    (PointKind::Change, Blow::Own(Fault::Stop, BEFORE), "kill", 1),
-    (PointKind::Request, Blow::Peer(Fault::Crash), "crash the receiver", 5),
-    (PointKind::Request, Blow::Reset, "reset", 1),
-    (PointKind::Request, Blow::Own(Fault::Stop, AFTER), "kill the sender", 1),
-    (PointKind::Request, Blow::Own(Fault::Pause, BEFORE), "pause the sender", 1),
-    (PointKind::Answer, Blow::Reset, "reset", 2),
-    (PointKind::Answer, Blow::Own(Fault::Crash, AFTER), "crash after it", 2),
-    (PointKind::Answer, Blow::Own(Fault::Crash, BEFORE), "crash before it", 1),
-    (PointKind::Answer, Blow::Peer(Fault::Stop), "kill the receiver", 1),
-    (PointKind::Work, Blow::Hold, "hold", 2),
-    (PointKind::Work, Blow::HoldAndCrash, "hold and crash", 1),
-    (PointKind::Goal, Blow::Own(Fault::Crash, BEFORE), "crash", 1),
-    (PointKind::Goal, Blow::Own(Fault::Partition, BEFORE), "cut off", 1),
-    (PointKind::Line, Blow::Own(Fault::Crash, BEFORE), "crash", 3),
-    (PointKind::Line, Blow::Own(Fault::Partition, BEFORE), "cut off", 1),
-];
-
-/// The weight of each command of the operator, at goals and at lines.
-const RUN_WEIGHT: u64 = 1;
-
-/// One fault at one kind of point.
-#[derive(Clone, Debug)]
-pub struct Strike {
-    /// The points at which it strikes.
-    pub kind: PointKind,
-    /// Its name in a report.
-    pub name: String,
-    /// Its share of the variants, in proportion to the other weights.
-    pub weight: u64,
-    blow: Blow,
-}
 
 /// A run whose points variants can strike.
 #[derive(Debug)]
@@ -108,6 +62,19 @@ pub enum Tail {
     Short,
     /// It lasts at least as long as the shortest fresh seed, on which a final check may rely.
     Whole,
+}
+
+/// What follows the fault of a variant.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Sequel {
+    /// The load goes on.
+    None,
+    /// No further operation begins before the heal, because new work can hide a stuck worker.
+    Quiet,
+    /// Each command of the operator runs, and the struck node restarts again. A recovery can leave damage that only the next one shows.
+    Restart,
+    /// The fault also strikes the next occurrences of its point.
+    Repeat,
 }
 
 /// Whether a campaign of a scenario sweeps.
@@ -137,7 +104,25 @@ impl Sweeps {
 
 /// Whether a case is a dense variant or has a fault that the sweep has added, so that its seed does not expand to it.
 pub fn is_variant(case: &Case) -> bool {
-    is_dense(case) || case.plan.items.iter().any(is_swept)
+    is_dense(case) || is_calm(case) || case.plan.items.iter().any(is_swept)
+}
+
+/// Whether a case is a calm run, or a variant of one.
+pub fn is_calm(case: &Case) -> bool {
+    case.knobs.get(CALM) == Some(&1)
+}
+
+/// Gives a case without faults little load, and a length that reveals slow timers, as far as its scenario allows that.
+pub fn make_calm(spec: &Spec, case: &mut Case) {
+    let (plans, wanted) = (plans(spec), Time::from_nanos(CALM_NS).max(Time::from_duration(*spec.safety.start())));
+    // The times of test commands depend on the heal.
+    if plans.moves_heal && case.plan.items.is_empty() {
+        let latest = if plans.is_open_ended { wanted } else { Time::from_duration(*spec.safety.end()) };
+        case.plan.heal.at_ns = wanted.min(latest);
+    }
+    let heal = case.plan.heal.at_ns;
+    case.workload.clients.iter_mut().for_each(|load| thin_load(load, &(Time::ZERO..Time::MAX), heal));
+    case.knobs.insert(CALM.to_owned(), 1);
 }
 
 /// Whether an item disturbs the system. A reseed does not, and a test command is the load.
@@ -161,47 +146,6 @@ pub fn struck_points(case: &Case) -> Vec<String> {
     added.filter_map(point).collect()
 }
 
-impl Strike {
-    /// Returns those that the faults of a scenario allow.
-    pub fn all(spec: &Spec, expansion: &Expansion) -> Vec<Strike> {
-        // A stop at a point is SIGKILL, which a scenario with only graceful stops has ruled out.
-        let is_graceful = spec.knob(SIGTERM_PPM).is_some_and(|knob| *knob.values.start() >= 1_000_000);
-        let allows = |kind| spec.allows(kind, expansion) && !(is_graceful && kind == FaultKind::Stop);
-        let allows = |blow: &Blow| blow.kinds().into_iter().flatten().all(allows);
-        let faults = BLOWS.into_iter().filter(|(_, blow, ..)| allows(blow));
-        let faults = faults.map(|(kind, blow, name, weight)| Strike { kind, name: name.to_owned(), weight, blow });
-        let commands = spec.faults.operator.commands.iter().enumerate().filter(|(_, (_, site))| site.test().is_none());
-        let runs = commands.flat_map(|(position, (command, _))| {
-            let (name, blow) = (format!("run {command}"), Blow::Run(position));
-            [PointKind::Goal, PointKind::Line].map(|kind| Strike { kind, name: name.clone(), weight: RUN_WEIGHT, blow })
-        });
-        let has_lines = spec.faults.plans.is_some_and(|plans| plans.strikes_at_lines);
-        faults.chain(runs).filter(|strike| strike.kind != PointKind::Line || has_lines).collect()
-    }
-}
-
-impl Blow {
-    /// The faults of the subject and of its peer.
-    fn kinds(self) -> [Option<FaultKind>; 2] {
-        match self {
-            Blow::Own(fault, _) => [fault.kind(), None],
-            Blow::Peer(fault) => [None, fault.kind()],
-            Blow::Reset => [Some(FaultKind::SessionReset); 2],
-            Blow::Hold => [Some(FaultKind::Pause), None],
-            // The second entry only names the kind: this point has no peer.
-            Blow::HoldAndCrash => [Some(FaultKind::Pause), Some(FaultKind::Crash)],
-            Blow::Run(_) => [None; 2],
-        }
-    }
-
-    fn is_allowed(self, at: &Occurrence) -> bool {
-        let allowed = if self == Blow::HoldAndCrash { [at.allowed[0]; 2] } else { at.allowed };
-        let has_connection = self != Blow::Reset || at.passage.connection.is_some();
-        has_connection
-            && self.kinds().into_iter().zip(allowed).all(|(kind, all)| kind.is_none_or(|it| all.contains(it)))
-    }
-}
-
 impl Base {
     /// Describes a run by its case, the outcomes of its items, and the origin of its plan.
     pub fn new(case: Case, outcomes: &[ItemOutcome], origin: Time) -> Base {
@@ -221,22 +165,41 @@ impl Base {
     /// Whether a variant can have this fault at this occurrence.
     pub fn admits(&self, spec: &Spec, at: &Occurrence, strike: &Strike) -> bool {
         let own = || self.before(at).filter(|item| ids::SWEPT.contains(&item.id));
-        let restarts_so_far = || self.before(at).map(restarts).sum::<usize>();
         let ends_process = strike.blow.kinds().iter().flatten().any(|kind| kind.ends_process());
-        let most = plans(spec).restarts_max.filter(|_| ends_process);
         strike.kind == at.kind()
             && strike.blow.is_allowed(at)
             && own().count() + 2 <= ids::SWEPT.count()
-            && most.is_none_or(|most| restarts_so_far() < most as usize)
+            && (!ends_process || self.restarts_left(spec, at) > 0)
+    }
+
+    fn restarts_left(&self, spec: &Spec, at: &Occurrence) -> usize {
+        let so_far = || self.before(at).map(restarts).sum();
+        plans(spec).restarts_max.map_or(usize::MAX, |most| (most as usize).saturating_sub(so_far()))
     }
 
     /// Returns the variant with a fault that it [admits](Self::admits), and the position of its new item. The seed draws the lengths.
-    pub fn variant(&self, spec: &Spec, at: &Occurrence, strike: &Strike, seed: Seed, tail: Tail) -> (Case, usize) {
+    pub fn variant(
+        &self,
+        spec: &Spec,
+        at: &Occurrence,
+        strike: &Strike,
+        seed: Seed,
+        sequel: Sequel,
+        tail: Tail,
+    ) -> (Case, usize) {
         let (mut case, plans) = (self.case.clone(), plans(spec));
         let added = self.items_of(spec, at, strike.blow, &mut Stream::new(seed, "sweep", "lengths"));
-        let end = |item: &Item| item.onset.time.max(at.time).plus_nanos(item.lasts_ns.unwrap_or(0));
+        let end = |item: &Item| {
+            let delay_ns = match item.onset.trigger {
+                Some(Trigger { point: Point::AfterNs(delay_ns), .. }) => delay_ns,
+                _ => 0,
+            };
+            item.onset.time.max(at.time).plus_nanos(delay_ns).plus_nanos(item.lasts_ns.unwrap_or(0))
+        };
         let fault = at.time..added.iter().map(end).fold(at.time, Time::max);
-        let early = fault.end.plus_nanos(RECOVERY_NS).max(at.time.plus_nanos(HEAL_HORIZON_NS));
+        let later = self.sequel(spec, at, &added, fault.end, sequel);
+        let repeats_until = at.time.plus_nanos(if sequel == Sequel::Repeat { REPETITIONS_NS } else { HEAL_HORIZON_NS });
+        let early = later.iter().map(end).fold(fault.end, Time::max).plus_nanos(RECOVERY_NS).max(repeats_until);
         let heal = match tail {
             _ if !plans.moves_heal => case.plan.heal.at_ns,
             Tail::Short => early.min(self.latest_heal(spec)),
@@ -247,10 +210,43 @@ impl Base {
         items.extend(self.later_tests(spec, at, heal));
         let position = items.len();
         items.extend(added.into_iter().map(|item| Item { id: free.next().expect("the base admits it"), ..item }));
+        let free = ids::SEQUELS.filter(|id| self.before(at).all(|item| item.id != *id));
+        items.extend(
+            later.into_iter().filter(|item| item.onset.time < heal).zip(free).map(|(item, id)| Item { id, ..item }),
+        );
         case.plan.heal.at_ns = heal;
         case.plan = Plan { heal: case.plan.heal, items }.encode();
-        case.workload.clients.iter_mut().for_each(|load| thin_load(load, &fault, heal));
+        // An operation at the very time of the point may be the one that passes it.
+        let end_of_load = if sequel == Sequel::Quiet { at.time.plus_nanos(1) } else { heal };
+        case.workload.clients.iter_mut().for_each(|load| thin_load(load, &fault, end_of_load));
         (case, position)
+    }
+
+    /// Returns the items that follow a fault, within the limit for restarts.
+    fn sequel(&self, spec: &Spec, at: &Occurrence, fault: &[Item], end: Time, sequel: Sequel) -> Vec<Item> {
+        let mut items = Vec::new();
+        match (sequel, fault, fault.iter().find(|item| restarts(item) > 0)) {
+            (Sequel::Repeat, [item @ Item { onset: Onset { trigger: Some(trigger), time }, .. }], _) => {
+                let again = |more| Onset::on(Trigger { nth: trigger.nth + more, ..trigger.clone() }, *time);
+                items.extend((1..REPETITIONS).map(|more| Item { onset: again(more), ..item.clone() }));
+            }
+            (Sequel::Restart, _, Some(restart)) => {
+                let node = if let Target::Node(node) = restart.target { node } else { at.subject };
+                let mut times = (1..).map(|step| end.plus_nanos(step * RECOVERY_NS));
+                let commands = spec.faults.operator.commands.iter().filter(|(_, site)| site.test().is_none());
+                let choose = |ids: &[NodeId]| if ids.contains(&node) { node } else { ids[0] };
+                items.extend(commands.zip(&mut times).map(|((command, site), time)| site.item(command, time, choose)));
+                items.extend(times.next().map(|time| Item {
+                    onset: Onset::at(time),
+                    target: Target::Node(node),
+                    ..restart.clone()
+                }));
+            }
+            _ => {}
+        }
+        let mut left = self.restarts_left(spec, at).saturating_sub(fault.iter().map(restarts).sum());
+        items.retain(|item| left.checked_sub(restarts(item)).inspect(|rest| left = *rest).is_some());
+        items
     }
 
     /// A scenario may survive only faults that fit into its `duration`, such as stalls below the time of a lease.
@@ -311,6 +307,14 @@ impl Base {
             Blow::Own(fault, point) => vec![inject(fault, on(point), Target::Subject)],
             Blow::Peer(fault) => vec![inject(fault, on(BEFORE), Target::Node(at.passage.peer.expect("it is allowed")))],
             Blow::Reset => vec![Item::inject(Fault::SessionReset, on(BEFORE), Target::Subject, None)],
+            Blow::Delay => {
+                let link = Target::Link { from: at.subject, to: at.passage.peer.expect("a connection has a peer") };
+                vec![inject(Fault::Clog, on(BEFORE), link)]
+            }
+            Blow::ThenCrash(fault) => {
+                let first = Item::inject(fault, on(BEFORE), Target::Subject, Some(long_ns / 2 + 1));
+                vec![first, inject(Fault::Crash, on(Point::AfterNs(long_ns / 2)), Target::Subject)]
+            }
             Blow::Hold => vec![hold(long_ns)],
             Blow::HoldAndCrash => {
                 let crash = Onset::at(at.time.plus_nanos(long_ns / 2));

@@ -1,0 +1,152 @@
+//! HTTP/1.0 and 1.1, with the lengths of bodies by RFC 9112, section 6.3.
+
+use httparse::{EMPTY_HEADER, Header, ParserConfig, Status};
+
+use super::framer::Part;
+use super::text::{TEXT_MAX, masked, shown};
+use super::{Message, Pending, Protocol, Side};
+
+const METHODS: [&str; 7] = ["GET", "POST", "PUT", "DELETE", "PATCH", "HEAD", "OPTIONS"];
+
+const HEAD_MAX: usize = 64 << 10;
+
+#[derive(Default)]
+struct Http {
+    streams: [Stream; 2],
+    /// The name of each request, and whether its method is `HEAD`.
+    pending: Pending<(String, bool)>,
+    /// The name and the text of the request whose body is under way. No server acts before its end.
+    unfinished: Option<(String, String)>,
+}
+
+enum Stream {
+    /// The lines so far.
+    Head(Vec<u8>),
+    Body(usize),
+    ChunkSize,
+    Chunk(usize),
+    ChunkEnd,
+    Trailers,
+}
+
+pub(super) fn recognise(start: &[u8], _port: u16) -> Option<Box<dyn Protocol>> {
+    let has_target = |rest: &[u8]| rest.starts_with(b" /") || rest.starts_with(b" http://");
+    let is_http = METHODS.iter().any(|method| start.strip_prefix(method.as_bytes()).is_some_and(has_target));
+    is_http.then(|| Box::<Http>::default() as _)
+}
+
+impl Default for Stream {
+    fn default() -> Stream {
+        Stream::Head(Vec::new())
+    }
+}
+
+impl Protocol for Http {
+    fn expects(&self, side: Side) -> Part {
+        match self.streams[side as usize] {
+            Stream::Body(len) | Stream::Chunk(len) => Part::Bytes(len),
+            _ => Part::Line,
+        }
+    }
+
+    fn take(&mut self, side: Side, part: &[u8], messages: &mut Vec<Message>) -> Option<()> {
+        self.streams[side as usize] = match std::mem::take(&mut self.streams[side as usize]) {
+            Stream::Head(head) if part.is_empty() && head.is_empty() => Stream::default(),
+            Stream::Head(head) if part.is_empty() => {
+                let head = [&head[..], b"\n"].concat();
+                if side == Side::Client { self.request(&head)? } else { self.response(&head, messages)? }
+            }
+            // Another protocol would never send the empty line.
+            Stream::Head(head) if head.is_empty() && !part.windows(7).any(|it| it == b"HTTP/1.") => return None,
+            Stream::Head(mut head) => {
+                head.extend([part, b"\n"].concat());
+                (head.len() <= HEAD_MAX).then_some(Stream::Head(head))?
+            }
+            Stream::Body(_) => {
+                self.body(side, part, messages);
+                Stream::default()
+            }
+            Stream::ChunkSize => match httparse::parse_chunk_size(&[part, b"\r\n"].concat()).ok()? {
+                Status::Complete((_, 0)) => Stream::Trailers,
+                Status::Complete((_, size)) => Stream::Chunk(size.try_into().ok()?),
+                Status::Partial => return None,
+            },
+            Stream::Chunk(_) => {
+                messages.push(Message::data(shown(part, TEXT_MAX)));
+                Stream::ChunkEnd
+            }
+            Stream::ChunkEnd => part.is_empty().then_some(Stream::ChunkSize)?,
+            Stream::Trailers if part.is_empty() => {
+                self.body(side, &[], messages);
+                Stream::default()
+            }
+            Stream::Trailers => Stream::Trailers,
+        };
+        Some(())
+    }
+
+    fn owes_response(&self) -> bool {
+        !self.pending.0.is_empty() || matches!(self.streams[Side::Server as usize], Stream::Body(_))
+    }
+}
+
+impl Http {
+    fn request(&mut self, head: &[u8]) -> Option<Stream> {
+        let mut headers = room_for(head);
+        let mut request = httparse::Request::new(&mut headers);
+        request.parse(head).ok().filter(Status::is_complete)?;
+        let (method, target) = (request.method?, request.path?);
+        let path = target.split('?').next().unwrap_or(target);
+        let name = format!("{} {}", masked(method.as_bytes()), masked(path.as_bytes()));
+        self.pending.push((name.clone(), method == "HEAD")).filter(|()| method != "CONNECT")?;
+        self.unfinished = Some((name, shown(format!("{method} {target}").as_bytes(), TEXT_MAX)));
+        Some(body_of(request.headers)?.unwrap_or(Stream::Body(0)))
+    }
+
+    /// A client can act on the status, so the response counts from the end of its head.
+    fn response(&mut self, head: &[u8], messages: &mut Vec<Message>) -> Option<Stream> {
+        let mut headers = room_for(head);
+        let mut response = httparse::Response::new(&mut headers);
+        let mut parser = ParserConfig::default();
+        parser.allow_obsolete_multiline_headers_in_responses(true).allow_spaces_after_header_name_in_responses(true);
+        parser.parse_response(&mut response, head).ok().filter(Status::is_complete)?;
+        let status = response.code?;
+        let text = shown(format!("{status} {}", response.reason.unwrap_or_default()).as_bytes(), TEXT_MAX);
+        if status < 200 && status != 101 {
+            messages.push(Message::data(text));
+            return Some(Stream::default());
+        }
+        let (name, is_head) = self.pending.0.pop_front()?;
+        messages.push(Message::response(name, text));
+        match status {
+            101 => None,
+            _ if is_head || [204, 304].contains(&status) => Some(Stream::default()),
+            // A body without a length lasts until the connection ends.
+            _ => body_of(response.headers)?,
+        }
+    }
+
+    fn body(&mut self, side: Side, bytes: &[u8], messages: &mut Vec<Message>) {
+        if let Some((name, text)) = self.unfinished.take_if(|_| side == Side::Client) {
+            messages.push(Message::request(&name, false, text));
+        }
+        messages.extend((!bytes.is_empty()).then(|| Message::data(shown(bytes, TEXT_MAX))));
+    }
+}
+
+fn room_for(head: &[u8]) -> Vec<Header<'static>> {
+    vec![EMPTY_HEADER; head.split(|byte| *byte == b'\n').count()]
+}
+
+/// Returns the body that these headers announce, if any. The outer none is for a length that is no number.
+fn body_of(headers: &[Header<'_>]) -> Option<Option<Stream>> {
+    let last_item = |name: &str| {
+        let header = headers.iter().rfind(|header| header.name.eq_ignore_ascii_case(name))?;
+        header.value.rsplit(|byte| *byte == b',').next().map(<[u8]>::trim_ascii)
+    };
+    Some(match (last_item("transfer-encoding"), last_item("content-length")) {
+        (Some(coding), _) => coding.eq_ignore_ascii_case(b"chunked").then_some(Stream::ChunkSize),
+        (None, Some(length)) => Some(Stream::Body(str::from_utf8(length).ok()?.parse().ok()?)),
+        (None, None) => None,
+    })
+}

@@ -1,0 +1,171 @@
+//! Turns the bytes of a TCP connection into requests and responses. It only observes, and its result does not depend on how TCP splits the bytes.
+//!
+//! A further protocol takes a file, and a line in [`PROTOCOLS`].
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | the conversation on one connection |
+//! | `framer` | cuts a stream into the parts that a protocol asks for |
+//! | `http`, `resp`, `postgres` | one protocol each |
+//! | `sql` | the name of a statement |
+//! | `text` | bytes for a reader, and names without their data |
+
+mod framer;
+mod http;
+mod postgres;
+mod resp;
+mod sql;
+#[cfg(test)]
+mod tests;
+mod text;
+
+use std::collections::VecDeque;
+
+use self::framer::{Framer, Part};
+
+/// Returns its decoder if the first bytes of a client on this port are those of a protocol. More bytes must not change a yes.
+type Recognise = fn(&[u8], u16) -> Option<Box<dyn Protocol>>;
+
+/// One that needs fewer bytes comes first. Otherwise the split of the first bytes could select the protocol.
+const PROTOCOLS: [Recognise; 3] = [resp::recognise, http::recognise, postgres::recognise];
+
+/// Each protocol shows within this many bytes.
+const START_MAX: usize = 16;
+
+/// The requests of a pipeline that can wait for their responses.
+const PENDING_MAX: usize = 4_096;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Side {
+    /// It has opened the connection.
+    Client,
+    Server,
+}
+
+/// Something that one side has completed.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Message {
+    pub(crate) role: Role,
+    /// One line for a reader, such as `POST /accounts/17` or `201 Created`.
+    pub(crate) text: String,
+}
+
+/// A name is a request in its context, without its data, such as `POST /accounts/#`. It has no quotes.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Role {
+    /// A query is the work of an application on a database. A login, a ping and replication are none.
+    Request { name: String, is_query: bool },
+    /// It has the name of its request.
+    Response { name: String },
+    /// A body, or a message that nobody has asked for.
+    Data,
+}
+
+/// The state of one connection in one protocol.
+trait Protocol: Send {
+    fn expects(&self, side: Side) -> Part;
+
+    /// Takes the part that it expects. Returns none if it cannot follow the connection any further.
+    fn take(&mut self, side: Side, part: &[u8], messages: &mut Vec<Message>) -> Option<()>;
+
+    /// Whether a request waits for its response.
+    fn owes_response(&self) -> bool;
+}
+
+/// The requests that wait for their responses, the oldest first.
+struct Pending<T>(VecDeque<T>);
+
+/// Follows both directions of a connection.
+pub(crate) struct Conversation {
+    port: u16,
+    state: State,
+}
+
+enum State {
+    /// The first bytes of the client.
+    Starting(Vec<u8>),
+    Decoding(Box<dyn Protocol>, [Framer; 2]),
+    /// An unknown protocol, TLS, an upgrade, or a message beyond the limits.
+    Opaque,
+}
+
+impl Conversation {
+    pub(crate) fn new(port: u16) -> Conversation {
+        Conversation { port, state: State::Starting(Vec::new()) }
+    }
+
+    /// Takes the next bytes of one side, and returns the messages that they complete.
+    pub(crate) fn hear(&mut self, side: Side, mut bytes: &[u8]) -> Vec<Message> {
+        let mut messages = Vec::new();
+        match &mut self.state {
+            State::Starting(_) if side == Side::Server => self.state = State::Opaque,
+            State::Starting(start) => {
+                let more = bytes.split_off(..bytes.len().min(START_MAX - start.len())).unwrap_or_default();
+                start.extend_from_slice(more);
+                match PROTOCOLS.iter().find_map(|recognise| recognise(start, self.port)) {
+                    Some(protocol) => {
+                        let start = std::mem::take(start);
+                        self.state = State::Decoding(protocol, Default::default());
+                        self.decode(side, &start, &mut messages);
+                    }
+                    None if start.len() == START_MAX => self.state = State::Opaque,
+                    None => {}
+                }
+            }
+            State::Decoding(..) | State::Opaque => {}
+        }
+        self.decode(side, bytes, &mut messages);
+        messages
+    }
+
+    fn decode(&mut self, side: Side, bytes: &[u8], messages: &mut Vec<Message>) {
+        if let State::Decoding(protocol, framers) = &mut self.state
+            && framers[side as usize].feed(bytes, side, protocol.as_mut(), messages).is_none()
+        {
+            self.state = State::Opaque;
+        }
+    }
+
+    pub(crate) fn is_decoded(&self) -> bool {
+        matches!(self.state, State::Decoding(..))
+    }
+
+    /// Whether it will decode a write that begins with these bytes. Only the first write of a client is in doubt.
+    pub(crate) fn will_decode(&self, side: Side, head: &[u8]) -> bool {
+        let State::Starting(_) = self.state else { return self.is_decoded() };
+        let mut trial = Conversation::new(self.port);
+        trial.hear(side, head);
+        trial.is_decoded()
+    }
+
+    pub(crate) fn owes_response(&self) -> bool {
+        matches!(&self.state, State::Decoding(protocol, _) if protocol.owes_response())
+    }
+}
+
+impl Message {
+    fn request(name: &str, is_query: bool, text: String) -> Message {
+        Message { role: Role::Request { name: name.to_owned(), is_query }, text }
+    }
+
+    fn response(name: String, text: String) -> Message {
+        Message { role: Role::Response { name }, text }
+    }
+
+    fn data(text: String) -> Message {
+        Message { role: Role::Data, text }
+    }
+}
+
+impl<T> Default for Pending<T> {
+    fn default() -> Pending<T> {
+        Pending(VecDeque::new())
+    }
+}
+
+impl<T> Pending<T> {
+    /// Returns none if too many wait.
+    fn push(&mut self, request: T) -> Option<()> {
+        (self.0.len() < PENDING_MAX).then(|| self.0.push_back(request))
+    }
+}

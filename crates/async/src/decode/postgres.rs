@@ -1,0 +1,182 @@
+//! Version 3 of PostgreSQL's protocol. A request ends with `Query` or `Sync`, and its response with `ReadyForQuery`.
+
+use std::collections::BTreeMap;
+use std::mem;
+
+use super::framer::Part;
+use super::sql::{Effect, Statement};
+use super::text::{TEXT_MAX, shown};
+use super::{Message, Pending, Protocol, Side};
+
+/// The codes of `SSLRequest` and `GSSENCRequest`.
+const ENCRYPTIONS: [[u8; 4]; 2] = [[4, 210, 22, 47], [4, 210, 22, 48]];
+
+/// The prepared statements and the portals of a connection.
+const NAMES_MAX: usize = 1_024;
+
+/// The statements that name a request, and the writes that name a commit.
+const STATEMENTS_MAX: usize = 3;
+
+#[derive(Default)]
+struct Postgres {
+    /// The type and the length of the message whose body comes next. The first messages of a client have the type 0.
+    headers: [Option<(u8, usize)>; 2],
+    is_started: bool,
+    /// Whether the next byte of the server accepts or refuses encryption.
+    negotiates: bool,
+    pending: Pending<String>,
+    /// By the kind of a name, which is `S` or `P`, and the name.
+    named: BTreeMap<(u8, Vec<u8>), Statement>,
+    /// The names and the texts of the first different statements that have run since the last request.
+    batch: Vec<(String, String)>,
+    /// The last statement that was only prepared in this time.
+    prepared: Option<Statement>,
+    /// What the open transaction has written.
+    writes: Option<Vec<String>>,
+    /// The server ignores a `Sync` during `COPY`, so the one after it belongs to the same request.
+    has_copied: bool,
+    /// The results of the response so far.
+    results: Vec<String>,
+}
+
+pub(super) fn recognise(start: &[u8], _port: u16) -> Option<Box<dyn Protocol>> {
+    let [0, 0, _, _, code @ ..] = *start.first_chunk::<8>()? else { return None };
+    (code.starts_with(&[0, 3]) || ENCRYPTIONS.contains(&code)).then(|| Box::<Postgres>::default() as _)
+}
+
+impl Protocol for Postgres {
+    fn expects(&self, side: Side) -> Part {
+        Part::Bytes(match (self.headers[side as usize], side) {
+            (Some((_, len)), _) => len,
+            (None, Side::Client) if !self.is_started => 4,
+            (None, Side::Server) if self.negotiates => 1,
+            (None, _) => 5,
+        })
+    }
+
+    fn take(&mut self, side: Side, part: &[u8], messages: &mut Vec<Message>) -> Option<()> {
+        match (self.headers[side as usize].take(), side) {
+            (Some((kind, _)), Side::Client) => self.of_client(kind, part, messages),
+            (Some((kind, _)), Side::Server) => self.of_server(kind, part, messages),
+            (None, Side::Server) if mem::take(&mut self.negotiates) => {
+                (part == b"N").then(|| messages.push(Message::data("no encryption".to_owned())))
+            }
+            (None, _) => {
+                let (kind, len) = part.split_last_chunk()?;
+                let len = usize::try_from(u32::from_be_bytes(*len).checked_sub(4)?).ok()?;
+                let kind = kind.first().map_or(Some(0), |kind| kind.is_ascii_alphanumeric().then_some(*kind))?;
+                self.headers[side as usize] = Some((kind, len));
+                Some(())
+            }
+        }
+    }
+
+    fn owes_response(&self) -> bool {
+        !self.pending.0.is_empty()
+    }
+}
+
+impl Postgres {
+    fn of_client(&mut self, kind: u8, body: &[u8], messages: &mut Vec<Message>) -> Option<()> {
+        let mut strings = body.split(|byte| *byte == 0);
+        let (first, second) = (strings.next()?, strings.next().unwrap_or_default());
+        match kind {
+            0 if ENCRYPTIONS.contains(body.first_chunk()?) => {
+                self.negotiates = true;
+                messages.push(Message::data("asks for encryption".to_owned()));
+            }
+            0 => {
+                self.is_started = true;
+                messages.push(Message::request("login", false, "login".to_owned()));
+                self.pending.push("login".to_owned())?;
+            }
+            b'Q' => {
+                Statement::all(first).iter().for_each(|statement| self.run(statement));
+                self.request(messages)?;
+            }
+            b'P' => {
+                let statement = Statement::all(second).into_iter().next().unwrap_or_default();
+                self.prepared = Some(statement.clone());
+                self.name(b'S', first, statement);
+            }
+            b'B' => self.name(b'P', first, self.named.get(&(b'S', second.to_vec())).cloned().unwrap_or_default()),
+            b'E' => self.run(&self.named.get(&(b'P', first.to_vec())).cloned().unwrap_or_default()),
+            b'C' => _ = first.split_first().map(|(kind, name)| self.named.remove(&(*kind, name.to_vec()))),
+            b'c' | b'f' => self.has_copied = true,
+            b'S' if self.has_copied && self.batch.is_empty() && self.prepared.is_none() => self.has_copied = false,
+            b'S' | b'F' => self.request(messages)?,
+            b'X' => messages.push(Message::data("logout".to_owned())),
+            _ => {}
+        }
+        Some(())
+    }
+
+    /// A statement beyond the limit runs as an unknown one.
+    fn name(&mut self, kind: u8, name: &[u8], statement: Statement) {
+        let key = (kind, name.to_vec());
+        if self.named.len() < NAMES_MAX || self.named.contains_key(&key) {
+            self.named.insert(key, statement);
+        }
+    }
+
+    /// The commit of a read and that of a write are different requests.
+    fn run(&mut self, Statement { name, text, effect }: &Statement) {
+        let mut name = name.clone();
+        match (effect, &mut self.writes) {
+            (Effect::Begin, writes) => *writes = Some(Vec::new()),
+            (Effect::Write(write), Some(writes)) if writes.len() < STATEMENTS_MAX && !writes.contains(write) => {
+                writes.push(write.clone());
+            }
+            (Effect::End, writes) => {
+                let writes = writes.take().filter(|writes| !writes.is_empty());
+                name.extend(writes.map(|writes| format!(" after {}", writes.join(", "))));
+            }
+            _ => {}
+        }
+        if self.batch.len() < STATEMENTS_MAX && self.batch.iter().all(|(other, _)| *other != name) {
+            self.batch.push((name, text.clone()));
+        }
+    }
+
+    fn request(&mut self, messages: &mut Vec<Message>) -> Option<()> {
+        let (names, texts): (Vec<String>, Vec<String>) = self.batch.drain(..).unzip();
+        let (name, text) = match self.prepared.take() {
+            _ if !names.is_empty() => (names.join("; "), texts.join("; ")),
+            Some(Statement { name, text, .. }) => (format!("prepare {name}"), format!("prepare {text}")),
+            None => ("sync".to_owned(), "sync".to_owned()),
+        };
+        let is_query = ["SELECT", "INSERT", "UPDATE", "DELETE", "WITH"].iter().any(|verb| name.contains(verb));
+        messages.push(Message::request(&name, is_query, text));
+        self.has_copied = false;
+        self.pending.push(name)
+    }
+
+    fn of_server(&mut self, kind: u8, body: &[u8], messages: &mut Vec<Message>) -> Option<()> {
+        let field = |code: &[u8]| body.split(|byte| *byte == 0).find_map(|field| field.strip_prefix(code));
+        let result = match kind {
+            b'C' => shown(field(b"")?, TEXT_MAX),
+            b'E' => shown(&[field(b"S")?, b": ", field(b"M")?].concat(), TEXT_MAX),
+            b'A' => {
+                messages.push(Message::data("a notification".to_owned()));
+                return Some(());
+            }
+            b'Z' => {
+                let results = mem::take(&mut self.results).join("; ");
+                let text = if results.is_empty() { "ready".to_owned() } else { results };
+                messages.push(Message::response(self.pending.0.pop_front()?, text));
+                return Some(());
+            }
+            // Replication follows.
+            b'W' => return None,
+            _ => return Some(()),
+        };
+        // The server ends the connection after these.
+        if kind == b'E' && matches!(field(b"V").or(field(b"S")), Some(b"FATAL" | b"PANIC")) {
+            messages.push(Message::data(result));
+        } else if self.results.len() < STATEMENTS_MAX || kind == b'E' {
+            self.results.truncate(STATEMENTS_MAX);
+            self.results.push(result);
+        }
+        Some(())
+    }
+}

@@ -1,0 +1,188 @@
+//! RESP2 and RESP3, the protocols of Redis. A transaction is one request.
+
+use super::framer::Part;
+use super::text::{TEXT_MAX, VALUE_MAX, masked, shown, tag, varies};
+use super::{Message, Pending, Protocol, Side};
+
+/// Any protocol of lines looks like inline commands, so they count only on this port.
+const PORT: u16 = 6379;
+
+const DEPTH_MAX: usize = 32;
+
+/// The scalars of a value that are kept, and the commands that name a transaction.
+const WORDS_MAX: usize = 12;
+const COMMANDS_MAX: usize = 4;
+
+/// One script often has several jobs, and an argument selects one.
+const SCRIPT_WORDS_MAX: usize = 3;
+
+const SCRIPTS: [&str; 6] = ["EVAL", "EVALSHA", "EVAL_RO", "EVALSHA_RO", "FCALL", "FCALL_RO"];
+
+/// Their first argument is no key.
+const UPKEEP: [&str; 9] = ["PING", "ECHO", "AUTH", "HELLO", "INFO", "ROLE", "REPLCONF", "SELECT", "QUIT"];
+
+/// After these, the replies no longer match the commands.
+const STREAMS: [&str; 3] = ["PSYNC", "SYNC", "MONITOR"];
+
+#[derive(Default)]
+struct Resp {
+    values: [Value; 2],
+    /// The name of each command. Those within a transaction have none.
+    pending: Pending<Option<String>>,
+    /// The names and the texts of the first different commands after `MULTI`.
+    transaction: Option<Vec<(String, String)>>,
+    has_subscribed: bool,
+}
+
+/// The value that is under way.
+#[derive(Default)]
+struct Value {
+    /// The byte of its type.
+    kind: Option<u8>,
+    /// The elements that each open aggregate lacks, the outermost first.
+    open: Vec<usize>,
+    /// The length of the string that comes next, with its line end.
+    string: Option<usize>,
+    words: Vec<Vec<u8>>,
+    count: usize,
+}
+
+pub(super) fn recognise(start: &[u8], port: u16) -> Option<Box<dyn Protocol>> {
+    let is_array = matches!(start, [b'*', b'1'..=b'9', ..]);
+    (is_array || (port == PORT && start.first().is_some_and(u8::is_ascii_alphabetic)))
+        .then(|| Box::<Resp>::default() as _)
+}
+
+impl Protocol for Resp {
+    fn expects(&self, side: Side) -> Part {
+        self.values[side as usize].string.map_or(Part::Line, Part::Bytes)
+    }
+
+    fn take(&mut self, side: Side, part: &[u8], messages: &mut Vec<Message>) -> Option<()> {
+        let value = &mut self.values[side as usize];
+        if side == Side::Client && value.kind.is_none() && !part.starts_with(b"*") {
+            part.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty()).for_each(|word| value.keep(word));
+        } else if !value.take(part)? {
+            return Some(());
+        }
+        let value = std::mem::take(value);
+        match side {
+            Side::Client if value.count == 0 => Some(()),
+            Side::Client => self.command(&value, messages),
+            Side::Server => {
+                self.reply(&value, messages);
+                Some(())
+            }
+        }
+    }
+
+    fn owes_response(&self) -> bool {
+        !self.pending.0.is_empty()
+    }
+}
+
+impl Resp {
+    fn command(&mut self, value: &Value, messages: &mut Vec<Message>) -> Option<()> {
+        let (command, arguments) = value.words.split_first()?;
+        let is_word = command.iter().all(|byte| byte.is_ascii_alphanumeric() || b"._".contains(byte));
+        let command = is_word.then(|| shown(command, VALUE_MAX).to_ascii_uppercase())?;
+        let (mut name, mut text) = (name_of(&command, arguments), value.text());
+        match (command.as_str(), &mut self.transaction) {
+            ("MULTI", transaction @ None) => {
+                *transaction = Some(Vec::new());
+                return self.pending.push(None);
+            }
+            ("EXEC" | "DISCARD", Some(commands)) => {
+                let (names, texts): (Vec<String>, Vec<String>) = commands.drain(..).unzip();
+                let whole = |parts: Vec<String>| [vec!["MULTI".to_owned()], parts, vec![command.clone()]].concat();
+                (name, text, self.transaction) = (whole(names).join(" "), whole(texts).join("; "), None);
+            }
+            (_, Some(commands)) => {
+                let is_new = commands.len() < COMMANDS_MAX && commands.iter().all(|(other, _)| *other != name);
+                commands.extend(is_new.then_some((name, text)));
+                return self.pending.push(None);
+            }
+            (_, None) => {}
+        }
+        let is_stream = STREAMS.contains(&command.as_str()) || name.eq_ignore_ascii_case("CLIENT REPLY");
+        messages.push(Message::request(&name, !is_stream && !UPKEEP.contains(&command.as_str()), text));
+        self.has_subscribed |= command.ends_with("SUBSCRIBE");
+        self.pending.push(Some(name)).filter(|()| !is_stream)
+    }
+
+    fn reply(&mut self, value: &Value, messages: &mut Vec<Message>) {
+        let begins_with = |end: &[u8]| value.words.first().is_some_and(|word| word.ends_with(end));
+        let is_push = value.kind == Some(b'>') || (self.has_subscribed && value.kind == Some(b'*'));
+        let is_due = match self.pending.0.front() {
+            // Each channel of one command has a confirmation of its own.
+            Some(Some(name)) if is_push && begins_with(b"subscribe") => name.contains("SUBSCRIBE"),
+            _ => value.kind != Some(b'>') && !(is_push && (begins_with(b"message") || begins_with(b"subscribe"))),
+        };
+        match self.pending.0.pop_front_if(|_| is_due) {
+            Some(Some(name)) => messages.push(Message::response(name, value.text())),
+            Some(None) if value.kind == Some(b'+') => {}
+            Some(None) | None => messages.push(Message::data(value.text())),
+        }
+    }
+}
+
+impl Value {
+    /// Takes a line or a string, and returns whether the value is complete.
+    fn take(&mut self, part: &[u8]) -> Option<bool> {
+        if let Some(len) = self.string.take() {
+            self.keep(&part[..part.len().min(len - 2)]);
+        } else {
+            let (kind, rest) = part.split_first()?;
+            self.kind.get_or_insert(*kind);
+            let number = || str::from_utf8(rest).ok()?.parse::<usize>().ok();
+            match kind {
+                b'$' | b'*' if rest == b"-1" => self.keep(b"nil"),
+                b'$' | b'=' | b'!' => {
+                    return number()?.checked_add(2).map(|len| self.string = Some(len)).map(|()| false);
+                }
+                b'*' | b'~' | b'>' | b'%' if rest == b"0" => {}
+                b'*' | b'~' | b'>' | b'%' => {
+                    self.open.push(number()?.checked_mul(if *kind == b'%' { 2 } else { 1 }).filter(|it| *it > 0)?);
+                    return (self.open.len() <= DEPTH_MAX).then_some(false);
+                }
+                b'+' | b'-' | b':' | b',' | b'#' | b'(' => self.keep(rest),
+                b'_' => self.keep(b"nil"),
+                _ => return None,
+            }
+        }
+        while let Some(left) = self.open.last_mut() {
+            *left -= 1;
+            if *left > 0 {
+                return Some(false);
+            }
+            self.open.pop();
+        }
+        Some(true)
+    }
+
+    fn keep(&mut self, word: &[u8]) {
+        self.words.extend((self.count < WORDS_MAX).then(|| word.to_vec()));
+        self.count += 1;
+    }
+
+    fn text(&self) -> String {
+        let len_max = if self.count == 1 { TEXT_MAX } else { VALUE_MAX };
+        let mut words = Vec::from_iter(self.words.iter().map(|word| shown(word, len_max)));
+        words.extend((self.count > WORDS_MAX).then(|| "...".to_owned()));
+        if self.count == 0 { "(empty)".to_owned() } else { shown(words.join(" ").as_bytes(), TEXT_MAX) }
+    }
+}
+
+/// Returns a command with its first key, or a script with its first plain arguments.
+fn name_of(command: &str, arguments: &[Vec<u8>]) -> String {
+    let Some((first, rest)) = arguments.split_first().filter(|_| !UPKEEP.contains(&command)) else {
+        return command.to_owned();
+    };
+    if !SCRIPTS.contains(&command) {
+        return format!("{command} {}", masked(first)).trim_end().to_owned();
+    }
+    let is_plain = |word: &&Vec<u8>| word.len() <= VALUE_MAX && str::from_utf8(word).is_ok_and(|it| !varies(it));
+    let words = rest.iter().filter(is_plain).map(|word| masked(word)).filter(|word| word.len() > 1);
+    let words = [command.to_owned(), tag(first)].into_iter().chain(words.take(SCRIPT_WORDS_MAX));
+    Vec::from_iter(words).join(" ")
+}

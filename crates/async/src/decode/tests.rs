@@ -1,0 +1,226 @@
+use proptest::collection::vec;
+use proptest::prelude::*;
+
+use super::Side::{Client, Server};
+use super::*;
+
+type Turns = Vec<(Side, Vec<u8>)>;
+
+const PORT: u16 = 7000;
+
+/// Returns the messages of a conversation whose turns come in pieces of these lengths, and whether it is still decoded.
+fn decoded(turns: &Turns, lens: &[usize]) -> (Vec<Message>, bool) {
+    let (mut conversation, mut messages, mut lens) = (Conversation::new(PORT), Vec::new(), lens.iter().cycle());
+    for (side, bytes) in turns {
+        let mut rest = &bytes[..];
+        while !rest.is_empty() {
+            let piece = rest.split_off(..lens.next().map_or(rest.len(), |len| rest.len().min(*len))).unwrap();
+            messages.extend(conversation.hear(*side, piece));
+        }
+    }
+    (messages, conversation.is_decoded())
+}
+
+/// Returns a line for each message, without the tags of its name.
+fn lines(turns: &Turns) -> Vec<String> {
+    let untagged = |name: &str| Vec::from_iter(name.split(' ').filter(|word| !word.starts_with('['))).join(" ");
+    let line = |Message { role, text }| match role {
+        Role::Request { name, .. } => format!("> {} | {text}", untagged(&name)),
+        Role::Response { name } => format!("< {} | {text}", untagged(&name)),
+        Role::Data => text,
+    };
+    decoded(turns, &[]).0.into_iter().map(line).collect()
+}
+
+/// The client has the first turn.
+fn turns(texts: &[&str]) -> Turns {
+    [Client, Server].into_iter().cycle().zip(texts.iter().map(|text| text.as_bytes().to_vec())).collect()
+}
+
+fn http() -> Turns {
+    turns(&[
+        "POST /v1/accounts/17/deposits?id=4 HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n",
+        "HTTP/1.1 100 Continue\r\n\r\n",
+        "50HEAD /a HTTP/1.1\r\n\r\nGET /jobs/job-1f4-abcd HTTP/1.1\r\n\r\nDELETE /a HTTP/1.1\r\n\r\n",
+        "HTTP/1.1 201 Created\r\ncontent-length: 2\r\n\r\nokHTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\n\
+         HTTP/1.1 200 OK\r\nTransfer-Encoding: gzip, chunked\r\n\r\n3\r\none\r\n0\r\nA: b\r\n\r\nHTTP/1.1 204\r\n\r\n",
+    ])
+}
+
+fn command(words: &str) -> String {
+    let strings: String = words.split(' ').map(|word| format!("${}\r\n{word}\r\n", word.len())).collect();
+    format!("*{}\r\n{strings}", words.split(' ').count())
+}
+
+fn resp() -> Turns {
+    turns(&[
+        &["MULTI", "ZREM index job-7", "HDEL unacked job-7", "exec", "GET user:17:name"].map(command).concat(),
+        "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n*1\r\n:0\r\n>2\r\n+invalidate\r\n_\r\n$-1\r\n",
+        &[&command("EVALSHA 1f 1 jobs ack 17"), "\r\nLPUSH q a\r\n", &command("SUBSCRIBE a b"), "PING\r\n"].concat(),
+        &[
+            "%1\r\n+a\r\n*0\r\n-ERR no\r\n",
+            &["subscribe a", "subscribe b", "message a hi", "pong"].map(command).concat(),
+        ]
+        .concat(),
+    ])
+}
+
+fn frames(all: &[(&str, &str)]) -> Vec<u8> {
+    let frame = |(kind, body): &(&str, &str)| {
+        [kind.as_bytes(), &(body.len() as u32 + 4).to_be_bytes(), body.as_bytes()].concat()
+    };
+    all.iter().flat_map(frame).collect()
+}
+
+fn postgres() -> Turns {
+    let (ready, run) = (("Z", "I"), [("B", "\0s1\0"), ("E", "\0"), ("S", "")]);
+    let insert = ("P", "s1\0INSERT INTO \"entries\" VALUES ($1, 'a;b')\0");
+    let bytes = [
+        vec![0, 0, 0, 8, 4, 210, 22, 47],
+        b"N".to_vec(),
+        frames(&[("", "\0\x03\0\0user\0me\0\0")]),
+        frames(&[("R", "\0\0\0\0"), ready]),
+        frames(&[("Q", "BEGIN; select * from entries for update\0"), ("Q", "COMMIT\0"), insert, ("S", "")]),
+        frames(&[("C", "BEGIN\0"), ("D", "7"), ("C", "SELECT 1\0"), ready, ("C", "COMMIT\0"), ready, ("1", ""), ready]),
+        frames(&[("Q", "BEGIN\0"), run[0], run[1], run[2], ("Q", "COMMIT\0")]),
+        frames(&[ready, ("E", "SERROR\0Mno such table\0\0"), ready, ("E", "SFATAL\0Mshutting down\0\0")]),
+    ];
+    [Client, Server].into_iter().cycle().zip(bytes).collect()
+}
+
+#[test]
+fn http_follows_pipelines_and_each_kind_of_body() {
+    let expected = "100 Continue
+        > POST /v1/accounts/#/deposits | POST /v1/accounts/17/deposits?id=4
+        50
+        > HEAD /a | HEAD /a
+        > GET /jobs/job-# | GET /jobs/job-1f4-abcd
+        > DELETE /a | DELETE /a
+        < POST /v1/accounts/#/deposits | 201 Created
+        ok
+        < HEAD /a | 200 OK
+        < GET /jobs/job-# | 200 OK
+        one
+        < DELETE /a | 204";
+    assert_eq!(lines(&http()), Vec::from_iter(expected.lines().map(str::trim)));
+}
+
+#[test]
+fn resp_follows_transactions_scripts_and_subscriptions() {
+    let expected = "> MULTI ZREM index HDEL unacked EXEC | MULTI; ZREM index job-7; HDEL unacked job-7; EXEC
+        > GET user:#:name | GET user:17:name
+        < MULTI ZREM index HDEL unacked EXEC | 1 0
+        invalidate nil
+        < GET user:#:name | nil
+        > EVALSHA jobs ack | EVALSHA 1f 1 jobs ack 17
+        > LPUSH q | LPUSH q a
+        > SUBSCRIBE a | SUBSCRIBE a b
+        > PING | PING
+        < EVALSHA jobs ack | a
+        < LPUSH q | ERR no
+        < SUBSCRIBE a | subscribe a
+        subscribe b
+        message a hi
+        < PING | pong";
+    assert_eq!(lines(&resp()), Vec::from_iter(expected.lines().map(str::trim)));
+}
+
+#[test]
+fn postgres_tells_the_commit_of_a_write_from_that_of_a_read() {
+    let expected = r#"asks for encryption
+        no encryption
+        > login | login
+        < login | ready
+        > BEGIN; SELECT entries | BEGIN; select * from entries for update
+        > COMMIT | COMMIT
+        > prepare INSERT entries | prepare INSERT INTO "entries" VALUES ($1, 'a;b')
+        < BEGIN; SELECT entries | BEGIN; SELECT 1
+        < COMMIT | COMMIT
+        < prepare INSERT entries | ready
+        > BEGIN | BEGIN
+        > INSERT entries | INSERT INTO "entries" VALUES ($1, 'a;b')
+        > COMMIT after INSERT entries | COMMIT
+        < BEGIN | ready
+        < INSERT entries | ERROR: no such table
+        FATAL: shutting down"#;
+    assert_eq!(lines(&postgres()), Vec::from_iter(expected.lines().map(str::trim)));
+}
+
+#[test]
+fn name_of_a_statement_has_no_values() {
+    let name = |sql: &str| sql::Statement::all(sql.as_bytes()).remove(0).name;
+    let same = ["UPDATE t SET a = 'x y' WHERE id IN (1)", "/* b */ update t set a = NULL where id in (2, 3) -- c"];
+    assert_eq!(name(same[0]), name(same[1]));
+    assert_ne!(name(same[0]), name("UPDATE t SET b = 1 WHERE id IN (1)"));
+}
+
+#[test]
+fn tls_upgrades_other_protocols_and_huge_messages_are_opaque() {
+    let upgrade = "HTTP/1.1 101 Switching Protocols\r\n\r\n";
+    for texts in [
+        &["\x16\x03\x01\x02\x00\x01\x00\x01\x7c\x03\x03random bytes"][..],
+        &["", "220 the server speaks first\r\n", "GET / HTTP/1.1\r\n\r\n"],
+        &["GET /key\n"],
+        &["GET / HTTP/1.1\r\nUpgrade: websocket\r\n\r\n", upgrade],
+        &["PUT / HTTP/1.1\r\nContent-Length: 1073741824\r\n\r\n"],
+        &["*1\r\n$1073741824\r\n"],
+        &[&command("PSYNC ? -1")],
+        &[&command("PING").repeat(PENDING_MAX + 1)],
+        &[&format!("GET /{}", "a".repeat(20_000))],
+    ] {
+        assert!(!decoded(&turns(texts), &[]).1, "{texts:?}");
+    }
+    assert!(!decoded(&vec![postgres().remove(0), (Server, b"S".to_vec())], &[]).1);
+    assert_eq!([PORT, 6379].map(|port| Conversation::new(port).will_decode(Client, b"PING\r\n")), [false, true]);
+}
+
+#[test]
+fn long_body_is_skipped() {
+    let request =
+        format!("PUT / HTTP/1.1\r\nContent-Length: 100000\r\n\r\n{}GET / HTTP/1.1\r\n\r\n", "a".repeat(100_000));
+    assert_eq!(lines(&turns(&[&request]))[1..], [format!("{}...", "a".repeat(100)), "> GET / | GET /".to_owned()]);
+}
+
+/// Replaces, removes and repeats bytes of a valid conversation.
+fn damaged(valid: Turns) -> impl Strategy<Value = Turns> {
+    let byte = prop_oneof![any::<u8>(), prop::sample::select(&b"\0\r\n*$-019;'"[..])];
+    vec((any::<prop::sample::Index>(), any::<prop::sample::Index>(), 0..3_usize, byte), 0..4).prop_map(move |edits| {
+        let mut turns = valid.clone();
+        for (turn, at, kind, byte) in edits {
+            let bytes = &mut turn.get_mut(&mut turns).1;
+            let at = at.index(bytes.len() + 1);
+            let new = if kind == 2 { bytes[at..].to_vec() } else { vec![byte; kind] };
+            bytes.splice(at..bytes.len().min(at + 1), new);
+        }
+        turns
+    })
+}
+
+fn has_one_result(turns: &Turns, lens: &[usize]) -> Result<(), TestCaseError> {
+    let whole = decoded(turns, &[]);
+    prop_assert_eq!(&decoded(turns, lens), &whole);
+    for Message { role, text } in whole.0 {
+        let name = if let Role::Request { name, .. } | Role::Response { name } = role { name } else { String::new() };
+        prop_assert!(!name.contains(['"', '`']) && !text.contains('`'), "{name} {text}");
+        prop_assert!(name.bytes().chain(text.bytes()).all(|byte| (b' '..=b'~').contains(&byte)), "{name} {text}");
+    }
+    Ok(())
+}
+
+// `PROPTEST_CASES` makes these a fuzzer.
+proptest! {
+    #[test]
+    fn each_split_of_http_gives_the_same_messages(turns in damaged(http()), lens in vec(1..40_usize, 1..8)) {
+        has_one_result(&turns, &lens)?;
+    }
+
+    #[test]
+    fn each_split_of_resp_gives_the_same_messages(turns in damaged(resp()), lens in vec(1..40_usize, 1..8)) {
+        has_one_result(&turns, &lens)?;
+    }
+
+    #[test]
+    fn each_split_of_postgres_gives_the_same_messages(turns in damaged(postgres()), lens in vec(1..40_usize, 1..8)) {
+        has_one_result(&turns, &lens)?;
+    }
+}

@@ -1,0 +1,167 @@
+//! Chooses the next variants.
+
+use std::sync::Arc;
+
+use sim::internal::sweep::{PointClass, Sequel, Tail};
+use sim::{Hex, Seed, content_hash, mix};
+
+use super::variant::{Aim, Struck, Variant};
+use super::{Account, Place, Point, Sweep, group_in};
+use crate::run::boots;
+use crate::sorting::sort_by_key;
+
+/// The most variants before the first seed. The rest of the first round takes turns with the other faults.
+const FIRST_MAX: usize = 48;
+
+/// The most variants for each fresh seed, however little they cost.
+const VARIANTS_PER_SEED_MAX: u64 = 16;
+
+/// A strike is charged this many times as much for a point within a database that serves an application.
+const DATABASE_CHARGE: u64 = 8;
+
+/// The variants after the first round draw one of these.
+const SEQUELS: [Sequel; 4] = [Sequel::None, Sequel::None, Sequel::Quiet, Sequel::Restart];
+
+/// The variants of one generation, while they are planned.
+struct Batch {
+    /// The seed of the campaign.
+    base: Seed,
+    planned: Vec<Variant>,
+}
+
+type Candidate<'a> = (&'a str, &'a Point, &'a Place);
+
+impl Sweep<'_> {
+    /// Returns the variants of the calm run: each fault of the first round at each point, the requests between services first.
+    pub(crate) fn plan_first_round(&mut self, base: Seed) -> Vec<Variant> {
+        let mut batch = Batch { base, planned: Vec::new() };
+        while batch.planned.len() < FIRST_MAX
+            && let Some(aim) = self.next_of_first_round(&batch)
+        {
+            self.add(aim, Sequel::None, &mut batch);
+        }
+        self.planned_first = self.planned;
+        let rank = |aim: &Aim| (self.strikes[aim.strike].first_round(), aim.at.concerns_a_client(), aim.at.time());
+        sort_by_key(&mut batch.planned, |variant| variant.strike.as_ref().map(|it| rank(&it.aim)));
+        batch.planned
+    }
+
+    /// Returns as many variants as bring their work up to that of the seeds. Those of one seed come together, and in the order of their
+    /// times, so that each one resumes from a snapshot that the one before has taken.
+    pub(crate) fn plan(&mut self, base: Seed) -> Vec<Variant> {
+        let (Account { runs: seeds, work }, variants) = (&self.seeds, &self.variants);
+        // The first guess is that a variant costs a third of a seed.
+        let mean = (variants.work + work / (3 * seeds).max(1)) / (variants.runs + 1);
+        let affordable = work.saturating_sub(variants.work) / mean.max(1);
+        let count = affordable.min((seeds * VARIANTS_PER_SEED_MAX).saturating_sub(self.planned - self.planned_first));
+        let mut batch = Batch { base, planned: Vec::new() };
+        while (batch.planned.len() as u64) < count
+            && let Some((aim, sequel)) = self.next(&batch)
+        {
+            self.add(aim, sequel, &mut batch);
+        }
+        sort_by_key(&mut batch.planned, |it| (it.index, it.strike.as_ref().map(|it| it.aim.at.time())));
+        batch.planned
+    }
+
+    /// A fault that has caused an incident comes first. Then the first round gets every other turn, for the requests that seeds and
+    /// recoveries reveal.
+    fn next(&mut self, batch: &Batch) -> Option<(Aim, Sequel)> {
+        if let Some(aim) = self.repeats.pop() {
+            return Some((aim, Sequel::Repeat));
+        }
+        let first = self.planned.is_multiple_of(2).then(|| self.next_of_first_round(batch)).flatten();
+        first.map(|aim| (aim, Sequel::None)).or_else(|| {
+            let sequel = SEQUELS[(mix(batch.base.0, self.planned) % SEQUELS.len() as u64) as usize];
+            Some((self.next_by_weight(batch)?, sequel))
+        })
+    }
+
+    /// Each shard has its own part of the first round, and an earlier campaign may have done some of it.
+    fn next_of_first_round(&self, batch: &Batch) -> Option<Aim> {
+        let (own, shards) = self.shard;
+        let strikes = (0..self.strikes.len()).filter(|strike| self.strikes[*strike].first_round().is_some());
+        let all = strikes.flat_map(|strike| self.candidates(strike).map(move |candidate| (strike, candidate)));
+        let due =
+            all.filter(|(strike, (key, point, _))| point.tried(*strike) == 0 && content_hash(key) % shards == own);
+        let rank = |(strike, (key, _, place)): &(usize, Candidate<'_>)| {
+            let order = (place.base.is_cold(), place.at.concerns_a_client(), self.strikes[*strike].first_round());
+            (order, self.cost(place, batch), mix(batch.base.0, content_hash(key)))
+        };
+        due.min_by_key(rank).map(|(strike, (key, _, place))| self.aim(strike, key, place, batch))
+    }
+
+    /// The strikes take turns by their weights, so a kind of point with many keys starves no other one. A repetition is charged more,
+    /// which leaves more to the strikes that still have new points.
+    fn next_by_weight(&mut self, batch: &Batch) -> Option<Aim> {
+        let mut turns: Vec<usize> = (0..self.strikes.len()).collect();
+        sort_by_key(&mut turns, |strike| (self.charges[*strike] + 1) * 1_000 / self.strikes[*strike].weight);
+        let (strike, (key, point, place)) = turns.into_iter().find_map(|it| Some((it, self.next_place(it, batch)?)))?;
+        let factor = if self.is_within_database(key, place) { DATABASE_CHARGE } else { 1 };
+        let (aim, charge) = (self.aim(strike, key, place, batch), (2 + point.tries[&strike].planned) * factor);
+        self.charges[strike] += charge;
+        Some(aim)
+    }
+
+    /// Returns the point that a strike has tried least, and among those the rarest one for its cost, with the place to strike.
+    fn next_place(&self, strike: usize, batch: &Batch) -> Option<Candidate<'_>> {
+        self.candidates(strike).min_by_key(|(key, point, place)| {
+            // Counts span many more orders of magnitude than costs do.
+            let price = u128::from(point.seen) * u128::from(self.cost(place, batch)).pow(2);
+            // All that a first boot does is rare, and cold starts are full of faults anyway.
+            let order = (point.tried(strike), self.is_within_database(key, place), place.base.is_cold());
+            (order, price, mix(batch.base.0, content_hash(&(key, strike))))
+        })
+    }
+
+    fn candidates(&self, strike: usize) -> impl Iterator<Item = Candidate<'_>> {
+        self.points.get(&self.strikes[strike].kind).into_iter().flatten().flat_map(move |(key, point)| {
+            let open = point.of_seeds.iter().chain(&point.of_variant).filter(move |place| place.open.contains(&strike));
+            open.map(move |place| (key.as_str(), point, place))
+        })
+    }
+
+    /// Whether a point is a file, a line or background work of a database that an application uses. Its bugs are not those of the user.
+    fn is_within_database(&self, key: &str, place: &Place) -> bool {
+        place.at.kind().class() != PointClass::Messages
+            && self.databases.contains(group_in(key))
+            && !self.applications.is_subset(&self.databases)
+    }
+
+    fn cost(&self, place: &Place, batch: &Batch) -> u64 {
+        place.tail + self.approach(place, batch)
+    }
+
+    /// Estimates the work of reaching a place: a replay from the nearest snapshot, or the whole run so far.
+    fn approach(&self, Place { base, index, at, .. }: &Place, batch: &Batch) -> u64 {
+        let alone = if boots::is_recorded(*index, self.latest) { at.live_work() } else { self.boot_work + at.work() };
+        let others = batch.planned.iter().flat_map(|other| &other.strike).filter(|it| Arc::ptr_eq(&it.aim.base, base));
+        others.map(|other| other.aim.at.work().abs_diff(at.work())).fold(alone, u64::min)
+    }
+
+    fn aim(&self, strike: usize, key: &str, place: &Place, batch: &Batch) -> Aim {
+        let (base, at) = (Arc::clone(&place.base), place.at.clone());
+        Aim { base, index: place.index, at, approach: self.approach(place, batch), key: key.to_owned(), strike }
+    }
+
+    fn add(&mut self, aim: Aim, sequel: Sequel, batch: &mut Batch) {
+        let Aim { base, index, at, key, strike, .. } = &aim;
+        if let Some(point) = self.points.get_mut(&at.kind()).and_then(|points| points.get_mut(key)) {
+            let places = point.of_seeds.iter_mut().chain(&mut point.of_variant);
+            places.filter(|it| Arc::ptr_eq(&it.base, base)).for_each(|it| it.open.retain(|other| other != strike));
+            point.tries.entry(*strike).or_default().planned += 1;
+        }
+        self.planned += 1;
+        let (index, seed) = (*index, Hex(mix(mix(batch.base.0, *index), self.planned)));
+        let variant = |tail| base.variant(self.spec, at, &self.strikes[*strike], seed, sequel, tail);
+        let [(case, item), whole] = [Tail::Short, Tail::Whole].map(variant);
+        let whole = (whole.0.plan.heal.at_ns > case.plan.heal.at_ns).then_some(whole);
+        batch.planned.push(Variant { case, index, seed, strike: Some(Struck { aim, item, whole }) });
+    }
+}
+
+impl Point {
+    fn tried(&self, strike: usize) -> u64 {
+        self.tries[&strike].planned.saturating_add(self.tries[&strike].earlier)
+    }
+}

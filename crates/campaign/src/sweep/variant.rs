@@ -1,0 +1,111 @@
+//! A run of the sweep, and what a run tells the sweep.
+
+use std::sync::Arc;
+
+use sim::internal::sweep::{Base, Occurrence, PointLog, make_calm};
+use sim::{Case, End, Expansion, Hex, Outcome, PlanStyle, Seed, Spec, Time, mix};
+
+use crate::run::errors::without_faults;
+
+/// The usual length of a variant after its point.
+const TAIL_MS: u64 = 6_000;
+
+/// The seeds among which the calm run looks for one that shares its warm-up.
+const CALM_TRIES: u64 = 64;
+
+/// A run that strikes one point, or the calm run that finds the first points.
+pub(crate) struct Variant {
+    pub(crate) case: Case,
+    /// The index of its seed in the campaign.
+    pub(crate) index: u64,
+    pub(super) seed: Seed,
+    pub(super) strike: Option<Struck>,
+}
+
+/// One fault at one occurrence of a point.
+#[derive(Clone)]
+pub(super) struct Aim {
+    pub(super) base: Arc<Base>,
+    /// The index of the seed of the base.
+    pub(super) index: u64,
+    pub(super) at: Occurrence,
+    /// The estimated work of reaching it.
+    pub(super) approach: u64,
+    /// The key under which the point counts, and the position of the strike.
+    pub(super) key: String,
+    pub(super) strike: usize,
+}
+
+/// The aim of a variant, and its place in the case.
+pub(super) struct Struck {
+    pub(super) aim: Aim,
+    /// The position of its plan item.
+    pub(super) item: usize,
+    /// The case and this position with a [whole tail](sim::internal::sweep::Tail::Whole), if that is longer.
+    pub(super) whole: Option<(Case, usize)>,
+}
+
+/// What a run tells the sweep.
+pub(crate) struct Survey {
+    pub(super) work: u64,
+    pub(super) boot_work: u64,
+    /// The work of a tail at the pace of this run.
+    pub(super) tail: u64,
+    /// None after a failure, which most variants would only repeat.
+    pub(super) base: Option<Base>,
+    pub(super) points: Vec<(Occurrence, u64)>,
+}
+
+impl Survey {
+    pub(crate) fn new(case: Case, outcome: &Outcome, log: &PointLog) -> Survey {
+        let base = || Base::new(case.with_learned(outcome), &outcome.items, outcome.plan_origin());
+        let tail =
+            log.work() * TAIL_MS / (outcome.plan_time(outcome.time).as_duration().as_millis() as u64).max(TAIL_MS);
+        Survey {
+            tail,
+            work: log.work(),
+            boot_work: log.boot_work(),
+            base: outcome.violation().is_none().then(base),
+            points: log.take(),
+        }
+    }
+}
+
+impl Variant {
+    /// Returns the calm run before the seed at an index. It has the warm-up of that seed, so the campaign pays for only one of them.
+    pub(crate) fn calm(spec: &Spec, expansion: &Expansion, index: u64, first: Seed) -> Option<Variant> {
+        let expand = |number| spec.expand(spec.share_boot(Hex(mix(first.0, number)), first), expansion);
+        let is_warm = |case: &Case| matches!(case.plan_style(), Some(PlanStyle::Long | PlanStyle::Storm));
+        let mut case = without_faults(spec, &(0..CALM_TRIES).map(expand).find(is_warm)?);
+        make_calm(spec, &mut case);
+        Some(Variant { seed: case.seed, case, index, strike: None })
+    }
+
+    pub(crate) fn is_calm(&self) -> bool {
+        self.strike.is_none()
+    }
+
+    /// Returns the log for its points. Its base has reported those before the strike.
+    pub(crate) fn log(&self) -> PointLog {
+        PointLog::new(
+            self.seed,
+            self.strike.as_ref().map_or(Time::ZERO, |it| Time::from_nanos(it.aim.at.time().as_nanos() + 1)),
+        )
+    }
+
+    /// Gives it a whole tail if its early heal may be the cause of this outcome, and says whether it must run again. A check can need a
+    /// file that the workload writes after ten seconds.
+    pub(crate) fn lengthen(&mut self, outcome: &Outcome) -> bool {
+        let is_doubtful = outcome.end != End::Passed && outcome.plan_time(outcome.time) >= self.case.plan.heal.at_ns;
+        let Some(strike) = self.strike.as_mut().filter(|_| is_doubtful) else { return false };
+        strike.whole.take().map(|whole| (self.case, strike.item) = whole).is_some()
+    }
+
+    /// Names it in a message about its seed.
+    pub(crate) fn describe(&self) -> String {
+        match &self.strike {
+            Some(strike) => format!("in its variant `{}`", self.case.plan.items[strike.item]),
+            None => "in the run without faults before it".to_owned(),
+        }
+    }
+}

@@ -1,0 +1,69 @@
+use std::time::Duration;
+
+use super::*;
+use crate::case::operator::Operator;
+use crate::case::parts::{FaultKind, FaultKinds};
+use crate::case::point::{Passage, PointKind};
+use crate::vocabulary::Hex;
+use crate::{Expansion, Faults};
+
+const NODE: NodeId = NodeId::node(1);
+
+/// Returns the variant of a calm run with a strike at a sync after 1 s. Its client has an operation in each second.
+fn variant(restarts_max: u32, name: &str, sequel: Sequel) -> Case {
+    let plans = Plans::default().with_warm_up(Duration::from_secs(60)).with_open_end(true).max_restarts(restarts_max);
+    let operator = Operator { commands: vec![("backup".into(), Site::OneOf(vec![NODE]))], ..Operator::default() };
+    let faults = Faults::none().with(FaultKind::Crash).with(FaultKind::DiskStall);
+    let spec = Spec { faults: faults.with_plans(plans).with_operator(operator), ..Spec::new("variants") };
+    let mut case = spec.expand(Hex(1), &Expansion::default());
+    let starts_ns = (0..60).map(|second| (second, Time::from_nanos(u64::from(second) * SECOND))).collect();
+    case.workload.clients = vec![ClientLoad { starts_ns, ..ClientLoad::new(NodeId::client(1), 60) }];
+    case.plan.items.clear();
+
+    let strike = Strike::all(&spec, &Expansion::default()).into_iter().find(|it| it.name == name).unwrap();
+    let at = Occurrence {
+        passage: Passage::new(strike.kind, "a sync".into()),
+        subject: NODE,
+        time: Time::from_nanos(SECOND),
+        from: Time::ZERO,
+        nth: 1,
+        allowed: [FaultKinds::NONE.with(FaultKind::Crash).with(FaultKind::DiskStall); 2],
+        work: 0,
+        live_work: 0,
+    };
+    let base = Base::new(case, &[], Time::ZERO);
+    assert!(matches!(at.kind(), PointKind::Sync | PointKind::Wait) && base.admits(&spec, &at, &strike));
+    base.variant(&spec, &at, &strike, Hex(1), sequel, Tail::Short).0
+}
+
+fn actions(case: &Case) -> Vec<Action> {
+    case.plan.items.iter().map(|item| item.action()).collect()
+}
+
+#[test]
+fn second_restart_follows_each_command_and_precedes_the_heal() {
+    let (case, crash) = (variant(2, "crash", Sequel::Restart), Action::Inject(Fault::Crash));
+    assert_eq!(actions(&case), [crash, Action::Run, crash]);
+    let last = Item::decode(&case.plan.items[2]);
+    assert_eq!(last.onset.time.plus_nanos(last.lasts_ns.unwrap() + RECOVERY_NS), case.plan.heal.at_ns);
+}
+
+#[test]
+fn sequels_keep_to_the_limit_for_restarts() {
+    assert_eq!(actions(&variant(1, "crash", Sequel::Restart)), [Action::Inject(Fault::Crash), Action::Run]);
+    assert_eq!([3, 20].map(|most| variant(most, "crash", Sequel::Repeat).plan.items.len()), [3, 8]);
+}
+
+#[test]
+fn quiet_variant_begins_no_operation_after_its_fault() {
+    let operations = |sequel| variant(1, "crash", sequel).workload.clients[0].operations;
+    assert!(operations(Sequel::Quiet) == 2 && operations(Sequel::None) > 2);
+}
+
+#[test]
+fn crash_comes_within_its_stall() {
+    let case = variant(1, "stall and crash", Sequel::None);
+    let [stall, crash] = [0, 1].map(|at| Item::decode(&case.plan.items[at]));
+    let Point::AfterNs(delay_ns) = crash.onset.trigger.unwrap().point else { panic!("the crash waits") };
+    assert!(delay_ns < stall.lasts_ns.unwrap() && Time::from_nanos(SECOND + delay_ns) < case.plan.heal.at_ns);
+}
