@@ -6,7 +6,7 @@ use std::mem;
 use super::framer::Part;
 use super::sql::{Effect, Statement};
 use super::text::{TEXT_MAX, shown};
-use super::{Message, Pending, Protocol, Side};
+use super::{Message, Pending, Protocol, Role, Side};
 
 /// The codes of `SSLRequest` and `GSSENCRequest`.
 const ENCRYPTIONS: [[u8; 4]; 2] = [[4, 210, 22, 47], [4, 210, 22, 48]];
@@ -105,6 +105,8 @@ impl Postgres {
             b'c' | b'f' => self.has_copied = true,
             b'S' if self.has_copied && self.batch.is_empty() && self.prepared.is_none() => self.has_copied = false,
             b'S' | b'F' => self.request(messages)?,
+            // The response has no marked end, and the statements still belong to the next `Sync`.
+            b'H' => messages.push(self.describe("flush")),
             b'X' => messages.push(Message::data("logout".to_owned())),
             _ => {}
         }
@@ -139,16 +141,24 @@ impl Postgres {
     }
 
     fn request(&mut self, messages: &mut Vec<Message>) -> Option<()> {
-        let (names, texts): (Vec<String>, Vec<String>) = self.batch.drain(..).unzip();
+        let message = self.describe("sync");
+        let Role::Request { name, .. } = &message.role else { unreachable!("it is a request") };
+        let name = name.clone();
+        (self.batch, self.has_copied) = (Vec::new(), false);
+        messages.push(message);
+        self.pending.push(name)
+    }
+
+    /// Returns the request with the statements so far, or else one with this name.
+    fn describe(&mut self, empty: &str) -> Message {
+        let (names, texts): (Vec<String>, Vec<String>) = self.batch.iter().cloned().unzip();
         let (name, text) = match self.prepared.take() {
             _ if !names.is_empty() => (names.join("; "), texts.join("; ")),
             Some(Statement { name, text, .. }) => (format!("prepare {name}"), format!("prepare {text}")),
-            None => ("sync".to_owned(), "sync".to_owned()),
+            None => (empty.to_owned(), empty.to_owned()),
         };
         let is_query = ["SELECT", "INSERT", "UPDATE", "DELETE", "WITH"].iter().any(|verb| name.contains(verb));
-        messages.push(Message::request(&name, is_query, text));
-        self.has_copied = false;
-        self.pending.push(name)
+        Message::request(&name, is_query, text)
     }
 
     fn of_server(&mut self, kind: u8, body: &[u8], messages: &mut Vec<Message>) -> Option<()> {

@@ -147,6 +147,13 @@ fn postgres_tells_the_commit_of_a_write_from_that_of_a_read() {
 }
 
 #[test]
+fn flush_of_postgres_is_a_request() {
+    let mut turns = postgres()[..4].to_vec();
+    turns.push((Client, frames(&[("P", "s1\0SELECT now()\0"), ("D", "Ss1\0"), ("H", "")])));
+    assert_eq!(lines(&turns).last().unwrap(), "> prepare SELECT now | prepare SELECT now()");
+}
+
+#[test]
 fn name_of_a_statement_has_no_values() {
     let name = |sql: &str| sql::Statement::all(sql.as_bytes()).remove(0).name;
     let same = ["UPDATE t SET a = 'x y' WHERE id IN (1)", "/* b */ update t set a = NULL where id in (2, 3) -- c"];

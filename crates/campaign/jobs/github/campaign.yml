@@ -49,6 +49,12 @@ jobs:
         with:
           name: bundle
       - run: tar -xf bundle.tar
+      # A sweep begins with the faults that the last night has left.
+      - uses: actions/cache/restore@v5
+        with:
+          path: @BUNDLE@/nights/last.json
+          key: campaign-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: campaign-
       # The second attempt is for a killed process. After a lost runner, choose "Re-run failed jobs".
       - run: |
           @BUNDLE@/shard "$NIGHT" ${{ matrix.number }} || @BUNDLE@/shard "$NIGHT" ${{ matrix.number }}

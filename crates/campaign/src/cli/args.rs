@@ -114,7 +114,7 @@ pub struct Fuzz {
     pub(super) night: Option<u32>,
     /// Run one part of the seeds, such as 2/4, and no stored case; see `merge`
     #[arg(long, value_name = "I/N", value_parser = shard, help_heading = SEEDS)]
-    #[arg(conflicts_with_all = ["time", "events", "guided", "previous"])]
+    #[arg(conflicts_with_all = ["time", "events", "guided"])]
     pub(super) shard: Option<Shard>,
     /// Branch from runs that reached new combinations of states and events
     #[arg(long, conflicts_with_all = ["previous", "sweep"], help_heading = SEEDS)]
@@ -258,7 +258,7 @@ pub(super) struct Handling {
     /// Folder for new cases [default: sim-seeds, or target/sim/cases for a shard]
     #[arg(long, value_name = "DIR", help_heading = FAILURES)]
     pub(super) out: Option<PathBuf>,
-    /// File of an earlier --json, to tell new, known and fixed failures apart
+    /// File of an earlier --json, to tell new, known and fixed failures apart, and to continue its sweep
     #[arg(long, value_name = "FILE", help_heading = FAILURES)]
     pub(super) previous: Option<PathBuf>,
     /// Print the tables of faults, facts, recovery times and goals

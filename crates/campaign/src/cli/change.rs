@@ -100,6 +100,11 @@ fn added(text: &str) -> Result<Added, String> {
 
 /// Returns the item for the message with this text that a run of the case sends closest to its time.
 fn find(runs: &Runs<'_>, case: &Case, wanted: &NamedMessage) -> Result<Item, String> {
+    // A report shows decoded messages, and a trace their bytes.
+    find_in(runs, case, wanted, true).or_else(|_| find_in(runs, case, wanted, false))
+}
+
+fn find_in(runs: &Runs<'_>, case: &Case, wanted: &NamedMessage, is_decoded: bool) -> Result<Item, String> {
     let mut sent = Vec::new();
     let mut observe = |record: &Record| match &record.what {
         Event::Sent { to, tag, occurrence, message, .. }
@@ -110,7 +115,8 @@ fn find(runs: &Runs<'_>, case: &Case, wanted: &NamedMessage) -> Result<Item, Str
         _ => {}
     };
     let options = RunOptions { trace: Some(&mut observe), ..RunOptions::default() };
-    let (outcome, _) = runs.run_for_report(case, options).map_err(|error| error.to_string())?;
+    let ran = if is_decoded { runs.run_for_report(case, options) } else { runs.run_with_errors(case, options) };
+    let (outcome, _) = ran.map_err(|error| error.to_string())?;
     // A printed time lacks the rest of its millisecond.
     let printed = |time: Time| Duration::from_millis(outcome.plan_time(time).as_duration().as_millis() as u64);
     let closest = sent.into_iter().min_by_key(|(time, _)| printed(*time).abs_diff(wanted.time.as_duration()));

@@ -63,6 +63,19 @@ impl Previous {
         Ok(previous)
     }
 
+    /// Keeps only the sweeps. The merge compares the findings of a shard with the last campaign.
+    #[cfg(feature = "cli")]
+    pub(crate) fn without_findings(self) -> Previous {
+        let bare = |Scenario { name, sweep, .. }| Scenario {
+            name,
+            sweep,
+            failures: Vec::new(),
+            histories: Vec::new(),
+            incidents: Vec::new(),
+        };
+        Previous { scenarios: self.scenarios.into_iter().map(bare).collect(), stored_cases: Vec::new() }
+    }
+
     pub(crate) fn histories(&self, scenario: &str) -> impl Iterator<Item = &History> {
         self.scenarios.iter().filter(move |it| it.name == scenario).flat_map(|it| &it.histories)
     }

@@ -39,7 +39,7 @@ pub(crate) struct ClassTotal {
     known_pairs: u64,
 }
 
-/// The pairs of a point and a fault of the first round. Those of earlier campaigns count as tried.
+/// The pairs of a point and a fault of the first round.
 #[derive(Clone, Copy, Debug, Serialize)]
 pub(crate) struct FirstRound {
     tried: usize,
@@ -122,9 +122,9 @@ impl Swept {
     }
 
     pub(crate) fn first_round(&self) -> Option<FirstRound> {
-        let pairs = self.points.iter().flat_map(|point| point.faults.keys().map(move |fault| (point, fault)));
-        let pairs = pairs.filter(|(_, fault)| Strike::is_of_first_round(fault));
-        let tried = pairs.clone().filter(|(point, fault)| point.all_strikes(fault) > 0).count();
+        let pairs = self.points.iter().flat_map(|point| &point.faults);
+        let pairs = pairs.filter(|(fault, _)| Strike::is_of_first_round(fault));
+        let tried = pairs.clone().filter(|(_, struck)| **struck > 0).count();
         Some(FirstRound { tried, known: pairs.count() }).filter(|round| round.known > 0)
     }
 

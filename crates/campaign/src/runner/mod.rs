@@ -427,6 +427,9 @@ impl<'b> Worker<'_, 'b> {
         let Some(Task { position, index, mut variant, failed_at }) = self.next() else { return false };
         let _running = Running(self);
         let (scenario, time) = (self.runs.scenario, (self.control.seed_time)(self.started.elapsed()));
+        // A slow system must leave its first seed some time, and a calm run without an end is no undecided seed.
+        let is_calm = variant.as_ref().is_some_and(Variant::is_calm);
+        let time = self.campaign.time.filter(|_| is_calm).map_or(time, |all| time.min(all / 2));
         let is_needless = move || position > failed_at.load(Ordering::Relaxed);
         let is_cancelled = is_needless.clone();
         let run = within(move |age| age >= time || is_cancelled(), || self.run(index, variant.as_mut()));
@@ -451,6 +454,7 @@ impl<'b> Worker<'_, 'b> {
                 let (scenario, seed, reason) = (scenario.name().to_owned(), seed(), with_place(error.to_string()));
                 Err(NoRun::Error(HarnessError { scenario, seed, reason }))
             }
+            Err(_) if is_calm => Err(NoRun::Cancelled),
             Err(Abandoned { is_interrupted, reason }) => {
                 let undecided = Undecided { runs: 1, seed: seed(), index, reason: with_place(reason) };
                 (self.control.on_abandoned)(seed(), &undecided.reason);

@@ -41,7 +41,10 @@ impl Sweep<'_> {
             self.add(aim, Sequel::None, &mut batch);
         }
         self.planned_first = self.planned;
-        let rank = |aim: &Aim| (self.strikes[aim.strike].first_round(), aim.at.concerns_a_client(), aim.at.time());
+        let rank = |Aim { at, key, strike, .. }: &Aim| {
+            let earlier = self.points[&at.kind()][key].tries[strike].earlier;
+            (earlier, self.strikes[*strike].first_round(), at.concerns_a_client(), at.time())
+        };
         sort_by_key(&mut batch.planned, |variant| variant.strike.as_ref().map(|it| rank(&it.aim)));
         batch.planned
     }
@@ -77,16 +80,16 @@ impl Sweep<'_> {
         })
     }
 
-    /// Each shard has its own part of the first round, and an earlier campaign may have done some of it.
+    /// Each shard has its own part of the first round. The program may have changed since the last campaign, so its strikes only come last.
     fn next_of_first_round(&self, batch: &Batch) -> Option<Aim> {
         let (own, shards) = self.shard;
         let strikes = (0..self.strikes.len()).filter(|strike| self.strikes[*strike].first_round().is_some());
         let all = strikes.flat_map(|strike| self.candidates(strike).map(move |candidate| (strike, candidate)));
-        let due =
-            all.filter(|(strike, (key, point, _))| point.tried(*strike) == 0 && content_hash(key) % shards == own);
-        let rank = |(strike, (key, _, place)): &(usize, Candidate<'_>)| {
+        let due = all
+            .filter(|(strike, (key, point, _))| point.tries[strike].planned == 0 && content_hash(key) % shards == own);
+        let rank = |(strike, (key, point, place)): &(usize, Candidate<'_>)| {
             let order = (place.base.is_cold(), place.at.concerns_a_client(), self.strikes[*strike].first_round());
-            (order, self.cost(place, batch), mix(batch.base.0, content_hash(key)))
+            (point.tried(*strike), order, self.cost(place, batch), mix(batch.base.0, content_hash(key)))
         };
         due.min_by_key(rank).map(|(strike, (key, _, place))| self.aim(strike, key, place, batch))
     }
@@ -155,7 +158,7 @@ impl Sweep<'_> {
         let (index, seed) = (*index, Hex(mix(mix(batch.base.0, *index), self.planned)));
         let variant = |tail| base.variant(self.spec, at, &self.strikes[*strike], seed, sequel, tail);
         let [(case, item), whole] = [Tail::Short, Tail::Whole].map(variant);
-        let whole = (whole.0.plan.heal.at_ns > case.plan.heal.at_ns).then_some(whole);
+        let whole = (whole.0 != case).then_some(whole);
         batch.planned.push(Variant { case, index, seed, strike: Some(Struck { aim, item, whole }) });
     }
 }

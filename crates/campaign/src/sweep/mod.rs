@@ -114,7 +114,7 @@ pub(crate) struct SweptPoint {
 
 impl SweptPoint {
     /// Returns the strikes of a fault in this campaign and in the earlier ones.
-    pub(crate) fn all_strikes(&self, fault: &str) -> u64 {
+    fn all_strikes(&self, fault: &str) -> u64 {
         [&self.faults, &self.earlier]
             .into_iter()
             .filter_map(|counts| counts.get(fault))

@@ -41,7 +41,7 @@ pub(super) struct Struck {
     pub(super) aim: Aim,
     /// The position of its plan item.
     pub(super) item: usize,
-    /// The case and this position with a [whole tail](sim::internal::sweep::Tail::Whole), if that is longer.
+    /// The case and this position with a [whole tail](sim::internal::sweep::Tail::Whole), if that differs.
     pub(super) whole: Option<(Case, usize)>,
 }
 

@@ -47,14 +47,17 @@ fn first_round_strikes_each_request_however_tcp_splits_it() {
         ANSWER,
     ];
     assert_eq!(keys(&read(&folder, "r.json").unwrap()), expected.into());
+    // The program may have changed since.
+    assert_eq!(report(&folder, "--seeds 1 --sweep --previous r.json")["sweep"]["first_round"]["tried"], 6);
 }
 
 #[test]
 fn lost_answer_comes_before_any_seed_and_its_report_is_decoded() {
     let folder = till("'session_reset'", "false");
-    let found = folder.run(&format!("{FUZZ} --time 1m --json r.json --junit r.xml --markdown r.md"));
+    let found = folder.run(&format!("{FUZZ} --time 1m --verbose --json r.json --junit r.xml --markdown r.md"));
     found.shows(1, "by the sweep of the run without faults before seed ").shows(1, ANSWER);
     assert_eq!(read(&folder, "r.json").unwrap()["seeds"], 0);
+    found.shows(1, "points of messages");
     let replay = found.after("replay:");
     assert_eq!(folder.run(replay).after("sim: FAILED"), found.after("sim: FAILED"));
     found.shows(1, "tcp 8000 `POST /orders/");
@@ -89,9 +92,9 @@ fn next_campaigns_begin_with_what_the_last_ones_have_left() {
     folder.run(&format!("for i in 1 2; do {FUZZ} --seeds 2 --sweep --shard $i/2 --json $i.json; done"));
     folder.run("squall merge s.toml 1.json 2.json --json report.json").shows(0, "");
     let mut all = pairs(&read(&folder, "report.json").unwrap());
-    for _night in 2..=3 {
+    for shard in ["", "--shard 1/1"] {
         folder.run("mv report.json previous.json");
-        let new = pairs(&report(&folder, "--seeds 2 --sweep --previous previous.json"));
+        let new = pairs(&report(&folder, &format!("--seeds 2 --sweep --previous previous.json {shard}")));
         assert!(!new.is_empty() && new.is_disjoint(&all), "{new:?} {all:?}");
         all.extend(new);
     }

@@ -199,8 +199,8 @@ impl Observer {
 #[derive(Clone, Default)]
 struct Decoded {
     next: Option<String>,
-    /// By the sender, the receiver and the original text. An arrival has only these.
-    sent: BTreeMap<(NodeId, NodeId, String), String>,
+    /// By the sender, the receiver and the original text. An arrival has only these, so it keeps its bytes if they have had two meanings.
+    sent: BTreeMap<(NodeId, NodeId, String), Option<String>>,
 }
 
 impl Decoded {
@@ -219,12 +219,17 @@ impl Decoded {
                 if self.sent.len() == Decoded::SENT_MAX {
                     self.sent.clear();
                 }
-                self.sent.insert((own, *to, mem::replace(message, decoded.clone())), decoded.clone());
+                let key = (own, *to, mem::replace(message, decoded.clone()));
+                self.sent.entry(key).or_insert_with(|| Some(decoded.clone())).take_if(|known| known != decoded);
             }
             Event::Arrived { from, message, .. } | Event::Took(Input::Message { from, message })
                 if !self.sent.is_empty() =>
             {
-                self.sent.get(&(*from, own, message.clone())).into_iter().for_each(|text| message.clone_from(text));
+                self.sent
+                    .get(&(*from, own, message.clone()))
+                    .into_iter()
+                    .flatten()
+                    .for_each(|text| message.clone_from(text));
             }
             _ => {}
         }

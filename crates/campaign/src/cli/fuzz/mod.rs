@@ -118,6 +118,7 @@ impl Context<'_> {
         let previous = handling.previous.as_ref().map(|path| Previous::read(&program.path(path)));
         let measuring = handling.coverage.as_ref().map(|_| coverage::start(selected, shard_files)).transpose()?;
         let is_shard = matches!(seeds, Seeds::Shard);
+        let previous = previous.map(|read| read.map(|all| if is_shard { all.without_findings() } else { all }));
         let definition = Definition { base: Some(campaign.base), ..definition.clone() };
         let terminal = Terminal::new(self, &campaign);
         check_budgets().map_err(Error::Line)?;

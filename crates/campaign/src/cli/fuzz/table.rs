@@ -62,16 +62,21 @@ pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult<'
 /// Prints the tables of one scenario.
 fn details(out: &mut dyn Write, base: Base, result: &ScenarioResult<'_>) -> io::Result<()> {
     let ScenarioResult { report, failures, fixed, .. } = result;
-    if report.seeds == 0 {
+    if report.runs() == 0 {
         return Ok(());
     }
     writeln!(out, "\n{}, base {base}", report.scenario)?;
-    faults(out, report)?;
-    counts(out, report)?;
-    report.system_lines().iter().try_for_each(|line| writeln!(out, "  {line}"))?;
-    recoveries(out, report)?;
+    // A variant can fail before the first seed.
+    if report.seeds > 0 {
+        faults(out, report)?;
+        counts(out, report)?;
+        report.system_lines().iter().try_for_each(|line| writeln!(out, "  {line}"))?;
+        recoveries(out, report)?;
+    }
     report.swept.iter().try_for_each(|swept| points(out, swept))?;
-    properties_and_goals(out, report)?;
+    if report.seeds > 0 {
+        properties_and_goals(out, report)?;
+    }
     failures.iter().try_for_each(|handled| failure(out, report, handled))?;
     result.incidents.lines().iter().try_for_each(|line| writeln!(out, "  {line}"))?;
     for symptom in report.symptoms() {

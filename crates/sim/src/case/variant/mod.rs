@@ -13,7 +13,7 @@ use super::operator::Site;
 use super::parts::{ClientLoad, Fault, ItemOutcome, Point, Target};
 use super::point::{Occurrence, START_OF};
 use super::spec::Spec;
-use super::stored::knobs::CALM;
+use super::stored::knobs::{CALM, VERSIONS_BEHIND};
 use super::stored::{Case, ids};
 use super::stream::Stream;
 use super::style::Plans;
@@ -60,7 +60,7 @@ pub struct Base {
 pub enum Tail {
     /// It heals soon after its fault.
     Short,
-    /// It lasts at least as long as the shortest fresh seed, on which a final check may rely.
+    /// It has load for at least as long as the shortest fresh seed, on which a final check may rely.
     Whole,
 }
 
@@ -104,7 +104,9 @@ impl Sweeps {
 
 /// Whether a case is a dense variant or has a fault that the sweep has added, so that its seed does not expand to it.
 pub fn is_variant(case: &Case) -> bool {
-    is_dense(case) || is_calm(case) || case.plan.items.iter().any(is_swept)
+    is_dense(case)
+        || is_calm(case)
+        || case.plan.items.iter().any(|item| is_swept(item) || ids::SEQUELS.contains(&item.id))
 }
 
 /// Whether a case is a calm run, or a variant of one.
@@ -123,6 +125,8 @@ pub fn make_calm(spec: &Spec, case: &mut Case) {
     let heal = case.plan.heal.at_ns;
     case.workload.clients.iter_mut().for_each(|load| thin_load(load, &(Time::ZERO..Time::MAX), heal));
     case.knobs.insert(CALM.to_owned(), 1);
+    // It has no upgrade, so it would never run the newest version.
+    case.knobs.extend(spec.knob(VERSIONS_BEHIND).map(|knob| (knob.name.clone(), *knob.values.start())));
 }
 
 /// Whether an item disturbs the system. A reseed does not, and a test command is the load.
@@ -217,7 +221,11 @@ impl Base {
         case.plan.heal.at_ns = heal;
         case.plan = Plan { heal: case.plan.heal, items }.encode();
         // An operation at the very time of the point may be the one that passes it.
-        let end_of_load = if sequel == Sequel::Quiet { at.time.plus_nanos(1) } else { heal };
+        let end_of_load = match (sequel, tail) {
+            (Sequel::Quiet, Tail::Short) => at.time.plus_nanos(1),
+            (Sequel::Quiet, Tail::Whole) => at.time.plus_nanos(1).max(Time::from_duration(*spec.safety.start())),
+            _ => heal,
+        };
         case.workload.clients.iter_mut().for_each(|load| thin_load(load, &fault, end_of_load));
         (case, position)
     }

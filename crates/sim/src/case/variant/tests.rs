@@ -5,16 +5,21 @@ use crate::case::operator::Operator;
 use crate::case::parts::{FaultKind, FaultKinds};
 use crate::case::point::{Passage, PointKind};
 use crate::vocabulary::Hex;
-use crate::{Expansion, Faults};
+use crate::{Expansion, Faults, Knob};
 
 const NODE: NodeId = NodeId::node(1);
 
 /// Returns the variant of a calm run with a strike at a sync after 1 s. Its client has an operation in each second.
 fn variant(restarts_max: u32, name: &str, sequel: Sequel) -> Case {
+    with_tail(restarts_max, name, sequel, Tail::Short)
+}
+
+fn with_tail(restarts_max: u32, name: &str, sequel: Sequel, tail: Tail) -> Case {
     let plans = Plans::default().with_warm_up(Duration::from_secs(60)).with_open_end(true).max_restarts(restarts_max);
     let operator = Operator { commands: vec![("backup".into(), Site::OneOf(vec![NODE]))], ..Operator::default() };
     let faults = Faults::none().with(FaultKind::Crash).with(FaultKind::DiskStall);
-    let spec = Spec { faults: faults.with_plans(plans).with_operator(operator), ..Spec::new("variants") };
+    let safety = Duration::from_secs(10)..=Duration::from_secs(20);
+    let spec = Spec { faults: faults.with_plans(plans).with_operator(operator), safety, ..Spec::new("variants") };
     let mut case = spec.expand(Hex(1), &Expansion::default());
     let starts_ns = (0..60).map(|second| (second, Time::from_nanos(u64::from(second) * SECOND))).collect();
     case.workload.clients = vec![ClientLoad { starts_ns, ..ClientLoad::new(NodeId::client(1), 60) }];
@@ -33,7 +38,7 @@ fn variant(restarts_max: u32, name: &str, sequel: Sequel) -> Case {
     };
     let base = Base::new(case, &[], Time::ZERO);
     assert!(matches!(at.kind(), PointKind::Sync | PointKind::Wait) && base.admits(&spec, &at, &strike));
-    base.variant(&spec, &at, &strike, Hex(1), sequel, Tail::Short).0
+    base.variant(&spec, &at, &strike, Hex(1), sequel, tail).0
 }
 
 fn actions(case: &Case) -> Vec<Action> {
@@ -58,6 +63,18 @@ fn sequels_keep_to_the_limit_for_restarts() {
 fn quiet_variant_begins_no_operation_after_its_fault() {
     let operations = |sequel| variant(1, "crash", sequel).workload.clients[0].operations;
     assert!(operations(Sequel::Quiet) == 2 && operations(Sequel::None) > 2);
+    // A check may need the load of the shortest seed.
+    assert_eq!(with_tail(1, "crash", Sequel::Quiet, Tail::Whole).workload.clients[0].operations, 10);
+}
+
+#[test]
+fn calm_run_has_the_newest_version() {
+    let knobs = vec![Knob::linear(VERSIONS_BEHIND, 0..=1)];
+    let spec = Spec { faults: Faults::none().with_plans(Plans::default()), knobs, ..Spec::new("variants") };
+    let mut case = spec.expand(Hex(1), &Expansion::default());
+    case.knobs.insert(VERSIONS_BEHIND.into(), 1);
+    make_calm(&spec, &mut case);
+    assert!(case.knobs[VERSIONS_BEHIND] == 0 && is_variant(&case));
 }
 
 #[test]
