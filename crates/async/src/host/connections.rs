@@ -3,14 +3,15 @@
 use campaign::internal::{ErrorLog, OpenConnection};
 use sim::{Io, NodeId};
 
+use crate::decode::{Message, Role};
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::packet::{Bytes, Content, Packet, Segment};
 
 /// The bytes of a request that a report quotes.
 const QUOTED_MAX: usize = 60;
 
-/// Takes a packet that this process sends to a peer, or receives from it.
-pub(super) fn follow(peer: NodeId, packet: &Packet, io: &Io<'_, Vocabulary>) {
+/// Takes a packet that this process sends to a peer, or receives from it, with the messages that a sent one completes.
+pub(super) fn follow(peer: NodeId, packet: &Packet, decoded: &[Message], io: &Io<'_, Vocabulary>) {
     let Packet::Segment(Segment { connection, from_opener, content, .. }) = packet else { return };
     if !sim::takes_notes() || connection.opener != io.id() {
         return;
@@ -24,6 +25,8 @@ pub(super) fn follow(peer: NodeId, packet: &Packet, io: &Io<'_, Vocabulary>) {
         (Content::Finish | Content::Reset, _) => _ = all.remove(&key),
         (Content::Bytes(Bytes(bytes)), Some(open)) if *from_opener => {
             open.request.get_or_insert_with(|| format!("\"{}\"", bytes[..bytes.len().min(QUOTED_MAX)].escape_ascii()));
+            let request = decoded.iter().rfind(|message| matches!(message.role, Role::Request { .. }));
+            request.into_iter().for_each(|message| open.request = Some(format!("\"{}\"", message.text)));
         }
         (Content::Bytes(_), Some(open)) => (open.heard, open.request) = (io.run_time(), None),
         _ => {}

@@ -151,7 +151,7 @@ impl Process for Hosted {
     }
 
     fn on_message(&mut self, from: NodeId, packet: Packet, io: &mut Io<'_, Vocabulary>) {
-        connections::follow(from, &packet, io);
+        connections::follow(from, &packet, &[], io);
         let packet = wire::incoming(from, self.own, packet, &self.addresses);
         self.contacts.iter_mut().for_each(|contacts| contacts.on_receive(from, &packet, io));
         if contacts::has_data(&packet) {

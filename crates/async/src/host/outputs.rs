@@ -168,9 +168,11 @@ impl Hosted {
         if let (os::packet::Packet::Datagram(datagram), Some(points)) = (&packet, &self.points) {
             points.on_datagram(datagram, io);
         }
+        let mut decoded = Vec::new();
         if let (os::packet::Packet::Segment(peer, segment), Some(conversations)) = (&packet, &self.conversations) {
-            for message in conversations.on_send(segment, io) {
-                self.points.iter().for_each(|points| points.on_decoded(&message, *peer, &segment.connection, io));
+            decoded = conversations.on_send(segment, io);
+            for message in &decoded {
+                self.points.iter().for_each(|points| points.on_decoded(message, *peer, &segment.connection, io));
             }
         }
         if contacts::is_answer(&packet) {
@@ -178,7 +180,7 @@ impl Hosted {
         }
         match wire::outgoing(packet, &self.addresses) {
             Some((Receivers::One(receiver), packet)) => {
-                connections::follow(receiver, &packet, io);
+                connections::follow(receiver, &packet, &decoded, io);
                 self.retransmissions.on_send(receiver, &packet, io);
                 io.send(receiver, packet);
             }

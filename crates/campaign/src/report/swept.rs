@@ -40,8 +40,9 @@ pub(crate) struct ClassTotal {
 }
 
 /// The pairs of a point and a fault of the first round.
-#[derive(Clone, Copy, Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 pub(crate) struct FirstRound {
+    line: String,
     tried: usize,
     known: usize,
 }
@@ -113,19 +114,20 @@ impl Swept {
 
     /// Returns the progress, and that of the first round if there is one.
     pub(crate) fn lines(&self) -> impl Iterator<Item = String> {
-        const FAULTS: &str = "resets and delays of requests and answers";
-        let first = self.first_round().map(|FirstRound { tried, known }| match tried == known {
-            true => format!("the first round is complete, with all {known} {FAULTS}"),
-            false => format!("the first round has tried {tried} of {known} {FAULTS}"),
-        });
-        [self.line()].into_iter().chain(first)
+        [self.line()].into_iter().chain(self.first_round().map(|round| round.line))
     }
 
     pub(crate) fn first_round(&self) -> Option<FirstRound> {
+        const FAULTS: &str = "resets and delays of requests and answers";
         let pairs = self.points.iter().flat_map(|point| &point.faults);
         let pairs = pairs.filter(|(fault, _)| Strike::is_of_first_round(fault));
         let tried = pairs.clone().filter(|(_, struck)| **struck > 0).count();
-        Some(FirstRound { tried, known: pairs.count() }).filter(|round| round.known > 0)
+        let line = match pairs.clone().count() {
+            0 => return None,
+            known if known == tried => format!("the first round is complete, with all {known} {FAULTS}"),
+            known => format!("the first round has tried {tried} of {known} {FAULTS}"),
+        };
+        Some(FirstRound { line, tried, known: pairs.count() })
     }
 
     /// Returns the progress in one line.

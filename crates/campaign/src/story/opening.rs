@@ -25,6 +25,9 @@ const SENTENCE_CHARACTERS_MAX: usize = 400;
 /// A program gets this long to notice that its peer has rebooted, or to finish what it has announced.
 const PATIENCE: Duration = Duration::from_secs(1);
 
+/// A line that comes later after the last fault is only new because the failing run is longer, as that of a periodic checkpoint is.
+const NEWS_MAX: Duration = Duration::from_secs(60);
+
 /// Follows the records of a failing run.
 #[derive(Default)]
 pub(super) struct Opening {
@@ -92,7 +95,7 @@ impl Opening {
         let mut lines = errors(facts);
         lines.extend(self.stale_connection(facts));
         let first_error = facts.behind.map(|error| error.time).or(lines.iter().filter_map(|line| line.0).min());
-        let news = news(facts, ERRORS_MAX.saturating_sub(lines.len()));
+        let news = news(facts, self.strikes.last(), ERRORS_MAX.saturating_sub(lines.len()));
         let first_wrong = first_error.or(news.first().map(|kind| kind.time)).unwrap_or(facts.violation.time);
         lines.extend(news.iter().map(|kind| logged("then", kind.time, kind.node, &kind.text)));
 
@@ -194,10 +197,13 @@ fn errors(facts: &Facts<'_>) -> Vec<Line> {
 }
 
 /// Selects this many log lines of servers that need a fault, such as the one that announces a failover. Errors have lines of their own.
-fn news<'a>(facts: &Facts<'a>, count: usize) -> Vec<&'a Kind> {
+fn news<'a>(facts: &Facts<'a>, last: Option<&Strike>, count: usize) -> Vec<&'a Kind> {
     let is_error = |kind: &Kind| facts.errors.all().iter().any(|it| (it.node, it.time) == (kind.node, kind.time));
-    let is_news =
-        |kind: &&Kind| !kind.node.is_client() && !kind.text.starts_with(char::is_whitespace) && !is_error(kind);
+    let is_known = |kind: &Kind| is_error(kind) || facts.violation.explanation.contains(kind.text.trim());
+    let is_late = |kind: &Kind| last.is_some_and(|strike| kind.time - strike.time > NEWS_MAX);
+    let is_news = |kind: &&Kind| {
+        !kind.node.is_client() && !kind.text.starts_with(char::is_whitespace) && !is_known(kind) && !is_late(kind)
+    };
     most_telling(&Vec::from_iter(facts.lines.iter().copied().filter(is_news)), count)
 }
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use sim::internal::knobs::PREEMPTION_PPM;
 use sim::internal::sweep::{Base, Occurrence, PointLog, make_calm};
 use sim::{Case, End, Expansion, Hex, Outcome, PlanStyle, Seed, Spec, Time, mix};
 
@@ -78,6 +79,8 @@ impl Variant {
         let is_warm = |case: &Case| matches!(case.plan_style(), Some(PlanStyle::Long | PlanStyle::Storm));
         let mut case = without_faults(spec, &(0..CALM_TRIES).map(expand).find(is_warm)?);
         make_calm(spec, &mut case);
+        // Preemption holds threads back, which costs time and can change the requests.
+        case.knobs.get_mut(PREEMPTION_PPM).into_iter().for_each(|ppm| *ppm = 0);
         Some(Variant { seed: case.seed, case, index, strike: None })
     }
 

@@ -101,5 +101,5 @@ fn routine_errors_explain_no_exit() {
     folder.run("sed -i s/cold/long/ s.toml; printf \"\\nnodes.db.ready = 'bad user'\" >> s.toml");
     folder.run("squall fuzz s.toml --base 1 --seeds 8 --keep-going --no-shrink --json r.json").shows(1, "");
     let failures = failures(&folder, "r.json");
-    assert!(failures.len() == 1 && !failures[0]["cause"].to_string().contains("bad"), "{failures:?}");
+    assert!(failures.len() == 1 && !failures[0]["cause"].to_string().contains("after the error"), "{failures:?}");
 }

@@ -174,7 +174,7 @@ fn stack_trace_that_a_fault_has_cut_short_is_no_further_incident() {
 fn exit_quotes_a_new_line_from_shortly_before_it_and_no_routine_one() {
     let exit = |lines: &str| {
         let script = format!("[ -e exited ] || {{ : > exited; sleep 0.1; {lines}; sleep 0.05; exit 3; }}");
-        server("", &script).run(STOP).after("incident:").to_owned()
+        server("", &script).run(&format!("{STOP} --without stop")).after("incident:").to_owned()
     };
     assert!(exit("echo lease lost, leaving").ends_with(r#"code 3, after the line "lease lost, leaving""#));
     assert!(exit("echo GET /a 200; echo GET /a 404").ends_with("with code 3"));
@@ -185,7 +185,7 @@ fn exit_quotes_a_new_line_from_shortly_before_it_and_no_routine_one() {
 fn case_of_an_exit_does_not_end_at_another_exit_with_its_code() {
     let first = "[ -e first ] || { : > first; echo ERROR: no index; exit 3; }";
     let folder = server("", &format!("{first}; [ -e second ] || {{ : > second; sleep 0.1; exit 3; }}"));
-    let ended = folder.run(FUZZ);
+    let ended = folder.run("squall fuzz s.toml --base 1 --seeds 20");
     let mut lines = ended.text.lines().skip_while(|line| !line.ends_with("exited by itself with code 3"));
     let replay = lines.nth(1).and_then(|line| line.strip_prefix("  to see it: "));
     let replayed = folder.run(replay.unwrap_or_else(|| panic!("{ended:?}")));

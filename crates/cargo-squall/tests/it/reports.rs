@@ -151,7 +151,7 @@ fn report_names_a_connection_to_a_peer_that_has_rebooted() {
         faults.only = []
         check.command = ['false']
         nodes.db.command = ['./listener', '7000', '1000']
-        nodes.app.command = ['bash', '-c', 'sleep 0.3; exec 3<>/dev/tcp/db1/7000; echo POP >&3; read <&3']",
+        nodes.app.command = ['bash', '-c', 'sleep 0.3; exec 3<>/dev/tcp/db1/7000; printf \"*1\\r\\n\\$3\\r\\nPOP\\r\\n\" >&3; read <&3']",
     );
     folder.compile("listener", &[]);
     let crash = |at| replay(&folder, &format!("--with 'at {at}s crash n2 for 10ms'"));
@@ -201,5 +201,5 @@ fn report_follows_the_job_that_the_failure_names() {
     let lines = opening(&ended);
     let at = lines.iter().position(|line| line.ends_with(r#"worker1 logged "begins job-3""#));
     let at = at.unwrap_or_else(|| panic!("{ended:?}"));
-    assert!(lines[at].starts_with("before:") && lines[at + 1].starts_with("fault:    at 1.0"), "{ended:?}");
+    assert!(lines[at].starts_with("before:") && lines[at + 1].starts_with("fault:    at 1.100s"), "{ended:?}");
 }

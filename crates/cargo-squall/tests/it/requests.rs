@@ -65,7 +65,7 @@ fn lost_answer_comes_before_any_seed_and_its_report_is_decoded() {
         .run(&format!("{} --out page.html; cat page.html", replay.replace("replay", "view")))
         .shows(0, "`201 Created`");
     // Users have snapshots of traces.
-    assert!(!folder.run(&format!("{replay} --trace jsonl 2> /dev/null")).shows(1, "\\\"H").text.contains("`POST"));
+    assert!(!folder.run(&format!("{replay} --trace jsonl 2>&1 | grep '^{{'")).shows(0, "\\\"H").text.contains("`POST"));
 }
 
 #[test]
@@ -88,7 +88,7 @@ fn shards_divide_the_first_round() {
 #[test]
 fn next_campaigns_begin_with_what_the_last_ones_have_left() {
     let files = "for name in g h i j k l m n o p q r s t u v w x y z; do echo >> $name; done";
-    let folder = ticker("duration = '2s'\nfaults.only = ['crash']", files);
+    let folder = ticker("duration = '8s'\nfaults.only = ['crash']\nfaults.at_lines = false", files);
     folder.run(&format!("for i in 1 2; do {FUZZ} --seeds 2 --sweep --shard $i/2 --json $i.json; done"));
     folder.run("squall merge s.toml 1.json 2.json --json report.json").shows(0, "");
     let mut all = pairs(&read(&folder, "report.json").unwrap());
@@ -110,7 +110,7 @@ fn traceback_is_one_point() {
 #[test]
 fn point_of_a_file_has_its_directory_and_tells_its_first_sync() {
     let write = "mkdir -p wal base/5; for file in wal/0001 base/5/17; do echo >> $file; sync $file; done";
-    let report = report(&ticker("duration = '2s'\nfaults.only = ['disk_stall']", write), "--seeds 2 --sweep");
+    let report = report(&ticker("duration = '2s'\nfaults.only = ['disk_stall', 'clog']", write), "--seeds 2 --sweep");
     let expected = ["first sync of `base/#/#`", "first sync of `wal/#`", "sync of `base/#/#`", "sync of `wal/#`"];
     assert_eq!(Vec::from_iter(keys(&report)), expected.map(|point| format!("db's {point}")));
 }

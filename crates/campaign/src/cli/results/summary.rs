@@ -63,7 +63,10 @@ impl Results {
         text.push('\n');
         for Scenario { name, median_seed, rest, .. } in &self.scenarios {
             median_seed.iter().for_each(|median| _ = writeln!(text, "{name}: {median}"));
-            rest.get("sweep").into_iter().for_each(|it| _ = writeln!(text, "{name}: {}", string(it.get("line"))));
+            let sweep = rest.get("sweep");
+            for progress in sweep.into_iter().chain(sweep.and_then(|sweep| sweep.get("first_round"))) {
+                let _ = writeln!(text, "{name}: {}", string(progress.get("line")));
+            }
         }
         let known = self.scenarios.iter().flat_map(|scenario| &scenario.failures).filter(|it| it.known).count();
         let mut groups = self.groups();
