@@ -99,6 +99,7 @@ const RULES: [Rule; 25] = [
         inside: &["binary", "campaign", "clients", "hosting", "oracle", "os", "sim"],
         outside: Only(&[
             "flate2",
+            "httparse",
             "humantime",
             "libyaml-safer",
             "postcard",
