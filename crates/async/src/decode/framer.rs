@@ -13,7 +13,7 @@ const COUNT_MAX: usize = 256 << 20;
 /// What comes next in a stream.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Part {
-    /// The protocol gets it without its end, which is `\n` or `\r\n`.
+    /// The protocol gets a line without its end, which is `\n` or `\r\n`.
     Line,
     Bytes(usize),
 }

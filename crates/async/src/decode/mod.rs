@@ -37,7 +37,7 @@ const PENDING_MAX: usize = 4_096;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Side {
-    /// It has opened the connection.
+    /// The side that has opened the connection.
     Client,
     Server,
 }
@@ -55,7 +55,7 @@ pub(crate) struct Message {
 pub(crate) enum Role {
     /// A query is the work of an application on a database. A login, a ping and replication are none.
     Request { name: String, is_query: bool },
-    /// It has the name of its request.
+    /// A response has the name of its request.
     Response { name: String },
     /// A body, or a message that nobody has asked for.
     Data,

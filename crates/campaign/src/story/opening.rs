@@ -218,7 +218,7 @@ fn loss_in(note: &str) -> Option<&str> {
 }
 
 impl Strike {
-    /// Whether it has restarted a server soon after this line.
+    /// Whether this fault has restarted the server of a line soon after that line.
     fn interrupts(&self, line: &Printed) -> bool {
         let is_soon = self.event >= line.event && self.time - line.time <= PATIENCE;
         is_soon && self.nodes.contains(&line.node) && Class::of(&self.item) == Some(Class::Restart)

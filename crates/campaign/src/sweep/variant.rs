@@ -73,7 +73,7 @@ impl Survey {
 }
 
 impl Variant {
-    /// Returns the calm run before the seed at an index. It has the warm-up of that seed, so the campaign pays for only one of them.
+    /// Returns the calm run before the seed at an index. Both have the same boot seed, so they can share a warm-up.
     pub(crate) fn calm(spec: &Spec, expansion: &Expansion, index: u64, first: Seed) -> Option<Variant> {
         let expand = |number| spec.expand(spec.share_boot(Hex(mix(first.0, number)), first), expansion);
         let is_warm = |case: &Case| matches!(case.plan_style(), Some(PlanStyle::Long | PlanStyle::Storm));

@@ -134,7 +134,7 @@ impl Plans {
     }
 
     /// Turns the sweep on: beside its fresh seeds, a campaign then strikes each distinct sync, request or answer of these seeds, the
-    /// rarest first. That about doubles its work. Fresh seeds also reset single connections, and hold background threads.
+    /// requests and answers first. That about doubles its work. Fresh seeds also reset single connections, and hold background threads.
     ///
     /// [Classic](Self::classic) seeds have no sweep.
     pub fn sweep(self) -> Plans {

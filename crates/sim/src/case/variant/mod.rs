@@ -125,7 +125,7 @@ pub fn make_calm(spec: &Spec, case: &mut Case) {
     let heal = case.plan.heal.at_ns;
     case.workload.clients.iter_mut().for_each(|load| thin_load(load, &(Time::ZERO..Time::MAX), heal));
     case.knobs.insert(CALM.to_owned(), 1);
-    // It has no upgrade, so it would never run the newest version.
+    // A calm run has no upgrade, so its nodes must start in the newest version.
     case.knobs.extend(spec.knob(VERSIONS_BEHIND).map(|knob| (knob.name.clone(), *knob.values.start())));
 }
 
