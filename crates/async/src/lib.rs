@@ -86,7 +86,8 @@
 //! | `record` | facts and operations that a program records |
 //! | `decode` | the requests and responses of HTTP, Redis and PostgreSQL in the bytes of a connection |
 //! | `diagnostics` | a program's output, errors and backtraces |
-//! | `postgres` | what `Group::postgres` and `squall init` know of a stock PostgreSQL |
+//! | `postgres` | how Squall finds and initialises PostgreSQL |
+//! | `stock` | what Squall knows of stock databases |
 //! | `user_cache` | the folder for unpacked images and analysed executables |
 
 // A digest includes the type name of each recorded value. So moving `place`, `record` or `storage::step` would change digests.
@@ -107,6 +108,7 @@ mod postgres;
 mod record;
 #[cfg(feature = "toml")]
 pub mod scenario_file;
+mod stock;
 pub mod storage;
 mod supervision;
 #[cfg(feature = "breakpoints")]

@@ -1,4 +1,4 @@
-//! What Squall knows of a stock PostgreSQL. `Group::postgres` and `squall init` both use it.
+//! How Squall finds and initialises PostgreSQL. `Group::postgres` and `squall init` both use it.
 
 use std::fs;
 use std::path::PathBuf;
@@ -9,11 +9,6 @@ const PACKAGES: [(&str, &str); 2] = [("/usr/lib/postgresql", ""), ("/usr", "pgsq
 /// The options of `initdb`. Small segments keep boots and snapshots cheap. The harness makes the files of `init` durable.
 pub(crate) const INITDB_OPTIONS: &str =
     "--username postgres --auth trust --no-locale --encoding UTF8 --no-sync --wal-segsize 1";
-
-/// The reason for the one known failure, and the texts by which the server reports it.
-pub(crate) const LOCK_FILE_REASON: &str =
-    "A crash during the start can leave a damaged lock file, which an operator must remove.";
-pub(crate) const LOCK_FILE_OUTPUTS: [&str; 2] = ["lock file \"postmaster.pid\" is empty", "bogus data in lock file"];
 
 /// Returns the directory of the newest packaged version that has all these programs.
 pub(crate) fn newest_with(programs: &[&str]) -> Option<PathBuf> {

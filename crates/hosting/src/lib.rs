@@ -120,6 +120,12 @@ mod generator;
 mod log_state;
 pub mod logs;
 
+/// Names for the other crates of Squall. Any version may change them.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::generator::Dice;
+}
+
 pub use client::{Client, Next, Pending, Workload, any_node};
 pub use generator::{Generator, KEYS};
 pub use log_state::LogState;

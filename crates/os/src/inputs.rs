@@ -11,6 +11,9 @@ use crate::zone::Zone;
 /// so `$ORIGIN/../lib` works.
 pub const SCENARIO_FOLDER: &str = "/.scenario/_/_/_/_";
 
+/// The folder in which the programs of a scenario file work. It hides the folder of the scenario.
+pub const WORKING_FOLDER: &str = "/sim";
+
 /// The highest of these folders.
 pub const SCENARIO_TOP: &str = "/.scenario";
 
@@ -49,6 +52,8 @@ pub enum Access {
     Created(String),
     /// It has started this program by its name, as after a search in `PATH`.
     Started(String),
+    /// It has looked in vain for this path below [`WORKING_FOLDER`].
+    Missed(String),
 }
 
 /// Returns the real path of a node's path in [`SCENARIO_TOP`], if the scenario is in this folder.

@@ -62,3 +62,7 @@ pub const ARGUMENTS_MAX: usize = 1_000;
 
 /// Whether this platform can run the process of a node.
 pub const IS_SUPPORTED: bool = cfg!(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"));
+
+/// The advice in each refusal of a machine.
+pub const OTHER_MACHINES: &str =
+    "on a Mac or on Arm, run campaigns in CI, and replay cases in an x86-64 virtual machine with Linux";

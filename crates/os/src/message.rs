@@ -446,6 +446,8 @@ pub enum Output {
     Exhausted(Quota),
     /// The state of the machine that its next process inherits, such as connections that are still closing.
     Remains(Vec<u8>),
+    /// The program has asked DNS for this name for the first time, and no machine of the simulation has it.
+    OutsideName(String),
 }
 
 /// Whether a signal is `SIGILL`, `SIGTRAP`, `SIGABRT`, `SIGBUS`, `SIGFPE`, `SIGSEGV` or `SIGSYS`. No parent ends a healthy child by one of these.

@@ -8,8 +8,8 @@ use sim::{AllReturn, FaultKind};
 use super::group::{Group, Preset};
 use crate::launch::nurseries;
 use crate::launch::setup::Setup;
-use crate::postgres::{INITDB_OPTIONS, LOCK_FILE_OUTPUTS, LOCK_FILE_REASON, newest_with};
-use crate::supervision::known::KnownFailure;
+use crate::postgres::{INITDB_OPTIONS, newest_with};
+use crate::stock::{DiskNeed, POSTGRES};
 
 const FOLDER: &str = "/postgres";
 const DATA: &str = "/postgres/data";
@@ -57,12 +57,11 @@ impl Group {
             .file(ACCESS, "host all all all trust");
         base.executable = Some(postgres.clone());
 
-        let lock_file =
-            LOCK_FILE_OUTPUTS.into_iter().fold(KnownFailure::new("stopped", LOCK_FILE_REASON), KnownFailure::output);
+        let without = Vec::from_iter((POSTGRES.disk == DiskNeed::AtomicSectors).then_some(FaultKind::TornWrite));
+        let known = Vec::from_iter(POSTGRES.refusal.map(|refusal| ("postgres_lock_file", refusal.of("stopped"))));
 
         let mut group = Group::executable(name, 1..=1, postgres);
-        group.preset =
-            Preset { base, without: vec![FaultKind::TornWrite], known: vec![("postgres_lock_file", lock_file)] };
+        group.preset = Preset { base, without, known };
         // Its own set-up keeps that of the program away.
         group.setup(|_| Setup::new()).init(init).ready("ready to accept connections").survival(AllReturn)
     }

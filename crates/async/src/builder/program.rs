@@ -470,9 +470,9 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         let scenario = self.build_boxed();
         if !os::IS_SUPPORTED {
             let name = scenario.name();
-            let command = "docker run -v .:/src -w /src rust cargo test";
+            let advice = os::OTHER_MACHINES;
             // A test runner would hide the line of `eprintln!`, because the test passes.
-            let _ = writeln!(io::stderr(), "{name}: SKIPPED, because only Linux on x86-64 can run it: {command}");
+            let _ = writeln!(io::stderr(), "{name}: SKIPPED, because only Linux on x86-64 can run it; {advice}");
         } else if nurseries::program_of_copy().is_none() {
             if layout.has_groups() {
                 // Reports name nodes by their ids. A test runner shows this line above that of a failure.

@@ -88,6 +88,10 @@ impl Protocol for Http {
     fn owes_response(&self) -> bool {
         !self.pending.0.is_empty() || matches!(self.streams[Side::Server as usize], Stream::Body(_))
     }
+
+    fn is_within_response(&self) -> bool {
+        !matches!(self.streams[Side::Server as usize], Stream::Head(_))
+    }
 }
 
 impl Http {
@@ -117,7 +121,7 @@ impl Http {
             return Some(Stream::default());
         }
         let (name, is_head) = self.pending.0.pop_front()?;
-        messages.push(Message::response(name, text));
+        messages.push(Message::response(name, super::Status::Http(status), text));
         match status {
             101 => None,
             _ if is_head || [204, 304].contains(&status) => Some(Stream::default()),

@@ -56,13 +56,21 @@ pub(crate) enum Role {
     /// A query is the work of an application on a database. A login, a ping and replication are none.
     Request { name: String, is_query: bool },
     /// A response has the name of its request.
-    Response { name: String },
+    Response { name: String, status: Status },
     /// A body, or a message that nobody has asked for.
     Data,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Status {
+    Http(u16),
+    /// A database has only these two.
+    Done,
+    Error,
+}
+
 /// The state of one connection in one protocol.
-trait Protocol: Send {
+trait Protocol: Send + Sync {
     fn expects(&self, side: Side) -> Part;
 
     /// Takes the part that it expects. Returns none if it cannot follow the connection any further.
@@ -70,6 +78,11 @@ trait Protocol: Send {
 
     /// Whether a request waits for its response.
     fn owes_response(&self) -> bool;
+
+    /// Whether a response has been counted, and its body has not ended.
+    fn is_within_response(&self) -> bool {
+        false
+    }
 }
 
 /// The requests that wait for their responses, the oldest first.
@@ -138,6 +151,11 @@ impl Conversation {
         trial.is_decoded()
     }
 
+    #[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only scenario files have suites"))]
+    pub(crate) fn is_within_response(&self) -> bool {
+        matches!(&self.state, State::Decoding(protocol, _) if protocol.is_within_response())
+    }
+
     pub(crate) fn owes_response(&self) -> bool {
         matches!(&self.state, State::Decoding(protocol, _) if protocol.owes_response())
     }
@@ -148,8 +166,8 @@ impl Message {
         Message { role: Role::Request { name: name.to_owned(), is_query }, text }
     }
 
-    fn response(name: String, text: String) -> Message {
-        Message { role: Role::Response { name }, text }
+    fn response(name: String, status: Status, text: String) -> Message {
+        Message { role: Role::Response { name, status }, text }
     }
 
     fn data(text: String) -> Message {

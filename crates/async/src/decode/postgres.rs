@@ -6,7 +6,7 @@ use std::mem;
 use super::framer::Part;
 use super::sql::{Effect, Statement};
 use super::text::{TEXT_MAX, shown};
-use super::{Message, Pending, Protocol, Role, Side};
+use super::{Message, Pending, Protocol, Role, Side, Status};
 
 /// The codes of `SSLRequest` and `GSSENCRequest`.
 const ENCRYPTIONS: [[u8; 4]; 2] = [[4, 210, 22, 47], [4, 210, 22, 48]];
@@ -37,6 +37,7 @@ struct Postgres {
     has_copied: bool,
     /// The results of the response so far.
     results: Vec<String>,
+    has_error: bool,
 }
 
 pub(super) fn recognise(start: &[u8], _port: u16) -> Option<Box<dyn Protocol>> {
@@ -163,6 +164,7 @@ impl Postgres {
 
     fn of_server(&mut self, kind: u8, body: &[u8], messages: &mut Vec<Message>) -> Option<()> {
         let field = |code: &[u8]| body.split(|byte| *byte == 0).find_map(|field| field.strip_prefix(code));
+        self.has_error |= kind == b'E';
         let result = match kind {
             b'C' => shown(field(b"")?, TEXT_MAX),
             b'E' => shown(&[field(b"S")?, b": ", field(b"M")?].concat(), TEXT_MAX),
@@ -172,8 +174,9 @@ impl Postgres {
             }
             b'Z' => {
                 let results = mem::take(&mut self.results).join("; ");
+                let status = if mem::take(&mut self.has_error) { Status::Error } else { Status::Done };
                 let text = if results.is_empty() { "ready".to_owned() } else { results };
-                messages.push(Message::response(self.pending.0.pop_front()?, text));
+                messages.push(Message::response(self.pending.0.pop_front()?, status, text));
                 return Some(());
             }
             // Replication follows.

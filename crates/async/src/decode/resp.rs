@@ -2,7 +2,7 @@
 
 use super::framer::Part;
 use super::text::{TEXT_MAX, VALUE_MAX, masked, shown, tag, varies};
-use super::{Message, Pending, Protocol, Side};
+use super::{Message, Pending, Protocol, Side, Status};
 
 /// Any protocol of lines looks like inline commands, so they count only on this port.
 const PORT: u16 = 6379;
@@ -119,7 +119,10 @@ impl Resp {
             _ => value.kind != Some(b'>') && !(is_push && (begins_with(b"message") || begins_with(b"subscribe"))),
         };
         match self.pending.0.pop_front_if(|_| is_due) {
-            Some(Some(name)) => messages.push(Message::response(name, value.text())),
+            Some(Some(name)) => {
+                let status = if matches!(value.kind, Some(b'-' | b'!')) { Status::Error } else { Status::Done };
+                messages.push(Message::response(name, status, value.text()));
+            }
             Some(None) if value.kind == Some(b'+') => {}
             Some(None) | None => messages.push(Message::data(value.text())),
         }

@@ -11,6 +11,9 @@ use super::choices::has_verdict_rules;
 use super::points;
 use crate::launch::setup::{Files, Initial};
 
+/// The mode of a symbolic link.
+const LINK: u32 = 0o120_777;
+
 /// The bytes in the message of a boot that are set aside for all but the data of a file.
 const ROOM: usize = 512;
 
@@ -46,7 +49,12 @@ pub(crate) fn install<P: Protocol>(files: &Files, io: &mut Io<'_, P>) {
                     }
                     _ => (Attributes::FOLDER, Some(path[..end].to_owned()), &[][..]),
                 };
-                let attributes = Attributes { real, ..Attributes::new(inode, mode, wall_ns) };
+                let attributes = match initial {
+                    Initial::Link(target) if end == path.len() => {
+                        Attributes { target: Some(target.clone()), ..Attributes::new(inode, LINK, wall_ns) }
+                    }
+                    _ => Attributes { real, ..Attributes::new(inode, mode, wall_ns) },
+                };
                 disk.install(folder, name, kind(&attributes), encode(&attributes), bytes)
             });
         }

@@ -265,9 +265,37 @@ impl ErrorWatch {
 
     /// Ends the run at the incident that [is due](Self::is_due).
     pub(super) fn fail(&mut self, io: &Io<'_, Vocabulary>) -> ! {
-        let ServerError { incident, sentence, .. } = self.due.take().expect("an incident is due");
-        let kind = incident.expect("only an incident is awaited");
-        let fails = io.context().get::<IncidentRules>().is_some_and(|rules| rules.fail_on.contains(&kind));
-        sim::internal::fail_with(if fails { INCIDENT_FAILURE } else { kind.signature() }, kind.name().into(), sentence)
+        fail(self.due.take().expect("an incident is due"), io)
     }
+}
+
+/// Takes a suite that has failed although each of its requests got the usual status. `lines` tell of its failure, and `quote` shows them.
+#[cfg(feature = "toml")]
+pub(crate) fn report_hidden_fault(quote: &str, lines: Vec<String>, io: &Io<'_, Vocabulary>) {
+    let Some(log) = io.context().get::<ErrorLog>() else { return };
+    let hash = content_hash(&(IncidentKind::Suite.name(), lines.first().map(|line| campaign::line_template(line))));
+    let error = ServerError {
+        incident: Some(IncidentKind::Suite),
+        key: (hash >> 32).max(1),
+        node: io.id(),
+        host: io.id().to_string(),
+        time: io.run_time(),
+        sentence: format!(
+            "failed the suite although each request got its usual status, so the service has hidden a fault and may have returned wrong data{quote}"
+        ),
+        lines,
+        is_outage: false,
+        heads: Vec::new(),
+        unexplained: None,
+    };
+    log.lock().add(error.clone());
+    if io.find_knob(INCIDENT) == Some(error.key) {
+        fail(error, io);
+    }
+}
+
+fn fail(ServerError { incident, sentence, .. }: ServerError, io: &Io<'_, Vocabulary>) -> ! {
+    let kind = incident.expect("only an incident is awaited");
+    let fails = io.context().get::<IncidentRules>().is_some_and(|rules| rules.fail_on.contains(&kind));
+    sim::internal::fail_with(if fails { INCIDENT_FAILURE } else { kind.signature() }, kind.name().into(), sentence)
 }

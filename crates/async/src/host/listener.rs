@@ -25,6 +25,8 @@ pub(crate) enum OutputEvent<'a> {
     Output(&'a Output),
     /// The path of a write beside real files, and whether its folder has the data of this machine.
     Write(&'a str, bool),
+    /// The name of a file or a folder beside the scenario, which the program has missed.
+    Hidden(&'a str),
     /// An explanation of its last output, or of its end.
     Hint(&'a str),
 }

@@ -20,6 +20,7 @@
 //! | `breakpoints` | the breakpoints of an executable, and the spin loops that a case learns |
 //! | `real_files` | what executables read and write of the real files |
 //! | `search_path` | the hints for a script that misses the `PATH` of its user |
+//! | `hidden_files` | the hints for a program that misses a file of its project |
 //! | `choices` | the choices of the simulated Linux, as knobs |
 //! | `threads` | the schedule of a program's threads |
 //! | `contacts` | counts whether clients reach the nodes |
@@ -41,6 +42,7 @@ pub(crate) mod errors;
 pub(crate) mod event;
 pub(crate) mod exit;
 pub(crate) mod first_start;
+mod hidden_files;
 pub(crate) mod listener;
 mod obstacles;
 mod outputs;
@@ -71,6 +73,7 @@ use self::disk::Disk;
 use self::errors::{Circumstances, ErrorWatch};
 use self::event::Event;
 use self::exit::{Ending, ExitPolicy};
+use self::hidden_files::HiddenFiles;
 use self::listener::{OutputEvent, OutputListener};
 use self::points::Points;
 use self::retransmissions::Retransmissions;
@@ -114,6 +117,7 @@ pub struct Hosted {
     conversations: Option<Conversations>,
     /// Only an executable without an image has one, in a run that somebody reads.
     search_path: Option<SearchPath>,
+    hidden_files: Option<HiddenFiles>,
     assertions: assertions::Reader,
     /// It ends with the program.
     supervision: Option<Supervision>,
@@ -159,6 +163,9 @@ impl Process for Hosted {
         }
         if !from.is_client() && contacts::has_data(&packet) {
             self.supervision.iter_mut().for_each(|it| it.supervisor.on_data(io));
+        }
+        if let (os::packet::Packet::Segment(_, segment), Some(supervision)) = (&packet, &mut self.supervision) {
+            supervision.supervisor.on_segment(segment, false, io);
         }
         match self.transport.hold(packet, io) {
             Some(urgent) => self.run(Some(Input::Packet(urgent)), io),
@@ -283,6 +290,7 @@ impl Hosted {
         io.set_spared(supervisor.as_ref().is_some_and(|supervisor| supervisor.is_spared()));
         sim::internal::set_grace(io, supervisor.as_ref().and_then(|supervisor| supervisor.grace()));
         let is_watched = sim::takes_notes() || io.context().get::<OutputListener>().is_some();
+        let gets_hints = is_executable && container.image.is_none() && is_watched;
         // A machine that only waits must not create the mount points of its service.
         container.runtime.mounts.iter_mut().filter(|_| !is_executable).for_each(|point| point.source = None);
         let (share, shared) = Share::join(&container.runtime.mounts, &hosts[0].0, io).unzip();
@@ -303,7 +311,8 @@ impl Hosted {
             printed: Printed::default(),
             scanner: is_executable.then(Scanner::default),
             errors,
-            search_path: (is_executable && container.image.is_none() && is_watched).then(SearchPath::default),
+            search_path: gets_hints.then(SearchPath::default),
+            hidden_files: gets_hints.then(|| HiddenFiles::new(real_files::folders(io))),
             assertions: assertions::Reader::new(choices::has_verdict_rules(io)),
             supervision: supervisor.map(Supervision::new),
             contacts,
@@ -464,6 +473,10 @@ impl Hosted {
         for access in pause.accesses {
             match (access, &mut self.search_path) {
                 (Access::Started(path), Some(search_path)) => search_path.on_start(path),
+                (Access::Missed(path), _) => {
+                    let name = self.hidden_files.as_mut().and_then(|hidden| hidden.on_miss(&path));
+                    self.explain_hidden(name, io);
+                }
                 (access, _) => real_files::take(access, io),
             }
         }

@@ -1,7 +1,7 @@
-//! Counts the absent calls and the limits that a program meets. A count is no event, so digests do not depend on it.
+//! Counts the absent calls, the limits and the outside names that a program meets. A count is no event, so digests do not depend on it.
 
 use os::message::Quota;
-use sim::internal::labels::FIXED_LIMIT_SUFFIX;
+use sim::internal::labels::{FIXED_LIMIT_SUFFIX, OUTSIDE_PREFIX};
 use sim::{ABSENT_PREFIX, Io, LIMIT_PREFIX, PROCESS_PREFIX};
 
 use crate::record::interned;
@@ -9,6 +9,10 @@ use crate::vocabulary::Vocabulary;
 
 pub(super) fn count_absent(call: &str, io: &mut Io<'_, Vocabulary>) {
     count(&format!("{ABSENT_PREFIX}{call}"), io);
+}
+
+pub(super) fn count_outside_name(name: &str, io: &mut Io<'_, Vocabulary>) {
+    io.count(interned(&format!("{PROCESS_PREFIX}{}.{OUTSIDE_PREFIX}{name}", io.id())), 1);
 }
 
 pub(super) fn count_limit(quota: Quota, io: &mut Io<'_, Vocabulary>) {

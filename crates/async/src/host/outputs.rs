@@ -10,7 +10,7 @@ use sim::{Io, NodeId, OperationId, Process, THREAD_NOTE};
 use super::containers::Presence;
 use super::event::Event;
 use super::listener::OutputEvent;
-use super::{Hosted, choices, connections, contacts, first_start, obstacles, visit};
+use super::{Hosted, choices, connections, contacts, first_start, hidden_files, obstacles, visit};
 use crate::checks::activity;
 use crate::checks::assertions::pass_goal;
 use crate::diagnostics::ending::{give_up, shortened};
@@ -39,6 +39,7 @@ impl Hosted {
             }
             Output::Work(work) => self.points.iter().for_each(|points| points.on_work(&work, io)),
             Output::Absent(feature) => obstacles::count_absent(&feature, io),
+            Output::OutsideName(name) => obstacles::count_outside_name(&name, io),
             Output::Exhausted(quota) => obstacles::count_limit(quota, io),
             Output::Disk(output) => {
                 if let DiskOutput::Failed(file, _) = output {
@@ -139,6 +140,14 @@ impl Hosted {
     fn explain_missing(&mut self, text: &[u8], io: &mut Io<'_, Vocabulary>) {
         let hints = self.search_path.as_mut().map(|search_path| search_path.hear(text));
         self.give_hints(hints.unwrap_or_default(), io);
+        let name = self.hidden_files.as_mut().and_then(|hidden| hidden.hear(text));
+        self.explain_hidden(name, io);
+    }
+
+    pub(super) fn explain_hidden(&mut self, name: Option<String>, io: &mut Io<'_, Vocabulary>) {
+        let Some(name) = name else { return };
+        self.show(OutputEvent::Hidden(&name), io);
+        self.give_hints(vec![hidden_files::hint(&name)], io);
     }
 
     pub(super) fn give_hints(&mut self, hints: Vec<String>, io: &mut Io<'_, Vocabulary>) {
@@ -167,6 +176,9 @@ impl Hosted {
         }
         if let (os::packet::Packet::Datagram(datagram), Some(points)) = (&packet, &self.points) {
             points.on_datagram(datagram, io);
+        }
+        if let (os::packet::Packet::Segment(_, segment), Some(supervision)) = (&packet, &mut self.supervision) {
+            supervision.supervisor.on_segment(segment, true, io);
         }
         let mut decoded = Vec::new();
         if let (os::packet::Packet::Segment(peer, segment), Some(conversations)) = (&packet, &self.conversations) {

@@ -41,6 +41,12 @@ pub(crate) fn has_fixed_folder(io: &Io<'_, Vocabulary>) -> bool {
     io.find_knob(FIXED_FOLDER) == Some(1)
 }
 
+/// Returns the real folders that a node sees as that of its scenario.
+pub(super) fn folders(io: &Io<'_, Vocabulary>) -> Vec<String> {
+    let watch = io.context().get::<Watch>().filter(|_| has_fixed_folder(io));
+    watch.map(|watch| watch.tree.folders.clone()).unwrap_or_default()
+}
+
 /// A linked program reports nothing: it shares its heap with the kernel, so a list would change its addresses.
 pub(super) fn settings(is_executable: bool, image: Option<Vec<String>>, io: &Io<'_, Vocabulary>) -> RealSettings {
     // The digest of an image stands for all its files.
@@ -48,9 +54,8 @@ pub(super) fn settings(is_executable: bool, image: Option<Vec<String>>, io: &Io<
         return RealSettings { image, ..RealSettings::default() };
     }
 
-    let watch = io.context().get::<Watch>().filter(|_| has_fixed_folder(io));
     RealSettings {
-        folders: watch.map(|watch| watch.tree.folders.clone()).unwrap_or_default(),
+        folders: folders(io),
         reports_reads: is_executable && RealInputs::are_listed(),
         reports_writes: is_executable,
         image: None,
@@ -62,7 +67,7 @@ pub(super) fn take(access: Access, io: &Io<'_, Vocabulary>) {
         Access::Read(path) => return RealInputs::add(path),
         Access::Changed(path) => (path, false),
         Access::Created(path) => (path, true),
-        Access::Started(_) => return,
+        Access::Started(_) | Access::Missed(_) => return,
     };
     let (Some(watch), Some((folder, _))) = (io.context().get::<Watch>(), path.rsplit_once('/')) else { return };
     let is_below = |above: &str| Path::new(folder).starts_with(above);

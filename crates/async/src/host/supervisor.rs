@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use os::message::{Exit, Job, JobId, JobOutput, Stream, Subject};
+use os::packet::Segment;
 use sim::{Io, Task, Time};
 
 use super::event::Event;
@@ -77,6 +78,9 @@ pub(crate) trait Supervisor: Send + Sync {
 
     /// Learns that a node has sent data to the program, or that the program has sent a datagram, which may need no answer.
     fn on_data(&mut self, _: &Io<'_, Vocabulary>) {}
+
+    /// Sees each segment of TCP that its machine sends or receives.
+    fn on_segment(&mut self, _: &Segment, _is_own: bool, _: &Io<'_, Vocabulary>) {}
 
     fn on_job(&mut self, _: JobId, _: &JobOutput, _: &mut Io<'_, Vocabulary>) {}
 

@@ -57,6 +57,8 @@ pub struct Setup {
     pub(crate) keys: Keys,
     /// The absolute paths of [`os::message::Boot::data_folders`].
     pub(crate) data_folders: BTreeSet<String>,
+    /// Symbolic links, by their absolute paths. An initial file at or below such a path comes first.
+    pub(crate) links: BTreeMap<String, String>,
 }
 
 impl Setup {
@@ -186,7 +188,7 @@ impl Setup {
         host: &str,
         is_executable: bool,
     ) -> Result<(Launch, Files, Container), SetupError> {
-        let Setup { arguments, variables, current_dir, files, executable, container, .. } = self;
+        let Setup { arguments, variables, current_dir, files, executable, container, links, .. } = self;
         container.check().map_err(SetupError::Container)?;
         if arguments.len() > os::ARGUMENTS_MAX {
             return Err(SetupError::TooManyArguments(arguments.len()));
@@ -211,7 +213,12 @@ impl Setup {
             #[cfg(feature = "toml")]
             client: self.client,
         };
-        let files = named(files, launch.current_dir.as_deref())?;
+        let mut files = named(files, launch.current_dir.as_deref())?;
+        for (path, target) in links {
+            if !files.keys().any(|other| Path::new(other).starts_with(&path)) {
+                files.insert(path, Initial::Link(target));
+            }
+        }
         Ok((launch, files, container))
     }
 }
@@ -254,6 +261,7 @@ pub(crate) type Files = BTreeMap<String, Initial>;
 
 pub(crate) enum Initial {
     File(Vec<u8>),
+    Link(String),
     /// It hides a real folder of the same name.
     EmptyFolder,
     WorkingFolder,

@@ -16,6 +16,7 @@
 //! |---|---|
 //! | here | the file, and its errors |
 //! | `commands` | `squall init` and `squall run` |
+//! | `rehearsal` | the runs without faults, for those commands and for a suite |
 //! | `scenario` | the groups, knobs, goals, plans and properties of the model |
 //! | `runtime` | the supervisors of nodes and clients, and the state of a run |
 //! | `workload` | the operations of clients with a model |
@@ -35,6 +36,7 @@ mod keys;
 mod manual;
 mod mistake;
 mod model;
+mod rehearsal;
 mod runtime;
 mod scenario;
 mod toml;
@@ -56,6 +58,7 @@ use self::model::Description;
 #[doc(hidden)]
 pub mod internal {
     pub use super::commands::init::{Init, Language, NODES_MAX};
+    pub use super::compose::suite::VARIABLE as SUITE;
 }
 
 /// The knob with the time between two operations of a client.
@@ -200,7 +203,10 @@ impl ScenarioFile {
     }
 
     /// Returns the scenario. As with [`Program::build`](crate::Program::build), a copy of this program never returns from this call.
+    ///
+    /// A file with a suite first runs that without faults.
     pub fn build(self) -> Scenario {
+        self.try_suite();
         scenario::build(&self.source.name, self.description, self.source.inputs)
     }
 }

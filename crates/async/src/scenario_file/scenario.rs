@@ -1,19 +1,27 @@
 //! Builds the scenario of a description: its groups, knobs, goals, plans and properties.
 
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::Scenario;
-use sim::internal::knobs::{DATE_S, WARM_UP_NS};
+use campaign::internal::Notes;
+use clients::internal::Protocol;
+use sim::internal::knobs::{
+    BULK_BYTES, BULK_BYTES_MAX, DATE_S, KEY_SUFFIX, MAP_KEYS, MAP_KEYS_MAX, OPERATION_MIX, SUITE_MS, WARM_UP_NS,
+};
 use sim::internal::labels::RECOVERY;
 use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority};
 
 use super::inputs::Inputs;
+use super::model::clients::Model;
 use super::model::nodes::{Budget, Nodes};
+use super::model::suite::Suite;
 use super::model::template::SCRIPT_INTERVAL_MS;
 use super::model::{Action, Description};
 use super::runtime::group::Servers;
 use super::runtime::progress::Recovered;
+use super::runtime::suite::{self, SharedPasses};
 use super::runtime::{built_in, client, gaps, operator, properties, traffic};
 use super::workload::{self, load};
 use super::{INTERVAL_MS, KEY_SET_INTERVALS};
@@ -22,12 +30,22 @@ use crate::builder::program::Main;
 use crate::builder::version::Version;
 use crate::host::Hosted;
 use crate::host::blueprint::{Setups, Supervised, take_calls};
+use crate::host::choices::has_recovery_rules;
+use crate::host::real_files::has_fixed_folder;
 use crate::place::ProgramContext;
+use crate::stock::DiskNeed;
 use crate::supervision::known;
 use crate::vocabulary::Vocabulary;
 
 /// The seeds within which a campaign must reach the goals of its clients and its output.
 const GOAL_SEEDS: u64 = 50;
+
+/// The knobs that matter only after the warm-up, so that seeds with one boot can differ in them.
+const LOAD_KNOBS: [&str; 5] = [INTERVAL_MS, KEY_SET_INTERVALS, OPERATION_MIX, MAP_KEYS, BULK_BYTES];
+
+/// The numbers of different mixes of operations, and of suffixes for keys.
+const MIXES: u64 = 999;
+const KEY_SUFFIXES: u64 = 99;
 
 /// The usual time of a check suffices for a run of this length, the longest of the default `duration`.
 const USUAL_RUN: Duration = Duration::from_secs(20);
@@ -44,8 +62,11 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
         properties::ledger(&description),
         operator.clone(),
     );
-    let recovery =
-        LivenessProperty::new(RECOVERY, description.recover_within + description.time_for_operator(), recovered);
+    let recovery = LivenessProperty::new(
+        RECOVERY,
+        description.recover_within + description.time_for_operator() + description.time_for_suite(),
+        recovered,
+    );
     let groups = description.nodes.iter().map(group).collect();
     let mut program = cluster_in(layout.clone(), name, groups).plans(plans(&description)).scenario(|mut builder| {
         for (name, values) in &description.knobs {
@@ -64,6 +85,17 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
         if description.workload().is_some_and(|workload| workload.model.has_transactions()) {
             builder = builder.knob_octaves(KEY_SET_INTERVALS, 1..=255);
         }
+        for (name, values) in workload_knobs(&description) {
+            builder = if name == OPERATION_MIX || name == KEY_SUFFIX {
+                builder.knob(name, values)
+            } else {
+                builder.knob_octaves(name, values)
+            };
+        }
+        if let Some(suite) = &description.suite {
+            let ms = suite.baseline().map_or(0, |baseline| baseline.duration.as_millis() as u64).max(1);
+            builder = builder.knob(SUITE_MS, ms..=ms);
+        }
         for (goal, seeds) in goals(&description) {
             builder = builder.rare_goal(goal, seeds);
         }
@@ -73,29 +105,44 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
         builder
             .clients::<Hosted>(description.client_machines.clone())
             .operations(1..=1)
-            .arrange(if description.nodes.iter().any(Nodes::awaits_ports) { plan_with_ports } else { load::plan })
+            .arrange(if description.nodes.iter().any(Nodes::awaits_ports) { plan_with_ports } else { plan_load })
             .safety(description.duration.clone())
             .faults(faults.kinds.clone().with_spared(spared).with_operator(operator.clone()))
             .checks(properties::of(&description))
             .checks(known::listener(&description.known))
-            .checks(gaps::of(&description))
+            .checks((gaps::of(&description), SharedPasses::default()))
             .checks(recovery.extended_by(time_for_check(&description)))
     });
 
     let servers = |group| Servers::new(&description, group);
     let groups = Vec::from_iter((0..description.nodes.len()).map(servers));
     let commands = groups.iter().flat_map(Servers::commands).chain(client::commands(&description));
+    let commands = commands.chain(description.suite.as_ref().map(|suite| &suite.command));
     let commands = Vec::from_iter(commands);
     let executables = commands.iter().filter_map(|command| command.executable()).collect();
     let from_path =
         commands.iter().filter(|it| !it.executable.contains('/')).filter_map(|it| it.executable()).collect();
     let (known, fail_on) = (Arc::clone(&description.known), description.fail_on_incidents.clone());
+    let limits = description.suite.iter().filter_map(Suite::baseline).flat_map(|baseline| baseline.limits());
+    let (notes, links) = (Notes(description.notes.iter().cloned().chain(limits).collect()), inputs.links());
     let start = move |place: &mut ProgramContext, _: &Setups, io: &mut Io<'_, Vocabulary>| {
         take_calls(place, io);
-        match place.group {
+        let (mut setup, supervisor) = match place.group {
             Some(group) => groups[group].clone().boot(place, io),
             None => client::boot(&description, place, io),
+        };
+        // A stored case of an earlier release keeps its disk.
+        if has_recovery_rules(io) {
+            match place.group.and_then(|group| description.nodes[group].service.as_ref()?.disk) {
+                Some(DiskNeed::Ext4) => sim::internal::assume_ext4(io),
+                Some(DiskNeed::AtomicSectors) => sim::internal::assume_atomic_sectors(io),
+                None => {}
+            }
+            if setup.container.image.is_none() && setup.keys.program.is_some() && has_fixed_folder(io) {
+                setup.links.clone_from(&links);
+            }
         }
+        (setup, supervisor)
     };
     program.setups.supervised = Some(Supervised {
         start: Box::new(start),
@@ -104,12 +151,40 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
         copies: inputs.fingerprints(),
         folders: Some(inputs.local_files.folders),
     });
-    known::accept(program.build(), &known, fail_on).with_code_coverage(crate::code::report::measure)
+    let scenario = known::accept(program.build(), &known, fail_on).with_constant(Arc::new(notes));
+    scenario.with_code_coverage(crate::code::report::measure)
+}
+
+/// Returns the knobs by which seeds vary their workload, unless the file sets them. A client of the user and a template of HTTP know only
+/// three keys, and get no bulk data.
+fn workload_knobs(description: &Description) -> Vec<(&'static str, RangeInclusive<u64>)> {
+    let varies = !description.faults.styles.is_classic() && !description.turn_rules.is_rehearsal;
+    let Some(model) = description.workload().filter(|_| varies).map(|workload| workload.model) else {
+        return Vec::new();
+    };
+    let (keys, bulk_bytes, has_shards) = match description.built_in().map(|client| &client.protocol) {
+        // Its data must fit into memory.
+        Some(Protocol::Redis(_)) => (MAP_KEYS_MAX, Some(BULK_BYTES_MAX / 4), model != Model::Replicated),
+        Some(Protocol::Postgres(_)) => (MAP_KEYS_MAX, Some(BULK_BYTES_MAX), false),
+        _ => (hosting::KEYS.len() as u64, None, false),
+    };
+    let all = [
+        model.has_mix().then_some((OPERATION_MIX, 1..=MIXES)),
+        (model == Model::Map).then_some((MAP_KEYS, 1..=keys)),
+        bulk_bytes.map(|most| (BULK_BYTES, 1..=most)),
+        has_shards.then_some((KEY_SUFFIX, 1..=KEY_SUFFIXES)),
+    ];
+    all.into_iter().flatten().filter(|(name, _)| !description.knobs.contains_key(*name)).collect()
+}
+
+fn plan_load(case: &mut Case) {
+    load::plan(case);
+    suite::plan(case);
 }
 
 /// The wait for a port that never opens takes `recover_within`, and the set-up must still have its time after that.
 fn plan_with_ports(case: &mut Case) {
-    load::plan(case);
+    plan_load(case);
     case.knobs.get_mut(WARM_UP_NS).into_iter().for_each(|bound_ns| *bound_ns = bound_ns.saturating_mul(2));
 }
 
@@ -134,7 +209,7 @@ fn plans(description: &Description) -> Plans {
     let plans = description.longest_timeout.into_iter().fold(plans, Plans::longest_timeout);
     // Without clients and faults, the boot is the whole test.
     let shares_boots = description.shares_boots.unwrap_or(clients.is_some() || !faults.are_off);
-    let plans = if shares_boots { plans.with_boot_seeds(&[INTERVAL_MS, KEY_SET_INTERVALS]) } else { plans };
+    let plans = if shares_boots { plans.with_boot_seeds(&LOAD_KNOBS) } else { plans };
     // A cold start must be ready by the end of its recovery, so a warm-up gets the same time.
     let time_to_start = *description.duration.end() + description.recover_within;
     plans

@@ -51,6 +51,8 @@ pub struct KnownFailure {
     pub(crate) message: Option<Pattern>,
     pub(crate) output: Option<Pattern>,
     pub(crate) fault: Option<FaultKind>,
+    /// Only the lines of these nodes count, if it has any.
+    pub(crate) nodes: Option<Vec<NodeId>>,
 }
 
 impl KnownFailure {
@@ -60,7 +62,7 @@ impl KnownFailure {
     /// The property `incident` silences an incident.
     pub fn new(property: &str, reason: &str) -> KnownFailure {
         let (property, reason) = (second_half(property).to_owned(), reason.to_owned());
-        KnownFailure { name: String::new(), reason, property, message: None, output: None, fault: None }
+        KnownFailure { name: String::new(), reason, property, message: None, output: None, fault: None, nodes: None }
     }
 
     /// Demands that the explanation of the failure contains this text. Each further call adds an alternative.
@@ -79,6 +81,10 @@ impl KnownFailure {
         KnownFailure { fault: Some(kind), ..self }
     }
 
+    fn concerns(&self, node: NodeId) -> bool {
+        self.nodes.as_ref().is_none_or(|nodes| nodes.contains(&node))
+    }
+
     fn has_fault(&self, outcome: &Outcome) -> bool {
         self.fault.is_none_or(|kind| outcome.faults.get(&kind).is_some_and(|count| count.fired > 0))
     }
@@ -89,6 +95,7 @@ impl KnownFailure {
         let is_described = |pattern: &Pattern| pattern.is_match(&message);
         let has_output = self.output.as_ref().map(|pattern| error.lines.iter().any(|line| pattern.is_match(line)));
         self.has_fault(outcome)
+            && self.concerns(error.node)
             && match self.property == INCIDENT {
                 true => has_output != Some(false) && self.message.as_ref().is_none_or(is_described),
                 false => has_output == Some(true),
@@ -144,7 +151,7 @@ struct Heard {
 pub(crate) fn hear(line: &str, io: &Io<'_, Vocabulary>) {
     let Some(mut heard) = io.context().lock::<Heard>() else { return };
     let Heard { failures, labels } = &mut *heard;
-    for known in failures.iter() {
+    for known in failures.iter().filter(|known| known.concerns(io.id())) {
         if known.output.as_ref().is_some_and(|pattern| pattern.is_match(line)) {
             let label = interned(&format!("{PROCESS_PREFIX}{}{}", io.id(), label_end(&known.name)));
             labels.entry(io.id()).or_default().insert(label);

@@ -58,6 +58,9 @@ type Run = dyn Fn(&RunContext, &Case, &mut RunOptions<'_>, Option<&mut ShowDisk<
     + Send
     + Sync;
 
+/// The constant of a scenario with the lines that each summary prints for it, such as the settings that it has got by default.
+pub struct Notes(pub Vec<String>);
+
 impl Scenario {
     /// Returns the name.
     pub fn name(&self) -> &str {
@@ -94,6 +97,10 @@ impl Scenario {
     /// Returns its [constant](Self::with_constant) of this type.
     pub(crate) fn constant<T: Send + Sync + 'static>(&self) -> Option<Arc<T>> {
         self.context.get()
+    }
+
+    pub(crate) fn notes(&self) -> Vec<String> {
+        self.constant::<Notes>().map_or_else(Vec::new, |notes| notes.0.clone())
     }
 
     /// Lets `--coverage` measure the executables of this scenario.

@@ -1,5 +1,6 @@
-//! The absent calls and the limits that the processes of a failure have met. They may be its cause, but most are harmless.
+//! The absent calls, the limits and the outside names that the processes of a failure have met. They may be its cause, but most are harmless.
 
+use sim::internal::labels::OUTSIDE_PREFIX;
 use sim::{ABSENT_PREFIX, Case, LIMIT_PREFIX, NodeId, Outcome, PROCESS_PREFIX, Violation};
 
 /// Returns the lines for the block of a failed run.
@@ -12,7 +13,10 @@ pub(super) fn lines(case: &Case, outcome: &Outcome) -> Vec<String> {
         format!("absent: {list} (Squall answers like a kernel without this feature; most programs do without it)")
     });
     let limits = list(outcome, &processes, LIMIT_PREFIX, "reached").map(|list| format!("limits: {list}"));
-    absent.into_iter().chain(limits).collect()
+    let outside = list(outcome, &processes, OUTSIDE_PREFIX, "looked up").map(|list| {
+        format!("outside: {list} (no machine of the simulation has such a name; a stub service can take it)")
+    });
+    absent.into_iter().chain(limits).chain(outside).collect()
 }
 
 /// Returns the node that has failed by itself. A client often fails because of a server.

@@ -10,11 +10,24 @@ use super::{Account, Place, Point, Sweep, group_in};
 use crate::run::boots;
 use crate::sorting::sort_by_key;
 
-/// The most variants before the first seed. The rest of the first round takes turns with the other faults.
-const FIRST_MAX: usize = 48;
+/// The share of the first round: the most variants before the first seed, and then one turn in so many.
+struct Share {
+    first_max: usize,
+    one_in: u64,
+}
+
+/// An application seldom expects that a request to its database fails.
+const BETWEEN_SERVICES: Share = Share { first_max: 48, one_in: 2 };
+
+/// Clients and the members of a cluster expect lost messages, and a replicated store has dozens of kinds.
+const OTHER_MESSAGES: Share = Share { first_max: 16, one_in: 8 };
 
 /// The most variants for each fresh seed, however little they cost.
 const VARIANTS_PER_SEED_MAX: u64 = 16;
+
+/// Storms, cold starts and heavy seeds get at most one of this many parts of the work. One storm of a Python application costs as
+/// much as a whole first round.
+const COSTLY_ONE_IN: u64 = 4;
 
 /// A strike is charged this many times as much for a point within a database that serves an application.
 const DATABASE_CHARGE: u64 = 8;
@@ -35,27 +48,28 @@ impl Sweep<'_> {
     /// Returns the variants of the calm run: each fault of the first round at each point, the requests between services first.
     pub(crate) fn plan_first_round(&mut self, base: Seed) -> Vec<Variant> {
         let mut batch = Batch { base, planned: Vec::new() };
-        while batch.planned.len() < FIRST_MAX
-            && let Some(aim) = self.next_of_first_round(&batch)
+        while let Some(aim) = self.next_of_first_round(&batch)
+            && batch.planned.len() < aim.share().first_max
         {
             self.add(aim, Sequel::None, &mut batch);
         }
         self.planned_first = self.planned;
         let rank = |Aim { at, key, strike, .. }: &Aim| {
             let earlier = self.points[&at.kind()][key].tries[strike].earlier;
-            (earlier, self.strikes[*strike].first_round(), at.concerns_a_client(), at.time())
+            (earlier, self.strikes[*strike].first_round(), !at.is_between_services(), at.time())
         };
         sort_by_key(&mut batch.planned, |variant| variant.strike.as_ref().map(|it| rank(&it.aim)));
         batch.planned
     }
 
-    /// Returns as many variants as bring their work up to that of the seeds. Those of one seed come together, and in the order of their
+    /// Returns as many variants as bring their work up to that of the seeds, or beyond it after costly seeds. Those of one seed come together, and in the order of their
     /// times, so that each one resumes from a snapshot that the one before has taken.
     pub(crate) fn plan(&mut self, base: Seed) -> Vec<Variant> {
         let (Account { runs: seeds, work }, variants) = (&self.seeds, &self.variants);
         // The first guess is that a variant costs a third of a seed.
         let mean = (variants.work + work / (3 * seeds).max(1)) / (variants.runs + 1);
-        let affordable = work.saturating_sub(variants.work) / mean.max(1);
+        let due = (COSTLY_ONE_IN * self.costly_work).saturating_sub(*work).max(*work);
+        let affordable = due.saturating_sub(variants.work) / mean.max(1);
         let count = affordable.min((seeds * VARIANTS_PER_SEED_MAX).saturating_sub(self.planned - self.planned_first));
         let mut batch = Batch { base, planned: Vec::new() };
         while (batch.planned.len() as u64) < count
@@ -67,13 +81,13 @@ impl Sweep<'_> {
         batch.planned
     }
 
-    /// A fault that has caused an incident comes first. Then the first round gets every other turn, for the requests that seeds and
+    /// A fault that has caused an incident comes first. Then the first round gets its share of the turns, for the requests that seeds and
     /// recoveries reveal.
     fn next(&mut self, batch: &Batch) -> Option<(Aim, Sequel)> {
         if let Some(aim) = self.repeats.pop() {
             return Some((aim, Sequel::Repeat));
         }
-        let first = self.planned.is_multiple_of(2).then(|| self.next_of_first_round(batch)).flatten();
+        let first = self.next_of_first_round(batch).filter(|aim| self.planned.is_multiple_of(aim.share().one_in));
         first.map(|aim| (aim, Sequel::None)).or_else(|| {
             let sequel = SEQUELS[(mix(batch.base.0, self.planned) % SEQUELS.len() as u64) as usize];
             Some((self.next_by_weight(batch)?, sequel))
@@ -89,7 +103,13 @@ impl Sweep<'_> {
             .filter(|(strike, (key, point, _))| point.tries[strike].planned == 0 && content_hash(key) % shards == own);
         let rank = |(strike, (key, point, place)): &(usize, Candidate<'_>)| {
             let order = (place.base.is_cold(), place.at.concerns_a_client(), self.strikes[*strike].first_round());
-            (point.tried(*strike), order, self.cost(place, batch), mix(batch.base.0, content_hash(key)))
+            (
+                !place.at.is_between_services(),
+                point.tried(*strike),
+                order,
+                self.cost(place, batch),
+                mix(batch.base.0, content_hash(key)),
+            )
         };
         due.min_by_key(rank).map(|(strike, (key, _, place))| self.aim(strike, key, place, batch))
     }
@@ -160,6 +180,12 @@ impl Sweep<'_> {
         let [(case, item), whole] = [Tail::Short, Tail::Whole].map(variant);
         let whole = (whole.0 != case).then_some(whole);
         batch.planned.push(Variant { case, index, seed, strike: Some(Struck { aim, item, whole }) });
+    }
+}
+
+impl Aim {
+    fn share(&self) -> Share {
+        if self.at.is_between_services() { BETWEEN_SERVICES } else { OTHER_MESSAGES }
     }
 }
 

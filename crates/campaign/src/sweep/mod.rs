@@ -52,6 +52,8 @@ pub(crate) struct Sweep<'a> {
     incidents: BTreeSet<u64>,
     repeats: Vec<Aim>,
     seeds: Account,
+    /// The part of their work that storms, cold starts and heavy seeds have taken.
+    costly_work: u64,
     /// Without those before the first seed.
     variants: Account,
     /// The variants so far, with those that still run, and those of them before the first seed.
@@ -144,6 +146,7 @@ impl<'a> Sweep<'a> {
             incidents: BTreeSet::new(),
             repeats: Vec::new(),
             seeds: Account::default(),
+            costly_work: 0,
             variants: Account::default(),
             planned: 0,
             planned_first: 0,
@@ -165,6 +168,7 @@ impl<'a> Sweep<'a> {
     /// Takes the next fresh seed.
     pub(crate) fn take_seed(&mut self, index: u64, survey: Survey) {
         self.seeds.add(survey.work + if boots::boots(index) { survey.boot_work } else { 0 });
+        self.costly_work += if survey.is_costly { survey.work } else { 0 };
         self.take_base(index, survey);
     }
 

@@ -50,6 +50,8 @@ pub(super) struct Struck {
 pub(crate) struct Survey {
     pub(super) work: u64,
     pub(super) boot_work: u64,
+    /// Whether it is a storm, a cold start or a heavy seed.
+    pub(super) is_costly: bool,
     /// The work of a tail at the pace of this run.
     pub(super) tail: u64,
     /// None after a failure, which most variants would only repeat.
@@ -59,11 +61,13 @@ pub(crate) struct Survey {
 
 impl Survey {
     pub(crate) fn new(case: Case, outcome: &Outcome, log: &PointLog) -> Survey {
+        let is_costly = matches!(case.plan_style(), Some(PlanStyle::Storm | PlanStyle::Cold | PlanStyle::Heavy));
         let base = || Base::new(case.with_learned(outcome), &outcome.items, outcome.plan_origin());
         let tail =
             log.work() * TAIL_MS / (outcome.plan_time(outcome.time).as_duration().as_millis() as u64).max(TAIL_MS);
         Survey {
             tail,
+            is_costly,
             work: log.work(),
             boot_work: log.boot_work(),
             base: outcome.violation().is_none().then(base),

@@ -17,6 +17,9 @@ use crate::line::with_version;
 /// The id of the scenario file in the tree.
 const FILE: &str = "scenario_file";
 
+/// The option belongs to the scenario file, so it may stand anywhere too.
+pub const SUITE: &str = "suite";
+
 const EXAMPLES: [&str; 19] = [
     "init -- redis-server --appendonly yes",
     "run redis.toml",
@@ -103,6 +106,8 @@ pub struct Line {
     pub command: Command,
     /// The scenario file, if the line has one.
     pub file: Option<PathBuf>,
+    /// The value of `--suite`.
+    pub suite: Option<OsString>,
     /// All other words.
     pub others: Vec<OsString>,
 }
@@ -127,7 +132,10 @@ fn with_file(command: clap::Command) -> clap::Command {
     });
     let file = Arg::new(FILE).value_name("SCENARIO_FILE").index(1).required(true).allow_hyphen_values(true);
     let file = file.value_parser(value_parser!(OsString)).value_hint(ValueHint::FilePath);
-    command.arg(file.help("A scenario file (.toml), or a Compose file (.yaml or .yml)").help_heading(None))
+    let suite = Arg::new(SUITE).long(SUITE).value_name("SERVICE|COMMAND");
+    let suite =
+        suite.help("Use the tests of a Compose project as the workload: their service, or their command in quotes");
+    command.arg(file.help("A scenario file (.toml), or a Compose file (.yaml or .yml)").help_heading(None)).arg(suite)
 }
 
 impl Line {
@@ -136,7 +144,7 @@ impl Line {
     /// The scenario file may stand anywhere, also between the values of an option, which clap cannot express. So it first moves to
     /// its place in the tree.
     pub fn parse(mut others: Vec<OsString>, has_file: bool) -> Result<Line, clap::Error> {
-        let tree = tree();
+        let (tree, suite) = (tree(), take_suite(&mut others));
         let (command, mut place) = named_command(&tree, &others);
         let needs_file = command.get_positionals().any(|argument| argument.get_id() == FILE);
         let position = position_of_file(command, if needs_file { &others } else { &others[..place] }, has_file);
@@ -146,8 +154,24 @@ impl Line {
         if needs_file {
             words.insert(place, file.clone().unwrap_or_default().into());
         }
-        cli::parse(tree, words).map(|(command, _)| Line { command, file, others })
+        // Clap refuses it for any other command.
+        if let Some(suite) = suite.as_ref().filter(|_| !needs_file) {
+            words.splice(place..place, [format!("--{SUITE}").into(), suite.clone()]);
+        }
+        cli::parse(tree, words).map(|(command, _)| Line { command, file, suite, others })
     }
+}
+
+/// Removes the option [`SUITE`], and returns its value. The words behind `--` belong to another program.
+fn take_suite(words: &mut Vec<OsString>) -> Option<OsString> {
+    let mut own = words.iter().map(|word| word.to_str()?.strip_prefix("--")).take_while(|rest| *rest != Some(""));
+    let position = own.position(|rest| rest.is_some_and(|rest| rest.split('=').next() == Some(SUITE)))?;
+    let (value, count) = match words[position].to_str()?.split_once('=') {
+        Some((_, value)) => (value.into(), 1),
+        None => (words.get(position + 1).filter(|next| !next.as_encoded_bytes().starts_with(b"-"))?.clone(), 2),
+    };
+    words.drain(position..position + count);
+    Some(value)
 }
 
 /// Returns the command that the first words name, and the number of these words. The file may be among them.

@@ -11,7 +11,7 @@ use std::{env, fs};
 use campaign::cli::{Exit, shell_quoted};
 use campaign::internal::cli;
 use squall_async::scenario_file::ScenarioFile;
-use squall_async::scenario_file::internal::Init;
+use squall_async::scenario_file::internal::{Init, SUITE};
 
 use self::line::{Command, Line, OnFile};
 
@@ -35,13 +35,16 @@ pub fn main() -> ExitCode {
     }
 }
 
-fn run(Line { command, file, others }: Line, inherited: Option<&Path>) -> Result<ExitCode, String> {
+fn run(Line { command, file, suite, others }: Line, inherited: Option<&Path>) -> Result<ExitCode, String> {
     match (command, file) {
         (Command::Init { file, nodes, client, words }, _) => {
             eprintln!("{}", Init { file, words, nodes, client }.run()?);
             Ok(ExitCode::SUCCESS)
         }
-        (Command::OnFile(_), Some(path)) => restart(&path, &others),
+        (Command::OnFile(_), file) if suite.is_some() && !file.as_deref().is_some_and(ScenarioFile::is_compose) => {
+            Err("--suite: expected a Compose file; a scenario file has the key `suite`".into())
+        }
+        (Command::OnFile(_), Some(path)) => restart(&path, suite, &others),
         (Command::OnFile(command), None) => run_on_file(*command, inherited),
         (Command::History(arguments), _) => Ok(arguments.run().into()),
         (Command::Completions { shell }, _) => {
@@ -52,9 +55,11 @@ fn run(Line { command, file, others }: Line, inherited: Option<&Path>) -> Result
     }
 }
 
+#[expect(clippy::disallowed_methods, reason = "the variable belongs to the scenario")]
 fn run_on_file(command: OnFile, inherited: Option<&Path>) -> Result<ExitCode, String> {
     let (file, path) = scenario_file(inherited)?;
-    let program = format!("squall {}", shell_quoted(&path));
+    let suite = env::var_os(SUITE).map(|suite| format!(" --{} {}", line::SUITE, shell_quoted(suite.as_ref())));
+    let program = format!("squall {}{}", shell_quoted(&path), suite.unwrap_or_default());
     match command {
         OnFile::Run { calls, seed } => Ok(file.run_aloud(seed, calls).into()),
         OnFile::Exec(exec) => Ok(exec.main(&program, file.build())),
@@ -72,10 +77,10 @@ fn run_on_file(command: OnFile, inherited: Option<&Path>) -> Result<ExitCode, St
     }
 }
 
-/// Replaces this process by one that has the file in its variable.
-fn restart(path: &Path, arguments: &[OsString]) -> Result<ExitCode, String> {
+/// Replaces this process by one that has the file and the suite in its variables.
+fn restart(path: &Path, suite: Option<OsString>, arguments: &[OsString]) -> Result<ExitCode, String> {
     let mut command = process::Command::new(env::current_exe().map_err(|error| error.to_string())?);
-    command.args(arguments).env(FILE, path);
+    command.args(arguments).env(FILE, path).envs(suite.map(|suite| (SUITE, suite)));
     #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
     return Err(format!("cannot start again: {}", std::os::unix::process::CommandExt::exec(&mut command)));
     #[cfg(not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]

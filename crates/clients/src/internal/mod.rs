@@ -11,12 +11,14 @@
 //! | `poller` | the default traffic of a Compose file |
 //! | `url` | the value of `clients.url` |
 //! | `operation` | the operations of all models, and their results |
+//! | `bulk` | the large values and bulk transactions beside an operation |
 //! | `visit` | the request that shows whether one server works |
 //! | `servers` | the choice of a server |
 //! | `link` | a connection with a deadline and a limit for its answers |
 //! | `failure` | why an operation has no result |
 //! | `scripted` | a server for tests |
 
+mod bulk;
 mod failure;
 pub mod http;
 mod link;
@@ -37,6 +39,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+pub use self::bulk::Bulk;
 pub use self::failure::Failure;
 use self::link::Deadline;
 pub use self::link::Server;
@@ -49,6 +52,9 @@ pub use self::visit::{Duty, LEAVE, Visit};
 
 /// The time between two tries of the preparation.
 const RETRY: Duration = Duration::from_millis(250);
+
+/// A preparation prints this line if it has used [`redis::Settings::key_suffix`].
+pub const SHARDED: &str = "the service is a cluster with shards";
 
 /// What the machine of a client runs.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -92,6 +98,16 @@ trait Client {
     fn prepare(&mut self, deadline: Deadline) -> Result<(), Failure>;
 
     fn call(&mut self, operation: &Operation<'_>, deadline: Deadline) -> Result<Output, Failure>;
+
+    /// Carries out a write, and stores bulk data too. HTTP has only the templates of its user.
+    fn call_with(&mut self, _: Bulk, operation: &Operation<'_>, deadline: Deadline) -> Result<Output, Failure> {
+        self.call(operation, deadline)
+    }
+
+    /// Whether the preparation has found shards.
+    fn is_sharded(&self) -> bool {
+        false
+    }
 
     /// Reads or writes as an operation would, but leaves the data of the model as they are.
     fn visit(&mut self, duty: Duty, deadline: Deadline) -> Result<(), Failure>;
@@ -154,9 +170,13 @@ impl Job {
                 let mut visitor = self.client(Servers::pinned(self.servers.clone(), server));
                 print(Visit::answer(visitor.visit(duty, Deadline::after(patience))))?;
             } else if line != LEAVE {
-                let operation =
-                    Operation::parse(self.model, &line).expect("the harness writes operations of the model");
-                let result = client.call(&operation, Deadline::after(patience)).and_then(|it| it.line(self.model));
+                let ((bulk, line), deadline) = (Bulk::split(&line), Deadline::after(patience));
+                let operation = Operation::parse(self.model, line).expect("the harness writes operations of the model");
+                let result = match bulk {
+                    Some(bulk) => client.call_with(bulk, &operation, deadline),
+                    None => client.call(&operation, deadline),
+                };
+                let result = result.and_then(|it| it.line(self.model));
                 print(result.unwrap_or_else(|failure| failure.of_operation().to_string()))?;
             }
         }
@@ -169,7 +189,7 @@ fn prepare(client: &mut dyn Client, patience: Duration) -> io::Result<()> {
         print(failure.to_string())?;
         pause(RETRY);
     }
-    Ok(())
+    if client.is_sharded() { print(SHARDED.into()) } else { Ok(()) }
 }
 
 fn print(line: String) -> io::Result<()> {

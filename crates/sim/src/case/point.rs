@@ -69,6 +69,8 @@ pub struct Passage {
     pub connection: Option<u64>,
     /// The group of the receiver, if the message is a query to a database.
     pub database: Option<String>,
+    /// Whether the message goes from a node to a node of another group.
+    pub is_between_services: bool,
 }
 
 /// One occurrence of a point in a run.
@@ -116,7 +118,7 @@ impl fmt::Display for PointClass {
 impl Passage {
     /// Describes a point without a peer.
     pub fn new(kind: PointKind, key: String) -> Passage {
-        Passage { kind, key, peer: None, connection: None, database: None }
+        Passage { kind, key, peer: None, connection: None, database: None, is_between_services: false }
     }
 
     /// Describes the start of any message on a connection. Fresh seeds count these, and no log has them.
@@ -139,6 +141,11 @@ impl Occurrence {
     /// The group of the database that it queries.
     pub fn database(&self) -> Option<&str> {
         self.passage.database.as_deref()
+    }
+
+    /// Whether its message goes from a node to a node of another group.
+    pub fn is_between_services(&self) -> bool {
+        self.passage.is_between_services
     }
 
     /// Whether a client sends or receives its message.

@@ -36,6 +36,9 @@ use crate::vocabulary::addresses::Addresses;
 /// The kernel chooses the ports from here on, so they differ between boots.
 const EPHEMERAL_PORTS: u16 = 32_768;
 
+/// The group of all clients in a key.
+const CLIENT: &str = "a client";
+
 /// A longer template of a line mostly goes on with data.
 #[cfg(feature = "toml")]
 const LINE_WORDS_MAX: usize = 16;
@@ -56,7 +59,7 @@ impl Points {
     pub(super) fn new(layout: &Layout, io: &Io<'_, Vocabulary>) -> Option<Points> {
         watches_points(io).then(|| {
             let name = |id: &NodeId| match layout.group_of(*id).and_then(|group| layout.names().nth(group)) {
-                _ if id.is_client() => "a client",
+                _ if id.is_client() => CLIENT,
                 name => name.unwrap_or("a node"),
             };
             let groups = io.nodes().iter().chain(io.clients()).map(|id| (*id, name(id).to_owned())).collect();
@@ -102,7 +105,7 @@ impl Points {
     pub(super) fn on_decoded(&self, message: &Message, to: Ipv4Addr, on: &Connection, io: &mut Io<'_, Vocabulary>) {
         let (turn, name, is_query) = match &message.role {
             Role::Request { name, is_query } => (Turn::Request, name, *is_query),
-            Role::Response { name } => (Turn::Answer, name, false),
+            Role::Response { name, .. } => (Turn::Answer, name, false),
             Role::Data => return,
         };
         let Some(peer) = self.addresses.owner(to).filter(|_| !self.has_released_keys) else { return };
@@ -136,7 +139,8 @@ impl Points {
             Turn::Answer => (PointKind::Answer, format!("{own}{port}'s answer to {other}'s request {name}")),
             Turn::Push => (PointKind::Answer, format!("{own}{port}'s message to {other} {name}")),
         };
-        Some(Passage { peer: Some(peer), ..Passage::new(kind, key) })
+        let is_between_services = own != other && own != CLIENT && other != CLIENT;
+        Some(Passage { peer: Some(peer), is_between_services, ..Passage::new(kind, key) })
     }
 }
 

@@ -8,10 +8,10 @@ use campaign::cli::Exit;
 use campaign::internal::{Clues, mistake_of};
 use campaign::plain;
 use os::message::{Call, JobId, JobOutput, Output, Stream, signal_text};
-use sim::internal::labels::WARNING_PREFIX;
+use sim::internal::labels::{OUTSIDE_PREFIX, WARNING_PREFIX};
 use sim::{
     ABSENT_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, Case, Class, Event, HALTED, LIMIT_PREFIX, NOT_SIMULATED, NodeId,
-    OPERATOR_FACT, Outcome, PlanEvent, ProcessEvent, Record, Seed, THREAD_NOTE, Time,
+    OPERATOR_FACT, Outcome, PROCESS_PREFIX, PlanEvent, ProcessEvent, Record, Seed, THREAD_NOTE, Time,
 };
 
 use crate::diagnostics::streams::Streams;
@@ -21,6 +21,7 @@ use crate::scenario_file::ScenarioFile;
 use crate::scenario_file::model::Action;
 use crate::scenario_file::runtime::operator::{CANCELLED, FIRST_JOB};
 use crate::scenario_file::runtime::properties::CHECK_PASSED;
+use crate::scenario_file::runtime::suite::SUITE_FACT;
 use crate::scenario_file::runtime::traffic::LEARNED;
 use crate::supervision::startup::READY;
 
@@ -41,6 +42,7 @@ impl ScenarioFile {
         let mut summary = Summary {
             layout: layout.clone(),
             actions: self.description.actions.iter().map(Action::goal).collect(),
+            notes: self.description.notes.clone(),
             ..Summary::default()
         };
         let (case, outcome) =
@@ -139,7 +141,7 @@ impl Console {
                 );
             }
             OutputEvent::Hint(hint) => self.print(id, time, '-', hint),
-            OutputEvent::Output(_) | OutputEvent::Write(..) => {}
+            OutputEvent::Output(_) | OutputEvent::Write(..) | OutputEvent::Hidden(_) => {}
         }
         if self.is_closed {
             sim::halt();
@@ -179,6 +181,9 @@ struct Summary {
     operations: Vec<String>,
     /// What the default traffic has learned.
     pages: Vec<String>,
+    /// What the suite has done, and what the scenario has got by default.
+    suite: Vec<String>,
+    notes: Vec<String>,
     /// The goal of each action.
     actions: Vec<&'static str>,
     clues: Clues,
@@ -196,6 +201,7 @@ impl Summary {
                 self.operations.push(format!("{} {}", self.layout.host_name(id), fact.fact))
             }
             Event::Fact(fact) if fact.label == LEARNED => self.pages.push(fact.fact.clone()),
+            Event::Fact(fact) if fact.label == SUITE_FACT => self.suite.push(fact.fact.clone()),
             _ if id.is_client() => {}
             Event::Process(ProcessEvent::Booted { .. }) => _ = self.ready.entry(id).or_default(),
             Event::Fact(fact) if fact.label == READY => {
@@ -237,6 +243,8 @@ impl Summary {
             row("answered:", &format!("{} of {tries} connections and datagrams of the clients", contacts.min(tries)));
         }
         self.pages.iter().for_each(|page| row("traffic:", page));
+        self.suite.iter().for_each(|line| row("suite:", line));
+        self.notes.iter().for_each(|note| row("assumed:", note));
         self.operations.iter().for_each(|operation| row("operator:", operation));
         if counted(CHECK_PASSED) > 0 {
             row("check:", "passed");
@@ -246,6 +254,14 @@ impl Summary {
             if !names.is_empty() {
                 row(title, &names.join(", "));
             }
+        }
+        for label in outcome.reached.keys().filter_map(|label| label.strip_prefix(PROCESS_PREFIX)) {
+            let Some((id, name)) = label.split_once(&format!(".{OUTSIDE_PREFIX}")) else { continue };
+            let host = id.parse().map_or(id.to_owned(), |id| self.layout.host_name(id));
+            row(
+                "outside:",
+                &format!("{host} looked up {name}, which does not exist here; a stub service can take that name"),
+            );
         }
         outcome.reached.keys().filter_map(|it| it.strip_prefix(WARNING_PREFIX)).for_each(|text| row("warning:", text));
         self.threads.iter().take(THREADS_MAX).for_each(|thread| row("waits:", thread));

@@ -11,10 +11,10 @@ pub(super) mod init;
 
 use std::sync::Arc;
 
-use sim::{CHOICE_PREFIX, Case, Expansion, FaultKind, Outcome, Record, RunOptions, Seed};
+use sim::{Case, Outcome, Record, RunOptions, Seed};
 
-use super::ScenarioFile;
 use super::runtime::operator;
+use super::{ScenarioFile, rehearsal};
 use crate::host::listener::OutputListener;
 
 impl ScenarioFile {
@@ -23,11 +23,8 @@ impl ScenarioFile {
         self.description.rehearse();
         let operator = operator::of(&self.description);
         let scenario = self.build().with_constant(Arc::new(listener));
-        let mut case = scenario.spec().expand(seed, &Expansion { without: FaultKind::ALL.to_vec() });
+        let mut case = rehearsal::case(&scenario, seed);
         operator.rehearse(&mut case.plan, &case.nodes, seed);
-        for choice in scenario.spec().knobs.iter().filter(|knob| knob.name.starts_with(CHOICE_PREFIX)) {
-            case.knobs.insert(choice.name.clone(), *choice.values.start());
-        }
         let mut options = RunOptions { trace: Some(trace), ..RunOptions::default() };
         let outcome = scenario.run(&case, &mut options).expect("the case of a seed fits its scenario");
         (case, outcome)

@@ -48,10 +48,10 @@ struct Contents<'a> {
 /// The image and the path of the folder with which each named volume begins.
 type Origins<'a> = BTreeMap<&'a str, (&'a Image, &'a str)>;
 
-/// Returns one for each service, in the order of their names.
+/// Returns one for each of [`Project::all`].
 pub(super) fn of(project: &Project, inputs: &mut Inputs) -> Result<Vec<FileSystem>, Mistake> {
     let mut bases = BTreeMap::new();
-    for (name, service) in &project.services {
+    for (name, service) in project.all() {
         let image = inputs.image_by(&service.image, project.pull_of(&service.image)).map_err(|problem| {
             match service.has_build {
                 true => Problem::NotBuilt(problem.into()),
@@ -81,13 +81,13 @@ pub(super) fn of(project: &Project, inputs: &mut Inputs) -> Result<Vec<FileSyste
             shared_memory_size: service.shared_memory_size,
         })
     };
-    project.services.iter().map(assemble).collect()
+    project.all().map(assemble).collect()
 }
 
 /// Docker copies the folder of an image into a volume, with its owner, as long as the volume is empty.
 fn origins<'a>(project: &'a Project, bases: &'a BTreeMap<&String, Image>) -> Origins<'a> {
     let (mut origins, mut filled) = (Origins::new(), Vec::new());
-    for (service, image) in project.order.iter().map(|name| (&project.services[name], &bases[name])) {
+    for (service, image) in project.order.iter().map(|name| (project.definition(name), &bases[name])) {
         for Mount { source, target, .. } in &service.mounts {
             if let Source::Volume { name: Some(name), copies: true } = &source.value
                 && folder_at(target, image).is_some()
@@ -158,7 +158,7 @@ impl Contents<'_> {
         let own = mounts.iter().filter_map(|mount| Some((self.sharing.place(&mount.source)?.volume, &mount.at)));
         for (volume, at) in map_of(own) {
             let mut users = Vec::new();
-            for (service, base) in self.project.order.iter().map(|it| (&self.project.services[it], &self.bases[it])) {
+            for (service, base) in self.project.order.iter().map(|it| (self.project.definition(it), &self.bases[it])) {
                 let places = service.mounts.iter().filter_map(|it| Some((self.sharing.place(&it.source)?, it)));
                 let places = places.filter(|(place, _)| place.volume == volume);
                 users.extend(places.map(|(place, mount)| (place, mount, base, user_of(service, base))));

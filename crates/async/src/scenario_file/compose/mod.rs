@@ -8,6 +8,8 @@
 //! | `sharing` | the volumes that services share while they run |
 //! | `antithesis` | test templates, and the conventions around them |
 //! | `traffic` | the ports and paths that get requests by default |
+//! | `suite` | the service or the command of a suite |
+//! | `stock` | the assumptions for a stock database |
 //! | `extension` | the keys that only `x-squall` has |
 //! | `project` | the whole file, and the rules between its services |
 //! | `overrides`, `merge` | the override files, and the rules by which they apply |
@@ -33,6 +35,8 @@ mod refusals;
 mod restart;
 mod service;
 mod sharing;
+mod stock;
+pub(super) mod suite;
 #[cfg(test)]
 mod tests;
 mod traffic;
@@ -53,11 +57,12 @@ use self::project::Project;
 use self::service::Parts;
 pub(super) use self::variables::Variables;
 use super::keys::server::ServerKeys;
-use super::keys::table::Kind;
+use super::keys::table::{Kind, Located};
 use super::keys::{Cluster, TopKeys};
 use super::mistake::{Mistake, Problem};
 use super::model::{Description, TurnRules};
 use crate::launch::layout::Layout;
+use crate::stock::Stock;
 
 const START_PERIODS_MAX: Duration = Duration::from_secs(3_600);
 /// The default of `stop_grace_period`.
@@ -67,7 +72,7 @@ pub(super) fn read(file_name: &str, text: &str, mut variables: Variables<'_>) ->
     let project = Project::read(file_name, text, &mut variables)?;
     let (inputs, services) = (variables.inputs, &project.services);
     let (top, own) = <(TopKeys, ProjectKeys)>::read(&project.settings)?;
-    let keys = services.values().map(|service| Ok(<(ServerKeys, ServiceKeys)>::read(&service.settings)?.0));
+    let keys = project.all().map(|(_, service)| Ok(<(ServerKeys, ServiceKeys)>::read(&service.settings)?.0));
     let keys = keys.collect::<Result<Vec<_>, Mistake>>()?;
     let awaits_setup = own.setup_complete.flag()?;
     let layout = layout(&project, *top.client_machines().end())?;
@@ -82,7 +87,13 @@ pub(super) fn read(file_name: &str, text: &str, mut variables: Variables<'_>) ->
         Parts { name, project: &project, keys: &keys[group], files, tests: tests.values().filter(is_own).collect() }
     });
     let parts = Vec::from_iter(parts);
-    for (name, service) in services {
+    let stocks = Vec::from_iter(groups().map(|(_, ((_, service), files))| stock::of(service, &files.image)));
+    let of_suite = top.suite.as_ref().map(|(suite, _)| {
+        let (position, name) = lender(&project, &stocks, &suite.service)?;
+        Parts { name, project: &project, keys: &keys[position], files: &systems[position], tests: Vec::new() }
+            .container()
+    });
+    for (name, service) in project.all() {
         // A case warns if a variable has changed one of these.
         let program = (&*service.command, &*service.entrypoint, &service.environment, &*service.user);
         inputs.copies.insert(format!("services.{name}"), postcard::to_allocvec(&program).expect("it is plain data"));
@@ -106,11 +117,30 @@ pub(super) fn read(file_name: &str, text: &str, mut variables: Variables<'_>) ->
         start_time: start_time.min(START_PERIODS_MAX),
         turn_rules: TurnRules { awaits_setup: awaits_setup.unwrap_or(!tests.is_empty()), is_rehearsal: false },
         tests: tests.clone(),
+        of_suite: of_suite.transpose()?,
     };
-    let mut description = top.resolve(cluster, scope)?;
+    let mut description = top.resolve(cluster, &mut scope)?;
+    for (group, stock) in stocks.into_iter().enumerate().filter_map(|(group, stock)| Some((group, stock?))) {
+        stock::apply(stock, group, &top.faults, &mut description);
+    }
     description.knobs.extend([(GRACE_NS.to_owned(), GRACE_DEFAULT_NS..=GRACE_DEFAULT_NS)]);
     traffic::add(&project, &mut description, inputs)?;
     Ok(description)
+}
+
+/// Returns the service in whose container a suite runs, with its position. An image that the project builds mostly has its test runner.
+fn lender<'a>(
+    project: &'a Project,
+    stocks: &[Option<&Stock>],
+    named: &Located<Option<String>>,
+) -> Result<(usize, &'a str), Mistake> {
+    let mut all = project.all().enumerate();
+    let found = match &**named {
+        Some(wanted) => all.find(|(_, (name, _))| *name == wanted),
+        None => all.min_by_key(|(position, (_, service))| (stocks[*position].is_some(), !service.has_build)),
+    };
+    let expected = || named.at.expected(format_args!("one of the active services {:?}", project.services.keys()));
+    found.map(|(position, (name, _))| (position, name.as_str())).ok_or_else(expected)
 }
 
 fn layout(project: &Project, clients: u16) -> Result<Layout, Mistake> {

@@ -11,8 +11,7 @@ use os::message::Port;
 use crate::scenario_file::keys::table::Located;
 use crate::scenario_file::keys::tree::Node;
 use crate::scenario_file::mistake::Mistake;
-
-const PATHS_MAX: usize = 16;
+use crate::scenario_file::model::traffic::PATHS_MAX;
 
 /// The limit for the addresses of one port. A range on the host can have thousands.
 const ADDRESSES_MAX: usize = 16;

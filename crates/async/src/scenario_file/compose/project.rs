@@ -9,11 +9,11 @@ use super::mounts::{Declarations, absolute};
 use super::network::{Networks, host_name};
 use super::overrides::{self, File};
 use super::variables::{PROJECT, Variables};
-use super::{merge, refusals, yaml};
+use super::{merge, refusals, suite, yaml};
 use crate::image::Pull;
 use crate::scenario_file::keys::order;
 use crate::scenario_file::keys::table::Located;
-use crate::scenario_file::keys::tree::Node;
+use crate::scenario_file::keys::tree::{Node, Value};
 use crate::scenario_file::mistake::{Mistake, Position};
 use crate::scenario_file::model::COUNT_MAX;
 
@@ -21,6 +21,8 @@ pub(super) struct Project {
     /// That of the key `services`.
     pub(super) at: Position,
     pub(super) services: BTreeMap<String, Definition>,
+    /// The service that runs the suite. It is a client, and no group.
+    pub(super) suite: Option<(String, Definition)>,
     /// Each service comes after those on which it depends.
     pub(super) order: Vec<String>,
     pub(super) networks: Networks,
@@ -46,19 +48,24 @@ impl Project {
             (Declarations::take(&mut top)?, Networks::read(top.take("networks"), is_named, variables)?);
         let (listed, settings) = (top.take("services"), top.take("x-squall"));
         top.finish("name version")?;
+        let mut settings = settings.keys()?.rest();
+        let of_suite = suite::normalise(&mut settings, &listed, variables)?;
         let (at, mut services) = (listed.at.clone(), BTreeMap::new());
         for (name, node) in listed.entries()? {
             host_name(&name)
                 .ok_or_else(|| node.at.expected("a name of at most 63 letters, digits, `-`, `_` and `.`"))?;
+            // As with `docker compose run`, its profiles and its number of replicas do not count.
+            let node = if of_suite.as_ref() == Some(&name) { without(node, ["profiles", "scale"]) } else { node };
             services.extend(Definition::read(&name, node, &declarations, &networks, variables)?.map(|it| (name, it)));
         }
+        let mut suite = of_suite.and_then(|name| services.remove_entry(&name));
         let containers: usize = services.values().map(|service| usize::from(service.replicas)).sum();
         if !(1..=COUNT_MAX.into()).contains(&containers) {
             return Err(at.unexpected(containers, format!("1 to {COUNT_MAX} containers in the active profiles")));
         }
         let absent = map_of(services.extract_if(.., |_, service| service.replicas == 0));
         let names = BTreeSet::from_iter(services.keys().cloned());
-        for service in services.values_mut() {
+        for service in services.values_mut().chain(suite.as_mut().map(|(_, service)| service)) {
             service.dependencies.retain(|name, dependency| {
                 (dependency.is_required && !absent.contains_key(name)) || names.contains(name)
             });
@@ -66,25 +73,43 @@ impl Project {
                 return Err(dependency.at.unexpected(name, format!("one of the active services {names:?}")));
             }
         }
-        Ok(Project { at, order: start_order(&services)?, services, networks, settings: settings.keys()?.rest() })
+        let mut order = start_order(&services)?;
+        order.extend(suite.as_ref().map(|(name, _)| name.clone()));
+        Ok(Project { at, order, services, suite, networks, settings })
+    }
+
+    /// Returns the services in the order of their names, and then that of the suite.
+    pub(super) fn all(&self) -> impl Iterator<Item = (&String, &Definition)> {
+        self.services.iter().chain(self.suite.as_ref().map(|(name, service)| (name, service)))
+    }
+
+    pub(super) fn definition(&self, name: &str) -> &Definition {
+        self.all().find_map(|(own, service)| (own == name).then_some(service)).expect("the project has this service")
     }
 
     /// Compose pulls a missing image if any of its services allows that.
     pub(super) fn pull_of(&self, image: &str) -> Pull {
         let allows = |service: &Definition| *service.image == image && service.pull == Pull::IfMissing;
-        if self.services.values().any(allows) { Pull::IfMissing } else { Pull::Never }
+        if self.all().any(|(_, service)| allows(service)) { Pull::IfMissing } else { Pull::Never }
     }
 
     /// Whether any service waits for this state of another one.
     pub(super) fn awaits(&self, name: &str, condition: Condition) -> bool {
-        self.services.values().any(|service| service.awaits(name, condition))
+        self.all().any(|(_, service)| service.awaits(name, condition))
     }
 
     /// Whether any service would not start after a failure of this one. With `required: false`, Compose only warns.
     pub(super) fn requires_completion(&self, name: &str) -> bool {
-        let mut dependencies = self.services.values().filter_map(|service| service.dependencies.get(name));
+        let mut dependencies = self.all().filter_map(|(_, service)| service.dependencies.get(name));
         dependencies.any(|dependency| dependency.is_required && dependency.condition == Condition::Completed)
     }
+}
+
+fn without(mut node: Node, keys: [&str; 2]) -> Node {
+    if let Value::Map(entries) = &mut node.value {
+        entries.retain(|key, _| !keys.contains(&key.as_str()));
+    }
+    node
 }
 
 /// The other values of the file can refer to it. Also returns whether the user has chosen it.

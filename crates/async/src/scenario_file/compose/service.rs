@@ -14,12 +14,12 @@ use super::restart::Policy;
 use super::{antithesis, ports};
 use crate::launch::container::{Container, MEMORY_DEFAULT_BYTES};
 use crate::launch::keys::Keys;
-use crate::scenario_file::keys::Group;
 use crate::scenario_file::keys::limits::checked;
 use crate::scenario_file::keys::machine::{Machine, Scope};
 use crate::scenario_file::keys::server::ServerKeys;
 use crate::scenario_file::keys::table::Located;
 use crate::scenario_file::keys::values::{Word, literal};
+use crate::scenario_file::keys::{Group, suite};
 use crate::scenario_file::mistake::Mistake;
 use crate::scenario_file::model::nodes::{Life, Nodes, Service};
 use crate::scenario_file::model::readiness::{Pace, Ready};
@@ -43,7 +43,7 @@ pub(super) struct Parts<'a> {
 
 impl<'a> Parts<'a> {
     pub(super) fn group(&self, spares_drivers: bool, scope: &mut Scope<'_>) -> Result<Group<'a>, Mistake> {
-        let (service, machine) = (self.definition(), self.machine()?);
+        let (service, suite::Container { machine, entrypoint, command }) = (self.definition(), self.container()?);
         let health_check = self.health_check();
         let has_sign = self.keys.ready.is_given || health_check.is_some();
         let expected = "a `healthcheck`, because another service waits until it is healthy";
@@ -57,8 +57,6 @@ impl<'a> Parts<'a> {
             _ => self.keys.ready(&machine, scope)?.unwrap_or(Ready::Uptime),
         };
 
-        let [entrypoint, command] =
-            [&service.entrypoint, &service.command].map(|it| Some(literal(it.as_ref()?, &it.at)));
         let entrypoint = entrypoint.or_else(|| self.entrypoint_alone(scope));
         let program = scope.main(&machine, entrypoint.as_deref(), command.as_deref(), &service.command.at)?;
         let own = self.keys.nodes(self.name, service.replicas..=service.replicas, vec![program]);
@@ -85,10 +83,17 @@ impl<'a> Parts<'a> {
                 may_fail: life == Life::OneShot && !self.project.requires_completion(self.name),
                 only_drives: self.only_drives(),
                 volumes: self.files.volumes(),
+                disk: None,
             }),
             ..own
         };
         Ok(Group { nodes, keys: self.keys, machine })
+    }
+
+    pub(super) fn container(&self) -> Result<suite::Container, Mistake> {
+        let Definition { entrypoint, command, .. } = self.definition();
+        let [entrypoint, command] = [entrypoint, command].map(|it| Some(literal(it.as_ref()?, &it.at)));
+        Ok(suite::Container { machine: self.machine()?, entrypoint, command })
     }
 
     pub(super) fn is_spared(&self, spares_drivers: bool) -> bool {
@@ -107,7 +112,7 @@ impl<'a> Parts<'a> {
     }
 
     fn definition(&self) -> &'a Definition {
-        &self.project.services[self.name]
+        self.project.definition(self.name)
     }
 
     fn is_awaited(&self, condition: Condition) -> bool {

@@ -17,7 +17,7 @@ pub(super) struct Sharing<'a>(Vec<&'a str>);
 
 impl<'a> Sharing<'a> {
     pub(super) fn of(project: &'a Project) -> Sharing<'a> {
-        let all = || project.services.values().flat_map(|it| &it.mounts).filter_map(|it| it.source.shared_path());
+        let all = || project.all().flat_map(|(_, it)| &it.mounts).filter_map(|it| it.source.shared_path());
         let mut roots = Vec::new();
         for path in contested(project).into_iter().filter_map(|mount| mount.source.shared_path()) {
             let root = all().filter(|other| Path::new(path).starts_with(other)).min_by_key(|other| other.len());
@@ -31,7 +31,7 @@ impl<'a> Sharing<'a> {
     pub(super) fn warnings(&self, project: &Project) -> impl Iterator<Item = String> {
         self.0.iter().filter_map(|root| {
             let is_within = |mount: &&Mount| mount.source.shared_path().is_some_and(|it| Path::new(it).starts_with(root));
-            let writable = project.services.iter().filter_map(|(name, service)| {
+            let writable = project.all().filter_map(|(name, service)| {
                 let mount = service.mounts.iter().filter(is_within).find(|mount| !mount.is_read_only)?;
                 Some((name, service.replicas, &mount.target))
             });
@@ -52,7 +52,7 @@ impl<'a> Sharing<'a> {
 fn contested(project: &Project) -> Vec<&Mount> {
     let mut completed = BTreeMap::<&String, BTreeSet<&String>>::new();
     let (mut earlier, mut contested) = (Vec::new(), Vec::new());
-    for (name, service) in project.order.iter().map(|name| (name, &project.services[name])) {
+    for (name, service) in project.order.iter().map(|name| (name, project.definition(name))) {
         let mut before = BTreeSet::from_iter(service.dependencies.keys().flat_map(|other| completed[other].clone()));
         before.extend(service.dependencies.keys().filter(|other| service.awaits(other, Condition::Completed)));
         let own = service.mounts.iter().map(|mount| (name, mount));

@@ -1,13 +1,15 @@
 //! The ports and paths that get requests by default.
 
-use sim::NodeId;
+use clients::internal::poller::is_path;
+use regex_lite::Regex;
 
 use super::definition::{Condition, Definition};
 use super::project::Project;
 use crate::scenario_file::inputs::Inputs;
 use crate::scenario_file::mistake::Mistake;
 use crate::scenario_file::model::Description;
-use crate::scenario_file::model::traffic::{Site, Traffic};
+use crate::scenario_file::model::nodes::Nodes;
+use crate::scenario_file::model::traffic::Site;
 
 /// The limit for the ports of a service. A range can publish thousands.
 const PORTS_MAX: usize = 16;
@@ -29,8 +31,7 @@ const NOT_HTTP: [&[u16]; 5] = [
 /// Gives a file its traffic, unless it has requests of its own.
 pub(super) fn add(project: &Project, description: &mut Description, inputs: &mut Inputs) -> Result<(), Mistake> {
     let services = || project.services.values();
-    let has_requests =
-        description.clients.is_some() || !description.tests.is_empty() || services().any(|it| it.completes);
+    let has_requests = description.has_requests() || services().any(|it| it.completes);
     let mut sites = Vec::new();
     for (group, (name, service)) in project.services.iter().enumerate() {
         let (paths, is_named) = (&service.paths, !service.paths.is_empty());
@@ -55,15 +56,22 @@ pub(super) fn add(project: &Project, description: &mut Description, inputs: &mut
                 program,
                 paths: if is_named { paths.value.clone() } else { vec!["/".into()] },
                 key: is_named.then(|| paths.at.to_string()),
+                health_path: health_path(&description.nodes[group], *port),
             }));
         }
     }
-    if !sites.is_empty() {
-        let count = description.client_machines.end() + 1;
-        description.client_machines = count..=count;
-        description.traffic = Some(Traffic { machine: NodeId::client(count), sites });
-    }
+    description.add_traffic(sites);
     Ok(())
+}
+
+/// Returns the path that the health check of a service requests on this port, as in `curl -f localhost:8080/health`.
+fn health_path(nodes: &Nodes, port: u16) -> Option<String> {
+    let url = Regex::new(r#"(?:http://[\w.-]+|localhost|127\.0\.0\.1)(?::(\d+))?(/[^\s'"`;|&)]+)"#)
+        .expect("the pattern is valid");
+    let (command, _) = nodes.ready.as_ref()?.probe()?;
+    let found = command.arguments.iter().filter_map(|word| url.captures(word.plain()?));
+    let mut own = found.filter(|url| url.get(1).map_or("80", |it| it.as_str()) == port.to_string());
+    own.next().map(|url| url[2].to_owned()).filter(|path| is_path(path))
 }
 
 /// Returns the ports that may speak HTTP. A service with `paths` says that one does.

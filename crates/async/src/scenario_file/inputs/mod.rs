@@ -8,6 +8,7 @@ use std::path::{Component, Path, PathBuf};
 use std::{env, fs, io};
 
 use campaign::internal::map_of;
+use os::inputs::{SCENARIO_FOLDER, WORKING_FOLDER};
 use serde::{Deserialize, Serialize};
 use sim::internal::knobs::{DATE_DEFAULT_S, DATE_LAG_MAX_S, DATE_MAX_S};
 
@@ -21,6 +22,13 @@ const TEXT_BYTES_MAX: u64 = 1 << 20;
 /// Each first boot writes them to its disk.
 const COPY_BYTES_MAX: u64 = 16 << 20;
 const COPIES_MAX: usize = 1_000;
+
+/// The folders in which a project installs its packages, and the folders with their programs.
+const PACKAGES: [&str; 3] = ["node_modules", ".venv", "venv"];
+const PROGRAMS: [&str; 3] = ["node_modules/.bin", ".venv/bin", "venv/bin"];
+
+/// These change with each run by hand or each campaign.
+const GENERATED: [&str; 6] = ["__pycache__", ".pytest_cache", ".git", "sim-seeds", "target", "images"];
 
 /// The files beside a scenario file, as far as it names them.
 #[derive(Serialize, Deserialize)]
@@ -152,12 +160,33 @@ impl Inputs {
 
     /// Returns the file with this name, or all files below the folder with it.
     pub(crate) fn tree(&mut self, name: &str) -> Result<Copies, Problem> {
+        self.tree_without(name, &[])
+    }
+
+    /// Returns the files below a folder, without what tools have generated there. Any other word has none.
+    pub(crate) fn sources(&mut self, word: &str) -> Result<Copies, Problem> {
+        // Go names its packages as `./...`, and pytest a test as `tests/test_api.py::test_sum`.
+        let name = word.trim_end_matches("/...").split("::").next().unwrap_or_default();
+        let is_missing =
+            name.is_empty() || self.folder.is_some() && !self.below(name).is_some_and(|path| path.exists());
+        if is_missing { Ok(Copies::new()) } else { self.tree_without(name, &[&GENERATED[..], &PACKAGES].concat()) }
+    }
+
+    /// Returns the links by which a node finds the installed packages of its project. They are too large for copies.
+    pub(crate) fn links(&self) -> BTreeMap<String, String> {
+        let exists = |name: &&str| self.local_files.folders.iter().any(|folder| Path::new(folder).join(name).is_dir());
+        let link = |name| (format!("{WORKING_FOLDER}/{name}"), format!("{SCENARIO_FOLDER}/{name}"));
+        map_of(PACKAGES.into_iter().filter(exists).map(link))
+    }
+
+    fn tree_without(&mut self, name: &str, skipped: &[&str]) -> Result<Copies, Problem> {
         let mut names = vec![name.to_owned()];
         while let Some((path, next)) = names.pop().and_then(|next| Some((self.below(&next)?, next))) {
             if path.is_file() {
                 self.add(&next, &path)?;
             } else if next == name || !path.is_symlink() {
                 let entries = fs::read_dir(&path).into_iter().flatten().flatten();
+                let entries = entries.filter(|entry| skipped.iter().all(|name| entry.file_name() != *name));
                 names.extend(entries.map(|entry| Path::new(&next).join(entry.file_name()).display().to_string()));
             }
         }
@@ -185,6 +214,7 @@ impl Inputs {
         let Some(folder) = &self.folder else { return Ok(self.executables.get(word).cloned()) };
         let mut folders = env::var_os("PATH").unwrap_or_default();
         folders.extend([":".as_ref(), std::ffi::OsStr::new(setup::PATH)]);
+        PROGRAMS.iter().for_each(|own| folders.extend([":".as_ref(), folder.join(own).as_os_str()]));
         let name = if word.contains('/') { folder.join(word) } else { word.into() };
         let path = find(&name, &folders).ok_or_else(|| match word.contains('/') {
             true => Problem::NoExecutable(word.to_owned()),

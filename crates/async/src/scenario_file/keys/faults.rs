@@ -54,6 +54,11 @@ words! {
 }
 
 impl FaultKeys {
+    /// Whether the file turns a kind of fault on or off by its name.
+    pub(crate) fn names(&self, kind: FaultKind) -> bool {
+        self.only.iter().flatten().chain(self.with.iter()).chain(self.without.iter()).any(|it| it.value == kind)
+    }
+
     pub(super) fn resolve(&self, cluster: &Cluster<'_>, suits_heavy_seeds: bool) -> Result<Faults, Mistake> {
         let added = Vec::from_iter(self.only.iter().flatten().chain(self.with.iter()));
         let base = if self.only.is_given { sim::Faults::none() } else { sim::Faults::swarm() };

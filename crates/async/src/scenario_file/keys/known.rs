@@ -62,5 +62,6 @@ pub(super) fn resolve(name: &str, keys: &Located<KnownKeys>) -> Result<KnownFail
         message: message.value.clone().map(Pattern::Regex),
         output: output.value.clone().map(Pattern::Regex),
         fault: fault.value,
+        nodes: None,
     })
 }

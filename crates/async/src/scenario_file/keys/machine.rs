@@ -101,6 +101,15 @@ impl Scope<'_> {
         self.main(machine, Some(&[]), Some(words), &words[0].at)
     }
 
+    /// Returns such a command with copies of the folders that its words name, as in `pytest tests`.
+    pub(crate) fn exec_with_folders(&mut self, machine: &Machine, words: &[Word]) -> Result<Command, Mistake> {
+        let mut command = self.exec(machine, words)?;
+        for (name, at) in words[1..].iter().filter_map(|word| Some((word.plain()?, &word.at))) {
+            command.copies.extend(self.inputs.sources(name).map_err(|problem| at.refuse(problem))?);
+        }
+        Ok(command)
+    }
+
     /// Returns such a command that asks if a node is ready.
     pub(crate) fn probe(&mut self, machine: &Machine, words: &[Word]) -> Result<Box<Command>, Mistake> {
         Ok(Box::new(Command { is_probe: true, ..self.exec(machine, words)? }))

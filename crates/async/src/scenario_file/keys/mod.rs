@@ -5,7 +5,7 @@
 //! | module | holds |
 //! |---|---|
 //! | here | the top level |
-//! | `server`, `clients`, `faults`, `known`, `operator`, `limits` | the other tables |
+//! | `server`, `clients`, `faults`, `known`, `operator`, `limits`, `suite` | the other tables |
 //! | `machine`, `image` | how words become a command |
 //! | `order` | the start order |
 //! | `table`, `values` | the declaration of a table, and the kinds of value |
@@ -25,6 +25,7 @@ mod released;
 pub(super) mod server;
 #[cfg(test)]
 pub(super) mod shape;
+pub(super) mod suite;
 pub(super) mod table;
 pub(super) mod tree;
 pub(super) mod values;
@@ -35,7 +36,8 @@ use std::time::Duration;
 
 use campaign::internal::IncidentKind;
 use regex_lite::Regex;
-use sim::{PlanStyle, TestCommand};
+use sim::internal::knobs::{BULK_BYTES, BULK_BYTES_MAX, KEY_SUFFIX, MAP_KEYS, MAP_KEYS_MAX, OPERATION_MIX};
+use sim::{NodeId, PlanStyle, TestCommand};
 
 use self::clients::ClientKeys;
 use self::faults::FaultKeys;
@@ -43,6 +45,7 @@ use self::known::KnownKeys;
 use self::machine::{Machine, MachineKeys, Scope};
 use self::operator::ActionKeys;
 use self::server::ServerKeys;
+use self::suite::SuiteValue;
 use self::table::{Kind, Located, Table, tables};
 use self::tree::Node;
 use self::values::{Between, Date, Exec, Map, Named, OneOf, Within, Words, is_plain, words};
@@ -88,7 +91,7 @@ tables! {
         /// A line of output that a campaign [must see](scenario-files.md#coverage-goals).
         goals: Named<Regex>,
         /// The numbers for `{knob.NAME}`, for a [choice of Linux](linux.md#choices) such as `sim.os.sigterm_ppm`, for
-        /// [`sim.writeback`](crash-models.md#writeback), or for [`sim.schedule`](../guides/rust/threads.md#policies). In TOML, a name with
+        /// [`sim.writeback`](crash-models.md#writeback), for [the variety of workloads](scenario-files.md#the-variety-of-workloads), or for [`sim.schedule`](../guides/rust/threads.md#policies). In TOML, a name with
         /// dots needs quotes.
         knobs: Map<Between<Within<u64, 0, { i64::MAX }>>>,
         /// The [kinds of incident](../guides/failures/findings.md#incidents) that are failures.
@@ -97,6 +100,8 @@ tables! {
         faults: FaultKeys,
         /// Each client has a machine of its own, which never crashes. `setup` and `check` run there too.
         clients: Option<(ClientKeys, MachineKeys)>,
+        /// [The project's own tests](../guides/servers/suites.md) as the workload, in place of `clients`. They have a machine of their own.
+        suite: Option<SuiteValue>,
         /// It prepares the service, before the clients start.
         setup: Option<SetupKeys>,
         /// It judges the service after the heal.
@@ -147,6 +152,8 @@ pub(super) struct Cluster<'a> {
     pub(super) start_time: Duration,
     pub(super) tests: BTreeMap<String, TestCommand>,
     pub(super) turn_rules: TurnRules,
+    /// In a Compose file with a suite, the container in which that runs.
+    pub(super) of_suite: Option<suite::Container>,
 }
 
 pub(super) struct Group<'a> {
@@ -167,14 +174,22 @@ impl TopKeys {
         }
     }
 
-    /// The number of machines for clients. The commands `setup` and `check` need one.
+    /// The number of machines for clients. The commands `setup` and `check` need one, and a suite needs one more.
     pub(super) fn client_machines(&self) -> RangeInclusive<u16> {
-        let needed = u16::from(self.setup.is_given || self.check_of_clients().is_some());
+        let needed =
+            u16::from(self.setup.is_given || self.check_of_clients().is_some()) + u16::from(self.suite.is_given);
         self.clients.as_ref().map_or(needed..=needed, |(clients, _)| clients.count.value.clone())
     }
 
-    pub(super) fn resolve(&self, cluster: Cluster<'_>, mut scope: Scope<'_>) -> Result<Description, Mistake> {
-        let (scope, clients) = (&mut scope, self.clients.as_ref());
+    pub(super) fn resolve(&self, mut cluster: Cluster<'_>, scope: &mut Scope<'_>) -> Result<Description, Mistake> {
+        let clients = self.clients.as_ref();
+        // Their writes would fail its tests.
+        self.suite.only_if(
+            clients.is_none() && cluster.tests.is_empty(),
+            "no `clients` and no test commands beside a suite",
+        )?;
+        cluster.calm_start =
+            cluster.calm_start.or(self.suite.is_given.then_some("a suite needs a service that has started"));
         let suits_heavy_seeds = clients.is_some_and(|(clients, _)| clients.suit_heavy_seeds(self.duration.is_given));
         let faults = self.faults.resolve(&cluster, suits_heavy_seeds)?;
         self.check_faults(&faults, &cluster)?;
@@ -189,7 +204,13 @@ impl TopKeys {
         // This leaves room for two timeouts, such as those of a split vote.
         let recovery = RECOVER_WITHIN + 2 * self.longest_timeout.unwrap_or_default() + cluster.start_time;
         let follows_images = !faults.styles.is_classic();
+        let last_client = NodeId::client((*self.client_machines().end()).max(1));
+        let of_suite =
+            |keys| suite::resolve(&self.suite.at, keys, cluster.of_suite.take(), &machine, last_client, scope);
+        let suite = self.suite.as_ref().map(of_suite).transpose()?;
         let description = Description {
+            suite,
+            notes: Vec::new(),
             date_s: *self.date,
             duration: self.duration.value.clone(),
             is_open_ended: !self.duration.is_given,
@@ -263,6 +284,9 @@ fn knob(name: &str, values: &Located<RangeInclusive<u64>>) -> Result<(String, Ra
         _ if choices::knobs().any(|(choice, _)| choice == name) => CHOICE_MAX,
         sim::THREAD_SCHEDULE => *choices::SCHEDULES.end(),
         sim::WRITEBACK => 1,
+        BULK_BYTES => BULK_BYTES_MAX,
+        MAP_KEYS => MAP_KEYS_MAX,
+        OPERATION_MIX | KEY_SUFFIX => u64::MAX,
         _ if is_plain(name) && ![INTERVAL_MS, KEY_SET_INTERVALS].contains(&name) => u64::MAX,
         _ => return Err(values.at.expected("a choice of Linux, or a new name of letters, digits, `_` and `-`")),
     };

@@ -9,8 +9,10 @@ use serde_json::json;
 use crate::scenario_file::compose::extension::Lenient;
 use crate::scenario_file::keys::faults::{Styles, WeightKeys};
 use crate::scenario_file::keys::limits::{Amount, Size, User};
+use crate::scenario_file::keys::machine::MachineKeys;
 use crate::scenario_file::keys::server::{Sign, SignKeys};
 use crate::scenario_file::keys::shape::{Described, Shape};
+use crate::scenario_file::keys::suite::{SuiteKeys, SuiteValue};
 use crate::scenario_file::keys::values::{Between, Date, Exec, Line, Map, NAME_BYTES_MAX, Named, OneOf, Within, Words};
 use crate::scenario_file::model::template::Template;
 
@@ -89,6 +91,13 @@ impl Described for Sign {
         let Shape { mut schema, keys, .. } = SignKeys::shape();
         (schema["minProperties"], schema["maxProperties"]) = (1.into(), 1.into());
         Shape { keys, ..Shape::new("pattern", json!({"anyOf": [Regex::shape().schema, schema]})) }
+    }
+}
+
+impl Described for SuiteValue {
+    fn shape() -> Shape {
+        let Shape { schema, keys, .. } = <(SuiteKeys, MachineKeys)>::shape();
+        Shape { keys, ..Shape::new("command, or table", json!({"anyOf": [Line::shape().schema, schema]})) }
     }
 }
 

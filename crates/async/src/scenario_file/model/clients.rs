@@ -73,6 +73,12 @@ pub(crate) enum Model {
     Replicated,
 }
 
+impl Workload {
+    pub(crate) fn skips(&self, verb: &str) -> bool {
+        self.skip.iter().any(|skipped| skipped == verb)
+    }
+}
+
 impl Model {
     pub(crate) fn has_transactions(self) -> bool {
         matches!(self, Model::ListAppend | Model::Registers)

@@ -19,7 +19,7 @@ use crate::launch::setup::{Setup, absolute};
 use crate::place::ProgramContext;
 use crate::vocabulary::Vocabulary;
 
-pub(crate) const FOLDER: &str = "/sim";
+pub(crate) const FOLDER: &str = os::inputs::WORKING_FOLDER;
 
 /// The time in which an entrypoint may write the script of a probe, and in which it may link a tool into `PATH`.
 const PROBE_PATH_PATIENCE: Duration = Duration::from_secs(30);

@@ -5,7 +5,8 @@
 //! | here | the whole scenario, its faults and actions |
 //! | `nodes`, `readiness` | a group or a service |
 //! | `clients` | the clients, and their operations |
-//! | `traffic` | the default requests of a Compose file |
+//! | `traffic` | the default requests of HTTP |
+//! | `suite` | the tests of a project, and what they do without faults |
 //! | `command`, `template` | an executable with its arguments and files, and texts with placeholders |
 //! | `patterns` | the goals and roles that lines of output give |
 
@@ -14,6 +15,7 @@ pub(super) mod command;
 pub(super) mod nodes;
 pub(super) mod patterns;
 pub(super) mod readiness;
+pub(super) mod suite;
 pub(super) mod template;
 pub(super) mod traffic;
 
@@ -27,8 +29,9 @@ use sim::{CrashModel, NodeId, PlanStyle, Plans, Site, TestCommand};
 
 use self::clients::{BuiltIn, ClientProgram, Clients, Workload};
 use self::command::Command;
-use self::nodes::Nodes;
+use self::nodes::{Life, Nodes};
 use self::patterns::Goals;
+use self::suite::Suite;
 use self::traffic::Traffic;
 use crate::launch::layout::Layout;
 use crate::record::interned;
@@ -66,6 +69,7 @@ pub(crate) struct Description {
     pub(crate) client_machines: RangeInclusive<u16>,
     pub(crate) clients: Option<Clients>,
     pub(crate) traffic: Option<Traffic>,
+    pub(crate) suite: Option<Suite>,
     /// The command, and the time for one try.
     pub(crate) setup: Option<(Command, Duration)>,
     /// The check on the machine of each client.
@@ -76,6 +80,8 @@ pub(crate) struct Description {
     /// The test commands of a Compose file, by their names.
     pub(crate) tests: BTreeMap<String, TestCommand>,
     pub(crate) turn_rules: TurnRules,
+    /// What each summary says about the settings that the scenario has got by default.
+    pub(crate) notes: Vec<String>,
 }
 
 /// Each has its value of the knob.
@@ -149,8 +155,30 @@ impl Description {
         self.actions.iter().map(|action| action.timeout).chain(changes).chain(tests).max().unwrap_or_default()
     }
 
+    /// The time that a suite may need after the heal. Its trial has up to four passes.
+    pub(crate) fn time_for_suite(&self) -> Duration {
+        match &self.suite {
+            Some(suite) if self.turn_rules.is_rehearsal => 4 * suite.timeout,
+            suite => suite.as_ref().and_then(Suite::baseline).map_or(Duration::ZERO, |it| it.time_after_heal()),
+        }
+    }
+
+    /// Whether the scenario sends requests of its own, in place of the default traffic.
+    pub(crate) fn has_requests(&self) -> bool {
+        let completes = |nodes: &Nodes| nodes.life() == Life::MustComplete;
+        self.clients.is_some() || self.suite.is_some() || !self.tests.is_empty() || self.nodes.iter().any(completes)
+    }
+
+    /// Gives these sites the default traffic, from a further client's machine.
+    pub(crate) fn add_traffic(&mut self, sites: Vec<traffic::Site>) {
+        if !sites.is_empty() {
+            let count = self.client_machines.end() + 1;
+            (self.client_machines, self.traffic) =
+                (count..=count, Some(Traffic { machine: NodeId::client(count), sites }));
+        }
+    }
+
     /// Turns it into a short run with a warm-up and without faults, in which the operator does everything once.
-    #[cfg(feature = "cli")]
     pub(crate) fn rehearse(&mut self) {
         let shortest = *self.duration.start();
         (self.duration, self.is_open_ended) = (shortest..=shortest, false);

@@ -12,6 +12,7 @@ use sim::Rollback;
 use super::command::Command;
 use super::patterns::Roles;
 use super::readiness::Ready;
+use crate::stock::DiskNeed;
 use crate::supervision::policy::NodePolicy;
 use crate::supervision::restarts::RestartLimits;
 
@@ -77,6 +78,8 @@ pub(crate) struct Service {
     /// Whether it runs test commands, and serves nobody.
     pub(crate) only_drives: bool,
     pub(crate) volumes: Vec<Volume>,
+    /// What its disk promises beyond those of the other nodes, if it runs a stock database.
+    pub(crate) disk: Option<DiskNeed>,
 }
 
 /// What it means if the program exits with 0, without a fault.

@@ -73,10 +73,10 @@ impl Template {
         }
     }
 
-    /// Returns the template for a word of a command line. It keeps the placeholders that need only this group, and escapes other braces.
+    /// Returns the template for a word of a command line. It keeps the placeholders that need only this group and these knobs, and escapes other braces.
     #[cfg(feature = "cli")]
-    pub(crate) fn escape(word: &str, group: &str) -> String {
-        let is_valid = Template::new(word).is_ok_and(|template| template.check(&[group], &[]).is_ok());
+    pub(crate) fn escape(word: &str, group: &str, knobs: &[&str]) -> String {
+        let is_valid = Template::new(word).is_ok_and(|template| template.check(&[group], knobs).is_ok());
         if is_valid { word.to_owned() } else { Template::escape_all(word) }
     }
 

@@ -1,6 +1,9 @@
-//! The requests that a Compose file without clients gets by default.
+//! The requests of HTTP that a scenario without clients gets.
 
 use sim::NodeId;
+
+/// The limit for the paths of a group or a service.
+pub(crate) const PATHS_MAX: usize = 16;
 
 pub(crate) struct Traffic {
     /// The poller has the last client's machine. A stored case without that machine has no traffic.
@@ -21,4 +24,14 @@ pub(crate) struct Site {
     pub(crate) paths: Vec<String>,
     /// The position of `paths`, if the file has that key.
     pub(crate) key: Option<String>,
+    /// The path that its health check requests.
+    pub(crate) health_path: Option<String>,
+}
+
+impl Site {
+    /// Describes the page `/` on a port of a node that Compose has not published.
+    pub(crate) fn plain(node: NodeId, port: u16, program: usize) -> Site {
+        let (addresses, paths) = (vec![("localhost".into(), port)], vec!["/".into()]);
+        Site { node, port, addresses, program, paths, key: None, health_path: None }
+    }
 }

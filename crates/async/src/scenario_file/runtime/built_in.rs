@@ -4,7 +4,8 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use campaign::internal::refuse_mistake;
-use clients::internal::{Failure, Job, Server, Task};
+use clients::internal::{Failure, Job, Protocol, SHARDED, Server, Task};
+use sim::internal::knobs::KEY_SUFFIX;
 use sim::internal::labels::SUSPECTED_MISTAKE;
 use sim::{Io, NodeId, Time};
 
@@ -36,9 +37,15 @@ pub(crate) fn time_to_judge(description: &Description) -> Duration {
 pub(super) fn job(description: &Description, task: Task, io: &Io<'_, Vocabulary>) -> Option<Job> {
     let (BuiltIn { protocol, model, servers, .. }, workload) = (description.built_in()?, description.workload()?);
     let servers = servers.iter().filter(|(id, _)| io.nodes().contains(id));
+    let mut protocol = if has_recovery_rules(io) { protocol.clone() } else { protocol.clone().into_legacy() };
+    if let Protocol::Redis(settings) = &mut protocol
+        && (task == Task::Prepare || progress::with(io, |progress| progress.is_sharded))
+    {
+        settings.key_suffix = io.find_knob(KEY_SUFFIX).unwrap_or(0);
+    }
     Some(Job {
         task,
-        protocol: if has_recovery_rules(io) { protocol.clone() } else { protocol.clone().into_legacy() },
+        protocol,
         model: *model,
         servers: servers.map(|(id, port)| server(&description.layout, *id, *port)).collect(),
         timeout: workload.timeout,
@@ -65,6 +72,7 @@ impl Preparation {
 
     /// Takes the failure of one try. With `--unbounded`, the warm-up may have ended since [`begin`](Self::begin).
     pub(super) fn hear(&mut self, description: &Description, line: &str, io: &mut Io<'_, Vocabulary>) {
+        progress::with(io, |progress| progress.is_sharded |= line == SHARDED);
         let (Some(client), Some(failure)) = (description.built_in(), Failure::parse(line)) else { return };
         let (key, text) = (&client.key, failure.text());
         of_client(io, |machine| machine.setback = Some(format!("found that {text}")));

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use campaign::internal::refuse_mistake;
 use clients::internal::{Program, Task as ClientTask};
 use os::message::{Exit, JobId, JobOutput, Stream};
 use sim::{Io, Task, Time};
@@ -14,7 +15,7 @@ use super::dialogue::Dialogue;
 use super::operator::Tasks;
 use super::progress::{self, Stage, of_client};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
-use super::{traffic, view, visitor};
+use super::{suite, traffic, view, visitor};
 use crate::diagnostics::ending::after_line;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
@@ -28,6 +29,9 @@ use crate::supervision::known;
 use crate::supervision::reported::state;
 use crate::supervision::stages::POLL;
 use crate::vocabulary::Vocabulary;
+
+/// The clients that `squall init` writes exit with these words.
+const UNFILLED: &str = "fill in put() and get()";
 
 /// Returns all that runs on the clients' machines.
 pub(crate) fn commands(description: &Description) -> impl Iterator<Item = &Command> {
@@ -54,6 +58,9 @@ pub(crate) fn boot(
 ) -> (Setup, Option<Box<dyn Supervisor>>) {
     if description.traffic.as_ref().is_some_and(|traffic| traffic.machine == io.id()) {
         return traffic::boot(description, io);
+    }
+    if let Some(own) = description.suite.as_ref().filter(|suite| suite.machine == io.id()) {
+        return suite::boot(description, own, place, io);
     }
     let stage = of_client(io, |machine| {
         // Only the first boot has calls.
@@ -225,6 +232,9 @@ impl Supervisor for Client {
     fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
         let ending = self.describe(exit);
         match (self.stage, exit.code) {
+            _ if self.dialogue.is_some() && ending.contains(UNFILLED) => {
+                refuse_mistake(&format!("clients.command: expected a client that is filled in, but it {ending}"))
+            }
             _ if self.dialogue.is_some() => return Ending::Failed,
             (Stage::SettingUp, 0) if self.description.built_in().is_some() => self.enter(Stage::Preparing, io),
             (Stage::SettingUp | Stage::Preparing, 0) => {

@@ -15,7 +15,7 @@ use crate::record::Recorded;
 use crate::scenario_file::model::clients::Workload;
 use crate::scenario_file::workload::agenda::Next;
 use crate::scenario_file::workload::convergence::{Convergence, Step};
-use crate::scenario_file::workload::{Request, Rest, final_write, goal_of, read_replica};
+use crate::scenario_file::workload::{Request, Rest, final_write, goal_of, mix, read_replica};
 use crate::supervision::reported::state;
 use crate::supervision::stages::POLL;
 use crate::vocabulary::Vocabulary;
@@ -203,7 +203,10 @@ impl Dialogue {
             return line.map(|line| Order::Write(format!("{line}\n")));
         }
         let open = if io.is_healed() { self.next_final(io) } else { self.next(io) }?;
-        let line = format!("{}\n", open.request.line);
+        let takes_bulk = self.is_built_in && open.purpose == Purpose::Load && !open.request.is_read();
+        let bulk = takes_bulk.then(|| progress::with(io, |progress| mix::bulk(open.id, &mut progress.bulk_bytes, io)));
+        let line =
+            format!("{}{}\n", bulk.flatten().map(|bulk| bulk.to_string()).unwrap_or_default(), open.request.line);
         io.invoke(open.id, open.request.operation.clone());
         (self.open, self.deadline) = (Some(open), io.now() + self.workload.timeout);
         Some(Order::Write(line))
@@ -250,8 +253,8 @@ impl Dialogue {
 
     /// Returns the operation that is due before the heal, or else sets the deadline.
     fn next(&mut self, io: &Io<'_, Vocabulary>) -> Option<Open> {
-        let (Workload { model, skip, .. }, client) = (&self.workload, io.id());
-        let draw = |id| with_course(io, |course| model.draw(id, course, io));
+        let (workload, client) = (&self.workload, io.id());
+        let draw = |id| with_course(io, |course| mix::draw(workload, id, course, io));
         let wait = loop {
             match progress::next_operation(io) {
                 Next::Due(ordinal) => {
@@ -259,7 +262,7 @@ impl Dialogue {
                     let Some(request) = draw(id) else { continue };
                     // Many servers answer a read of nothing long before they accept a write.
                     let proves_nothing = io.is_warming_up() && request.is_read();
-                    if !proves_nothing && !skip.iter().any(|verb| verb == request.verb()) {
+                    if !proves_nothing && !workload.skips(request.verb()) {
                         return Some(Open { id, request, purpose: Purpose::Load });
                     }
                 }

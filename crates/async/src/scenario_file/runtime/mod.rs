@@ -6,7 +6,8 @@
 //! | `dialogue` | the operations and answers of one client program |
 //! | `built_in` | the start of a built-in client, and mistakes in its URL |
 //! | `visitor` | the visits of a built-in client to each of its servers |
-//! | `traffic` | the default requests of a Compose file |
+//! | `traffic` | the default requests of HTTP |
+//! | `suite` | the passes of a project's own tests |
 //! | `group` | the part of the model that the nodes of a group share |
 //! | `node` | the stages of a node |
 //! | `server` | what a file adds to the watch over a server: probes, commands and completion |
@@ -34,6 +35,7 @@ mod probe;
 pub(super) mod progress;
 pub(super) mod properties;
 mod server;
+pub(super) mod suite;
 pub(super) mod traffic;
 mod turns;
 pub(super) mod view;

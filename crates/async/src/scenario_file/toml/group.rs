@@ -40,6 +40,8 @@ tables! {
         rollback: OneOf<Rollback> = "never",
         /// It lets seeds [add, remove and replace nodes](../guides/servers/operations.md#members).
         members: Option<MemberKeys>,
+        /// The pages that get [the default traffic](../guides/servers/compose.md#default-traffic), on the port of `ready.port`.
+        paths: Vec<String>,
     }
 
     struct VersionKeys {

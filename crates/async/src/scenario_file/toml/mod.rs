@@ -10,19 +10,22 @@ mod group;
 mod syntax;
 
 use std::collections::BTreeMap;
+use std::ops::Deref;
 use std::time::Duration;
 
+use clients::internal::poller::is_path;
 use sim::PlanStyle;
 
 pub(super) use self::group::GroupKeys;
 use super::inputs::Inputs;
 use super::keys::machine::MachineKeys;
-use super::keys::server::ServerKeys;
-use super::keys::table::{Kind, Located, Table, tables};
+use super::keys::server::{ServerKeys, Sign};
+use super::keys::table::{Kind, Located, Table, tables, values};
 use super::keys::tree::Node;
 use super::keys::values::Map;
 use super::keys::{Cluster, TopKeys, order};
 use super::mistake::Mistake;
+use super::model::traffic::{PATHS_MAX, Site};
 use super::model::{Description, TurnRules};
 use crate::launch::layout::{Layout, LayoutError};
 
@@ -58,12 +61,40 @@ pub(super) fn read(text: &str, inputs: &mut Inputs) -> Result<Description, Mista
         start_time: Duration::ZERO,
         tests: BTreeMap::new(),
         turn_rules: TurnRules::default(),
+        of_suite: None,
     };
-    let description = top.resolve(cluster, scope)?;
+    let mut description = top.resolve(cluster, &mut scope)?;
     let has_warm_ups = description.faults.has_any(&[PlanStyle::Long, PlanStyle::Storm, PlanStyle::Heavy]);
     let expected = "`faults.styles` with `long`, `storm` or `heavy`, because members change only after a warm-up";
     all().try_for_each(|group| group.members.only_if(has_warm_ups, expected))?;
+    add_traffic(&nodes, &mut description, inputs)?;
     Ok(description)
+}
+
+fn add_traffic(
+    groups: &BTreeMap<String, Located<Group>>,
+    description: &mut Description,
+    inputs: &mut Inputs,
+) -> Result<(), Mistake> {
+    let mut sites = Vec::new();
+    for (position, (GroupKeys { paths, .. }, (_, server))) in groups.values().map(Deref::deref).enumerate() {
+        if paths.is_empty() {
+            continue;
+        }
+        let Some(Sign::Port(port)) = *server.ready else { return Err(paths.at.expected("`ready.port` beside it")) };
+        paths.at.require(paths.len() <= PATHS_MAX, format_args!("at most {PATHS_MAX} paths"))?;
+        if let Some(path) = paths.iter().find(|path| !is_path(path)) {
+            return Err(path.at.unexpected(&path.value, "a path such as /items?limit=5, without spaces"));
+        } else if description.has_requests() {
+            inputs.warn(format!("{}: nobody requests these, because the file has its own clients or tests", paths.at));
+            continue;
+        }
+        let site =
+            |node| Site { paths: values(paths), key: Some(paths.at.to_string()), ..Site::plain(node, port, position) };
+        sites.extend(description.layout.members(position).map(site));
+    }
+    description.add_traffic(sites);
+    Ok(())
 }
 
 fn layout(groups: &Located<BTreeMap<String, Located<Group>>>) -> Result<Layout, Mistake> {

@@ -74,12 +74,12 @@ pub(crate) fn draw(
         }
         Model::Replicated => one(add_element(free, io)),
     };
-    candidates.filter(|it| !it.is_read()).find(|it| !workload.skip.iter().any(|verb| verb == it.verb()))
+    candidates.filter(|it| !it.is_read()).find(|it| !workload.skips(it.verb()))
 }
 
 /// Returns a write of a common value that changes what the client has found, if the model has one.
 fn with_common_value(workload: &Workload, free: OperationId, found: &Recorded, tries: u32) -> Option<Request> {
-    let has = |verb: &str| !workload.skip.iter().any(|skipped| skipped == verb);
+    let has = |verb: &str| !workload.skips(verb);
     match workload.model {
         Model::Register => {
             let old = value_in::<u64>(found);

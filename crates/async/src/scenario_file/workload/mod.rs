@@ -6,6 +6,7 @@
 //! | `convergence` | the reads of the model `replicated` |
 //! | `final_write` | the write after the heal |
 //! | `load` | the planned times of operations |
+//! | `mix` | the mix of operations, the keys and the bulk data of a seed |
 //! | `messages` | the receivers of the model `messages` |
 //! | `key_sets` | the keys of transactions over time |
 //! | `visits` | the requests of a built-in client to each of its servers |
@@ -17,6 +18,7 @@ pub(super) mod final_write;
 mod key_sets;
 pub(super) mod load;
 mod messages;
+pub(super) mod mix;
 pub(super) mod roles;
 pub(super) mod visits;
 
@@ -24,12 +26,13 @@ use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::time::Duration;
 
-use hosting::{Generator, KEYS};
+use hosting::Generator;
+use hosting::internal::Dice;
 use oracle::Draw;
 use oracle::bank::{self, Bank};
 use oracle::isolation::{Access, Reads, Transaction};
 use oracle::linearizability::model::{counter, lock, map, queue, register, set};
-use oracle::linearizability::{Answer, Counter, Lock, Map, Output, Queue, Register, Set};
+use oracle::linearizability::{Answer, Lock, Output, Queue};
 use oracle::{messages as broker, replicated};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -127,7 +130,7 @@ impl Model {
     /// The number of operations that read all data after the heal. The ordinal of each one, modulo this number, selects its part.
     pub(crate) fn final_reads(self, course: &Course<'_>, io: &Io<'_, Vocabulary>) -> u32 {
         match self {
-            Model::Map => KEYS.len() as u32,
+            Model::Map => mix::final_keys(io),
             Model::ListAppend | Model::Registers => key_sets::final_reads(course, io),
             Model::Messages => messages::own_keys(course, io).len() as u32,
             _ => 1,
@@ -145,22 +148,40 @@ impl Model {
     }
 
     pub(crate) fn draw(self, id: OperationId, course: &Course<'_>, io: &Io<'_, Vocabulary>) -> Option<Request> {
+        self.draw_in_round(0, id, course, io)
+    }
+
+    /// Each further round gives another operation with the same id, for the models that [have a mix](Self::has_mix).
+    fn draw_in_round(
+        self,
+        round: u64,
+        id: OperationId,
+        course: &Course<'_>,
+        io: &Io<'_, Vocabulary>,
+    ) -> Option<Request> {
+        let dice = Dice::new(id, round, io);
+        let draw = if round == 0 {
+            Draw::of(id, io)
+        } else {
+            Draw::new(id, sim::mix(io.operation_draw(id, "workload"), round))
+        };
         Some(match self {
-            Model::Register => of_register(Register::operation(id, io)),
-            Model::Map => of_map(enlarged(Map::operation(id, io), value_bytes(io) as usize)),
-            Model::Counter => of_counter(Counter::operation(id, io)),
-            Model::Set => of_set(Set::operation(id, io)),
+            Model::Register => of_register(dice.register()),
+            Model::Map => {
+                let map::Operation { key, action } = enlarged(dice.map(), value_bytes(io) as usize);
+                of_map(map::Operation { key: mix::key(id, io).unwrap_or(key), action })
+            }
+            Model::Counter => of_counter(dice.counter()),
+            Model::Set => of_set(dice.set()),
             Model::Queue => of_queue(Queue::operation(id, io)),
             Model::Lock => of_lock(Lock::operation(id, io)),
-            Model::ListAppend => of_transaction::<Vec<u64>>(
-                key_sets::moved(Transaction::list_append(Draw::of(id, io)), id, course, io),
-                LISTS,
-            ),
-            Model::Registers => of_transaction::<Option<u64>>(
-                key_sets::moved(Transaction::registers(Draw::of(id, io)), id, course, io),
-                VALUES,
-            ),
-            Model::Bank => of_bank(BANK.operation(Draw::of(id, io))),
+            Model::ListAppend => {
+                of_transaction::<Vec<u64>>(key_sets::moved(Transaction::list_append(draw), id, course, io), LISTS)
+            }
+            Model::Registers => {
+                of_transaction::<Option<u64>>(key_sets::moved(Transaction::registers(draw), id, course, io), VALUES)
+            }
+            Model::Bank => of_bank(BANK.operation(draw)),
             Model::Messages => of_messages(messages::draw(id, course, io)?),
             Model::Replicated if matches!(course.ledger, Some(Ledger::Replicas(it)) if !it.has_room()) => return None,
             Model::Replicated => add_element(id, io),

@@ -81,6 +81,8 @@ struct ScenarioDocument<'a> {
     /// Absent without a sweep.
     #[serde(skip_serializing_if = "Option::is_none")]
     sweep: Option<SweepDocument<'a>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    notes: Vec<String>,
     counts: Object<CountDocument>,
     /// Absent if no choice struck.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -478,6 +480,7 @@ fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<Shard
         digest: report.digest.to_string(),
         median_seed: report.median_seed(),
         sweep: report.swept.as_ref().map(SweepDocument::of),
+        notes: result.scenario.notes(),
         counts: Object::of(counts.collect()),
         choices: map_of(report.choices()),
         absent_calls: report.absent_calls().collect(),

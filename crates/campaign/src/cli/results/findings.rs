@@ -53,6 +53,9 @@ impl Scenario {
         let mut lines = Vec::new();
         for incident @ Incident { message, replay, .. } in &self.incidents {
             lines.push(format!("incident in {} ({}): {message}", self.name, incident.heading()));
+            // The message of any other incident names its service.
+            let fault = incident.plan.last().filter(|_| incident.kind == "suite");
+            lines.extend(fault.map(|fault| format!("  last fault: {fault}")));
             lines.extend(replay.iter().map(|replay| format!("  to see it: {replay}")));
         }
         if let more @ 1.. = self.rest.get("more_incidents").and_then(Value::as_u64).unwrap_or_default() {

@@ -67,6 +67,9 @@ impl Results {
             for progress in sweep.into_iter().chain(sweep.and_then(|sweep| sweep.get("first_round"))) {
                 let _ = writeln!(text, "{name}: {}", string(progress.get("line")));
             }
+            for note in rest.get("notes").and_then(|notes| notes.as_array()).into_iter().flatten() {
+                let _ = writeln!(text, "{name}: {}", plain(note.as_str().unwrap_or_default()));
+            }
         }
         let known = self.scenarios.iter().flat_map(|scenario| &scenario.failures).filter(|it| it.known).count();
         let mut groups = self.groups();

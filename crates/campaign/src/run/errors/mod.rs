@@ -29,6 +29,8 @@ const KEPT_MAX: usize = 16;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum IncidentKind {
+    /// A test suite has failed, although each of its requests got the usual status.
+    Suite,
     /// A ready program has exited by itself, with an accepted code.
     Exit,
     /// A thread has died of an uncaught error.
@@ -106,12 +108,19 @@ impl ErrorLog {
 
 impl IncidentKind {
     /// All kinds.
-    pub const ALL: [IncidentKind; 5] =
-        [IncidentKind::Exit, IncidentKind::Thread, IncidentKind::Child, IncidentKind::Fatal, IncidentKind::Outage];
+    pub const ALL: [IncidentKind; 6] = [
+        IncidentKind::Suite,
+        IncidentKind::Exit,
+        IncidentKind::Thread,
+        IncidentKind::Child,
+        IncidentKind::Fatal,
+        IncidentKind::Outage,
+    ];
 
     /// The signature with which the case of such an incident ends, unless the scenario makes it a failure.
     pub const fn signature(self) -> &'static str {
         match self {
+            IncidentKind::Suite => "sim::incident::suite",
             IncidentKind::Exit => "sim::incident::exit",
             IncidentKind::Thread => "sim::incident::thread",
             IncidentKind::Child => "sim::incident::child",

@@ -15,13 +15,30 @@ pub(super) const REDIRECTS_MAX: usize = 20;
 /// A longer body counts as whole, because a download or a fast stream would take most of a run's time.
 const BODY_BYTES_MAX: usize = 2 << 20;
 
-pub(super) fn get<'a>(first: &'a Site, path: &str, sites: &'a [Site], deadline: Deadline) -> Result<Answer, Failure> {
+/// Also returns the body of the page.
+pub(super) fn get<'a>(
+    first: &'a Site,
+    path: &str,
+    sites: &'a [Site],
+    deadline: Deadline,
+) -> Result<(Answer, Vec<u8>), Failure> {
+    let mut body = Vec::new();
+    follow(first, path, sites, deadline, &mut body).map(|answer| (answer, body))
+}
+
+fn follow<'a>(
+    first: &'a Site,
+    path: &str,
+    sites: &'a [Site],
+    deadline: Deadline,
+    body: &mut Vec<u8>,
+) -> Result<Answer, Failure> {
     let (host, port) = first.addresses[0].clone();
     let (mut site, mut url) = (first, Location { host, port, target: path.to_owned() });
     // A server may redirect until it gets its cookie back.
     let mut cookies = BTreeMap::new();
     for _ in 0..=REDIRECTS_MAX {
-        let (head, answer) = match request(site, &url, &cookies, deadline) {
+        let (head, answer) = match request(site, &url, &cookies, deadline, body) {
             Err(failure) if site.server != first.server => {
                 return Ok(Answer::Lost(format!("redirected, and {}", failure.text())));
             }
@@ -54,6 +71,7 @@ fn request(
     url: &Location,
     cookies: &BTreeMap<String, String>,
     deadline: Deadline,
+    last_body: &mut Vec<u8>,
 ) -> Result<(Head, Answer), Failure> {
     let (host, cookies) = (url.authority(), Vec::from_iter(cookies.iter().map(|(name, it)| format!("{name}={it}"))));
     let cookies = cookies.join("; ");
@@ -66,7 +84,10 @@ fn request(
     let wait_s = head.header("retry-after").and_then(|seconds| seconds.parse::<u32>().ok());
     let answer = match (head.status, wait_s, body) {
         (429, Some(seconds), _) => Answer::Later(Duration::from_secs(seconds.into())),
-        (status, _, Ok(body)) => status_with_hint(status, &body),
+        (status, _, Ok(body)) => {
+            *last_body = body;
+            status_with_hint(status, last_body)
+        }
         (status, _, Err(_)) if status >= 400 || link.is_cut_off() => Answer::Status(status, String::new()),
         (status, _, Err(failure)) if failure.is_timeout() => Answer::Unfinished(status, "did not end its body".into()),
         (status, _, Err(_)) => Answer::Lost(format!("broke off a body with the status {status}")),

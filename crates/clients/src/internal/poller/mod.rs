@@ -7,9 +7,11 @@
 //! |---|---|
 //! | here | the program, its lines, and the probe for HTTP |
 //! | `browser` | the requests for one page |
+//! | `discovery` | the pages of a server that does not serve `/` |
 //! | `legacy` | the same for older cases |
 
 mod browser;
+mod discovery;
 mod legacy;
 #[cfg(test)]
 mod tests;
@@ -36,6 +38,9 @@ const BODY_BYTES_MAX: usize = 256 << 10;
 /// It has no `Host`, which Redis would log as an attack.
 const PROBE: &[u8] = b"GET / HTTP/1.0\r\n\r\n";
 
+/// A poll with this path asks for [`Answer::Pages`].
+pub const DISCOVER: &str = "/ and its routes";
+
 const NO_HTTP: &str = "does not speak HTTP";
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -51,6 +56,8 @@ pub struct Site {
     pub server: Server,
     /// Each host and port at which a browser finds it. Requests begin at the first one.
     pub addresses: Vec<(String, u16)>,
+    /// The path that its health check requests.
+    pub health_path: Option<String>,
 }
 
 /// One request, with the redirects that it leads to.
@@ -76,6 +83,8 @@ pub enum Answer {
     /// The page did not come, or only a part of it.
     Lost(String),
     Foreign,
+    /// The paths that work, beside `/`.
+    Pages(Vec<String>),
 }
 
 /// Whether a text can follow `GET` as it is.
@@ -114,7 +123,8 @@ impl Poll<'_> {
         let deadline = Deadline::after(self.timeout);
         let result = match self.path {
             Some(path) if poller.is_legacy => legacy::get(&site.server, path, deadline),
-            Some(path) => browser::get(site, path, &poller.sites, deadline),
+            Some(DISCOVER) => Ok(Answer::Pages(discovery::pages(site, &poller.sites, self.timeout))),
+            Some(path) => browser::get(site, path, &poller.sites, deadline).map(|(answer, _)| answer),
             None => probe(&site.server, deadline),
         };
         result.unwrap_or_else(|failure| {
@@ -149,6 +159,8 @@ impl Answer {
             }
         } else if let Some(reason) = text.strip_prefix("got no request: it ") {
             Answer::Unreached(reason.to_owned())
+        } else if let Some(paths) = text.strip_prefix("serves:") {
+            Answer::Pages(paths.split_whitespace().map(String::from).collect())
         } else if text == NO_HTTP {
             Answer::Foreign
         } else {
@@ -161,7 +173,7 @@ impl Answer {
         match self {
             Answer::Status(status, _) | Answer::Unfinished(status, _) => Some(*status),
             Answer::Later(_) => Some(429),
-            Answer::Unreached(_) | Answer::Lost(_) | Answer::Foreign => None,
+            Answer::Unreached(_) | Answer::Lost(_) | Answer::Foreign | Answer::Pages(_) => None,
         }
     }
 
@@ -178,6 +190,7 @@ impl fmt::Display for Answer {
             Answer::Unfinished(status, reason) => write!(f, "answered {status}, but {reason}"),
             Answer::Unreached(text) | Answer::Lost(text) => f.write_str(text),
             Answer::Foreign => f.write_str(NO_HTTP),
+            Answer::Pages(paths) => write!(f, "serves: {}", paths.join(" ")),
         }
     }
 }

@@ -30,6 +30,7 @@ fn get(path: &str, sites: &[(&Server, u16)], is_legacy: bool) -> String {
     let site = |(server, port): &(&Server, u16)| Site {
         server: (*server).clone(),
         addresses: vec![("localhost".into(), *port)],
+        health_path: None,
     };
     let poller = Poller { sites: sites.iter().map(site).collect(), is_legacy };
     let poll = Poll { server: "web", path: Some(path), timeout: Duration::from_secs(600) };

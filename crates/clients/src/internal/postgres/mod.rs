@@ -30,7 +30,7 @@ use self::tables::Table;
 use self::transaction::Transaction;
 use super::link::{Deadline, Link};
 use super::operation::{Operation, Output};
-use super::{Client, Duty, Failure, Model, Servers, Url, UrlError};
+use super::{Bulk, Client, Duty, Failure, Model, Servers, Url, UrlError};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Settings {
@@ -125,7 +125,9 @@ impl Client for Postgres {
         let table = Table::of(self.model);
         let failure = if self.settings.is_legacy { Error::into_failure } else { Error::of_preparation };
         // Some relatives of PostgreSQL cannot change a schema and its data in one transaction.
-        self.transact(deadline, |transaction| table.create(transaction)).map_err(failure)?;
+        for table in (!self.settings.is_legacy).then_some(Table::BULK).into_iter().chain([table]) {
+            self.transact(deadline, |transaction| table.create(transaction)).map_err(failure)?;
+        }
         self.transact(deadline, |transaction| table.reset(transaction)).map_err(failure)
     }
 
@@ -141,5 +143,15 @@ impl Client for Postgres {
             _ => self.transact(deadline, |transaction| tables::carry_out(operation, transaction)),
         };
         result.map_err(|error| error.of_operation(Table::of(self.model).name))
+    }
+
+    fn call_with(&mut self, bulk: Bulk, operation: &Operation<'_>, deadline: Deadline) -> Result<Output, Failure> {
+        let mut table = Table::of(self.model).name;
+        let result = self.transact(deadline, |transaction| {
+            let output = tables::carry_out(operation, transaction)?;
+            table = Table::BULK.name;
+            tables::store_bulk(bulk, transaction).map(|()| output)
+        });
+        result.map_err(|error| error.of_operation(table))
     }
 }

@@ -4,7 +4,7 @@ use super::report::Error;
 use super::session::{Reply, Session};
 use super::transaction::Transaction;
 use crate::internal::operation::{Access, Operation, Output};
-use crate::internal::{Failure, Model};
+use crate::internal::{Bulk, Failure, Model, random_below};
 
 const GET: &str = "SELECT value FROM squall_values WHERE id = $1";
 const PUT: &str = "INSERT INTO squall_values VALUES ($1, $2) ON CONFLICT (id) DO UPDATE SET value = excluded.value";
@@ -30,6 +30,13 @@ const READ_LIST: &str = "SELECT items FROM squall_lists WHERE id = $1";
 const EXTEND_LIST: &str = "INSERT INTO squall_lists VALUES ($1, ARRAY[$2::bigint]) \
     ON CONFLICT (id) DO UPDATE SET items = squall_lists.items || excluded.items";
 
+const STORE_BULK: &str = "INSERT INTO squall_bulk SELECT generate_series($1::bigint, $2::bigint), $3::text \
+    ON CONFLICT (id) DO UPDATE SET value = excluded.value";
+
+/// Bulk data overwrite one of this many ranges of rows. So the table stays bounded, and two clients seldom wait for each other.
+const BULK_RANGES: usize = 8;
+const BULK_RANGE_ROWS: usize = 10_000;
+
 /// The one table of a model.
 #[derive(Clone, Copy)]
 pub(super) struct Table {
@@ -39,6 +46,9 @@ pub(super) struct Table {
 }
 
 impl Table {
+    pub(super) const BULK: Table =
+        Table { name: "squall_bulk", columns: "id bigint PRIMARY KEY, value text", first_rows: None };
+
     pub(super) fn of(model: Model) -> Table {
         let (name, columns, first_rows) = match model {
             Model::Register | Model::Map => ("squall_values", "id text PRIMARY KEY, value text", None),
@@ -105,6 +115,11 @@ pub(super) fn carry_out(operation: &Operation<'_>, transaction: &mut Transaction
             unreachable!("no transaction on the primary carries out {operation:?}")
         }
     })
+}
+
+pub(super) fn store_bulk(bulk: Bulk, transaction: &mut Transaction<'_>) -> Result<(), Error> {
+    let ((rows, value), first) = (bulk.rows(), random_below(BULK_RANGES) * BULK_RANGE_ROWS);
+    transaction.execute(STORE_BULK, &[&(first + 1).to_string(), &(first + rows).to_string(), &value]).map(drop)
 }
 
 /// Reads the elements of one server, which may be a standby.

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use super::connection::Connection;
 use super::errors::Setback;
 use super::resp::Reply;
-use crate::internal::Failure;
 use crate::internal::operation::{Operation, Output};
+use crate::internal::{Bulk, Failure};
 
 /// The most messages of one receive.
 const BATCH: usize = 100;
@@ -93,6 +93,14 @@ pub(super) fn carry_out(
             unreachable!("the scenario file refuses these models")
         }
     })
+}
+
+/// Overwrites the fields of one hash, so the memory of the server stays bounded. The braces give it the shard of the operation.
+pub(super) fn store_bulk(bulk: Bulk, key: &str, connection: &mut Connection) -> Result<(), Setback> {
+    let ((rows, value), key) = (bulk.rows(), format!("squall:bulk{{{key}}}"));
+    let fields = Vec::from_iter((0..rows).map(|row| row.to_string()));
+    let command = ["HSET", &key].into_iter().chain(fields.iter().flat_map(|field| [field.as_str(), &value]));
+    connection.write(&Vec::from_iter(command)).map(drop).map_err(Setback::without_effect)
 }
 
 /// Removes the delivered messages, and returns the next ones.

@@ -27,7 +27,7 @@ use self::errors::Setback;
 use self::resp::Reply;
 use super::link::{Deadline, Link};
 use super::operation::{Operation, Output, REGISTER};
-use super::{Client, Duty, Failure, Model, Scheme, Server, Servers, Url, UrlError};
+use super::{Bulk, Client, Duty, Failure, Model, Scheme, Server, Servers, Url, UrlError};
 
 /// The limit for the redirections and conflicts of one operation. Two nodes of a cluster can name each other for a while.
 const TRIES_MAX: usize = 6;
@@ -41,6 +41,8 @@ pub struct Settings {
     monitored: Option<String>,
     /// Whether a message should rather get lost than arrive twice.
     pub delivers_at_most_once: bool,
+    /// Unless it is 0, each key ends with this number. A preparation uses it only in a cluster, so that seeds reach all shards.
+    pub key_suffix: u64,
     pub(super) is_legacy: bool,
 }
 
@@ -66,6 +68,7 @@ impl Settings {
             database: database.ok_or(UrlError::Expected(expected))?,
             monitored,
             delivers_at_most_once: false,
+            key_suffix: 0,
             is_legacy: false,
         })
     }
@@ -80,6 +83,8 @@ pub(super) struct Redis {
     home: Option<Connection>,
     /// The connection for each key that a cluster has redirected. A model has few keys, so the client needs no map of the slots.
     moved: BTreeMap<String, Connection>,
+    /// The suffix that the keys have now.
+    key_suffix: u64,
 }
 
 /// Where a connection belongs after its operation.
@@ -93,7 +98,15 @@ impl Redis {
     pub(super) fn new(settings: Settings, model: Model, servers: Servers) -> Redis {
         let consumer =
             if settings.delivers_at_most_once { Consumer::AtMostOnce } else { Consumer::AtLeastOnce(BTreeMap::new()) };
-        Redis { settings, model, servers, consumer, home: None, moved: BTreeMap::new() }
+        Redis {
+            key_suffix: settings.key_suffix,
+            settings,
+            model,
+            servers,
+            consumer,
+            home: None,
+            moved: BTreeMap::new(),
+        }
     }
 
     /// Each new connection asks a Sentinel again, and checks the role, as the guidelines for clients of Sentinel demand.
@@ -113,6 +126,11 @@ impl Redis {
         })
     }
 
+    fn key_of(&self, operation: &Operation<'_>) -> String {
+        let key = commands::key_of(operation);
+        if self.key_suffix == 0 { key } else { format!("{key}:{}", self.key_suffix) }
+    }
+
     fn first_read(&self) -> Operation<'static> {
         match self.model {
             Model::Counter => Operation::Count,
@@ -130,7 +148,7 @@ impl Redis {
             Err(Failure::Garbage(text)) if text.contains("WRONGTYPE") || text.ends_with(OWN_NUMBER) => false,
             Err(failure) => return Err(failure),
         };
-        let key = commands::key_of(read);
+        let key = self.key_of(read);
         let text = format!("the service has data at the key `{key}`: expected none before the first operation");
         if is_empty { Ok(()) } else { Err(Failure::Denied(text)) }
     }
@@ -168,9 +186,14 @@ impl Client for Redis {
         // A server that takes one connection at a time would let this try wait for that of the last one.
         self.home = None;
         let read = self.first_read();
-        let mut connection = self.find_primary(&commands::key_of(&read), deadline)?;
-        let may_be_cluster = self.model == Model::Replicated && connection.proof != Proof::Write;
-        if may_be_cluster && !matches!(connection.ask(&["CLUSTER", "INFO"])?, Reply::Error(_)) {
+        let mut connection = self.find_primary(&self.key_of(&read), deadline)?;
+        let may_be_cluster = match self.model {
+            Model::Replicated => connection.proof != Proof::Write,
+            _ => connection.proof == Proof::Role && self.settings.key_suffix > 0,
+        };
+        let is_cluster = may_be_cluster && !matches!(connection.ask(&["CLUSTER", "INFO"])?, Reply::Error(_));
+        self.key_suffix = if is_cluster { self.settings.key_suffix } else { 0 };
+        if is_cluster && self.model == Model::Replicated {
             return Err(Failure::Denied(format!(
                 "{} is part of a cluster, where only some nodes have a key: expected a model other than `replicated`",
                 connection.link().server()
@@ -189,15 +212,38 @@ impl Client for Redis {
     fn visit(&mut self, duty: Duty, deadline: Deadline) -> Result<(), Failure> {
         let read = self.first_read();
         // No client creates this key. The braces give it the shard of the model's data.
-        let key = format!("visit{{{}}}", commands::key_of(&read));
-        self.call(&if duty == Duty::Reads { read } else { Operation::Delete { key: &key } }, deadline).map(drop)
+        let key = format!("squall:visit{{{}}}", self.key_of(&read));
+        match duty {
+            Duty::Reads => self.call(&read, deadline).map(drop),
+            _ => self.carry_out(&Operation::Delete { key: &key }, key.clone(), None, deadline).map(drop),
+        }
     }
 
     fn call(&mut self, operation: &Operation<'_>, deadline: Deadline) -> Result<Output, Failure> {
-        let key = commands::key_of(operation);
+        self.carry_out(operation, self.key_of(operation), None, deadline)
+    }
+
+    fn call_with(&mut self, bulk: Bulk, operation: &Operation<'_>, deadline: Deadline) -> Result<Output, Failure> {
+        self.carry_out(operation, self.key_of(operation), Some(bulk), deadline)
+    }
+
+    fn is_sharded(&self) -> bool {
+        self.key_suffix > 0
+    }
+}
+
+impl Redis {
+    fn carry_out(
+        &mut self,
+        operation: &Operation<'_>,
+        key: String,
+        bulk: Option<Bulk>,
+        deadline: Deadline,
+    ) -> Result<Output, Failure> {
         let (mut connection, mut place) = self.route(operation, &key, deadline).map_err(Failure::before_sending)?;
         for _ in 0..TRIES_MAX {
-            match commands::carry_out(operation, &key, &mut self.consumer, &mut connection) {
+            let stored = bulk.map_or(Ok(()), |bulk| commands::store_bulk(bulk, &key, &mut connection));
+            match stored.and_then(|()| commands::carry_out(operation, &key, &mut self.consumer, &mut connection)) {
                 Ok(output) => {
                     match place {
                         Place::Home => self.home = Some(connection),

@@ -15,6 +15,9 @@ pub const MILLISECOND_NS: u64 = 1_000_000;
 /// A program that tries each number of a call would flood the report.
 const ABSENT_MAX: usize = 256;
 
+/// A program can look up a new name for each request.
+const OUTSIDE_NAMES_MAX: usize = 8;
+
 /// The possible operations on an object, as flags of `poll` and `epoll`.
 pub mod events {
     pub const READABLE: u32 = (libc::EPOLLIN | libc::EPOLLRDNORM) as u32;
@@ -196,6 +199,7 @@ pub struct Base {
     pub woken: VecDeque<(Id, u32)>,
     pub last_id: Id,
     absent: BTreeSet<String>,
+    outside_names: BTreeSet<String>,
     exhausted: BTreeSet<Quota>,
 }
 
@@ -212,6 +216,7 @@ impl Base {
             woken: VecDeque::new(),
             last_id: 0,
             absent: BTreeSet::new(),
+            outside_names: BTreeSet::new(),
             exhausted: BTreeSet::new(),
         }
     }
@@ -256,6 +261,13 @@ impl Base {
             self.outputs.push(Output::Absent(feature.to_owned()));
         }
         error
+    }
+
+    /// Notes that the program has looked up a host that is no part of the simulation.
+    pub fn miss_host(&mut self, name: String) {
+        if self.outside_names.len() < OUTSIDE_NAMES_MAX && self.outside_names.insert(name.clone()) {
+            self.outputs.push(Output::OutsideName(name));
+        }
     }
 
     /// Notes that a call fails at a limit. Returns the error.

@@ -9,6 +9,7 @@ use super::failure::{cannot_start, give_up};
 use super::scheduling::on_probe;
 use super::startup;
 use super::state::{Role, install, move_to, set_role, with};
+use crate::OTHER_MACHINES;
 use crate::linux::host::memory::{Place, Turn};
 use crate::linux::host::real::{self, Scope};
 use crate::linux::host::{limits, real_files};
@@ -74,7 +75,10 @@ pub fn run(
             }
             if let Err(error) = is_caught {
                 let limit = format!("needs seccomp, which this machine refuses with error {}", error.number());
-                give_up(limit, "use a kernel and a container that allow filters of seccomp");
+                give_up(
+                    limit,
+                    &format!("allow seccomp filters, which qemu-user and some sandboxes lack; {OTHER_MACHINES}"),
+                );
             }
             if let Err(subject) = logged_in {
                 let reason = match (&subject, boot.user.unwrap_or_default(), &boot.runtime.groups) {

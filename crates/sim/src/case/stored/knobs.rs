@@ -65,6 +65,12 @@ pub const DATE_MAX_S: u64 = 7_258_118_399;
 /// The most that a wall clock is behind in a run with [`DATE_S`]. So what was issued this long before the date is always valid.
 pub const DATE_LAG_MAX_S: u64 = 3_600;
 
+/// The highest value of [`MAP_KEYS`]. Each client reads each key after the heal.
+pub const MAP_KEYS_MAX: u64 = 32;
+
+/// The highest value of [`BULK_BYTES`].
+pub const BULK_BYTES_MAX: u64 = 1 << 20;
+
 knobs! {
     /// The time for which each call keeps a process busy.
     SERVICE_NS = "sim.service_ns" { scope: Scope::Every, max: Some(MINUTE_NS), is_shrunk: true }
@@ -103,6 +109,16 @@ knobs! {
     HEAVY_INTERVAL_MS = "sim.heavy_interval_ms" { scope: Scope::Free }
     /// In a heavy seed, the size of the values.
     VALUE_BYTES = "sim.value_bytes" { scope: Scope::Free, is_shrunk: true }
+    /// Selects the mix of operations for clients with a model. At 0, no kind of operation is rarer than usual or left out.
+    OPERATION_MIX = "sim.operation_mix" { max: Some(u64::MAX) }
+    /// The number of keys that the clients of a map use. At 0 there are three.
+    MAP_KEYS = "sim.map_keys" { max: Some(MAP_KEYS_MAX) }
+    /// The size of the bulk data that a built-in client adds to some of its writes.
+    BULK_BYTES = "sim.bulk_bytes" { max: Some(BULK_BYTES_MAX), is_shrunk: true }
+    /// In a Redis Cluster, the built-in client adds this number to its keys, which moves them to other shards. At 0 it adds none.
+    KEY_SUFFIX = "sim.key_suffix" { max: Some(u64::MAX), is_of_boot: true }
+    /// The time that a test suite took without faults when the case was drawn. Only the cases of a scenario with a suite have it.
+    SUITE_MS = "sim.suite_ms" { max: Some(u64::MAX) }
     /// At 1, the case comes from the dense variant of its seed. It does not change a run.
     DENSE = "sim.dense" { scope: Scope::Free, max: Some(1) }
     /// At 1, the case comes from the calm run of a sweep, to which no seed expands. It does not change a run.

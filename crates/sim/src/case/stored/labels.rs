@@ -45,6 +45,9 @@ pub(crate) fn prefix_of_line(item: u32) -> String {
     format!("{PROCESS_PREFIX}line.{item}.")
 }
 
+/// Follows [`PROCESS_PREFIX`] and the id of a process, in the label of a host name that does not exist in the simulation.
+pub const OUTSIDE_PREFIX: &str = "sim.outside.";
+
 /// Begins the label with the refusal of a malformed record of an assertion. It is of one process, like [`PROCESS_PREFIX`].
 pub const MALFORMED_PREFIX: &str = "sim.on.malformed.";
 

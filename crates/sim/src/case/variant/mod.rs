@@ -13,7 +13,7 @@ use super::operator::Site;
 use super::parts::{ClientLoad, Fault, ItemOutcome, Point, Target};
 use super::point::{Occurrence, START_OF};
 use super::spec::Spec;
-use super::stored::knobs::{CALM, VERSIONS_BEHIND};
+use super::stored::knobs::{BULK_BYTES, CALM, OPERATION_MIX, SUITE_MS, VERSIONS_BEHIND};
 use super::stored::{Case, ids};
 use super::stream::Stream;
 use super::style::Plans;
@@ -116,15 +116,25 @@ pub fn is_calm(case: &Case) -> bool {
 
 /// Gives a case without faults little load, and a length that reveals slow timers, as far as its scenario allows that.
 pub fn make_calm(spec: &Spec, case: &mut Case) {
-    let (plans, wanted) = (plans(spec), Time::from_nanos(CALM_NS).max(Time::from_duration(*spec.safety.start())));
+    let suite_ns = case.knobs.get(SUITE_MS).map(|ms| ms.saturating_mul(MILLISECOND));
+    let wanted_ns = CALM_NS.max(suite_ns.unwrap_or(0).saturating_add(RECOVERY_NS));
+    let (plans, wanted) = (plans(spec), Time::from_nanos(wanted_ns).max(Time::from_duration(*spec.safety.start())));
     // The times of test commands depend on the heal.
     if plans.moves_heal && case.plan.items.is_empty() {
         let latest = if plans.is_open_ended { wanted } else { Time::from_duration(*spec.safety.end()) };
         case.plan.heal.at_ns = wanted.min(latest);
     }
+    // One pass of a suite shows all its requests.
+    for load in case.workload.clients.iter_mut().filter(|load| suite_ns.is_some() && load.operations > 0) {
+        (load.operations, load.omitted, load.starts_ns) = (1, Vec::new(), [(0, Time::ZERO)].into());
+    }
     let heal = case.plan.heal.at_ns;
     case.workload.clients.iter_mut().for_each(|load| thin_load(load, &(Time::ZERO..Time::MAX), heal));
     case.knobs.insert(CALM.to_owned(), 1);
+    // The first round must see each kind of operation, and must stay cheap.
+    for name in [OPERATION_MIX, BULK_BYTES] {
+        case.knobs.get_mut(name).into_iter().for_each(|value| *value = 0);
+    }
     // A calm run has no upgrade, so its nodes must start in the newest version.
     case.knobs.extend(spec.knob(VERSIONS_BEHIND).map(|knob| (knob.name.clone(), *knob.values.start())));
 }

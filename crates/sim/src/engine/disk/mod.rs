@@ -195,6 +195,10 @@ impl<F> Disk<F> {
         }
     }
 
+    pub(crate) fn assume_ext4(&mut self) {
+        self.model = Some(CrashModel::Ext4);
+    }
+
     /// The file of this name in the root, as seen by the process.
     pub(crate) fn file(&self, name: &str) -> Option<File> {
         self.find(File(DIRECTORY), name)

@@ -49,6 +49,8 @@ pub(crate) struct HostState {
     pub(crate) has_published: bool,
     /// The value of [`Io::set_spared`](crate::Io::set_spared).
     pub(crate) is_spared: bool,
+    /// Whether a boot has called [`assume_atomic_sectors`](crate::internal::assume_atomic_sectors).
+    pub(crate) has_atomic_sectors: bool,
     /// The values of [`set_grace`](crate::internal::set_grace) and [`delay_restart`](crate::internal::delay_restart).
     pub(crate) grace_ns: Option<u64>,
     pub(crate) restart_delay_ns: Option<u64>,

@@ -360,6 +360,16 @@ pub fn set_grace<P: Protocol>(io: &mut Io<'_, P>, grace: Option<Duration>) {
     io.host.grace_ns = grace.map(|grace| Time::from_duration(grace).as_nanos());
 }
 
+/// Gives the machine the crash model of ext4, whatever its case says. The first boot must call this before its first write.
+pub fn assume_ext4<P: Protocol>(io: &mut Io<'_, P>) {
+    io.host.disk.assume_ext4();
+}
+
+/// Keeps torn writes away from the disk of this machine.
+pub fn assume_atomic_sectors<P: Protocol>(io: &mut Io<'_, P>) {
+    io.host.has_atomic_sectors = true;
+}
+
 /// Sets the time from the [stop](Io::stop_to_restart) of this call to the restart.
 pub fn delay_restart<P: Protocol>(io: &mut Io<'_, P>, delay: Duration) {
     io.host.restart_delay_ns = Some(Time::from_duration(delay).as_nanos());

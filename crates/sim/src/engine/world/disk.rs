@@ -30,6 +30,10 @@ impl DiskChances {
         self.delay = Chance::from_ppm(0);
     }
 
+    fn of_host(self, host: &HostState) -> DiskChances {
+        if host.has_atomic_sectors { DiskChances { torn: Chance::from_ppm(0), ..self } } else { self }
+    }
+
     /// Returns the function for the fate of each unsynced sector of a node.
     fn fate_of(self, mixer: &Mixer, node: u64) -> impl FnMut(Place) -> SectorFate {
         move |Place { file, sector, request }| {
@@ -227,8 +231,9 @@ impl State {
     /// Carries out a sync, and adds the facts that became true to `self.facts`.
     fn sync_now(&mut self, slot: Slot, request: Request) -> Result<(), DiskError> {
         self.write_back_old(slot);
+        let chances = self.disk_chances.of_host(&self.hosts[slot].state);
         let HostState { id, disk, .. } = &mut self.hosts[slot].state;
-        let result = disk.synced(request, &mut self.facts, self.disk_chances.fate_of(&self.cluster.mixer, id.key()));
+        let result = disk.synced(request, &mut self.facts, chances.fate_of(&self.cluster.mixer, id.key()));
         let event = match result {
             Ok(()) => DiskEvent::Synced { request },
             Err(error) => DiskEvent::Failed { request, error },
@@ -240,11 +245,12 @@ impl State {
     /// Decides the fate of all unsynced data of a machine that loses its power.
     pub(super) fn crash_disk(&mut self, slot: Slot) -> CrashLosses<Ticket> {
         self.write_back_old(slot);
+        let chances = self.disk_chances.of_host(&self.hosts[slot].state);
         let HostState { id, incarnation, disk, .. } = &mut self.hosts[slot].state;
         // No sector has the number of this key.
         let draw =
             self.cluster.mixer.decide(Domain::Unsynced, Address::new(id.key(), 1 << 46, u64::from(*incarnation)));
-        disk.crash(draw, self.disk_chances.fate_of(&self.cluster.mixer, id.key()))
+        disk.crash(draw, chances.fate_of(&self.cluster.mixer, id.key()))
     }
 
     /// Ends the reads of a boot, and emits its misread, if there was one.

@@ -441,6 +441,7 @@ impl Host {
                 has_children: false,
                 has_published: false,
                 is_spared: false,
+                has_atomic_sectors: false,
                 grace_ns: None,
                 restart_delay_ns: None,
                 role: None,

@@ -11,12 +11,19 @@ use super::survey::{EPHEMERAL, Survey};
 use crate::host::real_files::WITHOUT_DATA;
 use crate::scenario_file::Error;
 
-/// A server stops at the first folder that it misses, so each one costs a boot or two.
-const BOOTS_MAX: usize = 6;
+/// A server stops at the first folder or file that it misses, so each one costs a boot or two.
+const BOOTS_MAX: usize = 12;
 
-/// Boots the server, and gives the draft the folders that it needs.
+/// Boots the server, and gives the draft the folders and the files that it needs.
 pub(super) fn boot(draft: &mut Draft) -> Result<Survey, Error> {
     let survey = add_folders(draft)?;
+    // The server does without these. A file that it writes, or one of data, is the rest of a run by hand.
+    let is_input =
+        |name: &&String| draft.is_text(name) && !survey.written.iter().any(|path| Path::new(path).ends_with(name));
+    let has_inputs =
+        Vec::from_iter(survey.hidden.iter().filter(is_input)).into_iter().filter(|it| draft.provide(it)).count() > 0;
+    // Its settings may name another port.
+    let survey = if has_inputs { add_folders(draft)? } else { survey };
     hide(draft, &survey.real_data)?;
     Ok(survey)
 }
@@ -25,17 +32,20 @@ fn add_folders(draft: &mut Draft) -> Result<Survey, Error> {
     let mut survey = Survey::of(draft)?;
     let Some(first) = survey.failure.clone() else { return Ok(survey) };
     for _ in 1..BOOTS_MAX {
-        let missed = missed_folders(draft, &survey);
-        if missed.is_subset(&draft.folders) {
-            break;
+        if survey.hidden.iter().filter(|name| draft.provide(name)).count() == 0 {
+            let missed = missed_folders(draft, &survey);
+            if missed.is_subset(&draft.folders) {
+                break;
+            }
+            draft.folders.extend(missed);
         }
-        draft.folders.extend(missed);
         survey = Survey::of(draft)?;
         if survey.failure.is_none() {
             return Ok(survey);
         }
     }
-    let clues = [draft.changes(), survey.clues()].concat();
+    let warnings = draft.warnings.iter().map(|warning| format!("warning: {warning}")).collect();
+    let clues = [draft.changes(), survey.clues(), warnings].concat();
     // The guess of a folder can be the cause of the last failure.
     let last = survey.failure.filter(|last| *last != first);
     let last = last.map(|last| format!("; with new folders [{}] it {last}", draft.quoted(&draft.folders)));

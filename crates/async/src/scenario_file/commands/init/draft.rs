@@ -1,7 +1,8 @@
 //! The scenario so far, and its text. Each word of a user reaches that text in quotes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
+use std::fs;
 use std::path::{Path, PathBuf};
 
 use campaign::cli::shell_quoted;
@@ -9,6 +10,10 @@ use campaign::cli::shell_quoted;
 use crate::scenario_file::inputs::{self, Inputs};
 use crate::scenario_file::model::template::Template;
 use crate::scenario_file::{Error, ScenarioFile};
+use crate::stock::{DiskNeed, Refusal, Stock};
+
+/// The extensions of the modules of an interpreter.
+const SOURCES: [&str; 8] = ["py", "js", "mjs", "cjs", "ts", "rb", "php", "lua"];
 
 #[derive(Clone, Default)]
 pub(super) struct Draft {
@@ -23,6 +28,8 @@ pub(super) struct Draft {
     pub(super) copies: BTreeSet<String>,
     /// Lines at the top of the file.
     pub(super) settings: String,
+    /// The ranges for `{knob.NAME}`.
+    pub(super) knobs: BTreeMap<&'static str, [u64; 2]>,
     /// Lines of the first group, for its first boot.
     pub(super) init: String,
     /// Lines of each group.
@@ -79,9 +86,66 @@ impl Draft {
         self.added.push(Addition::new(words, reason));
     }
 
+    /// Adds what a stock database assumes of its disk, and its known failure. The scenario also lacks the faults `without`.
+    pub(super) fn assume(&mut self, stock: &Stock, without: &[&str]) {
+        let mut without = without.to_vec();
+        _ = writeln!(self.settings, "# {}", stock.disk_reason);
+        match stock.disk {
+            DiskNeed::Ext4 => self.settings += "faults.crash_model = \"ext4\"\n",
+            DiskNeed::AtomicSectors => without.insert(0, "torn_write"),
+        }
+        if !without.is_empty() {
+            _ = writeln!(self.settings, "faults.without = {without:?}");
+        }
+        if let Some(Refusal { name, reason, outputs }) = &stock.refusal {
+            self.known = format!(
+                "# This happens with all syncs too, and loses no data. Any other failure fails the campaign.\n\
+                 [known.{name}]\nreason = \"{reason}\"\nproperty = \"stopped\"\noutput = '{}'\n",
+                outputs.join("|")
+            );
+        }
+    }
+
+    /// Adds options whose `{knob.NAME}` each boot seed draws from this range.
+    pub(super) fn vary(&mut self, knob: &'static str, range: [u64; 2], words: &[&str], reason: &'static str) {
+        self.knobs.insert(knob, range);
+        self.add(words, reason);
+    }
+
+    /// Gives the nodes a file or a folder that the server has missed. Returns whether that is new, and within the limits for copies.
+    pub(super) fn provide(&mut self, name: &str) -> bool {
+        let is_source =
+            |name: &String| Path::new(name).extension().is_some_and(|end| SOURCES.iter().any(|it| end == *it));
+        let mut more = Draft { copies: self.copies.iter().cloned().chain([name.to_owned()]).collect(), ..self.clone() };
+        // A program fails at its first missing module, and each further one would cost a boot.
+        let names = fs::read_dir(self.folder())
+            .into_iter()
+            .flatten()
+            .flatten()
+            .filter_map(|it| it.file_name().into_string().ok());
+        more.copies.extend(
+            names.filter(|other| is_source(other) && Path::new(other).extension() == Path::new(name).extension()),
+        );
+        if more.copies == self.copies {
+            return false;
+        }
+        let fits = more.file().is_ok();
+        match fits {
+            true => self.copies = more.copies,
+            false => self.warnings.push(format!(
+                "it looks for {name:?}, which does not fit into the key `copy`; give it an absolute path"
+            )),
+        }
+        fits
+    }
+
+    pub(super) fn is_text(&self, name: &str) -> bool {
+        self.inputs().text(name).is_ok_and(|text| text.is_some())
+    }
+
     /// Gives the nodes this file, if it is a text beside the scenario.
     pub(super) fn copy(&mut self, name: &str) {
-        if self.words.iter().all(|word| word != name) && self.inputs().text(name).is_ok_and(|text| text.is_some()) {
+        if self.words.iter().all(|word| word != name) && self.is_text(name) {
             self.copies.insert(name.to_owned());
         }
     }
@@ -123,7 +187,10 @@ impl Draft {
             format!("added:   {}{place}", Vec::from_iter(words).join(" "))
         };
         let of_replicas = self.replicas.iter().flat_map(|replicas| &replicas.added);
-        self.added.iter().map(|it| line(it, "")).chain(of_replicas.map(|it| line(it, " (on replicas)"))).collect()
+        let copies = (!self.copies.is_empty())
+            .then(|| format!("copies:  {}", Vec::from_iter(self.copies.iter().cloned()).join(", ")));
+        let added = self.added.iter().map(|it| line(it, "")).chain(of_replicas.map(|it| line(it, " (on replicas)")));
+        added.chain(copies).collect()
     }
 
     pub(super) fn file(&self) -> Result<ScenarioFile, Error> {
@@ -135,7 +202,9 @@ impl Draft {
         let copies = if copies.is_empty() { copies } else { format!("copy = [{copies}]\n") };
         let first = self.nodes(&self.group, self.count, &self.init, &[]);
         let second = self.replicas.as_ref().map(|it| self.nodes(&it.group, it.count, &it.init, &it.added));
-        let parts = [copies.as_str(), &self.settings, &first, &second.unwrap_or_default(), &self.clients, &self.known];
+        let knobs = String::from_iter(self.knobs.iter().map(|(name, range)| format!("knobs.{name} = {range:?}\n")));
+        let parts =
+            [copies.as_str(), &self.settings, &knobs, &first, &second.unwrap_or_default(), &self.clients, &self.known];
         Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join("\n")
     }
 
@@ -168,7 +237,9 @@ impl Draft {
 
     /// Returns the items of an array of texts with placeholders.
     pub(super) fn quoted(&self, words: impl IntoIterator<Item = impl AsRef<str>>) -> String {
-        Vec::from_iter(words.into_iter().map(|word| string(&Template::escape(word.as_ref(), &self.group)))).join(", ")
+        let knobs = Vec::from_iter(self.knobs.keys().copied());
+        Vec::from_iter(words.into_iter().map(|word| string(&Template::escape(word.as_ref(), &self.group, &knobs))))
+            .join(", ")
     }
 }
 

@@ -90,7 +90,13 @@ impl Init {
         let postgres = postgres::Server::prepare(&mut draft);
         redis::prepare(&mut draft);
         let survey = boot::boot(&mut draft)?;
-        let (port, dialect) = trial::probe(&draft, &survey)?;
+        let (port, dialect) = match trial::probe(&draft, &survey)? {
+            // A client of the user speaks the main protocol, and HTTP on another port mostly serves metrics.
+            (port, Some(Dialect::Http)) if client.is_some() && port != boot::likely_port(&draft, &survey) => {
+                (boot::likely_port(&draft, &survey), None)
+            }
+            found => found,
+        };
         draft.ready_port = Some(port);
         let mut report = boot::findings(&draft, &survey, port);
 
@@ -101,8 +107,8 @@ impl Init {
                 Some(redis::finish(&mut draft, port))
             }
             Some(Dialect::Postgres) => Some(postgres::finish(&mut draft, postgres.as_ref(), port, nodes)),
-            Some(Dialect::Http) => Some(http::clients(&draft, port)),
-            None => None,
+            Some(Dialect::Http) if client.is_none() => Some(http::finish(&mut draft, port)?),
+            Some(Dialect::Http) | None => None,
         };
         report.push(match dialect {
             Some(Dialect::Redis | Dialect::ProtectedRedis) => format!("speaks:  Redis on port {port}"),

@@ -6,34 +6,21 @@ use std::path::Path;
 use campaign::internal::map_of;
 
 use super::draft::{Clients, Draft, Replicas};
-use crate::postgres::{INITDB_OPTIONS, LOCK_FILE_OUTPUTS, LOCK_FILE_REASON, newest_with};
+use crate::postgres::{INITDB_OPTIONS, newest_with};
+use crate::stock::POSTGRES;
 
 /// The short options with a value, and the setting of those that matter here.
 const WITH_VALUE: &str = "BcCdDfhkNprStW-";
 const SHORT_NAMES: [(char, &str); 4] =
     [('B', "shared_buffers"), ('D', "pgdata"), ('h', "listen_addresses"), ('k', "unix_socket_directories")];
 
-const FAULTS: &str = r#"# PostgreSQL relies on atomic writes of sectors, for the file `pg_control`.
-faults.without = ["torn_write"]
-"#;
-
-const FAULTS_OF_CLUSTER: &str = r#"# PostgreSQL relies on atomic writes of sectors, for the file `pg_control`.
-# It measures the timeouts of replication with the wall clock, so a jump back by a day delays them by a day.
-faults.without = ["torn_write", "wall_jump"]
-# Each side of a replication waits 60 s for a silent peer.
+const REPLICATION: &str = r#"# Each side of a replication waits 60 s for a silent peer.
 recover_within = "150s"
+# PostgreSQL measures the timeouts of replication with the wall clock, so a jump back by a day delays them by a day.
 "#;
 
 const ACCESS: &str = r#"files."hba.conf" = "local all all trust\nhost all all all trust\nhost replication all all trust\n"
 "#;
-
-fn known() -> String {
-    format!(
-        "# This happens with all syncs too, and loses no data. Any other failure fails the campaign.\n\
-         [known.lock_file]\nreason = \"{LOCK_FILE_REASON}\"\nproperty = \"stopped\"\noutput = '{}'\n",
-        LOCK_FILE_OUTPUTS.join("|")
-    )
-}
 
 /// A server whose data folder `initdb` creates.
 pub(super) struct Server {
@@ -43,7 +30,7 @@ pub(super) struct Server {
 impl Server {
     /// Adds the set-up of the data folder, and what brings the server within reach of the clients.
     pub(super) fn prepare(draft: &mut Draft) -> Option<Server> {
-        if !["postgres", "postmaster"].contains(&draft.program().rsplit('-').next()?) {
+        if !POSTGRES.programs.contains(&draft.program().rsplit('-').next()?) {
             return None;
         }
         if !draft.words[0].contains('/') && draft.executable(&draft.words[0]).is_none() {
@@ -93,8 +80,10 @@ impl Server {
     }
 
     fn standbys(&self, draft: &Draft, port: u16, count: u16) -> Replicas {
-        let (tool, primary) =
-            (tool(draft, "pg_basebackup").unwrap_or("pg_basebackup".into()), format!("{}1", draft.group));
+        // The shell of a node has another `PATH`, and would find another version by a plain name.
+        let tool =
+            tool(draft, "pg_basebackup").and_then(|word| draft.executable(&word)?.into_os_string().into_string().ok());
+        let (tool, primary) = (tool.unwrap_or("pg_basebackup".into()), format!("{}1", draft.group));
         let source =
             [&*tool, "--host", &primary, "--port", &port.to_string(), "--username", "postgres", "--pgdata", &self.data];
         let options = [
@@ -123,9 +112,11 @@ impl Server {
 pub(super) fn finish(draft: &mut Draft, server: Option<&Server>, port: u16, nodes: u16) -> Clients {
     if let Some(server) = server {
         draft.replicas = (nodes > 1).then(|| server.standbys(draft, port, nodes - 1));
-        draft.settings += if nodes > 1 { FAULTS_OF_CLUSTER } else { FAULTS };
+        draft.settings += if nodes > 1 { REPLICATION } else { "" };
+        draft.assume(&POSTGRES, if nodes > 1 { &["wall_jump"] } else { &[] });
+        vary_thresholds(draft);
         draft.keys += "fail_on = \"PANIC: \"\n";
-        (draft.ready_line, draft.known) = (Some("database system is ready to accept"), known());
+        draft.ready_line = Some("database system is ready to accept");
     }
     let (model, tests) = match (server, &draft.replicas) {
         (_, Some(_)) => ("model = \"replicated\"\n", "each acknowledged write is on each node after the faults"),
@@ -147,6 +138,19 @@ pub(super) fn finish(draft: &mut Draft, server: Option<&Server>, port: u16, node
     Clients {
         table: format!("[clients]\n{load}url = \"postgres://postgres@{}/postgres\"\n{model}", draft.hosts(port)),
         tests,
+    }
+}
+
+/// The defaults are a gigabyte and five minutes, which no short run reaches. Both sizes must hold two segments.
+fn vary_thresholds(draft: &mut Draft) {
+    let settings = settings(draft);
+    if !settings.contains_key("max_wal_size") && !settings.contains_key("min_wal_size") {
+        let words = ["-c", "max_wal_size={knob.wal_mb}MB", "-c", "min_wal_size=2MB"];
+        draft.vary("wal_mb", [2, 8], &words, "A small log lets short runs have checkpoints, and reuse segments.");
+    }
+    if !settings.contains_key("checkpoint_timeout") {
+        let words = ["-c", "checkpoint_timeout={knob.checkpoint_s}s"];
+        draft.vary("checkpoint_s", [30, 120], &words, "Long runs also have checkpoints by time.");
     }
 }
 

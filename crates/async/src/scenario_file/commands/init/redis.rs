@@ -4,16 +4,10 @@ use std::path::Path;
 
 use super::draft::{Addition, Clients, Draft, Replicas, percent_encoded};
 use crate::scenario_file::model::template::Template;
-
-/// The programs that take the options of Redis.
-const NAMES: [&str; 4] = ["redis-server", "valkey-server", "keydb-server", "redict-server"];
+use crate::stock::REDIS;
 
 /// A file can include itself.
 const INCLUDES_MAX: usize = 16;
-
-const FAULTS: &str = r#"# The default model can leave garbage at the end of the log. Redis then refuses to start, until an operator runs `redis-check-aof`.
-faults.crash_model = "ext4"
-"#;
 
 const REPLICATION: &str = r#"# Redis measures the timeouts of replication with the wall clock, so a jump back by a day delays them by a day.
 faults.without = ["wall_jump"]
@@ -32,7 +26,7 @@ model = "replicated"
 
 /// Adds what keeps the server in the foreground, within reach of the clients, and away from real data.
 pub(super) fn prepare(draft: &mut Draft) {
-    if !NAMES.iter().any(|name| draft.program().starts_with(name)) {
+    if !REDIS.programs.iter().any(|name| draft.program().starts_with(name)) {
         return;
     }
     let config = Config::of(draft);
@@ -68,7 +62,11 @@ pub(super) fn finish(draft: &mut Draft, port: u16) -> Clients {
     let (user, password) = config.login();
     let login = password
         .map(|password| format!("{}:{}@", percent_encoded(user.unwrap_or_default()), percent_encoded(password)));
-    draft.settings += FAULTS;
+    draft.assume(&REDIS, &[]);
+    // Another server may speak the protocol, and lack these options.
+    if REDIS.programs.iter().any(|name| draft.program().starts_with(name)) {
+        vary_thresholds(draft, &config);
+    }
     if config.is_on("cluster-enabled") {
         draft.warnings.push("a cluster needs its slots: add a `setup` with `redis-cli --cluster create`".into());
     } else if draft.count > 1 {
@@ -94,6 +92,18 @@ pub(super) fn finish(draft: &mut Draft, port: u16) -> Clients {
     let url = format!("redis://{}{}", login.unwrap_or_default(), draft.hosts(port));
     let table = format!("[clients]\ncount = [2, 4]\nurl = \"{url}\"\n{model}");
     Clients { table, tests }
+}
+
+/// The defaults are megabytes, which no short run reaches.
+fn vary_thresholds(draft: &mut Draft, config: &Config) {
+    if config.is_on("appendonly") && config.value("auto-aof-rewrite-min-size").is_none() {
+        let words = ["--auto-aof-rewrite-min-size", "{knob.rewrite_kb}kb"];
+        draft.vary("rewrite_kb", [1, 128], &words, "A small threshold lets short runs rewrite the log.");
+    }
+    if draft.count > 1 && config.value("repl-backlog-size").is_none() {
+        let words = ["--repl-backlog-size", "{knob.backlog_kb}kb"];
+        draft.vary("backlog_kb", [16, 512], &words, "A replica that misses more than this needs a full copy.");
+    }
 }
 
 /// The directives of the files and of the command line, in the order in which Redis reads them.

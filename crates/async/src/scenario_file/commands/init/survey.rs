@@ -40,6 +40,9 @@ pub(super) struct Survey {
     pub(super) missing: BTreeSet<String>,
     /// Those of them that it has tried to enter.
     pub(super) missing_folders: BTreeSet<String>,
+    /// The names beside the scenario that it has missed, and the paths that it has opened for writing.
+    pub(super) hidden: BTreeSet<String>,
+    pub(super) written: BTreeSet<String>,
     /// Why it is of no use, as a sentence without its subject.
     pub(super) failure: Option<String>,
     /// The calls that the simulated Linux lacks.
@@ -128,6 +131,10 @@ impl Survey {
             {
                 self.created.extend(call.path.clone().filter(|path| path.starts_with('/')));
             }
+            OutputEvent::Output(Output::Call(call)) if call.text.contains("O_CREAT") => {
+                self.written.extend(call.path.clone())
+            }
+            OutputEvent::Hidden(name) => _ = self.hidden.insert(name.to_owned()),
             OutputEvent::Output(Output::Exited(exit)) => {
                 let rule = if exit.code == 0 { "must stay in the foreground, but " } else { "" };
                 self.failure = Some(format!("{rule}{}", exit.reason));

@@ -1,4 +1,4 @@
-//! The runs with a client: the probe for a protocol, and the test of the result.
+//! The runs with a client: the probe for a protocol, the search for pages, and the test of the result.
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use campaign::internal::mistake_of;
 use clients::internal::{Dialect, Protocol};
 use os::message::Output;
-use sim::{Hex, NodeId};
+use sim::{Event, Hex, NodeId};
 
 use super::boot::likely_port;
 use super::draft::Draft;
@@ -14,6 +14,8 @@ use super::survey::Survey;
 use crate::host::listener::{OutputEvent, OutputListener};
 use crate::scenario_file::Error;
 use crate::scenario_file::model::clients::ClientProgram;
+use crate::scenario_file::model::traffic::Site;
+use crate::scenario_file::runtime::traffic;
 
 /// Each silent port costs some virtual seconds.
 const PORTS_MAX: usize = 4;
@@ -45,11 +47,33 @@ pub(super) fn probe(draft: &Draft, survey: &Survey) -> Result<(u16, Option<Diale
     file.run_calmly(Hex(1), OutputListener { traces_calls: false, watch: Box::new(watch) }, &mut |_| ());
 
     let printed = printed.lock().unwrap_or_else(PoisonError::into_inner);
-    // HTTP on another port mostly serves metrics.
-    let answers =
-        printed.lines().filter_map(Dialect::parse).filter(|(port, it)| *it != Dialect::Http || *port == likely);
-    let best = answers.min_by_key(|(_, dialect)| *dialect == Dialect::Http);
+    // A database often has a further port of HTTP, for its metrics.
+    let best =
+        printed.lines().filter_map(Dialect::parse).min_by_key(|(port, it)| (*it == Dialect::Http, *port != likely));
     Ok(best.map_or((likely, None), |(port, dialect)| (port, Some(dialect))))
+}
+
+/// Returns the paths that the default traffic finds on a port, and the names beside the scenario that the server has missed meanwhile.
+pub(super) fn pages(draft: &Draft, port: u16) -> Result<(Vec<String>, BTreeSet<String>), Error> {
+    let mut file = draft.file()?;
+    let sites = file.description.layout.members(0).map(|node| Site::plain(node, port, 0)).collect();
+    file.description.add_traffic(sites);
+    let (hidden, mut paths) = (Arc::new(Mutex::new(BTreeSet::new())), Vec::new());
+    let shared = Arc::clone(&hidden);
+    let watch = move |_, _, event: OutputEvent<'_>| {
+        if let OutputEvent::Hidden(name) = event {
+            shared.lock().unwrap_or_else(PoisonError::into_inner).insert(name.to_owned());
+        }
+    };
+    file.run_calmly(Hex(1), OutputListener { traces_calls: false, watch: Box::new(watch) }, &mut |record| {
+        if let Event::Fact(fact) = &record.what
+            && let Some(path) = traffic::working_path(&fact.fact).filter(|_| fact.label == traffic::LEARNED)
+            && !paths.contains(&path)
+        {
+            paths.push(path);
+        }
+    });
+    Ok((paths, std::mem::take(&mut *hidden.lock().unwrap_or_else(PoisonError::into_inner))))
 }
 
 /// Runs the finished scenario as `squall run` does, and returns its failure.

@@ -29,7 +29,7 @@ pub(crate) struct Machine {
     pub(crate) free_ordinal: u32,
     /// The last thing that went wrong, as a sentence without its subject.
     pub(crate) setback: Option<String>,
-    /// Only the machine of the default traffic has it, and the one with the visits.
+    /// Only the machines of the default traffic and of a suite have it, and the one with the visits.
     pub(crate) polling: Option<Polling>,
     /// Only the first built-in client has them, if it has several servers and a warm-up.
     pub(crate) visits: Option<Visits>,

@@ -48,6 +48,10 @@ pub(crate) struct Progress {
     pub(crate) has_answer: bool,
     /// Whether a write has succeeded after the heal.
     pub(crate) has_final_write: bool,
+    /// Whether the preparation of a built-in client has found shards.
+    pub(crate) is_sharded: bool,
+    /// The bulk data of all clients so far.
+    pub(crate) bulk_bytes: u64,
     /// The highest ordinal that has been due.
     furthest_ordinal: u32,
     ledger: Option<Ledger>,

@@ -1,4 +1,4 @@
-//! The supervisor of the poller, which gives a Compose file its default traffic.
+//! The supervisor of the poller, which sends the default traffic.
 //!
 //! The warm-up learns which pages answer steadily. They get requests during the faults, with any result. After the heal the property
 //! `recovery` waits until they are steady again, or until other nodes have taken over their roles.
@@ -71,8 +71,11 @@ pub(super) fn boot(description: &Arc<Description>, io: &Io<'_, Vocabulary>) -> (
     let server = |site: &Site| built_in::server(&description.layout, site.node, site.port);
     let is_legacy = !has_recovery_rules(io);
     let port = |site| Port::new(server(site).to_string(), site, description.recover_within, is_legacy);
-    let published =
-        sites(description).iter().map(|site| poller::Site { server: server(site), addresses: site.addresses.clone() });
+    let published = sites(description).iter().map(|site| poller::Site {
+        server: server(site),
+        addresses: site.addresses.clone(),
+        health_path: site.health_path.clone(),
+    });
     let mut setup = Setup::new();
     setup.client = Some(Program::Poller(poller::Poller { sites: published.collect(), is_legacy }));
     of_client(io, |machine| (machine.stage, machine.polling) = (Stage::Working, Some(Polling::Learning)));
@@ -172,6 +175,7 @@ impl Poller {
                     format!("answers {status}, and leads away from the published pages")
                 }
                 PageState::Judged(status @ ..400) => format!("answers {status}"),
+                PageState::Judged(status) if port.pages.iter().any(Page::takes_load) => format!("answers {status}"),
                 PageState::Judged(status) => {
                     format!("answers {status}, which tests little: name a page in `x-squall.paths`")
                 }
@@ -272,6 +276,13 @@ impl Poller {
             self.judge(io);
         }
     }
+}
+
+/// Returns the path in the text of a fact [`LEARNED`], if that page answers with a status below 400.
+#[cfg(feature = "cli")]
+pub(crate) fn working_path(fact: &str) -> Option<String> {
+    let (place, status) = fact.strip_prefix("GET ")?.split_once(" answers ")?;
+    status.starts_with(['2', '3']).then(|| place.find('/').map(|start| place[start..].to_owned()))?
 }
 
 /// Returns a sentence without its subject.

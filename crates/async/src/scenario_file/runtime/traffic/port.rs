@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use clients::internal::poller::{Answer, Poll};
+use clients::internal::poller::{Answer, DISCOVER, Poll};
 use sim::Time;
 
 use super::Phase;
@@ -30,6 +30,8 @@ pub(super) struct Port {
     /// Whether a probe has reached it.
     is_probed: bool,
     speaks_http: bool,
+    /// Whether it looks for other pages if `/` is refused.
+    may_discover: bool,
     /// The page of the open or the last request.
     turn: usize,
     /// The start of the open request.
@@ -61,6 +63,7 @@ impl Port {
             rules,
             is_probed: false,
             speaks_http: false,
+            may_discover: site.key.is_none() && !is_legacy,
             turn: site.paths.len() - 1,
             sent_at: None,
             due: Time::ZERO,
@@ -85,6 +88,11 @@ impl Port {
         if !self.is_idle() || now < self.due {
             return None;
         }
+        let is_refused = matches!(self.pages[0].state, PageState::Judged(400..));
+        if self.may_discover && is_refused && matches!(phase, Phase::Learning(_)) {
+            (self.may_discover, self.sent_at) = (false, Some(now));
+            return Some(format!("{}\n", Poll { server: &self.server, path: Some(DISCOVER), timeout: self.timeout }));
+        }
         let mut turns = (1..=self.pages.len()).map(|step| (self.turn + step) % self.pages.len());
         self.turn = turns.find(|turn| self.pages[*turn].is_open(phase) && self.pages[*turn].due <= now)?;
         self.sent_at = Some(now);
@@ -95,6 +103,11 @@ impl Port {
     /// Takes the answer to the open request.
     pub(super) fn hear(&mut self, answer: &Answer, phase: Phase, now: Time) {
         let waited = now - self.sent_at.take().expect("the poller answers only requests");
+        if let Answer::Pages(paths) = answer {
+            self.rules.paths += paths.len() as u32;
+            let paths = paths.iter().filter(|_| matches!(phase, Phase::Learning(_)));
+            return self.pages.extend(paths.map(|path| Page::new(path, false, self.rules)));
+        }
         self.speaks_http |= answer.status().is_some();
         if *answer == Answer::Foreign && !self.speaks_http {
             for page in &mut self.pages {
@@ -198,9 +211,8 @@ mod tests {
 
     /// Returns none if the page never gets steady before the faults.
     fn recovers(before: Server<'_>, after: Server<'_>, delay: Duration) -> Option<bool> {
-        let (node, paths) = (NodeId::node(1), vec!["/".into()]);
-        let site = Site { node, port: 80, addresses: Vec::new(), program: 0, paths, key: None };
-        let mut port = Port::new("web:80".into(), &site, BOUND, false);
+        let site = Site::plain(NodeId::node(1), 80, 0);
+        let mut port = Port { may_discover: false, ..Port::new("web:80".into(), &site, BOUND, false) };
         settles(&mut port, Phase::Learning(Time::ZERO), Duration::ZERO, before).then(|| {
             port.pages.iter_mut().for_each(Page::on_start);
             port.begin_recovery(port.due);

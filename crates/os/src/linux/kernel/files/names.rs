@@ -51,7 +51,12 @@ impl Files {
             _ if path_bytes(name).len() > NAME_MAX => Err(ENAMETOOLONG),
             Some(file) => Ok(Some(file).filter(|file| !self.inode(*file).is_whiteout())),
             None => {
-                let Some(inode) = self.visible_path(at).and_then(|path| self.real_inode(path)) else { return Ok(None) };
+                let Some(inode) = self.visible_path(at).and_then(|path| self.real_inode(path)) else {
+                    if self.inode(folder).is_stored {
+                        self.real.note_miss(|| self.path_at(&(folder, name.into()), false));
+                    }
+                    return Ok(None);
+                };
                 let file = self.add(Inode { mount: self.inode(folder).mount, ..inode });
                 self.enter(at, file);
                 Ok(Some(file))

@@ -2,17 +2,23 @@
 
 use std::borrow::Cow;
 use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::path::Path;
 
 use super::host::{RealFile, RealFiles};
 use super::image::Image;
-use crate::inputs::{Access, RealSettings, from_scenario, real_path};
+use crate::inputs::{Access, RealSettings, WORKING_FOLDER, from_scenario, real_path};
 use crate::linux::kernel::error::Error;
+
+/// A database can look for a new file in each request.
+const MISSED_MAX: usize = 256;
 
 pub struct RealView {
     host: &'static dyn RealFiles,
     settings: RealSettings,
     /// Generated files, such as `/etc/passwd`, read through a shared reference.
     accesses: RefCell<Vec<Access>>,
+    missed: RefCell<BTreeSet<String>>,
 }
 
 impl RealView {
@@ -22,7 +28,7 @@ impl RealView {
             Some(folders) => Box::leak(Box::new(Image::new(host, folders.clone()))),
             None => host,
         };
-        RealView { host, settings, accesses: RefCell::default() }
+        RealView { host, settings, accesses: RefCell::default(), missed: RefCell::default() }
     }
 
     /// An image has its own accounts, and each file keeps its owner.
@@ -70,6 +76,22 @@ impl RealView {
     /// Reports an access that is no input of the run.
     pub fn note_use(&self, access: Access) {
         self.accesses.borrow_mut().extend(self.settings.reports_writes.then_some(access));
+    }
+
+    /// Whether it reports the accesses that are no input of the run.
+    pub fn is_watched(&self) -> bool {
+        self.settings.reports_writes
+    }
+
+    /// Reports a missing file for the first time, if the folder of the scenario may have it.
+    pub fn note_miss(&self, path: impl FnOnce() -> String) {
+        let mut missed = self.missed.borrow_mut();
+        if self.is_watched() && !self.settings.folders.is_empty() && missed.len() < MISSED_MAX {
+            let path = path();
+            if Path::new(&path).starts_with(WORKING_FOLDER) && missed.insert(path.clone()) {
+                self.note_use(Access::Missed(path));
+            }
+        }
     }
 
     pub fn take_accesses(&self) -> Vec<Access> {

@@ -33,7 +33,7 @@ use super::unix::UnixSockets;
 use crate::disk::FileId;
 use crate::message::{Boot, JobId, Output, Stream};
 use crate::packet::Packet;
-use crate::zone::SERVER;
+use crate::zone::{DEFAULT_SERVER, SERVER};
 
 pub struct Machine {
     pub base: Base,
@@ -366,6 +366,11 @@ impl Machine {
         match (packet, &mut self.resolver) {
             (Packet::Datagram(query), Some(resolver)) if query.to == SERVER => {
                 resolver.answer(Host(self.hosts[0].1), query, &mut self.base)
+            }
+            // A linked program shares its heap with the kernel, so a note would change its addresses.
+            (Packet::Datagram(query), None) if query.to == DEFAULT_SERVER && self.files.real.is_watched() => {
+                Resolver::note_outside_name(None, &query, &mut self.base);
+                self.udp.take(query, &mut self.base)
             }
             (Packet::Datagram(datagram), _) => self.udp.take(datagram, &mut self.base),
             (Packet::Segment(from, segment), resolver) => {

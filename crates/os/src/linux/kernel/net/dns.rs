@@ -84,6 +84,14 @@ pub fn answer(zone: &Zone, query: &[u8], carrier: Carrier, random: &mut Random) 
     Some([header(own, 1, count), body].concat())
 }
 
+/// Returns the name in a query for an address, unless the zone has that name.
+pub fn outside_name(zone: Option<&Zone>, query: &[u8]) -> Option<String> {
+    let Question { name, kind, .. } = Question::read(query.get(HEAD_LEN..)?)?;
+    let is_plain = !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte));
+    let is_known = zone.is_some_and(|zone| zone.addresses.contains_key(&name));
+    (matches!(kind, A | AAAA) && is_plain && !is_known).then_some(name)
+}
+
 impl Question<'_> {
     fn read(bytes: &[u8]) -> Option<Question<'_>> {
         let (mut labels, mut rest) = (Vec::new(), bytes);

@@ -18,7 +18,17 @@ pub struct Resolver {
 }
 
 impl Resolver {
+    /// Notes a query that this server cannot answer. Without a server, queries go to a closed port on loopback.
+    pub fn note_outside_name(own: Option<&Resolver>, query: &Datagram, base: &mut Base) {
+        if let Payload::Bytes(bytes) = &query.payload
+            && let Some(name) = dns::outside_name(own.map(|own| &own.zone), bytes)
+        {
+            base.miss_host(name);
+        }
+    }
+
     pub fn answer(&mut self, host: Host, query: Datagram, base: &mut Base) {
+        Resolver::note_outside_name(Some(self), &query, base);
         if let Payload::Bytes(bytes) = query.payload
             && let Some(answer) = dns::answer(&self.zone, &bytes, Carrier::Datagram, &mut self.random)
         {
@@ -39,6 +49,7 @@ impl Resolver {
             };
             let mut message = Incoming { into: &mut query, flags: 0, done: 0, sender: None };
             tcp.receive(&mut message, base).expect("the query has arrived");
+            dns::outside_name(Some(&self.zone), &query.bytes[2..]).into_iter().for_each(|name| base.miss_host(name));
             if let Some(answer) = dns::answer(&self.zone, &query.bytes[2..], Carrier::Stream, &mut self.random) {
                 let framed = [&(answer.len() as u16).to_be_bytes()[..], &answer].concat();
                 let (bytes, enclosures) = (&mut &framed[..], &Enclosures::default());

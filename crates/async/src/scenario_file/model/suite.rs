@@ -1,0 +1,285 @@
+//! A project's own tests as the workload, and what they do without faults.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use sim::NodeId;
+
+use super::command::Command;
+
+/// A response is late if it takes this much longer than twice the slowest one without faults. A test may have timed out meanwhile.
+const LATENESS_MAX: Duration = Duration::from_secs(2);
+
+/// A silent pass gets this much longer than twice its longest silence without faults. Most HTTP libraries have no timeout.
+const SILENCE_MAX: Duration = Duration::from_secs(15);
+
+pub(crate) struct Suite {
+    /// The position of its key.
+    pub(crate) key: String,
+    /// It has the last client's machine.
+    pub(crate) machine: NodeId,
+    pub(crate) command: Command,
+    /// The limit for a pass without faults.
+    pub(crate) timeout: Duration,
+    /// A rehearsal writes it, and all other runs read it.
+    pub(crate) trial: Arc<Mutex<Trial>>,
+}
+
+/// The result of the run without faults.
+#[derive(Clone, Default)]
+pub(crate) enum Trial {
+    #[default]
+    Open,
+    /// The end of a sentence about the suite, and the last lines of its output.
+    Failed(String, Vec<String>),
+    Passed(Arc<Baseline>),
+}
+
+pub(crate) struct Baseline {
+    /// The time of the first pass, and its longest time without data from a server.
+    pub(crate) duration: Duration,
+    pub(crate) silence: Duration,
+    /// The results of the first pass, and those of the first two.
+    pub(crate) of_first: Usual,
+    pub(crate) of_any: Usual,
+    pub(crate) rerun: Rerun,
+}
+
+/// When a correct service lets the suite pass again.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Rerun {
+    Always,
+    /// The leftovers of a failed or interrupted pass may be in its way.
+    AfterSuccess,
+    Never,
+}
+
+/// A request of the suite, with its result.
+#[derive(Clone)]
+pub(crate) struct Exchange {
+    /// Such as `POST /accounts/#`.
+    pub(crate) name: String,
+    /// Such as `POST /accounts/17`.
+    pub(crate) text: String,
+    /// The hash of the beginning of its body.
+    pub(crate) body: u64,
+    pub(crate) status: Status,
+    pub(crate) took: Duration,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Status {
+    Http(u16),
+    /// The response of a database.
+    Done,
+    Error,
+    /// The connection has failed, or has stayed silent.
+    Missing,
+    /// The suite has closed its connection before the response, or a server has reset an idle one.
+    Closed,
+}
+
+/// All requests of one pass.
+#[derive(Clone, Default)]
+pub(crate) struct Exchanges {
+    /// In the order of their results.
+    pub(crate) all: Vec<Exchange>,
+    /// Whether it has had further ones that Squall cannot decode, as with TLS.
+    pub(crate) has_unknown: bool,
+}
+
+/// The results of passes without faults.
+#[derive(Default)]
+pub(crate) struct Usual {
+    /// For each name and status, the highest count in a pass.
+    counts: BTreeMap<String, BTreeMap<Status, u32>>,
+    /// For each name, the highest count of one text.
+    repeats: BTreeMap<String, u32>,
+    slowest: Duration,
+    pub(crate) has_unknown: bool,
+}
+
+impl Suite {
+    pub(crate) fn trial(&self) -> Trial {
+        self.trial.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(crate) fn set_trial(&self, trial: Trial) {
+        *self.trial.lock().unwrap_or_else(PoisonError::into_inner) = trial;
+    }
+
+    pub(crate) fn baseline(&self) -> Option<Arc<Baseline>> {
+        if let Trial::Passed(baseline) = self.trial() { Some(baseline) } else { None }
+    }
+}
+
+impl Baseline {
+    /// The time without data after which a pass is killed, once the faults have ended.
+    pub(crate) fn patience(&self) -> Duration {
+        2 * self.silence + SILENCE_MAX
+    }
+
+    /// The time after the heal for the rest of one pass, and for two more.
+    pub(crate) fn time_after_heal(&self) -> Duration {
+        2 * self.patience() + 3 * self.duration
+    }
+
+    /// Says what the suite cannot judge.
+    pub(crate) fn limits(&self) -> Vec<String> {
+        let rerun = match self.rerun {
+            Rerun::Always => None,
+            Rerun::AfterSuccess => {
+                Some("the leftovers of a failed test may fail the suite again, so after such a test")
+            }
+            Rerun::Never => Some("the suite cannot run twice, so"),
+        };
+        let rerun = rerun.map(|start| {
+            format!("{start} it cannot judge the recovery; the service must then only answer its requests")
+        });
+        let unknown =
+            "the suite sends requests that Squall cannot decode, as with TLS, so no incident tells of a hidden fault";
+        rerun.into_iter().chain(self.of_first.has_unknown.then(|| unknown.into())).collect()
+    }
+}
+
+impl Exchange {
+    fn is_success(&self) -> bool {
+        matches!(self.status, Status::Http(..400) | Status::Done)
+    }
+
+    fn is_read(&self) -> bool {
+        matches!(self.status, Status::Http(_))
+            && ["GET ", "HEAD ", "OPTIONS "].iter().any(|it| self.name.starts_with(it))
+    }
+
+    /// Whether no data can explain its result. A careless service answers a duplicate write with 500.
+    fn is_outage(&self) -> bool {
+        matches!(self.status, Status::Missing | Status::Http(502..=504))
+            || (matches!(self.status, Status::Http(500..)) && self.is_read())
+    }
+}
+
+impl Exchanges {
+    pub(crate) fn writes(&self) -> impl Iterator<Item = &Exchange> {
+        self.all.iter().filter(|it| it.is_success() && !it.is_read())
+    }
+
+    /// Whether a pass may depend on the end of the one before: it repeats one of its writes, cleans up, or talks to a database.
+    pub(crate) fn may_depend_on(&self, before: &Exchanges) -> bool {
+        let earlier = BTreeSet::from_iter(before.writes().map(|it| (&it.text, it.body)));
+        let matters = |it: &Exchange| {
+            it.status == Status::Done || it.name.starts_with("DELETE ") || earlier.contains(&(&it.text, it.body))
+        };
+        self.has_unknown || self.writes().any(matters)
+    }
+
+    fn repeats(&self) -> impl Iterator<Item = (&String, u32)> {
+        let mut counts = BTreeMap::new();
+        self.all.iter().for_each(|it| *counts.entry((&it.name, &it.text)).or_insert(0) += 1);
+        counts.into_iter().map(|((name, _), count)| (name, count))
+    }
+}
+
+impl Usual {
+    pub(crate) fn of(passes: &[&Exchanges]) -> Usual {
+        let mut usual = Usual::default();
+        for pass in passes {
+            let mut counts = BTreeMap::new();
+            for Exchange { name, status, took, .. } in &pass.all {
+                let count = counts.entry((name, status)).or_insert(0);
+                *count += 1;
+                let highest = usual.counts.entry(name.clone()).or_default().entry(*status).or_default();
+                (*highest, usual.slowest) = ((*highest).max(*count), usual.slowest.max(*took));
+            }
+            for (name, count) in pass.repeats() {
+                let highest = usual.repeats.entry(name.clone()).or_default();
+                *highest = count.max(*highest);
+            }
+            usual.has_unknown |= pass.has_unknown;
+        }
+        usual
+    }
+
+    /// Whether the suite has seen no sign of a fault: no further error, no late response, and no longer polling.
+    pub(crate) fn describes(&self, pass: &Exchanges) -> bool {
+        // A load generator sends a few more requests on a faster network.
+        let polls =
+            |(name, count): (&String, u32)| self.repeats.get(name).is_some_and(|usual| count > usual + usual / 4);
+        !pass.all.is_empty()
+            && !pass.has_unknown
+            && self.unusual(pass).next().is_none()
+            && pass.all.iter().all(|it| it.took <= 2 * self.slowest + LATENESS_MAX)
+            && !pass.repeats().any(polls)
+    }
+
+    /// Returns the first unusual result, if the leftovers of a test cannot be its cause. Later ones may follow from the first.
+    pub(crate) fn outage<'a>(&self, pass: &'a Exchanges) -> Option<&'a Exchange> {
+        self.unusual(pass).find(|it| it.status != Status::Closed).filter(|it| it.is_outage())
+    }
+
+    pub(crate) fn unusual<'a>(&self, pass: &'a Exchanges) -> impl Iterator<Item = &'a Exchange> {
+        let mut seen = BTreeMap::new();
+        pass.all.iter().filter(move |it| {
+            let count = seen.entry((&it.name, it.status)).or_insert(0);
+            *count += 1;
+            match self.counts.get(&it.name).map(|usual| usual.get(&it.status)) {
+                // A random word in a path makes a new name.
+                None => !it.is_success(),
+                Some(usual) => usual.is_none_or(|usual| !it.is_success() && *count > *usual),
+            }
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Reads words such as `GET/a=200`. The name of a request lacks its digits.
+    fn pass(text: &str) -> Exchanges {
+        let exchange = |word: &str| {
+            let (text, status) = word.split_once('=').unwrap();
+            let text = text.replacen('/', " /", 1);
+            let status =
+                status.parse().map_or(if status == "-" { Status::Missing } else { Status::Closed }, Status::Http);
+            Exchange { name: text.replace(char::is_numeric, "#"), text, body: 0, status, took: Duration::ZERO }
+        };
+        Exchanges { all: text.split_whitespace().map(exchange).collect(), has_unknown: false }
+    }
+
+    #[test]
+    fn any_sign_of_a_fault_excuses_a_failed_pass_and_only_an_outage_blames_the_service() {
+        let usual = Usual::of(&[&pass("POST/1=201 POST/1=422 GET/1=200 GET/1=200")]);
+        for (text, is_usual, is_outage) in [
+            ("POST/2=201 POST/2=422 GET/2=200", true, false),
+            ("POST/2=201 GET/random=200", true, false),
+            ("", false, false),
+            ("POST/2=202", false, false),
+            ("POST/2=422 POST/3=422", false, false),
+            ("GET/2=200 GET/2=200 GET/2=200", false, false),
+            ("POST/2=409 GET/2=500", false, false),
+            ("POST/2=500", false, false),
+            ("POST/2=closed", false, false),
+            ("POST/2=closed POST/2=-", false, true),
+            ("POST/2=503", false, true),
+            ("GET/2=500", false, true),
+        ] {
+            assert_eq!(
+                (usual.describes(&pass(text)), usual.outage(&pass(text)).is_some()),
+                (is_usual, is_outage),
+                "{text}"
+            );
+        }
+        let mut late = pass("POST/2=201");
+        late.all[0].took = 2 * LATENESS_MAX;
+        assert!(!usual.describes(&late));
+    }
+
+    #[test]
+    fn fixed_ids_and_cleanups_depend_on_the_pass_before() {
+        let first = pass("POST/1=201 POST/x=422 GET/=200");
+        assert!(!pass("POST/2=201 POST/x=422 GET/=200").may_depend_on(&first));
+        assert!(pass("POST/1=201").may_depend_on(&first) && pass("POST/2=201 DELETE/2=204").may_depend_on(&first));
+    }
+}

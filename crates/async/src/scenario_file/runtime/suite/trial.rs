@@ -1,0 +1,75 @@
+//! The passes without faults, which tell what a suite can judge.
+//!
+//! They have a run of their own. In the warm-up, they would spoil a suite that works only on fresh data.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use campaign::internal::refuse_mistake;
+
+use super::Pass;
+use crate::scenario_file::model::suite::{Baseline, Exchanges, Rerun, Suite, Trial, Usual};
+
+/// The position of the pass that is interrupted.
+const INTERRUPTED: usize = 2;
+
+/// The passes so far.
+#[derive(Clone, Default)]
+pub(crate) struct Rehearsal {
+    passes: Vec<Exchanges>,
+    /// The time of the first one, and its longest silence.
+    times: (Duration, Duration),
+}
+
+impl Rehearsal {
+    /// Returns the number of results at which the present pass is killed, to leave its data behind.
+    pub(super) fn interruption(&self) -> Option<usize> {
+        (self.passes.len() == INTERRUPTED).then(|| self.passes[0].all.len().div_ceil(2))
+    }
+
+    /// Takes a pass that has ended, and returns the result once no further one is needed.
+    pub(super) fn take(&mut self, pass: Pass, suite: &Suite) -> Option<Arc<Baseline>> {
+        if self.passes.is_empty() {
+            if let Some(failure) = &pass.failure {
+                refuse(suite, failure, pass.output.last_lines());
+            }
+            self.times = (pass.took, pass.silence);
+        }
+        self.passes.push(pass.exchanges);
+        let rerun = match (&self.passes[..], pass.failure.is_none()) {
+            ([_, _], false) => Rerun::Never,
+            ([first, second], true) if second.may_depend_on(first) => Rerun::AfterSuccess,
+            ([_, second], true) if second.writes().next().is_none() => Rerun::Always,
+            ([_] | [_, _] | [_, _, _], _) => return None,
+            (_, true) => Rerun::Always,
+            (_, false) => Rerun::AfterSuccess,
+        };
+        let ((duration, silence), [first, second]) = (self.times, [&self.passes[0], &self.passes[1]]);
+        let baseline =
+            Baseline { duration, silence, of_first: Usual::of(&[first]), of_any: Usual::of(&[first, second]), rerun };
+        suite.set_trial(Trial::Passed(Arc::new(baseline)));
+        suite.baseline()
+    }
+
+    /// Describes the passes for `squall run`.
+    pub(super) fn describe(&self, baseline: &Baseline) -> Vec<String> {
+        let (count, ms) = (self.passes[0].all.len(), baseline.duration.as_millis());
+        let again = match baseline.rerun {
+            Rerun::Always => ", and can run again at any time",
+            Rerun::AfterSuccess | Rerun::Never => "",
+        };
+        [format!("passed in {ms} ms with {count} requests{again}")].into_iter().chain(baseline.limits()).collect()
+    }
+}
+
+/// Ends a run whose suite does not pass without faults.
+pub(super) fn refuse(suite: &Suite, failure: &str, output: Vec<String>) -> ! {
+    let is_local = output.iter().any(|line| line.contains("localhost") || line.contains("127.0.0.1"));
+    let hint = if is_local {
+        "; it has a machine of its own, so it finds a service by its name, and not on localhost"
+    } else {
+        ""
+    };
+    suite.set_trial(Trial::Failed(failure.to_owned(), output));
+    refuse_mistake(&format!("{}: expected a suite that passes without faults, but it {failure}{hint}", suite.key))
+}

@@ -1,0 +1,63 @@
+//! What Squall knows of stock databases. `squall init`, Compose files and `Group::postgres` all use this table.
+
+use crate::supervision::known::KnownFailure;
+
+/// A database as its makers ship it.
+#[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only scenario files look for a database"))]
+pub(crate) struct Stock {
+    pub(crate) name: &'static str,
+    /// The names of its server, and of the relatives that take the same options.
+    pub(crate) programs: &'static [&'static str],
+    /// The last words in the names of its images.
+    pub(crate) images: &'static [&'static str],
+    pub(crate) disk: DiskNeed,
+    /// Why it has that need, as sentences.
+    pub(crate) disk_reason: &'static str,
+    pub(crate) refusal: Option<Refusal>,
+}
+
+/// What a database assumes of its disk.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum DiskNeed {
+    #[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "Redis has no preset in Rust"))]
+    Ext4,
+    AtomicSectors,
+}
+
+/// A known refusal to start. It loses no data, and an operator can repair it.
+pub(crate) struct Refusal {
+    pub(crate) name: &'static str,
+    pub(crate) reason: &'static str,
+    /// The texts by which the server reports it.
+    pub(crate) outputs: &'static [&'static str],
+}
+
+pub(crate) const POSTGRES: Stock = Stock {
+    name: "PostgreSQL",
+    programs: &["postgres", "postmaster"],
+    images: &["postgres", "postgresql", "postgis", "pgvector", "timescaledb"],
+    disk: DiskNeed::AtomicSectors,
+    disk_reason: "PostgreSQL relies on atomic writes of sectors, for the file `pg_control`.",
+    refusal: Some(Refusal {
+        name: "lock_file",
+        reason: "A crash during the start can leave a damaged lock file, which an operator must remove.",
+        outputs: &["lock file \"postmaster.pid\" is empty", "bogus data in lock file"],
+    }),
+};
+
+#[cfg(feature = "toml")]
+pub(crate) const REDIS: Stock = Stock {
+    name: "Redis",
+    programs: &["redis-server", "valkey-server", "keydb-server", "redict-server"],
+    images: &["redis", "valkey", "keydb", "redict"],
+    disk: DiskNeed::Ext4,
+    disk_reason: "The default model can leave garbage at the end of the log. Redis then refuses to start, until an operator runs `redis-check-aof`.",
+    refusal: None,
+};
+
+impl Refusal {
+    /// Returns it as a failure of this property.
+    pub(crate) fn of(&self, property: &str) -> KnownFailure {
+        self.outputs.iter().copied().fold(KnownFailure::new(property, self.reason), KnownFailure::output)
+    }
+}
