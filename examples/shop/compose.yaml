@@ -1,4 +1,4 @@
-# A shop that can charge twice. docs/tutorials/application.md finds that, and fixes it.
+# A shop that can charge twice. `fix.sed` gives each charge an idempotency key.
 
 x-app: &app
   image: shop

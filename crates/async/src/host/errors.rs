@@ -288,13 +288,17 @@ pub(crate) fn report_hidden_fault(quote: &str, lines: Vec<String>, io: &Io<'_, V
         heads: Vec::new(),
         unexplained: None,
     };
-    log.lock().add(error.clone());
-    if io.find_knob(INCIDENT) == Some(error.key) {
-        fail(error, io);
-    }
+    log.lock().add(error);
 }
 
-fn fail(ServerError { incident, sentence, .. }: ServerError, io: &Io<'_, Vocabulary>) -> ! {
+/// Returns the incident of a suite that has just exited, if the case ends there.
+pub(super) fn due_of_suite(io: &Io<'_, Vocabulary>) -> Option<ServerError> {
+    let key = io.find_knob(INCIDENT).filter(|_| io.id().is_client())?;
+    io.context().get::<ErrorLog>()?.lock().last_of(io.id()).filter(|error| error.key == key).cloned()
+}
+
+/// Ends the run at an incident.
+pub(super) fn fail(ServerError { incident, sentence, .. }: ServerError, io: &Io<'_, Vocabulary>) -> ! {
     let kind = incident.expect("only an incident is awaited");
     let fails = io.context().get::<IncidentRules>().is_some_and(|rules| rules.fail_on.contains(&kind));
     sim::internal::fail_with(if fails { INCIDENT_FAILURE } else { kind.signature() }, kind.name().into(), sentence)

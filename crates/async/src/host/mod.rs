@@ -418,6 +418,10 @@ impl Hosted {
         let ending = self.supervision.take().map_or(Ending::of(&exit), |supervision| supervision.end(&exit, io));
         self.errors.iter_mut().for_each(|errors| errors.on_exit(&exit, ending == Ending::Planned, circumstances, io));
         self.end_at_incident(io);
+        if let Some(incident) = errors::due_of_suite(io) {
+            self.printed.rescue(io);
+            errors::fail(incident, io);
+        }
         self.printed.last_read.take_if(|_| ending == Ending::Planned);
         self.printed.finish(io);
         if matches!(ending, Ending::Failed | Ending::Undeclared) {

@@ -8,7 +8,7 @@ fn init_finds_the_port_and_the_folder_and_overwrites_nothing() {
     let server = r#"sh -ec 'cd $0; mkdir /wal /wal/a; : "{a: 1}" --help; exec /.scenario/_/_/_/_/service serve register sound' /srv/data"#;
     folder.run(&format!("squall init db.toml -- {server}")).shows(0, ":7000\ndata:    /srv/data, /wal\n");
     folder.run("cat db.toml").shows(0, "folders = [\"/srv/data\"]\nready.port = 7000\n");
-    folder.run("squall run db.toml").shows(1, "db1 (n1) at 0.").shows(1, "fill in put() and get()");
+    folder.run("squall run db.toml").shows(64, "fill in put() and get()");
 
     // Each client has a register of its own, which the checker must refuse.
     folder.run(r"sed -i 's/echo .*fill in.*/echo $1 > v/; s/^    false/cat v || :/' db-client.sh").shows(0, "");

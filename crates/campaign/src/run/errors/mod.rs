@@ -151,6 +151,11 @@ impl Errors {
         self.open.insert(error.node, error).into_iter().for_each(|earlier| self.keep(earlier));
     }
 
+    /// Returns the last error of a node, while its run goes on.
+    pub fn last_of(&self, node: NodeId) -> Option<&ServerError> {
+        self.open.get(&node)
+    }
+
     /// Replaces the last error of a node, whose traceback has gone on.
     pub fn amend(&mut self, error: ServerError) {
         self.open.insert(error.node, error);

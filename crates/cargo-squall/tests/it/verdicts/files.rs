@@ -24,6 +24,12 @@ pub fn script() -> impl Fn(Trial<'_>) -> Verdict {
     toml("serve", "clients.script = ['COUNTER', 'add', 'db1']\ncheck.command = ['COUNTER', 'check', 'db1']")
 }
 
+pub fn suite() -> impl Fn(Trial<'_>) -> Verdict {
+    let tests = "server=db1/7000; ask GET / 200; old=$body; ask POST /1 200; same sum $body $((old + 1))";
+    let command = json!(["bash", "-c", format!("{}\n{tests}", include_str!("../guests/ask.sh"))]);
+    toml("serve-http", format!("fail_on_incidents = ['suite']\nsuite = {command}").leak())
+}
+
 pub fn test_commands() -> impl Fn(Trial<'_>) -> Verdict {
     compose("serve", "workload: { image: db, command: [sleep, '9999'], volumes: ['./t:/opt/antithesis/test/v1/t'] }")
 }

@@ -82,6 +82,7 @@ macro_rules! forms {
 forms! {
     model: "model", files::model, &[];
     script: "script", files::script, &[];
+    suite: "suite", files::suite, &[];
     test_commands: "Compose with test commands", files::test_commands, &[];
     compose_alone: "Compose alone", files::compose_alone, &["no_traffic"];
     rust: "Rust", program::form, &[];

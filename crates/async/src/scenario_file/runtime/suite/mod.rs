@@ -80,6 +80,7 @@ impl Checks<Vocabulary> for SharedPasses {
 struct Pass {
     /// A sentence without its subject.
     failure: Option<String>,
+    is_killed: bool,
     exchanges: Exchanges,
     output: Output,
     took: Duration,
@@ -192,7 +193,7 @@ impl Runner {
         if !left.is_zero() {
             return self.sleep(left.min(RETRY), io);
         }
-        self.end(Some(failure.clone()), io);
+        self.end(Some(failure.clone()), true, io);
         Some(Order::Restart(format!("the suite {failure}")))
     }
 
@@ -202,9 +203,16 @@ impl Runner {
         Some(Order::Restart(format!("the suite {reason}")))
     }
 
-    fn end(&mut self, failure: Option<String>, io: &mut Io<'_, Vocabulary>) {
+    fn end(&mut self, failure: Option<String>, is_killed: bool, io: &mut Io<'_, Vocabulary>) {
         let (exchanges, output) = (self.requests.finish(io.now()), std::mem::take(&mut self.output));
-        let pass = Pass { failure, exchanges, output, took: io.now().as_duration(), silence: self.requests.silence };
+        let pass = Pass {
+            failure,
+            is_killed,
+            exchanges,
+            output,
+            took: io.now().as_duration(),
+            silence: self.requests.silence,
+        };
         passes(io, |it| it.is_running = false);
         if !self.is_rehearsal() {
             return judge(&pass, &self.baseline(), io);
@@ -221,6 +229,8 @@ impl Runner {
 fn start(io: &mut Io<'_, Vocabulary>) -> Option<Order> {
     passes(io, |it| (it.is_running, it.is_final) = (true, io.is_healed()));
     io.count(STARTED, (!io.is_healed()).into());
+    // The usual delay of a restart is longer than most suites, so the pass would miss its fault.
+    sim::internal::delay_restart(io, Duration::ZERO);
     Some(Order::Restart("the suite starts".into()))
 }
 
@@ -249,7 +259,7 @@ fn judge(pass: &Pass, baseline: &Baseline, io: &mut Io<'_, Vocabulary>) {
     };
     let usual = if is_first { &baseline.of_first } else { &baseline.of_any };
     // A request of an earlier pass that got no answer can still take effect.
-    if !has_leftovers && !is_spoiled && usual.describes(&pass.exchanges) {
+    if !has_leftovers && !is_spoiled && !pass.is_killed && usual.describes(&pass.exchanges) {
         report_hidden_fault(&pass.output.quote(), pass.output.failure(), io);
     }
     let outage = usual.outage(&pass.exchanges);
@@ -295,7 +305,7 @@ impl Supervisor for Runner {
 
     fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
         let failure = (exit.code != 0).then(|| format!("{}{}", exit.reason, self.output.quote()));
-        self.end(failure, io);
+        self.end(failure, false, io);
         Ending::Planned
     }
 

@@ -1,0 +1,128 @@
+//! A project's own tests as the workload. The table of verdicts has the broken servers.
+
+use effort::effort;
+
+use crate::compose::{project, squall};
+use crate::folder::Folder;
+use crate::images::{image, layer_with};
+
+const FUZZ: &str = "squall fuzz s.toml --base 1 --jobs 1";
+
+const DEPOSIT: &str = "a=/accounts/$SRANDOM; ask POST $a 201; ask PUT $a 200; ask GET $a 200; same sum $reason 1";
+const FIXED_IDS: &str = "a=/accounts/a; ask POST $a 201; ask PUT $a 200; ask GET $a 200; same sum $reason 1";
+const POLLING: &str = "j=/jobs/$SRANDOM; ask POST $j 201
+    for _ in {1..8}; do sleep 0.5; ask GET $j 200; [ $reason = 1 ] && exit; done; same job $reason 1";
+
+const API: &str = "nodes.api = { command = ['./ledger', '{db.addresses}'], ready.port = 8000, after = ['db'] }";
+const WORKER: &str = "nodes.worker.command = ['bash', '-c', '. $0; server=db1/8000; while sleep 1; do (ask POST /work 200); done', 'ask.sh']";
+
+/// The suite asks this host. Its folder is copied only because the command names it.
+fn with_suite(host: &str, tests: &str, keys: &str) -> Folder {
+    let folder = Folder::with(format!(
+        "duration = '4s'
+        recover_within = '20s'
+        suite = ['bash', '-c', '. $0/run.sh', 'tests']
+        nodes.db = {{ command = ['./ledger'], ready.port = 8000 }}
+        {keys}"
+    ));
+    folder.compile("ledger", &["-w"]);
+    folder.run("mkdir tests").shows(0, "");
+    ["ask.sh", "tests/ask.sh"].iter().for_each(|name| folder.write(name, include_str!("guests/ask.sh")));
+    folder.write("tests/run.sh", format!(". tests/ask.sh; server={host}/8000\n{tests}"));
+    folder
+}
+
+#[test]
+fn hidden_retry_is_an_incident_that_replays_and_can_be_a_failure() {
+    let folder = with_suite("api1", DEPOSIT, &format!("faults.only = ['session_reset']\n{API}"));
+    folder.run("squall run s.toml").shows(0, "with 3 requests, and can run again at any time");
+    let found = folder.run(&format!("{FUZZ} --seeds 1 --sweep"));
+    found.shows(0, "incident in s (suite, in ").shows(0, "usual status, so the service has hidden a fault");
+    found.shows(0, "\"FAILED sum: received '2' in place of 1\"");
+    assert!(found.after("last fault:").contains("db:8000's answer to api's request \"PUT /accounts/#\""), "{found:?}");
+    folder.run(found.after("to see it:")).shows(1, "sim: INCIDENT").shows(1, "PUT /accounts/#");
+
+    folder.run("sed -i '1i fail_on_incidents = [\"suite\"]' s.toml").shows(0, "");
+    let failed = folder.run(&format!("{FUZZ} --time 1m"));
+    failed.shows(1, "sim::incident").shows(1, "FAILED sum: received '2'");
+    assert!(!failed.after("plan:").contains(" · "), "{failed:?}");
+    folder.run(failed.after("replay:")).shows(1, "FAILED sum: received '2'");
+}
+
+#[test]
+fn suite_that_fails_without_faults_is_a_mistake_with_its_output() {
+    let folder = with_suite("localhost", &format!("echo first line; {DEPOSIT}"), "");
+    for command in ["fuzz --seeds 1", "run", "replay --seed 1"] {
+        let ended = folder.run(&format!("squall s.toml {command}"));
+        ended.shows(64, "line 3: suite: expected a suite that passes without faults").shows(64, "| first line");
+        ended.shows(64, "not on localhost");
+    }
+    folder.run("ls sim-seeds").shows(2, "No such file");
+    folder.run("sed -i 's/^ *suite = .*/suite = { command = [\"sleep\", 9], timeout = \"2s\" }/' s.toml").shows(0, "");
+    folder.run("squall run s.toml").shows(64, "ran for its whole `timeout` of 2s");
+}
+
+#[track_caller]
+fn assert_correct(tests: &str, keys: &str, note: &str) {
+    let folder = with_suite("db1", tests, &format!("fail_on_incidents = ['suite']\n{keys}"));
+    let ended = folder.run(&format!("{FUZZ} --seeds {} --sweep", effort(2, 60)));
+    assert!(!ended.shows(0, note).text.contains("incident"), "{}", ended.text);
+}
+
+#[test]
+fn suite_with_fixed_ids_passes() {
+    assert_correct(FIXED_IDS, "", "s: the suite cannot run twice, so it cannot judge the recovery");
+}
+
+#[test]
+fn suite_that_cleans_up_at_its_end_passes() {
+    assert_correct(
+        &format!("{FIXED_IDS}; ask DELETE $a 200"),
+        "",
+        "s: the leftovers of a failed test may fail the suite again",
+    );
+}
+
+#[test]
+fn suite_that_polls_for_a_job_passes() {
+    assert_correct(POLLING, WORKER, "passed");
+}
+
+#[test]
+fn suite_that_cannot_run_twice_still_needs_answers() {
+    let folder = with_suite("api1", FIXED_IDS, &format!("faults.only = ['stop']\n{API}"));
+    let replay = "squall replay s.toml --seed 1 --without stop --with 'at 3900ms stop db1 for 10ms'";
+    folder.run(replay).shows(0, "all properties hold");
+    // The database moves, and the API waits for ever.
+    let moves = r#"sed -i "s|'./ledger'\], ready.port = 8000|'sh', '-c', '[ -e old ] \&\& exec sleep 999; : > old; exec /.scenario/_/_/_/_/ledger']|" s.toml"#;
+    folder.run(moves).shows(0, "");
+    folder.run(replay).shows(2, "(`POST /accounts/a` got no response, and it last called exit(1)");
+}
+
+#[test]
+fn compose_service_or_command_runs_the_suite_by_a_key_or_a_flag() {
+    let services = "services:
+  db: { image: box, command: [/ledger], volumes: [./ledger:/ledger:ro], expose: [8000], environment: [server=db/8000] }
+  tests:
+    { image: box, profiles: [test], depends_on: [db], volumes: [./t:/t], environment: [server=db/8000], command: bash /t/run.sh }";
+    let folder = project(services);
+    folder.write("images/box.tar", image(serde_json::json!({}), &[&layer_with(&["/bin/bash"])]));
+    folder.compile("ledger", &["-w"]);
+    folder.run("mkdir t").shows(0, "");
+    folder.write("t/run.sh", format!("{}\n{DEPOSIT}", include_str!("guests/ask.sh")));
+    for flag in ["--suite tests run", "run --suite='bash t/run.sh'"] {
+        let ended = squall(&folder, flag);
+        assert_eq!(ended.shows(0, "with 3 requests").after("ready:"), "db (n1) at 1.000s");
+    }
+    folder.write("c.yaml", format!("{services}\nx-squall: {{ suite: tests }}"));
+    squall(&folder, "replay --seed 1 --save case.json").shows(0, "all properties hold");
+
+    // Without its suite, the case would pass unchecked.
+    folder.write("c.yaml", services);
+    squall(&folder, "replay case.json").shows(65, "sim.suite_ms");
+    squall(&folder, "replay case.json --suite tests").shows(0, "all properties hold");
+    squall(&folder, "run --suite absent").shows(64, "suite.command");
+    folder.run("squall run s.toml --suite tests").shows(64, "--suite: expected a Compose file");
+    folder.write("c.yaml", format!("{services}\nx-squall: {{ suite: {{ service: web }} }}"));
+    squall(&folder, "run").shows(64, "x-squall.suite.service: expected one of the active services [\"db\"]");
+}
