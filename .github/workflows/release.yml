@@ -19,7 +19,7 @@ jobs:
       - name: Build the files, and follow the tutorial with the wheel
         run: bash .ci/slow wheel
       - name: Compare the tag with the version
-        run: test "$(target/release/squall --version)" = "squall ${GITHUB_REF_NAME#v}"
+        run: test "$(target/release/squall -V)" = "squall ${GITHUB_REF_NAME#v}"
       - uses: actions/upload-artifact@v7
         with:
           name: dist

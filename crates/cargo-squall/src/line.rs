@@ -76,7 +76,7 @@ fn with_reports(command: clap::Command) -> clap::Command {
 /// Lets the program and each of its commands answer `--version`. Only the help of the program lists it.
 pub fn with_version(tree: clap::Command, name: &'static str) -> clap::Command {
     let flag = hidden_flag("version", ArgAction::Version).short('V');
-    let tree = tree.display_name(name).version(env!("CARGO_PKG_VERSION"));
+    let tree = tree.display_name(name).version(env!("CARGO_PKG_VERSION")).long_version(env!("SQUALL_VERSION"));
     tree.mut_subcommands(|command| with_version(command, name).disable_version_flag(true).arg(&flag))
 }
 

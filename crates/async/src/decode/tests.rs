@@ -26,7 +26,7 @@ fn lines(turns: &Turns) -> Vec<String> {
     let untagged = |name: &str| Vec::from_iter(name.split(' ').filter(|word| !word.starts_with('['))).join(" ");
     let line = |Message { role, text }| match role {
         Role::Request { name, .. } => format!("> {} | {text}", untagged(&name)),
-        Role::Response { name } => format!("< {} | {text}", untagged(&name)),
+        Role::Response { name, .. } => format!("< {} | {text}", untagged(&name)),
         Role::Data => text,
     };
     decoded(turns, &[]).0.into_iter().map(line).collect()
@@ -207,7 +207,8 @@ fn has_one_result(turns: &Turns, lens: &[usize]) -> Result<(), TestCaseError> {
     let whole = decoded(turns, &[]);
     prop_assert_eq!(&decoded(turns, lens), &whole);
     for Message { role, text } in whole.0 {
-        let name = if let Role::Request { name, .. } | Role::Response { name } = role { name } else { String::new() };
+        let name =
+            if let Role::Request { name, .. } | Role::Response { name, .. } = role { name } else { String::new() };
         prop_assert!(!name.contains(['"', '`']) && !text.contains('`'), "{name} {text}");
         prop_assert!(name.bytes().chain(text.bytes()).all(|byte| (b' '..=b'~').contains(&byte)), "{name} {text}");
     }

@@ -59,6 +59,7 @@ use self::model::Description;
 pub mod internal {
     pub use super::commands::init::{Init, Language, NODES_MAX};
     pub use super::compose::suite::VARIABLE as SUITE;
+    pub use os::OTHER_MACHINES;
 }
 
 /// The knob with the time between two operations of a client.

@@ -313,7 +313,10 @@ mod tests {
     fn help_and_version_work_with_and_without_a_file() {
         let shown = |line: &str| parse(line, false).err().expect("a text").to_string();
         for line in ["--version", "-V", "s.toml --version", "fuzz s.toml -V", "corpus check --version", "init -V"] {
-            assert_eq!(shown(line), concat!("squall ", env!("CARGO_PKG_VERSION"), "\n"));
+            // Only `--version` of a release build adds the commit.
+            let version = shown(line);
+            let rest = version.strip_prefix(concat!("squall ", env!("CARGO_PKG_VERSION"))).expect(line);
+            assert!(rest == "\n" || line.ends_with("--version") && rest.starts_with(" ("), "{version}");
         }
         for line in ["fuzz --help", "fuzz s.toml -h", "s.toml fuzz --help"] {
             assert!(shown(line).contains("Usage: squall fuzz [OPTIONS] <SCENARIO_FILE>\n"), "{}", shown(line));

@@ -58,7 +58,8 @@ fn run(Line { command, file, suite, others }: Line, inherited: Option<&Path>) ->
 #[expect(clippy::disallowed_methods, reason = "the variable belongs to the scenario")]
 fn run_on_file(command: OnFile, inherited: Option<&Path>) -> Result<ExitCode, String> {
     let (file, path) = scenario_file(inherited)?;
-    let suite = env::var_os(SUITE).map(|suite| format!(" --{} {}", line::SUITE, shell_quoted(suite.as_ref())));
+    let suite = env::var_os(SUITE).filter(|_| ScenarioFile::is_compose(&path));
+    let suite = suite.map(|suite| format!(" --{} {}", line::SUITE, shell_quoted(suite.as_ref())));
     let program = format!("squall {}{}", shell_quoted(&path), suite.unwrap_or_default());
     match command {
         OnFile::Run { calls, seed } => Ok(file.run_aloud(seed, calls).into()),
@@ -84,7 +85,10 @@ fn restart(path: &Path, suite: Option<OsString>, arguments: &[OsString]) -> Resu
     #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
     return Err(format!("cannot start again: {}", std::os::unix::process::CommandExt::exec(&mut command)));
     #[cfg(not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]
-    return Err("only Linux on x86-64 with glibc can run executables".into());
+    return Err(format!(
+        "only Linux on x86-64 with glibc can run executables; {}",
+        squall_async::scenario_file::internal::OTHER_MACHINES
+    ));
 }
 
 /// Returns the scenario of this process, and its path for printed commands.

@@ -7,6 +7,8 @@ use crate::folder::Folder;
 use crate::images::{image, layer_with};
 
 const FUZZ: &str = "squall fuzz s.toml --base 1 --jobs 1";
+const RESTARTS: &str = "faults.only = ['stop']";
+const RESTART: &str = "squall replay s.toml --seed 1 --without stop --with 'at 3900ms stop n1 for 10ms'";
 
 const DEPOSIT: &str = "a=/accounts/$SRANDOM; ask POST $a 201; ask PUT $a 200; ask GET $a 200; same sum $reason 1";
 const FIXED_IDS: &str = "a=/accounts/a; ask POST $a 201; ask PUT $a 200; ask GET $a 200; same sum $reason 1";
@@ -22,13 +24,15 @@ fn with_suite(host: &str, tests: &str, keys: &str) -> Folder {
         "duration = '4s'
         recover_within = '20s'
         suite = ['bash', '-c', '. $0/run.sh', 'tests']
-        nodes.db = {{ command = ['./ledger'], ready.port = 8000 }}
+        nodes.db.command = ['./ledger']
+        nodes.db.ready.port = 8000
         {keys}"
     ));
     folder.compile("ledger", &["-w"]);
-    folder.run("mkdir tests").shows(0, "");
-    ["ask.sh", "tests/ask.sh"].iter().for_each(|name| folder.write(name, include_str!("guests/ask.sh")));
-    folder.write("tests/run.sh", format!(". tests/ask.sh; server={host}/8000\n{tests}"));
+    folder.run("mkdir -p tests/images").shows(0, "");
+    // Only the archives beside a Compose file are too large for a copy.
+    ["ask.sh", "tests/images/ask.sh"].iter().for_each(|name| folder.write(name, include_str!("guests/ask.sh")));
+    folder.write("tests/run.sh", format!(". tests/images/ask.sh; server={host}/8000\n{tests}"));
     folder
 }
 
@@ -89,14 +93,38 @@ fn suite_that_polls_for_a_job_passes() {
 }
 
 #[test]
-fn suite_that_cannot_run_twice_still_needs_answers() {
-    let folder = with_suite("api1", FIXED_IDS, &format!("faults.only = ['stop']\n{API}"));
-    let replay = "squall replay s.toml --seed 1 --without stop --with 'at 3900ms stop db1 for 10ms'";
-    folder.run(replay).shows(0, "all properties hold");
-    // The database moves, and the API waits for ever.
-    let moves = r#"sed -i "s|'./ledger'\], ready.port = 8000|'sh', '-c', '[ -e old ] \&\& exec sleep 999; : > old; exec /.scenario/_/_/_/_/ledger']|" s.toml"#;
-    folder.run(moves).shows(0, "");
-    folder.run(replay).shows(2, "(`POST /accounts/a` got no response, and it last called exit(1)");
+fn suite_that_fills_a_page_in_its_fourth_pass_cannot_judge_the_recovery() {
+    let fills = "(ask POST /accounts/a 201); ask PUT /accounts/a 200; ask GET /accounts/a 200; [ $reason -le 3 ]";
+    assert_correct(fills, "", "s: the suite cannot run twice");
+}
+
+#[test]
+fn leftovers_and_slow_passes_do_not_excuse_a_service_that_stays_broken() {
+    let undecoded = r"exec 3<> /dev/tcp/$server; printf '\0\r\n\r\n' >&3; read -r _ <&3";
+    for (tests, defect, symptom) in [
+        (FIXED_IDS, "hangs", "`POST /accounts/a` got no response"),
+        (undecoded, "hangs", "got no answer, and was killed"),
+        (&format!("ask POST /work 200; {DEPOSIT}; ask DELETE $a 200"), "read-only", "` got 500"),
+        (
+            "until (ask GET /work 200); do sleep 1; done",
+            "unavailable",
+            "`GET /work` got 503, and the suite on c1 did not end",
+        ),
+    ] {
+        let folder = with_suite("db1", tests, &format!("{RESTARTS}\nnodes.db.env.AFTER_RESTART = '{defect}'"));
+        folder.run(RESTART).shows(2, symptom);
+        folder.run("sed -i /AFTER_RESTART/d s.toml").shows(0, "");
+        folder.run(RESTART).shows(0, "all properties hold");
+    }
+}
+
+#[test]
+fn request_on_a_connection_that_the_server_has_closed_hides_no_fault() {
+    let tests = r"trap '' PIPE; ask GET /work 200; exec 4<> /dev/tcp/$server; sleep 1.5
+        printf 'GET /work HTTP/1.1\r\n\r\n' >&4; read -r _ <&4";
+    let folder = with_suite("db1", tests, &format!("fail_on_incidents = ['suite']\n{RESTARTS}"));
+    let ended = folder.run(&format!("{FUZZ} --seeds 8"));
+    assert!(!ended.shows(0, "passed").text.contains("incident"), "{}", ended.text);
 }
 
 #[test]

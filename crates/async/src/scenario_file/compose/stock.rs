@@ -48,7 +48,8 @@ pub(super) fn apply(stock: &Stock, group: usize, faults: &FaultKeys, description
         DiskNeed::Ext4 => (faults.crash_model.is_given, "its disk has the crash model of ext4"),
         DiskNeed::AtomicSectors => (faults.names(sim::FaultKind::TornWrite), "its disk has no torn writes"),
     };
-    if !is_set {
+    // Classic seeds keep the disks of their release.
+    if !is_set && !faults.styles.as_ref().is_some_and(sim::Plans::is_classic) {
         description.nodes[group].service.iter_mut().for_each(|service| service.disk = Some(stock.disk));
         applied.push(effect.to_owned());
     }

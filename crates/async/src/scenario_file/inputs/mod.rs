@@ -28,7 +28,10 @@ const PACKAGES: [&str; 3] = ["node_modules", ".venv", "venv"];
 const PROGRAMS: [&str; 3] = ["node_modules/.bin", ".venv/bin", "venv/bin"];
 
 /// These change with each run by hand or each campaign.
-const GENERATED: [&str; 6] = ["__pycache__", ".pytest_cache", ".git", "sim-seeds", "target", "images"];
+const GENERATED: [&str; 5] = ["__pycache__", ".pytest_cache", ".git", "sim-seeds", "target"];
+
+/// The archives of a Compose project. A deeper folder with this name holds a test's pictures.
+const IMAGES: &str = "images";
 
 /// The files beside a scenario file, as far as it names them.
 #[derive(Serialize, Deserialize)]
@@ -169,7 +172,9 @@ impl Inputs {
         let name = word.trim_end_matches("/...").split("::").next().unwrap_or_default();
         let is_missing =
             name.is_empty() || self.folder.is_some() && !self.below(name).is_some_and(|path| path.exists());
-        if is_missing { Ok(Copies::new()) } else { self.tree_without(name, &[&GENERATED[..], &PACKAGES].concat()) }
+        let skipped =
+            [&GENERATED[..], &PACKAGES, (Path::new(name) == Path::new(".")).then_some(IMAGES).as_slice()].concat();
+        if is_missing { Ok(Copies::new()) } else { self.tree_without(name, &skipped) }
     }
 
     /// Returns the links by which a node finds the installed packages of its project. They are too large for copies.

@@ -155,10 +155,10 @@ impl Description {
         self.actions.iter().map(|action| action.timeout).chain(changes).chain(tests).max().unwrap_or_default()
     }
 
-    /// The time that a suite may need after the heal. Its trial has up to four passes.
+    /// The time that a suite may need after the heal. Its trial ends with an interrupted pass and a whole one.
     pub(crate) fn time_for_suite(&self) -> Duration {
         match &self.suite {
-            Some(suite) if self.turn_rules.is_rehearsal => 4 * suite.timeout,
+            Some(suite) if self.turn_rules.is_rehearsal => (suite::REHEARSED as u32 + 2) * suite.timeout,
             suite => suite.as_ref().and_then(Suite::baseline).map_or(Duration::ZERO, |it| it.time_after_heal()),
         }
     }

@@ -8,6 +8,13 @@ use sim::NodeId;
 
 use super::command::Command;
 
+/// The most passes that a seed begins before the heal.
+pub(crate) const PLANNED_MAX: usize = 3;
+
+/// The trial has as many whole passes as a seed, with the one after the heal: a test that looks for its item on the first page of a list
+/// fails once that page is full.
+pub(crate) const REHEARSED: usize = PLANNED_MAX + 1;
+
 /// A response is late if it takes this much longer than twice the slowest one without faults. A test may have timed out meanwhile.
 const LATENESS_MAX: Duration = Duration::from_secs(2);
 
@@ -76,7 +83,7 @@ pub(crate) enum Status {
     Error,
     /// The connection has failed, or has stayed silent.
     Missing,
-    /// The suite has closed its connection before the response, or a server has reset an idle one.
+    /// The suite has closed its connection before the response, or a server has ended an idle one.
     Closed,
 }
 
@@ -153,8 +160,14 @@ impl Exchange {
             && ["GET ", "HEAD ", "OPTIONS "].iter().any(|it| self.name.starts_with(it))
     }
 
+    /// Whether it has got the result of an earlier request, although it is no duplicate of that one.
+    pub(crate) fn fails_like(&self, earlier: &Exchange) -> bool {
+        (&self.name, self.status) == (&earlier.name, earlier.status)
+            && (&self.text, self.body) != (&earlier.text, earlier.body)
+    }
+
     /// Whether no data can explain its result. A careless service answers a duplicate write with 500.
-    fn is_outage(&self) -> bool {
+    pub(crate) fn is_outage(&self) -> bool {
         matches!(self.status, Status::Missing | Status::Http(502..=504))
             || (matches!(self.status, Status::Http(500..)) && self.is_read())
     }
@@ -213,9 +226,9 @@ impl Usual {
             && !pass.repeats().any(polls)
     }
 
-    /// Returns the first unusual result, if the leftovers of a test cannot be its cause. Later ones may follow from the first.
-    pub(crate) fn outage<'a>(&self, pass: &'a Exchanges) -> Option<&'a Exchange> {
-        self.unusual(pass).find(|it| it.status != Status::Closed).filter(|it| it.is_outage())
+    /// Returns the first unusual result of a request. Later ones may follow from it.
+    pub(crate) fn symptom<'a>(&self, pass: &'a Exchanges) -> Option<&'a Exchange> {
+        self.unusual(pass).find(|it| it.status != Status::Closed)
     }
 
     pub(crate) fn unusual<'a>(&self, pass: &'a Exchanges) -> impl Iterator<Item = &'a Exchange> {
@@ -266,7 +279,7 @@ mod tests {
             ("GET/2=500", false, true),
         ] {
             assert_eq!(
-                (usual.describes(&pass(text)), usual.outage(&pass(text)).is_some()),
+                (usual.describes(&pass(text)), usual.symptom(&pass(text)).is_some_and(Exchange::is_outage)),
                 (is_usual, is_outage),
                 "{text}"
             );

@@ -61,6 +61,10 @@ struct Passes {
     has_leftovers: bool,
     /// The failed passes that have begun after the heal.
     final_failures: u32,
+    /// Whether a retry can no longer explain them, as it does for a stale pool of connections.
+    is_broken: bool,
+    /// The symptom of one of them that had no leftovers in its way.
+    symptom: Option<Exchange>,
     /// The time of the run at the heal.
     healed_at: Option<Time>,
     rehearsal: Rehearsal,
@@ -183,8 +187,12 @@ impl Runner {
                 let (baseline, since_heal) = (self.baseline(), io.run_time() - healed_at);
                 // The network of a seed can be a hundred times slower than that of the trial.
                 let time = self.description.recover_within * 3 / 4 + baseline.time_after_heal();
-                if since_heal >= time && passes(io, |it| it.final_failures == 0) {
-                    return self.leave("had no time to end after the heal, so it does not judge the recovery", io);
+                if since_heal >= time && !passes(io, |it| it.is_broken) {
+                    let Some(outage) = self.requests.exchanges.all.last().filter(|it| it.is_outage()) else {
+                        return self.leave("had no time to end after the heal, so it does not judge the recovery", io);
+                    };
+                    let text = format!("{}the suite on {} did not end", describe(outage), io.id());
+                    of_client(io, |machine| machine.polling = Some(Polling::Missing(text)));
                 }
                 let silence = (io.now() - self.requests.heard).min(since_heal);
                 (baseline.patience().saturating_sub(silence), "got no answer, and was killed".to_owned())
@@ -262,17 +270,22 @@ fn judge(pass: &Pass, baseline: &Baseline, io: &mut Io<'_, Vocabulary>) {
     if !has_leftovers && !is_spoiled && !pass.is_killed && usual.describes(&pass.exchanges) {
         report_hidden_fault(&pass.output.quote(), pass.output.failure(), io);
     }
-    let outage = usual.outage(&pass.exchanges);
+    let (symptom, earlier) = (usual.symptom(&pass.exchanges), passes(io, |it| it.symptom.clone()));
+    let is_service_at_fault = !is_spoiled
+        || (pass.is_killed && pass.exchanges.has_unknown)
+        || symptom.is_some_and(|it| it.is_outage() || earlier.is_some_and(|earlier| it.fails_like(&earlier)));
     if !is_final {
         state(SUITE_FACT, 0, format_args!("ran the suite, which {failure}"), io);
-    } else if is_spoiled && outage.is_none() {
+    } else if !is_service_at_fault {
         finish("failed, perhaps because of its own leftovers; the service has answered its requests", io);
     } else {
         let tries = passes(io, |it| {
             it.final_failures += 1;
+            it.is_broken |= pass.is_killed || it.final_failures > 1;
+            it.symptom = symptom.filter(|_| !is_spoiled).cloned().or(it.symptom.take());
             it.final_failures
         });
-        let result = outage.or(usual.unusual(&pass.exchanges).next()).map(describe).unwrap_or_default();
+        let result = symptom.or(usual.unusual(&pass.exchanges).next()).map(describe).unwrap_or_default();
         let text = format!(
             "the suite on {} passed without faults, but failed {tries} times ({result}it last {failure})",
             io.id()

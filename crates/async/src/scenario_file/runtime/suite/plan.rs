@@ -7,7 +7,7 @@ use sim::internal::knobs::SUITE_MS;
 use sim::sample::below;
 use sim::{Case, Time, content_hash, mix};
 
-const PASSES_MAX: usize = 4;
+use crate::scenario_file::model::suite::PLANNED_MAX;
 
 /// Gives the last client its passes, if the case has a suite.
 pub(crate) fn plan(case: &mut Case) {
@@ -15,7 +15,7 @@ pub(crate) fn plan(case: &mut Case) {
     let draw = |label, index| mix(mix(case.seed.0, content_hash(label)), index);
     let mut onsets_ns = Vec::from_iter(case.plan.outages().map(|outage| outage.start.as_nanos()));
     sort_by_key(&mut onsets_ns, |onset_ns| draw("onset", *onset_ns));
-    onsets_ns.truncate(PASSES_MAX - 1);
+    onsets_ns.truncate(PLANNED_MAX - 1);
     // Some faults wait for a request, and some last for the whole run.
     onsets_ns.push(below(draw("any", 0), case.plan.heal.at_ns.as_nanos().max(1)));
     let lead = |onset_ns: u64| onset_ns.saturating_sub(below(draw("lead", onset_ns), length_ns.max(1)));

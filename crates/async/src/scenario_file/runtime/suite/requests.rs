@@ -48,7 +48,14 @@ impl Requests {
         if let Content::Open { .. } = content {
             self.connections.entry(*connection).or_insert_with(|| Followed::new(connection.port, now));
         }
-        let Some(followed) = self.connections.get_mut(connection).filter(|it| !it.is_over) else { return };
+        let Some(followed) = self.connections.get_mut(connection) else { return };
+        if followed.is_over {
+            // A server that restarts closes an idle connection, and the suite learns of that with its next request.
+            if let Content::Bytes(_) = content {
+                self.exchanges.add(exchange(CONNECTION, CONNECTION), Status::Closed, Duration::ZERO);
+            }
+            return;
+        }
         let is_new = *number > followed.sent;
         followed.sent = followed.sent.max(*number);
         match content {

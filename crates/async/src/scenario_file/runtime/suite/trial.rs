@@ -8,10 +8,7 @@ use std::time::Duration;
 use campaign::internal::refuse_mistake;
 
 use super::Pass;
-use crate::scenario_file::model::suite::{Baseline, Exchanges, Rerun, Suite, Trial, Usual};
-
-/// The position of the pass that is interrupted.
-const INTERRUPTED: usize = 2;
+use crate::scenario_file::model::suite::{Baseline, Exchanges, REHEARSED, Rerun, Suite, Trial, Usual};
 
 /// The passes so far.
 #[derive(Clone, Default)]
@@ -24,7 +21,7 @@ pub(crate) struct Rehearsal {
 impl Rehearsal {
     /// Returns the number of results at which the present pass is killed, to leave its data behind.
     pub(super) fn interruption(&self) -> Option<usize> {
-        (self.passes.len() == INTERRUPTED).then(|| self.passes[0].all.len().div_ceil(2))
+        (self.passes.len() == REHEARSED).then(|| self.passes[0].all.len().div_ceil(2))
     }
 
     /// Takes a pass that has ended, and returns the result once no further one is needed.
@@ -36,15 +33,17 @@ impl Rehearsal {
             self.times = (pass.took, pass.silence);
         }
         self.passes.push(pass.exchanges);
-        let rerun = match (&self.passes[..], pass.failure.is_none()) {
-            ([_, _], false) => Rerun::Never,
-            ([first, second], true) if second.may_depend_on(first) => Rerun::AfterSuccess,
-            ([_, second], true) if second.writes().next().is_none() => Rerun::Always,
-            ([_] | [_, _] | [_, _, _], _) => return None,
-            (_, true) => Rerun::Always,
-            (_, false) => Rerun::AfterSuccess,
+        let [first, second, ..] = &self.passes[..] else { return None };
+        let (count, has_passed, may_depend) = (self.passes.len(), pass.failure.is_none(), second.may_depend_on(first));
+        let rerun = match count {
+            ..=REHEARSED if !has_passed => Rerun::Never,
+            _ if !may_depend && second.writes().next().is_none() => Rerun::Always,
+            REHEARSED if may_depend => Rerun::AfterSuccess,
+            _ if count < REHEARSED + 2 => return None,
+            _ if has_passed => Rerun::Always,
+            _ => Rerun::AfterSuccess,
         };
-        let ((duration, silence), [first, second]) = (self.times, [&self.passes[0], &self.passes[1]]);
+        let (duration, silence) = self.times;
         let baseline =
             Baseline { duration, silence, of_first: Usual::of(&[first]), of_any: Usual::of(&[first, second]), rerun };
         suite.set_trial(Trial::Passed(Arc::new(baseline)));
