@@ -11,7 +11,7 @@ const INTRODUCTION: &str = "\
 # Commands
 
 `squall` runs a [scenario file](scenario-files.md), and `cargo squall` the tests of a Rust project. This page has the text of their
-`--help`. [Command line](command-line.md) explains the exit codes, the variables and the reports.
+`--help`. [Command line](command-line.md) explains the exit codes and the variables, and [Reports](reports.md) the output.
 ";
 
 /// One command in each program that has it.

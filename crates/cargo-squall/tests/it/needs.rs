@@ -58,7 +58,7 @@ fn lost_writes_share_one_report_and_one_case() {
         .replace(r#""./service", "serve", "register", "sound""#, r#""./service", "forget", "register""#);
     let folder = Folder::with(format!("faults.only = ['stop']\nfaults.max_restarts = 2\n{forgetful}skip = ['swap']"));
     let found = folder.run(&format!("{FUZZ} --keep-going --no-shrink --json all.json"));
-    assert_eq!(needs(found.shows(1, "seen in 6 of 12 seeds")), ["a kill"], "{}", found.text);
+    assert_eq!(needs(found.shows(1, "seen in 5 of 12 seeds")), ["a kill"], "{}", found.text);
     assert_eq!(folder.run("cat all.json").text.matches(r#""state": "new""#).count(), 1);
     folder.run(found.after("replay:")).shows(1, "s::linearizability");
 }

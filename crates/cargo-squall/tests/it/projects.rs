@@ -84,12 +84,12 @@ fn traffic_finds_the_path_of_the_health_check_if_the_root_is_missing() {
 
 #[test]
 fn outside_name_is_listed_until_a_stub_takes_it() {
-    let lookup = "{ image: box, command: [bash, -c, ': < /dev/tcp/pay.vendor.test/80; [ -e old ] && exit 3; : > old; read -t 99 <> /dev/stdin'], stdin_open: true }";
+    let lookup = "{ image: db, command: [bash, -c, ': < /dev/tcp/pay.vendor.test/80; [ -e old ] && exit 3; : > old; read -t 99 <> /dev/stdin'], stdin_open: true }";
     let folder = project(&format!("x-squall: {{ faults: {{ only: [] }} }}\nservices:\n  app: {lookup}"));
-    folder.write("images/box.tar", image(json!({}), &[&layer_with(&["/bin/bash"])]));
+    folder.write("images/db.tar", image(json!({}), &[&layer_with(&["/bin/bash"])]));
     squall(&folder, "run").shows(0, "outside:  app looked up pay.vendor.test");
     squall(&folder, "replay --seed 1 --with 'at 1s stop n1 for 1s'").shows(1, "outside: n1 looked up pay.vendor.test");
-    let stub = "{ image: db, networks: { default: { aliases: [pay.vendor.test] } } }";
+    let stub = "{ image: db, command: [sleep, 99], networks: { default: { aliases: [pay.vendor.test] } } }";
     folder.write("c.yaml", format!("services:\n  app: {lookup}\n  stub: {stub}"));
     assert!(!squall(&folder, "run").shows(0, "all properties hold").text.contains("outside:"));
 }
@@ -100,13 +100,13 @@ fn with_databases(keys: &str) -> Folder {
     let folder = project(&format!(
         "x-squall: {{ duration: 3s, {keys} }}
 services:
-  app: {{ image: box, command: [sh, /app], environment: [REFUSES=$APP] }}
-  db: {{ image: box, command: [sh, -c, 'exec /bin/postgres'], environment: [REFUSES=$DB], volumes: [./postgres:/bin/postgres:ro] }}"
+  app: {{ image: db, command: [sh, /app], environment: [REFUSES=$APP] }}
+  db: {{ image: db, command: [sh, -c, 'exec /bin/postgres'], environment: [REFUSES=$DB], volumes: [./postgres:/bin/postgres:ro] }}"
     ));
     folder.write("postgres", script);
     folder.run("chmod +x postgres").shows(0, "");
     let files = archive(0, [("app", Regular, script)]);
-    folder.write("images/box.tar", image(json!({}), &[&layer_with(&["/bin/sh", "/bin/sleep", "/bin/sync"]), &files]));
+    folder.write("images/db.tar", image(json!({}), &[&layer_with(&["/bin/sh", "/bin/sleep", "/bin/sync"]), &files]));
     folder
 }
 

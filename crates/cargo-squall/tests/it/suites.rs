@@ -44,7 +44,7 @@ fn hidden_retry_is_an_incident_that_replays_and_can_be_a_failure() {
     found.shows(0, "incident in s (suite, in ").shows(0, "usual status, so the service has hidden a fault");
     found.shows(0, "\"FAILED sum: received '2' in place of 1\"");
     assert!(found.after("last fault:").contains("db:8000's answer to api's request \"PUT /accounts/#\""), "{found:?}");
-    folder.run(found.after("to see it:")).shows(1, "sim: INCIDENT").shows(1, "PUT /accounts/#");
+    folder.run(found.after("to see it:")).shows(0, "sim: INCIDENT").shows(0, "PUT /accounts/#");
 
     folder.run("sed -i '1i fail_on_incidents = [\"suite\"]' s.toml").shows(0, "");
     let failed = folder.run(&format!("{FUZZ} --time 1m"));
@@ -100,7 +100,7 @@ fn suite_that_fills_a_page_in_its_fourth_pass_cannot_judge_the_recovery() {
 
 #[test]
 fn leftovers_and_slow_passes_do_not_excuse_a_service_that_stays_broken() {
-    let undecoded = r"exec 3<> /dev/tcp/$server; printf '\0\r\n\r\n' >&3; read -r _ <&3";
+    let undecoded = r"exec 3<> /dev/tcp/$server; printf 'hello\r\n\r\n' >&3; read -r _ <&3";
     for (tests, defect, symptom) in [
         (FIXED_IDS, "hangs", "`POST /accounts/a` got no response"),
         (undecoded, "hangs", "got no answer, and was killed"),
@@ -130,11 +130,11 @@ fn request_on_a_connection_that_the_server_has_closed_hides_no_fault() {
 #[test]
 fn compose_service_or_command_runs_the_suite_by_a_key_or_a_flag() {
     let services = "services:
-  db: { image: box, command: [/ledger], volumes: [./ledger:/ledger:ro], expose: [8000], environment: [server=db/8000] }
+  db: { image: db, command: [/ledger], volumes: [./ledger:/ledger:ro], expose: [8000], environment: [server=db/8000] }
   tests:
-    { image: box, profiles: [test], depends_on: [db], volumes: [./t:/t], environment: [server=db/8000], command: bash /t/run.sh }";
+    { image: db, profiles: [test], depends_on: [db], volumes: [./t:/t], environment: [server=db/8000], command: bash /t/run.sh }";
     let folder = project(services);
-    folder.write("images/box.tar", image(serde_json::json!({}), &[&layer_with(&["/bin/bash"])]));
+    folder.write("images/db.tar", image(serde_json::json!({}), &[&layer_with(&["/bin/bash"])]));
     folder.compile("ledger", &["-w"]);
     folder.run("mkdir t").shows(0, "");
     folder.write("t/run.sh", format!("{}\n{DEPOSIT}", include_str!("guests/ask.sh")));

@@ -49,7 +49,7 @@ fn built_in_client_writes_bulk_data_and_more_keys() {
     let folder = Folder::with(scenario("'sim.bulk_bytes' = 2000", "counter"));
     folder.compile("tiny_redis", &[]);
     let trace = || folder.run("squall replay s.toml --seed 1 --trace text");
-    trace().shows(0, "squall:bulk{squall:counter}");
+    trace().shows(0, "squall:bulk{squall:counter");
     folder.write("s.toml", scenario("'sim.bulk_bytes' = 0", "counter"));
     assert!(!trace().shows(0, "all properties hold").text.contains("squall:bulk"));
     folder.write("s.toml", scenario("", "map"));

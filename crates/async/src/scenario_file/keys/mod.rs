@@ -76,7 +76,7 @@ tables! {
         /// seed makes a guess.
         longest_timeout: Option<Duration>,
         /// The time after the heal in which [a run must end](scenario-files.md#the-course-of-a-run). By default it is 60 s, plus twice
-        /// `longest_timeout`, plus the `start_period` of each service.
+        /// `longest_timeout`, plus each service's `start_period` and `delay`, which count for at most an hour.
         recover_within: Option<Duration>,
         /// With `false`, each seed draws its own counts and knobs, and starts without [a snapshot](snapshots.md). By default it is `true`
         /// with clients or faults.

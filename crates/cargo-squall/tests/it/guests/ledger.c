@@ -46,7 +46,8 @@ static void serve(const char *request, char *answer) {
     struct stat file = {0};
     int status = 200;
     glob_t jobs = {0};
-    if (!strcmp(kind, "work") && !glob("jobs-*", 0, NULL, &jobs))
+    if (!strcmp(kind, "work")) glob("jobs-*", 0, NULL, &jobs);
+    if (!strcmp(kind, "work"))
         for (size_t job = 0; job < jobs.gl_pathc; job++) truncate(jobs.gl_pathv[job], 1);
     else if (!strcmp(method, "POST")) status = add(name, O_CREAT | O_EXCL) ? 201 : 409;
     else if (!strcmp(method, "PUT")) status = add(name, 0) ? 200 : 404;

@@ -66,6 +66,13 @@ fn remember(lines: &mut VecDeque<String>, line: &str) {
     }
 }
 
+/// Whether a traced call opens a file with `O_CREAT`. Its flags precede its mode, as in `open("a", 0x241, 0x1b6)`.
+fn may_create(call: &str) -> bool {
+    const O_CREAT: u64 = 0x40;
+    let flags = call.rsplit(", 0x").nth(1).and_then(|flags| u64::from_str_radix(flags, 16).ok());
+    call.starts_with("open") && flags.is_some_and(|flags| flags & O_CREAT != 0)
+}
+
 impl Survey {
     /// Boots the nodes of a draft without clients.
     pub(super) fn of(draft: &Draft) -> Result<Survey, Error> {
@@ -131,9 +138,7 @@ impl Survey {
             {
                 self.created.extend(call.path.clone().filter(|path| path.starts_with('/')));
             }
-            OutputEvent::Output(Output::Call(call)) if call.text.contains("O_CREAT") => {
-                self.written.extend(call.path.clone())
-            }
+            OutputEvent::Output(Output::Call(call)) if may_create(&call.text) => self.written.extend(call.path.clone()),
             OutputEvent::Hidden(name) => _ = self.hidden.insert(name.to_owned()),
             OutputEvent::Output(Output::Exited(exit)) => {
                 let rule = if exit.code == 0 { "must stay in the foreground, but " } else { "" };
