@@ -16,11 +16,26 @@ env:
   SIM_BASE: ${{ github.sha }}
 
 jobs:
+  # Each script lists its own stages, so a new one cannot be forgotten here.
+  stages:
+    runs-on: ubuntu-latest
+    outputs:
+      jobs: ${{ steps.list.outputs.jobs }}
+    steps:
+      - uses: actions/checkout@v7
+      - id: list
+        run: |
+          jobs=$(grep '^stages=' .ci/run .ci/slow | jq -cnR '[inputs | capture("/(?<script>.*):stages=[(](?<all>.*)[)]")
+            | { script, stage: (.all | split(" ")[]) } | select(.stage != "build")]')
+          echo "jobs=$jobs" >> "$GITHUB_OUTPUT"
+
   checks:
+    name: ${{ matrix.script }} ${{ matrix.stage }}
+    needs: stages
     strategy:
       fail-fast: false
       matrix:
-        script: [run, slow]
+        include: ${{ fromJSON(needs.stages.outputs.jobs) }}
     runs-on: ubuntu-latest
     # `.ci/slow` takes its servers from the machine's mirror of Debian.
     container: ${{ matrix.script == 'slow' && 'rust:bookworm' || '' }}
@@ -38,14 +53,14 @@ jobs:
           rustup default "$version"
       - uses: Swatinem/rust-cache@v2
         with:
-          key: ${{ matrix.script }}
-      - run: bash .ci/${{ matrix.script }}
+          key: ${{ matrix.script }}-${{ matrix.stage }}
+      - run: bash .ci/${{ matrix.script }} ${{ matrix.stage }}
       # A check() writes its failing cases there where `CI` is set, and the scripts have their campaigns do so too.
       - name: Keep the cases that failed
         if: failure()
         uses: actions/upload-artifact@v7
         with:
-          name: cases-${{ matrix.script }}
+          name: cases-${{ matrix.script }}-${{ matrix.stage }}
           path: target/sim
           if-no-files-found: ignore
 
