@@ -86,7 +86,7 @@ fn traffic_finds_the_path_of_the_health_check_if_the_root_is_missing() {
 fn outside_name_is_listed_until_a_stub_takes_it() {
     let lookup = "{ image: db, command: [bash, -c, ': < /dev/tcp/pay.vendor.test/80; [ -e old ] && exit 3; : > old; read -t 99 <> /dev/stdin'], stdin_open: true }";
     let folder = project(&format!("x-squall: {{ faults: {{ only: [] }} }}\nservices:\n  app: {lookup}"));
-    folder.write("images/db.tar", image(json!({}), &[&layer_with(&["/bin/bash"])]));
+    folder.write("images/db.tar", image(json!({}), &[&layer_with(&["/bin/bash", "/bin/sync"])]));
     squall(&folder, "run").shows(0, "outside:  app looked up pay.vendor.test");
     squall(&folder, "replay --seed 1 --with 'at 1s stop n1 for 1s'").shows(1, "outside: n1 looked up pay.vendor.test");
     let stub = "{ image: db, command: [sleep, 99], networks: { default: { aliases: [pay.vendor.test] } } }";
@@ -126,6 +126,7 @@ fn stock_database_alone_gets_atomic_sectors_unless_the_file_says_otherwise() {
         "c: db is a stock PostgreSQL, so its disk has no torn writes, and its known failure `lock_file` is accepted";
     squall(&folder, "fuzz --seeds 1 --base 1").shows(0, note);
     assert_eq!([is_torn(&folder, "n1"), is_torn(&folder, "n2")], [true, false]);
+    drop(folder);
     assert!(is_torn(&with_databases("faults: { with: [torn_write] }"), "n2"));
 }
 

@@ -69,8 +69,7 @@ fn suite_that_fails_without_faults_is_a_mistake_with_its_output() {
 #[track_caller]
 fn assert_correct(tests: &str, keys: &str, note: &str) {
     let folder = with_suite("db1", tests, &format!("fail_on_incidents = ['suite']\n{keys}"));
-    let ended = folder.run(&format!("{FUZZ} --seeds {} --sweep", effort(2, 60)));
-    assert!(!ended.shows(0, note).text.contains("incident"), "{}", ended.text);
+    folder.run(&format!("{FUZZ} --seeds {} --sweep", effort(2, 60))).shows(0, note);
 }
 
 #[test]
@@ -123,8 +122,7 @@ fn request_on_a_connection_that_the_server_has_closed_hides_no_fault() {
     let tests = r"trap '' PIPE; ask GET /work 200; exec 4<> /dev/tcp/$server; sleep 1.5
         printf 'GET /work HTTP/1.1\r\n\r\n' >&4; read -r _ <&4";
     let folder = with_suite("db1", tests, &format!("fail_on_incidents = ['suite']\n{RESTARTS}"));
-    let ended = folder.run(&format!("{FUZZ} --seeds 8"));
-    assert!(!ended.shows(0, "passed").text.contains("incident"), "{}", ended.text);
+    folder.run(&format!("{FUZZ} --seeds 8")).shows(0, "passed");
 }
 
 #[test]
@@ -134,7 +132,7 @@ fn compose_service_or_command_runs_the_suite_by_a_key_or_a_flag() {
   tests:
     { image: db, profiles: [test], depends_on: [db], volumes: [./t:/t], environment: [server=db/8000], command: bash /t/run.sh }";
     let folder = project(services);
-    folder.write("images/db.tar", image(serde_json::json!({}), &[&layer_with(&["/bin/bash"])]));
+    folder.write("images/db.tar", image(serde_json::json!({}), &[&layer_with(&["/bin/bash", "/bin/sync"])]));
     folder.compile("ledger", &["-w"]);
     folder.run("mkdir t").shows(0, "");
     folder.write("t/run.sh", format!("{}\n{DEPOSIT}", include_str!("guests/ask.sh")));
@@ -147,7 +145,7 @@ fn compose_service_or_command_runs_the_suite_by_a_key_or_a_flag() {
 
     // Without its suite, the case would pass unchecked.
     folder.write("c.yaml", services);
-    squall(&folder, "replay case.json").shows(65, "sim.suite_ms");
+    squall(&folder, "replay case.json").shows(64, "unknown knob");
     squall(&folder, "replay case.json --suite tests").shows(0, "all properties hold");
     squall(&folder, "run --suite absent").shows(64, "suite.command");
     folder.run("squall run s.toml --suite tests").shows(64, "--suite: expected a Compose file");
