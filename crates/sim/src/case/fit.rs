@@ -126,12 +126,17 @@ impl<'a> Knobs<'a> {
             let value = values.get(*name).filter(|value| !knob.allows(**value))?;
             Some(format!("knob `{name}` is {value}: expected {} to {}", range.start(), range.end()))
         };
-        let lacks_build = is_suspect
-            && values.get(INSTRUMENTED).is_some_and(|value| *value > 0)
-            && self.0.iter().all(|knob| knob.name != INSTRUMENTED);
-        unknown
-            .map(|name| format!("unknown knob `{name}`"))
-            .or_else(|| lacks_build.then(|| "the case needs the build of `cargo squall --instrument`".to_owned()))
+        let lacks = |name: &str| {
+            is_suspect
+                && values.get(name).is_some_and(|value| *value > 0)
+                && self.0.iter().all(|knob| knob.name != name)
+        };
+        lacks(knobs::SUITE_MS)
+            .then(|| "the case needs the suite with which it was found: give the key `suite` or --suite".to_owned())
+            .or_else(|| unknown.map(|name| format!("unknown knob `{name}`")))
+            .or_else(|| {
+                lacks(INSTRUMENTED).then(|| "the case needs the build of `cargo squall --instrument`".to_owned())
+            })
             .or_else(|| absent.find(|knob| knob.off.is_none()).map(|knob| format!("knob `{}` is missing", knob.name)))
             .or_else(|| self.0.iter().find_map(outside))
             .or_else(|| {

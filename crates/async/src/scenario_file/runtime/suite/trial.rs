@@ -57,7 +57,8 @@ impl Rehearsal {
             Rerun::Always => ", and can run again at any time",
             Rerun::AfterSuccess | Rerun::Never => "",
         };
-        [format!("passed in {ms} ms with {count} requests{again}")].into_iter().chain(baseline.limits()).collect()
+        let requests = if count == 1 { "request" } else { "requests" };
+        [format!("passed in {ms} ms with {count} {requests}{again}")].into_iter().chain(baseline.limits()).collect()
     }
 }
 
