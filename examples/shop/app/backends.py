@@ -28,7 +28,9 @@ class Database:
                 self.connection.commit()
                 return rows
             except psycopg2.Error as error:
-                if self.connection and not self.connection.closed:
+                # An error without a code comes from the connection, even if that is not marked as closed.
+                if error.pgcode and not self.connection.closed:
                     raise
+                self.connection = None
                 print(f"retrying {values}: {str(error).splitlines()[0]}", flush=True)
                 time.sleep(1)
