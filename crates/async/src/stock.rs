@@ -11,7 +11,7 @@ pub(crate) struct Stock {
     /// The last words in the names of its images.
     pub(crate) images: &'static [&'static str],
     pub(crate) disk: DiskNeed,
-    /// Why it has that need, as sentences.
+    /// The reason for `disk`, which `squall init` writes as a comment.
     pub(crate) disk_reason: &'static str,
     pub(crate) refusal: Option<Refusal>,
 }
@@ -56,7 +56,7 @@ pub(crate) const REDIS: Stock = Stock {
 };
 
 impl Refusal {
-    /// Returns it as a failure of this property.
+    /// Returns the refusal as a known failure of this property.
     pub(crate) fn of(&self, property: &str) -> KnownFailure {
         self.outputs.iter().copied().fold(KnownFailure::new(property, self.reason), KnownFailure::output)
     }

@@ -5,7 +5,7 @@ use super::words;
 use crate::scenario_file::keys::tree::{Node, Value};
 use crate::scenario_file::mistake::Mistake;
 
-/// It replaces the key. The option `--suite` of `squall` sets it.
+/// This variable replaces the key `suite`. The option `--suite` of `squall` sets it.
 pub const VARIABLE: &str = "SIM_SUITE";
 
 /// Turns a text in the top-level `x-squall` into a table. Returns the service that runs the suite with its own command, if any.

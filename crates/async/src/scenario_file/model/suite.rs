@@ -22,14 +22,14 @@ const LATENESS_MAX: Duration = Duration::from_secs(2);
 const SILENCE_MAX: Duration = Duration::from_secs(15);
 
 pub(crate) struct Suite {
-    /// The position of its key.
+    /// The position of the key `suite` in the file, for error messages.
     pub(crate) key: String,
-    /// It has the last client's machine.
+    /// The suite runs on the machine of the last client.
     pub(crate) machine: NodeId,
     pub(crate) command: Command,
     /// The limit for a pass without faults.
     pub(crate) timeout: Duration,
-    /// A rehearsal writes it, and all other runs read it.
+    /// The run without faults writes this result, and all other runs read it.
     pub(crate) trial: Arc<Mutex<Trial>>,
 }
 
@@ -92,7 +92,7 @@ pub(crate) enum Status {
 pub(crate) struct Exchanges {
     /// In the order of their results.
     pub(crate) all: Vec<Exchange>,
-    /// Whether it has had further ones that Squall cannot decode, as with TLS.
+    /// Whether the pass has sent further requests that Squall cannot decode, as with TLS.
     pub(crate) has_unknown: bool,
 }
 
@@ -160,13 +160,13 @@ impl Exchange {
             && ["GET ", "HEAD ", "OPTIONS "].iter().any(|it| self.name.starts_with(it))
     }
 
-    /// Whether it has got the result of an earlier request, although it is no duplicate of that one.
+    /// Whether this request has the name and the status of an earlier one, although its path or body differs.
     pub(crate) fn fails_like(&self, earlier: &Exchange) -> bool {
         (&self.name, self.status) == (&earlier.name, earlier.status)
             && (&self.text, self.body) != (&earlier.text, earlier.body)
     }
 
-    /// Whether no data can explain its result. A careless service answers a duplicate write with 500.
+    /// Whether leftover data cannot explain the status. A 500 for a write does not count, because a duplicate can cause that.
     pub(crate) fn is_outage(&self) -> bool {
         matches!(self.status, Status::Missing | Status::Http(502..=504))
             || (matches!(self.status, Status::Http(500..)) && self.is_read())

@@ -17,7 +17,7 @@ const BOOTS_MAX: usize = 12;
 /// Boots the server, and gives the draft the folders and the files that it needs.
 pub(super) fn boot(draft: &mut Draft) -> Result<Survey, Error> {
     let survey = add_folders(draft)?;
-    // The server does without these. A file that it writes, or one of data, is the rest of a run by hand.
+    // The server has started without these files. A binary file, or one that the server writes, is left over from a manual run.
     let is_input =
         |name: &&String| draft.is_text(name) && !survey.written.iter().any(|path| Path::new(path).ends_with(name));
     let has_inputs =

@@ -40,7 +40,7 @@ pub(super) struct Survey {
     pub(super) missing: BTreeSet<String>,
     /// Those of them that it has tried to enter.
     pub(super) missing_folders: BTreeSet<String>,
-    /// The names beside the scenario that it has missed, and the paths that it has opened for writing.
+    /// The names beside the scenario that the server has missed, and the paths that it has opened with `O_CREAT`.
     pub(super) hidden: BTreeSet<String>,
     pub(super) written: BTreeSet<String>,
     /// Why it is of no use, as a sentence without its subject.

@@ -61,9 +61,9 @@ struct Passes {
     has_leftovers: bool,
     /// The failed passes that have begun after the heal.
     final_failures: u32,
-    /// Whether a retry can no longer explain them, as it does for a stale pool of connections.
+    /// Whether one of these passes was killed, or two have failed. A single failure can come from a stale connection pool.
     is_broken: bool,
-    /// The symptom of one of them that had no leftovers in its way.
+    /// The first unusual result of the latest such pass that had no leftovers in its way.
     symptom: Option<Exchange>,
     /// The time of the run at the heal.
     healed_at: Option<Time>,

@@ -32,7 +32,7 @@ pub(super) struct Requests {
 
 struct Followed {
     conversation: Conversation,
-    /// The requests without a result, and their times. An open comes first, until it is accepted.
+    /// The requests without a result, and their times. The TCP handshake is the first entry, until the server accepts it.
     open: VecDeque<(Exchange, Time)>,
     /// The number of the last segment that has been sent, and of the last one that has arrived in order.
     sent: u32,
