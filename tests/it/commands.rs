@@ -135,7 +135,7 @@ fn last_seed_of_an_event_limit_is_the_first_that_reaches_it() {
 
 #[test]
 fn watchdog_reports_the_seed_of_an_endless_step() {
-    let output = command(env!("CARGO_BIN_EXE_hangs")).output().expect("the program starts");
+    let output = command("hangs").output().expect("the program starts");
     let ended = Ended::from(output);
     assert_eq!(ended.exit, Some(70), "{ended:?}");
     let seed = campaign::Base::parse("7").expect("a base in decimal").seed(0);

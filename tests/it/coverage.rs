@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::program::{Desk, Ended, command};
 
 /// The program with the artificial scenarios.
-const SHAMS: &str = env!("CARGO_BIN_EXE_shams");
+const SHAMS: &str = "shams";
 
 /// The scenarios with a defect: name, failed health check, part of the finding, and whether `check()` fails.
 const DEFECTIVE: [(&str, &str, &str, bool); 11] = [

@@ -19,7 +19,7 @@ fn two_processes_compute_the_same_digests() {
 /// Runs the program `digests` with this environment variable, and returns its output. Another environment also moves
 /// the stack of the program.
 fn digests(variable: &str) -> String {
-    let output = command(env!("CARGO_BIN_EXE_digests")).env("DIFFERENT", variable).output();
+    let output = command("digests").env("DIFFERENT", variable).output();
     let ended = Ended::from(output.expect("the program starts"));
     assert_eq!(ended.exit, Some(0), "{}", ended.stderr);
     ended.stdout

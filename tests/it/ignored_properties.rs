@@ -9,7 +9,7 @@ const IGNORED: &str = "canary::nobody_leads";
 /// Runs the canary with two broken properties. Every run violates [`IGNORED`] first.
 fn strict(desk: &Desk, arguments: &str) -> Ended {
     let arguments: Vec<&str> = ["strict"].into_iter().chain(arguments.split_whitespace()).collect();
-    desk.run(env!("CARGO_BIN_EXE_variants"), &arguments)
+    desk.run("variants", &arguments)
 }
 
 /// Returns the signature in the last block of a failure.
@@ -88,7 +88,7 @@ fn expected_failure_of_a_stored_case_can_be_ignored() {
 #[test]
 fn scenario_can_ignore_properties_in_its_test() {
     let desk = Desk::new("ignored_in_test");
-    let ended = desk.run(env!("CARGO_BIN_EXE_variants"), &["ignore"]);
+    let ended = desk.run("variants", &["ignore"]);
     assert_eq!((ended.exit, ended.stderr.as_str()), (Some(0), ""));
     assert!(ended.stdout.starts_with("canary: 200 seeds, "), "{}", ended.stdout);
 }

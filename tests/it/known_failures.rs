@@ -24,7 +24,7 @@ fn desk(name: &str, change: impl FnOnce(&mut Value)) -> (Desk, String) {
 
 fn theirs(desk: &Desk, arguments: &[&str]) -> Ended {
     let fuzz = ["theirs", "fuzz", "canary", "--jobs", "1", "--json", "report.json"];
-    desk.run(env!("CARGO_BIN_EXE_variants"), &[&fuzz, arguments].concat())
+    desk.run("variants", &[&fuzz, arguments].concat())
 }
 
 /// Runs several campaigns, and returns those without a new failure, with their bases. A new failure is stored in another

@@ -310,13 +310,12 @@ fn known_failure_stays_known_in_a_smaller_case() {
 #[test]
 #[cfg(unix)]
 fn interrupted_shrinking_leaves_a_failing_case() {
-    let interrupts = env!("CARGO_BIN_EXE_interrupts");
     for arguments in [
         &["190", "fuzz", "canary", "--base", "1", "--seeds", "200"][..],
         &["60", "shrink", "--scenario", "canary", "--seed", "0xec8bc2cb7a951517"],
     ] {
         let desk = Desk::new(&format!("interrupted_{}", arguments[1]));
-        let ended = desk.run(interrupts, &[arguments, &["--jobs", "1"]].concat());
+        let ended = desk.run("interrupts", &[arguments, &["--jobs", "1"]].concat());
         assert_eq!(ended.exit, Some(1), "the failure must count: {ended:?}");
         let block = Block::at_the_end_of(&ended.stderr);
         assert!(line_of(&ended, "  shrunk: ").ends_with(", cut short)"), "{}", ended.stderr);
@@ -332,9 +331,8 @@ fn interrupted_shrinking_leaves_a_failing_case() {
 #[test]
 #[cfg(unix)]
 fn sigterm_ends_a_campaign_with_its_results() {
-    let (desk, interrupts) = (Desk::new("terminated"), env!("CARGO_BIN_EXE_interrupts"));
-    let ended =
-        desk.paste(&format!("SIGNALS='TERM TERM' '{interrupts}' 3 fuzz canary --base 1 --jobs 1 --json all.json"));
+    let desk = Desk::new("terminated");
+    let ended = desk.paste("SIGNALS='TERM TERM' interrupts 3 fuzz canary --base 1 --jobs 1 --json all.json");
     assert!(ended.exit == Some(130) && ended.stdout.contains("\ninterrupted; base "), "{ended:?}");
     assert!(desk.read("all.json").contains("\"exit\": 130"));
 }
@@ -342,28 +340,27 @@ fn sigterm_ends_a_campaign_with_its_results() {
 /// After the case is stored, the scenario gets a new knob, a new fault kind, and a new random draw at each boot.
 #[test]
 fn unrelated_changes_do_not_change_the_failure_of_a_case() {
-    let variants = env!("CARGO_BIN_EXE_variants");
     for (shrink, name) in [(&[][..], "unrelated_shrunk"), (&["--no-shrink"], "unrelated_whole")] {
         let desk = Desk::new(name);
         let fuzz = [&["then", "fuzz", "canary", "--base", "1", "--seeds", "400"], shrink].concat();
-        let found = Block::at_the_end_of(&desk.run(variants, &fuzz).stderr);
+        let found = Block::at_the_end_of(&desk.run("variants", &fuzz).stderr);
         let file = desk.cases().pop().expect("a case is stored");
 
-        let refused = desk.run(variants, &["now", "corpus", "check"]);
+        let refused = desk.run("variants", &["now", "corpus", "check"]);
         assert_eq!(refused.exit, Some(6), "{refused:?}");
         assert!(refused.stderr.contains("knob `colour` is missing"), "{refused:?}");
-        let migrated = desk.run(variants, &["now", "corpus", "migrate"]);
+        let migrated = desk.run("variants", &["now", "corpus", "migrate"]);
         assert_eq!(migrated.exit, Some(0), "{migrated:?}");
         assert!(migrated.stdout.starts_with(&format!("{file}: added knob `colour` (")), "{migrated:?}");
-        let replayed = desk.run(variants, &["now", "replay", &file]);
+        let replayed = desk.run("variants", &["now", "replay", &file]);
         // The heading contains signature, seed, time, event and digest.
         assert_eq!(Block::at_the_end_of(&replayed.stderr).heading, found.heading);
-        assert_eq!(desk.run(variants, &["now", "corpus", "check"]).exit, Some(0));
+        assert_eq!(desk.run("variants", &["now", "corpus", "check"]).exit, Some(0));
     }
     let pauses = |which: &str| {
         let desk = Desk::new("unrelated_kind");
-        let ended =
-            desk.run(variants, &[which, "fuzz", "canary", "--base", "1", "--seeds", "20", "--keep-going", "--verbose"]);
+        let ended = desk
+            .run("variants", &[which, "fuzz", "canary", "--base", "1", "--seeds", "20", "--keep-going", "--verbose"]);
         ended.stdout.lines().any(|line| line.trim_start().starts_with("pause "))
     };
     assert_eq!((pauses("then"), pauses("now")), (false, true));

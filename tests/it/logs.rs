@@ -5,8 +5,7 @@ use serde_json::{Value, json};
 use crate::program::{Desk, Ended};
 
 fn replay(desk: &Desk, options: &[&str]) -> Ended {
-    let ended = desk
-        .run(env!("CARGO_BIN_EXE_loggers"), &[&["replay", "--scenario", "loggers", "--seed", "1"], options].concat());
+    let ended = desk.run("loggers", &[&["replay", "--scenario", "loggers", "--seed", "1"], options].concat());
     assert_eq!(ended.exit, Some(0), "{ended:?}");
     ended
 }

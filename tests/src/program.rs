@@ -1,10 +1,11 @@
 //! Programs for tests to run, each in a directory of its own and without the settings of the caller.
 
 use std::env;
-use std::ffi::OsStr;
-use std::fs;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Output};
+use std::process::{self, Command, Output};
+use std::sync::LazyLock;
+use std::{fs, io};
 
 /// The result of a program.
 #[derive(Debug)]
@@ -24,8 +25,35 @@ impl From<Output> for Ended {
     }
 }
 
+/// The search path of [`command`]: the programs in `src/bin/sim-tests`, and then those of the machine.
+static SEARCH_PATH: LazyLock<OsString> = LazyLock::new(|| {
+    let ours = link_programs().expect("the target directory can be written");
+    let machine = env::var_os("PATH").unwrap_or_default();
+    env::join_paths([ours].into_iter().chain(env::split_paths(&machine))).expect("no directory has a colon")
+});
+
+/// Gives `sim-tests` the name of each of its modules, and returns the directory with these names. The links are hard,
+/// because a program that starts itself again would resolve a symbolic one.
+fn link_programs() -> io::Result<PathBuf> {
+    let (executable, directory) = (programs().join("sim-tests"), programs().join("test-programs"));
+    // `cargo test -p xtask` neither builds nor needs them.
+    if !executable.exists() {
+        return Ok(directory);
+    }
+    // Another test process may be running a program, so its name must exist at each moment.
+    let draft = directory.join(process::id().to_string());
+    fs::create_dir_all(&draft)?;
+    for module in fs::read_dir(root().join("tests/src/bin/sim-tests"))? {
+        let name = Path::new(&module?.file_name()).with_extension("");
+        fs::hard_link(&executable, draft.join(&name))?;
+        fs::rename(draft.join(&name), directory.join(&name))?;
+    }
+    fs::remove_dir_all(draft)?;
+    Ok(directory)
+}
+
 /// A command without the variables that configure simulations or cargo. It keeps `CARGO_HOME`, the directory of the
-/// downloaded crates.
+/// downloaded crates. The programs in `src/bin/sim-tests` start by their names.
 pub fn command(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new(program);
     for (name, _) in env::vars_os() {
@@ -35,6 +63,7 @@ pub fn command(program: impl AsRef<OsStr>) -> Command {
             command.env_remove(name);
         }
     }
+    command.env("PATH", &*SEARCH_PATH);
     // Otherwise the printed hints would depend on the installed programs.
     command.env("SIM_REPLAY", "");
     // Tests build other projects. These settings of our own workspace shorten their builds too.

@@ -15,7 +15,7 @@ fn variable(name: &str) -> Option<String> {
     env::var(name).ok()
 }
 
-fn main() -> ExitCode {
+pub(super) fn main() -> ExitCode {
     let mut scenario = campaign::scenario::<Server>("choices").without(FaultKind::ClockRate);
     for choice in [SIGTERM_PPM, SIGCONT_PPM, SPLIT_PPM] {
         scenario = scenario.knob(choice, 0..=1_000_000);

@@ -13,7 +13,7 @@ use std::process::ExitCode;
 use scenarios::canary::{self, Election, Message, Voter};
 use sim::{Checker, Fact, FaultKind, Flaw, Io, Judgement, NodeId, Observed, Process, Refusal, Time};
 
-fn main() -> ExitCode {
+pub(super) fn main() -> ExitCode {
     let mut arguments = env::args_os().skip(1);
     let theirs = || canary::scenario().must_fail(None).build();
     let strict = || canary::scenario().must_fail(None).checker("nobody_leads", NobodyLeads);

@@ -11,7 +11,7 @@ use sim::{
     OperationId, Payload, Permission, Process, Protocol, Recoverable, Refusal, Strike, Survival, Time,
 };
 
-fn main() -> ExitCode {
+pub(super) fn main() -> ExitCode {
     let mut arguments = env::args_os().skip(1).peekable();
     if arguments.next_if(|first| first == "check").is_some() {
         let name = arguments.next().expect("the name of a scenario");

@@ -1,6 +1,6 @@
 //! A test that fails: `check()` of a canary whose failure nobody expects.
 
-fn main() {
+pub(super) fn main() {
     let mut canary = scenarios::canary::scenario();
     if std::env::args().nth(1).is_some_and(|mode| mode == "without-restarts") {
         canary = canary.without_restarts();

@@ -9,7 +9,7 @@ use std::time::Duration;
 use campaign::{Base, Campaign, Watchdog};
 use sim::{Io, NoFact, NodeId, Payload, Process, Protocol, Refusal, Time};
 
-fn main() {
+pub(super) fn main() {
     let base = Base::parse("7").expect("a base in decimal");
     let watchdog = Watchdog::new(LIMIT);
     let scenario = campaign::scenario::<Stuck>("stuck").build();

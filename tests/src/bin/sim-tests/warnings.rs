@@ -63,7 +63,7 @@ fn crash_all(case: &mut Case) {
     case.plan.items = vec![Item { id: Plan::ARRANGED_IDS, when, target, fault, lasts_ns: None, outlasts_heal: false }];
 }
 
-fn main() {
+pub(super) fn main() {
     let with_clients = |name| ticking(name).clients::<Ticker>(1..=1).finish_within(SAFETY);
     assert_eq!(with_clients("faults").build().spec().faults, ticking("faults").build().spec().faults);
     with_clients("sound").client_clock_faults(false).triggers(&["ticked"]).rare_goal("final_read", 1).check();

@@ -26,7 +26,7 @@ fn variable(name: &str) -> Option<String> {
     env::var(name).ok()
 }
 
-fn main() -> ExitCode {
+pub(super) fn main() -> ExitCode {
     let operations = variable("OPERATIONS").map_or(0, |count| count.parse().expect("a number"));
     let mut scenario = campaign::scenario::<Reporter>("figures")
         .nodes(1..=1)

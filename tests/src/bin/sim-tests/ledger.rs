@@ -29,7 +29,7 @@ fn has(bug: &str) -> bool {
     variable("BUGS").contains(bug)
 }
 
-fn main() -> ExitCode {
+pub(super) fn main() -> ExitCode {
     let others = FaultKind::ALL.into_iter().filter(|kind| ![FaultKind::Crash, FaultKind::UnsyncedLoss].contains(kind));
     let scenario = campaign::scenario::<Keeper>("ledger").nodes(1..=1).survival(AllReturn);
     let scenario = others.fold(scenario, |scenario, kind| scenario.without(kind));

@@ -11,7 +11,7 @@ use scenarios::canary::{Election, Message};
 use sim::{Faults, Io, NodeId, Process, Refusal, Time};
 
 #[expect(clippy::disallowed_methods, reason = "the variables stand for changes of the code")]
-fn main() -> ExitCode {
+pub(super) fn main() -> ExitCode {
     let name = env::var("DICE").unwrap_or("dice".to_owned());
     let years = env::var("YEARS").map(|years| Duration::from_secs(365 * 86_400) * years.parse().expect("a number"));
     let length = years.unwrap_or(Duration::from_millis(10));

@@ -18,7 +18,7 @@ const STEP: Duration = Duration::from_millis(5);
 
 static RUNS: AtomicU64 = AtomicU64::new(0);
 
-fn main() -> ExitCode {
+pub(super) fn main() -> ExitCode {
     let scenario = campaign::scenario::<Sleeper>("alike").nodes(2..=2).faults(Faults::none()).safety(LENGTH..=LENGTH);
     let prefix = if variable("EXECUTABLES").is_some() { sim::FINGERPRINT_PREFIX } else { "" };
     let scenario = scenario.knob(&format!("{prefix}server"), 1..=1).checker("linearizability", Reader::default());

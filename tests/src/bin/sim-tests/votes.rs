@@ -14,7 +14,7 @@ use sim::{Refusal, Time};
 const TIMEOUT: Duration = Duration::from_millis(4);
 
 #[expect(clippy::disallowed_methods, reason = "the variable stands for a change of the code")]
-fn main() -> ExitCode {
+pub(super) fn main() -> ExitCode {
     let calm = env::var("CALM").map_or(0, |count| count.parse().expect("a number"));
     let scenario = campaign::scenario::<Site>("votes").nodes(3..=3).knob("calm", calm..=calm);
     let scenario = scenario.faults(Faults::none()).checker("atomic", Atomic::default());

@@ -11,7 +11,7 @@ use std::time::Duration;
 use scenarios::canary::{self, Election};
 use sim::{Case, Damage, NodeId, Permission, Recoverable, StaticMajority, Strike, Survival};
 
-fn main() -> ExitCode {
+pub(super) fn main() -> ExitCode {
     let mut arguments = env::args_os().skip(1);
     let at = arguments.next().and_then(|run| run.to_str()?.parse().ok()).expect("the number of a run");
     let scenario = canary::scenario().survival(Interrupting { at, runs: Arc::default() }).build();

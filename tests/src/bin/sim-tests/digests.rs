@@ -3,7 +3,7 @@
 use effort::effort;
 use sim::{Expansion, RunOptions};
 
-fn main() {
+pub(super) fn main() {
     let base = campaign::Base::parse("0x1db7c2a945e36f08").expect("a base in hex");
     for scenario in scenarios::registry() {
         if scenario.expected.must_diverge() {

@@ -8,7 +8,7 @@ use std::time::Duration;
 use hosting::logs;
 use sim::{Faults, Io, NoFact, NodeId, Payload, Process, Protocol, Refusal, Time};
 
-fn main() -> ExitCode {
+pub(super) fn main() -> ExitCode {
     logs::install_log();
     logs::install_tracing();
     let scenario = campaign::scenario::<Node>("loggers")

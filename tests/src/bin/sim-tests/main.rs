@@ -1,0 +1,44 @@
+//! The command line for the scenarios of this repository, like `cargo xtask`, but built with the tests.
+//!
+//! Each module is another program that the tests run, and the name of the executable selects it, as with BusyBox.
+//! Executables of their own would each compile and link the same code again.
+
+mod alike;
+mod checks;
+mod choices;
+mod dice;
+mod digests;
+mod figures;
+mod hangs;
+mod interrupts;
+mod ledger;
+mod loggers;
+mod shams;
+mod variants;
+mod votes;
+mod warnings;
+
+use std::env;
+use std::path::PathBuf;
+use std::process::{ExitCode, Termination};
+
+fn main() -> ExitCode {
+    let executable = PathBuf::from(env::args_os().next().unwrap_or_default());
+    match &*executable.file_stem().unwrap_or_default().to_string_lossy() {
+        "alike" => alike::main(),
+        "checks" => checks::main().report(),
+        "choices" => choices::main(),
+        "dice" => dice::main(),
+        "digests" => digests::main().report(),
+        "figures" => figures::main(),
+        "hangs" => hangs::main().report(),
+        "interrupts" => interrupts::main(),
+        "ledger" => ledger::main(),
+        "loggers" => loggers::main(),
+        "shams" => shams::main(),
+        "variants" => variants::main(),
+        "votes" => votes::main(),
+        "warnings" => warnings::main().report(),
+        _ => campaign::cli::main("sim-tests", &scenarios::registry(), env::args_os().skip(1)),
+    }
+}
