@@ -6,6 +6,7 @@
 //! | module | holds |
 //! |---|---|
 //! | here | the start of a guest |
+//! | `machine` | what the real machine must offer |
 //! | `jobs` | the start of a job's program |
 //! | `entry` | the way from a trap to the kernel, and back |
 //! | `rewriting` | the way to the kernel without a trap |
@@ -31,6 +32,7 @@ mod frames;
 mod handlers;
 mod image;
 mod jobs;
+mod machine;
 mod processes;
 mod rewriting;
 mod sharing;
@@ -46,13 +48,11 @@ use std::path::{Path, PathBuf};
 use self::elf::Refusal;
 pub use self::emulation::host_level;
 use self::processes::{Program, search_path};
-use crate::OTHER_MACHINES;
 use crate::linux::kernel::error::Error;
 use crate::linux::kernel::files::encoding::path_text;
 use crate::linux::kernel::process::signals::{Action, SIGNAL_MAX};
 use crate::linux::kernel::vfs;
 use crate::linux::node::{cannot_start, give_up, give_up_at, has_disk_error, startup, with};
-use crate::linux::platform::coroutines;
 use crate::message::{Exit, Subject};
 
 /// The way out for a program that cannot start.
@@ -63,17 +63,7 @@ const INSTALL: &str = "install it for x86-64, or correct the path";
 ///
 /// It returns only if an injected error of the disk strikes first. Any other failure is a mistake of the test, and ends the run.
 pub fn exec(program: &Path) -> Exit {
-    if !coroutines::has_fs_instructions() {
-        // Bit 0 of leaf 7 is FSGSBASE. The processor `qemu64` of QEMU lacks it.
-        let (cause, way_out) = match std::arch::x86_64::__cpuid_count(7, 0).ebx & 1 {
-            0 => ("this processor lacks", "give the virtual machine a newer processor, as with `-cpu max` of QEMU"),
-            _ => (
-                "this kernel does not enable",
-                "use Linux 5.9 or later, without a sandbox or an emulator of single programs",
-            ),
-        };
-        give_up(format!("needs the instruction `wrfsbase`, which {cause}"), &format!("{way_out}; {OTHER_MACHINES}"));
-    }
+    machine::demand();
     if (exec as *const () as usize) < space::END {
         give_up(
             "needs the low addresses, which this test program uses".into(),
