@@ -1,4 +1,4 @@
-//! Runs ordinary tokio programs under simulation: real sockets, files and threads, on virtual time and with faults from a seed.
+//! Runs ordinary tokio programs and unmodified Linux executables under simulation: real sockets, files and threads, on virtual time and with faults from a seed.
 //!
 //! ```no_run
 //! use std::time::Duration;

@@ -20,7 +20,7 @@ const WIDTH: usize = 140;
 const INTRODUCTION: &str = "\
 # Keys of scenario files
 
-<!-- `UPDATE_DOCS=1 cargo test --lib scenario_file::manual` writes this file from the declarations of the keys. -->
+<!-- `UPDATE_DOCS=1 cargo test --test unit scenario_file::manual` writes this file from the declarations of the keys. -->
 
 These are all keys of a [TOML file](scenario-files.md), and of [`x-squall`](../guides/servers/compose.md#settings-of-squall) in a Compose file.
 [Scenario files](scenario-files.md#keys) explains the kinds of value.
@@ -92,7 +92,7 @@ fn on_one_line(value: &Value) -> String {
 
 #[expect(clippy::disallowed_methods, reason = "the variable asks for new files")]
 fn assert_current(name: &str, text: &str) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(name);
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..").join(name);
     if env::var_os("UPDATE_DOCS").is_some() {
         fs::write(&path, text).unwrap();
     }
