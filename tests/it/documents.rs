@@ -68,7 +68,7 @@ fn folder_of(document: &Path) -> PathBuf {
         return root().join("docs/results");
     }
     if document.ends_with("comparison/src/document.md") {
-        return root().join("docs/systems");
+        return root().join("crates/lab/comparison");
     }
     document.parent().expect("a file is in a folder").to_owned()
 }

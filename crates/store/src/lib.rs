@@ -1,4 +1,5 @@
-//! A sharded, replicated key-value store that does no I/O. `docs/systems/store.md` describes its behaviour.
+//! A sharded, replicated key-value store that does no I/O. `docs/systems/store.md` describes its behaviour,
+//! and `DESIGN.md` in this crate describes its design.
 //!
 //! A [`Store`] is one node. The host passes it any number of [`Input`]s, and then carries out the [`Effect`]s of all of
 //! them. A [`Client`] finds the right node for an [`Operation`], and repeats its request until it has an answer.

@@ -24,7 +24,7 @@ use crate::print_status;
 
 /// Measure the service of the simulated store during each kind of fault
 ///
-/// docs/results/store-results.md explains the table.
+/// docs/systems/store-results.md explains the table.
 #[derive(Args, Debug)]
 pub(crate) struct Arguments {
     /// Number of runs for each fault

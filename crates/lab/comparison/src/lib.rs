@@ -1,4 +1,4 @@
-//! Raft, Multi-Paxos, Zab and omnipaxos in one set of experiments. The result is `docs/systems/comparison.md`.
+//! Raft, Multi-Paxos, Zab and omnipaxos in one set of experiments. The result is `RESULTS.md` in this package.
 //!
 //! # Map
 //!
@@ -21,7 +21,7 @@ mod lab;
 mod report;
 mod trial;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use campaign::Base;
 
@@ -30,9 +30,9 @@ pub use self::report::Report;
 /// The base of the document in the repository.
 pub const DEFAULT_BASE: &str = "1";
 
-/// Returns the folder `docs` of the repository.
-pub fn docs() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(3).expect("this package is in `crates/lab`").join("docs")
+/// Returns the directory of this package, which holds the document and its charts.
+pub fn directory() -> PathBuf {
+    PathBuf::from(env!("CARGO_MANIFEST_DIR"))
 }
 
 impl Report {

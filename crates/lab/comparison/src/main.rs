@@ -8,14 +8,14 @@ use campaign::{Base, file};
 use clap::Parser;
 use comparison::{DEFAULT_BASE, Report};
 
-/// Measure Raft, Multi-Paxos, Zab and omnipaxos side by side, and write comparison.md with its charts.
+/// Measure Raft, Multi-Paxos, Zab and omnipaxos side by side, and write the results with their charts.
 #[derive(Parser, Debug)]
 #[command(name = "cargo xtask compare", max_term_width = 100)]
 struct Arguments {
     /// Source of the seeds: 0x…, decimal, or a commit hash
     #[arg(long, value_name = "S", default_value = DEFAULT_BASE, value_parser = Base::parse)]
     base: Base,
-    /// Folder for the document and its charts [default: `docs/systems` and `docs/images` of this repository]
+    /// Folder for the document and its charts [default: `crates/lab/comparison` of this repository]
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }
@@ -31,7 +31,7 @@ fn main() -> ExitCode {
             return if error.use_stderr() { USAGE.into() } else { ExitCode::SUCCESS };
         }
     };
-    let folder = out.clone().unwrap_or_else(comparison::docs);
+    let folder = out.clone().unwrap_or_else(comparison::directory);
     let images = folder.join("images");
     let written = fs::create_dir_all(&images).map_err(|error| described(&images, &error)).and_then(|()| {
         let report = Report::measure(base, |experiment| eprintln!("sim: measuring {experiment}"));

@@ -38,7 +38,7 @@ mod tests {
         let mut draft = Draft::new(base);
         [order::measure, cost::measure, connectivity::measure].iter().for_each(|measure| measure(base, &mut draft));
         let document =
-            std::fs::read_to_string(crate::docs().join(crate::report::DOCUMENT)).expect("the document exists");
+            std::fs::read_to_string(crate::directory().join(crate::report::DOCUMENT)).expect("the document exists");
         let missing = draft.finished_lines().find(|line| !document.lines().any(|known| known == *line));
         assert_eq!(missing, None, "run `cargo xtask compare`");
         assert!(!document.contains("contradict these statements"), "the text needs an update");

@@ -17,23 +17,23 @@ pub(crate) use self::chart::{Line, Panel};
 pub(crate) use self::figure::{Figure, percentile};
 pub(crate) use self::rows::{Rows, table};
 
-/// The path of the document below `docs`.
-pub(crate) const DOCUMENT: &str = "systems/comparison.md";
+/// The path of the document in this package.
+pub(crate) const DOCUMENT: &str = "RESULTS.md";
 
 /// The results of all experiments.
 pub struct Report {
-    /// The document and its charts, each with its path below `docs`.
+    /// The document and its charts, each with its path in this package.
     pub files: Vec<(String, String)>,
     /// The claims of the text that the figures contradict. The document lists them too.
     pub doubts: Vec<&'static str>,
 }
 
 impl Report {
-    /// Moves the document beside the folder `images`, for a folder other than `docs`.
+    /// Names the document `comparison.md`, for a directory outside of this package.
     #[must_use]
     pub fn standalone(mut self) -> Report {
-        for (path, text) in self.files.iter_mut().filter(|(path, _)| path == DOCUMENT) {
-            (*path, *text) = ("comparison.md".into(), text.replace("](../images/", "](images/"));
+        for (path, _) in self.files.iter_mut().filter(|(path, _)| path == DOCUMENT) {
+            *path = "comparison.md".into();
         }
         self
     }
@@ -62,7 +62,7 @@ impl Draft {
     /// Fills the place `name_chart` with a chart.
     pub(crate) fn draw(&mut self, name: &str, title: &str, panels: &[Panel]) {
         let path = format!("images/comparison-{name}.svg");
-        self.fill(&format!("{name}_chart"), format!("![{title}](../{path})"));
+        self.fill(&format!("{name}_chart"), format!("![{title}]({path})"));
         self.report.files.push((path, chart::render(title, panels)));
     }
 
@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn document_links_to_its_chart_in_docs_and_in_another_folder() {
+    fn document_links_to_its_chart_in_this_package_and_in_another_folder() {
         let report = Report { files: Vec::new(), doubts: Vec::new() };
         let mut draft = Draft { text: "{{cost_chart}}{{doubts}}".into(), report };
         draft.draw("cost", "Cost", &[]);
@@ -118,7 +118,7 @@ mod tests {
             [files[0].0.as_str(), &files[1].0, files[1].1.split(['(', ')']).nth(1).expect("a link")].map(str::to_owned)
         };
         let chart = "images/comparison-cost.svg";
-        assert_eq!(places(&report), [chart, "systems/comparison.md", "../images/comparison-cost.svg"]);
+        assert_eq!(places(&report), [chart, "RESULTS.md", chart]);
         assert_eq!(places(&report.standalone()), [chart, "comparison.md", chart]);
     }
 }

@@ -1,4 +1,4 @@
-//! The properties of the store's composition. `docs/results/store-results.md` lists them.
+//! The properties of the store's composition. `crates/store/DESIGN.md` lists them.
 //!
 //! Each property is a rule: a function that judges a notice by the [`Cluster`] before it.
 
