@@ -29,7 +29,7 @@ fn invalid_argument_is_refused_with_the_expected_format() {
         ("campaign slurm --shards 4", "required arguments were not provided: --seeds"),
         ("campaign slurm canry --seeds 9 --shards 4", "did you mean `canary`?"),
         ("campaign slurm --seeds 9 --shards 10", "--shards: expected at most 9; received 10"),
-        ("campaign slurm --seeds 9 --shards 4 --dir .", "--dir .: expected a new folder"),
+        ("campaign slurm --seeds 9 --shards 4 --dir .", "--dir .: expected a new directory"),
         ("campaign github --seeds 9000 --shards 300", "--shards: expected at most 256; received 300"),
         ("campaign slurm --seeds 9000000 --shards 4000001", "--shards: expected at most 4000000; received 4000001"),
         ("campaign kubernetes --seeds 9 --shards 4 --image a\"b", "--image: expected a name such as example.org/sim:1"),

@@ -83,11 +83,11 @@ fn occupied_folder_is_refused_before_the_run() {
     desk.write("full/mine", "mine");
     for folder in ["full", "full/mine"] {
         let ended = desk.paste(&format!("ledger replay case.json --trace text --export-disk {folder}"));
-        let line = format!("sim: --export-disk {folder}: expected a new or an empty folder\n");
+        let line = format!("sim: --export-disk {folder}: expected a new or an empty directory\n");
         assert_eq!((ended.exit, ended.stdout, ended.stderr), (Some(64), String::new(), line));
         let ended = desk.paste(&format!("SIM_EXPORT_DISK={folder} SIM_CASE=case.json ledger"));
         assert!(
-            ended.exit == Some(101) && ended.stderr.ends_with(": expected a new or an empty folder\n"),
+            ended.exit == Some(101) && ended.stderr.ends_with(": expected a new or an empty directory\n"),
             "{ended:?}"
         );
     }

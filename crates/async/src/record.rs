@@ -65,7 +65,7 @@ impl Recorded {
         };
         refuse_test(&format!(
             "a client recorded `{self:?}`: expected the type `{expected}`, received `{received}`; \
-             `ClientCall::invoke` lets the compiler check the type of an answer"
+             `ClientCall::invoke` lets the compiler check the type of a response"
         ))
     }
 

@@ -100,7 +100,7 @@ fn search(program: &Program, built: Option<SystemTime>, scratch: &Path) -> io::R
     }
     let failed: Vec<&str> = failed(&printed).filter(|failed| tests.iter().all(|(_, test)| test != failed)).collect();
     for test in &failed {
-        eprintln!("squall: test `{test}` fails before any `check()`: if it has a simulation, that is left out");
+        eprintln!("squall: test `{test}` fails before any `check()`: any simulation in this test is left out");
     }
     Ok(Found { built: built.filter(|_| !has_died && failed.is_empty()), tests, has_died })
 }

@@ -45,7 +45,7 @@ pub fn tree() -> clap::Command {
     let against = Arg::new("against")
         .long("against")
         .value_name("REV")
-        .help("Compare with the merge base of REV: its failures do not change the exit code")
+        .help("Compare with the merge base of REV, whose failures do not change the exit code")
         .help_heading("Failures")
         .conflicts_with_all(["shard", "previous"])
         .overrides_with("against");

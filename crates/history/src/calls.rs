@@ -45,7 +45,7 @@ pub(crate) fn feed<J: Judge>(mut events: Events<'_>, invocations: Invocations, j
         let here = |cause| place.error(cause);
         let invoked = match (open.remove(&client), event.kind) {
             (Some((first, _)), Kind::Invoke) => {
-                return Err(here(format!("client {client} has no answer yet to its operation in {first}")));
+                return Err(here(format!("client {client} has no response yet to its operation in {first}")));
             }
             (None, Kind::Invoke) => {
                 counts.operations += 1;

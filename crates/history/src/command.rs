@@ -70,7 +70,7 @@ fn report(file: &Path, arguments: &Arguments) -> Result<Exit, Error> {
         if !report.has_read {
             print(
                 io::stderr(),
-                &format!("sim: {}: warning: no read has an answer, so this proves nothing", file.display()),
+                &format!("sim: {}: warning: no read has a response, so this proves nothing", file.display()),
             );
         }
         if arguments.options.view {

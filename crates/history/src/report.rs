@@ -31,7 +31,7 @@ pub(crate) enum Finding {
 }
 
 impl Report {
-    /// For example `linearizable (85 operations, 16 without an answer)`. The details begin with `first`.
+    /// For example `linearizable (85 operations, 16 without a response)`. The details begin with `first`.
     pub(crate) fn verdict(&self, first: &str) -> String {
         let Report { promise, counts: Counts { operations, unanswered, skipped_lines, .. }, finding, .. } = self;
         let verdict = match finding {
@@ -45,6 +45,6 @@ impl Report {
             _ => format!(", {skipped_lines} lines skipped"),
         };
         let keys = if self.keys > 1 { format!("{} keys, ", self.keys) } else { String::new() };
-        format!("{verdict} ({first}{keys}{operations} operations, {unanswered} without an answer{skipped})")
+        format!("{verdict} ({first}{keys}{operations} operations, {unanswered} without a response{skipped})")
     }
 }

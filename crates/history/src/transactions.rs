@@ -165,7 +165,7 @@ impl Analysis<'_> {
             let fate = match end {
                 Some((_, Kind::Ok)) => "",
                 Some((_, Kind::Fail)) => ", failed",
-                _ => ", without an answer",
+                _ => ", without a response",
             };
             let origin = format!("{}, client {client}{fate}", counts.span(*invoked, end.map(|(place, _)| place)));
             Card { name: self.transaction(involved.id), origin, accesses: involved.accesses.clone() }

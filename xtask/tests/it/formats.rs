@@ -89,7 +89,7 @@ fn documented_history_is_judged_and_fits_its_schema() {
     let history = format!("{{\"format\": 1}}\n{example}");
     desk.write("history.jsonl", &history);
     let judged = xtask(&desk, &["history", "--model=map", "history.jsonl"]);
-    assert_eq!(judged.stdout, "history.jsonl: linearizable (1 operations, 0 without an answer)\n", "{judged:?}");
+    assert_eq!(judged.stdout, "history.jsonl: linearizable (1 operations, 0 without a response)\n", "{judged:?}");
 
     let schema = Schema::named("history");
     let lines: Vec<Value> = history.lines().map(parsed).collect();

@@ -76,7 +76,7 @@ fn stale_read_is_reported_with_the_write_before_it() {
     };
     let ended = judged(&lines.join("\n"));
     let expected = "\
-stale.json: not linearizable (3 operations, 0 without an answer):
+stale.json: not linearizable (3 operations, 0 without a response):
   lines 3 to 4: client 1 got ok for put x 4
   lines 5 to 6: client 2 got 3 for get x, but only 4 was possible
 ";
@@ -91,7 +91,7 @@ fn invalid_line_is_reported_with_its_number() {
     for (second, error) in [
         (r#"{"client":1,"type":"o"#, "line 2: the line is cut short"),
         (r#"{"client":2,"type":"ok"}"#, "line 2: client 2 has no open operation"),
-        (first, "line 2: client 1 has no answer yet to its operation in line 1"),
+        (first, "line 2: client 1 has no response yet to its operation in line 1"),
         (
             r#"{"client":2,"type":"invoke","operation":"reed"}"#,
             "line 2: expected one of the operations read, write, cas, received `reed`",

@@ -45,7 +45,7 @@ impl Group {
         let may_lack_it = !os::IS_SUPPORTED || nurseries::program_of_copy().is_some();
         assert!(
             programs.is_some() || may_lack_it,
-            "group {name:?}: found no `initdb` and `postgres`: install PostgreSQL, or add their folder to PATH"
+            "group {name:?}: found no `initdb` and `postgres`: install PostgreSQL, or add their directory to PATH"
         );
         let [initdb, postgres] = PROGRAMS.map(|name| programs.clone().unwrap_or_default().join(name));
 

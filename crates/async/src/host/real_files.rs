@@ -87,7 +87,7 @@ pub(super) fn take(access: Access, io: &Io<'_, Vocabulary>) {
     // A test runner would hide the line of `eprintln!` if the test passes.
     let _ = writeln!(
         io::stderr(),
-        "sim: {}: {} writes among real files, at {}, so each node starts with the data of this machine: hide that folder with {key}",
+        "sim: {}: {} writes among real files, at {}, so each node starts with the data of this machine: hide that directory with {key}",
         io.scenario(),
         io.id(),
         campaign::plain(&format!("{path:?}"))

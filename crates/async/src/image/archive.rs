@@ -22,7 +22,7 @@ impl Archive {
     pub(super) fn at(path: &Path) -> io::Result<Archive> {
         let path = match path.metadata()? {
             status if status.is_dir() => return Ok(Archive { path: path.into(), members: None }),
-            status if !status.is_file() => return Err(io::Error::other("expected a file or a folder")),
+            status if !status.is_file() => return Err(io::Error::other("expected a file or a directory")),
             _ if is_compressed(&start_of(path)) => plain_copy(path)?,
             _ => path.into(),
         };
@@ -35,7 +35,8 @@ impl Archive {
     }
 
     pub(super) fn open(&self, name: &str) -> io::Result<Take<File>> {
-        let (member, missing) = (within(name.as_ref()), || io::Error::other(format!("it lacks the file {name:?}")));
+        let (member, missing) =
+            (within(name.as_ref()), || io::Error::other(format!("the archive lacks the file {name:?}")));
         let (path, (position, len)) = match &self.members {
             Some(members) => (self.path.clone(), *members.get(&member).ok_or_else(missing)?),
             None => (Some(self.path.join(member)).filter(|path| path.is_file()).ok_or_else(missing)?, (0, u64::MAX)),

@@ -33,7 +33,7 @@ pub(super) fn entry(
         Err(_) if !seal::path_of(&path).exists() && path.exists() => return Ok(path),
         Err(error) => {
             return Err(io::Error::other(format!(
-                "the cache {cache:?}: {error}; set XDG_CACHE_HOME to another folder"
+                "the cache {cache:?}: {error}; set XDG_CACHE_HOME to another directory"
             )));
         }
     };

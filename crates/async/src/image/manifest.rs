@@ -165,9 +165,9 @@ impl Platform {
     fn check(&self) -> io::Result<()> {
         match format!("{}/{}", self.os, self.architecture) {
             own if own == PLATFORM => Ok(()),
-            other => {
-                Err(io::Error::other(format!("it is for {other}: expected an image with `--platform {PLATFORM}`")))
-            }
+            other => Err(io::Error::other(format!(
+                "the image is for {other}: expected an image with `--platform {PLATFORM}`"
+            ))),
         }
     }
 }

@@ -137,7 +137,7 @@ impl Layer<'_> {
         });
         match found {
             Some(Entry { content: Content::Folder(number), .. }) => Ok(number),
-            _ => Err(io::Error::other(format!("expected a folder at {path:?}"))),
+            _ => Err(io::Error::other(format!("expected a directory at {path:?}"))),
         }
     }
 

@@ -41,7 +41,7 @@ pub(super) fn find(name: &str, beside: &Path, pull: Pull) -> io::Result<(Archive
     {
         // `docker save` drops the digest that a registry has given to an image.
         if nurseries::program_of_copy().is_none() {
-            eprintln!("sim: using {path:?} for {name:?}: it has this tag, but does not record this digest");
+            eprintln!("sim: using {path:?} for {name:?}: the archive has this tag, but does not record this digest");
         }
         return Ok((archive, manifest));
     } else {
@@ -65,12 +65,12 @@ fn has_ending(name: &str) -> bool {
 fn only(mut images: Vec<Listed>) -> io::Result<Manifest> {
     sort_by_key(&mut images, |image| image.manifest.is_err());
     let mut manifests = images.into_iter().map(|image| image.manifest);
-    let first = manifests.next().ok_or_else(|| io::Error::other("it has no image"))??;
+    let first = manifests.next().ok_or_else(|| io::Error::other("the archive has no image"))??;
     match manifests.flatten().all(|other| other.config == first.config) {
         true => Ok(first),
-        false => {
-            Err(io::Error::other(format!("it has several images: put it into the folder `{FOLDER}`, and name one")))
-        }
+        false => Err(io::Error::other(format!(
+            "the archive has several images: put it into the directory `{FOLDER}`, and name one"
+        ))),
     }
 }
 
@@ -96,7 +96,8 @@ fn in_folder(name: Name<'_>, folder: &Path) -> io::Result<Option<Found>> {
 
 /// A local image comes first. Only a missing one is pulled, as by `docker run`.
 fn from_tool(name: &str, pull: Pull) -> io::Result<PathBuf> {
-    let missing = |reason: &str| io::Error::other(format!("no archive in the folder `{FOLDER}` has it, and {reason}"));
+    let missing =
+        |reason: &str| io::Error::other(format!("no archive in the directory `{FOLDER}` has this image, and {reason}"));
     let cached = |key: &str, ending: &str, is_whole: fn(&Path) -> bool, save: &dyn Fn(&str) -> io::Result<String>| {
         cache::entry(&format!("{}.{ending}", digest_of(key.as_bytes()).replace(':', "-")), is_whole, |path| {
             save(&path.to_string_lossy()).map(drop)

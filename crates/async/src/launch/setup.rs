@@ -234,17 +234,17 @@ pub(crate) enum SetupError {
     Nul { what: &'static str, text: OsString },
     #[error("the variable {0:?}: expected a name that is not empty and has no `=`")]
     VariableName(OsString),
-    #[error("the working folder {0:?}: expected an absolute path")]
+    #[error("the working directory {0:?}: expected an absolute path")]
     RelativeWorkingFolder(PathBuf),
     #[error("the path {path:?}: expected {expected}")]
     Path { path: PathBuf, expected: &'static str },
-    #[error("{0} files and folders: expected at most {FILES_MAX}")]
+    #[error("{0} files and directories: expected at most {FILES_MAX}")]
     TooManyFiles(usize),
-    #[error("the file {0:?}: expected no slash at the end; `dir` creates a folder")]
+    #[error("the file {0:?}: expected no slash at the end; `dir` creates a directory")]
     TrailingSlash(PathBuf),
     #[error("the file {path:?} of {bytes} bytes: expected at most 1 GiB")]
     FileTooLarge { path: PathBuf, bytes: usize },
-    #[error("the path {path:?}: expected a folder at {file:?}, which is a file")]
+    #[error("the path {path:?}: expected a directory at {file:?}, which is a file")]
     BelowFile { path: String, file: String },
 }
 
@@ -316,7 +316,7 @@ pub(crate) fn absolute(path: &Path, current_dir: Option<&str>) -> Result<String,
     match whole.to_str() {
         None => refused("UTF-8"),
         Some(name) if name.contains('\0') => refused("no NUL"),
-        Some(_) if !whole.has_root() => refused("an absolute path, or a working folder from `current_dir`"),
+        Some(_) if !whole.has_root() => refused("an absolute path, or a working directory from `current_dir`"),
         Some(_) if whole.components().any(|part| part == Component::ParentDir) => refused("no `..`"),
         Some(_) if FOLDERS_OF_KERNEL.iter().any(|folder| whole.starts_with(folder)) => {
             refused("a place outside of /dev, /proc and /sys")

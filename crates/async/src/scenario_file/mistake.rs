@@ -22,6 +22,7 @@ pub(crate) struct Mistake {
 pub(crate) struct Position {
     /// None if the user's file is the only one.
     pub(crate) file: Option<Arc<str>>,
+    /// 0 for an option of the command line.
     pub(crate) line: usize,
     /// For example `services.db.image`. It is empty for the whole file.
     key: Arc<str>,
@@ -70,7 +71,7 @@ pub(crate) enum Problem {
     NoFile(String),
     #[error("cannot run {0:?}: there is no such file")]
     NoExecutable(String),
-    #[error("cannot run {0:?}: it is in no folder of PATH; a file beside this one needs \"./\"")]
+    #[error("cannot run {0:?}: it is in no directory of PATH; a file beside this one needs \"./\"")]
     NotInPath(String),
     #[error("{name:?}: {problem}")]
     File { name: String, problem: Box<Problem> },
@@ -131,6 +132,11 @@ impl Position {
     /// The start of one of several files.
     pub(crate) fn in_file(name: &str) -> Position {
         Position { file: Some(name.into()), ..Position::default() }
+    }
+
+    /// An option of the command line that replaces a key.
+    pub(crate) fn of_option(name: &str) -> Position {
+        Position { file: None, line: 0, key: name.into() }
     }
 
     /// The start of its file.
@@ -203,9 +209,12 @@ impl fmt::Display for Mistake {
     }
 }
 
-/// For example `line 4: nodes.db.count`.
+/// For example `line 4: nodes.db.count`, or `--suite`.
 impl fmt::Display for Position {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.line == 0 {
+            return f.write_str(&self.key);
+        }
         self.file.iter().try_for_each(|file| write!(f, "{file}: "))?;
         write!(f, "line {}{}{}", self.line, if self.key.is_empty() { "" } else { ": " }, self.key)
     }

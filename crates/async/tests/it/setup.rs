@@ -306,17 +306,20 @@ fn each_mistake_in_a_setup_gets_one_line() {
         (new().env("A", "\0"), r#"the variable "A=\0": expected no NUL"#),
         (new().env("A=B", ""), r#"the variable "A=B": expected a name that is not empty and has no `=`"#),
         (new().env("", "a"), r#"the variable "": expected a name that is not empty and has no `=`"#),
-        (new().current_dir("data"), r#"the working folder "data": expected an absolute path"#),
-        (new().file("a", ""), r#"the path "a": expected an absolute path, or a working folder from `current_dir`"#),
+        (new().current_dir("data"), r#"the working directory "data": expected an absolute path"#),
+        (new().file("a", ""), r#"the path "a": expected an absolute path, or a working directory from `current_dir`"#),
         (new().file("/a\0", ""), r#"the path "/a\0": expected no NUL"#),
         (new().file("/a/../b", ""), r#"the path "/a/../b": expected no `..`"#),
         (new().dir("/proc/a"), r#"the path "/proc/a": expected a place outside of /dev, /proc and /sys"#),
-        (new().file("/a/", ""), r#"the file "/a/": expected no slash at the end; `dir` creates a folder"#),
-        (new().file("/a/b/c", "").file("/a", ""), r#"the path "/a/b/c": expected a folder at "/a", which is a file"#),
-        (new().file("/a", "").current_dir("/a"), r#"the path "/a/": expected a folder at "/a", which is a file"#),
+        (new().file("/a/", ""), r#"the file "/a/": expected no slash at the end; `dir` creates a directory"#),
+        (
+            new().file("/a/b/c", "").file("/a", ""),
+            r#"the path "/a/b/c": expected a directory at "/a", which is a file"#,
+        ),
+        (new().file("/a", "").current_dir("/a"), r#"the path "/a/": expected a directory at "/a", which is a file"#),
         (
             (0..10_001).fold(new(), |all, name| all.dir(format!("/{name}"))),
-            "10001 files and folders: expected at most 10000",
+            "10001 files and directories: expected at most 10000",
         ),
     ];
     for (setup, expected) in mistakes {

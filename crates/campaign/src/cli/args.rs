@@ -142,7 +142,7 @@ pub struct Jobs {
     /// Number of shards; each one is a job
     #[arg(long, value_name = "N", value_parser = count::<NonZeroU64>, requires = "seeds", help_heading = JOBS)]
     pub(super) shards: NonZeroU64,
-    /// Folder for the program, the scripts and the results
+    /// Directory for the program, scripts and results
     #[arg(long, value_name = "DIR", default_value = BUNDLE, help_heading = JOBS)]
     pub(super) dir: PathBuf,
     /// For Kubernetes: the container image, in a registry that the cluster can read
@@ -185,7 +185,7 @@ pub(super) struct Definition {
     /// A number or a commit hash that selects the seeds [default: random; 0 for a night]
     #[arg(long, value_name = "S", value_parser = Base::parse, help_heading = SEEDS)]
     pub(super) base: Option<Base>,
-    /// Also strike each distinct point of the seeds [default: for a file, without --seeds or --events]
+    /// Also inject faults at each distinct point [default: for a file, without --seeds or --events]
     #[arg(long, overrides_with = "no_sweep", help_heading = SEEDS)]
     pub(super) sweep: bool,
     /// Run only fresh seeds
@@ -255,7 +255,7 @@ pub(super) struct Handling {
     /// Time for shrinking all failures together [default: 10s]
     #[arg(long, value_name = "DURATION", value_parser = duration, help_heading = FAILURES)]
     pub(super) shrink_time: Option<Duration>,
-    /// Folder for new cases [default: sim-seeds, or target/sim/cases for a shard]
+    /// Directory for new cases [default: sim-seeds, or target/sim/cases for a shard]
     #[arg(long, value_name = "DIR", help_heading = FAILURES)]
     pub(super) out: Option<PathBuf>,
     /// File of an earlier --json, to tell new, known and fixed failures apart, and to continue its sweep
@@ -316,7 +316,7 @@ pub struct Replay {
     /// Write the output of each process, with virtual times
     #[arg(long, value_name = "DIR", conflicts_with_all = ["break_at", "bisect"])]
     pub(super) logs: Option<PathBuf>,
-    /// Write the files that each restart has found to this new or empty folder
+    /// Write the files found at each restart to this new or empty directory
     #[arg(long, value_name = "DIR", conflicts_with = "break_at")]
     pub(super) export_disk: Option<PathBuf>,
     /// With --export-disk: write the files of this moment instead, such as 3.404s
@@ -364,7 +364,7 @@ pub struct Why {
     /// Number of runs for each moment
     #[arg(long, value_name = "N", value_parser = count::<NonZeroU32>, default_value_t = BRANCHES)]
     pub(super) branches: NonZeroU32,
-    /// Time limit for the search; it prints the results so far, as after Ctrl-C [default: none]
+    /// Stop after this time and print the results so far, as after Ctrl-C [default: none]
     #[arg(long, value_name = "DURATION", value_parser = duration)]
     pub(super) time: Option<Duration>,
     /// Number of threads [default: one for each core]

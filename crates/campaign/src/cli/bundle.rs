@@ -72,7 +72,7 @@ impl Context<'_> {
         let is_empty = fs::read_dir(&directory).map_or(true, |mut entries| entries.next().is_none());
         let is_bundle = directory.join("common.sh").is_file() && directory.join("shard").is_file();
         if !is_empty && !is_bundle {
-            return Err(format!("--dir {shown}: expected a new folder, or that of an earlier `campaign`").into());
+            return Err(format!("--dir {shown}: expected a new directory, or that of an earlier `campaign`").into());
         }
         SCRIPTS.iter().chain(own).try_for_each(|template| self.write_template(&directory, *template, jobs))?;
         self.copy_inputs(&directory).map_err(|error| format!("--dir {shown}: {error}"))?;

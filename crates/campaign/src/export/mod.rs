@@ -118,7 +118,7 @@ impl Export {
 impl fmt::Display for ExportError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            ExportError::Occupied(folder) => write!(f, "{}: expected a new or an empty folder", folder.display()),
+            ExportError::Occupied(folder) => write!(f, "{}: expected a new or an empty directory", folder.display()),
             // The program has chosen a part of the path.
             ExportError::Io(path, error) => {
                 write!(f, "{}: {error}", path.to_string_lossy().replace(char::is_control, "?"))

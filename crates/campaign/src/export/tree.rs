@@ -37,7 +37,9 @@ pub(super) fn write(root: &Path, files: &[Stored<'_>]) -> Result<Vec<String>, (P
                 },
                 Kind::Link(target) => {
                     if leads_outside(shown, target) {
-                        notes.push(format!("{shown:?} is a link to {target:?}, which is outside of this folder here"));
+                        notes.push(format!(
+                            "{shown:?} is a link to {target:?}, which is outside of this directory here"
+                        ));
                     }
                     symlink(target, &path)
                 }

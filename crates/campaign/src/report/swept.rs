@@ -118,7 +118,7 @@ impl Swept {
     }
 
     pub(crate) fn first_round(&self) -> Option<FirstRound> {
-        const FAULTS: &str = "resets and delays of requests and answers";
+        const FAULTS: &str = "resets and delays of requests and responses";
         let pairs = self.points.iter().flat_map(|point| &point.faults);
         let pairs = pairs.filter(|(fault, _)| Strike::is_of_first_round(fault));
         let tried = pairs.clone().filter(|(_, struck)| **struck > 0).count();
@@ -143,7 +143,7 @@ impl Swept {
         let (swept, known) =
             classes.values().fold((0, 0), |(swept, known), it| (swept + it.swept_pairs, known + it.known_pairs));
         match known {
-            0 => "the sweep has found no point at which a fault can strike".to_owned(),
+            0 => "the sweep has found no point at which to inject a fault".to_owned(),
             _ => format!("{line}, with {swept} of their {known} faults"),
         }
     }

@@ -132,7 +132,7 @@ impl Block<'_> {
         relevant.truncate(shown);
         sort_by_key(&mut relevant, |(order, _)| *order);
         let mut parts: Vec<String> = relevant.iter().map(|(_, item)| self.strikes.describe(item)).collect();
-        let rest = [(struck.len() - relevant.len(), "more that struck"), (all - struck.len(), "that did not strike")];
+        let rest = [(struck.len() - relevant.len(), "more injected"), (all - struck.len(), "not injected")];
         parts.extend(rest.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}")));
         match parts[..] {
             [] if self.starvations.is_empty() => "no faults".to_owned(),

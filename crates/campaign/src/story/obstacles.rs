@@ -10,7 +10,7 @@ pub(super) fn lines(case: &Case, outcome: &Outcome) -> Vec<String> {
         None => case.nodes.iter().copied().chain(case.workload.clients.iter().map(|load| load.id)).collect(),
     };
     let absent = list(outcome, &processes, ABSENT_PREFIX, "tried").map(|list| {
-        format!("absent: {list} (Squall answers like a kernel without this feature; most programs do without it)")
+        format!("absent: {list} (Squall responds like a kernel without this feature; most programs do without it)")
     });
     let limits = list(outcome, &processes, LIMIT_PREFIX, "reached").map(|list| format!("limits: {list}"));
     let outside = list(outcome, &processes, OUTSIDE_PREFIX, "looked up").map(|list| {

@@ -52,7 +52,7 @@ fn choice(name: &str, outcome: &Outcome) -> Option<String> {
         SPURIOUS_WAKE_PPM => "a thread wakes without a reason",
         WAKE_ORDER_PPM => "waiting threads wake in another order",
         TIMER_SLACK_NS => "a timeout ends late",
-        LISTING_PPM => "a folder lists its names in a random order",
+        LISTING_PPM => "a directory lists its names in a random order",
         DISK_ERROR_PPM => "a call fails on a bad or full disk",
         DISK_RECOVERY_PPM => "a disk works again right after an error",
         FAILED_PAGES_PPM => "a restart finds the pages of a failed sync",

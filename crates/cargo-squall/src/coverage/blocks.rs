@@ -41,7 +41,7 @@ impl Blocks {
         let create = || -> Result<(), Box<dyn Error>> {
             let bytes = ReadCache::new(fs::File::open(program)?);
             let table = object::File::parse(&bytes)?.section_by_name("__sancov_pcs").map(|table| table.size());
-            Ok(fs::File::create(&file)?.set_len(table.ok_or("it has no probes")? / ENTRY_LEN * BLOCK_LEN)?)
+            Ok(fs::File::create(&file)?.set_len(table.ok_or("the program has no probes")? / ENTRY_LEN * BLOCK_LEN)?)
         };
         create().map_err(|error| format!("--coverage: {}: {error}", program.display()))?;
         Ok(Blocks { program: program.to_owned(), file })

@@ -68,7 +68,7 @@ pub enum Command {
         /// Write a client to fill in [default: shell, unless the protocol has a built-in client]
         #[arg(long, value_name = "LANGUAGE", value_parser = language())]
         client: Option<Language>,
-        /// The server and its arguments; it must stay in the foreground
+        /// Command of the server, which must stay in the foreground
         #[arg(last = true, required = true, value_name = "COMMAND")]
         words: Vec<String>,
     },

@@ -208,7 +208,7 @@ fn name_resolves_through_a_folder_or_a_tool() {
     folder.write("s.toml", "nodes.db.image = 'db'");
     let list = |before: &str| folder.run(&format!("{before}; {SQUALL} list s.toml"));
     list("mkdir tools images")
-        .shows(64, "no archive in the folder `images` has it, and none of docker, podman and skopeo");
+        .shows(64, "no archive in the directory `images` has this image, and none of docker, podman and skopeo");
     list("gzip < db.tar > images/a.tar.gz").shows(0, "");
     list("cp db.tar images").shows(64, "remove one");
     folder.write("tools/podman", "#!/bin/sh\necho $1 >> calls; case $1 in image) test -e pulled && echo 7;; pull) : > pulled;; save) /bin/cp db.tar \"$3\";; esac");
@@ -234,7 +234,9 @@ fn image_is_pulled_only_if_compose_would_and_from_its_own_registry() {
         ("a: { image: team/db, pull_policy: never }, b: { image: team/db }", "docker://docker.io/team/db:latest\n"),
     ] {
         folder.write("c.yaml", format!("services: {{ {services} }}"));
-        folder.run(&format!("chmod +x tools/*; : > pulls; {SQUALL} list c.yaml")).shows(64, "no archive in the folder");
+        folder
+            .run(&format!("chmod +x tools/*; : > pulls; {SQUALL} list c.yaml"))
+            .shows(64, "no archive in the directory");
         assert_eq!(folder.run("cat pulls").text, pulls, "{services}");
     }
 }
@@ -249,7 +251,7 @@ fn archive_without_a_digest_or_with_an_empty_index_is_used() {
         folder.run(&format!("{SQUALL} list s.toml"))
     };
     list("db:latest").shows(0, "a.tar\" for \"db:latest@sha256:");
-    list("db").shows(64, "no archive in the folder");
+    list("db").shows(64, "no archive in the directory");
 }
 
 #[test]
@@ -321,7 +323,7 @@ fn bad_image_gets_one_line() {
         (saved(&sound, &[&circle]), "too many links"),
         (saved(&sound, &[&[255; 512]]), "layer 1: it is damaged"),
         (saved(&sound, &[]), "expected 1 layers"),
-        (saved(&arm, &[]), "it is for linux/arm64"),
+        (saved(&arm, &[]), "the image is for linux/arm64"),
         (saved(&sound, &[&layer])[..2_000].into(), "is cut off"),
         (layer.clone(), "with index.json or manifest.json"),
         (saved(&sound, &[&layer]), "expected a `command`"),

@@ -61,7 +61,7 @@ fn init_knows_redis_by_its_answer_and_keeps_a_password_as_data() {
     let ended = folder.run("squall init -- ./greeter 6000 -DENIED --include db.conf");
     ended.shows(0, "speaks:  Redis on port 6000\nadded:   --protected-mode no\n");
     // It only greets, and the report must not call that a working scenario.
-    ended.shows(0, "warning: it fails without faults: ").shows(0, "next:    `squall run greeter.toml`");
+    ended.shows(0, "warning: the scenario fails without faults: ").shows(0, "next:    `squall run greeter.toml`");
     folder.run("cat greeter.toml").shows(0, "url = \"redis://:a%40%2F%22%7Bname%7D@greeter:6000\"\n");
 }
 

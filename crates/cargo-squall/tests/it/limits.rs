@@ -41,7 +41,7 @@ fn a_failure_names_the_absent_calls_of_the_nodes_that_it_concerns() {
     let folder = careless();
     let beside =
         |rest| folder.calmly(&format!("nodes.a = {{ count = 2, command = ['./careless', 'probe', 'wait'] }}\n{rest}"));
-    beside("check.command = ['false']").shows(1, "absent: n1, n2 tried io_uring_setup (Squall answers like a kernel");
+    beside("check.command = ['false']").shows(1, "absent: n1, n2 tried io_uring_setup (Squall responds like a kernel");
     beside("nodes.b.command = ['./careless', 'nap', 'probe']").shows(1, "absent: n3 tried io_uring_setup (");
 }
 

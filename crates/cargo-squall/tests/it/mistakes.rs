@@ -39,7 +39,7 @@ fn a_mistake_gets_one_line() {
         (format!("duration = 5\n{NODE}"), "line 1: duration: expected a time from"),
         (
             format!("copy = ['../s.toml']\n{NODE}"),
-            "line 1: copy: expected a file beside this one, or a folder with files; received \"../s.toml\"",
+            "line 1: copy: expected a file beside this one, or a directory with files; received \"../s.toml\"",
         ),
         (node("[faults]\nstyles = 'long'"), "line 4: faults.styles: expected weights such as"),
         (node("[faults]\nstyles.lung = 1"), "line 4: faults.styles.lung: unknown key `lung`, expected one of `long`"),
@@ -54,7 +54,7 @@ fn a_mistake_gets_one_line() {
         (command("[]"), "expected an executable first"),
         (
             command("['no-such-server']"),
-            "line 2: nodes.db.command: cannot run \"no-such-server\": it is in no folder of PATH",
+            "line 2: nodes.db.command: cannot run \"no-such-server\": it is in no directory of PATH",
         ),
         (command("['./service', '{adress}']"), "line 2: nodes.db.command: unknown placeholder {adress}"),
         (command("['./service', '{bd.names}']"), "names the group `bd`"),

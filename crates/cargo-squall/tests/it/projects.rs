@@ -60,7 +60,9 @@ fn init_gives_an_http_server_traffic_that_notices_a_broken_page() {
     let folder = Folder::with("");
     folder.compile("site", &[]);
     let server = "sh -c '[ -e old ] && s=500 || s=$0; : > old; sync; exec /.scenario/_/_/_/_/site 80 $s'";
-    folder.run(&format!("squall init web.toml -- {server} 200")).shows(0, "its pages get requests during the faults");
+    folder
+        .run(&format!("squall init web.toml -- {server} 200"))
+        .shows(0, "the server's pages get requests during the faults");
     let restart = "squall replay web.toml --seed 1 --with 'at 500ms stop n1 for 100ms'";
     folder.run("sed -i '1i faults = { only = [], styles.storm = 1 }' web.toml").shows(0, "");
     folder.run(restart).shows(2, "web1 (n1) answered `GET /` on port 80 with 200 before the faults");

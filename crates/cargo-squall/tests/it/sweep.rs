@@ -75,7 +75,7 @@ fn crash_within_a_compaction_is_found_named_and_replayed() {
 fn lost_answer_to_a_rare_request_is_found() {
     let found =
         counter("retry", "only = ['session_reset']").run(&format!("{FUZZ} --seeds 4 --sweep --verbose --no-shrink"));
-    found.shows(1, "struck  points of messages");
+    found.shows(1, "injected  points of messages");
     found.shows(1, "after the line \"twice\"");
     found.shows(1, "before db:7000's answer to a client's request \"PAY\", reset its connection");
 }

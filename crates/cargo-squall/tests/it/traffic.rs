@@ -116,7 +116,7 @@ networks: { inner: { internal: true } }";
     assert!(text.contains("no service reported `setup_complete`") && !text.contains("answers 200"), "{text}");
 
     for (keys, line) in [
-        ("x-squall: { paths: [/, /typo] }", "expected /typo to answer with a status below 400"),
+        ("x-squall: { paths: [/, /typo] }", "expected /typo to respond with a status below 400"),
         ("x-squall: { paths: [\"/ HTTP/1.1\\r\\n\"] }", "expected a path such as /api/items"),
         ("ports: [53/udp], x-squall: { paths: [/] }", "expected a lasting service with a TCP port in `ports`"),
     ] {

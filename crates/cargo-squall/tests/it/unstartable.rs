@@ -46,7 +46,7 @@ fn set_up_that_no_node_can_have_names_its_key() {
         ("command = ['true']\nenv.'A=B' = 1", "line 5: nodes.db.env.A=B: the variable"),
         ("command = ['true']\nfiles.'/proc/x' = ''", "line 5: nodes.db.files./proc/x: the path"),
         ("command = ['true']\nfolders = ['../up']", "line 5: nodes.db.folders: the path"),
-        ("command = ['true']\nfiles = { a = '', 'a/b' = '' }", "expected a folder at \"/sim/a\""),
+        ("command = ['true']\nfiles = { a = '', 'a/b' = '' }", "expected a directory at \"/sim/a\""),
     ] {
         assert_refused(&folder.calmly(&format!("[nodes.db]\n{keys}")), cause);
     }

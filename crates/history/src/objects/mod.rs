@@ -99,7 +99,7 @@ impl<M: Recorded> Judge for Objects<'_, M> {
         // A log that has lost two lines would pair an answer with the wrong invocation. Our format never demanded the same name.
         if event.dialect == Dialect::Jepsen && !event.operation.is_empty() && event.operation != name {
             return Err(format!(
-                "expected the answer to {}, received one to {}",
+                "expected the response to {}, received one to {}",
                 quoted(name),
                 quoted(event.operation)
             ));

@@ -100,12 +100,12 @@ impl<M: Recorded> Object<M> {
     pub(super) fn explain(&self, refutation: Refutation, counts: Counts, view: bool) -> Finding {
         let Refutation { place, last, others, reason } = refutation;
         let (hidden, named) = others.split_at(others.len().saturating_sub(NAMED_MAX));
-        let hidden = (!hidden.is_empty()).then(|| format!("{} earlier answers, and", hidden.len()));
+        let hidden = (!hidden.is_empty()).then(|| format!("{} earlier responses, and", hidden.len()));
         let mut explanation: Vec<String> =
             hidden.into_iter().chain(named.iter().map(|call| self.sentence(*call, counts))).collect();
         explanation.dedup();
         let reason =
-            reason.map_or("no order of operations explains this answer".to_owned(), |reason| plain::<M>(reason));
+            reason.map_or("no order of operations explains this response".to_owned(), |reason| plain::<M>(reason));
         explanation.push(format!("{}, but {reason}", self.sentence(last, counts)));
         let html = view.then(|| {
             let mut roles = vec![Role::Plain; self.calls.partition_point(|call| call.invoked < place)];
@@ -126,7 +126,7 @@ impl<M: Recorded> Object<M> {
         let output = match end {
             Some((_, Answer::Returned(output))) => shown::<M>(output),
             Some((_, Answer::Rejected)) => "a rejection".to_owned(),
-            _ => "no answer".to_owned(),
+            _ => "no response".to_owned(),
         };
         let span = counts.span(*invoked, end.as_ref().map(|(place, _)| *place));
         format!("{span}: client {client} got {output} for {}{key}", shown::<M>(operation))

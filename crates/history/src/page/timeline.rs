@@ -87,8 +87,8 @@ pub(crate) fn timeline(explanation: &[String], bars: &[Bar], order: Option<Vec<u
     };
     format!(
         "<ul class=\"explanation\">\n{lines}</ul>\n\
-         <p class=\"soft\">Time runs to the right. The numbered points are the longest order that works: it explains all answers before the \
-         <span class=\"alarm\">red one</span>. <mark>Marked</mark> operations contradict that answer. Dashed ones have no answer, and \
+         <p class=\"soft\">Time runs to the right. The numbered points are the longest order that works: this order explains all responses before the \
+         <span class=\"alarm\">red one</span>. <mark>Marked</mark> operations contradict that response. Dashed ones have no response, and \
          may take effect at any later time. Crossed-out ones failed.{hidden}</p>\n\
          <div class=\"scroller\"><svg width=\"{width}\" height=\"{height}\" role=\"img\" aria-label=\"the operations over time\">\n\
          {drawn}<polyline points=\"{path}\"/>\n{points}</svg></div>\n\

@@ -148,7 +148,7 @@ fn each_format_gives_the_same_verdicts_however_it_is_saved() {
             .get(skipped as usize)
             .cloned()
             .unwrap_or(format!(", {skipped} lines skipped"));
-        let size = format!("(3 operations, 0 without an answer{skipped})");
+        let size = format!("(3 operations, 0 without a response{skipped})");
         let valid = format.replace("valid?", "valid");
         for (right, wrong) in saved(&valid.replace('?', "1")).into_iter().zip(saved(&valid.replace('?', "2"))) {
             assert_eq!(said(right, ""), [format!("linearizable {size}")], "{format}");
@@ -209,7 +209,7 @@ fn a_malformed_file_gets_the_place_and_the_cause() {
         ("{\"format\": 2}", "format 2 is too new: expected at most 1"),
         ("hello", "expected an event as a map of EDN or an object of JSON, received `hello`"),
         (":node \"jepsen\"}", "expected an event as a map of EDN or an object of JSON, received `:node \"jepsen\"}`"),
-        ("{:process 0, :type :ok, :f :write}", "expected the answer to `read`, received one to `write`"),
+        ("{:process 0, :type :ok, :f :write}", "expected the response to `read`, received one to `write`"),
     ] {
         assert_eq!(said(format!("{first}{second}"), ""), [format!("line 2: {cause}")], "{second}");
     }
@@ -264,7 +264,7 @@ fn input_past_a_limit_is_refused() {
     ];
     for form in forms {
         let nested = |depth: usize| said(form.replace('?', &format!("{}{}", "[".repeat(depth), "]".repeat(depth))), "");
-        assert_eq!(nested(126), ["linearizable (1 operations, 1 without an answer)"]);
+        assert_eq!(nested(126), ["linearizable (1 operations, 1 without a response)"]);
         assert_eq!(nested(127), ["line 1: expected at most 127 levels of brackets"]);
         assert_eq!(nested(1_000_000), nested(127));
     }

@@ -155,7 +155,7 @@ fn a_set_with_many_timeouts_names_its_lost_elements() {
             .collect();
         said(format!("{additions}0 :invoke :read nil\n0 :ok :read #{{{}}}", found.join(" ")), "")
     };
-    assert_eq!(history(3), ["linearizable (5001 operations, 2500 without an answer)"]);
+    assert_eq!(history(3), ["linearizable (5001 operations, 2500 without a response)"]);
     assert!(
         history(1_234).last().is_some_and(|line| line.ends_with("but it lacks 1 of the acknowledged elements: {1234}"))
     );
@@ -165,7 +165,7 @@ fn a_set_with_many_timeouts_names_its_lost_elements() {
 fn a_cycle_has_one_sentence_for_each_edge() {
     let skew = in_turns(&["txn [[:r :x nil] [:append :y 1]]", "txn [[:r :y nil] [:append :x 1]]"]);
     let expected = [
-        "not serializable (2 operations, 0 without an answer)",
+        "not serializable (2 operations, 0 without a response)",
         "G2-item: transactions missed each other's writes",
         "  T1 -rw-> T2: T1 read [] from x, without the 1 that T2 appended",
         "  T2 -rw-> T1: T2 read [] from y, without the 1 that T1 appended",
@@ -173,7 +173,7 @@ fn a_cycle_has_one_sentence_for_each_edge() {
         "T2 (lines 3 to 4, client 0): read [] from y, append 1 to x",
     ];
     assert_eq!(said(skew.as_str(), "--level serializable"), expected);
-    assert_eq!(said(skew, "--level Snapshot-Isolation"), ["snapshot isolated (2 operations, 0 without an answer)"]);
+    assert_eq!(said(skew, "--level Snapshot-Isolation"), ["snapshot isolated (2 operations, 0 without a response)"]);
 }
 
 #[test]
@@ -183,7 +183,7 @@ fn transactions_without_invocations_have_no_real_time() {
             "{{:process 0, :type :ok, :value [[:append :x 1] [:append :y 1]]}}\n{{:process 0, :type :ok, :value {last}}}"
         )
     };
-    assert_eq!(said(answers("[[:r :x nil]]"), ""), ["serializable (2 operations, 0 without an answer)"]);
+    assert_eq!(said(answers("[[:r :x nil]]"), ""), ["serializable (2 operations, 0 without a response)"]);
     assert!(
         said(answers("[[:r :x nil]]"), "--level strict-serializable")[0].starts_with("--level: expected invocations")
     );

@@ -137,7 +137,7 @@ impl Console {
                     id,
                     time,
                     '-',
-                    &format!("writes among real files, at {path:?}: hide that folder with the key `folders`"),
+                    &format!("writes among real files, at {path:?}: hide that directory with the key `folders`"),
                 );
             }
             OutputEvent::Hint(hint) => self.print(id, time, '-', hint),

@@ -8,18 +8,19 @@ use crate::scenario_file::mistake::{Mistake, Position};
 
 tables! {
     struct ProjectKeys {
-        /// The [test templates](../guides/servers/test-commands.md) to use. By default these are all, and `[]` turns test commands off.
+        /// The [test templates](../guides/servers/test-commands.md) to use. The default is all templates, and `[]` turns test commands off.
         templates: Lenient<Vec<String>>,
-        /// Whether commands and faults wait for this event, besides the readiness of all services. By default they do so with test commands.
+        /// Whether commands and faults wait for this event, besides the readiness of all services. The default is `true` with test commands.
         setup_complete: Lenient<bool>,
     }
 
     struct ServiceKeys {
-        /// Whether a run [waits for its exit](../guides/servers/compose.md#starts-and-exits).
+        /// Whether a run [waits for the service's exit](../guides/servers/compose.md#starts-and-exits).
         completes: Lenient<bool>,
-        /// Its own keys that Squall must not read.
+        /// Keys of the service that Squall must not read.
         ignore: Lenient<Vec<String>>,
-        /// The paths for its [default traffic](../guides/servers/compose.md#default-traffic), in place of `/`. With `[]` it gets none.
+        /// The paths for the service's [default traffic](../guides/servers/compose.md#default-traffic), in place of `/`. `[]` turns that
+        /// traffic off.
         paths: Lenient<Vec<String>>,
     }
 }

@@ -28,7 +28,7 @@ pub(super) fn files(name: &str, text: &str, variables: &mut Variables<'_>) -> Re
                 names.next().is_some_and(|it| absolute(&inputs.origin, it) == absolute(&inputs.origin, name));
             if !is_first {
                 inputs.warn(format!(
-                    "COMPOSE_FILE does not apply: seen from the folder of {name}, it begins with another file"
+                    "COMPOSE_FILE does not apply: seen from the directory of {name}, the list begins with another file"
                 ));
             }
             Vec::from_iter(names.filter(|_| is_first))

@@ -36,7 +36,7 @@ impl<'a> Sharing<'a> {
                 Some((name, service.replicas, &mount.target))
             });
             let [(name, 1, target)] = writable.collect::<Vec<_>>()[..] else { return None };
-            Some(format!("another service reads {target:?} of {name}, so no crash loses a write there, and no disk fault strikes it"))
+            Some(format!("another service reads {target:?} of {name}, so no crash loses a write there, and no disk fault is injected there"))
         })
     }
 

@@ -3,7 +3,7 @@
 use super::variables::Variables;
 use super::words;
 use crate::scenario_file::keys::tree::{Node, Value};
-use crate::scenario_file::mistake::Mistake;
+use crate::scenario_file::mistake::{Mistake, Position};
 
 /// This variable replaces the key `suite`. The option `--suite` of `squall` sets it.
 pub const VARIABLE: &str = "SIM_SUITE";
@@ -16,7 +16,7 @@ pub(super) fn normalise(
 ) -> Result<Option<String>, Mistake> {
     let Value::Map(entries) = &mut settings.value else { return Ok(None) };
     if let Some(text) = variables.inputs.variable(VARIABLE) {
-        entries.insert("suite".into(), Node { at: settings.at.below("suite"), value: Value::Quoted(text) });
+        entries.insert("suite".into(), Node { at: Position::of_option("--suite"), value: Value::Quoted(text) });
     }
     let Some(suite) = entries.get_mut("suite") else { return Ok(None) };
     if let Some(text) = suite.scalar() {

@@ -23,14 +23,14 @@ tables! {
         with: Vec<OneOf<FaultKind>>,
         /// Kinds to remove.
         without: Vec<OneOf<FaultKind>>,
-        /// It replaces the default [crash model](crash-models.md).
+        /// A replacement for the default [crash model](crash-models.md).
         crash_model: Option<OneOf<CrashModel>>,
-        /// The weights of the [styles of plans](plans.md), or `"classic"` for the seeds of commit 42ff58bf. By default they are
+        /// The weights of the [styles of plans](plans.md), or `"classic"` for the seeds of commit 42ff58bf. The default is
         /// `{ long = 4, storm = 1, cold = 1 }`, with [a few heavy seeds](plans.md#heavy-seeds).
         styles: Option<Styles>,
         /// Whether some faults [wait for a line of output](plans.md#faults-at-log-lines).
         at_lines: bool = true,
-        /// Whether some faults [strike between a request and its answer](plans.md#faults-at-answers). By default they do so only in a
+        /// Whether some faults [are injected between a request and its response](plans.md#faults-at-answers). The default is `true` only in a
         /// Compose file.
         at_answers: Option<bool>,
         /// The most crashes and stops in a seed.

@@ -27,16 +27,16 @@ const OF_FILES: [&str; 11] = [
 
 tables! {
     struct KnownKeys {
-        /// Why it is accepted, such as a link to the bug. Reports print it.
+        /// Why the failure is accepted, such as a link to the bug. Reports print this text.
         reason: String,
         /// The signature after `FAILED` in the report, or its second half. `"incident"` silences [an incident](../guides/failures/findings.md#incidents).
         property: String,
-        /// It must match the explanation, which follows that line.
+        /// A pattern for the explanation, which follows the line with `FAILED`.
         message: Option<Regex>,
-        /// It must match a line that the failed node has printed since its last boot. Any node counts for a wrong or missing answer, and
-        /// for a failed script or check, and so do the lines of this script or check.
+        /// A pattern for a line that the failed node has printed since its last boot. Any node counts for a wrong or missing response, and for
+        /// a failed script or check, and so do the lines of this script or check.
         output: Option<Regex>,
-        /// A [kind of fault](faults.md) that has struck in the run, on any node.
+        /// A [kind of fault](faults.md) that was injected in the run, on any node.
         fault: Option<OneOf<FaultKind>>,
     }
 }

@@ -7,9 +7,9 @@ use crate::scenario_file::mistake::{Mistake, Position};
 
 tables! {
     struct LimitKeys {
-        /// The resident memory of all processes, with the simulated files: 16 MiB to 16 TiB. By default it is 4 GiB.
+        /// The resident memory of all processes, with the simulated files: 16 MiB to 16 TiB. The default is 4 GiB.
         memory: Option<Size>,
-        /// The soft and the hard limit for the descriptors of a process: 16 to 1,048,576. By default they are 65,536 and 524,288.
+        /// The soft and the hard limit for the descriptors of a process: 16 to 1,048,576. The defaults are 65,536 and 524,288.
         open_files: Option<Amount>,
         /// The watches of inotify: 1 to 1,048,576. By default there are 65,536.
         watches: Option<Amount>,

@@ -24,14 +24,14 @@ tables! {
     struct MachineKeys {
         /// A [container image](../guides/servers/images.md), in place of the files of this machine: a name, or the path of an archive.
         image: Option<String>,
-        /// It replaces that of the image.
+        /// A replacement for the image's entrypoint.
         entrypoint: Option<Vec<Template>>,
         /// An environment variable.
         env: Map<Template>,
         /// An initial file: its name is the path, and its value the content.
         files: Map<Template>,
-        /// The [user](linux.md#users), as Docker's `USER[:GROUP]` with names or numbers: `"root"`, `999`, `"redis:redis"`. By default it
-        /// is that of the image, or else an unprivileged one.
+        /// The [user](linux.md#users), as Docker's `USER[:GROUP]` with names or numbers: `"root"`, `999`, `"redis:redis"`. The default is the
+        /// image's user, or else an unprivileged one.
         user: Option<User>,
     }
 }
@@ -179,7 +179,7 @@ impl Scope<'_> {
         for name in self.copy {
             let files = self.inputs.tree(name).map_err(|problem| name.at.refuse(problem))?;
             if files.is_empty() {
-                return Err(name.at.unexpected(&name.value, "a file beside this one, or a folder with files"));
+                return Err(name.at.unexpected(&name.value, "a file beside this one, or a directory with files"));
             }
             copies.extend(files);
         }

@@ -75,18 +75,18 @@ tables! {
         /// The server's longest timeout, which most long faults then outlast: at most half of `duration`, or else `"10m"`. By default each
         /// seed makes a guess.
         longest_timeout: Option<Duration>,
-        /// The time after the heal in which [a run must end](scenario-files.md#the-course-of-a-run). By default it is 60 s, plus twice
+        /// The time after the heal in which [a run must end](scenario-files.md#the-course-of-a-run). The default is 60 s, plus twice
         /// `longest_timeout`, plus each service's `start_period` and `delay`, which count for at most an hour.
         recover_within: Option<Duration>,
-        /// With `false`, each seed draws its own counts and knobs, and starts without [a snapshot](snapshots.md). By default it is `true`
-        /// with clients or faults.
+        /// With `false`, each seed draws its own counts and knobs, and starts without [a snapshot](snapshots.md). The default is `true` with
+        /// clients or faults.
         share_boots: Option<bool>,
-        /// The level of [the virtual processor](../guides/servers/executables.md#the-processor). By default it is `"x86-64-v3"`.
+        /// The level of [the virtual processor](../guides/servers/executables.md#the-processor). The default is `"x86-64-v3"`.
         processor: Option<OneOf<Processor>>,
         /// [The wall clock at the start](scenario-files.md#the-date) of each fresh seed: `2026-03-01`, `2026-03-01T12:00:00Z`, or `"today"`.
-        /// By default it is an hour after the creation of the newest image, or else 14 November 2023.
+        /// The default is an hour after the creation of the newest image, or else 14 November 2023.
         date: Option<Date>,
-        /// Further files and folders beside this one, such as the modules that a script imports.
+        /// Further files and directories beside this file, such as the modules that a script imports.
         copy: Vec<String>,
         /// A line of output that a campaign [must see](scenario-files.md#coverage-goals).
         goals: Named<Regex>,
@@ -100,11 +100,11 @@ tables! {
         faults: FaultKeys,
         /// Each client has a machine of its own, which never crashes. `setup` and `check` run there too.
         clients: Option<(ClientKeys, MachineKeys)>,
-        /// [The project's own tests](../guides/servers/suites.md) as the workload, in place of `clients`. They have a machine of their own.
+        /// [The project's own tests](../guides/servers/suites.md) as the workload, in place of `clients`. The suite has a machine of its own.
         suite: Option<SuiteValue>,
-        /// It prepares the service, before the clients start.
+        /// A command that prepares the service before the clients start.
         setup: Option<SetupKeys>,
-        /// It judges the service after the heal.
+        /// A command that judges the service after the heal.
         check: Option<CheckKeys>,
         /// [What an operator does](../guides/servers/operations.md#actions) at random times, such as a compaction.
         actions: Named<ActionKeys>,
@@ -113,7 +113,7 @@ tables! {
     }
 
     struct SetupKeys {
-        /// It starts again until it exits with 0.
+        /// The command, which starts again until it exits with 0.
         command: Exec,
         // Its connection to a node that has crashed would hang for minutes.
         /// The time for one try.
@@ -123,8 +123,8 @@ tables! {
     struct CheckKeys {
         /// An exit code other than 0 violates the property `check`.
         command: Exec,
-        /// A group or a service, to run it [inside each healed node](scenario-files.md#a-check-inside-the-nodes); or `"clients"`, for the
-        /// machine of each client.
+        /// A group or a service, to run the check [inside each healed node](scenario-files.md#a-check-inside-the-nodes); or `"clients"`, for
+        /// the machine of each client.
         on: String = "clients",
     }
 }

@@ -22,12 +22,12 @@ pub(super) const CLIENTS: &str = "clients";
 
 tables! {
     struct ActionKeys {
-        /// It runs beside the program of its machine, with the same user, variables and files, as with `docker exec`.
+        /// The command, which runs beside the program of its machine, with the same user, variables and files, as with `docker exec`.
         command: Exec,
         /// A group, for any of its members; a [role](../guides/servers/operations.md#roles); or `"clients"`, for the machine of the first
-        /// client. A file with one group can leave it out.
+        /// client. A file with one group can omit this key.
         on: Option<String>,
-        /// The time after which it is killed, with its children.
+        /// The time after which the command is killed, with its children.
         timeout: Duration = "30s",
     }
 }

@@ -26,16 +26,17 @@ tables! {
         /// The node is ready from a line that matches this pattern, until its process ends. By default a node is ready at its boot, and a
         /// service [follows its health check](../guides/servers/compose.md#starts-and-exits).
         ready: Option<Sign>,
-        /// With `false`, [no fault strikes](scenario-files.md#groups-without-faults) its nodes.
+        /// With `false`, these nodes [get no faults](scenario-files.md#groups-without-faults).
         /// [Some services](../guides/servers/test-commands.md#settings) have that default.
         faults: bool = true,
-        /// A line that matches it violates the property `output`. It applies to [all programs of a node](scenario-files.md#judged-output) except probes.
+        /// A matching line violates the property `output`. The pattern applies to [all programs of a node](scenario-files.md#judged-output)
+        /// except probes.
         fail_on: Option<Regex>,
         /// A further exit code of an orderly shutdown, besides 0 and 143.
         sigterm_code: ExitCode = 0,
         /// Exit codes that are not failures, such as that for a lost lease. The node restarts.
         restart_codes: Vec<ExitCode>,
-        /// A line that matches it gives a node [this role](../guides/servers/operations.md#roles).
+        /// A matching line gives a node [this role](../guides/servers/operations.md#roles).
         roles: Named<Regex>,
         /// The [limits](scenario-files.md#limits) of each node.
         limits: LimitKeys,
@@ -44,7 +45,7 @@ tables! {
     struct SignKeys {
         /// Or else the node is ready once it listens on this port with TCP, or binds it with UDP. Loopback does not count.
         port: Option<Within<u16, 1, 65_535>>,
-        /// Or else the node is ready once this command exits with 0 inside of it.
+        /// Or else the node is ready once this command exits with 0 inside the node.
         command: Option<Exec>,
     }
 }

@@ -14,14 +14,14 @@ use crate::scenario_file::model::suite::Suite;
 
 tables! {
     struct SuiteKeys {
-        /// It runs the tests, and exits with 0 if they pass. `suite = [...]` is short for this key.
+        /// The command that runs the tests, and exits with 0 if they pass. `suite = [...]` is short for this key.
         command: Option<Exec>,
-        /// The Compose service that runs the tests. Beside a `command`, it only lends its image, variables and mounts. `suite: NAME` is short
-        /// for this key.
+        /// The Compose service that runs the tests. Beside a `command`, the service only lends its image, variables and mounts. `suite: NAME`
+        /// is short for this key.
         service: Option<String>,
         /// The longest time of the suite without faults.
         timeout: Duration = "10m",
-        /// The [limits](scenario-files.md#limits) of its machine.
+        /// The [limits](scenario-files.md#limits) of the suite's machine.
         limits: LimitKeys,
     }
 }

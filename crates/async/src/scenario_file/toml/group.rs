@@ -20,50 +20,50 @@ use crate::scenario_file::model::template::Template;
 
 tables! {
     struct GroupKeys {
-        /// The number of its nodes.
+        /// The number of nodes in the group.
         count: Between<Count> = 1,
-        /// The server. It must stay in the foreground. By default it is that of the image.
+        /// The server, which must stay in the foreground. The default is the image's command.
         command: Option<Line>,
-        /// It [prepares a new disk](scenario-files.md#the-start-of-a-node), as `initdb` does.
+        /// A command that [prepares a new disk](scenario-files.md#the-start-of-a-node), as `initdb` does.
         init: Option<Exec>,
         /// Groups that must be ready before this one starts.
         after: Vec<String>,
-        /// Empty folders, on another device than `/`. Each one hides a real folder with this path. A rename into one still works.
+        /// Empty directories, on another device than `/`. Each one hides a real directory with this path. A rename into one still works.
         folders: Vec<Template>,
         // Only the default suits each service: the others can leave the one node down that a client needs.
-        /// The [survival budget](faults.md#survival-budget). With `"majority-returns"`, a minority can stay down after the heal.
-        /// `"majority"` and `"durable-majority"` also keep a majority up before it.
+        /// The [survival budget](faults.md#survival-budget). With `"majority-returns"`, a minority can stay down after the heal. `"majority"`
+        /// and `"durable-majority"` also keep a majority up before the heal.
         survival: OneOf<Budget> = "all-return",
         /// A release of the server, for [upgrades](../guides/servers/upgrades.md). The oldest comes first.
         versions: Vec<VersionKeys>,
         /// When a node may return to the version before.
         rollback: OneOf<Rollback> = "never",
-        /// It lets seeds [add, remove and replace nodes](../guides/servers/operations.md#members).
+        /// With this table, seeds [add, remove and replace nodes](../guides/servers/operations.md#members).
         members: Option<MemberKeys>,
         /// The pages that get [the default traffic](../guides/servers/compose.md#default-traffic), on the port of `ready.port`.
         paths: Vec<String>,
     }
 
     struct VersionKeys {
-        /// Its name in plans and reports.
+        /// The name of the version in plans and reports.
         name: String,
-        /// It replaces the first word of the group's `command`.
+        /// A replacement for the first word of the group's `command`.
         executable: Option<String>,
-        /// Or else this replaces the whole `command`.
+        /// Or else a replacement for the whole `command`.
         command: Option<Line>,
     }
 
     struct MemberKeys {
         /// The number of further nodes. They have the last numbers, and their machines are off.
         spares: Count,
-        /// It runs on a new node before its server, such as `etcdctl member add` or `pg_basebackup`. No fault strikes that machine
-        /// meanwhile. By default it is that of the group.
+        /// A command that runs on a new node before its server, such as `etcdctl member add` or `pg_basebackup`. That machine gets no faults
+        /// meanwhile. The default is the group's `init`.
         init: Option<Exec>,
         /// A further variable for `init` and the server of a new node, such as `ETCD_INITIAL_CLUSTER_STATE`.
         env: Map<Template>,
-        /// It runs inside a new node, once its server is `ready`.
+        /// A command that runs inside a new node, once its server is `ready`.
         join: Option<Exec>,
-        /// It runs inside another member. `{name}`, `{number}` and `{address}` are those of the leaving node, which may be down.
+        /// A command that runs inside another member. `{name}`, `{number}` and `{address}` are those of the leaving node, which may be down.
         leave: Exec,
         /// The time for one try of these commands.
         timeout: Duration = "30s",

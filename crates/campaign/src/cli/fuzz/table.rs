@@ -89,7 +89,7 @@ fn details(out: &mut dyn Write, base: Base, result: &ScenarioResult<'_>) -> io::
 
 fn faults(out: &mut dyn Write, report: &Report) -> io::Result<()> {
     if report.faults.values().all(|total| total.fired == 0 && total.withheld == 0) {
-        return writeln!(out, "  no fault struck");
+        return writeln!(out, "  no fault was injected");
     }
     writeln!(out, "  {:<30} {:>9} {:>9} {:>9} {:>9}", "fault", "fired", "withheld", "in seeds", "off in")?;
     // Skip impossible kinds, such as session resets on datagram links.
@@ -115,7 +115,7 @@ fn counts(out: &mut dyn Write, report: &Report) -> io::Result<()> {
 /// Prints the points of each class, the rarest first, each with the number of strikes of each fault.
 fn points(out: &mut dyn Write, swept: &Swept) -> io::Result<()> {
     for of_class in swept.points.chunk_by(|one, other| one.class == other.class) {
-        writeln!(out, "  {:>9} {:>9}  points of {}", "seen", "struck", of_class[0].class)?;
+        writeln!(out, "  {:>9} {:>9}  points of {}", "seen", "injected", of_class[0].class)?;
         for SweptPoint { point, seen, faults, .. } in of_class {
             let (seen, struck) = (Quantity(*seen), Quantity(faults.values().sum()));
             let faults: Vec<String> = faults.iter().map(|(name, struck)| format!("{name} {struck}")).collect();

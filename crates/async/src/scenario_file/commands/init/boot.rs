@@ -48,7 +48,7 @@ fn add_folders(draft: &mut Draft) -> Result<Survey, Error> {
     let clues = [draft.changes(), survey.clues(), warnings].concat();
     // The guess of a folder can be the cause of the last failure.
     let last = survey.failure.filter(|last| *last != first);
-    let last = last.map(|last| format!("; with new folders [{}] it {last}", draft.quoted(&draft.folders)));
+    let last = last.map(|last| format!("; with new directories [{}] the server {last}", draft.quoted(&draft.folders)));
     let failure = plain(&(first + &last.unwrap_or_default()));
     Err(Error::new(InitError::Boot { program: plain(&draft.words[0]), failure, clues }))
 }
@@ -90,7 +90,9 @@ fn hide(draft: &mut Draft, real: &BTreeSet<String>) -> Result<(), Error> {
                 "# The server reads the real data in {}. Add that to `folders`, and create it with `init = [...]`.\n",
                 draft.quoted([folder])
             );
-            draft.warnings.push(format!("it needs the real data in {folder}; prepare a new folder with `init`"));
+            draft
+                .warnings
+                .push(format!("the server needs the real data in {folder}; prepare a new directory with `init`"));
         }
     }
     Ok(())
@@ -116,7 +118,7 @@ pub(super) fn findings(draft: &Draft, survey: &Survey, port: u16) -> Vec<String>
     let written =
         draft.folders.iter().chain(&survey.created).chain(&survey.real_data).filter(is_data).cloned().collect();
     let data = joined(outermost(&written).cloned().collect());
-    let data = if data.is_empty() { "none outside of its working folder" } else { &data };
+    let data = if data.is_empty() { "none outside of its working directory" } else { &data };
     let mut lines = vec![format!("ports:   {}", joined(sockets.collect())), format!("data:    {data}")];
     if survey.sockets.iter().all(|(address, _)| address.port() != port || address.ip().is_loopback()) {
         lines.push(format!(

@@ -1,6 +1,6 @@
 """A client for one register. Fill in the methods of `Connection`.
 
-It reads an operation a line from stdin, and prints one answer for each:
+The client reads an operation a line from stdin, and prints one response for each:
 
 - `ok`: the operation took effect.
 - `rejected`: it had no effect, and never will.
@@ -16,7 +16,7 @@ import socket
 import sys
 from collections.abc import Iterator
 
-# The harness waits 5 s for an answer.
+# The harness waits 5 s for a response.
 TIMEOUT_S = 2
 
 
@@ -61,7 +61,7 @@ def serve(hosts: Iterator[str], port: int) -> None:
             is_open = is_write_sent and not isinstance(error, Rejected)
             reason = " ".join(repr(error).split())
             answer = f"{'unknown' if is_open else 'rejected'} {reason}"
-            # A late reply must not answer the next operation.
+            # A late reply must not count for the next operation.
             if connection is not None:
                 connection.close()
             connection = None

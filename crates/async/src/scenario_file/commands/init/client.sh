@@ -1,13 +1,13 @@
 #!/bin/sh
-# A client for one register. It reads an operation a line, and prints the answer. Fill in the two functions.
+# A client for one register, which reads an operation a line and prints the response. Fill in the two functions.
 hosts=$1 port=$2
 
-# Stores the number $1 at $host and $port. It must succeed only if the server has acknowledged the write.
+# Stores the number $1 at $host and $port. Must succeed only if the server has acknowledged the write.
 put() {
     echo "$0: fill in put() and get()" >&2; exit 1
 }
 
-# Prints the stored number, or nothing if there is none. It must fail without an answer.
+# Prints the stored number, or nothing if there is none. Must fail if the server does not respond.
 get() {
     false
 }

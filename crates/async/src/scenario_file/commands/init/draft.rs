@@ -133,7 +133,7 @@ impl Draft {
         match fits {
             true => self.copies = more.copies,
             false => self.warnings.push(format!(
-                "it looks for {name:?}, which does not fit into the key `copy`; give it an absolute path"
+                "the server looks for {name:?}, which does not fit into the key `copy`; use an absolute path"
             )),
         }
         fits

@@ -14,14 +14,14 @@ pub(super) fn finish(draft: &mut Draft, port: u16) -> Result<Clients, Error> {
     }
     paths.truncate(PATHS_MAX);
     let tests = if paths.is_empty() {
-        draft.keys += "# No page has answered with a status below 400. Name one that does, and remove the `#`.\n# paths = [\"/\"]\n";
+        draft.keys += "# No page has responded with a status below 400. Name one that does, and remove the `#`.\n# paths = [\"/\"]\n";
         "only that the server survives and listens again, because no page was found; name one in `paths`"
     } else {
         let list = Vec::from_iter(paths.iter().map(|path| string(path))).join(", ");
         draft.keys += &format!(
             "# These pages get requests during the faults, and must work again afterwards.\npaths = [{list}]\n"
         );
-        "its pages get requests during the faults, and work again afterwards; add a `suite` or `clients` to test its data"
+        "the server's pages get requests during the faults, and work again afterwards; add a `suite` or `clients` to test its data"
     };
     let table = format!(
         r#"# To check your data, name your own tests at the top of this file, as in `suite = ["pytest", "tests"]`.

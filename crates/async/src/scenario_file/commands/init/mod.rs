@@ -126,7 +126,7 @@ impl Init {
                 create(&draft.path, &draft.text())?;
                 report.push(format!("tests:   {}", clients.tests));
                 let next = format!("`squall {} {quoted}`", if failure.is_some() { "run" } else { "fuzz" });
-                draft.warnings.extend(failure.map(|failure| format!("it fails without faults: {failure}")));
+                draft.warnings.extend(failure.map(|failure| format!("the scenario fails without faults: {failure}")));
                 (draft.path.display().to_string(), next)
             }
             None => {

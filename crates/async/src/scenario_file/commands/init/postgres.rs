@@ -41,7 +41,7 @@ impl Server {
         let data = setting("data_directory").or(setting("pgdata")).unwrap_or("/data").to_owned();
         // With a file of settings, `data_directory` is enough.
         if setting("pgdata").is_none() && setting("data_directory").and(setting("config_file")).is_none() {
-            draft.add(&["-D", &data], "The data folder.");
+            draft.add(&["-D", &data], "The data directory.");
         }
         if setting("config_file").is_none() && draft.read(&format!("{data}/postgresql.conf")).is_some() {
             draft
@@ -56,7 +56,7 @@ impl Server {
         if setting("unix_socket_directories") != Some("") {
             draft.add(
                 &["-c", "unix_socket_directories="],
-                "The clients use TCP, and the usual folder of the socket belongs to another user.",
+                "The clients use TCP, and the usual directory of the socket belongs to another user.",
             );
         }
         draft.add(&["-c", "hba_file=/sim/hba.conf"], "The clients need no password.");

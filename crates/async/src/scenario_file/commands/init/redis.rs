@@ -44,7 +44,7 @@ pub(super) fn prepare(draft: &mut Draft) {
         draft.add(&["--bind", "0.0.0.0"], "The clients are on other machines.");
     }
     if config.value("unixsocket").is_some() {
-        draft.add(&["--unixsocket", ""], "The clients use TCP, and a node lacks the folder of the socket.");
+        draft.add(&["--unixsocket", ""], "The clients use TCP, and a node lacks the directory of the socket.");
     }
     // Redis would load a real `dump.rdb`. A new folder must not hide the server or its settings.
     let holds_input =

@@ -39,22 +39,22 @@ tables! {
         script: Option<Line>,
         /// The [operations](scenario-files.md#clients-with-a-model) that the harness draws. With a `url`, the default is `"register"`.
         model: Option<OneOf<Model>>,
-        /// The promise for transactions. The models `list-append` and `registers` need it.
+        /// The promise for transactions. The models `list-append` and `registers` need this key.
         isolation: Option<OneOf<Level>>,
-        /// The promise for [messages](../guides/checking/messages.md). The model `messages` needs it.
+        /// The promise for [messages](../guides/checking/messages.md). The model `messages` needs this key.
         delivery: Option<OneOf<Delivery>>,
         /// Whether the messages of each key arrive in order. Each key then has one receiver.
         ordered: bool = false,
-        /// The groups or nodes that the model [`replicated`](../guides/checking/replicated.md) reads. By default they are the hosts of `url`, or
+        /// The groups or nodes that the model [`replicated`](../guides/checking/replicated.md) reads. The default is the hosts of `url`, or
         /// else the only group.
         replicas: Vec<String>,
         /// Operations that the service lacks, such as `["append", "swap"]`.
         skip: Vec<String>,
-        /// The [usual time](plans.md#load) between two operations of a client; it has at most 100,000. A script gets it as
-        /// `{interval_ms}`, and has no default.
+        /// The [usual time](plans.md#load) between two operations of a client, which makes at most 100,000 operations. A script gets the time
+        /// as `{interval_ms}`, and has no default.
         interval: Between<Duration> = ["50ms", "1s"],
         // It is long enough for a program that waits a second or two itself, and then reports its error.
-        /// The time for an answer.
+        /// The time limit for a response.
         timeout: Duration = "5s",
         /// Whether long faults also pause clients.
         pause: bool = true,
@@ -66,7 +66,7 @@ tables! {
 
     /// A client may rely on its `count`, or on short values. So only the file can raise them.
     struct HeavyKeys {
-        /// The number of clients. By default it is the highest `count`.
+        /// The number of clients. The default is the highest `count`.
         count: Option<Count>,
         /// The operations of all clients together.
         operations: Between<Within<u32, 1, { OPERATIONS_MAX as i64 }>> = [2000, 16000],

@@ -151,7 +151,7 @@ impl Poller {
         let Some((site, _, page)) = self.pages().find(|(site, _, page)| self.is_owed(site, page)) else { return };
         let (port, page) = self.of_service(site, &page.path).max_by_key(|(_, it)| it.status()).expect("it has itself");
         refuse_mistake(&format!(
-            "{}: expected {} to answer with a status below 400, {STREAK} times in a row without faults; {} {}",
+            "{}: expected {} to respond with a status below 400, {STREAK} times in a row without faults; {} {}",
             site.key.as_deref().unwrap_or_default(),
             page.path,
             port.server,

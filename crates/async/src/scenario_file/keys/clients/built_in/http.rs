@@ -23,9 +23,9 @@ pub(super) const MODELS: &[(Model, built_in::Model)] = &[
 
 tables! {
     struct RequestKeys {
-        /// By default it [follows from the verb](clients/http.md#requests).
+        /// The HTTP method. The default [follows from the verb](clients/http.md#requests).
         method: Option<String>,
-        /// It follows the path of the URL, and can have a query, as in `"/kv/{key}?raw"`.
+        /// The text after the path of the URL, with an optional query, as in `"/kv/{key}?raw"`.
         path: String,
         /// A header of the request.
         headers: Map<String>,
