@@ -69,21 +69,8 @@
 //!
 //! # Variables
 //!
-//! | variable | meaning |
-//! |---|---|
-//! | `SIM_SEED=0x…` | runs only this seed. Its failure is shrunk only once |
-//! | `SIM_CASE=path` | runs only this case, in the test of its scenario |
-//! | `SIM_TRACE=1` | prints each event of the reported failure, or of the run of `SIM_SEED` or `SIM_CASE` |
-//! | `SIM_BREAK=963` | stops the run of `SIM_SEED` or `SIM_CASE` at this event, in a debugger |
-//! | `SIM_VIEW=run.html` | writes a page that shows the run of `SIM_SEED` or `SIM_CASE` |
-//! | `SIM_EXPORT_DISK=path` | writes the files that each restart in the run of `SIM_SEED` or `SIM_CASE` has found |
-//! | `SIM_SEEDS=1000` | number of fresh seeds for each test; by default 200, or as many as its [time](Builder::time) allows |
-//! | `SIM_SHRINK=300` | time for shrinking a failure, in seconds; by default 10, and up to 60 for a slow program. With it, stored failures are shrunk too. 0 turns shrinking off |
-//! | `SIM_JOBS=4` | number of threads for each `check()`; by default 1 for the seeds, more for a slow hosted program while cores are idle, and all cores for shrinking |
-//! | `SIM_BASE=…` | source of the fresh seeds: a number or a commit hash; random by default |
-//! | `SIM_PERSIST=0` | writes new cases to `target/sim/cases` and not to the corpus; this is the default if `CI` is set |
-//! | `SIM_DIR=path` | folder of the corpus; by default `sim-seeds` beside the nearest `Cargo.lock` |
-//! | `SIM_REPLAY=…` | the command in printed hints; by default `cargo squall replay` if it is installed |
+//! Variables such as `SIM_SEED`, `SIM_CASE` and `SIM_SEEDS` control each test with `check()`. The reference
+//! `docs/reference/command-line.md` in the repository lists them all.
 //!
 //! # Map
 //!
