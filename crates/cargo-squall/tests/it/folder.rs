@@ -2,9 +2,19 @@
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::sync::LazyLock;
 use std::{env, fs, process, thread};
 
+use boon::{Compiler, SchemaIndex, Schemas};
+use serde_json::Value;
+
 pub const SQUALL: &str = env!("CARGO_BIN_EXE_squall");
+
+static REPORT_SCHEMA: LazyLock<(Schemas, SchemaIndex)> = LazyLock::new(|| {
+    let (file, mut schemas) = (concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/schemas/report.json"), Schemas::new());
+    let index = Compiler::new().compile(file, &mut schemas).expect("the schema is valid");
+    (schemas, index)
+});
 
 pub struct Folder(pub PathBuf);
 
@@ -43,6 +53,14 @@ impl Folder {
 
     pub fn write(&self, name: &str, content: impl AsRef<[u8]>) {
         fs::write(self.0.join(name), content).expect("the folder is writable");
+    }
+
+    /// Reads the JSON report of a campaign, if there is one, and checks it against the published schema.
+    pub fn report(&self, name: &str) -> Option<Value> {
+        let report = serde_json::from_slice(&fs::read(self.0.join(name)).ok()?).ok()?;
+        let (schemas, index) = &*REPORT_SCHEMA;
+        schemas.validate(&report, *index).unwrap_or_else(|error| panic!("the schema refuses {name}: {error:#}"));
+        Some(report)
     }
 
     /// Compiles a guest in C into this folder.

@@ -1,7 +1,6 @@
 //! A campaign keeps one case for each cause of a failure.
 
 use std::collections::BTreeSet;
-use std::fs;
 
 use serde_json::{Value, json};
 
@@ -23,7 +22,7 @@ fn server(count: usize) -> Folder {
 }
 
 fn failures(folder: &Folder, file: &str) -> Vec<Value> {
-    let mut report: Value = serde_json::from_slice(&fs::read(folder.0.join(file)).unwrap()).unwrap();
+    let mut report = folder.report(file).unwrap();
     serde_json::from_value(report["scenarios"][0]["failures"].take()).unwrap()
 }
 
@@ -79,7 +78,7 @@ fn case_of_a_release_continues_in_the_group_of_its_own_cause() {
     let folder = server(4);
     folder.run(&format!("{FUZZ} --no-shrink --out first --json first.json")).shows(1, "");
     // A release has one history for this wording, and no causes.
-    let mut report: Value = serde_json::from_slice(&fs::read(folder.0.join("first.json")).unwrap()).unwrap();
+    let mut report = folder.report("first.json").unwrap();
     let mut last = report["scenarios"][0]["histories"][3].take();
     let explanation = "n# stopped, although none of its disk requests had failed: called exit(#)";
     last["key"] =

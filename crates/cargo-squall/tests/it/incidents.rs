@@ -2,8 +2,6 @@
 
 use std::fs;
 
-use serde_json::Value;
-
 use crate::compose::{project, squall};
 use crate::folder::{Ended, Folder};
 
@@ -107,7 +105,7 @@ fn incidents_survive_shards_and_reach_each_report() {
     assert!(!merged.text.contains(['\x1b', '\x07']) && !merged.text.contains("##["), "{merged:?}");
 
     folder.run(&format!("{merge} --previous all.json")).shows(0, "as in the last campaign");
-    let report: Value = serde_json::from_slice(&fs::read(folder.0.join("r.json")).unwrap()).unwrap();
+    let report = folder.report("r.json").unwrap();
     let incident = &report["scenarios"][0]["incidents"][0];
     assert_eq!([&incident["kind"], &incident["state"]], ["fatal", "known"]);
     assert!(incident["plan"][0].as_str().unwrap().contains("stop n1"), "{incident}");

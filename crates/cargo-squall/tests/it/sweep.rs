@@ -36,8 +36,7 @@ pub fn report(folder: &Folder, options: &str) -> Value {
 }
 
 pub fn read(folder: &Folder, name: &str) -> Option<Value> {
-    let mut report: Value = serde_json::from_slice(&fs::read(folder.0.join(name)).ok()?).ok()?;
-    Some(report["scenarios"][0].take())
+    Some(folder.report(name)?["scenarios"][0].take())
 }
 
 pub fn points(report: &Value) -> impl Iterator<Item = &Value> {

@@ -154,7 +154,7 @@ fn fuzz(folder: &Folder, command: &str, Trial { base, seeds, .. }: Trial<'_>) ->
     let options = format!("--base {base} --seeds {seeds} --jobs 1 --no-shrink --out found --json report.json");
     let ended = folder.run(&format!("rm -rf found report.json; {command} {options}"));
     assert!(matches!(ended.code, Some(0..=2)), "{:?}\n{}", ended.code, ended.text);
-    let report: Value = serde_json::from_slice(&fs::read(folder.0.join("report.json")).unwrap()).unwrap();
+    let report = folder.report("report.json").unwrap();
     let (scenario, text) = (&report["scenarios"][0], |value: &Value| value.as_str().unwrap().to_owned());
     let failure = scenario["failures"]
         .get(0)
