@@ -1,4 +1,6 @@
 //! Marks the segments that a kernel sends again. In a trace they would look like the retries of its program.
+//!
+//! The mark is a note, because the released type `Packet` cannot grow. The trace merges the note into the next message.
 
 use std::collections::BTreeMap;
 

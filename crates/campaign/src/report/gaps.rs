@@ -1,4 +1,7 @@
 //! Gaps: the ways in which a campaign with faults and properties can still test nothing.
+//!
+//! For `check_without_write`, only the writes between a request and its response count, and only syncs if the script caused syncs.
+//! For a check inside a node, `check_without_data` ignores the files of clients: the nodes must have written or got data during the faults.
 
 use serde::{Deserialize, Deserializer, Serialize};
 use sim::internal::labels::GAP_PREFIX;

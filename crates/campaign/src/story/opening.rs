@@ -1,4 +1,7 @@
 //! The first lines of the report of a server's failure: the fault, what went wrong after it, and the broken promise.
+//!
+//! The lines are selected by heuristics. The faults of a sweep come first, and a service that keeps exiting comes before a neighbour
+//! whose health check needs it.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

@@ -1,4 +1,6 @@
 //! A request to one server of the URL, which shows whether that server works. It touches no data of the model.
+//!
+//! A client leaves a server after an error, so its operations could hide a server that never works again.
 
 use std::fmt;
 

@@ -4,6 +4,12 @@
 //! majority. Other faults strike as in `raft`, and end at the heal. Afterwards the scenario demands progress. PreVote
 //! and CheckQuorum are both on, and together they promise progress while some node can be elected ([`Electable`]).
 //! `docs/systems/partial-connectivity.md` compares the same topologies without these extensions.
+//!
+//! The scenario exists for the planted bug P09: a leader does not step down, while the voters that hear it ignore all
+//! candidates. `raft` cannot find that bug, because its heal restores all links among the healed nodes.
+//!
+//! Stalls of disks end at the heal, because a leader with a stalled disk steps down only if the followers that it
+//! reaches are a quorum without it.
 
 use campaign::HealthCheck;
 use campaign::internal::{BoxedBuilder, boxed};

@@ -1,4 +1,7 @@
 //! Committed, applied and acknowledged entries are on the disks of a quorum (Raft §5.3, §8).
+//!
+//! For committed entries only index and term are compared, because `log_matching` guarantees that these identify an entry and all before it.
+//! An entry counts as committed if its own configuration has a quorum, or any later one of at least its term: a leader decides by its latest one.
 
 use sim::{Event, Fact, Flaw, Judgement, NodeId, Observed, ProcessEvent, Witness};
 

@@ -6,7 +6,7 @@ use crate::consensus::fact::{LogFact, Replicated, log_fact};
 use crate::consensus::model::Cluster;
 use crate::consensus::rule::Rule;
 
-/// Invariant 9: a node applies only entries on its own disk, so its state machine is never ahead of its log after a crash.
+/// A node applies only entries on its own disk, so its state machine is never ahead of its log after a crash.
 ///
 /// Not every protocol promises this. A node may also apply entries from the disks of others, if it can fetch them again.
 #[derive(Clone, Debug, Default)]

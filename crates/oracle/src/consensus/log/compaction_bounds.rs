@@ -1,4 +1,6 @@
 //! A snapshot replaces committed entries, and no others (Raft §7).
+//!
+//! The bound is the commit index and not the applied one, because a follower applies a snapshot only once it is durable.
 
 use sim::{Checker, Fact, Flaw, Judgement, Observed};
 

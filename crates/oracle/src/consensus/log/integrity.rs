@@ -7,7 +7,7 @@ use sim::{Checker, Flaw, Judgement, Observed, Witness};
 
 use crate::consensus::fact::{LogFact, Replicated, log_fact};
 
-/// Invariant 37: the log contains each payload at most as often as it was proposed.
+/// The log contains each payload at most as often as it was proposed.
 ///
 /// A client's retry is another proposal. A node that adds an entry of its own, such as Raft's no-op, reports a proposal
 /// for it.

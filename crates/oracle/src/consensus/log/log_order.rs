@@ -6,7 +6,7 @@ use crate::by_node::ByNode;
 use crate::consensus::fact::{Entry, LogFact, Replicated, log_fact};
 use crate::consensus::model::terms::Terms;
 
-/// Invariant 12: in a log, each entry has the next index and at least the term of the entry before. No entry has a later
+/// In a log, each entry has the next index and at least the term of the entry before. No entry has a later
 /// term than its node. This applies to the log in memory and to the log read at a boot.
 #[derive(Clone, Debug, Default)]
 pub struct LogOrder {

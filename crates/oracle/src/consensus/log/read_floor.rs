@@ -7,7 +7,7 @@ use sim::{Checker, Fact, Flaw, Judgement, Observed, Witness};
 use crate::by_node::ByNode;
 use crate::consensus::fact::{Entry, LogFact, Replicated, log_fact};
 
-/// Invariant 33: when a node answers a read from its state machine, it has applied at least the entries that any node
+/// When a node answers a read from its state machine, it has applied at least the entries that any node
 /// had applied when the read arrived.
 ///
 /// A deposed leader that still answers is detected at its first such read, even if the entries it lacks do not concern

@@ -6,7 +6,7 @@ use crate::consensus::fact::{Entry, LogFact, Replicated, log_fact};
 use crate::consensus::model::Cluster;
 use crate::consensus::rule::Rule;
 
-/// Invariant 10: a node commits or applies an entry only if a quorum has stored it, or a later one, and received that entry
+/// A node commits or applies an entry only if a quorum has stored it, or a later one, and received that entry
 /// in the entry's own term.
 ///
 /// A leader that commits an inherited entry by counting its copies is detected at once, even if no later leader overwrites

@@ -6,7 +6,7 @@ use sim::{Checker, Flaw, Judgement, NodeId, Observed, Witness};
 
 use crate::consensus::fact::{LogFact, Replicated, log_fact};
 
-/// Invariant 1: at most one node is elected in a term, and in one incarnation only.
+/// At most one node is elected in a term, and in one incarnation only.
 ///
 /// This applies to the whole run. Two leaders of a term can contradict each other even if they never overlap. A node that is
 /// elected again in the same term after a restart has forgotten its earlier promises.

@@ -6,7 +6,7 @@ use crate::by_node::ByNode;
 use crate::consensus::fact::{LogFact, Replicated, log_fact};
 use crate::consensus::model::end::End;
 
-/// Invariant 2: a leader removes no entries from its log, and adds only entries of its own term at the end. Its leadership
+/// A leader removes no entries from its log, and adds only entries of its own term at the end. Its leadership
 /// lasts until it is deposed or crashes.
 #[derive(Clone, Debug, Default)]
 pub struct LeaderAppendOnly {

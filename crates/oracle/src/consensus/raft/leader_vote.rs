@@ -5,7 +5,7 @@ use sim::{Checker, Flaw, Judgement, NodeId, Observed, Witness};
 use crate::by_node::ByNode;
 use crate::consensus::fact::{LogFact, Replicated, log_fact};
 
-/// Invariant 17: an elected node has voted for itself in that term, and votes for nobody else in it.
+/// An elected node has voted for itself in that term, and votes for nobody else in it.
 ///
 /// The leader's memory must contain the vote too. A leader without it would vote for the next candidate that asks.
 #[derive(Clone, Debug, Default)]

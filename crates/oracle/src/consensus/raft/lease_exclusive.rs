@@ -4,7 +4,7 @@ use sim::{Checker, Flaw, Judgement, Observed, Witness};
 
 use crate::consensus::fact::{LogFact, Replicated, log_fact};
 
-/// Invariant 34: no node holds a lease once a later term has a leader. So two leases never overlap.
+/// No node holds a lease once a later term has a leader. So two leases never overlap.
 ///
 /// The checker needs no stale read, and not even a write of the new leader.
 #[derive(Clone, Debug, Default)]

@@ -6,7 +6,7 @@ use crate::by_node::ByNode;
 use crate::consensus::fact::{Entry, LogFact, Replicated, log_fact};
 use crate::consensus::model::chain::{ByPosition, Chain};
 
-/// Invariant 3: if two logs have an entry with the same index and term, its payload and all earlier entries are equal too.
+/// If two logs have an entry with the same index and term, its payload and all earlier entries are equal too.
 /// This applies to logs in memory and to logs read at a boot.
 ///
 /// Each log is a chain of prefix hashes. One comparison covers all logs that ever existed.

@@ -1,4 +1,6 @@
 //! With PreVote and CheckQuorum, a minority cannot depose a leader (dissertation §4.2.3, §9.6).
+//!
+//! The pre-votes of followers are not judged, because they depend on the time since the last heartbeat, by the follower's clock.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +10,7 @@ use crate::by_node::ByNode;
 use crate::consensus::fact::{LogFact, Replicated, log_fact};
 use crate::consensus::voters::Nodes;
 
-/// Invariant 39: a node stands for election only with the pre-votes of a quorum, or at the request of its leader. A
+/// A node stands for election only with the pre-votes of a quorum, or at the request of its leader. A
 /// leader grants no pre-vote.
 ///
 /// All nodes of the case must be voters, and must use both PreVote and CheckQuorum.

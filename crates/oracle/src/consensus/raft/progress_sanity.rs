@@ -1,4 +1,6 @@
 //! A leader's match index only grows and stays below the next index (Raft figure 2, `matchIndex`, `nextIndex`).
+//!
+//! A change of the members forgets all match indices, because a follower that returns begins at 0.
 
 use sim::{Checker, Fact, Flaw, Judgement, Observed, Witness};
 

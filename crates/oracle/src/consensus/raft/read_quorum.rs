@@ -7,7 +7,7 @@ use sim::{Case, Checker, Fact, Flaw, Judgement, NodeId, Observed, Witness};
 use crate::by_node::ByNode;
 use crate::consensus::fact::{LogFact, Replicated, log_fact};
 
-/// The rule that ensures invariant 33: each read waits for a quorum of confirmations in one term, sent after it arrived. A
+/// The rule that ensures `read_floor`: each read waits for a quorum of confirmations in one term, sent after it arrived. A
 /// node confirms only the leader of its own term.
 ///
 /// A missing confirmation causes a stale read only if there is also a new leader. This checker finds the bug without one.

@@ -9,7 +9,7 @@ use crate::consensus::model::Cluster;
 use crate::consensus::rule::Rule;
 use crate::consensus::voters::Nodes;
 
-/// Invariant 14: an elected node has the votes of a quorum of different voters in that term, according to its own log.
+/// An elected node has the votes of a quorum of different voters in that term, according to its own log.
 ///
 /// Only votes reported by the voters count. A leader that counts a repeated vote twice is detected at its election,
 /// long before the term gets a second leader.

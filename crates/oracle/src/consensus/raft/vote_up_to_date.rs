@@ -6,7 +6,7 @@ use crate::by_node::ByNode;
 use crate::consensus::fact::{LogFact, Position, Replicated, log_fact};
 use crate::consensus::model::terms::Terms;
 
-/// Invariant 39: a voter chooses only a candidate whose log ends in a later term than its own, or in the same term and not
+/// A voter chooses only a candidate whose log ends in a later term than its own, or in the same term and not
 /// before it.
 ///
 /// A wrong vote does no harm until the candidate wins and overwrites a committed entry. This checker reports the vote itself.

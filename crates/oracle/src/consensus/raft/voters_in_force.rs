@@ -6,7 +6,7 @@ use crate::consensus::fact::{LogFact, Replicated, log_fact};
 use crate::consensus::model::Cluster;
 use crate::consensus::rule::Rule;
 
-/// Invariant 29: the voters of a node follow its log, also after a truncation, a snapshot and a restart.
+/// The voters of a node follow its log, also after a truncation, a snapshot and a restart.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct VotersInForce;
 

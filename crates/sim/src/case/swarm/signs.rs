@@ -1,4 +1,7 @@
 //! Faults that aim at what a server shows of its state: a role, a line of output, an answer, or the work of its operator.
+//!
+//! Beside the sweep, faults at lines and at responses find no more bugs. Sweeping campaigns keep them, because they have no measurable
+//! cost, and `replay --seed` could not repeat a seed that depended on its campaign.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;

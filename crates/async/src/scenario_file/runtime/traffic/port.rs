@@ -1,4 +1,6 @@
 //! The requests to one port. They go to its pages in turn, one at a time.
+//!
+//! With one open request, a server with one thread and a short backlog loses none, and a port that hangs holds up no other port.
 
 use std::time::Duration;
 

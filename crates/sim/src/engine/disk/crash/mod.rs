@@ -3,6 +3,8 @@
 //! A sector with n writes has n + 1 versions, and the crash leaves one of them. A drive writes the whole sector from the page cache,
 //! so it never writes the second change without the first. A model chooses the metadata, the versions and the length. This module
 //! carries the choice out, in time that is linear in the unsynced data.
+//!
+//! A crash decides at once and not at the next read, so the trace and the checkers know the surviving data.
 
 mod ext4;
 mod ordered;

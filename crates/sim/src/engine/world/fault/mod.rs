@@ -1,6 +1,8 @@
 //! The behaviour of planned faults: one module for each family.
 //!
 //! Each module defines the text of its faults, their size, their possible targets, their effect and their end.
+//!
+//! The survival budget applies during the run, because it depends on the nodes that are down at that moment. A limit on the plan would be too strict or wrong.
 
 mod clock;
 mod disk;
