@@ -13,7 +13,7 @@ use crate::consensus::model::terms::Terms;
 use crate::consensus::rule::Rule;
 use crate::consensus::voters::Nodes;
 
-/// Invariants 8, 24 and 36: an entry is on the disks of a quorum when a node commits or applies it, or when a client
+/// An entry is on the disks of a quorum when a node commits or applies it, or when a client
 /// gets an acknowledgement for it. For applied entries, so is everything before them.
 ///
 /// The disks of crashed voters count, because they will be read again.

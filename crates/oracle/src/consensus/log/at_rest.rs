@@ -5,7 +5,7 @@ use sim::{Case, Event, Liveness, NodeId, Observed, PlanEvent};
 use crate::by_node::ByNode;
 use crate::consensus::fact::{LogFact, Replicated, Work, log_fact};
 
-/// Invariants 42 and 43: after the heal and the last answer to a client, no node of the core has unfinished [`Work`].
+/// After the heal and the last answer to a client, no node of the core has unfinished [`Work`].
 ///
 /// Runs whose clients still have operations demand nothing.
 #[derive(Clone, Debug, Default)]

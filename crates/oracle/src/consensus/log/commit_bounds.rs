@@ -7,7 +7,7 @@ use crate::by_node::ByNode;
 use crate::consensus::fact::{LogFact, Replicated, log_fact};
 use crate::consensus::model::end::End;
 
-/// Invariants 11 and 21: within an incarnation, the commit index never falls and never exceeds the log. No entry beyond it is
+/// Within an incarnation, the commit index never falls and never exceeds the log. No entry beyond it is
 /// applied.
 ///
 /// `committed_prefix` checks the opposite case: a log truncated below the commit index.

@@ -5,7 +5,7 @@ use sim::{Checker, Fact, Flaw, Judgement, Observed, Witness};
 use crate::by_node::ByNode;
 use crate::consensus::fact::{Entry, LogFact, Replicated, log_fact};
 
-/// Invariants 6 and 7: all nodes commit the same entry at an index, and no incarnation removes an entry that it considered
+/// All nodes commit the same entry at an index, and no incarnation removes an entry that it considered
 /// committed.
 ///
 /// A later incarnation may remove such an entry. This loses nothing, because its node was not part of the quorum:

@@ -8,7 +8,7 @@ use crate::by_node::ByNode;
 use crate::consensus::fact::{LogFact, Replicated, log_fact};
 use crate::consensus::model::end::End;
 
-/// Invariants 11, 25 and 27: a snapshot lies between the previous one and the commit index. The node removes only
+/// A snapshot lies between the previous one and the commit index. The node removes only
 /// entries that the snapshot covers, and keeps the later ones.
 #[derive(Clone, Debug, Default)]
 pub struct CompactionBounds {

@@ -5,7 +5,7 @@ use sim::{Checker, Flaw, Judgement, Observed, Witness};
 use crate::by_node::ByNode;
 use crate::consensus::fact::{Entry, LogFact, Replicated, log_fact};
 
-/// Invariants 5 and 22: all nodes apply the same entry at an index, and each incarnation applies 1, 2, 3, … without a gap.
+/// All nodes apply the same entry at an index, and each incarnation applies 1, 2, 3, … without a gap.
 #[derive(Clone, Debug, Default)]
 pub struct StateMachineSafety {
     /// The first applied entry at each index.

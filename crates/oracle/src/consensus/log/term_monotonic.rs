@@ -5,7 +5,7 @@ use sim::{Checker, Flaw, Judgement, Observed, Witness};
 use crate::by_node::ByNode;
 use crate::consensus::fact::{LogFact, Replicated, log_fact};
 
-/// Invariants 18 and 19: each entered term is later than the one before. A restart may forget terms, except those already
+/// Each entered term is later than the one before. A restart may forget terms, except those already
 /// announced to others.
 #[derive(Clone, Debug, Default)]
 pub struct TermMonotonic {

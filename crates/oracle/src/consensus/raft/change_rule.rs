@@ -9,7 +9,7 @@ use crate::consensus::model::Cluster;
 use crate::consensus::model::configurations::Adoption;
 use crate::consensus::rule::Rule;
 
-/// Invariants 28, 30 and 31:
+/// The rules for a change of the members:
 ///
 /// - A leader replaces several voters through a state in which both groups decide.
 /// - Before each change, the last one in its log is committed, and so is an entry of its own term.

@@ -9,7 +9,7 @@ use crate::consensus::model::chain::Chain;
 use crate::consensus::model::commitment::Committed;
 use crate::consensus::rule::Rule;
 
-/// Invariants 4 and 13: the log of a newly elected node contains all entries committed in earlier terms. So does each log
+/// The log of a newly elected node contains all entries committed in earlier terms. So does each log
 /// with a first entry of a term, because this entry comes from the leader of that term.
 ///
 /// The disks decide whether an entry is committed (see the module `commitment`), even if no node has noticed yet.

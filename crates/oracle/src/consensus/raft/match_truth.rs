@@ -6,7 +6,7 @@ use crate::by_node::ByNode;
 use crate::consensus::fact::{Entry, LogFact, Replicated, log_fact};
 use crate::consensus::model::terms::Terms;
 
-/// Invariants 15 and 16: up to the match index, the follower's disk was equal to the leader's log at a time when the follower
+/// Up to the match index, the follower's disk was equal to the leader's log at a time when the follower
 /// was in the leader's term or a later one.
 ///
 /// The disk may have changed since. For example, n2 acknowledges entry 5 to n1, the leader of term 1. Then n3 becomes leader

@@ -7,7 +7,7 @@ use sim::{Checker, Fact, Flaw, Judgement, Observed, Witness};
 use crate::by_node::ByNode;
 use crate::consensus::fact::{LogFact, Replicated, log_fact};
 
-/// Invariants 15 and 23: for each follower, the leader's match index is below the next index and never falls within a
+/// For each follower, the leader's match index is below the next index and never falls within a
 /// term.
 ///
 /// Not every protocol promises the second part. If a follower may return with an empty disk, its match index must fall.

@@ -6,7 +6,7 @@ use sim::{Checker, Flaw, Judgement, NodeId, Observed, Witness};
 
 use crate::consensus::fact::{LogFact, Replicated, log_fact};
 
-/// Invariants 19 and 20: a node gives at most one vote in a term, and still has it after a restart in that term.
+/// A node gives at most one vote in a term, and still has it after a restart in that term.
 #[derive(Clone, Debug, Default)]
 pub struct VoteOnce {
     /// The candidate for each voter and term.
