@@ -167,6 +167,7 @@ impl Runner<'_> {
         let tried: Vec<Tried<'_>> = outcomes.collect();
         let (events, commit) = (self.arguments.events.get(), document::commit(&self.place.root));
         self.write(sample::PATH, &sample::render(&tried, mutants.len(), events, &reviews, &commit))?;
+        self.write_summary()?;
         let is_open = |tried: &Tried<'_>| tried.outcome.survived() && !reviews.excuse(&tried.mutant.breaks);
         Ok(if tried.iter().any(is_open) { self.exit.and(MISSED) } else { self.exit })
     }
@@ -274,17 +275,26 @@ impl Runner<'_> {
             document::write(path, &self.place.root, rows, control)?;
         }
         if let Some(control) = control.filter(|_| self.arguments.events.get() == args::EVENTS) {
-            let earlier = match fs::read_to_string(self.place.root.join(markdown::PATH)) {
-                Err(error) if error.kind() == io::ErrorKind::NotFound => String::new(),
-                earlier => earlier.map_err(|error| format!("{}: {error}", markdown::PATH))?,
-            };
+            let earlier = self.read(markdown::PATH)?;
             let commit = document::commit(&self.place.root);
             if let Some(text) = markdown::update(&earlier, catalogue.mutants(), rows, control, &commit) {
                 self.write(markdown::PATH, &text)?;
-                self.write(summary::PATH, &summary::render(&text))?;
+                self.write_summary()?;
             }
         }
         Ok(self.exit)
+    }
+
+    fn write_summary(&self) -> Result<(), String> {
+        self.write(summary::PATH, &summary::render(&self.read(markdown::PATH)?, &self.read(sample::PATH)?))
+    }
+
+    /// Reads a document of the repository. A missing one is empty.
+    fn read(&self, path: &str) -> Result<String, String> {
+        match fs::read_to_string(self.place.root.join(path)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(String::new()),
+            text => text.map_err(|error| format!("{path}: {error}")),
+        }
     }
 
     /// Writes a document of the repository.

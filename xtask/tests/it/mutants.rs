@@ -110,7 +110,8 @@ fn run_of_one_suite_keeps_the_sections_of_the_others() {
     for expected in [
         "#raft) | 1 of 1 | 0 of 0 | 1 of 1 |",
         "#ring) | 4 of 6 | 1 of 2 | 3 of 4 | c0ffee1 |",
-        "| all | **5 of 7** | 1 of 2 | 4 of 5 |",
+        "(#chosen-mutants) | **5 of 7** |",
+        "| all | | 1 of 2 | 4 of 5 |",
     ] {
         assert!(summary.contains(expected), "{expected} is not in: {summary}");
     }
@@ -218,6 +219,7 @@ fn sample_reports_the_verdict_of_each_change() {
     ] {
         assert!(document.contains(expected), "{expected} is not in: {document}");
     }
+    assert!(desk.read("docs/results/mutants.md").contains("(#random-changes) | **2 of 4**, at commit "));
     let again = xtask(&desk, &["mutants", "--sample", "list.json"]);
     assert_eq!((again.exit, again.stderr.as_str()), (Some(1), ""), "nothing is measured again");
 

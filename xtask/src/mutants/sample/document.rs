@@ -66,6 +66,12 @@ pub(in super::super) fn render(
     text
 }
 
+/// Returns the score in a document, such as `54 of the 88`, and the measured commit.
+pub(in super::super) fn totals(document: &str) -> Option<(&str, &str)> {
+    let between = |start: &str, end: &str| Some(document.split_once(start)?.1.split_once(end)?.0);
+    between("Campaigns caught **", "**").zip(between("Measured at commit ", ","))
+}
+
 /// Returns the name of the change as code.
 fn code(tried: &Tried<'_>) -> String {
     format!("`{}`", tried.mutant.breaks)
