@@ -13,8 +13,11 @@ use super::super::sources::Sources;
 const SIZE: usize = 100;
 
 /// The scenarios that run the code of each package.
-const SCENARIOS: [(&str, &[&str]); 3] =
-    [("squall-raft", &["raft", "kv"]), ("squall-ring", &["ring", "ring/narrow"]), ("squall-wal", &["wal", "raft"])];
+const SCENARIOS: [(&str, &[&str]); 3] = [
+    ("squall-raft", &["raft", "raft/members", "raft/bursts", "raft/partial", "kv", "kv/leases"]),
+    ("squall-ring", &["ring", "ring/narrow"]),
+    ("squall-wal", &["wal", "raft"]),
+];
 
 /// One change in the list.
 #[derive(Deserialize)]
