@@ -250,7 +250,7 @@ pub(crate) enum SetupError {
 
 /// Its text follows the name of the node.
 #[derive(Debug, thiserror::Error)]
-#[error("cannot enter its working folder {folder:?}: {error}")]
+#[error("cannot enter its working directory {folder:?}: {error}")]
 pub(crate) struct EnterError {
     folder: String,
     error: io::Error,
