@@ -151,7 +151,10 @@ fn references(code: &str) -> Vec<Reference<'_>> {
         while tokens.next_if_eq(&"::").is_some() {
             path.extend(tokens.next());
         }
-        references.push(Reference { path, declares: None });
+        // One word can only name an item of this module, or a submodule.
+        if path.len() > 1 {
+            references.push(Reference { path, declares: None });
+        }
     }
     references
 }

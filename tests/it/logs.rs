@@ -11,8 +11,11 @@ fn replay(desk: &Desk, options: &[&str]) -> Ended {
 }
 
 /// The lines of the second round, in the order of the calls.
-const LINES: [&str; 3] =
-    ["INFO loggers::core: log in round 2", "INFO loggers::core: tracing round=2", "INFO loggers::core: slog, round: 2"];
+const LINES: [&str; 3] = [
+    "INFO sim_tests::loggers::core: log in round 2",
+    "INFO sim_tests::loggers::core: tracing round=2",
+    "INFO sim_tests::loggers::core: slog, round: 2",
+];
 
 #[test]
 fn trace_contains_the_lines_of_each_logger_with_their_virtual_time() {

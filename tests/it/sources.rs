@@ -47,7 +47,8 @@ pub fn without_comments(text: &str) -> String {
             _ if rest.starts_with("r#\"") => (true, rest.find("\"#").map_or(rest.len(), |end| end + 2)),
             _ if rest.starts_with("'\"'") => (true, 3),
             '"' => (true, string_length(rest)),
-            _ => (true, first.len_utf8()),
+            '/' | 'r' | '\'' => (true, 1),
+            _ => (true, rest.find(['/', 'r', '\'', '"']).unwrap_or(rest.len())),
         };
         code.push_str(if kept { &rest[..length] } else { "" });
         rest = &rest[length..];

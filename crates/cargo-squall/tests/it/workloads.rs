@@ -19,22 +19,17 @@ fn map(keys: &str) -> Folder {
 
 #[test]
 fn seeds_leave_out_operations_and_keys_and_a_client_gets_only_released_ones() {
-    let kinds = |folder: &Folder, seed, word| {
+    let kinds = |lines: &[String], word| {
         // The warm-up has the usual mix, and the final reads have all keys.
-        let lines = operations(folder, seed);
-        BTreeSet::from_iter(
-            lines
-                .iter()
-                .skip(2)
-                .filter(|it| !it.starts_with("get"))
-                .map(|it| it.split(' ').nth(word).unwrap().to_owned()),
-        )
+        let writes = lines.iter().skip(2).filter(|it| !it.starts_with("get"));
+        BTreeSet::from_iter(writes.map(|it| it.split(' ').nth(word).unwrap().to_owned()))
     };
     let folder = map("");
-    let [verbs, keys] = [0, 1].map(|word| BTreeSet::from_iter((1..=6).map(|seed| kinds(&folder, seed, word))));
+    let seeds = Vec::from_iter((1..=6).map(|seed| operations(&folder, seed)));
+    let [verbs, keys] = [0, 1].map(|word| BTreeSet::from_iter(seeds.iter().map(|lines| kinds(lines, word))));
     assert!(verbs.len() > 1 && verbs.iter().any(|verbs| verbs.len() < 4), "{verbs:?}");
     assert!(keys.len() > 1 && keys.iter().flatten().all(|key| ["x", "y", "z"].contains(&&**key)), "{keys:?}");
-    assert_eq!(kinds(&map("knobs.'sim.operation_mix' = 0"), 1, 0).len(), 4);
+    assert_eq!(kinds(&operations(&map("knobs.'sim.operation_mix' = 0"), 1), 0).len(), 4);
 }
 
 #[test]

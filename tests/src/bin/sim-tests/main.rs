@@ -28,7 +28,8 @@ fn main() -> ExitCode {
         "alike" => alike::main(),
         "checks" => checks::main().report(),
         "choices" => choices::main(),
-        "dice" => dice::main(),
+        // A test runs the bundle of `dice campaign`, whose copy of the program has the name `sim`.
+        "dice" | "sim" => dice::main(),
         "digests" => digests::main().report(),
         "figures" => figures::main(),
         "hangs" => hangs::main().report(),

@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use effort::effort;
 use serde_json::{Value, json};
 use tar::EntryType::Regular;
 
@@ -141,7 +142,9 @@ fn command(verb: &str, Trial { flaw, start, .. }: Trial<'_>) -> Value {
     let serve = format!("\"COUNTER\" {verb} {flaw}");
     match start {
         _ if flaw.starts_with("wrapped_") => {
-            json!(["sh", "-c", format!("while :; do \"COUNTER\" work {flaw}; sleep 0.2; done & exec {serve}")])
+            // A child counts as a worker once it has lasted a second. Without a slow first boot, most seeds crash it sooner.
+            let start = effort("mkdir first && sync && sleep 2; ", "");
+            json!(["sh", "-c", format!("while :; do \"COUNTER\" work {flaw}; sleep 0.2; done & {start}exec {serve}")])
         }
         Start::Plain => json!(["COUNTER", verb, flaw]),
         Start::Wrapped => json!(["sh", "-c", format!("{serve} || exit")]),
