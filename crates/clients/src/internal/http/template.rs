@@ -1,6 +1,6 @@
 //! Texts with placeholders, such as `/kv/{key}`.
 //!
-//! As in the other templates of a scenario file, only a brace before a small letter begins a placeholder. So JSON needs no escapes.
+//! Only one lowercase word in braces is a placeholder. So JSON needs no escapes, and neither does `metric{label="{key}"}`.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
@@ -33,6 +33,8 @@ impl Template {
     /// The error says what was expected.
     pub(super) fn parse(mut rest: &str, known: &[&str]) -> Result<Template, String> {
         let begins_word = |text: &str| text.starts_with(|first: char| first.is_ascii_lowercase());
+        let is_word =
+            |text: &str| begins_word(text) && text.chars().all(|it| it.is_alphanumeric() || "._-".contains(it));
         let (mut parts, mut text) = (Vec::new(), String::new());
         while let Some((before, behind)) = rest.split_once('{') {
             text.push_str(before);
@@ -40,16 +42,12 @@ impl Template {
                 let (inner, behind) = escaped.split_once("}}").ok_or("`}}` behind `{{`")?;
                 text.extend(["{", inner, "}"]);
                 rest = behind;
-            } else if begins_word(behind) {
-                let (word, behind) = behind.split_once('}').ok_or("a `}` at the end of each placeholder")?;
+            } else if let Some((word, behind)) = behind.split_once('}').filter(|(word, _)| is_word(word)) {
                 let name = word.strip_suffix(".base64").unwrap_or(word);
                 if !known.contains(&name) {
                     let known = String::from_iter(known.iter().map(|name| format!("{{{name}}}, ")));
                     let or = if known.is_empty() { "" } else { "or " };
-                    return Err(format!(
-                        "{known}{or}double braces for a text; received {{{:.40}}}",
-                        word.escape_debug()
-                    ));
+                    return Err(format!("{known}{or}double braces for a text; received {{{word:.40}}}"));
                 }
                 parts.push(Part::Text(std::mem::take(&mut text)));
                 parts.push(Part::Placeholder { name: name.to_owned(), is_base64: name != word });
@@ -88,6 +86,22 @@ impl Escape {
                 let quoted = serde_json::Value::from(text).to_string();
                 quoted[1..quoted.len() - 1].to_owned()
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn placeholder_may_stand_within_other_braces() {
+        for (template, text) in [
+            (r#"up{job="{key}"} 1"#, r#"up{job="x"} 1"#),
+            (r#"{item(id: "{key}") {{value}}}"#, r#"{item(id: "x") {value}}"#),
+            ("{{key}} {key} {key", "{key} x {key"),
+        ] {
+            assert_eq!(Template::parse(template, &["key"]).unwrap().fill(&[("key", "x")], Escape::None), text);
         }
     }
 }
