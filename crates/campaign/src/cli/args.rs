@@ -98,7 +98,7 @@ impl Command {
 /// The arguments of `fuzz`.
 #[derive(Args, Debug)]
 pub struct Fuzz {
-    /// Time in total, such as 5m [default: 30s, or none with --seeds or --events]
+    /// Time for the search, such as 5m; shrinking takes more [default: 30s, or none with --seeds or --events]
     #[arg(long, value_name = "DURATION", value_parser = duration, help_heading = LIMITS)]
     pub(super) time: Option<Duration>,
     #[command(flatten)]
@@ -252,7 +252,7 @@ pub(super) struct Handling {
     /// Number of threads [default: one for each core]
     #[arg(long, value_name = "J", value_parser = count::<NonZeroUsize>, help_heading = LIMITS)]
     pub(super) jobs: Option<NonZeroUsize>,
-    /// Time for shrinking all failures together [default: 10s]
+    /// Time for shrinking all failures together [default: 10s, or up to 60s for 500 runs]
     #[arg(long, value_name = "DURATION", value_parser = duration, help_heading = FAILURES)]
     pub(super) shrink_time: Option<Duration>,
     /// Directory for new cases [default: sim-seeds, or target/sim/cases for a shard]

@@ -35,7 +35,7 @@ fn a_mistake_gets_one_line() {
         (clients("model = 'map'\nlimits.watches = 0"), "line 6: clients.limits.watches: expected 1 to"),
         (node("ready = '('"), "line 3: nodes.db.ready: expected a regular expression"),
         (node("[faults]\nwithout = ['crush']"), "line 4: faults.without: unknown value `crush`"),
-        (node("[knobs]\n'sim.os.splat_ppm' = 1"), "line 4: knobs.sim.os.splat_ppm: expected a choice of Linux"),
+        (node("[knobs]\n'sim.os.splat_ppm' = 1"), "line 4: knobs.sim.os.splat_ppm: expected a knob of Squall"),
         (format!("duration = 5\n{NODE}"), "line 1: duration: expected a time from"),
         (
             format!("copy = ['../s.toml']\n{NODE}"),

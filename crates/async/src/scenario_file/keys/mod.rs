@@ -288,7 +288,10 @@ fn knob(name: &str, values: &Located<RangeInclusive<u64>>) -> Result<(String, Ra
         MAP_KEYS => MAP_KEYS_MAX,
         OPERATION_MIX | KEY_SUFFIX => u64::MAX,
         _ if is_plain(name) && ![INTERVAL_MS, KEY_SET_INTERVALS].contains(&name) => u64::MAX,
-        _ => return Err(values.at.expected("a choice of Linux, or a new name of letters, digits, `_` and `-`")),
+        _ if name.starts_with("sim.") => {
+            return Err(values.at.expected("a knob of Squall that a file can set, such as `sim.os.sigterm_ppm`"));
+        }
+        _ => return Err(values.at.expected("a new name of letters, digits, `_` and `-`")),
     };
     values.at.require(*values.end() <= highest, format_args!("at most {highest}"))?;
     Ok((name.to_owned(), values.value.clone()))
