@@ -26,6 +26,7 @@ pub(crate) enum DiskNeed {
 
 /// A known refusal to start. It loses no data, and an operator can repair it.
 pub(crate) struct Refusal {
+    #[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only scenario files name their known failures"))]
     pub(crate) name: &'static str,
     pub(crate) reason: &'static str,
     /// The texts by which the server reports it.
