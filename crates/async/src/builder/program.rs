@@ -520,7 +520,7 @@ impl Mains {
                 Ok(()) => {}
                 // Only a supervised process replaces its program.
                 Err(error) if replaced.is_some() && !os::has_disk_error() => {
-                    os::cannot_start(Subject::Folder, error.to_string(), "choose a directory that its user may enter")
+                    os::cannot_start(Subject::Folder, error.to_string(), "choose a folder that its user may enter")
                 }
                 Err(error) => return error.to_string(),
             }

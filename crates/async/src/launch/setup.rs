@@ -250,7 +250,8 @@ pub(crate) enum SetupError {
 
 /// Its text follows the name of the node.
 #[derive(Debug, thiserror::Error)]
-#[error("cannot enter its working directory {folder:?}: {error}")]
+// The text becomes the reason of an exit, which stored cases and reports contain.
+#[error("cannot enter its working folder {folder:?}: {error}")]
 pub(crate) struct EnterError {
     folder: String,
     error: io::Error,

@@ -180,11 +180,8 @@ impl Share {
             Act::Change(change) => volumes.change(self.own, &report, change, io),
             Act::Event(mask, _) => volumes.notify(self.own, &report, *mask, io),
             Act::CannotMount => give_up(
-                &format!(
-                    "cannot mount {:?}, because a file or a link is in place of a directory on the way",
-                    report.path
-                ),
-                "keep the directories that a service mounts",
+                &format!("cannot mount {:?}, because a file or a link is in place of a folder on the way", report.path),
+                "keep the folders that a service mounts",
                 "",
             ),
             Act::Watch(_) | Act::Begin(_) | Act::End(_) => {}

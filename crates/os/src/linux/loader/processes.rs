@@ -202,5 +202,6 @@ pub fn search_path<T>(variables: &[Vec<u8>], find: impl FnMut(&str) -> Option<T>
     let folders = variables.iter().find_map(|variable| variable.strip_prefix(b"PATH=")).unwrap_or_default();
     let folders = String::from_utf8_lossy(folders);
     let found = folders.split(':').find_map(find);
-    found.ok_or_else(|| Refusal { error: ENOENT, text: format!("it is in none of the directories {folders}") })
+    // A job prints this text, so it enters the digests of stored cases.
+    found.ok_or_else(|| Refusal { error: ENOENT, text: format!("it is in none of the folders {folders}") })
 }
