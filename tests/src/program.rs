@@ -25,11 +25,11 @@ impl From<Output> for Ended {
     }
 }
 
-/// The search path of [`command`]: the programs in `src/bin/sim-tests`, and then those of the machine.
+/// The search path of [`command`]: the programs in `src/bin/sim-tests`, the others that cargo has built, and those of the machine.
 static SEARCH_PATH: LazyLock<OsString> = LazyLock::new(|| {
     let ours = link_programs().expect("the target directory can be written");
     let machine = env::var_os("PATH").unwrap_or_default();
-    env::join_paths([ours].into_iter().chain(env::split_paths(&machine))).expect("no directory has a colon")
+    env::join_paths([ours, programs()].into_iter().chain(env::split_paths(&machine))).expect("no directory has a colon")
 });
 
 /// Gives `sim-tests` the name of each of its modules, and returns the directory with these names. The links are hard,
@@ -42,6 +42,8 @@ fn link_programs() -> io::Result<PathBuf> {
     }
     // Another test process may be running a program, so its name must exist at each moment.
     let draft = directory.join(process::id().to_string());
+    // A killed process with the same id may have left it.
+    _ = fs::remove_dir_all(&draft);
     fs::create_dir_all(&draft)?;
     for module in fs::read_dir(root().join("tests/src/bin/sim-tests"))? {
         let name = Path::new(&module?.file_name()).with_extension("");
@@ -111,8 +113,7 @@ impl Desk {
 
     /// Runs a printed line as if it were pasted into a shell.
     pub fn paste(&self, line: &str) -> Ended {
-        let shell = format!("PATH='{}:'\"$PATH\"; {line}", programs().display());
-        command("sh").current_dir(&self.path).args(["-c", &shell]).output().expect("there is a shell").into()
+        command("sh").current_dir(&self.path).args(["-c", line]).output().expect("there is a shell").into()
     }
 
     /// Writes a file and returns its path relative to this directory.

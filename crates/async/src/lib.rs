@@ -160,3 +160,10 @@ pub use place::{ClientCall as Call, ProgramContext as Place};
 pub use record::ProgramFact as Stated;
 #[doc(hidden)]
 pub use sim::*;
+
+/// The root of the repository. Both this package and the one in `tests` can build the unit tests.
+#[cfg(all(test, feature = "toml"))]
+fn repository() -> &'static std::path::Path {
+    let mut above = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
+    above.find(|directory| directory.join("Cargo.lock").exists()).expect("the package is in a workspace")
+}

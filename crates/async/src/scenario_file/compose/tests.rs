@@ -132,13 +132,13 @@ fn compare_both(path: &Path, json: &str, output: &Path) -> Project {
 
 #[test]
 fn corners_of_the_syntax_read_as_in_docker() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("compose");
+    let folder = crate::repository().join("crates/async/tests/compose");
     compare(&read(&folder.join("compose.yaml")).unwrap(), &fs::read_to_string(folder.join("config.json")).unwrap());
 }
 
 #[test]
 fn override_file_merges_as_in_docker() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("compose/merged");
+    let folder = crate::repository().join("crates/async/tests/compose/merged");
     let config = folder.join("config.json");
     compare_both(&folder.join("compose.yaml"), &fs::read_to_string(&config).unwrap(), &config);
 }

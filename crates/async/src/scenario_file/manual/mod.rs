@@ -3,7 +3,6 @@
 mod kinds;
 
 use std::fmt::Write;
-use std::path::Path;
 use std::{env, fs};
 
 use serde_json::{Value, json};
@@ -92,7 +91,7 @@ fn on_one_line(value: &Value) -> String {
 
 #[expect(clippy::disallowed_methods, reason = "the variable asks for new files")]
 fn assert_current(name: &str, text: &str) {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..").join(name);
+    let path = crate::repository().join(name);
     if env::var_os("UPDATE_DOCS").is_some() {
         fs::write(&path, text).unwrap();
     }

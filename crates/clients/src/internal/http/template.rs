@@ -35,6 +35,8 @@ impl Template {
         let begins_word = |text: &str| text.starts_with(|first: char| first.is_ascii_lowercase());
         let is_word =
             |text: &str| begins_word(text) && text.chars().all(|it| it.is_alphanumeric() || "._-".contains(it));
+        // `{key/` is a slip, but `{key="x"}` and `{keys(first: 1)…}` are text.
+        let is_unclosed = |behind: &str| !behind.starts_with(|it: char| it.is_alphanumeric() || "=_-".contains(it));
         let (mut parts, mut text) = (Vec::new(), String::new());
         while let Some((before, behind)) = rest.split_once('{') {
             text.push_str(before);
@@ -52,6 +54,8 @@ impl Template {
                 parts.push(Part::Text(std::mem::take(&mut text)));
                 parts.push(Part::Placeholder { name: name.to_owned(), is_base64: name != word });
                 rest = behind;
+            } else if known.iter().any(|name| behind.strip_prefix(name).is_some_and(is_unclosed)) {
+                return Err("a `}` at the end of each placeholder".into());
             } else {
                 text.push('{');
                 rest = behind;
@@ -99,9 +103,16 @@ mod tests {
         for (template, text) in [
             (r#"up{job="{key}"} 1"#, r#"up{job="x"} 1"#),
             (r#"{item(id: "{key}") {{value}}}"#, r#"{item(id: "x") {value}}"#),
-            ("{{key}} {key} {key", "{key} x {key"),
+            (r#"{{key}} up{key="{key}"}"#, r#"{key} up{key="x"}"#),
         ] {
             assert_eq!(Template::parse(template, &["key"]).unwrap().fill(&[("key", "x")], Escape::None), text);
+        }
+    }
+
+    #[test]
+    fn placeholder_without_its_closing_brace_is_refused() {
+        for template in ["/{key", "/{key/a}", "{key }", "{key:x}", "{key.base64"] {
+            assert!(Template::parse(template, &["key"]).unwrap_err().starts_with("a `}`"), "{template}");
         }
     }
 }

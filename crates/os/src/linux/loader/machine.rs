@@ -60,9 +60,8 @@ fn can_return_to_user_mode() -> bool {
             );
             real::exit(0);
         }
-        if child > 0 {
-            real::call(libc::SYS_wait4, [child as usize, &raw mut status as usize, libc::__WALL as usize, 0, 0, 0]);
-        }
+        let wait = [child as usize, &raw mut status as usize, libc::__WALL as usize, 0, 0, 0];
+        while child > 0 && real::call(libc::SYS_wait4, wait) == -libc::EINTR as isize {}
     }
     status == 0
 }
