@@ -26,6 +26,7 @@ impl From<Output> for Ended {
 }
 
 /// The search path of [`command`]: the programs in `src/bin/sim-tests`, the others that cargo has built, and those of the machine.
+#[expect(clippy::disallowed_methods, reason = "the variable finds the programs of the machine")]
 static SEARCH_PATH: LazyLock<OsString> = LazyLock::new(|| {
     let ours = link_programs().expect("the target directory can be written");
     let machine = env::var_os("PATH").unwrap_or_default();
