@@ -20,26 +20,32 @@ mod warnings;
 
 use std::env;
 use std::path::PathBuf;
-use std::process::{ExitCode, Termination};
+use std::process::ExitCode;
 
 fn main() -> ExitCode {
     let executable = PathBuf::from(env::args_os().next().unwrap_or_default());
     match &*executable.file_stem().unwrap_or_default().to_string_lossy() {
         "alike" => alike::main(),
-        "checks" => checks::main().report(),
+        "checks" => succeed(checks::main),
         "choices" => choices::main(),
         // A test runs the bundle of `dice campaign`, whose copy of the program has the name `sim`.
         "dice" | "sim" => dice::main(),
-        "digests" => digests::main().report(),
+        "digests" => succeed(digests::main),
         "figures" => figures::main(),
-        "hangs" => hangs::main().report(),
+        "hangs" => succeed(hangs::main),
         "interrupts" => interrupts::main(),
         "ledger" => ledger::main(),
         "loggers" => loggers::main(),
         "shams" => shams::main(),
         "variants" => variants::main(),
         "votes" => votes::main(),
-        "warnings" => warnings::main().report(),
+        "warnings" => succeed(warnings::main),
         _ => campaign::cli::main("sim-tests", &scenarios::registry(), env::args_os().skip(1)),
     }
+}
+
+/// Runs a program that can fail only by a panic.
+fn succeed(main: fn()) -> ExitCode {
+    main();
+    ExitCode::SUCCESS
 }
