@@ -316,7 +316,7 @@ fn mistake_names_its_own_key_and_line() {
         ("x-squall:\n  nodes: {} #!", "x-squall.nodes: unknown key"),
         ("x-squall:\n  longest_timeout: 1h #!", "x-squall.longest_timeout: expected at most"),
         ("x-squall:\n  templates: [none] #!", "x-squall.templates: no service has"),
-        ("x-squall:\n  knobs:\n    sim.os.splat: 1 #!", "x-squall.knobs.sim.os.splat: expected a choice"),
+        ("x-squall:\n  knobs:\n    sim.os.splat: 1 #!", "x-squall.knobs.sim.os.splat: expected a knob"),
         ("x-squall:\n  faults:\n    with:\n      - crash\n      - wipe #!", "x-squall.faults.with: expected no fault"),
         ("x-squall:\n  faults:\n    styles: classic #!", "x-squall.faults.styles: expected weights"),
         ("x-squall:\n  setup: #!\n    timeout: 1s", "x-squall.setup.command: this key is missing"),

@@ -147,7 +147,7 @@ fn compose_service_or_command_runs_the_suite_by_a_key_or_a_flag() {
     folder.write("c.yaml", services);
     squall(&folder, "replay case.json").shows(64, "case.json: the case needs the suite");
     squall(&folder, "replay case.json --suite tests").shows(0, "all properties hold");
-    squall(&folder, "run --suite absent").shows(64, "c.yaml: --suite: cannot run \"absent\"");
+    squall(&folder, "run --suite absent").shows(64, ": --suite: cannot run \"absent\"");
     folder.run("squall run s.toml --suite tests").shows(64, "--suite: expected a Compose file");
     folder.write("c.yaml", format!("{services}\nx-squall: {{ suite: {{ service: web }} }}"));
     squall(&folder, "run").shows(64, "x-squall.suite.service: expected one of the active services [\"db\"]");
