@@ -288,7 +288,7 @@ fn knob(name: &str, values: &Located<RangeInclusive<u64>>) -> Result<(String, Ra
         MAP_KEYS => MAP_KEYS_MAX,
         OPERATION_MIX | KEY_SUFFIX => u64::MAX,
         _ if is_plain(name) && ![INTERVAL_MS, KEY_SET_INTERVALS].contains(&name) => u64::MAX,
-        _ if name.starts_with("sim.") => {
+        _ if name.contains('.') => {
             return Err(values.at.expected("a knob of Squall that a file can set, such as `sim.os.sigterm_ppm`"));
         }
         _ => return Err(values.at.expected("a new name of letters, digits, `_` and `-`")),
