@@ -37,13 +37,13 @@ static SEARCH_PATH: LazyLock<OsString> = LazyLock::new(|| {
 /// because a program that starts itself again would resolve a symbolic one.
 fn link_programs() -> io::Result<PathBuf> {
     let (executable, directory) = (programs().join("sim-tests"), programs().join("test-programs"));
-    // `cargo test -p xtask` neither builds nor needs them.
+    // `cargo test -p xtask` neither builds nor needs these programs.
     if !executable.exists() {
         return Ok(directory);
     }
     // Another test process may be running a program, so its name must exist at each moment.
     let draft = directory.join(process::id().to_string());
-    // A killed process with the same id may have left it.
+    // A killed process with the same id may have left this directory.
     _ = fs::remove_dir_all(&draft);
     fs::create_dir_all(&draft)?;
     for module in fs::read_dir(root().join("tests/src/bin/sim-tests"))? {

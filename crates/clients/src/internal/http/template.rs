@@ -35,7 +35,7 @@ impl Template {
         let begins_word = |text: &str| text.starts_with(|first: char| first.is_ascii_lowercase());
         let is_word =
             |text: &str| begins_word(text) && text.chars().all(|it| it.is_alphanumeric() || "._-".contains(it));
-        // `{key/` is a slip, but `{key="x"}` and `{keys(first: 1)…}` are text.
+        // `{key/` lacks its closing brace, but `{key="x"}` and `{keys(first: 1)…}` are text.
         let is_unclosed = |behind: &str| !behind.starts_with(|it: char| it.is_alphanumeric() || "=_-".contains(it));
         let (mut parts, mut text) = (Vec::new(), String::new());
         while let Some((before, behind)) = rest.split_once('{') {
