@@ -293,7 +293,9 @@ impl Health {
 
     fn on_child(&mut self, child: Child, history: &mut History, at: Moment) {
         let ending = history.children.on(child, !history.lacks_peer, at);
-        if let Some(ending) = ending.filter(|_| !self.is_signalled && self.try_since.is_some()) {
+        if let Some(ending) = ending.filter(|_| !self.is_signalled) {
+            // A server that does not listen yet has no try. Without one, it would recover between two crashes of its worker.
+            self.try_since.get_or_insert(at.now);
             self.end_try(&ending, history, at);
             history.minimum_uptime = history.minimum_uptime.max(self.policy.recover_within / RESPAWN_SHARE);
             self.follow_ports(history, at);

@@ -142,8 +142,8 @@ fn command(verb: &str, Trial { flaw, start, .. }: Trial<'_>) -> Value {
     let serve = format!("\"COUNTER\" {verb} {flaw}");
     match start {
         _ if flaw.starts_with("wrapped_") => {
-            // A child counts as a worker once it has lasted a second. Without a slow first boot, most seeds crash it sooner.
-            let start = effort("mkdir first && sync && sleep 2; ", "");
+            // A child counts as a worker once it has lasted a second. Without a slow boot, most seeds crash it sooner.
+            let start = effort("sleep 2; ", "");
             json!(["sh", "-c", format!("while :; do \"COUNTER\" work {flaw}; sleep 0.2; done & {start}exec {serve}")])
         }
         Start::Plain => json!(["COUNTER", verb, flaw]),
