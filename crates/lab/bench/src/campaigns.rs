@@ -117,31 +117,29 @@ impl Fuzzed {
 
 impl Program {
     fn current() -> Result<Program, String> {
-        Program::build(shell::root())
+        let mut cargo = Command::new("cargo");
+        cargo.args(["build", "--profile", "full", "--locked", "--package", "xtask", "--target-dir", "target"]);
+        shell::run(cargo.current_dir(shell::root())).map(|()| Program::within(shell::root(), "full"))
     }
 
     /// Builds a commit, unless an earlier run has.
     fn of_commit(commit: &str) -> Result<Program, String> {
-        let sources = shell::folder("before")?.join(commit);
+        let program = Program::within(&shell::folder("before")?.join(commit), "release");
         // A name such as `HEAD` can mean another commit by now.
-        if commit.bytes().all(|digit| digit.is_ascii_hexdigit()) && Program::within(&sources).0.is_file() {
-            return Ok(Program::within(&sources));
+        if commit.bytes().all(|digit| digit.is_ascii_hexdigit()) && program.0.is_file() {
+            return Ok(program);
         }
         eprintln!("bench: building {commit}");
-        Program::build(&shell::sources_of(commit)?)
-    }
-
-    fn build(sources: &Path) -> Result<Program, String> {
         let mut cargo = Command::new("cargo");
         cargo.args(["build", "--release", "--locked", "--package", "xtask", "--target-dir", "target"]);
         // These are the settings of the profile `full`, which older commits lack.
         let full = [("OPT_LEVEL", "3"), ("LTO", "thin"), ("CODEGEN_UNITS", "1"), ("DEBUG", "line-tables-only")];
         cargo.envs(full.map(|(name, value)| (format!("CARGO_PROFILE_RELEASE_{name}"), value)));
-        shell::run(cargo.current_dir(sources)).map(|()| Program::within(sources))
+        shell::run(cargo.current_dir(shell::sources_of(commit)?)).map(|()| program)
     }
 
-    fn within(sources: &Path) -> Program {
-        Program(sources.join("target/release/xtask").with_extension(std::env::consts::EXE_EXTENSION))
+    fn within(sources: &Path, profile: &str) -> Program {
+        Program(sources.join("target").join(profile).join("xtask").with_extension(std::env::consts::EXE_EXTENSION))
     }
 
     fn fuzz(&self, campaign: Fuzz<'_>) -> Result<Fuzzed, String> {
