@@ -5,6 +5,7 @@ mod squall;
 
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 
 use self::squall::{Campaign, Squall};
 use crate::row::{Results, Row};
@@ -14,8 +15,8 @@ use crate::turns::{Effort, try_in_turns};
 const NO_PREEMPTION: &str = "knobs.'sim.os.preemption_ppm' = 0\n";
 /// The processes resume only at their first step after the warm-up, so a run must go on for a moment.
 const ONLY_BOOT: &str = "duration = '1s'\nshare_boots = true\nfaults = { only = [], styles.storm = 1 }\n";
-/// A seed in which Sentinel loses writes.
-const LOSING_SEED: &str = "0x55d3c76782f965bd";
+/// The seeds of a campaign that only boots. The more seeds a campaign has, the more of them share a boot.
+const BOOTS: u64 = 16;
 
 pub(crate) fn measure(before: Option<&str>, Effort { events, rounds }: Effort) -> Result<Results, String> {
     let (ours, seeds) = (Squall::current()?, (events / 50_000).max(2));
@@ -35,14 +36,18 @@ pub(crate) fn measure(before: Option<&str>, Effort { events, rounds }: Effort) -
     })?);
     for (name, file) in [("etcd", &etcd), ("PostgreSQL", &postgres)] {
         add(try_in_turns(format!("{seeds} seeds of {name}, CPU time"), &["floor", "cold starts"], rounds, || {
-            let (warm, (cold, floor_ns)) = (ours.fuzz(file, seeds, 1)?, ours.fuzz_cold(file, seeds)?);
+            let (warm, (cold, floor_ns)) = (ours.fuzz(file, seeds, 1)?, ours.fuzz_profiled(file, seeds)?);
             warm.check_digest(&cold).and(Ok([warm.cpu_ns, floor_ns, cold.cpu_ns]))
         })?);
+        if let Some((commit, earlier)) = before.zip(earlier.as_ref()) {
+            add(try_in_turns(format!("{seeds} seeds of {name}, CPU time"), &[commit], rounds, || {
+                Ok([ours.fuzz(file, seeds, 1)?.cpu_ns, earlier.fuzz(file, seeds, 1)?.cpu_ns])
+            })?);
+        }
     }
-    for name in ["ZooKeeper", "MariaDB", "RabbitMQ"] {
+    for name in ["ZooKeeper", "MariaDB"] {
         add(boot_row(name, &ours, rounds)?);
     }
-    add(shrinking_row(&ours, before.zip(earlier.as_ref()), rounds)?);
     rows.extend(native_rows(&etcd, &campaigns)?);
     Ok(rows.into_iter().collect())
 }
@@ -57,29 +62,18 @@ fn example(name: &str) -> Result<PathBuf, String> {
     shell::write(&file, &format!("{NO_PREEMPTION}{}", shell::read(&file)?)).and(Ok(file))
 }
 
-/// The first two seeds of a campaign boot, and the next two resume. The first one also analyses the executables.
+/// Measures the gain of snapshots where it is largest: in seeds that do nothing but boot.
 fn boot_row(name: &str, squall: &Squall, rounds: u32) -> Result<Row, String> {
     let text = shell::read(&shell::root().join(format!("examples/servers/{}.toml", name.to_lowercase())))?;
     let (_, nodes) = text.split_once("[nodes.").ok_or_else(|| format!("the scenario of {name} has no nodes"))?;
     let file = shell::empty_folder("boot")?.join("boot.toml");
     shell::write(&file, &format!("{NO_PREEMPTION}{ONLY_BOOT}[nodes.{nodes}"))?;
-    try_in_turns(format!("{name}, from a snapshot to the first fault"), &["cold start"], rounds, || {
-        let [first, second, fourth] =
-            squall.watch(&file, "fuzz --base 1 --seeds 4", [": 1 seeds", ": 2 seeds", ": 4 seeds"])?;
-        Ok([(fourth - second) / 2.0, second - first])
+    // The first run fills the cache of executables, which would count against one side.
+    squall.fuzz(&file, 1, 1)?;
+    try_in_turns(format!("{BOOTS} boots of {name}, CPU time"), &["cold starts"], rounds, || {
+        let (warm, cold) = (squall.fuzz(&file, BOOTS, 1)?, squall.fuzz_cold(Command::new("env"), &file, BOOTS)?);
+        warm.check_digest(&cold).and(Ok([warm.cpu_ns, cold.cpu_ns]))
     })
-}
-
-fn shrinking_row(ours: &Squall, earlier: Option<(&str, &Squall)>, rounds: u32) -> Result<Row, String> {
-    let (name, file) = ("shrinking a failure of Sentinel to one fault".to_owned(), example("sentinel")?);
-    let time_ns =
-        |squall: &Squall| squall.watch(&file, &format!("shrink --seed {LOSING_SEED} --time 10m"), ["-> 1 faults"]);
-    match earlier {
-        Some((commit, earlier)) => {
-            try_in_turns(name, &[commit], rounds, || Ok([time_ns(ours)?[0], time_ns(earlier)?[0]]))
-        }
-        None => try_in_turns(name, &[], rounds, || time_ns(ours)),
-    }
 }
 
 /// Repeats the mean seed of each campaign on the real kernel.

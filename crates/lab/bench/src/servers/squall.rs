@@ -1,14 +1,13 @@
 //! A release build of the program `squall`. One job stays on one core, with its nodes.
 
-use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Command;
 use std::thread;
 
 use serde::Deserialize;
 
 use crate::shell;
-use crate::turns::{Cost, cost_of_children, timed};
+use crate::turns::{Cost, cost_of_children};
 
 /// Executables have the addresses below this one, and Squall the others.
 const GUEST_END: u64 = 0x5480_0000_0000;
@@ -70,8 +69,14 @@ impl Squall {
         self.campaign(Command::new("env"), file, seeds, jobs)
     }
 
+    /// Runs a campaign without snapshots, as the arguments of `wrapper`.
+    pub(super) fn fuzz_cold(&self, mut wrapper: Command, file: &Path, seeds: u64) -> Result<Campaign, String> {
+        wrapper.env("SIM_SNAPSHOT_MIB", "0");
+        self.campaign(wrapper, file, seeds, 1)
+    }
+
     /// Runs a campaign without snapshots. Also returns the user time of its guests.
-    pub(super) fn fuzz_cold(&self, file: &Path, seeds: u64) -> Result<(Campaign, f64), String> {
+    pub(super) fn fuzz_profiled(&self, file: &Path, seeds: u64) -> Result<(Campaign, f64), String> {
         let (samples, mut perf) = (file.with_extension("perf"), Command::new("perf"));
         // A counter for each process would slow down each context switch.
         perf.args([
@@ -84,8 +89,8 @@ impl Squall {
             "--count",
             &SAMPLE_NS.to_string(),
         ]);
-        perf.arg("--output").arg(&samples).arg("--").env("SIM_SNAPSHOT_MIB", "0");
-        let campaign = self.campaign(perf, file, seeds, 1)?;
+        perf.arg("--output").arg(&samples).arg("--");
+        let campaign = self.fuzz_cold(perf, file, seeds)?;
         let addresses = Command::new("perf").args(["script", "--fields", "ip", "--input"]).arg(samples).output();
         let addresses = addresses.map_err(|error| format!("cannot run perf: {error}"))?.stdout;
         let is_of_guest = |word: &&str| u64::from_str_radix(word, 16).is_ok_and(|address| address < GUEST_END);
@@ -117,39 +122,6 @@ impl Squall {
         let Report { scenarios: [campaign] } =
             serde_json::from_str(&shell::read(&path)?).map_err(|error| format!("{}: {error}", path.display()))?;
         Ok(Campaign { cpu_ns, ..campaign })
-    }
-
-    /// Runs a command in a terminal until its progress line has shown these texts. Returns the time of each.
-    pub(super) fn watch<const COUNT: usize>(
-        &self,
-        file: &Path,
-        command: &str,
-        texts: [&str; COUNT],
-    ) -> Result<[f64; COUNT], String> {
-        let (line, mut script) =
-            (format!(r#"stty cols 200 rows 50; exec "$SQUALL" {command} "$FILE" --jobs 1"#), Command::new("taskset"));
-        script.args(["--cpu-list", &last_cores(1), "script", "--quiet", "--command", &line, "/dev/null"]);
-        script
-            .env("SQUALL", &self.0)
-            .env("FILE", file)
-            .env("TERM", "xterm")
-            .env("SIM_DIR", shell::empty_folder("cases")?);
-        let mut script = script
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .spawn()
-            .map_err(|error| format!("cannot run taskset: {error}"))?;
-        let mut words = BufReader::new(script.stdout.take().expect("it is a pipe")).split(b',').map_while(Result::ok);
-        let (mut total_ns, mut missing) = (0.0, None);
-        let times = texts.map(|text| {
-            let (is_shown, time_ns) = timed(|| words.any(|words| words.ends_with(text.as_bytes())));
-            missing = missing.or((!is_shown).then_some(text));
-            total_ns += time_ns;
-            total_ns
-        });
-        // The hangup of the terminal ends the command.
-        drop(script.kill().and_then(|()| script.wait()));
-        missing.map_or(Ok(times), |text| Err(format!("`squall {command} {}` never showed {text:?}", file.display())))
     }
 }
 
