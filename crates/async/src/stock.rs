@@ -12,6 +12,7 @@ pub(crate) struct Stock {
     pub(crate) images: &'static [&'static str],
     pub(crate) disk: DiskNeed,
     /// The reason for `disk`, which `squall init` writes as a comment.
+    #[cfg_attr(all(feature = "toml", not(feature = "cli")), expect(dead_code, reason = "`init` is a command"))]
     pub(crate) disk_reason: &'static str,
     pub(crate) refusal: Option<Refusal>,
 }

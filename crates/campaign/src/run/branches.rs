@@ -31,6 +31,7 @@ pub(crate) struct Likelihood {
     /// The shortest interval in which the rate rises significantly.
     pub(crate) rise: Option<(Time, Time)>,
     /// Whether the time or a signal has ended the search.
+    #[cfg_attr(not(feature = "cli"), expect(dead_code, reason = "only the command `why` prints it"))]
     pub(crate) is_cut_short: bool,
 }
 

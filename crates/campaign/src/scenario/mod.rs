@@ -99,6 +99,7 @@ impl Scenario {
         self.context.get()
     }
 
+    #[cfg(feature = "cli")]
     pub(crate) fn notes(&self) -> Vec<String> {
         self.constant::<Notes>().map_or_else(Vec::new, |notes| notes.0.clone())
     }
