@@ -107,6 +107,9 @@ pub(super) struct Health {
     try_since: Option<Time>,
     /// The time at which this try has lasted long enough, until it has.
     stable_at: Option<Time>,
+    /// The last crash of a child before the server listens, with the time until which the next try must last. Without it, a slow server
+    /// would recover between two crashes of its worker.
+    early_crash: Option<(Time, String)>,
 }
 
 impl Health {
@@ -124,6 +127,7 @@ impl Health {
             ready_from: Some(Time::ZERO),
             try_since: None,
             stable_at: None,
+            early_crash: None,
         };
         if rules != Rules::ReadyOnly {
             health.follow_ports(history, at);
@@ -245,6 +249,9 @@ impl Health {
             history.unstable = history.crash_loop.clone().or(history.unstable.take());
             let uptime = if history.crash_loop.is_some() { history.minimum_uptime } else { Duration::ZERO };
             (self.try_since, self.stable_at) = (Some(at.now), Some(at.now + uptime));
+            if let Some((until, ending)) = self.early_crash.take().filter(|(until, _)| *until > at.now + uptime) {
+                (self.stable_at, history.unstable) = (Some(until), Some(did_not_stay_up(&ending)));
+            }
         }
     }
 
@@ -292,14 +299,17 @@ impl Health {
     }
 
     fn on_child(&mut self, child: Child, history: &mut History, at: Moment) {
-        let ending = history.children.on(child, !history.lacks_peer, at);
-        if let Some(ending) = ending.filter(|_| !self.is_signalled) {
-            // A server that does not listen yet has no try. Without one, it would recover between two crashes of its worker.
-            self.try_since.get_or_insert(at.now);
-            self.end_try(&ending, history, at);
-            history.minimum_uptime = history.minimum_uptime.max(self.policy.recover_within / RESPAWN_SHARE);
-            self.follow_ports(history, at);
+        let Some(ending) = history.children.on(child, !history.lacks_peer, at).filter(|_| !self.is_signalled) else {
+            return;
+        };
+        let respawn = self.policy.recover_within / RESPAWN_SHARE;
+        if self.try_since.is_none() {
+            self.early_crash = Some((at.now + respawn, ending));
+            return;
         }
+        self.end_try(&ending, history, at);
+        history.minimum_uptime = history.minimum_uptime.max(respawn);
+        self.follow_ports(history, at);
     }
 
     /// Takes an end of the present try that no fault has caused.
@@ -311,11 +321,15 @@ impl Health {
         }
         // After a longer try, the run would have no time for one twice as long.
         let (lasted, longest) = (at.now - since, self.policy.recover_within / 2);
-        history.crash_loop = (lasted < longest).then(|| format!("did not stay up (it last {ending})"));
+        history.crash_loop = (lasted < longest).then(|| did_not_stay_up(ending));
         if history.crash_loop.is_some() {
             history.minimum_uptime = history.minimum_uptime.max(2 * lasted).max(UPTIME).min(longest);
         }
     }
+}
+
+fn did_not_stay_up(ending: &str) -> String {
+    format!("did not stay up (it last {ending})")
 }
 
 #[cfg(test)]

@@ -189,15 +189,18 @@ fn the_crash_of_a_child_ends_a_try_and_a_kill_does_not() {
 
 #[test]
 fn the_crash_of_a_child_counts_while_the_server_does_not_listen_yet() {
-    let mut node = Node::new(policy(Some(Readiness::Sign(Sign::Port(80)))), Rules::Current);
-    node.on(Event::OpenPorts(vec![PORT]));
-    node.wait(3_000);
-    node.reboot();
-    node.on(Event::Child(Child::Killed { id: 2, name: "worker".into(), signal: SIGSEGV }));
-    node.wait(20_000);
-    assert_eq!(node.history.shortfall().as_deref(), Some("did not listen on port 80 again"));
-    node.on(Event::OpenPorts(vec![PORT]));
-    assert_eq!(node.recovery_ms(), Some(10_000));
+    for (start_ms, expected_ms) in [(2_000, 7_999), (55_000, 0)] {
+        let mut node = Node::new(policy(Some(Readiness::Sign(Sign::Port(80)))), Rules::Current);
+        node.on(Event::OpenPorts(vec![PORT]));
+        node.wait(3_000);
+        node.reboot();
+        node.on(Event::Child(Child::Killed { id: 2, name: "worker".into(), signal: SIGSEGV }));
+        node.wait(start_ms);
+        assert_eq!(node.history.shortfall().as_deref(), Some("did not listen on port 80 again"));
+        node.on(Event::OpenPorts(vec![PORT]));
+        node.wait(1);
+        assert_eq!(node.recovery_ms(), Some(expected_ms));
+    }
 }
 
 #[test]
