@@ -22,6 +22,7 @@ pub(crate) fn measure(before: Option<&str>, Effort { events, rounds }: Effort) -
     let (ours, seeds) = (Squall::current()?, (events / 50_000).max(2));
     let earlier = before.map(Squall::of_commit).transpose()?;
     let (etcd, postgres) = (example("etcd")?, example("postgres")?);
+    ours.fill_cache(&etcd).and(ours.fill_cache(&postgres))?;
     let mut rows = Vec::new();
     let mut add = |row: Row| {
         eprint!("{}", crate::report::table(std::slice::from_ref(&row)));
@@ -40,6 +41,7 @@ pub(crate) fn measure(before: Option<&str>, Effort { events, rounds }: Effort) -
             warm.check_digest(&cold).and(Ok([warm.cpu_ns, floor_ns, cold.cpu_ns]))
         })?);
         if let Some((commit, earlier)) = before.zip(earlier.as_ref()) {
+            earlier.fill_cache(file)?;
             add(try_in_turns(format!("{seeds} seeds of {name}, CPU time"), &[commit], rounds, || {
                 Ok([ours.fuzz(file, seeds, 1)?.cpu_ns, earlier.fuzz(file, seeds, 1)?.cpu_ns])
             })?);
@@ -68,8 +70,7 @@ fn boot_row(name: &str, squall: &Squall, rounds: u32) -> Result<Row, String> {
     let (_, nodes) = text.split_once("[nodes.").ok_or_else(|| format!("the scenario of {name} has no nodes"))?;
     let file = shell::empty_folder("boot")?.join("boot.toml");
     shell::write(&file, &format!("{NO_PREEMPTION}{ONLY_BOOT}[nodes.{nodes}"))?;
-    // The first run fills the cache of executables, which would count against one side.
-    squall.fuzz(&file, 1, 1)?;
+    squall.fill_cache(&file)?;
     try_in_turns(format!("{BOOTS} boots of {name}, CPU time"), &["cold starts"], rounds, || {
         let (warm, cold) = (squall.fuzz(&file, BOOTS, 1)?, squall.fuzz_cold(Command::new("env"), &file, BOOTS)?);
         warm.check_digest(&cold).and(Ok([warm.cpu_ns, cold.cpu_ns]))
