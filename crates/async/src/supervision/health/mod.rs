@@ -107,8 +107,8 @@ pub(super) struct Health {
     try_since: Option<Time>,
     /// The time at which this try has lasted long enough, until it has.
     stable_at: Option<Time>,
-    /// The last crash of a child before the server listens, with the time until which the next try must last. Without it, a slow server
-    /// would recover between two crashes of its worker.
+    /// If a child has crashed before the server listens: the time until which the next try must last, and how the child ended.
+    /// Otherwise a slow server would count as recovered between two crashes of its worker.
     early_crash: Option<(Time, String)>,
 }
 

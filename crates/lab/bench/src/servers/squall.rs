@@ -69,12 +69,12 @@ impl Squall {
         self.campaign(Command::new("env"), file, seeds, jobs)
     }
 
-    /// The first run analyses the executables, which would count against one side.
+    /// Runs one seed. Otherwise the first timed campaign would also pay for the analysis of the executables.
     pub(super) fn fill_cache(&self, file: &Path) -> Result<(), String> {
         self.fuzz(file, 1, 1).map(drop)
     }
 
-    /// Runs a campaign without snapshots, as the arguments of `wrapper`.
+    /// Runs a campaign without snapshots, under a program such as `env` or `perf`.
     pub(super) fn fuzz_cold(&self, mut wrapper: Command, file: &Path, seeds: u64) -> Result<Campaign, String> {
         wrapper.env("SIM_SNAPSHOT_MIB", "0");
         self.campaign(wrapper, file, seeds, 1)
