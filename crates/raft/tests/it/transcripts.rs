@@ -5,7 +5,7 @@
 //! Nothing happens by itself: no message arrives, no write completes and no time passes without a command.
 //! [`Cluster`](crate::cluster::Cluster) checks Raft's properties after every step.
 //!
-//! After an intended change, `UPDATE_TRANSCRIPTS=1 cargo test -p raft` rewrites the files. A test fails when it
+//! After an intended change, `UPDATE_TRANSCRIPTS=1 cargo test -p squall-raft` rewrites the files. A test fails when it
 //! rewrites its file, so no change goes unnoticed.
 //!
 //! | module | contents |
