@@ -107,7 +107,7 @@ pub(super) struct Health {
     try_since: Option<Time>,
     /// The time at which this try has lasted long enough, until it has.
     stable_at: Option<Time>,
-    /// If a child has crashed before the server listens: the time until which the next try must last, and how the child ended.
+    /// If a child has crashed before the server listens: the time until which each later try must last, and how the child ended.
     /// Otherwise a slow server would count as recovered between two crashes of its worker.
     early_crash: Option<(Time, String)>,
 }
@@ -249,8 +249,8 @@ impl Health {
             history.unstable = history.crash_loop.clone().or(history.unstable.take());
             let uptime = if history.crash_loop.is_some() { history.minimum_uptime } else { Duration::ZERO };
             (self.try_since, self.stable_at) = (Some(at.now), Some(at.now + uptime));
-            if let Some((until, ending)) = self.early_crash.take().filter(|(until, _)| *until > at.now + uptime) {
-                (self.stable_at, history.unstable) = (Some(until), Some(did_not_stay_up(&ending)));
+            if let Some((until, ending)) = self.early_crash.as_ref().filter(|(until, _)| *until > at.now + uptime) {
+                (self.stable_at, history.unstable) = (Some(*until), Some(did_not_stay_up(ending)));
             }
         }
     }

@@ -204,6 +204,20 @@ fn the_crash_of_a_child_counts_while_the_server_does_not_listen_yet() {
 }
 
 #[test]
+fn a_temporary_server_does_not_end_the_wait_after_an_early_crash() {
+    let mut node = Node::new(policy(Some(Readiness::Sign(Sign::Port(80)))), Rules::Current);
+    node.on(Event::OpenPorts(vec![PORT]));
+    node.wait(3_000);
+    node.reboot();
+    node.on(Event::Child(Child::Killed { id: 2, name: "worker".into(), signal: SIGSEGV }));
+    for open in [vec![PORT], vec![], vec![PORT]] {
+        node.wait(500);
+        node.on(Event::OpenPorts(open));
+    }
+    assert_eq!(node.recovery_ms(), Some(8_500));
+}
+
+#[test]
 fn the_exit_code_of_a_child_counts_only_if_a_worker_is_down() {
     let check = |expected_ms, after_reboot: &dyn Fn(&mut Node)| {
         let mut node = Node::new(policy(None), Rules::Current);
