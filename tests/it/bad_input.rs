@@ -215,7 +215,7 @@ fn case_with_another_run_than_before_is_stale() {
     let unknown = changed(&case, |case| case["reached"] = json!(["the_far_side"]));
     let must_fail = changed(&case, |case| case["expect"] = json!("canary::election_safety"));
     for (name, text, reason) in [
-        ("late", too_late, format!("item {fired} no longer strikes")),
+        ("late", too_late, format!("item {fired} is no longer injected")),
         ("label", unknown, "`the_far_side` is no longer reached".to_owned()),
         ("signature", must_fail, "it no longer fails with canary::election_safety".to_owned()),
     ] {

@@ -11,7 +11,7 @@ const SHAMS: &str = "shams";
 const DEFECTIVE: [(&str, &str, &str, bool); 11] = [
     ("short", "nothing_happened", "100 of 100 runs ended within 20 events", true),
     ("mute", "nothing_happened", "no message was sent in 100 runs", true),
-    ("faultless", "no_fault_fired", "no fault struck in 100 runs, although 1 kinds were possible", false),
+    ("faultless", "no_fault_fired", "no fault was injected in 100 runs, although 1 kinds were possible", false),
     ("unanswered", "all_operations_failed", " operations and received no answer", true),
     ("in_turns", "no_operation_overlapped", "none of 2000 operations overlapped with one of another client", false),
     ("blind", "property_never_evaluated", "`looks` was never evaluated in 100 seeds", true),

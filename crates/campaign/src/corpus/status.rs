@@ -82,6 +82,6 @@ pub(crate) fn lost(stored: &StoredCase, outcome: &Outcome) -> Option<String> {
     let fired_now = fired(&stored.case, outcome);
     let item = stored.fired.iter().find(|id| !fired_now.contains(id));
     let label = stored.reached.iter().find(|label| !outcome.reached.contains_key(label.as_str()));
-    let item = item.map(|id| format!("item {id} no longer strikes"));
+    let item = item.map(|id| format!("item {id} is no longer injected"));
     item.or_else(|| label.map(|label| format!("`{label}` is no longer reached")))
 }

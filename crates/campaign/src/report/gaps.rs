@@ -75,7 +75,7 @@ impl Gap {
             Gap::NoDataRead => "no operation returned data that a client had written",
             Gap::CheckWithoutWrite => "the script wrote data during the faults, but the check wrote none after them",
             Gap::NoUnsyncedLoss => "no crash could lose data, so a missing sync would pass",
-            Gap::NoCrash => "no fault could strike, because only a crash loses unsynced data",
+            Gap::NoCrash => "no fault could be injected, because only a crash loses unsynced data",
         }
     }
 

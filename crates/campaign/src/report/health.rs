@@ -183,7 +183,8 @@ impl Report {
             HealthCheck::NoFaultFired => {
                 let none = self.faults.values().all(|total| total.fired == 0);
                 let on = kinds.len();
-                (none && on > 0).then(|| format!("no fault struck in {seeds} runs, although {on} kinds were possible"))
+                (none && on > 0)
+                    .then(|| format!("no fault was injected in {seeds} runs, although {on} kinds were possible"))
             }
             // A client that connects before it records an operation invokes none, if the server never listens. Other clients may
             // well work without operations.

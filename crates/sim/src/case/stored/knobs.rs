@@ -78,7 +78,7 @@ knobs! {
     SYNC_NS = "sim.sync_ns" { scope: Scope::Every, max: Some(MINUTE_NS), is_shrunk: true }
     /// The chance that an unsynced write survives a crash.
     UNSYNCED_KEPT_PPM = "sim.unsynced_kept_ppm" { scope: Scope::Every, off: ALWAYS, max: Some(ALWAYS), is_shrunk: true }
-    /// The crash model: 1 is ext4, and 2 is POSIX. At 0, changes of names survive in order, a sync of any folder syncs all names, and
+    /// The crash model: 1 is ext4, and 2 is POSIX. At 0, changes of names survive in order, a sync of any directory syncs all names, and
     /// a sync of a file does not sync its name.
     CRASH_MODEL = "sim.crash_model" { scope: Scope::Free, max: Some(CrashModel::Posix.to_knob()) }
     /// At 1, names are durable after 5 s without a sync, and data after 35 s. The crash model of POSIX ignores it.
@@ -131,7 +131,7 @@ knobs! {
     DROPPED_SWITCHES = "sim.dropped_switches" { scope: Scope::Free }
     /// The virtual processor of executables: 3 is x86-64-v3. At 0 they see the real one.
     PROCESSOR_LEVEL = "sim.processor_level" { max: Some(4), is_of_boot: true }
-    /// At 1, nodes see the folder of their scenario file at a fixed path.
+    /// At 1, nodes see the directory of their scenario file at a fixed path.
     FIXED_FOLDER = "sim.fixed_folder" { max: Some(1), is_of_boot: true }
     /// At 1, the vDSO of executables also serves `gettimeofday`, `time` and the coarse, raw and boot clocks.
     FULL_VDSO = "sim.full_vdso" { max: Some(1), is_of_boot: true }
@@ -162,7 +162,7 @@ knobs! {
     PREEMPTION_PPM = "sim.os.preemption_ppm" {}
     /// The longest time by which a timeout ends late.
     TIMER_SLACK_NS = "sim.os.timer_slack_ns" {}
-    /// The chance that the names in a folder come in a random order.
+    /// The chance that the names in a directory come in a random order.
     LISTING_PPM = "sim.os.listing_ppm" {}
     /// The chance that a call fails or is short during `io_error` or `no_space`.
     DISK_ERROR_PPM = "sim.os.disk_error_ppm" {}
