@@ -52,9 +52,8 @@ pub struct Boot<'a> {
     pub traces_calls: bool,
     /// Whether its vDSO also serves `gettimeofday`, `time` and the rarer clocks. Older cases trap there.
     pub has_full_vdso: bool,
-    /// Whether small writes stay whole, a folder keeps its order, a tmpfs has a size, and a thread that only polls sleeps.
-    /// Older cases depend on the opposite.
-    pub has_recovery_rules: bool,
+    /// The corrections that the case has.
+    pub corrections: Corrections,
     /// The user of the first process, as `USER[:GROUP]` with names or numbers. None is the default one.
     pub user: Option<String>,
     /// What a container runtime adds.
@@ -140,6 +139,21 @@ pub struct Behaviour {
     pub preemption_ppm: u64,
     /// [`Mount::is_ext4`].
     pub is_ext4: bool,
+}
+
+/// The corrections of the model that older cases lack, because their verdicts could change. The revision of a case decides each one.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct Corrections {
+    /// Whether a small write to an empty socket buffer is never short.
+    pub keeps_small_writes_whole: bool,
+    /// Whether a directory keeps its order during a boot.
+    pub keeps_listing_order: bool,
+    /// Whether a tmpfs has a size.
+    pub limits_tmpfs: bool,
+    /// Whether the pipes of a user have a limit of pages.
+    pub limits_pipes: bool,
+    /// Whether a thread that only polls begins to sleep.
+    pub slows_polling: bool,
 }
 
 /// The limits that a program meets as errors of its calls.

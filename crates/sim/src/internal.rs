@@ -1,5 +1,6 @@
 //! Names for the other crates of Squall. Any version may change them.
 
+pub use crate::case::model::Revision;
 pub use crate::case::spec::{has_crash_models, is_hosted, is_instrumented};
 pub use crate::case::stored::ids::FIRST_OF_BRANCH;
 pub use crate::case::stored::{knobs, labels};
@@ -11,7 +12,7 @@ pub use crate::engine::panics::fail_with;
 pub use crate::engine::probe::Probe;
 pub use crate::engine::process::journal::{Found, Journal, Tail};
 pub use crate::engine::process::{
-    assume_atomic_sectors, assume_ext4, delay_restart, end_disk_excuse, set_grace, set_unserved,
+    assume_atomic_sectors, assume_ext4, delay_restart, end_disk_excuse, revision, set_grace, set_unserved,
 };
 pub use crate::engine::relay::LiveTrace;
 pub use crate::engine::state_log::{Describer, NodeState, SMALL_CLUSTER_MAX, StateLog};

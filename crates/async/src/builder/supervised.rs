@@ -13,6 +13,7 @@ use campaign::Scenario;
 use campaign::internal::{BoxedBuilder, boxed};
 use os::message::{Exit, Stream};
 use sim::internal::labels::RECOVERY;
+use sim::internal::revision;
 use sim::internal::{BoxedChecks, after_warm_up};
 use sim::{
     Case, Io, Liveness, LivenessProperty, NodeId, Observed, Plans, Property, RunContext, RunState, Time, WarmUp,
@@ -171,7 +172,7 @@ impl Machine {
     }
 
     fn watch(&self, group: usize, io: &Io<'_, Vocabulary>) -> Box<dyn Supervisor> {
-        let rules = Rules::current_or(Rules::OfPrograms, io);
+        let rules = Rules::of_program(revision(io));
         let server = || Server::boot(Arc::clone(&self.starts.policies[group]), rules, io);
         Box::new(Watch { group, server: self.starts.has_warm_up().then(server) })
     }

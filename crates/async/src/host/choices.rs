@@ -4,11 +4,12 @@ use std::ops::RangeInclusive;
 
 use campaign::Builder;
 use os::choice::Choice;
-use os::message::Behaviour;
+use os::message::{Behaviour, Corrections};
 use sim::internal::knobs::{
-    DELAYED_APPENDS, DISK_ERROR_PPM, DISK_RECOVERY_PPM, FAILED_PAGES_PPM, LISTING_PPM, PREEMPTION_PPM, RECOVERY_RULES,
-    SHORT_WRITE_PPM, SPLIT_PPM, SPURIOUS_WAKE_PPM, TIMER_SLACK_NS, VERDICT_RULES, WAKE_ORDER_PPM,
+    DELAYED_APPENDS, DISK_ERROR_PPM, DISK_RECOVERY_PPM, FAILED_PAGES_PPM, LISTING_PPM, PREEMPTION_PPM, SHORT_WRITE_PPM,
+    SPLIT_PPM, SPURIOUS_WAKE_PPM, TIMER_SLACK_NS, WAKE_ORDER_PPM,
 };
+use sim::internal::{Revision, revision};
 use sim::{
     CHOICE_PREFIX, CRASH_MODEL, Checks, CrashModel, FULL_VDSO, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, PROCESSOR_LEVEL,
     Plans, Process, Protocol, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, Survival, THREAD_SCHEDULE, ThreadSchedule,
@@ -26,18 +27,9 @@ const DEFAULT_LEVEL: u64 = 3;
 pub(crate) const SCHEDULES: RangeInclusive<u64> =
     ThreadSchedule::RandomWalk.to_knob()..=ThreadSchedule::Starvation.to_knob();
 
-/// The knobs that are off in [classic](Plans::classic) seeds. Each new one belongs here.
-const NOT_CLASSIC: [&str; 9] = [
-    DELAYED_APPENDS,
-    FULL_VDSO,
-    WRITEBACK,
-    sim::FIXED_FOLDER,
-    SIGSTOP_PPM,
-    PREEMPTION_PPM,
-    PROCESSOR_LEVEL,
-    VERDICT_RULES,
-    RECOVERY_RULES,
-];
+/// The knobs that are off in [classic](Plans::classic) seeds, besides those of the [`Revision`]. Each new one belongs here.
+const NOT_CLASSIC: [&str; 7] =
+    [DELAYED_APPENDS, FULL_VDSO, WRITEBACK, sim::FIXED_FOLDER, SIGSTOP_PPM, PREEMPTION_PPM, PROCESSOR_LEVEL];
 
 /// Returns the name of the knob, and the largest value of a fresh seed.
 fn knob(choice: Choice) -> (&'static str, u64) {
@@ -86,28 +78,29 @@ where
         FULL_VDSO => has_executables,
         _ => true,
     };
-    let absent = NOT_CLASSIC.into_iter().filter(|name| plans.is_classic() && applies(name));
+    let absent = NOT_CLASSIC.into_iter().chain(Revision::latest_knobs().map(|(name, _)| name));
+    let absent = absent.filter(|name| plans.is_classic() && applies(name));
     let builder = absent.fold(builder, |builder, name| builder.default_knob(name, 0..=0));
-    let ranges = knobs().map(|(name, most)| (name, 0..=most)).chain([
-        (PROCESSOR_LEVEL, DEFAULT_LEVEL..=DEFAULT_LEVEL),
-        (FULL_VDSO, 1..=1),
-        (VERDICT_RULES, 1..=1),
-        (RECOVERY_RULES, 1..=1),
-    ]);
+    let ranges = knobs()
+        .map(|(name, most)| (name, 0..=most))
+        .chain([(PROCESSOR_LEVEL, DEFAULT_LEVEL..=DEFAULT_LEVEL), (FULL_VDSO, 1..=1)]);
+    let ranges = ranges.chain(Revision::latest_knobs().map(|(name, value)| (name, value..=value)));
     let builder =
         ranges.filter(|(name, _)| applies(name)).fold(builder, |builder, (name, all)| builder.default_knob(name, all));
     let builder = builder.default_knob(THREAD_SCHEDULE, SCHEDULES).default_knob(WRITEBACK, 1..=1);
     if os::is_instrumented() { builder.default_knob(INSTRUMENTED, 1..=1) } else { builder }
 }
 
-/// Whether the case has [`VERDICT_RULES`]. A stored case without it must run as it always has.
-pub(crate) fn has_verdict_rules<P: Protocol>(io: &Io<'_, P>) -> bool {
-    io.find_knob(VERDICT_RULES) == Some(1)
-}
-
-/// Whether the case has [`RECOVERY_RULES`]. They build on the verdict rules, so a scenario that turns those off has neither.
-pub(crate) fn has_recovery_rules<P: Protocol>(io: &Io<'_, P>) -> bool {
-    has_verdict_rules(io) && io.find_knob(RECOVERY_RULES) == Some(1)
+/// Returns the answers of the case's revision that the simulated Linux needs.
+pub(crate) fn corrections<P: Protocol>(io: &Io<'_, P>) -> Corrections {
+    let revision = revision(io);
+    Corrections {
+        keeps_small_writes_whole: revision.keeps_small_writes_whole(),
+        keeps_listing_order: revision.keeps_listing_order(),
+        limits_tmpfs: revision.limits_tmpfs(),
+        limits_pipes: revision.limits_pipes(),
+        slows_polling: revision.slows_polling(),
+    }
 }
 
 /// Draws the behaviour of a process from now on. A scenario that no `Program` has built may lack its knobs.

@@ -13,9 +13,9 @@ use std::time::Duration;
 
 use os::message::Input;
 use os::zone::Zone;
+use sim::internal::revision;
 use sim::{Checks, Io, RunContext, RunState};
 
-use super::choices::has_recovery_rules;
 use crate::vocabulary::Vocabulary;
 
 /// Each start takes this time. That of a container with a port lasts until it listens again.
@@ -59,7 +59,7 @@ impl Checks<Vocabulary> for Containers {
 impl Presence {
     /// Clients and workloads do not enter. They keep all names, so that their errors are those of the service.
     pub(super) fn enter(own: Ipv4Addr, runs: bool, zone: &mut Zone, io: &Io<'_, Vocabulary>) -> Option<Presence> {
-        let states = io.context().get().filter(|_| has_recovery_rules(io))?;
+        let states = io.context().get().filter(|_| revision(io).hides_stopped_containers())?;
         let mut presence = Presence { own, states, awaits_port: false, known: Vec::new() };
         presence.awaits_port = {
             let mut states = presence.lock();

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use os::disk::{Attributes, DiskError, DiskOutput, Entry, File, FileId, Mount, Scope};
 use os::message::{Boot, Input};
 use sim::file_system::{self, FileSystem, Kind, Stored};
+use sim::internal::revision;
 use sim::{Io, Protocol, Request};
 
-use super::choices::has_verdict_rules;
 use super::points;
 use crate::launch::setup::{Files, Initial};
 
@@ -28,7 +28,7 @@ pub(crate) struct Disk {
 /// Puts the files of a set-up on a new disk. Real files still show through the folders on their way.
 pub(crate) fn install<P: Protocol>(files: &Files, io: &mut Io<'_, P>) {
     let (wall_ns, mut inode) = (io.wall().as_nanos(), Attributes::root().inode);
-    let runs_binaries = has_verdict_rules(io);
+    let runs_binaries = revision(io).runs_copied_binaries();
     let is_program = |bytes: &[u8]| bytes.starts_with(b"#!") || (runs_binaries && bytes.starts_with(b"\x7fELF"));
     let mut disk = io.file_system();
     for (path, initial) in files {

@@ -4,17 +4,17 @@ use std::time::Duration;
 
 use os::disk::FileId;
 use os::message::Exit;
+use sim::internal::{Revision, revision};
 use sim::{Io, Signal, Time};
 
-use super::choices::has_verdict_rules;
 use super::disk_errors::DiskErrors;
 use crate::vocabulary::Vocabulary;
 
 const SIGABRT: i32 = 6;
 const SIGTERM: i32 = 15;
 
-/// The time in which a program may exit after the kill of its child, in a case without the verdict rules. With them it may do so until
-/// the engine restarts it.
+/// The time in which a program may exit after the kill of its child, in a case whose engine does not
+/// [restart](Revision::restarts_parents) the program.
 const GIVING_UP: Duration = Duration::from_secs(2);
 
 /// The exit code by which a shell passes on the `SIGKILL` of its child. It names its cause, so it may come at any later time.
@@ -39,20 +39,20 @@ impl Ending {
 }
 
 /// Remembers the signals and errors that excuse the end of one boot.
-#[derive(Default)]
 pub(super) struct ExitPolicy {
     /// It takes the place of `SIGTERM`.
     stop_signal: Option<i32>,
     has_got_sigterm: bool,
     disk_errors: DiskErrors,
-    has_verdict_rules: bool,
+    revision: Revision,
     /// Until then, the kill of a child excuses an exit.
     may_give_up_until: Option<Time>,
 }
 
 impl ExitPolicy {
     pub(super) fn new(stop_signal: Option<i32>, io: &Io<'_, Vocabulary>) -> ExitPolicy {
-        ExitPolicy { stop_signal, has_verdict_rules: has_verdict_rules(io), ..ExitPolicy::default() }
+        let (disk_errors, revision) = (DiskErrors::default(), revision(io));
+        ExitPolicy { stop_signal, has_got_sigterm: false, disk_errors, revision, may_give_up_until: None }
     }
 
     pub(super) fn stop_signal(&self) -> i32 {
@@ -62,7 +62,7 @@ impl ExitPolicy {
     pub(super) fn on_signal(&mut self, signal: Signal, now: Time) {
         self.has_got_sigterm |= signal == Signal::Terminate;
         if signal == Signal::KillChild {
-            self.may_give_up_until = Some(if self.has_verdict_rules { Time::MAX } else { now + GIVING_UP });
+            self.may_give_up_until = Some(if self.revision.restarts_parents() { Time::MAX } else { now + GIVING_UP });
         }
     }
 
@@ -73,14 +73,14 @@ impl ExitPolicy {
     pub(super) fn on_synced(&mut self, file: FileId, is_good: bool, now: Time) {
         if !is_good {
             self.disk_errors.on_error(file);
-        } else if self.has_verdict_rules {
+        } else if self.revision.ends_disk_excuses() {
             self.disk_errors.on_good_sync(file, now);
         }
     }
 
     /// Whether the kill of a child excuses each end. The parent may die of `SIGPIPE`, for example.
     pub(super) fn excuses_all(&self) -> bool {
-        self.has_verdict_rules && self.may_give_up_until.is_some()
+        self.revision.restarts_parents() && self.may_give_up_until.is_some()
     }
 
     /// Whether the program may die of this signal, because the engine has sent it.

@@ -62,6 +62,7 @@ use os::Ended;
 use os::disk::Mount;
 use os::inputs::Access;
 use os::message::{Boot, Exit, Input, Output, Panic, Pause};
+use sim::internal::revision;
 use sim::internal::sweep::{Interference, add_work, take_interference};
 use sim::{Io, NodeId, Process, Refusal, Request, Signal, Stop, Time};
 
@@ -313,7 +314,7 @@ impl Hosted {
             errors,
             search_path: gets_hints.then(SearchPath::default),
             hidden_files: gets_hints.then(|| HiddenFiles::new(real_files::folders(io))),
-            assertions: assertions::Reader::new(choices::has_verdict_rules(io)),
+            assertions: assertions::Reader::new(revision(io).checks_assertion_records()),
             supervision: supervisor.map(Supervision::new),
             contacts,
             points,
@@ -342,7 +343,7 @@ impl Hosted {
             has_input: hosted.supervision.as_ref().is_some_and(|it| it.supervisor.gives_input()),
             traces_calls: hosted.listener.as_ref().is_some_and(|listener| listener.traces_calls),
             has_full_vdso: io.find_knob(sim::FULL_VDSO) == Some(1),
-            has_recovery_rules: choices::has_recovery_rules(io),
+            corrections: choices::corrections(io),
             quotas: container.quotas(),
             user: container.user,
             runtime: container.runtime,
@@ -393,7 +394,9 @@ impl Hosted {
                 self.run(Some(Input::Text(text)), io);
             }
             Some(Order::StartJob(job)) => {
-                self.scanner.iter_mut().filter(|_| choices::has_verdict_rules(io)).for_each(|it| it.watch(&job));
+                if let Some(scanner) = self.scanner.as_mut().filter(|_| revision(io).judges_output_of_jobs()) {
+                    scanner.watch(&job);
+                }
                 self.run(Some(Input::StartJob(job)), io);
             }
             Some(Order::KillJob(job)) => {

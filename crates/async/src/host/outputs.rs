@@ -4,13 +4,13 @@ use os::disk::DiskOutput;
 use os::message::{Exit, JobId, JobOutput, Output, Panic, Subject, killed_by, signal_text};
 use os::shared::Act;
 use sim::internal::labels::CHILD_NOTE;
-use sim::internal::set_unserved;
+use sim::internal::{revision, set_unserved};
 use sim::{Io, NodeId, OperationId, Process, THREAD_NOTE};
 
 use super::containers::Presence;
 use super::event::Event;
 use super::listener::OutputEvent;
-use super::{Hosted, choices, connections, contacts, first_start, hidden_files, obstacles, visit};
+use super::{Hosted, connections, contacts, first_start, hidden_files, obstacles, visit};
 use crate::checks::activity;
 use crate::checks::assertions::pass_goal;
 use crate::diagnostics::ending::{give_up, shortened};
@@ -118,7 +118,7 @@ impl Hosted {
                 }
             }
             Output::CannotStart { subject: Subject::Job(_), .. }
-                if self.is_visited || !choices::has_verdict_rules(io) => {}
+                if self.is_visited || !revision(io).refuses_missing_jobs() => {}
             Output::CannotStart { subject, reason, way_out } => self.keys.refuse(&subject, &reason, &way_out, io.now()),
             Output::Unsupported { limit, way_out } => {
                 self.printed.rescue(io);
@@ -215,7 +215,7 @@ impl Hosted {
                 pass_goal(&label, io);
             }
             Told::Invoked { ordinal, operation } => {
-                set_unserved(choices::has_verdict_rules(io), io);
+                set_unserved(revision(io).tracks_unserved_clients(), io);
                 io.invoke(id(ordinal), operation);
             }
             Told::Responded { ordinal, reply } => {

@@ -11,6 +11,7 @@ use sim::internal::knobs::{
     BULK_BYTES, BULK_BYTES_MAX, DATE_S, KEY_SUFFIX, MAP_KEYS, MAP_KEYS_MAX, OPERATION_MIX, SUITE_MS, WARM_UP_NS,
 };
 use sim::internal::labels::RECOVERY;
+use sim::internal::revision;
 use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority};
 
 use super::inputs::Inputs;
@@ -30,7 +31,6 @@ use crate::builder::program::Main;
 use crate::builder::version::Version;
 use crate::host::Hosted;
 use crate::host::blueprint::{Setups, Supervised, take_calls};
-use crate::host::choices::has_recovery_rules;
 use crate::host::real_files::has_fixed_folder;
 use crate::place::ProgramContext;
 use crate::stock::DiskNeed;
@@ -132,7 +132,7 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
             None => client::boot(&description, place, io),
         };
         // A stored case of an earlier release keeps its disk.
-        if has_recovery_rules(io) {
+        if revision(io).adapts_disks() {
             match place.group.and_then(|group| description.nodes[group].service.as_ref()?.disk) {
                 Some(DiskNeed::Ext4) => sim::internal::assume_ext4(io),
                 Some(DiskNeed::AtomicSectors) => sim::internal::assume_atomic_sectors(io),

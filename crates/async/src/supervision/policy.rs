@@ -4,12 +4,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use os::message::Port;
-use sim::Io;
+use sim::internal::Revision;
 
 use super::restarts::RestartLimits;
 use super::sign::Sign;
-use crate::host::choices::has_recovery_rules;
-use crate::vocabulary::Vocabulary;
 
 pub(crate) struct NodePolicy {
     /// None if the server is ready at its boot.
@@ -37,9 +35,9 @@ pub(crate) enum Readiness {
     Completion,
 }
 
-/// A stored case keeps the rules of its release. A new rule belongs to [`Rules::Current`] alone.
+/// The rules for a server. Older revisions had other rules for files than for Rust programs. A new rule is no new variant, but a
+/// question of the [`Revision`].
 #[derive(Clone, Copy, PartialEq, Eq)]
-#[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only files had the older rules"))]
 pub(crate) enum Rules {
     /// Those of files in commit 51900de0: a server has recovered once it is ready.
     ReadyOnly,
@@ -47,14 +45,24 @@ pub(crate) enum Rules {
     OfFiles,
     /// Those of a `Program` in commit b6068290: only its exits count, whatever has caused them.
     OfPrograms,
-    /// What has worked without faults must work again after the heal.
-    Current,
+    /// Those of both forms since commit 2b1b3309: what has worked without faults must work again after the heal.
+    Unified,
 }
 
 impl Rules {
-    /// Returns the current rules, or these older ones for a case without their knob.
-    pub(crate) fn current_or(older: Rules, io: &Io<'_, Vocabulary>) -> Rules {
-        if has_recovery_rules(io) { Rules::Current } else { older }
+    #[cfg_attr(not(feature = "toml"), expect(dead_code, reason = "only that feature has scenario files"))]
+    pub(crate) fn of_file(revision: Revision) -> Rules {
+        if revision.unifies_supervision() {
+            Rules::Unified
+        } else if revision.demands_stable_servers() {
+            Rules::OfFiles
+        } else {
+            Rules::ReadyOnly
+        }
+    }
+
+    pub(crate) fn of_program(revision: Revision) -> Rules {
+        if revision.unifies_supervision() { Rules::Unified } else { Rules::OfPrograms }
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use sim::internal::knobs::{RECOVERY_RULES, VERDICT_RULES};
+use sim::internal::Revision;
 use sim::internal::labels::WARNING_PREFIX;
 use sim::{
     Case, Checker, Event, Flaw, Judgement, NodeId, Observed, OperationId, PlanEvent, ProcessEvent, Time, UNANSWERED,
@@ -40,7 +40,7 @@ pub struct Replicas {
     has_repetition: bool,
 }
 
-/// Lets a repeated element fail a case with the recovery rules, because its clients send each write once.
+/// Lets a repeated element fail the run, because the clients send each write once. A case of an older revision still passes.
 pub fn without_retries(checker: Replicas) -> Replicas {
     Replicas { may_retry: false, ..checker }
 }
@@ -269,7 +269,7 @@ impl View {
 impl<P: Replicating> Checker<P> for Replicas {
     fn begin(&mut self, case: &Case) {
         self.backoff = case.backoff_allowance();
-        self.may_retry |= [VERDICT_RULES, RECOVERY_RULES].iter().any(|knob| case.knobs.get(*knob) != Some(&1));
+        self.may_retry |= !Revision::of(case).refuses_repeated_elements();
     }
 
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {

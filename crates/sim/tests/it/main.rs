@@ -35,6 +35,7 @@
 //! | `styles` | the plans of hosted programs |
 //! | `wipes` | wiped machines and their identities |
 //! | `validation` | invalid cases |
+//! | `revision` | the revision of the rules that the knobs of a case select |
 //! | `manual` | the reference of knobs |
 
 mod aimed;
@@ -62,6 +63,7 @@ mod network_faults;
 mod partition;
 mod pause;
 mod replay;
+mod revision;
 mod rig;
 mod sessions;
 mod shrink;

@@ -19,12 +19,12 @@ use os::disk::DiskOutput;
 use os::message::Stream;
 use os::message::{Message as Write, Turn};
 use os::packet::{Connection, Datagram, Payload, host_of};
+use sim::internal::revision;
 use sim::internal::sweep::{Passage, PointKind, START_OF, pass_point, watches_points};
 use sim::{Io, NodeId};
 
 pub(crate) use self::files::Files;
 use self::words::gist;
-use super::choices::has_recovery_rules;
 use super::conversations::Conversations;
 use crate::decode::{Message, Role};
 #[cfg(feature = "toml")]
@@ -64,7 +64,7 @@ impl Points {
             };
             let groups = io.nodes().iter().chain(io.clients()).map(|id| (*id, name(id).to_owned())).collect();
             let (own, addresses) = (name(&io.id()).to_owned(), layout.addresses.clone());
-            let has_released_keys = !has_recovery_rules(io);
+            let has_released_keys = !revision(io).refines_points();
             Points { groups, own, addresses, has_released_keys, files: Files::new(has_released_keys) }
         })
     }
@@ -157,7 +157,7 @@ impl LinePoints {
             return;
         }
         let is_within_error = self.0.hear(Stream::Stderr, line, io.run_time()) != Heard::Begins && self.0.is_open();
-        if line.trim().is_empty() || (is_within_error && has_recovery_rules(io)) {
+        if line.trim().is_empty() || (is_within_error && revision(io).refines_points()) {
             return;
         }
         pass_point(io, |_| {

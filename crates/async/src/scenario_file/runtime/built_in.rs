@@ -7,11 +7,11 @@ use campaign::internal::refuse_mistake;
 use clients::internal::{Failure, Job, Protocol, SHARDED, Server, Task};
 use sim::internal::knobs::KEY_SUFFIX;
 use sim::internal::labels::SUSPECTED_MISTAKE;
+use sim::internal::revision;
 use sim::{Io, NodeId, Time};
 
 use super::progress::{self, of_client};
 use super::properties::PROTOCOL;
-use crate::host::choices::has_recovery_rules;
 use crate::launch::layout::Layout;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::model::clients::BuiltIn;
@@ -37,7 +37,8 @@ pub(crate) fn time_to_judge(description: &Description) -> Duration {
 pub(super) fn job(description: &Description, task: Task, io: &Io<'_, Vocabulary>) -> Option<Job> {
     let (BuiltIn { protocol, model, servers, .. }, workload) = (description.built_in()?, description.workload()?);
     let servers = servers.iter().filter(|(id, _)| io.nodes().contains(id));
-    let mut protocol = if has_recovery_rules(io) { protocol.clone() } else { protocol.clone().into_legacy() };
+    let mut protocol =
+        if revision(io).has_revised_clients() { protocol.clone() } else { protocol.clone().into_legacy() };
     if let Protocol::Redis(settings) = &mut protocol
         && (task == Task::Prepare || progress::with(io, |progress| progress.is_sharded))
     {
@@ -104,7 +105,7 @@ fn misses_service(failure: &Failure, client: &BuiltIn, description: &Description
     // If the URL names all nodes, the service has failed to choose a primary.
     let leaves_out_nodes = io.nodes().iter().any(|id| client.servers.iter().all(|(server, _)| server != id));
     (failure.is_closed_port() || (failure.is_standby() && leaves_out_nodes))
-        && has_recovery_rules(io)
+        && revision(io).refuses_wrong_urls()
         && io.is_warming_up()
         && io.run_time().as_duration() >= *description.duration.end() + description.recover_within + PATIENCE
         && progress::with(io, |progress| progress.startup.awaited().is_none())

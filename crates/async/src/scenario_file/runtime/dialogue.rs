@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use clients::internal::Failure;
+use sim::internal::revision;
 use sim::{Io, OperationId, Time};
 
 use super::progress::{self, of_client, with_convergence, with_course};
 use super::properties::PROTOCOL;
 use super::visitor::{Errand, Visitor};
 use crate::diagnostics::ending::give_up;
-use crate::host::choices::{has_recovery_rules, has_verdict_rules};
 use crate::host::supervisor::Order;
 use crate::record::Recorded;
 use crate::scenario_file::model::clients::Workload;
@@ -79,7 +79,8 @@ impl Dialogue {
     fn final_operation(&self, io: &Io<'_, Vocabulary>) -> Option<Open> {
         let (model, client) = (self.workload.model, io.id());
         let parts = with_course(io, |course| model.final_reads(course, io));
-        let demands_write = has_verdict_rules(io) && !progress::with(io, |progress| progress.has_final_write);
+        let demands_write =
+            revision(io).demands_final_write() && !progress::with(io, |progress| progress.has_final_write);
         let (purpose, ordinal, free_ordinal) = of_client(io, |machine| {
             machine.has_read = machine.final_reads == parts;
             let (purpose, part) = match machine.has_read {
@@ -92,7 +93,7 @@ impl Dialogue {
         })?;
         let (id, free) = (OperationId { client, ordinal }, OperationId { client, ordinal: free_ordinal });
         let (found, tries) = of_client(io, |machine| (machine.first_part.clone(), machine.final_writes));
-        let found = found.as_ref().filter(|_| has_recovery_rules(io)).map(|found| (found, tries));
+        let found = found.as_ref().filter(|_| revision(io).bounds_final_write()).map(|found| (found, tries));
         let request = with_course(io, |course| match purpose {
             Purpose::FinalWrite => final_write::draw(&self.workload, id, free, found, course, io),
             _ => model.draw(id, course, io),

@@ -1,6 +1,7 @@
 //! The stages of a node: it waits for the groups before it, runs `init` on a new disk, and then its server.
 
 use os::message::{Exit, Stream};
+use sim::internal::revision;
 use sim::{Io, Membership, Time};
 
 use super::group::Servers;
@@ -8,7 +9,6 @@ use super::operator::{NodeCheck, Tasks};
 use super::probe::Probe;
 use super::progress::{self, of_node};
 use super::{output, server, view};
-use crate::host::choices::has_verdict_rules;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::launch::setup::Setup;
@@ -77,7 +77,7 @@ impl Member for Servers {
         let Nodes { after, service, .. } = self.nodes();
         let started = service.as_ref().map_or(&[][..], |service| &service.started);
         // The wait for a port can outlast a workload, which must not end before the faults.
-        let is_workload = self.nodes().life() == Life::MustComplete && has_verdict_rules(io);
+        let is_workload = self.nodes().life() == Life::MustComplete && revision(io).delays_workloads();
         let groups = self.description.nodes.iter().enumerate().filter(|(_, nodes)| is_workload && nodes.awaits_ports());
         let mut opening = groups.flat_map(|(group, _)| self.description.layout.members(group)).peekable();
         // Docker needs time for each start. Without the wait, the order of names would decide whether a dependency is ahead.

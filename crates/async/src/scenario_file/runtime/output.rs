@@ -3,10 +3,10 @@
 //! A probe is meant to fail until its node is ready, so its lines do not come here.
 
 use sim::Io;
+use sim::internal::revision;
 
 use super::properties::OUTPUT;
 use crate::diagnostics::ending::shortened;
-use crate::host::choices::has_verdict_rules;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::model::nodes::Nodes;
 use crate::supervision::known;
@@ -25,7 +25,8 @@ pub(super) fn judge(nodes: &Nodes, line: &str, io: &mut Io<'_, Vocabulary>) {
 pub(super) fn judge_job(description: &Description, name: &str, line: &str, io: &mut Io<'_, Vocabulary>) {
     known::hear(line, io);
     let group = description.layout.group_of(io.id());
-    if has_verdict_rules(io) && group.is_some_and(|group| is_forbidden(&description.nodes[group], line)) {
+    if revision(io).judges_output_of_jobs() && group.is_some_and(|group| is_forbidden(&description.nodes[group], line))
+    {
         state(OUTPUT.broken, 0, format_args!("ran `{name}`, which printed {:?}", shortened(line.to_owned())), io);
     }
 }

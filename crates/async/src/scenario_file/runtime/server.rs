@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use os::message::{Exit, JobId, JobOutput, Stream, Subject};
+use sim::internal::revision;
 use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
 
 use super::group::Servers;
@@ -12,7 +13,6 @@ use super::output::judge;
 use super::probe::Probe;
 use super::progress::{NodeStage, is_in_service, next_look, of_node, of_start, with};
 use crate::diagnostics::ending::after_line;
-use crate::host::choices::has_verdict_rules;
 use crate::host::event::Event;
 use crate::host::exit::Ending;
 use crate::host::points::LinePoints;
@@ -46,7 +46,7 @@ pub(super) fn watch(
         (is_first_boot, node.started_versions.insert(version))
     });
     with(io, |progress| progress.starts += 1);
-    let rules = Rules::current_or(if has_verdict_rules(io) { Rules::OfFiles } else { Rules::ReadyOnly }, io);
+    let rules = Rules::of_file(revision(io));
     Box::new(Watch {
         server: Server::boot(Arc::clone(&servers.policy), rules, io),
         tests: TestCommands::new(&servers.description),

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use clients::internal::{LEAVE, Visit};
+use sim::internal::revision;
 use sim::{Io, Membership};
 
 use super::built_in;
 use super::progress::{self, Polling, of_client};
 use super::traffic::LEARNED;
-use crate::host::choices::has_recovery_rules;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::workload::visits::{Turn, Visits};
 use crate::supervision::reported::state;
@@ -35,7 +35,7 @@ pub(super) enum Errand {
 pub(super) fn begin(description: &Description, io: &Io<'_, Vocabulary>) {
     let servers = description.built_in().into_iter().flat_map(|client| &client.servers);
     let servers = Vec::from_iter(servers.filter(|(id, _)| io.nodes().contains(id)));
-    if servers.len() > 1 && io.id() == io.clients()[0] && io.is_warming_up() && has_recovery_rules(io) {
+    if servers.len() > 1 && io.id() == io.clients()[0] && io.is_warming_up() && revision(io).visits_each_server() {
         let servers = servers.into_iter().map(|(id, port)| (*id, built_in::server(&description.layout, *id, *port)));
         let visits = Visits::new(servers, description.recover_within / 16);
         of_client(io, |machine| (machine.visits, machine.polling) = (Some(visits), Some(Polling::Learning)));

@@ -142,7 +142,7 @@ impl Health {
             Event::Port(address) => {
                 if let Some(verdict) = self.sign().and_then(|sign| sign.judge_port(address)) {
                     history.wrong_port = match &verdict {
-                        Verdict::Failed(setback) if self.rules == Rules::Current => Some(setback.clone()),
+                        Verdict::Failed(setback) if self.rules == Rules::Unified => Some(setback.clone()),
                         _ => None,
                     };
                     self.take_verdict(verdict, &mut reaction);
@@ -155,7 +155,7 @@ impl Health {
             Event::OpenPorts(_) | Event::Spin(_) | Event::Signal if self.rules == Rules::OfPrograms => {}
             Event::OpenPorts(_) if self.rules == Rules::ReadyOnly => {}
             Event::OpenPorts(open) => self.on_open_ports(open, history, at, &mut reaction),
-            Event::Child(child) if self.rules == Rules::Current => self.on_child(child, history, at),
+            Event::Child(child) if self.rules == Rules::Unified => self.on_child(child, history, at),
             Event::Child(_) => {}
             Event::Spin(place) => history.spins_in = place,
             Event::Signal => self.is_signalled = true,
@@ -269,7 +269,7 @@ impl Health {
         match self.is_periodic_job(history) && code == 0 {
             _ if self.is_signalled => {}
             false => self.end_try(ending, history, at),
-            true if self.rules == Rules::Current => self.end_periodic_run(history, at, reaction),
+            true if self.rules == Rules::Unified => self.end_periodic_run(history, at, reaction),
             true => {}
         }
         if self.policy.has_probation {
@@ -284,7 +284,7 @@ impl Health {
 
     /// With `restart: always`, a job that sleeps and exits with 0 is the usual way to repeat it.
     fn is_periodic_job(&self, history: &History) -> bool {
-        let has_ports = !history.ports.is_empty() || (self.policy.has_ports && self.rules == Rules::Current);
+        let has_ports = !history.ports.is_empty() || (self.policy.has_ports && self.rules == Rules::Unified);
         self.policy.is_ready_by_uptime() && !has_ports
     }
 

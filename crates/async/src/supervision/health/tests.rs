@@ -103,7 +103,7 @@ fn a_try_must_last_twice_as_long_as_the_longest_short_one() {
     for (tries_ms, expected_ms) in
         [(&[100][..], 1_000), (&[3_000], 6_000), (&[3_000, 100], 6_000), (&[20_000], 30_000), (&[3_000, 30_000], 0)]
     {
-        let mut node = Node::new(policy(None), Rules::Current);
+        let mut node = Node::new(policy(None), Rules::Unified);
         tries_ms.iter().for_each(|ms| assert!(!node.exit_after(*ms, 1)));
         assert_eq!(node.recovery_ms(), Some(expected_ms), "{tries_ms:?}");
     }
@@ -111,7 +111,7 @@ fn a_try_must_last_twice_as_long_as_the_longest_short_one() {
 
 #[test]
 fn an_exit_after_a_signal_is_no_crash_loop_except_under_the_rules_of_programs() {
-    for (rules, expected_ms) in [(Rules::Current, 0), (Rules::OfFiles, 0), (Rules::OfPrograms, 4_000)] {
+    for (rules, expected_ms) in [(Rules::Unified, 0), (Rules::OfFiles, 0), (Rules::OfPrograms, 4_000)] {
         let mut node = Node::new(policy(None), rules);
         node.on(Event::Signal);
         node.exit_after(2_000, 1);
@@ -122,7 +122,7 @@ fn an_exit_after_a_signal_is_no_crash_loop_except_under_the_rules_of_programs() 
 #[test]
 fn a_closed_port_prevents_the_recovery_only_under_the_rules_that_watch_it() {
     for (rules, expected_ms) in
-        [(Rules::Current, None), (Rules::OfFiles, None), (Rules::OfPrograms, Some(0)), (Rules::ReadyOnly, Some(0))]
+        [(Rules::Unified, None), (Rules::OfFiles, None), (Rules::OfPrograms, Some(0)), (Rules::ReadyOnly, Some(0))]
     {
         let mut node = Node::new(policy(Some(Readiness::Sign(Sign::Port(80)))), rules);
         assert!(!node.on(Event::Port(([127, 0, 0, 1], 80).into())).became_ready);
@@ -136,15 +136,15 @@ fn a_closed_port_prevents_the_recovery_only_under_the_rules_that_watch_it() {
 
 #[test]
 fn only_a_service_without_ports_is_a_periodic_job_and_it_stays_ready_between_its_runs() {
-    let mut job = Node::new(service(), Rules::Current);
+    let mut job = Node::new(service(), Rules::Unified);
     assert!(job.exit_after(2_000, 0));
     assert_eq!(job.recovery_ms(), Some(0));
     assert!(!job.exit_after(2_000, 1));
     assert!(job.exit_after(2_000, 0));
     assert_eq!(job.recovery_ms(), Some(0));
-    assert!(!Node::new(service(), Rules::Current).exit_after(10, 0));
+    assert!(!Node::new(service(), Rules::Unified).exit_after(10, 0));
 
-    let mut server = Node::new(NodePolicy { has_ports: true, ..service() }, Rules::Current);
+    let mut server = Node::new(NodePolicy { has_ports: true, ..service() }, Rules::Unified);
     assert!(!server.exit_after(2_000, 0));
     assert_eq!(server.recovery_ms(), Some(4_000));
 }
@@ -152,7 +152,7 @@ fn only_a_service_without_ports_is_a_periodic_job_and_it_stays_ready_between_its
 #[test]
 fn a_short_job_is_periodic_if_its_restart_policy_has_the_pause() {
     let limits = RestartLimits { count: None, delay: Duration::from_secs(5), window: None };
-    let mut job = Node::new(NodePolicy { restart_limits: Some(limits), ..service() }, Rules::Current);
+    let mut job = Node::new(NodePolicy { restart_limits: Some(limits), ..service() }, Rules::Unified);
     let reaction = job.on(Event::Exit { code: 0, ending: "exited" });
     assert!(reaction.became_ready && job.reboot());
     assert_eq!(reaction.restart_delay, Some(limits.delay));
@@ -161,7 +161,7 @@ fn a_short_job_is_periodic_if_its_restart_policy_has_the_pause() {
 #[test]
 fn a_policy_with_a_count_refuses_the_next_restart() {
     let limits = RestartLimits { count: Some(1), delay: Duration::ZERO, window: None };
-    let mut node = Node::new(NodePolicy { restart_limits: Some(limits), ..service() }, Rules::Current);
+    let mut node = Node::new(NodePolicy { restart_limits: Some(limits), ..service() }, Rules::Unified);
     node.exit_after(10, 1);
     assert!(!node.on(Event::Exit { code: 1, ending: "exited" }).restarts);
     assert_eq!(node.facts, ["has used up the restarts that its policy allows"]);
@@ -169,7 +169,7 @@ fn a_policy_with_a_count_refuses_the_next_restart() {
 
 #[test]
 fn a_probe_counts_only_after_the_probation() {
-    let mut node = Node::new(NodePolicy { ready: Some(Readiness::Probe("healthcheck")), ..service() }, Rules::Current);
+    let mut node = Node::new(NodePolicy { ready: Some(Readiness::Probe("healthcheck")), ..service() }, Rules::Unified);
     node.exit_after(3_000, 1);
     assert_eq!(node.on(Event::Probe(Verdict::Passed)).probe_at, Some(Time::from_duration(Duration::from_secs(6))));
     node.wait(6_000);
@@ -179,7 +179,7 @@ fn a_probe_counts_only_after_the_probation() {
 #[test]
 fn the_crash_of_a_child_ends_a_try_and_a_kill_does_not() {
     for (rules, signal, expected_ms) in
-        [(Rules::Current, SIGSEGV, 10_000), (Rules::Current, 9, 0), (Rules::OfFiles, SIGSEGV, 0)]
+        [(Rules::Unified, SIGSEGV, 10_000), (Rules::Unified, 9, 0), (Rules::OfFiles, SIGSEGV, 0)]
     {
         let mut node = Node::new(policy(None), rules);
         node.on(Event::Child(Child::Killed { id: 2, name: "worker".into(), signal }));
@@ -190,7 +190,7 @@ fn the_crash_of_a_child_ends_a_try_and_a_kill_does_not() {
 #[test]
 fn the_crash_of_a_child_counts_while_the_server_does_not_listen_yet() {
     for (start_ms, expected_ms) in [(2_000, 7_999), (55_000, 0)] {
-        let mut node = Node::new(policy(Some(Readiness::Sign(Sign::Port(80)))), Rules::Current);
+        let mut node = Node::new(policy(Some(Readiness::Sign(Sign::Port(80)))), Rules::Unified);
         node.on(Event::OpenPorts(vec![PORT]));
         node.wait(3_000);
         node.reboot();
@@ -205,7 +205,7 @@ fn the_crash_of_a_child_counts_while_the_server_does_not_listen_yet() {
 
 #[test]
 fn a_temporary_server_does_not_end_the_wait_after_an_early_crash() {
-    let mut node = Node::new(policy(Some(Readiness::Sign(Sign::Port(80)))), Rules::Current);
+    let mut node = Node::new(policy(Some(Readiness::Sign(Sign::Port(80)))), Rules::Unified);
     node.on(Event::OpenPorts(vec![PORT]));
     node.wait(3_000);
     node.reboot();
@@ -220,7 +220,7 @@ fn a_temporary_server_does_not_end_the_wait_after_an_early_crash() {
 #[test]
 fn the_exit_code_of_a_child_counts_only_if_a_worker_is_down() {
     let check = |expected_ms, after_reboot: &dyn Fn(&mut Node)| {
-        let mut node = Node::new(policy(None), Rules::Current);
+        let mut node = Node::new(policy(None), Rules::Unified);
         node.start_child(2, "python worker");
         node.wait(3_000);
         node.reboot();
@@ -253,7 +253,7 @@ fn the_exit_code_of_a_child_counts_only_if_a_worker_is_down() {
 #[test]
 fn a_command_is_no_worker_if_it_has_failed_without_faults_or_began_during_them() {
     for has_failed_before in [true, false] {
-        let mut node = Node::new(policy(None), Rules::Current);
+        let mut node = Node::new(policy(None), Rules::Unified);
         match has_failed_before {
             true => node.run_child("wget next", 10, 1),
             false => node.wait(1_000),

@@ -208,7 +208,7 @@ fn names(kernel: &mut Kernel, folder: &Folder) -> Vec<String> {
     match *folder {
         // Processes, threads and descriptors come last, by their numbers.
         Folder::Pseudo(_) => names.sort_by_key(|name| name.parse::<u32>().ok()),
-        Folder::Own(folder) if base.has_recovery_rules => {
+        Folder::Own(folder) if base.corrections.keeps_listing_order => {
             if let Some(key) = base.choices.strikes_subject(Choice::Listing, files.inode(folder).attributes.inode) {
                 names.sort_by_cached_key(|name| digest(key, name.as_bytes()));
             }

@@ -4,6 +4,7 @@ mod action;
 mod item;
 mod onset;
 mod outage;
+mod revision;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -12,6 +13,7 @@ pub use self::action::{Action, MemberStep, VersionStep};
 pub(crate) use self::item::Aim;
 pub use self::item::Item;
 pub use self::onset::{Cue, Moment, Onset, Trigger};
+pub use self::revision::Revision;
 use crate::case::parts::{CrashModel, Disks, Heal, Network, Workload};
 use crate::vocabulary::{NodeId, Salts, Seed};
 
@@ -59,8 +61,7 @@ pub(crate) struct Settings {
     pub(crate) has_lasting_stalls: bool,
     /// Whether the faults at time 0 [precede the boots](Item::precedes_boot).
     pub(crate) has_faults_before_boot: bool,
-    /// Whether the engine's part of [`VERDICT_RULES`](crate::case::stored::knobs::VERDICT_RULES) applies.
-    pub(crate) has_verdict_rules: bool,
+    pub(crate) revision: Revision,
     /// The time from SIGTERM to the kill.
     pub(crate) grace_ns: u64,
     /// The first version of the nodes, counted back from the newest one.

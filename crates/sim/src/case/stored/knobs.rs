@@ -137,9 +137,9 @@ knobs! {
     FULL_VDSO = "sim.full_vdso" { max: Some(1), is_of_boot: true }
     /// At 1, the services of a Compose file find each other through DNS. At 0 their names are in `/etc/hosts`.
     DNS = "sim.dns" { max: Some(1), is_of_boot: true }
-    /// The rules by which hosted programs get ready, recover and are excused. At 0 they are those of commit 51900de0.
+    /// At 1, hosted programs get ready, recover and are excused by the rules of commit b6068290. At 0 all rules are those of commit 51900de0.
     VERDICT_RULES = "sim.verdict_rules" { max: Some(1), is_of_boot: true }
-    /// At 1, each healed node and each page must work again as it did without faults. At 0 the rules are those of commit b6068290.
+    /// At 1, and with `sim.verdict_rules`, the rules of commit 2b1b3309 apply: to recovery, the built-in clients, points, DNS and some limits of Linux.
     RECOVERY_RULES = "sim.recovery_rules" { max: Some(1), is_of_boot: true }
 
     /// The chance that a stop of a running process begins with `SIGTERM`.

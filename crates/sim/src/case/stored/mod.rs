@@ -8,7 +8,7 @@
 //! | here, `plan` | the types of a case and its plan, and their conversion from and to the model |
 //! | `action`, `onset` | the encodings within an item |
 //! | `ids`, `labels`, `knobs` | the reserved numbers and names |
-//! | `settings` | what the knobs of a case say |
+//! | `settings`, `revision` | what the knobs of a case say |
 //! | `size` | the largest case |
 
 mod action;
@@ -17,6 +17,7 @@ pub mod knobs;
 pub mod labels;
 mod onset;
 mod plan;
+mod revision;
 mod settings;
 mod size;
 

@@ -23,7 +23,9 @@ pub(crate) use self::effects::{Bytes, Effect, Effects, FileEffect, Rare};
 pub(crate) use self::flag::Flag;
 pub use self::host::Interference;
 pub(crate) use self::host::{ActorState, ChosenCall, Cluster, HostState, Load};
-pub use self::io::{Io, assume_atomic_sectors, assume_ext4, delay_restart, end_disk_excuse, set_grace, set_unserved};
+pub use self::io::{
+    Io, assume_atomic_sectors, assume_ext4, delay_restart, end_disk_excuse, revision, set_grace, set_unserved,
+};
 use crate::vocabulary::{DiskError, Link, NodeId, Protocol, Refusal, Request, Status, Time};
 
 /// A process on a node: a core with an adapter, or any other code that acts only through [`Io`].

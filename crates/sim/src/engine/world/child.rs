@@ -17,7 +17,7 @@ impl dyn Shell {
         if self.hosts[slot].service != Service::Up || !self.hosts[slot].state.has_children {
             return;
         }
-        if self.case.settings.has_verdict_rules {
+        if self.case.settings.revision.restarts_parents() {
             self.hosts[slot].has_lost_child = true;
             let restart = Due::RestartParent(slot as u16, self.hosts[slot].state.incarnation);
             if let Some(lasts_ns) = self.case.plan.items[item].lasts_ns {

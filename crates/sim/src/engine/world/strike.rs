@@ -311,7 +311,9 @@ impl dyn Shell {
     /// 2. A closure demands progress. It could not tell a node that stays cut off from a sound leader outside of the core.
     fn with_all_if_needed(&self, mut core: Vec<NodeId>) -> Vec<NodeId> {
         let settings = self.case.settings;
-        let is_cold = settings.has_verdict_rules && settings.warm_up.is_none() && self.readiness() != WarmUp::Complete;
+        let is_cold = settings.revision.heals_all_of_cold_start()
+            && settings.warm_up.is_none()
+            && self.readiness() != WarmUp::Complete;
         if is_cold || self.inspection.as_ref().is_some_and(|inspection| inspection.demands_progress()) {
             core.extend(self.damage().nodes.iter().filter(|node| node.is_able()).map(|node| node.id));
             core.sort_unstable();

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use os::message::{Job, JobId, JobOutput};
+use sim::internal::revision;
 use sim::{Io, OPERATOR_FACT, Task, Time};
 
 use super::tasks::FIRST_JOB;
 use super::transcript::Transcript;
 use super::{CANCELLED, goal_of_test};
-use crate::host::choices::has_verdict_rules;
 use crate::host::supervisor::Order;
 use crate::scenario_file::model::{Description, TEMPLATES};
 use crate::scenario_file::runtime::progress::{self, TURN_ENDED};
@@ -91,7 +91,7 @@ impl TestCommands {
         }
         let turn = is_ready.then(|| progress::with(io, |progress| progress.start_turn(io.id())))??;
         // Only `squall run` starts a driver after the heal. It may have too little time left, so it gets no blame.
-        let must_end = has_verdict_rules(io) && !io.is_healed();
+        let must_end = revision(io).demands_end_of_commands() && !io.is_healed();
         let id = JobId(FIRST_TEST + turn.number);
         state(OPERATOR_FACT, 0, format_args!("starts `{}`", turn.name), io);
         self.jobs.insert(

@@ -22,6 +22,7 @@ use clients::internal::Program;
 use clients::internal::poller::{self, Answer};
 use os::message::{Exit, Stream};
 use sim::internal::labels::WARNING_PREFIX;
+use sim::internal::revision;
 use sim::sample::octaves;
 use sim::{Io, NodeId, Time};
 
@@ -29,7 +30,6 @@ use self::page::{Page, PageState, STREAK, Tally};
 use self::port::Port;
 use super::built_in;
 use super::progress::{self, Polling, Stage, of_client};
-use crate::host::choices::has_recovery_rules;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::launch::setup::Setup;
@@ -69,7 +69,7 @@ pub(crate) fn time_to_learn(description: &Description) -> Duration {
 /// The machine of a client never crashes, so this is its only boot.
 pub(super) fn boot(description: &Arc<Description>, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) {
     let server = |site: &Site| built_in::server(&description.layout, site.node, site.port);
-    let is_legacy = !has_recovery_rules(io);
+    let is_legacy = !revision(io).judges_whole_pages();
     let port = |site| Port::new(server(site).to_string(), site, description.recover_within, is_legacy);
     let published = sites(description).iter().map(|site| poller::Site {
         server: server(site),

@@ -1,0 +1,32 @@
+//! The revision of the rules that the knobs of a case select.
+
+use sim::internal::Revision;
+use sim::internal::knobs::{RECOVERY_RULES, VERDICT_RULES};
+
+use super::rig::{calm, with_knob};
+
+fn revision_of(knobs: impl IntoIterator<Item = (&'static str, u64)>) -> Revision {
+    Revision::of(&knobs.into_iter().fold(calm(1), |case, (name, value)| with_knob(case, name, value)))
+}
+
+#[test]
+fn revision_counts_only_on_top_of_the_earlier_ones() {
+    for (knobs, expected) in [
+        (vec![], Revision::First),
+        (vec![(VERDICT_RULES, 0), (RECOVERY_RULES, 0)], Revision::First),
+        (vec![(RECOVERY_RULES, 1)], Revision::First),
+        (vec![(VERDICT_RULES, 0), (RECOVERY_RULES, 1)], Revision::First),
+        (vec![(VERDICT_RULES, 1)], Revision::Verdicts),
+        (vec![(VERDICT_RULES, 1), (RECOVERY_RULES, 0)], Revision::Verdicts),
+        (vec![(VERDICT_RULES, 1), (RECOVERY_RULES, 1)], Revision::Recovery),
+    ] {
+        assert_eq!(revision_of(knobs.clone()), expected, "{knobs:?}");
+    }
+}
+
+#[test]
+fn rule_holds_from_its_revision_on() {
+    let revisions = [Revision::First, Revision::Verdicts, Revision::Recovery, revision_of(Revision::latest_knobs())];
+    assert_eq!(revisions.map(Revision::restarts_parents), [false, true, true, true]);
+    assert_eq!(revisions.map(Revision::limits_tmpfs), [false, false, true, true]);
+}
