@@ -1,7 +1,7 @@
 //! Names for the other crates of Squall. Any version may change them.
 
 pub use crate::case::model::Revision;
-pub use crate::case::spec::{has_crash_models, is_hosted, is_instrumented};
+pub use crate::case::spec::{has_crash_models, has_executables, is_hosted, is_instrumented};
 pub use crate::case::stored::ids::FIRST_OF_BRANCH;
 pub use crate::case::stored::{knobs, labels};
 pub use crate::case::style::after_warm_up;
@@ -18,6 +18,7 @@ pub use crate::engine::relay::LiveTrace;
 pub use crate::engine::state_log::{Describer, NodeState, SMALL_CLUSTER_MAX, StateLog};
 pub use crate::event::debug_text::abridged_state;
 pub use crate::explain::shrink::premise::{Premise, with_random_arrangement};
+pub use crate::explain::shrink::with_patience;
 pub use crate::explain::story::starvation::{STARVATION_MIN, STARVES_FOR, Starvations};
 pub use crate::explain::story::{hear_state, with_inputs};
 pub use crate::judge::boxed::{BoxedChecks, BoxedSurvival};

@@ -6,6 +6,7 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
+use sim::internal::{has_executables, with_patience};
 use sim::{Candidate, Case, End, Outcome, Shrinker, Shrunk, Size};
 
 use super::cause::Cause;
@@ -37,6 +38,10 @@ pub const SHRINK_TIME: Duration = Duration::from_secs(10);
 const FIRST_RUNS: u64 = 500;
 const FIRST_RUNS_TIME: Duration = Duration::from_secs(60);
 
+/// By default, the search for a case of servers concludes after this many runs in a row without a gain that the report shows.
+/// Such a run costs as much as thousands of those of a state machine.
+const FRUITLESS_RUNS_MAX: u64 = 40;
+
 /// The default limit of events, about one minute on one core.
 pub const SHRINK_EVENTS_MAX: u64 = 100_000_000;
 
@@ -53,11 +58,13 @@ pub(crate) struct ShrinkLimits {
     usual: Shrinking,
     /// The time limit until the search has had [`FIRST_RUNS`].
     first_runs_time: Duration,
+    /// The limit of fruitless runs, if the scenario has executables. A user who sets a time gets a thorough search.
+    patience: Option<u64>,
 }
 
 impl From<Shrinking> for ShrinkLimits {
     fn from(usual: Shrinking) -> ShrinkLimits {
-        ShrinkLimits { usual, first_runs_time: usual.time }
+        ShrinkLimits { usual, first_runs_time: usual.time, patience: None }
     }
 }
 
@@ -72,10 +79,14 @@ impl ShrinkLimits {
     pub(crate) fn of(jobs: NonZeroUsize, option: Option<Duration>) -> Option<ShrinkLimits> {
         let usual = Shrinking::new(jobs);
         match (option, ShrinkVariables::from_env().time) {
-            (None, None) => Some(ShrinkLimits { usual, first_runs_time: FIRST_RUNS_TIME }),
+            (None, None) => Some(ShrinkLimits::by_default(usual)),
             (None, Some(Duration::ZERO)) => None,
             (Some(time), _) | (None, Some(time)) => Some(Shrinking { time, ..usual }.into()),
         }
+    }
+
+    fn by_default(usual: Shrinking) -> ShrinkLimits {
+        ShrinkLimits { usual, first_runs_time: FIRST_RUNS_TIME, patience: Some(FRUITLESS_RUNS_MAX) }
     }
 
     /// Returns the smallest case with the same failure, and prefers one with the crash model of ext4. Also returns what was tried in
@@ -111,7 +122,11 @@ impl ShrinkLimits {
             return failure;
         }
         let Failure { stored, signature, identity, .. } = &failure;
-        let shrinker = Shrinker::new(runs.scenario.spec(), &stored.case, signature, identity, self.usual.events_max);
+        let spec = runs.scenario.spec();
+        let mut shrinker = Shrinker::new(spec, &stored.case, signature, identity, self.usual.events_max);
+        if let Some(patience) = self.patience.filter(|_| has_executables(spec)) {
+            shrinker = with_patience(shrinker, patience);
+        }
         let search = Search {
             runs,
             shrinker: Mutex::new(shrinker),
@@ -157,7 +172,7 @@ impl ShrinkLimits {
 
     fn with_times(self, change: impl Fn(Duration) -> Duration) -> ShrinkLimits {
         let usual = Shrinking { time: change(self.usual.time), ..self.usual };
-        ShrinkLimits { usual, first_runs_time: change(self.first_runs_time) }
+        ShrinkLimits { usual, first_runs_time: change(self.first_runs_time), ..self }
     }
 }
 
@@ -290,7 +305,7 @@ mod tests {
             [(9, 9_000), (10, 499), (10, 500), (60, 499)]
                 .map(|(time, runs)| limits.allow(Duration::from_secs(time), runs))
         };
-        assert_eq!(allowed(ShrinkLimits { usual, first_runs_time: FIRST_RUNS_TIME }), [true, true, false, false]);
+        assert_eq!(allowed(ShrinkLimits::by_default(usual)), [true, true, false, false]);
         assert_eq!(allowed(usual.into()), [true, false, false, false]);
     }
 }

@@ -8,7 +8,7 @@ use crate::case::model;
 use crate::case::operator::Operator;
 use crate::case::parts::{FaultKind, Harm};
 use crate::case::protocol::ProtocolSpec;
-use crate::case::stored::knobs::{CRASH_MODEL, FINISH_NS, INSTRUMENTED, THREAD_SCHEDULE, is_fingerprint};
+use crate::case::stored::knobs::{CRASH_MODEL, FINISH_NS, FULL_VDSO, INSTRUMENTED, THREAD_SCHEDULE, is_fingerprint};
 use crate::case::stored::{Case, PROCESSES_MAX, too_long, too_many, too_many_nanos};
 use crate::case::style::Plans;
 use crate::case::upgrades::{self, Versions};
@@ -164,6 +164,11 @@ impl Spec {
 /// Whether the processes of a scenario are hosted programs, and not state machines.
 pub fn is_hosted(spec: &Spec) -> bool {
     spec.knob(THREAD_SCHEDULE).is_some()
+}
+
+/// Whether the hosted programs of a scenario are executables, such as servers, and not linked into a test.
+pub fn has_executables(spec: &Spec) -> bool {
+    spec.knob(FULL_VDSO).is_some()
 }
 
 /// Whether a scenario comes from an instrumented build.

@@ -18,9 +18,21 @@ const EVENTS_MAX: u64 = 50_000_000;
 
 /// Shrinks a failing case with up to `at_once` pending candidates. Reports the last one first.
 fn shrink(system: &System<impl Types>, case: &Case, at_once: usize) -> (Case, Outcome, Shrunk) {
+    shrink_with(system, case, at_once, None)
+}
+
+fn shrink_with(
+    system: &System<impl Types>,
+    case: &Case,
+    at_once: usize,
+    patience: Option<u64>,
+) -> (Case, Outcome, Shrunk) {
     let first = run(system, case);
     let violation = first.violation().expect("the case fails");
     let mut shrinker = Shrinker::new(&system.spec, case, &violation.signature, &violation.identity, EVENTS_MAX);
+    if let Some(runs) = patience {
+        shrinker = sim::internal::with_patience(shrinker, runs);
+    }
     while !shrinker.is_finished() {
         let out: Vec<Candidate> = (0..at_once).map_while(|_| shrinker.next_candidate()).collect();
         for candidate in out.iter().rev() {
@@ -577,6 +589,21 @@ fn passing_case_has_no_shrunk_case() {
     assert!(shrinker.next_candidate().is_none(), "there is no other candidate before its report");
     shrinker.report(&candidate, rig.run(&candidate.case, &mut with_fates()));
     assert!(shrinker.is_finished() && shrinker.best().is_none() && shrinker.shrunk().is_none());
+}
+
+#[test]
+fn limited_patience_saves_runs_and_leaves_only_necessary_faults_in_any_order() {
+    let case = with_items(calm(20), two_hundred_items());
+    let rig = crash_rig(&[(5, 2), (10, 1)]);
+    let (_, _, thorough) = shrink(&rig, &case, 1);
+    for patience in [1, 7, 30] {
+        let (small, _, shrunk) = shrink_with(&rig, &case, 1, Some(patience));
+        assert_eq!(crashed(&small), [n(5), n(5), n(10)]);
+        assert!(shrunk.minimal && shrunk.runs < thorough.runs, "{patience}: {shrunk:?}, and without it {thorough:?}");
+        let (together, _, of_together) = shrink_with(&rig, &case, 5, Some(patience));
+        assert_eq!((together, of_together), (small, shrunk));
+    }
+    assert_eq!(shrink_with(&rig, &case, 1, Some(thorough.runs)).2, thorough);
 }
 
 #[test]

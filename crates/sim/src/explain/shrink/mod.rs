@@ -12,6 +12,7 @@
 //! | `cause` | the controls that keep a failure from turning into a trivial one |
 //! | `premise` | the parts of a case that its scenario prescribes |
 //! | `miniature` | small random copies of a case |
+//! | `patience` | the count of fruitless runs, after which a search concludes |
 //! | `walk` | the position of the search in its passes |
 //! | `round` | the order of the passes, and their effort |
 //! | `pass` | the edits of each pass |
@@ -26,6 +27,7 @@ mod edit;
 mod miniature;
 mod number;
 mod pass;
+mod patience;
 pub(crate) mod premise;
 mod round;
 mod search;
@@ -42,6 +44,7 @@ use serde::{Deserialize, Serialize};
 use self::cause::{Cause, lacks_progress};
 use self::edit::{salted, switches};
 use self::miniature::Miniatures;
+use self::patience::Patience;
 use self::premise::Premise;
 use self::search::{CaseHash, Search};
 use self::size::READABLE_FAULTS;
@@ -153,6 +156,13 @@ impl Candidate {
     }
 }
 
+/// Lets each search of a new shrinker conclude after this many runs in a row without a gain that a report shows. The search then only
+/// checks that each remaining fault is necessary, so its result is still [minimal](Shrunk::minimal).
+pub fn with_patience(mut shrinker: Shrinker, runs: u64) -> Shrinker {
+    shrinker.searches[0].patience = Some(Patience::new(runs));
+    shrinker
+}
+
 impl Shrinker {
     /// Creates a search for smaller cases than `case`, which fails with this signature and identity. The search ends
     /// when no smaller case is found, or when its runs have fired `events_max` events.
@@ -252,7 +262,10 @@ impl Shrinker {
         // Under other salts, a single node mostly needs the same operations.
         let has_few_operations = shrunk.to.operations <= READABLE_OPERATIONS || shrunk.from.nodes == 1;
         let has_few_switches = self.searches[smallest].best().is_none_or(|(_, run)| switches(run) <= READABLE_SWITCHES);
-        let is_readable = shrunk.to.faults <= READABLE_FAULTS && has_few_operations && has_few_switches;
+        // A further search takes hundreds of runs. With limited patience, only too many faults are worth them.
+        let is_impatient = self.searches[0].patience.is_some();
+        let is_readable =
+            shrunk.to.faults <= READABLE_FAULTS && (is_impatient || (has_few_operations && has_few_switches));
         let may_restart = self.restarts <= RESTARTS_MAX && self.vain.1 - self.sampled_events < PAUSE_EVENTS / 2;
         if !is_readable && self.searches.len() < SEARCHES_MAX + usize::from(self.has_spare_nodes) && may_restart {
             self.restart(self.restarts, left);

@@ -17,6 +17,8 @@ pub(super) enum Round {
     Thorough,
     /// Has only the passes that often succeed after a small change, and no retries.
     Plain,
+    /// Checks that each remaining choice and fault is necessary, after too many fruitless runs.
+    Last,
 }
 
 /// The maximum number of events in the retries of one edit.
@@ -87,6 +89,7 @@ impl Round {
                 OtherSwitches,
                 Switches,
             ],
+            Round::Last => &[Choices, Kinds, Items],
         }
     }
 
@@ -98,7 +101,7 @@ impl Round {
         match self {
             _ if pass == Pass::OtherSwitches => by_length,
             _ if pass == Pass::Excerpt && best.fails_before_heal() == Some(true) => u32::MAX,
-            Round::Sketch | Round::LongSketch | Round::Plain => u32::from(pass == Pass::Operations),
+            Round::Sketch | Round::LongSketch | Round::Plain | Round::Last => u32::from(pass == Pass::Operations),
             // Salts mostly decide the races between nodes.
             Round::Thorough if size.nodes == 1 && size.faults <= READABLE_FAULTS => SINGLE_NODE_RETRIES_MAX,
             Round::Thorough if pass == Pass::Recent => u32::MAX,

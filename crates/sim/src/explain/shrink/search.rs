@@ -7,6 +7,7 @@ use std::sync::Arc;
 use super::cause::{Cause, lacks_progress, without_faults, without_work};
 use super::edit::Best;
 use super::pass::{STATED_LATENCIES_MAX, stated_latencies};
+use super::patience::Patience;
 use super::premise::Premise;
 use super::round::Round;
 use super::size::Size;
@@ -31,6 +32,8 @@ pub(super) struct Search {
     spec: Spec,
     cause: Cause,
     events_max: u64,
+    /// Without it, the search goes on until no pass succeeds.
+    pub(super) patience: Option<Patience>,
     from: Option<Size>,
     best: Best,
     walk: Walk,
@@ -102,6 +105,7 @@ impl Search {
             spec: spec.clone(),
             cause,
             events_max,
+            patience: None,
             from: None,
             walk: Walk::start(Round::sketch_of(&case)),
             best: Best::new(case, None),
@@ -119,7 +123,8 @@ impl Search {
     pub(super) fn again(&self, number: u32, case: Case, events_max: u64) -> Search {
         let until_heal = self.best.fails_before_heal().unwrap_or(false);
         let search = Search::new(&self.spec, case, self.cause.clone(), events_max);
-        Search { number, until_heal, walk: self.walk.restarted(), ..search }
+        let patience = self.patience.map(Patience::renewed);
+        Search { number, until_heal, patience, walk: self.walk.restarted(), ..search }
     }
 
     /// Lets this search, and those that [follow](Self::again) it, cut periods out of the run.
@@ -260,6 +265,8 @@ impl Search {
             let Some(Pending { case, key, walk, verdict: Some(verdict), .. }) = self.pending.pop_front() else {
                 return;
             };
+            // `self.walk` can be a round ahead, depending on the number of parallel runs.
+            let may_conclude = walk.may_conclude();
             let failed = match verdict {
                 Verdict::Passes => {
                     self.count_passed(key);
@@ -278,6 +285,9 @@ impl Search {
                 (_, Some((case, outcome))) => self.consider(case, outcome),
                 (_, None) => {}
             }
+            if matches!(self.state, State::Searching) && self.is_patience_used_up() && may_conclude {
+                self.conclude();
+            }
             if matches!(self.state, State::Searching) && self.events >= self.events_max {
                 self.state = State::CutShort;
                 if let Some(next) = self.pending.front() {
@@ -285,6 +295,21 @@ impl Search {
                 }
                 self.pending.clear();
             }
+        }
+    }
+
+    /// Notes the gain of the last run, if it had one.
+    fn is_patience_used_up(&mut self) -> bool {
+        let best = self.before_latencies.as_ref().map_or(&self.best, |(before, _)| before);
+        self.patience.as_mut().is_some_and(|patience| patience.is_used_up(best, self.runs))
+    }
+
+    /// Skips to the last round.
+    fn conclude(&mut self) {
+        self.walk.begin(Round::Last);
+        self.pending.clear();
+        if let Some((before, _)) = self.before_latencies.take() {
+            self.best = before;
         }
     }
 

@@ -124,6 +124,11 @@ impl Walk {
         }
     }
 
+    /// Whether the search may skip from here to the last round. A sketch has a limit of its own.
+    pub(super) fn may_conclude(&self) -> bool {
+        matches!(self.round, Round::Thorough | Round::Plain)
+    }
+
     /// Whether the current pass turns latencies into items.
     pub(super) fn states_latencies(&self) -> bool {
         self.pass() == Some(Pass::Latencies)
@@ -195,7 +200,10 @@ impl Walk {
     /// Begins a thorough round only if the last one made the case much smaller. Otherwise its attempts would be as vain as before.
     fn next_round(&mut self, best: &Best) {
         let has_shrunk = best.size().zip(self.from).is_some_and(|(to, from)| to.is_far_below(&from));
-        let round = if has_shrunk { Round::Thorough } else { Round::Plain };
+        self.begin(if has_shrunk { Round::Thorough } else { Round::Plain });
+    }
+
+    pub(super) fn begin(&mut self, round: Round) {
         *self = Walk { latencies: self.latencies, splices: self.splices, ..Walk::start(round) };
     }
 }
