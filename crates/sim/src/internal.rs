@@ -17,15 +17,16 @@ pub use crate::engine::process::{
 pub use crate::engine::relay::LiveTrace;
 pub use crate::engine::state_log::{Describer, NodeState, SMALL_CLUSTER_MAX, StateLog};
 pub use crate::event::debug_text::abridged_state;
+pub use crate::event::{FileFate, Loss, NameFate, Note, Writes};
 pub use crate::explain::shrink::premise::{Premise, with_random_arrangement};
 pub use crate::explain::shrink::with_patience;
-pub use crate::explain::story::starvation::{STARVATION_MIN, STARVES_FOR, Starvations};
-pub use crate::explain::story::{hear_state, with_inputs};
+pub use crate::explain::story::starvation::{STARVATION_MIN, Starvations};
+pub use crate::explain::story::{hear_state, with_inputs, wording};
 pub use crate::judge::boxed::{BoxedChecks, BoxedSurvival};
 
 /// The decoded form of a plan. Code that reads or edits items uses it, because a stored item can be in disguise.
 pub mod model {
-    pub use crate::case::model::{Action, Cue, Item, Moment, Onset, Plan, Trigger};
+    pub use crate::case::model::{Action, Cue, Item, Moment, Onset, Plan, Trigger, Wording};
     pub use crate::engine::world::fault::NamedMessage;
 }
 
@@ -66,4 +67,9 @@ pub mod sweep {
 /// Tells that a process has closed a file that it had truncated to zero.
 pub fn close_file<P: crate::Protocol>(disk: &mut crate::file_system::FileSystem<'_, '_, P>, file: crate::File) {
     disk.close(file);
+}
+
+/// Gives the next record of a run to the names of its files.
+pub fn follow_files(names: &mut crate::FileNames, record: &crate::Record) {
+    names.follow(record);
 }

@@ -1,5 +1,6 @@
 //! The text that a program prints. Each line is a note in the trace.
 
+use sim::internal::Note;
 use sim::{Io, Protocol};
 
 /// The output of one process.
@@ -38,7 +39,7 @@ impl Printed {
             self.print(b"\n", io);
         }
         if let Some((name, len)) = self.last_read.take() {
-            self.print(format!("sim: the last file that it read was `{name}`, of {len} bytes\n").as_bytes(), io);
+            self.print(format!("{}\n", Note::LastRead { name: &name, len }).as_bytes(), io);
         }
     }
 

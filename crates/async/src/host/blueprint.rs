@@ -121,7 +121,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
     }
     let mut place = blueprint.place(io);
     if place.group().is_some() {
-        sim::note(format_args!("sim: {} is {}", io.id(), place.host().name));
+        sim::note(sim::internal::Note::HostName { node: io.id(), name: &place.host().name });
         io.context().get::<sim::internal::Probe>().inspect(|probe| probe.name(io.id(), &place.host().name));
     }
     let (mut setup, supervisor) = if let Some(supervised) = &blueprint.setups.supervised {

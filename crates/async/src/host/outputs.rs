@@ -3,9 +3,8 @@
 use os::disk::DiskOutput;
 use os::message::{Exit, JobId, JobOutput, Output, Panic, Subject, killed_by, signal_text};
 use os::shared::Act;
-use sim::internal::labels::CHILD_NOTE;
-use sim::internal::{revision, set_unserved};
-use sim::{Io, NodeId, OperationId, Process, THREAD_NOTE};
+use sim::internal::{Note, revision, set_unserved};
+use sim::{Io, NodeId, OperationId, Process};
 
 use super::containers::Presence;
 use super::event::Event;
@@ -102,7 +101,8 @@ impl Hosted {
             }
             Output::Exited(exit) => self.exit(exit, io),
             Output::ChildKilled { id, name, signal } => {
-                self.printed.note(format!("{CHILD_NOTE}{id} {name:?} was killed by {}", signal_text(signal)), io);
+                let (name, signal) = (&format!("{name:?}"), &signal_text(signal));
+                self.printed.note(Note::KilledChild { id, name, signal }.to_string(), io);
             }
             Output::Child(child) => {
                 let circumstances = self.circumstances();
@@ -127,7 +127,9 @@ impl Hosted {
             Output::Deadlocked { waits, identity } => {
                 self.printed.rescue(io);
                 if sim::takes_notes() {
-                    Hosted::threads(self).iter().for_each(|thread| sim::note(format_args!("{THREAD_NOTE}{thread}")));
+                    for thread in Hosted::threads(self) {
+                        sim::note(Note::Wait(&thread));
+                    }
                 }
                 sim::fail_by_deadlock(&shortened(waits), identity);
             }

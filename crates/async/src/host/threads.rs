@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use os::schedule::{Point, Policy, Schedule, Successor, Switch, Waiter};
 use sim::internal::labels::STARVATIONS;
-use sim::internal::{STARVATION_MIN, STARVES_FOR};
-use sim::{DROPPED_SWITCHES, INSTRUMENTED, Io, Protocol, SWITCH_NOTE, SWITCHES, THREAD_SCHEDULE, ThreadSchedule};
+use sim::internal::{Note, STARVATION_MIN};
+use sim::{DROPPED_SWITCHES, INSTRUMENTED, Io, Protocol, SWITCHES, THREAD_SCHEDULE, ThreadSchedule};
 
 use crate::diagnostics::ending::innermost_function;
 use crate::diagnostics::lines::line_of;
@@ -45,8 +45,10 @@ pub(crate) fn note(Switch { from, to, point, frames, .. }: &Switch) -> String {
         (Point::Block, None) => "between two basic blocks".to_owned(),
     };
     match to {
-        Successor::Thread(to) => format!("{SWITCH_NOTE}{from} gives way to {to} {place}"),
-        Successor::Time(ns) => format!("{SWITCH_NOTE}{from}{STARVES_FOR}{:.1?} {place}", Duration::from_nanos(*ns)),
+        Successor::Thread(to) => Note::Switch(&format!("{from} gives way to {to} {place}")).to_string(),
+        Successor::Time(ns) => {
+            Note::Starvation { thread: &from.to_string(), length: Duration::from_nanos(*ns), place: &place }.to_string()
+        }
     }
 }
 

@@ -11,7 +11,7 @@ use super::reported::state;
 use crate::vocabulary::Vocabulary;
 
 /// The label of the fact that a node is ready. Its subject is the position of the node's group.
-pub(crate) const READY: &str = "ready";
+pub(crate) const READY: &str = sim::internal::labels::READY;
 
 /// The default time for the warm-up, and for the recovery after the heal.
 pub(crate) const RECOVER_WITHIN: Duration = Duration::from_secs(60);

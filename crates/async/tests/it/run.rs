@@ -88,7 +88,7 @@ pub fn case(scenario: &Scenario, case: &Case) -> Run {
     let mut keep = |record: &Record| {
         if let (Some(node), TracedEvent::Note { text }) = (record.node, &record.what)
             && !text.starts_with(sim::SWITCH_NOTE)
-            && !text.starts_with(sim::internal::labels::CHILD_NOTE)
+            && !matches!(sim::internal::Note::of(record), Some(sim::internal::Note::KilledChild { .. }))
         {
             lines.push(format!("{node} {text}"));
         }

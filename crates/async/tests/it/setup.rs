@@ -490,7 +490,7 @@ fn failure_is_shrunk_within_the_ranges_of_the_groups() {
     for expected in [
         "sim: the nodes of shrunk_groups are n1 = db1, n2 = db2, n3 = proxy1, n4 = db3\n",
         "-> 1 faults, 4 -> 3 nodes",
-        "output: sim: n4 is db3",
+        "n4 db3",
     ] {
         assert!(output.contains(expected), "{output}");
     }

@@ -33,7 +33,7 @@ use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, RunError, StoredCase};
 use crate::runner::Campaign;
 use crate::scenario::{Builder, Scenario, TestBudget};
-use crate::story::FailureReport;
+use crate::story::{FailureReport, ReplayCommand};
 use crate::{corpus, view};
 
 impl Scenario {
@@ -277,7 +277,7 @@ impl Check<'_> {
     }
 
     /// Serves `SIM_BREAK`, or `SIM_EXPORT_DISK` and `SIM_VIEW`. Returns a line if that ends the test.
-    fn inspect(&self, stored: &StoredCase, replay: &str) -> Result<Option<String>, Red> {
+    fn inspect(&self, stored: &StoredCase, replay: &ReplayCommand) -> Result<Option<String>, Red> {
         let (runs, seed) = (self.pipeline.runs(self.scenario), stored.case.seed);
         if let Some(event) = self.settings.break_at {
             // The case runs once. Shrinking and storing would only disturb the debugger.
@@ -294,7 +294,8 @@ impl Check<'_> {
         }
         if let Some(path) = &self.settings.view {
             let path = self.pipeline.place.root.join(path);
-            let (page, _) = view::page(&runs, stored, replay, None).map_err(|error| self.bug(seed, &error))?;
+            let (page, _) =
+                view::page(&runs, stored, &replay.to_string(), None).map_err(|error| self.bug(seed, &error))?;
             view::write(&path, &page).map_err(|error| Error::io(&path, error).of("SIM_VIEW"))?;
             eprintln!("sim: {} shows the run", path.display());
         }
@@ -318,11 +319,10 @@ impl Check<'_> {
 
     /// Prints story and backtrace to stdout, because test runners show the stdout of a failed test. The message is only the block.
     fn failed(&self, handled: &HandledFailure) -> Red {
-        let FailureReport { story, backtrace, waits, block } = &handled.report;
+        let block = handled.report.block.to_string();
         self.print_trace(&handled.failure.stored.case);
-        story.iter().for_each(|story| println!("{story}\n"));
-        backtrace.iter().chain(waits).for_each(|paragraph| println!("{paragraph}\n"));
-        let Err(error) = &handled.case else { return Red(block.clone()) };
+        print!("{}", handled.report.paragraphs(true));
+        let Err(error) = &handled.case else { return Red(block) };
         let (directory, case) = (self.pipeline.directory.display(), handled.case_text(&self.pipeline.finder));
         Red(format!("sim: cannot write a case to {directory}: {error}\n{case}{block}"))
     }

@@ -13,6 +13,7 @@ use crate::pipeline::Printer;
 use crate::report::{Failed, Report};
 use crate::runner::Campaign;
 use crate::scenario::Scenario;
+use crate::story::ReplayCommand;
 
 /// The printer of a test. Its commands run this test again.
 pub(super) struct Test<'a> {
@@ -70,22 +71,23 @@ fn quoted<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
 }
 
 impl Printer for Test<'_> {
-    fn replay_case(&self, path: &Path, _: &BTreeSet<String>) -> String {
+    fn replay_case(&self, path: &Path, _: &BTreeSet<String>) -> ReplayCommand {
         let case = shell_quoted(self.place.shown(path));
         match replay_command() {
             // `cargo squall` finds only tests, and no examples in documentation.
-            Some(command) if self.name().is_some() => format!("{} {case}", self.with_options(command)),
-            _ => self.replay(&format!("SIM_CASE={case}")),
+            Some(command) if self.name().is_some() => ReplayCommand::of_user(&self.with_options(command), &case),
+            _ => ReplayCommand::Test { line: self.replay(&format!("SIM_CASE={case}")), is_stored: true },
         }
     }
 
-    fn replay_seed(&self, case: &Case) -> String {
+    fn replay_seed(&self, case: &Case) -> ReplayCommand {
         // No seed expands to a variant. The test has printed its case.
         if is_variant(case) {
-            return self.replay("SIM_CASE=case.json") + "  # first save the case above as case.json";
+            let line = self.replay("SIM_CASE=case.json") + "  # first save the case above as case.json";
+            return ReplayCommand::Test { line, is_stored: true };
         }
         let date = date::assignment(case).map_or(String::new(), |date| format!(" {date}"));
-        self.replay(&format!("SIM_SEED={}{date}", case.seed))
+        ReplayCommand::Test { line: self.replay(&format!("SIM_SEED={}{date}", case.seed)), is_stored: false }
     }
 
     fn origin(&self, campaign: &Campaign, _: &Report, failed: &Failed) -> Option<String> {

@@ -8,13 +8,12 @@ use sim::{Case, End, Expansion, FileNames, Hex, Outcome, Record};
 use crate::environment::{STEP_LIMIT, Watchdog};
 use crate::inert::inert;
 use crate::logs::plain;
-use crate::pipeline::lines::add_needs;
 use crate::pipeline::{Error, catches_panics};
 use crate::run::needs::Needs;
 use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, Runs};
 use crate::scenario::Scenario;
-use crate::story::{FailureReport, TRY_CHECK};
+use crate::story::{FailureReport, ReplayCommand};
 
 /// The run of one seed, from [`Scenario::run_seed`].
 #[derive(Clone, Debug)]
@@ -95,8 +94,8 @@ fn try_seed(runs: &Runs<'_>, seed: u64) -> Result<(), CheckError> {
         None => (failure, None),
     };
     let needs = Needs::of(runs, &failure, tried.as_ref());
-    let mut report = FailureReport::after_shrinking(runs, &failure, tried, None, &format!("{TRY_CHECK}([{seed}])"));
-    add_needs(&mut report.block, needs.as_ref());
+    let replay = ReplayCommand::Other(format!("try_check([{seed}])"));
+    let report = FailureReport::after_shrinking(runs, &failure, tried, None, &replay).with_needs(needs.as_ref());
     Err(CheckError { report: inert(&report.to_string()), failure: Some(Box::new(failure)) })
 }
 

@@ -48,7 +48,7 @@ impl Context<'_> {
         if jobs.coverage {
             super::coverage::measure(&self.select_for_campaign(&jobs.definition)?)?;
         }
-        check(jobs, self.program.name)?;
+        check(jobs, &self.program.start())?;
         let (directory, shown) = (self.program.path(&jobs.dir), shell_quoted(&jobs.dir));
         let (own, next): (&[Template], String) = match jobs.engine {
             Engine::Github => {
@@ -91,7 +91,7 @@ impl Context<'_> {
             .replace("@NUMBERS@", &numbers.join(", "))
             .replace("@IMAGE@", jobs.image.as_deref().unwrap_or_default())
             .replace("@COVERAGE@", if jobs.coverage { " --coverage" } else { "" })
-            .replace("@PROGRAM@", self.program.name)
+            .replace("@PROGRAM@", &self.program.start())
             .replace("@ARGUMENTS@", &shell_line(&jobs.definition.words()));
         let path = directory.join(name);
         write(&path, &text).map_err(|error| format!("{}: {error}", path.display()))

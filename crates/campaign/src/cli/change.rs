@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use clap::Args;
-use sim::internal::model::{self, NamedMessage};
-use sim::internal::order_before_boot;
-use sim::{Case, Event, FaultKind, Item, Record, RunOptions, Time};
+use sim::internal::model::{self, Cue, NamedMessage, Wording};
+use sim::internal::{is_hosted, order_before_boot, wording};
+use sim::{Case, Event, FaultKind, Item, NodeNames, Record, RunOptions, Time};
 
 use crate::environment::shell_quoted;
 use crate::logs::plain;
@@ -15,8 +15,8 @@ use crate::run::Runs;
 #[derive(Args, Debug)]
 pub(super) struct Changes {
     /// Add an item of a printed plan, such as 'at 1.2s crash n2 for 50ms'; can be repeated
-    #[arg(long, value_name = "ITEM", value_parser = added)]
-    with: Vec<Added>,
+    #[arg(long, value_name = "ITEM")]
+    with: Vec<String>,
     /// Leave out the fault with this item number; can be repeated
     #[arg(long = "without-item", value_name = "ID")]
     without_items: Vec<u32>,
@@ -28,13 +28,7 @@ pub(super) struct Changes {
     pub(super) unbounded: bool,
 }
 
-/// An item with its words. Its printed form would round the times.
-#[derive(Clone, Debug)]
-struct Added {
-    what: What,
-    words: String,
-}
-
+/// The meaning of the words of `--with`.
 #[derive(Clone, Debug)]
 enum What {
     Item(Item),
@@ -52,7 +46,7 @@ impl Changes {
         self.with.len()
     }
 
-    /// Changes a case. Each message that is named by its text takes a run.
+    /// Changes a case. A message that is named by its text takes a run, and so do the names of hosts and run times.
     ///
     /// # Errors
     /// Returns one line if the case has no such item or message, or no id for a new item.
@@ -67,11 +61,9 @@ impl Changes {
             })?;
             items.remove(position);
         }
-        for Added { what, words } in &self.with {
-            let item = &match what {
-                What::Item(item) => item.clone(),
-                What::Message(message) => find(runs, case, message).map_err(|it| format!("--with `{words}`: {it}"))?,
-            };
+        let mut wording = None;
+        for words in self.with.iter().map(|words| words.trim()) {
+            let item = &resolve(runs, case, words, &mut wording).map_err(|it| format!("--with `{words}`: {it}"))?;
             let last = case.plan.items.iter().map(|item| item.id).max().unwrap_or(0);
             case.plan.add(item.clone()).ok_or_else(|| format!("--with: no id is left after that of item {last}"))?;
             order_before_boot(item, &mut case.knobs);
@@ -82,7 +74,7 @@ impl Changes {
     /// Returns the changes as options.
     pub(super) fn options(&self) -> String {
         let without = self.without_items.iter().map(|id| format!(" --without-item {id}"));
-        let with = self.with.iter().map(|added| format!(" --with {}", shell_quoted(added.words.as_ref())));
+        let with = self.with.iter().map(|words| format!(" --with {}", shell_quoted(words.trim().as_ref())));
         without.chain(with).collect()
     }
 }
@@ -93,9 +85,55 @@ pub(super) fn fault_kind(text: &str) -> Result<FaultKind, String> {
     kind.ok_or_else(|| format!("expected one of {}", FaultKind::ALL.map(FaultKind::name).join(", ")))
 }
 
-fn added(text: &str) -> Result<Added, String> {
-    let what = NamedMessage::parse(text).map_or_else(|| item(text).map(What::Item), |it| Ok(What::Message(it)))?;
-    Ok(Added { what, words: text.trim().to_owned() })
+/// Returns the item that these words describe. `known` keeps the wording of the last run for further items.
+fn resolve(runs: &Runs<'_>, case: &Case, words: &str, known: &mut Option<Wording>) -> Result<Item, String> {
+    let what = match parse(words, known.as_ref().unwrap_or(&Wording::default())) {
+        // The name of a point can be any text, so it would swallow the words `on db1`.
+        Some(what) if known.is_some() || !what.is_at_point() => Some(what),
+        // A spare host gets its name only after an earlier item has started it.
+        _ if is_hosted(runs.scenario.spec()) => parse(words, known.insert(wording_of(runs, case)?)),
+        what => what,
+    };
+    match what {
+        Some(What::Item(item)) => Ok(item),
+        Some(What::Message(message)) => find(runs, case, &message),
+        None => Err(expectation(known.as_ref().unwrap_or(&Wording::default()))),
+    }
+}
+
+fn parse(words: &str, wording: &Wording) -> Option<What> {
+    NamedMessage::parse(words, wording)
+        .map(What::Message)
+        .or_else(|| Some(What::Item(wording.parse_item(words)?.encode())))
+}
+
+impl What {
+    fn is_at_point(&self) -> bool {
+        let What::Item(item) = self else { return false };
+        model::Item::decode(item).onset.trigger.is_some_and(|trigger| matches!(trigger.cue, Cue::Point(_)))
+    }
+}
+
+/// Runs a case for the names of its hosts, and for the end of its warm-up.
+fn wording_of(runs: &Runs<'_>, case: &Case) -> Result<Wording, String> {
+    let mut names = NodeNames::default();
+    let options = RunOptions { trace: Some(&mut |record: &Record| names.follow(record)), ..RunOptions::default() };
+    let (outcome, _) = runs.run_with_errors(case, options).map_err(|error| error.to_string())?;
+    Ok(wording(&names, outcome.plan_origin()))
+}
+
+fn expectation(wording: &Wording) -> String {
+    let mut text =
+        "expected an item as in the printed plan, such as `at 1.2s crash n2 for 50ms` or `at 3s cut off n1+n2 for 1s`"
+            .to_owned();
+    let hosts = Vec::from_iter(wording.hosts().map(|(_, name)| name));
+    if !hosts.is_empty() {
+        text += &format!("; the hosts are {}", hosts.join(", "));
+    }
+    if wording.origin > Time::ZERO {
+        text += &format!("; the faults begin at run time {}", wording.origin);
+    }
+    text
 }
 
 /// Returns the item for the message with this text that a run of the case sends closest to its time.
@@ -121,14 +159,6 @@ fn find_in(runs: &Runs<'_>, case: &Case, wanted: &NamedMessage, is_decoded: bool
     let printed = |time: Time| Duration::from_millis(outcome.plan_time(time).as_duration().as_millis() as u64);
     let closest = sent.into_iter().min_by_key(|(time, _)| printed(*time).abs_diff(wanted.time.as_duration()));
     closest.map(|(_, item)| item.encode()).ok_or_else(|| "the run sends no such message".to_owned())
-}
-
-/// Parses a printed item.
-fn item(text: &str) -> Result<Item, String> {
-    model::Item::parse(text).map(model::Item::encode).ok_or_else(|| {
-        "expected an item as in the printed plan, such as `at 1.2s crash n2 for 50ms` or `at 3s cut off n1+n2 for 1s`"
-            .to_owned()
-    })
 }
 
 #[cfg(test)]
@@ -161,14 +191,53 @@ mod tests {
             "at 2.000s set the wall clock of n1 by +7ms",
             "at 2.000s flip a bit on the disk of n1",
         ] {
-            assert_eq!(item(text).map(|item| item.to_string()), Ok(text.to_owned()));
+            assert_eq!(model::Item::parse(text).map(|item| item.encode().to_string()).as_deref(), Some(text));
+        }
+    }
+
+    /// The hosts `db1` and `web-api`, after a warm-up of 0.3 s.
+    fn of_servers() -> Wording {
+        let mut names = NodeNames::default();
+        for (node, name) in [(sim::NodeId::node(1), "db1"), (sim::NodeId::node(2), "web-api")] {
+            let what = Event::Note { text: sim::internal::Note::HostName { node, name }.to_string() };
+            let digest = sim::Digest::START;
+            names.follow(&Record { event: 1, time: Time::ZERO, node: Some(node), causes: None, what, digest });
+        }
+        wording(&names, Time::from_nanos(300_000_000))
+    }
+
+    #[test]
+    fn item_of_a_report_means_the_stored_item() {
+        let wording = of_servers();
+        for (stored, printed) in [
+            ("at 0.020s crash n1 for 50ms", "at run time 0.320s crash db1 for 50ms"),
+            ("at 0.000s part n1+c1 from n2", "at run time 0.300s part db1+c1 from web-api"),
+            ("at 1.000s clog n2->n1 for 10us", "at run time 1.300s clog web-api->db1 for 10us"),
+            ("in the 2nd sync of n1 from 1.000s crash it", "in the 2nd sync of db1 from run time 1.300s crash it"),
+            ("on ready(n2)#1 stop n1 before effects", "on ready(web-api)#1 stop db1 before effects"),
+            (
+                "before db's sync of `n1.wal` on n1 the 2nd time from 2.000s, crash it",
+                "before db's sync of `n1.wal` on db1 the 2nd time from run time 2.300s, crash it",
+            ),
+        ] {
+            let item = model::Item::parse(stored).expect(stored);
+            assert_eq!(wording.item(&item), printed);
+            assert_eq!([stored, printed].map(|words| wording.parse_item(words)), [Some(item.clone()), Some(item)]);
+        }
+        let message = NamedMessage::parse("at run time 0.320s lose db1->c1 \"n1\"", &wording);
+        assert_eq!(
+            message.expect("a message"),
+            NamedMessage::parse("at 20ms lose n1->c1 \"n1\"", &wording).expect("a message")
+        );
+        for wrong in ["at run time 0.299s crash db1", "at 1s crash db2"] {
+            assert!(parse(wrong, &wording).is_none(), "{wrong}");
         }
     }
 
     #[test]
     fn other_texts_are_refused() {
         for wrong in ["", "crash n2", "at 1s", "at 1s crash", "at 1s crash x2", "at soon crash n2", "at 1s tickle n2"] {
-            assert!(item(wrong).is_err(), "{wrong}");
+            assert!(parse(wrong, &Wording::default()).is_none(), "{wrong}");
         }
     }
 }

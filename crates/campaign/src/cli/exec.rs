@@ -37,7 +37,7 @@ pub struct Exec {
 impl Exec {
     /// Returns the exit code of the command. The scenario must have executables.
     pub fn main(self, program: &str, scenario: Scenario) -> ExitCode {
-        self.run(Program { name: program, host: None }, &[scenario]).unwrap_or_else(|error| {
+        self.run(Program { name: program, operands: "", host: None }, &[scenario]).unwrap_or_else(|error| {
             eprintln!("sim: {error}");
             Exit::Usage.into()
         })

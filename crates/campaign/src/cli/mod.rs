@@ -78,8 +78,22 @@ struct Context<'a> {
 struct Program<'a> {
     /// The command that starts it, for printed replay commands.
     name: &'a str,
+    /// The words that follow each subcommand, such as a scenario file.
+    operands: &'a str,
     /// The running test, if the program is a test runner.
     host: Option<&'a Host>,
+}
+
+impl Program<'_> {
+    /// Returns the words to which a script appends a subcommand. The operands may stand there too.
+    fn start(self) -> String {
+        format!("{} {}", self.name, self.operands).trim_end().to_owned()
+    }
+
+    /// Returns all words that follow a subcommand with these arguments.
+    fn arguments(self, own: &str) -> String {
+        format!("{} {own}", self.operands).trim_start().to_owned()
+    }
 }
 
 /// The exit code of a command, or the reason why it cannot run.
@@ -119,7 +133,12 @@ fn parse(
 impl Command {
     /// Runs the command with these scenarios. `program` is the command that starts this program.
     pub fn run(self, program: &str, scenarios: &[Scenario]) -> Exit {
-        self.run_in(Program { name: program, host: None }, scenarios)
+        self.run_with_operands(program, "", scenarios)
+    }
+
+    /// [Runs](Self::run) the command in a program whose subcommands take these words first, as in `squall replay db.toml`.
+    pub fn run_with_operands(self, program: &str, operands: &str, scenarios: &[Scenario]) -> Exit {
+        self.run_in(Program { name: program, operands, host: None }, scenarios)
     }
 
     fn run_in(self, program: Program<'_>, scenarios: &[Scenario]) -> Exit {

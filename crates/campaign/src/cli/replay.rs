@@ -21,7 +21,7 @@ use crate::run::failure::with_results;
 use crate::run::{Failure, Found, RunError, Runs, StoredCase};
 use crate::scenario::Scenario;
 use crate::sorting::sort_by_key;
-use crate::story::FailureReport;
+use crate::story::{FailureReport, ReplayCommand};
 
 /// A longer plan in a file comes from a seed.
 const WRITTEN_MAX: usize = 10;
@@ -123,33 +123,36 @@ impl Context<'_> {
     }
 
     /// Returns the replay command of the selected case.
-    pub(super) fn replay_command(&self, which: &WhichCase, case: &Case) -> String {
+    pub(super) fn replay_command(&self, which: &WhichCase, case: &Case) -> ReplayCommand {
         let line = match &which.case {
             Some(path) => {
                 let unbounded = if which.changes.unbounded { " --unbounded" } else { "" };
-                self.replay_line(&self.resolve(path)) + unbounded + &ignoring(&which.ignored.properties)
+                self.replay_line(&self.resolve(path))
+                    .with_options(unbounded)
+                    .with_options(&ignoring(&which.ignored.properties))
             }
             None => self.replay_seed_line(case, &which.changes.without),
         };
-        line + &which.changes.options()
+        line.with_options(&which.changes.options())
     }
 
     /// Returns the replay command of a stored case.
-    pub(super) fn replay_line(&self, case: &Path) -> String {
+    pub(super) fn replay_line(&self, case: &Path) -> ReplayCommand {
         let case = self.place.shown(case);
         // Otherwise it would be an option.
         let folder = if case.as_os_str().as_encoded_bytes().starts_with(b"-") { "./" } else { "" };
-        format!("{} replay {folder}{}", self.program.name, shell_quoted(case))
+        let arguments = self.program.arguments(&format!("{folder}{}", shell_quoted(case)));
+        ReplayCommand::Program { program: self.program.name.to_owned(), arguments }
     }
 
     /// Returns the command that replays the seed of an expanded case with the same options.
-    pub(super) fn replay_seed_line(&self, case: &Case, without: &[FaultKind]) -> String {
+    pub(super) fn replay_seed_line(&self, case: &Case, without: &[FaultKind]) -> ReplayCommand {
         let Case { scenario, seed, unbounded, ignored_properties, .. } = case;
         let scenario = match self.only_scenario() {
             Some(_) => String::new(),
-            None => format!(" --scenario {}", shell_quoted(scenario.as_ref())),
+            None => format!("--scenario {} ", shell_quoted(scenario.as_ref())),
         };
-        let mut line = format!("{}{} replay{scenario} --seed {seed}", date::command_prefix(case), self.program.name);
+        let mut line = self.program.arguments(&format!("{scenario}--seed {seed}"));
         let without: Vec<&str> = without.iter().map(|kind| kind.name()).collect();
         if !without.is_empty() {
             line = format!("{line} --without {}", without.join(","));
@@ -157,7 +160,8 @@ impl Context<'_> {
         if *unbounded {
             line += " --unbounded";
         }
-        line + &ignoring(ignored_properties)
+        let program = date::command_prefix(case) + self.program.name;
+        ReplayCommand::Program { program, arguments: line + &ignoring(ignored_properties) }
     }
 }
 

@@ -7,7 +7,6 @@ use super::progress::interruption;
 use super::{CommandResult, Context, Exit, jobs};
 use crate::corpus;
 use crate::corpus::store::CaseStore;
-use crate::pipeline::lines::add_needs;
 use crate::run::ext4::{self, NotOnExt4};
 use crate::run::needs::Needs;
 use crate::run::shrinking::ShrinkLimits;
@@ -90,8 +89,7 @@ impl Context<'_> {
         }
         let replay = self.replay_line(path);
         let needs = Needs::of(runs, failure, tried.as_ref());
-        let mut report = FailureReport::after_shrinking(runs, failure, tried, found, &replay);
-        add_needs(&mut report.block, needs.as_ref());
+        let report = FailureReport::after_shrinking(runs, failure, tried, found, &replay).with_needs(needs.as_ref());
         corpus::write_report(path, &report);
         eprintln!("{report}");
     }

@@ -53,7 +53,7 @@ impl Context<'_> {
     fn report(&self, scenario: &Scenario, difference: &Difference) -> String {
         let Difference { seed, event, time, lines: [first, second] } = difference;
         let (name, program) = (scenario.name(), self.program.name);
-        let word = shell_quoted(name.as_ref());
+        let word = self.program.arguments(&shell_quoted(name.as_ref()));
         let date = date::command_prefix(&scenario.spec().expand(*seed, &sim::Expansion::default()));
         format!(
             "sim: FAILED {name}  {DIVERGENCE}  seed {seed}  at {time}  event {event}\n  \

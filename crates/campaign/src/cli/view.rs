@@ -13,7 +13,7 @@ impl Context<'_> {
     pub(super) fn view(&self, arguments: &Arguments) -> CommandResult {
         let which = &arguments.which;
         let (stored, scenario) = self.case("view", which)?;
-        let replay = self.replay_command(which, &stored.case);
+        let replay = self.replay_command(which, &stored.case).to_string();
         let runs = Runs { scenario, watchdog: &self.watchdog };
         let why = arguments.why.then(|| Search { branches: BRANCHES.get(), jobs: jobs(None), time: None });
         let (page, outcome) =

@@ -10,15 +10,6 @@ pub(crate) fn replay_command() -> Option<String> {
     command(env::var("SIM_REPLAY").ok(), env::var_os("PATH").as_deref())
 }
 
-/// Returns a replay command with another subcommand. A quoted path before that can contain the word too.
-pub(crate) fn with_subcommand(replay: &str, subcommand: &str) -> String {
-    let is_unquoted = |at: &usize| replay[..*at].replace(r"'\''", "").matches('\'').count().is_multiple_of(2);
-    match replay.match_indices(" replay ").map(|(at, _)| at).find(is_unquoted) {
-        Some(at) => format!("{} {subcommand}{}", &replay[..at], &replay[at + " replay".len()..]),
-        None => replay.to_owned(),
-    }
-}
-
 fn command(set: Option<String>, path: Option<&OsStr>) -> Option<String> {
     let program = format!("cargo-squall{}", env::consts::EXE_SUFFIX);
     let is_installed = || env::split_paths(path?).any(|directory| directory.join(&program).is_file()).then_some(());
@@ -33,12 +24,6 @@ mod tests {
     use std::fs;
 
     use super::*;
-
-    #[test]
-    fn only_the_subcommand_is_replaced() {
-        let replay = r"squall 'it'\''s a replay of.toml' replay 'a replay b.json'";
-        assert_eq!(with_subcommand(replay, "view"), r"squall 'it'\''s a replay of.toml' view 'a replay b.json'");
-    }
 
     #[test]
     fn cargo_squall_is_named_only_if_it_is_installed() {

@@ -29,7 +29,7 @@ pub(crate) mod threads;
 pub(crate) mod wall;
 mod watchdog;
 
-pub(crate) use self::hint::{replay_command, with_subcommand};
+pub(crate) use self::hint::replay_command;
 pub use self::place::{Place, shell_quoted};
 pub use self::seed::{Base, parse_seed};
 pub use self::settings::{DEFAULT_SEEDS, Only, Settings};

@@ -1,13 +1,12 @@
 //! The runs that a failure gets for its report. One run of a real cluster can take minutes.
 
-use super::lines::add_needs;
 use crate::environment::unless_interrupted;
 use crate::run::ext4::NotOnExt4;
 use crate::run::failure::Rerun;
 use crate::run::needs::Needs;
 use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, Runs};
-use crate::story::FailureReport;
+use crate::story::{FailureReport, ReplayCommand};
 
 /// The work that a failure gets.
 #[derive(Clone, Copy)]
@@ -44,7 +43,7 @@ impl Effort {
         }
     }
 
-    /// Creates the report, or a brief one if a signal leaves no time for its runs. `tried` is what the shrinking has tried on ext4.
+    /// Creates the report, with as many of its runs as a signal leaves time for. `tried` is what the shrinking has tried on ext4.
     pub(super) fn explain(
         self,
         runs: &Runs<'_>,
@@ -52,22 +51,20 @@ impl Effort {
         rerun: Option<Rerun>,
         tried: Option<NotOnExt4>,
         found: Option<String>,
-        replay: &str,
+        replay: &ReplayCommand,
     ) -> Explanation {
-        let tell = || match &rerun {
-            Some(rerun) => (
-                FailureReport::after_confirming(runs, failure, rerun, found.clone(), replay),
+        let (report, needs) = match (self, &rerun) {
+            (Effort::NoRun, _) => (FailureReport::brief(runs, failure, found, replay), None),
+            (_, Some(rerun)) => (
+                FailureReport::after_confirming(runs, failure, rerun, found, replay),
                 Needs::at_most(failure, &rerun.outcome),
             ),
-            None => (
-                FailureReport::after_shrinking(runs, failure, tried.clone(), found.clone(), replay),
-                Needs::of(runs, failure, tried.as_ref()),
+            (_, None) => (
+                FailureReport::after_shrinking(runs, failure, tried.clone(), found, replay),
+                unless_interrupted(|| Needs::of(runs, failure, tried.as_ref())).flatten(),
             ),
         };
-        let told = if matches!(self, Effort::NoRun) { None } else { unless_interrupted(tell) };
-        let (mut report, needs) =
-            told.unwrap_or_else(|| (FailureReport::brief(failure, found.as_deref(), replay), None));
-        add_needs(&mut report.block, needs.as_ref());
+        let report = report.with_needs(needs.as_ref());
         let (on_ext4, is_brief) = (tried.and_then(|tried| tried.other), matches!(self, Effort::NoRun));
         Explanation { report, needs, on_ext4, is_brief }
     }

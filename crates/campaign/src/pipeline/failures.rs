@@ -230,7 +230,7 @@ impl Pipeline<'_> {
             compared.pending.push(Pending { failure, seed: history.seed, hits: 0, found, history });
         } else if !ends.is_empty() && ends.iter().all(|end| matches!(end, End::Passed | End::Unrecoverable(_))) {
             history.add_clean(evidence);
-            let replay = self.printer.replay_seed(&of_seed.case);
+            let replay = self.printer.replay_seed(&of_seed.case).to_string();
             compared.fixed.push(Fixed { history, replay });
         } else {
             // A new panic at the boot would otherwise fix every old failure.
@@ -294,7 +294,8 @@ impl Pipeline<'_> {
         // Only `SIM_SEED` prints the report of such a failure.
         let effort = if is_documented && !self.is_test() { Effort::NoRun } else { effort };
         let explanation = effort.explain(&runs, &failure, rerun, tried.filter(|_| !is_documented), origin, &replay);
-        let handled = HandledFailure { likeness, ..self.handled(failure, case, replay, found, explanation) };
+        let handled =
+            HandledFailure { likeness, ..self.handled(failure, case, replay.to_string(), found, explanation) };
         if is_documented {
             return HandledFailure { standing: Standing::Documented, ..handled };
         }

@@ -4,7 +4,6 @@
 
 use super::HandledFailure;
 use super::likeness::Likeness;
-use super::lines::add_line;
 use crate::environment::Place;
 use crate::run::needs::Needs;
 use crate::sorting::sort_by_key;
@@ -31,13 +30,13 @@ impl<'a> Group<'a> {
 
     /// Returns the report of the first failure, with the others.
     pub(crate) fn report(&self, place: &Place) -> String {
-        let mut text = self.first.report.to_string();
+        let mut lines = Vec::new();
         for other in &self.others {
             let case = other.path().map(|path| place.shown(path).display().to_string()).unwrap_or_default();
             let found = other.found.as_deref().unwrap_or_default();
-            add_line(&mut text, "view", &format!("alike:  {case}  {found}"));
+            lines.push(("alike", format!("{case}  {found}")));
         }
-        text
+        self.first.report.with_lines(&lines)
     }
 
     /// A failure without a file needs its own report, for the command that replays it.

@@ -65,7 +65,7 @@ impl Pipeline<'_> {
             self.watchdog.progress().print(&format!("cannot write the case of an incident to {path}: {error}"));
         }
         let case = written.ok().map(|()| path);
-        let replay = case.as_ref().map(|path| self.printer.replay_case(path, &BTreeSet::new()));
+        let replay = case.as_ref().map(|path| self.printer.replay_case(path, &BTreeSet::new()).to_string());
         Some(Incident { kind, seen: seen.clone(), case, replay })
     }
 }

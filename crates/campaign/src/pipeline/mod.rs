@@ -57,6 +57,7 @@ use crate::run::Runs;
 use crate::run::shrinking::ShrinkLimits;
 use crate::runner::Campaign;
 use crate::scenario::Scenario;
+use crate::story::ReplayCommand;
 
 /// The settings of a campaign over several scenarios.
 pub(crate) struct Pipeline<'a> {
@@ -111,10 +112,10 @@ pub(crate) enum Seeds<'a> {
 /// The words that the pipeline needs while it runs, and the news that should not wait for its end.
 pub(crate) trait Printer {
     /// Returns the command that replays a stored case without these properties.
-    fn replay_case(&self, path: &Path, ignored: &BTreeSet<String>) -> String;
+    fn replay_case(&self, path: &Path, ignored: &BTreeSet<String>) -> ReplayCommand;
 
     /// Returns the command that replays a case without a file.
-    fn replay_seed(&self, case: &Case) -> String;
+    fn replay_seed(&self, case: &Case) -> ReplayCommand;
 
     /// Describes where a campaign found a failure.
     fn origin(&self, campaign: &Campaign, report: &Report, failed: &Failed) -> Option<String>;

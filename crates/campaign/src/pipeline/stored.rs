@@ -189,7 +189,7 @@ impl Pipeline<'_> {
         let replay = self.printer.replay_case(case.as_deref().unwrap_or(Path::new("case.json")), &BTreeSet::new());
         let explanation =
             Effort::Full(None).explain(&self.runs(scenario), &failure, None, None, Some(found.clone()), &replay);
-        self.handled(failure, case, replay, Some(found), explanation)
+        self.handled(failure, case, replay.to_string(), Some(found), explanation)
     }
 
     fn stored_failure(
@@ -212,7 +212,7 @@ impl Pipeline<'_> {
         let replay = self.printer.replay_case(path, &scenario.own(&self.campaign.ignored_properties));
         let (failure, rerun) = effort.confirm(&runs, failure);
         let explanation = effort.explain(&runs, &failure, rerun, None, found.clone(), &replay);
-        let mut handled = self.handled(failure, Ok(path.to_owned()), replay, found, explanation);
+        let mut handled = self.handled(failure, Ok(path.to_owned()), replay.to_string(), found, explanation);
         if let Some(first_seen) = self.previous.first_seen(scenario.name(), path) {
             handled.date_back(first_seen);
         }

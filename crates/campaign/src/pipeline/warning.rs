@@ -65,7 +65,8 @@ impl Warning {
         if runs * 2 > seeds {
             all.push(Warning::MostlyKnown { runs, seeds });
         }
-        if seeds < HEALTH_SEEDS {
+        // A campaign that has found a bug has done its job.
+        if seeds < HEALTH_SEEDS && report.failures.iter().all(|failed| failed.failure.finding().is_some()) {
             all.push(Warning::FewSeeds);
         }
         all

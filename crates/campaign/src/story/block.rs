@@ -6,162 +6,185 @@ use std::time::Duration;
 use sim::internal::sweep::is_swept;
 use sim::{Item, Shrunk, Story, Time};
 
-use super::Strikes;
-use crate::environment::with_subcommand;
+use super::{ReplayCommand, Strikes};
+use crate::logs::plain;
 use crate::quantity::Span;
-use crate::run::{Failure, StoredCase};
+use crate::run::Failure;
+use crate::run::needs::Needs;
 use crate::sorting::sort_by_key;
 
 /// The number of faults shown for a case that is not minimal. Most of its faults have nothing to do with the failure.
 const ITEMS_SHOWN: usize = 10;
-
-/// Begins a replay that is a call in a test. No file has its case, so no command can show or shrink it.
-pub(crate) const TRY_CHECK: &str = "try_check";
 
 /// Returns the number of faults that the report of a failure lists at most.
 pub(super) fn items_shown(failure: &Failure) -> usize {
     if failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal) { usize::MAX } else { ITEMS_SHOWN }
 }
 
-/// Formats the lines below the verdict of a failure.
-pub(crate) struct Block<'a> {
-    /// The failure.
-    pub(crate) failure: &'a Failure,
-    /// The last lines of the process that has failed.
-    pub(crate) output: &'a [String],
-    /// The states of the nodes.
-    pub(crate) states: Vec<String>,
-    /// The lines about absent calls and reached limits.
-    pub(crate) obstacles: Vec<String>,
-    /// Further possible causes, each with its title.
-    pub(crate) clues: Vec<(&'static str, String)>,
+/// The verdict of a failure, and the lines below it. The last line is the replay command.
+pub(crate) struct Block {
+    /// The line `sim: FAILED`, and the explanation.
+    verdict: String,
     /// The origin, such as "seed 17 of base 0x…".
-    pub(crate) found: Option<String>,
-    /// Whether it happens on ext4.
-    pub(crate) model: Option<String>,
+    found: Option<String>,
+    /// What the runs of the failure have shown.
+    pub(super) facts: Option<RunFacts>,
+    needs: Option<String>,
+    replay: ReplayCommand,
+}
+
+/// The lines of a block that take a run.
+pub(super) struct RunFacts {
+    /// The last lines of the process that has failed.
+    pub(super) output: Vec<String>,
+    /// The states of the nodes.
+    pub(super) states: Vec<String>,
+    /// The lines about absent calls and reached limits.
+    pub(super) obstacles: Vec<String>,
+    /// Further possible causes, each with its title.
+    pub(super) clues: Vec<(&'static str, String)>,
+    /// The result of shrinking, and its duration.
+    pub(super) shrunk: Option<(Shrunk, Option<Duration>)>,
     /// The settings that have had an effect, each with its title.
-    pub(crate) settings: Vec<(&'static str, String)>,
-    /// The threads that have starved. These faults are no items of the plan.
-    pub(crate) starvations: &'a [String],
+    pub(super) settings: Vec<(&'static str, String)>,
     /// The policy for threads, with its switches.
-    pub(crate) schedule: Option<String>,
+    pub(super) schedule: Option<String>,
+    /// The ids of the hosts, which traces and explanations use.
+    pub(super) nodes: Vec<String>,
     /// The versions of the nodes.
-    pub(crate) versions: Option<String>,
-    /// The nodes that have names, such as `n2 db2`.
-    pub(crate) nodes: Vec<String>,
+    pub(super) versions: Option<String>,
+    /// The end of the warm-up, if faults follow it.
+    pub(super) warm_up: Option<Time>,
+    /// The faults of a script.
+    pub(super) scripted: Vec<String>,
+    /// The threads that have starved. These faults are no items of the plan.
+    pub(super) starvations: Vec<String>,
+    /// The parts of the line about the plan. A script without a plan has no such line.
+    pub(super) plan: Option<Vec<String>>,
+    /// Whether the failure happens on ext4.
+    pub(super) model: Option<String>,
     /// Whether a crash has left files to export.
-    pub(crate) has_files: bool,
-    /// The strikes of the plan items.
-    pub(crate) strikes: &'a Strikes<'a>,
-    pub(crate) story: Option<&'a Story>,
-    /// The command that replays the failure.
-    pub(crate) replay: &'a str,
+    pub(super) has_files: bool,
 }
 
-impl fmt::Display for Block<'_> {
+impl Block {
+    pub(super) fn new(failure: &Failure, found: Option<String>, replay: &ReplayCommand) -> Block {
+        Block { verdict: failure.to_string(), found, facts: None, needs: None, replay: replay.clone() }
+    }
+
+    pub(super) fn set_needs(&mut self, needs: Option<&Needs>) {
+        self.needs = needs.map(Needs::to_string);
+    }
+
+    /// Returns the text, with further lines above the commands. Each of them has a label and a text.
+    pub(super) fn with_lines(&self, further: &[(&str, String)]) -> String {
+        let mut lines = Lines(self.verdict.clone());
+        if let Some(facts) = &self.facts {
+            facts.add_clues(&mut lines);
+        }
+        lines.add("found", &self.found);
+        if let Some(facts) = &self.facts {
+            facts.add_circumstances(&mut lines);
+        }
+        lines.add("needs", &self.needs);
+        if let Some(facts) = &self.facts {
+            facts.add_plan(&mut lines);
+        }
+        for (label, text) in further {
+            lines.add(label, [text]);
+        }
+        if let Some(facts) = &self.facts {
+            facts.add_commands(&mut lines, &self.replay);
+        }
+        lines.add("replay", [&self.replay]);
+        plain(&lines.0)
+    }
+}
+
+impl fmt::Display for Block {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Failure { struck, shrink_time, stored, .. } = self.failure;
-        let StoredCase { case, shrunk, .. } = &**stored;
-        if !self.output.is_empty() {
-            writeln!(f, "  output: {}", self.output.join("\n").replace('\n', "\n          "))?;
-        }
-        if !self.states.is_empty() {
-            writeln!(f, "  states: {}", self.states.join("\n          "))?;
-        }
-        self.obstacles.iter().try_for_each(|line| writeln!(f, "  {line}"))?;
-        self.clues.iter().try_for_each(|(title, text)| writeln!(f, "  {title:7} {text}"))?;
-        if let Some(found) = &self.found {
-            writeln!(f, "  found:  {found}")?;
-        }
-        if let Some(shrunk) = shrunk {
-            writeln!(f, "  shrunk: {}", ShrinkSummary { shrunk, time: *shrink_time })?;
-        }
-        self.settings.iter().try_for_each(|(title, text)| writeln!(f, "  {title}: {text}"))?;
-        if let Some(schedule) = &self.schedule {
-            writeln!(f, "  threads: {schedule}")?;
-        }
-        if !self.nodes.is_empty() {
-            writeln!(f, "  nodes:  {}", self.nodes.join(" · "))?;
-        }
-        if let Some(versions) = &self.versions {
-            writeln!(f, "  versions: {versions}")?;
-        }
-        let is_minimal = shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal);
-        let shown = items_shown(self.failure);
-        if self.strikes.origin > Time::ZERO && !(struck.is_empty() && self.starvations.is_empty()) {
-            writeln!(f, "  warm-up: until {}; the times of the plan count from there", self.strikes.origin)?;
-        }
-        let scripted = &self.strikes.scripted;
-        if !scripted.is_empty() {
-            let (earlier, last) = scripted.split_at(scripted.len().saturating_sub(ITEMS_SHOWN));
-            let earlier =
-                if earlier.is_empty() { String::new() } else { format!("{} earlier faults · ", earlier.len()) };
-            writeln!(f, "  script: {earlier}{}", last.join(" · "))?;
-        }
-        if !self.starvations.is_empty() {
-            writeln!(f, "  starved: {}", self.starvations.join(" · "))?;
-        }
-        if scripted.is_empty() || !case.plan.items.is_empty() {
-            writeln!(f, "  plan:   {}", self.plan(struck, case.plan.items.len(), shown))?;
-        }
-        if let Some(model) = &self.model {
-            writeln!(f, "  crash:  {model}")?;
-        }
-        if self.replay.starts_with(TRY_CHECK) {
-            return write!(f, "  replay: {}", self.replay);
-        }
-        if shrunk.is_some() && !is_minimal {
-            writeln!(f, "  shrink: {}", shrink_command(self.replay))?;
-        }
-        writeln!(f, "  view:   {}", view_command(self.replay))?;
-        let option = if self.replay.starts_with("SIM_") { "SIM_TRACE=1" } else { "--trace text" };
-        writeln!(f, "  trace:  replay with {option} to print each event")?;
-        if self.has_files {
-            let option = if self.replay.starts_with("SIM_") { "SIM_EXPORT_DISK=DIR" } else { "--export-disk DIR" };
-            writeln!(f, "  files:  replay with {option} to get them as the crash left them")?;
-        }
-        write!(f, "  replay: {}", self.replay)
+        f.write_str(&self.with_lines(&[]))
     }
 }
 
-impl Block<'_> {
-    /// Lists the `shown` most relevant items that struck, in order of time, and counts the others out of `all` items.
-    fn plan(&self, struck: &[Item], all: usize, shown: usize) -> String {
-        let mut relevant: Vec<(usize, &Item)> = struck.iter().enumerate().rev().collect();
-        sort_by_key(&mut relevant, |(_, item)| (!is_swept(item), !self.is_in_story(item)));
-        relevant.truncate(shown);
-        sort_by_key(&mut relevant, |(order, _)| *order);
-        let mut parts: Vec<String> = relevant.iter().map(|(_, item)| self.strikes.describe(item)).collect();
-        let rest = [(struck.len() - relevant.len(), "more injected"), (all - struck.len(), "not injected")];
-        parts.extend(rest.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}")));
-        match parts[..] {
-            [] if self.starvations.is_empty() => "no faults".to_owned(),
-            [] => "empty".to_owned(),
-            _ => parts.join(" · "),
+impl RunFacts {
+    fn add_clues(&self, lines: &mut Lines) {
+        lines.add("output", joined(&self.output, "\n").map(|text| text.replace('\n', NEXT_LINE)));
+        lines.add("states", joined(&self.states, NEXT_LINE));
+        for line in &self.obstacles {
+            lines.0 += &format!("\n  {line}");
+        }
+        for (title, text) in &self.clues {
+            lines.0 += &format!("\n  {title:7} {text}");
         }
     }
 
-    /// Whether the story shows the event in which an item struck.
-    fn is_in_story(&self, item: &Item) -> bool {
-        let event = self.strikes.event(item);
-        self.story.into_iter().flat_map(|story| &story.lines).any(|line| Some(line.event) == event)
+    fn add_circumstances(&self, lines: &mut Lines) {
+        lines.add("shrunk", self.shrunk.as_ref().map(|(shrunk, time)| ShrinkSummary { shrunk, time: *time }));
+        for (title, text) in &self.settings {
+            lines.0 += &format!("\n  {title}: {text}");
+        }
+        lines.add("threads", &self.schedule);
+        lines.add("nodes", joined(&self.nodes, " · "));
+        lines.add("versions", &self.versions);
+        lines.add("warm-up", self.warm_up.map(|end| format!("until {end}")));
+        let (earlier, last) = self.scripted.split_at(self.scripted.len().saturating_sub(ITEMS_SHOWN));
+        let earlier = if earlier.is_empty() { String::new() } else { format!("{} earlier faults · ", earlier.len()) };
+        lines.add("script", joined(last, " · ").map(|last| earlier + &last));
+        lines.add("starved", joined(&self.starvations, " · "));
+    }
+
+    fn add_plan(&self, lines: &mut Lines) {
+        let none = if self.starvations.is_empty() { "no faults" } else { "empty" };
+        lines.add("plan", self.plan.as_ref().map(|parts| joined(parts, " · ").unwrap_or(none.to_owned())));
+        lines.add("crash", &self.model);
+    }
+
+    fn add_commands(&self, lines: &mut Lines, replay: &ReplayCommand) {
+        let is_cut_short = self.shrunk.as_ref().is_some_and(|(shrunk, _)| !shrunk.minimal);
+        lines.add("shrink", replay.shrink().filter(|_| is_cut_short));
+        lines.add("view", replay.view());
+        let trace = replay.setting("--trace text", "SIM_TRACE=1");
+        lines.add("trace", trace.map(|option| format!("replay with {option} to print each event")));
+        let export = replay.setting("--export-disk DIR", "SIM_EXPORT_DISK=DIR").filter(|_| self.has_files);
+        lines.add("files", export.map(|option| format!("replay with {option} to get them as the crash left them")));
     }
 }
 
-/// Returns the command that shows the run of a replay command in a browser.
-fn view_command(replay: &str) -> String {
-    match replay.strip_prefix("SIM_") {
-        Some(_) => format!("SIM_VIEW=target/sim/run.html {replay}"),
-        None => with_subcommand(replay, "view"),
+/// Begins a further line of a text, below its first one.
+const NEXT_LINE: &str = "\n          ";
+
+/// The text of a block so far.
+struct Lines(String);
+
+impl Lines {
+    /// Adds a line with this label for each text.
+    fn add(&mut self, label: &str, texts: impl IntoIterator<Item = impl fmt::Display>) {
+        for text in texts {
+            self.0 += &format!("\n  {:7} {text}", format!("{label}:"));
+        }
     }
 }
 
-/// Returns the command that continues to shrink the case of a replay command. Both name the case in the same way.
-fn shrink_command(replay: &str) -> String {
-    match replay.strip_prefix("SIM_CASE=") {
-        Some(_) => format!("SIM_SHRINK=300 {replay}"),
-        None => format!("{} --time 5m", with_subcommand(replay, "shrink")),
-    }
+fn joined(parts: &[String], separator: &str) -> Option<String> {
+    (!parts.is_empty()).then(|| parts.join(separator))
+}
+
+/// Lists the most relevant items that struck, in order of time, and counts the others.
+pub(super) fn plan(failure: &Failure, strikes: &Strikes<'_>, story: Option<&Story>) -> Vec<String> {
+    let is_in_story = |item: &Item| {
+        let event = strikes.event(item);
+        story.into_iter().flat_map(|story| &story.lines).any(|line| Some(line.event) == event)
+    };
+    let (struck, all) = (&failure.struck, failure.stored.case.plan.items.len());
+    let mut relevant: Vec<(usize, &Item)> = struck.iter().enumerate().rev().collect();
+    sort_by_key(&mut relevant, |(_, item)| (!is_swept(item), !is_in_story(item)));
+    relevant.truncate(items_shown(failure));
+    sort_by_key(&mut relevant, |(order, _)| *order);
+    let mut parts: Vec<String> = relevant.iter().map(|(_, item)| strikes.describe(item)).collect();
+    let rest = [(struck.len() - relevant.len(), "more injected"), (all - struck.len(), "not injected")];
+    parts.extend(rest.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}")));
+    parts
 }
 
 /// For example `214 -> 2 faults, 5 -> 3 nodes, 40 -> 1 operations, 31.2s -> 0.8s   (412 runs, 1.9 s)`.

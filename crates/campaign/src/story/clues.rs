@@ -2,8 +2,8 @@
 
 use std::collections::VecDeque;
 
-use sim::internal::labels::CHILD_NOTE;
-use sim::{Case, Event, NodeId, Record};
+use sim::internal::{Note, wording};
+use sim::{Case, Event, NodeId, NodeNames, Record, Time};
 
 use crate::environment::date;
 
@@ -23,8 +23,9 @@ const WRONG_DATE: [&str; 6] = [
 /// Follows the records of a run with hosted programs.
 #[derive(Default)]
 pub struct Clues {
-    /// The last killed children.
-    children: VecDeque<String>,
+    /// The last killed children, each with its time and its node.
+    children: VecDeque<(Time, NodeId, String)>,
+    names: NodeNames,
     /// The first process that has complained of the date.
     doubter: Option<NodeId>,
 }
@@ -33,8 +34,9 @@ impl Clues {
     /// Takes the next record.
     pub fn observe(&mut self, record: &Record) {
         let (Some(node), Event::Note { text }) = (record.node, &record.what) else { return };
-        if let Some(child) = text.strip_prefix(CHILD_NOTE) {
-            self.children.push_back(format!("at {} on {node}, process {child}", record.time));
+        self.names.follow(record);
+        if let Some(child @ Note::KilledChild { .. }) = Note::of(record) {
+            self.children.push_back((record.time, node, child.phrase().to_string()));
             self.children.drain(..self.children.len().saturating_sub(CHILDREN_MAX));
         } else if self.doubter.is_none() && doubts_date(text) {
             self.doubter = Some(node);
@@ -43,8 +45,9 @@ impl Clues {
 
     /// Returns a title and a text for each clue to the failure of a case, which has this explanation.
     pub fn lines(&self, case: &Case, explanation: &str) -> Vec<(&'static str, String)> {
+        let wording = wording(&self.names, Time::ZERO);
         let doubter =
-            self.doubter.map(|node| node.to_string()).or(doubts_date(explanation).then(|| "a program".into()));
+            self.doubter.map(|node| wording.node(node)).or(doubts_date(explanation).then(|| "a program".into()));
         let date = doubter.map(|doubter| {
             format!(
                 "{doubter} calls something not yet valid or expired, and the run begins at {}: set the key `date` \
@@ -52,7 +55,10 @@ impl Clues {
                 date::text(date::of(case))
             )
         });
-        self.children.iter().map(|child| ("child:", child.clone())).chain(date.map(|date| ("date:", date))).collect()
+        let children = self.children.iter();
+        let children =
+            children.map(|(time, node, child)| format!("at {time} on {}, process {child}", wording.node(*node)));
+        children.map(|child| ("child:", child)).chain(date.map(|date| ("date:", date))).collect()
     }
 }
 

@@ -3,7 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use sim::{NodeNames, Time};
+use sim::Time;
+use sim::internal::model::Wording;
 
 use crate::logs::{Kind, Kinds};
 use crate::sorting::sort_by_key;
@@ -16,18 +17,18 @@ const LINE_CHARACTERS_MAX: usize = 240;
 const FRAME_LINES: usize = 3;
 
 /// The usual names of the levels above "info".
-const ALARMS: [&str; 8] = ["warn", "warning", "err", "error", "crit", "critical", "fatal", "panic"];
+const ALARMS: [&str; 10] = ["wrn", "ftl", "warn", "warning", "err", "error", "crit", "critical", "fatal", "panic"];
 
 /// Returns the paragraph, in about `room` lines. It does not repeat the lines that `block` shows.
-pub(super) fn paragraph(unusual: &Kinds, names: &NodeNames, block: &str, room: usize) -> Option<String> {
+pub(super) fn paragraph(unusual: &Kinds, wording: &Wording, block: &str, room: usize) -> Option<String> {
     let mut kinds = unusual.in_order();
     kinds.retain(|kind| !is_shown(&kind.text, block));
     let shown = most_telling(&kinds, room.saturating_sub(FRAME_LINES).clamp(LINES_MIN, LINES_MAX));
-    let width = shown.iter().map(|kind| names.label(kind.node).len()).max()?;
+    let width = shown.iter().map(|kind| wording.node(kind.node).len()).max()?;
     let mut text = "sim: log lines that the same case does not print without faults".to_owned();
     for Kind { time, node, text: line, count, .. } in &shown {
         let repeats = if *count > 1 { format!("  ({count} such lines)") } else { String::new() };
-        text += &format!("\n  {:>9}  {:<width$}  {}{repeats}", time.to_string(), names.label(*node), abridged(line));
+        text += &format!("\n  {:>9}  {:<width$}  {}{repeats}", time.to_string(), wording.node(*node), abridged(line));
     }
     if shown.len() < kinds.len() {
         text += &format!("\n  these are {} of {} kinds; the page of `view` marks all", shown.len(), kinds.len());
@@ -56,7 +57,7 @@ pub(super) fn most_telling<'a>(kinds: &[&'a Kind], count: usize) -> Vec<&'a Kind
     ranked.into_iter().map(|(_, kind)| kind).collect()
 }
 
-fn is_alarm(line: &str) -> bool {
+pub(super) fn is_alarm(line: &str) -> bool {
     let is_exception = |word: &str| word.ends_with("Error") || word.ends_with("Exception");
     let is_level = |word: &str| ALARMS.iter().any(|alarm| word.eq_ignore_ascii_case(alarm));
     line.split(|it: char| !it.is_alphabetic()).any(|word| is_exception(word) || is_level(word))

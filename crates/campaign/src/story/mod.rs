@@ -3,38 +3,44 @@
 mod block;
 mod caveats;
 mod clues;
+mod command;
 mod crash;
 mod excerpt;
 mod obstacles;
 mod opening;
 mod output;
 mod restarts;
+mod routine;
 mod settings;
 mod states;
+mod strike;
 mod threads;
 mod transcript;
+mod work;
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
+use sim::internal::model::{self, Wording};
 use sim::internal::sweep::is_swept;
-use sim::internal::{Describer, StateLog, hear_state, is_disturbance};
-use sim::{Class, Event, Item, NodeNames, PlanEvent, Record, RunOptions, Story, StoryTeller, Target, Time};
+use sim::internal::{Describer, StateLog, hear_state, is_disturbance, is_hosted, wording};
+use sim::{Class, Event, Item, NodeNames, Outcome, PlanEvent, Record, RunOptions, Story, StoryTeller, Target, Time};
 
-use self::block::Block;
-pub(crate) use self::block::TRY_CHECK;
+use self::block::{Block, RunFacts};
 pub use self::clues::Clues;
+pub(crate) use self::command::ReplayCommand;
 use self::opening::{Facts, Opening};
 use self::output::LastLines;
 pub(crate) use self::restarts::Restarts;
 use self::states::States;
 use self::threads::Threads;
-use crate::environment::wants_backtraces;
+use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::logs::{Kinds, plain};
 use crate::run::errors::{Errors, first_fault};
 use crate::run::ext4::{NotOnExt4, may_lose, needs_loss};
 use crate::run::failure::Rerun;
+use crate::run::needs::Needs;
 use crate::run::{Failure, Runs};
 
 /// Log lines fill a report up to this length.
@@ -42,21 +48,23 @@ const REPORT_LINES: usize = 48;
 
 /// The report of a failure.
 pub(crate) struct FailureReport {
+    /// The cause in a few lines. Only the failure of a server has them.
+    opening: Vec<String>,
     /// The events that led to the violation. `None` if the case does not fail again, because no run of it is reliable
     /// then.
     pub(crate) story: Option<Cause>,
     /// The backtrace of a panic in hosted code, if `RUST_BACKTRACE` asks for it.
-    pub(crate) backtrace: Option<String>,
+    backtrace: Option<String>,
     /// What each thread waits for, after a deadlock or without progress.
-    pub(crate) waits: Option<String>,
+    waits: Option<String>,
     /// The main facts. The last line is the replay command.
-    pub(crate) block: String,
+    pub(crate) block: Block,
 }
 
 /// The events and the log lines that led to a violation.
 pub(crate) struct Cause {
-    /// The cause in a few lines. Only the failure of a server has them.
-    pub(crate) opening: Vec<String>,
+    /// The names and the clock of the report.
+    pub(crate) wording: Wording,
     /// The event of the sweep's fault, or else of the first fault that the events show.
     pub(crate) fault: Option<u64>,
     pub(crate) events: Story,
@@ -70,9 +78,6 @@ pub(crate) struct Cause {
 
 impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if !self.opening.is_empty() {
-            write!(f, "sim: what happened\n  {}\n\n", self.opening.join("\n  "))?;
-        }
         self.events.fmt(f)?;
         if self.events.left_out == 0 {
             f.write_str("\n  these are all steps of the run")?;
@@ -85,8 +90,14 @@ impl FailureReport {
     /// Creates the report. `found` is the origin of the failure, and `replay` is the command that replays it.
     ///
     /// This takes two more runs of the case: the relevant events are known only after the violation. A third one
-    /// tells whether its crash model matters, and a fourth one which log lines of executables do.
-    pub(crate) fn of(runs: &Runs<'_>, failure: &Failure, found: Option<String>, replay: &str) -> FailureReport {
+    /// tells whether its crash model matters, and a fourth one which log lines of executables do. A signal can cut each run short, and the
+    /// report then has the results of the earlier ones.
+    pub(crate) fn of(
+        runs: &Runs<'_>,
+        failure: &Failure,
+        found: Option<String>,
+        replay: &ReplayCommand,
+    ) -> FailureReport {
         FailureReport::after_shrinking(runs, failure, None, found, replay)
     }
 
@@ -96,10 +107,12 @@ impl FailureReport {
         failure: &Failure,
         tried: Option<NotOnExt4>,
         found: Option<String>,
-        replay: &str,
+        replay: &ReplayCommand,
     ) -> FailureReport {
         let _phase = failure.phase(runs, "explaining");
-        let rerun = runs.run(&failure.stored.case).ok().map(Rerun::from);
+        let Some(rerun) = unless_interrupted(|| runs.run(&failure.stored.case).ok().map(Rerun::from)) else {
+            return FailureReport::brief(runs, failure, found, replay);
+        };
         let model = || crash::model_line(failure, tried, || needs_loss(runs, failure));
         FailureReport::tell(runs, failure, rerun.as_ref(), model, found, replay)
     }
@@ -110,7 +123,7 @@ impl FailureReport {
         failure: &Failure,
         rerun: &Rerun,
         found: Option<String>,
-        replay: &str,
+        replay: &ReplayCommand,
     ) -> FailureReport {
         let _phase = failure.phase(runs, "explaining");
         let model = || crash::model_line(failure, None, || may_lose(failure));
@@ -118,10 +131,40 @@ impl FailureReport {
     }
 
     /// Creates a report without a run, and so without a story.
-    pub(crate) fn brief(failure: &Failure, found: Option<&str>, replay: &str) -> FailureReport {
-        let found = found.map(|found| format!("\n  found:  {found}")).unwrap_or_default();
-        let block = plain(&format!("{failure}{found}\n  replay: {replay}"));
-        FailureReport { story: None, backtrace: None, waits: None, block }
+    pub(crate) fn brief(
+        runs: &Runs<'_>,
+        failure: &Failure,
+        found: Option<String>,
+        replay: &ReplayCommand,
+    ) -> FailureReport {
+        let spec = runs.scenario.spec();
+        let opening = if is_hosted(spec) { opening::without_run(spec, failure) } else { Vec::new() };
+        FailureReport { opening, story: None, backtrace: None, waits: None, block: Block::new(failure, found, replay) }
+    }
+
+    /// Adds what the failure needs.
+    pub(crate) fn with_needs(mut self, needs: Option<&Needs>) -> FailureReport {
+        self.block.set_needs(needs);
+        self
+    }
+
+    /// Returns the report with further lines above its commands. Each line has a label, such as `alike`, and a text.
+    pub(crate) fn with_lines(&self, lines: &[(&str, String)]) -> String {
+        self.paragraphs(true) + &self.block.with_lines(lines)
+    }
+
+    /// Returns all that precedes the block. An empty line ends each paragraph.
+    pub(crate) fn paragraphs(&self, has_backtrace: bool) -> String {
+        let opening =
+            (!self.opening.is_empty()).then(|| format!("sim: what happened\n  {}", self.opening.join("\n  ")));
+        let backtrace = self.backtrace.clone().filter(|_| has_backtrace);
+        let all = [opening, self.story.as_ref().map(Cause::to_string), backtrace, self.waits.clone()];
+        all.into_iter().flatten().map(|paragraph| paragraph + "\n\n").collect()
+    }
+
+    /// Returns the lines with its cause.
+    pub(crate) fn opening(&self) -> &[String] {
+        &self.opening
     }
 
     fn tell(
@@ -130,107 +173,98 @@ impl FailureReport {
         rerun: Option<&Rerun>,
         model: impl FnOnce() -> Option<String>,
         found: Option<String>,
-        replay: &str,
+        replay: &ReplayCommand,
     ) -> FailureReport {
         let mut strikes = Strikes::of(&failure.stored.case.plan.items);
         let mut seen = Seen::default();
         let outcome = rerun.map(|rerun| &rerun.outcome);
-        let (story, output) = rerun.and_then(|rerun| story(runs, failure, rerun, &mut strikes, &mut seen)).unzip();
+        let mut hear = || rerun.and_then(|rerun| story(runs, failure, rerun, &mut strikes, &mut seen));
+        // A run that has kept its trace needs no further one.
+        let has_trace = rerun.is_some_and(|rerun| rerun.records.is_some());
+        let Some(heard) = (if has_trace { Some(hear()) } else { unless_interrupted(hear) }) else {
+            return FailureReport::brief(runs, failure, found, replay);
+        };
+        let (story, output) = heard.unzip();
         let Seen { clues, restarts, threads, names, printed, states, backtrace, opening, errors } = seen;
-        let explanation = outcome.and_then(|it| it.violation()).map_or("", |violation| &violation.explanation);
-        let is_hosted = sim::internal::is_hosted(runs.scenario.spec());
-        let clues = if is_hosted { clues.lines(&failure.stored.case, explanation) } else { Vec::new() };
-        let violation = outcome.and_then(|it| it.violation()).filter(|_| !is_hosted);
-        let mut states = violation.map(|it| states.lines(&failure.stored.case.nodes, it)).unwrap_or_default();
+        let (spec, case) = (runs.scenario.spec(), &failure.stored.case);
+        let wording = wording(&names, outcome.map_or(Time::ZERO, Outcome::plan_origin));
+        strikes.wording = wording.clone();
+        let compare = || printed.unusual(runs, case, !errors.all().is_empty());
+        let (unusual, usual) = story.as_ref().and_then(|_| unless_interrupted(compare)).unwrap_or_default();
+
+        let violation = outcome.and_then(Outcome::violation);
+        let explanation = violation.map_or("", |violation| &violation.explanation);
+        let mut states =
+            violation.filter(|_| !is_hosted(spec)).map(|it| states.lines(&case.nodes, it)).unwrap_or_default();
         let is_abridged = story.as_ref().is_some_and(|story| story.left_out > 0);
-        if states.is_empty() && is_abridged && !is_hosted && runs.scenario.constant::<Describer>().is_none() {
+        if states.is_empty() && is_abridged && !is_hosted(spec) && runs.scenario.constant::<Describer>().is_none() {
             states
                 .push("add `.show_states()` to the scenario to see them, and the inputs that changed them".to_owned());
         }
-        let mut obstacles = outcome.map(|outcome| obstacles::lines(&failure.stored.case, outcome)).unwrap_or_default();
-        obstacles.extend(outcome.iter().flat_map(|it| caveats::lines(runs.scenario.spec(), &failure.stored, it)));
-        let output = &output.unwrap_or_default();
-        let model = story.as_ref().and_then(|_| model());
-        let has_files = restarts.follow_a_crash_with_files();
-        let schedule = threads.schedule(&failure.stored.case);
-        let starvations = threads.starvations.describe(strikes.origin);
-        let settings = outcome.map(|outcome| settings::lines(&failure.stored.case, outcome)).unwrap_or_default();
+        let mut obstacles = outcome.map(|outcome| obstacles::lines(case, outcome, &wording)).unwrap_or_default();
+        obstacles.extend(outcome.iter().flat_map(|it| caveats::lines(spec, &failure.stored, it)));
+        let starvations = threads.starvations.describe(&wording);
+        let settings = outcome.map(|outcome| settings::lines(case, outcome)).unwrap_or_default();
         let by_chance = settings.iter().filter(|(title, _)| *title != "choices").map(|(_, text)| text);
         let starved = if starvations.len() > 1 { vec!["starved threads".to_owned()] } else { starvations.clone() };
         let other_faults = by_chance.cloned().chain(starved).chain(strikes.of_messages(&failure.struck)).collect();
-        let block = Block {
-            failure,
-            output,
+        let has_faults = !failure.struck.is_empty() || !starvations.is_empty();
+        let has_plan = strikes.scripted.is_empty() || !case.plan.items.is_empty();
+        let mut block = Block::new(failure, found, replay);
+        block.facts = Some(RunFacts {
+            output: output.unwrap_or_default(),
             states,
             obstacles,
-            clues,
-            found,
-            model,
+            clues: if is_hosted(spec) { clues.lines(case, explanation) } else { Vec::new() },
+            shrunk: failure.stored.shrunk.clone().map(|shrunk| (shrunk, failure.shrink_time)),
             settings,
-            starvations: &starvations,
-            schedule,
-            versions: restarts.versions(),
+            schedule: threads.schedule(case),
             nodes: names.labels(),
-            has_files,
-            strikes: &strikes,
-            story: story.as_ref(),
-            replay,
-        }
-        .to_string();
-        let backtrace = backtrace.map(|frames| format!("sim: backtrace of the panic\n{frames}"));
-        let (block, waits) = (plain(&format!("{failure}\n{block}")), threads.waits().as_deref().map(plain));
-        let story = story.zip(outcome).map(|(events, outcome)| {
-            let case = &failure.stored.case;
-            let (unusual, usual) = printed.unusual(runs, case, !errors.all().is_empty());
-            let violation = outcome.violation().filter(|_| errors.are_watched());
-            let opening = violation.map(|violation| {
-                let first_fault = first_fault(runs.scenario.spec(), case, outcome);
-                let behind = errors.behind(violation, first_fault).filter(|error| !usual.has(error.key));
-                let behind = errors.exit_behind(violation).or(behind);
-                let lines = &unusual.in_order();
-                let unusual = errors.since(first_fault).filter(|error| !usual.has(error.key)).collect();
-                opening.lines(&Facts {
-                    violation,
-                    names: &names,
-                    origin: strikes.origin,
-                    errors: &errors,
-                    unusual,
-                    behind,
-                    lines,
-                    other_faults,
-                })
-            });
-            let opening = opening.unwrap_or_default();
-            let taken = format!("{events}\n\n{}\n{block}", waits.as_deref().unwrap_or_default()).lines().count();
-            let excerpt = excerpt::paragraph(&unusual, &names, &block, REPORT_LINES.saturating_sub(taken));
-            let shown = |item: &&Item| events.lines.iter().any(|line| Some(line.event) == strikes.event(item));
-            let faults = failure.struck.iter().filter(|item| is_disturbance(runs.scenario.spec(), item)).filter(shown);
-            let fault = faults.min_by_key(|item| !is_swept(item)).and_then(|item| strikes.event(item));
-            Cause { opening, fault, events, starvations, unusual, excerpt }
+            versions: restarts.versions(&wording),
+            warm_up: Some(wording.origin).filter(|origin| *origin > Time::ZERO && has_faults),
+            scripted: strikes.scripted.clone(),
+            starvations: starvations.clone(),
+            plan: has_plan.then(|| block::plan(failure, &strikes, story.as_ref())),
+            model: story.as_ref().and_then(|_| unless_interrupted(model)?),
+            has_files: restarts.follow_a_crash_with_files(),
         });
-        FailureReport { story, backtrace, waits, block }
-    }
 
-    /// Returns the lines with its cause.
-    #[cfg(feature = "cli")]
-    pub(crate) fn opening(&self) -> &[String] {
-        self.story.as_ref().map_or(&[], |story| &story.opening)
+        let of_servers = outcome.zip(violation).filter(|_| story.is_some() && errors.are_watched());
+        let opening = of_servers.map(|(outcome, violation)| {
+            let first_fault = first_fault(spec, case, outcome);
+            let behind = errors.behind(violation, first_fault).filter(|error| !usual.has(error.key));
+            let behind = errors.exit_behind(violation).or(behind);
+            let lines = &unusual.in_order();
+            let unusual = errors.since(first_fault).filter(|error| !usual.has(error.key)).collect();
+            opening.lines(&Facts {
+                violation,
+                wording: &wording,
+                errors: &errors,
+                unusual,
+                behind,
+                lines,
+                other_faults,
+            })
+        });
+        let backtrace = backtrace.map(|frames| format!("sim: backtrace of the panic\n{frames}"));
+        let waits = threads.waits(&wording).as_deref().map(plain);
+        let story = story.map(|events| {
+            let block = block.to_string();
+            let taken = format!("{events}\n\n{}\n{block}", waits.as_deref().unwrap_or_default()).lines().count();
+            let excerpt = excerpt::paragraph(&unusual, &wording, &block, REPORT_LINES.saturating_sub(taken));
+            let shown = |item: &&Item| events.lines.iter().any(|line| Some(line.event) == strikes.event(item));
+            let faults = failure.struck.iter().filter(|item| is_disturbance(spec, item)).filter(shown);
+            let fault = faults.min_by_key(|item| !is_swept(item)).and_then(|item| strikes.event(item));
+            Cause { wording, fault, events, starvations, unusual, excerpt }
+        });
+        FailureReport { opening: opening.unwrap_or_default(), story, backtrace, waits, block }
     }
 }
 
 /// The alternate form is for files. It has no backtrace, because this contains paths of the machine.
 impl fmt::Display for FailureReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if let Some(story) = &self.story {
-            write!(f, "{story}\n\n")?;
-        }
-        if let Some(backtrace) = self.backtrace.as_ref().filter(|_| !f.alternate()) {
-            write!(f, "{backtrace}\n\n")?;
-        }
-        if let Some(waits) = &self.waits {
-            write!(f, "{waits}\n\n")?;
-        }
-        f.write_str(&self.block)
+        write!(f, "{}{}", self.paragraphs(!f.alternate()), self.block)
     }
 }
 
@@ -265,7 +299,6 @@ fn story(
     let has_executables = runs.scenario.spec().has_executables();
     let mut output = LastLines::before(violation);
     threads.count(outcome);
-    strikes.origin = outcome.plan_origin();
     let log = Arc::new(StateLog::new(outcome.events));
     let mut observe = |record: &Record| {
         for state in log.take(record.event) {
@@ -302,8 +335,7 @@ fn story(
 
 /// The strikes of the plan items in one run.
 pub(crate) struct Strikes<'a> {
-    /// The moment from which the times of the plan count.
-    origin: Time,
+    wording: Wording,
     /// The events in which items struck, by item. Items on messages are in `messages`.
     events: BTreeMap<u32, u64>,
     /// The messages named by plan items. The plan names them by their tags, which are meaningless to readers.
@@ -324,7 +356,7 @@ impl<'a> Strikes<'a> {
     fn of(items: &'a [Item]) -> Strikes<'a> {
         let of_messages = items.iter().filter(|item| matches!(item.target, Target::Message { .. }));
         Strikes {
-            origin: Time::ZERO,
+            wording: Wording::default(),
             events: BTreeMap::new(),
             messages: of_messages.map(|item| (&item.target, None)).collect(),
             scripted: Vec::new(),
@@ -357,10 +389,11 @@ impl<'a> Strikes<'a> {
 
     /// Formats an item, with the content of its message if known.
     pub(crate) fn describe(&self, item: &Item) -> String {
-        self.message(item).map_or_else(
-            || item.to_string(),
-            |sent| item.with_message(Time::from_duration(sent.time - self.origin), &sent.message),
-        )
+        let (wording, decoded) = (&self.wording, model::Item::decode(item));
+        match self.message(item) {
+            Some(sent) => wording.message(&decoded, Time::from_duration(sent.time - wording.origin), &sent.message),
+            None => wording.item(&decoded),
+        }
     }
 
     /// Describes the first fates of single messages among these items. They have no event of their own.

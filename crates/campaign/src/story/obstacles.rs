@@ -1,19 +1,20 @@
 //! The absent calls, the limits and the outside names that the processes of a failure have met. They may be its cause, but most are harmless.
 
 use sim::internal::labels::OUTSIDE_PREFIX;
+use sim::internal::model::Wording;
 use sim::{ABSENT_PREFIX, Case, LIMIT_PREFIX, NodeId, Outcome, PROCESS_PREFIX, Violation};
 
 /// Returns the lines for the block of a failed run.
-pub(super) fn lines(case: &Case, outcome: &Outcome) -> Vec<String> {
+pub(super) fn lines(case: &Case, outcome: &Outcome, wording: &Wording) -> Vec<String> {
     let processes = match outcome.violation().and_then(only_node) {
         Some(node) => vec![node],
         None => case.nodes.iter().copied().chain(case.workload.clients.iter().map(|load| load.id)).collect(),
     };
-    let absent = list(outcome, &processes, ABSENT_PREFIX, "tried").map(|list| {
+    let absent = list(outcome, wording, &processes, ABSENT_PREFIX, "tried").map(|list| {
         format!("absent: {list} (Squall responds like a kernel without this feature; most programs do without it)")
     });
-    let limits = list(outcome, &processes, LIMIT_PREFIX, "reached").map(|list| format!("limits: {list}"));
-    let outside = list(outcome, &processes, OUTSIDE_PREFIX, "looked up").map(|list| {
+    let limits = list(outcome, wording, &processes, LIMIT_PREFIX, "reached").map(|list| format!("limits: {list}"));
+    let outside = list(outcome, wording, &processes, OUTSIDE_PREFIX, "looked up").map(|list| {
         format!("outside: {list} (no machine of the simulation has such a name; a stub service can take it)")
     });
     absent.into_iter().chain(limits).chain(outside).collect()
@@ -28,15 +29,15 @@ fn only_node(violation: &Violation) -> Option<NodeId> {
 }
 
 /// For example `n1, n2 tried bpf, ptrace · c1 tried bpf`.
-fn list(outcome: &Outcome, processes: &[NodeId], kind: &str, verb: &str) -> Option<String> {
+fn list(outcome: &Outcome, wording: &Wording, processes: &[NodeId], kind: &str, verb: &str) -> Option<String> {
     let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
     for process in processes {
         let prefix = format!("{PROCESS_PREFIX}{process}.{kind}");
         let met: Vec<&str> = outcome.reached.keys().filter_map(|label| label.strip_prefix(&prefix)).collect();
         match groups.iter_mut().find(|(_, known)| *known == met) {
-            Some((names, _)) => *names += &format!(", {process}"),
+            Some((names, _)) => *names += &format!(", {}", wording.node(*process)),
             None if met.is_empty() => {}
-            None => groups.push((process.to_string(), met)),
+            None => groups.push((wording.node(*process), met)),
         }
     }
     let parts: Vec<String> = groups.iter().map(|(names, met)| format!("{names} {verb} {}", met.join(", "))).collect();

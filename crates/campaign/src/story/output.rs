@@ -2,7 +2,8 @@
 
 use std::collections::VecDeque;
 
-use sim::{Event, ProcessEvent, Record, SANITIZER, SWITCH_NOTE, THREAD_NOTE, Violation};
+use sim::internal::Note;
+use sim::{Event, ProcessEvent, Record, SANITIZER, Violation};
 
 /// The number of lines to keep.
 const LINES_MAX: usize = 8;
@@ -29,7 +30,10 @@ impl<'a> LastLines<'a> {
         }
         match &record.what {
             Event::Process(ProcessEvent::Booted { .. }) => self.lines.clear(),
-            Event::Note { text } if text.starts_with(SWITCH_NOTE) || text.starts_with(THREAD_NOTE) => {}
+            _ if matches!(
+                Note::of(record),
+                Some(Note::Switch(_) | Note::Starvation { .. } | Note::Wait(_) | Note::HostName { .. })
+            ) => {}
             // The last note is the whole report.
             Event::Note { text } if self.violation.signature == SANITIZER => self.lines = [text.clone()].into(),
             Event::Note { text } => self.add(text, record.event == self.violation.event),

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use sim::internal::model::Wording;
 use sim::{Death, Event, NodeId, ProcessEvent, Record, Time};
 
 /// Follows the records of a run.
@@ -52,9 +53,9 @@ impl Restarts {
     }
 
     /// For example `n1 1.0 -> 1.1 · n2 1.0`.
-    pub(super) fn versions(&self) -> Option<String> {
+    pub(super) fn versions(&self, wording: &Wording) -> Option<String> {
         let each: Vec<String> =
-            self.versions.iter().map(|(node, all)| format!("{node} {}", all.join(" -> "))).collect();
+            self.versions.iter().map(|(node, all)| format!("{} {}", wording.node(*node), all.join(" -> "))).collect();
         (!each.is_empty()).then(|| each.join(" · "))
     }
 

@@ -1,15 +1,16 @@
 //! The threads of hosted programs in a failing run.
 
-use sim::internal::Starvations;
-use sim::{Case, Event, Outcome, Record, SWITCHES, THREAD_NOTE};
+use sim::internal::model::Wording;
+use sim::internal::{Note, Starvations};
+use sim::{Case, NodeId, Outcome, Record, SWITCHES};
 
 /// What a report says about threads.
 #[derive(Default)]
 pub(super) struct Threads {
     switches: u64,
     pub(super) starvations: Starvations,
-    /// What each one waits for at the end, after the name of its node.
-    waits: Vec<String>,
+    /// What each one waits for at the end, with its node.
+    waits: Vec<(NodeId, String)>,
 }
 
 impl Threads {
@@ -19,8 +20,8 @@ impl Threads {
 
     pub(super) fn observe(&mut self, record: &Record) {
         self.starvations.observe(record);
-        if let (Some(node), Event::Note { text }) = (record.node, &record.what) {
-            self.waits.extend(text.strip_prefix(THREAD_NOTE).map(|wait| format!("{node}  {wait}")));
+        if let (Some(node), Some(Note::Wait(wait))) = (record.node, Note::of(record)) {
+            self.waits.push((node, wait.to_owned()));
         }
     }
 
@@ -31,7 +32,8 @@ impl Threads {
     }
 
     /// Returns a paragraph with the waits.
-    pub(super) fn waits(&self) -> Option<String> {
-        (!self.waits.is_empty()).then(|| format!("sim: the threads at the end\n  {}", self.waits.join("\n  ")))
+    pub(super) fn waits(&self, wording: &Wording) -> Option<String> {
+        let waits = Vec::from_iter(self.waits.iter().map(|(node, wait)| format!("{}  {wait}", wording.node(*node))));
+        (!waits.is_empty()).then(|| format!("sim: the threads at the end\n  {}", waits.join("\n  ")))
     }
 }

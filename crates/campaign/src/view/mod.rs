@@ -22,7 +22,7 @@ use self::recording::Recording;
 use crate::logs::plain;
 use crate::run::branches::{Branches, Likelihood, Search};
 use crate::run::{Failure, RunError, Runs, StoredCase};
-use crate::story::{Cause, FailureReport};
+use crate::story::{FailureReport, ReplayCommand};
 
 const PAGE: &str = include_str!("../../viewer/page.html");
 const STYLE: &str = include_str!("../../viewer/style.css");
@@ -48,8 +48,9 @@ pub(crate) fn page(
     let outcome = runs.run(&stored.case)?;
     let case = &stored.case.clone().with_learned(&outcome);
     let failure = Failure::of(runs.scenario, stored, &outcome);
-    let cause = failure.and_then(|failure| FailureReport::of(runs, &failure, None, replay).story);
-    let is_unusual = |line: &str| cause.as_ref().is_some_and(|cause| cause.unusual.contains(line));
+    let report = failure.map(|it| FailureReport::of(runs, &it, None, &ReplayCommand::Other(replay.to_owned())));
+    let cause = report.as_ref().and_then(|report| report.story.as_ref());
+    let is_unusual = |line: &str| cause.is_some_and(|cause| cause.unusual.contains(line));
     let (mut recording, mut times) = (Recording::new(case, outcome.events), Vec::new());
     let log = Arc::new(StateLog::new(outcome.events));
     let mut observe = |record: &Record| {
@@ -60,8 +61,12 @@ pub(crate) fn page(
     runs.run_logging_states(case, RunOptions { trace: Some(&mut observe), ..RunOptions::default() }, &log)?;
     let mut view = View::new(stored, replay, recording.finish());
     if let Some(violation) = outcome.violation() {
-        view = view.with_failure(violation, cause.as_ref());
-        view.plan.extend(cause.iter().flat_map(|cause| &cause.starvations).cloned());
+        view = view.with_failure(violation, report.as_ref());
+        if let Some(cause) = cause {
+            let items =
+                case.plan.items.iter().map(|item| cause.wording.item(&sim::internal::model::Item::decode(item)));
+            view.plan = items.chain(cause.starvations.iter().cloned()).collect();
+        }
         if let Some(search) = why {
             let likelihood = Branches { runs: *runs, case, violation, outcome: &outcome, search }.search(times)?;
             view = view.with_likelihood(likelihood, search.branches);
@@ -128,7 +133,8 @@ impl<'a> View<'a> {
     }
 
     /// Adds the violation that ended the run.
-    fn with_failure(mut self, violation: &'a Violation, cause: Option<&'a Cause>) -> View<'a> {
+    fn with_failure(mut self, violation: &'a Violation, report: Option<&'a FailureReport>) -> View<'a> {
+        let cause = report.and_then(|report| report.story.as_ref());
         let lines = cause.into_iter().flat_map(|cause| &cause.events.lines);
         let line = |line: &'a StoryLine| {
             let row = self.run.row_of(line.record)?;
@@ -136,7 +142,7 @@ impl<'a> View<'a> {
         };
         let story = lines.filter_map(line).collect();
         let Violation { signature, explanation, event, .. } = violation;
-        let (opening, fault) = cause.map_or((&[][..], None), |cause| (&cause.opening, cause.fault));
+        let (opening, fault) = (report.map_or(&[][..], FailureReport::opening), cause.and_then(|cause| cause.fault));
         self.failure =
             Some(Broken { signature, explanation: plain(explanation), opening, fault, event: *event, story });
         self

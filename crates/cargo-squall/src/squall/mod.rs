@@ -60,13 +60,13 @@ fn run_on_file(command: OnFile, inherited: Option<&Path>) -> Result<ExitCode, St
     let (file, path) = scenario_file(inherited)?;
     let suite = env::var_os(SUITE).filter(|_| ScenarioFile::is_compose(&path));
     let suite = suite.map(|suite| format!(" --{} {}", line::SUITE, shell_quoted(suite.as_ref())));
-    let program = format!("squall {}{}", shell_quoted(&path), suite.unwrap_or_default());
+    let operands = format!("{}{}", shell_quoted(&path), suite.unwrap_or_default());
     match command {
         OnFile::Run { calls, seed } => Ok(file.run_aloud(seed, calls).into()),
-        OnFile::Exec(exec) => Ok(exec.main(&program, file.build())),
+        OnFile::Exec(exec) => Ok(exec.main("squall", file.build())),
         OnFile::Common(command) => {
             let bundle = command.bundled_programs().map(|programs| (programs, scenario_file(inherited)));
-            let exit = command.run(&program, &[file.build()]);
+            let exit = command.run_with_operands("squall", &operands, &[file.build()]);
             if let Some((programs, read)) = bundle.filter(|_| exit == Exit::Clean) {
                 let (file, _) = read?;
                 fs::write(programs.join(PACKED), file.pack())

@@ -25,7 +25,7 @@ fn a_slow_leak_in_a_child_ends_at_the_limit_of_the_node() {
 #[test]
 fn a_failure_names_the_limit_of_open_files() {
     let ended = careless().calmly("nodes.db = { command = ['./careless', 'open'], limits.open_files = 20 }");
-    assert_eq!(ended.after("limits:"), "n1 reached 20 open files (limits.open_files)");
+    assert_eq!(ended.after("limits:"), "db1 reached 20 open files (limits.open_files)");
 }
 
 #[test]
@@ -41,8 +41,8 @@ fn a_failure_names_the_absent_calls_of_the_nodes_that_it_concerns() {
     let folder = careless();
     let beside =
         |rest| folder.calmly(&format!("nodes.a = {{ count = 2, command = ['./careless', 'probe', 'wait'] }}\n{rest}"));
-    beside("check.command = ['false']").shows(1, "absent: n1, n2 tried io_uring_setup (Squall responds like a kernel");
-    beside("nodes.b.command = ['./careless', 'nap', 'probe']").shows(1, "absent: n3 tried io_uring_setup (");
+    beside("check.command = ['false']").shows(1, "absent: a1, a2 tried io_uring_setup (Squall responds like a kernel");
+    beside("nodes.b.command = ['./careless', 'nap', 'probe']").shows(1, "absent: b1 tried io_uring_setup (");
 }
 
 #[test]
@@ -108,7 +108,7 @@ fn a_failure_names_a_child_that_a_signal_has_killed() {
     };
     assert_eq!(
         fails_after("SEGV").after("child:").split_once(" on ").unwrap().1,
-        "n1, process 2 \"sh\" was killed by signal 11 (SIGSEGV)"
+        "db1, process 2 \"sh\" was killed by signal 11 (SIGSEGV)"
     );
     assert!(!fails_after("TERM").shows(1, "FAILED").text.contains("child:"));
 }

@@ -25,7 +25,7 @@ fn loss_names_the_message_and_the_fault_unless_the_promise_allows_it() {
     replay("at-least-once")
         .shows(0, "s::messages")
         .shows(0, "and is lost")
-        .shows(0, "is answered ok 1.980s n1 db1 crashes");
+        .shows(0, "is answered ok 1.980s db1 crashes");
     replay("at-most-once").shows(0, "all properties hold");
 }
 

@@ -73,8 +73,8 @@ actions.other.command = ['true']
 nodes.db.command = ['sh', '-c', 'test ! -e half && exec sleep 9999']"#,
     );
     let found = folder.run("squall fuzz s.toml --base 1 --jobs 1 --seeds 300");
-    found.shows(1, "-> 2 faults").shows(1, "needs:  an action · a kill").shows(1, "n1 db1    item 110");
-    assert!(found.after("plan:").contains("run compact on n1"));
+    found.shows(1, "-> 2 faults").shows(1, "needs:  an action · a kill").shows(1, "db1        item 110");
+    assert!(found.after("plan:").contains("run compact on db1"));
     folder.run(found.after("replay:")).shows(1, "sim::stopped");
     let renamed = folder.run(&format!("sed -i s/compact/pack/ s.toml; {}", found.after("replay:")));
     assert!(renamed.code != Some(0) && renamed.text.contains("the scenario has no action \"compact\""), "{renamed:?}");

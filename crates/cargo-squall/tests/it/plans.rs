@@ -136,9 +136,10 @@ fn a_failure_that_needs_a_long_outage_is_found_and_shrinks_to_it() {
     let folder = Folder::with(scenario);
     let ended = folder.run("squall fuzz s.toml --base 1 --seeds 30 --jobs 1 --out found");
     let plan = ended.shows(1, "warm-up: until 3.100s").after("plan:");
-    ended.shows(1, "the warm-up ends").shows(1, &format!(": {plan}"));
+    let (time, fault) = plan.strip_prefix("at run time ").and_then(|it| it.split_once(' ')).expect(plan);
+    ended.shows(1, "the warm-up ends").shows(1, &format!(": {fault}")).shows(1, &format!("at {time}, {fault}"));
     // It pauses the node, or holds its `sleep`.
-    let seconds = plan.split_once("n1 for ").and_then(|(_, length)| length.trim_end_matches('s').parse::<f64>().ok());
+    let seconds = plan.split_once("db1 for ").and_then(|(_, length)| length.trim_end_matches('s').parse::<f64>().ok());
     assert!(seconds >= Some(10.0) && !plan.contains('·'), "{}", ended.text);
     assert_eq!(folder.run(ended.after("replay:")).after("sim: FAILED"), ended.after("sim: FAILED"));
 }

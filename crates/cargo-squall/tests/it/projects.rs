@@ -90,7 +90,7 @@ fn outside_name_is_listed_until_a_stub_takes_it() {
     let folder = project(&format!("x-squall: {{ faults: {{ only: [] }} }}\nservices:\n  app: {lookup}"));
     folder.write("images/db.tar", image(json!({}), &[&layer_with(&["/bin/bash", "/bin/sync"])]));
     squall(&folder, "run").shows(0, "outside:  app looked up pay.vendor.test");
-    squall(&folder, "replay --seed 1 --with 'at 1s stop n1 for 1s'").shows(1, "outside: n1 looked up pay.vendor.test");
+    squall(&folder, "replay --seed 1 --with 'at 1s stop n1 for 1s'").shows(1, "outside: app looked up pay.vendor.test");
     let stub = "{ image: db, command: [sleep, 99], networks: { default: { aliases: [pay.vendor.test] } } }";
     folder.write("c.yaml", format!("services:\n  app: {lookup}\n  stub: {stub}"));
     assert!(!squall(&folder, "run").shows(0, "all properties hold").text.contains("outside:"));

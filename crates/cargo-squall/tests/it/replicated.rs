@@ -40,7 +40,7 @@ fn replica_that_stays_behind_is_named_with_the_write_and_the_fault() {
         .shows(0, "s::replicated")
         .shows(0, "was acknowledged to c")
         .shows(0, "it is missing on n2 and present on n1")
-        .shows(0, "n2 db2 crashes");
+        .shows(0, "db2 crashes");
     if effort(false, true) {
         // Without earlier writes, only the final one shows that it copies no more.
         replay(&store("lazy").replace("400ms", "10s"), crash).shows(0, "it is missing on n2");

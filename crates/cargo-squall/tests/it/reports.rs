@@ -33,8 +33,10 @@ fn replay(folder: &Folder, options: &str) -> Ended {
 fn trace_shows_each_fault_with_its_node_and_its_damage() {
     let others = "--with 'at 0.1s crash n2 for 10ms' --with 'at 0.2s stop n2 for 10ms'";
     let ended = replay(&server("true"), &format!("{CRASH} {others}"));
-    ended.shows(1, "n1 db1             crashes: 1 unsynced write").shows(1, "`/data/journal`: unsynced writes");
-    ended.shows(1, "n2 spare-machine1  crashes: only memory lost").shows(1, "n2 spare-machine1  ends: memory lost");
+    ended.shows(1, "db1                   crashes: 1 unsynced write").shows(1, "`/data/journal`: unsynced writes");
+    ended
+        .shows(1, "spare-machine1        crashes: only memory lost")
+        .shows(1, "spare-machine1        ends: memory lost");
     assert_eq!(ended.after("nodes:"), "n1 db1 · n2 spare-machine1");
 }
 
@@ -61,7 +63,7 @@ fn many_faults_push_out_neither_each_other_nor_the_evidence() {
 fn report_has_the_log_lines_that_a_passing_run_lacks() {
     let chatter = "for a in p q r s t u; do for b in p q r s t u; do echo step $a$b; done; done";
     let ended = replay(&server(&format!("echo replays 1; echo replays 22; {chatter}; echo ERROR: torn")), CRASH);
-    ended.shows(1, "n1 db1  replays 1  (2 such lines)").shows(1, "ERROR: torn").shows(1, "12 of 38 kinds");
+    ended.shows(1, "db1  replays 1  (2 such lines)").shows(1, "ERROR: torn").shows(1, "12 of 38 kinds");
     assert!(!ended.text.contains("started at") && ended.text.lines().count() <= 50, "{}", ended.text);
 }
 
@@ -202,4 +204,45 @@ fn report_follows_the_job_that_the_failure_names() {
     let at = lines.iter().position(|line| line.ends_with(r#"worker1 logged "begins job-3""#));
     let at = at.unwrap_or_else(|| panic!("{ended:?}"));
     assert!(lines[at].starts_with("before:") && lines[at + 1].starts_with("fault:    at 1.100s"), "{ended:?}");
+}
+
+#[test]
+fn report_has_one_clock_and_one_name_and_its_plan_can_be_pasted() {
+    let folder = server("true");
+    let ended = replay(&folder, CRASH);
+    assert_eq!(ended.after("plan:"), "at run time 0.400s crash db1 for 10ms");
+    ended.shows(1, "at 0.400s, crash db1").shows(1, "(item 1: crash db1 for 10ms)");
+    assert!(ended.after("replay:").starts_with("squall replay s.toml --seed "), "{ended:?}");
+    let pasted = replay(&folder, &format!("--with '{}'", ended.after("plan:")));
+    assert_eq!(pasted.after("sim: FAILED"), ended.after("sim: FAILED"));
+    replay(&folder, "--with 'at 1s crash db7'").shows(64, "the hosts are db1, spare-machine1");
+}
+
+#[test]
+fn kill_names_the_file_that_it_has_left_missing() {
+    let folder = Folder::with(
+        "duration = '2s'
+        faults.only = []
+        knobs.'sim.os.sigterm_ppm' = 0
+        nodes.db = { command = ['sh', 'db.sh'], files.'n1.key' = 'old', ready = '^up' }",
+    );
+    let renew = "rm n1.key; : > probe; rm probe; echo new > n1.key";
+    folder.write("db.sh", format!("[ -s n1.key ] || exit 3; echo up; sleep 0.5; {renew}; exec sleep 99"));
+    let ended = replay(&folder, "--with 'after the 2nd rename or removal of db1 stop it for 10ms'");
+    let fault = ended.shows(1, "called exit(3)").after("fault:");
+    assert!(fault.ends_with("db1 had just removed `/sim/n1.key`, then removed `/sim/probe`"), "{fault}");
+}
+
+#[test]
+fn opening_quotes_a_warning_of_a_restart_but_no_routine() {
+    let ended = replay(&server("echo loads the journal; echo warning: short read"), CRASH);
+    let lines = opening(&ended).concat();
+    assert!(lines.contains("warning: short read") && !lines.contains("loads the journal"), "{ended:?}");
+}
+
+#[test]
+fn campaign_with_a_failure_asks_for_no_more_seeds() {
+    let folder = Folder::with("nodes.db.command = ['sh', '-c', 'sleep 0.1; exit 3']");
+    let ended = folder.run("squall fuzz s.toml --base 1 --seeds 2 --jobs 1 --no-shrink");
+    assert!(!ended.shows(1, "called exit(3)").text.contains("few_seeds"), "{ended:?}");
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use super::{DiskEvent, Event, Input, NameChange, Record, TracedEvent};
+use super::{DiskEvent, Event, Input, Loss, NameChange, NameFate, Record, TracedEvent};
 use crate::vocabulary::{NodeId, Request};
 
 /// Prints the records of a run with the names of their files. It needs all records, in order.
@@ -122,10 +122,10 @@ impl Names {
     }
 
     fn correct(&mut self, loss: Loss<'_>) {
-        if loss.fate.starts_with(Loss::RENAMED) {
+        if loss.fate.of_name() == Some(NameFate::Renamed) {
             self.files.retain(|_, file| *file != loss.file);
         }
-        if !loss.fate.starts_with(Loss::GONE) {
+        if loss.fate.of_name() != Some(NameFate::Gone) {
             self.give(loss.name, loss.file);
         } else if self.files.get(loss.name) == Some(&loss.file) {
             self.remove(loss.name);
@@ -146,49 +146,6 @@ fn stem(name: &str) -> &str {
 /// The path of the folder that holds a path, with its slash.
 pub(crate) fn folder_of(path: &str) -> &str {
     &path[..stem(path).rfind('/').map_or(0, |slash| slash + 1)]
-}
-
-/// The effect of a death on one file, or its installation.
-///
-/// [`Event`] cannot get a variant for it. So it is a note without a process, right after the death or the call, and no part of the digest.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Loss<'a> {
-    pub(crate) file: u16,
-    /// The name after the death, or the last one of a file that is gone.
-    pub(crate) name: &'a str,
-    pub(crate) fate: &'a str,
-}
-
-impl Loss<'_> {
-    /// Begins the fate of a file that has no name any more.
-    pub(crate) const GONE: &'static str = "gone";
-
-    /// Begins the fate of a file that has an earlier name in place of its only one.
-    pub(crate) const RENAMED: &'static str = "has this name again";
-
-    /// Begins the fate of a file that has kept its name.
-    pub(crate) const UNSYNCED: &'static str = "unsynced";
-
-    /// Begins the note about a file that a boot has installed.
-    pub(crate) const INSTALLED: &'static str = "installed";
-
-    /// Whether the file has lost its name, or has got an earlier one back.
-    pub(crate) fn is_of_name(self) -> bool {
-        !self.fate.starts_with(Loss::UNSYNCED) && !self.fate.starts_with(Loss::INSTALLED)
-    }
-
-    pub(crate) fn of(record: &Record) -> Option<Loss<'_>> {
-        let (None, Event::Note { text }) = (record.node, &record.what) else { return None };
-        let (file, rest) = text.strip_prefix("file ")?.split_once(" `")?;
-        let (name, fate) = rest.split_once("`: ")?;
-        Some(Loss { file: file.parse().ok()?, name, fate })
-    }
-}
-
-impl fmt::Display for Loss<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "file {} `{}`: {}", self.file, self.name, self.fate)
-    }
 }
 
 /// Returns the request of an event that does not name its file itself.

@@ -5,6 +5,7 @@
 pub(crate) mod debug_text;
 mod families;
 mod files;
+mod note;
 mod record;
 
 use std::fmt::Debug;
@@ -14,7 +15,8 @@ use serde::Serialize;
 
 pub use self::families::{ClockEvent, Death, DiskEvent, NameChange, PlanEvent, ProcessEvent, SessionEvent};
 pub use self::files::FileNames;
-pub(crate) use self::files::{Loss, folder_of, on_file, request_of};
+pub(crate) use self::files::{folder_of, on_file, request_of};
+pub use self::note::{FileFate, Loss, NameFate, Note, Writes};
 pub use self::record::{Causes, Record, Stated};
 use crate::case::parts::FaultKinds;
 use crate::vocabulary::{

@@ -5,10 +5,10 @@ use std::fmt;
 use serde::Serialize;
 
 use super::{
-    ClockEvent, Death, DiskEvent, Event, Input, NameChange, PlanEvent, ProcessEvent, SessionEvent, Taken, TracedEvent,
+    ClockEvent, Death, DiskEvent, Event, Input, NameChange, Note, PlanEvent, ProcessEvent, SessionEvent, Taken,
+    TracedEvent,
 };
 
-use crate::case::parts::{SWITCH_NOTE, THREAD_NOTE};
 use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
 use crate::case::stored::labels::{KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL, VERSION_PREFIX, WARMED_UP};
 use crate::vocabulary::{Digest, Epoch, Hex, NodeId, Span, Status, Time};
@@ -64,11 +64,9 @@ impl Record {
     /// Returns the line that a process has printed, logged or [noted](crate::Io::note). Returns `None` for all other events, and for
     /// the notes of the harness, such as `sim: switch: …`.
     pub fn printed_line(&self) -> Option<&str> {
-        let (Some(node), Event::Note { text }) = (self.node, &self.what) else { return None };
-        // This list is closed. Tests of 0.1.0 take each note for a printed line, so a new detail must be an `Event::Reached`.
-        let of_harness =
-            [SWITCH_NOTE, THREAD_NOTE, "sim: the last file that it read was ", &format!("sim: {node} is ")];
-        of_harness.iter().all(|prefix| !text.starts_with(prefix)).then_some(text)
+        let (Some(_), Event::Note { text }) = (self.node, &self.what) else { return None };
+        // The list of exceptions is closed. Tests of 0.1.0 take each note for a printed line, so a new detail must be an `Event::Reached`.
+        matches!(Note::of(self), None | Some(Note::KilledChild { .. })).then_some(text)
     }
 
     /// The fact, if it is one.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use proptest::prelude::*;
 use proptest::sample::select;
-use sim::internal::model::{Action, Cue, Item, Moment, NamedMessage, Onset, Trigger};
+use sim::internal::model::{Action, Cue, Item, Moment, NamedMessage, Onset, Trigger, Wording};
 use sim::{Domain, Expansion, Fate, Fault, Faults, Hex, NodeId, PlanStyle, Plans, Point, Spec, Target, Time};
 
 #[track_caller]
@@ -111,7 +111,7 @@ proptest! {
         let target = Target::Message { from: NodeId::client(1), to: NodeId::node(2), tag: Hex(tag), occurrence };
         let item = reads_again(&Item::inject(Fault::Message(fate), Onset::at(Time::ZERO), target, None));
         let (sent, text) = (Time::from_nanos(sent), format!("tcp 80 \"{text}\""));
-        let named = NamedMessage::parse(&item.clone().encode().with_message(sent, &text)).expect("a printed item");
+        let named = NamedMessage::parse(&item.clone().encode().with_message(sent, &text), &Wording::default()).expect("a printed item");
         prop_assert_eq!((named.item(Hex(tag), occurrence), named.time, named.text), (item, sent, text));
     }
 }

@@ -8,10 +8,11 @@ use campaign::cli::Exit;
 use campaign::internal::{Clues, mistake_of};
 use campaign::plain;
 use os::message::{Call, JobId, JobOutput, Output, Stream, signal_text};
+use sim::internal::Note;
 use sim::internal::labels::{OUTSIDE_PREFIX, WARNING_PREFIX};
 use sim::{
     ABSENT_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, Case, Class, Event, HALTED, LIMIT_PREFIX, NOT_SIMULATED, NodeId,
-    OPERATOR_FACT, Outcome, PROCESS_PREFIX, PlanEvent, ProcessEvent, Record, Seed, THREAD_NOTE, Time,
+    OPERATOR_FACT, Outcome, PROCESS_PREFIX, PlanEvent, ProcessEvent, Record, Seed, Time,
 };
 
 use crate::diagnostics::streams::Streams;
@@ -207,10 +208,8 @@ impl Summary {
             Event::Fact(fact) if fact.label == READY => {
                 _ = self.ready.entry(id).or_default().get_or_insert(record.time)
             }
-            Event::Note { text } => {
-                self.threads.extend(
-                    text.strip_prefix(THREAD_NOTE).map(|thread| format!("{}: {thread}", self.layout.host_name(id))),
-                );
+            _ if let Some(Note::Wait(thread)) = Note::of(record) => {
+                self.threads.push(format!("{}: {thread}", self.layout.host_name(id)));
             }
             _ => {}
         }

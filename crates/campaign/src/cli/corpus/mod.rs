@@ -110,7 +110,7 @@ impl Context<'_> {
                 Exit::Clean
             }
             CaseStatus::Failed(failure) => {
-                let replay = self.replay_line(path) + &ignoring(ignored);
+                let replay = self.replay_line(path).with_options(&ignoring(ignored));
                 let failure = failure.confirmed(&runs);
                 let found = Some(corpus::history(&stored));
                 eprintln!("{}", FailureReport::of(&runs, &failure, found, &replay));

@@ -327,7 +327,11 @@ impl Fuzzed<'_> {
         words.extend(self.pipeline.campaign.events.map(|events| format!("--events={events}")));
         words.extend(self.pipeline.campaign.guided.then(|| "--guided".into()));
         words.extend(self.pipeline.campaign.keep_going.then(|| "--keep-going".into()));
-        Some(format!("{today}{} fuzz {}", self.context.program.name, shell_line(&words)))
+        Some(format!(
+            "{today}{} fuzz {}",
+            self.context.program.name,
+            self.context.program.arguments(&shell_line(&words))
+        ))
     }
 
     fn document(&self, exit: Exit) -> Document<'_> {

@@ -19,6 +19,7 @@ use crate::pipeline::{Cause, HandledFailure, Printer, Problem, ScenarioResult, S
 use crate::report::{Failed, Report};
 use crate::run::Failure;
 use crate::runner::Campaign;
+use crate::story::ReplayCommand;
 
 pub(super) struct Terminal<'a> {
     context: &'a Context<'a>,
@@ -36,11 +37,11 @@ impl<'a> Terminal<'a> {
 }
 
 impl Printer for Terminal<'_> {
-    fn replay_case(&self, path: &Path, ignored: &BTreeSet<String>) -> String {
-        self.context.replay_line(path) + &ignoring(ignored)
+    fn replay_case(&self, path: &Path, ignored: &BTreeSet<String>) -> ReplayCommand {
+        self.context.replay_line(path).with_options(&ignoring(ignored))
     }
 
-    fn replay_seed(&self, case: &Case) -> String {
+    fn replay_seed(&self, case: &Case) -> ReplayCommand {
         // No seed expands to the case of a guided run, or to a variant.
         match self.guided || is_variant(case) {
             true => self.context.replay_line(Path::new("case.json")),
@@ -134,7 +135,8 @@ impl Fuzzed<'_> {
     /// An accepted failure has no file, and that of a guided run or a variant no seed either.
     pub(super) fn replay_accepted(&self, failure: &Failure) -> Option<String> {
         let case = &failure.stored.case;
-        (!self.pipeline.campaign.guided && !is_variant(case)).then(|| self.pipeline.printer.replay_seed(case))
+        (!self.pipeline.campaign.guided && !is_variant(case))
+            .then(|| self.pipeline.printer.replay_seed(case).to_string())
     }
 
     /// Only a new failure gets its story, because the others would hide it.

@@ -5,6 +5,7 @@ mod item;
 mod onset;
 mod outage;
 mod revision;
+mod wording;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -14,6 +15,8 @@ pub(crate) use self::item::Aim;
 pub use self::item::Item;
 pub use self::onset::{Cue, Moment, Onset, Trigger};
 pub use self::revision::Revision;
+pub(crate) use self::wording::RUN_TIME;
+pub use self::wording::Wording;
 use crate::case::parts::{CrashModel, Disks, Heal, Network, Workload};
 use crate::vocabulary::{NodeId, Salts, Seed};
 

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use super::Wording;
 use crate::case::parts::Point;
 use crate::vocabulary::{NodeId, Span, Time};
 
@@ -81,7 +82,15 @@ impl Onset {
 /// Prints `on elected(n3)#1`, or `in the 3rd sync of n1`. The point after a fact is left to the end of the item's sentence.
 impl fmt::Display for Trigger {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.write(f, &Wording::default())
+    }
+}
+
+impl Trigger {
+    pub(crate) fn write(&self, f: &mut fmt::Formatter<'_>, wording: &Wording) -> fmt::Result {
         let Trigger { ref cue, node, nth, point } = *self;
+        let node = node.map(|node| wording.node(node));
+        let node = node.as_deref();
         match (cue, node) {
             (Cue::Moment(moment), _) => moment.write(f, nth, node, point),
             (Cue::Line(template), _) => write_line(f, template.as_deref(), nth, node, point),
@@ -106,7 +115,7 @@ impl Moment {
     ];
 
     /// Prints a trigger: `in the 3rd sync of n1`, or `2 disk requests into the 1st recovery of any node`.
-    fn write(self, f: &mut fmt::Formatter<'_>, nth: u32, node: Option<NodeId>, point: Point) -> fmt::Result {
+    fn write(self, f: &mut fmt::Formatter<'_>, nth: u32, node: Option<&str>, point: Point) -> fmt::Result {
         match (self, point) {
             (Moment::Recovery, Point::Effects(0)) => f.write_str("at the start of"),
             (Moment::Recovery, Point::Effects(count)) => write!(f, "{} into", requests(count)),
@@ -129,7 +138,7 @@ fn write_line(
     f: &mut fmt::Formatter<'_>,
     template: Option<&str>,
     nth: u32,
-    node: Option<NodeId>,
+    node: Option<&str>,
     point: Point,
 ) -> fmt::Result {
     match point {
@@ -141,7 +150,7 @@ fn write_line(
 }
 
 /// Prints the trigger of a point: ``before db's sync of `#.snap` ``.
-fn write_point(f: &mut fmt::Formatter<'_>, key: &str, nth: u32, node: Option<NodeId>, point: Point) -> fmt::Result {
+fn write_point(f: &mut fmt::Formatter<'_>, key: &str, nth: u32, node: Option<&str>, point: Point) -> fmt::Result {
     match point {
         Point::Effects(0) => write!(f, "before {key}"),
         Point::Effects(1) => write!(f, "right after {key}"),
@@ -163,12 +172,9 @@ fn suffix(nth: u32) -> &'static str {
     }
 }
 
-fn write_ordinal(f: &mut fmt::Formatter<'_>, nth: u32, noun: &str, node: Option<NodeId>) -> fmt::Result {
+fn write_ordinal(f: &mut fmt::Formatter<'_>, nth: u32, noun: &str, node: Option<&str>) -> fmt::Result {
     write!(f, " the {nth}{} {noun} of ", suffix(nth))?;
-    match node {
-        Some(node) => write!(f, "{node}"),
-        None => f.write_str("any node"),
-    }
+    f.write_str(node.unwrap_or("any node"))
 }
 
 fn requests(count: u32) -> impl fmt::Display {

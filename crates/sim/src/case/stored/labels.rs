@@ -34,9 +34,6 @@ pub const LIMIT_PREFIX: &str = "sim.limit.";
 /// Ends such a label if no scenario can raise the limit. A failure of the run is then none of the program.
 pub const FIXED_LIMIT_SUFFIX: &str = " (fixed by the harness)";
 
-/// Begins the note about a child process that a signal has killed.
-pub const CHILD_NOTE: &str = "sim: the child process ";
-
 /// Begins a counted label that tells which process has counted another one, such as `sim.on.n1.sim.absent.ptrace`.
 pub const PROCESS_PREFIX: &str = "sim.on.";
 
@@ -95,6 +92,9 @@ pub mod tcp {
 
 /// Ends the text of a message that its sender's kernel has sent before.
 pub const RETRANSMISSION: &str = " (retransmission)";
+
+/// The label of the fact that a hosted node is ready.
+pub const READY: &str = "ready";
 
 /// Begins a note that marks the next message to a process as such. The process follows. No printed line can look like it.
 pub const RETRANSMISSION_NOTE: &str = "\nretransmits to ";

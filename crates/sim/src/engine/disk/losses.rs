@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::crash::{Kept, Resolved};
 use super::inode::Change;
 use super::{Disk, File};
-use crate::event::{Loss, folder_of};
+use crate::event::{FileFate, Loss, NameFate, Note, Writes, folder_of};
 
 /// The number of changes that a list spells out.
 const CHANGES_SHOWN: usize = 3;
@@ -44,7 +44,7 @@ impl<'a> Paths<'a> {
     }
 }
 
-/// The names of a disk before and after a death.
+/// The names of a disk before and after a death. Its methods give the reason for each [`NameFate`].
 struct Comparison<'a> {
     before: Paths<'a>,
     after: Paths<'a>,
@@ -63,28 +63,24 @@ impl Comparison<'_> {
 
     fn gone(&self, path: &str) -> String {
         match self.before.folder(path) {
-            Some(folder) if self.has_folders && self.after.of(folder).is_empty() => {
-                format!("{} with its folder", Loss::GONE)
-            }
-            _ => format!("{}, {} after the creation", Loss::GONE, self.unsynced(path)),
+            Some(folder) if self.has_folders && self.after.of(folder).is_empty() => " with its folder".to_owned(),
+            _ => format!(", {} after the creation", self.unsynced(path)),
         }
     }
 
     fn back(&self, path: &str) -> String {
         match self.after.folder(path) {
-            Some(folder) if self.has_folders && self.before.of(folder).is_empty() => {
-                "is back with its folder".to_owned()
-            }
-            _ => format!("is back, {} after it was removed or replaced", self.unsynced(path)),
+            Some(folder) if self.has_folders && self.before.of(folder).is_empty() => " with its folder".to_owned(),
+            _ => format!(", {} after it was removed or replaced", self.unsynced(path)),
         }
     }
 
     fn renamed(&self, earlier: &str, path: &str) -> String {
         let entry = |paths: &Paths<'_>, path: &str| (paths.folder(path), path[folder_of(path).len()..].to_owned());
         if self.has_folders && entry(&self.before, earlier) == entry(&self.after, path) {
-            format!("{}, with its folder", Loss::RENAMED)
+            ", with its folder".to_owned()
         } else {
-            format!("{}, {} after the rename to `{earlier}`", Loss::RENAMED, self.unsynced(earlier))
+            format!(", {} after the rename to `{earlier}`", self.unsynced(earlier))
         }
     }
 }
@@ -105,21 +101,30 @@ impl<F> Disk<F> {
             // With hard links, nothing tells which name has replaced which.
             let is_single = before.len() == 1 && after.len() == 1;
             for name in before.iter().filter(|name| !is_single && !after.contains(name)) {
-                let fate = match blow {
+                let reason = match blow {
                     Blow::Unsynced(_) => names.gone(name),
-                    Blow::Wipe => format!("{}, because the disk was wiped", Loss::GONE),
+                    Blow::Wipe => ", because the disk was wiped".to_owned(),
                 };
-                losses.push((0, Loss { file, name, fate: &fate }.to_string()));
+                losses.push((0, note(file, name, Some((NameFate::Gone, &reason)), None)));
             }
             for name in after {
-                let renamed = (!before.contains(name))
-                    .then(|| if is_single { names.renamed(before[0], name) } else { names.back(name) });
+                let renamed = (!before.contains(name)).then(|| {
+                    if is_single {
+                        (NameFate::Renamed, names.renamed(before[0], name))
+                    } else {
+                        (NameFate::Back, names.back(name))
+                    }
+                });
                 let own = changes.remove(&file).unwrap_or_default();
                 let is_whole = own.iter().all(|change| change.kept == Kept::Whole);
                 let order = if renamed.is_some() { 1 } else { 2 + u8::from(is_whole) };
-                let written = (!own.is_empty()).then(|| fate_of(&own, self.inode(file).len));
-                let fate = renamed.into_iter().chain(written).collect::<Vec<_>>().join("; ");
-                losses.extend((!fate.is_empty()).then(|| (order, Loss { file, name, fate: &fate }.to_string())));
+                let lists = [Kept::Nothing, Kept::Part, Kept::Whole].map(|kept| list(&own, kept));
+                let writes = (!own.is_empty())
+                    .then(|| Writes { lists: lists.each_ref().map(String::as_str), len: self.inode(file).len });
+                if renamed.is_some() || writes.is_some() {
+                    let renamed = renamed.as_ref().map(|(fate, reason)| (*fate, reason.as_str()));
+                    losses.push((order, note(file, name, renamed, writes)));
+                }
             }
         }
         losses.sort_unstable();
@@ -130,31 +135,29 @@ impl<F> Disk<F> {
     pub(crate) fn installations(&self, files: &[File]) -> Vec<String> {
         let paths = self.directory.carried_out().paths(self.root_path());
         let paths = Paths::new(paths.iter().map(|(path, file)| (*file, path.as_str())));
-        let note = |File(file): &File| {
-            let fate = match self.inode(*file).len {
-                _ if self.is_folder(*file) => Loss::INSTALLED.to_owned(),
-                len => format!("{} with {len} bytes", Loss::INSTALLED),
-            };
-            Some(Loss { file: *file, name: paths.of(*file).first()?, fate: &fate }.to_string())
+        let installed = |File(file): &File| {
+            let size =
+                if self.is_folder(*file) { String::new() } else { format!(" with {} bytes", self.inode(*file).len) };
+            Some(note(*file, paths.of(*file).first()?, Some((NameFate::Installed, &size)), None))
         };
-        files.iter().filter_map(note).collect()
+        files.iter().filter_map(installed).collect()
     }
 }
 
-/// Describes the unsynced changes of a file that has `len` bytes now.
-fn fate_of(changes: &[&Resolved], len: u64) -> String {
-    let mut lists = Vec::new();
-    for (kept, verb) in [(Kept::Nothing, "lost"), (Kept::Part, "lost in part"), (Kept::Whole, "kept")] {
-        // Lengths and low offsets come first: headers are there.
-        let mut all: Vec<Change> = changes.iter().filter(|it| it.kept == kept).map(|it| it.change).collect();
-        all.sort_unstable();
-        let mut alike = all.chunk_by(Change::eq);
-        let mut shown: Vec<String> = alike.by_ref().take(CHANGES_SHOWN).map(describe).collect();
-        let rest = alike.flatten().count();
-        shown.extend((rest > 0).then(|| format!("{rest} more")));
-        lists.extend((!shown.is_empty()).then(|| format!("{verb}: {}", shown.join(", "))));
-    }
-    format!("{} writes {}; now {len} bytes", Loss::UNSYNCED, lists.join("; "))
+fn note(file: u16, name: &str, of_name: Option<(NameFate, &str)>, writes: Option<Writes<'_>>) -> String {
+    Note::Loss(Loss { file, name, fate: FileFate { name: of_name, writes } }).to_string()
+}
+
+/// Lists the unsynced changes of a file that have this fate.
+fn list(changes: &[&Resolved], kept: Kept) -> String {
+    // Lengths and low offsets come first: headers are there.
+    let mut all: Vec<Change> = changes.iter().filter(|it| it.kept == kept).map(|it| it.change).collect();
+    all.sort_unstable();
+    let mut alike = all.chunk_by(Change::eq);
+    let mut shown: Vec<String> = alike.by_ref().take(CHANGES_SHOWN).map(describe).collect();
+    let rest = alike.flatten().count();
+    shown.extend((rest > 0).then(|| format!("{rest} more")));
+    shown.join(", ")
 }
 
 /// Describes equal changes.

@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use super::{Phase, Shell, Slot, State};
-use crate::case::parts::THREAD_NOTE;
 use crate::case::spec::FaultClass;
 use crate::case::stored::labels::RECOVERY;
 use crate::engine::panics::Panicked;
-use crate::event::Event;
+use crate::event::{Event, Note};
 use crate::judge::check::{Class, Flaw, Violation};
 use crate::judge::property::Finding;
 use crate::judge::survival::{Recoverable, Service};
@@ -150,7 +149,7 @@ impl dyn Shell {
         }
         for slot in 0..self.hosts.len() {
             for line in self.threads(slot) {
-                self.note(slot, &Event::Note { text: format!("{THREAD_NOTE}{line}") });
+                self.note(slot, &Event::Note { text: Note::Wait(&line).to_string() });
             }
         }
     }

@@ -8,7 +8,7 @@ use super::changes::Changes;
 use super::disk::fate;
 use super::events::{Events, Source};
 use super::messages::{Kind, Message};
-use super::phrase::{describe_actions, describe_step, joined, phrase, phrase_message, phrase_text, with_labels};
+use super::phrase::{describe_actions, describe_step, joined, phrase, phrase_message, phrase_text};
 use super::steps::{Recent, Steps};
 use super::{Part, Story, StoryLine, System};
 use crate::case::stored::labels::is_reserved;
@@ -39,22 +39,15 @@ pub(super) struct Detail<'a> {
     events: &'a Events,
     violation: &'a Violation,
     system: System,
-    labels: &'a [String],
     steps: Steps<'a>,
     calls: Calls,
     changes: &'a Changes,
 }
 
 impl<'a> Detail<'a> {
-    pub(super) fn new(
-        events: &'a Events,
-        violation: &'a Violation,
-        system: System,
-        labels: &'a [String],
-        changes: &'a Changes,
-    ) -> Self {
+    pub(super) fn new(events: &'a Events, violation: &'a Violation, system: System, changes: &'a Changes) -> Self {
         let (steps, calls) = (Steps::new(events, violation, system), Calls::of(events, violation));
-        Detail { events, violation, system, labels, steps, calls, changes }
+        Detail { events, violation, system, steps, calls, changes }
     }
 
     /// Adds all steps to a story, if the run is short.
@@ -102,8 +95,8 @@ impl<'a> Detail<'a> {
     fn change_after(&self, line: &StoryLine) -> Option<StoryLine> {
         let node = self.events.get(line.record)?.node?;
         self.steps.input(node, line.event).filter(|input| input[0] == line.record)?;
-        let text = phrase_text(Some(node), &self.changes.describe(line.event, node)?);
-        Some(StoryLine { part: Part::Context, text: with_labels(&text, self.labels), ..*line })
+        let text = phrase_text(&self.events.wording, Some(node), &self.changes.describe(line.event, node)?);
+        Some(StoryLine { part: Part::Context, text, ..*line })
     }
 
     fn add(&self, story: &Story, records: &mut dyn Iterator<Item = u64>, remarks: &BTreeMap<u64, String>) -> Story {
@@ -141,13 +134,7 @@ impl<'a> Detail<'a> {
         let Record { event, time, node, .. } = *self.events.record(records[0]);
         let (messages, actions): (Vec<u64>, Vec<u64>) =
             records.iter().partition(|ordinal| Message::of(self.events.record(**ordinal)).is_some());
-        let line = |record, text: &str| StoryLine {
-            time,
-            event,
-            record,
-            part: Part::Context,
-            text: with_labels(text, self.labels),
-        };
+        let line = |record, text: &str| StoryLine { time, event, record, part: Part::Context, text: text.to_owned() };
         let known = lines.len();
         for (ordinal, text) in self.actions(&actions) {
             let is_joined = matches!(
@@ -157,12 +144,12 @@ impl<'a> Detail<'a> {
             let has_it =
                 |it: &StoryLine| it.record == ordinal || (is_joined && it.event == event && it.text.contains(&text));
             if !lines[..known].iter().any(has_it) {
-                lines.push(line(ordinal, &phrase_text(node, &text)));
+                lines.push(line(ordinal, &phrase_text(&self.events.wording, node, &text)));
             }
         }
         for (ordinal, text) in self.messages(&messages) {
             // The line of a panic only borrows its record.
-            let plain = with_labels(&phrase(self.events, ordinal), self.labels);
+            let plain = phrase(self.events, ordinal);
             let is_it = |it: &&mut StoryLine| it.record == ordinal && (it.text == plain || it.part == Part::Context);
             match lines.iter_mut().find(is_it) {
                 Some(known) => known.text = line(ordinal, &text).text,
@@ -205,8 +192,9 @@ impl<'a> Detail<'a> {
             if let [first, others @ ..] = copies
                 && others.len() > 1
             {
-                let others: Vec<String> = others.iter().filter_map(|it| Some(undisturbed(it)?.0.to_string())).collect();
-                lines.push((*first, format!("{}; also to {}", phrase(self.events, *first), others.join(", "))));
+                let others = Vec::from_iter(others.iter().filter_map(|it| Some(*undisturbed(it)?.0)));
+                let others = self.events.wording.nodes(&others, ", ");
+                lines.push((*first, format!("{}; also to {others}", phrase(self.events, *first))));
             } else {
                 lines.extend(copies.iter().map(|it| (*it, phrase_message(self.events, *it, self.sending(*it)))));
             }
@@ -214,7 +202,10 @@ impl<'a> Detail<'a> {
         let mut ordinals: Vec<u64> = lines.iter().map(|(ordinal, _)| *ordinal).collect();
         if let Some((first, count)) = omit_middle(&mut ordinals) {
             lines.retain(|(ordinal, _)| ordinals.contains(ordinal));
-            lines.push((first, phrase_text(self.events.record(first).node, &format!("({count} more messages)"))));
+            lines.push((
+                first,
+                phrase_text(&self.events.wording, self.events.record(first).node, &format!("({count} more messages)")),
+            ));
         }
         lines
     }

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use super::files::Files;
-use crate::event::{DiskEvent, Event, Loss, Record, Taken};
+use crate::case::model::Wording;
+use crate::event::{DiskEvent, Event, Loss, NameFate, Record, Taken};
 use crate::vocabulary::map_of;
 use crate::vocabulary::{Hex, NodeId, OperationId};
 
@@ -26,6 +27,7 @@ pub(super) struct Events {
     /// The ordinals of the first and the last record of each event.
     events: BTreeMap<u64, (u64, u64)>,
     files: Files,
+    pub(super) wording: Wording,
 }
 
 /// The cause of an event.
@@ -46,12 +48,12 @@ impl Source {
 }
 
 impl Events {
-    pub(super) fn new(records: BTreeMap<u64, Record>, files: Files) -> Events {
+    pub(super) fn new(records: BTreeMap<u64, Record>, files: Files, wording: Wording) -> Events {
         let mut events = BTreeMap::new();
         for (ordinal, record) in &records {
             events.entry(record.event).or_insert((*ordinal, *ordinal)).1 = *ordinal;
         }
-        Events { records, events, files }
+        Events { records, events, files, wording }
     }
 
     /// Returns the record with this ordinal.
@@ -73,7 +75,7 @@ impl Events {
     pub(super) fn losses(&self, death: u64) -> impl Iterator<Item = (u64, Loss<'_>)> {
         (death + 1..)
             .map_while(|ordinal| Some((ordinal, Loss::of(self.records.get(&ordinal)?)?)))
-            .filter(|(_, loss)| !loss.fate.starts_with(Loss::INSTALLED))
+            .filter(|(_, loss)| loss.fate.of_name() != Some(NameFate::Installed))
     }
 
     /// Returns all records, in their original order.

@@ -6,11 +6,10 @@ use std::collections::BTreeMap;
 
 use super::events::Events;
 use super::gather::is_of_operator;
-use super::names::NodeNames;
 use super::phrase::{phrase, phrase_death, phrase_text};
 use super::slice::{phrase_alone, strike_behind};
 use super::{Draft, Part, Rank};
-use crate::case::parts::{Family, FaultKind};
+use crate::case::parts::{Family, FaultKind, Target};
 use crate::case::stored::Item;
 use crate::case::stored::labels::WARMED_UP;
 use crate::event::{Death, DiskEvent, Event, PlanEvent, ProcessEvent, Record};
@@ -54,7 +53,6 @@ impl Cuts {
 pub(super) struct Faults<'a> {
     pub(super) events: &'a Events,
     pub(super) cuts: &'a Cuts,
-    pub(super) names: &'a NodeNames,
     pub(super) drafts: &'a mut Vec<Draft>,
 }
 
@@ -93,10 +91,10 @@ impl Faults<'_> {
 
     fn phrase_strike(&self, ordinal: u64, item: &Item, nodes: &[NodeId]) -> String {
         let mut text = phrase(self.events, ordinal);
-        let named: Vec<String> =
-            nodes.iter().filter_map(|node| Some(format!("{node} is {}", self.names.of(*node)?))).collect();
-        if nodes.len() > 1 && !named.is_empty() {
-            text += &format!(" ({})", named.join(", "));
+        // An item can leave the choice of its nodes to the run, as in `cut off the leader`.
+        let (wording, is_chosen) = (&self.events.wording, item.target == Target::Subject);
+        if is_chosen && nodes.len() > 1 && wording.hosts().next().is_some() {
+            text += &format!(" ({})", wording.nodes(nodes, " and "));
         }
         match self.cuts.lost.get(&item.id) {
             None => text,
@@ -129,7 +127,14 @@ impl Faults<'_> {
         // A line such as "resumes" tells it already.
         if self.drafts.iter().all(|draft| draft.line.event != record.event) {
             let is_heal = matches!(&record.what, Event::Plan(PlanEvent::Healed { core }) if nodes.iter().all(|node| node.is_client() || core.contains(node)));
-            self.offer(end, if is_heal { phrase_text(None, "the faults end") } else { phrase(self.events, end) });
+            self.offer(
+                end,
+                if is_heal {
+                    phrase_text(&self.events.wording, None, "the faults end")
+                } else {
+                    phrase(self.events, end)
+                },
+            );
         }
     }
 
@@ -152,7 +157,7 @@ impl Faults<'_> {
         let record = self.events.record(ordinal);
         let text = match record.what {
             Event::Process(ProcessEvent::Died(Death::Process)) => {
-                phrase_death(record, strike_behind(self.events, ordinal))
+                phrase_death(&self.events.wording, record, strike_behind(self.events, ordinal))
             }
             _ => phrase_alone(self.events, ordinal, |_| true),
         };

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::disk::Unsynced;
 use super::events::Events;
 use super::files::Files;
+use super::names::{NodeNames, wording};
 use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
 use crate::case::stored::labels::{
     KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL, OPERATOR_FACT, UNFINISHED_FACT, VERSION_PREFIX, WARMED_UP,
@@ -46,6 +47,9 @@ pub(super) struct Gathered {
     last_facts: BTreeMap<NodeId, VecDeque<(u64, Record)>>,
     unsynced: Unsynced,
     files: Files,
+    names: NodeNames,
+    /// The end of the warm-up.
+    origin: Time,
 }
 
 impl Gathered {
@@ -63,6 +67,8 @@ impl Gathered {
             last_facts: BTreeMap::new(),
             unsynced: Unsynced::default(),
             files: Files::default(),
+            names: NodeNames::default(),
+            origin: Time::ZERO,
         }
     }
 
@@ -71,6 +77,10 @@ impl Gathered {
         self.count += 1;
         self.unsynced.observe(ordinal, record);
         self.files.observe(ordinal, record);
+        self.names.follow(record);
+        if matches!(record.what, Event::Reached { label: WARMED_UP }) {
+            self.origin = record.time;
+        }
         self.note_state(ordinal, record);
         if self.events.contains(&record.event) {
             // Later records about a subject must not evict the earlier ones.
@@ -168,7 +178,7 @@ impl Gathered {
         records.extend(
             kept.filter(|(_, record)| record.event <= last).map(|(ordinal, record)| (*ordinal, record.clone())),
         );
-        Events::new(records, self.files.clone())
+        Events::new(records, self.files.clone(), wording(&self.names, self.origin))
     }
 
     /// Returns all kept records.
@@ -176,7 +186,7 @@ impl Gathered {
         let mut records = self.near;
         records.extend(self.window);
         records.extend(self.far);
-        Events::new(records, self.files)
+        Events::new(records, self.files, wording(&self.names, self.origin))
     }
 }
 
@@ -214,7 +224,7 @@ mod tests {
     use super::*;
     use crate::event::Stated;
     use crate::judge::check::{Class, Witness};
-    use crate::vocabulary::{Digest, Hex};
+    use crate::vocabulary::{Digest, Hex, Time};
 
     /// Records about other subjects and far from the evidence are dropped.
     #[test]

@@ -63,8 +63,8 @@ use detail::Detail;
 use events::Events;
 use faults::{Cuts, Faults};
 use gather::Gathered;
-pub use names::NodeNames;
-use phrase::{phrase_losses, phrase_text, with_labels, wrapped};
+pub use names::{NodeNames, wording};
+use phrase::{phrase_losses, phrase_text, wrapped};
 use repetition::Repetition;
 use starvation::Starvations;
 
@@ -120,11 +120,10 @@ pub struct StoryTeller {
     /// The number of records so far.
     heard: u64,
     /// The first switches between threads.
-    switches: Vec<Draft>,
+    switches: Vec<(u64, Record)>,
     starvations: Starvations,
     /// Only a story with each fault counts them.
     cuts: Option<Cuts>,
-    names: NodeNames,
     system: System,
     /// Whether the story shows the inputs of the processes.
     has_inputs: bool,
@@ -154,7 +153,6 @@ impl StoryTeller {
             switches: Vec::new(),
             starvations: Starvations::default(),
             cuts: None,
-            names: NodeNames::default(),
             system: System::StateMachines,
             has_inputs: false,
             changes: Changes::default(),
@@ -184,11 +182,12 @@ impl StoryTeller {
         if let Some(repetition) = &mut self.repetition {
             repetition.observe(self.heard, record, &self.gathered, &self.changes);
         }
-        if let Some(switch) = starvation::switch(record).filter(|_| self.switches.len() <= SWITCHES_MAX) {
-            self.switches.push(Draft::of(self.heard, record, Rank::Disruption, 0, phrase_text(record.node, switch)));
+        if self.switches.len() <= SWITCHES_MAX && starvation::switch(record).is_some() {
+            self.switches.push((self.heard, record.clone()));
         }
-        self.cuts.iter_mut().for_each(|cuts| cuts.observe(record));
-        self.names.follow(record);
+        if let Some(cuts) = &mut self.cuts {
+            cuts.observe(record);
+        }
         self.heard += 1;
     }
 
@@ -198,11 +197,15 @@ impl StoryTeller {
             Class::Safety | Class::Panic => slice::drafts(&self.violation, self.gathered, self.system),
             Class::Liveness | Class::Limit => stuck::drafts(&self.violation, self.gathered),
         };
-        let mut switches = if self.switches.len() <= SWITCHES_MAX { self.switches } else { Vec::new() };
+        let switch = |ordinal, record: &Record, rank| {
+            let text = phrase_text(&events.wording, record.node, &starvation::switch(record).unwrap_or_default());
+            Draft::of(ordinal, record, rank, 0, text)
+        };
+        let few = self.switches.iter().filter(|_| self.switches.len() <= SWITCHES_MAX);
+        let mut switches = Vec::from_iter(few.map(|(ordinal, record)| switch(*ordinal, record, Rank::Disruption)));
         for (ordinal, record) in self.starvations.records() {
-            let text = phrase_text(record.node, starvation::switch(record).unwrap_or_default());
             switches.retain(|switch| switch.line.record != ordinal);
-            switches.push(Draft::of(ordinal, record, Rank::Fault, 0, text));
+            switches.push(switch(ordinal, record, Rank::Fault));
         }
         if !self.changes.is_empty()
             && self.violation.class == Class::Safety
@@ -216,11 +219,7 @@ impl StoryTeller {
             noise::remove(&mut drafts, &events);
         }
         if let Some(cuts) = &self.cuts {
-            Faults { events: &events, cuts, names: &self.names, drafts: &mut drafts }.add_all();
-        }
-        let labels = self.names.labels();
-        for Draft { line, losses, .. } in &mut drafts {
-            losses.iter_mut().chain([line]).for_each(|line| line.text = with_labels(&line.text, &labels));
+            Faults { events: &events, cuts, drafts: &mut drafts }.add_all();
         }
         let (repetition, end) = (self.repetition.unwrap_or_default(), self.violation.time);
         let before_retries = repetition.before_retries(end);
@@ -237,7 +236,7 @@ impl StoryTeller {
             return story;
         }
         let (events, changes) = before_retries.map_or((&events, &self.changes), |it| (&it.events, &it.changes));
-        let detail = Detail::new(events, &self.violation, self.system, &labels, changes);
+        let detail = Detail::new(events, &self.violation, self.system, changes);
         let has_all = self.cuts.is_some() && events.all().count() as u64 == self.heard;
         has_all.then(|| detail.whole(&Story::of(drafts, usize::MAX))).flatten().unwrap_or_else(|| {
             let mut story = detail.recent(&story);

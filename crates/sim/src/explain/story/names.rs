@@ -2,8 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use crate::event::{Event, Record};
-use crate::vocabulary::NodeId;
+use crate::case::model::Wording;
+use crate::event::{Note, Record};
+use crate::vocabulary::{NodeId, Time};
 
 /// The longest label of a host name.
 const NAME_BYTES_MAX: usize = 63;
@@ -16,17 +17,12 @@ pub struct NodeNames(BTreeMap<NodeId, String>);
 impl NodeNames {
     /// Takes the next record.
     pub fn follow(&mut self, record: &Record) {
-        let (Some(node), Event::Note { text }) = (record.node, &record.what) else { return };
-        if node.is_client() || self.0.contains_key(&node) {
-            return;
-        }
+        let Some(Note::HostName { node, name }) = Note::of(record) else { return };
         // A program can print such a line too, and a name becomes that of a file.
-        let is_host_name = |name: &&str| {
-            (1..=NAME_BYTES_MAX).contains(&name.len())
-                && name.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_.".contains(&it))
-        };
-        if let Some(name) = text.strip_prefix(&format!("sim: {node} is ")).filter(is_host_name) {
-            self.0.insert(node, name.to_owned());
+        let is_host_name = (1..=NAME_BYTES_MAX).contains(&name.len())
+            && name.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_.".contains(&it));
+        if is_host_name && !node.is_client() {
+            self.0.entry(node).or_insert_with(|| name.to_owned());
         }
     }
 
@@ -44,4 +40,9 @@ impl NodeNames {
     pub fn labels(&self) -> Vec<String> {
         self.0.keys().map(|node| self.label(*node)).collect()
     }
+}
+
+/// Returns the wording for a run with these names, whose warm-up ends at `origin`.
+pub fn wording(names: &NodeNames, origin: Time) -> Wording {
+    Wording::new(&names.0, origin)
 }

@@ -18,7 +18,8 @@ pub(super) fn remove(drafts: &mut Vec<Draft>, events: &Events) {
             _ if draft.rank == Rank::Evidence => true,
             // It matters which server has answered.
             Event::Sent { to, .. } if answers.contains(&draft.line.record) => {
-                draft.line.text = phrase_text(record.node, &format!("answers {to}"));
+                draft.line.text =
+                    phrase_text(&events.wording, record.node, &format!("answers {}", events.wording.node(to)));
                 true
             }
             Event::Sent { .. } => false,

@@ -3,7 +3,9 @@
 use super::disk::continues;
 use super::events::Events;
 use super::messages::Message;
+use crate::case::model::{self, Wording};
 use crate::case::parts::FaultKind;
+use crate::case::stored::Item;
 use crate::case::stored::labels::RETRANSMISSION;
 use crate::event::{Death, DiskEvent, Event, Loss, PlanEvent, ProcessEvent, Record, Taken, on_file};
 use crate::vocabulary::{NodeId, Time};
@@ -13,6 +15,9 @@ const COLUMNS_MAX: usize = 96;
 
 /// The width of the first column, the node, with its space.
 const NODE_COLUMNS: usize = 10;
+
+/// The widest first column for the names of hosts. A longer sender and receiver push their text to the right.
+const NAME_COLUMNS_MAX: usize = 20;
 
 /// The maximum width of the text beside the node.
 const TEXT_COLUMNS_MAX: usize = COLUMNS_MAX - NODE_COLUMNS;
@@ -33,8 +38,11 @@ const ITEMS_MAX: usize = 5;
 pub(super) fn phrase(events: &Events, ordinal: u64) -> String {
     let record = events.record(ordinal);
     match &record.what {
-        Event::Sent { to, .. } => line(&format!("{} -> {to}", name(record.node)), &describe(record)),
-        _ => phrase_text(record.node, &describe_kept(events, ordinal)),
+        Event::Sent { to, .. } => {
+            let wording = &events.wording;
+            line(wording, &format!("{} -> {}", name(wording, record.node), wording.node(*to)), &describe(record))
+        }
+        _ => phrase_text(&events.wording, record.node, &describe_kept(events, ordinal)),
     }
 }
 
@@ -49,31 +57,43 @@ pub(super) fn phrase_message(events: &Events, ordinal: u64, sent: Option<u64>) -
         (_, Some(sent)) => format!(", sent {}", sent.time),
         (_, None) => String::new(),
     };
-    line(&format!("{} <- {peer}", name(record.node)), &format!("{}{mark}{fate}", abridged_message(text)))
+    let wording = &events.wording;
+    line(
+        wording,
+        &format!("{} <- {}", name(wording, record.node), wording.node(peer)),
+        &format!("{}{mark}{fate}", abridged_message(text)),
+    )
 }
 
 /// Returns the line of a node and a text.
-pub(super) fn phrase_text(node: Option<NodeId>, text: &str) -> String {
-    line(&name(node), text)
+pub(super) fn phrase_text(wording: &Wording, node: Option<NodeId>, text: &str) -> String {
+    line(wording, &name(wording, node), text)
 }
 
 /// Returns the line of a disruption, such as a crash or pause, with the plan item that caused it.
 pub(super) fn phrase_disruption(events: &Events, ordinal: u64, strike: &Record) -> String {
-    with_item(events.record(ordinal).node, &describe_kept(events, ordinal), Some(strike))
+    with_item(&events.wording, events.record(ordinal).node, &describe_kept(events, ordinal), Some(strike))
 }
 
 /// Returns the line of a process that a fault has ended, while its machine goes on.
-pub(super) fn phrase_death(record: &Record, strike: Option<&Record>) -> String {
-    with_item(record.node, "ends: memory lost", strike)
+pub(super) fn phrase_death(wording: &Wording, record: &Record, strike: Option<&Record>) -> String {
+    with_item(wording, record.node, "ends: memory lost", strike)
 }
 
-fn with_item(node: Option<NodeId>, text: &str, strike: Option<&Record>) -> String {
+fn with_item(wording: &Wording, node: Option<NodeId>, text: &str, strike: Option<&Record>) -> String {
     match strike.map(|strike| &strike.what) {
         Some(Event::Plan(PlanEvent::Struck { item, .. })) => {
-            phrase_text(node, &format!("{text}  (item {}: {item})", item.id))
+            phrase_text(wording, node, &format!("{text}  ({})", describe_item(wording, item)))
         }
-        _ => phrase_text(node, text),
+        _ => phrase_text(wording, node, text),
     }
+}
+
+/// After a warm-up, the time of an item is not that of its line. The line has the right one.
+fn describe_item(wording: &Wording, item: &Item) -> String {
+    let decoded = model::Item::decode(item);
+    let words = if wording.origin == Time::ZERO { wording.item(&decoded) } else { wording.untimed(&decoded) };
+    format!("item {}: {words}", item.id)
 }
 
 /// Returns the lines about the files that a death has struck, each with its record. Files with the same fate share a line.
@@ -82,17 +102,22 @@ pub(super) fn phrase_losses(events: &Events, death: u64) -> Vec<(u64, String)> {
     let phrase = |alike: &[(u64, Loss<'_>)]| {
         let names = listed(alike.iter().map(|(_, loss)| format!("`{}`", loss.name)).collect(), ", ", "files");
         let (ordinal, Loss { fate, .. }) = alike[0];
-        (ordinal, line("", &format!("{names}: {fate}")))
+        (ordinal, line(&events.wording, "", &format!("{names}: {fate}")))
     };
     losses.chunk_by(|(_, one), (_, other)| one.fate == other.fate).map(phrase).collect()
 }
 
 /// Returns the line of a restart, with its version and a fact about the state of the process.
-pub(super) fn phrase_restart(record: &Record, version: Option<&str>, fact: Option<&Record>) -> String {
+pub(super) fn phrase_restart(
+    wording: &Wording,
+    record: &Record,
+    version: Option<&str>,
+    fact: Option<&Record>,
+) -> String {
     let text = describe(record) + &version.map_or(String::new(), |version| format!(" in version {version}"));
     match fact {
-        Some(fact) => phrase_text(record.node, &format!("{text}: {}", describe(fact))),
-        None => phrase_text(record.node, &text),
+        Some(fact) => phrase_text(wording, record.node, &format!("{text}: {}", describe(fact))),
+        None => phrase_text(wording, record.node, &text),
     }
 }
 
@@ -145,7 +170,7 @@ pub(super) fn describe_actions(events: &Events, ordinals: &[u64]) -> String {
     listed(clauses.collect(), SEPARATOR, "changes")
 }
 
-/// Describes a record with what only other records tell: the name of its file, and the losses of a crash.
+/// Describes a record with what only other records tell: the names of its file and of its hosts, and the losses of a crash.
 fn describe_kept(events: &Events, ordinal: u64) -> String {
     let record = events.record(ordinal);
     match (&record.what, events.file(ordinal)) {
@@ -162,6 +187,10 @@ fn describe_kept(events: &Events, ordinal: u64) -> String {
             let losses: Vec<String> =
                 has_lost_names.then(|| "file names lost".to_owned()).into_iter().chain(writes).collect();
             format!("crashes: {}", if losses.is_empty() { "only memory lost".to_owned() } else { losses.join(", ") })
+        }
+        (Event::Plan(PlanEvent::Struck { item, .. }), _) => describe_item(&events.wording, item),
+        (Event::Plan(PlanEvent::Healed { core }), _) => {
+            format!("heal of [{}]; other nodes stay as they are", events.wording.nodes(core, ", "))
         }
         _ => describe(record),
     }
@@ -186,29 +215,29 @@ pub(super) fn describe(record: &Record) -> String {
             format!("{}{mark}, {arrives}{struck}", abridged_message(text))
         }
         Event::Disk(DiskEvent::Renamed { change, .. }) => change.to_string(),
-        Event::Plan(PlanEvent::Struck { item, .. }) => format!("item {}: {item}", item.id),
         Event::Plan(PlanEvent::ItemEnded { id }) => format!("item {id} ends"),
-        Event::Plan(PlanEvent::Healed { core }) => format!("heal of {core:?}; other nodes stay as they are"),
         Event::Invoked { id, operation } => format!("invokes #{} {}", id.ordinal, abridged(operation)),
         Event::Process(event) => abridged_error(&event.to_string()),
         other => abridged(&other.to_string()),
     }
 }
 
-fn name(node: Option<NodeId>) -> String {
-    node.map_or_else(|| "*".to_owned(), |node| node.to_string())
+fn name(wording: &Wording, node: Option<NodeId>) -> String {
+    node.map_or_else(|| "*".to_owned(), |node| wording.node(node))
 }
 
-pub(super) fn line(node: &str, text: &str) -> String {
-    format!("{node:<width$} {}", text.replace('\n', " "), width = NODE_COLUMNS - 1).trim_end().to_owned()
-}
-
-/// Replaces the node of a line by its label, such as `n2 db2`, and widens the first column for the longest one.
-pub(super) fn with_labels(line: &str, labels: &[String]) -> String {
-    let Some(longest) = labels.iter().map(String::len).max() else { return line.to_owned() };
-    let Some((node, text)) = columns(line) else { return line.to_owned() };
-    let label = labels.iter().find(|label| label.split(' ').next() == Some(node)).map_or(node, String::as_str);
-    format!("{label:<width$}  {text}", width = longest.max(NODE_COLUMNS - 2))
+/// Joins the columns of a line. With the names of hosts, the first column has room for a sender and a receiver.
+pub(super) fn line(wording: &Wording, node: &str, text: &str) -> String {
+    let mut lengths = Vec::from_iter(wording.hosts().map(|(_, name)| name.len()));
+    lengths.sort_unstable();
+    let first = match lengths.pop() {
+        None => format!("{node:<width$}", width = NODE_COLUMNS - 1),
+        Some(longest) => {
+            let pair = longest + " -> ".len() + lengths.pop().unwrap_or("c1".len());
+            format!("{node:<width$} ", width = pair.min(NAME_COLUMNS_MAX).max(longest))
+        }
+    };
+    format!("{first} {}", text.replace('\n', " ")).trim_end().to_owned()
 }
 
 /// Splits a line into its node and its text, unless a sender and a receiver fill the first column.

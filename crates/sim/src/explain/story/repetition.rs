@@ -11,6 +11,7 @@ use super::events::Events;
 use super::gather::Gathered;
 use super::phrase::{abridged, abridged_message, describe, line, phrase_text};
 use super::{Part, Story, StoryLine};
+use crate::case::model::Wording;
 use crate::event::{Event, PlanEvent, Record};
 use crate::vocabulary::{NodeId, OperationId, Time, content_hash};
 
@@ -93,8 +94,10 @@ impl Repetition {
                 if self.operations.len() == SHOWN_MAX {
                     self.operations.pop_front();
                 }
-                self.operations
-                    .push_back((*id, StoryLine { text: phrase_text(record.node, &describe(record)), ..here }));
+                self.operations.push_back((
+                    *id,
+                    StoryLine { text: phrase_text(&Wording::default(), record.node, &describe(record)), ..here },
+                ));
             }
             (Event::Responded { id, reply }, ..)
                 if let Some((_, call)) = self.operations.iter_mut().find(|(known, _)| known == id) =>
@@ -128,7 +131,9 @@ impl Repetition {
         for (client, SameReplies { reply, series: Series { count, first, last }, .. }) in &self.replies {
             if self.is_retrying(*client, end) {
                 let text = format!("has had the same reply to {count} calls since {}: {}", first.time, abridged(reply));
-                story.lines.push(StoryLine { text: phrase_text(Some(*client), &text), ..last.clone() });
+                story
+                    .lines
+                    .push(StoryLine { text: phrase_text(&Wording::default(), Some(*client), &text), ..last.clone() });
             }
         }
         let mut repeated = Vec::from_iter(
@@ -141,7 +146,10 @@ impl Repetition {
             let receivers = Vec::from_iter(receivers.iter().map(NodeId::to_string)).join("+");
             let text = format!("{}, sent {count} times since {}", abridged_message(message), first.time);
             story.lines.retain(|line| line.record != last.record || line.part == Part::Evidence);
-            story.lines.push(StoryLine { text: line(&format!("{from} -> {receivers}"), &text), ..last.clone() });
+            story.lines.push(StoryLine {
+                text: line(&Wording::default(), &format!("{from} -> {receivers}"), &text),
+                ..last.clone()
+            });
         }
         story.lines.sort_by_key(|line| line.record);
     }

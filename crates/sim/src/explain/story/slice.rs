@@ -309,7 +309,7 @@ impl Slice {
         for (end, count) in [death, end].into_iter().zip(LAST_ACTIONS) {
             for (action, away) in actions_before(&self.events, node, end, count).iter().zip(LAST_FACTS as u64..) {
                 if shown.iter().all(|draft| draft.line.record != action[0]) {
-                    let text = phrase_text(Some(node), &describe_actions(&self.events, action));
+                    let text = phrase_text(&self.events.wording, Some(node), &describe_actions(&self.events, action));
                     drafts.push(self.draft_of_rank(action[0], (Rank::Subject, away), text));
                 }
             }
@@ -322,7 +322,11 @@ impl Slice {
         let node = violation.node.filter(|_| violation.class == Class::Panic)?;
         let (ordinal, _) = self.events.of(violation.event).next_back()?;
         let text = violation.explanation.strip_prefix(&format!("{node} "))?.lines().next()?;
-        Some(self.draft_of_rank(ordinal, (Rank::Evidence, 0), phrase_text(Some(node), &abridged_error(text))))
+        Some(self.draft_of_rank(
+            ordinal,
+            (Rank::Evidence, 0),
+            phrase_text(&self.events.wording, Some(node), &abridged_error(text)),
+        ))
     }
 
     /// Adds the disruptions of each evidence node between its first and its last evidence.
@@ -397,7 +401,9 @@ impl Slice {
         for ((_, node), ordinals) in steps {
             let lines = self.lines_of_step(&ordinals);
             drafts.extend(
-                lines.into_iter().map(|(ordinal, texts)| self.draft(ordinal, phrase_text(node, &join(&texts)))),
+                lines.into_iter().map(|(ordinal, texts)| {
+                    self.draft(ordinal, phrase_text(&self.events.wording, node, &join(&texts)))
+                }),
             );
         }
         drafts
@@ -450,7 +456,7 @@ impl Slice {
         }
         let draft = |(first, (rank, writes, fate)): (u64, (Rank, Vec<u64>, String))| {
             let text = format!("{}, {fate}", describe_actions(&self.events, &writes));
-            let text = phrase_text(self.events.record(first).node, &text);
+            let text = phrase_text(&self.events.wording, self.events.record(first).node, &text);
             self.draft_of_rank(first, (rank, 0), text)
         };
         lines.into_iter().map(draft).collect()
@@ -474,7 +480,12 @@ pub(super) fn phrase_alone(events: &Events, ordinal: u64, is_shown: impl Fn(u64)
             let after: Vec<_> = of_step.filter(|(at, it)| *at > ordinal && it.node == record.node).collect();
             let version = after.first().and_then(|(_, it)| it.version());
             let fact = after.iter().rfind(|(_, it)| matches!(it.what, Event::Fact(_)));
-            phrase_restart(record, version, fact.filter(|(at, _)| !is_shown(*at)).map(|(_, fact)| *fact))
+            phrase_restart(
+                &events.wording,
+                record,
+                version,
+                fact.filter(|(at, _)| !is_shown(*at)).map(|(_, fact)| *fact),
+            )
         }
         _ => match strike_behind(events, ordinal) {
             Some(strike) => phrase_disruption(events, ordinal, strike),

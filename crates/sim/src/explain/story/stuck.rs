@@ -18,17 +18,13 @@ const LAST_EVENTS: usize = 12;
 /// Returns the candidate lines for a run that is stuck or does not end, and the kept records.
 pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> (Vec<Draft>, Events) {
     let mut drafts = Vec::new();
-    for ((ordinal, record), turn) in gathered.unanswered().iter().zip(0..) {
-        drafts.push(Draft::of(
-            *ordinal,
-            record,
-            Rank::Link,
-            turn,
-            phrase_text(record.node, &format!("{}; not answered", describe(record))),
-        ));
-    }
+    let unanswered = gathered.unanswered();
     let last_facts: Vec<(u64, u64, Record)> = last_facts(&gathered);
     let events = gathered.into_events();
+    for ((ordinal, record), turn) in unanswered.iter().zip(0..) {
+        let text = phrase_text(&events.wording, record.node, &format!("{}; not answered", describe(record)));
+        drafts.push(Draft::of(*ordinal, record, Rank::Link, turn, text));
+    }
     let state = State::at_the_end(&events);
     let core = state.core.clone().unwrap_or_default();
     for ordinal in state.relevant() {
@@ -42,7 +38,13 @@ pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> (Vec<Draft>, 
     for (turn, ordinal, record) in last_facts {
         let is_in = record.node.is_some_and(|node| core.contains(&node));
         let rank = if is_in && turn == 0 { Rank::Subject } else { Rank::Rest };
-        drafts.push(Draft::of(ordinal, &record, rank, turn, phrase_text(record.node, &describe(&record))));
+        drafts.push(Draft::of(
+            ordinal,
+            &record,
+            rank,
+            turn,
+            phrase_text(&events.wording, record.node, &describe(&record)),
+        ));
     }
     for (ordinal, turn) in last_sent(&events, &core).into_iter().zip(0..) {
         let record = events.record(ordinal);
@@ -54,7 +56,8 @@ pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> (Vec<Draft>, 
             last.map(|(ordinal, record)| Draft::of(ordinal, record, Rank::Evidence, 0, phrase(&events, ordinal))),
         );
     } else if let Some((ordinal, record)) = events.of(violation.event).next() {
-        let text = phrase_text(None, &abridged_error(violation.explanation.lines().next().unwrap_or_default()));
+        let explanation = events.wording.explanation(violation.explanation.lines().next().unwrap_or_default());
+        let text = phrase_text(&events.wording, None, &abridged_error(&explanation));
         drafts.push(Draft::of(ordinal, record, Rank::Evidence, 0, text));
     }
     sort(&mut drafts, |one, other| (one.line.record, one.rank).cmp(&(other.line.record, other.rank)));

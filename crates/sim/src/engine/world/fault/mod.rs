@@ -15,7 +15,7 @@ use std::fmt;
 
 pub use self::words::NamedMessage;
 use super::{Shell, Slot};
-use crate::case::model::{Action, Cue, Item, Onset, Trigger};
+use crate::case::model::{Action, Cue, Item, Onset, Trigger, Wording};
 use crate::case::operator::Membership;
 use crate::case::parts::{Family, Fault, FaultKind, Point, Target};
 use crate::judge::survival::Service;
@@ -93,18 +93,64 @@ impl Fault {
 
 impl fmt::Display for Item {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.write(f, &Wording::default(), true)
+    }
+}
+
+impl Wording {
+    /// Prints an item, so that [`Wording::parse_item`] reads it.
+    pub fn item(&self, item: &Item) -> String {
+        fmt::from_fn(|f| item.write(f, self, true)).to_string()
+    }
+
+    /// Prints an item for a line that has a time of its own: `crash db1 for 43ms`.
+    pub fn untimed(&self, item: &Item) -> String {
+        fmt::from_fn(|f| item.write(f, self, false)).to_string()
+    }
+
+    /// Prints the item of a message with the text of the message. `sent` is a time of the plan.
+    pub fn message(&self, item: &Item, sent: Time, message: &str) -> String {
+        let Target::Message { from, to, .. } = item.target else { return self.item(item) };
+        let target = format!("{} \"{message}\"", self.nodes(&[from, to], "->"));
+        format!("at {} {}", self.time(sent), fmt::from_fn(|f| item.write_action(f, &target)))
+    }
+
+    fn target(&self, target: &Target) -> String {
+        let list = |ids| self.nodes(ids, "+");
+        match target {
+            Target::Node(id) => self.node(*id),
+            Target::Nodes(ids) => list(ids),
+            Target::Between { one, other } => format!("{} from {}", list(one), list(other)),
+            Target::AllBut(ids) => format!("all but {}", list(ids)),
+            Target::Subject => "it".to_owned(),
+            Target::All => "all".to_owned(),
+            Target::Link { from, to } => self.nodes(&[*from, *to], "->"),
+            Target::Message { from, to, tag, occurrence } => {
+                format!("{} {tag}#{occurrence}", self.nodes(&[*from, *to], "->"))
+            }
+        }
+    }
+}
+
+impl Item {
+    fn write(&self, f: &mut fmt::Formatter<'_>, wording: &Wording, is_timed: bool) -> fmt::Result {
         // The name of a point can be a long phrase.
         let comma = if self.point().is_some() { "," } else { "" };
         match &self.onset {
             // A message gets its fate when it is sent, so the time of the item has no meaning.
-            Onset { trigger: None, .. } if matches!(self.target, Target::Message { .. }) => {}
-            Onset { trigger: None, time } => write!(f, "at {time} ")?,
-            Onset { trigger: Some(trigger), time: Time::ZERO } => write!(f, "{trigger}{comma} ")?,
-            Onset { trigger: Some(trigger), time } => write!(f, "{trigger} from {time}{comma} ")?,
+            Onset { trigger: None, .. } if !is_timed || matches!(self.target, Target::Message { .. }) => {}
+            Onset { trigger: None, time } => write!(f, "at {} ", wording.time(*time))?,
+            Onset { trigger: Some(trigger), time } => {
+                trigger.write(f, wording)?;
+                if *time > Time::ZERO {
+                    write!(f, " from {}", wording.time(*time))?;
+                }
+                write!(f, "{comma} ")?;
+            }
         }
         match &self.role {
             Some(role) => self.write_action(f, &format_args!("the {role}"))?,
-            None => self.write_action(f, &self.target)?,
+            None => self.write_action(f, &wording.target(&self.target))?,
         }
         if let Some(Trigger { cue: Cue::Fact(_), point, .. }) = &self.onset.trigger {
             match point {
@@ -121,13 +167,9 @@ impl fmt::Display for Item {
             _ => Ok(()),
         }
     }
-}
 
-impl Item {
     pub(crate) fn with_message(&self, sent: Time, message: &str) -> String {
-        let Target::Message { from, to, .. } = self.target else { return self.to_string() };
-        let target = format!("{from}->{to} \"{message}\"");
-        format!("at {sent} {}", fmt::from_fn(|f| self.write_action(f, &target)))
+        Wording::default().message(self, sent, message)
     }
 
     fn write_action(&self, f: &mut fmt::Formatter<'_>, target: &dyn fmt::Display) -> fmt::Result {
@@ -149,19 +191,6 @@ impl Item {
 
 impl fmt::Display for Target {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let list = |ids: &[crate::vocabulary::NodeId]| {
-            let names: Vec<String> = ids.iter().map(ToString::to_string).collect();
-            names.join("+")
-        };
-        match self {
-            Target::Node(id) => write!(f, "{id}"),
-            Target::Nodes(ids) => f.write_str(&list(ids)),
-            Target::Between { one, other } => write!(f, "{} from {}", list(one), list(other)),
-            Target::AllBut(ids) => write!(f, "all but {}", list(ids)),
-            Target::Subject => f.write_str("it"),
-            Target::All => f.write_str("all"),
-            Target::Link { from, to } => write!(f, "{from}->{to}"),
-            Target::Message { from, to, tag, occurrence } => write!(f, "{from}->{to} {tag}#{occurrence}"),
-        }
+        f.write_str(&Wording::default().target(self))
     }
 }

@@ -1,28 +1,34 @@
 //! Reads the time or the trigger with which a printed item begins.
 
-use crate::case::model::{Cue, Moment, Onset, Trigger};
+use crate::case::model::{Cue, Moment, Onset, RUN_TIME, Trigger, Wording};
 use crate::case::parts::Point;
-use crate::vocabulary::{NodeId, Time};
+use crate::vocabulary::Time;
 
 /// Returns each way to read these words as an onset and the words of an action. The name of a point can contain any text.
-pub(super) fn readings(words: &str) -> Vec<(Onset, &str)> {
-    let at_points = words.rmatch_indices(", ").filter_map(|(at, _)| Some((at_point(&words[..at])?, &words[at + 2..])));
-    [at_time(words), on_fact(words), at_moment(words)].into_iter().flatten().chain(at_points).collect()
+pub(super) fn readings<'a>(words: &'a str, wording: &Wording) -> Vec<(Onset, &'a str)> {
+    let at_points =
+        words.rmatch_indices(", ").filter_map(|(at, _)| Some((at_point(&words[..at], wording)?, &words[at + 2..])));
+    [at_time(words, wording), on_fact(words, wording), at_moment(words, wording)]
+        .into_iter()
+        .flatten()
+        .chain(at_points)
+        .collect()
 }
 
 /// `at 1.250s`
-fn at_time(words: &str) -> Option<(Onset, &str)> {
-    let (time, action) = words.strip_prefix("at ")?.split_once(' ')?;
-    Some((Onset::at(Time::from_nanos(nanos(time)?)), action))
+fn at_time<'a>(words: &'a str, wording: &Wording) -> Option<(Onset, &'a str)> {
+    let (time, action) = leading_time(words.strip_prefix("at ")?, wording)?;
+    Some((Onset::at(time), action))
 }
 
 /// `on elected(n3)#1 from 2.000s ACTION after 2 effects`
-fn on_fact(words: &str) -> Option<(Onset, &str)> {
+fn on_fact<'a>(words: &'a str, wording: &Wording) -> Option<(Onset, &'a str)> {
     let (fact, rest) = words.strip_prefix("on ")?.rsplit_once('#')?;
     let (nth, rest) = rest.split_once(' ')?;
     let of_node = fact.strip_suffix(')').and_then(|fact| fact.rsplit_once('('));
-    let (fact, node) = of_node.and_then(|(fact, id)| Some((fact, Some(id.parse().ok()?)))).unwrap_or((fact, None));
-    let (from, rest) = without_start(rest);
+    let (fact, node) =
+        of_node.and_then(|(fact, id)| Some((fact, Some(wording.parse_node(id)?)))).unwrap_or((fact, None));
+    let (from, rest) = without_start(rest, wording);
     let (action, point) = if let Some(action) = rest.strip_suffix(" before effects") {
         (action, Point::Effects(0))
     } else if let Some(rest) = rest.strip_suffix(" later") {
@@ -35,7 +41,7 @@ fn on_fact(words: &str) -> Option<(Onset, &str)> {
 }
 
 /// `in the 3rd sync of n1 from 2.000s`, or `after the 2nd line "saved #" of any node`
-fn at_moment(words: &str) -> Option<(Onset, &str)> {
+fn at_moment<'a>(words: &'a str, wording: &Wording) -> Option<(Onset, &'a str)> {
     let (at, nth, rest) = words.match_indices(" the ").find_map(|(at, the)| {
         let (number, rest) = words[at + the.len()..].split_once(' ')?;
         Some((at, ordinal(number)?, rest))
@@ -52,9 +58,9 @@ fn at_moment(words: &str) -> Option<(Onset, &str)> {
     let rest = rest.strip_prefix(" of ")?;
     let (node, rest) = match rest.strip_prefix("any node ") {
         Some(rest) => (None, rest),
-        None => rest.split_once(' ').and_then(|(id, rest)| Some((Some(id.parse::<NodeId>().ok()?), rest)))?,
+        None => rest.split_once(' ').and_then(|(id, rest)| Some((Some(wording.parse_node(id)?), rest)))?,
     };
-    let (point, (from, action)) = (point_of_moment(&words[..at], &cue)?, without_start(rest));
+    let (point, (from, action)) = (point_of_moment(&words[..at], &cue)?, without_start(rest, wording));
     Some((Onset::on(Trigger { cue, node, nth, point }, from), action))
 }
 
@@ -74,10 +80,10 @@ fn point_of_moment(words: &str, cue: &Cue) -> Option<Point> {
 }
 
 /// ``before db's sync of `#.snap` on n1 the 2nd time from 2.000s``
-fn at_point(words: &str) -> Option<Onset> {
-    let (words, from) = without_end(words, " from ", nanos);
+fn at_point(words: &str, wording: &Wording) -> Option<Onset> {
+    let (words, from) = without_end(words, " from ", |rest| time(rest, wording));
     let (words, nth) = without_end(words, " the ", |rest| ordinal(rest.strip_suffix(" time")?));
-    let (words, node) = without_end(words, " on ", |id| id.parse::<NodeId>().ok());
+    let (words, node) = without_end(words, " on ", |id| wording.parse_node(id));
     let plain = [("before ", Point::Effects(0)), ("right after ", Point::Effects(1)), ("after ", Point::AfterNs(0))];
     let (key, point) =
         plain.into_iter().find_map(|(start, point)| Some((words.strip_prefix(start)?, point))).or_else(|| {
@@ -86,7 +92,7 @@ fn at_point(words: &str) -> Option<Onset> {
             Some((key, delay(distance).or_else(by_requests)?))
         })?;
     let trigger = Trigger { cue: Cue::Point(key.into()), node, nth: nth.unwrap_or(1), point };
-    Some(Onset::on(trigger, Time::from_nanos(from.unwrap_or(0))))
+    Some(Onset::on(trigger, from.unwrap_or(Time::ZERO)))
 }
 
 /// Removes an optional last part, which begins with this word.
@@ -96,9 +102,22 @@ fn without_end<'a, T>(words: &'a str, word: &str, parse: impl Fn(&str) -> Option
 }
 
 /// Removes the optional time from which a trigger counts.
-fn without_start(words: &str) -> (Time, &str) {
-    let parts = words.strip_prefix("from ").and_then(|rest| rest.split_once(' '));
-    parts.and_then(|(time, rest)| Some((Time::from_nanos(nanos(time)?), rest))).unwrap_or((Time::ZERO, words))
+fn without_start<'a>(words: &'a str, wording: &Wording) -> (Time, &'a str) {
+    words.strip_prefix("from ").and_then(|rest| leading_time(rest, wording)).unwrap_or((Time::ZERO, words))
+}
+
+/// Returns the time of the plan with which these words begin, and the rest.
+pub(super) fn leading_time<'a>(words: &'a str, wording: &Wording) -> Option<(Time, &'a str)> {
+    let (_, rest) = words.strip_prefix(RUN_TIME).unwrap_or(words).split_once(' ')?;
+    Some((time(words[..words.len() - rest.len()].trim_end(), wording)?, rest))
+}
+
+/// Reads `0.020s`, or `run time 0.320s`. No item is due before the end of the warm-up.
+fn time(words: &str, wording: &Wording) -> Option<Time> {
+    let Some(of_run) = words.strip_prefix(RUN_TIME) else { return nanos(words).map(Time::from_nanos) };
+    // A printed time lacks the rest of its millisecond, so that of the first moment can lie just before the origin.
+    let origin_ns = wording.origin.as_nanos() / 1_000_000 * 1_000_000;
+    nanos(of_run)?.checked_sub(origin_ns).map(Time::from_nanos)
 }
 
 /// A delay below a microsecond is printed as `0us`, and no delay has other words.

@@ -3,8 +3,8 @@
 use serde::Deserialize;
 use serde::de::value::{Error, StrDeserializer};
 
-use super::triggers::{nanos, readings};
-use crate::case::model::{Action, Item, Onset};
+use super::triggers::{leading_time, nanos, readings};
+use crate::case::model::{Action, Item, Onset, Wording};
 use crate::case::parts::{Fate, Fault, FaultKind, Target};
 use crate::vocabulary::{Domain, Hex, NodeId, PPM, Time};
 
@@ -26,19 +26,13 @@ pub struct NamedMessage {
 }
 
 impl NamedMessage {
-    /// Parses the form of [`with_message`](crate::Item::with_message).
-    pub fn parse(text: &str) -> Option<NamedMessage> {
-        let (time, rest) = text.trim().strip_prefix("at ")?.split_once(' ')?;
+    /// Parses the form of [`Wording::message`].
+    pub fn parse(text: &str, wording: &Wording) -> Option<NamedMessage> {
+        let (time, rest) = leading_time(text.trim().strip_prefix("at ")?, wording)?;
         let (fate, object) = fate(rest)?;
         let (link, quoted) = object.split_once(" \"")?;
-        let Target::Link { from, to } = target(link)? else { return None };
-        Some(NamedMessage {
-            time: Time::from_nanos(nanos(time)?),
-            from,
-            to,
-            text: quoted.strip_suffix('"')?.into(),
-            fate,
-        })
+        let Target::Link { from, to } = target(link, wording)? else { return None };
+        Some(NamedMessage { time, from, to, text: quoted.strip_suffix('"')?.into(), fate })
     }
 
     /// Returns the item for the message with this address.
@@ -48,14 +42,20 @@ impl NamedMessage {
     }
 }
 
+impl Wording {
+    /// Parses a printed item. Ids and the times of the plan are valid in each wording.
+    pub fn parse_item(&self, text: &str) -> Option<Item> {
+        let text = text.trim();
+        let (words, lasts_ns, outlasts_heal) = without_duration(text);
+        let with_onset = || readings(words, self).into_iter().find_map(|(onset, rest)| item(onset, rest, self));
+        Some(Item { lasts_ns, outlasts_heal, ..of_message(text, self).or_else(with_onset)? })
+    }
+}
+
 impl Item {
     /// Parses a printed item.
     pub fn parse(text: &str) -> Option<Item> {
-        let text = text.trim();
-        let (words, lasts_ns, outlasts_heal) = without_duration(text);
-        let item =
-            of_message(text).or_else(|| readings(words).into_iter().find_map(|(onset, rest)| item(onset, rest)))?;
-        Some(Item { lasts_ns, outlasts_heal, ..item })
+        Wording::default().parse_item(text)
     }
 
     /// Parses an item that begins `now`, unless it has a time. A script is its own trigger, and ends its own faults.
@@ -77,7 +77,7 @@ fn without_duration(text: &str) -> (&str, Option<u64>, bool) {
     }
 }
 
-fn item(onset: Onset, words: &str) -> Option<Item> {
+fn item(onset: Onset, words: &str, wording: &Wording) -> Option<Item> {
     if let Some(name) = words.strip_prefix("reseed ") {
         let domain = Domain::ALL.into_iter().find(|domain| domain.name() == name)?;
         // The salt is not printed, and each one is as good as another.
@@ -96,7 +96,7 @@ fn item(onset: Onset, words: &str) -> Option<Item> {
         };
         let role = object.strip_prefix("the ").filter(|role| !role.contains(' '));
         let is_subject = role.is_some() || (object == "it" && onset.trigger.is_some());
-        let target = if is_subject { Target::Subject } else { target(object)? };
+        let target = if is_subject { Target::Subject } else { target(object, wording)? };
         let (command, role) = (command.map(str::to_owned), role.map(str::to_owned));
         // No stored case can have such an item.
         let has_names = command.is_some() || role.is_some();
@@ -113,10 +113,12 @@ pub(super) const AT_POINTS: [(Fault, &str); 3] = [
 ];
 
 /// Parses the fate of a message with an address: `lose n1->n2 0x07#1`.
-fn of_message(text: &str) -> Option<Item> {
+fn of_message(text: &str, wording: &Wording) -> Option<Item> {
     let (fate, object) = fate(text)?;
     let (link, address) = object.split_once(" 0x")?;
-    let (Target::Link { from, to }, (tag, occurrence)) = (target(link)?, address.split_once('#')?) else { return None };
+    let (Target::Link { from, to }, (tag, occurrence)) = (target(link, wording)?, address.split_once('#')?) else {
+        return None;
+    };
     let message = NamedMessage { time: Time::ZERO, from, to, text: String::new(), fate };
     Some(message.item(Hex(u64::from_str_radix(tag, 16).ok()?), occurrence.parse().ok()?))
 }
@@ -169,13 +171,13 @@ fn sized_fault(words: &str) -> Option<(Fault, &str)> {
     Some((Fault::Slow { service_ns: nanos(time)? }, target))
 }
 
-fn target(text: &str) -> Option<Target> {
-    let list = |text: &str| text.split('+').map(|id| id.parse().ok()).collect::<Option<Vec<NodeId>>>();
+fn target(text: &str, wording: &Wording) -> Option<Target> {
+    let list = |text: &str| text.split('+').map(|id| wording.parse_node(id)).collect::<Option<Vec<NodeId>>>();
     if let Some((one, other)) = text.split_once(" from ") {
         return Some(Target::Between { one: list(one)?, other: list(other)? });
     }
     if let Some((from, to)) = text.split_once("->") {
-        return Some(Target::Link { from: from.parse().ok()?, to: to.parse().ok()? });
+        return Some(Target::Link { from: wording.parse_node(from)?, to: wording.parse_node(to)? });
     }
     if let Some(others) = text.strip_prefix("all but ") {
         return Some(Target::AllBut(list(others)?));

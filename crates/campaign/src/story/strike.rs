@@ -1,0 +1,127 @@
+//! The line about one fault in the opening of a report: the item, and the files or the request that it has hit.
+
+use std::cmp::Reverse;
+
+use sim::internal::Loss;
+use sim::internal::model::{Cue, Item, Moment, Wording};
+use sim::{NodeId, Target, Time};
+
+use super::work::Change;
+use crate::run::cause::Class;
+use crate::sorting::sort_by_key;
+
+const LOSSES_MAX: usize = 2;
+const CHANGES_MAX: usize = 3;
+
+/// A fault that has struck.
+pub(super) struct Strike {
+    pub(super) time: Time,
+    pub(super) event: u64,
+    pub(super) item: sim::Item,
+    pub(super) nodes: Vec<NodeId>,
+    losses: Vec<Damage>,
+    /// The changes of files that the fault has interrupted, each with its process.
+    changes: Vec<(NodeId, Change)>,
+    /// For a fault at an answer: the last message to its node, and the sender.
+    request: Option<(NodeId, String)>,
+}
+
+/// A file that a crash has damaged.
+struct Damage {
+    file: String,
+    summary: String,
+    /// The length after the crash, if the file had unsynced writes.
+    len: Option<u64>,
+}
+
+impl Strike {
+    /// `request` is the last message to its node.
+    pub(super) fn new(
+        time: Time,
+        event: u64,
+        item: &sim::Item,
+        nodes: &[NodeId],
+        request: Option<&(NodeId, String)>,
+    ) -> Strike {
+        let request = request.filter(|_| matches!(moment(item), Some(Moment::Answer | Moment::SyncedAnswer))).cloned();
+        let (item, nodes) = (item.clone(), nodes.to_vec());
+        Strike { time, event, item, nodes, losses: Vec::new(), changes: Vec::new(), request }
+    }
+
+    pub(super) fn add_loss(&mut self, loss @ Loss { name, fate, .. }: Loss<'_>) {
+        if loss.is_damage() {
+            self.losses.push(Damage {
+                file: name.to_owned(),
+                summary: fate.summary(),
+                len: fate.writes.map(|it| it.len),
+            });
+        }
+    }
+
+    /// Takes the recent changes of a process that the fault has ended. Those that leave a gap matter, and so does the one that it has aimed at.
+    pub(super) fn add_death(&mut self, node: NodeId, mut recent: Vec<Change>) {
+        let is_at_disk = moment(&self.item).is_some_and(|it| !matches!(it, Moment::Answer | Moment::SyncedAnswer));
+        let aim = recent.pop_if(|_| is_at_disk);
+        recent.retain(Change::leaves_gap);
+        self.changes.extend(recent.into_iter().chain(aim).map(|change| (node, change)));
+    }
+
+    pub(super) fn is_restart(&self) -> bool {
+        Class::of(&self.item) == Some(Class::Restart)
+    }
+
+    /// A storm has a hundred pauses and jumps of clocks, and one crash that loses data or one kill in the middle of a job.
+    pub(super) fn mildness(&self) -> u8 {
+        let has_gap = self.changes.iter().any(|(_, change)| change.leaves_gap());
+        match Class::of(&self.item) {
+            Some(Class::Restart) if !self.losses.is_empty() || (has_gap && self.item.time().is_none()) => 0,
+            Some(Class::Restart) if has_gap => 1,
+            Some(Class::Restart | Class::DiskError | Class::Operator) => 2,
+            Some(Class::Network) => 3,
+            Some(Class::Delay) => 4,
+            Some(Class::Clock) | None => 5,
+        }
+    }
+
+    pub(super) fn describe(&self, wording: &Wording) -> String {
+        let mut text = action(&self.item, &self.nodes, wording);
+        // The largest files have the data, and a small one is a lock file. The offsets of the lost writes follow in the events.
+        let mut losses = Vec::from_iter(&self.losses);
+        sort_by_key(&mut losses, |loss| Reverse(loss.len));
+        for Damage { file, summary, .. } in losses.iter().take(LOSSES_MAX) {
+            text += &format!("; `{file}`: {summary}");
+        }
+        if losses.len() > LOSSES_MAX {
+            text += &format!("; {} files are damaged in all", losses.len());
+        }
+        let last = &self.changes[self.changes.len().saturating_sub(CHANGES_MAX)..];
+        for own in last.chunk_by(|one, next| one.0 == next.0) {
+            let changes = Vec::from_iter(own.iter().map(|(_, change)| change.to_string()));
+            text += &format!("; {} had just {}", wording.node(own[0].0), changes.join(", then "));
+        }
+        if let Some((from, message)) = &self.request {
+            text += &format!("; its last input from {} was {message}", wording.node(*from));
+        }
+        text
+    }
+}
+
+/// Describes an item that has struck these nodes, without the time of the plan.
+pub(super) fn action(item: &sim::Item, nodes: &[NodeId], wording: &Wording) -> String {
+    let mut item = Item::decode(item);
+    item.onset.time = Time::ZERO;
+    if let (Target::Subject, [node], None) = (&item.target, nodes, &item.role) {
+        item.target = Target::Node(*node);
+    }
+    match wording.untimed(&item) {
+        text if item.target == Target::Subject && !nodes.is_empty() => {
+            format!("{text} ({})", wording.nodes(nodes, " and "))
+        }
+        text => text,
+    }
+}
+
+/// Returns the kind of disk request or message that an item waits for.
+fn moment(item: &sim::Item) -> Option<Moment> {
+    if let Cue::Moment(moment) = Item::decode(item).onset.trigger?.cue { Some(moment) } else { None }
+}
