@@ -23,7 +23,8 @@ fn every_report_has_the_same_counts() {
     assert!(!whole["reach"].to_string().contains("sim."), "a count is no goal");
 
     let counts = format!("sigcont {sigcont}, sigterm {sigterm}, split {split}\n");
-    assert!(summary.contains(&format!("\nchoices in choices: {counts}absent calls in choices: {ABSENT}")), "{summary}");
+    assert!(summary.contains(&format!("\nabsent calls in choices: {ABSENT}")), "{summary}");
+    assert!(!summary.contains(&counts), "{summary}");
     for line in [&format!("{campaign} --verbose"), "SIM_BASE=1 SIM_SEEDS=200 choices"] {
         let text = desk.paste(line).stdout;
         assert!(text.contains(&format!("\n  choices: {counts}  absent calls: {ABSENT}")), "{text}");
@@ -59,7 +60,7 @@ fn failure_names_its_choices_and_replays_after_one_is_turned_off() {
     let off = "BUG=1 OFF=sim.os.split_ppm";
     let replayed = desk.paste(&format!("{off} {}", Block::at_the_end_of(&found.stderr).replay));
     assert!(replayed.exit == Some(1) && replayed.stderr.contains("half a request"), "{replayed:?}");
-    let fresh = desk.paste(&format!("rm -r sim-seeds; {off} choices fuzz --seeds 200 --base 1"));
+    let fresh = desk.paste(&format!("rm -r sim-seeds; {off} choices fuzz --seeds 200 --base 1 --verbose"));
     assert!(fresh.exit == Some(0) && !fresh.stdout.contains("split"), "{fresh:?}");
     let list = desk.paste(&format!("{off} choices list")).stdout;
     assert!(

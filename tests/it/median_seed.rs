@@ -7,7 +7,7 @@ use crate::program::Desk;
 const FUZZ: &str = "figures fuzz --seeds 200 --base 1";
 
 #[test]
-fn each_summary_has_one_line_for_hosted_programs_and_none_for_state_machines() {
+fn detailed_output_has_one_line_for_hosted_programs_and_none_for_state_machines() {
     let desk = Desk::new("median_seed/line");
     for (figures, words) in [
         (
@@ -19,7 +19,7 @@ fn each_summary_has_one_line_for_hosted_programs_and_none_for_state_machines() {
         ("OPERATIONS=9", None),
     ] {
         let expected = words.map(|words| format!("figures: the median seed had {words}"));
-        for command in [FUZZ, &format!("{FUZZ} --verbose"), "figures"] {
+        for command in [&format!("{FUZZ} --verbose"), "figures"] {
             let ended = desk.paste(&format!("{figures} {command}"));
             assert_eq!(ended.exit, Some(0), "{ended:?}");
             assert_eq!(median_lines(&ended.stdout), expected.as_slice(), "{figures} {command}");
@@ -32,7 +32,7 @@ fn medians_do_not_depend_on_jobs_or_shards() {
     let desk = Desk::new("median_seed/shards");
     let figures = "OPERATIONS=100 UNANSWERED=0-99 RESTARTS=0-100 OUTAGE=0-60000000000";
     let medians = |command: &str| {
-        let (text, mut scenario) = report(&desk, &format!("{figures} {command}"));
+        let (text, mut scenario) = report(&desk, &format!("{figures} {command} --verbose"));
         (median_lines(&text).concat(), scenario["median_seed"].take())
     };
     let whole = medians(&format!("{FUZZ} --jobs 1"));

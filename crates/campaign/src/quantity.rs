@@ -67,6 +67,14 @@ fn tenths(count: u64, unit: u64) -> String {
     }
 }
 
+/// Joins words as in `a, b and c`.
+pub(crate) fn in_words(words: &[&str]) -> String {
+    match words {
+        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+        _ => words.concat(),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

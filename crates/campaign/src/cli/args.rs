@@ -109,7 +109,7 @@ pub struct Fuzz {
     /// Continue after a failure; --shard and --previous always do
     #[arg(long, help_heading = LIMITS)]
     pub(super) keep_going: bool,
-    /// Number of a nightly run; two nights of one base share no seed
+    /// Number of this run in a nightly series; each number gives other seeds for the same --base
     #[arg(long, value_name = "K", help_heading = SEEDS)]
     pub(super) night: Option<u32>,
     /// Run one part of the seeds, such as 2/4, and no stored case; see `merge`
@@ -148,7 +148,7 @@ pub struct Jobs {
     /// For Kubernetes: the container image, in a registry that the cluster can read
     #[arg(long, value_name = "NAME", required_if_eq("engine", "kubernetes"), help_heading = JOBS)]
     pub(super) image: Option<String>,
-    /// Write the code coverage of executables as LCOV to report.info, each night
+    /// Write the code coverage of executables as LCOV to report.info, in each run of the jobs
     #[arg(long, help_heading = JOBS)]
     pub(super) coverage: bool,
     #[command(flatten)]
@@ -182,10 +182,10 @@ pub(super) struct Definition {
     /// Abandon a seed after this real time, as undecided [default: 5m after the end of --time]
     #[arg(long, value_name = "DURATION", value_parser = duration, help_heading = LIMITS)]
     pub(super) seed_time: Option<Duration>,
-    /// A number or a commit hash that selects the seeds [default: random; 0 for a night]
+    /// A number or a commit hash that selects the seeds [default: random; 0 in a nightly series]
     #[arg(long, value_name = "S", value_parser = Base::parse, help_heading = SEEDS)]
     pub(super) base: Option<Base>,
-    /// Also inject faults at each distinct point [default: for a file, without --seeds or --events]
+    /// Also aim faults at each distinct request, file operation and log line [default: for a file, without --seeds or --events]
     #[arg(long, overrides_with = "no_sweep", help_heading = SEEDS)]
     pub(super) sweep: bool,
     /// Run only fresh seeds
@@ -200,7 +200,7 @@ pub(super) struct Definition {
     pub(super) unbounded: bool,
     #[command(flatten, next_help_heading = CHECKS)]
     pub(super) ignored: Ignored,
-    /// Exit with 4 if nothing was tested, or after a missed goal, outdated exemption or failed health check
+    /// Exit with 4 if nothing was tested, a goal was missed, a goal marked as unreachable was reached, or a health check failed
     #[arg(long, help_heading = CHECKS)]
     pub(super) deny_miss: bool,
     /// Accept these failed health checks, such as no_fault_fired
@@ -252,7 +252,7 @@ pub(super) struct Handling {
     /// Number of threads [default: one for each core]
     #[arg(long, value_name = "J", value_parser = count::<NonZeroUsize>, help_heading = LIMITS)]
     pub(super) jobs: Option<NonZeroUsize>,
-    /// Time for shrinking all failures together [default: 10s, or up to 60s for 500 runs]
+    /// Time for shrinking all failures together [default: 10s to 60s; servers stop when runs gain nothing]
     #[arg(long, value_name = "DURATION", value_parser = duration, help_heading = FAILURES)]
     pub(super) shrink_time: Option<Duration>,
     /// Directory for new cases [default: sim-seeds, or target/sim/cases for a shard]

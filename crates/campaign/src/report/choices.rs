@@ -6,7 +6,7 @@ use super::Report;
 use crate::quantity::Quantity;
 
 /// The headings of the lines.
-pub(crate) const CHOICES: &str = "choices";
+const CHOICES: &str = "choices";
 pub(crate) const ABSENT_CALLS: &str = "absent calls";
 pub(crate) const REACHED_LIMITS: &str = "reached limits";
 
@@ -38,7 +38,7 @@ impl Report {
 }
 
 /// For example `sigterm 31, split 12.4 k`.
-pub(crate) fn list_choices<'a>(counts: impl Iterator<Item = (&'a str, u64)>) -> String {
+fn list_choices<'a>(counts: impl Iterator<Item = (&'a str, u64)>) -> String {
     counts.map(|(name, total)| format!("{} {}", short_name(name), Quantity(total))).collect::<Vec<_>>().join(", ")
 }
 

@@ -51,7 +51,7 @@ pub enum GoalState {
 }
 
 /// The prefix of fault kinds in the label of a goal.
-const FAULT: &str = "fault:";
+pub(crate) const FAULT: &str = "fault:";
 
 /// The goals of a campaign: those of the scenario first, then the fault kinds, then the assertions of its programs.
 #[derive(Clone, Debug)]

@@ -3,7 +3,7 @@
 
 mod behaviours;
 pub(crate) mod choices;
-mod coverage;
+pub(crate) mod coverage;
 mod dense;
 pub(crate) mod gaps;
 pub(crate) mod groups;

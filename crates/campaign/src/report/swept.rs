@@ -9,6 +9,7 @@ use sim::internal::sweep::{PointClass, Strike, is_calm, struck_points};
 use sim::{End, Hex, Outcome};
 
 use super::Failed;
+use crate::quantity::in_words;
 use crate::run::Failure;
 use crate::sorting::sort_by_key;
 use crate::sweep::SweptPoint;
@@ -112,9 +113,10 @@ impl Swept {
         classes
     }
 
-    /// Returns the progress, and that of the first round if there is one.
+    /// Returns the lines of `--verbose`: the progress, that of the first round if there is one, and the counts.
     pub(crate) fn lines(&self) -> impl Iterator<Item = String> {
-        [self.line()].into_iter().chain(self.first_round().map(|round| round.line))
+        let counts = (!self.points.is_empty()).then(|| self.counts());
+        [self.line()].into_iter().chain(self.first_round().map(|round| round.line)).chain(counts)
     }
 
     pub(crate) fn first_round(&self) -> Option<FirstRound> {
@@ -130,21 +132,71 @@ impl Swept {
         Some(FirstRound { line, tried, known: pairs.count() })
     }
 
-    /// Returns the progress in one line.
+    /// Says how many faults the sweep has tried, and where the others are.
     pub(crate) fn line(&self) -> String {
         let classes = self.classes();
+        let tried: u64 = classes.values().map(|total| total.swept_pairs).sum();
+        let known: u64 = classes.values().map(|total| total.known_pairs).sum();
+        let targets = |is_named: fn(&ClassTotal) -> bool| {
+            let named = classes.iter().filter(|(_, total)| is_named(total));
+            in_words(&Vec::from_iter(named.map(|(class, _)| target(*class))))
+        };
+        if known == 0 {
+            "the sweep has found no file operation, message or log line at which to inject a fault".to_owned()
+        } else if tried == known {
+            format!("the sweep has tried each of its targeted faults, at {}", targets(|it| it.known_pairs > 0))
+        } else {
+            let left = targets(|it| it.swept_pairs < it.known_pairs);
+            format!("the sweep has tried {tried} of {known} targeted faults; the rest are at {left}")
+        }
+    }
+
+    /// Returns the counts of variants and points, for `--verbose`.
+    fn counts(&self) -> String {
         let mut line = format!("{} variant{} swept", self.variants, if self.variants == 1 { "" } else { "s" });
-        for (position, (class, ClassTotal { swept, known, .. })) in classes.iter().enumerate() {
-            let _ = match position {
-                0 => write!(line, " {swept} of {known} points of {class}"),
-                _ => write!(line, ", {swept} of {known} of {class}"),
-            };
+        for (position, (class, ClassTotal { swept, known, .. })) in self.classes().into_iter().enumerate() {
+            let _ =
+                write!(line, "{} {swept} of {known} points at {}", if position == 0 { "" } else { "," }, target(class));
         }
-        let (swept, known) =
-            classes.values().fold((0, 0), |(swept, known), it| (swept + it.swept_pairs, known + it.known_pairs));
-        match known {
-            0 => "the sweep has found no point at which to inject a fault".to_owned(),
-            _ => format!("{line}, with {swept} of their {known} faults"),
+        line
+    }
+}
+
+/// Names the points of a class for a reader who does not know the term.
+fn target(class: PointClass) -> &'static str {
+    match class {
+        PointClass::Files => "file operations",
+        PointClass::Messages => "messages",
+        PointClass::Background => "background work",
+        PointClass::Logs => "log lines",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns a sweep with one point of files and one of messages, whose two faults each were injected this often.
+    fn swept(of_files: [u64; 2], of_messages: [u64; 2]) -> Swept {
+        let point = |class, counts: [u64; 2]| {
+            let faults = ["crash", "stop"].map(String::from).into_iter().zip(counts).collect();
+            SweptPoint { class, point: "a point".into(), seen: 1, faults, earlier: BTreeMap::new() }
+        };
+        let points = vec![point(PointClass::Files, of_files), point(PointClass::Messages, of_messages)];
+        Swept { variants: 3, points, ..Swept::default() }
+    }
+
+    #[test]
+    fn line_says_what_was_tried_and_where_the_rest_is() {
+        for (sweep, expected) in [
+            (swept([0, 0], [3, 0]), "tried 1 of 4 targeted faults; the rest are at file operations and messages"),
+            (swept([1, 1], [1, 0]), "tried 3 of 4 targeted faults; the rest are at messages"),
+            (swept([1, 1], [1, 2]), "tried each of its targeted faults, at file operations and messages"),
+            (Swept::default(), "found no file operation, message or log line at which to inject a fault"),
+        ] {
+            assert_eq!(sweep.line(), format!("the sweep has {expected}"));
         }
+        let counts = "3 variants swept 0 of 1 points at file operations, 1 of 1 points at messages";
+        assert_eq!(swept([0, 0], [3, 0]).counts(), counts);
     }
 }

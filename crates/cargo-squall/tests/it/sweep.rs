@@ -99,7 +99,7 @@ fn jobs_and_snapshots_change_no_variant_and_the_sweep_no_seed() {
         ["--sweep --jobs 1", "--sweep --jobs 3", ""].map(|it| report(&folder, &format!("--seeds 9 {it}")));
     folder
         .run(&format!("export SIM_SNAPSHOT_MIB=0; {FUZZ} --seeds 9 --sweep --json cold.json"))
-        .shows(0, "variants swept");
+        .shows(0, "s: the sweep has tried ");
     assert!(one["sweep"]["variants"].as_u64() >= Some(4), "{}", one["sweep"]);
     assert_eq!([&three["sweep"], &read(&folder, "cold.json").unwrap()["sweep"]], [&one["sweep"]; 2]);
     assert_eq!((&plain["sweep"], &plain["digest"]), (&Value::Null, &one["digest"]));

@@ -1,4 +1,4 @@
-//! The results on one screen: a row for each scenario, their total, the medians, the choices, the warnings, the incidents, and the verdict.
+//! The results on one screen: a row for each scenario, their total, what was tested and what is left, the warnings, the incidents, and the verdict.
 
 use std::borrow::Cow;
 use std::fmt::Write;
@@ -10,8 +10,10 @@ use super::super::Exit;
 use super::{Failure, Results, Scenario};
 use crate::inert::inert;
 use crate::logs::plain;
-use crate::quantity::{Quantity, Span};
-use crate::report::choices::{ABSENT_CALLS, CHOICES, REACHED_LIMITS, list_choices};
+use crate::pipeline::Warning;
+use crate::quantity::{Quantity, Span, in_words};
+use crate::report::choices::{ABSENT_CALLS, REACHED_LIMITS};
+use crate::report::coverage::FAULT;
 
 /// The limit for the summary together with the lines about known failures. It leaves two of 40 lines to `cargo squall`.
 const LINES_MAX: usize = 38;
@@ -31,7 +33,7 @@ struct Row {
     wall_ns: u64,
 }
 
-/// The warnings of one kind, the fixed failures, the choices, the absent calls, or the reached limits.
+/// The warnings of one kind, the fixed failures, the absent calls, or the reached limits.
 struct Group<'a> {
     /// For example `warning: unjudged`.
     heading: String,
@@ -61,8 +63,10 @@ impl Results {
             let _ = writeln!(text, "{:width$}{}", "total", total.text());
         }
         text.push('\n');
-        for Scenario { name, median_seed, rest, .. } in &self.scenarios {
-            median_seed.iter().for_each(|median| _ = writeln!(text, "{name}: {median}"));
+        for scenario @ Scenario { name, rest, .. } in &self.scenarios {
+            if let Some(line) = scenario.tested_faults() {
+                let _ = writeln!(text, "{name}: {line}");
+            }
             let sweep = rest.get("sweep");
             for progress in sweep.into_iter().chain(sweep.and_then(|sweep| sweep.get("first_round"))) {
                 let _ = writeln!(text, "{name}: {}", string(progress.get("line")));
@@ -89,20 +93,22 @@ impl Results {
                 None => groups.push(Group { heading, advice, is_folded: item.1.is_empty(), items: vec![item] }),
             };
         for Scenario { name, rest, .. } in &self.scenarios {
-            let choices = rest.get("choices").and_then(Value::as_object).into_iter().flatten();
-            let choices = list_choices(choices.map(|(name, total)| (name.as_str(), number(Some(total)))));
             let [absent, limits] = ["absent_calls", "reached_limits"].map(|key| {
                 let entries = rest.get(key).and_then(Value::as_array).into_iter().flatten();
                 entries.filter_map(Value::as_str).collect::<Vec<_>>().join(", ")
             });
-            for (heading, list) in [(CHOICES, choices), (ABSENT_CALLS, absent), (REACHED_LIMITS, limits)] {
+            for (heading, list) in [(ABSENT_CALLS, absent), (REACHED_LIMITS, limits)] {
                 if !list.is_empty() {
                     add(heading.to_owned(), "", (name.as_str(), list.into()));
                 }
             }
         }
+        // After a find, the user needs a fix, and no more seeds.
+        let has_found = matches!(self.exit(), Exit::Safety | Exit::Liveness | Exit::Divergence)
+            || self.scenarios.iter().flat_map(|scenario| &scenario.failures).any(|failure| !failure.known);
         for scenario @ Scenario { name, fixed, .. } in &self.scenarios {
-            for [kind, seen, advice] in scenario.warnings() {
+            let warnings = scenario.warnings().filter(|[kind, ..]| !has_found || *kind != Warning::FewSeeds.kind());
+            for [kind, seen, advice] in warnings {
                 add(format!("warning: {kind}"), advice, (name.as_str(), seen.into()));
             }
             fixed.iter().for_each(|fixed| add("fixed: failure".to_owned(), "", (name, fixed.evidence.as_str().into())));
@@ -136,6 +142,26 @@ impl Results {
             let _ = write!(text, ", night {night}");
         }
         text + "; --verbose shows the faults, facts and goals of each scenario\n"
+    }
+}
+
+impl Scenario {
+    /// Names the kinds of fault that the seeds of hosted programs have injected, and those that are left. State machines run so many
+    /// seeds that a kind is left only by mistake, which has a warning.
+    fn tested_faults(&self) -> Option<String> {
+        self.median_seed.as_ref()?;
+        let entries = |name: &str| self.rest.get(name).and_then(Value::as_object).into_iter().flatten();
+        let fired = entries("faults").filter(|(_, total)| number(total.get("fired")) > 0);
+        let tested: Vec<&str> = fired.map(|(kind, _)| kind.as_str()).collect();
+        let sought = entries("reach").filter(|(_, goal)| goal.get("exempt").is_none());
+        let kinds = sought.filter_map(|(goal, _)| goal.strip_prefix(FAULT));
+        let left: Vec<&str> = kinds.filter(|kind| !tested.contains(kind)).collect();
+        let seeds = if self.seeds == 1 { "the seed has" } else { "the seeds have" };
+        Some(match (tested.is_empty(), left.is_empty()) {
+            (true, _) => format!("{seeds} injected no fault"),
+            (false, true) => format!("{seeds} injected each enabled kind of fault: {}", in_words(&tested)),
+            (false, false) => format!("{seeds} injected {}; not yet {}", in_words(&tested), in_words(&left)),
+        })
     }
 }
 
@@ -225,6 +251,39 @@ mod tests {
         let results =
             json!({ "exit": 0, "exit_otherwise": 0, "problems": [], "scenarios": scenarios, "stored_cases": [] });
         serde_json::from_str::<Results>(&results.to_string()).expect("a report").summary()
+    }
+
+    /// Returns the summary of one scenario with these further fields.
+    fn summary_of(exit: Exit, fields: Value) -> String {
+        let mut scenario = json!({ "name": "db", "seeds": 5, "wall_ns": 1, "failures": [] });
+        scenario.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+        let results = json!({
+            "exit": exit as u8, "exit_otherwise": 0, "problems": [], "scenarios": [scenario], "stored_cases": []
+        });
+        serde_json::from_str::<Results>(&results.to_string()).expect("a report").summary()
+    }
+
+    #[test]
+    fn hosted_programs_name_the_tested_faults_and_those_that_are_left() {
+        let reach = json!({ "fault:crash": {}, "fault:loss": { "exempt": "why" }, "fault:pause": {}, "voted": {} });
+        for (crashes, pauses, expected) in
+            [(0, 0, "no fault"), (2, 0, "crash; not yet pause"), (2, 1, "each enabled kind of fault: crash and pause")]
+        {
+            let faults = json!({ "crash": { "fired": crashes }, "pause": { "fired": pauses } });
+            let mut fields = json!({ "faults": faults, "reach": reach, "choices": { "sim.os.split_ppm": 7 } });
+            assert!(summary_of(Exit::Clean, fields.clone()).contains("\n\npassed; "), "a state machine has no line");
+            fields["median_seed"] = json!({ "restarts": 1, "longest_outage_ns": 1 });
+            let text = summary_of(Exit::Clean, fields);
+            assert!(text.contains(&format!("\n\ndb: the seeds have injected {expected}\npassed; ")), "{text}");
+        }
+    }
+
+    #[test]
+    fn only_a_campaign_without_a_find_asks_for_more_seeds() {
+        let fields = json!({ "warnings": [{ "kind": "few_seeds", "seen": "", "advice": "raise --time" }] });
+        let exits = [Exit::Clean, Exit::Missed, Exit::Safety, Exit::Liveness];
+        let asks = exits.map(|exit| summary_of(exit, fields.clone()).contains("raise --time"));
+        assert_eq!(asks, [true, true, false, false]);
     }
 
     #[test]
