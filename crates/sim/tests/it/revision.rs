@@ -3,10 +3,12 @@
 use sim::internal::Revision;
 use sim::internal::knobs::{RECOVERY_RULES, VERDICT_RULES};
 
-use super::rig::{calm, with_knob};
+use super::rig::calm;
 
 fn revision_of(knobs: impl IntoIterator<Item = (&'static str, u64)>) -> Revision {
-    Revision::of(&knobs.into_iter().fold(calm(1), |case, (name, value)| with_knob(case, name, value)))
+    let mut case = calm(1);
+    case.knobs.extend(knobs.into_iter().map(|(name, value)| (name.to_owned(), value)));
+    Revision::of(&case)
 }
 
 #[test]
