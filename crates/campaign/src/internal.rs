@@ -5,15 +5,16 @@ pub use crate::environment::{halt_if_abandoned, on_this_machine};
 pub use crate::inert::inert;
 pub use crate::report::gaps::Gap;
 pub use crate::run::errors::{
-    ErrorLog, Errors, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection, ServerError,
+    ErrorLog, Errors, INCIDENT_FAILURE, IncidentKind, IncidentRules, Lack, OpenConnection, ServerError, Shortfall,
 };
 pub use crate::run::mistake::{mistake_of, refuse_mistake, refuse_test};
-pub use crate::run::{ALSO, CONTENT_MARK, ForReport, TIMED_BITS, released_wording};
+pub use crate::run::{CONTENT_MARK, ForReport, TIMED_BITS};
 pub use crate::runner::VariantEvents;
 pub use crate::scenario::builder::{BoxedBuilder, boxed, default_arrange, default_seeds};
 pub use crate::scenario::{Notes, refusing_given_seeds, settled_by};
 pub use crate::sorting::{map_of, sort_by_key, try_map_of};
 pub use crate::story::Clues;
+pub use crate::triage::{ALSO, released_wording};
 
 /// The parts from which a program builds its command line.
 #[cfg(feature = "cli")]
@@ -22,5 +23,6 @@ pub mod cli {
         Command, Corpus, Explain, Fuzz, Ignored, Jobs, List, Merge, Replay, Shrink, Twin, TwinSeeds, View, Why,
     };
     pub use crate::cli::handover::skip_to_marker;
+    pub use crate::cli::results::cases_of;
     pub use crate::cli::tree::{assert_examples, examples, parse, refuse, with_examples};
 }

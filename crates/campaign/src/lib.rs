@@ -89,9 +89,10 @@
 //! | `story` | the report of a failure |
 //! | `logs` | the lines that the processes of one run print |
 //! | `runner` | many seeds on several threads |
-//! | `report` | the merged results: groups of failures, incidents, coverage, health, recovery times, behaviours |
+//! | `report` | the merged results: failures, incidents, coverage, health, recovery times, behaviours |
 //! | `sweep` | the variants that strike the points of seeds |
 //! | `run` | one run: its case, its inputs, the errors of its servers, its failure, and the shrinker |
+//! | `triage` | whether two failures are the same |
 //! | `scenario` | a system under test with its expectations |
 //! | `code_coverage` | the lines and functions that a campaign has run |
 //! | `environment` | variables, files, wall time |
@@ -124,6 +125,7 @@ mod scenario;
 mod sorting;
 mod story;
 mod sweep;
+mod triage;
 mod view;
 
 pub use check::{CheckError, SeedRun};

@@ -11,6 +11,7 @@ use crate::session::Session;
 use crate::test::Output;
 use crate::words::Words;
 use campaign::cli::results::{Problem, Results, Verdict};
+use campaign::internal::cli::cases_of;
 
 /// Returns the merge base of `HEAD` and a revision.
 pub fn find(revision: &str, project: &Project) -> Result<String, String> {
@@ -43,9 +44,10 @@ pub fn compare(report: &mut Results, session: &Session, commit: &str, options: &
 
 fn judge_cases(report: &mut Results, base: &Session, root: &Path) {
     for (scenario, failure) in report.failures().filter(|(_, failure)| failure.on_merge_base.is_some()) {
-        if let Some(case) = &failure.case {
-            failure.on_merge_base = Some(base.judge(scenario, &root.join(case), Some(failure)));
-        }
+        // A new bug can have the symptom of an old one.
+        let verdicts = cases_of(failure).map(|case| base.judge(scenario, &root.join(case), Some(failure)));
+        let verdict = verdicts.reduce(|one, other| if one == Verdict::Fails { other } else { one });
+        failure.on_merge_base = verdict.or(failure.on_merge_base);
     }
     for stored in report.stored_cases.iter_mut().filter(|stored| stored.failure.is_none()) {
         stored.fixed = base.judge(&stored.scenario, &root.join(&stored.case), None) == Verdict::Fails;

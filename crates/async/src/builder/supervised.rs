@@ -32,6 +32,7 @@ use crate::place::ProgramContext;
 use crate::supervision::health::Reaction;
 use crate::supervision::known::{self, KnownFailure};
 use crate::supervision::policy::{NodePolicy, Rules};
+use crate::supervision::recovery::Diagnosis;
 use crate::supervision::reported::INIT;
 use crate::supervision::server::Server;
 use crate::supervision::stages::Member;
@@ -80,7 +81,8 @@ impl Starts {
 
     pub(super) fn add_checks(&self, mut builder: BoxedBuilder<Hosted, Hosted>) -> BoxedBuilder<Hosted, Hosted> {
         let has_init = self.executables().next().is_some();
-        let recovered = NodesRecover { groups: self.groups.len(), run: RunState::default() };
+        let recovered =
+            NodesRecover { groups: self.groups.len(), run: RunState::default(), diagnosis: Diagnosis::default() };
         let all = [
             has_init.then(|| BoxedChecks::new(Property::new(INIT.name, INIT))),
             (!self.known.is_empty()).then(|| BoxedChecks::new(known::listener(&self.known))),
@@ -268,6 +270,7 @@ impl Supervisor for Watch {
 struct NodesRecover {
     groups: usize,
     run: RunState<Run>,
+    diagnosis: Diagnosis,
 }
 
 impl Liveness<Vocabulary> for NodesRecover {
@@ -278,6 +281,7 @@ impl Liveness<Vocabulary> for NodesRecover {
 
     fn share_state(&self, context: &mut RunContext) {
         context.share(&self.run);
+        self.diagnosis.attach(context);
     }
 
     fn readiness(&self) -> WarmUp {
@@ -297,6 +301,7 @@ impl Liveness<Vocabulary> for NodesRecover {
 
     fn missing(&self) -> String {
         let startup = &self.run.lock().startup;
-        startup.shortfall(startup.core.iter().flatten()).or_else(|| startup.spinning()).unwrap_or_default()
+        let shortfall = startup.shortfall(startup.core.iter().flatten()).or_else(|| startup.spinning());
+        self.diagnosis.state(shortfall).unwrap_or_default()
     }
 }

@@ -6,7 +6,7 @@
 use serde::Deserialize;
 use serde_json::Value;
 use sim::internal::labels::RESERVED_PREFIX;
-use sim::internal::sweep::{Passage, PointKind, pass_point};
+use sim::internal::sweep::{Passage, PointKey, PointKind, pass_point};
 use sim::{ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, OPERATOR_FACT, Observed, content_hash};
 
 use super::malformed;
@@ -199,7 +199,10 @@ impl Checks<Vocabulary> for Assertions {
 
 /// Passes the point of a coverage goal or of an assertion, by its label.
 pub(crate) fn pass_goal(label: &str, io: &mut Io<'_, Vocabulary>) {
-    pass_point(io, |_| Passage::new(PointKind::Goal, format!("the goal `{}`", label.replace(char::is_control, " "))));
+    pass_point(io, |_| {
+        let object = label.replace(char::is_control, " ");
+        Passage::new(PointKind::Goal, PointKey { text: format!("the goal `{object}`"), group: String::new(), object })
+    });
 }
 
 #[cfg(test)]

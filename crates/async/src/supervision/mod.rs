@@ -26,7 +26,7 @@ mod moment;
 pub(crate) mod pattern;
 pub(crate) mod policy;
 mod ports;
-mod recovery;
+pub(crate) mod recovery;
 pub(crate) mod reported;
 pub(crate) mod restarts;
 pub(crate) mod server;

@@ -1,9 +1,30 @@
 //! The nodes' part of the property `recovery`.
 
-use campaign::internal::ALSO;
-use sim::NodeId;
+use std::sync::Arc;
+
+use campaign::internal::{ALSO, ErrorLog, Lack, Shortfall};
+use sim::{NodeId, RunContext, RunState};
 
 use super::startup::Startup;
+
+/// Passes a [`Shortfall`] on to the campaign, because `Liveness::missing` can return only its sentence.
+#[derive(Clone, Default)]
+pub(crate) struct Diagnosis(RunState<Option<Arc<ErrorLog>>>);
+
+impl Diagnosis {
+    pub(crate) fn attach(&self, context: &RunContext) {
+        *self.0.lock() = context.get::<ErrorLog>();
+    }
+
+    /// Records a shortfall, and returns its sentence.
+    pub(crate) fn state(&self, found: Option<(Shortfall, String)>) -> Option<String> {
+        let (shortfall, sentence) = found.unzip();
+        if let Some(log) = &*self.0.lock() {
+            log.lock().shortfall = shortfall;
+        }
+        sentence
+    }
+}
 
 impl Startup {
     /// Returns one of these healed nodes that is not ready, or has not recovered for good.
@@ -13,16 +34,22 @@ impl Startup {
     }
 
     /// Says why these healed nodes have not recovered. One that keeps exiting comes first, because the others may only wait for it.
-    pub(crate) fn shortfall<'a>(&self, mut healed: impl Iterator<Item = &'a NodeId> + Clone) -> Option<String> {
+    pub(crate) fn shortfall<'a>(
+        &self,
+        mut healed: impl Iterator<Item = &'a NodeId> + Clone,
+    ) -> Option<(Shortfall, String)> {
         let first = self.unrecovered(healed.clone())?;
         let keeps_exiting = |id: &NodeId| {
             self.unrecovered([id].into_iter()).is_some()
                 && self.nodes.get(id).is_some_and(|node| node.history.has_exited())
         };
-        Some(match healed.find(|id| keeps_exiting(id) && !keeps_exiting(&first)) {
-            Some(culprit) => format!("{}{ALSO}{}", self.missing(*culprit), self.missing(first)),
-            None => self.missing(first),
-        })
+        let (node, sentence) = match healed.find(|id| keeps_exiting(id) && !keeps_exiting(&first)) {
+            Some(culprit) => (*culprit, format!("{}{ALSO}{}", self.missing(*culprit), self.missing(first))),
+            None => (first, self.missing(first)),
+        };
+        let history = self.nodes.get(&node).map(|node| &node.history);
+        let reason = history.map_or(Lack::Readiness, |history| history.lack());
+        Some((Shortfall { node, reason, last_exit: history.and_then(|history| history.exited_at) }, sentence))
     }
 
     /// Says why a node is not ready, or has not recovered.
@@ -32,8 +59,9 @@ impl Startup {
     }
 
     /// Names a node whose thread is in a spin loop.
-    pub(crate) fn spinning(&self) -> Option<String> {
+    pub(crate) fn spinning(&self) -> Option<(Shortfall, String)> {
         let (id, place) = self.nodes.iter().find_map(|(id, node)| Some((id, node.history.spins_in.as_ref()?)))?;
-        Some(format!("{id} did not leave its loop in {place}"))
+        let shortfall = Shortfall { node: *id, reason: Lack::Progress, last_exit: None };
+        Some((shortfall, format!("{id} did not leave its loop in {place}")))
     }
 }

@@ -41,7 +41,7 @@ impl Context<'_> {
             let (other, corpus) = (other.confirmed(&runs), &self.place.corpus);
             let path = match &arguments.save {
                 Some(path) => self.program.path(path).with_extension("ext4.json"),
-                None => CaseStore { directory: corpus, corpus, runs, by: BY }.file(&other, None),
+                None => CaseStore { directory: corpus, corpus, runs, by: BY, file: None }.file(&other, None),
             };
             self.write_shrunk(&path, &other, None, Some(ext4::FOUND.to_owned()), &runs);
             eprintln!();
@@ -66,7 +66,7 @@ impl Context<'_> {
             None => {
                 let named = arguments.which.case.as_ref().map(|path| self.resolve(path));
                 let corpus = &self.place.corpus;
-                CaseStore { directory: corpus, corpus, runs: *runs, by: BY }.file(failure, named)
+                CaseStore { directory: corpus, corpus, runs: *runs, by: BY, file: None }.file(failure, named)
             }
         };
         self.write_shrunk(&path, failure, tried, None, runs);

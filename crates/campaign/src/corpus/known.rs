@@ -3,9 +3,10 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::similar::SimilarityKey;
+use super::similar::similarity;
 use super::{list, read};
-use crate::run::{Expect, Failure, FailureKey, Runs, StoredCase};
+use crate::run::{Expect, Failure, Runs, StoredCase};
+use crate::triage::{FailureKey, SimilarityKey};
 
 /// A stored case of a known failure.
 pub(crate) struct KnownCase {
@@ -36,7 +37,7 @@ impl KnownCase {
         corpus: &Path,
         runs: &Runs<'_>,
     ) -> io::Result<Option<KnownCase>> {
-        let key_of = |stored: &StoredCase| SimilarityKey::of(stored).map(SimilarityKey::without_finding);
+        let key_of = |stored: &StoredCase| similarity(stored).map(SimilarityKey::without_finding);
         let (failure_key, key) = (FailureKey::worded(failure), key_of(stored));
         for path in list(corpus, &stored.case.scenario)? {
             // `corpus check` reports unreadable files.

@@ -4,7 +4,7 @@
 //! |---|---|
 //! | here | cases as files |
 //! | `status` | the current result of a stored case |
-//! | `similar` | the comparison of cases |
+//! | `similar` | the similarity of stored cases |
 //! | `store` | storage of new failures |
 //! | `variations` | the search for a failure whose case passes by chance |
 //! | `known` | the search for a known failure |
@@ -108,8 +108,12 @@ pub fn write(path: &Path, stored: &StoredCase) -> io::Result<()> {
 
 /// Returns the default path for the case of a failure.
 pub fn path(directory: &Path, failure: &Failure) -> PathBuf {
-    let name = format!("{}-{:016x}.json", failure.property(), failure.seed().0);
-    directory.join(&failure.stored.case.scenario).join(name)
+    named_path(directory, failure, failure.seed().0)
+}
+
+/// Returns the path for a case with another number than its seed. The variants of a sweep share their seed.
+pub(crate) fn named_path(directory: &Path, failure: &Failure, name: u64) -> PathBuf {
+    directory.join(&failure.stored.case.scenario).join(format!("{}-{name:016x}.json", failure.property()))
 }
 
 /// Writes the report of a failure beside its case. Errors are ignored, because a replay prints the report again.

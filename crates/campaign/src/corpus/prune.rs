@@ -4,11 +4,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use super::migrate::{Migration, migrate};
-use super::similar::SimilarityKey;
+use super::similar::similarity;
 use super::store::rank;
 use super::{CaseStatus, judge, list, read, skipped};
-use crate::run::{Expect, FailureKey, Runs, StoredCase};
+use crate::run::{Expect, Runs, StoredCase};
 use crate::sorting::sort_by_key;
+use crate::triage::{FailureKey, SimilarityKey};
 
 /// The decision about a stored case.
 pub(crate) enum Decision {
@@ -43,7 +44,7 @@ pub(crate) fn decisions(runs: &Runs<'_>, directory: &Path, scenario: &str) -> io
         match judge(runs, &stored).0 {
             CaseStatus::Stale(reason) => decisions.push((path, stale(runs, &stored, reason))),
             CaseStatus::Bug(message) => decisions.push((path, Decision::Review(message))),
-            CaseStatus::Failed(failure) => usable.push((path, stored, Some(FailureKey::of(&failure)))),
+            CaseStatus::Failed(failure) => usable.push((path, stored, Some(FailureKey::of(&*failure)))),
             CaseStatus::AsExpected { .. } | CaseStatus::Undecided(_) => {
                 // For an expected failure `judge` does not return the failure, so run the case again.
                 let failure = runs.today(&stored).as_ref().map(FailureKey::of);
@@ -76,7 +77,7 @@ fn decide_copies(mut usable: Vec<(PathBuf, StoredCase, Option<FailureKey>)>) -> 
     let mut kept: Vec<(SimilarityKey, Option<FailureKey>, PathBuf)> = Vec::new();
     let mut decisions = Vec::new();
     for (path, stored, failure) in usable {
-        let Some(key) = SimilarityKey::of(&stored) else {
+        let Some(key) = similarity(&stored) else {
             decisions.push((path, Decision::Keep));
             continue;
         };

@@ -1,74 +1,12 @@
-//! Finds similar cases, so that the corpus keeps only one of them.
+//! The similarity of stored cases.
 
-use sim::internal::model::{self, Cue};
-use sim::{FaultKind, Item, Point, Seed};
+use crate::run::StoredCase;
+use crate::triage::SimilarityKey;
 
-use crate::run::{StoredCase, normalized};
-use crate::sorting::sort_by_key;
-
-/// The parts of a case that similar cases have in common. Times, knobs and the affected nodes do not matter.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct SimilarityKey {
-    scenario: String,
-    signature: String,
-    /// Separates failures of one signature, such as two different panics. Names and numbers are replaced.
-    identity: String,
-    /// The document of a known failure.
-    finding: Option<String>,
-    nodes: usize,
-    clients: usize,
-    unbounded: bool,
-    items: Vec<ItemKey>,
-    /// All possible fault kinds, including those of the network.
-    kinds: Vec<FaultKind>,
-    /// The seed of a case that was not shrunk. Such a case is similar to no other, because its relevant parts are
-    /// unknown.
-    unshrunk: Option<Seed>,
-}
-
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-struct ItemKey {
-    kind: Option<FaultKind>,
-    /// What it waits for, and whether it strikes within the step of that event.
-    trigger: Option<(Cue, bool)>,
-    command: Option<String>,
-    role: Option<String>,
-}
-
-impl SimilarityKey {
-    /// Returns `None` for a case without a recorded failure.
-    pub(crate) fn of(stored: &StoredCase) -> Option<SimilarityKey> {
-        let StoredCase { case, .. } = stored;
-        let found = stored.found.as_ref()?;
-        let mut items: Vec<_> = case.plan.items.iter().map(ItemKey::of).collect();
-        sort_by_key(&mut items, Clone::clone);
-        Some(SimilarityKey {
-            scenario: case.scenario.clone(),
-            signature: found.signature.clone(),
-            identity: normalized(&found.identity),
-            finding: stored.expect.finding().map(str::to_owned),
-            nodes: case.nodes.len(),
-            clients: case.workload.clients.len(),
-            unbounded: case.unbounded,
-            items,
-            kinds: case.fault_kinds(),
-            unshrunk: stored.shrunk.is_none().then_some(case.seed),
-        })
-    }
-
-    /// Ignores the document of a known failure, and the recorded identity: that of a release can be vaguer than today's.
-    pub(crate) fn without_finding(self) -> SimilarityKey {
-        SimilarityKey { finding: None, identity: String::new(), ..self }
-    }
-}
-
-impl ItemKey {
-    fn of(item: &Item) -> ItemKey {
-        let item = model::Item::decode(item);
-        let kind = item.kind();
-        let trigger = item.onset.trigger.map(|trigger| (trigger.cue, matches!(trigger.point, Point::Effects(_))));
-        ItemKey { kind, trigger, command: item.command, role: item.role }
-    }
+/// Returns `None` for a case without a recorded failure.
+pub(super) fn similarity(StoredCase { case, found, expect, shrunk, .. }: &StoredCase) -> Option<SimilarityKey> {
+    let found = found.as_ref()?;
+    Some(SimilarityKey::new(case, [&found.signature, &found.identity], expect.finding(), shrunk.is_some()))
 }
 
 #[cfg(test)]
@@ -85,7 +23,7 @@ pub(super) mod tests {
     }
 
     fn key(change: impl FnOnce(&mut serde_json::Value)) -> Option<SimilarityKey> {
-        SimilarityKey::of(&changed(change))
+        similarity(&changed(change))
     }
 
     fn changed(change: impl FnOnce(&mut serde_json::Value)) -> StoredCase {

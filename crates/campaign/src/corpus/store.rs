@@ -8,12 +8,13 @@ use sim::CrashModel;
 use sim::internal::sweep::is_variant;
 
 use super::known::KnownCase;
-use super::similar::SimilarityKey;
+use super::similar::similarity;
 use super::{Earlier, is_same_run, list, path, read, with_origin, write};
 use crate::run::ext4::NotOnExt4;
 use crate::run::shrinking::ShrinkLimits;
-use crate::run::{Failure, FailureKey, Runs, StoredCase};
+use crate::run::{Failure, Runs, StoredCase};
 use crate::sorting::sort_by_key;
+use crate::triage::{FailureKey, Suspects};
 
 /// Stores failures of one scenario.
 #[derive(Clone, Copy)]
@@ -24,6 +25,8 @@ pub(crate) struct CaseStore<'a> {
     pub(crate) runs: Runs<'a>,
     /// The finder: `fuzz`, or a test.
     pub(crate) by: &'a str,
+    /// The file for the case, if its seed does not name it.
+    pub(crate) file: Option<&'a Path>,
 }
 
 /// The file of the case before shrinking.
@@ -77,8 +80,12 @@ impl CaseStore<'_> {
         self.replace_first(&failure, &first, tried).map_err(store_error(&failure))
     }
 
+    fn default_path(&self, failure: &Failure) -> PathBuf {
+        self.file.map_or_else(|| path(self.directory, failure), Path::to_owned)
+    }
+
     fn store_first(&self, failure: &Failure, is_provisional: &dyn Fn(&Path) -> bool) -> io::Result<FirstFile> {
-        let default = path(self.directory, failure);
+        let default = self.default_path(failure);
         let path = if is_provisional(&default) { default.clone() } else { unused(&default) };
         write(&path, &with_origin(failure, self.by))?;
         Ok(FirstFile { path, default })
@@ -93,7 +100,7 @@ impl CaseStore<'_> {
         tried: Option<NotOnExt4>,
     ) -> io::Result<StoredFailure> {
         let mut stored = with_origin(failure, self.by);
-        let default = path(self.directory, failure);
+        let default = self.default_path(failure);
         if let Some(KnownCase { path, stored, failure }) = KnownCase::of(failure, &stored, self.corpus, &self.runs)? {
             remove(&first.path)?;
             return Ok(StoredFailure { path, failure, earlier: Earlier::of(stored), tried });
@@ -150,19 +157,22 @@ impl CaseStore<'_> {
         first: &Path,
     ) -> io::Result<Vec<SimilarCase>> {
         let failure_key = FailureKey::of(failure);
-        let key = SimilarityKey::of(stored);
+        let key = similarity(stored);
         let mut similar = Vec::new();
         for path in list(self.directory, &stored.case.scenario)? {
             // `corpus check` reports unreadable files.
             let Ok(other) = read(&path) else { continue };
-            if path == first || path != own && SimilarityKey::of(&other) != key {
+            if path == first || path != own && similarity(&other) != key {
                 continue;
             }
             // Similar cases can still have different failures: one log lost an entry, another has it twice.
             let today = if is_same_run(&other, stored) { Some(failure.clone()) } else { self.runs.today(&other) };
             // The variants of one seed have its file name, whatever their faults are.
             let is_rival = |today: &Failure| {
-                (is_variant(&other.case) || is_variant(&stored.case)) && today.suspects() != failure.suspects()
+                (is_variant(&other.case) || is_variant(&stored.case))
+                    && self.file.is_none()
+                    && failure_key.symptom().is_some()
+                    && Suspects::of(today) != Suspects::of(failure)
             };
             let equal = today.filter(|today| FailureKey::of(today) == failure_key && !(path == own && is_rival(today)));
             similar.extend(equal.map(|failure| SimilarCase { path, stored: other, failure }));
@@ -186,7 +196,7 @@ fn is_beside(one: &Path, other: &Path) -> bool {
 }
 
 /// Returns `path`, or a numbered variant if the file exists. The existing case may guard against another bug.
-fn unused(path: &Path) -> PathBuf {
+pub(crate) fn unused(path: &Path) -> PathBuf {
     let stem = path.file_stem().unwrap_or_default().to_string_lossy();
     let beside = (2..).map(|number: u32| path.with_file_name(format!("{stem}-{number}.json")));
     let mut candidates = std::iter::once(path.to_owned()).chain(beside);
@@ -284,7 +294,7 @@ mod tests {
         let directory = std::env::temp_dir().join(format!("campaign-keep-{}", std::process::id()));
         let watchdog = Watchdog::new(Duration::from_secs(60));
         let runs = Runs { scenario: &scenario, watchdog: &watchdog };
-        let store = CaseStore { directory: &directory, corpus: &directory, runs, by: "a test" };
+        let store = CaseStore { directory: &directory, corpus: &directory, runs, by: "a test", file: None };
         let shrinking = Shrinking::new(NonZeroUsize::MIN).into();
         let mut shown = Vec::new();
         for seed in 0..8 {

@@ -1,28 +1,26 @@
-//! Handles the failures of a campaign: compares them with the last campaign, and confirms, shrinks and stores them.
+//! Handles the failures of a campaign: confirms, shrinks and stores them.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::{io, mem};
 
-use sim::{Case, CrashModel, End, Seed};
+use sim::{Case, CrashModel, Seed};
 
+use super::compare::{Compared, Pending};
 use super::effort::{Effort, Explanation};
-use super::history::{Evidence, Fixed, History};
-use super::likeness::{ALIKE_MAX, Likeness};
-use super::provisional::Provisional;
+use super::history::History;
+use super::provisional::{FinalFile, Provisional};
 use super::{Pipeline, ScenarioResult};
 use crate::corpus;
 use crate::corpus::store::{CaseStore, StoreError, StoredFailure};
-use crate::environment::unless_interrupted;
-use crate::report::Report;
-use crate::report::groups::CauseGroup;
-use crate::run::ext4;
 use crate::run::needs::Needs;
 use crate::run::shrinking::{ShrinkBudget, ShrinkLimits};
-use crate::run::{Failure, FailureClass, FailureKey, StoredCase};
+use crate::run::{Failure, ext4};
 use crate::scenario::Scenario;
+use crate::sorting::sort_by_key;
 use crate::story::FailureReport;
+use crate::triage::{ALIKE_MAX, FURTHER_MAX, FailureKey, Likeness, Marks};
 
 /// A failure and its stored case.
 pub(crate) struct HandledFailure {
@@ -37,8 +35,9 @@ pub(crate) struct HandledFailure {
     pub(crate) report: FailureReport,
     /// Whether it has had no further run, because it is like another failure.
     pub(crate) is_brief: bool,
-    /// That of the failure before its case was shrunk.
+    /// Those of the failure before its case was shrunk.
     pub(super) likeness: Likeness,
+    pub(super) key: FailureKey,
     pub(crate) needs: Option<Needs>,
     /// Another failure that its case has on ext4, until that is handled too.
     pub(crate) on_ext4: Option<Box<Failure>>,
@@ -63,21 +62,31 @@ pub(crate) enum Standing {
     New,
 }
 
-/// A failure before it is shrunk and stored.
-struct Pending {
-    failure: Failure,
-    seed: Seed,
-    hits: u64,
-    found: Option<String>,
-    history: History,
+/// What a finding adds to the earlier ones.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Level {
+    /// The first failure with a symptom, or the failure of a state machine.
+    Report,
+    /// A further message may be another bug, so its case is shrunk and explained too.
+    Message,
+    /// A further trigger gets its case as it is.
+    Trigger,
 }
 
-/// The failures of this campaign and of the last one.
-#[derive(Default)]
-struct Compared {
-    pending: Vec<Pending>,
-    fixed: Vec<Fixed>,
-    unchecked: Vec<History>,
+impl Level {
+    /// Each finding is its scenario's position, its standing and its key. An old failure gets no report, so it cannot stand for a new one.
+    fn among(
+        earlier: &[(usize, Standing, FailureKey)],
+        (scenario, standing, key): &(usize, Standing, FailureKey),
+    ) -> Level {
+        let peers = earlier.iter().filter(|it| (&it.0, &it.1) == (scenario, standing) && key.symptom().is_some());
+        let level = |(.., other): &(_, _, FailureKey)| match other.symptom() == key.symptom() {
+            true if other == key => Level::Trigger,
+            true => Level::Message,
+            false => Level::Report,
+        };
+        peers.map(level).max().unwrap_or(Level::Report)
+    }
 }
 
 impl Pipeline<'_> {
@@ -95,30 +104,40 @@ impl Pipeline<'_> {
             (result.fixed, result.unchecked) = (fixed, unchecked);
             all.extend(pending.into_iter().map(|pending| (index, pending)));
         }
+        let (mut seen, mut levels) = (Vec::new(), Vec::new());
+        for (index, pending) in &all {
+            let own = (*index, self.standing_of(pending), FailureKey::of(&pending.failure));
+            levels.push(Level::among(&seen, &own));
+            seen.push(own);
+        }
+        let mut all = Vec::from_iter(levels.into_iter().zip(all));
+        sort_by_key(&mut all, |(level, _)| *level);
+        let count = |wanted| all.iter().filter(|(level, _)| *level == wanted).count();
+        let (reports, messages) = (count(Level::Report), count(Level::Message));
         let budget = shrink_time.map(ShrinkBudget::of);
-        for (left, (index, pending)) in (1..=all.len()).rev().zip(all) {
+        for (done, (level, (index, pending))) in all.into_iter().enumerate() {
             let ScenarioResult { scenario, failures, .. } = &mut results[index];
             let mut earlier = of_stored.iter().copied().chain(&*failures);
             if self.is_test() && earlier.any(|earlier| earlier.stands_for(&pending.failure)) {
                 continue;
             }
+            // All further messages together get the time of one full report.
+            let left = if done < reports { reports + messages.min(1) } else { (reports + messages).max(done) } - done;
             let time = if self.is_test() { self.shrink_time } else { budget.as_ref().map(|it| it.share(left)) };
-            // An old failure gets no report, so it cannot stand for a new one.
-            let is_new = pending.history.first_seen == self.campaign.base.to_string();
-            let (standing, likeness) =
-                (if is_new { Standing::New } else { Standing::Old }, Likeness::of(&pending.failure));
-            // The failures of servers are grouped already.
-            let is_grouped = pending.history.key.has_cause();
-            let alike =
-                failures.iter_mut().filter(|it| !is_grouped && it.standing == standing && it.likeness == likeness);
+            let (standing, likeness) = (self.standing_of(&pending), Likeness::of(&pending.failure));
+            let mut alike =
+                Vec::from_iter(failures.iter_mut().filter(|it| it.standing == standing && it.likeness == likeness));
             let is_small = pending.failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal);
-            let effort = match (&mut alike.collect::<Vec<_>>()[..], self.effort(time)) {
-                (alike, _) if alike.len() >= ALIKE_MAX => {
+            let effort = match (level, self.effort(time)) {
+                // Nights add triggers without an end. Those that no fresh run has shown make room.
+                (Level::Trigger, _) if pending.hits == 0 && alike.len() > FURTHER_MAX => continue,
+                (Level::Trigger, _) => Effort::NoRun,
+                _ if !likeness.is_of_servers() && alike.len() >= ALIKE_MAX => {
                     alike[0].count_in(pending, self.campaign.guided);
                     continue;
                 }
                 (_, Effort::Full(_)) if is_small => Effort::Full(None),
-                (alike, effort) => effort.after_alike(!alike.is_empty()),
+                (_, effort) => effort.after_alike(!likeness.is_of_servers() && !alike.is_empty()),
             };
             let handled = self.handle_failure(scenario, pending, effort, provisional);
             let is_last = self.is_test() && handled.counts() && !scenario.keeps_going();
@@ -131,6 +150,10 @@ impl Pipeline<'_> {
             self.add_failures_on_ext4(result, of_stored, budget.as_ref());
         }
         *shrink_time = budget.map(|budget| budget.left());
+    }
+
+    fn standing_of(&self, pending: &Pending) -> Standing {
+        if pending.history.first_seen == self.campaign.base.to_string() { Standing::New } else { Standing::Old }
     }
 
     /// Adds the other failures that variations on ext4 have shown. They replace none, because they may be other bugs.
@@ -147,94 +170,13 @@ impl Pipeline<'_> {
                 let case = &failure.stored.case;
                 case.scenario == scenario.name()
                     && case.crash_model() == Some(CrashModel::Ext4)
-                    && FailureKey::of(failure) == FailureKey::of(&other)
+                    && FailureKey::of(failure) == FailureKey::of(&*other)
             };
             if !of_stored.iter().copied().chain(&*failures).any(shows_it) {
                 let time = if self.is_test() { self.shrink_time } else { budget.map(|it| it.share(left)) };
-                let handled = self.store(
-                    scenario,
-                    *other,
-                    Some(ext4::FOUND.to_owned()),
-                    self.effort(time),
-                    &Provisional::default(),
-                );
+                let handled = self.store(scenario, *other, Some(ext4::FOUND.to_owned()), self.effort(time), None);
                 HandledFailure { hits: 0, ..handled }.add_to(failures);
             }
-        }
-    }
-
-    /// Compares the failures of a report with those of the last campaign.
-    fn compare(&self, scenario: &Scenario, report: &Report) -> Compared {
-        let _phase =
-            self.watchdog.progress().phase(format!("{}: running the failures of the last campaign", scenario.name()));
-        let (range, options) = (self.campaign.base.to_string(), self.options.clone());
-        let evidence = Evidence {
-            range,
-            options,
-            seeds: report.runs(),
-            clean: report.clean_seeds(),
-            clean_swept: report.clean_swept_runs(),
-        };
-        let open = self.previous.histories(scenario.name()).filter(|old| !old.is_closed(&evidence));
-        let (mut earlier, mut compared): (Vec<History>, _) = (open.cloned().collect(), Compared::default());
-        let again = |old: &History| self.runs(scenario).today(&old.case).filter(|it| old.case_key.is_of(it));
-        // A release has one history for all failures with one wording. It belongs to the bug that its case shows.
-        for old in earlier.iter_mut().filter(|old| !old.key.has_cause()) {
-            let mut keys = report.failures.iter().map(|failed| FailureKey::of(&failed.failure));
-            if keys.any(|key| key.has_cause() && key.signature() == old.key.signature())
-                && let Some(today) = again(old)
-            {
-                old.key = FailureKey::of(&today);
-            }
-        }
-        for CauseGroup { failed, fault } in report.groups().iter().filter(|it| it.failed.failure.accepted().is_none()) {
-            let Some(fresh) = self.unless_awaited(scenario, &failed.failure) else { continue };
-            let old = earlier.extract_if(.., |old| old.is_of(&fresh, fault.as_deref())).next();
-            // The old case is small already, and keeps its name from night to night.
-            let failure = old.as_ref().and_then(again).unwrap_or(fresh);
-            let mut history = old.unwrap_or_else(|| History::new(&failed.failure, fault.clone(), &evidence));
-            history.add_failing(&evidence, failed.hits);
-            let found = self.printer.origin(&self.campaign, report, failed);
-            compared.pending.push(Pending { failure, seed: failed.seed, hits: failed.hits, found, history });
-        }
-        for history in earlier {
-            if report.ignored_properties.contains(history.key.signature()) {
-                compared.unchecked.push(history);
-            } else {
-                self.repeat(scenario, history, &evidence, &mut compared);
-            }
-        }
-        compared
-    }
-
-    /// Returns the failure, unless a test waits for it and a second run shows it too.
-    fn unless_awaited(&self, scenario: &Scenario, failure: &Failure) -> Option<Failure> {
-        if self.awaited(scenario) != Some(&failure.signature) {
-            return Some(failure.clone());
-        }
-        Some(failure.clone().confirmed(&self.runs(scenario))).filter(|it| it.class == FailureClass::Divergence)
-    }
-
-    /// Runs the case and the seed of an earlier failure that no fresh seed has shown.
-    fn repeat(&self, scenario: &Scenario, mut history: History, evidence: &Evidence, compared: &mut Compared) {
-        let of_seed = StoredCase::from(self.case_of(scenario, history.seed));
-        // After a change of the knobs, the scenario may refuse the old case. The seed decides alone then.
-        let run = |stored: &StoredCase| {
-            self.runs(scenario).run(&stored.case).ok().map(|it| (Failure::of(scenario, stored, &it), it.end))
-        };
-        let both = unless_interrupted(|| [&history.case, &of_seed].into_iter().filter_map(run).unzip());
-        let (failures, ends): (Vec<_>, Vec<_>) = both.unwrap_or_default();
-        if let Some(failure) = failures.into_iter().flatten().find(|failure| history.key.is_shown_by(failure)) {
-            history.add_failing(evidence, 0);
-            let found = Some("only by the case of the last campaign".to_owned());
-            compared.pending.push(Pending { failure, seed: history.seed, hits: 0, found, history });
-        } else if !ends.is_empty() && ends.iter().all(|end| matches!(end, End::Passed | End::Unrecoverable(_))) {
-            history.add_clean(evidence);
-            let replay = self.printer.replay_seed(&of_seed.case).to_string();
-            compared.fixed.push(Fixed { history, replay });
-        } else {
-            // A new panic at the boot would otherwise fix every old failure.
-            compared.unchecked.push(history);
         }
     }
 
@@ -254,8 +196,11 @@ impl Pipeline<'_> {
         effort: Effort,
         provisional: &Provisional,
     ) -> HandledFailure {
-        let Pending { failure, seed, hits, found, mut history } = pending;
-        let mut handled = HandledFailure { seed, hits, ..self.store(scenario, failure, found, effort, provisional) };
+        let Pending { failure, seed, hits, found, mut history, name } = pending;
+        let name = name.filter(|_| self.goes_on(scenario));
+        let failure = if name.is_some() { failure.keeping_message() } else { failure };
+        let file = provisional.final_file(&failure, name, &self.directory);
+        let mut handled = HandledFailure { seed, hits, ..self.store(scenario, failure, found, effort, file) };
         handled.date_back(&history.first_seen);
         history.keep(&handled.failure);
         // No seed repeats the variant of a guided search, and its hits are no rate.
@@ -270,14 +215,17 @@ impl Pipeline<'_> {
         failure: Failure,
         found: Option<String>,
         effort: Effort,
-        provisional: &Provisional,
+        file: Option<FinalFile>,
     ) -> HandledFailure {
         let runs = self.runs(scenario);
         let (failure, rerun) = effort.confirm(&runs, failure);
         let shrinking = if let Effort::Full(shrinking) = effort { shrinking } else { None };
-        let (likeness, digest) = (Likeness::of(&failure), failure.digest);
-        let store = CaseStore { directory: &self.directory, corpus: &self.place.corpus, runs, by: &self.finder };
-        let stored = store.shrink_and_store(failure, shrinking.as_ref(), self.stop, &|path| provisional.release(path));
+        let (likeness, key, digest) = (Likeness::of(&failure), FailureKey::of(&failure), failure.digest);
+        let (directory, corpus, by) = (&*self.directory, &*self.place.corpus, &*self.finder);
+        let named = file.as_ref().filter(|file| file.is_named).map(|file| file.path.as_path());
+        let is_provisional = |path: &Path| file.as_ref().is_some_and(|file| file.is_provisional && file.path == path);
+        let store = CaseStore { directory, corpus, runs, by, file: named };
+        let stored = store.shrink_and_store(failure, shrinking.as_ref(), self.stop, &is_provisional);
         let (failure, case, earlier, tried) = match stored.map_err(|unstored| *unstored) {
             Ok(StoredFailure { failure, path, earlier, tried }) => (failure, Ok(path), earlier, tried),
             Err(StoreError { failure, error }) => (failure, Err(error), None, None),
@@ -295,7 +243,7 @@ impl Pipeline<'_> {
         let effort = if is_documented && !self.is_test() { Effort::NoRun } else { effort };
         let explanation = effort.explain(&runs, &failure, rerun, tried.filter(|_| !is_documented), origin, &replay);
         let handled =
-            HandledFailure { likeness, ..self.handled(failure, case, replay.to_string(), found, explanation) };
+            HandledFailure { likeness, key, ..self.handled(failure, case, replay.to_string(), found, explanation) };
         if is_documented {
             return HandledFailure { standing: Standing::Documented, ..handled };
         }
@@ -317,6 +265,7 @@ impl Pipeline<'_> {
         let standing = Standing::New;
         HandledFailure {
             likeness: Likeness::of(&failure),
+            key: FailureKey::of(&failure),
             is_brief,
             failure,
             case,
@@ -340,9 +289,16 @@ impl HandledFailure {
         self.standing != Standing::Documented
     }
 
-    /// Whether a test that reports this failure has no need to report the other one.
+    /// Whether it is the failure of a server, which shares its report with all that have its symptom.
+    pub(crate) fn has_symptom(&self) -> bool {
+        self.likeness.is_of_servers() && self.counts()
+    }
+
+    /// Whether a test that reports this failure has no need to report the other one. Each finding of a server gets its line.
     pub(crate) fn stands_for(&self, other: &Failure) -> bool {
-        self.counts() && other.shows(&self.failure.signature, &self.failure.identity)
+        self.counts()
+            && other.shows(&self.failure.signature, &self.failure.identity)
+            && Marks::of(other).name().is_none_or(|name| Marks::of(&self.failure).name() == Some(name))
     }
 
     pub(crate) fn path(&self) -> Option<&Path> {

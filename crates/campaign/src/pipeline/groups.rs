@@ -1,49 +1,128 @@
-//! Groups the failures that seem to have one cause, for print.
-//!
-//! That is a guess. So a failure keeps its case and its entry in the files, and gets a line in the report of its group.
+//! The failures that share a report: the first one gets all of it, and each further one a line.
 
-use super::HandledFailure;
-use super::likeness::Likeness;
+use std::cmp::Reverse;
+
+use sim::internal::model::Wording;
+
+use super::{HandledFailure, Standing};
 use crate::environment::Place;
+use crate::logs::plain;
+use crate::run::Failure;
 use crate::run::needs::Needs;
 use crate::sorting::sort_by_key;
+use crate::story::action;
+use crate::triage::{Class, FURTHER_MAX, Likeness, Suspects, needed_fault};
 
-/// Failures with the same signature, identity, symptom and needs.
+/// A line lists the faults of a case that has at most this many.
+const FAULTS_MAX: usize = 2;
+
+/// The failures of servers with one symptom, or those of state machines with the same signature, identity, observation and needs.
 pub(crate) struct Group<'a> {
     pub(crate) first: &'a HandledFailure,
-    others: Vec<&'a HandledFailure>,
+    pub(crate) others: Vec<&'a HandledFailure>,
 }
 
 impl<'a> Group<'a> {
     /// Returns the groups, the most ordinary one first.
     pub(crate) fn all(mut failures: Vec<&'a HandledFailure>) -> Vec<Group<'a>> {
-        sort_by_key(&mut failures, |handled| (handled.is_brief, handled.needs.as_ref().map(Needs::rank)));
+        sort_by_key(&mut failures, |it| (Reverse(it.standing), it.is_brief, it.needs.as_ref().map(Needs::rank)));
         let mut groups: Vec<Group<'a>> = Vec::new();
         for handled in failures {
             match groups.iter_mut().find(|group| group.takes(handled)) {
+                // A seed can lead to a stored case that has failed already.
+                Some(group) if group.members().any(|it| it.path() == handled.path()) && group.is_symptom() => {}
                 Some(group) => group.others.push(handled),
                 None => groups.push(Group { first: handled, others: Vec::new() }),
             }
         }
+        for Group { first, others } in &mut groups {
+            let keys = Vec::from_iter([&*first].into_iter().chain(&*others).map(|it| it.key.clone()));
+            sort_by_key(others, |other| other.has_symptom().then(|| keys.iter().position(|key| *key == other.key)));
+        }
         groups
+    }
+
+    /// Returns the entries of a file with results: one for each symptom of servers, and one for each other failure.
+    #[cfg(feature = "cli")]
+    pub(crate) fn entries(failures: Vec<&'a HandledFailure>) -> Vec<Group<'a>> {
+        let (of_servers, others): (Vec<_>, Vec<_>) = failures.iter().partition(|it| it.has_symptom());
+        let mut groups = Group::all(of_servers);
+        groups.extend(others.into_iter().map(|first| Group { first, others: Vec::new() }));
+        sort_by_key(&mut groups, |group| failures.iter().position(|it| std::ptr::eq(*it, group.first)));
+        groups
+    }
+
+    pub(crate) fn is_symptom(&self) -> bool {
+        self.first.has_symptom()
+    }
+
+    pub(crate) fn members(&self) -> impl Iterator<Item = &'a HandledFailure> {
+        [self.first].into_iter().chain(self.others.iter().copied())
     }
 
     /// Returns the report of the first failure, with the others.
     pub(crate) fn report(&self, place: &Place) -> String {
-        let mut lines = Vec::new();
-        for other in &self.others {
+        self.first.report.with_lines(&self.lines(place))
+    }
+
+    /// Returns a label and a line for each further failure.
+    pub(crate) fn lines(&self, place: &Place) -> Vec<(&'static str, String)> {
+        let line = |(position, other): (usize, &&HandledFailure)| {
             let case = other.path().map(|path| place.shown(path).display().to_string()).unwrap_or_default();
-            let found = other.found.as_deref().unwrap_or_default();
-            lines.push(("alike", format!("{case}  {found}")));
+            match self.is_symptom() {
+                true => ("also", format!("{}  {case}", self.describe(position + 1))),
+                false => ("alike", format!("{case}  {}", other.found.as_deref().unwrap_or_default())),
+            }
+        };
+        let is_full = self.is_symptom() && self.others.len() >= FURTHER_MAX;
+        let limit = format!("a symptom lists at most {FURTHER_MAX} further messages, and as many further triggers");
+        self.others.iter().enumerate().map(line).chain(is_full.then_some(("also", limit))).collect()
+    }
+
+    /// Says in one line what the member at a position adds to those before it.
+    pub(crate) fn describe(&self, position: usize) -> String {
+        let member = self.members().nth(position).expect("the group has this member");
+        let HandledFailure { failure, key, report, hits, standing, first_seen, .. } = member;
+        let story = [member, self.first].into_iter().find_map(|it| it.report.story.as_ref());
+        let wording = story.map(|story| story.wording.clone()).unwrap_or_default();
+        let mut line = String::new();
+        if self.members().take(position).all(|earlier| earlier.key != *key) {
+            let message = wording.explanation(failure.explanation.lines().next().unwrap_or_default());
+            line.extend([message].into_iter().chain(report.error.clone()).map(|part| part + "; "));
         }
-        self.first.report.with_lines(&lines)
+        line += &format!("trigger: {}", trigger(failure, &wording));
+        line += &match (hits, standing) {
+            (_, Standing::Old) => format!(" (known since base {first_seen})"),
+            (0 | 1, _) => String::new(),
+            (hits, _) => format!(" ({hits} runs)"),
+        };
+        plain(&line)
     }
 
     /// A failure without a file needs its own report, for the command that replays it.
     fn takes(&self, other: &HandledFailure) -> bool {
         let needs = self.first.needs.as_ref().zip(other.needs.as_ref());
         other.path().is_some()
-            && Likeness::of(&self.first.failure) == Likeness::of(&other.failure)
-            && (other.is_brief || needs.is_some_and(|(own, new)| own.may_be_those_of(new)))
+            && match self.is_symptom() {
+                true => other.has_symptom() && self.first.likeness == other.likeness,
+                false => {
+                    self.first.standing == other.standing
+                        && Likeness::of(&self.first.failure) == Likeness::of(&other.failure)
+                        && (other.is_brief || needs.is_some_and(|(own, new)| own.may_be_those_of(new)))
+                }
+            }
+    }
+}
+
+/// Describes the fault that a failure needs, as far as runs have shown it.
+fn trigger(failure: &Failure, wording: &Wording) -> String {
+    let faults = Vec::from_iter(failure.struck.iter().filter(|item| Class::of(item).is_some()));
+    let classes = Vec::from_iter(Suspects::of(failure).classes.iter().map(Class::to_string));
+    let describe = |item: &sim::Item| action(item, &[], wording);
+    match needed_fault(failure.into()) {
+        _ if classes.is_empty() => "none".to_owned(),
+        _ if (1..=FAULTS_MAX).contains(&faults.len()) => Vec::from_iter(faults.into_iter().map(describe)).join(" · "),
+        Some(fault) => format!("{}, after {} other faults", describe(fault), faults.len().saturating_sub(1)),
+        None => format!("random {}", classes.join(", ")),
     }
 }

@@ -8,15 +8,16 @@ use sim::Seed;
 use sim::internal::sweep::is_variant;
 
 use crate::report::silence::RULE_OF_THREE;
-use crate::run::{Expect, Failure, FailureKey, StoredCase};
+use crate::run::{Expect, Failure, StoredCase};
+use crate::triage::{FailureKey, Trigger};
 
 /// The history of a failure. Each report passes it on to the next campaign.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct History {
     pub(crate) key: FailureKey,
-    /// What separates it from other [groups](crate::report::groups::CauseGroup) with this key.
+    /// What separates the failure from other findings with this key. The history of a release stands for all of them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) fault: Option<String>,
+    pub(crate) trigger: Option<Trigger>,
     /// The range of the first campaign with this failure.
     pub(crate) first_seen: String,
     /// A seed with this failure, and its explanation.
@@ -53,10 +54,10 @@ pub(crate) struct Fixed {
 
 impl History {
     /// Begins the history of a new failure.
-    pub(crate) fn new(failure: &Failure, fault: Option<String>, evidence: &Evidence) -> History {
+    pub(crate) fn new(failure: &Failure, trigger: Option<Trigger>, evidence: &Evidence) -> History {
         History {
             key: FailureKey::of(failure),
-            fault,
+            trigger,
             first_seen: evidence.range.clone(),
             seed: failure.seed(),
             message: failure.explanation.clone(),
@@ -68,11 +69,20 @@ impl History {
         }
     }
 
-    /// Whether a group of this campaign continues it. One campaign may need the sweep for a bug that another finds at a random time.
-    pub(crate) fn is_of(&self, failure: &Failure, fault: Option<&str>) -> bool {
-        let narrows = |narrow: &str, wide: &str| narrow.strip_prefix(wide).is_some_and(|it| it.starts_with(" at "));
-        let faults = self.fault.as_deref().zip(fault);
-        self.key.is_of(failure) && faults.is_none_or(|(old, new)| old == new || narrows(old, new) || narrows(new, old))
+    /// Gives the history the key and the trigger of the finding that continues it, so that the form of a release lasts one night.
+    pub(crate) fn continued(self, failure: &Failure, trigger: Option<Trigger>) -> History {
+        History { key: FailureKey::of(failure), trigger, ..self }
+    }
+
+    /// Whether a finding of this campaign continues the history.
+    pub(crate) fn is_of(&self, failure: &Failure, trigger: Option<Trigger>) -> bool {
+        self.key.is_of(failure) && (self.trigger.is_none() || self.trigger == trigger)
+    }
+
+    /// Whether a finding with another trigger is no news. Each night's sweep reaches a bug at further points.
+    pub(crate) fn explains(&self, failure: &Failure, trigger: Option<Trigger>) -> bool {
+        let may_be_the_same = self.trigger.zip(trigger).is_none_or(|(old, new)| old.may_be(new));
+        self.key.is_of(failure) && (self.key.names_a_cause() || may_be_the_same)
     }
 
     /// Replaces the case by that of this failure.

@@ -6,7 +6,7 @@ use std::{fs, io};
 use super::provisional::Provisional;
 use super::{Findings, HandledFailure, Pipeline, ScenarioResult};
 use crate::environment::progress::BRIEF;
-use crate::run::FailureKey;
+use crate::triage::FailureKey;
 
 impl Pipeline<'_> {
     /// Removes the files whose failures the reports have, and names the others.
@@ -21,7 +21,10 @@ impl Pipeline<'_> {
                 if finals.contains(&path.as_path()) || !path.exists() {
                     continue;
                 }
-                if report.failures.iter().any(|failed| FailureKey::of(&failed.failure) == key) {
+                // A line has announced this trigger, and the final cases have others.
+                let is_announced =
+                    self.goes_on(scenario) && key.symptom().is_some() && path.starts_with(&self.directory);
+                if !is_announced && report.failures.iter().any(|failed| FailureKey::of(&failed.failure) == key) {
                     // An error is ignored, because a second case of one failure does no harm.
                     _ = fs::remove_file(path);
                 } else {

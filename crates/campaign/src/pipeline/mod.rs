@@ -5,13 +5,14 @@
 //! | 1 | `stored` | runs the stored cases; their variations wait for the fresh seeds |
 //! | 2 | `seeds`, `provisional`, `shards` | runs the fresh seeds and stores each failure at once, or merges the shards that ran them |
 //! | 3 | `warning`, `luck`, `repeats`, `incidents` | judges whether the seeds tested enough, runs a few of them twice, and lists their incidents |
-//! | 4 | `failures`, `effort`, `history`, `previous`, `likeness`, `lines`, `leftovers` | compares each failure with the last campaign, then shrinks and stores it |
+//! | 4 | `compare`, `history`, `previous`, `failures`, `effort`, `lines`, `leftovers` | compares each failure with the last campaign, then shrinks and stores it |
 //!
 //! The pipeline prints only its progress. A test and the command line each bring a [`Printer`], and put the findings into words, in the order of `groups`.
 //! An [`Error`] means that they cannot do what the user asked for. A [`Problem`] is a finding, like a failure.
 
 #![cfg_attr(not(feature = "cli"), expect(dead_code, reason = "tests have no shards and no last campaign"))]
 
+mod compare;
 mod effort;
 mod error;
 pub(crate) mod failures;
@@ -19,7 +20,6 @@ pub(crate) mod groups;
 pub(crate) mod history;
 pub(crate) mod incidents;
 mod leftovers;
-mod likeness;
 pub(crate) mod lines;
 mod luck;
 pub(crate) mod previous;

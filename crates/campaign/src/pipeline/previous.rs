@@ -47,6 +47,9 @@ struct Stored {
 struct Failure {
     case: Option<PathBuf>,
     first_seen: String,
+    /// The reports of the releases lack them.
+    #[serde(default)]
+    triggers: Vec<Failure>,
 }
 
 impl Previous {
@@ -92,6 +95,7 @@ impl Previous {
     /// Returns the range in which the failure of this case was new, if the case failed in the last campaign. It may have been in another folder.
     pub(crate) fn first_seen(&self, scenario: &str, case: &Path) -> Option<&str> {
         let fresh = self.scenarios.iter().filter(|it| it.name == scenario).flat_map(|it| &it.failures);
+        let fresh = fresh.flat_map(|failure| failure.triggers.iter().chain([failure]));
         let stored = self.stored_cases.iter().filter(|it| it.scenario == scenario).filter_map(|it| it.failure.as_ref());
         let has_case =
             |failure: &&Failure| failure.case.as_ref().is_some_and(|old| old.file_name() == case.file_name());

@@ -1,15 +1,16 @@
 //! The cases that a campaign stores while its seeds still run, so that a kill loses no failure.
 //!
-//! Which seed shows a failure first depends on the threads. So these files decide nothing: the final cases replace them.
+//! Which seed shows a failure first depends on the threads. So these files decide nothing: the final cases replace them. A file is only
+//! ever replaced by a case of the same finding.
 
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use super::likeness::{ALIKE_MAX, Likeness};
 use crate::corpus;
-use crate::report::groups::GROUPS_MAX;
-use crate::run::{Failure, FailureKey};
+use crate::corpus::store::unused;
+use crate::run::Failure;
+use crate::triage::{ALIKE_MAX, Admission, FailureKey, Likeness, Marks, admit};
 
 /// The most failures of one signature with such a case. A text with a random word makes each failure unlike all others.
 const SIGNATURE_MAX: usize = 100;
@@ -20,40 +21,84 @@ pub(super) struct Provisional(Mutex<Vec<Entry>>);
 
 struct Entry {
     scenario: String,
-    key: FailureKey,
+    marks: Marks,
     likeness: Likeness,
     /// The file, while it is provisional.
     path: Option<PathBuf>,
 }
 
+/// The file for the final case of a finding.
+pub(super) struct FinalFile {
+    pub(super) path: PathBuf,
+    /// Whether the name of the finding names the file, in place of a seed.
+    pub(super) is_named: bool,
+    /// Whether the file has a provisional case of this finding.
+    pub(super) is_provisional: bool,
+}
+
 impl Provisional {
-    /// Stores the case of a failure, and returns its file. Returns `None` if earlier cases stand for it.
-    pub(super) fn store(&self, failure: &Failure, directory: &Path, by: &str) -> Option<io::Result<PathBuf>> {
-        let (scenario, key, likeness) = (&failure.stored.case.scenario, FailureKey::of(failure), Likeness::of(failure));
+    /// Stores the case of a failure, and returns its file. Returns `None` if earlier cases stand for it. The file gets the
+    /// [name](Marks::name) of the finding if the campaign `goes_on`.
+    pub(super) fn store(
+        &self,
+        failure: &Failure,
+        directory: &Path,
+        by: &str,
+        goes_on: bool,
+    ) -> Option<io::Result<PathBuf>> {
+        let (scenario, marks, likeness) = (&failure.stored.case.scenario, Marks::of(failure), Likeness::of(failure));
         // The lock is held during the write. So no seed counts as failed before its failure has a file.
         let mut entries = self.entries();
-        let mut earlier = entries.iter().filter(|it| it.scenario == *scenario && it.key.signature() == key.signature());
-        let (all, alike) = (earlier.clone().count(), earlier.clone().filter(|it| it.likeness == likeness).count());
-        let most = if key.has_cause() { GROUPS_MAX } else { SIGNATURE_MAX };
-        if all >= most || alike >= ALIKE_MAX || earlier.any(|it| it.key == key) {
+        let earlier =
+            entries.iter().filter(|it| it.scenario == *scenario && it.marks.key.signature() == marks.key.signature());
+        let is_new = match marks.name() {
+            Some(name) => {
+                let known = Vec::from_iter(earlier.map(|it| it.marks.clone()));
+                known.iter().all(|it| it.name() != Some(name)) && admit(&known, &marks) == Admission::New
+            }
+            None => {
+                let alike = earlier.clone().filter(|it| it.likeness == likeness).count();
+                earlier.clone().count() < SIGNATURE_MAX
+                    && alike < ALIKE_MAX
+                    && earlier.clone().all(|it| it.marks != marks)
+            }
+        };
+        if !is_new {
             return None;
         }
-        let written = write(failure, directory, by);
+        let written = match marks.name().filter(|_| goes_on) {
+            Some(name) => {
+                let path = unused(&corpus::named_path(directory, failure, name));
+                corpus::write(&path, &corpus::with_origin(&failure.clone().keeping_message(), by))
+                    .map(|()| (path, true))
+            }
+            None => write(failure, directory, by),
+        };
         let path = written.as_ref().ok().filter(|(_, is_new)| *is_new).map(|(path, _)| path.clone());
-        entries.push(Entry { scenario: scenario.clone(), key, likeness, path });
+        entries.push(Entry { scenario: scenario.clone(), marks, likeness, path });
         Some(written.map(|(path, _)| path))
     }
 
-    /// Gives up a file for the final case of this name. Returns whether it was provisional.
-    pub(super) fn release(&self, path: &Path) -> bool {
-        self.entries().iter_mut().any(|entry| entry.path.take_if(|own| own == path).is_some())
+    /// Returns the file for the final case of a finding, and gives it up if it is provisional.
+    pub(super) fn final_file(&self, failure: &Failure, name: Option<u64>, directory: &Path) -> Option<FinalFile> {
+        let (path, marks) =
+            (corpus::named_path(directory, failure, name.unwrap_or(failure.seed().0)), Marks::of(failure));
+        let is_own = |entry: &Entry, file: &Path| match name {
+            Some(_) => entry.marks.name() == name && file.parent() == path.parent(),
+            None => entry.marks == marks && file == path,
+        };
+        let mut entries = self.entries();
+        let own = entries.iter_mut().find(|entry| entry.path.as_deref().is_some_and(|file| is_own(entry, file)));
+        let provisional = own.and_then(|entry| entry.path.take());
+        let (is_named, is_provisional) = (name.is_some(), provisional.is_some());
+        (is_named || is_provisional).then(|| FinalFile { path: provisional.unwrap_or(path), is_named, is_provisional })
     }
 
     /// Gives up the files of a scenario, with their failures.
     pub(super) fn take(&self, scenario: &str) -> Vec<(FailureKey, PathBuf)> {
         let mut entries = self.entries();
         let own = entries.iter_mut().filter(|entry| entry.scenario == scenario);
-        own.filter_map(|entry| Some((entry.key.clone(), entry.path.take()?))).collect()
+        own.filter_map(|entry| Some((entry.marks.key.clone(), entry.path.take()?))).collect()
     }
 
     fn entries(&self) -> MutexGuard<'_, Vec<Entry>> {

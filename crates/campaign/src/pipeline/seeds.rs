@@ -6,10 +6,10 @@ use std::time::Duration;
 use sim::Seed;
 use sim::internal::sweep::Sweeps;
 
-use super::likeness::ALIKE_MAX;
 use super::lines::found_line;
 use super::provisional::Provisional;
 use super::{Findings, Pipeline, Rules, share};
+use crate::corpus;
 use crate::environment::GRACE;
 use crate::environment::progress::{BRIEF, Phase};
 use crate::quantity::{Quantity, Span};
@@ -17,6 +17,7 @@ use crate::report::Report;
 use crate::run::Failure;
 use crate::runner::{Campaign, Control};
 use crate::scenario::{CoverageGoal, Scenario};
+use crate::triage::{ALIKE_MAX, Marks};
 
 /// What the user has said about the sweep.
 #[derive(Clone, Copy)]
@@ -66,11 +67,20 @@ impl Pipeline<'_> {
         let (directory, scratch, by) = (&self.directory, &self.place.scratch, &self.finder);
         let (place, is_asked_to_go_on) = (self.place, self.goes_on(scenario));
         let stores = self.awaited(scenario).is_none() && (is_asked_to_go_on || !self.is_test());
+        let failing = Vec::from_iter(findings.cases_of(scenario).filter(|it| it.failure.is_some()).map(|it| &it.path));
         let on_failure = |failure: &Failure| {
+            // The stored case of this finding has had its line.
+            if Marks::of(failure)
+                .name()
+                .is_some_and(|it| failing.contains(&&corpus::named_path(directory, failure, it)))
+            {
+                return;
+            }
             // Only its shrunk case tells whether it is known. Until then it must not turn the corpus red, or look like news.
             let may_be_known = known.contains(&failure.signature.as_str());
             let directory = if may_be_known { scratch } else { directory };
-            let Some(written) = stores.then(|| provisional.store(failure, directory, by)).flatten() else { return };
+            let written = stores.then(|| provisional.store(failure, directory, by, is_asked_to_go_on));
+            let Some(written) = written.flatten() else { return };
             let case = match written {
                 Ok(path) => place.shown(&path).display().to_string(),
                 Err(error) => format!("cannot write its case: {error}"),

@@ -8,9 +8,7 @@ use std::time::Duration;
 use sim::Outcome;
 
 use super::effort::Effort;
-use super::likeness::Likeness;
 use super::lines::found_line;
-use super::provisional::Provisional;
 use super::seeds::run_time;
 use super::{Cause, Findings, HandledFailure, Pipeline, Problem, Rules, Standing, share};
 use crate::corpus::variations::{Variations, Varied, Verdict};
@@ -19,6 +17,7 @@ use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, within};
 use crate::run::{Expect, Failure, StoredCase};
 use crate::scenario::Scenario;
+use crate::triage::{FailureKey, Likeness};
 
 /// The result of a stored case.
 pub(crate) struct StoredResult {
@@ -140,9 +139,14 @@ impl Pipeline<'_> {
             CaseStatus::AsExpected { known } => Ok((known, None)),
             CaseStatus::Failed(failure) => {
                 self.announce(scenario, &failure, path);
-                let likeness = Likeness::of(&failure);
-                let has_report = findings.failures().any(|it| it.standing == Standing::New && it.likeness == likeness);
-                let effort = self.effort(self.shrink_time).after_alike(has_report);
+                let (likeness, key) = (Likeness::of(&*failure), FailureKey::of(&*failure));
+                let mut alike =
+                    findings.failures().filter(|it| it.standing == Standing::New && it.likeness == likeness);
+                let effort = match self.effort(self.shrink_time) {
+                    effort if !likeness.is_of_servers() => effort.after_alike(alike.next().is_some()),
+                    _ if alike.any(|it| it.key == key) => Effort::NoRun,
+                    effort => effort,
+                };
                 Ok((false, Some(self.stored_failure(scenario, path, &stored, *failure, effort))))
             }
             CaseStatus::Stale(reason) => Err(Cause::Stale { case, reason }),
@@ -172,9 +176,7 @@ impl Pipeline<'_> {
             is_same.then(|| self.stored_failure(scenario, &path, &stored, today, Effort::Full(None)))
         };
         let earlier = [&self.place.corpus, &self.place.scratch].into_iter().find_map(shrunk_before);
-        earlier.unwrap_or_else(|| {
-            self.store(scenario, failure, None, self.effort(self.shrink_time), &Provisional::default())
-        })
+        earlier.unwrap_or_else(|| self.store(scenario, failure, None, self.effort(self.shrink_time), None))
     }
 
     /// Tells of a failure whose report waits for all seeds.
@@ -205,7 +207,7 @@ impl Pipeline<'_> {
             // The case should pass, so no document excuses its failure.
             return HandledFailure {
                 standing: Standing::New,
-                ..self.store(scenario, failure, found, self.effort(self.shrink_time), &Provisional::default())
+                ..self.store(scenario, failure, found, self.effort(self.shrink_time), None)
             };
         }
         let runs = self.runs(scenario);

@@ -5,8 +5,8 @@ mod behaviours;
 pub(crate) mod choices;
 pub(crate) mod coverage;
 mod dense;
+mod findings;
 pub(crate) mod gaps;
-pub(crate) mod groups;
 mod health;
 mod histogram;
 mod ignored;
@@ -71,7 +71,7 @@ pub struct Report {
     /// The recovery times of each liveness property, from all runs with full progress.
     pub recoveries: BTreeMap<&'static str, Recoveries>,
     /// The failures, each with its lowest seed. Failures with the same signature and explanation are merged. Those of servers are merged
-    /// by their errors and faults, and the one with the cheapest run stays.
+    /// by their symptoms, messages and faults, and the one with the cheapest run stays.
     pub failures: Vec<Failed>,
     /// Runs without progress for which it is unknown whether progress was possible.
     pub undecided: Option<Undecided>,

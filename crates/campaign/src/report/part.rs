@@ -8,7 +8,6 @@ use sim::internal::sweep::is_variant;
 use sim::{Digest, FaultKind, Hex};
 
 use super::coverage::Reached;
-use super::groups::CauseGroup;
 use super::health::Signs;
 use super::ignored::Ignored;
 use super::incidents::Incidents;
@@ -53,7 +52,7 @@ pub struct ShardReport {
     /// The shards of earlier versions lack them.
     #[serde(default)]
     incidents: Incidents,
-    /// The first run without a failure, and one run of each group of failures.
+    /// The first run without a failure, and one run of each finding.
     pub(crate) samples: Vec<Sample>,
 }
 
@@ -84,7 +83,7 @@ impl ShardReport {
 impl Report {
     /// Returns the results as the part of a larger campaign.
     pub fn part(&self) -> ShardReport {
-        let failures = self.groups().into_iter().map(|CauseGroup { failed, .. }| Sample {
+        let failures = self.findings().into_iter().map(|(failed, _)| Sample {
             index: failed.index,
             digest: Hex(failed.failure.digest.as_u64()),
             failure: Some((failed.failure.signature.clone(), failed.hits)),

@@ -14,12 +14,12 @@ use sim::internal::FIRST_OF_BRANCH;
 use sim::internal::model::{Action, Item, Onset, Plan};
 use sim::{Case, Domain, Hex, ItemOutcome, Outcome, RunOptions, Seed, Spec, Target, Time, Violation, mix};
 
-use super::triage::normalized;
 use super::{Memo, RunError, Runs};
 use crate::environment::progress::{INTERRUPTED, Phase};
 use crate::environment::threads::spawn_in;
 use crate::environment::unless_interrupted;
 use crate::environment::wall::Stopwatch;
+use crate::triage::normalized;
 
 /// The moments of the first overview, equally spaced in events.
 const MOMENTS: usize = 12;

@@ -6,9 +6,9 @@ use sim::internal::model::{Action, Plan};
 use sim::{CRASH_MODEL, Case, CrashModel, Domain, Fault, Hex, NOT_SIMULATED, Outcome, RunOptions, WRITEBACK, mix};
 
 use super::Runs;
-use super::cause::Cause;
 use super::failure::Failure;
 use super::stored::StoredCase;
+use crate::triage;
 
 const ALL_PPM: u64 = 1_000_000;
 
@@ -134,5 +134,5 @@ fn failure_of(runs: &Runs<'_>, first: &Failure, case: Case, until_heal: bool) ->
 /// As for the shrinker, a failure needs the same signature and identity, and must come before the heal if the first one does.
 fn is_same(first: &Failure, found: &Failure, outcome: &Outcome) -> bool {
     let is_late = outcome.plan_time(first.time) < found.stored.case.plan.heal.at_ns && outcome.core.is_some();
-    !is_late && found.repeats(first) && Cause::is_kept(&first.stored.case, outcome)
+    !is_late && found.repeats(first) && triage::is_kept(&first.stored.case, outcome)
 }

@@ -9,13 +9,13 @@ use sim::internal::model;
 use sim::{Case, Class, Digest, End, FaultKind, Item, ItemOutcome, Outcome, Record, RunOptions, Seed, Time};
 
 use super::Runs;
-use super::cause::{Cause, Suspects};
 use super::errors::{Errors, INCIDENT_FAILURE, is_incident};
 use super::stored::{Expect, StoredCase};
 use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::scenario::{DIVERGENCE, Scenario};
 use crate::sorting::sort_by_key;
+use crate::triage::{self, Sighting};
 
 /// Begins the finding of an [accepted](Failure::accepted) failure, because [`Failure`] cannot get a field. No file has such a finding.
 const ACCEPTED: &str = "accepted as ";
@@ -84,6 +84,14 @@ impl From<Class> for FailureClass {
     }
 }
 
+impl<'a> From<&'a Failure> for Sighting<'a> {
+    fn from(failure: &'a Failure) -> Sighting<'a> {
+        let Failure { signature, identity, explanation, digest, struck, stored, .. } = failure;
+        let accepted = failure.accepted();
+        Sighting { signature, identity, explanation, digest: *digest, accepted, case: &stored.case, struck }
+    }
+}
+
 impl Failure {
     /// Returns the failure of a run, if it failed.
     pub fn of(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Option<Failure> {
@@ -147,11 +155,20 @@ impl Failure {
         self.stored.case.knobs.get(INCIDENT).copied().filter(|_| self.signature == INCIDENT_FAILURE)
     }
 
-    /// Returns the faults of a server's failure, if nothing else tells its cause.
-    pub(crate) fn suspects(&self) -> Option<Suspects> {
-        let is_silent = Cause::of(&self.stored.case).is_some_and(|cause| !cause.has_error());
-        (is_silent && self.identity.is_empty() && self.accepted().is_none())
-            .then(|| Suspects::of(&self.stored.case, &self.struck))
+    /// Whether the failure has this signature and identity.
+    pub(crate) fn shows(&self, signature: &str, identity: &str) -> bool {
+        Sighting::from(self).shows(signature, identity)
+    }
+
+    /// Whether a variant of a case has the failure of that case.
+    pub(super) fn repeats(&self, first: &Failure) -> bool {
+        self.shows(&first.signature, &first.identity) && self.accepted() == first.accepted()
+    }
+
+    /// Returns the failure with a case that [keeps its message](triage::keep_message).
+    pub(crate) fn keeping_message(mut self) -> Failure {
+        triage::keep_message(&mut self.stored.case, &self.signature, &self.explanation);
+        self
     }
 
     /// Estimates the work of a replay, in events. It is the same on each machine.
@@ -239,7 +256,7 @@ pub(crate) fn with_results(scenario: &Scenario, stored: &StoredCase, outcome: &O
     with_results.expect = expected(scenario, stored, outcome);
     with_results.case.plan.heal.core = with_results.case.plan.heal.core.or_else(|| outcome.core.clone());
     with_results.case.knobs.extend(outcome.learned_knobs());
-    Cause::record(&mut with_results.case, outcome);
+    triage::record(&mut with_results.case, outcome);
     outcome.name_lines(&mut with_results.case.plan);
     with_results.fired = fired(&stored.case, outcome);
     with_results.reached = reached_labels(outcome);

@@ -3,7 +3,6 @@
 pub(crate) mod archive;
 pub(crate) mod boots;
 pub(crate) mod branches;
-pub(crate) mod cause;
 pub(crate) mod errors;
 pub(crate) mod ext4;
 pub(crate) mod failure;
@@ -13,7 +12,6 @@ pub(crate) mod mistake;
 pub(crate) mod needs;
 pub(crate) mod shrinking;
 mod stored;
-mod triage;
 
 use std::fmt;
 use std::io::{self, Write};
@@ -24,7 +22,7 @@ use std::sync::Arc;
 use sim::file_system::ShowDisk;
 #[cfg(feature = "cli")]
 use sim::internal::LiveTrace;
-use sim::internal::knobs::WARM_UP_NS;
+use sim::internal::knobs::{INCIDENT, WARM_UP_NS};
 use sim::internal::labels::SUSPECTED_MISTAKE;
 use sim::internal::sweep::PointLog;
 use sim::internal::{StateLog, is_hosted};
@@ -36,8 +34,6 @@ pub use self::inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};
 pub use self::memo::Memo;
 pub use self::shrinking::{SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
 pub use self::stored::{CASE_FORMAT, Expect, Found, StoredCase};
-pub use self::triage::{ALSO, released_wording};
-pub(crate) use self::triage::{FailureKey, normalized};
 use crate::environment::{Watchdog, debugger, unless_interrupted};
 use crate::scenario::Scenario;
 
@@ -239,7 +235,7 @@ impl Runs<'_> {
         if errors.are_watched() {
             let first_fault = first_fault(self.scenario.spec(), case, &outcome);
             errors.forget_routine(first_fault);
-            errors.label(&mut outcome, first_fault);
+            errors.label(&mut outcome, first_fault, case.knobs.get(INCIDENT).copied());
         }
         Ok((outcome, errors))
     }

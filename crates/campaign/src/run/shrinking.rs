@@ -9,7 +9,6 @@ use std::time::Duration;
 use sim::internal::{has_executables, with_patience};
 use sim::{Candidate, Case, End, Outcome, Shrinker, Shrunk, Size};
 
-use super::cause::Cause;
 use super::ext4::{self, NotOnExt4};
 use super::failure::{Failure, FailureClass};
 use super::stored::StoredCase;
@@ -19,6 +18,7 @@ use crate::environment::settings::ShrinkVariables;
 use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{GRACE, unless_interrupted, within};
+use crate::triage;
 
 /// The limits of a search for a smaller case.
 #[derive(Clone, Copy, Debug)]
@@ -262,7 +262,7 @@ impl Search<'_> {
     fn without_other_fault(&self, outcome: Outcome) -> Outcome {
         let is_other = outcome.violation().is_some()
             && (self.runs.scenario.accepted(&outcome).as_deref() != self.accepted
-                || !Cause::is_kept(self.original, &outcome));
+                || !triage::is_kept(self.original, &outcome));
         if is_other { Outcome { end: End::Passed, ..outcome } } else { outcome }
     }
 

@@ -6,6 +6,7 @@ use crate::run::boots::Boots;
 use crate::run::{RunError, Runs};
 use crate::scenario::Scenario;
 use crate::sweep::{Sweep, Variant};
+use crate::triage::{FailureKey, record_trigger};
 
 impl Campaign {
     /// Returns the run without faults whose points the first round visits, if this shard has such a round.
@@ -19,7 +20,7 @@ impl Campaign {
         Some(calm)
     }
 
-    /// Runs a variant, and once more if its first run was too short for a verdict.
+    /// Runs a variant, and once more if its first run was too short for a verdict. A further run tells whether a failure needs its fault.
     pub(super) fn run_swept(&self, runs: Runs<'_>, boots: &Boots, variant: &mut Variant) -> Result<Run, RunError> {
         let index = variant.index;
         let run = |variant: &Variant| {
@@ -27,6 +28,18 @@ impl Campaign {
             if variant.is_calm() { boots.memo(index) } else { boots.memo_of_variant(index) }.run(run)
         };
         let short = run(variant)?;
-        if variant.lengthen(&short.outcome) { run(variant) } else { Ok(short) }
+        let mut run = if variant.lengthen(&short.outcome) { run(variant)? } else { short };
+        // A base can pass only because a later restart has cured it. Then each variant fails, whatever its own fault is.
+        if let Some(failure) = run.failure.as_mut().filter(|failure| failure.accepted().is_none())
+            && let Some((object, control)) = variant.control()
+        {
+            let fails_anyway = self.keep_going && {
+                let control = boots.memo_of_variant(index).run(|| self.run_case(runs, control.clone(), index, None));
+                let own = FailureKey::of(&*failure);
+                control.ok().and_then(|run| run.failure).is_some_and(|other| FailureKey::of(&other).says_the_same(&own))
+            };
+            record_trigger(&mut failure.stored.case, Some(object).filter(|_| !fails_anyway));
+        }
+        Ok(run)
     }
 }

@@ -34,6 +34,7 @@ use self::opening::{Facts, Opening};
 use self::output::LastLines;
 pub(crate) use self::restarts::Restarts;
 use self::states::States;
+pub(crate) use self::strike::action;
 use self::threads::Threads;
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::logs::{Kinds, plain};
@@ -50,6 +51,8 @@ const REPORT_LINES: usize = 48;
 pub(crate) struct FailureReport {
     /// The cause in a few lines. Only the failure of a server has them.
     opening: Vec<String>,
+    /// The sentence about the error of a server that best explains the failure.
+    pub(crate) error: Option<String>,
     /// The events that led to the violation. `None` if the case does not fail again, because no run of it is reliable
     /// then.
     pub(crate) story: Option<Cause>,
@@ -139,7 +142,14 @@ impl FailureReport {
     ) -> FailureReport {
         let spec = runs.scenario.spec();
         let opening = if is_hosted(spec) { opening::without_run(spec, failure) } else { Vec::new() };
-        FailureReport { opening, story: None, backtrace: None, waits: None, block: Block::new(failure, found, replay) }
+        FailureReport {
+            opening,
+            error: None,
+            story: None,
+            backtrace: None,
+            waits: None,
+            block: Block::new(failure, found, replay),
+        }
     }
 
     /// Adds what the failure needs.
@@ -230,10 +240,12 @@ impl FailureReport {
         });
 
         let of_servers = outcome.zip(violation).filter(|_| story.is_some() && errors.are_watched());
+        let mut error = None;
         let opening = of_servers.map(|(outcome, violation)| {
             let first_fault = first_fault(spec, case, outcome);
             let behind = errors.behind(violation, first_fault).filter(|error| !usual.has(error.key));
             let behind = errors.exit_behind(violation).or(behind);
+            error = behind.map(|error| format!("{} {}", wording.node(error.node), error.sentence));
             let lines = &unusual.in_order();
             let unusual = errors.since(first_fault).filter(|error| !usual.has(error.key)).collect();
             opening.lines(&Facts {
@@ -257,7 +269,7 @@ impl FailureReport {
             let fault = faults.min_by_key(|item| !is_swept(item)).and_then(|item| strikes.event(item));
             Cause { wording, fault, events, starvations, unusual, excerpt }
         });
-        FailureReport { opening: opening.unwrap_or_default(), story, backtrace, waits, block }
+        FailureReport { opening: opening.unwrap_or_default(), error, story, backtrace, waits, block }
     }
 }
 

@@ -7,8 +7,8 @@ use sim::internal::model::{Cue, Item, Moment, Wording};
 use sim::{NodeId, Target, Time};
 
 use super::work::Change;
-use crate::run::cause::Class;
 use crate::sorting::sort_by_key;
+use crate::triage::Class;
 
 const LOSSES_MAX: usize = 2;
 const CHANGES_MAX: usize = 3;
@@ -107,7 +107,7 @@ impl Strike {
 }
 
 /// Describes an item that has struck these nodes, without the time of the plan.
-pub(super) fn action(item: &sim::Item, nodes: &[NodeId], wording: &Wording) -> String {
+pub(crate) fn action(item: &sim::Item, nodes: &[NodeId], wording: &Wording) -> String {
     let mut item = Item::decode(item);
     item.onset.time = Time::ZERO;
     if let (Target::Subject, [node], None) = (&item.target, nodes, &item.role) {

@@ -6,7 +6,7 @@ use sim::internal::sweep::{PointClass, Sequel, Tail};
 use sim::{Hex, Seed, content_hash, mix};
 
 use super::variant::{Aim, Struck, Variant};
-use super::{Account, Place, Point, Sweep, group_in};
+use super::{Account, Place, Point, Sweep};
 use crate::run::boots;
 use crate::sorting::sort_by_key;
 
@@ -120,7 +120,7 @@ impl Sweep<'_> {
         let mut turns: Vec<usize> = (0..self.strikes.len()).collect();
         sort_by_key(&mut turns, |strike| (self.charges[*strike] + 1) * 1_000 / self.strikes[*strike].weight);
         let (strike, (key, point, place)) = turns.into_iter().find_map(|it| Some((it, self.next_place(it, batch)?)))?;
-        let factor = if self.is_within_database(key, place) { DATABASE_CHARGE } else { 1 };
+        let factor = if self.is_within_database(place) { DATABASE_CHARGE } else { 1 };
         let (aim, charge) = (self.aim(strike, key, place, batch), (2 + point.tries[&strike].planned) * factor);
         self.charges[strike] += charge;
         Some(aim)
@@ -132,7 +132,7 @@ impl Sweep<'_> {
             // Counts span many more orders of magnitude than costs do.
             let price = u128::from(point.seen) * u128::from(self.cost(place, batch)).pow(2);
             // All that a first boot does is rare, and cold starts are full of faults anyway.
-            let order = (point.tried(strike), self.is_within_database(key, place), place.base.is_cold());
+            let order = (point.tried(strike), self.is_within_database(place), place.base.is_cold());
             (order, price, mix(batch.base.0, content_hash(&(key, strike))))
         })
     }
@@ -145,9 +145,9 @@ impl Sweep<'_> {
     }
 
     /// Whether a point is a file, a line or background work of a database that an application uses. Its bugs are not those of the user.
-    fn is_within_database(&self, key: &str, place: &Place) -> bool {
+    fn is_within_database(&self, place: &Place) -> bool {
         place.at.kind().class() != PointClass::Messages
-            && self.databases.contains(group_in(key))
+            && self.databases.contains(place.at.group())
             && !self.applications.is_subset(&self.databases)
     }
 

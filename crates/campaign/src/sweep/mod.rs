@@ -212,7 +212,7 @@ impl<'a> Sweep<'a> {
         for (at, count) in points {
             if let Some(database) = at.database() {
                 self.databases.insert(database.to_owned());
-                self.applications.extend((!at.concerns_a_client()).then(|| group_in(at.key()).to_owned()));
+                self.applications.extend((!at.concerns_a_client()).then(|| at.group().to_owned()));
             }
             let forget =
                 &mut |data: &str| self.points.values_mut().for_each(|it| it.retain(|key, _| !begins_with(key, data)));
@@ -243,11 +243,6 @@ impl<'a> Sweep<'a> {
             SweptPoint { class: kind.class(), point: key.clone(), seen: point.seen, faults, earlier }
         })
     }
-}
-
-/// Returns the group that passes the point with this key.
-fn group_in(key: &str) -> &str {
-    key.split_once("'s ").map_or("", |(group, _)| group)
 }
 
 impl Account {

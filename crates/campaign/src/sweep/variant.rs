@@ -108,6 +108,13 @@ impl Variant {
         strike.whole.take().map(|whole| (self.case, strike.item) = whole).is_some()
     }
 
+    /// Returns the object of its point, and its case without the fault there and without the faults that follow.
+    pub(crate) fn control(&self) -> Option<(&str, Case)> {
+        let (strike, mut case) = (self.strike.as_ref()?, self.case.clone());
+        case.plan.items.truncate(strike.item);
+        Some((strike.aim.at.object(), case))
+    }
+
     /// Names it in a message about its seed.
     pub(crate) fn describe(&self) -> String {
         match &self.strike {

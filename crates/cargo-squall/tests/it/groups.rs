@@ -1,4 +1,4 @@
-//! A campaign keeps one case for each cause of a failure.
+//! A campaign gives each symptom a report, and each message or trigger a case. `campaign::triage` has the tables of values.
 
 use std::collections::BTreeSet;
 
@@ -101,4 +101,50 @@ fn routine_errors_explain_no_exit() {
     folder.run("squall fuzz s.toml --base 1 --seeds 8 --keep-going --no-shrink --json r.json").shows(1, "");
     let failures = failures(&folder, "r.json");
     assert!(failures.len() == 1 && !failures[0]["cause"].to_string().contains("after the error"), "{failures:?}");
+}
+
+#[test]
+fn crash_loops_with_a_closed_port_keep_their_own_errors() {
+    let folder = Folder::with(
+        "duration = '2s'\nrecover_within = '4s'\nshare_boots = false\nknobs.bug = [1, 2]
+        faults = { only = ['stop'], styles.long = 1 }
+        nodes.db = { command = ['sh', 'db.sh', '{knob.bug}', './ledger'], restart_codes = [1], ready.port = 8000 }
+        nodes.api = { command = ['sh', '-c', 'sleep 5; echo ERROR: orders pile up; exec sleep 99'], faults = false }",
+    );
+    folder.compile("ledger", &["-w"]);
+    let fail = format!("case $1 in 1) echo ERROR: {};; 2) echo ERROR: {};; esac; exit 1", BUGS[0], BUGS[1]);
+    folder.write("db.sh", format!("if [ -e booted ]; then {fail}; fi; : > booted; exec $2"));
+    folder.run("squall fuzz s.toml --base 1 --seeds 8 --keep-going --no-shrink --json r.json").shows(2, "");
+    let failures = failures(&folder, "r.json");
+    assert_eq!((failures.len(), BTreeSet::from_iter(bugs(&failures))), (2, [BUGS[0], BUGS[1]].into()));
+}
+
+#[test]
+fn one_symptom_has_one_report_and_each_announced_file_keeps_its_message() {
+    let folder = Folder::with(
+        "duration = '3s'\nfaults.only = ['session_reset']\ncopy = ['ask.sh']
+        check = { command = ['sh', '-c', '! cat broken'], on = 'app' }
+        nodes.db = { command = ['./ledger'], ready.port = 8000 }
+        nodes.app = { command = ['bash', 'app.sh'], after = ['db'], ready = 'up' }",
+    );
+    folder.compile("ledger", &["-w"]);
+    folder.write("ask.sh", include_str!("guests/ask.sh"));
+    let app = ". ./ask.sh; server=db1/8000; echo up
+        try() { sleep 0.2; (ask POST /accounts/$1 201) || echo $2 > broken; }
+        try apples lost; try pears lost; try plums repeated; exec sleep 999";
+    folder.write("app.sh", app);
+    let ended = folder.run("squall fuzz s.toml --base 1 --seeds 1 --sweep --keep-going --json r.json");
+    assert_eq!(ended.shows(1, "  also:   trigger: ").text.matches("sim: FAILED").count(), 1, "{ended:?}");
+
+    let [symptom] = &failures(&folder, "r.json")[..] else { panic!("{ended:?}") };
+    let triggers = symptom["triggers"].as_array().unwrap();
+    for (account, message) in [("apples", "lost"), ("pears", "lost"), ("plums", "repeated")] {
+        let trigger = triggers.iter().find(|it| it["plan"].to_string().contains(account)).expect(account);
+        folder.run(trigger["replay"].as_str().unwrap()).shows(1, &format!("\"{message}\""));
+    }
+    let announced = Vec::from_iter(ended.text.lines().filter(|line| line.starts_with("sim: FOUND")));
+    let is_final = |line: &&str| {
+        triggers.iter().any(|it| it["case"].as_str().unwrap().ends_with(line.rsplit('/').next().unwrap()))
+    };
+    assert!(announced.len() >= 3 && announced.iter().all(is_final), "{ended:?}");
 }

@@ -18,9 +18,6 @@ pub const CHILD_WORK: &str = "a child process";
 /// Begins the name of the background work of another thread than the main one.
 pub const THREAD_WORK: &str = "a thread";
 
-/// Stands between the group and the name of the work, in the key of a [`PointKind::Work`].
-pub const START_OF: &str = "'s start of ";
-
 /// What a program does at a point. It decides which faults can strike there.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum PointKind {
@@ -56,13 +53,25 @@ pub enum PointClass {
     Logs,
 }
 
+/// The key of a point, with the parts from which its text is made.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct PointKey {
+    /// A noun phrase in one line. Stored cases wait for this text, so its wording never changes.
+    pub text: String,
+    /// The group of the process that passes the point.
+    pub group: String,
+    /// The file, request, line, goal or background work. A request and its response have the same object, and so have the write and
+    /// the sync of a file.
+    pub object: String,
+}
+
 /// A process is at a point.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Passage {
     /// What it does there.
     pub kind: PointKind,
-    /// The key, as a noun phrase in one line.
-    pub key: String,
+    /// What all occurrences of the point have in common.
+    pub key: PointKey,
     /// The receiver of a message.
     pub peer: Option<NodeId>,
     /// The TCP connection of a message, by a number that both ends know.
@@ -117,13 +126,13 @@ impl fmt::Display for PointClass {
 
 impl Passage {
     /// Describes a point without a peer.
-    pub fn new(kind: PointKind, key: String) -> Passage {
+    pub fn new(kind: PointKind, key: PointKey) -> Passage {
         Passage { kind, key, peer: None, connection: None, database: None, is_between_services: false }
     }
 
     /// Describes the start of any message on a connection. Fresh seeds count these, and no log has them.
     pub fn any_message() -> Passage {
-        Passage::new(PointKind::Request, ANY_MESSAGE.to_owned())
+        Passage::new(PointKind::Request, PointKey { text: ANY_MESSAGE.to_owned(), ..PointKey::default() })
     }
 }
 
@@ -133,9 +142,19 @@ impl Occurrence {
         self.passage.kind
     }
 
-    /// The key of its point.
+    /// The text of its point's key.
     pub fn key(&self) -> &str {
-        &self.passage.key
+        &self.passage.key.text
+    }
+
+    /// The [group](PointKey::group) of its point.
+    pub fn group(&self) -> &str {
+        &self.passage.key.group
+    }
+
+    /// The [object](PointKey::object) of its point.
+    pub fn object(&self) -> &str {
+        &self.passage.key.object
     }
 
     /// The group of the database that it queries.

@@ -75,15 +75,15 @@ impl PointLog {
     /// Counts a passage. If the log keeps it, `describe` gets its [`Occurrence::from`] and [`Occurrence::nth`].
     pub(crate) fn add(&self, passage: &Passage, time: Time, describe: impl FnOnce(Time, u32) -> Occurrence) {
         let keys = &mut self.keys()[passage.kind as usize];
-        if !keys.contains_key(&passage.key) {
+        if !keys.contains_key(&passage.key.text) {
             // An evicted key may return, and its trigger must not take an earlier occurrence.
             let from = if keys.len() >= KEYS_MAX - EVICTED { time } else { Time::ZERO };
             if keys.len() == KEYS_MAX {
                 evict(keys, self.seed);
             }
-            keys.insert(passage.key.clone(), Key { from, ..Key::default() });
+            keys.insert(passage.key.text.clone(), Key { from, ..Key::default() });
         }
-        let key = keys.get_mut(&passage.key).expect("it was inserted");
+        let key = keys.get_mut(&passage.key.text).expect("it was inserted");
         if key.nth > 0 && key.last < time {
             (key.from, key.nth) = (key.last.plus_nanos(1), 0);
         }
@@ -92,7 +92,7 @@ impl PointLog {
             return;
         }
         key.count += 1;
-        let word = || mix(mix(self.seed.0, content_hash(&passage.key)), key.count);
+        let word = || mix(mix(self.seed.0, content_hash(&passage.key.text)), key.count);
         if key.count == 1 || below(word(), EARLY_BIAS * key.count) == 0 {
             key.kept = Some(describe(key.from, key.nth));
         }

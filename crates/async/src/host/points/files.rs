@@ -8,8 +8,9 @@ use std::time::Duration;
 
 use os::disk::{DiskOutput, Entry, FileId, Scope};
 use sim::Io;
-use sim::internal::sweep::{Passage, PointKind, pass_point};
+use sim::internal::sweep::{PointKind, pass_point};
 
+use super::passage_of;
 use super::words::file_template;
 use crate::vocabulary::Vocabulary;
 
@@ -91,7 +92,7 @@ impl Files {
                 if is_dirty {
                     let is_first = self.new.get(file) == Some(&true) && self.new.remove(file).is_some();
                     let first = if is_first && !self.has_released_keys { "first " } else { "" };
-                    self.sync(first, format!("sync of {}", self.shown(*file)), group, io);
+                    self.sync(first, &self.shown(*file), group, io);
                 }
             }
             _ => {}
@@ -101,8 +102,9 @@ impl Files {
     fn change_name(&mut self, verb: &str, (folder, name): &Entry, group: &str, io: &mut Io<'_, Vocabulary>) {
         self.dirty.insert(*folder);
         if !is_cache(name) {
-            let operation = format!("{verb} `{}`", self.template(Some(*folder), name));
-            pass_point(io, |_| Passage::new(PointKind::Change, format!("{group}'s {operation}")));
+            let file = format!("`{}`", self.template(Some(*folder), name));
+            let operation = format!("{verb} {file}");
+            pass_point(io, |_| passage_of(group, PointKind::Change, &operation, &file));
             self.remember(&operation);
         }
     }
@@ -112,24 +114,26 @@ impl Files {
         if self.names.get(&file).is_some_and(|name| !is_cache(name)) {
             pass_point(io, |_| {
                 let after = after.map(|what| format!(" (after its {what})")).unwrap_or_default();
-                Passage::new(PointKind::Change, format!("{group}'s {verb} {}{after}", self.shown(file)))
+                let file = self.shown(file);
+                passage_of(group, PointKind::Change, &format!("{verb} {file}{after}"), &file)
             });
         }
     }
 
-    fn sync(&mut self, first: &str, operation: String, group: &str, io: &mut Io<'_, Vocabulary>) {
+    fn sync(&mut self, first: &str, file: &str, group: &str, io: &mut Io<'_, Vocabulary>) {
+        let operation = format!("sync of {file}");
         pass_point(io, |_| {
             let earlier = match &self.recent {
                 [Some(last), _] if last.strip_prefix("the ") == Some(&operation) => "another one".to_owned(),
                 [Some(last), Some(before)] => format!("{before} and {last}"),
                 [last, _] => last.clone().unwrap_or_default(),
             };
-            Passage::new(PointKind::Sync, format!("{group}'s {first}{operation} (after {earlier})"))
+            passage_of(group, PointKind::Sync, &format!("{first}{operation} (after {earlier})"), file)
         });
         pass_point(io, |role| {
             let role = role.map(|(role, age)| format!(" as {}{role}", if age < NEW_ROLE { "new " } else { "" }));
             let role = role.unwrap_or_default();
-            Passage::new(PointKind::Wait, format!("{group}'s {first}{operation}{role}"))
+            passage_of(group, PointKind::Wait, &format!("{first}{operation}{role}"), file)
         });
         self.remember(&operation);
     }

@@ -20,7 +20,7 @@ use os::message::Stream;
 use os::message::{Message as Write, Turn};
 use os::packet::{Connection, Datagram, Payload, host_of};
 use sim::internal::revision;
-use sim::internal::sweep::{Passage, PointKind, START_OF, pass_point, watches_points};
+use sim::internal::sweep::{Passage, PointKey, PointKind, pass_point, watches_points};
 use sim::{Io, NodeId};
 
 pub(crate) use self::files::Files;
@@ -127,21 +127,28 @@ impl Points {
 
     pub(super) fn on_work(&self, work: &str, io: &mut Io<'_, Vocabulary>) {
         if !io.id().is_client() {
-            pass_point(io, |_| Passage::new(PointKind::Work, format!("{}{START_OF}{work}", self.own)));
+            pass_point(io, |_| passage_of(&self.own, PointKind::Work, &format!("start of {work}"), work));
         }
     }
 
     fn passage(&self, peer: NodeId, port: u16, turn: Turn, name: &str) -> Option<Passage> {
         let (own, other) = (&self.own, self.groups.get(&peer)?);
         let port = if port < EPHEMERAL_PORTS { format!(":{port}") } else { String::new() };
-        let (kind, key) = match turn {
+        let (kind, text) = match turn {
             Turn::Request => (PointKind::Request, format!("{own}'s request to {other}{port} {name}")),
             Turn::Answer => (PointKind::Answer, format!("{own}{port}'s answer to {other}'s request {name}")),
             Turn::Push => (PointKind::Answer, format!("{own}{port}'s message to {other} {name}")),
         };
+        let (caller, callee) = if matches!(turn, Turn::Request) { (own, other) } else { (other, own) };
+        let key = PointKey { text, group: own.clone(), object: format!("{caller} {callee}{port} {name}") };
         let is_between_services = own != other && own != CLIENT && other != CLIENT;
         Some(Passage { peer: Some(peer), is_between_services, ..Passage::new(kind, key) })
     }
+}
+
+/// Describes the point at which a group does something with an object.
+fn passage_of(group: &str, kind: PointKind, action: &str, object: &str) -> Passage {
+    Passage::new(kind, PointKey { text: format!("{group}'s {action}"), group: group.into(), object: object.into() })
 }
 
 /// The points in the output of one boot.
@@ -163,7 +170,8 @@ impl LinePoints {
         pass_point(io, |_| {
             let template = campaign::line_template(line);
             let words: Vec<&str> = template.split(' ').take(LINE_WORDS_MAX).map(words::clipped).collect();
-            Passage::new(PointKind::Line, format!("{group}'s line \"{}\"", words.join(" ")))
+            let words = words.join(" ");
+            passage_of(group, PointKind::Line, &format!("line \"{words}\""), &words)
         });
     }
 }

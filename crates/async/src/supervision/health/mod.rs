@@ -4,9 +4,11 @@
 //! runs and listens. If one ends without a fault, the next one must last twice as long as the longest such try.
 
 use std::collections::BTreeSet;
+use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
+use campaign::internal::Lack;
 use os::message::{Child, Port};
 use sim::Time;
 
@@ -51,9 +53,11 @@ pub(crate) struct History {
     /// The time that a try must last to end a crash loop.
     minimum_uptime: Duration,
     /// The end of the last try, until a later one has lasted long enough.
-    crash_loop: Option<String>,
+    crash_loop: Option<Instability>,
+    /// The time of the run at which the server has last exited by itself, until it has recovered from that.
+    pub(super) exited_at: Option<Time>,
     /// Why the server has not recovered for good.
-    pub(super) unstable: Option<String>,
+    pub(super) unstable: Option<Instability>,
     /// What this boot has opened in place of the port of `ready`.
     wrong_port: Option<String>,
     /// The place of a spin loop. The run goes on until the loop has ended, or proves endless.
@@ -63,6 +67,25 @@ pub(crate) struct History {
     pub(super) lacks_peer: bool,
     /// Whether a periodic job has done its work, and waits for its next run.
     is_between_runs: bool,
+}
+
+/// A reason why a server that may be ready has not recovered.
+#[derive(Clone)]
+pub(super) enum Instability {
+    /// The server has served on these ports, and does not now.
+    ClosedPorts(String),
+    /// A try has ended in this way.
+    EndedTry(String),
+}
+
+/// A sentence without its subject.
+impl fmt::Display for Instability {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Instability::ClosedPorts(ports) => write!(f, "did not listen on {ports} again"),
+            Instability::EndedTry(ending) => write!(f, "did not stay up (it last {ending})"),
+        }
+    }
 }
 
 impl History {
@@ -80,13 +103,22 @@ impl History {
 
     /// Whether the server has ended by itself since it last stayed up.
     pub(super) fn has_exited(&self) -> bool {
-        self.crash_loop.is_some() || self.last_exit.is_some() || !self.probation.is_zero()
+        self.crash_loop.is_some() || self.exited_at.is_some() || self.last_exit.is_some() || !self.probation.is_zero()
     }
 
     /// Says why the server has not recovered for good. At each moment of a crash loop something else is missing.
     pub(super) fn shortfall(&self) -> Option<String> {
         let wrong_port = self.wrong_port.as_ref().map_or(String::new(), |it| format!(" (it last {it})"));
-        Some(self.unstable.clone().or(self.crash_loop.clone())? + &wrong_port)
+        Some(format!("{}{wrong_port}", self.unstable.as_ref().or(self.crash_loop.as_ref())?))
+    }
+
+    /// Returns what a server lacks that has not recovered. A crash loop has closed ports at some moments, and is the same at all.
+    pub(super) fn lack(&self) -> Lack {
+        match self.crash_loop.as_ref().or(self.unstable.as_ref()) {
+            Some(Instability::EndedTry(_)) => Lack::Uptime,
+            Some(Instability::ClosedPorts(_)) => Lack::Port,
+            None => Lack::Readiness,
+        }
     }
 }
 
@@ -201,6 +233,7 @@ impl Health {
 
     fn become_ready(&mut self, history: &mut History, reaction: &mut Reaction) {
         (self.is_ready, history.probation) = (true, Duration::ZERO);
+        history.exited_at.take_if(|_| history.crash_loop.is_none());
         let is_first_time = !std::mem::replace(&mut history.has_been_ready, true);
         if is_first_time
             && self.rules != Rules::ReadyOnly
@@ -213,7 +246,7 @@ impl Health {
 
     fn on_deadline(&mut self, history: &mut History, at: Moment, reaction: &mut Reaction) {
         if self.stable_at.take_if(|time| *time <= at.now).is_some() {
-            history.crash_loop = None;
+            (history.crash_loop, history.exited_at) = (None, None);
             // The engine evaluates a liveness property only at an event, so this fact lets the run end.
             if history.unstable.take().is_some() && (at.is_healed || self.rules == Rules::OfPrograms) {
                 reaction.facts.push("has recovered".into());
@@ -244,13 +277,13 @@ impl Health {
         };
         if let Some(closed) = closed {
             (self.try_since, self.stable_at) = (None, None);
-            history.unstable = Some(format!("did not listen on {closed} again"));
+            history.unstable = Some(Instability::ClosedPorts(closed.to_string()));
         } else if self.try_since.is_none() {
             history.unstable = history.crash_loop.clone().or(history.unstable.take());
             let uptime = if history.crash_loop.is_some() { history.minimum_uptime } else { Duration::ZERO };
             (self.try_since, self.stable_at) = (Some(at.now), Some(at.now + uptime));
             if let Some((until, ending)) = self.early_crash.as_ref().filter(|(until, _)| *until > at.now + uptime) {
-                (self.stable_at, history.unstable) = (Some(*until), Some(did_not_stay_up(ending)));
+                (self.stable_at, history.unstable) = (Some(*until), Some(Instability::EndedTry(ending.clone())));
             }
         }
     }
@@ -268,7 +301,10 @@ impl Health {
         reaction.restarts = true;
         match self.is_periodic_job(history) && code == 0 {
             _ if self.is_signalled => {}
-            false => self.end_try(ending, history, at),
+            false => {
+                history.exited_at = Some(at.run_time);
+                self.end_try(ending, history, at);
+            }
             true if self.rules == Rules::Unified => self.end_periodic_run(history, at, reaction),
             true => {}
         }
@@ -294,6 +330,7 @@ impl Health {
         let pause = self.policy.restart_limits.map_or(Duration::ZERO, |limits| limits.delay);
         if at.now.as_duration().max(pause) >= UPTIME {
             (history.crash_loop, history.unstable, history.is_between_runs) = (None, None, true);
+            history.exited_at = None;
             reaction.became_ready = !self.is_ready;
         }
     }
@@ -321,15 +358,11 @@ impl Health {
         }
         // After a longer try, the run would have no time for one twice as long.
         let (lasted, longest) = (at.now - since, self.policy.recover_within / 2);
-        history.crash_loop = (lasted < longest).then(|| did_not_stay_up(ending));
+        history.crash_loop = (lasted < longest).then(|| Instability::EndedTry(ending.to_owned()));
         if history.crash_loop.is_some() {
             history.minimum_uptime = history.minimum_uptime.max(2 * lasted).max(UPTIME).min(longest);
         }
     }
-}
-
-fn did_not_stay_up(ending: &str) -> String {
-    format!("did not stay up (it last {ending})")
 }
 
 #[cfg(test)]

@@ -7,10 +7,13 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io, slice};
 
+use sim::internal::sweep::is_variant;
+
 use super::super::results::text::{escaped, printable};
 use super::terminal::message;
 use super::{Fuzzed, table};
 use crate::environment::unless_interrupted;
+use crate::pipeline::groups::Group;
 use crate::pipeline::history::Fixed;
 use crate::pipeline::{Error, HandledFailure, ScenarioResult, Standing};
 use crate::scenario::Scenario;
@@ -36,8 +39,10 @@ impl Fuzzed<'_> {
             let problems: Vec<String> = problems
                 .map(|problem| format!("<li>{}</li>\n", escaped(&message(problem, &self.context.place))))
                 .collect();
+            let groups = Group::entries(failures);
+            let failures = Vec::from_iter(groups.iter().map(|group| group.first));
             let title = title(scenario.name(), &failures, fixed.len(), problems.len());
-            let items = failures.iter().map(|failure| self.write_failure(directory, scenario, failure));
+            let items = groups.iter().map(|group| self.write_failure(directory, scenario, group));
             let items = items.chain(problems.into_iter().chain(fixed.iter().map(fixed_item)).map(Ok));
             let items = items.collect::<Result<String, Error>>()?;
             let content =
@@ -57,11 +62,13 @@ impl Fuzzed<'_> {
     }
 
     /// Writes the page of a failure, and returns an item with a link to it. A signal can leave no time for the page.
-    fn write_failure(&self, directory: &Path, scenario: &Scenario, handled: &HandledFailure) -> Result<String, Error> {
-        let HandledFailure { failure, replay, .. } = handled;
+    fn write_failure(&self, directory: &Path, scenario: &Scenario, group: &Group<'_>) -> Result<String, Error> {
+        let handled @ HandledFailure { failure, replay, .. } = group.first;
         // Two scenarios can fail with the same signature at the same seed.
         let name = format!("{}-{}-{}", scenario.name(), failure.signature.replace("::", "-"), failure.seed());
-        let name = file_name(&name);
+        // The variants of a sweep share their seed.
+        let name =
+            file_name(&if is_variant(&failure.stored.case) { format!("{name}-{}", failure.digest) } else { name });
         let (mut signature, explanation) = (escaped(&failure.signature), lines(&failure.explanation));
         if let Some(page) =
             unless_interrupted(|| view::page(&self.pipeline.runs(scenario), &failure.stored, replay, None))
@@ -70,7 +77,12 @@ impl Fuzzed<'_> {
             signature = format!("<a href=\"{}\">{signature}</a>", link(&name));
         }
         let (state, replay) = (escaped(&handled.state()), escaped(replay));
-        Ok(format!("<li>{signature} <b>{state}</b>{explanation}<pre>{replay}</pre></li>\n"))
+        let also = |(position, other): (usize, &HandledFailure)| {
+            format!("<li>also {}<pre>{}</pre></li>", lines(&group.describe(position)), escaped(&other.replay))
+        };
+        let others: String = group.members().enumerate().skip(1).map(also).collect();
+        let others = if others.is_empty() { others } else { format!("<ul>{others}</ul>") };
+        Ok(format!("<li>{signature} <b>{state}</b>{explanation}<pre>{replay}</pre>{others}</li>\n"))
     }
 
     fn details(&self, result: &ScenarioResult<'_>) -> String {

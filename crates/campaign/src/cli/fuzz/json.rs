@@ -14,6 +14,7 @@ use super::terminal::message;
 use crate::code_coverage::CodeCoverage;
 use crate::environment::{date, file};
 use crate::inert::inert_json;
+use crate::pipeline::groups::Group;
 use crate::pipeline::history::{Fixed, History};
 use crate::pipeline::incidents::{Incident, Listed};
 use crate::pipeline::{Error, Findings, HandledFailure, Problem, ScenarioResult, Standing, StoredResult};
@@ -21,9 +22,10 @@ use crate::report::median_seed::MedianSeed;
 use crate::report::recovery::nanos;
 use crate::report::swept::{ClassTotal, FirstRound, Swept};
 use crate::report::{Closest, Failed, GoalTotal, Recoveries, ShardReport};
+use crate::run::Failure;
 use crate::run::errors::IncidentKind;
-use crate::run::{Failure, normalized};
 use crate::sorting::{map_of, sort_by_key};
+use crate::triage::normalized;
 
 /// The format number of the file.
 const FORMAT: u32 = 1;
@@ -249,6 +251,17 @@ struct FailureDocument<'a> {
     plan: Vec<String>,
     /// `None` for an unshrunk case.
     shrunk: Option<ShrunkDocument>,
+    /// Each message or trigger of a server's symptom, the one above first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    triggers: Vec<TriggerDocument<'a>>,
+}
+
+#[derive(Serialize)]
+struct TriggerDocument<'a> {
+    /// What it adds to the entries before it.
+    line: String,
+    #[serde(flatten)]
+    failure: FailureDocument<'a>,
 }
 
 #[derive(Serialize)]
@@ -412,6 +425,7 @@ impl Fuzzed<'_> {
             cause: &[],
             plan: Vec::new(),
             shrunk: None,
+            triggers: Vec::new(),
         }
     }
 }
@@ -446,7 +460,15 @@ fn failure_document(handled: &HandledFailure) -> FailureDocument<'_> {
         cause: handled.report.opening(),
         plan: failure.struck.iter().map(ToString::to_string).collect(),
         shrunk: shrunk(failure),
+        triggers: Vec::new(),
     }
+}
+
+fn group_document<'a>(group: &Group<'a>) -> FailureDocument<'a> {
+    let trigger =
+        |(position, member)| TriggerDocument { line: group.describe(position), failure: failure_document(member) };
+    let triggers = group.members().enumerate().filter(|_| group.is_symptom()).map(trigger).collect();
+    FailureDocument { hits: group.members().map(|it| it.hits).sum(), triggers, ..failure_document(group.first) }
 }
 
 fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<ShardReport>) -> ScenarioDocument<'a> {
@@ -495,7 +517,7 @@ fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<Shard
         health: health.collect(),
         warnings: warnings.collect(),
         properties: &report.properties,
-        failures: failures.iter().map(failure_document).collect(),
+        failures: Group::entries(failures.iter().collect()).iter().map(group_document).collect(),
         incidents: Vec::new(),
         more_incidents: None,
         beyond_help: report.unrecoverable.as_ref().map(|stuck| StuckDocument {

@@ -19,6 +19,7 @@ use crate::pipeline::{Cause, HandledFailure, Printer, Problem, ScenarioResult, S
 use crate::report::{Failed, Report};
 use crate::run::Failure;
 use crate::runner::Campaign;
+use crate::sorting::sort_by_key;
 use crate::story::ReplayCommand;
 
 pub(super) struct Terminal<'a> {
@@ -125,10 +126,23 @@ impl Fuzzed<'_> {
                 self.replay_accepted(failure).iter().for_each(|replay| eprintln!("  replay: {replay}"));
             }
         }
-        let with = |standing| self.findings.failures().filter(move |handled| handled.standing == standing);
-        with(Standing::Documented).chain(with(Standing::Old)).for_each(|it| eprintln!("{}", self.known_text(it)));
-        for group in Group::all(with(Standing::New).collect()) {
-            eprintln!("\n{}", group.report(&self.context.place));
+        let is_grouped = |it: &&HandledFailure| it.standing == Standing::New || it.has_symptom();
+        let (grouped, mut single): (Vec<_>, Vec<_>) = self.findings.failures().partition(is_grouped);
+        sort_by_key(&mut single, |handled| handled.standing);
+        for handled in single {
+            eprintln!("{}", self.known_text(handled));
+        }
+        let mut groups = Group::all(grouped);
+        sort_by_key(&mut groups, |group| group.first.standing);
+        for group in groups {
+            if group.first.standing == Standing::New {
+                eprintln!("\n{}", group.report(&self.context.place));
+                continue;
+            }
+            eprintln!("{}", self.known_text(group.first));
+            for (label, line) in group.lines(&self.context.place) {
+                eprintln!("  {label}:   {line}");
+            }
         }
     }
 

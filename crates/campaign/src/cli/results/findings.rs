@@ -36,14 +36,19 @@ impl Incident {
 }
 
 impl Failure {
-    /// Returns its explanation, the lines with its cause, and its plan. A failure of a release has only the first.
+    /// Returns its explanation, the lines with its cause, its plan, and its further triggers. A failure of a release has only the first.
     pub(super) fn text(&self) -> String {
         let lines = |name: &str| {
             let all = self.rest.get(name).and_then(Value::as_array).into_iter().flatten();
             Vec::from_iter(all.filter_map(Value::as_str).map(str::to_owned))
         };
         let cause: String = lines("cause").iter().map(|line| format!("\n{line}")).collect();
-        format!("{}{cause}{}", self.message, plan_line(&lines("plan")))
+        let also = |other: &Failure| {
+            let line = other.rest.get("line").and_then(Value::as_str).unwrap_or_default();
+            format!("\nalso:     {line}  {}", other.replay)
+        };
+        let others: String = self.others().iter().map(also).collect();
+        format!("{}{cause}{}{others}", self.message, plan_line(&lines("plan")))
     }
 }
 

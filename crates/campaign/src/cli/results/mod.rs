@@ -132,6 +132,9 @@ pub struct Failure {
     /// The result on the merge base, if it was compared.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub on_merge_base: Option<Verdict>,
+    /// Each message or trigger of a server's symptom, this one first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    triggers: Vec<Failure>,
     #[serde(flatten)]
     rest: Map<String, Value>,
 }
@@ -171,7 +174,9 @@ impl Results {
         let written = fs::read(file).ok().and_then(|text| serde_json::from_slice::<Results>(&text).ok());
         let mut added = written.unwrap_or_else(|| Results::without_results(scenario, ended));
         let files = added.scenarios.iter_mut().flat_map(|scenario| &mut scenario.failures);
-        let files = files.filter_map(|failure| failure.case.as_mut());
+        let files = files.flat_map(|Failure { case, triggers, .. }| {
+            case.as_mut().into_iter().chain(triggers.iter_mut().filter_map(|trigger| trigger.case.as_mut()))
+        });
         let stored = added.stored_cases.iter_mut().flat_map(|stored| {
             let again = stored.failure.as_mut().and_then(|failure| failure.case.as_mut());
             [Some(&mut stored.case), again].into_iter().flatten()
@@ -271,7 +276,8 @@ impl Results {
             if let Some(failure) = &stored.failure {
                 // A seed can lead to the same case.
                 let failures = &mut simulation(&mut simulations, &stored.scenario).failures;
-                if failures.iter().all(|other| other.replay != failure.replay) {
+                let mut all = failures.iter().flat_map(|other| other.triggers.iter().chain([*other]));
+                if all.all(|other| other.replay != failure.replay) {
                     failures.push(failure);
                 }
             }
@@ -330,6 +336,11 @@ impl Failure {
         }
     }
 
+    /// Returns its further messages and triggers.
+    fn others(&self) -> &[Failure] {
+        self.triggers.get(1..).unwrap_or_default()
+    }
+
     /// Whether another failure has the same signature and identity.
     pub fn is_like(&self, other: &Failure) -> bool {
         (&self.signature, &self.identity) == (&other.signature, &other.identity)
@@ -343,6 +354,11 @@ fn simulation<'a, 'b>(simulations: &'b mut Vec<Simulation<'a>>, name: &'a str) -
         simulations.len() - 1
     });
     &mut simulations[index]
+}
+
+/// Returns the cases of a failure and of its further messages and triggers.
+pub fn cases_of(failure: &Failure) -> impl Iterator<Item = &str> {
+    [failure].into_iter().chain(failure.others()).filter_map(|failure| failure.case.as_deref())
 }
 
 fn combined(one: u8, other: u8) -> u8 {

@@ -3,6 +3,9 @@
 //! Nothing here is an event, so no run depends on it. The exception is the case of an incident, whose run ends there.
 
 mod connections;
+mod shortfall;
+#[cfg(test)]
+mod tests;
 mod verdict;
 
 use std::collections::BTreeMap;
@@ -14,10 +17,11 @@ use sim::internal::labels::{CAUSE_LABELS, RECOVERY};
 use sim::{NodeId, Outcome, Time, Violation, content_hash};
 
 pub use self::connections::OpenConnection;
+pub use self::shortfall::{Lack, Shortfall};
 pub use self::verdict::IncidentRules;
 pub(crate) use self::verdict::{first_fault, without_faults};
-use super::cause::Cause;
 use crate::sorting::sort_by_key;
+use crate::triage::Cause;
 
 /// The signature of an incident that its scenario makes a failure.
 pub const INCIDENT_FAILURE: &str = "sim::incident";
@@ -85,6 +89,8 @@ pub struct Errors {
     merged: Vec<ServerError>,
     /// Only a run with a trace has them. The key is the node, its boot, and the number of the connection.
     pub connections: BTreeMap<(NodeId, u32, u64), OpenConnection>,
+    /// Why the run has failed, if a node has not recovered.
+    pub shortfall: Option<Shortfall>,
 }
 
 /// The constant in the context of a run that receives its errors.
@@ -226,35 +232,58 @@ impl Errors {
         self.kept.iter().any(|error| error.key == key && error.time < time)
     }
 
-    /// Returns the error that best explains a violation: the exit of the failed node, or else the last new incident or error.
+    /// Returns the error that best explains a violation: the exit of the failed node, or else the last new incident or error. Those of
+    /// the failed service come first, because its neighbours only complain of it.
     pub(crate) fn behind(&self, violation: &Violation, first_fault: Time) -> Option<&ServerError> {
-        if let Some(exit) = self.exit_behind(violation) {
-            return Some(exit);
-        }
         // A panic, a deadlock or a sanitizer has its cause in its identity.
-        let is_open = violation.identity.is_empty();
-        let mut new = self.since(first_fault).rev().filter(|error| is_open && error.is_telling());
-        new.clone().find(|error| error.incident.is_some()).or_else(|| new.next())
+        let new = self.since(first_fault).filter(|error| violation.identity.is_empty() && error.is_telling());
+        let rank = |error: &&ServerError| (self.is_of_failed_service(error, violation), error.incident.is_some());
+        self.exit_behind(violation).or_else(|| new.max_by_key(rank))
     }
 
     /// Returns the exit that is this violation, or that keeps its node from recovering.
     pub(crate) fn exit_behind(&self, violation: &Violation) -> Option<&ServerError> {
-        let exit = self.exits.get(&failed_node(violation)?)?;
-        // A node that never recovers can have exited long before.
-        let is_crash_loop = violation.node.is_none() && violation.explanation.contains("(it last called exit");
-        (exit.time == violation.time || is_crash_loop).then_some(exit)
+        let exit = self.exits.get(&self.failed_node(violation)?)?;
+        let last_exit = self.shortfall_in(violation).and_then(|shortfall| shortfall.last_exit);
+        (exit.time == violation.time || Some(exit.time) == last_exit).then_some(exit)
     }
 
-    /// Adds the labels with the cause of its violation to the outcome of this run.
-    pub(super) fn label(&self, outcome: &mut Outcome, first_fault: Time) {
-        let Some(violation) = outcome.violation().filter(|_| self.are_watched()) else { return };
-        let service = failed_node(violation).and_then(|node| self.services.get(&node)).map_or(0, content_hash);
-        let cause = Cause::new(service, self.behind(violation, first_fault).map(|error| error.key));
+    /// Adds the labels with the cause of its violation to the outcome of this run. `incident` is the key at which the run was to end.
+    pub(super) fn label(&self, outcome: &mut Outcome, first_fault: Time, incident: Option<u64>) {
+        if let Some(violation) = outcome.violation() {
+            outcome.reached.extend(CAUSE_LABELS.into_iter().zip(self.causes(violation, first_fault, incident)));
+        }
+    }
+
+    fn causes(&self, violation: &Violation, first_fault: Time, incident: Option<u64>) -> [u64; 3] {
+        let service = self.failed_service(violation);
+        let cause = |error| Cause::new(service.map_or(0, content_hash), error);
+        let behind = self.behind(violation, first_fault);
+        let incident = incident.filter(|_| service.is_some() && violation.signature.starts_with(INCIDENT_FAILURE));
+        let own_error = behind.filter(|error| self.is_of_failed_service(error, violation)).map(|error| error.key);
+        let diagnosis = self.shortfall_in(violation).map(|shortfall| shortfall.reason as u64);
         // Shrinking may remove an error that has only come with another fault. It must not turn one exit into another.
         let others = self.since(first_fault).filter(|it| it.is_telling() && self.exit_behind(violation).is_none());
-        let others = others.map(|error| Cause::new(service, Some(error.key))).filter(|other| *other != cause);
-        let bits = others.fold(0, |bits, other| bits | other.bit());
-        outcome.reached.extend(CAUSE_LABELS.into_iter().zip([cause.as_number(), bits]));
+        let symptom = cause(incident.or(own_error).or(diagnosis));
+        cause(behind.map(|error| error.key)).labels(others.map(|error| cause(Some(error.key))), symptom)
+    }
+
+    fn shortfall_in(&self, violation: &Violation) -> Option<Shortfall> {
+        self.shortfall.filter(|_| violation.signature.rsplit("::").next() == Some(RECOVERY))
+    }
+
+    /// Returns the server that has failed by itself. The node of a checker's violation has only revealed it.
+    fn failed_node(&self, violation: &Violation) -> Option<NodeId> {
+        let own = violation.node.filter(|_| violation.signature.starts_with("sim::"));
+        own.or(self.shortfall_in(violation).map(|shortfall| shortfall.node)).filter(|node| !node.is_client())
+    }
+
+    fn failed_service(&self, violation: &Violation) -> Option<&String> {
+        self.services.get(&self.failed_node(violation)?)
+    }
+
+    fn is_of_failed_service(&self, error: &ServerError, violation: &Violation) -> bool {
+        self.failed_service(violation).is_some_and(|failed| self.services.get(&error.node) == Some(failed))
     }
 }
 
@@ -277,42 +306,5 @@ impl ServerError {
     /// Whether it can tell one bug from another.
     pub(crate) fn is_telling(&self) -> bool {
         self.incident.map_or(!self.is_outage, |kind| kind != IncidentKind::Outage)
-    }
-}
-
-/// Returns the server that has failed by itself. The node of a checker's violation has only revealed it.
-fn failed_node(violation: &Violation) -> Option<NodeId> {
-    let named = || violation.explanation.split(' ').next()?.parse().ok();
-    let node = match violation.signature.rsplit("::").next() {
-        _ if violation.signature.starts_with("sim::") => violation.node,
-        Some(RECOVERY) => named(),
-        _ => None,
-    };
-    node.filter(|node| !node.is_client())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn flood_of_errors_is_bounded_and_hides_no_incident() {
-        let error = |key, incident| ServerError {
-            incident,
-            key,
-            node: NodeId::node(1),
-            host: String::new(),
-            time: Time::from_nanos(key),
-            sentence: String::new(),
-            lines: Vec::new(),
-            is_outage: false,
-            heads: Vec::new(),
-            unexplained: None,
-        };
-        let log = ErrorLog::default();
-        (1..10_000).for_each(|key| log.lock().add(error(key, None)));
-        log.lock().add(error(10_000, Some(IncidentKind::Thread)));
-        let errors = log.take();
-        assert_eq!((errors.all().len(), errors.has(10_000)), (KEPT_MAX + 1, true));
     }
 }

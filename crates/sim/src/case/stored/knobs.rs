@@ -182,7 +182,13 @@ knobs! {
 }
 
 /// The learned knobs in which the case of a failure keeps its [`CAUSE_LABELS`](super::labels::CAUSE_LABELS). They change no run.
-pub const CAUSE_KNOBS: [&str; 2] = ["sim.learned.cause", "sim.learned.errors"];
+pub const CAUSE_KNOBS: [&str; 3] = ["sim.learned.cause", "sim.learned.errors", "sim.learned.symptom"];
+
+/// The learned knob of a failing variant: the hash of its point's object, or 0 if the case also fails without the fault at that point.
+pub const TRIGGER: &str = "sim.learned.trigger";
+
+/// The learned knob with the hash of the symptom and the message that a case must keep while it is shrunk.
+pub const KEPT_MESSAGE: &str = "sim.learned.message";
 
 /// The learned knob with the key of the incident at which a run ends.
 pub const INCIDENT: &str = "sim.learned.incident";

@@ -11,7 +11,7 @@ use self::strike::{AFTER, BEFORE, Blow};
 use super::model::{Action, Cue, Item, Onset, Plan, Trigger};
 use super::operator::Site;
 use super::parts::{ClientLoad, Fault, ItemOutcome, Point, Target};
-use super::point::{Occurrence, START_OF};
+use super::point::Occurrence;
 use super::spec::Spec;
 use super::stored::knobs::{BULK_BYTES, CALM, OPERATION_MIX, SUITE_MS, VERSIONS_BEHIND};
 use super::stored::{Case, ids};
@@ -314,12 +314,9 @@ impl Base {
             Item::inject(fault, onset, target, Some(lasts_ns))
         };
         // The node must know of a hold before its thread gets there, so this item has a time.
-        let hold = |lasts_ns| {
-            let work = at.key().split_once(START_OF).map(|(_, work)| work.to_owned());
-            Item {
-                command: work,
-                ..Item::new(Action::Hold, Onset::at(at.time), Target::Node(at.subject), Some(lasts_ns))
-            }
+        let hold = |lasts_ns| Item {
+            command: Some(at.object().to_owned()),
+            ..Item::new(Action::Hold, Onset::at(at.time), Target::Node(at.subject), Some(lasts_ns))
         };
         match blow {
             Blow::Own(fault, point) => vec![inject(fault, on(point), Target::Subject)],

@@ -3,7 +3,7 @@ use std::time::Duration;
 use super::*;
 use crate::case::operator::Operator;
 use crate::case::parts::{FaultKind, FaultKinds};
-use crate::case::point::{Passage, PointKind};
+use crate::case::point::{Passage, PointKey, PointKind};
 use crate::vocabulary::Hex;
 use crate::{Expansion, Faults, Knob};
 
@@ -27,7 +27,7 @@ fn with_tail(restarts_max: u32, name: &str, sequel: Sequel, tail: Tail) -> Case 
 
     let strike = Strike::all(&spec, &Expansion::default()).into_iter().find(|it| it.name == name).unwrap();
     let at = Occurrence {
-        passage: Passage::new(strike.kind, "a sync".into()),
+        passage: Passage::new(strike.kind, PointKey { text: "a sync".into(), ..PointKey::default() }),
         subject: NODE,
         time: Time::from_nanos(SECOND),
         from: Time::ZERO,

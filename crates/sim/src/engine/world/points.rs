@@ -34,7 +34,7 @@ impl dyn Shell {
     /// Counts the passage of a process. Adds the items that strike before its next action to `due`.
     #[cold]
     pub(super) fn pass_point(&mut self, slot: Slot, passage: &Passage, due: &mut Vec<usize>) {
-        if passage.key != ANY_MESSAGE {
+        if passage.key.text != ANY_MESSAGE {
             self.record_point(slot, passage);
         }
         if self.awaiting.is_empty() {
@@ -47,7 +47,7 @@ impl dyn Shell {
             else {
                 unreachable!("the item waits for a point")
             };
-            let is_its_key = *key == passage.key;
+            let is_its_key = *key == passage.key.text;
             awaiting.left -= u32::from(is_its_key && awaiting.from <= now && node.is_none_or(|node| node == id));
             if awaiting.left == 0 {
                 let peer = passage.peer.and_then(|peer| self.slot(peer));

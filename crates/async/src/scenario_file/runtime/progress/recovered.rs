@@ -11,6 +11,7 @@ use crate::host::shared::Volumes;
 use crate::scenario_file::model::TurnRules;
 use crate::scenario_file::runtime::properties::{CHECK, CHECK_PASSED};
 use crate::scenario_file::runtime::turns::Turns;
+use crate::supervision::recovery::Diagnosis;
 use crate::supervision::startup::Startup;
 use crate::vocabulary::Vocabulary;
 
@@ -24,6 +25,7 @@ pub(crate) struct Recovered {
     operator: Operator,
     progress: RunState<Progress>,
     volumes: RunState<Volumes>,
+    diagnosis: Diagnosis,
 }
 
 impl Recovered {
@@ -42,6 +44,7 @@ impl Recovered {
             ledger,
             progress: RunState::default(),
             volumes: RunState::default(),
+            diagnosis: Diagnosis::default(),
         }
     }
 }
@@ -65,6 +68,7 @@ impl Liveness<Vocabulary> for Recovered {
     fn share_state(&self, context: &mut RunContext) {
         context.share(&self.progress);
         Volumes::share(&self.volumes, context);
+        self.diagnosis.attach(context);
     }
 
     /// Lets the faults wait for all nodes, for the set-up, and for a first answer.
@@ -111,7 +115,7 @@ impl Liveness<Vocabulary> for Recovered {
 
     fn missing(&self) -> String {
         let progress = self.progress.lock();
-        if let Some(shortfall) = progress.startup.shortfall(progress.healed()) {
+        if let Some(shortfall) = self.diagnosis.state(progress.startup.shortfall(progress.healed())) {
             return shortfall;
         }
         // Those that wait or rest depend on the others.
@@ -119,7 +123,7 @@ impl Liveness<Vocabulary> for Recovered {
         let busy = progress.clients.iter().filter(|(_, it)| is_busy(it.stage));
         let busy = busy.min_by_key(|(_, it)| it.stage == Stage::Working && it.has_read);
         busy.map(|(id, machine)| progress.missing_of_replicas(*id).unwrap_or_else(|| machine.missing(*id)))
-            .or_else(|| progress.startup.spinning())
+            .or_else(|| self.diagnosis.state(progress.startup.spinning()))
             .or_else(|| progress.missing_of_operator())
             .or_else(|| Some(format!("the check on {} did not end", progress.unchecked().next()?)))
             .or_else(|| Some(progress.turns.open().next()?.missing().1))

@@ -1,0 +1,34 @@
+//! Keeps the failures of a report that [triage](crate::triage) tells apart.
+
+use super::{Failed, Report};
+use crate::run::Failure;
+use crate::triage::{Admission, Finding, Marks, Member, admit, findings};
+
+impl Report {
+    /// Adds a failure of `hits` seeds. Call this in the order of the indexes.
+    pub(crate) fn take_failure(&mut self, failure: Failure, index: u64, hits: u64) {
+        let (known, marks) = (self.failures.iter().map(|failed| Marks::of(&failed.failure)), Marks::of(&failure));
+        let new = Failed { seed: failure.seed(), failure, index, hits };
+        match admit(&Vec::from_iter(known), &marks) {
+            Admission::New => self.failures.push(new),
+            Admission::Same(at)
+                if marks.key.symptom().is_some() && new.failure.cost() < self.failures[at].failure.cost() =>
+            {
+                self.failures[at] = Failed { hits: self.failures[at].hits + hits, ..new };
+            }
+            Admission::Same(at) | Admission::NoRoom(at) => self.failures[at].hits += hits,
+        }
+    }
+
+    /// Returns the findings, each with its simplest failure and the hits of all.
+    pub(crate) fn findings(&self) -> Vec<(Failed, Finding)> {
+        let member = |Failed { failure, index, hits, .. }: &Failed| Member {
+            marks: Marks::of(failure),
+            hits: *hits,
+            cost: failure.cost(),
+            index: *index,
+        };
+        let all = findings(&Vec::from_iter(self.failures.iter().map(member)));
+        all.into_iter().map(|it| (Failed { hits: it.hits, ..self.failures[it.best].clone() }, it)).collect()
+    }
+}

@@ -1,0 +1,87 @@
+use sim::{Class, Violation};
+
+use super::*;
+
+const DB: NodeId = NodeId::node(1);
+const API: NodeId = NodeId::node(2);
+
+/// The keys of errors.
+const EMPTY_JOURNAL: u64 = 101;
+const STALE_LOCK: u64 = 102;
+const COMPLAINT: u64 = 103;
+
+fn error(node: NodeId, key: u64, time_ns: u64) -> ServerError {
+    ServerError {
+        incident: None,
+        key,
+        node,
+        host: String::new(),
+        time: Time::from_nanos(time_ns),
+        sentence: String::new(),
+        lines: Vec::new(),
+        is_outage: false,
+        heads: Vec::new(),
+        unexplained: None,
+    }
+}
+
+/// Returns the symptom of a run that has not recovered. The database may have exited at 5 ns, and a node may have logged an error later.
+fn symptom(shortfall: Shortfall, exit: Option<u64>, logger: Option<NodeId>, explanation: &str) -> u64 {
+    let log = ErrorLog::default();
+    log.lock().watch(DB, "db");
+    log.lock().watch(API, "api");
+    log.lock().shortfall = Some(shortfall);
+    if let Some(key) = exit {
+        log.lock().add_exit(error(DB, key, 5), None, false);
+    }
+    if let Some(node) = logger {
+        log.lock().add(error(node, COMPLAINT, 7));
+    }
+    let violation = Violation {
+        class: Class::Liveness,
+        signature: format!("s::{RECOVERY}"),
+        identity: String::new(),
+        node: None,
+        time: Time::from_nanos(9),
+        event: 0,
+        explanation: explanation.to_owned(),
+        witnesses: Vec::new(),
+    };
+    log.take().causes(&violation, Time::ZERO, None)[2]
+}
+
+#[test]
+fn shortfalls_are_grouped_by_their_values_and_not_by_their_wording() {
+    let lacks = |node, reason| Shortfall { node, reason, last_exit: None };
+    let loops = |reason| Shortfall { node: DB, reason, last_exit: Some(Time::from_nanos(5)) };
+    let table = [
+        ('a', loops(Lack::Uptime), Some(EMPTY_JOURNAL), None),
+        // Neither the moment within the crash loop nor the complaint of a neighbour makes another bug.
+        ('a', loops(Lack::Port), Some(EMPTY_JOURNAL), Some(API)),
+        ('b', loops(Lack::Port), Some(STALE_LOCK), Some(API)),
+        ('c', lacks(DB, Lack::Port), None, None),
+        ('c', lacks(DB, Lack::Port), None, Some(API)),
+        ('d', lacks(DB, Lack::Port), None, Some(DB)),
+        ('e', lacks(DB, Lack::Readiness), None, None),
+        ('f', lacks(DB, Lack::Progress), None, None),
+        ('g', lacks(API, Lack::Readiness), None, None),
+    ];
+    for (group, shortfall, exit, logger) in table {
+        let own = symptom(shortfall, exit, logger, "n1 did not stay up (it last called exit(1))");
+        for (other_group, shortfall, exit, logger) in table {
+            let other = symptom(shortfall, exit, logger, "some other words about n2");
+            assert_eq!(own == other, group == other_group, "{group} and {other_group}");
+        }
+    }
+}
+
+#[test]
+fn flood_of_errors_is_bounded_and_hides_no_incident() {
+    let log = ErrorLog::default();
+    for key in 1..10_000 {
+        log.lock().add(error(DB, key, key));
+    }
+    log.lock().add(ServerError { incident: Some(IncidentKind::Thread), ..error(DB, 10_000, 10_000) });
+    let errors = log.take();
+    assert_eq!((errors.all().len(), errors.has(10_000)), (KEPT_MAX + 1, true));
+}

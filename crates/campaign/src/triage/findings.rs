@@ -1,0 +1,164 @@
+//! Finds the different messages and triggers among the failures of a campaign.
+//!
+//! A variant has proven its trigger. A seed has many faults, so several seeds must tell:
+//!
+//! 1. Three runs lose a message. They have a restart and a pause, a restart and a partition, and only a pause.
+//! 2. The third run proves that a pause is enough. That explains the first run too.
+//! 3. The second run needs another trigger, so there are two findings, and not three.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use sim::content_hash;
+
+use super::{Class, FailureKey, Sighting, Suspects, Trigger};
+use crate::sorting::sort_by_key;
+
+/// The most further symptoms of one property, and the most further messages, errors and triggers of one symptom. An error can have a
+/// random word. Each level has its own room, so a hundred triggers of one bug cannot displace the message of another.
+pub(crate) const FURTHER_MAX: usize = 16;
+
+/// The levels of [`Marks::path`].
+const LEVELS: usize = 5;
+
+/// All that tells one failed run from another.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Marks {
+    pub(crate) key: FailureKey,
+    /// Only the failure of a server has any.
+    pub(super) suspects: Suspects,
+}
+
+/// The place of a failed run among earlier ones.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Admission {
+    /// The run at this position has the same marks.
+    Same(usize),
+    New,
+    /// Its level is full, so it counts for the closest run, at this position.
+    NoRoom(usize),
+}
+
+/// The runs with the same marks, by their cheapest one.
+pub(crate) struct Member {
+    pub(crate) marks: Marks,
+    pub(crate) hits: u64,
+    /// The work of a replay.
+    pub(crate) cost: u64,
+    /// The index of the seed.
+    pub(crate) index: u64,
+}
+
+/// The failures that get one case.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Finding {
+    /// The position of the member with the simplest case.
+    pub(crate) best: usize,
+    pub(crate) hits: u64,
+    /// None for a state machine, and for a failure that needs no fault.
+    pub(crate) trigger: Option<Trigger>,
+    /// The [name](Marks::name) of its file.
+    pub(crate) name: Option<u64>,
+}
+
+impl Marks {
+    pub(crate) fn of<'a>(failure: impl Into<Sighting<'a>>) -> Marks {
+        let failure = failure.into();
+        let key = FailureKey::of(failure);
+        Marks { suspects: key.symptom().map(|_| Suspects::of(failure)).unwrap_or_default(), key }
+    }
+
+    /// Returns the name of the finding that a server's failure begins. It does not depend on the seed, so the file that a campaign
+    /// announces at once is also the final one, whichever thread has been first.
+    pub(crate) fn name(&self) -> Option<u64> {
+        self.key.name(self.suspects.proven())
+    }
+
+    /// Returns the hashes of the property, the symptom, the message, the error and the trigger.
+    fn path(&self) -> Option<[u64; LEVELS]> {
+        let ([message, error], trigger) = (self.key.details(), content_hash(&self.suspects.proven()));
+        Some([content_hash(self.key.signature()), self.key.symptom()?, message, error, trigger])
+    }
+}
+
+impl FailureKey {
+    /// Returns the name of the finding of a server with this key and this trigger.
+    pub(crate) fn name(&self, trigger: Option<Trigger>) -> Option<u64> {
+        self.symptom().map(|_| content_hash(&(self, trigger)))
+    }
+}
+
+/// Decides whether a campaign keeps a failed run beside those that it knows.
+pub(crate) fn admit(known: &[Marks], new: &Marks) -> Admission {
+    if let Some(same) = known.iter().position(|marks| marks == new) {
+        return Admission::Same(same);
+    }
+    let Some(path) = new.path() else { return Admission::New };
+    let paths = Vec::from_iter(known.iter().enumerate().filter_map(|(position, it)| Some((position, it.path()?))));
+    let shared = |other: &[u64; LEVELS]| path.iter().zip(other).take_while(|(own, other)| own == other).count();
+    let closest = paths.iter().map(|(position, other)| (shared(other), Reverse(*position))).max();
+    // Seeds with the whole path in common differ in their classes of fault, which have few combinations.
+    let Some((level @ 1..LEVELS, Reverse(closest))) = closest else { return Admission::New };
+    let rivals = paths.iter().map(|(_, other)| other).filter(|other| shared(other) >= level.min(2));
+    let count = |len: usize| BTreeSet::from_iter(rivals.clone().map(|other| &other[..len])).len();
+    if count(level + 1) - count(level) < FURTHER_MAX { Admission::New } else { Admission::NoRoom(closest) }
+}
+
+/// Returns the findings of members that are in the order of their first runs. Those of one symptom follow each other, the simplest first.
+pub(crate) fn findings(members: &[Member]) -> Vec<Finding> {
+    let (mut findings, mut rest) = (Vec::new(), Vec::from_iter(0..members.len()));
+    while let Some(first) = rest.first().map(|first| &members[*first].marks) {
+        let is_alike = |other: &Marks| other.key == first.key && other.suspects.proven() == first.suspects.proven();
+        let alike = Vec::from_iter(rest.extract_if(.., |other| is_alike(&members[*other].marks)));
+        match first.suspects.proven() {
+            None if first.key.symptom().is_some() => findings.extend(by_classes(members, alike)),
+            trigger => findings.push(joined(members, &alike, trigger, first.name())),
+        }
+    }
+    sort_by_key(&mut findings, |finding| {
+        let symptom = members[finding.best].marks.key.symptom();
+        let first = symptom.and_then(|_| members.iter().position(|it| it.marks.key.symptom() == symptom));
+        (first.unwrap_or(finding.best), members[finding.best].rank())
+    });
+    findings
+}
+
+/// Divides the seeds with one key.
+fn by_classes(members: &[Member], mut rest: Vec<usize>) -> Vec<Finding> {
+    let (first, key) = (rest[0], &members[rest[0]].marks.key);
+    let classes = |member: usize| &members[member].marks.suspects.classes;
+    // A failure without a fault explains all others.
+    if rest.iter().any(|member| classes(*member).is_empty()) {
+        return vec![joined(members, &rest, None, key.name(None))];
+    }
+    let mut findings = Vec::new();
+    while let Some(class) = likeliest(&Vec::from_iter(rest.iter().map(|member| &members[*member]))) {
+        let explained = Vec::from_iter(rest.extract_if(.., |member| classes(*member).contains(&class)));
+        let trigger = Some(Trigger { class, point: None });
+        // The campaign has announced the first seed, before it knew any class.
+        let name = key.name(trigger.filter(|_| !explained.contains(&first)));
+        findings.push(joined(members, &explained, trigger, name));
+    }
+    findings
+}
+
+/// Returns the class that explains most failures. One that has been enough on its own comes first.
+fn likeliest(members: &[&Member]) -> Option<Class> {
+    let with = |class: Class| members.iter().filter(move |member| member.marks.suspects.classes.contains(&class));
+    let is_enough = |class| with(class).any(|member| member.marks.suspects.classes.len() == 1);
+    let hits = |class| with(class).map(|member| member.hits).sum::<u64>();
+    let all = members.iter().flat_map(|member| member.marks.suspects.classes.iter().copied());
+    all.max_by_key(|class| (is_enough(*class), hits(*class), Reverse(*class)))
+}
+
+fn joined(members: &[Member], alike: &[usize], trigger: Option<Trigger>, name: Option<u64>) -> Finding {
+    let best = alike.iter().copied().min_by_key(|member| members[*member].rank()).expect("a finding has a member");
+    Finding { best, hits: alike.iter().map(|member| members[*member].hits).sum(), trigger, name }
+}
+
+impl Member {
+    /// A run with further classes of fault may have another trigger, so it is a worse example than a costly one.
+    fn rank(&self) -> (usize, u64, u64) {
+        (self.marks.suspects.classes.len(), self.cost, self.index)
+    }
+}

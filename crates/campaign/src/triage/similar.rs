@@ -1,0 +1,75 @@
+//! Finds similar cases, so that the corpus keeps only one of them.
+
+use sim::internal::model::{self, Cue};
+use sim::{Case, FaultKind, Item, Point, Seed};
+
+use super::normalized;
+use crate::sorting::sort_by_key;
+
+/// The parts of a case that similar cases have in common. Times, knobs and the affected nodes do not matter.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) struct SimilarityKey {
+    scenario: String,
+    signature: String,
+    /// Separates failures of one signature, such as two different panics. Names and numbers are replaced.
+    identity: String,
+    /// The document of a known failure.
+    finding: Option<String>,
+    nodes: usize,
+    clients: usize,
+    unbounded: bool,
+    items: Vec<ItemKey>,
+    /// All possible fault kinds, including those of the network.
+    kinds: Vec<FaultKind>,
+    /// The seed of a case that was not shrunk. Such a case is similar to no other, because its relevant parts are
+    /// unknown.
+    unshrunk: Option<Seed>,
+}
+
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+struct ItemKey {
+    kind: Option<FaultKind>,
+    /// What it waits for, and whether it strikes within the step of that event.
+    trigger: Option<(Cue, bool)>,
+    command: Option<String>,
+    role: Option<String>,
+}
+
+impl SimilarityKey {
+    /// Describes a case with the signature and the identity of its failure, and the document of a known one.
+    pub(crate) fn new(
+        case: &Case,
+        [signature, identity]: [&str; 2],
+        finding: Option<&str>,
+        is_shrunk: bool,
+    ) -> SimilarityKey {
+        let mut items: Vec<_> = case.plan.items.iter().map(ItemKey::of).collect();
+        sort_by_key(&mut items, Clone::clone);
+        SimilarityKey {
+            scenario: case.scenario.clone(),
+            signature: signature.to_owned(),
+            identity: normalized(identity),
+            finding: finding.map(str::to_owned),
+            nodes: case.nodes.len(),
+            clients: case.workload.clients.len(),
+            unbounded: case.unbounded,
+            items,
+            kinds: case.fault_kinds(),
+            unshrunk: (!is_shrunk).then_some(case.seed),
+        }
+    }
+
+    /// Ignores the document of a known failure, and the recorded identity: that of a release can be vaguer than today's.
+    pub(crate) fn without_finding(self) -> SimilarityKey {
+        SimilarityKey { finding: None, identity: String::new(), ..self }
+    }
+}
+
+impl ItemKey {
+    fn of(item: &Item) -> ItemKey {
+        let item = model::Item::decode(item);
+        let kind = item.kind();
+        let trigger = item.onset.trigger.map(|trigger| (trigger.cue, matches!(trigger.point, Point::Effects(_))));
+        ItemKey { kind, trigger, command: item.command, role: item.role }
+    }
+}

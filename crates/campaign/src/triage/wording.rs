@@ -1,0 +1,164 @@
+//! The comparison of texts. A checker returns only a sentence, and a user's check only a line, so their words must stand for values.
+
+use std::collections::BTreeSet;
+
+use sim::content_hash;
+use sim::internal::labels::RECOVERY;
+
+/// Follows the node that keeps exiting, in the explanation of a missing recovery. The releases named only the node behind it.
+pub const ALSO: &str = "; also, ";
+
+/// Returns an explanation in the words of the releases. Their reports and the patterns of known failures have these.
+pub fn released_wording(explanation: &str) -> String {
+    let text = explanation.rsplit_once(ALSO).map_or(explanation, |(_, rest)| rest);
+    text.replacen(" stopped unexpectedly: ", " stopped, although none of its disk requests had failed: ", 1)
+}
+
+/// Hashes what the explanation of a server's failure claims. The order of the words does not count, because a check can print a set.
+pub(super) fn message(property: &str, explanation: &str) -> u64 {
+    let claim = match explanation.contains('"') {
+        // One lost write has as many forms as there are operations around it.
+        _ if property == "linearizability" => "",
+        // A check or a client has said what is wrong. The recovery only quotes the last thing that it has heard.
+        true if property != RECOVERY => explanation,
+        _ => [": ", ", with ", " (it last "].iter().fold(explanation, |text, proof| before(text, proof)),
+    };
+    let claim = normalized(claim);
+    let words = claim.split(|it: char| !it.is_alphabetic()).filter(|word| !word.is_empty());
+    content_hash(&Vec::from_iter(BTreeSet::from_iter(words)))
+}
+
+/// Returns what a checker of state machines has observed, without the proof that it is wrong. A single letter is the name of a key.
+pub(super) fn observation(property: &str, explanation: &str) -> String {
+    let Some((answer, _)) = explanation.split_once(", but ").filter(|_| property == "linearizability") else {
+        return normalized(explanation);
+    };
+    let answer = normalized(answer);
+    answer.split(|it: char| !it.is_alphabetic()).filter(|word| word.len() > 1).collect::<Vec<_>>().join(" ")
+}
+
+fn before<'a>(text: &'a str, end: &str) -> &'a str {
+    text.split_once(end).map_or(text, |(start, _)| start)
+}
+
+/// Replaces the parts that differ between seeds: `n5 voted for n2 at 5.184s` becomes `n# voted for n# at #`. The
+/// letters before the first digit of a word stay, so nodes and clients remain different.
+pub(crate) fn normalized(text: &str) -> String {
+    let mut sentence = String::new();
+    let mut word = String::new();
+    let mut characters = text.chars().peekable();
+    while let Some(character) = characters.next() {
+        // `5.241s` is one word. A point without a following digit ends a sentence.
+        let point = character == '.' && !word.is_empty() && characters.peek().is_some_and(char::is_ascii_digit);
+        if character.is_alphanumeric() || character == '_' || point {
+            word.push(character);
+        } else {
+            sentence.push_str(&placeholder(&word));
+            word.clear();
+            sentence.push(character);
+        }
+    }
+    sentence.push_str(&placeholder(&word));
+    without_lists(&without_repeats(&sentence))
+}
+
+fn placeholder(word: &str) -> String {
+    let hash = word.len() >= 8 && word.chars().all(|character| character.is_ascii_hexdigit());
+    match word.find(|character: char| character.is_ascii_digit()) {
+        Some(_) if hash => "#".to_owned(),
+        Some(first) => format!("{}#", &word[..first]),
+        None => word.to_owned(),
+    }
+}
+
+/// Merges list items that continue each other: `n# applied #, n# applied # of # entries` becomes `n# applied # of #
+/// entries`.
+fn without_repeats(sentence: &str) -> String {
+    let mut parts: Vec<&str> = Vec::new();
+    for part in sentence.split(", ") {
+        let goes_on = |before: &str| before.contains('#') && part.strip_prefix(before).is_some_and(is_end_of_word);
+        match parts.last_mut() {
+            Some(before) if goes_on(before) => *before = part,
+            _ => parts.push(part),
+        }
+    }
+    parts.join(", ")
+}
+
+fn is_end_of_word(rest: &str) -> bool {
+    rest.is_empty() || rest.starts_with(' ')
+}
+
+/// Merges lists of names, because their length differs between seeds: `n#, n# and n#` becomes `n#`.
+fn without_lists(sentence: &str) -> String {
+    let mut sentence = sentence.to_owned();
+    for name in ["n#", "c#"] {
+        for link in [", ", " and ", "+"] {
+            let pair = format!("{name}{link}{name}");
+            while sentence.contains(&pair) {
+                sentence = sentence.replace(&pair, name);
+            }
+        }
+    }
+    sentence
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn message_is_what_a_check_says_in_any_order_and_a_claim_without_its_proof() {
+        let check = |line: &str| message("check", &format!("c1 ran the check: exit 1, after the line {line:?}"));
+        assert_eq!(check("lost: job-7, mail, order"), check("lost: order, job-31, job-4, mail"));
+        assert_ne!(check("lost: job-7"), check("repeated: job-7"));
+        let lost = ["message 7 is lost: c1 sent it", "message 9 is lost: c2 got a later one", "message 9 came twice"];
+        let [one, other, repeated] = lost.map(|explanation| message("messages", explanation));
+        assert!(one == other && one != repeated);
+    }
+
+    #[test]
+    fn names_times_and_numbers_do_not_matter() {
+        for (one, other) in [
+            (
+                "n2 and n3 both lead term 25: n5 voted for n2 at 5.184s and for n3 at 5.241s",
+                "n1 and n4 both lead term 7: n3 voted for n1 at 43ms and for n4 at 12.001s",
+            ),
+            ("n1 at 3 holds a04f9c1bb2d3e4f5", "n2 at 4 holds 914f9c1bb2d3e4f5"),
+            ("none of n1, n2 and n3 has key k17", "none of n2 and n3 has key k4"),
+            ("cut off n1+n2 at 1.5s.", "cut off n3+n4+n5 at 2s."),
+            ("item 3 of 0x00ff", "item 12 of 0x0"),
+            (
+                "[c1] got no answer, n2 applied 3 of 7 entries",
+                "[c2, c3] got no answer, n2 applied 3, n1 applied 0 of 9 entries",
+            ),
+            (
+                "c1 got no answer to operation 17 (invoked at 3.201s), n2 (at entry 3 since 2.931s) did not apply entry 9 \
+                 within 60s of the heal",
+                "c2 got no answer to operation 0 (invoked at 0.100s), c3 got no answer to operation 4 (invoked at 12s), \
+                 n1 (at entry 0 since 0.000s) did not apply entry 12, n4 (at entry 7 since 9.110s) did not apply \
+                 entry 12 within 60s of the heal",
+            ),
+            (
+                "n1 did not detect that n2.1 is gone (since 0.500s) within 29s of the heal",
+                "n1 did not detect that n4.7 is gone (since 2.000s), n3 did not detect that n4.7 is gone (since 2.000s) \
+                 within 34.8s of the heal",
+            ),
+        ] {
+            assert_eq!(normalized(one), normalized(other));
+        }
+    }
+
+    #[test]
+    fn different_events_and_roles_matter() {
+        for (one, other) in [
+            ("n1 lost entry 3", "n1 repeated entry 3"),
+            ("n1 answered n2", "n1 answered c2"),
+            ("n1 or n2 is gone", "n1 and n2 are gone"),
+        ] {
+            assert_ne!(normalized(one), normalized(other));
+        }
+        assert_eq!(normalized("n5 voted for n2 at 5.184s."), "n# voted for n# at #.");
+        assert_eq!(normalized("händler é1 – ä"), "händler é# – ä");
+    }
+}
