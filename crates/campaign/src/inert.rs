@@ -18,8 +18,13 @@ macro_rules! println {
     ($($text:tt)+) => { std::println!("{}", $crate::inert::inert(&format!($($text)+))) };
 }
 
-/// Returns a text in which the runner finds no command. A second call changes nothing.
+/// Returns a text for the log of a job: it has no command and no [secret](crate::secrets). A second call changes nothing.
 pub fn inert(text: &str) -> String {
+    without_commands(&crate::secrets::masked(text))
+}
+
+/// Returns a text in which the runner finds no command. It keeps the secrets, so a run can depend on it.
+pub(crate) fn without_commands(text: &str) -> String {
     String::from_utf8(inert_bytes(text.as_bytes())).expect("each backslash precedes a character of ASCII")
 }
 

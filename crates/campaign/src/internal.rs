@@ -12,6 +12,7 @@ pub use crate::run::{CONTENT_MARK, ForReport, TIMED_BITS};
 pub use crate::runner::VariantEvents;
 pub use crate::scenario::builder::{BoxedBuilder, boxed, default_arrange, default_seeds};
 pub use crate::scenario::{Notes, refusing_given_seeds, settled_by};
+pub use crate::secrets::{Origin, note_arguments, note_public, note_variable};
 pub use crate::sorting::{map_of, sort_by_key, try_map_of};
 pub use crate::story::Clues;
 pub use crate::triage::{ALSO, released_wording};

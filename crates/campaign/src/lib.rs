@@ -97,6 +97,7 @@
 //! | `code_coverage` | the lines and functions that a campaign has run |
 //! | `environment` | variables, files, wall time |
 //! | `inert` | text that the runner of a CI job does not take for a command |
+//! | `secrets` | text without passwords and tokens |
 //! | `quantity` | readable numbers and times |
 //! | `sorting` | one sort for all cold code |
 
@@ -122,6 +123,7 @@ mod report;
 mod run;
 mod runner;
 mod scenario;
+mod secrets;
 mod sorting;
 mod story;
 mod sweep;

@@ -5,6 +5,7 @@ use std::ffi::{CString, OsStr, OsString};
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
+use campaign::internal::{Origin, note_arguments, note_variable};
 use serde::{Deserialize, Serialize};
 
 use super::container::{Container, ContainerError};
@@ -70,6 +71,8 @@ impl Setup {
     /// Adds an argument. [`std::env::args`] returns the name of the program, and then up to 1000 of these.
     pub fn arg(mut self, argument: impl AsRef<OsStr>) -> Setup {
         self.arguments.push(argument.as_ref().to_owned());
+        let with_option = &self.arguments[self.arguments.len().saturating_sub(2)..];
+        note_arguments(with_option.iter().filter_map(|word| word.to_str()), Origin::Run);
         self
     }
 
@@ -78,7 +81,7 @@ impl Setup {
         arguments.into_iter().fold(self, Setup::arg)
     }
 
-    /// Sets a variable, in place of any other with this name.
+    /// Sets a variable, in place of any other with this name. Reports mask the value if the name marks it as secret, as `DB_PASSWORD` does.
     ///
     /// A program also sees `HOME`, `HOSTNAME`, `PATH`, `TZ` and `ANTITHESIS_SDK_LOCAL_OUTPUT` with invented values, and the variables that the test has set. Of the
     /// host's variables it sees only `RUST_*` and `CARGO_*`. An executable also gets `LSAN_OPTIONS=detect_leaks=0`.
@@ -106,6 +109,7 @@ impl Setup {
     /// scenario.check();
     /// ```
     pub fn env(mut self, name: impl AsRef<OsStr>, value: impl AsRef<OsStr>) -> Setup {
+        note_variable(&name.as_ref().to_string_lossy(), &value.as_ref().to_string_lossy(), Origin::Run);
         self.variables.push((name.as_ref().to_owned(), value.as_ref().to_owned()));
         self
     }

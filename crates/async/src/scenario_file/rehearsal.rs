@@ -35,7 +35,7 @@ impl ScenarioFile {
             Trial::Passed(_) => {}
             Trial::Failed(_, output) => {
                 eprintln!("sim: the suite fails without faults, and its output ends with these lines:");
-                output.iter().for_each(|line| eprintln!("  | {}", plain(line)));
+                output.iter().for_each(|line| eprintln!("  | {}", campaign::internal::inert(&plain(line))));
             }
             Trial::Open => {
                 let reason =

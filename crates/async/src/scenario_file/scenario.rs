@@ -51,6 +51,9 @@ const KEY_SUFFIXES: u64 = 99;
 const USUAL_RUN: Duration = Duration::from_secs(20);
 
 pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Scenario {
+    for name in description.layout.names().chain([name]) {
+        campaign::internal::note_public(name);
+    }
     let (operator, description) = (operator::of(&description), Arc::new(description));
     let Description { layout, faults, .. } = &*description;
     let spared = description.nodes.iter().enumerate().filter(|(_, nodes)| nodes.is_spared);

@@ -30,6 +30,7 @@ pub use self::status::CaseStatus;
 pub(crate) use self::status::{judge, skipped};
 use crate::environment::{file, wall};
 use crate::run::{CASE_FORMAT, Expect, Failure, Found, StoredCase};
+use crate::secrets::{masked, masked_json, restored_json};
 use crate::sorting::sort_by_key;
 use crate::story::FailureReport;
 
@@ -64,7 +65,7 @@ impl fmt::Display for Unreadable {
 pub fn read(path: &Path) -> Result<StoredCase, Unreadable> {
     let unreadable = |line, reason| Unreadable { path: path.to_owned(), line, reason };
     let text = file::read(path, file::CASE_MAX_MIB).map_err(|error| unreadable(None, error.to_string()))?;
-    let stored = parse(&text).map_err(|(line, reason)| unreadable(line, reason))?;
+    let stored = parse(&restored_json(&text)).map_err(|(line, reason)| unreadable(line, reason))?;
     stored.case.oversize().map_or(Ok(stored), |reason| Err(unreadable(None, reason)))
 }
 
@@ -88,11 +89,10 @@ fn parse(text: &str) -> Result<StoredCase, (Option<usize>, String)> {
     serde_json::from_slice(text.as_bytes()).map_err(broken)
 }
 
-/// Formats a case as the text of its file.
+/// Formats a case as the text of its file, without its secrets.
 pub fn render(stored: &StoredCase) -> String {
-    let mut text = crate::inert::inert_json(&serde_json::to_string_pretty(stored).expect("a case is plain data"));
-    text.push('\n');
-    text
+    let json = serde_json::to_string_pretty(stored).expect("a case is plain data");
+    crate::inert::inert_json(&masked_json(&json)) + "\n"
 }
 
 /// Writes a case atomically.
@@ -118,7 +118,7 @@ pub(crate) fn named_path(directory: &Path, failure: &Failure, name: u64) -> Path
 
 /// Writes the report of a failure beside its case. Errors are ignored, because a replay prints the report again.
 pub(crate) fn write_report(case: &Path, report: &FailureReport) {
-    let _ = fs::write(case.with_extension("txt"), format!("{report:#}\n"));
+    let _ = fs::write(case.with_extension("txt"), masked(&format!("{report:#}\n")));
 }
 
 /// Returns the case of a failure with its origin. An earlier date and finder of the same signature are kept.

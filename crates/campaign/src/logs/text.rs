@@ -1,8 +1,8 @@
 //! The output of a program as plain text. It must not move the cursor of a terminal, or hide the lines around it.
 
-use crate::inert::inert;
+use crate::inert::without_commands;
 
-/// Removes colours and the `\r` at the end of a line, and spells out other control characters, as in `\u{1b}`. The result is [inert].
+/// Removes colours and the `\r` at the end of a line, and spells out other control characters, as in `\u{1b}`. The result has no [command](without_commands).
 #[doc(hidden)]
 pub fn plain(mut text: &str) -> String {
     let mut plain = String::with_capacity(text.len());
@@ -15,7 +15,7 @@ pub fn plain(mut text: &str) -> String {
             _ => plain.extend(control.escape_default()),
         }
     }
-    inert(&(plain + text))
+    without_commands(&(plain + text))
 }
 
 fn is_control(character: char) -> bool {

@@ -7,6 +7,7 @@ use serde::Deserialize;
 use super::Error;
 use super::history::History;
 use crate::environment::file;
+use crate::secrets::restored_json;
 use crate::sweep::SweptPoint;
 
 /// The parts of the last report that concern the next campaign.
@@ -56,7 +57,7 @@ impl Previous {
     pub(crate) fn read(path: &Path) -> Result<Previous, Error> {
         let refuse = |problem: String| Error::Content { path: path.to_owned(), problem };
         let text = file::read(path, file::REPORT_MAX_MIB).map_err(|error| Error::io(path, error))?;
-        let previous: Previous = serde_json::from_slice(text.as_bytes())
+        let previous: Previous = serde_json::from_slice(restored_json(&text).as_bytes())
             .map_err(|error| refuse(format!("expected the file of `fuzz --json` or `merge --json`: {error}")))?;
         for History { case: stored, .. } in previous.scenarios.iter().flat_map(|scenario| &scenario.histories) {
             if let Some(reason) = stored.case.oversize() {

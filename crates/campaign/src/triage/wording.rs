@@ -44,6 +44,8 @@ fn before<'a>(text: &'a str, end: &str) -> &'a str {
 /// Replaces the parts that differ between seeds: `n5 voted for n2 at 5.184s` becomes `n# voted for n# at #`. The
 /// letters before the first digit of a word stay, so nodes and clients remain different.
 pub(crate) fn normalized(text: &str) -> String {
+    // A stored text has no secrets, and must still equal that of today's run.
+    let text = crate::secrets::masked(text);
     let mut sentence = String::new();
     let mut word = String::new();
     let mut characters = text.chars().peekable();

@@ -22,6 +22,7 @@ use self::recording::Recording;
 use crate::logs::plain;
 use crate::run::branches::{Branches, Likelihood, Search};
 use crate::run::{Failure, RunError, Runs, StoredCase};
+use crate::secrets::masked_json;
 use crate::story::{FailureReport, ReplayCommand};
 
 const PAGE: &str = include_str!("../../viewer/page.html");
@@ -159,7 +160,7 @@ impl<'a> View<'a> {
     /// Returns the page.
     fn html(&self) -> String {
         // `</script>` in a message would end the data.
-        let data = serde_json::to_string(self).expect("a view is plain data").replace('<', "\\u003c");
+        let data = masked_json(&serde_json::to_string(self).expect("a view is plain data")).replace('<', "\\u003c");
         let title = format!("{} {}", self.scenario.replace('<', "&lt;"), self.seed);
         let parts = [("TITLE", &*title), ("STYLE", STYLE), ("DATA", &data), ("SCRIPT", &SCRIPTS.concat())];
         // Only the template has these marks, so each part is inserted before the next mark is searched.

@@ -50,6 +50,7 @@ mod sanitizers;
 mod scenarios;
 mod schema;
 mod search_path;
+mod secrets;
 mod starts;
 mod suites;
 mod supervisor;

@@ -5,8 +5,7 @@ use std::io::{self, Write};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use campaign::cli::Exit;
-use campaign::internal::{Clues, mistake_of};
-use campaign::plain;
+use campaign::internal::{Clues, inert, mistake_of};
 use os::message::{Call, JobId, JobOutput, Output, Stream, signal_text};
 use sim::internal::Note;
 use sim::internal::labels::{OUTSIDE_PREFIX, WARNING_PREFIX};
@@ -56,7 +55,7 @@ impl ScenarioFile {
             return Exit::Interrupted;
         }
         if let Some(line) = outcome.violation().and_then(mistake_of) {
-            eprintln!("sim: {}", plain(line));
+            eprintln!("sim: {}", shown(line));
             return Exit::Usage;
         }
         summary.answers = std::mem::take(&mut console.answers);
@@ -159,7 +158,7 @@ impl Console {
 
     fn print(&mut self, id: NodeId, time: Time, mark: char, line: &str) {
         let (time, name, width) = (time.to_string(), self.layout.host_name(id), self.width);
-        self.is_closed |= writeln!(io::stdout(), "{time:>8} {name:width$} {mark} {}", plain(line)).is_err();
+        self.is_closed |= writeln!(io::stdout(), "{time:>8} {name:width$} {mark} {}", shown(line)).is_err();
     }
 }
 
@@ -216,7 +215,7 @@ impl Summary {
     }
 
     fn print(&self, case: &Case, outcome: &Outcome, has_model: bool) -> Exit {
-        let row = |title: &str, text: &str| eprintln!("  {title:9} {}", plain(text));
+        let row = |title: &str, text: &str| eprintln!("  {title:9} {}", shown(text));
         let reached = |label| outcome.reached.get(label).copied().unwrap_or(0);
         let counted = |label| outcome.counts.get(label).copied().unwrap_or(0);
         eprintln!("\nsim: {} of virtual time, without faults", outcome.time);
@@ -286,7 +285,12 @@ impl Summary {
         if exit != Exit::Clean {
             self.clues.lines(case, &verdict).iter().for_each(|(title, text)| row(title, text));
         }
-        eprintln!("sim: {}", Vec::from_iter(verdict.lines().map(plain)).join("\n  "));
+        eprintln!("sim: {}", Vec::from_iter(verdict.lines().map(shown)).join("\n  "));
         exit
     }
+}
+
+/// Returns a program's text without control characters and secrets.
+fn shown(text: &str) -> String {
+    inert(&campaign::plain(text))
 }

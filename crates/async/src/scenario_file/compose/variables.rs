@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use campaign::internal::{Origin, note_variable};
+
 use crate::scenario_file::inputs::Inputs;
 use crate::scenario_file::mistake::Problem;
 
@@ -29,7 +31,10 @@ impl Variables<'_> {
     }
 
     pub(super) fn get(&mut self, name: &str) -> Option<String> {
-        self.inputs.variable(name).or_else(|| self.defaults.get(name).cloned())
+        let value = self.inputs.variable(name).or_else(|| self.defaults.get(name).cloned())?;
+        // The file can pass the value on under another name, or within a command.
+        note_variable(name, &value, Origin::Scenario);
+        Some(value)
     }
 
     pub(super) fn substitute(&mut self, text: &str) -> Result<String, Problem> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use campaign::internal::map_of;
+use campaign::internal::{Origin, map_of, note_arguments, note_variable};
 
 use super::image;
 use super::limits::{self, LimitKeys, User};
@@ -128,6 +128,10 @@ impl Scope<'_> {
         for word in given.iter().chain(env.values()).chain(files.values()).chain(folders) {
             word.check(&self.groups, &self.knobs).map_err(|problem| word.at.refuse(problem))?;
         }
+        for (name, word) in env {
+            note_variable(name, word.plain().unwrap_or_default(), Origin::Scenario);
+        }
+        note_arguments(given.iter().map(|word| word.plain().unwrap_or_default()), Origin::Scenario);
         let texts = |table: &BTreeMap<String, Word>| {
             map_of(table.iter().map(|(name, text)| (name.clone(), text.value.clone())))
         };

@@ -9,7 +9,7 @@ use std::{fs, io, slice};
 
 use sim::internal::sweep::is_variant;
 
-use super::super::results::text::{escaped, printable};
+use super::super::results::text::{self, printable};
 use super::terminal::message;
 use super::{Fuzzed, table};
 use crate::environment::unless_interrupted;
@@ -17,6 +17,7 @@ use crate::pipeline::groups::Group;
 use crate::pipeline::history::Fixed;
 use crate::pipeline::{Error, HandledFailure, ScenarioResult, Standing};
 use crate::scenario::Scenario;
+use crate::secrets::masked;
 use crate::sorting::sort_by_key;
 use crate::view;
 
@@ -118,7 +119,11 @@ fn fixed_item(Fixed { history, replay }: &Fixed) -> String {
 
 /// Returns a message with its line breaks.
 fn lines(message: &str) -> String {
-    format!("<pre style=\"white-space: pre-wrap\">{}</pre>", escaped(&printable(message, MESSAGE_MAX)))
+    format!("<pre style=\"white-space: pre-wrap\">{}</pre>", text::escaped(&printable(&masked(message), MESSAGE_MAX)))
+}
+
+fn escaped(text: &str) -> String {
+    text::escaped(&masked(text))
 }
 
 /// Returns the address of a file in the same folder. In a name such as `a:b#1`, a browser would see a scheme and a fragment.

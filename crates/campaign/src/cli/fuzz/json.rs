@@ -24,6 +24,7 @@ use crate::report::swept::{ClassTotal, FirstRound, Swept};
 use crate::report::{Closest, Failed, GoalTotal, Recoveries, ShardReport};
 use crate::run::Failure;
 use crate::run::errors::IncidentKind;
+use crate::secrets::masked_json;
 use crate::sorting::{map_of, sort_by_key};
 use crate::triage::normalized;
 
@@ -328,7 +329,8 @@ impl Fuzzed<'_> {
     }
 
     fn json(&self, exit: Exit, coverage: Option<&CodeCoverage>) -> Result<String, Error> {
-        serde_json::to_string_pretty(&Document { coverage, ..self.document(exit) }).map_err(Error::Json)
+        let json = serde_json::to_string_pretty(&Document { coverage, ..self.document(exit) }).map_err(Error::Json)?;
+        Ok(masked_json(&json))
     }
 
     /// Returns the command that runs the same seeds in one process, if the campaign has a number of seeds and one date.

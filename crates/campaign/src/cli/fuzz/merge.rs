@@ -12,6 +12,7 @@ use crate::pipeline::shards::Shards;
 use crate::pipeline::{Error, Seeds};
 use crate::report::ShardReport;
 use crate::runner::Shard;
+use crate::secrets::restored_json;
 
 /// The parts of `fuzz --json` that the merge needs.
 #[derive(Deserialize)]
@@ -96,6 +97,7 @@ fn read(path: &Path) -> Result<(Shard, File), Error> {
         let problem = format!("expected the file of `fuzz --shard I/N --json FILE`: {problem}");
         Error::Content { path: path.to_owned(), problem }
     };
-    let file: File = serde_json::from_slice(text.as_bytes()).map_err(|error| refuse(error.to_string()))?;
+    let file: File =
+        serde_json::from_slice(restored_json(&text).as_bytes()).map_err(|error| refuse(error.to_string()))?;
     Ok((shard(&file.shard).map_err(refuse)?, file))
 }

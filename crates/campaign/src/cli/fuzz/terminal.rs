@@ -13,7 +13,7 @@ use super::super::{Context, Exit};
 use super::{Fuzzed, table};
 use crate::corpus::Unreadable;
 use crate::environment::Place;
-use crate::inert::inert_bytes;
+use crate::inert::inert;
 use crate::pipeline::groups::Group;
 use crate::pipeline::{Cause, HandledFailure, Printer, Problem, ScenarioResult, Standing, Warning};
 use crate::report::{Failed, Report};
@@ -102,7 +102,9 @@ impl Fuzzed<'_> {
                 .expect("memory has no errors"),
         }
         // A closed pipe, such as that of `head`, does not fail the campaign.
-        let _ = io::stdout().write_all(&inert_bytes(&out)).and_then(|()| io::stdout().flush());
+        let _ = io::stdout()
+            .write_all(inert(&String::from_utf8_lossy(&out)).as_bytes())
+            .and_then(|()| io::stdout().flush());
     }
 
     /// Prints the cases that could not be written.

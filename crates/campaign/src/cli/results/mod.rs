@@ -15,7 +15,7 @@ use serde_json::{Map, Value};
 use self::findings::Incident;
 use super::Exit;
 use crate::environment::file;
-use crate::inert::{inert, inert_json};
+use crate::inert::{inert_json, without_commands};
 use crate::pipeline::{Warning, untested};
 use crate::report::median_seed::MedianSeed;
 
@@ -246,9 +246,9 @@ impl Results {
     /// Returns one line with the file.
     pub fn write(&self, json: Option<&Path>, junit: Option<&Path>, markdown: Option<&Path>) -> Result<(), String> {
         write(json, || inert_json(&serde_json::to_string_pretty(self).expect("a report is plain data")) + "\n")?;
-        // A job may print these files.
-        write(junit, || inert(&self.junit()))?;
-        write(markdown, || inert(&self.markdown()))
+        // A job may print these files. Their texts were masked before they were escaped.
+        write(junit, || without_commands(&self.junit()))?;
+        write(markdown, || without_commands(&self.markdown()))
     }
 
     fn simulations(&self) -> Vec<Simulation<'_>> {

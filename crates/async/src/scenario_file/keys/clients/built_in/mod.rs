@@ -9,6 +9,7 @@ mod http;
 mod postgres;
 mod redis;
 
+use campaign::internal::{Origin, note_variable};
 use clients::internal::{self as built_in, Host, Scheme, Url, UrlError};
 use sim::NodeId;
 
@@ -25,7 +26,9 @@ impl Kind for Url {
     type Value = Url;
 
     fn read(node: &Node) -> Result<Url, Mistake> {
-        String::read(node)?.parse().map_err(|error: UrlError| node.at.refuse(error))
+        let text = String::read(node)?;
+        note_variable("url", &text, Origin::Scenario);
+        text.parse().map_err(|error: UrlError| node.at.refuse(error))
     }
 }
 

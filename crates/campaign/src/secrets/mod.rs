@@ -1,0 +1,170 @@
+//! Keeps secrets out of the text that people commit or upload.
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | the secrets of this process, and their masks in text and in JSON |
+//! | `names` | the names that mark a value as secret |
+//! | `syntax` | the credentials that their place reveals, such as the password of a URL |
+//! | `values` | the values of secret variables, also escaped or cut off |
+//!
+//! Only text that leaves the program is masked. A run, its digest and the patterns of known failures see the real text.
+
+mod names;
+mod syntax;
+#[cfg(test)]
+mod tests;
+mod values;
+
+use std::ops::Range;
+use std::sync::{LazyLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+
+pub use self::values::Origin;
+use self::values::Values;
+use crate::sorting::sort_by_key;
+
+const MASK: &str = "***";
+
+/// The fields of JSON that a later run compares with its own labels and points. A mask would keep a stored fault from striking.
+const EXACT_FIELDS: [&str; 4] = ["fact", "point", "reached", "fault"];
+
+/// One list for the process, because the macros that print have no scenario at hand.
+static VALUES: LazyLock<RwLock<Values>> = LazyLock::new(|| {
+    let mut values = Values::default();
+    // Commands and paths repeat these words. With `DB_PASSWORD=order-service`, a mask would break `replay order-service.toml`.
+    for word in std::env::args_os().chain(std::env::current_dir().map(Into::into)) {
+        values.add_public(&word.to_string_lossy());
+    }
+    RwLock::new(values)
+});
+
+/// Notes the secrets in a variable: its value if its name marks it as secret, and the credentials within its value.
+pub fn note_variable(name: &str, value: &str, origin: Origin) {
+    let secrets = secrets_of(name, value);
+    if !secrets.is_empty() {
+        let mut values = values_mut();
+        for secret in secrets {
+            values.add(name, secret, origin);
+        }
+    }
+}
+
+/// The same for a command line, in which an option such as `--requirepass` names the next word.
+pub fn note_arguments<'a>(words: impl IntoIterator<Item = &'a str>, origin: Origin) {
+    let mut before = "";
+    // One word can be a whole line for a shell.
+    for word in words.into_iter().flat_map(str::split_whitespace).map(|word| word.trim_matches(['"', '\'', ';'])) {
+        let option =
+            before.strip_prefix("--").filter(|name| names::is_credential(name) && !word.starts_with(['-', '$']));
+        note_variable(option.filter(|name| !name.contains('=')).unwrap_or("argument"), word, origin);
+        before = word;
+    }
+}
+
+/// Notes a name that reports must show, such as that of a service, even if a password is the same word.
+pub fn note_public(name: &str) {
+    values_mut().add_public(name);
+}
+
+/// Returns a text with `***` in place of each secret. A second call changes nothing.
+pub(crate) fn masked(text: &str) -> String {
+    values().masked(text)
+}
+
+/// Masks the strings of a JSON text. In the fields that a replay needs, it names the variable of a secret, for [`restored_json`].
+pub(crate) fn masked_json(json: &str) -> String {
+    values().masked_json(json)
+}
+
+/// Puts the values of today's variables back into the fields that a replay needs.
+pub(crate) fn restored_json(json: &str) -> String {
+    values().restored_json(json)
+}
+
+impl Values {
+    fn masked(&self, text: &str) -> String {
+        let mut ranges = syntax::credentials(text);
+        ranges.extend(self.find(text).into_iter().map(|found| found.range));
+        sort_by_key(&mut ranges, |range| range.start);
+        let (mut shown, mut end) = (String::with_capacity(text.len()), 0);
+        for range in ranges {
+            if range.start > end || shown.is_empty() {
+                shown.extend([&text[end..range.start], MASK]);
+            }
+            end = end.max(range.end);
+        }
+        shown + &text[end..]
+    }
+
+    fn masked_json(&self, json: &str) -> String {
+        edit_strings(json, |place, text| match place {
+            Place::Exact => self.with_references(text),
+            Place::Other => self.masked(text),
+        })
+    }
+
+    fn restored_json(&self, json: &str) -> String {
+        if !json.contains(values::REFERENCE) {
+            return json.to_owned();
+        }
+        edit_strings(json, |place, text| match place {
+            Place::Exact => self.restored(text),
+            Place::Other => text.to_owned(),
+        })
+    }
+}
+
+fn values() -> RwLockReadGuard<'static, Values> {
+    VALUES.read().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn values_mut() -> RwLockWriteGuard<'static, Values> {
+    VALUES.write().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn secrets_of<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
+    // `TLS_KEY=/etc/tls/key.pem` names a file, and a report must be able to name that file too.
+    let is_path = value.starts_with(['/', '.']) && !value.contains(char::is_uppercase);
+    let whole = (names::may_be_secret(name) && !is_path).then_some(value);
+    whole.into_iter().chain(syntax::credentials(value).into_iter().map(|range| &value[range])).collect()
+}
+
+enum Place {
+    /// One of [`EXACT_FIELDS`], or a label that is the key of an object.
+    Exact,
+    Other,
+}
+
+/// Replaces the strings of a JSON text, and keeps its layout and the names of its fields. A broken text stays broken for its parser.
+fn edit_strings(json: &str, edit: impl Fn(Place, &str) -> String) -> String {
+    let (mut edited, mut end, mut field) = (String::with_capacity(json.len()), 0, "");
+    while let Some(range) = next_string(json, end) {
+        let (literal, is_key) = (&json[range.clone()], json[range.end..].trim_start().starts_with(':'));
+        let place = match is_key {
+            true => literal.contains(' ').then_some(Place::Exact),
+            false if EXACT_FIELDS.contains(&field) => Some(Place::Exact),
+            false => Some(Place::Other),
+        };
+        let changed = place.and_then(|place| {
+            let text: String = serde_json::from_slice(literal.as_bytes()).ok()?;
+            Some(edit(place, &text)).filter(|changed| *changed != text)
+        });
+        let changed = changed.map(|text| serde_json::to_string(&text).expect("a string is plain data"));
+        edited.extend([&json[end..range.start], changed.as_deref().unwrap_or(literal)]);
+        field = if is_key { literal.trim_matches('"') } else { field };
+        end = range.end;
+    }
+    edited + &json[end..]
+}
+
+/// Returns the next string with its quotes.
+fn next_string(json: &str, from: usize) -> Option<Range<usize>> {
+    let start = from + json[from..].find('"')?;
+    let mut at = start + 1;
+    loop {
+        match json.as_bytes().get(at)? {
+            b'"' => return Some(start..at + 1),
+            b'\\' => at += 2,
+            _ => at += 1,
+        }
+    }
+}

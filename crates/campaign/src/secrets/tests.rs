@@ -1,0 +1,113 @@
+use serde_json::{Value, json};
+
+use super::*;
+
+const TOKEN: &str = "ghpQzXwVuTsRqPoNmLkJiHgFeDcBa";
+
+fn knowing(variables: &[(&str, &str)]) -> Values {
+    let mut values = Values::default();
+    for (name, value) in variables {
+        for secret in secrets_of(name, value) {
+            values.add(name, secret, Origin::Scenario);
+        }
+    }
+    values
+}
+
+/// Each text has its secrets between `«` and `»`.
+fn assert_masks(values: &Values, texts: &[&str]) {
+    for marked in texts {
+        let parts = marked.split(['«', '»']).enumerate();
+        let expected = String::from_iter(parts.map(|(index, part)| if index % 2 == 0 { part } else { MASK }));
+        assert_eq!(values.masked(&marked.replace(['«', '»'], "")), expected);
+        assert_eq!(values.masked(&expected), expected, "a second mask changes nothing");
+    }
+}
+
+#[test]
+fn name_marks_a_secret_but_not_its_description() {
+    for name in ["PGPASSWORD", "DB_PASS", "KEY", "apiKey", "SECRET_KEY_BASE", "PASSWORD_2", "REDISCLI_AUTH"] {
+        assert!(names::may_be_secret(name), "{name}");
+    }
+    for name in ["PASSWORD_FILE", "TOKEN_URL", "KEY_PREFIX", "MONKEY", "MAX_TOKENS", "POSTGRES_HOST_AUTH_METHOD", ""] {
+        assert!(!names::may_be_secret(name), "{name}");
+    }
+}
+
+#[test]
+fn credentials_of_protocols_are_masked_without_any_variable() {
+    let texts = [
+        "cannot reach postgres://app:«p@ss»@db:5432/shop or redis://:«1»@db",
+        "https://«ghpQzXwVuTsRqPoNm»@git/a and \"amqp://app:«sec»\"… 200 bytes",
+        "`GET /a?id=4&access_token=«abc»&key=«AIzaSyAbcdefghijkl»&page=2`",
+        "host=db password=«1234» user=app, --db-password='«a b»'",
+        r#""GET / HTTP/1.1\r\nauthorization: «Basic YTpi»\r\nX-Api-Key: «k»\r\nCookie: «a=\"1\"; b=2»\r\nHost: a\r\n""#,
+        r#""HTTP/1.1 200 OK\r\nset-cookie: «sid=ab»"… 300 bytes"#,
+        r#"{"user": "a", "password": "«b\"c»"} "{\"api_key\":\"«k»\",\"n\":1}" {'Authorization': '«Bearer x»'}"#,
+        "`AUTH «secret»` `auth «app secret»` `HELLO 3 AUTH «app secret»` `CONFIG SET requirepass «secret»`",
+        r#""*2\r\n$4\r\nAUTH\r\n$2\r\n«pw»\r\n*1\r\n$4\r\nPING\r\n" "AUTH «pw»\r\n" "auth «hunter2»""#,
+        r#""*3\\r\\n$4\\r\\nauth\\r\\n$3\\r\\napp\\r\\n$2\\r\\n«pw»\\r\\n" "masterauth\r\n$9\r\n«sec»"… 130 bytes"#,
+        r#"`ALTER ROLE a PASSWORD '«pw»' LOGIN` "CREATE USER a password \'«pw»\';\x00" `PASSWORD '«p...»`"#,
+        r#""p«\x00\x00\x00\x07pw\x00»" and "p«····pw·»", arrives"#,
+    ];
+    assert_masks(&Values::default(), &texts);
+}
+
+#[test]
+fn text_that_only_resembles_a_credential_stays() {
+    let texts = [
+        "http://web:8080/a@b redis://app@db http://web:80… `GET /kv?key=apple&token=17`",
+        "\"auth failed\" ERR AUTH <password> called without any password; authorization: denied",
+        "password authentication failed for user \"app\"; lease token=5, Lock { token: 7, key: \"a\" }",
+        r#""POST / HTTP/1.1\r\nIdempotency-Key: a1\r\n" api's request to db:6379 "AUTH" requirepass is set"#,
+        r#"call("/items?token=" + environ["KEY"])"#,
+        "squall replay s.toml --seed 0x1 --knob token=1..5 é\\",
+    ];
+    assert_masks(&Values::default(), &texts);
+}
+
+#[test]
+fn value_is_masked_also_if_it_is_escaped_or_cut_off() {
+    let url = "postgres://app:Wx%2Fyz12@db/shop";
+    let values = knowing(&[("PASSWORD", "a\"b/c d'é9"), ("TOKEN", TOKEN), ("DATABASE_URL", url)]);
+    let texts = [
+        r#"«a"b/c d'é9» «a\"b/c d'é9» «a\\\"b/c d'é9» «a\"b/c d\'\xc3\xa99»"#,
+        "/«a%22b%2Fc%20d%27%C3%A99»/«a%22b%2Fc+d%27%C3%A99»/ logs in with «Wx/yz12» at db/shop",
+        "«ghpQzXwVuTsRqPoNmLkJiHgFeDcBa» \"«ghpQz»\"… `«ghpQzX»...` …«eDcBa» x«XwVuTsRqPoNmLkJiH»x ghpQz",
+    ];
+    assert_masks(&values, &texts);
+}
+
+#[test]
+fn common_or_public_value_is_masked_only_in_the_place_of_a_credential() {
+    let variables = ["postgres", "1", "100000", "/etc/tls/key.pem", "order-service", "development-secret"];
+    let mut values = knowing(&variables.map(|value| ("SECRET", value)));
+    values.add_public("tests/order-service.toml");
+    let texts = [
+        "postgres1 reads 100000 bytes of /etc/tls/key.pem at postgres://postgres:«postgres»@db",
+        "replay order-service.toml in development with «development-secret»",
+    ];
+    assert_masks(&values, &texts);
+}
+
+#[test]
+fn fields_of_a_replay_get_their_secrets_back_and_other_fields_do_not() {
+    let values = knowing(&[("PASSWORD", "FirstWord"), ("PASSWORD", "Other\"Word"), ("TOKEN", TOKEN)]);
+    let document = |message: &str| {
+        let fact = format!("line \"AUTH Other\"Word FirstWord {}\" [secret:", &TOKEN[..20]);
+        json!({"fact": fact, "reached": ["a", "FirstWord"], "labels": {"got FirstWord": 1}, "message": message})
+    };
+    let masked = values.masked_json(&document("got FirstWord").to_string());
+    assert!(!masked.contains("Word") && !masked.contains("ghp"), "{masked}");
+    assert_eq!(serde_json::from_str::<Value>(&values.restored_json(&masked)).unwrap(), document("got ***"));
+    assert_eq!(Values::default().restored_json(&masked), masked);
+}
+
+#[test]
+fn reference_follows_a_changed_variable_and_no_secret_of_a_run_gets_one() {
+    let stored = knowing(&[("PASSWORD", "FirstWord")]).with_references("got FirstWord");
+    assert_eq!(knowing(&[("PASSWORD", "LaterWord")]).restored(&stored), "got LaterWord");
+    let mut values = Values::default();
+    values.add("PASSWORD", "FirstWord", Origin::Run);
+    assert_eq!([values.with_references("FirstWord"), values.masked("FirstWord")], ["FirstWord", MASK]);
+}

@@ -1,0 +1,45 @@
+//! Secrets stay out of the files that people commit or upload.
+
+use crate::folder::Folder;
+
+/// The node fails only if a fault strikes while its lock file exists, so the case waits for a point with the password.
+const SCENARIO: &str = r#"
+duration = '1s'
+faults.only = ['stop']
+[nodes.db]
+env.DB_PASSWORD = 'MadeUpWord'
+command = ['sh', '-c', '''
+    test -e $DB_PASSWORD.lock && echo "error: $DB_PASSWORD is locked at redis://:MadeUpToo@db" && exit 1
+    sleep 0.5; : > $DB_PASSWORD.lock; echo "uses $DB_PASSWORD now"; rm $DB_PASSWORD.lock; exec sleep 99''']
+"#;
+
+const FILES: &str = "--json out/r.json --junit out/r.xml --markdown out/r.md --html out/html";
+
+#[test]
+fn no_file_of_a_campaign_has_the_password_and_its_case_still_fails() {
+    let folder = Folder::with(SCENARIO);
+    folder.run("mkdir out");
+    let fuzz = "squall fuzz s.toml --base 1 --seeds 2 --jobs 1 --sweep --no-shrink";
+    let campaign = folder.run(&format!("{fuzz} {FILES}"));
+    campaign.shows(1, "error: *** is locked at redis://:***@db");
+    folder.run("grep -r MadeUp out sim-seeds").shows(1, "");
+    folder.run("grep -r secret:DB_PASSWORD sim-seeds").shows(0, "removal of `[secret:DB_PASSWORD:");
+    let replay = campaign.after("replay:");
+    folder.run(replay).shows(1, "error: *** is locked");
+    folder.run(&format!("{replay} --trace text")).shows(1, "uses MadeUpWord now");
+    folder.write("s.toml", SCENARIO.replace("MadeUpWord", "ChangedWord"));
+    folder.run(replay).shows(1, "error: *** is locked");
+
+    folder.write("s.toml", SCENARIO);
+    folder.run("rm -r sim-seeds");
+    folder.run(&format!("{} --out other --previous out/r.json --json again.json", fuzz.replace("base 1", "base 2")));
+    folder.run("cat again.json").shows(0, r#""state": "known""#);
+    for shard in 1..=2 {
+        folder.run(&format!("{fuzz} --out none --shard {shard}/2 --json out/{shard}.json"));
+    }
+    folder.run("squall merge s.toml out/1.json out/2.json --out merged").shows(1, "error: *** is locked");
+    folder.run("grep -r MadeUp out merged").shows(1, "");
+
+    let known = "[known.lock]\nreason = 'old'\nproperty = 'stopped'\noutput = 'MadeUpWord is locked'";
+    Folder::with(format!("{SCENARIO}{known}")).run(fuzz).shows(0, "sim: KNOWN");
+}
