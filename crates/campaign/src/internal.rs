@@ -5,7 +5,8 @@ pub use crate::environment::{halt_if_abandoned, on_this_machine};
 pub use crate::inert::inert;
 pub use crate::report::gaps::Gap;
 pub use crate::run::errors::{
-    ErrorLog, Errors, INCIDENT_FAILURE, IncidentKind, IncidentRules, Lack, OpenConnection, ServerError, Shortfall,
+    Awaited, ErrorLog, Errors, INCIDENT_FAILURE, IncidentKind, IncidentRules, Lack, OpenConnection, ServerError,
+    Shortfall,
 };
 pub use crate::run::mistake::{mistake_of, refuse_mistake, refuse_test};
 pub use crate::run::{CONTENT_MARK, ForReport, TIMED_BITS};

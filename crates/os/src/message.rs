@@ -559,15 +559,31 @@ pub struct Exit {
     pub reason: String,
     /// Its exit code.
     pub code: u8,
+    /// What has ended the program.
+    pub kind: ExitKind,
+}
+
+/// What has ended a program.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum ExitKind {
+    /// The program has called `exit`, so its code says as much as the reason.
+    Call,
+    /// Only the reason tells, as with the error of a main function.
+    Other,
 }
 
 impl Exit {
     /// The exit codes of a shutdown without an error: success, and the code that a shell shows for an end by `SIGTERM`.
     pub const CLEAN_CODES: [u8; 2] = [0, 143];
 
+    /// Returns an end without a call of `exit`.
+    pub fn new(reason: String, code: u8) -> Exit {
+        Exit { reason, code, kind: ExitKind::Other }
+    }
+
     /// Returns an end by an error.
     pub fn failed(reason: String) -> Exit {
-        Exit { reason, code: 1 }
+        Exit::new(reason, 1)
     }
 
     /// Whether its code is one of the [`CLEAN_CODES`](Self::CLEAN_CODES).

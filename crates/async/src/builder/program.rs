@@ -113,7 +113,7 @@ pub fn executable(name: &str, path: impl Into<PathBuf>) -> Program {
 }
 
 pub(crate) fn main_of_node<T: Termination>(main: impl Fn(ProgramContext) -> T + Send + Sync + 'static) -> Main {
-    let returned = || Exit { reason: "returned from its main function".into(), code: 0 };
+    let returned = || Exit::new("returned from its main function".into(), 0);
     Main::Linked(Box::new(move |place| failure_of(main(place)).unwrap_or_else(returned)))
 }
 
@@ -526,9 +526,7 @@ impl Mains {
             }
             #[cfg(feature = "toml")]
             if let Some(client) = client {
-                os::exit(
-                    failure_of(client.run()).unwrap_or(Exit { reason: "has prepared the service".into(), code: 0 }),
-                );
+                os::exit(failure_of(client.run()).unwrap_or(Exit::new("has prepared the service".into(), 0)));
             }
             os::exit(match replaced.as_ref().unwrap_or(main) {
                 Main::Linked(function) => function(place.expect("a process without a place is idle")),

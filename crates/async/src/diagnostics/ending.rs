@@ -22,7 +22,7 @@ pub fn failure_of(result: impl Termination) -> Option<Exit> {
         _ => format!("main returned an error: {}", shortened(lines.join(" "))),
     };
     // An `ExitCode` does not tell its number.
-    (1..=u8::MAX).find(|number| ExitCode::from(*number) == code).map(|code| Exit { reason, code })
+    (1..=u8::MAX).find(|number| ExitCode::from(*number) == code).map(|code| Exit::new(reason, code))
 }
 
 /// An error can contain a whole file, and its text becomes a part of the stored case.

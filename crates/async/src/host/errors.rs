@@ -1,15 +1,16 @@
 //! Watches a server for errors and exits, and tells the campaign which of them are incidents.
 
 use std::collections::BTreeSet;
+use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::internal::{ErrorLog, INCIDENT_FAILURE, IncidentKind, IncidentRules, ServerError};
-use os::message::{Child, Exit, Stream, is_crash_signal, signal_text};
+use campaign::internal::{Awaited, ErrorLog, INCIDENT_FAILURE, IncidentKind, IncidentRules, ServerError};
+use os::message::{Child, Exit, ExitKind, Stream, is_crash_signal, signal_text};
 use sim::internal::knobs::INCIDENT;
 use sim::{Checks, Io, RunContext, Signal, Time, content_hash};
 
-use crate::diagnostics::errors::{Heard, Logged, Reader, Severity, is_filler, quoted};
+use crate::diagnostics::errors::{Formats, Heard, Logged, Reader, Severity, is_filler, quoted};
 use crate::diagnostics::streams::Streams;
 use crate::vocabulary::Vocabulary;
 
@@ -43,6 +44,48 @@ pub(super) struct Circumstances {
     pub(super) has_disk_excuse: bool,
 }
 
+/// How a server or its child has ended.
+#[derive(Clone, Copy)]
+enum End<'a> {
+    Code(u8),
+    Reason(&'a str),
+    Signal(i32),
+    ChildCode(&'a str, u8),
+    ChildSignal(&'a str, i32),
+}
+
+impl End<'_> {
+    fn is_of_child(self) -> bool {
+        matches!(self, End::ChildCode(..) | End::ChildSignal(..))
+    }
+
+    /// Returns its part of a key. An exit code is no data, so it stays. Stored cases contain keys, and thus fix the other choices.
+    fn key_text(self) -> String {
+        let has_name = |signal| (1..=15).contains(&signal);
+        let masks_numbers = match self {
+            End::Code(_) => false,
+            End::Reason(_) => true,
+            End::Signal(signal) => has_name(signal),
+            End::ChildCode(child, _) => child.contains('('),
+            End::ChildSignal(child, signal) => child.contains('(') || has_name(signal),
+        };
+        if masks_numbers { campaign::line_template(&self.to_string()) } else { self.to_string() }
+    }
+}
+
+/// A sentence without its subject.
+impl fmt::Display for End<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            End::Code(code) => write!(f, "exited by itself with code {code}"),
+            End::Reason(reason) => write!(f, "ended by itself ({})", quoted(reason)),
+            End::Signal(signal) => write!(f, "was killed by {}", signal_text(signal)),
+            End::ChildCode(name, code) => write!(f, "lost its child {name:?}, which exited by itself with code {code}"),
+            End::ChildSignal(name, signal) => write!(f, "lost its child {name:?} to {}", signal_text(signal)),
+        }
+    }
+}
+
 /// Follows the output and the exits of one boot of a server.
 pub(super) struct ErrorWatch {
     log: Arc<ErrorLog>,
@@ -62,8 +105,8 @@ pub(super) struct ErrorWatch {
     is_stopping: bool,
     /// When a fault has last killed one of its children.
     child_killed: Option<Time>,
-    /// The key of the incident at which this case ends, and that incident once it has come.
-    awaited: Option<u64>,
+    /// The incident at which this case ends, and its entry once it has come.
+    awaited: Option<Awaited>,
     due: Option<ServerError>,
 }
 
@@ -71,19 +114,21 @@ impl ErrorWatch {
     pub(super) fn new(service: String, host: String, io: &Io<'_, Vocabulary>) -> Option<ErrorWatch> {
         let log = io.context().get::<ErrorLog>()?;
         log.lock().watch(io.id(), &service);
+        let awaited = io.find_knob(INCIDENT).map(Awaited::from_knob);
+        let formats = if awaited.is_some_and(|it| it.has_old_rules) { Formats::Plain } else { Formats::PlainAndJson };
         Some(ErrorWatch {
             log,
             service,
             host,
             streams: Streams::default(),
-            reader: Reader::default(),
+            reader: Reader::new(formats),
             last_line: None,
             seen: BTreeSet::new(),
             heads: Vec::new(),
             recent: None,
             is_stopping: false,
             child_killed: None,
-            awaited: io.find_knob(INCIDENT),
+            awaited,
             due: None,
         })
     }
@@ -96,6 +141,14 @@ impl ErrorWatch {
     /// Whether a signal of a fault can be the reason for an exit now.
     fn is_signalled(&self, io: &Io<'_, Vocabulary>) -> bool {
         self.is_stopping || self.child_killed.is_some_and(|time| io.run_time() - time <= SHUTDOWN_MAX)
+    }
+
+    /// Whether a fatal line only says that its server is out of service for now. PostgreSQL logs one for each client that it
+    /// refuses while it starts, and for each connection that it closes after `SIGTERM`.
+    fn is_status(&self, logged: &Logged) -> bool {
+        logged.severity == Severity::Fatal
+            && (logged.tells_of_a_phase() || (self.is_stopping && logged.is_outage()))
+            && !self.awaited.is_some_and(|it| it.has_old_rules)
     }
 
     pub(super) fn hear(&mut self, stream: Stream, text: &[u8], at: Circumstances, io: &Io<'_, Vocabulary>) {
@@ -116,10 +169,11 @@ impl ErrorWatch {
         let is_excused = self.is_stopping || (self.is_signalled(io) && logged.tells_of_a_kill());
         // A fault can cut a traceback short, and its head alone would count as another error.
         let is_cut = self.reader.awaits_exception();
-        let (is_outage, described) = (is_excused || is_cut || logged.is_outage(), logged.describe());
+        let is_status = self.is_status(logged);
+        let (is_outage, described) = (is_excused || is_cut || is_status || logged.is_outage(), logged.describe());
         // A thread stays dead after the outage that has killed it.
         let (incident, sentence) = match logged.severity {
-            _ if is_cut => (None, format!("logged {described}")),
+            _ if is_cut || is_status => (None, format!("logged {described}")),
             Severity::Error => (None, format!("logged {described}")),
             Severity::Fatal if is_outage => (Some(IncidentKind::Outage), format!("logged {described}")),
             Severity::Fatal => (Some(IncidentKind::Fatal), format!("logged {described}")),
@@ -132,7 +186,7 @@ impl ErrorWatch {
             self.heads.clear();
         }
         let heads = self.heads.clone();
-        let error = ServerError { incident, is_outage, heads, ..self.entry("", Some(logged), sentence, io) };
+        let error = ServerError { incident, is_outage, heads, ..self.entry(None, Some(logged), sentence, io) };
         if self.heads.len() < HEADS_MAX && !self.heads.contains(&error.key) {
             self.heads.push(error.key);
         }
@@ -162,22 +216,22 @@ impl ErrorWatch {
         if self.is_signalled(io) && (is_accepted || exit.is_clean()) {
             return;
         }
-        let ending = match exit.reason.starts_with("called exit(") {
-            true => format!("exited by itself with code {}", exit.code),
-            false => format!("ended by itself ({})", quoted(&exit.reason)),
+        let end = match exit.kind {
+            ExitKind::Call => End::Code(exit.code),
+            ExitKind::Other => End::Reason(&exit.reason),
         };
         let kind =
             if at.has_disk_excuse { Some(IncidentKind::Outage) } else { is_accepted.then_some(IncidentKind::Exit) };
-        self.add_exit(&ending, kind.filter(|_| at.is_ready), false, io);
+        self.add_exit(end, kind.filter(|_| at.is_ready), io);
     }
 
     /// Takes the death of the first process by a signal. That fails the run, so it is no incident.
     pub(super) fn on_killed(&mut self, signal: i32, io: &Io<'_, Vocabulary>) {
-        self.add_exit(&format!("was killed by {}", signal_text(signal)), None, false, io);
+        self.add_exit(End::Signal(signal), None, io);
     }
 
     pub(super) fn on_child(&mut self, child: &Child, at: Circumstances, io: &Io<'_, Vocabulary>) {
-        let ending = match child {
+        let end = match child {
             _ if self.is_signalled(io) || !at.is_ready => return,
             Child::Exited { name, lasted_ns, code, .. } => {
                 let lasted = Duration::from_nanos(*lasted_ns);
@@ -194,49 +248,55 @@ impl ErrorWatch {
                     }
                     _ => has_crashed || lasted >= WORKER_MIN,
                 };
-                if !has_failed {
+                if !has_failed || own.is_some_and(|(logged, _)| self.is_status(logged)) {
                     return;
                 }
-                format!("lost its child {name:?}, which exited by itself with code {code}")
+                End::ChildCode(name, *code)
             }
-            Child::Killed { name, signal, .. } if is_crash_signal(*signal) => {
-                format!("lost its child {name:?} to {}", signal_text(*signal))
-            }
+            Child::Killed { name, signal, .. } if is_crash_signal(*signal) => End::ChildSignal(name, *signal),
             Child::Started { .. } | Child::Killed { .. } => return,
         };
         // PostgreSQL ends a process with each connection that it loses.
         let is_outage = |(logged, entry): &(Logged, ServerError)| logged.severity == Severity::Fatal && entry.is_outage;
         let is_outage = at.has_disk_excuse || self.recent_error(io).is_some_and(is_outage);
-        self.add_exit(&ending, Some(if is_outage { IncidentKind::Outage } else { IncidentKind::Child }), true, io);
+        self.add_exit(end, Some(if is_outage { IncidentKind::Outage } else { IncidentKind::Child }), io);
     }
 
     fn recent_error(&self, io: &Io<'_, Vocabulary>) -> Option<&(Logged, ServerError)> {
         self.recent.as_ref().filter(|(_, entry)| io.run_time() - entry.time <= SHUTDOWN_MAX)
     }
 
-    fn add_exit(&mut self, ending: &str, incident: Option<IncidentKind>, is_of_child: bool, io: &Io<'_, Vocabulary>) {
+    fn add_exit(&mut self, end: End<'_>, incident: Option<IncidentKind>, io: &Io<'_, Vocabulary>) {
         let (logged, quoted) = self.recent_error(io).cloned().unzip();
         let after = if logged.is_some() { "error" } else { "line" };
         let line = self.last_line.as_ref().filter(|(_, until)| io.run_time() <= *until);
         let logged = logged.or_else(|| line.map(|(line, _)| line.clone()));
         let sentence =
-            logged.as_ref().map_or(ending.into(), |it| format!("{ending}, after the {after} {}", it.describe()));
+            logged.as_ref().map_or(end.to_string(), |it| format!("{end}, after the {after} {}", it.describe()));
         let is_outage = incident == Some(IncidentKind::Outage) || logged.as_ref().is_some_and(Logged::is_outage);
-        let bare = ServerError { incident, ..self.entry(ending, None, ending.into(), io) };
+        // A server that gives up before it is ready says nothing about the exits of a ready one.
+        let exit_key = incident.map(|_| content_hash(&(&self.service, end.key_text())));
+        let bare = ServerError { incident, exit_key, ..self.entry(Some(end), None, end.to_string(), io) };
         let unexplained = quoted.as_ref().map(|error| (error.key, Box::new(bare.clone())));
-        let exit =
-            ServerError { incident, is_outage, unexplained, ..self.entry(ending, logged.as_ref(), sentence, io) };
+        let stands_for = quoted.clone().filter(|error| error.incident.is_some()).map(Box::new);
+        let entry = self.entry(Some(end), logged.as_ref(), sentence, io);
+        let exit = ServerError { incident, is_outage, unexplained, exit_key, stands_for, ..entry };
         self.look_for_awaited(&exit);
-        self.log.lock().add_exit(exit, quoted.as_ref(), is_of_child);
+        self.log.lock().add_exit(exit, quoted.as_ref(), end.is_of_child());
         // Only a routine error leaves its exit unexplained. The first one of its kind makes that another incident.
         if quoted.is_some_and(|error| self.log.lock().has_before(error.key, error.time)) {
             self.look_for_awaited(&bare);
         }
     }
 
-    fn entry(&self, ending: &str, logged: Option<&Logged>, sentence: String, io: &Io<'_, Vocabulary>) -> ServerError {
-        // An exit code is no data, so it stays in the key.
-        let ending = if ending.contains('(') { campaign::line_template(ending) } else { ending.to_owned() };
+    fn entry(
+        &self,
+        end: Option<End<'_>>,
+        logged: Option<&Logged>,
+        sentence: String,
+        io: &Io<'_, Vocabulary>,
+    ) -> ServerError {
+        let ending = end.map(End::key_text).unwrap_or_default();
         let hash = content_hash(&(&self.service, ending, logged.map(|it| (it.severity as u8, it.key()))));
         let lines = logged.into_iter().flat_map(|it| [Some(&it.line), it.exception.as_ref()]).flatten();
         ServerError {
@@ -250,11 +310,13 @@ impl ErrorWatch {
             is_outage: false,
             heads: Vec::new(),
             unexplained: None,
+            exit_key: None,
+            stands_for: None,
         }
     }
 
     fn look_for_awaited(&mut self, error: &ServerError) {
-        if self.awaited == Some(error.key) && error.incident.is_some() {
+        if self.awaited.is_some_and(|it| it.key == error.key) && error.incident.is_some() {
             self.due = Some(error.clone());
         }
     }
@@ -287,13 +349,15 @@ pub(crate) fn report_hidden_fault(quote: &str, lines: Vec<String>, io: &Io<'_, V
         is_outage: false,
         heads: Vec::new(),
         unexplained: None,
+        exit_key: None,
+        stands_for: None,
     };
     log.lock().add(error);
 }
 
 /// Returns the incident of a suite that has just exited, if the case ends there.
 pub(super) fn due_of_suite(io: &Io<'_, Vocabulary>) -> Option<ServerError> {
-    let key = io.find_knob(INCIDENT).filter(|_| io.id().is_client())?;
+    let key = Awaited::from_knob(io.find_knob(INCIDENT).filter(|_| io.id().is_client())?).key;
     io.context().get::<ErrorLog>()?.lock().last_of(io.id()).filter(|error| error.key == key).cloned()
 }
 

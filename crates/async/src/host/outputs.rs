@@ -114,7 +114,7 @@ impl Hosted {
                 if self.supervision.as_ref().is_some_and(|it| it.supervisor.has_started_before(&subject, io)) =>
             {
                 if !matches!(subject, Subject::Job(_)) {
-                    self.exit(Exit { reason, code: NOT_FOUND }, io);
+                    self.exit(Exit::new(reason, NOT_FOUND), io);
                 }
             }
             Output::CannotStart { subject: Subject::Job(_), .. }

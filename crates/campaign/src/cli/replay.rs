@@ -237,10 +237,10 @@ fn print_result(
 
 /// Prints the most serious incidents of a run without a violation.
 fn print_incidents(runs: &Runs<'_>, case: &Case, outcome: &Outcome, errors: &Errors) {
-    let mut incidents = errors.incidents(runs.scenario, case, outcome);
+    let incidents = errors.incidents(runs.scenario, case, outcome);
     let Some(last) = incidents.last() else { return };
     let usual = runs.usual_errors(case, outcome.plan_time(last.time)).unwrap_or_default();
-    incidents.retain(|error| !usual.has(error.key));
+    let mut incidents = Vec::from_iter(incidents.into_iter().filter_map(|error| usual.news(error)));
     sort_by_key(&mut incidents, |error| error.incident);
     incidents.dedup_by(|later, first| later.repeats_outage(first));
     for ServerError { time, host, sentence, .. } in incidents.into_iter().take(LISTED_MAX) {

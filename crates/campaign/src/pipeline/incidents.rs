@@ -1,20 +1,27 @@
-//! Lists the most serious incidents of a campaign, and gives each one a case outside of the corpus.
+//! Announces the incidents of a campaign while its seeds run, lists the most serious ones at its end, and gives each one a case outside
+//! of the corpus.
 
 use std::collections::BTreeSet;
 use std::fmt;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use super::Pipeline;
 use crate::corpus;
-use crate::environment::unless_interrupted;
+use crate::environment::{Place, unless_interrupted, within};
 use crate::logs::plain;
 use crate::report::Report;
-use crate::report::incidents::Seen;
-use crate::run::errors::IncidentKind;
+use crate::report::incidents::{Incidents, Seen};
+use crate::run::Runs;
+use crate::run::errors::{IncidentKind, IncidentRules, ServerError, Usual};
 use crate::scenario::Scenario;
 
 /// The number of incidents that a summary lists.
 pub(crate) const LISTED_MAX: usize = 5;
+
+/// The runs without faults for the announcements of one scenario. A server can have a new usual error in each seed.
+const CONTROLS_MAX: usize = 16;
 
 /// The incidents of one scenario.
 #[derive(Default)]
@@ -33,19 +40,102 @@ pub(crate) struct Incident {
     pub(crate) replay: Option<String>,
 }
 
+/// Stores and prints each new incident at once, so that a kill loses none.
+///
+/// Which run shows an incident first depends on the threads, so the final list ignores what happens here. The name of a file has the
+/// key of its incident. So that list can replace an announced case only by one of the same incident.
+pub(super) struct Announcer<'a> {
+    runs: Runs<'a>,
+    place: &'a Place,
+    folder: &'a Path,
+    state: Mutex<Announced>,
+}
+
+#[derive(Default)]
+struct Announced {
+    usual: Usual,
+    /// The incidents that were announced, or that wait for their run without faults.
+    errors: Vec<ServerError>,
+    controls: usize,
+}
+
+impl Announcer<'_> {
+    /// Takes the incidents of one run. A run without faults may take this real time.
+    pub(super) fn hear(&self, incidents: &Incidents, time: Duration) {
+        let Runs { scenario, watchdog } = self.runs;
+        // Such an incident gets the line of a failure.
+        let rules = scenario.constant::<IncidentRules>();
+        let new = self.state().claim(incidents, rules.as_ref().map_or(&[], |rules| &rules.fail_on));
+        let Some(latest) = new.iter().max_by_key(|seen| seen.plan_time) else { return };
+        let control = within(move |age| age >= time, || self.runs.usual_errors(&latest.case.case, latest.plan_time));
+        let confirmed = self.state().confirm(new, control.ok().and_then(Result::ok).as_ref());
+        for seen in confirmed {
+            let (Some(kind), Some(path)) = (seen.error.incident, store(self.runs, self.place, self.folder, &seen))
+            else {
+                continue;
+            };
+            let (name, seed, path) = (scenario.name(), seen.case.case.seed, self.place.shown(&path).display());
+            let sentence = plain(&format!("{} {}", seen.error.host, seen.error.sentence));
+            watchdog
+                .progress()
+                .print(&format!("INCIDENT {name}  {}  seed {seed}  {path}\n  {sentence}", kind.signature()));
+        }
+    }
+
+    fn state(&self) -> MutexGuard<'_, Announced> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Announced {
+    /// Returns the incidents of a run that deserve a run without faults.
+    fn claim(&mut self, of_run: &Incidents, failures: &[IncidentKind]) -> Vec<Seen> {
+        self.usual.merge(&of_run.usual);
+        let mut new = Incidents::beyond(of_run.all().iter().cloned(), self.usual.clone()).all().to_vec();
+        new.retain(|seen| {
+            let is_failure = seen.error.incident.is_some_and(|kind| failures.contains(&kind));
+            self.controls < CONTROLS_MAX && !is_failure && self.add(&seen.error)
+        });
+        self.controls += usize::from(!new.is_empty());
+        new
+    }
+
+    /// Returns those of the claimed incidents that their run without faults lacks. If that run has no result, a later one can try.
+    fn confirm(&mut self, claimed: Vec<Seen>, usual: Option<&Usual>) -> Vec<Seen> {
+        self.errors.retain(|error| claimed.iter().all(|seen| seen.error.key != error.key));
+        let Some(usual) = usual else { return Vec::new() };
+        self.usual.merge(usual);
+        claimed.into_iter().filter_map(|seen| seen.beyond(usual)).filter(|seen| self.add(&seen.error)).collect()
+    }
+
+    /// Takes an incident if it is new, and serious enough for the final list so far.
+    fn add(&mut self, new: &ServerError) -> bool {
+        let is_same = |it: &ServerError| it.key == new.key || it.is_head_of(new) || new.is_head_of(it);
+        let before = self.errors.iter().filter(|it| it.incident <= new.incident).count();
+        let is_news = new.is_telling() && before < LISTED_MAX && !self.errors.iter().any(is_same);
+        self.errors.extend(is_news.then(|| new.clone()));
+        is_news
+    }
+}
+
 impl Pipeline<'_> {
+    pub(super) fn announcer<'a>(&'a self, scenario: &'a Scenario) -> Announcer<'a> {
+        let (runs, folder) = (self.runs(scenario), self.incident_folder());
+        Announcer { runs, place: self.place, folder, state: Mutex::default() }
+    }
+
     /// It takes at most one run without faults, so that it costs a campaign little. The latest incident needs the longest such run.
     pub(super) fn list_incidents(&self, scenario: &Scenario, report: &Report) -> Listed {
         let is_whole = |seen: &&Seen| report.incidents.all().iter().all(|other| !seen.error.is_head_of(&other.error));
-        let mut all: Vec<&Seen> = report.incidents.all().iter().filter(is_whole).collect();
+        let all: Vec<&Seen> = report.incidents.all().iter().filter(is_whole).collect();
         // The report of an outage is not worth a run, and a healthy database has no other incident.
         let serious = all.iter().take(2 * LISTED_MAX).filter(|seen| seen.error.is_telling());
         let usual = serious.max_by_key(|seen| seen.plan_time).and_then(|latest| {
             let _phase = self.watchdog.progress().phase(format!("{}: running a seed without faults", scenario.name()));
             unless_interrupted(|| self.runs(scenario).usual_errors(&latest.case.case, latest.plan_time))?.ok()
         });
-        let usual = usual.unwrap_or_default();
-        all.retain(|seen| !usual.has(seen.error.key));
+        let unusual = Incidents::beyond(all.into_iter().cloned(), usual.unwrap_or_default());
+        let mut all = Vec::from_iter(unusual.all());
         // Such an incident has a report of its own.
         all.retain(|seen| report.failures.iter().all(|it| it.failure.incident_key() != Some(seen.error.key)));
         all.dedup_by(|later, first| later.error.repeats_outage(&first.error));
@@ -55,19 +145,27 @@ impl Pipeline<'_> {
 
     fn store_incident(&self, scenario: &Scenario, seen: &Seen) -> Option<Incident> {
         let kind = seen.error.incident?;
-        // A CI job uploads the folder of `--out`. A campaign looks for stored cases one level higher.
-        let folder = if self.directory == self.place.corpus { &self.place.scratch } else { &self.directory };
-        let name = format!("{}-{:08x}.json", kind.name(), seen.error.key);
-        let path = folder.join(scenario.name()).join(corpus::INCIDENTS).join(name);
-        let written = corpus::write(&path, &seen.case);
-        if let Err(error) = &written {
-            let path = self.place.shown(&path).display();
-            self.watchdog.progress().print(&format!("cannot write the case of an incident to {path}: {error}"));
-        }
-        let case = written.ok().map(|()| path);
+        let case = store(self.runs(scenario), self.place, self.incident_folder(), seen);
         let replay = case.as_ref().map(|path| self.printer.replay_case(path, &BTreeSet::new()).to_string());
         Some(Incident { kind, seen: seen.clone(), case, replay })
     }
+
+    /// A CI job uploads the folder of `--out`. A campaign looks for stored cases one level higher.
+    fn incident_folder(&self) -> &Path {
+        if self.directory == self.place.corpus { &self.place.scratch } else { &self.directory }
+    }
+}
+
+/// Writes the case of an incident, and returns its file.
+fn store(runs: Runs<'_>, place: &Place, folder: &Path, seen: &Seen) -> Option<PathBuf> {
+    let name = format!("{}-{:08x}.json", seen.error.incident?.name(), seen.error.key);
+    let path = folder.join(runs.scenario.name()).join(corpus::INCIDENTS).join(name);
+    let written = corpus::write(&path, &seen.case);
+    if let Err(error) = &written {
+        let path = place.shown(&path).display();
+        runs.watchdog.progress().print(&format!("cannot write the case of an incident to {path}: {error}"));
+    }
+    written.ok().map(|()| path)
 }
 
 impl Listed {
@@ -87,5 +185,36 @@ impl Listed {
 impl fmt::Display for Incident {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.seen.error.host, self.seen.error.sentence)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sim::{NodeId, Time};
+
+    use super::*;
+
+    #[test]
+    fn announcements_repeat_nothing_and_leave_room_for_a_more_serious_incident() {
+        let error = |key, kind, heads: &[u64]| ServerError {
+            incident: Some(kind),
+            key,
+            node: NodeId::node(1),
+            host: String::new(),
+            time: Time::ZERO,
+            sentence: String::new(),
+            lines: Vec::new(),
+            is_outage: false,
+            heads: heads.to_vec(),
+            unexplained: None,
+            exit_key: None,
+            stands_for: None,
+        };
+        let mut announced = Announced::default();
+        assert!(!announced.add(&error(1, IncidentKind::Outage, &[])));
+        assert_eq!((2..20).filter(|key| announced.add(&error(*key, IncidentKind::Fatal, &[]))).count(), LISTED_MAX);
+        for (key, heads, is_announced) in [(30, &[31][..], true), (30, &[], false), (31, &[], false), (32, &[], true)] {
+            assert_eq!(announced.add(&error(key, IncidentKind::Thread, heads)), is_announced, "{key}");
+        }
     }
 }

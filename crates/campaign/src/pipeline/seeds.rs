@@ -1,4 +1,4 @@
-//! Runs the fresh seeds of a scenario, and tells of each failure and each abandoned seed at once.
+//! Runs the fresh seeds of a scenario, and tells of each failure, incident and abandoned seed at once.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -93,6 +93,7 @@ impl Pipeline<'_> {
                 phase.notice(BRIEF, line);
             }
         };
+        let announcer = stores.then(|| self.announcer(scenario));
         let abandoned = AtomicUsize::new(0);
         let on_abandoned = |seed: Seed, reason: &str| {
             if abandoned.fetch_add(1, Ordering::Relaxed) < ALIKE_MAX {
@@ -107,6 +108,11 @@ impl Pipeline<'_> {
             cores: self.idle_cores,
             seed_time: &|elapsed| run_time(seed_time, time.map(|time| time.saturating_sub(elapsed))),
             on_failure: &on_failure,
+            on_incidents: &|incidents, time| {
+                if let Some(announcer) = &announcer {
+                    announcer.hear(incidents, time);
+                }
+            },
             on_abandoned: &on_abandoned,
             ..Control::new(self.watchdog, self.stop)
         };

@@ -1,6 +1,6 @@
 //! The incidents of a campaign, each with its simplest case.
 
-use std::collections::BTreeSet;
+use std::mem;
 
 use serde::{Deserialize, Serialize};
 use sim::internal::is_disturbance;
@@ -8,23 +8,20 @@ use sim::internal::knobs::INCIDENT;
 use sim::{Case, ItemOutcome, Outcome, Time};
 
 use crate::run::StoredCase;
-use crate::run::errors::{Errors, ServerError, first_fault};
+use crate::run::errors::{Awaited, Errors, IncidentRules, ServerError, Usual, first_fault};
 use crate::scenario::Scenario;
 use crate::sorting::sort_by_key;
 
 /// The most incidents that a report keeps. A server can print a new error for each request.
 const KEPT_MAX: usize = 32;
 
-/// The most keys of usual errors that it keeps.
-const USUAL_MAX: usize = 1_024;
-
 /// The incidents of some runs.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Incidents {
     /// The most serious one comes first.
     seen: Vec<Seen>,
-    /// The keys of those that have come before the first fault of a run.
-    usual: BTreeSet<u64>,
+    /// The incidents that have come before the first fault of a run.
+    pub(crate) usual: Usual,
 }
 
 /// An incident in the run with the fewest faults before it.
@@ -48,7 +45,7 @@ impl Incidents {
         }
         let seen = |error: &ServerError| {
             let mut case = case.clone().with_learned(outcome);
-            case.knobs.insert(INCIDENT.to_owned(), error.key);
+            case.knobs.insert(INCIDENT.to_owned(), Awaited::knob_of(error));
             let before = |(item, outcome): (&sim::Item, &ItemOutcome)| match *outcome {
                 ItemOutcome::Fired(time) if time <= error.time && is_disturbance(scenario.spec(), item) => {
                     Some((time, item.to_string()))
@@ -58,24 +55,34 @@ impl Incidents {
             let mut plan: Vec<_> = case.plan.items.iter().zip(&outcome.items).filter_map(before).collect();
             sort_by_key(&mut plan, |(time, _)| *time);
             let (plan, plan_time) = (plan.into_iter().map(|(_, item)| item).collect(), outcome.plan_time(error.time));
-            Seen { error: error.clone(), runs: 1, plan_time, plan, case: case.into() }
+            // A known failure can silence the quoted incident alone.
+            let mut error = error.clone();
+            error.stands_for.take_if(|quoted| IncidentRules::knows(scenario, quoted, outcome));
+            Seen { error, runs: 1, plan_time, plan, case: case.into() }
         };
         let first_fault = first_fault(scenario.spec(), case, outcome);
         let usual = errors.all().iter().filter(|error| error.incident.is_some() && error.time < first_fault);
         let seen = errors.incidents(scenario, case, outcome).into_iter().map(seen).collect();
-        Incidents { seen, usual: usual.map(|error| error.key).collect() }
+        Incidents { seen, usual: Usual::of(usual) }
+    }
+
+    /// Returns those of some incidents that need a fault.
+    pub(crate) fn beyond(seen: impl Iterator<Item = Seen>, usual: Usual) -> Incidents {
+        let mut incidents = Incidents { seen: seen.collect(), usual };
+        incidents.merge(Incidents::default());
+        incidents
     }
 
     pub(crate) fn merge(&mut self, other: Incidents) {
-        self.usual.extend(other.usual.into_iter().take(USUAL_MAX.saturating_sub(self.usual.len())));
-        for new in other.seen {
+        self.usual.merge(&other.usual);
+        let all = mem::take(&mut self.seen).into_iter().chain(other.seen);
+        for new in all.filter_map(|seen| seen.beyond(&self.usual)) {
             match self.seen.iter_mut().find(|known| known.error.key == new.error.key) {
                 Some(known) if new.cost() < known.cost() => *known = Seen { runs: known.runs + new.runs, ..new },
                 Some(known) => known.runs += new.runs,
                 None => self.seen.push(new),
             }
         }
-        self.seen.retain(|seen| !self.usual.contains(&seen.error.key));
         sort_by_key(&mut self.seen, |seen| (seen.error.incident, std::cmp::Reverse(seen.runs), seen.error.key));
         self.seen.truncate(KEPT_MAX);
     }
@@ -86,6 +93,16 @@ impl Incidents {
 }
 
 impl Seen {
+    /// Returns the [part of it that needs a fault](Usual::news), with a case that ends there.
+    pub(crate) fn beyond(mut self, usual: &Usual) -> Option<Seen> {
+        let news = usual.news(&self.error)?;
+        if news.key != self.error.key {
+            self.case.case.knobs.insert(INCIDENT.to_owned(), Awaited::knob_of(news));
+            self.error = news.clone();
+        }
+        Some(self)
+    }
+
     /// A fault can make an incident an outage, so the most serious form comes first. A run with random faults has more than its plan.
     fn cost(&self) -> impl Ord + use<> {
         let case = &self.case.case;

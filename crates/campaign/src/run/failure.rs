@@ -9,7 +9,7 @@ use sim::internal::model;
 use sim::{Case, Class, Digest, End, FaultKind, Item, ItemOutcome, Outcome, Record, RunOptions, Seed, Time};
 
 use super::Runs;
-use super::errors::{Errors, INCIDENT_FAILURE, is_incident};
+use super::errors::{Awaited, Errors, INCIDENT_FAILURE, is_incident};
 use super::stored::{Expect, StoredCase};
 use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
@@ -152,7 +152,8 @@ impl Failure {
 
     /// Returns the key of its incident, if the scenario makes that a failure.
     pub(crate) fn incident_key(&self) -> Option<u64> {
-        self.stored.case.knobs.get(INCIDENT).copied().filter(|_| self.signature == INCIDENT_FAILURE)
+        let knob = self.stored.case.knobs.get(INCIDENT).filter(|_| self.signature == INCIDENT_FAILURE)?;
+        Some(Awaited::from_knob(*knob).key)
     }
 
     /// Whether the failure has this signature and identity.

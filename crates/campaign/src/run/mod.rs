@@ -28,7 +28,7 @@ use sim::internal::sweep::PointLog;
 use sim::internal::{StateLog, is_hosted};
 use sim::{Case, CaseError, HALTED, NOT_SIMULATED, Outcome, Record, RunContext, RunOptions, Time};
 
-use self::errors::{ErrorLog, Errors, first_fault};
+use self::errors::{Awaited, ErrorLog, Errors, first_fault};
 pub use self::failure::{Failure, FailureClass};
 pub use self::inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};
 pub use self::memo::Memo;
@@ -235,7 +235,7 @@ impl Runs<'_> {
         if errors.are_watched() {
             let first_fault = first_fault(self.scenario.spec(), case, &outcome);
             errors.forget_routine(first_fault);
-            errors.label(&mut outcome, first_fault, case.knobs.get(INCIDENT).copied());
+            errors.label(&mut outcome, first_fault, case.knobs.get(INCIDENT).map(|knob| Awaited::from_knob(*knob).key));
         }
         Ok((outcome, errors))
     }

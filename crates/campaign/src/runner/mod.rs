@@ -98,6 +98,8 @@ pub(crate) struct Control<'a> {
     pub(crate) progress: &'a (dyn Fn(&Report) + Sync),
     /// Gets each failure that the scenario does not accept, before the report does, and without a wait for lower seeds.
     pub(crate) on_failure: &'a (dyn Fn(&Failure) + Sync),
+    /// Gets the incidents of each run that does not end the campaign, and the real time for a further run.
+    pub(crate) on_incidents: &'a (dyn Fn(&Incidents, Duration) + Sync),
     pub(crate) on_abandoned: &'a (dyn Fn(Seed, &str) + Sync),
 }
 
@@ -115,6 +117,7 @@ impl<'a> Control<'a> {
             seed_time: &|_| Duration::MAX,
             progress: &|_| {},
             on_failure: &|_| {},
+            on_incidents: &|_, _| {},
             on_abandoned: &|_, _| {},
         }
     }

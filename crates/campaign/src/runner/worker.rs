@@ -67,7 +67,7 @@ impl<'b> Worker<'_, 'b> {
     /// Returns false if the campaign is over.
     fn run_next(&self, witness: Option<&OnceLock<Witness>>) -> bool {
         let Some(Task { position, index, mut variant, failed_at }) = self.next() else { return false };
-        let _running = Running(self);
+        let running = Running(self);
         let (scenario, time) = (self.runs.scenario, (self.control.seed_time)(self.started.elapsed()));
         // A slow system must leave its first seed some time, and a calm run without an end is no undecided seed.
         let is_calm = variant.as_ref().is_some_and(Variant::is_calm);
@@ -103,9 +103,17 @@ impl<'b> Worker<'_, 'b> {
                 Err(if is_interrupted { NoRun::Cancelled } else { NoRun::Abandoned(undecided) })
             }
         };
+        let goes_on = |run: &&Run| self.campaign.keep_going || run.failure.iter().all(|it| it.accepted().is_some());
+        let incidents = run.as_ref().ok().filter(goes_on).map(|run| run.incidents.clone());
         let mut queue = self.queue();
         queue.finish(position, run);
         (self.control.progress)(&queue.report);
+        // An announcement takes a further run, for which the other workers must not wait.
+        drop(queue);
+        drop(running);
+        if let Some(incidents) = incidents.filter(|incidents| !incidents.all().is_empty()) {
+            (self.control.on_incidents)(&incidents, (self.control.seed_time)(self.started.elapsed()));
+        }
         true
     }
 

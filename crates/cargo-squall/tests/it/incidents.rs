@@ -1,9 +1,11 @@
 //! A campaign lists the damage that a server has survived.
 
 use std::fs;
+use std::io::{BufRead, BufReader};
+use std::process::Stdio;
 
 use crate::compose::{project, squall};
-use crate::folder::{Ended, Folder};
+use crate::folder::{Ended, Folder, SQUALL};
 
 const FUZZ: &str = "squall fuzz s.toml --base 1 --seeds 6";
 const STOP: &str = "squall replay s.toml --seed 1 --with 'at 0.3s stop n1 for 10ms'";
@@ -67,6 +69,55 @@ fn what_a_run_without_faults_shows_is_no_incident() {
         let ended = folder.run(FUZZ);
         assert!(!ended.shows(0, "passed").text.contains("incident"), "{ended:?}");
     }
+}
+
+#[test]
+fn exit_that_needs_no_fault_is_no_incident_whatever_line_precedes_it() {
+    // The child ends in each boot, and a restart changes the line before its end.
+    let with_line = |keys: &str, line: &str| {
+        let folder = server(&format!("knobs.'sim.os.kill_child_ppm' = 0\n{keys}"), "true");
+        folder.run("sed -i s/2s/6s/ s.toml");
+        let child = "sh -c 'sleep 1.1; echo $0; exit 3' \"$line\"";
+        let lines = format!("line=reloading; [ ! -e booted ] || line='{line}'; : > booted; sync");
+        folder.write("db.sh", format!("{lines}; echo started; {child}; exec sleep 99"));
+        folder.run(FUZZ)
+    };
+    for keys in ["", "fail_on_incidents = ['child']"] {
+        let ended = with_line(keys, "serving again");
+        assert!(!ended.shows(0, "passed").text.contains("incident"), "{ended:?}");
+    }
+    let ended = with_line("", "FATAL: no index");
+    assert!(matches!(listed(&ended)[..], [only] if only.starts_with("fatal")), "{ended:?}");
+}
+
+#[test]
+fn database_that_says_that_it_starts_is_no_incident_but_its_released_case_still_ends_there() {
+    let starting = "echo FATAL: the database system is starting up";
+    let failing = "fail_on_incidents = ['outage']";
+    let folder = server(failing, starting);
+    let ended = folder.run(FUZZ);
+    assert!(!ended.shows(0, "passed").text.contains("incident"), "{ended:?}");
+    folder.run(&format!("{STOP} --save c.json")).shows(0, "");
+    folder.run(r#"sed -i '0,/"knobs": {/s//&"sim.learned.incident": 1544937472,/' c.json"#);
+    folder.run("squall replay s.toml c.json").shows(1, "starting up");
+    drop(folder);
+    server(failing, "echo FATAL: connection refused").run(STOP).shows(1, "sim::incident");
+}
+
+#[test]
+fn incident_in_a_json_log_is_announced_at_once_and_outlasts_a_kill() {
+    let traceback = r#"Traceback (most recent call last):\n  File \"w.py\", line 3, in run\nKeyError: 7"#;
+    let record = format!(r#"{{"message": "Task exception was never retrieved", "exc_info": "{traceback}"}}"#);
+    let folder = server("", &format!(r"printf '%s\n' '{record}'"));
+    let mut command = folder.command(SQUALL);
+    command.args("fuzz s.toml --base 1 --jobs 1 --time 1m --out found".split(' '));
+    let mut campaign = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(campaign.stderr.take().unwrap()).lines().map(Result::unwrap);
+    let line = lines.find(|line| line.starts_with("sim: INCIDENT s  sim::incident::thread  seed "));
+    campaign.kill().unwrap();
+    assert_eq!(campaign.wait().unwrap().code(), None, "the campaign has ended before the kill");
+    let replay = format!("squall replay s.toml {}", line.unwrap().rsplit(' ').next().unwrap());
+    folder.run(&replay).shows(0, r#"db1 lost a thread to the uncaught error "KeyError: 7" in run"#);
 }
 
 #[test]
@@ -184,7 +235,7 @@ fn case_of_an_exit_does_not_end_at_another_exit_with_its_code() {
     let first = "[ -e first ] || { : > first; echo ERROR: no index; exit 3; }";
     let folder = server("", &format!("{first}; [ -e second ] || {{ : > second; sleep 0.1; exit 3; }}"));
     let ended = folder.run("squall fuzz s.toml --base 1 --seeds 20");
-    let mut lines = ended.text.lines().skip_while(|line| !line.ends_with("exited by itself with code 3"));
+    let mut lines = ended.text.lines().skip_while(|line| !line.ends_with("): db1 exited by itself with code 3"));
     let replay = lines.nth(1).and_then(|line| line.strip_prefix("  to see it: "));
     let replayed = folder.run(replay.unwrap_or_else(|| panic!("{ended:?}")));
     assert!(replayed.shows(0, "sim: INCIDENT").text.lines().nth(1).unwrap().ends_with("code 3"), "{replayed:?}");

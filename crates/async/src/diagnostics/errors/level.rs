@@ -38,13 +38,16 @@ pub(super) fn level(line: &str) -> Option<(Level, usize)> {
 
 /// Returns a line of JSON as its level, its message and its error. Its other fields differ from line to line.
 pub(super) fn json_message(line: &str) -> Option<String> {
-    let fields: Value = serde_json::from_str(line).ok()?;
+    message_of(&serde_json::from_str(line).ok()?)
+}
+
+pub(super) fn message_of(fields: &Value) -> Option<String> {
     let text = |keys: &[&str]| keys.iter().find_map(|key| fields.pointer(key)?.as_str());
     let message = text(&["/msg", "/message", "/@message", "/event", "/record/message"])?;
     Some(text(&["/error", "/err", "/err/message"]).map_or(message.to_owned(), |error| format!("{message}: {error}")))
 }
 
-fn named(word: &str) -> Option<Level> {
+pub(super) fn named(word: &str) -> Option<Level> {
     NAMES.iter().find(|(_, names)| names.iter().any(|name| word.eq_ignore_ascii_case(name))).map(|(level, _)| *level)
 }
 

@@ -4,11 +4,13 @@
 //! |---|---|
 //! | here | the reader, which puts the lines of one error together |
 //! | `level` | the level of a line |
+//! | `record` | the fields of a line of JSON |
 //! | `traceback` | the frames and exceptions of each language |
 //! | `outage` | the errors that only tell of a fault |
 
 mod level;
 mod outage;
+mod record;
 mod traceback;
 
 use std::time::Duration;
@@ -17,7 +19,8 @@ use os::message::Stream;
 use sim::{Time, content_hash};
 
 use self::level::{Level, json_message, level};
-use self::outage::{is_outage, tells_of_a_kill};
+use self::outage::{is_outage, tells_of_a_kill, tells_of_a_phase};
+use self::record::Record;
 pub(crate) use self::traceback::is_filler;
 use self::traceback::{
     Frame, PYTHON_START, continues_chain, frame, is_exception, precedes_traceback, thread_death, without_group_marks,
@@ -82,9 +85,17 @@ enum Part {
     Cause,
 }
 
+/// The logs that a reader understands.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Formats {
+    /// A line of JSON has only a level and a message. Stored cases depend on the errors that this gives.
+    Plain,
+    PlainAndJson,
+}
+
 /// Reads the lines of one boot. It keeps a bounded part of each error.
-#[derive(Default)]
 pub(crate) struct Reader {
+    formats: Formats,
     pub(crate) last: Logged,
     /// Unless that error has ended: its stream, the time of its last line, and what comes next.
     open: Option<(Stream, Time, Part)>,
@@ -93,7 +104,12 @@ pub(crate) struct Reader {
 }
 
 impl Reader {
+    pub(crate) fn new(formats: Formats) -> Reader {
+        Reader { formats, last: Logged::default(), open: None, prefix: String::new() }
+    }
+
     pub(crate) fn hear(&mut self, stream: Stream, line: &str, now: Time) -> Heard {
+        let record = (self.formats == Formats::PlainAndJson).then(|| Record::of(line)).flatten();
         let mut line = &line[..line.floor_char_boundary(READ_BYTES_MAX)];
         let without_colours;
         if line.contains('\x1b') {
@@ -102,6 +118,9 @@ impl Reader {
         }
         let may_wait = self.awaits_exception() || line.starts_with(['\t', ' ']);
         self.open.take_if(|(_, last, _)| now - *last > PAUSE_MAX && !may_wait);
+        if let Some(record) = record {
+            return self.hear_record(stream, &record, line, now);
+        }
         if let Some((_, _, part)) = self.open.filter(|(own, ..)| *own == stream) {
             let line = without_group_marks(self.without_prefix(line));
             if let Some((part, heard)) = self.go_on(line, part) {
@@ -114,6 +133,18 @@ impl Reader {
         }
         let Some((logged, part, prefix)) = begin(line) else { return Heard::Nothing };
         (self.last, self.open, self.prefix) = (logged, Some((stream, now, part)), prefix.to_owned());
+        Heard::Begins
+    }
+
+    fn hear_record(&mut self, stream: Stream, record: &Record, line: &str, now: Time) -> Heard {
+        let Some(logged) = of_record(record, line) else {
+            let awaits = self.awaits_exception();
+            self.open.take_if(|(own, ..)| *own == stream && !awaits);
+            return Heard::Nothing;
+        };
+        // A program can log a message as JSON, and then print its traceback.
+        let is_open = logged.message.is_some() && logged.exception.is_none();
+        (self.last, self.open, self.prefix) = (logged, is_open.then_some((stream, now, Part::Any)), String::new());
         Heard::Begins
     }
 
@@ -227,6 +258,33 @@ fn begin(line: &str) -> Option<(Logged, Part, &str)> {
     Some((Logged { message: Some(quoted(&message)), ..logged(severity) }, Part::Any, ""))
 }
 
+/// Returns the error that the message and the traceback of a record would give as plain lines.
+fn of_record(record: &Record, line: &str) -> Option<Logged> {
+    let message = record.message.as_deref().unwrap_or(line);
+    let (head, rest) = message.split_once('\n').unwrap_or((message, ""));
+    let death =
+        begin(head).filter(|(it, ..)| it.severity == Severity::Uncaught && record.level != Some(Level::Routine));
+    let at_level = |severity| (Logged { severity, message: Some(quoted(head)), ..Logged::default() }, Part::Any);
+    let (last, mut part) = match (death, record.level) {
+        // The words of the death must leave room for the exception of the traceback.
+        (Some((death, ..)), _) if record.traceback.is_some() => {
+            (Logged { message: death.exception, exception: None, ..death }, Part::Any)
+        }
+        (Some((death, part, _)), _) => (death, part),
+        (None, Some(Level::Fatal)) => at_level(Severity::Fatal),
+        (None, Some(Level::Error)) => at_level(Severity::Error),
+        (None, _) => (Logged::default(), Part::Any),
+    };
+    let mut reader = Reader { last: Logged { line: line.to_owned(), ..last }, ..Reader::new(Formats::Plain) };
+    // `logger.error(traceback.format_exc())` has no line before its traceback.
+    let own = if head == PYTHON_START { message } else { rest };
+    for line in record.traceback.as_deref().unwrap_or(own).lines() {
+        let line = without_group_marks(&line[..line.floor_char_boundary(READ_BYTES_MAX)]);
+        part = reader.go_on(line, part).map_or(part, |(next, _)| next);
+    }
+    Some(reader.last).filter(|it| it.severity == Severity::Uncaught || it.message.is_some() || it.exception.is_some())
+}
+
 pub(crate) fn quoted(text: &str) -> String {
     let end = text.floor_char_boundary(QUOTED_BYTES_MAX);
     format!("{}{}", &text[..end], if end < text.len() { "…" } else { "" })
@@ -258,6 +316,11 @@ impl Logged {
     /// Whether it is what a program says of a child that was killed.
     pub(crate) fn tells_of_a_kill(&self) -> bool {
         self.message.iter().chain(&self.exception).any(|text| tells_of_a_kill(text))
+    }
+
+    /// Whether it only says that a server is starting, recovering or shutting down.
+    pub(crate) fn tells_of_a_phase(&self) -> bool {
+        self.exception.is_none() && self.message.as_deref().is_some_and(tells_of_a_phase)
     }
 
     pub(crate) fn has_traceback(&self) -> bool {

@@ -1,4 +1,6 @@
-//! Whether an error only tells of a fault: a peer that is away, or a disk that fails.
+//! Whether an error only tells of a fault: a peer that is away, a disk that fails, or a server that restarts.
+
+use super::level::named;
 
 /// The letters of the messages of Linux, of the usual runtimes, and of a database that starts or stops.
 const OUTAGES: &str = "connectionrefused connectionreset connectionclosed connectionaborted connectionlost connectionerror \
@@ -13,6 +15,25 @@ const OUTAGES: &str = "connectionrefused connectionreset connectionclosed connec
 const DAMAGE: &str = "corrupt inconsisten invariant dropp discard dataloss assert duplicate";
 
 const KILLS: &str = "signal sigkill kill exit died dead terminat crash lost";
+
+/// The words for the phases in which a server refuses its clients.
+const PHASES: &str = "starting initializing loading recovering recovery accepting shutting shutdown quiesce";
+
+/// The other words of a sentence about such a phase.
+const NEUTRAL: &str = "the database system server node postgres mysqld mariadbd redis valkey mongod is in up down yet \
+    and will shut mode state progress connections dataset memory";
+
+/// Whether a message names a phase and nothing else. Each other word may be news, as in `no quorum, shutting down`.
+pub(super) fn tells_of_a_phase(message: &str) -> bool {
+    // `not starting` would be news.
+    let text = message.to_ascii_lowercase().replace("not yet", "yet").replace("not accepting", "accepting");
+    let is_in = |list: &str, word: &str| list.split(' ').any(|it| it == word);
+    // A message begins with its level, and can have an error code.
+    let is_label = |at, word: &str| (at == 0 && named(word).is_some()) || word.contains(|it: char| it.is_ascii_digit());
+    let words = text.split(|it: char| !it.is_alphanumeric()).filter(|word| !word.is_empty());
+    let mut words = words.enumerate().filter(|(at, word)| !is_label(*at, word)).map(|(_, word)| word);
+    words.clone().any(|word| is_in(PHASES, word)) && words.all(|word| is_in(PHASES, word) || is_in(NEUTRAL, word))
+}
 
 pub(super) fn is_outage(text: &str) -> bool {
     tells_only_of(OUTAGES, text)

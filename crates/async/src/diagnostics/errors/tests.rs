@@ -1,8 +1,10 @@
+use serde_json::json;
+
 use super::*;
 
 /// Returns the errors of an output. Its lines come at one moment.
 fn errors(output: &str) -> Vec<Logged> {
-    let (mut reader, mut all) = (Reader::default(), Vec::new());
+    let (mut reader, mut all) = (Reader::new(Formats::PlainAndJson), Vec::new());
     for line in output.lines() {
         match reader.hear(Stream::Stderr, line, Time::ZERO) {
             Heard::Nothing => {}
@@ -132,7 +134,7 @@ fn traceback_without_end_is_bounded() {
 
 #[test]
 fn traceback_outlasts_the_starvation_of_its_thread_and_the_lines_of_others() {
-    let mut reader = Reader::default();
+    let mut reader = Reader::new(Formats::PlainAndJson);
     for (second, line) in (0..).zip(PYTHON.lines()) {
         let now = Time::from_nanos(second * 1_000_000_000);
         reader.hear(Stream::Stderr, line, now);
@@ -151,4 +153,106 @@ fn traceback_outlasts_the_starvation_of_its_thread_and_the_lines_of_others() {
 #[test]
 fn remark_about_errors_is_none() {
     assert!(errors("INFO installed a handler for UnhandledPromiseRejection\nreceived ALERT from a peer").is_empty());
+}
+
+#[test]
+fn line_of_json_gives_the_error_of_its_plain_lines() {
+    let python = format!("{PYTHON_START}\n  File \"a.py\", line 5, in consume\n    jobs[7]\nKeyError: 7");
+    let node = "TypeError: no job\n    at ack (a.js:1:22)\n    at run (a.js:2:20)";
+    let java = "java.lang.IllegalStateException: no log\n\tat org.example.Log.open(Log.java:7)";
+    let task = "Task exception was never retrieved\nfuture: <Task finished name='Task-2'>";
+    let frames = json!([{"filename": "a.py", "lineno": 5, "name": "consume"}]);
+    let steps = json!([{"className": "org.example.Log", "methodName": "open"}]);
+    let throwable = json!({"className": "java.lang.IllegalStateException", "message": "no log", "stepArray": steps});
+    let (dead, in_python) = (Severity::Uncaught, r#""no job" with "KeyError: 7" in consume"#);
+    let in_java = r#""no job" with "java.lang.IllegalStateException: no log" in Log.open"#;
+    for (record, severity, expected) in [
+        // python-json-logger, which has no level by default
+        (json!({"levelname": "ERROR", "message": task, "exc_info": python}), dead, r#""KeyError: 7" in consume"#),
+        (json!({"message": task, "exc_info": python}), dead, r#""KeyError: 7" in consume"#),
+        (json!({"message": format!("{task}\n{python}")}), dead, r#""KeyError: 7" in consume"#),
+        (json!({"levelname": "WARNING", "message": python}), Severity::Error, r#""KeyError: 7" in consume"#),
+        // structlog
+        (json!({"event": "no job", "level": "error", "exception": python}), Severity::Error, in_python),
+        (
+            json!({"event": "no job", "level": "critical", "exception": [{"exc_type": "KeyError", "exc_value": "7", "frames": frames}]}),
+            Severity::Fatal,
+            in_python,
+        ),
+        // pino and Bunyan
+        (
+            json!({"level": 60, "msg": "gone", "err": {"message": "no job", "stack": node}}),
+            Severity::Fatal,
+            r#""gone: no job" with "TypeError: no job" in run > ack"#,
+        ),
+        (
+            json!({"level": 40, "msg": "uncaughtException", "err": {"stack": node}}),
+            dead,
+            r#""uncaughtException" with "TypeError: no job" in run > ack"#,
+        ),
+        // winston
+        (
+            json!({"exception": true, "level": "error", "message": format!("unhandledRejection: no job\n{node}"), "stack": node}),
+            dead,
+            r#""unhandledRejection: no job" with "TypeError: no job" in run > ack"#,
+        ),
+        // zap, logrus and slog
+        (
+            json!({"level": "fatal", "msg": "gone", "error": "no log", "stacktrace": "main.put\n\t/app/main.go:7"}),
+            Severity::Fatal,
+            r#""gone: no log""#,
+        ),
+        (
+            json!({"level": "ERROR", "msg": "http: panic serving 10.1.0.1:7: nil map\ngoroutine 7 [running]:"}),
+            dead,
+            r#""http: panic serving 10.1.0.1:7: nil map""#,
+        ),
+        // logback, with Logstash's encoder and with its own
+        (json!({"level": "ERROR", "message": "no job", "stack_trace": java}), Severity::Error, in_java),
+        (json!({"level": "ERROR", "formattedMessage": "no job", "throwable": throwable}), Severity::Error, in_java),
+        (json!({"data": "x".repeat(9_000), "level": "fatal", "msg": "gone"}), Severity::Fatal, r#""gone""#),
+    ] {
+        assert_eq!(only(&record.to_string()), (severity, expected.to_owned()), "{record}");
+    }
+    let key = |output: &str| errors(output)[0].key();
+    assert_eq!(key(&json!({"message": task, "exc_info": python}).to_string()), key(&format!("{task}\n{python}")));
+}
+
+#[test]
+fn data_in_a_line_of_json_is_no_error() {
+    for record in [
+        json!({"level": 30, "msg": "installed a handler for uncaughtException"}),
+        json!({"alert": {"level": "fatal"}, "level": "info", "msg": "stored"}),
+        json!({"body": "Exception in thread a: KeyError", "level": "warn", "msg": "slow request"}),
+        json!({"level": "warn", "msg": "slow", "stacktrace": "main.put\n\t/app/main.go:7"}),
+        json!({"exception": [7], "stack": {"className": 7}, "throwable": null}),
+    ] {
+        assert!(errors(&record.to_string()).is_empty(), "{record}");
+    }
+}
+
+#[test]
+fn dead_task_in_a_line_of_json_awaits_no_further_line_except_for_stored_cases() {
+    let line = json!({"levelname": "ERROR", "message": "Task exception was never retrieved"}).to_string();
+    for (formats, awaits) in [(Formats::PlainAndJson, false), (Formats::Plain, true)] {
+        let mut reader = Reader::new(formats);
+        assert_eq!(reader.hear(Stream::Stderr, &line, Time::ZERO), Heard::Begins);
+        assert_eq!(reader.awaits_exception(), awaits);
+    }
+}
+
+#[test]
+fn only_a_line_without_other_news_tells_of_a_phase() {
+    let phases = "the database system is starting up|57P03: the database system is shutting down\
+        |the database system is in recovery mode|the database system is not yet accepting connections\
+        |the database system is not accepting connections|Server shutdown in progress|node is recovering\
+        |LOADING Redis is loading the dataset in memory|The server is in quiesce mode and will shut down";
+    let others = "no quorum, shutting down|the server is not starting|the database is down|error in recovery\
+        |the server is shutting down unexpectedly|could not restore a job: the database system is starting up";
+    for (messages, expected) in [(phases, true), (others, false)] {
+        for message in messages.split('|') {
+            let line = format!("2023-11-14 22:13:20.151 UTC [7] FATAL:  {message}");
+            assert_eq!(errors(&line)[0].tells_of_a_phase(), expected, "{message}");
+        }
+    }
 }

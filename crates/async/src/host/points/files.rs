@@ -4,6 +4,7 @@
 //! the last two operations of its node.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::time::Duration;
 
 use os::disk::{DiskOutput, Entry, FileId, Scope};
@@ -25,7 +26,7 @@ pub(crate) struct Files {
     pub(super) names: BTreeMap<FileId, String>,
     folders: BTreeMap<FileId, FileId>,
     /// The last two syncs, renames and removals, the latest first. A repetition does not count.
-    recent: [Option<String>; 2],
+    recent: [Option<Earlier>; 2],
     /// What has emptied each file since its last write.
     emptied: BTreeMap<FileId, &'static str>,
     /// The files and folders that have changed since their last sync. A database syncs hundreds of others at its start, in vain.
@@ -38,7 +39,7 @@ pub(crate) struct Files {
 impl Files {
     pub(super) fn new(has_released_keys: bool) -> Files {
         let (entries, names, folders, emptied, dirty, new) = Default::default();
-        let recent = [Some("its boot".to_owned()), None];
+        let recent = [Some(Earlier::Boot), None];
         Files { entries, names, folders, recent, emptied, dirty, new, has_released_keys }
     }
 
@@ -124,9 +125,9 @@ impl Files {
         let operation = format!("sync of {file}");
         pass_point(io, |_| {
             let earlier = match &self.recent {
-                [Some(last), _] if last.strip_prefix("the ") == Some(&operation) => "another one".to_owned(),
+                [Some(Earlier::Operation(last)), _] if *last == operation => "another one".to_owned(),
                 [Some(last), Some(before)] => format!("{before} and {last}"),
-                [last, _] => last.clone().unwrap_or_default(),
+                [last, _] => last.as_ref().map(Earlier::to_string).unwrap_or_default(),
             };
             passage_of(group, PointKind::Sync, &format!("{first}{operation} (after {earlier})"), file)
         });
@@ -140,8 +141,8 @@ impl Files {
 
     fn remember(&mut self, operation: &str) {
         let [last, before] = &mut self.recent;
-        if last.as_ref().and_then(|last| last.strip_prefix("the ")) != Some(operation) {
-            *before = last.replace(format!("the {operation}"));
+        if !matches!(last, Some(Earlier::Operation(last)) if last == operation) {
+            *before = last.replace(Earlier::Operation(operation.to_owned()));
         }
     }
 
@@ -162,6 +163,21 @@ impl Files {
             (template, folder) = (format!("{}/{template}", file_template(name)), self.folders.get(id).copied());
         }
         template
+    }
+}
+
+/// What a program has done before a sync.
+enum Earlier {
+    Boot,
+    Operation(String),
+}
+
+impl fmt::Display for Earlier {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Earlier::Boot => f.write_str("its boot"),
+            Earlier::Operation(operation) => write!(f, "the {operation}"),
+        }
     }
 }
 

@@ -28,7 +28,7 @@ use self::words::gist;
 use super::conversations::Conversations;
 use crate::decode::{Message, Role};
 #[cfg(feature = "toml")]
-use crate::diagnostics::errors::{Heard, Reader};
+use crate::diagnostics::errors::{Formats, Heard, Reader};
 use crate::launch::layout::Layout;
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::addresses::Addresses;
@@ -153,8 +153,15 @@ fn passage_of(group: &str, kind: PointKind, action: &str, object: &str) -> Passa
 
 /// The points in the output of one boot.
 #[cfg(feature = "toml")]
-#[derive(Default)]
 pub(crate) struct LinePoints(Reader);
+
+/// The items of stored cases count these points, so the reader must group lines as it always has.
+#[cfg(feature = "toml")]
+impl Default for LinePoints {
+    fn default() -> LinePoints {
+        LinePoints(Reader::new(Formats::Plain))
+    }
+}
 
 #[cfg(feature = "toml")]
 impl LinePoints {

@@ -18,8 +18,8 @@ use sim::{NodeId, Outcome, Time, Violation, content_hash};
 
 pub use self::connections::OpenConnection;
 pub use self::shortfall::{Lack, Shortfall};
-pub use self::verdict::IncidentRules;
-pub(crate) use self::verdict::{first_fault, without_faults};
+pub use self::verdict::{Awaited, IncidentRules};
+pub(crate) use self::verdict::{Usual, first_fault, without_faults};
 use crate::sorting::sort_by_key;
 use crate::triage::Cause;
 
@@ -73,6 +73,12 @@ pub struct ServerError {
     /// For an exit after an error: the key of that error, and the exit without it.
     #[serde(skip)]
     pub unexplained: Option<(u64, Box<ServerError>)>,
+    /// For an exit that is an incident: what it has in common with the same exit after any other line.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub exit_key: Option<u64>,
+    /// For an exit: the incident that it quotes, and replaces in reports.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stands_for: Option<Box<ServerError>>,
 }
 
 /// The errors of one run.

@@ -22,6 +22,8 @@ fn error(node: NodeId, key: u64, time_ns: u64) -> ServerError {
         is_outage: false,
         heads: Vec::new(),
         unexplained: None,
+        exit_key: None,
+        stands_for: None,
     }
 }
 

@@ -1,5 +1,8 @@
 //! Which errors are incidents, and which incidents are failures. Only a second run tells whether an error needs a fault.
 
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
 use sim::internal::is_disturbance;
 use sim::internal::knobs::INCIDENT;
 use sim::internal::labels::STARVATIONS;
@@ -19,23 +22,84 @@ pub struct IncidentRules {
 
 type IsKnown = dyn Fn(&ServerError, &Outcome) -> bool + Send + Sync;
 
+impl IncidentRules {
+    pub(crate) fn knows(scenario: &Scenario, error: &ServerError, outcome: &Outcome) -> bool {
+        scenario.constant::<IncidentRules>().is_some_and(|rules| (rules.is_known)(error, outcome))
+    }
+}
+
+/// The incident at which the run of a case ends: the value of the knob [`INCIDENT`].
+#[derive(Clone, Copy)]
+pub struct Awaited {
+    /// The key of the incident.
+    pub key: u64,
+    /// Whether the case is of a release that read no tracebacks in JSON, and counted a database that starts. Other rules would
+    /// miss its incident.
+    pub has_old_rules: bool,
+}
+
+impl Awaited {
+    /// A key has 32 bits, and those releases stored it alone.
+    const NEW_RULES: u64 = 1 << 32;
+
+    /// Decodes the knob.
+    pub fn from_knob(value: u64) -> Awaited {
+        Awaited { key: value & !Awaited::NEW_RULES, has_old_rules: value & Awaited::NEW_RULES == 0 }
+    }
+
+    pub(crate) fn knob_of(error: &ServerError) -> u64 {
+        error.key | Awaited::NEW_RULES
+    }
+}
+
+/// The keys of errors that need no fault.
+#[derive(Clone, Default, Debug, Serialize, Deserialize)]
+pub(crate) struct Usual(BTreeSet<u64>);
+
+impl Usual {
+    /// A server can print a new error for each request.
+    const KEYS_MAX: usize = 1_024;
+
+    pub(crate) fn of<'a>(errors: impl Iterator<Item = &'a ServerError>) -> Usual {
+        Usual(errors.flat_map(|error| [error.key].into_iter().chain(error.exit_key)).collect())
+    }
+
+    pub(crate) fn merge(&mut self, other: &Usual) {
+        self.0.extend(other.0.iter().take(Usual::KEYS_MAX.saturating_sub(self.0.len())));
+    }
+
+    /// Returns the part of an error that needs a fault. A usual exit is none, whatever line precedes it, but that line can be one.
+    pub(crate) fn news<'a>(&self, error: &'a ServerError) -> Option<&'a ServerError> {
+        let is_new =
+            |it: &&ServerError| !self.0.contains(&it.key) && it.exit_key.is_none_or(|key| !self.0.contains(&key));
+        Some(error).filter(is_new).or(error.stands_for.as_deref().filter(is_new))
+    }
+}
+
 impl Errors {
     /// Returns the incidents after the first fault that the scenario does not know. A run without faults may still show them.
     pub(crate) fn incidents(&self, scenario: &Scenario, case: &Case, outcome: &Outcome) -> Vec<&ServerError> {
-        let rules = scenario.constant::<IncidentRules>();
-        let is_known = |error: &ServerError| rules.as_ref().is_some_and(|rules| (rules.is_known)(error, outcome));
-        self.since(first_fault(scenario.spec(), case, outcome))
-            .filter(|error| error.incident.is_some() && !is_known(error))
+        let is_known = |error: &ServerError| IncidentRules::knows(scenario, error, outcome);
+        let first_fault = first_fault(scenario.spec(), case, outcome);
+        let usual = Usual::of(self.kept.iter().chain(&self.merged).filter(|error| error.time < first_fault));
+        let unknown = self.kept.iter().filter(|error| error.incident.is_some() && !is_known(error));
+        unknown
+            .filter_map(|error| usual.news(error))
+            .filter(|error| error.time >= first_fault && !is_known(error))
             .collect()
     }
 }
 
 impl Runs<'_> {
     /// Returns the errors of a case without its faults. That run lasts at least until this time of the plan, for the timers of a server.
-    pub(crate) fn usual_errors(&self, case: &Case, until: Time) -> Result<Errors, RunError> {
+    pub(crate) fn usual_errors(&self, case: &Case, until: Time) -> Result<Usual, RunError> {
         let mut calm = without_faults(self.scenario.spec(), case);
         calm.plan.heal.at_ns = calm.plan.heal.at_ns.max(until);
-        Ok(self.run_watched(&calm, RunOptions::default(), None, &|_| {})?.1)
+        let (_, errors) = self.run_watched(&calm, RunOptions::default(), None, &|_| {})?;
+        let all = errors.kept.iter().chain(&errors.merged);
+        let mut usual = Usual::of(all.clone());
+        usual.0.extend(all.flat_map(|error| &error.heads));
+        Ok(usual)
     }
 
     /// Replaces a passed run by one that ends at its first incident, if the scenario makes that a failure.
@@ -55,12 +119,14 @@ impl Runs<'_> {
         let Some(last) = due.iter().max_by_key(|error| error.time) else { return Ok(passed) };
         let mut case = case.clone().with_learned(outcome);
         let usual = self.usual_errors(&case, outcome.plan_time(last.time))?;
-        let Some(key) = due.iter().map(|error| error.key).find(|key| !usual.has(*key)) else { return Ok(passed) };
-        case.knobs.insert(INCIDENT.to_owned(), key);
+        // `due` also has the incidents that exits stand for.
+        let Some(error) = due.iter().find(|error| usual.news(error) == Some(error)) else { return Ok(passed) };
+        let knob = Awaited::knob_of(error);
+        case.knobs.insert(INCIDENT.to_owned(), knob);
         let (mut failed, errors) = self.run_watched(&case, RunOptions::default(), None, &|_| {})?;
         // The stored case gets these knobs, so each further run of it ends at the incident by itself.
         let learned = outcome.reached.iter().filter(|(name, _)| name.starts_with(sim::LEARNED_PREFIX));
-        failed.reached.extend(learned.map(|(name, value)| (*name, *value)).chain([(INCIDENT, key)]));
+        failed.reached.extend(learned.map(|(name, value)| (*name, *value)).chain([(INCIDENT, knob)]));
         Ok((failed, errors))
     }
 }

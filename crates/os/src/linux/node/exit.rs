@@ -12,7 +12,7 @@ use crate::linux::kernel::family::Death;
 use crate::linux::kernel::identity::PROCESS_ID;
 use crate::linux::kernel::unsupported::Limit;
 use crate::linux::platform::{coroutines, robust, spaces};
-use crate::message::{Exit, Output};
+use crate::message::{Exit, ExitKind, Output};
 
 /// Ends the program for the engine.
 pub fn exit(exit: Exit) -> ! {
@@ -24,7 +24,7 @@ pub fn exit(exit: Exit) -> ! {
 pub fn end(code: c_int) {
     // Linux keeps only the lowest byte of the code.
     end_child(Death::Exited(code as u8));
-    exit(Exit { reason: format!("called exit({code})"), code: code as u8 })
+    exit(Exit { reason: format!("called exit({code})"), code: code as u8, kind: ExitKind::Call })
 }
 
 /// Ends the running process by a signal.
