@@ -112,7 +112,7 @@ impl Opening {
         lines.extend(news.iter().map(|kind| logged(wording, "then", kind.time, kind.node, &kind.text)));
 
         let mentions = self.transcript.about(&facts.violation.explanation);
-        let (strikes, others) = self.faults(facts, first_wrong, &mentions);
+        let (strikes, others) = self.faults(facts, first_wrong, &lines, &mentions);
         let before = strikes.first().and_then(|strike| self.line_before(strike));
         // The last line of a start-up says nothing about the fault.
         let before =
@@ -158,14 +158,30 @@ impl Opening {
 
     /// Returns the strikes that matter most, in this order, and a line about the other faults.
     ///
-    /// Those of the sweep matter, then the next restart of a server that has mentioned the thing in the failure, then the most
-    /// destructive ones before something went wrong.
-    fn faults(&self, facts: &Facts<'_>, first_wrong: Time, mentions: &[&Printed]) -> (Vec<&Strike>, Option<String>) {
+    /// Those of the sweep matter, then the next restart of a server that has mentioned the thing in the failure, then the last one
+    /// that has damaged files before each `wrong` line, then the most destructive ones before the first such line.
+    fn faults(
+        &self,
+        facts: &Facts<'_>,
+        first_wrong: Time,
+        wrong: &[Line],
+        mentions: &[&Printed],
+    ) -> (Vec<&Strike>, Option<String>) {
         let interrupter = |line: &&Printed| self.strikes.iter().find(|strike| interrupts(strike, line));
         let suspect = mentions.iter().rev().find_map(interrupter).map(|strike| strike.event);
+        // The first wrong line can be harmless, such as the exit code after a SIGTERM, and long before the decisive kill.
+        let last_damage = |time: Time| self.strikes.iter().rfind(|strike| strike.time <= time && strike.has_damaged());
+        let damaging = Vec::from_iter(wrong.iter().filter_map(|line| Some(last_damage(line.0?)?.event)));
         let mut strikes: Vec<&Strike> = self.strikes.iter().rev().collect();
         sort_by_key(&mut strikes, |strike| {
-            (!is_swept(&strike.item), Some(strike.event) != suspect, strike.time > first_wrong, strike.mildness())
+            let is_damaging = strike.has_damaged() && damaging.contains(&strike.event);
+            (
+                !is_swept(&strike.item),
+                Some(strike.event) != suspect,
+                !is_damaging,
+                strike.time > first_wrong,
+                strike.mildness(),
+            )
         });
         let shown = FAULTS_MAX.max(strikes.iter().filter(|strike| is_swept(&strike.item)).count());
         let mut others = facts.other_faults.clone();

@@ -70,12 +70,16 @@ impl Strike {
         Class::of(&self.item) == Some(Class::Restart)
     }
 
+    /// Whether a file has lost data, or is left missing or empty.
+    pub(super) fn has_damaged(&self) -> bool {
+        !self.losses.is_empty() || self.changes.iter().any(|(_, change)| change.leaves_gap())
+    }
+
     /// A storm has a hundred pauses and jumps of clocks, and one crash that loses data or one kill in the middle of a job.
     pub(super) fn mildness(&self) -> u8 {
-        let has_gap = self.changes.iter().any(|(_, change)| change.leaves_gap());
         match Class::of(&self.item) {
-            Some(Class::Restart) if !self.losses.is_empty() || (has_gap && self.item.time().is_none()) => 0,
-            Some(Class::Restart) if has_gap => 1,
+            Some(Class::Restart) if !self.losses.is_empty() || (self.has_damaged() && self.item.time().is_none()) => 0,
+            Some(Class::Restart) if self.has_damaged() => 1,
             Some(Class::Restart | Class::DiskError | Class::Operator) => 2,
             Some(Class::Network) => 3,
             Some(Class::Delay) => 4,
