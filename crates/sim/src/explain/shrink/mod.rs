@@ -262,10 +262,10 @@ impl Shrinker {
         // Under other salts, a single node mostly needs the same operations.
         let has_few_operations = shrunk.to.operations <= READABLE_OPERATIONS || shrunk.from.nodes == 1;
         let has_few_switches = self.searches[smallest].best().is_none_or(|(_, run)| switches(run) <= READABLE_SWITCHES);
-        // A further search takes hundreds of runs. With limited patience, only too many faults are worth them.
+        // A further search takes hundreds of runs. With limited patience, only too many faults or switches are worth them.
         let is_impatient = self.searches[0].patience.is_some();
         let is_readable =
-            shrunk.to.faults <= READABLE_FAULTS && (is_impatient || (has_few_operations && has_few_switches));
+            shrunk.to.faults <= READABLE_FAULTS && has_few_switches && (is_impatient || has_few_operations);
         let may_restart = self.restarts <= RESTARTS_MAX && self.vain.1 - self.sampled_events < PAUSE_EVENTS / 2;
         if !is_readable && self.searches.len() < SEARCHES_MAX + usize::from(self.has_spare_nodes) && may_restart {
             self.restart(self.restarts, left);

@@ -1,5 +1,6 @@
 //! The count of runs since the last gain that a reader of the report sees.
 
+use super::READABLE_SWITCHES;
 use super::edit::{Best, switches};
 use super::size::Size;
 
@@ -35,7 +36,8 @@ impl Patience {
         let Some(outline) = Outline::of(best) else { return false };
         let earlier = self.last_gain.filter(|(earlier, _)| !outline.is_far_below(earlier));
         let (_, gained_at) = *self.last_gain.insert(earlier.unwrap_or((outline, runs)));
-        runs - gained_at >= self.runs_max
+        // The switches are the plan of a race, and a schedule with fewer of them often takes a hundred attempts.
+        runs - gained_at >= self.runs_max && outline.switches <= READABLE_SWITCHES
     }
 }
 

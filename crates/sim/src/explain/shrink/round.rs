@@ -17,7 +17,7 @@ pub(super) enum Round {
     Thorough,
     /// Has only the passes that often succeed after a small change, and no retries.
     Plain,
-    /// Checks that each remaining choice and fault is necessary, after too many fruitless runs.
+    /// Checks that each remaining choice, version, node and fault is necessary, after too many fruitless runs.
     Last,
 }
 
@@ -89,7 +89,7 @@ impl Round {
                 OtherSwitches,
                 Switches,
             ],
-            Round::Last => &[Choices, Kinds, Items],
+            Round::Last => &[Choices, Versions, Kinds, Nodes, Items],
         }
     }
 
