@@ -47,7 +47,7 @@ pub(crate) fn note(Switch { from, to, point, frames, .. }: &Switch) -> String {
     match to {
         Successor::Thread(to) => Note::Switch(&format!("{from} gives way to {to} {place}")).to_string(),
         Successor::Time(ns) => {
-            Note::Starvation { thread: &from.to_string(), length: Duration::from_nanos(*ns), place: &place }.to_string()
+            Note::Starvation { name: &from.to_string(), length: Duration::from_nanos(*ns), place: &place }.to_string()
         }
     }
 }

@@ -1,12 +1,11 @@
 //! The notes that the harness writes into a trace.
 //!
-//! [`Event`] cannot get a variant for them, so they travel as the text of [`Event::Note`]. This file has their only encoder and their only
+//! `Event` cannot get a variant for them, so they travel as the text of `Event::Note`. This file has their only encoder and their only
 //! decoder. Users keep snapshots of traces, so the texts must not change.
 
 use std::fmt;
 use std::time::Duration;
 
-use super::{Event, Record};
 use crate::case::parts::{SWITCH_NOTE, THREAD_NOTE};
 use crate::vocabulary::NodeId;
 
@@ -41,8 +40,8 @@ pub enum Note<'a> {
     Switch(&'a str),
     /// The scheduler holds a thread back.
     Starvation {
-        /// The thread.
-        thread: &'a str,
+        /// The number and the name of the thread.
+        name: &'a str,
         /// The length of the delay. The text keeps one decimal place.
         length: Duration,
         /// The place in the code, such as `before read()`.
@@ -102,12 +101,6 @@ pub struct Writes<'a> {
 }
 
 impl<'a> Note<'a> {
-    /// Decodes a record. Returns `None` for a line that a program has printed, and for each other event.
-    pub fn of(record: &'a Record) -> Option<Note<'a>> {
-        let Event::Note { text } = &record.what else { return None };
-        Note::decode(record.node, text)
-    }
-
     /// The note without the prefix that marks it in a trace.
     pub fn phrase(self) -> impl fmt::Display {
         fmt::from_fn(move |f| match self {
@@ -115,12 +108,12 @@ impl<'a> Note<'a> {
             Note::KilledChild { id, name, signal } => write!(f, "{id} {name}{KILLED_BY}{signal}"),
             Note::HostName { node, name } => write!(f, "{node} is {name}"),
             Note::Switch(text) | Note::Wait(text) => f.write_str(text),
-            Note::Starvation { thread, length, place } => write!(f, "{thread}{STARVES_FOR}{length:.1?} {place}"),
+            Note::Starvation { name, length, place } => write!(f, "{name}{STARVES_FOR}{length:.1?} {place}"),
             Note::LastRead { name, len } => write!(f, "{name}`, of {len} bytes"),
         })
     }
 
-    fn decode(process: Option<NodeId>, text: &'a str) -> Option<Note<'a>> {
+    pub(super) fn decode(process: Option<NodeId>, text: &'a str) -> Option<Note<'a>> {
         let Some(node) = process else {
             let (file, rest) = text.strip_prefix("file ")?.split_once(" `")?;
             let (name, fate) = rest.split_once("`: ")?;
@@ -159,10 +152,6 @@ impl fmt::Display for Note<'_> {
 }
 
 impl Loss<'_> {
-    pub(crate) fn of(record: &Record) -> Option<Loss<'_>> {
-        if let Some(Note::Loss(loss)) = Note::of(record) { Some(loss) } else { None }
-    }
-
     /// Whether the file has lost its name, or has got an earlier one back.
     pub(crate) fn is_of_name(self) -> bool {
         self.fate.of_name().is_some_and(|fate| fate != NameFate::Installed)
@@ -238,12 +227,12 @@ impl<'a> Writes<'a> {
 }
 
 fn starvation(switch: &str) -> Option<Note<'_>> {
-    let (thread, rest) = switch.split_once(STARVES_FOR)?;
+    let (name, rest) = switch.split_once(STARVES_FOR)?;
     let (length, place) = rest.split_once(' ')?;
     let units = [("ns", 1), ("µs", 1_000), ("ms", 1_000_000), ("s", 1_000_000_000)];
     let (number, unit_ns) = units.into_iter().find_map(|(unit, ns)| Some((length.strip_suffix(unit)?, ns)))?;
     let tenths: u64 = number.replace('.', "").parse().ok()?;
-    Some(Note::Starvation { thread, length: Duration::from_nanos(tenths.saturating_mul(unit_ns) / 10), place })
+    Some(Note::Starvation { name, length: Duration::from_nanos(tenths.saturating_mul(unit_ns) / 10), place })
 }
 
 #[cfg(test)]
@@ -256,8 +245,7 @@ mod tests {
     fn each_note_keeps_its_text_and_survives_the_round_trip() {
         let loss = |name, writes| Note::Loss(Loss { file: 3, name: "/n1.wal", fate: FileFate { name, writes } });
         let writes = |lists| Some(Writes { lists, len: 9 });
-        let starved =
-            |ns| Note::Starvation { thread: "thread 2", length: Duration::from_nanos(ns), place: "in a loop" };
+        let starved = |ns| Note::Starvation { name: "task 2", length: Duration::from_nanos(ns), place: "in a loop" };
         for (note, text) in [
             (loss(Some((NameFate::Gone, " with its folder")), None), "file 3 `/n1.wal`: gone with its folder"),
             (loss(Some((NameFate::Installed, "")), None), "file 3 `/n1.wal`: installed"),
@@ -278,11 +266,11 @@ mod tests {
                 "sim: the child process 7 \"a b\" was killed by SIGSEGV",
             ),
             (Note::HostName { node: N1, name: "db1" }, "sim: n1 is db1"),
-            (Note::Switch("thread 1 gives way to thread 2"), "sim: switch: thread 1 gives way to thread 2"),
-            (starved(1_200_000_000), "sim: switch: thread 2 starves for 1.2s in a loop"),
-            (starved(30_500_000), "sim: switch: thread 2 starves for 30.5ms in a loop"),
-            (starved(2_500), "sim: switch: thread 2 starves for 2.5µs in a loop"),
-            (Note::Wait("thread 1 sleeps"), "sim: at the end: thread 1 sleeps"),
+            (Note::Switch("task 1 gives way to task 2"), "sim: switch: task 1 gives way to task 2"),
+            (starved(1_200_000_000), "sim: switch: task 2 starves for 1.2s in a loop"),
+            (starved(30_500_000), "sim: switch: task 2 starves for 30.5ms in a loop"),
+            (starved(2_500), "sim: switch: task 2 starves for 2.5µs in a loop"),
+            (Note::Wait("task 1 sleeps"), "sim: at the end: task 1 sleeps"),
             (Note::LastRead { name: "/conf", len: 5 }, "sim: the last file that it read was `/conf`, of 5 bytes"),
         ] {
             assert_eq!(note.to_string(), text);

@@ -5,7 +5,7 @@ use std::fmt;
 use serde::Serialize;
 
 use super::{
-    ClockEvent, Death, DiskEvent, Event, Input, NameChange, Note, PlanEvent, ProcessEvent, SessionEvent, Taken,
+    ClockEvent, Death, DiskEvent, Event, Input, Loss, NameChange, Note, PlanEvent, ProcessEvent, SessionEvent, Taken,
     TracedEvent,
 };
 
@@ -96,6 +96,20 @@ impl Record {
             }
         }
         Ok(())
+    }
+}
+
+impl<'a> Note<'a> {
+    /// Decodes a record. Returns `None` for a line that a program has printed, and for each other event.
+    pub fn of(record: &'a Record) -> Option<Note<'a>> {
+        let Event::Note { text } = &record.what else { return None };
+        Note::decode(record.node, text)
+    }
+}
+
+impl Loss<'_> {
+    pub(crate) fn of(record: &Record) -> Option<Loss<'_>> {
+        if let Some(Note::Loss(loss)) = Note::of(record) { Some(loss) } else { None }
     }
 }
 

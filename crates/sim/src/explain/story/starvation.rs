@@ -40,8 +40,8 @@ impl Starvations {
     /// Describes them like the items of a plan, such as ``at 0.100s starve thread 2 `writer` of n1 for 1.2s``.
     pub fn describe(&self, wording: &Wording) -> Vec<String> {
         let describe = |(_, record): (u64, &Record)| {
-            let Note::Starvation { thread, length, .. } = Note::of(record)? else { return None };
-            Some(format!("at {} starve {thread} of {} for {length:.1?}", record.time, wording.node(record.node?)))
+            let Note::Starvation { name, length, .. } = Note::of(record)? else { return None };
+            Some(format!("at {} starve {name} of {} for {length:.1?}", record.time, wording.node(record.node?)))
         };
         let rest = match self.count - self.longest.len() {
             0 => None,
