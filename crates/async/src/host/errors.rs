@@ -10,6 +10,7 @@ use os::message::{Child, Exit, ExitKind, Stream, is_crash_signal, signal_text};
 use sim::internal::knobs::INCIDENT;
 use sim::{Checks, Io, RunContext, Signal, Time, content_hash};
 
+use super::exit::Ending;
 use crate::diagnostics::errors::{Formats, Heard, Logged, Reader, Severity, is_filler, quoted};
 use crate::diagnostics::streams::Streams;
 use crate::vocabulary::Vocabulary;
@@ -148,7 +149,12 @@ impl ErrorWatch {
     fn is_status(&self, logged: &Logged) -> bool {
         logged.severity == Severity::Fatal
             && (logged.tells_of_a_phase() || (self.is_stopping && logged.is_outage()))
-            && !self.awaited.is_some_and(|it| it.has_old_rules)
+            && !self.has_old_rules()
+    }
+
+    /// Whether the case is that of a release's incident, which must still end at it.
+    fn has_old_rules(&self) -> bool {
+        self.awaited.is_some_and(|it| it.has_old_rules)
     }
 
     pub(super) fn hear(&mut self, stream: Stream, text: &[u8], at: Circumstances, io: &Io<'_, Vocabulary>) {
@@ -209,11 +215,14 @@ impl ErrorWatch {
         self.last_line = Some((logged, io.run_time() + lasts));
     }
 
-    /// Takes the exit of the first process. It `is_accepted` if the scenario restarts the server after it.
-    pub(super) fn on_exit(&mut self, exit: &Exit, is_accepted: bool, at: Circumstances, io: &Io<'_, Vocabulary>) {
+    /// Takes the exit of the first process.
+    pub(super) fn on_exit(&mut self, exit: &Exit, ending: Ending, at: Circumstances, io: &Io<'_, Vocabulary>) {
         let mut streams = std::mem::take(&mut self.streams);
         streams.flush(|stream, line| self.on_line(stream, line, at, io));
-        if self.is_signalled(io) && (is_accepted || exit.is_clean()) {
+        let is_accepted = ending == Ending::Planned;
+        // NATS ends an orderly shutdown with code 1, which its scenario declares.
+        let is_orderly = self.is_stopping && ending == Ending::Clean && !self.has_old_rules();
+        if is_orderly || (self.is_signalled(io) && (is_accepted || exit.is_clean())) {
             return;
         }
         let end = match exit.kind {

@@ -419,7 +419,9 @@ impl Hosted {
         }
         let circumstances = self.circumstances();
         let ending = self.supervision.take().map_or(Ending::of(&exit), |supervision| supervision.end(&exit, io));
-        self.errors.iter_mut().for_each(|errors| errors.on_exit(&exit, ending == Ending::Planned, circumstances, io));
+        if let Some(errors) = &mut self.errors {
+            errors.on_exit(&exit, ending, circumstances, io);
+        }
         self.end_at_incident(io);
         if let Some(incident) = errors::due_of_suite(io) {
             self.printed.rescue(io);

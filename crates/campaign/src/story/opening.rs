@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use sim::internal::labels::{KILLED, KILLED_AT_HEAL};
 use sim::internal::model::Wording;
 use sim::internal::sweep::is_swept;
 use sim::internal::{Note, is_disturbance};
@@ -87,6 +88,12 @@ impl Opening {
             }
             (Event::Arrived { from, message, .. }, Some(node)) => {
                 _ = self.inputs.insert(node, (*from, message.clone()))
+            }
+            // The program has ignored the SIGTERM of a stop, or has hung since then.
+            (Event::Reached { label: KILLED | KILLED_AT_HEAL }, Some(node)) => {
+                if let Some(stop) = self.strikes.iter_mut().rfind(|it| it.is_restart() && it.nodes.contains(&node)) {
+                    stop.add_death(node, self.work.recent(node, stop.time));
+                }
             }
             (Event::Process(ProcessEvent::Died(death)), Some(node)) => {
                 if let Some(strike) = self.strikes.last_mut().filter(|it| it.event == event && it.nodes.contains(&node))

@@ -31,11 +31,16 @@ impl Routine {
     }
 
     pub(super) fn observe(&mut self, record: &Record) {
-        let Some(last) = record.node.and_then(|node| self.0.get_mut(&node)?.last_mut()) else { return };
+        let Some(restarts) = record.node.and_then(|node| self.0.get_mut(&node)) else { return };
         match &record.what {
-            Event::Process(ProcessEvent::Booted { .. }) => _ = last.booted.get_or_insert(record.time),
-            Event::Fact(fact) if fact.label == READY && last.booted.is_some() => {
-                last.ready.get_or_insert(record.time);
+            Event::Process(ProcessEvent::Booted { .. }) if let Some(last) = restarts.last_mut() => {
+                last.booted.get_or_insert(record.time);
+            }
+            // If a fault cuts a slow start short, the server starts until a later boot is ready.
+            Event::Fact(fact) if fact.label == READY => {
+                for restart in restarts.iter_mut().filter(|restart| restart.booted.is_some()) {
+                    restart.ready.get_or_insert(record.time);
+                }
             }
             _ => {}
         }

@@ -67,9 +67,9 @@ impl Work {
         add(self.changes.entry(node).or_default(), record.time, file, step);
     }
 
-    /// Returns the recent changes of a process, in order.
-    pub(super) fn recent(&self, node: NodeId, now: Time) -> Vec<Change> {
-        self.changes.get(&node).into_iter().flatten().filter(|change| now - change.time <= RECENT).cloned().collect()
+    /// Returns the changes of a process since shortly before a fault, in order.
+    pub(super) fn recent(&self, node: NodeId, fault: Time) -> Vec<Change> {
+        self.changes.get(&node).into_iter().flatten().filter(|change| change.time + RECENT >= fault).cloned().collect()
     }
 }
 

@@ -234,6 +234,38 @@ fn kill_names_the_file_that_it_has_left_missing() {
 }
 
 #[test]
+fn kill_after_the_grace_period_names_the_file_that_the_stop_has_left_missing() {
+    let folder = Folder::with(
+        "duration = '4s'
+        faults.only = []
+        knobs.'sim.os.sigterm_ppm' = 1000000
+        knobs.'sim.os.kill_child_ppm' = 0
+        nodes.db = { command = ['sh', 'db.sh'], files.key = 'old', ready = '^up' }",
+    );
+    folder.write("db.sh", "[ -s key ] || exit 3; trap '' TERM; echo up; sleep 0.5; rm key; sleep 99");
+    let ended = replay(&folder, "--with 'at 0.3s stop db1 for 10ms'");
+    assert!(ended.shows(1, "called exit(3)").after("fault:").ends_with("db1 had just removed `/sim/key`"), "{ended:?}");
+}
+
+#[test]
+fn opening_quotes_neither_a_declared_shutdown_nor_a_slow_start_that_a_fault_cuts_short() {
+    let folder = Folder::with(
+        "duration = '4s'
+        faults.only = []
+        knobs.'sim.os.sigterm_ppm' = 1000000
+        knobs.'sim.os.kill_child_ppm' = 0
+        nodes.db = { command = ['sh', 'db.sh'], ready = '^up', sigterm_code = 1, fail_on = '^gives up' }",
+    );
+    let script = "trap 'exit 1' TERM; rest() { sleep $1 & wait; }; echo >> boots; boots=$(wc -l < boots)
+        if [ $boots = 2 ]; then rest 1.5; echo restores the journal; rest 99; fi
+        echo up; if [ $boots = 3 ]; then rest 1.5; echo misses an entry; rest 0.1; echo gives up; fi; rest 99";
+    folder.write("db.sh", script);
+    let ended = replay(&folder, "--with 'at 0.3s stop db1 for 10ms' --with 'at 2s stop db1 for 10ms'");
+    let lines = opening(ended.shows(1, "gives up")).concat();
+    assert!(lines.contains("misses an entry") && !lines.contains("restores") && !lines.contains("exited"), "{ended:?}");
+}
+
+#[test]
 fn opening_quotes_a_warning_of_a_restart_but_no_routine() {
     let ended = replay(&server("echo loads the journal; echo warning: short read"), CRASH);
     let lines = opening(&ended).concat();

@@ -103,10 +103,10 @@ pub const RETRANSMISSION_NOTE: &str = "\nretransmits to ";
 pub const DECODED_NOTE: &str = "\ndecoded as ";
 
 /// The label for a process that has not ended in time after SIGTERM.
-pub(crate) const KILLED: &str = "sim.killed";
+pub const KILLED: &str = "sim.killed";
 
 /// The label for a process whose grace period the heal has cut short.
-pub(crate) const KILLED_AT_HEAL: &str = "sim.killed_at_heal";
+pub const KILLED_AT_HEAL: &str = "sim.killed_at_heal";
 
 /// The label for a process that has lost a child, and has not exited by itself.
 pub(crate) const KILLED_AFTER_CHILD: &str = "sim.killed_after_child";
