@@ -267,7 +267,7 @@ impl Check<'_> {
             self.print_trace(&stored.case);
         }
         match (failure, &outcome.end) {
-            (Some(failure), _) => Err(self.failed(&pipeline.seed_failure(scenario, failure))),
+            (Some(failure), _) => Err(self.failed(&pipeline.seed_failure(scenario, failure), &[])),
             (None, End::Undecided(reason)) => {
                 Err(Red(format!("sim: UNDECIDED {}  seed {seed}: {reason}", scenario.name())))
             }
@@ -313,13 +313,14 @@ impl Check<'_> {
         if failures.is_empty() {
             return findings.problems.first().map_or(Ok(()), |problem| Err(problem.into()));
         }
-        let blocks: Vec<String> = Group::all(failures).iter().map(|group| self.failed(group.first).0).collect();
-        Err(Red(blocks.join("\n\n")))
+        let block = |group: &Group<'_>| self.failed(group.first, &group.lines(self.pipeline.place)).0;
+        Err(Red(Vec::from_iter(Group::all(failures).iter().map(block)).join("\n\n")))
     }
 
-    /// Prints story and backtrace to stdout, because test runners show the stdout of a failed test. The message is only the block.
-    fn failed(&self, handled: &HandledFailure) -> Red {
-        let block = handled.report.block.to_string();
+    /// Prints story and backtrace to stdout, because test runners show the stdout of a failed test. The message is only the block,
+    /// with the lines of the `further` failures of its group.
+    fn failed(&self, handled: &HandledFailure, further: &[(&str, String)]) -> Red {
+        let block = handled.report.block.with_lines(further);
         self.print_trace(&handled.failure.stored.case);
         print!("{}", handled.report.paragraphs(true));
         let Err(error) = &handled.case else { return Red(block) };

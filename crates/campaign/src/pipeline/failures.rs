@@ -298,7 +298,7 @@ impl HandledFailure {
     pub(crate) fn stands_for(&self, other: &Failure) -> bool {
         self.counts()
             && other.shows(&self.failure.signature, &self.failure.identity)
-            && Marks::of(other).name().is_none_or(|name| Marks::of(&self.failure).name() == Some(name))
+            && Marks::of(&self.failure).may_explain(&Marks::of(other))
     }
 
     pub(crate) fn path(&self) -> Option<&Path> {

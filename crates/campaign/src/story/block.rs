@@ -77,7 +77,7 @@ impl Block {
     }
 
     /// Returns the text, with further lines above the commands. Each of them has a label and a text.
-    pub(super) fn with_lines(&self, further: &[(&str, String)]) -> String {
+    pub(crate) fn with_lines(&self, further: &[(&str, String)]) -> String {
         let mut lines = Lines(self.verdict.clone());
         if let Some(facts) = &self.facts {
             facts.add_clues(&mut lines);

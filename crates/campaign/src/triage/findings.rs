@@ -74,6 +74,13 @@ impl Marks {
         self.key.name(self.suspects.proven())
     }
 
+    /// Whether another failure with the same signature and identity can belong to the finding of this one. A run with only a pause
+    /// cannot belong to that of a restart.
+    pub(crate) fn may_explain(&self, other: &Marks) -> bool {
+        let (own, others) = (&self.suspects.classes, &other.suspects.classes);
+        other.name().is_none() || (self.name() == other.name() && (own.is_empty() || !own.is_disjoint(others)))
+    }
+
     /// Returns the hashes of the property, the symptom, the message, the error and the trigger.
     fn path(&self) -> Option<[u64; LEVELS]> {
         let ([message, error], trigger) = (self.key.details(), content_hash(&self.suspects.proven()));

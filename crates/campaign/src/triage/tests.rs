@@ -95,3 +95,17 @@ fn key_of_a_release_still_matches_its_case() {
     // The release has taken the error of a neighbour for the cause. Without that error, the case shows another bug.
     assert!(released(8).is_still_of(today, &|key| key == 8) && !released(8).is_still_of(today, &|_| false));
 }
+
+#[test]
+fn failure_explains_only_those_with_its_message_and_one_of_its_classes() {
+    use Class::{Delay, Restart};
+    for (own, other, explains) in [
+        (seed("lost", &[Restart]), seed("lost", &[Restart, Delay]), true),
+        (seed("lost", &[]), seed("lost", &[Delay]), true),
+        (seed("lost", &[Restart]), seed("lost", &[Delay]), false),
+        (seed("lost", &[Restart]), seed("repeated", &[Restart]), false),
+        (variant("lost", 1), variant("lost", 2), false),
+    ] {
+        assert_eq!(own.may_explain(&other), explains, "{own:?} and {other:?}");
+    }
+}

@@ -1,8 +1,11 @@
 //! A campaign gives each symptom a report, and each message or trigger a case. `campaign::triage` has the tables of values.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
+use std::{env, thread};
 
 use serde_json::{Value, json};
+use squall_async::{AllReturn, FaultKind, Faults, Group, Setup, cluster};
 
 use crate::folder::Folder;
 
@@ -106,7 +109,7 @@ fn routine_errors_explain_no_exit() {
 #[test]
 fn crash_loops_with_a_closed_port_keep_their_own_errors() {
     let folder = Folder::with(
-        "duration = '2s'\nrecover_within = '4s'\nshare_boots = false\nknobs.bug = [1, 2]
+        "duration = '2s'\nrecover_within = '4s'\nshare_boots = false\nknobs.bug = [1, 2]\ncopy = ['ledger']
         faults = { only = ['stop'], styles.long = 1 }
         nodes.db = { command = ['sh', 'db.sh', '{knob.bug}', './ledger'], restart_codes = [1], ready.port = 8000 }
         nodes.api = { command = ['sh', '-c', 'sleep 5; echo ERROR: orders pile up; exec sleep 99'], faults = false }",
@@ -147,4 +150,22 @@ fn one_symptom_has_one_report_and_each_announced_file_keeps_its_message() {
         triggers.iter().any(|it| it["case"].as_str().unwrap().ends_with(line.rsplit('/').next().unwrap()))
     };
     assert!(announced.len() >= 3 && announced.iter().all(is_final), "{ended:?}");
+}
+
+#[test]
+fn rust_test_lists_each_trigger_of_a_symptom() {
+    // The server gives up after a restart, and after a pause.
+    let script = "[ -e booted ] && exit 1; : > booted; sync; now() { date +%s%3N; }; last=$(now)
+        while sleep 0.1; next=$(now); [ $((next - last)) -lt 200 ]; do last=$next; done; exit 1";
+    if env::var_os("CHECKS").is_some() {
+        let db = Group::executable("db", 1..=1, "/bin/sh").setup(move |_| Setup::new().args(["-c", script]));
+        let (faults, time) = (Faults::none().with(FaultKind::Stop).with(FaultKind::Pause), Duration::from_secs(1));
+        let program = cluster("s", [db.survival(AllReturn)]);
+        return program.scenario(|it| it.faults(faults).safety(time..=time).keep_going(true)).check();
+    }
+    let (program, test) = (env::current_exe().unwrap(), thread::current().name().unwrap().to_owned());
+    let line =
+        format!("CHECKS=1 SIM_BASE=1 SIM_SEEDS=20 SIM_SHRINK=0 '{}' {test} --exact --nocapture", program.display());
+    let ended = Folder::with("").run(&line);
+    assert_eq!(ended.shows(101, "  also:   trigger: ").text.matches("sim: FAILED").count(), 1, "{ended:?}");
 }
