@@ -63,10 +63,10 @@ impl<'a> Word<'a> {
         (is_token || self.marks(value)).then_some(value)
     }
 
-    /// `"password": "secret"` in JSON or Python, and `password: "secret"` in Rust.
+    /// `"password": "secret"` in JSON or Python, and `password: "secret"` in Rust. The login of NATS has the field `pass`.
     fn field(&self) -> Option<&'a str> {
         let rest = self.after.trim_start_matches('\\').trim_start_matches(['"', '\'']).strip_prefix(':')?;
-        quoted(rest.trim_start_matches(' ')).filter(|value| self.marks(value) || self.is("cookie"))
+        quoted(rest.trim_start_matches(' ')).filter(|value| self.marks(value) || self.is("cookie") || self.is("pass"))
     }
 
     /// `Authorization: Bearer secret`. In small letters within a line, the same words can be a sentence.

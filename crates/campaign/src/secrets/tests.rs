@@ -44,6 +44,7 @@ fn credentials_of_protocols_are_masked_without_any_variable() {
         r#""GET / HTTP/1.1\r\nauthorization: «Basic YTpi»\r\nX-Api-Key: «k»\r\nCookie: «a=\"1\"; b=2»\r\nHost: a\r\n""#,
         r#""HTTP/1.1 200 OK\r\nset-cookie: «sid=ab»"… 300 bytes"#,
         r#"{"user": "a", "password": "«b\"c»"} "{\"api_key\":\"«k»\",\"n\":1}" {'Authorization': '«Bearer x»'}"#,
+        r#""CONNECT {\"pass\": \"«app»\", \"user\": \"app\"}""#,
         "`AUTH «secret»` `auth «app secret»` `HELLO 3 AUTH «app secret»` `CONFIG SET requirepass «secret»`",
         r#""*2\r\n$4\r\nAUTH\r\n$2\r\n«pw»\r\n*1\r\n$4\r\nPING\r\n" "AUTH «pw»\r\n" "auth «hunter2»""#,
         r#""*3\\r\\n$4\\r\\nauth\\r\\n$3\\r\\napp\\r\\n$2\\r\\n«pw»\\r\\n" "masterauth\r\n$9\r\n«sec»"… 130 bytes"#,
