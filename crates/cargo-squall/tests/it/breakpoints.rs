@@ -112,7 +112,7 @@ fn preemption_finds_a_lost_update_between_two_calls_and_shrinks_it() {
 fn preemption_keeps_a_mutex_exclusive() {
     let folder = machine();
     describe(&folder, "knobs.'sim.os.preemption_ppm' = 500000", "'exclude'");
-    folder.run("squall fuzz s.toml --base 1 --seeds 20 --jobs 1").shows(0, "switches");
+    folder.run("squall fuzz s.toml --base 1 --seeds 20 --jobs 1 --verbose").shows(0, "switches");
 }
 
 #[test]

@@ -59,6 +59,8 @@ fn lost_writes_share_one_report_and_one_case() {
     let folder = Folder::with(format!("faults.only = ['stop']\nfaults.max_restarts = 2\n{forgetful}skip = ['swap']"));
     let found = folder.run(&format!("{FUZZ} --keep-going --no-shrink --json all.json"));
     assert_eq!(needs(found.shows(1, "seen in 5 of 12 seeds")), ["a kill"], "{}", found.text);
-    assert_eq!(folder.run("cat all.json").text.matches(r#""state": "new""#).count(), 1);
+    let failures = &folder.report("all.json").unwrap()["scenarios"][0]["failures"];
+    let counts = [failures, &failures[0]["triggers"]].map(|list| list.as_array().unwrap().len());
+    assert!(counts == [1, 1] && failures[0]["state"] == "new", "{failures}");
     folder.run(found.after("replay:")).shows(1, "s::linearizability");
 }

@@ -169,7 +169,7 @@ fn a_campaign_fails_if_no_connection_or_datagram_gets_through() {
         ("'listen', '7000'", "'exit', '0'", 0),
     ] {
         let processes = format!("nodes.db.command = ['./service', {server}]\nclients.script = ['./service', {client}]");
-        Folder::with(format!("{CALM}duration = '1s'\n{processes}")).fuzz(2).shows(code, "s: the seeds have injected ");
+        Folder::with(format!("{CALM}duration = '1s'\n{processes}")).fuzz(2).shows(code, "the median seed had");
     }
 }
 
