@@ -15,6 +15,18 @@ pub(crate) struct Stock {
     #[cfg_attr(all(feature = "toml", not(feature = "cli")), expect(dead_code, reason = "`init` is a command"))]
     pub(crate) disk_reason: &'static str,
     pub(crate) refusal: Option<Refusal>,
+    /// Tells what its settings allow it to lose. They come as words, such as `appendonly` and `yes`.
+    pub(crate) durability: fn(&[&str]) -> Durability,
+    /// The settings with which it loses nothing.
+    pub(crate) durable_settings: &'static str,
+}
+
+/// The ends that the acknowledged writes of a database survive.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Durability {
+    None,
+    Kill,
+    Crash,
 }
 
 /// What a database assumes of its disk.
@@ -45,6 +57,12 @@ pub(crate) const POSTGRES: Stock = Stock {
         reason: "A crash during the start can leave a damaged lock file, which an operator must remove.",
         outputs: &["lock file \"postmaster.pid\" is empty", "bogus data in lock file"],
     }),
+    durability: |words| match words {
+        _ if is_set(words, "synchronous_commit", "off") => Durability::None,
+        _ if is_set(words, "fsync", "off") || words.contains(&"F") => Durability::Kill,
+        _ => Durability::Crash,
+    },
+    durable_settings: "-c fsync=on -c synchronous_commit=on",
 };
 
 #[cfg(feature = "toml")]
@@ -55,7 +73,26 @@ pub(crate) const REDIS: Stock = Stock {
     disk: DiskNeed::Ext4,
     disk_reason: "The default model can leave garbage at the end of the log. Redis then refuses to start, until an operator runs `redis-check-aof`.",
     refusal: None,
+    durability: |words| match (is_set(words, "appendonly", "yes"), is_set(words, "appendfsync", "always")) {
+        (false, _) => Durability::None,
+        (true, false) => Durability::Kill,
+        (true, true) => Durability::Crash,
+    },
+    durable_settings: "--appendonly yes --appendfsync always",
 };
+
+fn is_set(words: &[&str], name: &str, value: &str) -> bool {
+    words.windows(2).any(|pair| pair == [name, value])
+}
+
+#[cfg(feature = "toml")]
+impl Stock {
+    /// Returns the database whose server has this path or name.
+    pub(crate) fn of_program(program: &str) -> Option<&'static Stock> {
+        let name = program.rsplit('/').next()?;
+        [&POSTGRES, &REDIS].into_iter().find(|stock| stock.programs.contains(&name))
+    }
+}
 
 impl Refusal {
     /// Returns the refusal as a known failure of this property.

@@ -12,7 +12,7 @@ pub use crate::engine::panics::fail_with;
 pub use crate::engine::probe::Probe;
 pub use crate::engine::process::journal::{Found, Journal, Tail};
 pub use crate::engine::process::{
-    assume_atomic_sectors, assume_ext4, delay_restart, end_disk_excuse, revision, set_grace, set_unserved,
+    assume_atomic_sectors, assume_ext4, delay_restart, end_disk_excuse, renew_disk, revision, set_grace, set_unserved,
 };
 pub use crate::engine::relay::LiveTrace;
 pub use crate::engine::state_log::{Describer, NodeState, SMALL_CLUSTER_MAX, StateLog};

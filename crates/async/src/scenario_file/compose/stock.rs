@@ -42,7 +42,8 @@ fn program(words: &[String]) -> Option<&str> {
 }
 
 /// Adds the assumptions and the known failure of the database in a group, as far as the file has no setting of its own.
-pub(super) fn apply(stock: &Stock, group: usize, faults: &FaultKeys, description: &mut Description) {
+pub(super) fn apply(stock: &'static Stock, group: usize, faults: &FaultKeys, description: &mut Description) {
+    description.nodes[group].stock = Some(stock);
     let mut applied = Vec::new();
     let (is_set, effect) = match stock.disk {
         DiskNeed::Ext4 => (faults.crash_model.is_given, "its disk has the crash model of ext4"),

@@ -20,6 +20,7 @@ use crate::supervision::pattern::Pattern;
 use crate::supervision::sign;
 
 type ExitCode = Within<u8, 0, 255>;
+use crate::stock::Stock;
 
 tables! {
     struct ServerKeys {
@@ -54,6 +55,7 @@ impl ServerKeys {
     /// Returns a group with these keys. Each reader adds what only its format has, and decides on `ready`.
     pub(crate) fn nodes(&self, name: &str, count: RangeInclusive<u16>, programs: Vec<Command>) -> Nodes {
         Nodes {
+            stock: programs.first().and_then(|program| Stock::of_program(&program.executable)),
             name: name.to_owned(),
             count,
             programs,

@@ -12,7 +12,7 @@ use sim::Rollback;
 use super::command::Command;
 use super::patterns::Roles;
 use super::readiness::Ready;
-use crate::stock::DiskNeed;
+use crate::stock::{DiskNeed, Stock};
 use crate::supervision::policy::NodePolicy;
 use crate::supervision::restarts::RestartLimits;
 
@@ -38,6 +38,8 @@ pub(crate) struct Nodes {
     pub(crate) roles: Roles,
     pub(crate) members: Option<Members>,
     pub(crate) service: Option<Service>,
+    /// The database that it runs as its makers ship it. Any other group has code of the project.
+    pub(crate) stock: Option<&'static Stock>,
 }
 
 #[derive(Clone, Copy)]

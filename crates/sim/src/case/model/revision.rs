@@ -12,6 +12,8 @@ pub enum Revision {
     Verdicts,
     /// The rules of commit 2b1b3309.
     Recovery,
+    /// The rules by which control runs judge a suite.
+    Controls,
 }
 
 /// Declares a method for each question, whose answer is yes from the named revision on.
@@ -81,4 +83,11 @@ questions! {
     limits_pipes: Recovery,
     /// Whether a thread that only polls begins to sleep.
     slows_polling: Recovery,
+
+    /// Whether control runs decide why a test of a suite has failed.
+    judges_by_controls: Controls,
+    /// Whether the heal gives all machines the same wall clock.
+    heals_wall_clocks: Controls,
+    /// Whether a suite has the directory of its project, and reaches the servers on `localhost`.
+    runs_suites_as_on_a_laptop: Controls,
 }

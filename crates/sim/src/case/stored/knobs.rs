@@ -141,6 +141,8 @@ knobs! {
     VERDICT_RULES = "sim.verdict_rules" { max: Some(1), is_of_boot: true }
     /// At 1, and with `sim.verdict_rules`, the rules of commit 2b1b3309 apply: to recovery, the built-in clients, points, DNS and some limits of Linux.
     RECOVERY_RULES = "sim.recovery_rules" { max: Some(1), is_of_boot: true }
+    /// With both knobs above, the revision of the later rules. At 1, control runs judge a suite, and the heal aligns the wall clocks.
+    RULES = "sim.rules" { max: Some(1), is_of_boot: true }
 
     /// The chance that a stop of a running process begins with `SIGTERM`.
     SIGTERM_PPM = "sim.os.sigterm_ppm" {}

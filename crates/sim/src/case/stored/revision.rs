@@ -1,12 +1,12 @@
 //! The knobs that store the [`Revision`] of a case.
 
 use super::Case;
-use super::knobs::{RECOVERY_RULES, VERDICT_RULES};
+use super::knobs::{RECOVERY_RULES, RULES, VERDICT_RULES};
 use crate::case::model::Revision;
 
 /// Each revision after the first, in order, with a knob and the value that this knob must reach. Neighbours can share a knob.
 const STEPS: &[(Revision, &str, u64)] =
-    &[(Revision::Verdicts, VERDICT_RULES, 1), (Revision::Recovery, RECOVERY_RULES, 1)];
+    &[(Revision::Verdicts, VERDICT_RULES, 1), (Revision::Recovery, RECOVERY_RULES, 1), (Revision::Controls, RULES, 1)];
 
 impl Revision {
     /// Returns the revision of a case. The first knob that is too low decides, so a scenario that turns off one revision also turns

@@ -57,6 +57,8 @@ pub(crate) struct HostState {
     /// The values of [`set_grace`](crate::internal::set_grace) and [`delay_restart`](crate::internal::delay_restart).
     pub(crate) grace_ns: Option<u64>,
     pub(crate) restart_delay_ns: Option<u64>,
+    /// Whether the process has [asked for a new disk](crate::internal::renew_disk).
+    pub(crate) wants_new_disk: bool,
     /// The role of this incarnation, and the time of the world at which it got it.
     pub(crate) role: Option<(&'static str, Time)>,
     pub(crate) task: Option<Task>,

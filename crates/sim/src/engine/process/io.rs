@@ -376,6 +376,11 @@ pub fn assume_atomic_sectors<P: Protocol>(io: &mut Io<'_, P>) {
     io.host.has_atomic_sectors = true;
 }
 
+/// Gives the machine an empty disk at the restart that follows the [stop](Io::stop_to_restart) of this call.
+pub fn renew_disk<P: Protocol>(io: &mut Io<'_, P>) {
+    io.host.wants_new_disk = true;
+}
+
 /// Sets the time from the [stop](Io::stop_to_restart) of this call to the restart.
 pub fn delay_restart<P: Protocol>(io: &mut Io<'_, P>, delay: Duration) {
     io.host.restart_delay_ns = Some(Time::from_duration(delay).as_nanos());

@@ -129,11 +129,15 @@ impl dyn Shell {
 
     /// Kills the machine. It will restart under its old name with an empty disk.
     pub(super) fn wipe(&mut self, slot: Slot) {
+        self.empty_disk(slot);
+        self.hosts[slot].suffered.insert(FaultKind::Wipe);
+    }
+
+    fn empty_disk(&mut self, slot: Slot) {
         // Wipe the disk first. Otherwise the crash would state facts about writes that are gone with the disk.
         self.hosts[slot].state.disk.wipe();
         let losses = self.hosts[slot].state.disk.crash(0, |_| SectorFate::Old(0));
         self.end_machine(slot, &losses, Blow::Wipe);
-        self.hosts[slot].suffered.insert(FaultKind::Wipe);
     }
 
     fn end_machine(&mut self, slot: Slot, losses: &CrashLosses<Ticket>, blow: Blow<'_>) {
@@ -191,6 +195,9 @@ impl dyn Shell {
         let is_down = host.service == Service::Down && host.state.incarnation == incarnation;
         self.emit(slot, Event::Process(ProcessEvent::Supervised { restarts: is_down }));
         if is_down {
+            if mem::take(&mut self.hosts[slot].state.wants_new_disk) {
+                self.empty_disk(slot);
+            }
             self.restart(slot);
         }
     }

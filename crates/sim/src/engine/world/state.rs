@@ -446,6 +446,7 @@ impl Host {
                 has_atomic_sectors: false,
                 grace_ns: None,
                 restart_delay_ns: None,
+                wants_new_disk: false,
                 role: None,
                 task: None,
                 interference: None,

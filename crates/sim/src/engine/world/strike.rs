@@ -288,6 +288,9 @@ impl dyn Shell {
         self.disk_chances.calm();
         self.heal_links(&healed);
         self.unblock_all();
+        if self.case.settings.revision.heals_wall_clocks() {
+            self.align_wall_clocks();
+        }
         for slot in healed {
             self.mend_disk(slot);
             self.hosts[slot].state.disk.disarm();

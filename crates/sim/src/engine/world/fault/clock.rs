@@ -59,6 +59,17 @@ impl State {
         }
     }
 
+    /// Sets each wall clock to the latest one. A jump back would be a further fault, under which a timer can stall for hours.
+    pub(in crate::engine::world) fn align_wall_clocks(&mut self) {
+        let wall_ns = |state: &State, slot: Slot| state.hosts[slot].clock.wall(state.now()).as_nanos();
+        let latest_ns = (0..self.hosts.len()).map(|slot| wall_ns(self, slot)).max().unwrap_or(0);
+        for slot in 0..self.hosts.len() {
+            if let Ok(by_ns @ 1..) = i64::try_from(latest_ns - wall_ns(self, slot)) {
+                self.strike_clock(Fault::WallJump { by_ns }, slot);
+            }
+        }
+    }
+
     /// A clock belongs to the machine, so it is corrected even without its process.
     pub(super) fn end_clock_fault(&mut self, slot: Slot) {
         self.set_clock_rate(slot, 0);
