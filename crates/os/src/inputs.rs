@@ -17,6 +17,27 @@ pub const WORKING_FOLDER: &str = "/sim";
 /// The highest of these folders.
 pub const SCENARIO_TOP: &str = "/.scenario";
 
+/// The files of `/etc` that the simulated Linux generates.
+pub const GENERATED_SETTINGS: [&str; 13] = [
+    "gai.conf",
+    "group",
+    "host.conf",
+    "hostname",
+    "hosts",
+    "localtime",
+    "machine-id",
+    "mtab",
+    "nsswitch.conf",
+    "passwd",
+    "resolv.conf",
+    "shadow",
+    "timezone",
+];
+
+/// An image has these as ordinary files, and its entrypoint may change them.
+pub const SETTINGS_OF_IMAGE: [&str; 8] =
+    ["group", "hosts", "localtime", "machine-id", "passwd", "resolv.conf", "shadow", "timezone"];
+
 /// Returns the text of `/etc/resolv.conf`. Some resolvers refuse a file without a server, so it can be the default of the C library.
 pub fn resolver_file(zone: Option<&Zone>) -> &str {
     zone.map_or("nameserver 127.0.0.1\n", |zone| &zone.resolver_file)
@@ -33,6 +54,9 @@ pub fn hosts_file(hosts: &[(String, Ipv4Addr)]) -> String {
 pub struct RealSettings {
     /// The real folders that show at [`SCENARIO_FOLDER`], without links. The first one that has a file counts.
     pub folders: Vec<String>,
+    /// Whether the node works in [`SCENARIO_FOLDER`], as a suite does. The real path of that folder is then a link to it, and the folder lacks
+    /// what campaigns and test runs have left there.
+    pub is_in_project: bool,
     /// The real folders of an [image](crate::image), whose files take the place of all others. The first one that has a number counts.
     pub image: Option<Vec<String>>,
     /// Whether the node reports [`Access::Read`].

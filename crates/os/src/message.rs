@@ -3,7 +3,7 @@
 //! The engine sends a [`Boot`], and then one [`Step`] after the other. The node answers each of them with an [`Answer`] once all
 //! its threads wait.
 
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 
 use serde::{Deserialize, Serialize};
 
@@ -87,6 +87,8 @@ pub struct Runtime {
     pub working_folder: Option<String>,
     /// What it takes from its processes, or grants them.
     pub confinement: Confinement,
+    /// The servers that a TCP connection to `localhost` reaches, by its port. A listener of the node itself comes first.
+    pub published: std::collections::BTreeMap<u16, SocketAddrV4>,
 }
 
 /// The privileges and limits of a container, as far as they differ from the usual ones.

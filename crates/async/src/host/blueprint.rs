@@ -13,6 +13,7 @@ use os::inputs::{hosts_file, resolver_file};
 use os::zone::Zone;
 use serde::{Deserialize, Serialize};
 use sim::internal::knobs::DNS;
+use sim::internal::revision;
 use sim::{Io, NodeId, OperationId, RunContext};
 
 use super::contacts::Contacts;
@@ -133,7 +134,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
     let program = &place.group().unwrap_or(io.scenario()).to_owned();
     let runs_main = supervisor.as_ref().is_none_or(|supervisor| supervisor.runs_main());
     let is_executable = setup.executable.is_some() || (runs_main && blueprint.is_executable(&place));
-    let (hosts, zone) = blueprint.hosts(&place, io);
+    let (mut hosts, zone) = blueprint.hosts(&place, io);
     let keys = std::mem::take(&mut setup.keys);
     let data_folders = Vec::from_iter(std::mem::take(&mut setup.data_folders));
     let setup = setup.split(program, &hosts[0].0, is_executable);
@@ -141,6 +142,12 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
         Some(key) => refuse_mistake(&format!("{key}: its machine has {mistake}")),
         None => sim::not_simulated(&format!("has a set-up with {mistake}"), ""),
     });
+    if let Some(Initial::File(text)) = files.get("/etc/hosts")
+        && container.image.is_none()
+        && revision(io).runs_suites_as_on_a_laptop()
+    {
+        add_hosts(&String::from_utf8_lossy(text), &mut hosts);
+    }
     if io.has_new_disk() {
         if container.image.is_some() {
             for (path, text) in
@@ -172,6 +179,19 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
         contacts: counts_contacts.then(Contacts::default),
         points: Points::new(layout, io),
     }
+}
+
+/// Adds the lines of IPv4 from an initial `/etc/hosts`, which the generated file would hide. They replace all names but the node's own.
+fn add_hosts(text: &str, hosts: &mut Vec<(String, Ipv4Addr)>) {
+    let mut given = Vec::new();
+    for line in text.lines() {
+        let mut words = line.split('#').next().unwrap_or_default().split_whitespace();
+        if let Some(Ok(address)) = words.next().map(str::parse::<Ipv4Addr>) {
+            given.extend(words.filter(|name| *name != "localhost").map(|name| (name.to_owned(), address)));
+        }
+    }
+    hosts.extract_if(1.., |(name, _)| given.iter().any(|(own, _)| own == name)).for_each(drop);
+    hosts.extend(given);
 }
 
 /// Gives a client all operations that it has left.

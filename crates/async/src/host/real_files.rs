@@ -48,7 +48,12 @@ pub(super) fn folders(io: &Io<'_, Vocabulary>) -> Vec<String> {
 }
 
 /// A linked program reports nothing: it shares its heap with the kernel, so a list would change its addresses.
-pub(super) fn settings(is_executable: bool, image: Option<Vec<String>>, io: &Io<'_, Vocabulary>) -> RealSettings {
+pub(super) fn settings(
+    is_executable: bool,
+    image: Option<Vec<String>>,
+    is_in_project: bool,
+    io: &Io<'_, Vocabulary>,
+) -> RealSettings {
     // The digest of an image stands for all its files.
     if image.is_some() {
         return RealSettings { image, ..RealSettings::default() };
@@ -56,6 +61,7 @@ pub(super) fn settings(is_executable: bool, image: Option<Vec<String>>, io: &Io<
 
     RealSettings {
         folders: folders(io),
+        is_in_project,
         reports_reads: is_executable && RealInputs::are_listed(),
         reports_writes: is_executable,
         image: None,

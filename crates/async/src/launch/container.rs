@@ -24,6 +24,8 @@ const NAME_BYTES_MAX: usize = 32;
 pub(crate) struct Container {
     /// The real folders of its unpacked image.
     pub(crate) image: Option<Vec<String>>,
+    /// See [`os::inputs::RealSettings::is_in_project`].
+    pub(crate) is_in_project: bool,
     pub(crate) runtime: Runtime,
     pub(crate) stop_signal: Option<i32>,
     pub(crate) user: Option<String>,

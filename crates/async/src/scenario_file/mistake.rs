@@ -184,6 +184,10 @@ impl Default for Position {
 }
 
 impl Problem {
+    pub(crate) fn missing_program(word: &str) -> Problem {
+        if word.contains('/') { Problem::NoExecutable(word.to_owned()) } else { Problem::NotInPath(word.to_owned()) }
+    }
+
     pub(crate) fn expected(expected: impl fmt::Display) -> Problem {
         Problem::Expected(expected.to_string())
     }

@@ -58,7 +58,7 @@ use self::model::Description;
 #[doc(hidden)]
 pub mod internal {
     pub use super::commands::init::{Init, Language, NODES_MAX};
-    pub use super::compose::suite::VARIABLE as SUITE;
+    pub use super::keys::suite::VARIABLE as SUITE;
     pub use os::OTHER_MACHINES;
 }
 

@@ -121,7 +121,8 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
     let groups = Vec::from_iter((0..description.nodes.len()).map(servers));
     let commands = groups.iter().flat_map(Servers::commands).chain(client::commands(&description));
     let commands = commands.chain(description.suite.as_ref().map(|suite| &suite.command));
-    let commands = Vec::from_iter(commands);
+    // A stored case has the hashes of the programs that its release ran.
+    let commands = Vec::from_iter(commands.flat_map(|command| [command].into_iter().chain(command.earlier.as_deref())));
     let executables = commands.iter().filter_map(|command| command.executable()).collect();
     let from_path =
         commands.iter().filter(|it| !it.executable.contains('/')).filter_map(|it| it.executable()).collect();
@@ -141,7 +142,9 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
                 Some(DiskNeed::AtomicSectors) => sim::internal::assume_atomic_sectors(io),
                 None => {}
             }
-            if setup.container.image.is_none() && setup.keys.program.is_some() && has_fixed_folder(io) {
+            // A machine in the project has only the link to it.
+            let has_copies = setup.container.image.is_none() && setup.keys.program.is_some() && setup.links.is_empty();
+            if has_copies && has_fixed_folder(io) {
                 setup.links.clone_from(&links);
             }
         }

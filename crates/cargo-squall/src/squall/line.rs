@@ -134,7 +134,7 @@ fn with_file(command: clap::Command) -> clap::Command {
     let file = file.value_parser(value_parser!(OsString)).value_hint(ValueHint::FilePath);
     let suite = Arg::new(SUITE).long(SUITE).value_name("SERVICE|COMMAND");
     let suite =
-        suite.help("Use the tests of a Compose project as the workload: their service, or their command in quotes");
+        suite.help("Use the project's tests as the workload: their command in quotes, or their Compose service");
     command.arg(file.help("A scenario file (.toml), or a Compose file (.yaml or .yml)").help_heading(None)).arg(suite)
 }
 

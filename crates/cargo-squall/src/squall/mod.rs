@@ -41,8 +41,8 @@ fn run(Line { command, file, suite, others }: Line, inherited: Option<&Path>) ->
             eprintln!("{}", Init { file, words, nodes, client }.run()?);
             Ok(ExitCode::SUCCESS)
         }
-        (Command::OnFile(_), file) if suite.is_some() && !file.as_deref().is_some_and(ScenarioFile::is_compose) => {
-            Err("--suite: expected a Compose file; a scenario file has the key `suite`".into())
+        (Command::OnFile(_), None) if suite.is_some() => {
+            Err("--suite: expected a scenario file or a Compose file beside it".into())
         }
         (Command::OnFile(_), Some(path)) => restart(&path, suite, &others),
         (Command::OnFile(command), None) => run_on_file(*command, inherited),
@@ -58,8 +58,7 @@ fn run(Line { command, file, suite, others }: Line, inherited: Option<&Path>) ->
 #[expect(clippy::disallowed_methods, reason = "the variable belongs to the scenario")]
 fn run_on_file(command: OnFile, inherited: Option<&Path>) -> Result<ExitCode, String> {
     let (file, path) = scenario_file(inherited)?;
-    let suite = env::var_os(SUITE).filter(|_| ScenarioFile::is_compose(&path));
-    let suite = suite.map(|suite| format!(" --{} {}", line::SUITE, shell_quoted(suite.as_ref())));
+    let suite = env::var_os(SUITE).map(|suite| format!(" --{} {}", line::SUITE, shell_quoted(suite.as_ref())));
     let operands = format!("{}{}", shell_quoted(&path), suite.unwrap_or_default());
     match command {
         OnFile::Run { calls, seed } => Ok(file.run_aloud(seed, calls).into()),

@@ -23,6 +23,7 @@ mod init;
 mod inputs;
 mod inspection;
 mod known;
+mod laptop;
 mod limits;
 mod line;
 mod messages;

@@ -18,7 +18,7 @@ const POLLING: &str = "j=/jobs/$SRANDOM; ask POST $j 201
 const API: &str = "nodes.api = { command = ['./ledger', '{db.addresses}'], ready.port = 8000, after = ['db'] }";
 const WORKER: &str = "nodes.worker.command = ['bash', '-c', '. $0; server=db1/8000; while sleep 1; do (ask POST /work 200); done', 'ask.sh']";
 
-/// The suite asks this host. Its folder is copied only because the command names it.
+/// The suite asks this host.
 fn with_suite(host: &str, tests: &str, keys: &str) -> Folder {
     let folder = Folder::with(format!(
         "duration = '4s'
@@ -55,11 +55,11 @@ fn hidden_retry_is_an_incident_that_replays_and_can_be_a_failure() {
 
 #[test]
 fn suite_that_fails_without_faults_is_a_mistake_with_its_output() {
-    let folder = with_suite("localhost", &format!("echo first line; {DEPOSIT}"), "");
+    let folder = with_suite("localhost", &format!("echo first line; server=localhost/1; {DEPOSIT}"), "");
     for command in ["fuzz --seeds 1", "run", "replay --seed 1"] {
         let ended = folder.run(&format!("squall s.toml {command}"));
         ended.shows(64, "line 3: suite: expected a suite that passes without faults").shows(64, "| first line");
-        ended.shows(64, "not on localhost");
+        ended.shows(64, "on localhost, the suite finds only");
     }
     folder.run("ls sim-seeds").shows(2, "No such file");
     folder.run("sed -i 's/^ *suite = .*/suite = { command = [\"sleep\", 9], timeout = \"2s\" }/' s.toml").shows(0, "");
@@ -148,7 +148,6 @@ fn compose_service_or_command_runs_the_suite_by_a_key_or_a_flag() {
     squall(&folder, "replay case.json").shows(64, "case.json: the case needs the suite");
     squall(&folder, "replay case.json --suite tests").shows(0, "all properties hold");
     squall(&folder, "run --suite absent").shows(64, ": --suite: cannot run \"absent\"");
-    folder.run("squall run s.toml --suite tests").shows(64, "--suite: expected a Compose file");
     folder.write("c.yaml", format!("{services}\nx-squall: {{ suite: {{ service: web }} }}"));
     squall(&folder, "run").shows(64, "x-squall.suite.service: expected one of the active services [\"db\"]");
 }

@@ -12,10 +12,11 @@ use super::mounts::{Declarations, Mount, Mounts};
 use super::network::{Attachment, Networks};
 use super::restart::Restart;
 use super::variables::{PROJECT, Values, Variables};
-use super::{hardening, ports, words};
+use super::{hardening, ports};
 use crate::image::{HealthCheck, Pull};
 use crate::scenario_file::keys::image::signal_of;
 use crate::scenario_file::keys::limits::bytes_of;
+use crate::scenario_file::keys::splitting;
 use crate::scenario_file::keys::table::{Located, Table};
 use crate::scenario_file::keys::tree::{Node, Value};
 use crate::scenario_file::mistake::{Mistake, Position, Problem};
@@ -206,7 +207,7 @@ fn command(node: Node) -> Result<Option<Vec<String>>, Mistake> {
     if let Value::List(_) = node.value {
         node.texts().map(Some)
     } else {
-        node.read("quotes and parentheses in pairs", words::split)
+        node.read("quotes and parentheses in pairs", splitting::split)
     }
 }
 

@@ -16,7 +16,7 @@
 //! | `refusals` | the list of all refused keys |
 //! | `definition`, `hardening`, `restart`, `mounts`, `network`, `ports` | the keys of a service |
 //! | `zone` | the names of containers in DNS |
-//! | `yaml`, `mapping`, `variables`, `words` | the syntax |
+//! | `yaml`, `mapping`, `variables` | the syntax |
 //! | `tests` | the comparison with Docker's reader |
 
 mod antithesis;
@@ -36,12 +36,11 @@ mod restart;
 mod service;
 mod sharing;
 mod stock;
-pub(super) mod suite;
+mod suite;
 #[cfg(test)]
 mod tests;
 mod traffic;
 mod variables;
-mod words;
 mod yaml;
 mod zone;
 
@@ -57,6 +56,7 @@ use self::project::Project;
 use self::service::Parts;
 pub(super) use self::variables::Variables;
 use super::keys::server::ServerKeys;
+use super::keys::suite::Container;
 use super::keys::table::{Kind, Located};
 use super::keys::{Cluster, TopKeys};
 use super::mistake::{Mistake, Problem};
@@ -90,8 +90,12 @@ pub(super) fn read(file_name: &str, text: &str, mut variables: Variables<'_>) ->
     let stocks = Vec::from_iter(groups().map(|(_, ((_, service), files))| stock::of(service, &files.image)));
     let of_suite = top.suite.as_ref().map(|(suite, _)| {
         let (position, name) = lender(&project, &stocks, &suite.service)?;
-        Parts { name, project: &project, keys: &keys[position], files: &systems[position], tests: Vec::new() }
-            .container()
+        let parts =
+            Parts { name, project: &project, keys: &keys[position], files: &systems[position], tests: Vec::new() };
+        Ok::<_, Mistake>(Container {
+            is_stock: stocks.get(position).is_some_and(Option::is_some),
+            ..parts.container()?
+        })
     });
     for (name, service) in project.all() {
         // A case warns if a variable has changed one of these.

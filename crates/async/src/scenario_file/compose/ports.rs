@@ -1,6 +1,6 @@
 //! The ports that a service declares, by `ports`, `expose` and the `EXPOSE` of its image.
 //!
-//! They only tell what to wait for, and where to send requests. So an entry that names no port is left out, and is no mistake.
+//! They only tell what to wait for, where to send requests, and what a suite finds on `localhost`. So an entry that names no port is left out, and is no mistake.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -44,6 +44,11 @@ impl Published {
 
     pub(super) fn ports(&self) -> impl Iterator<Item = u16> {
         self.0.keys().copied()
+    }
+
+    /// Returns each port of the host, with the port of the container behind it.
+    pub(super) fn pairs(&self) -> Vec<(u16, u16)> {
+        self.ports().flat_map(|own| self.addresses(own).into_iter().map(move |(_, outer)| (outer, own))).collect()
     }
 
     /// If Docker chooses the port of the host, that of the container stands for it.

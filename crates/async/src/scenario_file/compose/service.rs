@@ -43,7 +43,7 @@ pub(super) struct Parts<'a> {
 
 impl<'a> Parts<'a> {
     pub(super) fn group(&self, spares_drivers: bool, scope: &mut Scope<'_>) -> Result<Group<'a>, Mistake> {
-        let (service, suite::Container { machine, entrypoint, command }) = (self.definition(), self.container()?);
+        let (service, suite::Container { machine, entrypoint, command, .. }) = (self.definition(), self.container()?);
         let health_check = self.health_check();
         let has_sign = self.keys.ready.is_given || health_check.is_some();
         let expected = "a `healthcheck`, because another service waits until it is healthy";
@@ -79,6 +79,7 @@ impl<'a> Parts<'a> {
                 grace: service.grace,
                 restart_limits: service.restart.limits,
                 ports: self.ports(life),
+                published: service.published.pairs(),
                 has_ports: self.has_ports(),
                 may_fail: life == Life::OneShot && !self.project.requires_completion(self.name),
                 only_drives: self.only_drives(),
@@ -93,7 +94,13 @@ impl<'a> Parts<'a> {
     pub(super) fn container(&self) -> Result<suite::Container, Mistake> {
         let Definition { entrypoint, command, .. } = self.definition();
         let [entrypoint, command] = [entrypoint, command].map(|it| Some(literal(it.as_ref()?, &it.at)));
-        Ok(suite::Container { machine: self.machine()?, entrypoint, command })
+        Ok(suite::Container {
+            service: self.name.to_owned(),
+            is_stock: false,
+            machine: self.machine()?,
+            entrypoint,
+            command,
+        })
     }
 
     pub(super) fn is_spared(&self, spares_drivers: bool) -> bool {
@@ -175,6 +182,7 @@ impl<'a> Parts<'a> {
             mounts,
             working_folder: self.files.shared_working_folder(),
             confinement,
+            ..Runtime::default()
         };
 
         let set = service.environment.iter().filter_map(|(name, value)| Some((name.clone(), value.clone()?)));

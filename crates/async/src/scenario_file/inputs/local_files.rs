@@ -52,9 +52,6 @@ impl LocalFiles {
     /// Copies these executables with the libraries that they find by `$ORIGIN`, and further files.
     pub(crate) fn copy_to(&self, bin: &Path, executables: &[&String], others: &[&String]) -> io::Result<()> {
         let mut paths: Vec<PathBuf> = executables.iter().filter_map(|word| Some(self.find(word)?.0)).collect();
-        if paths.is_empty() {
-            return Ok(());
-        }
         paths.extend(Vec::from_iter(paths.iter().filter_map(|path| self.own_libraries(path)).flatten()));
         paths.extend(others.iter().map(|name| Path::new(SCENARIO_FOLDER).join(name)));
         let steps = paths.iter().filter_map(|path| self.trail(path)).flat_map(|trail| trail.steps);

@@ -1,6 +1,7 @@
 //! All that a scenario reads from its machine, apart from installed files. A bundle carries it.
 
 mod local_files;
+mod project;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
@@ -42,6 +43,8 @@ pub(crate) struct Inputs {
     pub(crate) copies: Copies,
     /// The path of each executable that stays where it is.
     executables: BTreeMap<String, PathBuf>,
+    /// The same for the commands that work in the project.
+    programs: BTreeMap<String, PathBuf>,
     pub(crate) local_files: LocalFiles,
     /// By their names in the file.
     pub(crate) images: BTreeMap<String, Image>,
@@ -67,6 +70,7 @@ impl Inputs {
             folder: Some(folder),
             copies: BTreeMap::new(),
             executables: BTreeMap::new(),
+            programs: BTreeMap::new(),
             images: BTreeMap::new(),
         }
     }
@@ -74,7 +78,15 @@ impl Inputs {
     /// Copies the images, and the executables beside the scenario, into the folder `bin` of a bundle.
     pub(crate) fn copy_to(&self, bin: &Path) -> io::Result<()> {
         self.images.values().try_for_each(|image| image.copy_to(bin))?;
-        self.local_files.copy_to(bin, &Vec::from_iter(self.executables.keys()), &Vec::from_iter(self.copies.keys()))
+        let executables = Vec::from_iter(self.executables.keys());
+        // A suite reads the files of its project in place of their copies.
+        let is_needed =
+            !self.programs.is_empty() || executables.iter().any(|word| self.local_files.find(word).is_some());
+        if is_needed {
+            self.local_files.copy_to(bin, &executables, &Vec::from_iter(self.copies.keys()))
+        } else {
+            Ok(())
+        }
     }
 
     /// Uses the files that [`copy_to`](Self::copy_to) has put into a folder.
@@ -174,12 +186,17 @@ impl Inputs {
             name.is_empty() || self.folder.is_some() && !self.below(name).is_some_and(|path| path.exists());
         let skipped =
             [&GENERATED[..], &PACKAGES, (Path::new(name) == Path::new(".")).then_some(IMAGES).as_slice()].concat();
-        if is_missing { Ok(Copies::new()) } else { self.tree_without(name, &skipped) }
+        if is_missing {
+            return Ok(Copies::new());
+        }
+        // A suite that works in its project needs no copies, so its excess must not count against other commands.
+        let before = self.copies.clone();
+        self.tree_without(name, &skipped).inspect_err(|_| self.copies = before)
     }
 
     /// Returns the links by which a node finds the installed packages of its project. They are too large for copies.
     pub(crate) fn links(&self) -> BTreeMap<String, String> {
-        let exists = |name: &&str| self.local_files.folders.iter().any(|folder| Path::new(folder).join(name).is_dir());
+        let exists = |name: &&str| self.has_folder(name);
         let link = |name| (format!("{WORKING_FOLDER}/{name}"), format!("{SCENARIO_FOLDER}/{name}"));
         map_of(PACKAGES.into_iter().filter(exists).map(link))
     }
@@ -221,10 +238,7 @@ impl Inputs {
         folders.extend([":".as_ref(), std::ffi::OsStr::new(setup::PATH)]);
         PROGRAMS.iter().for_each(|own| folders.extend([":".as_ref(), folder.join(own).as_os_str()]));
         let name = if word.contains('/') { folder.join(word) } else { word.into() };
-        let path = find(&name, &folders).ok_or_else(|| match word.contains('/') {
-            true => Problem::NoExecutable(word.to_owned()),
-            false => Problem::NotInPath(word.to_owned()),
-        })?;
+        let path = find(&name, &folders).ok_or_else(|| Problem::missing_program(word))?;
         if start_of(&path).starts_with(b"#!") && word.contains('/') && self.text(word)?.is_some() {
             return Ok(None);
         }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use campaign::internal::{Origin, map_of, note_arguments, note_variable};
+use os::inputs::{GENERATED_SETTINGS, SCENARIO_FOLDER, SETTINGS_OF_IMAGE};
 
 use super::image;
 use super::limits::{self, LimitKeys, User};
@@ -157,6 +158,9 @@ impl Scope<'_> {
             resolved.image = Some(image.clone());
         } else if let Some([first, ..]) = entrypoint {
             return Err(first.at.expected("an `image` beside `entrypoint`"));
+        } else if machine.container.is_in_project {
+            copies.clear();
+            self.place_in_project(machine, &given, at, &mut resolved)?;
         } else {
             let words = command.ok_or_else(|| at.expected("a `command`, or an `image`"))?;
             (resolved.executable, resolved.arguments) = (executable_of(words, at)?, values(&words[1..]));
@@ -175,7 +179,52 @@ impl Scope<'_> {
             resolved.keys = machine.keys_with(&words[0].at, at);
         }
         machine.check_setup(&resolved)?;
+        self.warn_of_hidden_settings(machine);
         Ok(Command { copies, ..resolved })
+    }
+
+    /// Whether a machine in the project, or one with an image, has the program of a command.
+    pub(super) fn has_program(&mut self, machine: &Machine, words: &[Word]) -> bool {
+        let Some(word) = words[0].plain() else { return false };
+        let Some(name) = &machine.image else { return self.inputs.program(word).is_some() };
+        let Ok(image) = self.inputs.image(name) else { return false };
+        let of_image = image.defaults.env.iter().flatten().rev().find_map(|it| it.strip_prefix("PATH="));
+        let folders = match word.contains('/') {
+            true => image.defaults.working_dir.as_deref().unwrap_or("/"),
+            false => machine.env.get("PATH").and_then(|it| it.plain()).or(of_image).unwrap_or(setup::PATH),
+        };
+        folders.split(':').any(|folder| image.find(&Path::new(folder).join(word).to_string_lossy()).is_some())
+    }
+
+    /// Gives a command the folder of the project, and the programs that are installed there.
+    fn place_in_project(
+        &mut self,
+        machine: &Machine,
+        words: &[Word],
+        at: &Position,
+        resolved: &mut Command,
+    ) -> Result<(), Mistake> {
+        (resolved.executable, resolved.arguments) = (executable_of(words, at)?, values(&words[1..]));
+        let word = &resolved.executable;
+        let path = self.inputs.program(word).ok_or_else(|| words[0].at.refuse(Problem::missing_program(word)))?;
+        resolved.local_file = self.inputs.local_files.find(&Path::new(".").join(&path).to_string_lossy());
+        resolved.path = Path::new(&self.inputs.origin).join(path);
+        for (name, value) in self.inputs.variables_for(word) {
+            resolved.env.entry(name.to_owned()).or_insert_with(|| Template::literal(&value));
+        }
+        self.inputs.note_secrets();
+        resolved.working_folder = SCENARIO_FOLDER.into();
+        resolved.keys = machine.keys_with(&words[0].at, at);
+        Ok(())
+    }
+
+    fn warn_of_hidden_settings(&mut self, machine: &Machine) {
+        let own: &[&str] = if machine.image.is_some() { &SETTINGS_OF_IMAGE } else { &["group", "hosts", "passwd"] };
+        for (path, word) in &machine.files {
+            if path.strip_prefix("/etc/").is_some_and(|it| GENERATED_SETTINGS.contains(&it) && !own.contains(&it)) {
+                self.inputs.warn(format!("{}: this has no effect, because Squall generates {path}", word.at));
+            }
+        }
     }
 
     fn listed_copies(&mut self) -> Result<Copies, Mistake> {

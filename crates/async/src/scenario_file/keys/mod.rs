@@ -6,7 +6,7 @@
 //! |---|---|
 //! | here | the top level |
 //! | `server`, `clients`, `faults`, `known`, `operator`, `limits`, `suite` | the other tables |
-//! | `machine`, `image` | how words become a command |
+//! | `machine`, `image`, `splitting` | how words become a command |
 //! | `order` | the start order |
 //! | `table`, `values` | the declaration of a table, and the kinds of value |
 //! | `released` | undocumented spellings of earlier releases |
@@ -25,6 +25,7 @@ mod released;
 pub(super) mod server;
 #[cfg(test)]
 pub(super) mod shape;
+pub(super) mod splitting;
 pub(super) mod suite;
 pub(super) mod table;
 pub(super) mod tree;
@@ -207,7 +208,11 @@ impl TopKeys {
         let last_client = NodeId::client((*self.client_machines().end()).max(1));
         let of_suite =
             |keys| suite::resolve(&self.suite.at, keys, cluster.of_suite.take(), &machine, last_client, scope);
-        let suite = self.suite.as_ref().map(of_suite).transpose()?;
+        let (suite, suite_machine) = self.suite.as_ref().map(of_suite).transpose()?.unzip();
+        let setup = |keys: &SetupKeys, scope: &mut Scope<'_>| match &suite_machine {
+            Some(own) => suite::setup(&keys.command, own, &machine, scope),
+            None => scope.exec(&machine, &keys.command),
+        };
         let description = Description {
             suite,
             notes: Vec::new(),
@@ -228,7 +233,7 @@ impl TopKeys {
             clients: clients
                 .map(|(it, keys)| it.resolve(&self.clients.at, keys, &machine, &cluster.layout, scope))
                 .transpose()?,
-            setup: self.setup.as_ref().map(|it| Ok((scope.exec(&machine, &it.command)?, *it.timeout))).transpose()?,
+            setup: self.setup.as_ref().map(|it| Ok((setup(it, scope)?, *it.timeout))).transpose()?,
             check: self.check_of_clients().map(|it| scope.exec(&machine, &it.command)).transpose()?,
             node_check: self.check.as_ref().map_or(Ok(None), |it| operator::node_check(it, &cluster, scope))?,
             actions: operator::actions(&self.actions, &cluster, clients.and(Some(&machine)), scope)?,

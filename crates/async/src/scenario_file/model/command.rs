@@ -1,13 +1,15 @@
 //! An executable with its arguments and files.
 //!
 //! A process works in [`FOLDER`], with copies of the files that it needs. In the real folder of the scenario, its run would depend on that
-//! path, and on each case that a campaign stores there.
+//! path, and on each case that a campaign stores there. Only a suite and its set-up work in that folder, at a fixed path and without those cases.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use os::inputs::SCENARIO_FOLDER;
 use sim::Io;
+use sim::internal::revision;
 
 use super::template::Template;
 use crate::host::real_files::has_fixed_folder;
@@ -45,9 +47,16 @@ pub(crate) struct Command {
     pub(crate) keys: Keys,
     /// Whether it asks if a node is ready.
     pub(crate) is_probe: bool,
+    /// What the stored cases of earlier releases run in its place.
+    pub(crate) earlier: Option<Box<Command>>,
 }
 
 impl Command {
+    /// Returns the form of a suite or a set-up that this case runs.
+    pub(crate) fn for_case(&self, io: &Io<'_, Vocabulary>) -> &Command {
+        self.earlier.as_deref().filter(|_| !revision(io).runs_suites_as_on_a_laptop()).unwrap_or(self)
+    }
+
     /// The real file that the process runs: for a script that is copied, its interpreter. That of an image is no real file.
     pub(crate) fn executable(&self) -> Option<PathBuf> {
         let script = self.copies.get(&self.executable).filter(|_| self.path.starts_with(FOLDER));
@@ -62,7 +71,12 @@ impl Command {
         // A machine that only waits has the image too.
         match self.image {
             Some(_) => setup.container = self.container.clone(),
-            None => setup = setup.dir(FOLDER),
+            // A scenario may name an initial file by its absolute path.
+            None if self.container.is_in_project => _ = setup.links.insert(FOLDER.into(), SCENARIO_FOLDER.into()),
+            None => {
+                setup.links.clear();
+                setup = setup.dir(FOLDER);
+            }
         }
         let folders = Vec::from_iter(folders.iter().map(|it| self.on_disk(&it.fill(place))));
         // The set-up refuses a bad path. It ignores `/etc`, of which the machine needs files.
@@ -114,10 +128,12 @@ impl Command {
 
     /// An initial folder would hide a link of the image, such as `/var/run`, and part it from its target.
     pub(crate) fn on_disk(&self, path: &str) -> String {
-        self.image.as_ref().map_or_else(
-            || path.to_owned(),
-            |image| image.resolve(&Path::new(&self.working_folder).join(path).to_string_lossy()),
-        )
+        let whole = |path: &str| Path::new(&self.working_folder).join(path).display().to_string();
+        match &self.image {
+            Some(image) => image.resolve(&whole(path)),
+            None if self.container.is_in_project => whole(path.strip_prefix(&format!("{FOLDER}/")).unwrap_or(path)),
+            None => path.to_owned(),
+        }
     }
 
     fn path_in_node(&self, io: &Io<'_, Vocabulary>) -> &Path {

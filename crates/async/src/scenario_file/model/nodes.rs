@@ -73,6 +73,8 @@ pub(crate) struct Service {
     pub(crate) restart_limits: Option<RestartLimits>,
     /// The ports that it declares. None if ports tell nothing about it: it has its own sign of readiness, or must complete.
     pub(crate) ports: Option<BTreeSet<Port>>,
+    /// The ports of the host in its key `ports`, each with its own port behind it.
+    pub(crate) published: Vec<(u16, u16)>,
     /// Whether it has ports by its file, or by the command of its image.
     pub(crate) has_ports: bool,
     /// Whether the services that wait for its completion also start after its failure.

@@ -44,6 +44,9 @@ pub(super) fn job(description: &Description, task: Task, io: &Io<'_, Vocabulary>
     {
         settings.key_suffix = io.find_knob(KEY_SUFFIX).unwrap_or(0);
     }
+    if let Protocol::Redis(settings) = &mut protocol {
+        settings.tries_write = revision(io).runs_suites_as_on_a_laptop();
+    }
     Some(Job {
         task,
         protocol,

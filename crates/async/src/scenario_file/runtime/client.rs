@@ -8,6 +8,7 @@ use std::time::Duration;
 use campaign::internal::refuse_mistake;
 use clients::internal::{Program, Task as ClientTask};
 use os::message::{Exit, JobId, JobOutput, Stream};
+use sim::internal::{delay_restart, revision};
 use sim::{Io, Task, Time};
 
 use super::built_in::{self, Preparation};
@@ -15,7 +16,7 @@ use super::dialogue::Dialogue;
 use super::operator::Tasks;
 use super::progress::{self, Stage, of_client};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
-use super::{suite, traffic, view, visitor};
+use super::{localhost, suite, traffic, view, visitor};
 use crate::diagnostics::ending::after_line;
 use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
@@ -32,6 +33,10 @@ use crate::vocabulary::Vocabulary;
 
 /// The clients that `squall init` writes exit with these words.
 const UNFILLED: &str = "fill in put() and get()";
+
+/// After this many failures, a set-up pauses for a second. The pause doubles, but a server that starts late must still get a try.
+const QUICK_SETUPS: u32 = 3;
+const SETUP_DOUBLINGS_MAX: u32 = 4;
 
 /// Returns all that runs on the clients' machines.
 pub(crate) fn commands(description: &Description) -> impl Iterator<Item = &Command> {
@@ -60,7 +65,9 @@ pub(crate) fn boot(
         return traffic::boot(description, io);
     }
     if let Some(own) = description.suite.as_ref().filter(|suite| suite.machine == io.id()) {
-        return suite::boot(description, own, place, io);
+        let (mut setup, supervisor) = suite::boot(description, own, place, io);
+        setup.container.runtime.published = localhost::servers(description, io);
+        return (setup, supervisor);
     }
     let stage = of_client(io, |machine| {
         // Only the first boot has calls.
@@ -69,10 +76,15 @@ pub(crate) fn boot(
     });
     let whole = view::of_program(place, io);
     // Only the first boot installs files.
-    let setup = commands(description).fold(Setup::new(), |setup, command| command.install(setup, &whole));
-    let own = if stage == Stage::Working { whole } else { view::of_operator(place, io) };
     let mut setup =
-        command_of(stage, description).into_iter().fold(setup, |setup, command| command.launch(setup, &own, io));
+        commands(description).fold(Setup::new(), |setup, command| command.for_case(io).install(setup, &whole));
+    let own = if stage == Stage::Working { whole } else { view::of_operator(place, io) };
+    if let Some(command) = command_of(stage, description).map(|command| command.for_case(io)) {
+        setup = command.launch(setup, &own, io).current_dir(&command.working_folder);
+    }
+    if stage == Stage::SettingUp {
+        setup.container.runtime.published = localhost::servers(description, io);
+    }
     setup.client = match stage {
         Stage::Preparing => built_in::job(description, ClientTask::Prepare, io).map(Box::new).map(Program::Client),
         Stage::Working => built_in::job(description, ClientTask::Work, io).map(Box::new).map(Program::Client),
@@ -90,6 +102,20 @@ pub(crate) fn boot(
         deadline: None,
     };
     (setup, Some(Box::new(client)))
+}
+
+/// Slows the tries of a set-up that keeps failing without faults. A migration costs a second of CPU time, and would run hundreds of times.
+fn delay_next_setup(io: &mut Io<'_, Vocabulary>) {
+    if !io.is_warming_up() || !revision(io).runs_suites_as_on_a_laptop() {
+        return;
+    }
+    let failures = of_client(io, |machine| {
+        machine.failed_setups += 1;
+        machine.failed_setups
+    });
+    if let Some(doublings) = failures.checked_sub(QUICK_SETUPS) {
+        delay_restart(io, Duration::from_secs(1 << doublings.min(SETUP_DOUBLINGS_MAX)));
+    }
 }
 
 /// The supervisor for one boot.
@@ -243,7 +269,10 @@ impl Supervisor for Client {
                 self.enter(if self.description.clients.is_some() { Stage::Working } else { Stage::Waiting }, io);
             }
             // The service may not serve yet, and after a cold start faults strike too.
-            (Stage::SettingUp, _) => of_client(io, |machine| machine.setback = Some(ending)),
+            (Stage::SettingUp, _) => {
+                of_client(io, |machine| machine.setback = Some(ending));
+                delay_next_setup(io);
+            }
             (Stage::Working, code) => {
                 self.begin_script(io);
                 if code != 0 {

@@ -8,6 +8,7 @@
 //! | `visitor` | the visits of a built-in client to each of its servers |
 //! | `traffic` | the default requests of HTTP |
 //! | `suite` | the passes of a project's own tests |
+//! | `localhost` | the servers that a suite reaches there |
 //! | `group` | the part of the model that the nodes of a group share |
 //! | `node` | the stages of a node |
 //! | `server` | what a file adds to the watch over a server: probes, commands and completion |
@@ -28,6 +29,7 @@ pub(super) mod client;
 mod dialogue;
 pub(super) mod gaps;
 pub(super) mod group;
+mod localhost;
 mod node;
 pub(super) mod operator;
 mod output;

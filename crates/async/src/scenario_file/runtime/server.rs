@@ -8,6 +8,7 @@ use sim::internal::revision;
 use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
 
 use super::group::Servers;
+use super::localhost;
 use super::operator::{NodeCheck, Tasks, TestCommands};
 use super::output::judge;
 use super::probe::Probe;
@@ -141,8 +142,10 @@ impl Supervisor for Watch {
     }
 
     fn on_event(&mut self, event: Event<'_>, io: &mut Io<'_, Vocabulary>) {
-        if matches!(event, Event::Signal) {
-            self.tests.disturb();
+        match &event {
+            Event::Signal => self.tests.disturb(),
+            Event::OpenPorts(open) => localhost::note_ports(open, io),
+            _ => {}
         }
         let reaction = self.server.on(event, io);
         self.react(&reaction, io);

@@ -23,7 +23,7 @@ use super::keys::server::{ServerKeys, Sign};
 use super::keys::table::{Kind, Located, Table, tables, values};
 use super::keys::tree::Node;
 use super::keys::values::Map;
-use super::keys::{Cluster, TopKeys, order};
+use super::keys::{Cluster, TopKeys, order, suite};
 use super::mistake::Mistake;
 use super::model::traffic::{PATHS_MAX, Site};
 use super::model::{Description, TurnRules};
@@ -40,7 +40,11 @@ tables! {
 }
 
 pub(super) fn read(text: &str, inputs: &mut Inputs) -> Result<Description, Mistake> {
-    let (top, FileKeys { nodes }) = <(TopKeys, FileKeys)>::read(&syntax::parse(text)?)?;
+    let mut tree = syntax::parse(text)?;
+    if let Some(option) = suite::apply_option(&mut tree, inputs) {
+        option.value = suite::split(option, option.scalar().unwrap_or_default())?;
+    }
+    let (top, FileKeys { nodes }) = <(TopKeys, FileKeys)>::read(&tree)?;
     nodes.at.require(!nodes.is_empty(), "at least one table [nodes.NAME]")?;
     let (layout, all) = (layout(&nodes)?, || nodes.values().map(|group| &group.value.0));
     check_order(&nodes)?;

@@ -124,7 +124,7 @@ impl Report {
         // The login, the database, the schema, a privilege or the syntax, and a missing feature.
         const CLASSES: [&str; 5] = ["28", "3D", "3F", "42", "0A"];
         // PgBouncer has one code for all its errors.
-        const OF_POOLER: [&str; 3] = ["authentication failed", "no such database", "no such user"];
+        const OF_POOLER: [&str; 4] = ["authentication failed", "no such database", "no such user", "does not exist"];
         // A crash or a failover can take the table that a try has just created. The next try creates it again.
         (CLASSES.iter().any(|class| self.code.starts_with(class)) && self.code != UNDEFINED_TABLE)
             || (self.code == "08P01" && OF_POOLER.iter().any(|text| self.message.contains(text)))

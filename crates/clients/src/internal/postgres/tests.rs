@@ -194,6 +194,7 @@ fn the_first_answer_tells_a_wrong_url_from_a_server_that_is_not_ready() {
         (error("FATAL", "28P01"), "denied"),
         (error("FATAL", "3D000"), "denied"),
         (message(b'E', "SFATAL\0C08P01\0Mno such database: shop\0\0"), "denied"),
+        (message(b'E', "SFATAL\0C08P01\0Mdatabase \"shop\" does not exist\0\0"), "denied"),
         (message(b'R', [0, 0, 0, 3]), "denied"),
         (message(b'R', [0, 0, 0, 7]), "denied"),
         (error("FATAL", "57P03"), "rejected"),

@@ -43,6 +43,8 @@ pub struct Settings {
     pub delivers_at_most_once: bool,
     /// Unless it is 0, each key ends with this number. A preparation uses it only in a cluster, so that seeds reach all shards.
     pub key_suffix: u64,
+    /// Whether a preparation finds out if the user of the URL may write.
+    pub tries_write: bool,
     pub(super) is_legacy: bool,
 }
 
@@ -69,6 +71,7 @@ impl Settings {
             monitored,
             delivers_at_most_once: false,
             key_suffix: 0,
+            tries_write: false,
             is_legacy: false,
         })
     }
@@ -153,6 +156,22 @@ impl Redis {
         if is_empty { Ok(()) } else { Err(Failure::Denied(text)) }
     }
 
+    /// A user who may only read would fail the recovery of a correct server. The write goes to a key that no operation has.
+    fn expect_permission(&self, connection: &mut Connection) -> Result<(), Failure> {
+        let command = match self.model {
+            Model::Counter => "INCRBY",
+            Model::Set | Model::Replicated => "SADD",
+            Model::Messages => "RPUSH",
+            _ => "SET",
+        };
+        match connection.ask(&[command, "squall:trial", "0"])? {
+            Reply::Error(error) if errors::code(&error) == "NOPERM" => {
+                Err(errors::failure(connection.link().server(), &error))
+            }
+            _ => Ok(()),
+        }
+    }
+
     fn connect(&self, server: &Server, deadline: Deadline) -> Result<Connection, Failure> {
         Connection::open(Link::open(server, deadline)?, &self.settings)
     }
@@ -198,6 +217,9 @@ impl Client for Redis {
                 "{} is part of a cluster, where only some nodes have a key: expected a model other than `replicated`",
                 connection.link().server()
             )));
+        }
+        if self.settings.tries_write && self.settings.user.is_some() {
+            self.expect_permission(&mut connection)?;
         }
         self.home = Some(connection);
         match self.model {

@@ -247,6 +247,18 @@ fn a_server_that_contradicts_the_url_denies_the_preparation() {
 }
 
 #[test]
+fn a_user_who_may_not_write_is_denied() {
+    let prepare = |reply| {
+        let db = server(&[("SET", &[reply]), ("GET", &["$-1"])]);
+        let mut client = client("redis://app:a@db", &[&db.server]);
+        client.settings.tries_write = true;
+        client.prepare(patient())
+    };
+    assert!(matches!(prepare("-NOPERM no permissions to run the 'set' command"), Err(Failure::Denied(_))));
+    assert_eq!([prepare("+OK"), prepare("-MOVED 1 db2:6379")], [Ok(()), Ok(())]);
+}
+
+#[test]
 fn a_path_has_only_a_name_and_a_database() {
     for url in ["redis://db/shop", "redis://db/1/2", "redis://db/-1", "redis+sentinel://db", "redis+sentinel://db/a/b"]
     {

@@ -29,6 +29,8 @@ pub(crate) struct Machine {
     pub(crate) free_ordinal: u32,
     /// The last thing that went wrong, as a sentence without its subject.
     pub(crate) setback: Option<String>,
+    /// The tries of the set-up that have failed in the warm-up.
+    pub(crate) failed_setups: u32,
     /// Only the machines of the default traffic and of a suite have it, and the one with the visits.
     pub(crate) polling: Option<Polling>,
     /// Only the first built-in client has them, if it has several servers and a warm-up.

@@ -36,6 +36,8 @@ pub(crate) struct Progress {
     pub(crate) operating: BTreeSet<NodeId>,
     /// How often any server has started.
     pub(crate) starts: u32,
+    /// The TCP ports on which each node has listened so far.
+    pub(crate) opened_ports: BTreeSet<(NodeId, u16)>,
     pub(crate) changes: Changes,
     pub(crate) turns: Turns,
     /// Whether the faults still wait for `setup_complete`.

@@ -114,8 +114,9 @@ pub(super) fn boot(
     let waits = || Polling::Missing(format!("the suite on {} did not end", io.id()));
     of_client(io, |machine| _ = machine.polling.get_or_insert_with(waits));
     let place = view::of_operator(place, io);
-    let setup = suite.command.install(Setup::new(), &place);
-    let setup = if passes(io, |it| it.is_running) { suite.command.launch(setup, &place, io) } else { setup };
+    let command = suite.command.for_case(io);
+    let setup = command.install(Setup::new(), &place);
+    let setup = if passes(io, |it| it.is_running) { command.launch(setup, &place, io) } else { setup };
     let (requests, output) = Default::default();
     (setup, Some(Box::new(Runner { description: Arc::clone(description), requests, output, deadline: None })))
 }

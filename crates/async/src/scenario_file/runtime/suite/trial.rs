@@ -66,7 +66,7 @@ impl Rehearsal {
 pub(super) fn refuse(suite: &Suite, failure: &str, output: Vec<String>) -> ! {
     let is_local = output.iter().any(|line| line.contains("localhost") || line.contains("127.0.0.1"));
     let hint = if is_local {
-        "; the suite has a machine of its own, so it finds a service by its name, and not on localhost"
+        "; on localhost, the suite finds only the ports that a service publishes, or on which a node listens for other machines"
     } else {
         ""
     };

@@ -7,11 +7,14 @@ use std::path::Path;
 
 use super::host::{RealFile, RealFiles};
 use super::image::Image;
-use crate::inputs::{Access, RealSettings, WORKING_FOLDER, from_scenario, real_path};
+use crate::inputs::{Access, RealSettings, SCENARIO_FOLDER, WORKING_FOLDER, from_scenario, real_path};
 use crate::linux::kernel::error::Error;
 
 /// A database can look for a new file in each request.
 const MISSED_MAX: usize = 256;
+
+/// The stored cases of campaigns, and what test runners remember of their last run.
+const LEFTOVERS: [&str; 3] = ["sim-seeds", ".pytest_cache", ".hypothesis"];
 
 pub struct RealView {
     host: &'static dyn RealFiles,
@@ -43,17 +46,31 @@ impl RealView {
             (status.st_mode, status.st_uid, status.st_gid) = (libc::S_IFDIR | 0o755, 0, 0);
             return Some(status);
         }
-        self.host.status(&self.resolve(path))
+        if self.is_link_to_project(path) {
+            let mut status = self.host.status("/")?;
+            (status.st_mode, status.st_uid, status.st_gid) = (libc::S_IFLNK | 0o777, 0, 0);
+            (status.st_mtime, status.st_mtime_nsec) = (0, 0);
+            return Some(status);
+        }
+        self.host.status(&self.resolve(path)).filter(|_| !self.is_leftover(path))
     }
 
     pub fn read_link(&self, path: &str) -> Result<String, Error> {
-        self.host.read_link(&self.resolve(path))
+        if self.is_link_to_project(path) {
+            Ok(SCENARIO_FOLDER.into())
+        } else {
+            self.host.read_link(&self.resolve(path))
+        }
     }
 
     /// The names in a folder, in any order and possibly twice. Its path ends with a slash.
     pub fn list(&self, path: &str) -> Vec<String> {
         self.note_read(path);
-        self.places(path).chain([path.to_owned()]).flat_map(|place| self.host.list(&place)).collect()
+        let mut names = self.names(path);
+        if self.settings.is_in_project {
+            names.retain(|name| !self.is_leftover(&format!("{path}{name}")));
+        }
+        names
     }
 
     pub fn open(&self, path: &str) -> Result<Box<dyn RealFile>, Error> {
@@ -68,7 +85,8 @@ impl RealView {
 
     pub fn note_write(&self, access: fn(String) -> Access, path: &str) {
         self.note_read(path);
-        if self.settings.reports_writes {
+        // A suite writes its reports and caches among the files of its project.
+        if self.settings.reports_writes && !self.is_of_project(path) {
             self.accesses.borrow_mut().push(access(path.to_owned()));
         }
     }
@@ -96,6 +114,31 @@ impl RealView {
 
     pub fn take_accesses(&self) -> Vec<Access> {
         self.accesses.take()
+    }
+
+    fn names(&self, path: &str) -> Vec<String> {
+        self.places(path).chain([path.to_owned()]).flat_map(|place| self.host.list(&place)).collect()
+    }
+
+    fn is_of_project(&self, path: &str) -> bool {
+        self.settings.is_in_project && from_scenario(path).is_some()
+    }
+
+    /// A shebang or an editable install has the real path. Without the link, a write by one path would not show by the other.
+    fn is_link_to_project(&self, path: &str) -> bool {
+        self.settings.is_in_project && self.settings.folders.last().is_some_and(|folder| folder == path)
+    }
+
+    /// Whether a campaign or a test run has left this file in the project. A run that could see it would differ from its replay.
+    fn is_leftover(&self, path: &str) -> bool {
+        self.is_of_project(path)
+            && match path.rsplit_once('/').unwrap_or_default() {
+                // Each boot would compile the installed packages for seconds.
+                (_, "__pycache__") => !path.contains("/site-packages/"),
+                (folder, "sim") => folder.ends_with("/target"),
+                (_, "target") => self.names(&format!("{path}/")) == ["sim"],
+                (_, name) => LEFTOVERS.contains(&name),
+            }
     }
 
     fn places(&self, path: &str) -> impl Iterator<Item = String> {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ffi::c_int;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV4};
 
 use serde::{Deserialize, Serialize};
 
@@ -35,6 +35,8 @@ pub struct Connections {
     /// The hosts outside of 10.0.0.0/8.
     neighbours: Vec<Ipv4Addr>,
     has_resolver: bool,
+    /// See [`Runtime::published`](crate::message::Runtime::published).
+    published: BTreeMap<u16, SocketAddrV4>,
     boot: u32,
     /// The secret of the hash for `SO_REUSEPORT`.
     secret: u64,
@@ -62,6 +64,7 @@ impl Connections {
             address: host.0,
             neighbours: Vec::new(),
             has_resolver: false,
+            published: BTreeMap::new(),
             boot: 0,
             secret: 0,
             opened: 0,
@@ -81,6 +84,7 @@ impl Connections {
     pub fn start(&mut self, boot: &Boot<'_>, random: &mut Random) {
         (self.boot, self.secret, self.opened) = (boot.number, random.draw(), 0);
         (self.neighbours, self.has_resolver) = (boot.neighbours.clone(), boot.zone.is_some());
+        self.published.clone_from(&boot.runtime.published);
         self.ports.start_at(random.draw());
         self.accepted.clear();
     }
@@ -283,13 +287,17 @@ impl Connections {
         let port = self.port_for(id, SocketAddr::new(from, endpoint.local.port()), to, base)?;
         let from = SocketAddr::new(from, port);
 
+        // Only the program sees loopback. The network carries the same segments as for a connection by name.
+        let (source, target) =
+            self.published_at(to).map_or((from, to), |server| ((host.0, port).into(), server.into()));
+
         self.opened += 1;
-        let connection = Connection { opener: host.0, boot: self.boot, number: self.opened, port: to.port() };
+        let connection = Connection { opener: host.0, boot: self.boot, number: self.opened, port: target.port() };
         // A router refuses what lies outside of the cluster's network.
         let is_inside = |peer: &Ipv4Addr| peer.octets()[0] == 10 || self.neighbours.contains(peer);
-        let peer = if host.owns(to.ip()) { Some(host.0) } else { host_of(to.ip()).filter(is_inside) };
+        let peer = if host.owns(target.ip()) { Some(host.0) } else { host_of(target.ip()).filter(is_inside) };
         self.sides.insert((connection, true), id);
-        if from == to {
+        if source == target {
             self.sides.insert((connection, false), id);
         }
         let tcp = self.sockets.get_mut(&id).expect("an open socket is known");
@@ -300,10 +308,18 @@ impl Connections {
             let window = tcp::window(&tcp.endpoint.socket.options);
             let transport = Transport::new((connection, true), host, peer.unwrap_or(host.0), window, base.now());
             let transport = tcp.transport.insert(transport);
-            transport.send(Content::Open { from, to: to.ip(), window }, base);
+            transport.send(Content::Open { from: source, to: target.ip(), window }, base);
             transport.flush(base);
         });
         Ok(())
+    }
+
+    /// Returns the server of another host that stands behind an address of `localhost`.
+    fn published_at(&self, to: SocketAddr) -> Option<SocketAddrV4> {
+        let server = *self.published.get(&to.port())?;
+        // A client that tries `::1` first must go on to its own server on 127.0.0.1.
+        let has_own = self.listeners.range((to.port(), 0)..=(to.port(), Id::MAX)).next().is_some();
+        (!has_own && (to.ip() == Ipv4Addr::LOCALHOST || to.ip() == Ipv6Addr::LOCALHOST)).then_some(server)
     }
 
     /// Returns the port of a new connection. No other one may have the same four numbers.

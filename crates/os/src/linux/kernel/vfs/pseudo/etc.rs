@@ -1,32 +1,12 @@
 //! The files of `/etc` that describe the host. The C library finds users through these alone, and names too unless there is a DNS server.
 
 use super::{Entry, View};
-use crate::inputs::{hosts_file, resolver_file};
+use crate::inputs::{GENERATED_SETTINGS, SETTINGS_OF_IMAGE, hosts_file, resolver_file};
 use crate::linux::kernel::accounts;
 use crate::linux::kernel::files::Files;
 
-const NAMES: [&str; 13] = [
-    "gai.conf",
-    "group",
-    "host.conf",
-    "hostname",
-    "hosts",
-    "localtime",
-    "machine-id",
-    "mtab",
-    "nsswitch.conf",
-    "passwd",
-    "resolv.conf",
-    "shadow",
-    "timezone",
-];
-
-/// An image has these as ordinary files, and its entrypoint may change them.
-const OF_IMAGE: [&str; 8] =
-    ["group", "hosts", "localtime", "machine-id", "passwd", "resolv.conf", "shadow", "timezone"];
-
 pub fn names(files: &Files) -> impl Iterator<Item = &'static str> {
-    NAMES.into_iter().filter(|name| !files.real.is_image() || !OF_IMAGE.contains(name))
+    GENERATED_SETTINGS.into_iter().filter(|name| !files.real.is_image() || !SETTINGS_OF_IMAGE.contains(name))
 }
 
 pub fn find(name: &str, view: View<'_>) -> Option<Entry> {

@@ -1,7 +1,7 @@
 //! Splits a command into words, as Compose does. A shell has other rules for `#`, `\` and operators.
 
 /// Returns none for a quote or a parenthesis without its partner. Compose drops everything from an operator such as `&&` on.
-pub(super) fn split(text: &str) -> Option<Vec<String>> {
+pub(crate) fn split(text: &str) -> Option<Vec<String>> {
     let (mut words, mut word, mut closing) = (Vec::new(), None::<String>, None);
     let mut letters = text.chars();
     while let Some(letter) = letters.next() {
