@@ -1,6 +1,7 @@
 //! Names for the other crates of Squall. Any version may change them.
 
 pub use crate::environment::date::{parse as parse_date, resolve as resolve_date};
+pub use crate::environment::wall::Stopwatch;
 pub use crate::environment::{halt_if_abandoned, on_this_machine};
 pub use crate::inert::inert;
 pub use crate::report::gaps::Gap;

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use campaign::Memo;
 use os::{Ended, Process, Snapshot};
@@ -111,37 +112,46 @@ impl Tree {
 }
 
 /// Snapshots by the position at which they were taken.
+///
+/// They are evicted as in the cache policy GreedyDual. A snapshot after a boot of 3 s outlasts many that each save 50 ms of a replay.
 struct Snapshots<S> {
     /// The last one was used last.
     kept: VecDeque<Kept<S>>,
     bytes: u64,
+    /// The worth of the last one that was evicted. It rises, so that an unused snapshot gives way in the end.
+    floor: Duration,
 }
 
 struct Kept<S> {
     at: usize,
     bytes: u64,
+    /// The real time that it took to get here, from the boot or from the snapshot before.
+    cost: Duration,
+    /// The floor at its last use.
+    floor: Duration,
     snapshot: S,
 }
 
 impl<S> Default for Snapshots<S> {
     fn default() -> Snapshots<S> {
-        Snapshots { kept: VecDeque::new(), bytes: 0 }
+        Snapshots { kept: VecDeque::new(), bytes: 0, floor: Duration::ZERO }
     }
 }
 
 impl<S: Clone> Snapshots<S> {
-    fn keep(&mut self, kept: Kept<S>, room: u64) {
-        self.bytes += kept.bytes;
-        self.kept.push_back(kept);
+    fn keep(&mut self, at: usize, snapshot: S, bytes: u64, cost: Duration, room: u64) {
+        self.bytes += bytes;
+        self.kept.push_back(Kept { at, bytes, cost, floor: self.floor, snapshot });
         self.trim(room);
     }
 
-    /// Ends the least recently used ones until the others fit.
+    /// Ends those of the least worth until the others fit. Among equals, the least recently used one ends first.
     fn trim(&mut self, room: u64) {
         while (self.kept.len() > SNAPSHOTS_MAX || self.bytes > room)
-            && let Some(oldest) = self.kept.pop_front()
+            && let Some(index) = (0..self.kept.len()).min_by_key(|index| self.kept[*index].worth())
+            && let Some(evicted) = self.kept.remove(index)
         {
-            self.bytes -= oldest.bytes;
+            (self.bytes, self.floor) = (self.bytes - evicted.bytes, evicted.worth());
         }
     }
 
@@ -151,7 +161,13 @@ impl<S: Clone> Snapshots<S> {
 
     fn get(&mut self, at: usize) -> Option<S> {
         let kept = self.kept.remove(self.index(at)?)?;
-        Some(self.kept.push_back_mut(kept).snapshot.clone())
+        Some(self.kept.push_back_mut(Kept { floor: self.floor, ..kept }).snapshot.clone())
+    }
+}
+
+impl<S> Kept<S> {
+    fn worth(&self) -> Duration {
+        self.floor + self.cost
     }
 }
 
@@ -219,8 +235,8 @@ impl Position {
         (process, missed)
     }
 
-    /// Takes a snapshot of the process that is here, unless there is one or it does not fit.
-    pub(super) fn keep(&self, process: &mut Process) {
+    /// Takes a snapshot of the process that is here, unless there is one or it does not fit. It took `cost` to get here.
+    pub(super) fn keep(&self, process: &mut Process, cost: Duration) {
         let is_missing = |tree: &MutexGuard<'_, Tree>| tree.snapshots.index(self.at).is_none();
         // Each seed needs all nodes. If they evicted each other, no seed would find any.
         let taken = |tree: &Tree| if Memo::is_search() { 0 } else { tree.snapshots.bytes };
@@ -228,8 +244,8 @@ impl Position {
         if let Some(snapshot) = bytes_max.and_then(|bytes_max| process.snapshot(bytes_max))
             && let Some(mut tree) = Some(lock(&self.tree)).filter(is_missing)
         {
-            let room = tree.room();
-            tree.snapshots.keep(Kept { at: self.at, bytes: snapshot.bytes(), snapshot: Arc::new(snapshot) }, room);
+            let (bytes, room) = (snapshot.bytes(), tree.room());
+            tree.snapshots.keep(self.at, Arc::new(snapshot), bytes, cost, room);
         }
     }
 }
@@ -251,7 +267,7 @@ mod tests {
     use super::*;
 
     fn keep(snapshots: &mut Snapshots<()>, at: usize, bytes: u64) -> Vec<usize> {
-        snapshots.keep(Kept { at, bytes, snapshot: () }, 100);
+        snapshots.keep(at, (), bytes, Duration::ZERO, 100);
         snapshots.kept.iter().map(|kept| kept.at).collect()
     }
 
@@ -261,6 +277,19 @@ mod tests {
         (1..=64).for_each(|at| _ = keep(&mut snapshots, at, 1));
         assert_eq!(snapshots.get(1), Some(()));
         assert_eq!(keep(&mut snapshots, 65, 1), Vec::from_iter((3..=64).chain([1, 65])));
+    }
+
+    #[test]
+    fn snapshot_after_a_slow_boot_outlasts_cheap_ones_but_not_for_ever() {
+        let mut snapshots = Snapshots::default();
+        snapshots.keep(0, (), 50, Duration::from_secs(3), 100);
+        let mut is_kept_after = |mut positions: std::ops::Range<usize>| {
+            positions.all(|at| {
+                snapshots.keep(at, (), 50, Duration::from_millis(100), 100);
+                snapshots.index(0).is_some()
+            })
+        };
+        assert!(is_kept_after(1..30) && !is_kept_after(30..90));
     }
 
     #[test]

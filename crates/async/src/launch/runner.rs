@@ -4,15 +4,18 @@
 //! first new message, it resumes the last snapshot on that path, and replays the rest.
 
 use std::mem;
+use std::time::Duration;
 
 use campaign::Memo;
+use campaign::internal::Stopwatch;
 use os::{Ended, Nursery, Process};
 
 use super::recording::{Position, Recordings, check};
 use crate::diagnostics::ending::give_up_on_host;
 
-/// A shorter replay is cheaper than a snapshot.
+/// A replay with fewer messages and less real time is cheaper than a snapshot. Python imports a whole application in a few messages.
 const REPLAY_MIN: usize = 64;
+const REPLAY_TIME_MIN: Duration = Duration::from_millis(50);
 
 /// Passes the messages of one boot to its process.
 pub(crate) struct Runner {
@@ -22,6 +25,8 @@ pub(crate) struct Runner {
     process: Option<Process>,
     /// None if no other run can use the answers, and once the recording is full.
     position: Option<Position>,
+    /// The real time since the process was booted or resumed, which its snapshot saves. Only a search ranks its snapshots by that.
+    age: Option<Stopwatch>,
     /// Whether the next message is the first one after the warm-up.
     ends_warm_up: bool,
 }
@@ -31,7 +36,7 @@ impl Runner {
         let recordings = Memo::current::<Recordings>().filter(|_| is_warming_up || Memo::is_search());
         let position = recordings.map(|recordings| recordings.root());
         let process = position.is_none().then(|| boot(nursery).with_memory_limit(memory_limit));
-        Runner { nursery, memory_limit, process, position, ends_warm_up: false }
+        Runner { nursery, memory_limit, process, position, age: None, ends_warm_up: false }
     }
 
     /// Announces that other runs will part from this one at its next message.
@@ -48,13 +53,16 @@ impl Runner {
                 return Ok(());
             }
             position.find_spin(message).map_or(Ok(()), Err)?;
+            self.age = Memo::is_search().then(Stopwatch::start);
             let (process, replayed) = catch_up(position, self.nursery, answer).inspect_err(|_| Memo::spoil())?;
             self.process = Some(process.with_memory_limit(self.memory_limit));
-            wants_snapshot |= replayed >= REPLAY_MIN && Memo::is_search();
+            wants_snapshot |= self
+                .age
+                .is_some_and(|age| replayed >= REPLAY_MIN || (replayed > 0 && age.elapsed() >= REPLAY_TIME_MIN));
         }
         let process = self.process.as_mut().expect("only a recorded path needs no process");
         if let Some(position) = self.position.as_ref().filter(|_| wants_snapshot) {
-            position.keep(process);
+            position.keep(process, self.age.map_or(Duration::ZERO, Stopwatch::elapsed));
         }
         self.position.take_if(|_| ends_warm_up && !Memo::is_search());
 

@@ -4,15 +4,17 @@ use std::time::{Duration, Instant, SystemTime};
 
 /// A stopwatch that starts when it is created.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Stopwatch(Instant);
+pub struct Stopwatch(Instant);
 
 impl Stopwatch {
+    /// Starts one.
     #[expect(clippy::disallowed_methods, reason = "a campaign has a limit of wall time")]
-    pub(crate) fn start() -> Stopwatch {
+    pub fn start() -> Stopwatch {
         Stopwatch(Instant::now())
     }
 
-    pub(crate) fn elapsed(self) -> Duration {
+    /// Returns the real time since its start.
+    pub fn elapsed(self) -> Duration {
         self.0.elapsed()
     }
 }
