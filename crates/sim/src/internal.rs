@@ -55,7 +55,9 @@ pub mod sharing {
 
 /// The points of a run, and the variants that strike them.
 pub mod sweep {
-    pub use crate::case::point::{CHILD_WORK, Occurrence, Passage, PointClass, PointKey, PointKind, THREAD_WORK};
+    pub use crate::case::point::{
+        CHILD_WORK, Occurrence, Passage, PointClass, PointKey, PointKind, Purpose, THREAD_WORK,
+    };
     pub use crate::case::variant::{
         Base, HEAL_HORIZON_NS, Sequel, Strike, Sweeps, Tail, is_calm, is_swept, is_variant, make_calm, struck_points,
     };

@@ -4,19 +4,21 @@ use httparse::{EMPTY_HEADER, Header, ParserConfig, Status};
 
 use super::framer::Part;
 use super::text::{TEXT_MAX, masked, shown};
-use super::{Message, Pending, Protocol, Side};
+use super::{Message, Pending, Protocol, Purpose, Side};
 
 const METHODS: [&str; 7] = ["GET", "POST", "PUT", "DELETE", "PATCH", "HEAD", "OPTIONS"];
+
+const READS: [&str; 3] = ["GET", "HEAD", "OPTIONS"];
 
 const HEAD_MAX: usize = 64 << 10;
 
 #[derive(Default)]
 struct Http {
     streams: [Stream; 2],
-    /// The name of each request, and whether its method is `HEAD`.
-    pending: Pending<(String, bool)>,
-    /// The name and the text of the request whose body is under way. No server acts before its end.
-    unfinished: Option<(String, String)>,
+    /// The name and the purpose of each request, and whether its method is `HEAD`.
+    pending: Pending<(String, Purpose, bool)>,
+    /// The name, the purpose and the text of the request whose body is under way. No server acts before its end.
+    unfinished: Option<(String, Purpose, String)>,
 }
 
 enum Stream {
@@ -102,8 +104,9 @@ impl Http {
         let (method, target) = (request.method?, request.path?);
         let path = target.split('?').next().unwrap_or(target);
         let name = format!("{} {}", masked(method.as_bytes()), masked(path.as_bytes()));
-        self.pending.push((name.clone(), method == "HEAD")).filter(|()| method != "CONNECT")?;
-        self.unfinished = Some((name, shown(format!("{method} {target}").as_bytes(), TEXT_MAX)));
+        let purpose = if READS.contains(&method) { Purpose::Other } else { Purpose::Write };
+        self.pending.push((name.clone(), purpose, method == "HEAD")).filter(|()| method != "CONNECT")?;
+        self.unfinished = Some((name, purpose, shown(format!("{method} {target}").as_bytes(), TEXT_MAX)));
         Some(body_of(request.headers)?.unwrap_or(Stream::Body(0)))
     }
 
@@ -120,8 +123,8 @@ impl Http {
             messages.push(Message::data(text));
             return Some(Stream::default());
         }
-        let (name, is_head) = self.pending.0.pop_front()?;
-        messages.push(Message::response(name, super::Status::Http(status), text));
+        let (name, purpose, is_head) = self.pending.0.pop_front()?;
+        messages.push(Message::response(name, purpose, super::Status::Http(status), text));
         match status {
             101 => None,
             _ if is_head || [204, 304].contains(&status) => Some(Stream::default()),
@@ -131,8 +134,8 @@ impl Http {
     }
 
     fn body(&mut self, side: Side, bytes: &[u8], messages: &mut Vec<Message>) {
-        if let Some((name, text)) = self.unfinished.take_if(|_| side == Side::Client) {
-            messages.push(Message::request(&name, false, text));
+        if let Some((name, purpose, text)) = self.unfinished.take_if(|_| side == Side::Client) {
+            messages.push(Message::request(&name, purpose, false, text));
         }
         messages.extend((!bytes.is_empty()).then(|| Message::data(shown(bytes, TEXT_MAX))));
     }

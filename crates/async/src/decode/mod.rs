@@ -21,6 +21,8 @@ mod text;
 
 use std::collections::VecDeque;
 
+use sim::internal::sweep::Purpose;
+
 use self::framer::{Framer, Part};
 
 /// Returns its decoder if the first bytes of a client on this port are those of a protocol. More bytes must not change a yes.
@@ -54,9 +56,9 @@ pub(crate) struct Message {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Role {
     /// A query is the work of an application on a database. A login, a ping and replication are none.
-    Request { name: String, is_query: bool },
-    /// A response has the name of its request.
-    Response { name: String, status: Status },
+    Request { name: String, purpose: Purpose, is_query: bool },
+    /// A response has the name and the purpose of its request.
+    Response { name: String, purpose: Purpose, status: Status },
     /// A body, or a message that nobody has asked for.
     Data,
 }
@@ -162,12 +164,12 @@ impl Conversation {
 }
 
 impl Message {
-    fn request(name: &str, is_query: bool, text: String) -> Message {
-        Message { role: Role::Request { name: name.to_owned(), is_query }, text }
+    fn request(name: &str, purpose: Purpose, is_query: bool, text: String) -> Message {
+        Message { role: Role::Request { name: name.to_owned(), purpose, is_query }, text }
     }
 
-    fn response(name: String, status: Status, text: String) -> Message {
-        Message { role: Role::Response { name, status }, text }
+    fn response(name: String, purpose: Purpose, status: Status, text: String) -> Message {
+        Message { role: Role::Response { name, purpose, status }, text }
     }
 
     fn data(text: String) -> Message {

@@ -6,7 +6,7 @@ use std::mem;
 use super::framer::Part;
 use super::sql::{Effect, Statement};
 use super::text::{TEXT_MAX, shown};
-use super::{Message, Pending, Protocol, Role, Side, Status};
+use super::{Message, Pending, Protocol, Purpose, Role, Side, Status};
 
 /// The codes of `SSLRequest` and `GSSENCRequest`.
 const ENCRYPTIONS: [[u8; 4]; 2] = [[4, 210, 22, 47], [4, 210, 22, 48]];
@@ -24,11 +24,13 @@ struct Postgres {
     is_started: bool,
     /// Whether the next byte of the server accepts or refuses encryption.
     negotiates: bool,
-    pending: Pending<String>,
+    pending: Pending<(String, Purpose)>,
     /// By the kind of a name, which is `S` or `P`, and the name.
     named: BTreeMap<(u8, Vec<u8>), Statement>,
     /// The names and the texts of the first different statements that have run since the last request.
     batch: Vec<(String, String)>,
+    /// The foremost purpose of all these statements.
+    purpose: Option<Purpose>,
     /// The last statement that was only prepared in this time.
     prepared: Option<Statement>,
     /// What the open transaction has written.
@@ -88,8 +90,8 @@ impl Postgres {
             }
             0 => {
                 self.is_started = true;
-                messages.push(Message::request("login", false, "login".to_owned()));
-                self.pending.push("login".to_owned())?;
+                messages.push(Message::request("login", Purpose::Handshake, false, "login".to_owned()));
+                self.pending.push(("login".to_owned(), Purpose::Handshake))?;
             }
             b'Q' => {
                 Statement::all(first).iter().for_each(|statement| self.run(statement));
@@ -125,12 +127,19 @@ impl Postgres {
     /// The commit of a read and that of a write are different requests.
     fn run(&mut self, Statement { name, text, effect }: &Statement) {
         let mut name = name.clone();
+        let purpose = match effect {
+            Effect::Write(_) => Purpose::Write,
+            Effect::Commit if self.writes.as_ref().is_some_and(|writes| !writes.is_empty()) => Purpose::Write,
+            Effect::Setting => Purpose::Handshake,
+            Effect::None | Effect::Begin | Effect::Commit | Effect::Rollback => Purpose::Other,
+        };
+        self.purpose = Some(self.purpose.map_or(purpose, |other| other.min(purpose)));
         match (effect, &mut self.writes) {
             (Effect::Begin, writes) => *writes = Some(Vec::new()),
             (Effect::Write(write), Some(writes)) if writes.len() < STATEMENTS_MAX && !writes.contains(write) => {
                 writes.push(write.clone());
             }
-            (Effect::End, writes) => {
+            (Effect::Commit | Effect::Rollback, writes) => {
                 let writes = writes.take().filter(|writes| !writes.is_empty());
                 name.extend(writes.map(|writes| format!(" after {}", writes.join(", "))));
             }
@@ -143,11 +152,11 @@ impl Postgres {
 
     fn request(&mut self, messages: &mut Vec<Message>) -> Option<()> {
         let message = self.describe("sync");
-        let Role::Request { name, .. } = &message.role else { unreachable!("it is a request") };
-        let name = name.clone();
-        (self.batch, self.has_copied) = (Vec::new(), false);
+        let Role::Request { name, purpose, .. } = &message.role else { unreachable!("it is a request") };
+        let request = (name.clone(), *purpose);
+        (self.batch, self.purpose, self.has_copied) = (Vec::new(), None, false);
         messages.push(message);
-        self.pending.push(name)
+        self.pending.push(request)
     }
 
     /// Returns the request with the statements so far, or else one with this name.
@@ -159,7 +168,7 @@ impl Postgres {
             None => (empty.to_owned(), empty.to_owned()),
         };
         let is_query = ["SELECT", "INSERT", "UPDATE", "DELETE", "WITH"].iter().any(|verb| name.contains(verb));
-        Message::request(&name, is_query, text)
+        Message::request(&name, self.purpose.unwrap_or(Purpose::Other), is_query, text)
     }
 
     fn of_server(&mut self, kind: u8, body: &[u8], messages: &mut Vec<Message>) -> Option<()> {
@@ -176,7 +185,8 @@ impl Postgres {
                 let results = mem::take(&mut self.results).join("; ");
                 let status = if mem::take(&mut self.has_error) { Status::Error } else { Status::Done };
                 let text = if results.is_empty() { "ready".to_owned() } else { results };
-                messages.push(Message::response(self.pending.0.pop_front()?, status, text));
+                let (name, purpose) = self.pending.0.pop_front()?;
+                messages.push(Message::response(name, purpose, status, text));
                 return Some(());
             }
             // Replication follows.

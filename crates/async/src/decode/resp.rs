@@ -2,7 +2,7 @@
 
 use super::framer::Part;
 use super::text::{TEXT_MAX, VALUE_MAX, masked, shown, tag, varies};
-use super::{Message, Pending, Protocol, Side, Status};
+use super::{Message, Pending, Protocol, Purpose, Side, Status};
 
 /// Any protocol of lines looks like inline commands, so they count only on this port.
 const PORT: u16 = 6379;
@@ -21,16 +21,28 @@ const SCRIPTS: [&str; 6] = ["EVAL", "EVALSHA", "EVAL_RO", "EVALSHA_RO", "FCALL",
 /// Their first argument is no key.
 const UPKEEP: [&str; 9] = ["PING", "ECHO", "AUTH", "HELLO", "INFO", "ROLE", "REPLCONF", "SELECT", "QUIT"];
 
+/// Beside those for upkeep, these commands prepare a connection.
+const HANDSHAKES: [&str; 5] = ["CLIENT", "COMMAND", "CONFIG", "CLUSTER", "READONLY"];
+
+/// The usual commands that change no data. Any other one may be a write, as a script or the command of a module is.
+const READS: &str = "BITCOUNT BITPOS DBSIZE DISCARD DUMP EVALSHA_RO EVAL_RO EXEC EXISTS EXPIRETIME FCALL_RO GEODIST GEOPOS GEOSEARCH \
+    GET GETBIT GETRANGE HEXISTS HGET HGETALL HKEYS HLEN HMGET HRANDFIELD HSCAN HSTRLEN HVALS KEYS LINDEX LLEN LPOS LRANGE MEMORY MGET \
+    OBJECT PFCOUNT PSUBSCRIBE PSYNC PTTL PUBSUB PUNSUBSCRIBE RANDOMKEY SCAN SCARD SCRIPT SDIFF SINTER SISMEMBER SMEMBERS SMISMEMBER \
+    SRANDMEMBER SSCAN STRLEN SUBSCRIBE SUNION TIME TTL TYPE UNSUBSCRIBE UNWATCH WAIT WATCH XINFO XLEN XPENDING XRANGE XREAD XREVRANGE \
+    ZCARD ZCOUNT ZMSCORE ZRANGE ZRANGEBYLEX ZRANGEBYSCORE ZRANK ZREVRANGE ZREVRANGEBYSCORE ZREVRANK ZSCAN ZSCORE";
+
 /// After these, the replies no longer match the commands.
 const STREAMS: [&str; 3] = ["PSYNC", "SYNC", "MONITOR"];
 
 #[derive(Default)]
 struct Resp {
     values: [Value; 2],
-    /// The name of each command. Those within a transaction have none.
-    pending: Pending<Option<String>>,
+    /// The name and the purpose of each command. Those within a transaction have none.
+    pending: Pending<Option<(String, Purpose)>>,
     /// The names and the texts of the first different commands after `MULTI`.
     transaction: Option<Vec<(String, String)>>,
+    /// Whether any command of that transaction writes.
+    has_written: bool,
     has_subscribed: bool,
 }
 
@@ -87,6 +99,7 @@ impl Resp {
         let is_word = command.iter().all(|byte| byte.is_ascii_alphanumeric() || b"._".contains(byte));
         let command = is_word.then(|| shown(command, VALUE_MAX).to_ascii_uppercase())?;
         let (mut name, mut text) = (name_of(&command, arguments), value.text());
+        let mut purpose = purpose_of(&command);
         match (command.as_str(), &mut self.transaction) {
             ("MULTI", transaction @ None) => {
                 *transaction = Some(Vec::new());
@@ -96,18 +109,22 @@ impl Resp {
                 let (names, texts): (Vec<String>, Vec<String>) = commands.drain(..).unzip();
                 let whole = |parts: Vec<String>| [vec!["MULTI".to_owned()], parts, vec![command.clone()]].concat();
                 (name, text, self.transaction) = (whole(names).join(" "), whole(texts).join("; "), None);
+                if std::mem::take(&mut self.has_written) && command == "EXEC" {
+                    purpose = Purpose::Write;
+                }
             }
             (_, Some(commands)) => {
                 let is_new = commands.len() < COMMANDS_MAX && commands.iter().all(|(other, _)| *other != name);
                 commands.extend(is_new.then_some((name, text)));
+                self.has_written |= purpose == Purpose::Write;
                 return self.pending.push(None);
             }
             (_, None) => {}
         }
         let is_stream = STREAMS.contains(&command.as_str()) || name.eq_ignore_ascii_case("CLIENT REPLY");
-        messages.push(Message::request(&name, !is_stream && !UPKEEP.contains(&command.as_str()), text));
+        messages.push(Message::request(&name, purpose, !is_stream && !UPKEEP.contains(&command.as_str()), text));
         self.has_subscribed |= command.ends_with("SUBSCRIBE");
-        self.pending.push(Some(name)).filter(|()| !is_stream)
+        self.pending.push(Some((name, purpose))).filter(|()| !is_stream)
     }
 
     fn reply(&mut self, value: &Value, messages: &mut Vec<Message>) {
@@ -115,13 +132,13 @@ impl Resp {
         let is_push = value.kind == Some(b'>') || (self.has_subscribed && value.kind == Some(b'*'));
         let is_due = match self.pending.0.front() {
             // Each channel of one command has a confirmation of its own.
-            Some(Some(name)) if is_push && begins_with(b"subscribe") => name.contains("SUBSCRIBE"),
+            Some(Some((name, _))) if is_push && begins_with(b"subscribe") => name.contains("SUBSCRIBE"),
             _ => value.kind != Some(b'>') && !(is_push && (begins_with(b"message") || begins_with(b"subscribe"))),
         };
         match self.pending.0.pop_front_if(|_| is_due) {
-            Some(Some(name)) => {
+            Some(Some((name, purpose))) => {
                 let status = if matches!(value.kind, Some(b'-' | b'!')) { Status::Error } else { Status::Done };
-                messages.push(Message::response(name, status, value.text()));
+                messages.push(Message::response(name, purpose, status, value.text()));
             }
             Some(None) if value.kind == Some(b'+') => {}
             Some(None) | None => messages.push(Message::data(value.text())),
@@ -173,6 +190,16 @@ impl Value {
         let mut words = Vec::from_iter(self.words.iter().map(|word| shown(word, len_max)));
         words.extend((self.count > WORDS_MAX).then(|| "...".to_owned()));
         if self.count == 0 { "(empty)".to_owned() } else { shown(words.join(" ").as_bytes(), TEXT_MAX) }
+    }
+}
+
+fn purpose_of(command: &str) -> Purpose {
+    if UPKEEP.contains(&command) || HANDSHAKES.contains(&command) {
+        Purpose::Handshake
+    } else if READS.split(' ').any(|read| read == command) {
+        Purpose::Other
+    } else {
+        Purpose::Write
     }
 }
 

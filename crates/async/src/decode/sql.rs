@@ -25,7 +25,10 @@ pub(super) enum Effect {
     Begin,
     /// Its verb and its table.
     Write(String),
-    End,
+    /// The statement sets or shows a setting of its session.
+    Setting,
+    Commit,
+    Rollback,
 }
 
 impl Default for Statement {
@@ -63,16 +66,19 @@ impl Statement {
             ("UPDATE" | "TRUNCATE", _) => Some(format!("{}{}", word(at), table(at + 1))),
             _ => None,
         });
+        let is_setting = ["SET", "SHOW", "RESET", "DISCARD"].contains(&verb.as_str());
         let (name, effect) = match (verb.as_str(), write) {
             ("BEGIN" | "START", _) => (verb, Effect::Begin),
             ("ROLLBACK", _) if upper.iter().any(|word| word == "TO") => ("ROLLBACK TO".to_owned(), Effect::None),
-            ("COMMIT" | "END" | "ROLLBACK" | "ABORT", _) => (verb, Effect::End),
+            ("COMMIT" | "END", _) => (verb, Effect::Commit),
+            ("ROLLBACK" | "ABORT", _) => (verb, Effect::Rollback),
             (_, write) => {
                 let from = upper.iter().position(|word| word == "FROM").unwrap_or(0);
                 let subject = write.clone().unwrap_or_else(|| verb + &table(from + 1));
                 // A set, because a list of values can have any length.
                 let others = upper.iter().filter(|word| !varies(word) && !VALUES.contains(&word.as_str()));
-                (format!("{subject} {}", tag(&BTreeSet::from_iter(others))), write.map_or(Effect::None, Effect::Write))
+                let effect = write.map_or(if is_setting { Effect::Setting } else { Effect::None }, Effect::Write);
+                (format!("{subject} {}", tag(&BTreeSet::from_iter(others))), effect)
             }
         };
         Some(Statement { name, text: shown(text, TEXT_MAX), effect })

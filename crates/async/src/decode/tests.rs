@@ -89,6 +89,40 @@ fn postgres() -> Turns {
 }
 
 #[test]
+fn each_request_and_its_response_have_a_purpose() {
+    let letters = |turns: &Turns| {
+        let (mut requests, mut responses) = (String::new(), String::new());
+        for Message { role, .. } in decoded(turns, &[]).0 {
+            match role {
+                Role::Request { purpose, .. } => requests.push_str(&format!("{purpose:?}")[..1]),
+                Role::Response { purpose, .. } => responses.push_str(&format!("{purpose:?}")[..1]),
+                Role::Data => {}
+            }
+        }
+        assert!(requests.starts_with(&responses), "{requests} {responses}");
+        requests
+    };
+    let commands = |all: &str| turns(&[&String::from_iter(all.split(", ").map(command))]);
+    let queries = |all: &str| {
+        let queries = all.split(", ").map(|query| frames(&[("Q", &format!("{query}\0"))]));
+        vec![postgres()[2].clone(), (Client, queries.flatten().collect())]
+    };
+    for (turns, expected) in [
+        (http(), "WOOW"),
+        (resp(), "WOWWOH"),
+        (postgres(), "HOOOOWW"),
+        (commands("HELLO 3, CLIENT SETINFO a b, lpop q, LLEN q, JSON.SET a b"), "HHWOW"),
+        (
+            commands("MULTI, SET a b, DISCARD, MULTI, GET a, EXEC, MULTI, GET a, GET b, GET c, GET d, DEL a, EXEC"),
+            "OOW",
+        ),
+        (queries("SET a = 1, SET a = 1; DELETE FROM t, SELECT 1, BEGIN, UPDATE t SET a = 1, ROLLBACK"), "HHWOOWO"),
+    ] {
+        assert_eq!(letters(&turns), expected);
+    }
+}
+
+#[test]
 fn http_follows_pipelines_and_each_kind_of_body() {
     let expected = "100 Continue
         > POST /v1/accounts/#/deposits | POST /v1/accounts/17/deposits?id=4

@@ -22,6 +22,9 @@ const BETWEEN_SERVICES: Share = Share { first_max: 48, one_in: 2 };
 /// Clients and the members of a cluster expect lost messages, and a replicated store has dozens of kinds.
 const OTHER_MESSAGES: Share = Share { first_max: 16, one_in: 8 };
 
+/// The variants of a suite's first round that precede each generation of seeds. One seed costs several passes, and a variant a part of one.
+const SUITE_BATCH: usize = 192;
+
 /// The most variants for each fresh seed, however little they cost.
 const VARIANTS_PER_SEED_MAX: u64 = 16;
 
@@ -42,11 +45,15 @@ struct Batch {
     planned: Vec<Variant>,
 }
 
-type Candidate<'a> = (&'a str, &'a Point, &'a Place);
+pub(super) type Candidate<'a> = (&'a str, &'a Point, &'a Place);
 
 impl Sweep<'_> {
     /// Returns the variants of the calm run: each fault of the first round at each point, the requests between services first.
     pub(crate) fn plan_first_round(&mut self, base: Seed) -> Vec<Variant> {
+        if self.has_suite {
+            self.round = self.round_of_suite(base).into();
+            return self.plan_round_of_suite(base);
+        }
         let mut batch = Batch { base, planned: Vec::new() };
         while let Some(aim) = self.next_of_first_round(&batch)
             && batch.planned.len() < aim.share().first_max
@@ -62,9 +69,24 @@ impl Sweep<'_> {
         batch.planned
     }
 
+    /// Returns the next part of a suite's first round.
+    fn plan_round_of_suite(&mut self, base: Seed) -> Vec<Variant> {
+        let mut batch = Batch { base, planned: Vec::new() };
+        while batch.planned.len() < SUITE_BATCH
+            && let Some(aim) = self.round.pop_front()
+        {
+            self.add(aim, Sequel::None, &mut batch);
+        }
+        self.planned_first = self.planned;
+        batch.planned
+    }
+
     /// Returns as many variants as bring their work up to that of the seeds, or beyond it after costly seeds. Those of one seed come together, and in the order of their
     /// times, so that each one resumes from a snapshot that the one before has taken.
     pub(crate) fn plan(&mut self, base: Seed) -> Vec<Variant> {
+        if !self.round.is_empty() {
+            return self.plan_round_of_suite(base);
+        }
         let (Account { runs: seeds, work }, variants) = (&self.seeds, &self.variants);
         // The first guess is that a variant costs a third of a seed.
         let mean = (variants.work + work / (3 * seeds).max(1)) / (variants.runs + 1);
@@ -137,7 +159,7 @@ impl Sweep<'_> {
         })
     }
 
-    fn candidates(&self, strike: usize) -> impl Iterator<Item = Candidate<'_>> {
+    pub(super) fn candidates(&self, strike: usize) -> impl Iterator<Item = Candidate<'_>> {
         self.points.get(&self.strikes[strike].kind).into_iter().flatten().flat_map(move |(key, point)| {
             let open = point.of_seeds.iter().chain(&point.of_variant).filter(move |place| place.open.contains(&strike));
             open.map(move |place| (key.as_str(), point, place))

@@ -10,6 +10,9 @@ use sim::content_hash;
 /// The different words after one beginning, beyond which they are probably data.
 const BRANCHES_MAX: usize = 32;
 
+/// The same for the messages of a scenario with a suite. One pass of a library's tests can send 50 different commands.
+const BRANCHES_OF_SUITE_MAX: usize = 128;
+
 /// The words in a tree. With a small vocabulary, random text has few branches at each place, but has them at all places.
 const WORDS_MAX: usize = 4_096;
 
@@ -19,8 +22,8 @@ const STRANGERS_MAX: usize = 4_096;
 /// Stands for the rest of a key.
 const REST: &str = "…";
 
-#[derive(Default)]
 pub(super) struct Keys {
+    branches_max: usize,
     root: Word,
     len: usize,
     /// The round in which each of them was seen, by its [hash](stranger).
@@ -36,7 +39,18 @@ struct Word {
     precedes_data: bool,
 }
 
+impl Default for Keys {
+    fn default() -> Keys {
+        Keys { branches_max: BRANCHES_MAX, root: Word::default(), len: 0, strangers: BTreeMap::new() }
+    }
+}
+
 impl Keys {
+    /// Returns the tree for the messages of a scenario with a suite.
+    pub(super) fn of_suite() -> Keys {
+        Keys { branches_max: BRANCHES_OF_SUITE_MAX, ..Keys::default() }
+    }
+
     /// Returns the key under which a key counts. Runs of the same round can share random text, because they share their boot.
     ///
     /// `forget` gets the beginning of the earlier keys that turn out to be data.
@@ -45,7 +59,7 @@ impl Keys {
         for text in key.split(' ') {
             let before = &key[..start];
             if !at.next.contains_key(text) {
-                if !at.precedes_data && at.next.len() == BRANCHES_MAX {
+                if !at.precedes_data && at.next.len() == self.branches_max {
                     at.precedes_data = true;
                     for (text, word) in at.next.extract_if(.., |_, word| word.only_round.is_some()) {
                         self.strangers.extend(word.only_round.map(|round| (stranger(before, &text), round)));
@@ -112,6 +126,14 @@ mod tests {
         let real = ["saved a snapshot", "got nothing"].map(|key| [(key.to_owned(), 100), (key.to_owned(), 101)]);
         let keys = kept(noise.chain(real.concat()));
         assert_eq!(Vec::from_iter(keys), ["got nothing", "got …", "saved a snapshot"]);
+    }
+
+    #[test]
+    fn one_pass_of_a_suite_keeps_many_commands_and_loses_random_names() {
+        let mut keys = Keys::of_suite();
+        let mut add = |key: String| keys.add(&key, 0, &mut |_| {}) == key;
+        assert!((0..60).all(|number| add(format!("request C{number}"))));
+        assert!(!(0..500).all(|number| add(format!("request C1 w{number}"))));
     }
 
     #[test]

@@ -7,17 +7,22 @@
 //! |---|---|
 //! | here | what the sweep knows |
 //! | `choice` | the choice of the next variants |
+//! | `suite` | the first round of a scenario with a suite |
+//! | `order` | the order of that round |
 //! | `variant` | one run of the sweep, and what it tells |
 //! | `keys` | the defence against random text |
 
 mod choice;
 mod keys;
+mod order;
+mod suite;
 mod variant;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use sim::internal::knobs::SUITE_MS;
 use sim::internal::sweep::{Base, Occurrence, PointClass, PointKind, Strike};
 use sim::{Expansion, ItemOutcome, Outcome, Spec, Time};
 
@@ -36,6 +41,7 @@ const INCIDENTS_MAX: usize = 16;
 /// The state of a sweep.
 pub(crate) struct Sweep<'a> {
     spec: &'a Spec,
+    has_suite: bool,
     /// The number of its shard, from 0 on, and that of all.
     shard: (u64, u64),
     strikes: Vec<Strike>,
@@ -51,6 +57,9 @@ pub(crate) struct Sweep<'a> {
     /// The keys of the incidents that variants have caused, and the faults that wait for their repetition.
     incidents: BTreeSet<u64>,
     repeats: Vec<Aim>,
+    /// The responses to writes in the calm run of a suite, and the part of its first round that is not planned yet.
+    writes: Vec<Occurrence>,
+    round: VecDeque<Aim>,
     seeds: Account,
     /// The part of their work that storms, cold starts and heavy seeds have taken.
     costly_work: u64,
@@ -133,18 +142,22 @@ impl<'a> Sweep<'a> {
         previous: &'a [SweptPoint],
     ) -> Option<Sweep<'a>> {
         let strikes = Some(Strike::all(spec, expansion)).filter(|strikes| !strikes.is_empty())?;
+        let has_suite = spec.knobs.iter().any(|knob| knob.name == SUITE_MS);
         Some(Sweep {
             spec,
+            has_suite,
             shard,
             charges: vec![0; strikes.len()],
             strikes,
-            keys: BTreeMap::new(),
+            keys: map_of(has_suite.then(|| (PointClass::Messages, Keys::of_suite()))),
             points: BTreeMap::new(),
             previous: map_of(previous.iter().map(|point| (point.point.as_str(), point))),
             databases: BTreeSet::new(),
             applications: BTreeSet::new(),
             incidents: BTreeSet::new(),
             repeats: Vec::new(),
+            writes: Vec::new(),
+            round: VecDeque::new(),
             seeds: Account::default(),
             costly_work: 0,
             variants: Account::default(),
@@ -157,7 +170,7 @@ impl<'a> Sweep<'a> {
 
     /// Whether the scenario allows a fault of the first round.
     pub(crate) fn has_first_round(&self) -> bool {
-        self.strikes.iter().any(|strike| strike.first_round().is_some())
+        self.strikes.iter().any(|strike| strike.first_round().is_some() || (self.has_suite && strike.restarts_server()))
     }
 
     /// Returns the generation of the seed at an index. Two of them make a [round](crate::run::boots) of seeds with one boot.
@@ -172,7 +185,8 @@ impl<'a> Sweep<'a> {
         self.take_base(index, survey);
     }
 
-    fn take_base(&mut self, index: u64, survey: Survey) {
+    fn take_base(&mut self, index: u64, mut survey: Survey) {
+        self.writes.append(&mut survey.writes);
         (self.latest, self.boot_work) = (index, self.boot_work.max(survey.boot_work));
         self.take_points(index, survey, |point, place| {
             point.of_seeds.drain(..(point.of_seeds.len() + 1).saturating_sub(PLACES_OF_SEEDS));

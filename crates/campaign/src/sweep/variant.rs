@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use sim::internal::knobs::PREEMPTION_PPM;
+use sim::internal::knobs::{PREEMPTION_PPM, SUITE_MS};
 use sim::internal::sweep::{Base, Occurrence, PointLog, make_calm};
 use sim::{Case, End, Expansion, Hex, Outcome, PlanStyle, Seed, Spec, Time, mix};
 
@@ -57,6 +57,8 @@ pub(crate) struct Survey {
     /// None after a failure, which most variants would only repeat.
     pub(super) base: Option<Base>,
     pub(super) points: Vec<(Occurrence, u64)>,
+    /// Further occurrences of the responses to writes. Only the calm run of a suite has them.
+    pub(super) writes: Vec<Occurrence>,
 }
 
 impl Survey {
@@ -71,6 +73,7 @@ impl Survey {
             work: log.work(),
             boot_work: log.boot_work(),
             base: outcome.violation().is_none().then(base),
+            writes: log.take_writes(),
             points: log.take(),
         }
     }
@@ -94,10 +97,11 @@ impl Variant {
 
     /// Returns the log for its points. Its base has reported those before the strike.
     pub(crate) fn log(&self) -> PointLog {
-        PointLog::new(
-            self.seed,
-            self.strike.as_ref().map_or(Time::ZERO, |it| Time::from_nanos(it.aim.at.time().as_nanos() + 1)),
-        )
+        match &self.strike {
+            Some(strike) => PointLog::new(self.seed, Time::from_nanos(strike.aim.at.time().as_nanos() + 1)),
+            None if self.case.knobs.contains_key(SUITE_MS) => PointLog::new(self.seed, Time::ZERO).keeping_writes(),
+            None => PointLog::new(self.seed, Time::ZERO),
+        }
     }
 
     /// Gives it a whole tail if its early heal may be the cause of this outcome, and says whether it must run again. A check can need a

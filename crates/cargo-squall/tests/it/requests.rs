@@ -79,6 +79,24 @@ fn case_of_the_release_waits_for_the_words_of_a_write() {
 }
 
 #[test]
+fn first_round_of_a_suite_restarts_its_server_and_tries_a_write_in_each_test() {
+    let folder = Folder::with(
+        "duration = '3s'
+        faults = { only = ['session_reset', 'crash'], styles.long = 1 }
+        suite = ['bash', 'tests.sh']
+        nodes.db = { command = ['./till'], ready.port = 8000, fail_on = 'twice' }",
+    );
+    let ask = r#"ask() { (exec 3<>/dev/tcp/db1/8000 && printf "$1 HTTP/1.1\r\n\r\n" >&3 && read <&3); }"#;
+    // Only the fourth test repeats its order.
+    let tests = r#"for n in {1..5}; do id=$((SRANDOM % 999999 + 1)); ask "POST /orders/$id" || [ $n != 4 ] || ask "POST /orders/$id"; done; true"#;
+    folder.write("tests.sh", format!("{ask}\n{tests}"));
+    folder.compile("till", &[]);
+    folder.run(&format!("{FUZZ} --time 10m --jobs 1 --no-shrink --json r.json")).shows(1, ANSWER);
+    let report = read(&folder, "r.json").unwrap();
+    assert!(report["seeds"] == 0 && pairs(&report).iter().any(|pair| pair.ends_with(": crash after it")), "{report}");
+}
+
+#[test]
 fn shards_divide_the_first_round() {
     let folder = till("'session_reset', 'clog'", "true");
     let variants = |options| report(&folder, &format!("--sweep {options}"))["sweep"]["variants"].as_u64().unwrap();

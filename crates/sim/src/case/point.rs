@@ -53,6 +53,17 @@ pub enum PointClass {
     Logs,
 }
 
+/// What a request is for, by the decoder of its protocol. A fault at an earlier purpose tells more.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Purpose {
+    /// The request can change data.
+    Write,
+    /// Any other request, also one that no decoder knows.
+    Other,
+    /// The request sets up or checks its connection, as a login or a ping does.
+    Handshake,
+}
+
 /// The key of a point, with the parts from which its text is made.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct PointKey {
@@ -80,6 +91,8 @@ pub struct Passage {
     pub database: Option<String>,
     /// Whether the message goes from a node to a node of another group.
     pub is_between_services: bool,
+    /// A response has the purpose of its request.
+    pub purpose: Purpose,
 }
 
 /// One occurrence of a point in a run.
@@ -127,7 +140,8 @@ impl fmt::Display for PointClass {
 impl Passage {
     /// Describes a point without a peer.
     pub fn new(kind: PointKind, key: PointKey) -> Passage {
-        Passage { kind, key, peer: None, connection: None, database: None, is_between_services: false }
+        let purpose = Purpose::Other;
+        Passage { kind, key, peer: None, connection: None, database: None, is_between_services: false, purpose }
     }
 
     /// Describes the start of any message on a connection. Fresh seeds count these, and no log has them.
@@ -165,6 +179,11 @@ impl Occurrence {
     /// Whether its message goes from a node to a node of another group.
     pub fn is_between_services(&self) -> bool {
         self.passage.is_between_services
+    }
+
+    /// The purpose of its message.
+    pub fn purpose(&self) -> Purpose {
+        self.passage.purpose
     }
 
     /// Whether a client sends or receives its message.

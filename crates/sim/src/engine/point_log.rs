@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use crate::case::point::{Occurrence, Passage, PointKind};
+use crate::case::point::{Occurrence, Passage, PointKind, Purpose};
 use crate::vocabulary::{Seed, Time, below, content_hash, mix};
 
 /// The keys of one kind in a run. A program with more of them prints or sends random text.
@@ -17,6 +17,9 @@ const EVICTED: usize = KEYS_MAX / 4;
 /// The k-th occurrence of a key replaces the kept one with a chance of 1 in this many times k. An early one costs less to reach.
 const EARLY_BIAS: u64 = 3;
 
+/// The occurrences of one write that a log keeps. Beyond that, the log keeps every second one, then every fourth, and so on.
+const WRITES_MAX: u64 = 64;
+
 /// A constant of the [context](crate::RunContext) of one run, which receives its points.
 #[derive(Debug)]
 pub struct PointLog {
@@ -24,6 +27,7 @@ pub struct PointLog {
     seed: Seed,
     /// The points before this time of the plan are those of another run.
     from: Time,
+    keeps_writes: bool,
     work: AtomicU64,
     boot_work: AtomicU64,
     keys: Mutex<[BTreeMap<String, Key>; PointKind::COUNT]>,
@@ -38,12 +42,21 @@ struct Key {
     from: Time,
     count: u64,
     kept: Option<Occurrence>,
+    /// The occurrences of a response to a write, at even distances.
+    writes: Vec<Occurrence>,
 }
 
 impl PointLog {
     /// Creates a log for the points from this time of the plan on.
     pub fn new(seed: Seed, from: Time) -> PointLog {
-        PointLog { seed, from, work: AtomicU64::new(0), boot_work: AtomicU64::new(0), keys: Mutex::default() }
+        let (work, boot_work, keys) = Default::default();
+        PointLog { seed, from, keeps_writes: false, work, boot_work, keys }
+    }
+
+    /// Lets the log also keep many occurrences of each response to a write.
+    #[must_use]
+    pub fn keeping_writes(self) -> PointLog {
+        PointLog { keeps_writes: true, ..self }
     }
 
     /// The [work](crate::internal::sweep::add_work) of the run, without that of a shared warm-up.
@@ -54,6 +67,11 @@ impl PointLog {
     /// The work of that warm-up.
     pub fn boot_work(&self) -> u64 {
         self.boot_work.load(Ordering::Relaxed)
+    }
+
+    /// Takes the responses to writes that the log [has kept](Self::keeping_writes).
+    pub fn take_writes(&self) -> Vec<Occurrence> {
+        self.keys()[PointKind::Answer as usize].values_mut().flat_map(|key| std::mem::take(&mut key.writes)).collect()
     }
 
     /// Takes one occurrence of each key, with the number of all.
@@ -73,7 +91,7 @@ impl PointLog {
     }
 
     /// Counts a passage. If the log keeps it, `describe` gets its [`Occurrence::from`] and [`Occurrence::nth`].
-    pub(crate) fn add(&self, passage: &Passage, time: Time, describe: impl FnOnce(Time, u32) -> Occurrence) {
+    pub(crate) fn add(&self, passage: &Passage, time: Time, describe: impl Fn(Time, u32) -> Occurrence) {
         let keys = &mut self.keys()[passage.kind as usize];
         if !keys.contains_key(&passage.key.text) {
             // An evicted key may return, and its trigger must not take an earlier occurrence.
@@ -95,6 +113,14 @@ impl PointLog {
         let word = || mix(mix(self.seed.0, content_hash(&passage.key.text)), key.count);
         if key.count == 1 || below(word(), EARLY_BIAS * key.count) == 0 {
             key.kept = Some(describe(key.from, key.nth));
+        }
+        let distance = key.count.div_ceil(WRITES_MAX).next_power_of_two();
+        let is_write = (passage.kind, passage.purpose) == (PointKind::Answer, Purpose::Write);
+        if self.keeps_writes && is_write && (key.count - 1).is_multiple_of(distance) {
+            if key.writes.len() as u64 == WRITES_MAX {
+                key.writes = key.writes.drain(..).step_by(2).collect();
+            }
+            key.writes.push(describe(key.from, key.nth));
         }
     }
 

@@ -103,15 +103,15 @@ impl Points {
 
     /// Takes a message before the segment that completes it.
     pub(super) fn on_decoded(&self, message: &Message, to: Ipv4Addr, on: &Connection, io: &mut Io<'_, Vocabulary>) {
-        let (turn, name, is_query) = match &message.role {
-            Role::Request { name, is_query } => (Turn::Request, name, *is_query),
-            Role::Response { name, .. } => (Turn::Answer, name, false),
+        let (turn, name, purpose, is_query) = match &message.role {
+            Role::Request { name, purpose, is_query } => (Turn::Request, name, *purpose, *is_query),
+            Role::Response { name, purpose, .. } => (Turn::Answer, name, *purpose, false),
             Role::Data => return,
         };
         let Some(peer) = self.addresses.owner(to).filter(|_| !self.has_released_keys) else { return };
         if let Some(passage) = self.passage(peer, on.port, turn, &format!("\"{name}\"")) {
             let database = self.groups.get(&peer).filter(|_| is_query).cloned();
-            pass_point(io, |_| Passage { connection: Some(on.fingerprint()), database, ..passage });
+            pass_point(io, |_| Passage { connection: Some(on.fingerprint()), database, purpose, ..passage });
         }
     }
 

@@ -102,6 +102,16 @@ impl Strike {
         }
     }
 
+    /// Whether it restarts a server that has just responded, and so has a connection. The first round of a suite begins with that.
+    pub fn restarts_server(&self) -> bool {
+        (self.kind, self.blow) == (PointKind::Answer, Blow::Own(Fault::Crash, AFTER))
+    }
+
+    /// Whether it loses a response.
+    pub fn loses_response(&self) -> bool {
+        (self.kind, self.blow) == (PointKind::Answer, Blow::Reset)
+    }
+
     /// Whether the strike with this name belongs to the first round.
     pub fn is_of_first_round(name: &str) -> bool {
         [RESET, DELAY].contains(&name)

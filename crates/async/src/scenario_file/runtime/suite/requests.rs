@@ -131,7 +131,7 @@ impl Followed {
             Content::Accept { .. } => _ = self.open.pop_front(),
             Content::Bytes(bytes) => {
                 for Message { role, .. } in self.conversation.hear(Side::Server, bytes) {
-                    let Role::Response { name, status } = role else { continue };
+                    let Role::Response { name, status, .. } = role else { continue };
                     // A server can answer before the end of a long request.
                     let (request, since) = self.open.pop_front().unwrap_or((exchange(&name, &name), now));
                     let status = match status {
