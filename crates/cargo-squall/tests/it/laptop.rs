@@ -74,7 +74,7 @@ fn setup_has_the_variables_the_project_and_the_ports_of_the_suite() {
     folder.write("migrate.sh", "echo bad settings; exit 1");
     let ended = folder.run(RUN);
     assert!((3..=15).contains(&ended.text.matches("| bad settings").count()), "{ended:?}");
-    folder.run("squall fuzz s.toml --seeds 1").shows(2, "bad settings");
+    folder.run("squall fuzz s.toml --seeds 1").shows(64, "setup.command: expected").shows(64, "bad settings");
 }
 
 #[test]

@@ -105,7 +105,9 @@ pub(crate) fn boot(
 }
 
 /// Slows the tries of a set-up that keeps failing without faults. A migration costs a second of CPU time, and would run hundreds of times.
-fn delay_next_setup(io: &mut Io<'_, Vocabulary>) {
+///
+/// Beside a suite, the set-up is part of the user's tests, so its lasting failure is a mistake, as that of the suite is.
+fn after_failed_setup(description: &Description, ending: &str, io: &mut Io<'_, Vocabulary>) {
     if !io.is_warming_up() || !revision(io).runs_suites_as_on_a_laptop() {
         return;
     }
@@ -113,9 +115,15 @@ fn delay_next_setup(io: &mut Io<'_, Vocabulary>) {
         machine.failed_setups += 1;
         machine.failed_setups
     });
-    if let Some(doublings) = failures.checked_sub(QUICK_SETUPS) {
-        delay_restart(io, Duration::from_secs(1 << doublings.min(SETUP_DOUBLINGS_MAX)));
+    let Some(doublings) = failures.checked_sub(QUICK_SETUPS) else { return };
+    let pause = Duration::from_secs(1 << doublings.min(SETUP_DOUBLINGS_MAX));
+    // The warm-up could end before the next try does, and that would count as a failure of the service.
+    let is_last = io.run_time().as_duration() + 2 * pause >= description.recover_within;
+    if is_last && description.suite.is_some() {
+        let expected = "setup.command: expected a command that succeeds without faults";
+        refuse_mistake(&format!("{expected}, but it has failed {failures} times, and last {ending}"));
     }
+    delay_restart(io, pause);
 }
 
 /// The supervisor for one boot.
@@ -270,8 +278,8 @@ impl Supervisor for Client {
             }
             // The service may not serve yet, and after a cold start faults strike too.
             (Stage::SettingUp, _) => {
+                after_failed_setup(&self.description, &ending, io);
                 of_client(io, |machine| machine.setback = Some(ending));
-                delay_next_setup(io);
             }
             (Stage::Working, code) => {
                 self.begin_script(io);
