@@ -6,13 +6,14 @@ pub use crate::environment::{halt_if_abandoned, on_this_machine};
 pub use crate::inert::inert;
 pub use crate::report::gaps::Gap;
 pub use crate::run::errors::{
-    Awaited, ErrorLog, Errors, INCIDENT_FAILURE, IncidentKind, IncidentRules, Lack, OpenConnection, ServerError,
-    Shortfall,
+    Awaited, ErrorLog, Errors, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, Lack, OpenConnection,
+    ServerError, Shortfall, TestTally, first_fault, without_faults,
 };
 pub use crate::run::mistake::{mistake_of, refuse_mistake, refuse_test};
 pub use crate::run::{CONTENT_MARK, ForReport, TIMED_BITS};
 pub use crate::runner::VariantEvents;
 pub use crate::scenario::builder::{BoxedBuilder, boxed, default_arrange, default_seeds};
+pub use crate::scenario::judged::{JudgedRun, Reruns, judged_by};
 pub use crate::scenario::{Notes, refusing_given_seeds, settled_by};
 pub use crate::secrets::{Origin, note_arguments, note_public, note_variable};
 pub use crate::sorting::{map_of, sort_by_key, try_map_of};

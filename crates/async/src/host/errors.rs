@@ -343,7 +343,6 @@ impl ErrorWatch {
 /// Takes a suite that has failed although each of its requests got the usual status. `lines` tell of its failure, and `quote` shows them.
 #[cfg(feature = "toml")]
 pub(crate) fn report_hidden_fault(quote: &str, lines: Vec<String>, io: &Io<'_, Vocabulary>) {
-    let Some(log) = io.context().get::<ErrorLog>() else { return };
     let hash = content_hash(&(IncidentKind::Suite.name(), lines.first().map(|line| campaign::line_template(line))));
     let error = ServerError {
         incident: Some(IncidentKind::Suite),
@@ -361,10 +360,17 @@ pub(crate) fn report_hidden_fault(quote: &str, lines: Vec<String>, io: &Io<'_, V
         exit_key: None,
         stands_for: None,
     };
-    log.lock().add(error);
+    report_of_suite(error, io);
 }
 
-/// Returns the incident of a suite that has just exited, if the case ends there.
+#[cfg(feature = "toml")]
+pub(crate) fn report_of_suite(error: ServerError, io: &Io<'_, Vocabulary>) {
+    if let Some(log) = io.context().get::<ErrorLog>() {
+        log.lock().add(error);
+    }
+}
+
+/// Returns the incident that a suite has just reported, if the case ends there.
 pub(super) fn due_of_suite(io: &Io<'_, Vocabulary>) -> Option<ServerError> {
     let key = Awaited::from_knob(io.find_knob(INCIDENT).filter(|_| io.id().is_client())?).key;
     io.context().get::<ErrorLog>()?.lock().last_of(io.id()).filter(|error| error.key == key).cloned()

@@ -6,6 +6,7 @@
 //! | `outputs` | what the engine does for each output of a step |
 //! | `blueprint` | what the engine needs to boot the processes of a scenario |
 //! | `supervisor` | the engine's side of a program's input and output |
+//! | `restart` | the restart of a control run |
 //! | `visit` | the command of `squall exec` |
 //! | `listener` | shows the programs to a command while they run |
 //! | `exit` | which ends of a program are failures |
@@ -48,6 +49,7 @@ mod obstacles;
 mod outputs;
 pub(crate) mod points;
 pub(crate) mod real_files;
+pub(crate) mod restart;
 mod retransmissions;
 mod search_path;
 pub(crate) mod shared;
@@ -122,6 +124,7 @@ pub struct Hosted {
     assertions: assertions::Reader,
     /// It ends with the program.
     supervision: Option<Supervision>,
+    restart: Option<restart::Pending>,
     /// Only a scenario with executables counts them.
     contacts: Option<Contacts>,
     /// Only a run that watches its points has them.
@@ -165,8 +168,11 @@ impl Process for Hosted {
         if !from.is_client() && contacts::has_data(&packet) {
             self.supervision.iter_mut().for_each(|it| it.supervisor.on_data(io));
         }
-        if let (os::packet::Packet::Segment(_, segment), Some(supervision)) = (&packet, &mut self.supervision) {
-            supervision.supervisor.on_segment(segment, false, io);
+        if let (os::packet::Packet::Segment(peer, segment), Some(supervision)) = (&packet, &mut self.supervision) {
+            if supervision.supervisor.intercepts(*peer, segment, false, io) {
+                return self.supervise(io);
+            }
+            supervision.supervisor.on_segment(*peer, segment, false, io);
         }
         match self.transport.hold(packet, io) {
             Some(urgent) => self.run(Some(Input::Packet(urgent)), io),
@@ -208,7 +214,13 @@ impl Process for Hosted {
                 visit::start(self.has_image, io)
             }
             Signal::Task if let Some(interference) = take_interference(io) => match interference {
-                Interference::Reset { peer, connection } => Input::Reset { peer: self.addresses.of(peer), connection },
+                Interference::Reset { peer, connection } => {
+                    let peer = self.addresses.of(peer);
+                    if let Some(supervision) = &mut self.supervision {
+                        supervision.supervisor.on_reset(peer, connection, io);
+                    }
+                    Input::Reset { peer, connection }
+                }
                 Interference::Hold { work, lasts_ns } => {
                     Input::Hold { work, lasts_ns: lasts_ns.min(io.until_heal().as_nanos() as u64) }
                 }
@@ -247,6 +259,7 @@ impl Process for Hosted {
             .into_iter()
             .chain(supervisor)
             .chain(report)
+            .chain(self.restart.filter(|_| supervision.is_some()).map(|it| it.deadline))
             .chain(self.has_urgent_news().then_some(Time::ZERO))
             .min()
     }
@@ -316,6 +329,7 @@ impl Hosted {
             hidden_files: (gets_hints && !container.is_in_project).then(|| HiddenFiles::new(real_files::folders(io))),
             assertions: assertions::Reader::new(revision(io).checks_assertion_records()),
             supervision: supervisor.map(Supervision::new),
+            restart: restart::Pending::of(io),
             contacts,
             points,
             conversations: Conversations::new(io),
@@ -388,7 +402,21 @@ impl Hosted {
         if io.is_suspended() {
             return;
         }
-        match self.supervision.as_mut().and_then(|it| it.supervisor.act(io)) {
+        let was_pending = self.restart.is_some() && self.supervision.is_some();
+        self.restart = self.restart.and_then(|it| it.unless_due(io));
+        let restart =
+            (was_pending && self.restart.is_none()).then(|| Order::Restart("a control run restarts it".into()));
+        match restart.or_else(|| self.supervision.as_mut()?.supervisor.act(io)) {
+            Some(Order::Send(peer, segment)) => {
+                self.transmit(os::packet::Packet::Segment(peer, segment), io);
+                self.supervise(io);
+            }
+            Some(Order::Deliver(peer, segment)) => {
+                if let Some(supervision) = &mut self.supervision {
+                    supervision.supervisor.on_segment(peer, &segment, false, io);
+                }
+                self.run(Some(Input::Packet(os::packet::Packet::Segment(peer, segment))), io);
+            }
             Some(Order::Write(text)) => {
                 self.show(OutputEvent::Input(&text), io);
                 self.run(Some(Input::Text(text)), io);
@@ -423,10 +451,6 @@ impl Hosted {
             errors.on_exit(&exit, ending, circumstances, io);
         }
         self.end_at_incident(io);
-        if let Some(incident) = errors::due_of_suite(io) {
-            self.printed.rescue(io);
-            errors::fail(incident, io);
-        }
         self.printed.last_read.take_if(|_| ending == Ending::Planned);
         self.printed.finish(io);
         if matches!(ending, Ending::Failed | Ending::Undeclared) {
@@ -446,6 +470,10 @@ impl Hosted {
         if let Some(errors) = self.errors.as_mut().filter(|errors| errors.is_due()) {
             self.printed.rescue(io);
             errors.fail(io);
+        }
+        if let Some(incident) = errors::due_of_suite(io) {
+            self.printed.rescue(io);
+            errors::fail(incident, io);
         }
     }
 

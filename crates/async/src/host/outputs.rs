@@ -45,12 +45,14 @@ impl Hosted {
                     self.exit_policy.on_disk_error(file);
                 }
                 activity::on_disk(&output, io);
+                self.show_write(&output);
                 self.points.iter_mut().for_each(|points| points.on_disk(&output, io));
                 self.disk.carry_out(output, io.file_system());
             }
             Output::Shared(report) => {
                 if let Act::Change(change) = &report.act {
                     activity::on_disk(change, io);
+                    self.show_write(change);
                     self.points.iter_mut().for_each(|points| points.on_shared(&report.path, change, io));
                 }
                 self.share.as_ref().expect("only a shared mount has reports").take(*report, io);
@@ -139,6 +141,12 @@ impl Hosted {
         }
     }
 
+    fn show_write(&mut self, change: &DiskOutput) {
+        if let (DiskOutput::Write(file, at, bytes), Some(supervision)) = (change, &mut self.supervision) {
+            supervision.supervisor.on_write(*file, *at, bytes);
+        }
+    }
+
     fn explain_missing(&mut self, text: &[u8], io: &mut Io<'_, Vocabulary>) {
         let hints = self.search_path.as_mut().map(|search_path| search_path.hear(text));
         self.give_hints(hints.unwrap_or_default(), io);
@@ -172,15 +180,22 @@ impl Hosted {
     }
 
     fn send(&mut self, packet: os::packet::Packet, io: &mut Io<'_, Vocabulary>) {
+        if let (os::packet::Packet::Segment(peer, segment), Some(supervision)) = (&packet, &mut self.supervision) {
+            if supervision.supervisor.intercepts(*peer, segment, true, io) {
+                return;
+            }
+            supervision.supervisor.on_segment(*peer, segment, true, io);
+        }
+        self.transmit(packet, io);
+    }
+
+    pub(super) fn transmit(&mut self, packet: os::packet::Packet, io: &mut Io<'_, Vocabulary>) {
         self.contacts.iter_mut().for_each(|contacts| contacts.on_send(&packet, &self.addresses, io));
         if matches!(packet, os::packet::Packet::Datagram(_)) && contacts::has_data(&packet) {
             self.supervision.iter_mut().for_each(|it| it.supervisor.on_data(io));
         }
         if let (os::packet::Packet::Datagram(datagram), Some(points)) = (&packet, &self.points) {
             points.on_datagram(datagram, io);
-        }
-        if let (os::packet::Packet::Segment(_, segment), Some(supervision)) = (&packet, &mut self.supervision) {
-            supervision.supervisor.on_segment(segment, true, io);
         }
         let mut decoded = Vec::new();
         if let (os::packet::Packet::Segment(peer, segment), Some(conversations)) = (&packet, &self.conversations) {

@@ -3,8 +3,10 @@
 //! A linked program records its own facts and operations. An executable cannot, so a *supervisor* does that for it, from the lines that it
 //! prints.
 
+use std::net::Ipv4Addr;
 use std::time::Duration;
 
+use os::disk::FileId;
 use os::message::{Exit, Job, JobId, JobOutput, Stream, Subject};
 use os::packet::Segment;
 use sim::{Io, Task, Time};
@@ -79,8 +81,19 @@ pub(crate) trait Supervisor: Send + Sync {
     /// Learns that a node has sent data to the program, or that the program has sent a datagram, which may need no answer.
     fn on_data(&mut self, _: &Io<'_, Vocabulary>) {}
 
-    /// Sees each segment of TCP that its machine sends or receives.
-    fn on_segment(&mut self, _: &Segment, _is_own: bool, _: &Io<'_, Vocabulary>) {}
+    /// Whether it takes a segment of TCP between its machine and a peer off the wire.
+    fn intercepts(&mut self, _peer: Ipv4Addr, _: &Segment, _is_own: bool, _: &Io<'_, Vocabulary>) -> bool {
+        false
+    }
+
+    /// Sees each other segment that its machine sends or receives.
+    fn on_segment(&mut self, _peer: Ipv4Addr, _: &Segment, _is_own: bool, _: &Io<'_, Vocabulary>) {}
+
+    /// Learns that a fault resets the connection with this fingerprint, or all those with a peer.
+    fn on_reset(&mut self, _peer: Ipv4Addr, _fingerprint: Option<u64>, _: &Io<'_, Vocabulary>) {}
+
+    /// Sees what the program writes into a file.
+    fn on_write(&mut self, _: FileId, _at: u64, _: &[u8]) {}
 
     fn on_job(&mut self, _: JobId, _: &JobOutput, _: &mut Io<'_, Vocabulary>) {}
 
@@ -106,6 +119,10 @@ pub(crate) enum Order {
     Restart(String),
     StartJob(Job),
     KillJob(JobId),
+    /// Sends a segment to a peer in its name.
+    Send(Ipv4Addr, Segment),
+    /// Gives it a segment in the name of a peer.
+    Deliver(Ipv4Addr, Segment),
 }
 
 /// A supervisor with the lines that its program has begun.

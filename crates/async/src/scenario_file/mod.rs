@@ -44,6 +44,7 @@ mod workload;
 
 use std::fmt;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use campaign::Scenario;
 use serde::{Deserialize, Serialize};
@@ -207,7 +208,12 @@ impl ScenarioFile {
     ///
     /// A file with a suite first runs that without faults.
     pub fn build(self) -> Scenario {
-        self.try_suite();
-        scenario::build(&self.source.name, self.description, self.source.inputs)
+        let try_released = self.try_suite();
+        let description = Arc::new(self.description);
+        let scenario = scenario::build(&self.source.name, Arc::clone(&description), self.source.inputs);
+        match try_released {
+            Some(try_released) => runtime::suite::with_judge(scenario, description, try_released),
+            None => scenario,
+        }
     }
 }

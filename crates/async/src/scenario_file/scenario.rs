@@ -50,11 +50,11 @@ const KEY_SUFFIXES: u64 = 99;
 /// The usual time of a check suffices for a run of this length, the longest of the default `duration`.
 const USUAL_RUN: Duration = Duration::from_secs(20);
 
-pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Scenario {
+pub(super) fn build(name: &str, description: Arc<Description>, inputs: Inputs) -> Scenario {
     for name in description.layout.names().chain([name]) {
         campaign::internal::note_public(name);
     }
-    let (operator, description) = (operator::of(&description), Arc::new(description));
+    let operator = operator::of(&description);
     let Description { layout, faults, .. } = &*description;
     let spared = description.nodes.iter().enumerate().filter(|(_, nodes)| nodes.is_spared);
     let spared = spared.flat_map(|(group, _)| layout.members(group)).collect();
@@ -96,7 +96,7 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
             };
         }
         if let Some(suite) = &description.suite {
-            let ms = suite.baseline().map_or(0, |baseline| baseline.duration.as_millis() as u64).max(1);
+            let ms = suite.trial.pace().map_or(0, |pace| pace.duration.as_millis() as u64).max(1);
             builder = builder.knob(SUITE_MS, ms..=ms);
         }
         for (goal, seeds) in goals(&description) {
@@ -127,7 +127,7 @@ pub(super) fn build(name: &str, description: Description, inputs: Inputs) -> Sce
     let from_path =
         commands.iter().filter(|it| !it.executable.contains('/')).filter_map(|it| it.executable()).collect();
     let (known, fail_on) = (Arc::clone(&description.known), description.fail_on_incidents.clone());
-    let limits = description.suite.iter().filter_map(Suite::baseline).flat_map(|baseline| baseline.limits());
+    let limits = description.suite.iter().filter_map(Suite::norm).flat_map(|norm| norm.limits());
     let (notes, links) = (Notes(description.notes.iter().cloned().chain(limits).collect()), inputs.links());
     let start = move |place: &mut ProgramContext, _: &Setups, io: &mut Io<'_, Vocabulary>| {
         take_calls(place, io);

@@ -259,6 +259,12 @@ fn failures_of(stored: &[StoredResult]) -> Vec<&HandledFailure> {
 }
 
 impl ScenarioResult<'_> {
+    /// Returns the lines that each summary prints for the scenario and its suite.
+    #[cfg(feature = "cli")]
+    pub(crate) fn notes(&self) -> Vec<String> {
+        self.scenario.notes().into_iter().chain(self.report.incidents.tests.lines()).collect()
+    }
+
     /// Returns words such as `tested nothing (no_traffic)`, if they are true. Seeds that have found a failure have tested something.
     pub(crate) fn untested(&self) -> Option<String> {
         untested(self.warnings.iter().map(Warning::kind)).filter(|_| !self.failures.iter().any(HandledFailure::counts))

@@ -30,16 +30,30 @@ pub enum Gap {
     NoUnsyncedLoss,
     /// The only kinds of fault need a crash.
     NoCrash,
+    /// The suite needs no server.
+    SuiteWithoutRequests,
 }
 
 impl Gap {
     /// The gaps that each run judges for itself.
-    const OF_RUNS: [Gap; 5] =
-        [Gap::ShortScript, Gap::NoTraffic, Gap::CheckWithoutData, Gap::NoDataRead, Gap::CheckWithoutWrite];
+    const OF_RUNS: [Gap; 6] = [
+        Gap::ShortScript,
+        Gap::NoTraffic,
+        Gap::CheckWithoutData,
+        Gap::NoDataRead,
+        Gap::CheckWithoutWrite,
+        Gap::SuiteWithoutRequests,
+    ];
 
     /// The gaps that leave nothing to test. The others hide one kind of bug.
-    pub(crate) const TOTAL: [Gap; 5] =
-        [Gap::ShortScript, Gap::NoTraffic, Gap::CheckWithoutData, Gap::NoDataRead, Gap::NoCrash];
+    pub(crate) const TOTAL: [Gap; 6] = [
+        Gap::ShortScript,
+        Gap::NoTraffic,
+        Gap::CheckWithoutData,
+        Gap::NoDataRead,
+        Gap::NoCrash,
+        Gap::SuiteWithoutRequests,
+    ];
 
     /// Returns the label and the value by which a run tells whether it has this gap. A run that cannot tell has no such label.
     pub fn count(self, is_open: bool) -> (&'static str, u64) {
@@ -55,13 +69,14 @@ impl Gap {
             Gap::CheckWithoutWrite => "check_without_write",
             Gap::NoUnsyncedLoss => "no_unsynced_loss",
             Gap::NoCrash => "no_crash",
+            Gap::SuiteWithoutRequests => "suite_without_requests",
         }
     }
 
     /// Whoever allows this health check accepts the gap too.
     pub(super) fn relative(self) -> HealthCheck {
         match self {
-            Gap::ShortScript | Gap::NoTraffic => HealthCheck::NothingHappened,
+            Gap::ShortScript | Gap::NoTraffic | Gap::SuiteWithoutRequests => HealthCheck::NothingHappened,
             Gap::CheckWithoutData | Gap::NoDataRead | Gap::CheckWithoutWrite => HealthCheck::PropertyNeverEvaluated,
             Gap::NoUnsyncedLoss | Gap::NoCrash => HealthCheck::NoFaultFired,
         }
@@ -76,6 +91,9 @@ impl Gap {
             Gap::CheckWithoutWrite => "the script wrote data during the faults, but the check wrote none after them",
             Gap::NoUnsyncedLoss => "no crash could lose data, so a missing sync would pass",
             Gap::NoCrash => "no fault could be injected, because only a crash loses unsynced data",
+            Gap::SuiteWithoutRequests => {
+                "the suite exchanged no data with any server, so no fault reached the project's code"
+            }
         }
     }
 
@@ -99,6 +117,9 @@ impl Gap {
             }
             Gap::NoUnsyncedLoss => "add the kind of fault `unsynced_loss`",
             Gap::NoCrash => "add the kind of fault `crash`",
+            Gap::SuiteWithoutRequests => {
+                "a server that the tests start or mock by themselves gets no faults, so let them use the servers of the scenario"
+            }
         }
     }
 

@@ -8,7 +8,7 @@ use sim::internal::knobs::INCIDENT;
 use sim::{Case, ItemOutcome, Outcome, Time};
 
 use crate::run::StoredCase;
-use crate::run::errors::{Awaited, Errors, IncidentRules, ServerError, Usual, first_fault};
+use crate::run::errors::{Awaited, Errors, IncidentRules, ServerError, TestTally, Usual, first_fault};
 use crate::scenario::Scenario;
 use crate::sorting::sort_by_key;
 
@@ -22,6 +22,9 @@ pub(crate) struct Incidents {
     seen: Vec<Seen>,
     /// The incidents that have come before the first fault of a run.
     pub(crate) usual: Usual,
+    /// The tests of the suite, with those that were no incident.
+    #[serde(default, skip_serializing_if = "TestTally::is_empty")]
+    pub(crate) tests: TestTally,
 }
 
 /// An incident in the run with the fewest faults before it.
@@ -41,7 +44,7 @@ pub(crate) struct Seen {
 impl Incidents {
     pub(crate) fn of_run(scenario: &Scenario, case: &Case, outcome: &Outcome, errors: &Errors) -> Incidents {
         if errors.all().iter().all(|error| error.incident.is_none()) {
-            return Incidents::default();
+            return Incidents { tests: errors.tests.clone(), ..Incidents::default() };
         }
         let seen = |error: &ServerError| {
             let mut case = case.clone().with_learned(outcome);
@@ -63,18 +66,19 @@ impl Incidents {
         let first_fault = first_fault(scenario.spec(), case, outcome);
         let usual = errors.all().iter().filter(|error| error.incident.is_some() && error.time < first_fault);
         let seen = errors.incidents(scenario, case, outcome).into_iter().map(seen).collect();
-        Incidents { seen, usual: Usual::of(usual) }
+        Incidents { seen, usual: Usual::of(usual), tests: errors.tests.clone() }
     }
 
     /// Returns those of some incidents that need a fault.
     pub(crate) fn beyond(seen: impl Iterator<Item = Seen>, usual: Usual) -> Incidents {
-        let mut incidents = Incidents { seen: seen.collect(), usual };
+        let mut incidents = Incidents { seen: seen.collect(), usual, tests: TestTally::default() };
         incidents.merge(Incidents::default());
         incidents
     }
 
     pub(crate) fn merge(&mut self, other: Incidents) {
         self.usual.merge(&other.usual);
+        self.tests.merge(other.tests);
         let all = mem::take(&mut self.seen).into_iter().chain(other.seen);
         for new in all.filter_map(|seen| seen.beyond(&self.usual)) {
             match self.seen.iter_mut().find(|known| known.error.key == new.error.key) {

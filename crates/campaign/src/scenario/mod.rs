@@ -5,9 +5,11 @@
 //! | here | the finished scenario |
 //! | `builder` | the scenario builder |
 //! | `expectations` | coverage goals, health checks and expected failures |
+//! | `judged` | a verdict that needs control runs |
 
 pub(crate) mod builder;
 mod expectations;
+pub(crate) mod judged;
 #[cfg(test)]
 pub(crate) mod silence;
 

@@ -31,7 +31,7 @@ use self::clients::{BuiltIn, ClientProgram, Clients, Workload};
 use self::command::Command;
 use self::nodes::{Life, Nodes};
 use self::patterns::Goals;
-use self::suite::Suite;
+use self::suite::{Pace, Suite};
 use self::traffic::Traffic;
 use crate::launch::layout::Layout;
 use crate::record::interned;
@@ -155,12 +155,21 @@ impl Description {
         self.actions.iter().map(|action| action.timeout).chain(changes).chain(tests).max().unwrap_or_default()
     }
 
-    /// The time that a suite may need after the heal. Its trial ends with an interrupted pass and a whole one.
+    /// The time that a suite may need after the heal. No trial has more passes than that of commit 2b1b3309.
     pub(crate) fn time_for_suite(&self) -> Duration {
         match &self.suite {
-            Some(suite) if self.turn_rules.is_rehearsal => (suite::REHEARSED as u32 + 2) * suite.timeout,
-            suite => suite.as_ref().and_then(Suite::baseline).map_or(Duration::ZERO, |it| it.time_after_heal()),
+            Some(suite) if self.turn_rules.is_rehearsal => (suite::released::REHEARSED as u32 + 2) * suite.timeout,
+            suite => suite.as_ref().and_then(|it| it.trial.pace()).map_or(Duration::ZERO, Pace::time_after_heal),
         }
+    }
+
+    /// Whether a node runs code of the project, and no stock database.
+    pub(crate) fn has_own_code(&self, node: NodeId) -> bool {
+        self.layout.group_of(node).is_some_and(|group| self.nodes[group].has_own_code())
+    }
+
+    pub(crate) fn has_any_own_code(&self) -> bool {
+        self.nodes.iter().any(Nodes::has_own_code)
     }
 
     /// Whether the scenario sends requests of its own, in place of the default traffic.

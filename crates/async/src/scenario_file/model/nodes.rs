@@ -12,7 +12,7 @@ use sim::Rollback;
 use super::command::Command;
 use super::patterns::Roles;
 use super::readiness::Ready;
-use crate::stock::{DiskNeed, Stock};
+use crate::stock::{DiskNeed, Durability, Stock};
 use crate::supervision::policy::NodePolicy;
 use crate::supervision::restarts::RestartLimits;
 
@@ -111,6 +111,21 @@ pub(crate) struct Volume {
 }
 
 impl Nodes {
+    pub(crate) fn has_own_code(&self) -> bool {
+        self.stock.is_none() && self.life() != Life::MustComplete
+    }
+
+    /// Reads the settings of a stock database from its arguments and its files.
+    pub(crate) fn durability(&self, stock: &Stock) -> Durability {
+        let texts = self.programs.iter().flat_map(|program| {
+            let templates = program.arguments.iter().chain(program.files.values()).filter_map(|it| it.plain());
+            templates.chain(program.copies.values().filter_map(|content| str::from_utf8(content.as_slice()).ok()))
+        });
+        let lines = texts.flat_map(str::lines).filter(|line| !line.trim_start().starts_with('#'));
+        let words = lines.flat_map(|line| line.split([' ', '\t', '='])).map(|it| it.trim_matches(['-', '"', '\'']));
+        (stock.durability)(&Vec::from_iter(words.filter(|word| !word.is_empty())))
+    }
+
     pub(crate) fn policy(&self, recover_within: Duration) -> NodePolicy {
         NodePolicy {
             ready: self.ready.as_ref().map(Ready::readiness),

@@ -9,6 +9,7 @@ use sim::{Case, Checks, Event, Fact, Finding, NodeId, Observed, PlanEvent, Proce
 use super::properties::CHECK_PASSED;
 use crate::checks::activity::{Activity, Effect};
 use crate::scenario_file::model::Description;
+use crate::scenario_file::model::suite::Suite;
 use crate::scenario_file::workload::SCRIPT_STARTED;
 use crate::vocabulary::Vocabulary;
 
@@ -19,6 +20,8 @@ pub(crate) struct Gaps {
     /// Whether the scenario has faults. A seed that draws none must still tell, because it may be the only one.
     has_faults: bool,
     has_clients: bool,
+    /// Whether the suite exchanges no data with a node, if there is one.
+    is_suite_alone: Option<bool>,
     /// The time with faults.
     duration: Duration,
     healed_at: Option<Time>,
@@ -41,6 +44,7 @@ pub(crate) fn of(description: &Description) -> Gaps {
         has_jobs: !description.tests.is_empty() || !description.actions.is_empty(),
         has_faults: !description.faults.are_off,
         has_clients: description.clients.is_some(),
+        is_suite_alone: description.suite.as_ref().and_then(Suite::norm).map(|norm| !norm.first.has_data),
         ..Gaps::default()
     }
 }
@@ -122,10 +126,12 @@ impl Checks<Vocabulary> for Gaps {
         let Some(healed_at) = self.healed_at.filter(|_| self.has_faults) else { return };
         let (activity, is_script_short) = (self.activity.lock(), self.is_script_short(healed_at));
         let lacks_data = self.lacks_data(&activity);
+        // These explain the silence better.
+        let has_cause = [is_script_short, self.is_suite_alone].contains(&Some(true));
         let gaps = [
             (Gap::ShortScript, is_script_short),
-            // A short script explains the silence better.
-            (Gap::NoTraffic, (is_script_short != Some(true)).then(|| self.lacks_traffic(&activity))),
+            (Gap::NoTraffic, (!has_cause).then(|| self.lacks_traffic(&activity))),
+            (Gap::SuiteWithoutRequests, self.is_suite_alone),
             (Gap::CheckWithoutData, lacks_data),
             (Gap::CheckWithoutWrite, self.lacks_final_write(&activity).filter(|_| lacks_data != Some(true))),
         ];

@@ -508,7 +508,7 @@ fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<Shard
         digest: report.digest.to_string(),
         median_seed: report.median_seed(),
         sweep: report.swept.as_ref().map(SweepDocument::of),
-        notes: result.scenario.notes(),
+        notes: result.notes(),
         counts: Object::of(counts.collect()),
         choices: map_of(report.choices()),
         absent_calls: report.absent_calls().collect(),

@@ -66,7 +66,7 @@ fn details(out: &mut dyn Write, base: Base, result: &ScenarioResult<'_>) -> io::
         return Ok(());
     }
     writeln!(out, "\n{}, base {base}", report.scenario)?;
-    result.scenario.notes().iter().try_for_each(|note| writeln!(out, "  {}", crate::plain(note)))?;
+    result.notes().iter().try_for_each(|note| writeln!(out, "  {}", crate::plain(note)))?;
     // A variant can fail before the first seed.
     if report.seeds > 0 {
         faults(out, report)?;

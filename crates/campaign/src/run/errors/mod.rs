@@ -4,6 +4,7 @@
 
 mod connections;
 mod shortfall;
+mod tally;
 #[cfg(test)]
 mod tests;
 mod verdict;
@@ -18,8 +19,9 @@ use sim::{NodeId, Outcome, Time, Violation, content_hash};
 
 pub use self::connections::OpenConnection;
 pub use self::shortfall::{Lack, Shortfall};
-pub use self::verdict::{Awaited, IncidentRules};
-pub(crate) use self::verdict::{Usual, first_fault, without_faults};
+pub use self::tally::{Excuse, TestTally};
+pub(crate) use self::verdict::Usual;
+pub use self::verdict::{Awaited, IncidentRules, first_fault, without_faults};
 use crate::sorting::sort_by_key;
 use crate::triage::Cause;
 
@@ -33,7 +35,7 @@ const KEPT_MAX: usize = 16;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum IncidentKind {
-    /// A test suite has failed, although each of its requests got the usual status.
+    /// A test of a suite has failed, and no control run excuses it.
     Suite,
     /// A ready program has exited by itself, with an accepted code.
     Exit,
@@ -97,6 +99,8 @@ pub struct Errors {
     pub connections: BTreeMap<(NodeId, u32, u64), OpenConnection>,
     /// Why the run has failed, if a node has not recovered.
     pub shortfall: Option<Shortfall>,
+    /// The tests of its suite.
+    pub tests: TestTally,
 }
 
 /// The constant in the context of a run that receives its errors.

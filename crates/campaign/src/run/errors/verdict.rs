@@ -132,7 +132,7 @@ impl Runs<'_> {
 }
 
 /// Returns the time from which a fault can be the cause of an error.
-pub(crate) fn first_fault(spec: &Spec, case: &Case, outcome: &Outcome) -> Time {
+pub fn first_fault(spec: &Spec, case: &Case, outcome: &Outcome) -> Time {
     let strike = |(item, outcome): (&sim::Item, &ItemOutcome)| match outcome {
         ItemOutcome::Fired(time) if is_disturbance(spec, item) => Some(*time),
         _ => None,
@@ -146,8 +146,8 @@ pub(crate) fn first_fault(spec: &Spec, case: &Case, outcome: &Outcome) -> Time {
     strikes.chain(by_chance.then(|| outcome.plan_origin())).min().unwrap_or(Time::MAX)
 }
 
-/// All else stays, so both runs are the same up to the first fault.
-pub(crate) fn without_faults(spec: &Spec, case: &Case) -> Case {
+/// Returns a case without its faults. All else stays, so both runs are the same up to the first fault.
+pub fn without_faults(spec: &Spec, case: &Case) -> Case {
     let mut case = case.clone();
     case.plan.items.retain(|item| !is_disturbance(spec, item));
     case.network = Network {

@@ -1,44 +1,51 @@
-//! The supervisor of a project's own test suite. Each *pass* runs the whole suite, in a boot of its own.
+//! Runs a project's own test suite, and judges its tests. Each *pass* runs the whole suite, in a boot of its own.
 //!
-//! A pass may fail during the faults. After the heal, the property `recovery` waits for one that succeeds, or that cannot judge.
+//! A run only records what the tests did. After its end, control runs decide why a test has failed.
 //!
 //! | module | holds |
 //! |---|---|
-//! | here | the order of the passes, and their verdicts |
+//! | `runner` | the supervisor: the order of the passes |
+//! | `logbook` | the record of the passes and faults of a run |
+//! | `requests` | the requests of a pass, and their results |
+//! | `results` | the results of the tests, from the output of a runner |
 //! | `trial` | the passes without faults |
 //! | `plan` | the times of the passes in a fresh seed |
-//! | `requests` | the requests of a pass, and their results |
-//! | `output` | the failure in the output of a runner |
+//! | `judge` | the verdict on a run, from control runs |
+//! | `controls` | the one change that each control run makes |
+//! | `meddler` | breaks and delays the suite's requests in a control run |
+//! | `incident` | the key and the sentence of a finding |
+//! | `released` | the supervisor for the stored cases of commit 2b1b3309 |
 
-mod output;
+mod controls;
+mod incident;
+mod judge;
+mod logbook;
+mod meddler;
 mod plan;
+mod released;
 mod requests;
+mod results;
+mod runner;
 mod trial;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use os::message::{Exit, Stream};
-use os::packet::Segment;
-use sim::{Checks, Io, RunContext, RunState, Time};
+use campaign::internal::refuse_mistake;
+use sim::Io;
+use sim::internal::revision;
 
-use self::output::Output;
+pub(crate) use self::judge::with_judge;
+pub(crate) use self::logbook::SharedPasses;
 pub(crate) use self::plan::plan;
-use self::requests::Requests;
-use self::trial::Rehearsal;
-use super::progress::{self, Polling, Stage, of_client, with_course};
+use super::progress::{self, Polling, Stage, of_client};
 use super::view;
-use crate::host::errors::report_hidden_fault;
-use crate::host::exit::Ending;
 use crate::host::supervisor::{Order, Supervisor};
 use crate::launch::setup::Setup;
 use crate::place::ProgramContext;
 use crate::scenario_file::model::Description;
-use crate::scenario_file::model::suite::{Baseline, Exchange, Exchanges, Rerun, Status, Suite, Trial};
-use crate::scenario_file::workload::agenda::Next;
-use crate::supervision::known;
+use crate::scenario_file::model::suite::{Exchange, SharedTrial, Status, Suite, Trial};
 use crate::supervision::reported::state;
-use crate::supervision::stages::POLL;
 use crate::vocabulary::Vocabulary;
 
 /// The label of the facts about passes.
@@ -47,57 +54,8 @@ pub(crate) const SUITE_FACT: &str = "suite";
 /// Counts the passes that begin before the heal.
 const STARTED: &str = "suite_started";
 
-/// The pause after the first failed pass since the heal. It doubles, because each pass costs much CPU time.
+/// The pause after the first failed pass since the heal. It grows, because each pass costs much CPU time.
 const RETRY: Duration = Duration::from_secs(1);
-
-/// What outlasts the boots of the suite's machine.
-#[derive(Clone, Default)]
-struct Passes {
-    /// Whether the present boot is a pass, and whether it has begun after the heal.
-    is_running: bool,
-    is_final: bool,
-    ended: u32,
-    /// Whether a pass has failed, and may have left data behind.
-    has_leftovers: bool,
-    /// The failed passes that have begun after the heal.
-    final_failures: u32,
-    /// Whether one of these passes was killed, or two have failed. A single failure can come from a stale connection pool.
-    is_broken: bool,
-    /// The first unusual result of the latest such pass that had no leftovers in its way.
-    symptom: Option<Exchange>,
-    /// The time of the run at the heal.
-    healed_at: Option<Time>,
-    rehearsal: Rehearsal,
-}
-
-/// Gives each run its passes.
-#[derive(Clone, Default)]
-pub(crate) struct SharedPasses(RunState<Passes>);
-
-impl Checks<Vocabulary> for SharedPasses {
-    fn share_state(&self, context: &mut RunContext) {
-        context.share(&self.0);
-    }
-}
-
-/// A pass that has ended.
-struct Pass {
-    /// A sentence without its subject.
-    failure: Option<String>,
-    is_killed: bool,
-    exchanges: Exchanges,
-    output: Output,
-    took: Duration,
-    silence: Duration,
-}
-
-/// The supervisor for one boot.
-struct Runner {
-    description: Arc<Description>,
-    requests: Requests,
-    output: Output,
-    deadline: Option<Time>,
-}
 
 pub(super) fn boot(
     description: &Arc<Description>,
@@ -113,188 +71,36 @@ pub(super) fn boot(
     progress::with(io, |progress| progress.has_answer = true);
     let waits = || Polling::Missing(format!("the suite on {} did not end", io.id()));
     of_client(io, |machine| _ = machine.polling.get_or_insert_with(waits));
+    let names_tests = revision(io).judges_by_controls();
+    let (supervisor, is_pass) =
+        if names_tests { runner::boot(description, io) } else { released::boot(description, io) };
     let place = view::of_operator(place, io);
     let command = suite.command.for_case(io);
-    let setup = command.install(Setup::new(), &place);
-    let setup = if passes(io, |it| it.is_running) { command.launch(setup, &place, io) } else { setup };
-    let (requests, output) = Default::default();
-    (setup, Some(Box::new(Runner { description: Arc::clone(description), requests, output, deadline: None })))
+    let mut setup = command.install(Setup::new(), &place);
+    if is_pass {
+        setup = command.launch(setup, &place, io);
+    }
+    if is_pass && names_tests {
+        setup = results::with_plugin(results::install_plugin(setup), &command, &place);
+    }
+    (setup, Some(supervisor))
 }
 
-fn passes<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Passes) -> T) -> T {
-    action(&mut io.context().lock::<Passes>().expect("a scenario with a suite shares its passes"))
-}
-
-impl Runner {
-    fn suite(&self) -> &Suite {
-        self.description.suite.as_ref().expect("only a suite has this supervisor")
-    }
-
-    fn is_rehearsal(&self) -> bool {
-        self.description.turn_rules.is_rehearsal
-    }
-
-    fn baseline(&self) -> Arc<Baseline> {
-        match self.suite().trial() {
-            Trial::Passed(baseline) => baseline,
-            Trial::Failed(failure, output) => trial::refuse(self.suite(), &failure, output),
-            Trial::Open => unreachable!("a scenario begins with the trial of its suite"),
-        }
-    }
-
-    fn sleep(&mut self, time: Duration, io: &Io<'_, Vocabulary>) -> Option<Order> {
-        self.deadline = Some(io.now() + time);
-        None
-    }
-
-    /// Starts the next pass, once it is due.
-    fn wait(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
-        let (ended, failures) = passes(io, |it| (it.ended, it.final_failures));
-        if io.is_warming_up() {
-            return self.sleep(POLL, io);
-        } else if self.is_rehearsal() {
-            return start(io);
-        }
-        if io.is_healed() {
-            let pause = failures.checked_sub(1).map_or(Duration::ZERO, |doublings| RETRY * (1 << doublings.min(6)));
-            let is_ready = progress::with(io, |progress| progress.are_nodes_ready() && progress.operating.is_empty());
-            let left = pause.saturating_sub(io.now().as_duration());
-            return if is_ready && left.is_zero() { start(io) } else { self.sleep(left.max(POLL), io) };
-        }
-        let (now, next_phase) = (with_course(io, |course| course.elapsed(io)), progress::until_next_phase(io));
-        let is_spent = self.baseline().rerun == Rerun::Never && ended > 0;
-        match of_client(io, |machine| machine.agenda.next(now, io)) {
-            Next::Due(_) if !is_spent => start(io),
-            Next::In(time) => self.sleep(time.min(next_phase), io),
-            Next::Due(_) | Next::Nothing => self.sleep(next_phase, io),
-        }
-    }
-
-    /// Kills a pass that has had its time.
-    fn watch(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
-        let (healed_at, interruption) = passes(io, |it| (it.healed_at, it.rehearsal.interruption()));
-        let (left, failure) = match healed_at {
-            _ if self.is_rehearsal()
-                && interruption.is_some_and(|count| self.requests.exchanges.all.len() >= count) =>
-            {
-                (Duration::ZERO, "was interrupted on purpose".to_owned())
-            }
-            _ if self.is_rehearsal() => {
-                let timeout = self.suite().timeout;
-                (timeout.saturating_sub(io.now().as_duration()), format!("ran for its whole `timeout` of {timeout:?}"))
-            }
-            None => return self.sleep(progress::until_next_phase(io), io),
-            Some(healed_at) => {
-                let (baseline, since_heal) = (self.baseline(), io.run_time() - healed_at);
-                // The network of a seed can be a hundred times slower than that of the trial.
-                let time = self.description.recover_within * 3 / 4 + baseline.time_after_heal();
-                if since_heal >= time && !passes(io, |it| it.is_broken) {
-                    let Some(outage) = self.requests.exchanges.all.last().filter(|it| it.is_outage()) else {
-                        return self.leave("had no time to end after the heal, so it does not judge the recovery", io);
-                    };
-                    let text = format!("{}the suite on {} did not end", describe(outage), io.id());
-                    of_client(io, |machine| machine.polling = Some(Polling::Missing(text)));
-                }
-                let silence = (io.now() - self.requests.heard).min(since_heal);
-                (baseline.patience().saturating_sub(silence), "got no answer, and was killed".to_owned())
-            }
-        };
-        if !left.is_zero() {
-            return self.sleep(left.min(RETRY), io);
-        }
-        self.end(Some(failure.clone()), true, io);
-        Some(Order::Restart(format!("the suite {failure}")))
-    }
-
-    fn leave(&mut self, reason: &str, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
-        passes(io, |it| it.is_running = false);
-        finish(reason, io);
-        Some(Order::Restart(format!("the suite {reason}")))
-    }
-
-    fn end(&mut self, failure: Option<String>, is_killed: bool, io: &mut Io<'_, Vocabulary>) {
-        let (exchanges, output) = (self.requests.finish(io.now()), std::mem::take(&mut self.output));
-        let pass = Pass {
-            failure,
-            is_killed,
-            exchanges,
-            output,
-            took: io.now().as_duration(),
-            silence: self.requests.silence,
-        };
-        passes(io, |it| it.is_running = false);
-        if !self.is_rehearsal() {
-            return judge(&pass, &self.baseline(), io);
-        }
-        let lines =
-            passes(io, |it| it.rehearsal.take(pass, self.suite()).map(|baseline| it.rehearsal.describe(&baseline)));
-        for line in lines.into_iter().flatten() {
-            state(SUITE_FACT, 0, format_args!("{line}"), io);
-            of_client(io, |machine| machine.stage = Stage::Done);
-        }
-    }
-}
-
+/// Restarts the machine for a pass.
 fn start(io: &mut Io<'_, Vocabulary>) -> Option<Order> {
-    passes(io, |it| (it.is_running, it.is_final) = (true, io.is_healed()));
     io.count(STARTED, (!io.is_healed()).into());
     // The usual delay of a restart is longer than most suites, so the pass would miss its fault.
     sim::internal::delay_restart(io, Duration::ZERO);
     Some(Order::Restart("the suite starts".into()))
 }
 
+/// Lets the run end without a further pass.
 fn finish(reason: &str, io: &mut Io<'_, Vocabulary>) {
     state(SUITE_FACT, 0, format_args!("ran the suite, which {reason}"), io);
     of_client(io, |machine| machine.stage = Stage::Done);
 }
 
-fn judge(pass: &Pass, baseline: &Baseline, io: &mut Io<'_, Vocabulary>) {
-    let (is_first, is_final, has_leftovers) = passes(io, |it| {
-        let before = (it.ended == 0, it.is_final, it.has_leftovers);
-        (it.ended, it.has_leftovers) = (it.ended + 1, it.has_leftovers || pass.failure.is_some());
-        before
-    });
-    let Some(failure) = &pass.failure else {
-        return if is_final {
-            finish("passed after the heal", io)
-        } else {
-            state(SUITE_FACT, 0, format_args!("passed the suite"), io)
-        };
-    };
-    let is_spoiled = match baseline.rerun {
-        Rerun::Always => false,
-        Rerun::AfterSuccess => has_leftovers,
-        Rerun::Never => !is_first,
-    };
-    let usual = if is_first { &baseline.of_first } else { &baseline.of_any };
-    // A request of an earlier pass that got no answer can still take effect.
-    if !has_leftovers && !is_spoiled && !pass.is_killed && usual.describes(&pass.exchanges) {
-        report_hidden_fault(&pass.output.quote(), pass.output.failure(), io);
-    }
-    let (symptom, earlier) = (usual.symptom(&pass.exchanges), passes(io, |it| it.symptom.clone()));
-    let is_service_at_fault = !is_spoiled
-        || (pass.is_killed && pass.exchanges.has_unknown)
-        || symptom.is_some_and(|it| it.is_outage() || earlier.is_some_and(|earlier| it.fails_like(&earlier)));
-    if !is_final {
-        state(SUITE_FACT, 0, format_args!("ran the suite, which {failure}"), io);
-    } else if !is_service_at_fault {
-        finish("failed, perhaps because of its own leftovers; the service has answered its requests", io);
-    } else {
-        let tries = passes(io, |it| {
-            it.final_failures += 1;
-            it.is_broken |= pass.is_killed || it.final_failures > 1;
-            it.symptom = symptom.filter(|_| !is_spoiled).cloned().or(it.symptom.take());
-            it.final_failures
-        });
-        let result = symptom.or(usual.unusual(&pass.exchanges).next()).map(describe).unwrap_or_default();
-        let text = format!(
-            "the suite on {} passed without faults, but failed {tries} times ({result}it last {failure})",
-            io.id()
-        );
-        of_client(io, |machine| machine.polling = Some(Polling::Missing(text)));
-    }
-}
-
+/// Describes a result, as the beginning of a sentence.
 fn describe(Exchange { text, status, .. }: &Exchange) -> String {
     match status {
         Status::Http(code) => format!("`{text}` got {code}, and "),
@@ -303,42 +109,23 @@ fn describe(Exchange { text, status, .. }: &Exchange) -> String {
     }
 }
 
-impl Supervisor for Runner {
-    fn on_segment(&mut self, segment: &Segment, is_own: bool, io: &Io<'_, Vocabulary>) {
-        if is_own { self.requests.on_send(segment, io.now()) } else { self.requests.on_receive(segment, io.now()) }
+/// Returns what the suite does without faults, or ends the run if it fails then.
+fn result_of<T>(suite: &Suite, trial: &SharedTrial<T>) -> Arc<T> {
+    match trial.get() {
+        Trial::Passed(result) => result,
+        Trial::Failed(failure, output) => refuse(suite, trial, &failure, output),
+        Trial::Open => unreachable!("the trial of a suite comes before its first run"),
     }
+}
 
-    fn on_report(&self, lines: &[String], io: &Io<'_, Vocabulary>) {
-        lines.iter().for_each(|line| known::hear(line, io));
-    }
-
-    fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
-        self.description.goals.hear(line, io);
-        self.output.hear(line);
-    }
-
-    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
-        let failure = (exit.code != 0).then(|| format!("{}{}", exit.reason, self.output.quote()));
-        self.end(failure, false, io);
-        Ending::Planned
-    }
-
-    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
-        // The property `recovery` lets the run wait.
-        io.set_finished(true);
-        self.deadline = None;
-        let is_running = passes(io, |it| {
-            it.healed_at = it.healed_at.or(io.is_healed().then(|| io.run_time()));
-            it.is_running
-        });
-        match of_client(io, |machine| machine.stage) {
-            Stage::Done => None,
-            _ if is_running => self.watch(io),
-            _ => self.wait(io),
-        }
-    }
-
-    fn deadline(&self) -> Option<Time> {
-        self.deadline
-    }
+/// Ends a run whose suite does not pass without faults.
+fn refuse<T>(suite: &Suite, trial: &SharedTrial<T>, failure: &str, output: Vec<String>) -> ! {
+    let is_local = output.iter().any(|line| line.contains("localhost") || line.contains("127.0.0.1"));
+    let hint = if is_local {
+        "; on localhost, the suite finds only the ports that a service publishes, or on which a node listens for other machines"
+    } else {
+        ""
+    };
+    trial.set(Trial::Failed(failure.to_owned(), output));
+    refuse_mistake(&format!("{}: expected a suite that passes without faults, but it {failure}{hint}", suite.key))
 }

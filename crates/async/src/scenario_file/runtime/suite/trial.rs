@@ -2,74 +2,95 @@
 //!
 //! They have a run of their own. In the warm-up, they would spoil a suite that works only on fresh data.
 
-use std::sync::Arc;
-use std::time::Duration;
+use std::collections::BTreeSet;
 
-use campaign::internal::refuse_mistake;
+use crate::scenario_file::model::suite::Pace;
+use crate::scenario_file::model::suite::norm::{Norm, is_hollow};
+use crate::scenario_file::model::suite::pass::{Pass, TestResult};
 
-use super::Pass;
-use crate::scenario_file::model::suite::{Baseline, Exchanges, REHEARSED, Rerun, Suite, Trial, Usual};
-
-/// The passes so far.
-#[derive(Clone, Default)]
-pub(crate) struct Rehearsal {
-    passes: Vec<Exchanges>,
-    /// The time of the first one, and its longest silence.
-    times: (Duration, Duration),
+/// What follows a pass of the trial.
+pub(super) enum Step {
+    Repeat,
+    /// The runner may have remembered its results.
+    RepeatOnNewDisk,
+    /// The first pass shows why.
+    Refuse,
+    Accept(Box<Norm>),
 }
 
-impl Rehearsal {
-    /// Returns the number of results at which the present pass is killed, to leave its data behind.
-    pub(super) fn interruption(&self) -> Option<usize> {
-        (self.passes.len() == REHEARSED).then(|| self.passes[0].all.len().div_ceil(2))
+/// Decides after each pass. A third pass tells a flaky test from one that cannot run twice, and a cache from a first-time set-up.
+pub(super) fn step(passes: &[Pass]) -> Step {
+    let first = &passes[0];
+    if first.failed_tests().any(|(_, test)| test.name.is_none()) {
+        return Step::Refuse;
     }
-
-    /// Takes a pass that has ended, and returns the result once no further one is needed.
-    pub(super) fn take(&mut self, pass: Pass, suite: &Suite) -> Option<Arc<Baseline>> {
-        if self.passes.is_empty() {
-            if let Some(failure) = &pass.failure {
-                refuse(suite, failure, pass.output.last_lines());
-            }
-            self.times = (pass.took, pass.silence);
-        }
-        self.passes.push(pass.exchanges);
-        let [first, second, ..] = &self.passes[..] else { return None };
-        let (count, has_passed, may_depend) = (self.passes.len(), pass.failure.is_none(), second.may_depend_on(first));
-        let rerun = match count {
-            ..=REHEARSED if !has_passed => Rerun::Never,
-            _ if !may_depend && second.writes().next().is_none() => Rerun::Always,
-            REHEARSED if may_depend => Rerun::AfterSuccess,
-            _ if count < REHEARSED + 2 => return None,
-            _ if has_passed => Rerun::Always,
-            _ => Rerun::AfterSuccess,
-        };
-        let (duration, silence) = self.times;
-        let baseline =
-            Baseline { duration, silence, of_first: Usual::of(&[first]), of_any: Usual::of(&[first, second]), rerun };
-        suite.set_trial(Trial::Passed(Arc::new(baseline)));
-        suite.baseline()
+    let Some(second) = passes.get(1) else { return Step::Repeat };
+    let has_less = is_hollow(second, first) || (!second.has_failed() && second.variety() < first.variety());
+    let differs = passes.iter().any(|pass| pass.failed_tests().next().is_some());
+    match passes.get(2) {
+        None if has_less => return Step::RepeatOnNewDisk,
+        None if differs => return Step::Repeat,
+        _ => {}
     }
-
-    /// Describes the passes for `squall run`.
-    pub(super) fn describe(&self, baseline: &Baseline) -> Vec<String> {
-        let (count, ms) = (self.passes[0].all.len(), baseline.duration.as_millis());
-        let again = match baseline.rerun {
-            Rerun::Always => ", and can run again at any time",
-            Rerun::AfterSuccess | Rerun::Never => "",
-        };
-        let requests = if count == 1 { "request" } else { "requests" };
-        [format!("passed in {ms} ms with {count} {requests}{again}")].into_iter().chain(baseline.limits()).collect()
-    }
-}
-
-/// Ends a run whose suite does not pass without faults.
-pub(super) fn refuse(suite: &Suite, failure: &str, output: Vec<String>) -> ! {
-    let is_local = output.iter().any(|line| line.contains("localhost") || line.contains("127.0.0.1"));
-    let hint = if is_local {
-        "; on localhost, the suite finds only the ports that a service publishes, or on which a node listens for other machines"
-    } else {
-        ""
+    let is_cached = has_less && passes[2].variety() > second.variety();
+    let has_passed = |name: &String, passes: &[Pass]| {
+        passes.iter().any(|pass| pass.test_named(Some(name)).is_some_and(|test| test.result == TestResult::Passed))
     };
-    suite.set_trial(Trial::Failed(failure.to_owned(), output));
-    refuse_mistake(&format!("{}: expected a suite that passes without faults, but it {failure}{hint}", suite.key))
+    let mut flaky = BTreeSet::new();
+    for (position, pass) in passes.iter().enumerate() {
+        for name in pass.failed_tests().filter_map(|(_, test)| test.name.as_ref()) {
+            let recovers = has_passed(name, &passes[position + 1..]);
+            if position == 0 && !recovers && first.has_failed() {
+                return Step::Refuse;
+            }
+            let is_once_only = position > 0 && !has_passed(name, &passes[1..]);
+            flaky.extend((!is_once_only).then(|| name.clone()));
+        }
+    }
+    let end = first.end.as_ref().expect("the pass has ended");
+    let (pace, second) = (Pace { duration: end.took, silence: end.silence }, &passes[1 + usize::from(is_cached)]);
+    Step::Accept(Box::new(Norm { pace, first: first.clone(), second: second.clone(), flaky, is_cached }))
+}
+
+/// Describes the passes for `squall run`.
+pub(super) fn describe(norm: &Norm) -> Vec<String> {
+    let counted = |count: usize, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
+    let (ms, requests) = (norm.pace.duration.as_millis(), counted(norm.first.exchanges.len(), "request"));
+    let tests = match norm.first.tests.iter().filter(|test| test.name.is_some()).count() {
+        0 => String::new(),
+        count => format!(" of {}", counted(count, "test")),
+    };
+    let again = if norm.second.has_failed() { "" } else { ", and can run again" };
+    [format!("passed in {ms} ms with {requests}{tests}{again}")].into_iter().chain(norm.limits()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenario_file::model::suite::pass::tests::pass;
+
+    #[test]
+    fn trial_tells_flaky_tests_from_those_that_cannot_run_twice() {
+        for (passes, expected) in [
+            ("ok ok", "repeat"),
+            ("ok ok | ok ok", "flaky {}"),
+            ("ok ok | ok FAIL", "repeat"),
+            ("ok ok | ok FAIL | ok FAIL", "flaky {}"),
+            ("ok ok | ok FAIL | ok ok", r#"flaky {"1"}"#),
+            ("FAIL ok | ok ok | ok ok", r#"flaky {"0"}"#),
+            ("FAIL ok | FAIL ok | FAIL ok", "refuse"),
+            ("GET/a=200 ok | ok", "new disk"),
+            ("GET/a=200 ok | ok | GET/a=200 ok", "cached"),
+            ("PUT/a=200 GET/a=200 ok | GET/a=200 ok | GET/a=200 ok", "flaky {}"),
+        ] {
+            let found = match step(&Vec::from_iter(passes.split('|').map(pass))) {
+                Step::Repeat => "repeat".into(),
+                Step::RepeatOnNewDisk => "new disk".into(),
+                Step::Refuse => "refuse".into(),
+                Step::Accept(norm) if norm.is_cached => "cached".into(),
+                Step::Accept(norm) => format!("flaky {:?}", norm.flaky),
+            };
+            assert_eq!(found, expected, "{passes}");
+        }
+    }
 }

@@ -14,7 +14,7 @@ use crate::linux::kernel::error::Error;
 const MISSED_MAX: usize = 256;
 
 /// The stored cases of campaigns, and what test runners remember of their last run.
-const LEFTOVERS: [&str; 3] = ["sim-seeds", ".pytest_cache", ".hypothesis"];
+const LEFTOVERS: [&str; 4] = ["sim-seeds", "sim-campaign", ".pytest_cache", ".hypothesis"];
 
 pub struct RealView {
     host: &'static dyn RealFiles,

@@ -1,15 +1,9 @@
-//! A project's own tests as the workload, and what they do without faults.
+//! What a suite does without faults, by the rules of commit 2b1b3309. Only the stored cases of that release need it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use sim::NodeId;
-
-use super::command::Command;
-
-/// The most passes that a seed begins before the heal.
-pub(crate) const PLANNED_MAX: usize = 3;
+use super::{Exchange, Exchanges, PLANNED_MAX, Pace, Status};
 
 /// The trial has as many whole passes as a seed, with the one after the heal: a test that looks for its item on the first page of a list
 /// fails once that page is full.
@@ -18,35 +12,8 @@ pub(crate) const REHEARSED: usize = PLANNED_MAX + 1;
 /// A response is late if it takes this much longer than twice the slowest one without faults. A test may have timed out meanwhile.
 const LATENESS_MAX: Duration = Duration::from_secs(2);
 
-/// A silent pass gets this much longer than twice its longest silence without faults. Most HTTP libraries have no timeout.
-const SILENCE_MAX: Duration = Duration::from_secs(15);
-
-pub(crate) struct Suite {
-    /// The position of the key `suite` in the file, for error messages.
-    pub(crate) key: String,
-    /// The suite runs on the machine of the last client.
-    pub(crate) machine: NodeId,
-    pub(crate) command: Command,
-    /// The limit for a pass without faults.
-    pub(crate) timeout: Duration,
-    /// The run without faults writes this result, and all other runs read it.
-    pub(crate) trial: Arc<Mutex<Trial>>,
-}
-
-/// The result of the run without faults.
-#[derive(Clone, Default)]
-pub(crate) enum Trial {
-    #[default]
-    Open,
-    /// The end of a sentence about the suite, and the last lines of its output.
-    Failed(String, Vec<String>),
-    Passed(Arc<Baseline>),
-}
-
 pub(crate) struct Baseline {
-    /// The time of the first pass, and its longest time without data from a server.
-    pub(crate) duration: Duration,
-    pub(crate) silence: Duration,
+    pub(crate) pace: Pace,
     /// The results of the first pass, and those of the first two.
     pub(crate) of_first: Usual,
     pub(crate) of_any: Usual,
@@ -62,40 +29,6 @@ pub(crate) enum Rerun {
     Never,
 }
 
-/// A request of the suite, with its result.
-#[derive(Clone)]
-pub(crate) struct Exchange {
-    /// Such as `POST /accounts/#`.
-    pub(crate) name: String,
-    /// Such as `POST /accounts/17`.
-    pub(crate) text: String,
-    /// The hash of the beginning of its body.
-    pub(crate) body: u64,
-    pub(crate) status: Status,
-    pub(crate) took: Duration,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Status {
-    Http(u16),
-    /// The response of a database.
-    Done,
-    Error,
-    /// The connection has failed, or has stayed silent.
-    Missing,
-    /// The suite has closed its connection before the response, or a server has ended an idle one.
-    Closed,
-}
-
-/// All requests of one pass.
-#[derive(Clone, Default)]
-pub(crate) struct Exchanges {
-    /// In the order of their results.
-    pub(crate) all: Vec<Exchange>,
-    /// Whether the pass has sent further requests that Squall cannot decode, as with TLS.
-    pub(crate) has_unknown: bool,
-}
-
 /// The results of passes without faults.
 #[derive(Default)]
 pub(crate) struct Usual {
@@ -104,72 +37,13 @@ pub(crate) struct Usual {
     /// For each name, the highest count of one text.
     repeats: BTreeMap<String, u32>,
     slowest: Duration,
-    pub(crate) has_unknown: bool,
-}
-
-impl Suite {
-    pub(crate) fn trial(&self) -> Trial {
-        self.trial.lock().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    pub(crate) fn set_trial(&self, trial: Trial) {
-        *self.trial.lock().unwrap_or_else(PoisonError::into_inner) = trial;
-    }
-
-    pub(crate) fn baseline(&self) -> Option<Arc<Baseline>> {
-        if let Trial::Passed(baseline) = self.trial() { Some(baseline) } else { None }
-    }
-}
-
-impl Baseline {
-    /// The time without data after which a pass is killed, once the faults have ended.
-    pub(crate) fn patience(&self) -> Duration {
-        2 * self.silence + SILENCE_MAX
-    }
-
-    /// The time after the heal for the rest of one pass, and for two more.
-    pub(crate) fn time_after_heal(&self) -> Duration {
-        2 * self.patience() + 3 * self.duration
-    }
-
-    /// Says what the suite cannot judge.
-    pub(crate) fn limits(&self) -> Vec<String> {
-        let rerun = match self.rerun {
-            Rerun::Always => None,
-            Rerun::AfterSuccess => {
-                Some("the leftovers of a failed test may fail the suite again, so after such a test")
-            }
-            Rerun::Never => Some("the suite cannot run twice, so"),
-        };
-        let rerun = rerun.map(|start| {
-            format!("{start} it cannot judge the recovery; the service must then only answer its requests")
-        });
-        let unknown =
-            "the suite sends requests that Squall cannot decode, as with TLS, so no incident tells of a hidden fault";
-        rerun.into_iter().chain(self.of_first.has_unknown.then(|| unknown.into())).collect()
-    }
 }
 
 impl Exchange {
-    fn is_success(&self) -> bool {
-        matches!(self.status, Status::Http(..400) | Status::Done)
-    }
-
-    fn is_read(&self) -> bool {
-        matches!(self.status, Status::Http(_))
-            && ["GET ", "HEAD ", "OPTIONS "].iter().any(|it| self.name.starts_with(it))
-    }
-
     /// Whether this request has the name and the status of an earlier one, although its path or body differs.
     pub(crate) fn fails_like(&self, earlier: &Exchange) -> bool {
         (&self.name, self.status) == (&earlier.name, earlier.status)
             && (&self.text, self.body) != (&earlier.text, earlier.body)
-    }
-
-    /// Whether leftover data cannot explain the status. A 500 for a write does not count, because a duplicate can cause that.
-    pub(crate) fn is_outage(&self) -> bool {
-        matches!(self.status, Status::Missing | Status::Http(502..=504))
-            || (matches!(self.status, Status::Http(500..)) && self.is_read())
     }
 }
 
@@ -209,7 +83,6 @@ impl Usual {
                 let highest = usual.repeats.entry(name.clone()).or_default();
                 *highest = count.max(*highest);
             }
-            usual.has_unknown |= pass.has_unknown;
         }
         usual
     }
@@ -256,7 +129,7 @@ mod tests {
             let text = text.replacen('/', " /", 1);
             let status =
                 status.parse().map_or(if status == "-" { Status::Missing } else { Status::Closed }, Status::Http);
-            Exchange { name: text.replace(char::is_numeric, "#"), text, body: 0, status, took: Duration::ZERO }
+            Exchange { status, ..Exchange::new(&text.replace(char::is_numeric, "#"), &text) }
         };
         Exchanges { all: text.split_whitespace().map(exchange).collect(), has_unknown: false }
     }

@@ -18,14 +18,14 @@ const CHARACTERS_MAX: usize = 100;
 const LINES_MAX: usize = 40;
 
 #[derive(Default)]
-pub(super) struct Output {
+pub(in super::super) struct Output {
     tests: Vec<String>,
     reasons: Vec<String>,
     last: VecDeque<String>,
 }
 
 impl Output {
-    pub(super) fn hear(&mut self, line: &str) {
+    pub(in super::super) fn hear(&mut self, line: &str) {
         let line = campaign::plain(line);
         let text = line.trim();
         for (starts, lines) in [(&OF_TEST[..], &mut self.tests), (&OF_REASON, &mut self.reasons)] {
@@ -40,23 +40,28 @@ impl Output {
     }
 
     /// Returns the lines that tell of the failure, or else the last one.
-    pub(super) fn failure(&self) -> Vec<String> {
+    pub(in super::super) fn failure(&self) -> Vec<String> {
         let known = Vec::from_iter(self.tests.iter().chain(&self.reasons).cloned());
         if known.is_empty() { Vec::from_iter(self.last.back().map(|line| clipped(line))) } else { known }
     }
 
-    /// Returns the same as the end of a sentence.
-    pub(super) fn quote(&self) -> String {
+    /// Returns the line that best tells one failure from another: the first reason, the first failed test, or else the last line.
+    pub(super) fn decisive_line(&self) -> Option<String> {
+        self.reasons.first().or(self.tests.first()).cloned().or(self.last.back().map(|line| clipped(line)))
+    }
+
+    /// Returns the [failure](Self::failure) as the end of a sentence.
+    pub(in super::super) fn quote(&self) -> String {
         let lines = Vec::from_iter(self.failure().iter().map(|line| format!("{line:?}")));
         if lines.is_empty() { String::new() } else { format!(": {}", lines.join(" · ")) }
     }
 
-    pub(super) fn last_lines(&self) -> Vec<String> {
+    pub(in super::super) fn last_lines(&self) -> Vec<String> {
         self.last.iter().cloned().collect()
     }
 }
 
-fn clipped(line: &str) -> String {
+pub(super) fn clipped(line: &str) -> String {
     let text = Vec::from_iter(line.split_whitespace()).join(" ");
     text.char_indices().nth(CHARACTERS_MAX).map_or(text.clone(), |(end, _)| format!("{}…", &text[..end]))
 }

@@ -1,0 +1,207 @@
+//! A project's own tests as the workload.
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | the suite, and its requests |
+//! | `pass` | one run of the suite, with the result of each test |
+//! | `norm` | what the suite does without faults |
+//! | `evidence` | whether a failed test was told of a fault |
+//! | `released` | the same for the rules of commit 2b1b3309 |
+
+pub(crate) mod evidence;
+pub(crate) mod norm;
+pub(crate) mod pass;
+pub(crate) mod released;
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use sim::NodeId;
+
+use self::norm::Norm;
+use self::released::Baseline;
+use super::command::Command;
+
+/// The most passes that a seed begins before the heal.
+pub(crate) const PLANNED_MAX: usize = 3;
+
+/// The name for what happens to a connection without a request.
+pub(crate) const CONNECTION: &str = "a connection";
+
+/// The name of each request on a connection that Squall cannot decode.
+pub(crate) const UNDECODED: &str = "a request";
+
+/// A silent pass gets this much longer than twice its longest silence without faults. Most HTTP libraries have no timeout.
+const SILENCE_MAX: Duration = Duration::from_secs(15);
+
+pub(crate) struct Suite {
+    /// The position of the key `suite` in the file, for error messages.
+    pub(crate) key: String,
+    /// The suite runs on the machine of the last client.
+    pub(crate) machine: NodeId,
+    pub(crate) command: Command,
+    /// The limit for a pass without faults.
+    pub(crate) timeout: Duration,
+    /// The runs without faults write these results, and all other runs read them.
+    pub(crate) trial: Trials,
+}
+
+#[derive(Clone, Default)]
+pub(crate) struct Trials {
+    pub(crate) current: SharedTrial<Norm>,
+    /// It stays open until a stored case of commit 2b1b3309 runs.
+    pub(crate) released: SharedTrial<Baseline>,
+}
+
+pub(crate) struct SharedTrial<T>(Arc<Mutex<Trial<T>>>);
+
+/// The result of a run without faults.
+pub(crate) enum Trial<T> {
+    Open,
+    /// The end of a sentence about the suite, and the last lines of its output.
+    Failed(String, Vec<String>),
+    Passed(Arc<T>),
+}
+
+/// The time of the first pass without faults, and its longest time without data from a server.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Pace {
+    pub(crate) duration: Duration,
+    pub(crate) silence: Duration,
+}
+
+/// A request of the suite, with its result.
+#[derive(Clone, Debug)]
+pub(crate) struct Exchange {
+    /// Such as `POST /accounts/#`.
+    pub(crate) name: String,
+    /// Such as `POST /accounts/17`.
+    pub(crate) text: String,
+    /// The hash of the beginning of its body.
+    pub(crate) body: u64,
+    pub(crate) status: Status,
+    /// Whether the response reports an outage in its content, as GraphQL's `errors` and Redis's `LOADING` do.
+    pub(crate) reports_outage: bool,
+    pub(crate) port: u16,
+    pub(crate) turn: Turn,
+    /// The time of the result since the start of the pass, and the wait for it.
+    pub(crate) ended: Duration,
+    pub(crate) took: Duration,
+}
+
+/// The place of a request in its pass. It stays the same if an earlier test sends fewer requests.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Debug)]
+pub(crate) struct Turn {
+    /// The number of tests that had ended.
+    pub(crate) tests: usize,
+    /// The number of times since then that the suite had begun to send on a connection.
+    pub(crate) earlier: usize,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Status {
+    Http(u16),
+    /// The response of a database, or any bytes after an undecoded request.
+    Done,
+    Error,
+    /// The connection has failed, or has stayed silent.
+    Missing,
+    /// The suite has closed its connection before the response, or a server has ended an idle one.
+    Closed,
+}
+
+/// All requests of one pass.
+#[derive(Clone, Default)]
+pub(crate) struct Exchanges {
+    /// In the order of their results.
+    pub(crate) all: Vec<Exchange>,
+    /// Whether the pass has sent further requests that Squall cannot decode, as with TLS.
+    pub(crate) has_unknown: bool,
+}
+
+impl Suite {
+    pub(crate) fn norm(&self) -> Option<Arc<Norm>> {
+        if let Trial::Passed(norm) = self.trial.current.get() { Some(norm) } else { None }
+    }
+}
+
+impl Trials {
+    /// Returns the pace of the suite, by whichever rules its scenario has.
+    pub(crate) fn pace(&self) -> Option<Pace> {
+        match (self.current.get(), self.released.get()) {
+            (Trial::Passed(norm), _) => Some(norm.pace),
+            (_, Trial::Passed(baseline)) => Some(baseline.pace),
+            _ => None,
+        }
+    }
+}
+
+impl<T> SharedTrial<T> {
+    pub(crate) fn get(&self) -> Trial<T> {
+        match &*self.0.lock().unwrap_or_else(PoisonError::into_inner) {
+            Trial::Open => Trial::Open,
+            Trial::Failed(failure, output) => Trial::Failed(failure.clone(), output.clone()),
+            Trial::Passed(result) => Trial::Passed(Arc::clone(result)),
+        }
+    }
+
+    pub(crate) fn set(&self, trial: Trial<T>) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = trial;
+    }
+}
+
+impl<T> Default for SharedTrial<T> {
+    fn default() -> SharedTrial<T> {
+        SharedTrial(Arc::new(Mutex::new(Trial::Open)))
+    }
+}
+
+impl<T> Clone for SharedTrial<T> {
+    fn clone(&self) -> SharedTrial<T> {
+        SharedTrial(Arc::clone(&self.0))
+    }
+}
+
+impl Pace {
+    /// The time without data after which a pass is killed, once the faults have ended.
+    pub(crate) fn patience(self) -> Duration {
+        2 * self.silence + SILENCE_MAX
+    }
+
+    /// The time after the heal for the rest of one pass, and for two more.
+    pub(crate) fn time_after_heal(self) -> Duration {
+        2 * self.patience() + 3 * self.duration
+    }
+}
+
+impl Exchange {
+    /// Describes a request that has no result yet.
+    pub(crate) fn new(name: &str, text: &str) -> Exchange {
+        Exchange {
+            name: name.to_owned(),
+            text: text.to_owned(),
+            body: 0,
+            status: Status::Missing,
+            reports_outage: false,
+            port: 0,
+            turn: Turn::default(),
+            ended: Duration::ZERO,
+            took: Duration::ZERO,
+        }
+    }
+
+    fn is_success(&self) -> bool {
+        matches!(self.status, Status::Http(..400) | Status::Done)
+    }
+
+    fn is_read(&self) -> bool {
+        matches!(self.status, Status::Http(_))
+            && ["GET ", "HEAD ", "OPTIONS "].iter().any(|it| self.name.starts_with(it))
+    }
+
+    /// Whether no data can be the reason for the status. A 500 for a write does not count, because a duplicate can cause that.
+    pub(crate) fn is_outage(&self) -> bool {
+        matches!(self.status, Status::Missing | Status::Http(502..=504))
+            || (matches!(self.status, Status::Http(500..)) && self.is_read())
+    }
+}

@@ -1,0 +1,172 @@
+//! One run of a suite, with the result of each test.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::time::Duration;
+
+use sim::Time;
+
+use super::Exchange;
+
+#[derive(Clone, Default)]
+pub(crate) struct Pass {
+    /// The time of the run at its start.
+    pub(crate) began: Time,
+    /// Whether it has begun after the heal.
+    pub(crate) is_final: bool,
+    /// In the order of their ends. A runner that names no failed test has one result without a name for the whole pass.
+    pub(crate) tests: Vec<Test>,
+    /// The requests up to the end of the last test, in the order of their results.
+    pub(crate) exchanges: Vec<Exchange>,
+    /// The [marks](TestError::marks) of all lines that it has printed, and of its exit.
+    pub(crate) marks: BTreeSet<u64>,
+    /// Whether it has exchanged data with a node.
+    pub(crate) has_data: bool,
+    /// None while it runs.
+    pub(crate) end: Option<PassEnd>,
+}
+
+#[derive(Clone)]
+pub(crate) struct PassEnd {
+    /// How the runner has failed, as a sentence without its subject.
+    pub(crate) failure: Option<String>,
+    pub(crate) is_killed: bool,
+    /// Whether Squall has ended it, because its further tests had nothing to tell.
+    pub(crate) is_cut_short: bool,
+    pub(crate) took: Duration,
+    /// Its longest time without data from a server.
+    pub(crate) silence: Duration,
+    pub(crate) last_lines: Vec<String>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Test {
+    pub(crate) name: Option<String>,
+    pub(crate) result: TestResult,
+    /// The positions of its requests, and its times since the start of the pass. Tests whose results come at once share them.
+    pub(crate) exchanges: Range<usize>,
+    pub(crate) time: Range<Duration>,
+    /// The requests for whose responses it was still waiting at its end.
+    pub(crate) abandoned: usize,
+    /// Whether no fault was in force at any time of it.
+    pub(crate) is_undisturbed: bool,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum TestResult {
+    Passed,
+    Skipped,
+    Failed(TestError),
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub(crate) struct TestError {
+    /// Two errors are alike if they share a mark: the hash of a type with its line, or else of a message without its data.
+    pub(crate) marks: Vec<u64>,
+    /// The lines that a report quotes.
+    pub(crate) lines: Vec<String>,
+    /// Whether a fixture has failed before the test began. A runner can repeat that error for each test that needs the fixture.
+    pub(crate) is_of_fixture: bool,
+}
+
+impl Pass {
+    pub(crate) fn failed_tests(&self) -> impl Iterator<Item = (usize, &Test)> {
+        self.tests.iter().enumerate().filter(|(_, test)| test.error().is_some())
+    }
+
+    pub(crate) fn has_failed(&self) -> bool {
+        self.end.as_ref().is_some_and(|end| end.failure.is_some())
+    }
+
+    pub(crate) fn test_named(&self, name: Option<&str>) -> Option<&Test> {
+        self.tests.iter().find(|test| test.name.as_deref() == name)
+    }
+
+    /// Whether this pass has the failure that a test has in another one. Without names, further tests may have failed here first.
+    pub(crate) fn fails_like(&self, other: &Test) -> bool {
+        let Some(TestError { marks, .. }) = other.error() else { return false };
+        if other.name.is_none() {
+            return self.has_failed() && marks.iter().any(|mark| self.marks.contains(mark));
+        }
+        let namesakes = self.tests.iter().filter(|test| test.name == other.name);
+        namesakes.filter_map(Test::error).any(|own| own.marks.iter().any(|mark| marks.contains(mark)))
+    }
+
+    /// Returns the number of different requests that got a response.
+    pub(crate) fn variety(&self) -> usize {
+        BTreeSet::from_iter(self.exchanges.iter().filter(|it| it.has_response()).map(|it| &it.name)).len()
+    }
+
+    /// Returns the time in which a test has waited for no response, from one of its moments on.
+    pub(crate) fn idle_time(&self, test: &Test, since: Duration) -> Duration {
+        let waits = self.exchanges[test.exchanges.clone()].iter().map(|it| it.took.min(it.ended.saturating_sub(since)));
+        test.time.end.saturating_sub(since).saturating_sub(waits.sum())
+    }
+}
+
+impl Test {
+    pub(crate) fn error(&self) -> Option<&TestError> {
+        if let TestResult::Failed(error) = &self.result { Some(error) } else { None }
+    }
+}
+
+impl TestError {
+    /// Returns its lines as the end of a sentence.
+    pub(crate) fn quote(&self) -> String {
+        let lines = Vec::from_iter(self.lines.iter().map(|line| format!("{line:?}")));
+        if lines.is_empty() { String::new() } else { format!(": {}", lines.join(" · ")) }
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod tests {
+    use super::super::Status;
+    use super::*;
+
+    /// Reads requests such as `GET/a=200`, waits in seconds such as `+5`, and the ends of tests: `ok` and `FAIL`.
+    pub(crate) fn pass(text: &str) -> Pass {
+        let (mut pass, mut now, mut start) = (Pass::default(), Duration::ZERO, (0, Duration::ZERO));
+        for word in text.split_whitespace() {
+            let seconds = |text: &str| Duration::from_secs(text.parse().unwrap());
+            if let Some(wait) = word.strip_prefix('+') {
+                now += seconds(wait);
+            } else if let Some((name, result)) = word.split_once('=') {
+                let (result, took) =
+                    result.split_once('+').map_or((result, Duration::ZERO), |(it, s)| (it, seconds(s)));
+                let status = match result {
+                    "reset" => Status::Missing,
+                    "done" | "LOADING" => Status::Done,
+                    "error" => Status::Error,
+                    "errors" => Status::Http(200),
+                    code => Status::Http(code.parse().unwrap()),
+                };
+                let (name, port) = (name.replace('_', " "), if name.contains('/') { 80 } else { 6379 });
+                let reports_outage = ["errors", "LOADING"].contains(&result);
+                now += took;
+                pass.exchanges.push(Exchange {
+                    status,
+                    reports_outage,
+                    port,
+                    ended: now,
+                    took,
+                    ..Exchange::new(&name, &name)
+                });
+            } else {
+                let error = TestError { marks: vec![1], ..TestError::default() };
+                pass.tests.push(Test {
+                    name: Some(pass.tests.len().to_string()),
+                    result: if word == "ok" { TestResult::Passed } else { TestResult::Failed(error) },
+                    exchanges: start.0..pass.exchanges.len(),
+                    time: start.1..now,
+                    abandoned: 0,
+                    is_undisturbed: true,
+                });
+                start = (pass.exchanges.len(), now);
+            }
+        }
+        let failure = text.contains("FAIL").then(String::new);
+        let end =
+            PassEnd { failure, is_killed: false, is_cut_short: false, took: now, silence: now, last_lines: Vec::new() };
+        Pass { end: Some(end), ..pass }
+    }
+}

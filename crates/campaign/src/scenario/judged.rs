@@ -1,0 +1,67 @@
+//! A scenario whose verdict on a run needs further runs.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+
+use sim::internal::Probe;
+use sim::{Case, CaseError, Outcome, RunContext, RunOptions};
+
+use super::{Run, Scenario};
+use crate::run::errors::ErrorLog;
+
+/// Makes runs that the caller of the judged run does not see. They have neither its trace nor its constants.
+pub struct Reruns<'a> {
+    run: &'a Run,
+    /// The constants of the scenario, and those of the judged run.
+    plain: &'a RunContext,
+    judged: &'a RunContext,
+    pulse: Option<&'a AtomicU64>,
+    ends_at_heal: bool,
+}
+
+/// Makes the judged run itself, with further constants.
+pub type JudgedRun<'a> = dyn FnMut(&dyn Fn(&mut RunContext)) -> Result<Outcome, CaseError> + 'a;
+
+/// Lets a function make each run of a scenario, and correct its outcome. The scenario must have all its constants.
+pub fn judged_by(
+    scenario: Scenario,
+    judge: impl Fn(&Case, &Reruns<'_>, &mut JudgedRun<'_>) -> Result<Outcome, CaseError> + Send + Sync + 'static,
+) -> Scenario {
+    let (inner, plain) = (scenario.run, scenario.context.clone());
+    let run: Box<Run> = Box::new(move |judged, case, options, mut show| {
+        let reruns =
+            Reruns { run: &*inner, plain: &plain, judged, pulse: options.pulse, ends_at_heal: options.until_heal };
+        judge(case, &reruns, &mut |add| {
+            let mut context = judged.clone();
+            add(&mut context);
+            inner(&context, case, options, show.take())
+        })
+    });
+    Scenario { run, ..scenario }
+}
+
+impl Reruns<'_> {
+    /// Runs a case with further constants.
+    ///
+    /// # Errors
+    /// Returns a [`CaseError`] if the case does not fit the scenario.
+    pub fn run(&self, case: &Case, add: &dyn Fn(&mut RunContext)) -> Result<Outcome, CaseError> {
+        let mut context = self.plain.clone();
+        // The watchdog would take a long control run for a hang.
+        if let Some(probe) = self.judged.get::<Probe>() {
+            context.insert(probe);
+        }
+        add(&mut context);
+        (self.run)(&context, case, &mut RunOptions { pulse: self.pulse, ..RunOptions::default() }, None)
+    }
+
+    /// Returns the log of the judged run, if its caller reads one.
+    pub fn errors(&self) -> Option<Arc<ErrorLog>> {
+        self.judged.get()
+    }
+
+    /// Whether the judged run leaves out the time after the heal.
+    pub fn ends_at_heal(&self) -> bool {
+        self.ends_at_heal
+    }
+}
