@@ -39,7 +39,7 @@ fn with_suite(host: &str, tests: &str, keys: &str) -> Folder {
 #[test]
 fn hidden_retry_is_an_incident_that_replays_and_can_be_a_failure() {
     let folder = with_suite("api1", DEPOSIT, &format!("faults.only = ['session_reset']\n{API}"));
-    folder.run("squall run s.toml").shows(0, "with 3 requests, and can run again at any time");
+    folder.run("squall run s.toml").shows(0, "with 3 requests, and can run again");
     let found = folder.run(&format!("{FUZZ} --seeds 1 --sweep"));
     found.shows(0, "incident in s (suite, in ").shows(0, "usual status, so the service has hidden a fault");
     found.shows(0, "\"FAILED sum: received '2' in place of 1\"");
@@ -74,16 +74,12 @@ fn assert_correct(tests: &str, keys: &str, note: &str) {
 
 #[test]
 fn suite_with_fixed_ids_passes() {
-    assert_correct(FIXED_IDS, "", "s: the suite cannot run twice, so it cannot judge the recovery");
+    assert_correct(FIXED_IDS, "", "the suite cannot run twice, so after the heal it must only fail as it does");
 }
 
 #[test]
 fn suite_that_cleans_up_at_its_end_passes() {
-    assert_correct(
-        &format!("{FIXED_IDS}; ask DELETE $a 200"),
-        "",
-        "s: the leftovers of a failed test may fail the suite again",
-    );
+    assert_correct(&format!("{FIXED_IDS}; ask DELETE $a 200"), "", " failed by leftovers");
 }
 
 #[test]
@@ -92,9 +88,65 @@ fn suite_that_polls_for_a_job_passes() {
 }
 
 #[test]
-fn suite_that_fills_a_page_in_its_fourth_pass_cannot_judge_the_recovery() {
+fn suite_that_fills_a_page_in_its_fourth_pass_passes() {
     let fills = "(ask POST /accounts/a 201); ask PUT /accounts/a 200; ask GET /accounts/a 200; [ $reason -le 3 ]";
-    assert_correct(fills, "", "s: the suite cannot run twice");
+    assert_correct(fills, "", "tests under faults: ");
+}
+
+/// Returns a runner that prints the result of each of these tests as TAP.
+fn tap(tests: &[(&str, &str)]) -> String {
+    let test = |(number, (name, body)): (usize, &(&str, &str))| {
+        format!(
+            "if why=$({body}); then echo 'ok {number} - {name}'; else echo 'not ok {number} - {name}'; echo \"# $why\"; code=1; fi\n"
+        )
+    };
+    format!("echo 'TAP version 13'\n{}exit $code", String::from_iter((1..).zip(tests).map(test)))
+}
+
+#[test]
+fn retry_within_the_test_process_is_an_incident_that_names_its_test() {
+    let retries = DEPOSIT.replace("ask PUT $a 200", "until (ask PUT $a 200) > /dev/null; do sleep 0.1; done");
+    let keys = "fail_on_incidents = ['suite']\nfaults.only = ['session_reset']";
+    let folder = with_suite("db1", &tap(&[("plain", DEPOSIT), ("deposits", &retries)]), keys);
+    folder.run("squall run s.toml").shows(0, "with 6 requests of 2 tests");
+    let failed = folder.run(&format!("{FUZZ} --time 1m --no-shrink"));
+    failed.shows(1, "had lost its connection; the code went on").shows(1, "\"FAILED deposits\"");
+    folder.run(failed.after("replay:")).shows(1, "received '2' in place of 1");
+}
+
+#[test]
+fn flaky_test_is_named_and_judges_nothing() {
+    let flaky = "(ask POST /accounts/n 201); ask PUT /accounts/n 200; ask GET /accounts/n 200; [ $reason != 2 ]";
+    assert_correct(&tap(&[("plain", DEPOSIT), ("second time", flaky)]), "", "the test \"second time\" is flaky");
+}
+
+#[test]
+fn suite_whose_token_expires_passes() {
+    let expires =
+        "end=$((EPOCHSECONDS + 2)); ask GET /work 200; ask GET /work 200; same token $((EPOCHSECONDS <= end)) 1";
+    let folder = with_suite("db1", expires, "fail_on_incidents = ['suite']\nfaults.only = ['pause']");
+    folder.run(&format!("{FUZZ} --seeds 8 --sweep")).shows(0, " failed by time alone");
+}
+
+#[test]
+fn service_that_only_a_restart_cures_fails_its_recovery() {
+    let keys = format!("faults.only = ['session_reset']\n{}", API.replace("after =", "env.GIVES_UP = '1', after ="));
+    let folder = with_suite("api1", &format!("ask POST /work 200; {DEPOSIT}"), &keys);
+    folder.run(&format!("{FUZZ} --time 1m --no-shrink")).shows(2, "works again only after a restart");
+}
+
+#[test]
+fn cached_result_neither_passes_a_broken_service_nor_fails_a_correct_one() {
+    let cached = "[ -e result ] || { (ask GET /work 200); echo $? > result; }; exit $(< result)";
+    let folder = with_suite("db1", cached, &format!("{RESTARTS}\nnodes.db.env.AFTER_RESTART = 'unavailable'"));
+    folder.run(RESTART).shows(2, "`GET /work` got 503");
+    folder.run("sed -i /AFTER_RESTART/d s.toml").shows(0, "");
+    folder.run(&format!("{FUZZ} --seeds 4 --sweep")).shows(0, "the runner caches its results");
+}
+
+#[test]
+fn suite_that_asks_no_server_has_tested_nothing() {
+    with_suite("db1", "true", "").run(&format!("{FUZZ} --seeds 2")).shows(0, "tested nothing (suite_without_requests)");
 }
 
 #[test]

@@ -3,7 +3,8 @@
 // `POST /accounts/NAME` creates an account, `PUT` adds one to it, `GET` returns its sum, and `DELETE` removes it.
 // `POST /jobs/NAME` creates a job, whose `GET` returns 0 until somebody sends `POST /work`.
 // With an address as its argument, it passes each request on to that server instead, and repeats it until it gets an answer.
-// Without one, the variable AFTER_RESTART breaks each boot but the first: `hangs`, `unavailable` or `read-only`.
+// With the variable GIVES_UP, it answers each `PUT` after such a failure with 500, until it restarts.
+// Without an argument, the variable AFTER_RESTART breaks each boot but the first: `hangs`, `unavailable` or `read-only`.
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <glob.h>
@@ -67,13 +68,13 @@ int main(int count, char **words) {
     if (!defect || add("booted", O_CREAT | O_EXCL)) defect = "";
     sync();
     while (!strcmp(defect, "hangs")) accept(listener, 0, 0);
-    for (int client;; close(client)) {
+    for (int client, has_given_up = 0;; close(client)) {
         char request[256], answer[128];
         if (!read_head(client = accept(listener, 0, 0), request, sizeof request)) continue;
         if (!strcmp(defect, "unavailable")) strcpy(answer, "HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n");
-        else if (!strcmp(defect, "read-only") && !strncmp(request, "PUT", 3)) strcpy(answer, "HTTP/1.1 500 No\r\nContent-Length: 0\r\n\r\n");
+        else if ((has_given_up || !strcmp(defect, "read-only")) && !strncmp(request, "PUT", 3)) strcpy(answer, "HTTP/1.1 500 No\r\nContent-Length: 0\r\n\r\n");
         else if (count == 1) serve(request, answer);
-        else while (!forward(words[1], request, answer)) usleep(100000);
+        else while (!forward(words[1], request, answer)) has_given_up = !!getenv("GIVES_UP"), usleep(100000);
         dprintf(client, "%s", answer);
     }
 }
