@@ -9,7 +9,7 @@ pub use crate::case::swarm::arranged::order_before_boot;
 pub use crate::case::variant::is_disturbance;
 pub use crate::engine::closures::{EachFact, NodeProperty};
 pub use crate::engine::panics::fail_with;
-pub use crate::engine::probe::Probe;
+pub use crate::engine::probe::{Probe, StrikeListener};
 pub use crate::engine::process::journal::{Found, Journal, Tail};
 pub use crate::engine::process::{
     assume_atomic_sectors, assume_ext4, delay_restart, end_disk_excuse, renew_disk, revision, set_grace, set_unserved,

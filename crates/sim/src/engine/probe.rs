@@ -1,10 +1,17 @@
-//! Lets another thread see how far a run has come, and abandon it.
+//! Lets the harness see how far a run has come, and abandon it from another thread.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use crate::case::model::Item;
 use crate::vocabulary::{NodeId, Time};
+
+/// A constant that hears of each due item of the plan, which checkers do not.
+pub struct StrikeListener(pub Box<OnStrike>);
+
+/// Receives an item, its processes unless it was withheld, and the time.
+type OnStrike = dyn Fn(&Item, Option<&[NodeId]>, Time) + Send + Sync;
 
 /// A constant of the [context](crate::RunContext) of one run. The engine answers it between two events, and a sample changes nothing.
 #[derive(Debug, Default)]

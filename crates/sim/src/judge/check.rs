@@ -168,6 +168,13 @@ pub trait Liveness<P: Protocol>: Clone + Send + Sync + 'static {
     /// The missing progress, such as "no operation was acknowledged". The report adds "within 10s of the heal".
     fn missing(&self) -> String;
 
+    /// Returns a time that the bound of this case gets in addition.
+    #[doc(hidden)]
+    fn further_time(&self, case: &Case) -> Duration {
+        let _ = case;
+        Duration::ZERO
+    }
+
     /// Tells how far the [warm-up](Case::warm_up) has come.
     #[doc(hidden)]
     fn readiness(&self) -> WarmUp {

@@ -268,6 +268,7 @@ impl<L> LivenessProperty<L> {
 impl<P: Protocol, L: Liveness<P>> Checks<P> for LivenessProperty<L> {
     fn begin(&mut self, case: &Case) {
         let of_case = self.bound_of.map_or(Duration::ZERO, |bound_of| bound_of(case));
+        let of_case = of_case.saturating_add(self.liveness.further_time(case));
         self.bound = self.fixed.saturating_add(of_case).saturating_add(case.backoff_allowance());
         self.liveness.begin(case);
     }

@@ -11,6 +11,7 @@ use crate::case::parts::{Fault, FaultKind, ItemOutcome, Point};
 use crate::engine::by_name::ByName;
 use crate::engine::disk::Condition;
 use crate::engine::network::Route;
+use crate::engine::probe::StrikeListener;
 use crate::engine::process::Effect;
 use crate::engine::system::Types;
 use crate::event::{Event, PlanEvent};
@@ -419,6 +420,9 @@ impl dyn Shell {
         let withheld = if let ItemOutcome::Withheld(reason) = outcome { Some(reason) } else { None };
         let nodes: Vec<NodeId> = slots.iter().map(|slot| self.id(*slot)).collect();
         let at = slots.first().copied().unwrap_or_default();
+        if let Some(listener) = self.cluster.context.get::<StrikeListener>() {
+            listener.0(item, withheld.is_none().then_some(&nodes), self.now());
+        }
         self.emit(at, Event::Plan(PlanEvent::Struck { item: item.clone().encode(), nodes, withheld }));
     }
 
