@@ -11,7 +11,7 @@ use sim::internal::knobs::{
     BULK_BYTES, BULK_BYTES_MAX, DATE_S, KEY_SUFFIX, MAP_KEYS, MAP_KEYS_MAX, OPERATION_MIX, SUITE_MS, WARM_UP_NS,
 };
 use sim::internal::labels::RECOVERY;
-use sim::internal::revision;
+use sim::internal::{Revision, revision};
 use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority};
 
 use super::inputs::Inputs;
@@ -58,18 +58,9 @@ pub(super) fn build(name: &str, description: Arc<Description>, inputs: Inputs) -
     let Description { layout, faults, .. } = &*description;
     let spared = description.nodes.iter().enumerate().filter(|(_, nodes)| nodes.is_spared);
     let spared = spared.flat_map(|(group, _)| layout.members(group)).collect();
-    let recovered = Recovered::new(
-        description.nodes.len(),
-        description.setup.is_some() || description.built_in().is_some(),
-        description.turn_rules,
-        properties::ledger(&description),
-        operator.clone(),
-    );
-    let recovery = LivenessProperty::new(
-        RECOVERY,
-        description.recover_within + description.time_for_operator() + description.time_for_suite(),
-        recovered,
-    );
+    let recovered = Recovered::new(Arc::clone(&description), properties::ledger(&description), operator.clone());
+    let recovery =
+        LivenessProperty::new(RECOVERY, description.recover_within + description.time_for_operator(), recovered);
     let groups = description.nodes.iter().map(group).collect();
     let mut program = cluster_in(layout.clone(), name, groups).plans(plans(&description)).scenario(|mut builder| {
         for (name, values) in &description.knobs {
@@ -96,7 +87,7 @@ pub(super) fn build(name: &str, description: Arc<Description>, inputs: Inputs) -
             };
         }
         if let Some(suite) = &description.suite {
-            let ms = suite.trial.pace().map_or(0, |pace| pace.duration.as_millis() as u64).max(1);
+            let ms = suite.trial.pace(Revision::Controls).map_or(0, |pace| pace.duration.as_millis() as u64).max(1);
             builder = builder.knob(SUITE_MS, ms..=ms);
         }
         for (goal, seeds) in goals(&description) {

@@ -105,12 +105,14 @@ pub(super) fn resolve(
         }
     };
     let chosen = container.as_ref().filter(|_| !keys.service.is_given);
+    // The image of a database keeps a program that it has, such as `redis-cli`, or the `sh` that calls it.
+    let leaves_image = |words: &[Word], scope: &mut Scope<'_>| {
+        chosen.is_some_and(|it| it.is_stock)
+            && !scope.has_program(&machine, words)
+            && scope.has_program(&in_project, words)
+    };
     let (command, machine) = match &*keys.command {
-        // Only the image of a database may have its client, such as `redis-cli`.
-        Some(words)
-            if machine.image.is_none()
-                || (chosen.is_some_and(|it| it.is_stock) && scope.has_program(&in_project, words)) =>
-        {
+        Some(words) if machine.image.is_none() || leaves_image(words, scope) => {
             if chosen.is_some() {
                 let reason = "all services are databases, so the suite runs with the programs of this machine";
                 scope.inputs.warn(format!("{reason}, and gets no service's variables"));

@@ -156,10 +156,12 @@ impl Description {
     }
 
     /// The time that a suite may need after the heal. No trial has more passes than that of commit 2b1b3309.
-    pub(crate) fn time_for_suite(&self) -> Duration {
+    pub(crate) fn time_for_suite(&self, revision: sim::internal::Revision) -> Duration {
         match &self.suite {
             Some(suite) if self.turn_rules.is_rehearsal => (suite::released::REHEARSED as u32 + 2) * suite.timeout,
-            suite => suite.as_ref().and_then(|it| it.trial.pace()).map_or(Duration::ZERO, Pace::time_after_heal),
+            suite => {
+                suite.as_ref().and_then(|it| it.trial.pace(revision)).map_or(Duration::ZERO, Pace::time_after_heal)
+            }
         }
     }
 

@@ -97,8 +97,10 @@ fn is_http(exchange: &Exchange, norm: &Norm) -> bool {
 }
 
 fn is_retried(exchanges: &[Exchange], sign: usize) -> bool {
-    let Exchange { name, text, port, .. } = &exchanges[sign];
-    let is_same = |later: &Exchange| later.port == *port && (name == CONNECTION || later.text == *text);
+    let Exchange { name, text, body, port, .. } = &exchanges[sign];
+    // Each request of GraphQL is `POST /graphql`.
+    let is_same =
+        |later: &Exchange| later.port == *port && (name == CONNECTION || (&later.text, later.body) == (text, *body));
     exchanges[sign + 1..].iter().any(|later| is_same(later) && later.is_success() && later.has_response())
 }
 
@@ -137,6 +139,7 @@ mod tests {
             (HTTP, "POST/a=429 GET/a=404 FAIL", told),
             (HTTP, "POST/a=errors GET/a=200 FAIL", told),
             (HTTP, "POST/a=200 GET/a=200 +3 GET/a=200 FAIL", told),
+            (HTTP, "POST/a?one=503 POST/a?other=200 FAIL", told),
             (HTTP, "POST/a=200 GET/a=404 FAIL", hidden),
             (HTTP, "POST/a=200+12 GET/a=200 FAIL", hidden),
             (HTTP, "POST/a=200 GET/a=200 ok PUT/b=500 GET/b=200 FAIL", hidden),

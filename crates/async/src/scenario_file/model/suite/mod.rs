@@ -17,6 +17,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use sim::NodeId;
+use sim::internal::Revision;
 
 use self::norm::Norm;
 use self::released::Baseline;
@@ -126,10 +127,10 @@ impl Suite {
 }
 
 impl Trials {
-    /// Returns the pace of the suite, by whichever rules its scenario has.
-    pub(crate) fn pace(&self) -> Option<Pace> {
+    /// Returns the pace of the suite by these rules, or else by the released ones.
+    pub(crate) fn pace(&self, revision: Revision) -> Option<Pace> {
         match (self.current.get(), self.released.get()) {
-            (Trial::Passed(norm), _) => Some(norm.pace),
+            (Trial::Passed(norm), _) if revision.judges_by_controls() => Some(norm.pace),
             (_, Trial::Passed(baseline)) => Some(baseline.pace),
             _ => None,
         }

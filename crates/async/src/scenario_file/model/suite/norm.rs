@@ -58,7 +58,8 @@ impl Norm {
 
     /// Whether a pass has left out most of its work, as a runner with a cache does, or one that skips its tests without a server.
     pub(crate) fn is_hollow(&self, pass: &Pass) -> bool {
-        is_hollow(pass, &self.first)
+        // A suite can create its data only once.
+        is_hollow(pass, &self.first) && (self.second.has_failed() || is_hollow(pass, &self.second))
     }
 
     /// Returns the tests of a later pass that fail or are skipped, but not so in the second pass without faults.

@@ -88,8 +88,8 @@ impl Pass {
         if other.name.is_none() {
             return self.has_failed() && marks.iter().any(|mark| self.marks.contains(mark));
         }
-        let namesakes = self.tests.iter().filter(|test| test.name == other.name);
-        namesakes.filter_map(Test::error).any(|own| own.marks.iter().any(|mark| marks.contains(mark)))
+        let own = self.test_named(other.name.as_deref()).and_then(Test::error);
+        own.is_some_and(|own| own.marks.iter().any(|mark| marks.contains(mark)))
     }
 
     /// Returns the number of different requests that got a response.
@@ -123,7 +123,7 @@ pub(crate) mod tests {
     use super::super::Status;
     use super::*;
 
-    /// Reads requests such as `GET/a=200`, waits in seconds such as `+5`, and the ends of tests: `ok` and `FAIL`.
+    /// Reads requests such as `GET/a=200` and `PUT/a?body=200`, waits in seconds such as `+5`, and the ends of tests: `ok` and `FAIL`.
     pub(crate) fn pass(text: &str) -> Pass {
         let (mut pass, mut now, mut start) = (Pass::default(), Duration::ZERO, (0, Duration::ZERO));
         for word in text.split_whitespace() {
@@ -140,10 +140,12 @@ pub(crate) mod tests {
                     "errors" => Status::Http(200),
                     code => Status::Http(code.parse().unwrap()),
                 };
+                let (name, body) = name.split_once('?').map_or((name, 0), |(it, body)| (it, sim::content_hash(body)));
                 let (name, port) = (name.replace('_', " "), if name.contains('/') { 80 } else { 6379 });
                 let reports_outage = ["errors", "LOADING"].contains(&result);
                 now += took;
                 pass.exchanges.push(Exchange {
+                    body,
                     status,
                     reports_outage,
                     port,

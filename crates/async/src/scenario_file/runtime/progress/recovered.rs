@@ -1,6 +1,10 @@
 //! The liveness property of a scenario file. It owns the progress of a run, and keeps it up to date with the events.
 
+use std::sync::Arc;
+use std::time::Duration;
+
 use campaign::internal::map_of;
+use sim::internal::Revision;
 use sim::{
     Case, Event, Fact, Liveness, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent, RunContext, RunState,
     WarmUp,
@@ -8,7 +12,7 @@ use sim::{
 
 use super::{Ledger, Machine, Node, NodeStage, Progress, Stage, TURN_ENDED};
 use crate::host::shared::Volumes;
-use crate::scenario_file::model::TurnRules;
+use crate::scenario_file::model::Description;
 use crate::scenario_file::runtime::properties::{CHECK, CHECK_PASSED};
 use crate::scenario_file::runtime::turns::Turns;
 use crate::supervision::recovery::Diagnosis;
@@ -18,9 +22,7 @@ use crate::vocabulary::Vocabulary;
 /// Demands that the healed nodes are ready, and that each client comes to its end.
 #[derive(Clone)]
 pub(crate) struct Recovered {
-    groups: usize,
-    has_setup: bool,
-    rules: TurnRules,
+    description: Arc<Description>,
     ledger: Option<Ledger>,
     operator: Operator,
     progress: RunState<Progress>,
@@ -29,18 +31,10 @@ pub(crate) struct Recovered {
 }
 
 impl Recovered {
-    pub(crate) fn new(
-        groups: usize,
-        has_setup: bool,
-        rules: TurnRules,
-        ledger: Option<Ledger>,
-        operator: Operator,
-    ) -> Recovered {
+    pub(crate) fn new(description: Arc<Description>, ledger: Option<Ledger>, operator: Operator) -> Recovered {
         Recovered {
+            description,
             operator,
-            groups,
-            has_setup,
-            rules,
             ledger,
             progress: RunState::default(),
             volumes: RunState::default(),
@@ -52,17 +46,22 @@ impl Recovered {
 impl Liveness<Vocabulary> for Recovered {
     fn begin(&mut self, case: &Case) {
         let machine = |load| Machine::new(case, load);
+        let Description { nodes, setup, turn_rules, .. } = &*self.description;
         *self.progress.lock() = Progress {
-            startup: Startup::new(case, self.groups, &self.operator.spares(&case.nodes)),
+            startup: Startup::new(case, nodes.len(), &self.operator.spares(&case.nodes)),
             has_warm_up: case.warm_up().is_some(),
             heal_at: case.plan.heal.at_ns,
-            is_set_up: !self.has_setup,
-            awaits_setup: self.rules.awaits_setup,
-            turns: Turns::new(case, &self.operator, self.rules.is_rehearsal),
+            is_set_up: setup.is_none() && self.description.built_in().is_none(),
+            awaits_setup: turn_rules.awaits_setup,
+            turns: Turns::new(case, &self.operator, turn_rules.is_rehearsal),
             ledger: self.ledger.clone(),
             clients: map_of(case.workload.clients.iter().map(|load| (load.id, machine(load)))),
             ..Progress::default()
         };
+    }
+
+    fn further_time(&self, case: &Case) -> Duration {
+        self.description.time_for_suite(Revision::of(case))
     }
 
     fn share_state(&self, context: &mut RunContext) {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use campaign::internal::without_faults;
+use campaign::internal::{map_of, sort_by_key, without_faults};
 use sim::internal::knobs::INCIDENT;
 use sim::internal::model::{Action, Item};
 use sim::{Case, Family, Fault, NodeId, Spec, Target, Time};
@@ -25,6 +25,8 @@ pub(super) struct Control {
     pub(super) scripts: BTreeMap<usize, Vec<(Turn, Mishap)>>,
     /// The pass, and the time in it, from which the suite reaches no server.
     pub(super) outage: Option<(usize, Duration)>,
+    /// The times of the run before which the first passes do not begin.
+    pub(super) starts: Vec<Time>,
     /// Whether each pass follows the last one at once.
     pub(super) is_back_to_back: bool,
     /// The run ends with this pass, or once the test with this name has ended in it.
@@ -83,26 +85,37 @@ impl Original<'_> {
         Experiment { case: without_faults(self.spec, self.case), control }
     }
 
-    /// Would the test fail alike if only the time moved? The clocks keep their faults, and each request takes as long as it did.
+    /// Would the test fail alike if only the time moved? The clocks keep their faults, and each pass and request ends no sooner than it did.
     pub(super) fn time(&self, suspect: &Suspect) -> Experiment {
         let mut case = without_faults(self.spec, self.case);
         let is_kept = |item: &&sim::Item| is_of_clock(&Item::decode(item)) || case.plan.items.contains(item);
         case.plan.items = self.case.plan.items.iter().filter(is_kept).cloned().collect();
         let pass = &self.log.passes[suspect.pass];
         let seen = &pass.exchanges[..pass.tests[suspect.test].exchanges.end];
-        let mut delays = BTreeMap::new();
-        for exchange in &seen[..suspect.breakage.map_or(seen.len(), |(first, _)| first)] {
-            let delay = delays.entry(exchange.turn).or_insert(Duration::ZERO);
-            *delay = exchange.took.max(*delay);
-        }
+        let whole = &seen[..suspect.breakage.map_or(seen.len(), |(first, _)| first)];
+        let mut ends = map_of(whole.iter().filter(|it| it.name != CONNECTION).map(|it| (it.turn, it.ended)));
         // The retries take their time as well.
         if let Some((first, last)) = suspect.breakage {
-            let recovery = seen[last..].iter().find(|it| it.has_response()).unwrap_or(&seen[last]);
-            delays.insert(seen[first].turn, recovery.ended.saturating_sub(seen[first].ended) + seen[first].took);
+            ends.insert(
+                seen[first].turn,
+                seen[last..].iter().find(|it| it.has_response()).unwrap_or(&seen[last]).ended,
+            );
         }
-        let script = delays.into_iter().filter(|(_, it)| *it > PROMPT).map(|(turn, it)| (turn, Mishap::Delay(it)));
-        let scripts = BTreeMap::from([(suspect.pass, script.collect())]);
-        Experiment { case, control: Control { scripts, until: self.until(suspect), ..Control::default() } }
+        let control = Control {
+            scripts: [(suspect.pass, ends.into_iter().map(|(turn, end)| (turn, Mishap::HeldUntil(end))).collect())]
+                .into(),
+            starts: self.log.passes.iter().map(|pass| pass.began).collect(),
+            until: self.until(suspect),
+            ..Control::default()
+        };
+        Experiment { case, control }
+    }
+
+    /// Whether anything but the absence of the other faults is at work in the control run for [`time`](Self::time).
+    pub(super) fn has_moved_time(&self, suspect: &Suspect) -> bool {
+        let test = &self.log.passes[suspect.pass].tests[suspect.test];
+        self.norm.usual(test).is_none_or(|usual| test.time.end > usual.time.end + PROMPT)
+            || self.log.strikes.iter().any(|(item, _)| is_of_clock(item))
     }
 
     /// Would the suite fail if these databases had kept their data? Each of their restarts becomes a pause that resets the connections.
@@ -139,14 +152,6 @@ impl Original<'_> {
     }
 }
 
-impl Experiment {
-    /// Whether anything but the absence of the other faults is at work in this run of [`Original::time`].
-    pub(super) fn moves_time(&self) -> bool {
-        self.control.scripts.values().any(|script| !script.is_empty())
-            || self.case.plan.items.iter().any(|item| is_of_clock(&Item::decode(item)))
-    }
-}
-
 fn is_of_clock(item: &Item) -> bool {
     item.kind().is_some_and(|kind| kind.family() == Family::Clock)
 }
@@ -167,6 +172,6 @@ fn breakages(pass: &Pass, end: usize, mishap: Mishap, norm: &Norm) -> Vec<(Turn,
     let signs = norm.signs(pass);
     let mut script =
         Vec::from_iter(pass.exchanges[..end].iter().enumerate().filter(|(it, _)| signs[*it]).filter_map(repeat));
-    campaign::internal::sort_by_key(&mut script, |(turn, _)| *turn);
+    sort_by_key(&mut script, |(turn, _)| *turn);
     script
 }

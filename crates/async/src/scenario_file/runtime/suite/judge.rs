@@ -264,10 +264,8 @@ impl<'a> Hearing<'a> {
             forgetful.into_values().for_each(|note| self.verdict.tally.note(note));
             return Some(Excuse::Loss);
         }
-        let time = self.original.time(suspect);
-        let excuse = if time.moves_time() { Excuse::Time } else { Excuse::Flaky };
-        if fails_alike(self.run(time)) {
-            return Some(excuse);
+        if fails_alike(self.run(self.original.time(suspect))) {
+            return Some(if self.original.has_moved_time(suspect) { Excuse::Time } else { Excuse::Flaky });
         }
         self.verdict.incident = Some(incident);
         None

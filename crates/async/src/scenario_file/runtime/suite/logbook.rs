@@ -3,15 +3,16 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use sim::internal::StrikeListener;
 use sim::internal::model::Item;
 use sim::internal::sweep::is_calm;
 use sim::{
-    Case, Checks, Event, Family, FaultKind, Finding, Io, NodeId, Observed, PlanEvent, ProcessEvent, RunContext,
-    RunState, Time,
+    Case, Checks, Event, Family, FaultKind, Finding, Io, NodeId, Observed, PlanEvent, RunContext, RunState, Time,
 };
 
 use super::released;
-use crate::scenario_file::model::suite::pass::Pass;
+use crate::scenario_file::model::suite::norm::Norm;
+use crate::scenario_file::model::suite::pass::{Pass, Test, TestResult};
 use crate::vocabulary::Vocabulary;
 
 /// A constant in the context of a run.
@@ -25,8 +26,6 @@ pub(super) struct Log {
     pub(super) healed_at: Option<Time>,
     /// Each item that has struck, with its processes.
     pub(super) strikes: Vec<(Item, Vec<NodeId>)>,
-    /// Whether a server has ended since the first pass began.
-    pub(super) has_restart: bool,
     /// Whether the property `recovery` waits because the last pass has failed.
     pub(super) is_suite_missing: bool,
     /// Whether the case is a run of the sweep, whose only faults are the items of its plan.
@@ -76,11 +75,30 @@ impl Log {
         self.is_swept && self.pending.is_empty()
     }
 
+    /// Whether the tests since the last fault of a variant have shown that it has done no lasting harm.
+    ///
+    /// One test shows that for the suite's own process. A service may have kept a scar that only a certain test finds, so it needs them all.
+    pub(super) fn has_verdict(&self, norm: &Norm, has_own_code: bool) -> bool {
+        let tests = self.passes.iter().flat_map(|pass| pass.tests.iter().map(|it| (pass.began + it.time.start, it)));
+        let since = tests.rev().take_while(|(start, test)| self.is_quiet_since(*start) && test.error().is_none());
+        let mut since = since.map(|(_, test)| test);
+        let is_proof = |test: &&Test| test.result == TestResult::Passed && !test.exchanges.is_empty();
+        if !self.is_past_faults() || self.strikes.is_empty() {
+            return false;
+        } else if !has_own_code {
+            return since.any(|test| is_proof(&test));
+        }
+        let passed = BTreeSet::from_iter(since.filter(is_proof).map(|test| &test.name));
+        !passed.is_empty() && norm.first.tests.iter().filter(is_proof).all(|test| passed.contains(&test.name))
+    }
+
     pub(super) fn final_passes(&self) -> impl DoubleEndedIterator<Item = (usize, &Pass)> {
         self.passes.iter().enumerate().filter(|(_, pass)| pass.is_final && pass.end.is_some())
     }
 
-    fn on_strike(&mut self, item: Item, nodes: &[NodeId], now: Time) {
+    fn on_due(&mut self, item: &Item, nodes: Option<&[NodeId]>, now: Time) {
+        self.pending.remove(&item.id);
+        let Some(nodes) = nodes else { return };
         let end = match (item.kind(), item.lasts_ns) {
             (Some(kind), _) if kind.family() == Family::Clock => Some(Time::ZERO),
             (_, Some(ns)) => Some(Time::from_nanos(now.as_nanos().saturating_add(ns))),
@@ -88,7 +106,7 @@ impl Log {
             (_, None) => None,
         };
         self.quiet_from = self.quiet_from.zip(end).map(|(earlier, end)| earlier.max(end));
-        self.strikes.push((item, nodes.to_vec()));
+        self.strikes.push((item.clone(), nodes.to_vec()));
     }
 }
 
@@ -101,6 +119,9 @@ impl Checks<Vocabulary> for SharedPasses {
         *own = context.get().unwrap_or_default();
         *own.lock() = begun;
         context.insert(Arc::clone(&*own));
+        let logbook = Arc::clone(&*own);
+        let listener = StrikeListener(Box::new(move |item, nodes, now| logbook.lock().on_due(item, nodes, now)));
+        context.insert(Arc::new(listener));
     }
 
     fn begin(&mut self, case: &Case) {
@@ -113,22 +134,11 @@ impl Checks<Vocabulary> for SharedPasses {
     }
 
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<Finding>) {
-        let write = |action: &dyn Fn(&mut Log)| action(&mut self.logbook.lock().lock());
-        match observed.what {
-            Event::Plan(PlanEvent::Struck { item, nodes, withheld }) => write(&|log| {
-                log.pending.remove(&item.id);
-                if withheld.is_none() {
-                    log.on_strike(Item::decode(item), nodes, observed.time);
-                }
-            }),
-            Event::Plan(PlanEvent::Healed { .. }) => write(&|log| {
-                log.healed_at = Some(observed.time);
-                log.pending.clear();
-            }),
-            Event::Process(ProcessEvent::Died(_)) if !observed.node.is_client() => {
-                write(&|log| log.has_restart |= !log.passes.is_empty());
-            }
-            _ => {}
+        if let Event::Plan(PlanEvent::Healed { .. }) = observed.what {
+            let logbook = self.logbook.lock();
+            let mut log = logbook.lock();
+            log.healed_at = Some(observed.time);
+            log.pending.clear();
         }
     }
 }

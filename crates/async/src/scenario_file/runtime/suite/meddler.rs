@@ -22,7 +22,8 @@ pub(super) enum Mishap {
     /// Its connection is reset before it arrives, or in place of its response.
     LostRequest,
     LostResponse,
-    Delay(Duration),
+    /// It leaves no sooner than at this time of its pass.
+    HeldUntil(Duration),
 }
 
 #[derive(Default)]
@@ -70,9 +71,10 @@ impl Meddler {
                 self.connections.insert(segment.connection, State::AwaitsResponse);
                 return false;
             }
-            Some(Mishap::Delay(time)) => {
-                self.connections.insert(segment.connection, State::HeldUntil(now + time));
-                self.order(now + time, Order::Send(peer, segment.clone()));
+            Some(Mishap::HeldUntil(time)) if time <= now.as_duration() => return false,
+            Some(Mishap::HeldUntil(time)) => {
+                self.connections.insert(segment.connection, State::HeldUntil(Time::from_duration(time)));
+                self.order(Time::from_duration(time), Order::Send(peer, segment.clone()));
             }
         }
         true

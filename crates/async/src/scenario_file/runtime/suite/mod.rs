@@ -80,8 +80,9 @@ pub(super) fn boot(
     if is_pass {
         setup = command.launch(setup, &place, io);
     }
-    if is_pass && names_tests {
-        setup = results::with_plugin(results::install_plugin(setup), &command, &place);
+    // Only the first boot installs files, and it is no pass.
+    if names_tests {
+        setup = results::with_plugin(setup, &command, &place);
     }
     (setup, Some(supervisor))
 }

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use os::disk::FileId;
 use os::message::{Exit, Stream};
-use os::packet::{Connection, Segment};
+use os::packet::{Connection, Content, Segment};
 use sim::{Io, Time};
 
 use super::controls::Control;
@@ -16,7 +16,7 @@ use super::incident::Incident;
 use super::logbook::Logbook;
 use super::meddler::Meddler;
 use super::requests::Requests;
-use super::results::Results;
+use super::results::{Results, Timing};
 use super::trial::{self, Step};
 use super::{RETRY, SUITE_FACT, describe, finish, refuse, result_of};
 use crate::host::exit::Ending;
@@ -35,6 +35,9 @@ use crate::vocabulary::Vocabulary;
 /// A client that still retries after this many refusals will not tell its test of an outage.
 const REFUSALS_MAX: usize = 200;
 
+/// A runner prints the reason of a failure right after its name.
+const REASON_WITHIN: Duration = Duration::from_millis(10);
+
 /// The supervisor for one boot.
 struct Runner {
     description: Arc<Description>,
@@ -47,7 +50,9 @@ struct Runner {
     meddler: Option<Meddler>,
     /// The incident at which the run ends, once its test has failed.
     due: Option<Arc<Incident>>,
-    /// Whether a test has passed after the last fault, so that the rest of the pass can tell nothing new.
+    /// The end of the wait for further lines about a failed test.
+    reason_until: Option<Time>,
+    /// Whether the rest of the pass can tell nothing new.
     has_verdict: bool,
     deadline: Option<Time>,
 }
@@ -73,6 +78,7 @@ pub(super) fn boot(description: &Arc<Description>, io: &Io<'_, Vocabulary>) -> (
         results: Results::default(),
         meddler,
         due: None,
+        reason_until: None,
         has_verdict: false,
         deadline: None,
     };
@@ -109,6 +115,11 @@ impl Runner {
             return self.start(io);
         } else if io.is_healed() {
             return self.wait_for_final(io);
+        }
+        // A pass that a fault has slowed down delays the next one, which may then meet a jump of a clock.
+        let start = self.control.as_ref().and_then(|it| it.starts.get(self.logbook.lock().passes.len()).copied());
+        if let Some(start) = start.filter(|start| *start > io.run_time()) {
+            return self.sleep(start - io.run_time(), io);
         }
         let (now, next_phase) = (with_course(io, |course| course.elapsed(io)), progress::until_next_phase(io));
         let is_spent = !self.norm().can_repeat() && !self.logbook.lock().passes.is_empty();
@@ -165,7 +176,7 @@ impl Runner {
         if self.meddler.as_ref().is_some_and(|meddler| meddler.refusals > REFUSALS_MAX) {
             sim::halt();
         } else if self.has_verdict {
-            return self.leave("has passed a test after the last fault, and needs to go no further", io);
+            return self.leave("has passed its tests after the last fault, and needs to go no further", io);
         }
         let healed_at = self.logbook.lock().healed_at;
         let (left, failure) = match healed_at {
@@ -208,7 +219,7 @@ impl Runner {
         let end = PassEnd { is_cut_short: true, ..self.ending(None, false, io) };
         self.with_pass(|pass| pass.end = Some(end));
         self.logbook.lock().is_suite_missing = false;
-        self.at = None;
+        (self.at, self.reason_until) = (None, None);
         finish(reason, io);
         Some(Order::Restart(format!("the suite {reason}")))
     }
@@ -223,8 +234,26 @@ impl Runner {
         PassEnd { failure, is_killed, is_cut_short: false, took, silence, last_lines }
     }
 
-    /// Takes a test that has just ended. One that `is_late` has ended at an unknown time of the pass.
-    fn add_test(&mut self, name: Option<String>, result: TestResult, is_late: bool, io: &Io<'_, Vocabulary>) {
+    /// Takes the tests whose results the runner has printed.
+    fn take_tests(&mut self, io: &Io<'_, Vocabulary>) {
+        for (name, result) in self.results.take() {
+            self.add_test(Some(name), result, Timing::AtOnce, io);
+        }
+        self.reason_until = self.results.awaits_reason().then(|| io.now() + REASON_WITHIN);
+        self.report_due(io);
+    }
+
+    /// Ends the wait for the reason of a failed test.
+    fn flush_tests(&mut self, io: &Io<'_, Vocabulary>) {
+        if self.reason_until.is_some() {
+            self.results.flush();
+            self.take_tests(io);
+        }
+    }
+
+    /// Takes a test that has just ended.
+    fn add_test(&mut self, name: Option<String>, result: TestResult, timing: Timing, io: &Io<'_, Vocabulary>) {
+        let is_late = timing == Timing::Late;
         let (at, norm) = (self.at.expect("a pass runs"), self.suite().norm().filter(|_| !self.is_trial()));
         let mut log = self.logbook.lock();
         let pass = &mut log.passes[at];
@@ -238,17 +267,14 @@ impl Runner {
         if matches!(result, TestResult::Failed(_)) && start.0 == end && norm.as_deref().is_some_and(has_none) {
             start.0 = pass.tests.iter().rfind(|it| !it.exchanges.is_empty()).map_or(end, |it| it.exchanges.start);
         }
-        let (began, position, has_failure) =
-            (pass.began + start.1, pass.tests.len(), pass.failed_tests().next().is_some());
-        let is_undisturbed = log.is_quiet_since(began);
-        let is_clean = result == TestResult::Passed && is_undisturbed && start.0 < end && !is_late;
-        // A service may have kept a scar that only another test shows.
-        let is_unharmed = !self.description.has_any_own_code() || !(has_failure || log.has_restart);
-        self.has_verdict |=
-            is_clean && is_unharmed && log.is_past_faults() && !log.strikes.is_empty() && self.control.is_none();
+        let (is_undisturbed, position) =
+            (log.is_quiet_since(log.passes[at].began + start.1), log.passes[at].tests.len());
         let is_last = self.control.as_ref().is_some_and(|it| name.is_some() && it.until == Some((at, name.clone())));
         let (exchanges, time, abandoned) = (start.0..end, start.1..now, self.requests.overdue(io.now()));
         log.passes[at].tests.push(Test { name, result, exchanges, time, abandoned, is_undisturbed });
+        let has_own_code = self.description.has_any_own_code();
+        self.has_verdict |=
+            !is_late && self.control.is_none() && norm.is_some_and(|it| log.has_verdict(&it, has_own_code));
         drop(log);
         self.requests.turn = Turn { tests: position + 1, earlier: 0 };
         let incident = io.context().get::<Incident>().filter(|it| (it.pass, it.test) == (at, position));
@@ -261,10 +287,11 @@ impl Runner {
     /// `failure` is a sentence without its subject.
     fn end(&mut self, failure: Option<String>, is_killed: bool, io: &mut Io<'_, Vocabulary>) {
         self.requests.exchanges = self.requests.finish(io.now());
-        let has_tests = self.with_pass(|pass| !pass.tests.is_empty());
-        for (name, result) in self.results.finish(has_tests) {
-            self.add_test(Some(name), result, !has_tests, io);
+        let (tests, timing) = self.results.finish();
+        for (name, result) in tests {
+            self.add_test(Some(name), result, timing, io);
         }
+        self.reason_until = None;
         let (is_empty, failed) =
             self.with_pass(|it| (it.tests.is_empty(), it.failed_tests().next().map(|it| it.1.clone())));
         let quote = match (&failure, failed.as_ref().and_then(Test::error)) {
@@ -272,11 +299,11 @@ impl Runner {
             (Some(failure), _) => {
                 let error = self.results.error_of_pass(failure);
                 let quote = if is_killed { String::new() } else { error.quote() };
-                self.add_test(None, TestResult::Failed(error), false, io);
+                self.add_test(None, TestResult::Failed(error), Timing::AtOnce, io);
                 quote
             }
             (None, _) if is_empty => {
-                self.add_test(None, TestResult::Passed, true, io);
+                self.add_test(None, TestResult::Passed, Timing::Late, io);
                 String::new()
             }
             (None, _) => String::new(),
@@ -355,6 +382,10 @@ impl Runner {
 
 impl Supervisor for Runner {
     fn intercepts(&mut self, peer: Ipv4Addr, segment: &Segment, is_own: bool, io: &Io<'_, Vocabulary>) -> bool {
+        // This request belongs to the next test.
+        if is_own && matches!(segment.content, Content::Open { .. } | Content::Bytes(_)) {
+            self.flush_tests(io);
+        }
         let Some(meddler) = &mut self.meddler else { return false };
         if !is_own {
             return meddler.takes_other(peer, segment, io.now());
@@ -398,10 +429,7 @@ impl Supervisor for Runner {
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         self.description.goals.hear(line, io);
         self.results.hear(line);
-        for (name, result) in self.results.take() {
-            self.add_test(Some(name), result, false, io);
-        }
-        self.report_due(io);
+        self.take_tests(io);
     }
 
     fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
@@ -416,6 +444,9 @@ impl Supervisor for Runner {
         // The property `recovery` lets the run wait.
         io.set_finished(true);
         self.deadline = None;
+        if self.reason_until.is_some_and(|time| time <= io.now()) {
+            self.flush_tests(io);
+        }
         if let Some(order) = self.meddler.as_mut().and_then(|meddler| meddler.take_due(io.now())) {
             return Some(order);
         }
@@ -427,6 +458,9 @@ impl Supervisor for Runner {
     }
 
     fn deadline(&self) -> Option<Time> {
-        self.deadline.into_iter().chain(self.meddler.as_ref().and_then(Meddler::deadline)).min()
+        [self.deadline, self.reason_until, self.meddler.as_ref().and_then(Meddler::deadline)]
+            .into_iter()
+            .flatten()
+            .min()
     }
 }

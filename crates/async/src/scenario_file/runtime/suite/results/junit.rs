@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use os::disk::FileId;
 use roxmltree::{Document, Node};
 
-use super::{Named, error_of};
+use super::{MESSAGE_LINES, Named, error_of, mark_of_failure};
 use crate::scenario_file::model::suite::pass::TestResult;
 
 /// The bytes of all documents of a pass.
@@ -65,9 +65,14 @@ fn test(case: Node<'_, '_>) -> Named {
     let child = |tags: &[&str]| case.children().find(|child| tags.contains(&child.tag_name().name()));
     let result = match child(&["failure", "error"]) {
         Some(failure) => {
-            let text = failure.attribute("message").filter(|it| !it.is_empty()).or(failure.text()).unwrap_or_default();
-            let message = Vec::from_iter(text.lines().map(str::trim).filter(|line| !line.is_empty()).take(3));
-            error_of(&name, &message, &[], false)
+            // Go's converters write the message "Failed", and the reason into the body.
+            let message = failure.attribute("message").filter(|it| !it.eq_ignore_ascii_case("failed"));
+            let [message, body] = [message, failure.text()].map(|text| {
+                Vec::from_iter(text.unwrap_or_default().lines().map(str::trim).filter(|line| !line.is_empty()))
+            });
+            let message = if message.is_empty() { &body } else { &message };
+            let message = &message[..message.len().min(MESSAGE_LINES)];
+            error_of(&name, message, vec![mark_of_failure(message, &body)], false)
         }
         None if child(&["skipped"]).is_some() => TestResult::Skipped,
         None => TestResult::Passed,
@@ -82,14 +87,14 @@ mod tests {
     #[test]
     fn printed_document_names_its_tests_and_a_broken_one_none() {
         let text = "starting\n<?xml version=\"1.0\"?>\n<testsuites><testsuite><testcase classname=\"Sums\" name=\"adds\"/>\n\
-            <testcase name=\"b\"><skipped/></testcase><testcase name=\"c\"><failure>2 &lt; 1</failure></testcase>\n\
+            <testcase name=\"b\"><skipped/></testcase><testcase name=\"c\"><failure message=\"Failed\">2 &lt; 1</failure></testcase>\n\
             </testsuite></testsuites>\ndone";
         let read = |text: &str| {
             let mut documents = Documents::default();
             text.lines().for_each(|line| documents.hear(line));
             documents.tests()
         };
-        let failed = error_of("c", &["2 < 1"], &[], false);
+        let failed = error_of("c", &["2 < 1"], vec![mark_of_failure(&["2 < 1"], &[])], false);
         let expected = [("Sums.adds", TestResult::Passed), ("b", TestResult::Skipped), ("c", failed)];
         assert_eq!(read(text), expected.map(|(name, result)| (name.to_owned(), result)));
         assert_eq!(read(&text.replace("<skipped/>", "<skipped>")), []);

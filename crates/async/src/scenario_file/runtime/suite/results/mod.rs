@@ -10,7 +10,7 @@ mod junit;
 mod output;
 mod tap;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use os::disk::FileId;
 use sim::content_hash;
@@ -30,6 +30,9 @@ const PLUGINS: &str = "/squall-plugins";
 /// The different lines of a pass that are remembered.
 const MARKS_MAX: usize = 20_000;
 
+/// The lines of a message that a report quotes.
+const MESSAGE_LINES: usize = 3;
+
 /// A test with its result.
 pub(super) type Named = (String, TestResult);
 
@@ -40,6 +43,16 @@ pub(super) struct Results {
     pub(super) marks: BTreeSet<u64>,
     tap: Tap,
     documents: Documents,
+    /// The number of tests with each name.
+    names: BTreeMap<String, usize>,
+}
+
+/// When a runner tells the result of a test.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Timing {
+    AtOnce,
+    /// At the end of the pass, so any of its requests may belong to the test.
+    Late,
 }
 
 impl Results {
@@ -60,13 +73,37 @@ impl Results {
 
     /// Returns the tests that have ended since the last call.
     pub(super) fn take(&mut self) -> Vec<Named> {
-        self.tap.take(false)
+        let tests = self.tap.take();
+        self.numbered(tests)
+    }
+
+    /// Whether a test has failed, and further lines may give its reason.
+    pub(super) fn awaits_reason(&self) -> bool {
+        self.tap.awaits_reason()
+    }
+
+    /// Ends that wait.
+    pub(super) fn flush(&mut self) {
+        self.tap.close();
     }
 
     /// Returns the remaining tests at the end of the pass. A runner can write both forms.
-    pub(super) fn finish(&mut self, has_tests: bool) -> Vec<Named> {
-        let rest = self.tap.take(true);
-        if has_tests || !rest.is_empty() { rest } else { self.documents.tests() }
+    pub(super) fn finish(&mut self) -> (Vec<Named>, Timing) {
+        self.flush();
+        match self.take() {
+            rest if !self.names.is_empty() => (rest, Timing::AtOnce),
+            _ => (self.numbered(self.documents.tests()), Timing::Late),
+        }
+    }
+
+    /// Makes the names unique. Node.js omits the groups around a test, and tape repeats "should be equal".
+    fn numbered(&mut self, mut tests: Vec<Named>) -> Vec<Named> {
+        for (name, _) in &mut tests {
+            if let count @ 2.. = *self.names.entry(name.clone()).and_modify(|count| *count += 1).or_insert(1) {
+                *name = format!("{name} ({count})");
+            }
+        }
+        tests
     }
 
     /// Returns the error of a pass whose runner has named no failed test. `ending` is its exit.
@@ -79,18 +116,14 @@ impl Results {
 
 /// Gives each Python on the suite's machine the plugin that lets pytest print TAP. pytest finds it by its entry point, so a Python that
 /// ignores the variable only loses the names of its tests.
-pub(super) fn install_plugin(setup: Setup) -> Setup {
+pub(super) fn with_plugin(setup: Setup, command: &Command, place: &ProgramContext) -> Setup {
     let metadata = format!("{PLUGINS}/squall_tap-1.dist-info");
+    let own = command.env.get("PYTHONPATH").map(|path| path.fill(place)).filter(|path| !path.is_empty());
     setup
         .file(format!("{PLUGINS}/squall_tap.py"), include_str!("pytest.py"))
         .file(format!("{metadata}/METADATA"), "Metadata-Version: 2.1\nName: squall-tap\nVersion: 1\n")
         .file(format!("{metadata}/entry_points.txt"), "[pytest11]\nsquall_tap = squall_tap\n")
-}
-
-/// Adds that plugin to the search path of a command.
-pub(super) fn with_plugin(setup: Setup, command: &Command, place: &ProgramContext) -> Setup {
-    let own = command.env.get("PYTHONPATH").map(|path| path.fill(place)).filter(|path| !path.is_empty());
-    setup.env("PYTHONPATH", own.map_or(PLUGINS.to_owned(), |own| format!("{own}:{PLUGINS}")))
+        .env("PYTHONPATH", own.map_or(PLUGINS.to_owned(), |own| format!("{own}:{PLUGINS}")))
 }
 
 /// Hashes a line without its data.
@@ -98,12 +131,28 @@ fn mark(line: &str) -> u64 {
     content_hash(&campaign::line_template(line))
 }
 
-/// Creates the error of a named test. Its `places` are types of error with their lines, and tell more than a message with data.
-fn error_of(name: &str, message: &[&str], places: &[String], is_of_fixture: bool) -> TestResult {
-    let marks = match places {
-        [] => vec![mark(&clipped(message.first().unwrap_or(&"")))],
-        _ => places.iter().map(content_hash).collect(),
+/// Returns the lines of tests that a stack trace names, such as `test/queue.js:12`.
+fn lines_of_tests<'a>(details: &[&'a str]) -> Vec<(&'a str, &'a str)> {
+    let words = details.iter().flat_map(|line| line.split([' ', '(', ')', '\'', '"']));
+    let place = |word: &'a str| {
+        let mut parts = word.trim_start_matches("file:").split(':');
+        let (file, line) = (parts.next()?, parts.next().filter(|line| line.parse::<u32>().is_ok())?);
+        let is_test = ["test", "Test", "spec"].iter().any(|it| file.contains(it)) && !file.contains("node_modules/");
+        is_test.then_some((file, line))
     };
+    words.filter_map(place).collect()
+}
+
+/// Tells a failure from others by its line. "Expected 503 to equal 200" and "expected 2 to equal 1" differ only in their data.
+fn mark_of_failure(message: &[&str], details: &[&str]) -> u64 {
+    match &lines_of_tests(details)[..] {
+        [] => content_hash(&Vec::from_iter(message.iter().map(|line| mark(&clipped(line))))),
+        lines => content_hash(&(mark(&clipped(message.first().unwrap_or(&""))), lines)),
+    }
+}
+
+/// Creates the error of a named test.
+fn error_of(name: &str, message: &[&str], marks: Vec<u64>, is_of_fixture: bool) -> TestResult {
     let lines = [clipped(&format!("FAILED {name}")), clipped(&message.join(" "))];
     TestResult::Failed(TestError {
         marks,

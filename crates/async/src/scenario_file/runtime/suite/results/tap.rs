@@ -1,13 +1,12 @@
 //! The Test Anything Protocol, versions 12 to 14.
 
-use super::{Named, error_of};
+use sim::content_hash;
+
+use super::{MESSAGE_LINES, Named, error_of, mark_of_failure};
 use crate::scenario_file::model::suite::pass::TestResult;
 
 /// The lines of a diagnostic that are read.
 const DETAILS_MAX: usize = 64;
-
-/// The lines of a message that a report quotes.
-const MESSAGE_LINES: usize = 3;
 
 #[derive(Default)]
 pub(super) struct Tap {
@@ -27,9 +26,13 @@ impl Tap {
     /// Takes a line, and returns whether it belongs to the protocol.
     pub(super) fn hear(&mut self, line: &str) -> bool {
         let (text, indent) = (line.trim(), line.len() - line.trim_start().len());
-        if let Some(failed) = self.failed.as_mut().filter(|failed| failed.is_in_yaml) {
-            failed.is_in_yaml = text != "..." && failed.details.len() < DETAILS_MAX;
-            failed.details.extend(failed.is_in_yaml.then(|| text.to_owned()));
+        // A block without its end must not swallow the later tests.
+        let is_in_block = |failed: &&mut Failed| failed.is_in_yaml && (indent > failed.indent || text.is_empty());
+        if let Some(failed) = self.failed.as_mut().filter(is_in_block) {
+            match text {
+                "..." => self.close(),
+                _ => failed.details.extend((failed.details.len() < DETAILS_MAX).then(|| text.to_owned())),
+            }
             return true;
         }
         if let Some((is_ok, name, is_skipped)) = test_point(text) {
@@ -53,15 +56,18 @@ impl Tap {
         false
     }
 
-    /// Returns the tests that have ended. A runner prints a failure at once, unless it is a block that has not ended.
-    pub(super) fn take(&mut self, is_last: bool) -> Vec<Named> {
-        if is_last || self.failed.as_ref().is_some_and(|failed| !failed.is_in_yaml) {
-            self.close();
-        }
+    /// Returns the tests that have ended.
+    pub(super) fn take(&mut self) -> Vec<Named> {
         std::mem::take(&mut self.ended)
     }
 
-    fn close(&mut self) {
+    /// Whether a diagnostic may go on that has no mark at its end.
+    pub(super) fn awaits_reason(&self) -> bool {
+        self.failed.as_ref().is_some_and(|failed| !failed.is_in_yaml)
+    }
+
+    /// Ends the diagnostic of the last failed test.
+    pub(super) fn close(&mut self) {
         let Some(Failed { name, details, .. }) = self.failed.take() else { return };
         let values =
             |key: &'static str| details.iter().filter_map(move |line| line.strip_prefix(key)?.strip_prefix(": "));
@@ -81,10 +87,13 @@ impl Tap {
                 lines.take_while(is_message).take(MESSAGE_LINES).map(String::as_str).collect()
             }
         };
-        let places = Vec::from_iter(values("raised").map(str::to_owned));
+        let mut marks = Vec::from_iter(values("raised").map(content_hash));
+        if marks.is_empty() {
+            marks.push(mark_of_failure(&message, &Vec::from_iter(details.iter().map(String::as_str))));
+        }
         let is_of_fixture =
             values("phase").any(|it| it == "setup") || values("failureType").any(|it| it.contains("hook"));
-        self.ended.push((name.clone(), error_of(&name, &message, &places, is_of_fixture)));
+        self.ended.push((name.clone(), error_of(&name, &message, marks, is_of_fixture)));
     }
 }
 
@@ -104,6 +113,17 @@ fn test_point(line: &str) -> Option<(bool, String, bool)> {
 mod tests {
     use super::*;
 
+    /// Takes the tests after each line, as the supervisor does.
+    fn read(text: &str) -> Vec<Named> {
+        let (mut tap, mut tests) = (Tap::default(), Vec::new());
+        for line in text.lines() {
+            tap.hear(line);
+            tests.extend(tap.take());
+        }
+        tap.close();
+        tests.into_iter().chain(tap.take()).collect()
+    }
+
     #[test]
     fn usual_runners_are_understood() {
         for (text, expected) in [
@@ -118,18 +138,28 @@ mod tests {
                 "FAILED adds | Expected: 2 !== 1",
             ),
             ("not ok 1 sums add\n  2 == 1\n      at f (t.js:3)\n1..1", "FAILED sums add | 2 == 1"),
+            ("not ok 1 - a\n  ---\n  message: cut\nok 2 - b", "FAILED a | cut; b"),
             ("not ok 1 - sum\n# got 2\nother output", "FAILED sum | got 2"),
         ] {
-            let mut tap = Tap::default();
-            for line in text.lines() {
-                tap.hear(line);
-            }
             let describe = |(name, result): Named| match result {
                 TestResult::Passed => name,
                 TestResult::Skipped => format!("{name} skipped"),
                 TestResult::Failed(error) => error.lines.join(" | "),
             };
-            assert_eq!(Vec::from_iter(tap.take(true).into_iter().map(describe)).join("; "), expected);
+            assert_eq!(Vec::from_iter(read(text).into_iter().map(describe)).join("; "), expected);
         }
+    }
+
+    #[test]
+    fn failures_are_alike_if_their_lines_are() {
+        let marks = |data: &str, line: u32| {
+            let text = format!(
+                "not ok 1 a\n  expected {data}\n    at f (node_modules/x/test.js:{data})\n    at g (test/a.js:{line}:3)"
+            );
+            let [(_, TestResult::Failed(error))] = &read(&text)[..] else { panic!("{text}") };
+            error.marks.clone()
+        };
+        assert_eq!(marks("503", 4), marks("502", 4));
+        assert_ne!(marks("503", 4), marks("2", 5));
     }
 }
