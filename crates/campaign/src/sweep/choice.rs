@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use sim::internal::knobs::BRIEF;
 use sim::internal::sweep::{PointClass, Sequel, Tail};
 use sim::{Hex, Seed, content_hash, mix};
 
@@ -186,7 +187,15 @@ impl Sweep<'_> {
 
     fn aim(&self, strike: usize, key: &str, place: &Place, batch: &Batch) -> Aim {
         let (base, at) = (Arc::clone(&place.base), place.at.clone());
-        Aim { base, index: place.index, at, approach: self.approach(place, batch), key: key.to_owned(), strike }
+        Aim {
+            base,
+            index: place.index,
+            at,
+            approach: self.approach(place, batch),
+            key: key.to_owned(),
+            strike,
+            is_brief: false,
+        }
     }
 
     fn add(&mut self, aim: Aim, sequel: Sequel, batch: &mut Batch) {
@@ -199,7 +208,12 @@ impl Sweep<'_> {
         self.planned += 1;
         let (index, seed) = (*index, Hex(mix(mix(batch.base.0, *index), self.planned)));
         let variant = |tail| base.variant(self.spec, at, &self.strikes[*strike], seed, sequel, tail);
-        let [(case, item), whole] = [Tail::Short, Tail::Whole].map(variant);
+        let [(case, item), whole] = [Tail::Short, Tail::Whole].map(variant).map(|(mut case, item)| {
+            // A base can be a variant itself.
+            case.knobs.remove(BRIEF);
+            case.knobs.extend(aim.is_brief.then(|| (BRIEF.to_owned(), 1)));
+            (case, item)
+        });
         let whole = (whole.0 != case).then_some(whole);
         batch.planned.push(Variant { case, index, seed, strike: Some(Struck { aim, item, whole }) });
     }

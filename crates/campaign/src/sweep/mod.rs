@@ -215,7 +215,10 @@ impl<'a> Sweep<'a> {
         let known = self.incidents.len();
         let caused = incidents.iter().filter(|(_, time)| has_fired && *time >= at.time() && known < INCIDENTS_MAX);
         self.incidents.extend(caused.map(|(key, _)| key));
-        self.repeats.extend((self.incidents.len() > known && outcome.violation().is_none()).then(|| aim.clone()));
+        self.repeats.extend(
+            (self.incidents.len() > known && outcome.violation().is_none())
+                .then(|| Aim { is_brief: false, ..aim.clone() }),
+        );
         self.take_points(variant.index, survey, |point, place| point.of_variant = Some(place));
     }
 

@@ -26,7 +26,12 @@ impl Sweep<'_> {
                 };
                 let tries = spread(all.len(), mix(base.0, content_hash(key))).into_iter().map(|at| &all[at]);
                 for (number, at) in (0..).zip(tries.filter(|at| self.admits(strike, place, at))) {
-                    entries.push(self.entry(Step::Write { number, of: point.seen }, aim(strike, key, place, at)));
+                    let brief = Aim { is_brief: true, ..aim(strike, key, place, at) };
+                    entries.push(self.entry(Step::Write { number, of: point.seen }, brief));
+                }
+                // A later variant checks the recovery, unless only the suite and a database have seen the fault.
+                if !place.at.concerns_a_client() || !self.is_at_database(&place.at) {
+                    entries.push(self.entry(Step::Other { rank: u8::MAX }, aim(strike, key, place, &place.at)));
                 }
             }
         }
@@ -76,16 +81,27 @@ impl Sweep<'_> {
         place.open.contains(&strike) && place.base.admits(self.spec, at, &self.strikes[strike])
     }
 
+    fn is_at_database(&self, at: &Occurrence) -> bool {
+        at.database().is_some() || self.databases.contains(at.group())
+    }
+
     fn entry(&self, step: Step, aim: Aim) -> Entry<Aim> {
         let at = &aim.at;
         // With an in-process client or a library, the suite's own process is the application.
-        let is_of_application =
-            at.is_between_services() || at.database().is_some() || self.databases.contains(at.group());
+        let is_of_application = at.is_between_services() || self.is_at_database(at);
         Entry { step, purpose: at.purpose(), is_of_application, time: at.time(), fault: aim }
     }
 }
 
 /// The round shares its snapshots, so reaching a point counts as no work.
 fn aim(strike: usize, key: &str, place: &Place, at: &Occurrence) -> Aim {
-    Aim { base: Arc::clone(&place.base), index: place.index, at: at.clone(), approach: 0, key: key.to_owned(), strike }
+    Aim {
+        base: Arc::clone(&place.base),
+        index: place.index,
+        at: at.clone(),
+        approach: 0,
+        key: key.to_owned(),
+        strike,
+        is_brief: false,
+    }
 }

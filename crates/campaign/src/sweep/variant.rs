@@ -35,6 +35,8 @@ pub(super) struct Aim {
     /// The key under which the point counts, and the position of the strike.
     pub(super) key: String,
     pub(super) strike: usize,
+    /// Whether the variant leaves out the pass after the heal, which costs most of its time.
+    pub(super) is_brief: bool,
 }
 
 /// The aim of a variant, and its place in the case.

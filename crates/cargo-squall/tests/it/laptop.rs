@@ -84,7 +84,10 @@ fn compose_file_of_databases_runs_the_suite_on_this_machine() {
     folder.write("images/db.tar", image(serde_json::json!({}), &[&layer_with(&["/bin/bash", "/bin/sync"])]));
     folder.compile("ledger", &["-w"]);
     folder.write("t.sh", format!("{ASK}\nserver=localhost/5433; ask GET /work 200; ! test -e /postgres"));
-    squall(&folder, "run --suite 'bash t.sh'").shows(0, "with the programs of this machine").shows(0, "with 1 request");
+    let on_machine = squall(&folder, "run --suite 'env bash t.sh'");
+    on_machine.shows(0, "with the programs of this machine").shows(0, "with 1 request");
+    folder.write("t.sh", "test -e /postgres");
+    squall(&folder, "run --suite 'bash t.sh'").shows(0, "variables and mounts of the service db");
 
     folder.write("c.yaml", format!("services: {{ api: {} }}", db.replace("postgres", "api")));
     folder.write("t.sh", format!("{ASK}\nserver=localhost/5433; ask GET /work 200; test -e /api"));

@@ -48,9 +48,9 @@ fn hidden_retry_is_an_incident_that_replays_and_can_be_a_failure() {
 
     folder.run("sed -i '1i fail_on_incidents = [\"suite\"]' s.toml").shows(0, "");
     let failed = folder.run(&format!("{FUZZ} --time 1m"));
-    failed.shows(1, "sim::incident").shows(1, "FAILED sum: received '2'");
+    failed.shows(1, "sim::incident").shows(1, "got 409, and no response reported an outage");
     assert!(!failed.after("plan:").contains(" · "), "{failed:?}");
-    folder.run(failed.after("replay:")).shows(1, "FAILED sum: received '2'");
+    folder.run(failed.after("replay:")).shows(1, "received '409' in place of 201");
 }
 
 #[test]
@@ -122,10 +122,11 @@ fn flaky_test_is_named_and_judges_nothing() {
 
 #[test]
 fn suite_whose_token_expires_passes() {
-    let expires =
-        "end=$((EPOCHSECONDS + 2)); ask GET /work 200; ask GET /work 200; same token $((EPOCHSECONDS <= end)) 1";
-    let folder = with_suite("db1", expires, "fail_on_incidents = ['suite']\nfaults.only = ['pause']");
-    folder.run(&format!("{FUZZ} --seeds 8 --sweep")).shows(0, " failed by time alone");
+    let expires = "end=$((EPOCHSECONDS + 2)); exec 3<> /dev/tcp/$server; printf 'GET /work HTTP/1.1\\r\\n\\r\\n' >&3; read -r _ <&3
+        same token $((EPOCHSECONDS <= end)) 1";
+    let folder = with_suite("db1", expires, "fail_on_incidents = ['suite']\nfaults.only = ['clog']");
+    folder.run("sed -i 's/^duration = .*/duration = \"20s\"/' s.toml").shows(0, "");
+    folder.run(&format!("{FUZZ} --seeds 1 --sweep")).shows(0, " failed by time alone");
 }
 
 #[test]

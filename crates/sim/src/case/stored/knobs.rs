@@ -119,6 +119,8 @@ knobs! {
     KEY_SUFFIX = "sim.key_suffix" { max: Some(u64::MAX), is_of_boot: true }
     /// The time that a test suite took without faults when the case was drawn. Only the cases of a scenario with a suite have it.
     SUITE_MS = "sim.suite_ms" { max: Some(u64::MAX) }
+    /// At 1, a variant of the sweep ends with the pass of its suite, and has no pass after the heal.
+    BRIEF = "sim.brief" { scope: Scope::Free, max: Some(1) }
     /// At 1, the case comes from the variant of its seed with dense faults, and at 2 from that with held messages. It does not change a run.
     DENSE = "sim.dense" { scope: Scope::Free, max: Some(2) }
     /// At 1, the case comes from the calm run of a sweep, to which no seed expands. It does not change a run.

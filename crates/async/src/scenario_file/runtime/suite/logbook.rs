@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use sim::internal::StrikeListener;
+use sim::internal::knobs::BRIEF;
 use sim::internal::model::Item;
 use sim::internal::sweep::is_calm;
 use sim::{
@@ -30,6 +31,8 @@ pub(super) struct Log {
     pub(super) is_suite_missing: bool,
     /// Whether the case is a run of the sweep, whose only faults are the items of its plan.
     is_swept: bool,
+    /// Whether that run leaves the check of the recovery to a later one.
+    is_brief: bool,
     /// The items that have not been due.
     pending: BTreeSet<u32>,
     /// The end of the last fault so far, or none if one lasts until the heal.
@@ -71,8 +74,13 @@ impl Log {
     }
 
     /// Whether this is a run of the sweep that has no fault left.
-    pub(super) fn is_past_faults(&self) -> bool {
+    fn is_past_faults(&self) -> bool {
         self.is_swept && self.pending.is_empty()
+    }
+
+    /// Whether a service must show its recovery in a pass after the heal.
+    pub(super) fn needs_final_pass(&self) -> bool {
+        !self.is_past_faults() || !(self.is_brief || self.strikes.is_empty())
     }
 
     /// Whether the tests since the last fault of a variant have shown that it has done no lasting harm.
@@ -83,9 +91,11 @@ impl Log {
         let since = tests.rev().take_while(|(start, test)| self.is_quiet_since(*start) && test.error().is_none());
         let mut since = since.map(|(_, test)| test);
         let is_proof = |test: &&Test| test.result == TestResult::Passed && !test.exchanges.is_empty();
+        // Until a test has failed, a later one may still miss a write that the service has acknowledged.
+        let has_shown_fault = || self.passes.iter().flat_map(Pass::failed_tests).any(|(_, test)| !norm.is_flaky(test));
         if !self.is_past_faults() || self.strikes.is_empty() {
             return false;
-        } else if !has_own_code {
+        } else if !has_own_code || (self.is_brief && has_shown_fault()) {
             return since.any(|test| is_proof(&test));
         }
         let passed = BTreeSet::from_iter(since.filter(is_proof).map(|test| &test.name));
@@ -127,6 +137,7 @@ impl Checks<Vocabulary> for SharedPasses {
     fn begin(&mut self, case: &Case) {
         *self.logbook.lock().lock() = Log {
             is_swept: is_calm(case),
+            is_brief: case.knobs.get(BRIEF) == Some(&1),
             pending: case.plan.items.iter().map(|item| item.id).collect(),
             quiet_from: Some(Time::ZERO),
             ..Log::default()

@@ -133,7 +133,7 @@ impl Runner {
     fn wait_for_final(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
         let (norm, log) = (self.norm(), self.logbook.lock());
         // The application of an in-process client is new in each pass.
-        let is_needless = !self.description.has_any_own_code() || (log.is_past_faults() && log.strikes.is_empty());
+        let is_needless = !self.description.has_any_own_code() || !log.needs_final_pass();
         if is_needless && !log.passes.is_empty() {
             drop(log);
             of_client(io, |machine| machine.stage = Stage::Done);

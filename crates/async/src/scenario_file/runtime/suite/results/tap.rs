@@ -84,7 +84,10 @@ impl Tap {
             _ => {
                 let lines = details[start.map_or(0, |start| start + 1)..].iter().filter(|line| !line.is_empty());
                 let is_message = |line: &&String| !["at ", "code: ", "stack: "].iter().any(|it| line.starts_with(it));
-                lines.take_while(is_message).take(MESSAGE_LINES).map(String::as_str).collect()
+                let mut message = Vec::from_iter(lines.take_while(is_message).take(MESSAGE_LINES).map(String::as_str));
+                // Mocha repeats the message at the top of the stack.
+                message.dedup_by(|later, first| later.ends_with(*first));
+                message
             }
         };
         let mut marks = Vec::from_iter(values("raised").map(content_hash));
@@ -137,7 +140,7 @@ mod tests {
                  not ok 1 - sums\n  ---\n  failureType: 'subtestsFailed'\n  ...",
                 "FAILED adds | Expected: 2 !== 1",
             ),
-            ("not ok 1 sums add\n  2 == 1\n      at f (t.js:3)\n1..1", "FAILED sums add | 2 == 1"),
+            ("not ok 1 sums add\n  2 == 1\n  Error: 2 == 1\n      at f (t.js:3)\n1..1", "FAILED sums add | 2 == 1"),
             ("not ok 1 - a\n  ---\n  message: cut\nok 2 - b", "FAILED a | cut; b"),
             ("not ok 1 - sum\n# got 2\nother output", "FAILED sum | got 2"),
         ] {
