@@ -133,7 +133,33 @@ fn suite_whose_token_expires_passes() {
 fn service_that_only_a_restart_cures_fails_its_recovery() {
     let keys = format!("faults.only = ['session_reset']\n{}", API.replace("after =", "env.GIVES_UP = '1', after ="));
     let folder = with_suite("api1", &format!("ask POST /work 200; {DEPOSIT}"), &keys);
-    folder.run(&format!("{FUZZ} --time 1m --no-shrink")).shows(2, "works again only after a restart");
+    let failed = folder.run(&format!("{FUZZ} --time 1m --no-shrink"));
+    failed.shows(2, "works again only after a restart").shows(2, "by the sweep");
+}
+
+#[test]
+fn variant_runs_a_later_test_that_reads_the_write_of_an_earlier_one() {
+    let tests = [
+        ("creates", "ask POST $a 201"),
+        ("same name", "ask PUT $a 200"),
+        ("same name", "ask GET /work 200"),
+        ("same name", "ask GET $a 200; same sum $reason 1"),
+    ];
+    let keys = format!("faults.only = ['session_reset']\n{API}");
+    let folder = with_suite("api1", &format!("a=/accounts/$SRANDOM\n{}", tap(&tests)), &keys);
+    let found = folder.run(&format!("{FUZZ} --seeds 1 --sweep"));
+    found.shows(0, r#""FAILED same name (3)" · "FAILED sum: received '2' in place of 1""#);
+}
+
+#[test]
+fn suite_that_creates_its_data_only_once_passes() {
+    let creates = "(ask GET /accounts/z 200) || for a in a b c d e f z; do (ask POST /accounts/$a 201); done";
+    assert_correct(&format!("{creates}; ask GET /accounts/z 200"), &format!("{RESTARTS}\n{API}"), "passed");
+}
+
+#[test]
+fn each_pass_finds_the_plugin_for_pytest() {
+    with_suite("db1", "test -s $PYTHONPATH/squall_tap.py", "").run("squall run s.toml").shows(0, "can run again");
 }
 
 #[test]

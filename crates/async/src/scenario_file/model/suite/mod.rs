@@ -80,6 +80,7 @@ pub(crate) struct Exchange {
     pub(crate) text: String,
     /// The hash of the beginning of its body.
     pub(crate) body: u64,
+    pub(crate) is_write: bool,
     pub(crate) status: Status,
     /// Whether the response reports an outage in its content, as GraphQL's `errors` and Redis's `LOADING` do.
     pub(crate) reports_outage: bool,
@@ -182,6 +183,7 @@ impl Exchange {
             name: name.to_owned(),
             text: text.to_owned(),
             body: 0,
+            is_write: false,
             status: Status::Missing,
             reports_outage: false,
             port: 0,

@@ -7,7 +7,7 @@ use super::describe;
 use crate::scenario_file::model::suite::evidence::Suspect;
 use crate::scenario_file::model::suite::norm::Norm;
 use crate::scenario_file::model::suite::pass::{Pass, Test};
-use crate::scenario_file::model::suite::{CONNECTION, UNDECODED};
+use crate::scenario_file::model::suite::{CONNECTION, Status, UNDECODED};
 
 /// The highest of the 32 bits of each key. The case of a server's incident then needs no judge.
 const KEY_MARK: u64 = 0x5e;
@@ -48,8 +48,9 @@ impl Incident {
             || campaign::line_template(failure.lines.first().or(test.name.as_ref()).map_or("", String::as_str));
         // One request that is unsafe to repeat fails many tests.
         let (subject, words) = match charge {
-            Charge::Hidden(Suspect { breakage: Some((first, _)), .. }) => {
-                let broken = &pass.exchanges[first];
+            Charge::Hidden(Suspect { breakage: Some((first, last)), .. }) => {
+                let write = pass.exchanges[first..=last].iter().find(|it| it.is_write && it.status == Status::Missing);
+                let broken = write.unwrap_or(&pass.exchanges[first]);
                 let words = format!(
                     "failed the suite with a wrong result after `{}` had lost its connection; the code went on without an error, \
                      and may have repeated that request",

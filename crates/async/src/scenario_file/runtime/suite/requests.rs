@@ -7,6 +7,7 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use os::packet::{Connection, Content, Segment};
+use sim::internal::sweep::Purpose;
 use sim::{Time, content_hash};
 
 use crate::decode::{self, Conversation, Message, Role, Side};
@@ -106,7 +107,7 @@ impl Requests {
         followed.sent = followed.sent.max(*number);
         let has_waited = followed.open.front().is_some_and(|(_, since)| now - *since >= PATIENCE_MIN);
         match content {
-            Content::Bytes(bytes) if is_new => followed.send(bytes, begins_turn && !self.has_released_rules, now),
+            Content::Bytes(bytes) if is_new => followed.send(bytes, begins_turn, self.has_released_rules, now),
             Content::Finish if !is_new => {}
             // A response that comes after the suite's timeout reaches nobody.
             Content::Finish | Content::Reset if has_waited && !self.has_released_rules => {
@@ -194,20 +195,21 @@ impl Followed {
         Exchange { turn, ..self.request(CONNECTION, CONNECTION) }
     }
 
-    fn send(&mut self, bytes: &[u8], counts_undecoded: bool, now: Time) {
+    fn send(&mut self, bytes: &[u8], begins_turn: bool, has_released_rules: bool, now: Time) {
         for Message { role, text } in self.conversation.hear(Side::Client, bytes) {
             match (role, self.open.back_mut()) {
-                (Role::Request { name, .. }, _) => {
+                (Role::Request { name, purpose, .. }, _) => {
                     // The first segment was too short to tell the protocol.
                     self.open.retain(|(request, _)| request.name != UNDECODED);
                     self.is_undecoded = false;
-                    self.open.push_back((self.request(&name, &text), now));
+                    let is_write = purpose == Purpose::Write && !has_released_rules;
+                    self.open.push_back((Exchange { is_write, ..self.request(&name, &text) }, now));
                 }
                 (_, Some((last, _))) => last.body = content_hash(&text),
                 _ => {}
             }
         }
-        if counts_undecoded && !self.conversation.is_decoded() && self.open.is_empty() {
+        if begins_turn && !has_released_rules && !self.conversation.is_decoded() && self.open.is_empty() {
             self.is_undecoded = true;
             self.open.push_back((self.request(UNDECODED, UNDECODED), now));
         }
@@ -261,9 +263,10 @@ impl Followed {
         self.tail.drain(..self.tail.len().saturating_sub(FORMS[1].len() - 1));
     }
 
-    /// Gives the oldest open request this result, or else a response that has begun. A half-closed connection can still get its response.
+    /// Gives this result to the oldest open write, to the oldest open request, or else to a response that has begun. A half-closed
+    /// connection can still get its response.
     fn settle(&self, status: Status, now: Time, exchanges: &mut Exchanges) {
-        match self.open.front() {
+        match self.open.iter().find(|(request, _)| request.is_write).or(self.open.front()) {
             Some((request, since)) => exchanges.add(request.clone(), status, *since, now),
             None if self.conversation.is_within_response() => exchanges.add(self.bare(self.turn), status, now, now),
             None => {}

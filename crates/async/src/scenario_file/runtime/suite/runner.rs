@@ -35,6 +35,9 @@ use crate::vocabulary::Vocabulary;
 /// A client that still retries after this many refusals will not tell its test of an outage.
 const REFUSALS_MAX: usize = 200;
 
+/// The pause after a failed pass without faults. After whole seconds, each pass could lose the same race with a periodic job.
+const PAUSE: Duration = Duration::from_millis(1_300);
+
 /// A runner prints the reason of a failure right after its name.
 const REASON_WITHIN: Duration = Duration::from_millis(10);
 
@@ -111,6 +114,10 @@ impl Runner {
     fn wait(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
         if io.is_warming_up() {
             return self.sleep(POLL, io);
+        } else if self.is_trial() {
+            let failures = self.logbook.lock().passes.iter().filter(|pass| pass.has_failed()).count();
+            let left = (PAUSE * failures as u32).saturating_sub(io.now().as_duration());
+            return if left.is_zero() { self.start(io) } else { self.sleep(left, io) };
         } else if self.is_back_to_back() {
             return self.start(io);
         } else if io.is_healed() {
@@ -141,7 +148,7 @@ impl Runner {
         }
         let pause = log.final_passes().next_back().map_or(Duration::ZERO, |(_, last)| {
             let (earlier, has_errors) = (log.final_passes().count() as u32 - 1, norm.signs(last).contains(&true));
-            let pause = RETRY * if has_errors { 2_u32 } else { 8 }.pow(earlier.min(6));
+            let pause = PAUSE * if has_errors { 2_u32 } else { 8 }.pow(earlier.min(6));
             // One try comes shortly before the end.
             let ended = (io.run_time() - log.healed_at.unwrap_or_default()).saturating_sub(io.now().as_duration());
             let left = self.description.recover_within.saturating_sub(ended);
