@@ -148,7 +148,7 @@ fn variant_runs_a_later_test_that_reads_the_write_of_an_earlier_one() {
     let keys = format!("faults.only = ['session_reset']\n{API}");
     let folder = with_suite("api1", &format!("a=/accounts/$SRANDOM\n{}", tap(&tests)), &keys);
     let found = folder.run(&format!("{FUZZ} --seeds 1 --sweep"));
-    found.shows(0, r#""FAILED same name (3)" · "FAILED sum: received '2' in place of 1""#);
+    found.shows(0, r#""FAILED same name" · "FAILED sum: received '2' in place of 1""#);
 }
 
 #[test]

@@ -82,7 +82,7 @@ pub(super) fn boot(
     }
     // Only the first boot installs files, and it is no pass.
     if names_tests {
-        setup = results::with_plugin(setup, &command, &place);
+        setup = results::with_plugin(setup, command, &place);
     }
     (setup, Some(supervisor))
 }
