@@ -8,7 +8,7 @@ use crate::environment::unless_interrupted;
 use crate::report::Report;
 use crate::run::{Failure, FailureClass, StoredCase};
 use crate::scenario::Scenario;
-use crate::triage::{FailureKey, Finding};
+use crate::triage::{FailureKey, Finding, Marks};
 
 /// A finding before it is shrunk and stored.
 pub(super) struct Pending {
@@ -19,6 +19,8 @@ pub(super) struct Pending {
     pub(super) history: History,
     /// The [name](Finding::name) of its file.
     pub(super) name: Option<u64>,
+    /// The marks of its runs in this campaign.
+    pub(super) marks: Vec<Marks>,
 }
 
 /// The failures of this campaign and of the last one.
@@ -43,7 +45,7 @@ impl Pipeline<'_> {
         let open = self.previous.histories(scenario.name()).filter(|old| !old.is_closed(&evidence));
         let all_earlier = Vec::from_iter(open.map(|old| self.with_symptom(scenario, report, old.clone())));
         let (mut earlier, mut compared) = (all_earlier.clone(), Compared::default());
-        for (failed, Finding { trigger, name, .. }) in report.findings() {
+        for (failed, Finding { trigger, name, marks, .. }) in report.findings() {
             let fresh = Some(&failed.failure).filter(|failure| failure.accepted().is_none());
             let Some(fresh) = fresh.and_then(|failure| self.unless_awaited(scenario, failure)) else { continue };
             let old = earlier.extract_if(.., |old| old.is_of(&fresh, trigger)).next();
@@ -61,7 +63,8 @@ impl Pipeline<'_> {
             }
             history.add_failing(&evidence, failed.hits);
             let (failure, found) = (again.unwrap_or(fresh), self.printer.origin(&self.campaign, report, &failed));
-            compared.pending.push(Pending { failure, seed: failed.seed, hits: failed.hits, found, history, name });
+            let (seed, hits) = (failed.seed, failed.hits);
+            compared.pending.push(Pending { failure, seed, hits, found, history, name, marks });
         }
         for history in earlier {
             if report.ignored_properties.contains(history.key.signature()) {
@@ -118,7 +121,8 @@ impl Pipeline<'_> {
             history.add_failing(evidence, 0);
             let name = history.key.name(history.trigger);
             let found = Some("only by the case of the last campaign".to_owned());
-            compared.pending.push(Pending { failure, seed: history.seed, hits: 0, found, history, name });
+            let (seed, marks) = (history.seed, Vec::new());
+            compared.pending.push(Pending { failure, seed, hits: 0, found, history, name, marks });
         } else if !ends.is_empty() && ends.iter().all(|end| matches!(end, End::Passed | End::Unrecoverable(_))) {
             history.add_clean(evidence);
             let replay = self.printer.replay_seed(&of_seed.case).to_string();

@@ -196,10 +196,10 @@ impl Pipeline<'_> {
         effort: Effort,
         provisional: &Provisional,
     ) -> HandledFailure {
-        let Pending { failure, seed, hits, found, mut history, name } = pending;
+        let Pending { failure, seed, hits, found, mut history, name, marks } = pending;
         let name = name.filter(|_| self.goes_on(scenario));
         let failure = if name.is_some() { failure.keeping_message() } else { failure };
-        let file = provisional.final_file(&failure, name, &self.directory);
+        let file = provisional.final_file(&failure, name, &marks, &self.directory);
         let mut handled = HandledFailure { seed, hits, ..self.store(scenario, failure, found, effort, file) };
         handled.date_back(&history.first_seen);
         history.keep(&handled.failure);

@@ -23,6 +23,8 @@ struct Entry {
     scenario: String,
     marks: Marks,
     likeness: Likeness,
+    /// The name under which it was announced.
+    name: Option<u64>,
     /// The file, while it is provisional.
     path: Option<PathBuf>,
 }
@@ -38,7 +40,7 @@ pub(super) struct FinalFile {
 
 impl Provisional {
     /// Stores the case of a failure, and returns its file. Returns `None` if earlier cases stand for it. The file gets the
-    /// [name](Marks::name) of the finding if the campaign `goes_on`.
+    /// [name](Marks::name_after) of the finding if the campaign `goes_on`.
     pub(super) fn store(
         &self,
         failure: &Failure,
@@ -51,22 +53,19 @@ impl Provisional {
         let mut entries = self.entries();
         let earlier =
             entries.iter().filter(|it| it.scenario == *scenario && it.marks.key.signature() == marks.key.signature());
+        let known = Vec::from_iter(earlier.clone().map(|it| it.marks.clone()));
+        let name = marks.name_after(&known);
         let is_new = match marks.name() {
-            Some(name) => {
-                let known = Vec::from_iter(earlier.map(|it| it.marks.clone()));
-                known.iter().all(|it| it.name() != Some(name)) && admit(&known, &marks) == Admission::New
-            }
+            Some(_) => name.is_some() && admit(&known, &marks) == Admission::New,
             None => {
                 let alike = earlier.clone().filter(|it| it.likeness == likeness).count();
-                earlier.clone().count() < SIGNATURE_MAX
-                    && alike < ALIKE_MAX
-                    && earlier.clone().all(|it| it.marks != marks)
+                known.len() < SIGNATURE_MAX && alike < ALIKE_MAX && !known.contains(&marks)
             }
         };
         if !is_new {
             return None;
         }
-        let written = match marks.name().filter(|_| goes_on) {
+        let written = match name.filter(|_| goes_on) {
             Some(name) => {
                 let path = unused(&corpus::named_path(directory, failure, name));
                 corpus::write(&path, &corpus::with_origin(&failure.clone().keeping_message(), by))
@@ -75,23 +74,35 @@ impl Provisional {
             None => write(failure, directory, by),
         };
         let path = written.as_ref().ok().filter(|(_, is_new)| *is_new).map(|(path, _)| path.clone());
-        entries.push(Entry { scenario: scenario.clone(), marks, likeness, path });
+        entries.push(Entry { scenario: scenario.clone(), marks, likeness, name, path });
         Some(written.map(|(path, _)| path))
     }
 
-    /// Returns the file for the final case of a finding, and gives it up if it is provisional.
-    pub(super) fn final_file(&self, failure: &Failure, name: Option<u64>, directory: &Path) -> Option<FinalFile> {
+    /// Returns the file for the final case of a finding whose runs have these marks, and gives it up if it is provisional.
+    pub(super) fn final_file(
+        &self,
+        failure: &Failure,
+        name: Option<u64>,
+        runs: &[Marks],
+        directory: &Path,
+    ) -> Option<FinalFile> {
         let (path, marks) =
             (corpus::named_path(directory, failure, name.unwrap_or(failure.seed().0)), Marks::of(failure));
         let is_own = |entry: &Entry, file: &Path| match name {
-            Some(_) => entry.marks.name() == name && file.parent() == path.parent(),
+            Some(_) => runs.contains(&entry.marks) && file.parent() == path.parent(),
             None => entry.marks == marks && file == path,
         };
         let mut entries = self.entries();
         let own = entries.iter_mut().find(|entry| entry.path.as_deref().is_some_and(|file| is_own(entry, file)));
-        let provisional = own.and_then(|entry| entry.path.take());
-        let (is_named, is_provisional) = (name.is_some(), provisional.is_some());
-        (is_named || is_provisional).then(|| FinalFile { path: provisional.unwrap_or(path), is_named, is_provisional })
+        if let Some(path) = own.and_then(|entry| entry.path.take()) {
+            return Some(FinalFile { path, is_named: name.is_some(), is_provisional: true });
+        }
+        name?;
+        // With several jobs, a later seed with another trigger can have been first.
+        let is_taken = entries
+            .iter()
+            .any(|it| it.scenario == failure.stored.case.scenario && it.name == name && !runs.contains(&it.marks));
+        Some(FinalFile { path: if is_taken { unused(&path) } else { path }, is_named: true, is_provisional: false })
     }
 
     /// Gives up the files of a scenario, with their failures.

@@ -59,6 +59,8 @@ pub(crate) struct Finding {
     pub(crate) trigger: Option<Trigger>,
     /// The [name](Marks::name) of its file.
     pub(crate) name: Option<u64>,
+    /// The marks of all its runs.
+    pub(crate) marks: Vec<Marks>,
 }
 
 impl Marks {
@@ -68,17 +70,30 @@ impl Marks {
         Marks { suspects: key.symptom().map(|_| Suspects::of(failure)).unwrap_or_default(), key }
     }
 
-    /// Returns the name of the finding that a server's failure begins. It does not depend on the seed, so the file that a campaign
-    /// announces at once is also the final one, whichever thread has been first.
+    /// Returns the name of the finding that a server's failure begins, if it is the first one with its key. It does not depend on the seed.
     pub(crate) fn name(&self) -> Option<u64> {
         self.key.name(self.suspects.proven())
+    }
+
+    /// Returns the name for the file of a server's failure, or none if one that is `announced` can have the same bug.
+    pub(crate) fn name_after(&self, announced: &[Marks]) -> Option<u64> {
+        let mut alike = announced.iter().filter(|it| it.name() == self.name()).peekable();
+        if alike.peek().is_none() {
+            return self.name();
+        }
+        self.names_by_class().next().filter(|_| !alike.any(|it| it.may_explain(self)))
+    }
+
+    /// Returns the names that the finding of a seed can have beside another one with its key.
+    pub(crate) fn names_by_class(&self) -> impl Iterator<Item = u64> {
+        let classes = self.suspects.classes.iter().filter(|_| self.suspects.proven().is_none());
+        classes.filter_map(|class| self.key.name(Some(Trigger { class: *class, point: None })))
     }
 
     /// Whether another failure with the same signature and identity can belong to the finding of this one. A run with only a pause
     /// cannot belong to that of a restart.
     pub(crate) fn may_explain(&self, other: &Marks) -> bool {
-        let (own, others) = (&self.suspects.classes, &other.suspects.classes);
-        other.name().is_none() || (self.name() == other.name() && (own.is_empty() || !own.is_disjoint(others)))
+        other.name().is_none() || (self.name() == other.name() && self.suspects.may_explain(&other.suspects))
     }
 
     /// Returns the hashes of the property, the symptom, the message, the error and the trigger.
@@ -160,7 +175,8 @@ fn likeliest(members: &[&Member]) -> Option<Class> {
 
 fn joined(members: &[Member], alike: &[usize], trigger: Option<Trigger>, name: Option<u64>) -> Finding {
     let best = alike.iter().copied().min_by_key(|member| members[*member].rank()).expect("a finding has a member");
-    Finding { best, hits: alike.iter().map(|member| members[*member].hits).sum(), trigger, name }
+    let marks = alike.iter().map(|member| members[*member].marks.clone()).collect();
+    Finding { best, hits: alike.iter().map(|member| members[*member].hits).sum(), trigger, name, marks }
 }
 
 impl Member {

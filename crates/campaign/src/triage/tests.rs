@@ -74,10 +74,24 @@ fn triggers_of_one_bug_displace_no_message_and_messages_no_symptom() {
 }
 
 #[test]
-fn announced_name_is_that_of_a_final_finding() {
-    let runs = [seed("lost", &[Class::Restart, Class::Delay]), seed("lost", &[Class::Network]), variant("lost", 1)];
-    let names = Vec::from_iter(triage(runs.clone()).1.iter().map(|finding| finding.name));
-    assert!(runs.iter().all(|run| names.contains(&run.name())) && names.len() == 3, "{names:?}");
+fn each_new_class_is_announced_under_the_name_of_its_final_finding() {
+    use Class::{Delay, Network, Restart};
+    let table = [
+        (vec![seed("lost", &[Restart, Delay]), seed("lost", &[Network]), variant("lost", 1)], 3),
+        (vec![seed("lost", &[Restart]), seed("lost", &[Restart, Delay]), seed("lost", &[Delay])], 2),
+        (vec![seed("lost", &[]), seed("lost", &[Delay])], 1),
+        (vec![seed("lost", &[Delay]), seed("lost", &[])], 1),
+        (vec![variant("lost", 1), variant("lost", 1)], 1),
+    ];
+    for (runs, count) in table {
+        let (findings, mut announced) = (triage(runs.clone()).1, Vec::new());
+        for run in &runs {
+            let Some(name) = run.name_after(&announced) else { continue };
+            assert!(findings.iter().any(|it| it.name == Some(name) && it.marks.contains(run)), "{runs:?}");
+            announced.push(run.clone());
+        }
+        assert_eq!((announced.len(), findings.len()), (count, count), "{runs:?}");
+    }
 }
 
 #[test]

@@ -64,6 +64,11 @@ impl Suspects {
         Suspects { classes: classes.collect(), point: None }
     }
 
+    /// Whether the trigger of this run can also be that of another. A failure without a fault can occur in any run.
+    pub(crate) fn may_explain(&self, other: &Suspects) -> bool {
+        self.classes.is_empty() || !self.classes.is_disjoint(&other.classes)
+    }
+
     /// Returns the trigger, if the sweep has proven it.
     pub(super) fn proven(&self) -> Option<Trigger> {
         Some(Trigger { class: *self.classes.first()?, point: Some(self.point?) })
