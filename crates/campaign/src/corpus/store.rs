@@ -106,7 +106,12 @@ impl CaseStore<'_> {
             return Ok(StoredFailure { path, failure, earlier: Earlier::of(stored), tried });
         }
         let mut known = self.similar(failure, &stored, &default, &first.path)?;
-        if known.first().is_some_and(|best| rank(&best.stored) < rank(&stored)) {
+        // A finding can shrink to a case of another class. An equal copy must not rename that case in each campaign.
+        let stays = |best: &SimilarCase| match self.file {
+            Some(own) if best.path != own => rank(&best.stored) <= rank(&stored),
+            _ => rank(&best.stored) < rank(&stored),
+        };
+        if known.first().is_some_and(stays) {
             let SimilarCase { path, stored, failure } = known.swap_remove(0);
             remove(&first.path)?;
             return Ok(StoredFailure { path, failure, earlier: Earlier::of(stored), tried });
@@ -167,12 +172,15 @@ impl CaseStore<'_> {
             }
             // Similar cases can still have different failures: one log lost an entry, another has it twice.
             let today = if is_same_run(&other, stored) { Some(failure.clone()) } else { self.runs.today(&other) };
-            // The variants of one seed have its file name, whatever their faults are.
-            let is_rival = |today: &Failure| {
-                (is_variant(&other.case) || is_variant(&stored.case))
-                    && self.file.is_none()
-                    && failure_key.symptom().is_some()
-                    && Suspects::of(today) != Suspects::of(failure)
+            let is_rival = |today: &Failure| match self.file {
+                // The first finding with a message has one name, whatever its class is.
+                Some(_) => !Suspects::of(today).overlap(&Suspects::of(failure)),
+                // The variants of one seed have its file name, whatever their faults are.
+                None => {
+                    (is_variant(&other.case) || is_variant(&stored.case))
+                        && failure_key.symptom().is_some()
+                        && Suspects::of(today) != Suspects::of(failure)
+                }
             };
             let equal = today.filter(|today| FailureKey::of(today) == failure_key && !(path == own && is_rival(today)));
             similar.extend(equal.map(|failure| SimilarCase { path, stored: other, failure }));
@@ -201,6 +209,12 @@ pub(crate) fn unused(path: &Path) -> PathBuf {
     let beside = (2..).map(|number: u32| path.with_file_name(format!("{stem}-{number}.json")));
     let mut candidates = std::iter::once(path.to_owned()).chain(beside);
     candidates.find(|candidate| !candidate.exists()).expect("there are more numbers than files")
+}
+
+/// Whether a file is `path`, or one of its [numbered variants](unused).
+pub(crate) fn is_numbered(file: &Path, path: &Path) -> bool {
+    let [own, stem] = [file, path].map(|it| it.file_stem().unwrap_or_default().as_encoded_bytes());
+    file.parent() == path.parent() && matches!(own.strip_prefix(stem), Some([] | [b'-', ..]))
 }
 
 /// The rank of a case; lower is better. Shrunk cases come first, then those on ext4, then cases with few events.

@@ -13,14 +13,14 @@ use super::history::History;
 use super::provisional::{FinalFile, Provisional};
 use super::{Pipeline, ScenarioResult};
 use crate::corpus;
-use crate::corpus::store::{CaseStore, StoreError, StoredFailure};
+use crate::corpus::store::{CaseStore, StoreError, StoredFailure, is_numbered};
 use crate::run::needs::Needs;
 use crate::run::shrinking::{ShrinkBudget, ShrinkLimits};
 use crate::run::{Failure, ext4};
 use crate::scenario::Scenario;
 use crate::sorting::sort_by_key;
 use crate::story::FailureReport;
-use crate::triage::{ALIKE_MAX, FURTHER_MAX, FailureKey, Likeness, Marks};
+use crate::triage::{ALIKE_MAX, FURTHER_MAX, FailureKey, Likeness, Marks, Suspects};
 
 /// A failure and its stored case.
 pub(crate) struct HandledFailure {
@@ -139,7 +139,7 @@ impl Pipeline<'_> {
                 (_, Effort::Full(_)) if is_small => Effort::Full(None),
                 (_, effort) => effort.after_alike(!likeness.is_of_servers() && !alike.is_empty()),
             };
-            let handled = self.handle_failure(scenario, pending, effort, provisional);
+            let handled = self.handle_failure(scenario, pending, effort, of_stored, provisional);
             let is_last = self.is_test() && handled.counts() && !scenario.keeps_going();
             handled.add_to(failures);
             if is_last {
@@ -194,12 +194,14 @@ impl Pipeline<'_> {
         scenario: &Scenario,
         pending: Pending,
         effort: Effort,
+        of_stored: &[&HandledFailure],
         provisional: &Provisional,
     ) -> HandledFailure {
         let Pending { failure, seed, hits, found, mut history, name, marks } = pending;
         let name = name.filter(|_| self.goes_on(scenario));
         let failure = if name.is_some() { failure.keeping_message() } else { failure };
-        let file = provisional.final_file(&failure, name, &marks, &self.directory);
+        let earlier = of_stored.iter().find_map(|stored| stored.file_for(&failure, &self.directory));
+        let file = provisional.final_file(&failure, name, &marks, earlier, &self.directory);
         let mut handled = HandledFailure { seed, hits, ..self.store(scenario, failure, found, effort, file) };
         handled.date_back(&history.first_seen);
         history.keep(&handled.failure);
@@ -299,6 +301,16 @@ impl HandledFailure {
         self.counts()
             && other.shows(&self.failure.signature, &self.failure.identity)
             && Marks::of(&self.failure).may_explain(&Marks::of(other))
+    }
+
+    /// Returns the file of a stored case, if the finding of a fresh failure can have written it in an earlier campaign.
+    pub(super) fn file_for(&self, fresh: &Failure, directory: &Path) -> Option<&Path> {
+        let (file, marks) = (self.path()?, Marks::of(fresh));
+        let mut names = marks.name().into_iter().chain(marks.names_by_class());
+        let is_own = names.any(|name| is_numbered(file, &corpus::named_path(directory, fresh, name)))
+            && self.key.says_the_same(&marks.key)
+            && Suspects::of(&self.failure).overlap(&Suspects::of(fresh));
+        is_own.then_some(file)
     }
 
     pub(crate) fn path(&self) -> Option<&Path> {

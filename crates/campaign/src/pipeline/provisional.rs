@@ -78,12 +78,14 @@ impl Provisional {
         Some(written.map(|(path, _)| path))
     }
 
-    /// Returns the file for the final case of a finding whose runs have these marks, and gives it up if it is provisional.
+    /// Returns the file for the final case of a finding whose runs have these marks, and gives it up if it is provisional. An
+    /// `earlier` campaign may have stored the finding.
     pub(super) fn final_file(
         &self,
         failure: &Failure,
         name: Option<u64>,
         runs: &[Marks],
+        earlier: Option<&Path>,
         directory: &Path,
     ) -> Option<FinalFile> {
         let (path, marks) =
@@ -102,7 +104,8 @@ impl Provisional {
         let is_taken = entries
             .iter()
             .any(|it| it.scenario == failure.stored.case.scenario && it.name == name && !runs.contains(&it.marks));
-        Some(FinalFile { path: if is_taken { unused(&path) } else { path }, is_named: true, is_provisional: false })
+        let path = earlier.map_or_else(|| if is_taken { unused(&path) } else { path }, Path::to_owned);
+        Some(FinalFile { path, is_named: true, is_provisional: false })
     }
 
     /// Gives up the files of a scenario, with their failures.

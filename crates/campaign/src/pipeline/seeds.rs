@@ -9,7 +9,6 @@ use sim::internal::sweep::Sweeps;
 use super::lines::found_line;
 use super::provisional::Provisional;
 use super::{Findings, Pipeline, Rules, share};
-use crate::corpus;
 use crate::environment::GRACE;
 use crate::environment::progress::{BRIEF, Phase};
 use crate::quantity::{Quantity, Span};
@@ -17,7 +16,7 @@ use crate::report::Report;
 use crate::run::Failure;
 use crate::runner::{Campaign, Control};
 use crate::scenario::{CoverageGoal, Scenario};
-use crate::triage::{ALIKE_MAX, Marks};
+use crate::triage::ALIKE_MAX;
 
 /// What the user has said about the sweep.
 #[derive(Clone, Copy)]
@@ -67,13 +66,10 @@ impl Pipeline<'_> {
         let (directory, scratch, by) = (&self.directory, &self.place.scratch, &self.finder);
         let (place, is_asked_to_go_on) = (self.place, self.goes_on(scenario));
         let stores = self.awaited(scenario).is_none() && (is_asked_to_go_on || !self.is_test());
-        let failing = Vec::from_iter(findings.cases_of(scenario).filter(|it| it.failure.is_some()).map(|it| &it.path));
+        let failing = Vec::from_iter(findings.cases_of(scenario).filter_map(|it| it.failure.as_ref()));
         let on_failure = |failure: &Failure| {
             // The stored case of this finding has had its line.
-            if Marks::of(failure)
-                .name()
-                .is_some_and(|it| failing.contains(&&corpus::named_path(directory, failure, it)))
-            {
+            if failing.iter().any(|stored| stored.file_for(failure, directory).is_some()) {
                 return;
             }
             // Only its shrunk case tells whether it is known. Until then it must not turn the corpus red, or look like news.

@@ -65,8 +65,13 @@ impl Suspects {
     }
 
     /// Whether the trigger of this run can also be that of another. A failure without a fault can occur in any run.
-    pub(crate) fn may_explain(&self, other: &Suspects) -> bool {
+    pub(super) fn may_explain(&self, other: &Suspects) -> bool {
         self.classes.is_empty() || !self.classes.is_disjoint(&other.classes)
+    }
+
+    /// Whether each of two runs can stand for the other. A case without a class may still need a knob, such as a starved thread.
+    pub(crate) fn overlap(&self, other: &Suspects) -> bool {
+        self.may_explain(other) && other.may_explain(self)
     }
 
     /// Returns the trigger, if the sweep has proven it.

@@ -153,6 +153,29 @@ fn one_symptom_has_one_report_and_each_announced_file_keeps_its_message() {
 }
 
 #[test]
+fn stored_case_neither_hides_nor_gives_way_to_another_trigger_of_its_message() {
+    let folder = Folder::with(
+        "duration = '3s'\nshare_boots = false\nfaults.only = ['stop', 'pause']
+        check = { command = ['sh', '-c', '! cat broken'], on = 'db' }
+        nodes.db.command = ['bash', 'db.sh']",
+    );
+    let script = "[ -e booted ] && echo lost > broken; : > booted; now() { echo ${EPOCHREALTIME/./}; }
+        while last=$(now); sleep 0.2; do (( $(now) - last > 300000 )) && echo lost > broken; done";
+    folder.write("db.sh", script);
+    let fuzz = |options: &str| {
+        let ended = folder.run(&format!("squall fuzz s.toml --seeds 4 --jobs 1 --keep-going --no-shrink {options}"));
+        let announced = ended.shows(1, "").text.matches("sim: FOUND").count();
+        (announced, folder.run("ls sim-seeds/s/*.json").text.lines().count())
+    };
+    for (first, second) in [("stop", "pause"), ("pause", "stop")] {
+        assert_eq!(fuzz(&format!("--base 1 --without {first}")), (1, 1));
+        assert_eq!(fuzz(&format!("--base 1 --without {second}")), (2, 2));
+        assert_eq!(fuzz("--base 2 --without pause"), (2, 2));
+        folder.run("rm -r sim-seeds");
+    }
+}
+
+#[test]
 fn rust_test_lists_each_trigger_of_a_symptom() {
     // The server gives up after a restart, and after a pause.
     let script = "[ -e booted ] && exit 1; : > booted; sync; now() { date +%s%3N; }; last=$(now)
