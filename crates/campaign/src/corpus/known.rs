@@ -19,7 +19,7 @@ pub(crate) struct KnownCase {
 /// Whether a stored case of a known failure shows this signature and identity today.
 ///
 /// This is for a failure that has not been shrunk, whose faults and explanation therefore tell little.
-pub(super) fn is_known(failure: &Failure, corpus: &Path, runs: &Runs<'_>) -> bool {
+pub(crate) fn is_known(failure: &Failure, corpus: &Path, runs: &Runs<'_>) -> bool {
     let cases = list(corpus, runs.scenario.name()).unwrap_or_default().into_iter().filter_map(|path| read(&path).ok());
     let known = cases.filter(|it| matches!(&it.expect, Expect::Known { known, .. } if *known == failure.signature));
     known.filter_map(|stored| runs.today(&stored)).any(|today| today.shows(&failure.signature, &failure.identity))

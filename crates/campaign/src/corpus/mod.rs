@@ -26,6 +26,7 @@ use std::{fmt, fs, io};
 
 use serde::Deserialize;
 
+pub(crate) use self::known::is_known;
 pub use self::status::CaseStatus;
 pub(crate) use self::status::{judge, skipped};
 use crate::environment::{file, wall};

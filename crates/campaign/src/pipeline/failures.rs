@@ -69,7 +69,7 @@ enum Level {
     Report,
     /// A further message may be another bug, so its case is shrunk and explained too.
     Message,
-    /// A further trigger gets its case as it is.
+    /// A further trigger gets its case as it is, unless it may be a known failure.
     Trigger,
 }
 
@@ -114,15 +114,26 @@ impl Pipeline<'_> {
         sort_by_key(&mut all, |(level, _)| *level);
         let count = |wanted| all.iter().filter(|(level, _)| *level == wanted).count();
         let (reports, messages) = (count(Level::Report), count(Level::Message));
-        let budget = shrink_time.map(ShrinkBudget::of);
+        let (budget, total) = (shrink_time.map(ShrinkBudget::of), all.len());
         for (done, (level, (index, pending))) in all.into_iter().enumerate() {
             let ScenarioResult { scenario, failures, .. } = &mut results[index];
             let mut earlier = of_stored.iter().copied().chain(&*failures);
             if self.is_test() && earlier.any(|earlier| earlier.stands_for(&pending.failure)) {
                 continue;
             }
-            // All further messages together get the time of one full report.
-            let left = if done < reports { reports + messages.min(1) } else { (reports + messages).max(done) } - done;
+            // One error is one bug, so its document covers each trigger.
+            let key = FailureKey::of(&pending.failure);
+            let documented = failures.iter_mut().find(|it| !it.counts() && it.key == key);
+            if let Some(known) = documented.filter(|_| level == Level::Trigger && key.names_a_cause()) {
+                known.count_in(pending, self.campaign.guided);
+                continue;
+            }
+            let left = match level {
+                // All further messages together get the time of one full report.
+                Level::Report => reports + messages.min(1),
+                Level::Message => reports + messages,
+                Level::Trigger => total,
+            } - done;
             let time = if self.is_test() { self.shrink_time } else { budget.as_ref().map(|it| it.share(left)) };
             let (standing, likeness) = (self.standing_of(&pending), Likeness::of(&pending.failure));
             let mut alike =
@@ -131,6 +142,12 @@ impl Pipeline<'_> {
             let effort = match (level, self.effort(time)) {
                 // Nights add triggers without an end. Those that no fresh run has shown make room.
                 (Level::Trigger, _) if pending.hits == 0 && alike.len() > FURTHER_MAX => continue,
+                // Only its shrunk case tells whether it is the known failure.
+                (Level::Trigger, effort)
+                    if corpus::is_known(&pending.failure, &self.place.corpus, &self.runs(scenario)) =>
+                {
+                    effort
+                }
                 (Level::Trigger, _) => Effort::NoRun,
                 _ if !likeness.is_of_servers() && alike.len() >= ALIKE_MAX => {
                     alike[0].count_in(pending, self.campaign.guided);

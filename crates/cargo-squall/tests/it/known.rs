@@ -1,5 +1,7 @@
 //! Failures that a scenario file accepts.
 
+use serde_json::{Value, json};
+
 use crate::folder::Folder;
 
 const KNOWN: &str = "[known.old]\nreason = 'see bug 7'\nproperty = 'stopped'\noutput = 'old bug'\n";
@@ -74,6 +76,23 @@ fn stored_case_is_known_only_while_its_table_exists() {
     folder.fuzz(1).shows(0, "sim: KNOWN");
     folder.write("s.toml", scenario("echo old bug; exit 1", ""));
     folder.run("squall corpus check s.toml").shows(1, "this case should pass");
+}
+
+#[test]
+fn stored_case_with_a_document_covers_each_trigger_of_its_bug() {
+    let check = "check = { command = ['sh', '-c', '! cat broken'], on = 'db' }";
+    for (bug, check) in [("{ echo ERROR: lock is stale; exit 1; }", ""), ("echo lost > broken", check)] {
+        let script = format!("[ -e booted ] && {bug}; : > booted; sleep 0.3; echo a > data; sync data");
+        let folder = Folder::with(scenario(&script, check));
+        let fuzz = "squall fuzz s.toml --base 1 --seeds 4 --jobs 1 --keep-going";
+        let found = folder.run(fuzz);
+        let file = found.shows(1, "FAILED").after("replay:").rsplit(' ').next().unwrap();
+        let mut case: Value = serde_json::from_str(&folder.run(&format!("cat {file}")).text).unwrap();
+        case["expect"] = json!({ "known": case["found"]["signature"], "finding": "bug.md" });
+        folder.write(file, case.to_string());
+        folder.write("bug.md", "The bug.");
+        folder.run(&format!("{fuzz} --sweep")).shows(0, "sim: KNOWN");
+    }
 }
 
 #[test]
