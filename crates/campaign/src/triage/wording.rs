@@ -8,13 +8,16 @@ use sim::internal::labels::RECOVERY;
 /// Follows the node that keeps exiting, in the explanation of a missing recovery. The releases named only the node behind it.
 pub const ALSO: &str = "; also, ";
 
+/// Each `0` stands for a hex digit.
+const UUID: &[u8] = b"00000000-0000-0000-0000-000000000000";
+
 /// Returns an explanation in the words of the releases. Their reports and the patterns of known failures have these.
 pub fn released_wording(explanation: &str) -> String {
     let text = explanation.rsplit_once(ALSO).map_or(explanation, |(_, rest)| rest);
     text.replacen(" stopped unexpectedly: ", " stopped, although none of its disk requests had failed: ", 1)
 }
 
-/// Hashes what the explanation of a server's failure claims. The order of the words does not count, because a check can print a set.
+/// Hashes what the explanation of a server's failure claims. Ids, repeated words and the order within a list do not count.
 pub(super) fn message(property: &str, explanation: &str) -> u64 {
     let claim = match explanation.contains('"') {
         // One lost write has as many forms as there are operations around it.
@@ -23,9 +26,38 @@ pub(super) fn message(property: &str, explanation: &str) -> u64 {
         true if property != RECOVERY => explanation,
         _ => [": ", ", with ", " (it last "].iter().fold(explanation, |text, proof| before(text, proof)),
     };
-    let claim = normalized(claim);
-    let words = claim.split(|it: char| !it.is_alphabetic()).filter(|word| !word.is_empty());
-    content_hash(&Vec::from_iter(BTreeSet::from_iter(words)))
+    let mut seen = BTreeSet::new();
+    let names = lists(&normalized(&without_uuids(claim))).into_iter().flatten();
+    content_hash(&Vec::from_iter(names.filter(|name| !name.is_empty() && seen.insert(name.clone()))))
+}
+
+/// A group of a UUID can look like a word, as `face` does.
+fn without_uuids(text: &str) -> String {
+    let fits = |(byte, form): (&u8, &u8)| if *form == b'0' { byte.is_ascii_hexdigit() } else { byte == form };
+    let mut text = text.to_owned();
+    while let Some(at) = text.as_bytes().windows(UUID.len()).position(|bytes| bytes.iter().zip(UUID).all(fits)) {
+        text.replace_range(at..at + UUID.len(), "0");
+    }
+    text
+}
+
+/// Splits a normalized text into names without their numbered words. The names around a comma share a set, and each other one has its own.
+fn lists(text: &str) -> Vec<BTreeSet<String>> {
+    let is_in_word = |it: char| it.is_alphanumeric() || it == '#';
+    let without_ids = |name: &str| {
+        let words = name.split(|it| !is_in_word(it)).filter(|word| !word.is_empty() && !word.contains('#'));
+        Vec::from_iter(words).join(" ")
+    };
+    let mut lists: Vec<BTreeSet<String>> = Vec::new();
+    for part in text.replace(" and ", ",").split(',') {
+        let names = part.split(|it| !is_in_word(it) && !"-_./".contains(it));
+        let mut names = names.filter(|name| name.contains(is_in_word)).map(without_ids);
+        if let Some(list) = lists.last_mut() {
+            list.extend(names.next());
+        }
+        lists.extend(names.map(|name| BTreeSet::from([name])));
+    }
+    lists
 }
 
 /// Returns what a checker of state machines has observed, without the proof that it is wrong. A single letter is the name of a key.
@@ -110,10 +142,29 @@ mod tests {
     use super::*;
 
     #[test]
-    fn message_is_what_a_check_says_in_any_order_and_a_claim_without_its_proof() {
+    fn message_is_what_a_check_says_without_ids_and_the_order_of_its_lists() {
         let check = |line: &str| message("check", &format!("c1 ran the check: exit 1, after the line {line:?}"));
-        assert_eq!(check("lost: job-7, mail, order"), check("lost: order, job-31, job-4, mail"));
-        assert_ne!(check("lost: job-7"), check("repeated: job-7"));
+        for (one, other, is_same) in [
+            ("lost: job-7, mail, order", "lost: order, job-31, job-4, mail", true),
+            ("lost job-7", "lost job-8, job-9", true),
+            ("mail, job and order are lost", "order, mail and job are lost", true),
+            (r#"lost ["mail", "job"]"#, r#"lost ["job", "mail"]"#, true),
+            ("saw 3 of 9", "saw 3, 4 of 9", true),
+            ("job 3 is lost", "job 3 is lost, job 4 is lost", true),
+            ("lost 123e4567-face-b2d3-ab56-426614174000", "lost abcdefab-c0de-4bad-dead-a26614174fff", true),
+            ("lost order xk3f9", "lost order b71qz", true),
+            ("lost: job-7", "repeated: job-7", false),
+            ("lost: job-7", "lost: mail-7", false),
+            ("expected paid, got cancelled", "expected cancelled, got paid", false),
+            ("expected: paid, got: sent", "expected: sent, got: paid", false),
+            ("paid before sent", "sent before paid", false),
+        ] {
+            assert_eq!(check(one) == check(other), is_same, "{one} and {other}");
+        }
+    }
+
+    #[test]
+    fn message_is_a_claim_without_its_proof() {
         let lost = ["message 7 is lost: c1 sent it", "message 9 is lost: c2 got a later one", "message 9 came twice"];
         let [one, other, repeated] = lost.map(|explanation| message("messages", explanation));
         assert!(one == other && one != repeated);
