@@ -80,6 +80,16 @@ fn value_is_masked_also_if_it_is_escaped_or_cut_off() {
 }
 
 #[test]
+fn value_is_masked_in_the_key_of_a_line_and_comes_back_for_a_replay() {
+    for value in ["Canary!Horse@Staple", "Canary Horse+7/Staple", "CanaryStaple!"] {
+        let (values, key) = (knowing(&[("PASSWORD", value)]), crate::logs::template(&format!("uses {value} now")));
+        assert_eq!(values.masked(&key), "uses *** now");
+        let stored = values.with_references(&key);
+        assert!(!stored.contains("Canary") && values.restored(&stored) == key, "{stored}");
+    }
+}
+
+#[test]
 fn common_or_public_value_is_masked_only_in_the_place_of_a_credential() {
     let variables = ["postgres", "1", "100000", "/etc/tls/key.pem", "order-service", "development-secret"];
     let mut values = knowing(&variables.map(|value| ("SECRET", value)));

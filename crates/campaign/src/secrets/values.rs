@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use super::syntax::is_cut;
+use crate::logs::template;
 use crate::sorting::sort_by_key;
 
 /// Begins a reference, such as `[secret:PASSWORD:3fa2]`. That of a piece also has its range, as in `[secret:TOKEN:3fa2:0:40]`.
@@ -156,7 +157,7 @@ fn is_common(value: &str) -> bool {
     value.len() < LEN_MIN || (value.len() <= COMMON_LEN_MAX && (is_word || is_number))
 }
 
-/// Returns a value as it is, as a URL has or means it, and as Rust, JSON and a packet escape it, also twice.
+/// Returns a value as it is, as a URL has or means it, as the key of a log line has it, and as Rust, JSON and a packet escape it, also twice.
 fn spellings(value: &str) -> Vec<String> {
     let inner = |quoted: String| quoted[1..quoted.len() - 1].to_owned();
     let mut all = vec![value.to_owned(), percent_decoded(value)];
@@ -168,6 +169,7 @@ fn spellings(value: &str) -> Vec<String> {
     }
     all.extend([percent_encoded(value, ""), percent_encoded(value, "/")]);
     all.push(percent_encoded(value, " ").replace(' ', "+"));
+    all.extend([template(value), template(&percent_decoded(value))]);
     let mut seen = BTreeSet::new();
     all.retain(|text| !is_common(text) && seen.insert(text.clone()));
     all
