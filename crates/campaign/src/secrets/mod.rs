@@ -50,13 +50,8 @@ pub fn note_variable(name: &str, value: &str, origin: Origin) {
 
 /// The same for a command line, in which an option such as `--requirepass` names the next word.
 pub fn note_arguments<'a>(words: impl IntoIterator<Item = &'a str>, origin: Origin) {
-    let mut before = "";
-    // One word can be a whole line for a shell.
-    for word in words.into_iter().flat_map(str::split_whitespace).map(|word| word.trim_matches(['"', '\'', ';'])) {
-        let option =
-            before.strip_prefix("--").filter(|name| names::is_credential(name) && !word.starts_with(['-', '$']));
-        note_variable(option.filter(|name| !name.contains('=')).unwrap_or("argument"), word, origin);
-        before = word;
+    for (name, secret) in secrets_of_command(&Vec::from_iter(words)) {
+        values_mut().add(name, secret, origin);
     }
 }
 
@@ -126,6 +121,46 @@ fn secrets_of<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
     let is_path = value.starts_with(['/', '.']) && !value.contains(char::is_uppercase);
     let whole = (names::may_be_secret(name) && !is_path).then_some(value);
     whole.into_iter().chain(syntax::credentials(value).into_iter().map(|range| &value[range])).collect()
+}
+
+/// Returns the secrets of a command, each with its name.
+fn secrets_of_command<'a>(arguments: &[&'a str]) -> Vec<(&'a str, &'a str)> {
+    // One argument can be a whole line for a shell, and a quoted word in that line can be another one.
+    let quoted = Vec::from_iter(arguments.iter().copied().flat_map(shell_words).map(unquoted));
+    let words = Vec::from_iter(arguments.iter().copied().flat_map(str::split_whitespace).map(unquoted));
+    let named = [arguments, &quoted, &words].into_iter().flat_map(options);
+    let named = named.chain(words.iter().map(|word| ("argument", *word)));
+    let secrets = named.flat_map(|(name, value)| secrets_of(name, value).into_iter().map(move |it| (name, it)));
+    // The name of a shell's variable is no secret.
+    secrets.filter(|(_, secret)| !secret.starts_with('$')).collect()
+}
+
+/// Returns the names and values of the options that may be secret, as in `--pass a` and `--pass=a`.
+fn options<'a>(words: &[&'a str]) -> impl Iterator<Item = (&'a str, &'a str)> {
+    let all = words.iter().enumerate().filter_map(|(at, word)| {
+        let option = word.strip_prefix("--")?;
+        let next = words.get(at + 1).filter(|next| !next.starts_with('-')).map(|next| (option, *next));
+        option.split_once('=').map(|(name, value)| (name, unquoted(value))).or(next)
+    });
+    all.filter(|(name, _)| names::may_be_secret(name))
+}
+
+/// Splits a line at the spaces outside of quotes.
+fn shell_words(line: &str) -> impl Iterator<Item = &str> {
+    let mut open = None;
+    let is_gap = move |letter: char| {
+        match open {
+            None if matches!(letter, '"' | '\'') => open = Some(letter),
+            Some(quote) if quote == letter => open = None,
+            _ => {}
+        }
+        open.is_none() && letter.is_whitespace()
+    };
+    line.split(is_gap).filter(|word| !word.is_empty())
+}
+
+fn unquoted(word: &str) -> &str {
+    word.trim_matches(['"', '\'', ';'])
 }
 
 enum Place {

@@ -5,11 +5,13 @@ use super::*;
 const TOKEN: &str = "ghpQzXwVuTsRqPoNmLkJiHgFeDcBa";
 
 fn knowing(variables: &[(&str, &str)]) -> Values {
+    knowing_all(variables.iter().flat_map(|(name, value)| secrets_of(name, value).into_iter().map(|it| (*name, it))))
+}
+
+fn knowing_all<'a>(secrets: impl IntoIterator<Item = (&'a str, &'a str)>) -> Values {
     let mut values = Values::default();
-    for (name, value) in variables {
-        for secret in secrets_of(name, value) {
-            values.add(name, secret, Origin::Scenario);
-        }
+    for (name, secret) in secrets {
+        values.add(name, secret, Origin::Scenario);
     }
     values
 }
@@ -86,6 +88,22 @@ fn value_is_masked_in_the_key_of_a_line_and_comes_back_for_a_replay() {
         assert_eq!(values.masked(&key), "uses *** now");
         let stored = values.with_references(&key);
         assert!(!stored.contains("Canary") && values.restored(&stored) == key, "{stored}");
+    }
+}
+
+#[test]
+fn whole_value_of_a_secret_option_is_masked() {
+    let table: [(&[&str], &str); 7] = [
+        (&["db", "--pass", "MadeUpWord", "--name", "OtherWord"], "«MadeUpWord» OtherWord"),
+        (&["db", "--pass=MadeUpWord", "OtherWord"], "«MadeUpWord» OtherWord"),
+        (&["db", "--password", "correct horse battery"], "«correct horse battery» is correct"),
+        (&["sh", "-c", "db --password 'correct horse battery'; OtherWord"], "«correct horse battery» OtherWord"),
+        (&["sh", "-c", "su -c 'db --requirepass MadeUpWord redis://:MadeUpToo@db'"], "«MadeUpWord» «MadeUpToo»"),
+        (&["sh", "-c", "db --pass \"$DB_PASS\" redis://:$DB_PASS@db"], "DB_PASS is not set"),
+        (&["db", "--auth", "--bind_ip_all", "--key", "/etc/tls/key.pem"], "--bind_ip_all /etc/tls/key.pem"),
+    ];
+    for (command, text) in table {
+        assert_masks(&knowing_all(secrets_of_command(command)), &[text]);
     }
 }
 
