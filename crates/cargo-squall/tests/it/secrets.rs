@@ -43,3 +43,13 @@ fn no_file_of_a_campaign_has_the_password_and_its_case_still_fails() {
     let known = "[known.lock]\nreason = 'old'\nproperty = 'stopped'\noutput = 'MadeUpWord is locked'";
     Folder::with(format!("{SCENARIO}{known}")).run(fuzz).shows(0, "sim: KNOWN");
 }
+
+#[test]
+fn secret_beside_a_placeholder_stays_out_of_the_case() {
+    let url = "env.DATABASE_URL = 'postgres://app:MadeUpWord@{name}/shop'";
+    let scenario = SCENARIO.replace("$DB_PASSWORD", "MadeUpWord").replace("env.DB_PASSWORD = 'MadeUpWord'", url);
+    let folder = Folder::with(scenario);
+    let campaign = folder.run("squall fuzz s.toml --base 1 --seeds 2 --jobs 1 --sweep --no-shrink --json r.json");
+    folder.run("grep -r MadeUp r.json sim-seeds").shows(1, "");
+    folder.run(campaign.after("replay:")).shows(1, "error: *** is locked");
+}

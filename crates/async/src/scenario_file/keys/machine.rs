@@ -1,7 +1,9 @@
 //! Turns the words of a key into a command: checks its placeholders, and finds its executable, its image and its files.
 
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 use std::path::Path;
+use std::time::Duration;
 
 use campaign::internal::{Origin, map_of, note_arguments, note_variable};
 use os::inputs::{GENERATED_SETTINGS, SCENARIO_FOLDER, SETTINGS_OF_IMAGE};
@@ -15,6 +17,7 @@ use crate::launch::container::Container;
 use crate::launch::fingerprints::Copies;
 use crate::launch::keys::Keys;
 use crate::launch::setup::{self, SetupError};
+use crate::place::{ClientCall, Host, ProgramContext};
 use crate::scenario_file::inputs::Inputs;
 use crate::scenario_file::mistake::{Mistake, Position, Problem};
 use crate::scenario_file::model::command::{Command, FOLDER};
@@ -116,6 +119,25 @@ impl Scope<'_> {
         Ok(Box::new(Command { is_probe: true, ..self.exec(machine, words)? }))
     }
 
+    /// Returns made-up values for all placeholders. They reveal a secret beside a placeholder before any run.
+    fn any_place(&self) -> ProgramContext {
+        let host = |group: &str| Host { name: format!("{group}1"), address: Ipv4Addr::LOCALHOST };
+        ProgramContext {
+            own: host("c"),
+            nodes: Vec::new(),
+            clients: Vec::new(),
+            groups: self.groups.iter().map(|group| ((*group).to_owned(), vec![host(group)])).collect(),
+            group: None,
+            version: None,
+            knobs: self.knobs.iter().chain([&sim::VALUE_BYTES]).map(|knob| ((*knob).to_owned(), 1)).collect(),
+            boot: 1,
+            is_client: true,
+            calls: Vec::new(),
+            first_final_call: ClientCall { client: 0, ordinal: 0, random: 0, is_final: false },
+            heal_after: Duration::ZERO,
+        }
+    }
+
     /// Returns a server or a client. Its image supplies a missing entrypoint or command. `at` is the key of the command.
     pub(crate) fn main(
         &mut self,
@@ -129,10 +151,12 @@ impl Scope<'_> {
         for word in given.iter().chain(env.values()).chain(files.values()).chain(folders) {
             word.check(&self.groups, &self.knobs).map_err(|problem| word.at.refuse(problem))?;
         }
+        let place = self.any_place();
         for (name, word) in env {
-            note_variable(name, word.plain().unwrap_or_default(), Origin::Scenario);
+            note_variable(name, &word.fill(&place), Origin::Scenario);
         }
-        note_arguments(given.iter().map(|word| word.plain().unwrap_or_default()), Origin::Scenario);
+        let words = Vec::from_iter(given.iter().map(|word| word.fill(&place)));
+        note_arguments(words.iter().map(String::as_str), Origin::Scenario);
         let texts = |table: &BTreeMap<String, Word>| {
             map_of(table.iter().map(|(name, text)| (name.clone(), text.value.clone())))
         };
