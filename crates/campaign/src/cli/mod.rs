@@ -138,6 +138,7 @@ impl Command {
 
     /// [Runs](Self::run) the command in a program whose subcommands take these words first, as in `squall replay db.toml`.
     pub fn run_with_operands(self, program: &str, operands: &str, scenarios: &[Scenario]) -> Exit {
+        crate::secrets::note_operands(operands);
         self.run_in(Program { name: program, operands, host: None }, scenarios)
     }
 

@@ -60,6 +60,12 @@ pub fn note_public(name: &str) {
     values_mut().add_public(name);
 }
 
+/// Notes the words that each printed command repeats. With a mask in them, the command would run something else.
+#[cfg(feature = "cli")]
+pub(crate) fn note_operands(operands: &str) {
+    operands.clone_into(&mut values_mut().operands);
+}
+
 /// Returns a text with `***` in place of each secret. A second call changes nothing.
 pub(crate) fn masked(text: &str) -> String {
     values().masked(text)
@@ -79,6 +85,9 @@ impl Values {
     fn masked(&self, text: &str) -> String {
         let mut ranges = syntax::credentials(text);
         ranges.extend(self.find(text).into_iter().map(|found| found.range));
+        for (at, operands) in text.match_indices(&self.operands).take_while(|(_, it)| !it.is_empty()) {
+            ranges.retain(|range| range.start <= at || range.start >= at + operands.len());
+        }
         sort_by_key(&mut ranges, |range| range.start);
         let (mut shown, mut end) = (String::with_capacity(text.len()), 0);
         for range in ranges {

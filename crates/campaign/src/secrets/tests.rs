@@ -120,6 +120,17 @@ fn common_or_public_value_is_masked_only_in_the_place_of_a_credential() {
 }
 
 #[test]
+fn operands_of_a_printed_command_stay() {
+    let mut values = knowing(&[("TOKEN", "MadeUpWord")]);
+    values.operands = "s.toml --suite 'test --token=MadeUpWord'".to_owned();
+    let texts = [
+        "replay: squall replay s.toml --suite 'test --token=MadeUpWord' case.json, after «MadeUpWord»",
+        "c1 runs test --token=«MadeUpWord»",
+    ];
+    assert_masks(&values, &texts);
+}
+
+#[test]
 fn fields_of_a_replay_get_their_secrets_back_and_other_fields_do_not() {
     let values = knowing(&[("PASSWORD", "FirstWord"), ("PASSWORD", "Other\"Word"), ("TOKEN", TOKEN)]);
     let document = |message: &str| {

@@ -41,6 +41,8 @@ pub(super) struct Values {
     /// For some bytes, the forms that have them, and where.
     anchors: BTreeMap<[u8; ANCHOR_LEN], Vec<(usize, usize)>>,
     public: BTreeSet<String>,
+    /// The words after the subcommand in each printed command.
+    pub(super) operands: String,
 }
 
 /// One spelling of a secret. The plain one comes first.
