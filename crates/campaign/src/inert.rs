@@ -18,6 +18,11 @@ macro_rules! println {
     ($($text:tt)+) => { std::println!("{}", $crate::inert::inert(&format!($($text)+))) };
 }
 
+/// The same without a line end. `eprint!` stays, because it prints only cases, whose JSON has its own masks.
+macro_rules! print {
+    ($($text:tt)+) => { std::print!("{}", $crate::inert::inert(&format!($($text)+))) };
+}
+
 /// Returns a text for the log of a job: it has no command and no [secret](crate::secrets). A second call changes nothing.
 pub fn inert(text: &str) -> String {
     without_commands(&crate::secrets::masked(text))

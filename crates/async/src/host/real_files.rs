@@ -96,6 +96,6 @@ pub(super) fn take(access: Access, io: &Io<'_, Vocabulary>) {
         "sim: {}: {} writes among real files, at {}, so each node starts with the data of this machine: hide that directory with {key}",
         io.scenario(),
         io.id(),
-        campaign::plain(&format!("{path:?}"))
+        campaign::internal::inert(&campaign::plain(&format!("{path:?}")))
     );
 }

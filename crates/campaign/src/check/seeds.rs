@@ -48,7 +48,7 @@ impl Scenario {
         let runs = Runs { scenario: self, watchdog: &Watchdog::new(STEP_LIMIT) };
         match runs.run_recorded(&case) {
             Ok((outcome, records)) => SeedRun { case, outcome, records },
-            Err(error) => panic!("sim: {}  seed {}: {error}", self.name(), case.seed),
+            Err(error) => panic!("sim: {}  seed {}: {}", self.name(), case.seed, inert(&error.to_string())),
         }
     }
 

@@ -38,7 +38,7 @@ pub fn main() -> ExitCode {
 fn run(Line { command, file, suite, others }: Line, inherited: Option<&Path>) -> Result<ExitCode, String> {
     match (command, file) {
         (Command::Init { file, nodes, client, words }, _) => {
-            eprintln!("{}", Init { file, words, nodes, client }.run()?);
+            eprintln!("{}", campaign::internal::inert(&Init { file, words, nodes, client }.run()?));
             Ok(ExitCode::SUCCESS)
         }
         (Command::OnFile(_), None) if suite.is_some() => {

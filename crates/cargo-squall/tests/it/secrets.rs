@@ -1,5 +1,9 @@
 //! Secrets stay out of the files that people commit or upload.
 
+use std::{env, thread};
+
+use squall_async::{Group, Setup, cluster};
+
 use crate::folder::Folder;
 
 /// The node fails only if a fault strikes while its lock file exists, so the case waits for a point with the password.
@@ -52,4 +56,19 @@ fn secret_beside_a_placeholder_stays_out_of_the_case() {
     let campaign = folder.run("squall fuzz s.toml --base 1 --seeds 2 --jobs 1 --sweep --no-shrink --json r.json");
     folder.run("grep -r MadeUp r.json sim-seeds").shows(1, "");
     folder.run(campaign.after("replay:")).shows(1, "error: *** is locked");
+}
+
+#[test]
+#[expect(clippy::disallowed_methods, reason = "the variable marks the copy of this test that fails")]
+fn rust_test_masks_its_story() {
+    if env::var_os("CHECKS").is_some() {
+        let script = "echo error: $DB_PASSWORD is wrong; exit 1";
+        let setup = Setup::new().env("DB_PASSWORD", "MadeUpWord").args(["-c", script]);
+        let db = Group::executable("db", 1..=1, "/bin/sh").setup(move |_| setup.clone());
+        return cluster("s", [db]).check();
+    }
+    let (program, test) = (env::current_exe().unwrap(), thread::current().name().unwrap().to_owned());
+    let line = format!("CHECKS=1 SIM_SEEDS=1 SIM_SHRINK=0 '{}' {test} --exact --nocapture", program.display());
+    let ended = Folder::with("").run(&line);
+    assert!(!ended.shows(101, "what happened").shows(101, "*** is wrong").text.contains("MadeUp"), "{ended:?}");
 }

@@ -155,7 +155,7 @@ impl Inputs {
     /// Prints each warning once.
     pub(crate) fn warn(&mut self, warning: String) {
         if self.warnings.insert(warning.clone()) && nurseries::program_of_copy().is_none() {
-            eprintln!("sim: {warning}");
+            eprintln!("sim: {}", campaign::internal::inert(&warning));
         }
     }
 
