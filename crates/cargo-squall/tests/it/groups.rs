@@ -176,6 +176,7 @@ fn stored_case_neither_hides_nor_gives_way_to_another_trigger_of_its_message() {
 }
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "the variable marks the copy of this test that fails")]
 fn rust_test_lists_each_trigger_of_a_symptom() {
     // The server gives up after a restart, and after a pause.
     let script = "[ -e booted ] && exit 1; : > booted; sync; now() { date +%s%3N; }; last=$(now)
