@@ -242,12 +242,12 @@ impl FailureReport {
         let of_servers = outcome.zip(violation).filter(|_| story.is_some() && errors.are_watched());
         let mut error = None;
         let opening = of_servers.map(|(outcome, violation)| {
-            let first_fault = first_fault(spec, case, outcome);
-            let behind = errors.behind(violation, first_fault).filter(|error| !usual.has(error.key));
+            let (first_fault, usual) = (first_fault(spec, case, outcome), usual.to_usual());
+            let behind = errors.behind(violation, first_fault).and_then(|error| usual.news(error));
             let behind = errors.exit_behind(violation).or(behind);
             error = behind.map(|error| format!("{} {}", wording.node(error.node), error.sentence));
             let lines = &unusual.in_order();
-            let unusual = errors.since(first_fault).filter(|error| !usual.has(error.key)).collect();
+            let unusual = errors.since(first_fault).filter_map(|error| usual.news(error)).collect();
             opening.lines(&Facts {
                 violation,
                 wording: &wording,

@@ -72,6 +72,17 @@ fn what_a_run_without_faults_shows_is_no_incident() {
 }
 
 #[test]
+fn report_of_a_failure_omits_an_exit_that_needs_no_fault() {
+    let folder = server("knobs.'sim.os.kill_child_ppm' = 0", "true");
+    let script = "line=reloading; [ ! -e booted ] || line=restarting; : > booted; sync; echo started
+        sh -c 'sleep 1.1; echo $0; exit 3' $line; [ $line = reloading ] || { sleep 0.1; echo gives up; }; exec sleep 99";
+    folder.write("db.sh", script);
+    folder.run("sed -i -e s/2s/6s/ -e \"s/restart_codes/fail_on = 'gives up', &/\" s.toml").shows(0, "");
+    let ended = folder.run(FUZZ);
+    assert!(!ended.shows(1, "sim: what happened").text.contains("lost its child"), "{ended:?}");
+}
+
+#[test]
 fn exit_that_needs_no_fault_is_no_incident_whatever_line_precedes_it() {
     // The child ends in each boot, and a restart changes the line before its end.
     let with_line = |keys: &str, line: &str| {

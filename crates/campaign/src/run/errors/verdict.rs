@@ -77,6 +77,14 @@ impl Usual {
 }
 
 impl Errors {
+    /// Returns the errors of a run without faults.
+    pub(crate) fn to_usual(&self) -> Usual {
+        let all = self.kept.iter().chain(&self.merged);
+        let mut usual = Usual::of(all.clone());
+        usual.0.extend(all.flat_map(|error| &error.heads));
+        usual
+    }
+
     /// Returns the incidents after the first fault that the scenario does not know. A run without faults may still show them.
     pub(crate) fn incidents(&self, scenario: &Scenario, case: &Case, outcome: &Outcome) -> Vec<&ServerError> {
         let is_known = |error: &ServerError| IncidentRules::knows(scenario, error, outcome);
@@ -96,10 +104,7 @@ impl Runs<'_> {
         let mut calm = without_faults(self.scenario.spec(), case);
         calm.plan.heal.at_ns = calm.plan.heal.at_ns.max(until);
         let (_, errors) = self.run_watched(&calm, RunOptions::default(), None, &|_| {})?;
-        let all = errors.kept.iter().chain(&errors.merged);
-        let mut usual = Usual::of(all.clone());
-        usual.0.extend(all.flat_map(|error| &error.heads));
-        Ok(usual)
+        Ok(errors.to_usual())
     }
 
     /// Replaces a passed run by one that ends at its first incident, if the scenario makes that a failure.

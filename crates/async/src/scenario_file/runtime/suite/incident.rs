@@ -56,7 +56,14 @@ impl Incident {
                      and may have repeated that request",
                     broken.text
                 );
-                (if [CONNECTION, UNDECODED].contains(&&*broken.name) { of_test() } else { broken.name.clone() }, words)
+                (
+                    if [CONNECTION, UNDECODED].contains(&&*broken.name) {
+                        of_test()
+                    } else {
+                        without_keys(&broken.name)
+                    },
+                    words,
+                )
             }
             Charge::Hidden(_) => (of_test(), hidden(pass, test, norm)),
             Charge::Stuck(broken, count) => {
@@ -95,6 +102,11 @@ impl Incident {
     }
 }
 
+/// Removes the keys of Redis from the name of a request. Each test may give the same script a key of its own.
+fn without_keys(name: &str) -> String {
+    Vec::from_iter(name.split(' ').filter(|word| word.starts_with('/') || !word.contains(':'))).join(" ")
+}
+
 /// Users' patterns know the end of this sentence, and its first form.
 fn hidden(pass: &Pass, test: &Test, norm: &Norm) -> String {
     let evidence = match norm.first_unusual(&pass.exchanges[test.exchanges.clone()]) {
@@ -102,4 +114,15 @@ fn hidden(pass: &Pass, test: &Test, norm: &Norm) -> String {
         Some(unusual) => format!("{}no response reported an outage", describe(unusual)),
     };
     format!("failed the suite although {evidence}, so the service has hidden a fault and may have returned wrong data")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_command_is_one_incident_whatever_its_key() {
+        assert_eq!(without_keys("MULTI HSET rq:job:# RPUSH rq:queue:low EXEC"), "MULTI HSET RPUSH EXEC");
+        assert_eq!(without_keys("POST /orders:cancel"), "POST /orders:cancel");
+    }
 }

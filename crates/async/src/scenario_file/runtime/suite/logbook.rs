@@ -80,7 +80,7 @@ impl Log {
 
     /// Whether a service must show its recovery in a pass after the heal.
     pub(super) fn needs_final_pass(&self) -> bool {
-        !self.is_past_faults() || !(self.is_brief || self.strikes.is_empty())
+        !(self.is_past_faults() && self.is_brief)
     }
 
     /// Whether the tests since the last fault of a variant have shown that it has done no lasting harm.
