@@ -5,6 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::pass::{Pass, Test, TestResult};
 use super::{CONNECTION, Exchange, Pace, Status, UNDECODED};
 
+/// A suite with more requests has several tests, whose names would improve its verdicts.
+const NAMELESS_MAX: usize = 100;
+
 pub(crate) struct Norm {
     pub(crate) pace: Pace,
     /// The pass on fresh data, and the one after it.
@@ -103,10 +106,16 @@ impl Norm {
              such a test is judged only if its own connection breaks"
                 .to_owned()
         });
+        let is_nameless = self.first.tests.iter().all(|test| test.name.is_none());
+        let nameless = (is_nameless && self.first.exchanges.len() > NAMELESS_MAX).then(|| {
+            "the runner names no tests, so one error excuses a whole pass; let it print TAP or write JUnit XML"
+                .to_owned()
+        });
         once.into_iter()
             .chain(self.flaky.iter().map(|name| flaky_note(Some(name))))
             .chain(cached)
             .chain(undecoded)
+            .chain(nameless)
             .collect()
     }
 }
