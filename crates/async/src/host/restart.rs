@@ -1,17 +1,13 @@
 //! The restart by which a control run tells whether a server is stuck. A plan has no faults after the heal.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use sim::{Io, NodeId, Time};
 
 use crate::vocabulary::Vocabulary;
 
-/// A constant that restarts the programs of some nodes. They keep their disks.
-pub(crate) struct OrderedRestart {
-    pub(crate) nodes: BTreeSet<NodeId>,
-    /// The time of the run.
-    pub(crate) time: Time,
-}
+/// A constant that restarts the programs of some nodes, each at a time of the run. They keep their disks.
+pub(crate) struct OrderedRestart(pub(crate) BTreeMap<NodeId, Time>);
 
 /// The restart that one boot waits for.
 #[derive(Clone, Copy)]
@@ -23,8 +19,8 @@ pub(super) struct Pending {
 
 impl Pending {
     pub(super) fn of(io: &Io<'_, Vocabulary>) -> Option<Pending> {
-        let restart = io.context().get::<OrderedRestart>().filter(|it| it.nodes.contains(&io.id()))?;
-        Pending { time: restart.time, deadline: Time::ZERO }.unless_due(io)
+        let time = *io.context().get::<OrderedRestart>()?.0.get(&io.id())?;
+        Pending { time, deadline: Time::ZERO }.unless_due(io)
     }
 
     pub(super) fn unless_due(self, io: &Io<'_, Vocabulary>) -> Option<Pending> {

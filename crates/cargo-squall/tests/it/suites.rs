@@ -132,7 +132,10 @@ fn suite_whose_token_expires_passes() {
 #[test]
 fn service_that_only_a_restart_cures_fails_its_recovery() {
     let keys = format!("faults.only = ['session_reset']\n{}", API.replace("after =", "env.GIVES_UP = '1', after ="));
-    let folder = with_suite("api1", &format!("ask POST /work 200; {DEPOSIT}"), &keys);
+    // Like many services, this one needs its dependency at its start.
+    let keys =
+        keys.replace("['./ledger', ", "['bash', '-c', 'sleep 0.1; : <> /dev/tcp/db1/8000 && exec ./ledger $0', ");
+    let folder = with_suite("api1", &format!("ask POST /work 200; {DEPOSIT}"), &format!("copy = ['ledger']\n{keys}"));
     let failed = folder.run(&format!("{FUZZ} --time 1m --no-shrink"));
     failed.shows(2, "works again only after a restart").shows(2, "by the sweep");
 }

@@ -170,6 +170,12 @@ impl Description {
         self.layout.group_of(node).is_some_and(|group| self.nodes[group].has_own_code())
     }
 
+    /// Returns the length of the longest chain of groups that must start before this one.
+    pub(crate) fn depth_of(&self, group: usize) -> u32 {
+        let earlier = (0..self.nodes.len()).filter(|other| self.nodes[group].after.contains(&self.nodes[*other].name));
+        earlier.map(|other| self.depth_of(other) + 1).max().unwrap_or(0)
+    }
+
     pub(crate) fn has_any_own_code(&self) -> bool {
         self.nodes.iter().any(Nodes::has_own_code)
     }

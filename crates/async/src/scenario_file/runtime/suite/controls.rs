@@ -10,6 +10,7 @@ use sim::{Case, Family, Fault, NodeId, Spec, Target, Time};
 
 use super::logbook::Log;
 use super::meddler::Mishap;
+use crate::scenario_file::model::Description;
 use crate::scenario_file::model::suite::evidence::Suspect;
 use crate::scenario_file::model::suite::norm::Norm;
 use crate::scenario_file::model::suite::pass::Pass;
@@ -17,6 +18,9 @@ use crate::scenario_file::model::suite::{CONNECTION, Exchange, Status, Turn};
 
 /// The network of a run without faults is about this fast.
 const PROMPT: Duration = Duration::from_millis(20);
+
+/// The time for the restart of a server. One that depends on it restarts later, or it could exit for the lack of a connection.
+const START: Duration = Duration::from_secs(3);
 
 /// A constant that makes a run a control run.
 #[derive(Clone, Default)]
@@ -31,8 +35,8 @@ pub(super) struct Control {
     pub(super) is_back_to_back: bool,
     /// The run ends with this pass, or once the test with this name has ended in it.
     pub(super) until: Option<(usize, Option<String>)>,
-    /// The servers that restart, and the time of the run for that.
-    pub(super) restart: Option<(BTreeSet<NodeId>, Time)>,
+    /// The servers that restart, each with the time of the run for that.
+    pub(super) restarts: BTreeMap<NodeId, Time>,
 }
 
 /// A control run.
@@ -145,10 +149,16 @@ impl Original<'_> {
         Experiment { case, control: Control { until: suspect.and_then(|it| self.until(it)), ..Control::default() } }
     }
 
-    /// Would the suite pass if these servers restarted with their data, after the first failed pass since the heal?
-    pub(super) fn restart(&self, servers: BTreeSet<NodeId>, failed: &Pass) -> Experiment {
-        let time = failed.began + failed.end.as_ref().map_or(Duration::ZERO, |end| end.took) + PROMPT;
-        Experiment { case: self.same_case(), control: Control { restart: Some((servers, time)), ..Control::default() } }
+    /// Would the suite pass if the project's servers restarted with their data, after the first failed pass since the heal?
+    pub(super) fn restart(&self, description: &Description, failed: &Pass) -> Experiment {
+        let first = failed.began + failed.end.as_ref().map_or(Duration::ZERO, |end| end.took) + PROMPT;
+        let servers = self.case.nodes.iter().filter(|node| description.has_own_code(**node));
+        let time = |node: &NodeId| {
+            let depth = description.depth_of(description.layout.group_of(*node)?);
+            Some((*node, first + START * depth))
+        };
+        let control = Control { restarts: map_of(servers.filter_map(time)), ..Control::default() };
+        Experiment { case: self.same_case(), control }
     }
 }
 

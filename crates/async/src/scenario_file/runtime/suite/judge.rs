@@ -179,13 +179,11 @@ impl<'a> Hearing<'a> {
 
     /// Returns the passes of a control run. A case that its scenario refuses has none.
     fn run(&self, Experiment { case, control }: Experiment) -> Vec<Pass> {
-        let (logbook, restart) = (Arc::<Logbook>::default(), control.restart.clone());
+        let logbook = Arc::<Logbook>::default();
         let add = |context: &mut RunContext| {
             context.insert(Arc::clone(&logbook));
             context.insert(Arc::new(control.clone()));
-            if let Some((nodes, time)) = restart.clone() {
-                context.insert(Arc::new(OrderedRestart { nodes, time }));
-            }
+            context.insert(Arc::new(OrderedRestart(control.restarts.clone())));
         };
         _ = self.reruns.run(&case, &add);
         std::mem::take(&mut logbook.lock().passes)
@@ -305,11 +303,10 @@ impl<'a> Hearing<'a> {
         let mirrors = self.mirror(&mirrored, 0, &failed);
         failed.retain(|test| !mirrors.explains(test, &log.passes, last, norm));
         let Some(&test) = failed.first() else { return self.excuse(Excuse::Leftovers) };
-        let servers = BTreeSet::from_iter(
-            self.original.case.nodes.iter().copied().filter(|it| self.description.has_own_code(*it)),
-        );
         // A restart also clears the leftovers in a server's memory.
-        if mirrors.is_faithful && is_cured(self.run(self.original.restart(servers, &log.passes[first])), &failed) {
+        if mirrors.is_faithful
+            && is_cured(self.run(self.original.restart(self.description, &log.passes[first])), &failed)
+        {
             return Recovery::NeedsRestart;
         }
         let has_error = |test: &&Test| results(test).is_some_and(|it| matches!(it.status, Status::Http(500..)));
