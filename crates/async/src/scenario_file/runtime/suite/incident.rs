@@ -27,7 +27,9 @@ pub(super) enum Charge {
     Hidden(Suspect),
     /// The position of the broken request, and the number of later tests that have failed.
     Stuck(usize, usize),
-    Unexplained,
+    Unexplained {
+        restart_helps: bool,
+    },
 }
 
 pub(super) fn may_be_of_suite(key: u64) -> bool {
@@ -74,13 +76,16 @@ impl Incident {
                 );
                 ("stuck".to_owned(), words)
             }
-            Charge::Unexplained => {
+            Charge::Unexplained { restart_helps } => {
                 let unusual =
                     norm.first_unusual(&pass.exchanges[test.exchanges.clone()]).map(describe).unwrap_or_default();
-                let words = format!(
-                    "kept failing the suite after the heal: {unusual}neither the leftovers of an interrupted test explain that, nor \
-                     does a restart help"
-                );
+                let controls = match restart_helps {
+                    true => {
+                        "a restart of the services helps, but it may only clear the leftovers of an interrupted test"
+                    }
+                    false => "neither the leftovers of an interrupted test explain that, nor does a restart help",
+                };
+                let words = format!("kept failing the suite after the heal: {unusual}{controls}");
                 (format!("healed {}", of_test()), words)
             }
         };

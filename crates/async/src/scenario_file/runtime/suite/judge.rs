@@ -303,10 +303,9 @@ impl<'a> Hearing<'a> {
         let mirrors = self.mirror(&mirrored, 0, &failed);
         failed.retain(|test| !mirrors.explains(test, &log.passes, last, norm));
         let Some(&test) = failed.first() else { return self.excuse(Excuse::Leftovers) };
+        let restart_helps = is_cured(self.run(self.original.restart(self.description, &log.passes[first])), &failed);
         // A restart also clears the leftovers in a server's memory.
-        if mirrors.is_faithful
-            && is_cured(self.run(self.original.restart(self.description, &log.passes[first])), &failed)
-        {
+        if restart_helps && mirrors.is_faithful {
             return Recovery::NeedsRestart;
         }
         let has_error = |test: &&Test| results(test).is_some_and(|it| matches!(it.status, Status::Http(500..)));
@@ -315,7 +314,8 @@ impl<'a> Hearing<'a> {
             return Recovery::Unchanged;
         }
         let position = pass.tests.iter().position(|it| std::ptr::eq(it, test)).expect("the test is of this pass");
-        self.verdict.incident = self.charge(Charge::Unexplained, last, position).or(self.verdict.incident.take());
+        self.verdict.incident =
+            self.charge(Charge::Unexplained { restart_helps }, last, position).or(self.verdict.incident.take());
         Recovery::Excused
     }
 
@@ -335,6 +335,7 @@ impl<'a> Hearing<'a> {
             let copies = self.run(experiment);
             let is_repeated = |(at, copy): (&usize, &Pass)| {
                 let earlier = originals[*at].failed_tests().filter(|(it, _)| *at != last || *it < position);
+                let earlier = earlier.filter(|(_, test)| !self.norm().is_flaky(test));
                 let has_failed =
                     |test: &Test| copy.test_named(test.name.as_deref()).is_some_and(|it| it.error().is_some());
                 originals[*at].is_final || earlier.into_iter().all(|(_, test)| has_failed(test))
