@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use sim::internal::knobs::SIGSTOP_PPM;
 use sim::{
-    Case, ClientLoad, Event, Fault, Hex, Io, Item, NodeId, Point, Refusal, StaticMajority, Stop, System, Target, Time,
-    When,
+    Case, ClientLoad, Event, Fault, Hex, Io, Item, Knob, NodeId, Point, Refusal, StaticMajority, Stop, System, Target,
+    Time, When,
 };
 
 use crate::rig::{
@@ -156,6 +157,41 @@ fn stop_is_cut_short_if_effects_are_dropped() {
     assert!(!is_cut_short(&[stop(20)]));
     assert!(is_cut_short(&[after_effects(0, strike(Fault::Pause, 0, 50)), stop(20)]), "the pause holds the write");
     assert!(!is_cut_short(&[strike(Fault::Pause, 15, 50), stop(20)]));
+}
+
+/// Only notes something at 5 ms, as a kernel does for a retransmission.
+struct Notes {
+    is_due: bool,
+}
+
+impl Actor for Notes {
+    fn boot(_: &mut Io<'_, Numbers>) -> Result<Notes, Refusal> {
+        Ok(Notes { is_due: true })
+    }
+
+    fn on_deadline(&mut self, io: &mut Io<'_, Numbers>) {
+        self.is_due = false;
+        io.note("repeats a segment");
+    }
+
+    fn next_deadline(&self) -> Option<Time> {
+        self.is_due.then(|| ms(5))
+    }
+
+    fn on_stop(&mut self, stop: Stop, io: &mut Io<'_, Numbers>) -> bool {
+        io.note(format!("was called: {}, cut short: {}", !self.is_due, stop.is_cut_short));
+        true
+    }
+}
+
+#[test]
+fn note_of_a_suspended_process_does_not_cut_its_stop_short() {
+    let mut system = rig::<Notes>();
+    system.spec.knobs.push(Knob::linear(SIGSTOP_PPM, 0..=1_000_000));
+    let mut case = with_items(calm(3), [strike(Fault::Pause, 1, 50), strike(Fault::Stop, 20, 1)]);
+    case.knobs.insert(SIGSTOP_PPM.to_owned(), 1_000_000);
+    let lines = transcript(&system, &case);
+    assert!(lines.contains(&"20000us n2 was called: true, cut short: false".to_owned()), "{lines:#?}");
 }
 
 #[test]

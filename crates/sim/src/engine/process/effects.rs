@@ -137,6 +137,11 @@ impl<P: Protocol> Effect<P> {
         matches!(self, Effect::Rare(rare) if matches!(**rare, Rare::Published(_) | Rare::Wake(..)))
     }
 
+    /// Whether only a traced run has it.
+    pub(crate) fn is_note(&self) -> bool {
+        matches!(self, Effect::Rare(rare) if matches!(**rare, Rare::Note(_)))
+    }
+
     /// The number of the message to send. If the effect is dropped, the message must be discarded.
     pub(crate) fn message(&self) -> Option<u32> {
         if let Effect::Send { message, .. } = self { Some(*message) } else { None }

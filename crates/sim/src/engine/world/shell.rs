@@ -136,7 +136,8 @@ impl<S: Types> Shell for World<S> {
 
     fn drop_held(&mut self, slot: Slot) -> bool {
         let held = &mut self.residents[slot].held;
-        let had_any = !held.list.is_empty();
+        // The kernel of a suspended program notes a retransmission. That must not make the traced run differ.
+        let had_any = !held.list.iter().all(Effect::is_note);
         held.discard(&mut self.flights);
         had_any
     }
