@@ -104,6 +104,7 @@ const RULES: [Rule; 30] = [
             "libyaml-safer",
             "postcard",
             "regex-lite",
+            "roxmltree",
             "ruzstd",
             "serde",
             "serde_json",

@@ -7,7 +7,8 @@ import redis
 from redis.backoff import ConstantBackoff
 from redis.retry import Retry
 
-client = redis.Redis(retry=Retry(ConstantBackoff(0.5), 8), retry_on_error=[redis.ConnectionError])
+retry = Retry(ConstantBackoff(0.5), 8)
+client = redis.Redis(retry=retry, retry_on_error=[redis.ConnectionError])
 
 
 def test_set():

@@ -98,6 +98,7 @@
 //! | `environment` | variables, files, wall time |
 //! | `inert` | text that the runner of a CI job does not take for a command |
 //! | `secrets` | text without passwords and tokens |
+//! | `template` | a line without its numbers, times and ids |
 //! | `quantity` | readable numbers and times |
 //! | `sorting` | one sort for all cold code |
 
@@ -127,6 +128,7 @@ mod secrets;
 mod sorting;
 mod story;
 mod sweep;
+mod template;
 mod triage;
 mod view;
 

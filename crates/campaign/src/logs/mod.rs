@@ -3,18 +3,16 @@
 //! | module | holds |
 //! |---|---|
 //! | `text` | a line as plain text |
-//! | `template` | the kind of a line |
 //! | `unusual` | the kinds that a passing run does not print |
 //! | `files` | a file with the output of each process |
 
 #[cfg(feature = "cli")]
 mod files;
-mod template;
 mod text;
 mod unusual;
 
 #[cfg(feature = "cli")]
 pub(crate) use self::files::LogFiles;
-pub use self::template::template;
 pub use self::text::plain;
+pub use self::text::template;
 pub(crate) use self::unusual::{Kind, Kinds};

@@ -18,6 +18,13 @@ pub fn plain(mut text: &str) -> String {
     without_commands(&(plain + text))
 }
 
+/// Masks numbers, times, addresses and ids: `14 Nov 22:13:35 lost db2 at 10.0.0.2:6379` becomes `# lost # at #`.
+///
+/// Only words count, because padding and the length of a list vary too.
+pub fn template(line: &str) -> String {
+    crate::template::of_plain(&plain(line))
+}
+
 fn is_control(character: char) -> bool {
     let changes_direction = matches!(character, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     changes_direction || (character.is_control() && !matches!(character, '\n' | '\t'))

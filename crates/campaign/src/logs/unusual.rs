@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use sim::{Case, End, NodeId, Record, RunOptions, Time};
 
-use super::template::template;
+use super::template;
 use super::text::plain;
 use crate::run::Runs;
 use crate::run::errors::{Errors, without_faults};

@@ -84,7 +84,7 @@ fn value_is_masked_also_if_it_is_escaped_or_cut_off() {
 #[test]
 fn value_is_masked_in_the_key_of_a_line_and_comes_back_for_a_replay() {
     for value in ["Canary!Horse@Staple", "Canary Horse+7/Staple", "CanaryStaple!"] {
-        let (values, key) = (knowing(&[("PASSWORD", value)]), crate::logs::template(&format!("uses {value} now")));
+        let (values, key) = (knowing(&[("PASSWORD", value)]), crate::template::of_plain(&format!("uses {value} now")));
         assert_eq!(values.masked(&key), "uses *** now");
         let stored = values.with_references(&key);
         assert!(!stored.contains("Canary") && values.restored(&stored) == key, "{stored}");

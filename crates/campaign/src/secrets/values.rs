@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use super::syntax::is_cut;
-use crate::logs::template;
 use crate::sorting::sort_by_key;
+use crate::template;
 
 /// Begins a reference, such as `[secret:PASSWORD:3fa2]`. That of a piece also has its range, as in `[secret:TOKEN:3fa2:0:40]`.
 pub(super) const REFERENCE: &str = "[secret:";
@@ -171,7 +171,7 @@ fn spellings(value: &str) -> Vec<String> {
     }
     all.extend([percent_encoded(value, ""), percent_encoded(value, "/")]);
     all.push(percent_encoded(value, " ").replace(' ', "+"));
-    all.extend([template(value), template(&percent_decoded(value))]);
+    all.extend([template::of_plain(value), template::of_plain(&percent_decoded(value))]);
     let mut seen = BTreeSet::new();
     all.retain(|text| !is_common(text) && seen.insert(text.clone()));
     all

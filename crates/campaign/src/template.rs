@@ -1,7 +1,5 @@
 //! The template of a line: what all lines of one print statement have in common.
 
-use super::text::plain;
-
 const MASK: char = '#';
 
 /// A shorter word of the letters `a` to `f` may be English.
@@ -9,11 +7,8 @@ const HASH_DIGITS_MIN: usize = 8;
 
 const DATE_WORDS: &str = "Mon Tue Wed Thu Fri Sat Sun Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec";
 
-/// Masks numbers, times, addresses and ids: `14 Nov 22:13:35 lost db2 at 10.0.0.2:6379` becomes `# lost # at #`.
-///
-/// Only words count, because padding and the length of a list vary too.
-pub fn template(line: &str) -> String {
-    let line = plain(line);
+/// Returns the template of a line without colours and control characters.
+pub(crate) fn of_plain(line: &str) -> String {
     // A UUID or a host name is one word, although some of its parts have no digit.
     let words = line.split(|it: char| !it.is_alphanumeric() && !matches!(it, '-' | '_' | '.'));
     let mut template = String::new();
@@ -43,10 +38,10 @@ mod tests {
             ("Tue Nov 14 22:13:35.313 lost db2 at 10.0.0.2:6379", "# lost # at #"),
             (r#"{"ts":"2023-11-14T22:13:28Z","msg":"slow","took":"1.5ms"}"#, "ts # msg slow took #"),
             ("session 123e4567-abcd-12d3-face-426614174000 of deadbeef added", "session # of # added"),
-            ("\x1b[32mvoters\x1b[0m   [1, 2, 3]", "voters #"),
+            ("voters   [1, 2, 3]", "voters #"),
             ("-----", ""),
         ] {
-            assert_eq!(template(line), expected);
+            assert_eq!(of_plain(line), expected);
         }
     }
 }
