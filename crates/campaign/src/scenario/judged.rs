@@ -7,7 +7,6 @@ use sim::internal::Probe;
 use sim::{Case, CaseError, Outcome, RunContext, RunOptions};
 
 use super::{Run, Scenario};
-use crate::run::errors::ErrorLog;
 
 /// Makes runs that the caller of the judged run does not see. They have neither its trace nor its constants.
 pub struct Reruns<'a> {
@@ -55,8 +54,8 @@ impl Reruns<'_> {
         (self.run)(&context, case, &mut RunOptions { pulse: self.pulse, ..RunOptions::default() }, None)
     }
 
-    /// Returns the log of the judged run, if its caller reads one.
-    pub fn errors(&self) -> Option<Arc<ErrorLog>> {
+    /// Returns a constant of the judged run, such as a log that its caller reads.
+    pub fn constant<T: Send + Sync + 'static>(&self) -> Option<Arc<T>> {
         self.judged.get()
     }
 

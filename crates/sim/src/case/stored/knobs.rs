@@ -123,7 +123,7 @@ knobs! {
     BRIEF = "sim.brief" { scope: Scope::Free, max: Some(1) }
     /// At 1, the case comes from the variant of its seed with dense faults, and at 2 from that with held messages. It does not change a run.
     DENSE = "sim.dense" { scope: Scope::Free, max: Some(2) }
-    /// At 1, the case comes from the calm run of a sweep, to which no seed expands. It does not change a run.
+    /// At 1, the case comes from the calm run of a sweep, to which no seed expands. A suite may then end early.
     CALM = "sim.calm" { scope: Scope::Free, max: Some(1) }
     /// The policy for switches between threads: 1 is a random walk, 2 and 3 are PCT with that depth, and 4 is starvation. At 0, a
     /// thread gives way at one of eight system calls, and no switch is recorded.

@@ -108,7 +108,7 @@ impl Judge {
             (outcome, verdict)
         };
         self.remember(case, &verdict);
-        verdict.apply(&mut outcome, reruns.errors().as_deref());
+        verdict.apply(&mut outcome, reruns.constant::<ErrorLog>().as_deref());
         Ok(outcome)
     }
 
