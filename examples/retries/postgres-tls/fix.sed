@@ -1,0 +1,1 @@
+s/retries = 2$/& if sql.startswith("SELECT") else 0/
