@@ -6,8 +6,8 @@ pub use crate::environment::{halt_if_abandoned, on_this_machine};
 pub use crate::inert::inert;
 pub use crate::report::gaps::Gap;
 pub use crate::run::errors::{
-    Awaited, ErrorLog, Errors, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, Lack, OpenConnection,
-    ServerError, Shortfall, TestTally, first_fault, without_faults,
+    Awaited, ErrorLog, Errors, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, Lack, OpenConnection, Request,
+    RequestId, Rhythms, ServerError, Shortfall, TestTally, first_fault, without_faults,
 };
 pub use crate::run::mistake::{mistake_of, refuse_mistake, refuse_test};
 pub use crate::run::{CONTENT_MARK, ForReport, TIMED_BITS};

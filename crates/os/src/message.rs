@@ -156,6 +156,8 @@ pub struct Corrections {
     pub limits_pipes: bool,
     /// Whether a thread that only polls begins to sleep.
     pub slows_polling: bool,
+    /// Whether a fork takes time.
+    pub charges_forks: bool,
 }
 
 /// The limits that a program meets as errors of its calls.
@@ -260,6 +262,8 @@ pub enum Input {
         /// The [fingerprint](Connection::fingerprint) of one connection, or else all of them.
         connection: Option<u64>,
     },
+    /// Replaces a segment that is about to arrive.
+    StandIn(Box<StandIn>),
     /// Holds the next thread that begins some [work](Output::Work), until a time from now or the end of the faults.
     Hold {
         /// The beginning of the name of this work.
@@ -501,6 +505,21 @@ pub enum Child {
         /// The number of the signal.
         signal: i32,
     },
+}
+
+/// What a proxy does in place of delivering one segment. The kernel of the receiver acts for it, so TCP stays in order on both sides.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct StandIn {
+    /// The connection, and whether the receiver has opened it.
+    pub side: (Connection, bool),
+    /// The number of the segment.
+    pub segment: u32,
+    /// The bytes that the receiver gets in its place.
+    pub forward: Vec<u8>,
+    /// The bytes that the sender gets back.
+    pub reply: Vec<u8>,
+    /// Whether the receiver then reads the end of its stream. After a reply, so does the sender.
+    pub ends: bool,
 }
 
 /// The start of a message to another host, as the program has written it. Segments can begin anywhere.

@@ -26,7 +26,9 @@ pub use crate::judge::boxed::{BoxedChecks, BoxedSurvival};
 
 /// The decoded form of a plan. Code that reads or edits items uses it, because a stored item can be in disguise.
 pub mod model {
-    pub use crate::case::model::{Action, Cue, Item, Moment, Onset, Plan, Trigger, Wording};
+    pub use crate::case::model::{
+        Action, Cue, DependencyFault, DependencyFaults, Item, Moment, Onset, Plan, Trigger, Wording,
+    };
     pub use crate::engine::world::fault::NamedMessage;
 }
 
@@ -56,8 +58,9 @@ pub mod sharing {
 /// The points of a run, and the variants that strike them.
 pub mod sweep {
     pub use crate::case::point::{
-        CHILD_WORK, Occurrence, Passage, PointClass, PointKey, PointKind, Purpose, THREAD_WORK,
+        CHILD_WORK, Occurrence, Passage, PointClass, PointKey, PointKind, Purpose, Sighting, THREAD_WORK,
     };
+    pub use crate::case::shape::Shape;
     pub use crate::case::variant::{
         Base, HEAL_HORIZON_NS, Sequel, Strike, Sweeps, Tail, is_calm, is_swept, is_variant, make_calm, struck_points,
     };

@@ -48,6 +48,11 @@ impl Framer {
         }
     }
 
+    /// Whether no part has begun.
+    pub(super) fn is_empty(&self) -> bool {
+        self.len == 0 && self.kept.is_empty()
+    }
+
     fn add_to_line(&mut self, bytes: &mut &[u8]) -> Option<bool> {
         let end = bytes.iter().position(|byte| *byte == b'\n');
         let more = bytes.split_off(..end.unwrap_or(bytes.len()))?;

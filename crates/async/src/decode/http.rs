@@ -1,10 +1,12 @@
 //! HTTP/1.0 and 1.1, with the lengths of bodies by RFC 9112, section 6.3.
 
 use httparse::{EMPTY_HEADER, Header, ParserConfig, Status};
+use sim::internal::model::{DependencyFault, DependencyFaults};
 
 use super::framer::Part;
+use super::stand_in::head_len;
 use super::text::{TEXT_MAX, masked, shown};
-use super::{Message, Pending, Protocol, Purpose, Side};
+use super::{Heard, Message, Pending, Protocol, Purpose, Role, Side};
 
 const METHODS: [&str; 7] = ["GET", "POST", "PUT", "DELETE", "PATCH", "HEAD", "OPTIONS"];
 
@@ -40,6 +42,12 @@ pub(super) fn recognise(start: &[u8], _port: u16) -> Option<Box<dyn Protocol>> {
 impl Default for Stream {
     fn default() -> Stream {
         Stream::Head(Vec::new())
+    }
+}
+
+impl Stream {
+    fn is_idle(&self) -> bool {
+        matches!(self, Stream::Head(head) if head.is_empty())
     }
 }
 
@@ -89,6 +97,28 @@ impl Protocol for Http {
 
     fn owes_response(&self) -> bool {
         !self.pending.0.is_empty() || matches!(self.streams[Side::Server as usize], Stream::Body(_))
+    }
+
+    fn is_idle(&self) -> bool {
+        self.pending.0.is_empty() && self.streams.iter().all(Stream::is_idle)
+    }
+
+    fn faults(&self, Heard { side, bytes, messages, .. }: &Heard<'_>) -> DependencyFaults {
+        let mut counted = messages.iter().filter(|message| message.role != Role::Data);
+        let is_alone = counted.next().is_some() && counted.next().is_none();
+        // No server acts before the last segment of a request, but a client may have read the first ones of a response.
+        let is_refusable = is_alone && self.pending.0.len() == 1 && self.streams.iter().all(Stream::is_idle);
+        let is_replaceable = is_alone && self.pending.0.is_empty() && bytes.starts_with(b"HTTP/1.");
+        let has_body = self.is_within_response() || messages.last().is_some_and(|last| last.role == Role::Data);
+        match side {
+            Side::Client => DependencyFaults::NONE
+                .with_if(DependencyFault::Unavailable, is_refusable)
+                .with_if(DependencyFault::TooManyRequests, is_refusable),
+            // A client cannot notice the early end of a body without a length. The decoder leaves such a body at once.
+            Side::Server => DependencyFaults::NONE
+                .with_if(DependencyFault::GatewayTimeout, is_replaceable)
+                .with_if(DependencyFault::Truncation, is_replaceable && has_body && head_len(bytes).is_some()),
+        }
     }
 
     fn is_within_response(&self) -> bool {

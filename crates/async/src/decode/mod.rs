@@ -7,6 +7,7 @@
 //! | here | the conversation on one connection |
 //! | `framer` | cuts a stream into the parts that a protocol asks for |
 //! | `http`, `resp`, `postgres` | one protocol each |
+//! | `stand_in` | the bytes by which a dependency fails a request |
 //! | `sql` | the name of a statement |
 //! | `text` | bytes for a reader, and names without their data |
 
@@ -15,15 +16,18 @@ mod http;
 mod postgres;
 mod resp;
 mod sql;
+mod stand_in;
 #[cfg(test)]
 mod tests;
 mod text;
 
 use std::collections::VecDeque;
 
+use sim::internal::model::DependencyFaults;
 use sim::internal::sweep::Purpose;
 
 use self::framer::{Framer, Part};
+pub(crate) use self::stand_in::Replacement;
 
 /// Returns its decoder if the first bytes of a client on this port are those of a protocol. More bytes must not change a yes.
 type Recognise = fn(&[u8], u16) -> Option<Box<dyn Protocol>>;
@@ -81,10 +85,25 @@ trait Protocol: Send + Sync {
     /// Whether a request waits for its response.
     fn owes_response(&self) -> bool;
 
+    /// Whether the next bytes of the client begin a request that depends on no earlier one.
+    fn is_idle(&self) -> bool;
+
+    /// Returns what the real server or a usual proxy could do in place of delivering the segment that it has just taken.
+    fn faults(&self, heard: &Heard<'_>) -> DependencyFaults;
+
     /// Whether a response has been counted, and its body has not ended.
     fn is_within_response(&self) -> bool {
         false
     }
+}
+
+/// One segment.
+struct Heard<'a> {
+    side: Side,
+    bytes: &'a [u8],
+    messages: &'a [Message],
+    /// Whether it begins on an idle connection, and ends with a message.
+    is_whole: bool,
 }
 
 /// The requests that wait for their responses, the oldest first.
@@ -94,6 +113,8 @@ struct Pending<T>(VecDeque<T>);
 pub(crate) struct Conversation {
     port: u16,
     state: State,
+    /// The faults that are possible at the last bytes.
+    pub(crate) faults: DependencyFaults,
 }
 
 enum State {
@@ -106,38 +127,47 @@ enum State {
 
 impl Conversation {
     pub(crate) fn new(port: u16) -> Conversation {
-        Conversation { port, state: State::Starting(Vec::new()) }
+        Conversation { port, state: State::Starting(Vec::new()), faults: DependencyFaults::NONE }
     }
 
     /// Takes the next bytes of one side, and returns the messages that they complete.
-    pub(crate) fn hear(&mut self, side: Side, mut bytes: &[u8]) -> Vec<Message> {
-        let mut messages = Vec::new();
+    pub(crate) fn hear(&mut self, side: Side, bytes: &[u8]) -> Vec<Message> {
+        let (was_idle, mut rest, mut start) = (self.is_idle(), bytes, Vec::new());
         match &mut self.state {
             State::Starting(_) if side == Side::Server => self.state = State::Opaque,
-            State::Starting(start) => {
-                let more = bytes.split_off(..bytes.len().min(START_MAX - start.len())).unwrap_or_default();
-                start.extend_from_slice(more);
-                match PROTOCOLS.iter().find_map(|recognise| recognise(start, self.port)) {
+            State::Starting(first) => {
+                first.extend_from_slice(rest.split_off(..rest.len().min(START_MAX - first.len())).unwrap_or_default());
+                match PROTOCOLS.iter().find_map(|recognise| recognise(first, self.port)) {
                     Some(protocol) => {
-                        let start = std::mem::take(start);
+                        start = std::mem::take(first);
                         self.state = State::Decoding(protocol, Default::default());
-                        self.decode(side, &start, &mut messages);
                     }
-                    None if start.len() == START_MAX => self.state = State::Opaque,
+                    None if first.len() == START_MAX => self.state = State::Opaque,
                     None => {}
                 }
             }
             State::Decoding(..) | State::Opaque => {}
         }
-        self.decode(side, bytes, &mut messages);
+        self.faults = DependencyFaults::NONE;
+        let State::Decoding(protocol, framers) = &mut self.state else { return Vec::new() };
+        let (framer, mut messages) = (&mut framers[side as usize], Vec::new());
+        let is_followed =
+            [&start, rest].iter().all(|it| framer.feed(it, side, &mut **protocol, &mut messages).is_some());
+        let is_whole = was_idle && is_followed && framer.is_empty();
+        if !messages.is_empty() {
+            self.faults = protocol.faults(&Heard { side, bytes, messages: &messages, is_whole });
+        }
+        if !is_followed {
+            self.state = State::Opaque;
+        }
         messages
     }
 
-    fn decode(&mut self, side: Side, bytes: &[u8], messages: &mut Vec<Message>) {
-        if let State::Decoding(protocol, framers) = &mut self.state
-            && framers[side as usize].feed(bytes, side, protocol.as_mut(), messages).is_none()
-        {
-            self.state = State::Opaque;
+    fn is_idle(&self) -> bool {
+        match &self.state {
+            State::Starting(first) => first.is_empty(),
+            State::Decoding(protocol, framers) => protocol.is_idle() && framers.iter().all(Framer::is_empty),
+            State::Opaque => false,
         }
     }
 

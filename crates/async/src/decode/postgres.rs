@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 use std::mem;
 
+use sim::internal::model::{DependencyFault, DependencyFaults};
+
 use super::framer::Part;
 use super::sql::{Effect, Statement};
 use super::text::{TEXT_MAX, shown};
-use super::{Message, Pending, Protocol, Purpose, Role, Side, Status};
+use super::{Heard, Message, Pending, Protocol, Purpose, Role, Side, Status};
 
 /// The codes of `SSLRequest` and `GSSENCRequest`.
 const ENCRYPTIONS: [[u8; 4]; 2] = [[4, 210, 22, 47], [4, 210, 22, 48]];
@@ -76,6 +78,21 @@ impl Protocol for Postgres {
 
     fn owes_response(&self) -> bool {
         !self.pending.0.is_empty()
+    }
+
+    fn is_idle(&self) -> bool {
+        self.is_started && self.pending.0.is_empty() && self.batch.is_empty() && self.headers == [None; 2]
+    }
+
+    fn faults(&self, Heard { side, bytes, messages, is_whole }: &Heard<'_>) -> DependencyFaults {
+        let [Message { role: Role::Request { name, .. }, .. }] = messages else { return DependencyFaults::NONE };
+        let is_whole = *is_whole && *side == Side::Client && self.headers == [None; 2];
+        // The first statement fails, and the server skips the rest until `Sync`. It can wait for a lock from `Parse` on.
+        let is_one_batch = self.pending.0.len() == 1 && self.batch.is_empty() && b"QPB".contains(&bytes[0]);
+        let is_write = ["INSERT ", "UPDATE ", "DELETE ", "MERGE "].iter().any(|verb| name.starts_with(verb));
+        DependencyFaults::NONE
+            .with_if(DependencyFault::Shutdown, is_whole)
+            .with_if(DependencyFault::Deadlock, is_whole && is_one_batch && is_write)
     }
 }
 

@@ -1,8 +1,11 @@
 //! RESP2 and RESP3, the protocols of Redis. A transaction is one request.
 
+use sim::internal::model::{DependencyFault, DependencyFaults};
+
 use super::framer::Part;
+use super::stand_in::replies_while_loading;
 use super::text::{TEXT_MAX, VALUE_MAX, masked, shown, tag, varies};
-use super::{Message, Pending, Protocol, Purpose, Side, Status};
+use super::{Heard, Message, Pending, Protocol, Purpose, Side, Status};
 
 /// Any protocol of lines looks like inline commands, so they count only on this port.
 const PORT: u16 = 6379;
@@ -44,6 +47,7 @@ struct Resp {
     /// Whether any command of that transaction writes.
     has_written: bool,
     has_subscribed: bool,
+    is_watching: bool,
 }
 
 /// The value that is under way.
@@ -91,6 +95,17 @@ impl Protocol for Resp {
     fn owes_response(&self) -> bool {
         !self.pending.0.is_empty()
     }
+
+    /// A refused `EXEC` would end the `WATCH` of a server that has not seen it.
+    fn is_idle(&self) -> bool {
+        let has_state = self.transaction.is_some() || self.has_subscribed || self.is_watching;
+        !has_state && self.pending.0.is_empty() && self.values.iter().all(|value| value.kind.is_none())
+    }
+
+    fn faults(&self, heard: &Heard<'_>) -> DependencyFaults {
+        let is_refusable = heard.side == Side::Client && heard.is_whole && replies_while_loading(heard.bytes).is_some();
+        DependencyFaults::NONE.with_if(DependencyFault::Loading, is_refusable)
+    }
 }
 
 impl Resp {
@@ -123,6 +138,11 @@ impl Resp {
         }
         let is_stream = STREAMS.contains(&command.as_str()) || name.eq_ignore_ascii_case("CLIENT REPLY");
         messages.push(Message::request(&name, purpose, !is_stream && !UPKEEP.contains(&command.as_str()), text));
+        self.is_watching = match command.as_str() {
+            "WATCH" => true,
+            "EXEC" | "DISCARD" | "UNWATCH" => false,
+            _ => self.is_watching,
+        };
         self.has_subscribed |= command.ends_with("SUBSCRIBE");
         self.pending.push(Some((name, purpose))).filter(|()| !is_stream)
     }

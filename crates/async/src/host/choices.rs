@@ -100,6 +100,7 @@ pub(crate) fn corrections<P: Protocol>(io: &Io<'_, P>) -> Corrections {
         limits_tmpfs: revision.limits_tmpfs(),
         limits_pipes: revision.limits_pipes(),
         slows_polling: revision.slows_polling(),
+        charges_forks: revision.charges_forks(),
     }
 }
 

@@ -8,9 +8,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use campaign::internal::ForReport;
 use os::message::{Message as Write, Turn};
 use sim::internal::labels::{DECODED_NOTE, tcp};
+use sim::internal::model::DependencyFaults;
 use sim::internal::sweep::watches_points;
 use sim::{Checks, Io, RunContext};
 
+use super::calls::SharedCalls;
 use crate::decode::{Conversation, Message, Side};
 use crate::vocabulary::Vocabulary;
 use os::packet::{Connection, Content, Segment};
@@ -28,6 +30,7 @@ pub(crate) struct FreshConversations;
 impl Checks<Vocabulary> for FreshConversations {
     fn share_state(&self, context: &mut RunContext) {
         context.insert(Arc::<Shared>::default());
+        context.insert(Arc::<SharedCalls>::default());
     }
 }
 
@@ -48,6 +51,13 @@ struct Sent {
     last: u32,
     texts: VecDeque<(u32, String)>,
     has_finished: bool,
+}
+
+/// The messages that one segment completes, and the faults that can replace it.
+#[derive(Default)]
+pub(super) struct Decoded {
+    pub(super) messages: Vec<Message>,
+    pub(super) faults: DependencyFaults,
 }
 
 pub(super) struct Conversations {
@@ -81,8 +91,8 @@ impl Conversations {
         }
     }
 
-    /// Takes a segment right before it is sent, and returns the messages that it completes.
-    pub(super) fn on_send(&self, segment: &Segment, io: &mut Io<'_, Vocabulary>) -> Vec<Message> {
+    /// Takes a segment right before it is sent.
+    pub(super) fn on_send(&self, segment: &Segment, io: &mut Io<'_, Vocabulary>) -> Decoded {
         let Segment { connection, from_opener, number, content, .. } = segment;
         let mut all = self.shared.0.lock().unwrap_or_else(PoisonError::into_inner);
         let (key, side) = (key(connection), if *from_opener { Side::Client } else { Side::Server });
@@ -90,14 +100,14 @@ impl Conversations {
             let conversation = Conversation::new(connection.port);
             all.entry(key).or_insert(Followed { conversation, sides: Default::default(), request: None });
         }
-        let Some(Followed { conversation, sides, .. }) = all.get_mut(&key) else { return Vec::new() };
+        let Some(Followed { conversation, sides, .. }) = all.get_mut(&key) else { return Decoded::default() };
         let sent = &mut sides[side as usize];
         sent.has_finished |= *content == Content::Finish;
         let Content::Bytes(bytes) = content else {
             if *content == Content::Reset || sides.iter().all(|sent| sent.has_finished) {
                 all.remove(&key);
             }
-            return Vec::new();
+            return Decoded::default();
         };
         let mut messages = Vec::new();
         if *number > sent.last {
@@ -110,7 +120,7 @@ impl Conversations {
         if let Some((_, text)) = sent.texts.iter().find(|(other, _)| other == number) {
             io.note(format_args!("{DECODED_NOTE}{}{} {text}", tcp::PREFIX, connection.port));
         }
-        messages
+        Decoded { messages, faults: conversation.faults }
     }
 }
 

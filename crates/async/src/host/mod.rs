@@ -26,12 +26,16 @@
 //! | `threads` | the schedule of a program's threads |
 //! | `contacts` | counts whether clients reach the nodes |
 //! | `retransmissions` | marks the segments that its kernel repeats |
-//! | `conversations` | decodes its connections, for points and reports |
+//! | `proxy` | the faults of dependencies |
 //! | `points` | the keys of its actions, for the sweep |
+//! | `periodic` | the requests that a node makes regularly |
+//! | `conversations` | decodes its connections, for points and reports |
+//! | `calls` | who calls whom, and for which request |
 //! | `obstacles` | counts the absent calls and the limits that a program meets |
 
 pub(crate) mod blueprint;
 mod breakpoints;
+mod calls;
 pub(crate) mod choices;
 mod connections;
 mod contacts;
@@ -47,7 +51,9 @@ mod hidden_files;
 pub(crate) mod listener;
 mod obstacles;
 mod outputs;
+pub(crate) mod periodic;
 pub(crate) mod points;
+mod proxy;
 pub(crate) mod real_files;
 pub(crate) mod restart;
 mod retransmissions;
@@ -79,6 +85,7 @@ use self::exit::{Ending, ExitPolicy};
 use self::hidden_files::HiddenFiles;
 use self::listener::{OutputEvent, OutputListener};
 use self::points::Points;
+use self::proxy::{Arrival, Proxy};
 use self::retransmissions::Retransmissions;
 use self::search_path::SearchPath;
 use self::shared::Share;
@@ -129,6 +136,7 @@ pub struct Hosted {
     contacts: Option<Contacts>,
     /// Only a run that watches its points has them.
     points: Option<Points>,
+    proxy: Proxy,
     retransmissions: Retransmissions,
     listener: Option<Arc<OutputListener>>,
     /// Whether it runs the command of `squall exec`.
@@ -159,25 +167,26 @@ impl Process for Hosted {
     }
 
     fn on_message(&mut self, from: NodeId, packet: Packet, io: &mut Io<'_, Vocabulary>) {
-        connections::follow(from, &packet, &[], io);
-        let packet = wire::incoming(from, self.own, packet, &self.addresses);
-        self.contacts.iter_mut().for_each(|contacts| contacts.on_receive(from, &packet, io));
-        if contacts::has_data(&packet) {
-            activity::on_data(from, io);
-        }
-        if !from.is_client() && contacts::has_data(&packet) {
-            self.supervision.iter_mut().for_each(|it| it.supervisor.on_data(io));
-        }
-        if let (os::packet::Packet::Segment(peer, segment), Some(supervision)) = (&packet, &mut self.supervision) {
-            if supervision.supervisor.intercepts(*peer, segment, false, io) {
-                return self.supervise(io);
+        let incoming = wire::incoming(from, self.own, packet.clone(), &self.addresses);
+        let (peer, arrival) = match &incoming {
+            os::packet::Packet::Segment(peer, segment) => (*peer, self.proxy.take(segment, is_healed(io))),
+            os::packet::Packet::Datagram(_) => return self.receive(from, incoming, io),
+        };
+        match arrival {
+            Arrival::Delivered => {}
+            Arrival::Replaced(stand_in, seen) => {
+                // A suite's judge must know what its test has read. The original then looks like a duplicate.
+                if let Some(supervision) = &mut self.supervision {
+                    supervision.supervisor.on_segment(peer, &seen, false, io);
+                }
+                self.run(Some(Input::StandIn(Box::new(stand_in))), io);
             }
-            supervision.supervisor.on_segment(*peer, segment, false, io);
+            Arrival::Changed(segment) => return self.receive(from, os::packet::Packet::Segment(peer, segment), io),
+            Arrival::Dropped => return,
+            Arrival::Refused(reset) => return self.transmit(os::packet::Packet::Segment(peer, reset), io),
         }
-        match self.transport.hold(packet, io) {
-            Some(urgent) => self.run(Some(Input::Packet(urgent)), io),
-            None => self.supervise(io),
-        }
+        connections::follow(from, &packet, &[], io);
+        self.receive(from, incoming, io);
     }
 
     fn on_deadline(&mut self, io: &mut Io<'_, Vocabulary>) {
@@ -219,7 +228,13 @@ impl Process for Hosted {
                     if let Some(supervision) = &mut self.supervision {
                         supervision.supervisor.on_reset(peer, connection, io);
                     }
+                    if let Some((points, connection)) = self.points.as_ref().zip(connection) {
+                        points.on_reset(connection, io);
+                    }
                     Input::Reset { peer, connection }
+                }
+                Interference::FailDependency { fault, connection, segment } => {
+                    return self.proxy.expect(fault, connection, segment);
                 }
                 Interference::Hold { work, lasts_ns } => {
                     Input::Hold { work, lasts_ns: lasts_ns.min(io.until_heal().as_nanos() as u64) }
@@ -333,6 +348,7 @@ impl Hosted {
             contacts,
             points,
             conversations: Conversations::new(io),
+            proxy: Proxy::default(),
             retransmissions,
             listener: io.context().get(),
             is_visited: false,
@@ -380,6 +396,26 @@ impl Hosted {
         let answer = self.transport.step(news.into_iter().flatten(), input, io);
         self.on_answer(answer, io);
         self.supervise(io);
+    }
+
+    fn receive(&mut self, from: NodeId, packet: os::packet::Packet, io: &mut Io<'_, Vocabulary>) {
+        self.contacts.iter_mut().for_each(|contacts| contacts.on_receive(from, &packet, io));
+        if contacts::has_data(&packet) {
+            activity::on_data(from, io);
+        }
+        if !from.is_client() && contacts::has_data(&packet) {
+            self.supervision.iter_mut().for_each(|it| it.supervisor.on_data(io));
+        }
+        if let (os::packet::Packet::Segment(peer, segment), Some(supervision)) = (&packet, &mut self.supervision) {
+            if supervision.supervisor.intercepts(*peer, segment, false, io) {
+                return self.supervise(io);
+            }
+            supervision.supervisor.on_segment(*peer, segment, false, io);
+        }
+        match self.transport.hold(packet, io) {
+            Some(urgent) => self.run(Some(Input::Packet(urgent)), io),
+            None => self.supervise(io),
+        }
     }
 
     fn has_urgent_news(&self) -> bool {

@@ -7,6 +7,7 @@ use sim::internal::{Note, revision, set_unserved};
 use sim::{Io, NodeId, OperationId, Process};
 
 use super::containers::Presence;
+use super::conversations::Decoded;
 use super::event::Event;
 use super::listener::OutputEvent;
 use super::{Hosted, connections, contacts, first_start, hidden_files, obstacles, visit};
@@ -32,7 +33,7 @@ impl Hosted {
         match output {
             Output::Packet(packet) => self.send(packet, io),
             Output::Message(write) => {
-                if let Some((points, conversations)) = self.points.as_ref().zip(self.conversations.as_ref()) {
+                if let Some((points, conversations)) = self.points.as_mut().zip(self.conversations.as_ref()) {
                     points.on_write(&write, conversations, io);
                 }
             }
@@ -197,11 +198,11 @@ impl Hosted {
         if let (os::packet::Packet::Datagram(datagram), Some(points)) = (&packet, &self.points) {
             points.on_datagram(datagram, io);
         }
-        let mut decoded = Vec::new();
+        let mut decoded = Decoded::default();
         if let (os::packet::Packet::Segment(peer, segment), Some(conversations)) = (&packet, &self.conversations) {
             decoded = conversations.on_send(segment, io);
-            for message in &decoded {
-                self.points.iter().for_each(|points| points.on_decoded(message, *peer, &segment.connection, io));
+            if let Some(points) = &mut self.points {
+                points.on_segment(*peer, segment, &decoded, io);
             }
         }
         if contacts::is_answer(&packet) {
@@ -209,7 +210,7 @@ impl Hosted {
         }
         match wire::outgoing(packet, &self.addresses) {
             Some((Receivers::One(receiver), packet)) => {
-                connections::follow(receiver, &packet, &decoded, io);
+                connections::follow(receiver, &packet, &decoded.messages, io);
                 self.retransmissions.on_send(receiver, &packet, io);
                 io.send(receiver, packet);
             }

@@ -211,9 +211,10 @@ impl ScenarioFile {
         let try_released = self.try_suite();
         let description = Arc::new(self.description);
         let scenario = scenario::build(&self.source.name, Arc::clone(&description), self.source.inputs);
-        match try_released {
-            Some(try_released) => runtime::suite::with_judge(scenario, description, try_released),
+        let scenario = match try_released {
+            Some(try_released) => runtime::suite::with_judge(scenario, Arc::clone(&description), try_released),
             None => scenario,
-        }
+        };
+        runtime::periodic::with_judge(scenario, description)
     }
 }

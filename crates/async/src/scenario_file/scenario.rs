@@ -66,6 +66,9 @@ pub(super) fn build(name: &str, description: Arc<Description>, inputs: Inputs) -
         for (name, values) in &description.knobs {
             builder = builder.knob(name, values.clone());
         }
+        for switch in &faults.switches {
+            builder = builder.knob(switch, 1..=1);
+        }
         if let Some(date_s) = description.date_s {
             builder = builder.knob(DATE_S, date_s..=date_s);
         }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use campaign::internal::{ALSO, ErrorLog, Lack, Shortfall};
+use campaign::internal::{ALSO, ErrorLog, Errors, Lack, Shortfall};
 use sim::{NodeId, RunContext, RunState};
 
 use super::startup::Startup;
@@ -19,10 +19,14 @@ impl Diagnosis {
     /// Records a shortfall, and returns its sentence.
     pub(crate) fn state(&self, found: Option<(Shortfall, String)>) -> Option<String> {
         let (shortfall, sentence) = found.unzip();
-        if let Some(log) = &*self.0.lock() {
-            log.lock().shortfall = shortfall;
-        }
+        self.with_errors(|errors| errors.shortfall = shortfall);
         sentence
+    }
+
+    pub(crate) fn with_errors(&self, change: impl FnOnce(&mut Errors)) {
+        if let Some(log) = &*self.0.lock() {
+            change(&mut log.lock());
+        }
     }
 }
 

@@ -92,6 +92,7 @@ impl Swept {
             let is_same = (later.class, &later.point) == (first.class, &first.point);
             if is_same {
                 first.seen += later.seen;
+                first.ambiguous |= later.ambiguous;
                 later.faults.iter().for_each(|(name, struck)| *first.faults.entry(name.clone()).or_default() += struck);
                 // All shards have had the same earlier campaigns.
                 first.earlier.extend(later.earlier.clone());
@@ -120,16 +121,32 @@ impl Swept {
     }
 
     pub(crate) fn first_round(&self) -> Option<FirstRound> {
-        const FAULTS: &str = "resets and delays of requests and responses";
         let pairs = self.points.iter().flat_map(|point| &point.faults);
-        let pairs = pairs.filter(|(fault, _)| Strike::is_of_first_round(fault));
-        let tried = pairs.clone().filter(|(_, struck)| **struck > 0).count();
-        let line = match pairs.clone().count() {
-            0 => return None,
-            known if known == tried => format!("the first round is complete, with all {known} {FAULTS}"),
-            known => format!("the first round has tried {tried} of {known} {FAULTS}"),
+        let pairs = Vec::from_iter(pairs.filter(|(fault, _)| Strike::is_of_first_round(fault)));
+        let (tried, known) = (pairs.iter().filter(|(_, struck)| **struck > 0).count(), pairs.len());
+        let has_errors = pairs.iter().any(|(fault, _)| Strike::is_error_response(fault));
+        let faults = if has_errors { "resets, delays and errors" } else { "resets and delays" };
+        let ambiguous = Vec::from_iter(self.points.iter().filter(|point| point.ambiguous));
+        let line = match ambiguous.len() {
+            _ if known == 0 => return None,
+            0 if known == tried => {
+                format!("the first round is complete, with all {known} {faults} of requests and responses")
+            }
+            0 => format!("the first round has tried {tried} of {known} {faults} of requests and responses"),
+            count => {
+                let of_round = |point: &&SweptPoint| {
+                    point.faults.iter().filter(|(fault, _)| Strike::is_of_first_round(fault)).map(|(_, it)| *it).max()
+                };
+                let sampled: u64 = ambiguous.iter().filter_map(of_round).sum();
+                let (seen, plural) =
+                    (ambiguous.iter().map(|it| it.seen).sum::<u64>(), if count == 1 { "" } else { "s" });
+                format!(
+                    "the first round has tried {tried} of {known} {faults} of requests and responses; Squall cannot tell apart the \
+                     requests at {count} point{plural}, and has tried {sampled} of their {seen} occurrences"
+                )
+            }
         };
-        Some(FirstRound { line, tried, known: pairs.count() })
+        Some(FirstRound { line, tried, known })
     }
 
     /// Says how many faults the sweep has tried, and where the others are.
@@ -180,7 +197,7 @@ mod tests {
     fn swept(of_files: [u64; 2], of_messages: [u64; 2]) -> Swept {
         let point = |class, counts: [u64; 2]| {
             let faults = ["crash", "stop"].map(String::from).into_iter().zip(counts).collect();
-            SweptPoint { class, point: "a point".into(), seen: 1, faults, earlier: BTreeMap::new() }
+            SweptPoint { class, point: "a point".into(), seen: 1, ambiguous: false, faults, earlier: BTreeMap::new() }
         };
         let points = vec![point(PointClass::Files, of_files), point(PointClass::Messages, of_messages)];
         Swept { variants: 3, points, ..Swept::default() }

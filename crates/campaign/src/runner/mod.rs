@@ -243,7 +243,7 @@ impl Campaign {
         let stored = case.into();
         let failure = Failure::of(runs.scenario, &stored, &outcome);
         let (survey, explored) = match log {
-            Some(log) => (Some(Survey::new(stored.case, &outcome, &log)), None),
+            Some(log) => (Some(Survey::new(stored.case, &outcome, &log, errors.rhythms)), None),
             // Most variants of a failed run would show the same failure.
             None if self.guided && failure.is_none() => {
                 (None, Some(Explored::new(stored.case.with_learned(&outcome), &outcome)))

@@ -8,10 +8,13 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use sim::content_hash;
+
 use super::Campaign;
 use crate::report::{HarnessError, Report, Run, Undecided};
 use crate::run::archive::{Explored, GENERATION};
 use crate::sweep::{Sweep, Variant};
+use crate::triage::FailureKey;
 
 /// The distance between the positions of two seeds. The variants lie between them.
 const STRIDE: u64 = 1 << 20;
@@ -177,7 +180,8 @@ impl<'a> Queue<'a> {
             (Some(sweep), Some(survey), Some(variant)) => {
                 let serious = run.incidents.all().iter().filter(|seen| seen.error.is_telling());
                 let incidents = Vec::from_iter(serious.map(|seen| (seen.error.key, seen.plan_time)));
-                sweep.take_variant(&variant, &run.outcome, survey, &incidents);
+                let failure = run.failure.as_ref().map(|failure| content_hash(&FailureKey::of(failure)));
+                sweep.take_variant(&variant, &run.outcome, survey, failure, &incidents);
                 return self.report.take_variant(run, &variant);
             }
             (Some(sweep), Some(survey), None) => sweep.take_seed(run.index, survey),
@@ -186,7 +190,7 @@ impl<'a> Queue<'a> {
         self.report.take(run);
     }
 
-    /// Plans the variants after the run that has just been merged, if that is the calm run or the last seed of a generation.
+    /// Plans the variants after the run that has just been merged, if that is the calm run, or the last one of a generation or a batch.
     fn plan_variants(&mut self) {
         if self.sweep.is_none() {
             return;
@@ -195,8 +199,8 @@ impl<'a> Queue<'a> {
         let (seeds, base) = (self.folded / STRIDE, self.campaign.base.seed(0));
         let ends_generation = self.folded.is_multiple_of(STRIDE) && generation(seeds - 1) != generation(seeds);
         let variants = match &mut self.sweep {
-            Some(sweep) if self.folded == CALM => sweep.plan_first_round(base),
-            Some(sweep) if ends_generation => sweep.plan(base),
+            Some(sweep) if self.folded == CALM || ends_generation => sweep.plan(base),
+            Some(sweep) if self.folded == self.last_variant => sweep.plan_more(base),
             _ => return,
         };
         self.last_variant = self.folded + variants.len() as u64;

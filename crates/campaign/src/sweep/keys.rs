@@ -10,8 +10,8 @@ use sim::content_hash;
 /// The different words after one beginning, beyond which they are probably data.
 const BRANCHES_MAX: usize = 32;
 
-/// The same for the messages of a scenario with a suite. One pass of a library's tests can send 50 different commands.
-const BRANCHES_OF_SUITE_MAX: usize = 128;
+/// The same for messages. An API can have a hundred routes, and a decoder has masked their ids already.
+const BRANCHES_OF_MESSAGES_MAX: usize = 128;
 
 /// The words in a tree. With a small vocabulary, random text has few branches at each place, but has them at all places.
 const WORDS_MAX: usize = 4_096;
@@ -46,9 +46,8 @@ impl Default for Keys {
 }
 
 impl Keys {
-    /// Returns the tree for the messages of a scenario with a suite.
-    pub(super) fn of_suite() -> Keys {
-        Keys { branches_max: BRANCHES_OF_SUITE_MAX, ..Keys::default() }
+    pub(super) fn of_messages() -> Keys {
+        Keys { branches_max: BRANCHES_OF_MESSAGES_MAX, ..Keys::default() }
     }
 
     /// Returns the key under which a key counts. Runs of the same round can share random text, because they share their boot.
@@ -99,6 +98,33 @@ fn stranger(before: &str, word: &str) -> u64 {
     if word.starts_with('`') { content_hash(word.trim_end_matches(')')) } else { content_hash(&(before, word)) }
 }
 
+/// Admits the shapes of binary messages as points. Each run finds its own, and a short one can take a counter for a type.
+#[derive(Default)]
+pub(super) struct Shapes {
+    /// The first run that has told the messages under each key apart.
+    first_runs: BTreeMap<u64, u64>,
+    /// The seed that has shown a shape first, until the shape is admitted.
+    seeds: BTreeMap<u64, Option<u64>>,
+}
+
+impl Shapes {
+    /// Returns the name of a shape if the first run with shapes for this key has it, or two seeds do. Otherwise it returns the key.
+    pub(super) fn name<'a>(&mut self, key: &'a str, name: &'a str, run: u64, seed: u64) -> &'a str {
+        if name == key || (self.seeds.len() >= STRANGERS_MAX && !self.seeds.contains_key(&content_hash(name))) {
+            return key;
+        }
+        let is_first = *self.first_runs.entry(content_hash(key)).or_insert(run) == run;
+        let first_seed = self.seeds.entry(content_hash(name)).or_insert(Some(seed));
+        first_seed.take_if(|first| is_first || *first != seed);
+        if first_seed.is_none() { name } else { key }
+    }
+}
+
+/// Whether a key stands for many different ones.
+pub(super) fn is_merged(key: &str) -> bool {
+    key.trim_end_matches('"').ends_with(REST)
+}
+
 /// Whether a key has these words first.
 pub(super) fn begins_with(key: &str, words: &str) -> bool {
     key.strip_prefix(words).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
@@ -129,11 +155,20 @@ mod tests {
     }
 
     #[test]
-    fn one_pass_of_a_suite_keeps_many_commands_and_loses_random_names() {
-        let mut keys = Keys::of_suite();
+    fn one_run_keeps_a_hundred_requests_and_loses_random_names() {
+        let mut keys = Keys::of_messages();
         let mut add = |key: String| keys.add(&key, 0, &mut |_| {}) == key;
-        assert!((0..60).all(|number| add(format!("request C{number}"))));
+        assert!((0..100).all(|number| add(format!("request C{number}"))));
         assert!(!(0..500).all(|number| add(format!("request C1 w{number}"))));
+    }
+
+    #[test]
+    fn later_shape_needs_two_seeds() {
+        let mut shapes = Shapes::default();
+        let seen =
+            [("a (1)", 0, 0), ("a (2)", 0, 0), ("a (3)", 1, 0), ("a (3)", 2, 0), ("a (1)", 2, 0), ("a (3)", 3, 1)];
+        let names = seen.map(|(name, run, seed)| shapes.name("a", name, run, seed));
+        assert_eq!(names, ["a (1)", "a (2)", "a", "a", "a (1)", "a (3)"]);
     }
 
     #[test]

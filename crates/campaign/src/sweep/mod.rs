@@ -1,7 +1,7 @@
 //! The sweep: it strikes each distinct point of a campaign's runs. The cheap faults at requests come first, and then the rarest points.
 //!
-//! It works in generations. The variants after some seeds follow from all runs before them, and their number from counts of work. So
-//! neither the clock nor the number of jobs changes them.
+//! It works in batches. Each one follows from all runs before it, and from counts of their work. So neither the clock nor the number of
+//! jobs changes it.
 //!
 //! | module | holds |
 //! |---|---|
@@ -9,12 +9,16 @@
 //! | `choice` | the choice of the next variants |
 //! | `suite` | the first round of a scenario with a suite |
 //! | `order` | the order of that round |
+//! | `periodic` | the runs that wait for a periodic request |
 //! | `variant` | one run of the sweep, and what it tells |
-//! | `keys` | the defence against random text |
+//! | `budget` | the rule that divides the work |
+//! | `keys` | the defence against random text and random bytes |
 
+mod budget;
 mod choice;
 mod keys;
 mod order;
+mod periodic;
 mod suite;
 mod variant;
 
@@ -22,18 +26,24 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use sim::internal::has_executables;
 use sim::internal::knobs::SUITE_MS;
-use sim::internal::sweep::{Base, Occurrence, PointClass, PointKind, Strike};
-use sim::{Expansion, ItemOutcome, Outcome, Spec, Time};
+use sim::internal::sweep::{Base, Occurrence, PointClass, PointKind, Sequel, Sighting, Strike};
+use sim::{Expansion, ItemOutcome, Outcome, Spec, Time, content_hash, mix};
 
-use self::keys::{Keys, begins_with};
-use self::variant::{Aim, Struck};
+use self::budget::{Budget, Quote};
+use self::keys::{Keys, Shapes, begins_with, is_merged};
+use self::periodic::Periodic;
+use self::variant::{Aim, Role, Struck};
 pub(crate) use self::variant::{Survey, Variant};
 use crate::run::boots;
 use crate::sorting::{map_of, sort_by_key};
 
 /// The occurrences of a point that are kept from fresh seeds. The latest ones still have their snapshots.
 const PLACES_OF_SEEDS: usize = 2;
+
+/// The occurrences that lose their response, of a point whose requests look alike.
+const AMBIGUOUS_TRIES: usize = 4;
 
 /// The incidents whose faults are repeated. A server can have a new one for each request.
 const INCIDENTS_MAX: usize = 16;
@@ -45,43 +55,43 @@ pub(crate) struct Sweep<'a> {
     /// The number of its shard, from 0 on, and that of all.
     shard: (u64, u64),
     strikes: Vec<Strike>,
-    /// What each strike has been charged for its variants.
-    charges: Vec<u64>,
+    budget: Budget,
     keys: BTreeMap<PointClass, Keys>,
+    shapes: Shapes,
     points: BTreeMap<PointKind, BTreeMap<String, Point>>,
     /// The points of the last campaign.
     previous: BTreeMap<&'a str, &'a SweptPoint>,
     /// The groups that get queries, and the groups of nodes that send them.
     databases: BTreeSet<String>,
     applications: BTreeSet<String>,
-    /// The keys of the incidents that variants have caused, and the faults that wait for their repetition.
-    incidents: BTreeSet<u64>,
+    /// The keys of the failures and incidents of variants, and how often each object of a point has only repeated these.
+    outcomes: BTreeSet<u64>,
+    repeating: BTreeMap<String, i32>,
+    /// The number of those that are incidents, and their faults that wait for a repetition.
+    incidents: usize,
     repeats: Vec<Aim>,
-    /// The responses to writes in the calm run of a suite, and the part of its first round that is not planned yet.
-    writes: Vec<Occurrence>,
+    periodic: Periodic,
+    /// The part of a suite's first round that is not planned yet.
     round: VecDeque<Aim>,
-    seeds: Account,
-    /// The part of their work that storms, cold starts and heavy seeds have taken.
-    costly_work: u64,
-    /// Without those before the first seed.
-    variants: Account,
-    /// The variants so far, with those that still run, and those of them before the first seed.
+    /// The numbers of the fresh seeds, and of all runs.
+    seeds: u64,
+    runs: u64,
+    /// The variants so far, with those that still run, and those of them that no limit counts.
     planned: u64,
-    planned_first: u64,
+    unlimited: u64,
     /// The index of the last seed, and the work of a shared warm-up.
     latest: u64,
     boot_work: u64,
 }
 
 #[derive(Default)]
-struct Account {
-    runs: u64,
-    work: u64,
-}
-
-#[derive(Default)]
 struct Point {
     seen: u64,
+    /// Whether different requests may hide behind it.
+    is_ambiguous: bool,
+    /// Many occurrences in the calm run, in the order of their times. Without a suite, a few of them become `further` places.
+    spread: Vec<Occurrence>,
+    further: Vec<Place>,
     /// The latest last.
     of_seeds: Vec<Place>,
     of_variant: Option<Place>,
@@ -116,6 +126,9 @@ pub(crate) struct SweptPoint {
     pub(crate) point: String,
     /// The number of its occurrences.
     pub(crate) seen: u64,
+    /// Whether it stands for several requests that Squall cannot tell apart.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) ambiguous: bool,
     /// How often each possible fault has struck it.
     pub(crate) faults: BTreeMap<String, u64>,
     /// The same for all campaigns before this one, without the faults that never have.
@@ -142,27 +155,28 @@ impl<'a> Sweep<'a> {
         previous: &'a [SweptPoint],
     ) -> Option<Sweep<'a>> {
         let strikes = Some(Strike::all(spec, expansion)).filter(|strikes| !strikes.is_empty())?;
-        let has_suite = spec.knobs.iter().any(|knob| knob.name == SUITE_MS);
         Some(Sweep {
             spec,
-            has_suite,
+            has_suite: spec.knobs.iter().any(|knob| knob.name == SUITE_MS),
             shard,
-            charges: vec![0; strikes.len()],
             strikes,
-            keys: map_of(has_suite.then(|| (PointClass::Messages, Keys::of_suite()))),
+            budget: Budget::default(),
+            keys: map_of([(PointClass::Messages, Keys::of_messages())]),
+            shapes: Shapes::default(),
             points: BTreeMap::new(),
             previous: map_of(previous.iter().map(|point| (point.point.as_str(), point))),
             databases: BTreeSet::new(),
             applications: BTreeSet::new(),
-            incidents: BTreeSet::new(),
+            outcomes: BTreeSet::new(),
+            repeating: BTreeMap::new(),
+            incidents: 0,
             repeats: Vec::new(),
-            writes: Vec::new(),
+            periodic: Periodic::default(),
             round: VecDeque::new(),
-            seeds: Account::default(),
-            costly_work: 0,
-            variants: Account::default(),
+            seeds: 0,
+            runs: 0,
             planned: 0,
-            planned_first: 0,
+            unlimited: 0,
             latest: 0,
             boot_work: 0,
         })
@@ -180,13 +194,13 @@ impl<'a> Sweep<'a> {
 
     /// Takes the next fresh seed.
     pub(crate) fn take_seed(&mut self, index: u64, survey: Survey) {
-        self.seeds.add(survey.work + if boots::boots(index) { survey.boot_work } else { 0 });
-        self.costly_work += if survey.is_costly { survey.work } else { 0 };
-        self.take_base(index, survey);
+        self.seeds += 1;
+        self.periodic.suspect(index, &survey, None);
+        self.take_base(index, boots::boots(index), survey);
     }
 
-    fn take_base(&mut self, index: u64, mut survey: Survey) {
-        self.writes.append(&mut survey.writes);
+    fn take_base(&mut self, index: u64, has_booted: bool, survey: Survey) {
+        self.budget.charge_seed(survey.work + if has_booted { survey.boot_work } else { 0 }, survey.tail);
         (self.latest, self.boot_work) = (index, self.boot_work.max(survey.boot_work));
         self.take_points(index, survey, |point, place| {
             point.of_seeds.drain(..(point.of_seeds.len() + 1).saturating_sub(PLACES_OF_SEEDS));
@@ -194,49 +208,106 @@ impl<'a> Sweep<'a> {
         });
     }
 
-    /// Takes the next variant, with the key of each serious incident and its time in the plan.
+    /// Takes the next run of the sweep, with the key of its failure, and the key of each serious incident with its time in the plan.
     pub(crate) fn take_variant(
         &mut self,
         variant: &Variant,
         outcome: &Outcome,
         survey: Survey,
+        failure: Option<u64>,
         incidents: &[(u64, Time)],
     ) {
-        let Some(Struck { aim, item, .. }) = &variant.strike else { return self.take_base(variant.index, survey) };
-        let Aim { at, approach, key, strike, .. } = aim;
-        if self.seeds.runs > 0 {
-            self.variants.add(survey.work.saturating_sub(at.work()) + approach);
+        let Struck { aim, item, .. } = match &variant.role {
+            Role::Calm => return self.take_calm(variant, survey),
+            Role::Strike(struck) => &**struck,
+            Role::Wait(aim) => {
+                self.periodic.conclude(&survey);
+                if let Some(aim) = aim {
+                    self.take_outcome(aim, failure, incidents);
+                }
+                return;
+            }
+        };
+        let Aim { at, approach, key, strike, quote, .. } = aim;
+        let mut is_repetition = false;
+        if let ItemOutcome::Fired(time) = outcome.items[*item] {
+            let point = self.points.get_mut(&at.kind()).and_then(|points| points.get_mut(key));
+            if let Some(tries) = point.and_then(|point| point.tries.get_mut(strike)) {
+                tries.struck += 1;
+            }
+            is_repetition = self.take_outcome(aim, failure, incidents);
+            self.periodic.suspect(variant.index, &survey, Some((aim, time)));
         }
-        let has_fired = matches!(outcome.items[*item], ItemOutcome::Fired(_));
-        let point = self.points.get_mut(&at.kind()).and_then(|points| points.get_mut(key));
-        if let Some(tries) = point.and_then(|point| point.tries.get_mut(strike)) {
-            tries.struck += u64::from(has_fired);
+        if is_repetition {
+            *self.repeating.entry(at.object().to_owned()).or_default() += 1;
         }
-        let known = self.incidents.len();
-        let caused = incidents.iter().filter(|(_, time)| has_fired && *time >= at.time() && known < INCIDENTS_MAX);
-        self.incidents.extend(caused.map(|(key, _)| key));
-        self.repeats.extend(
-            (self.incidents.len() > known && outcome.violation().is_none())
-                .then(|| Aim { is_brief: false, ..aim.clone() }),
-        );
+        if quote.is_due() {
+            self.budget.settle(&aim.payer(), *quote, survey.work.saturating_sub(at.work()) + approach, is_repetition);
+        }
         self.take_points(variant.index, survey, |point, place| point.of_variant = Some(place));
     }
 
+    fn take_calm(&mut self, calm: &Variant, survey: Survey) {
+        // A program in Rust has no rule that could wait for a request.
+        if has_executables(self.spec) {
+            self.periodic.learn(&survey);
+        }
+        self.take_base(calm.index, true, survey);
+        let strike = self.strikes.iter().position(Strike::loses_response).filter(|_| !self.has_suite);
+        let responses = self.points.get_mut(&PointKind::Answer).into_iter().flatten();
+        for (key, point) in responses.filter(|(_, point)| point.is_ambiguous) {
+            let Some((Place { base, index, at: first, tail, .. }, strike)) = point.of_seeds.last().zip(strike) else {
+                continue;
+            };
+            let others = order::spread(point.spread.len(), mix(calm.seed.0, content_hash(key)));
+            let others = others.into_iter().map(|at| &point.spread[at]).filter(|at| *at != first);
+            let place = |at: &Occurrence| Place {
+                base: Arc::clone(base),
+                index: *index,
+                at: at.clone(),
+                tail: *tail,
+                open: vec![strike],
+            };
+            let admitted = others.filter(|at| base.admits(self.spec, at, &self.strikes[strike]));
+            point.further = admitted.take(AMBIGUOUS_TRIES).map(place).collect();
+        }
+    }
+
+    /// Takes what has followed a fault. Returns whether that is something, and nothing new.
+    fn take_outcome(&mut self, aim: &Aim, failure: Option<u64>, incidents: &[(u64, Time)]) -> bool {
+        let caused = Vec::from_iter(incidents.iter().filter(|(_, time)| *time >= aim.at.time()).map(|(key, _)| *key));
+        let new_incidents = caused.iter().filter(|key| self.outcomes.insert(**key)).count();
+        let is_new_failure = failure.is_some_and(|key| self.outcomes.insert(key));
+        let is_repeatable = self.strikes[aim.strike].sequel(self.spec, Sequel::Repeat) == Sequel::Repeat;
+        if new_incidents > 0 && failure.is_none() && is_repeatable && self.incidents < INCIDENTS_MAX {
+            self.incidents += new_incidents;
+            self.repeats.push(Aim { is_brief: false, quote: Quote::default(), ..aim.clone() });
+        }
+        (failure.is_some() || !caused.is_empty()) && new_incidents == 0 && !is_new_failure
+    }
+
     fn take_points(&mut self, index: u64, Survey { tail, base, mut points, .. }: Survey, keep: fn(&mut Point, Place)) {
-        let base = base.map(Arc::new);
+        let (base, is_calm) = (base.map(Arc::new), self.runs == 0 && self.seeds == 0);
+        self.runs += 1;
         // The short keys show which names are random.
-        sort_by_key(&mut points, |(at, _)| at.key().len());
-        for (at, count) in points {
+        sort_by_key(&mut points, |sighting| sighting.name.len());
+        for Sighting { name, count, at, spread } in points {
             if let Some(database) = at.database() {
                 self.databases.insert(database.to_owned());
                 self.applications.extend((!at.concerns_a_client()).then(|| at.group().to_owned()));
             }
             let forget =
                 &mut |data: &str| self.points.values_mut().for_each(|it| it.retain(|key, _| !begins_with(key, data)));
-            let key = self.keys.entry(at.kind().class()).or_default().add(at.key(), index.isqrt(), forget);
-            let previous = self.previous.get(key.as_str());
+            let name = self.shapes.name(at.key(), &name, self.runs, index);
+            let key = self.keys.entry(at.kind().class()).or_default().add(name, index.isqrt(), forget);
+            let (previous, is_merged) = (self.previous.get(key.as_str()), is_merged(&key));
             let point = self.points.entry(at.kind()).or_default().entry(key).or_default();
             point.seen += count;
+            point.is_ambiguous |= at.kind() == PointKind::Answer && (is_merged || (at.is_opaque() && count > 1));
+            if is_calm {
+                point.spread.extend(if spread.is_empty() && is_merged { vec![at.clone()] } else { spread });
+                sort_by_key(&mut point.spread, Occurrence::time);
+            }
             let Some(base) = &base else { continue };
             let admits = |strike: &usize| base.admits(self.spec, &at, &self.strikes[*strike]);
             let open: Vec<usize> = (0..self.strikes.len()).filter(admits).collect();
@@ -257,15 +328,9 @@ impl<'a> Sweep<'a> {
             let tries = || point.tries.iter().map(|(strike, tries)| (self.strikes[*strike].name.clone(), tries));
             let faults = map_of(tries().map(|(name, tries)| (name, tries.struck)));
             let earlier = map_of(tries().map(|(name, tries)| (name, tries.earlier)).filter(|(_, count)| *count > 0));
-            SweptPoint { class: kind.class(), point: key.clone(), seen: point.seen, faults, earlier }
+            let (seen, ambiguous) = (point.seen, point.is_ambiguous);
+            SweptPoint { class: kind.class(), point: key.clone(), seen, ambiguous, faults, earlier }
         })
-    }
-}
-
-impl Account {
-    fn add(&mut self, work: u64) {
-        self.runs += 1;
-        self.work += work;
     }
 }
 

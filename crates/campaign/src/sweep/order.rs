@@ -6,7 +6,7 @@ use sim::internal::sweep::Purpose;
 use crate::sorting::sort_by_key;
 
 /// The most tests in which the round loses the response to one write. If a third of them check the write, 12 tries miss it once in 130.
-const TRIES_MAX: usize = 12;
+pub(super) const TRIES_MAX: usize = 12;
 
 /// One fault of the round, with all that decides its place.
 pub(super) struct Entry<T> {
@@ -62,7 +62,7 @@ pub(super) fn order<T>(entries: Vec<Entry<T>>) -> Vec<T> {
     round
 }
 
-/// Returns the occurrences of a write to try, out of `count`. Each one lies far from those before, since neighbouring tests are alike.
+/// Returns the occurrences of a point in the order in which to try them. Each one lies far from those before, since neighbouring tests are alike.
 pub(super) fn spread(count: usize, random: u64) -> Vec<usize> {
     let mut all = Vec::from_iter(0..count);
     sort_by_key(&mut all, |at| at.reverse_bits());

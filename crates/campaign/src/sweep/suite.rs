@@ -1,37 +1,42 @@
 //! The first round of a scenario with a suite. Its calm run has one pass, so the whole round is known at once.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
-use sim::internal::sweep::{Occurrence, PointKind};
+use sim::internal::sweep::{Occurrence, PointKind, Purpose};
 use sim::{Seed, content_hash, mix};
 
-use super::order::{Entry, Step, order, spread};
+use super::order::{Entry, Step, TRIES_MAX, order, spread};
 use super::variant::Aim;
-use super::{Place, Sweep};
+use super::{AMBIGUOUS_TRIES, Place, Sweep};
 use crate::sorting::{map_of, sort_by_key};
 
 impl Sweep<'_> {
     /// Returns this shard's part of the round, in its order. The faults that earlier campaigns have tried come last.
-    pub(super) fn round_of_suite(&mut self, base: Seed) -> Vec<Aim> {
-        let writes = self.writes_by_key();
-        let mut entries = Vec::from_iter(self.restarts(&writes).into_iter().map(|aim| self.entry(Step::Restart, aim)));
+    pub(super) fn round_of_suite(&self, base: Seed) -> Vec<Aim> {
+        let mut entries = Vec::from_iter(self.restarts().into_iter().map(|aim| self.entry(Step::Restart, aim)));
         for (strike, rank) in self.strikes.iter().enumerate().filter_map(|(at, it)| Some((at, it.first_round()?))) {
             // Keys with random text count as one point, which then has several places.
             let candidates = map_of(self.candidates(strike).map(|(key, point, place)| (key, (point, place))));
             for (key, (point, place)) in candidates {
-                let Some(all) = writes.get(key).filter(|_| self.strikes[strike].loses_response()) else {
-                    entries.push(self.entry(Step::Other { rank }, aim(strike, key, place, &place.at)));
+                let whole = Aim::new(strike, key, place, &place.at);
+                if point.spread.is_empty() || !self.strikes[strike].loses_response() {
+                    entries.push(self.entry(Step::Other { rank }, whole));
                     continue;
-                };
+                }
+                let (all, is_write) = (&point.spread, place.at.purpose() == Purpose::Write);
                 let tries = spread(all.len(), mix(base.0, content_hash(key))).into_iter().map(|at| &all[at]);
-                for (number, at) in (0..).zip(tries.filter(|at| self.admits(strike, place, at))) {
-                    let brief = Aim { is_brief: true, ..aim(strike, key, place, at) };
-                    entries.push(self.entry(Step::Write { number, of: point.seen }, brief));
+                let tries = tries.filter(|at| self.admits(strike, place, at) && (is_write || **at != place.at));
+                for (number, at) in if is_write { 0..TRIES_MAX } else { 1..AMBIGUOUS_TRIES }.zip(tries) {
+                    let brief = Aim { is_brief: true, ..Aim::new(strike, key, place, at) };
+                    entries.push(self.entry(Step::Write { number: number as u64, of: point.seen }, brief));
+                }
+                if !is_write {
+                    entries.push(self.entry(Step::Other { rank }, whole));
+                    continue;
                 }
                 // A later variant checks the recovery, unless only the suite and a database have seen the fault.
                 if !place.at.concerns_a_client() || !self.is_at_database(&place.at) {
-                    entries.push(self.entry(Step::Other { rank: u8::MAX }, aim(strike, key, place, &place.at)));
+                    entries.push(self.entry(Step::Other { rank: u8::MAX }, whole));
                 }
             }
         }
@@ -41,25 +46,15 @@ impl Sweep<'_> {
         round
     }
 
-    /// Returns the responses to writes in the order of their times, by the key under which each one counts.
-    fn writes_by_key(&mut self) -> BTreeMap<String, Vec<Occurrence>> {
-        let mut writes = BTreeMap::<_, Vec<_>>::new();
-        sort_by_key(&mut self.writes, Occurrence::time);
-        for at in self.writes.drain(..) {
-            let key = self.keys.entry(at.kind().class()).or_default().add(at.key(), self.latest.isqrt(), &mut |_| {});
-            writes.entry(key).or_default().push(at);
-        }
-        writes
-    }
-
     /// Returns one restart of each group that responds to requests, at the response that is nearest to the middle of the pass.
-    fn restarts(&self, writes: &BTreeMap<String, Vec<Occurrence>>) -> Vec<Aim> {
+    fn restarts(&self) -> Vec<Aim> {
         let responses = self.points.get(&PointKind::Answer).into_iter().flatten();
-        let places = responses.flat_map(|(key, point)| point.of_seeds.iter().map(move |place| (key, place)));
         let mut all = Vec::new();
-        for (key, place) in places {
-            let occurrences = writes.get(key).map_or(std::slice::from_ref(&place.at), Vec::as_slice);
-            all.extend(occurrences.iter().map(|at| (key, place, at)));
+        for (key, point) in responses {
+            for place in &point.of_seeds {
+                let occurrences = if point.spread.is_empty() { std::slice::from_ref(&place.at) } else { &point.spread };
+                all.extend(occurrences.iter().map(|at| (key, place, at)));
+            }
         }
         // The services may go on talking after the pass, so only the responses to the suite tell its middle.
         let mut times = Vec::from_iter(all.iter().filter(|(.., at)| at.concerns_a_client()).map(|(.., at)| at.time()));
@@ -70,7 +65,7 @@ impl Sweep<'_> {
         let (strike, mut restarts) = (self.strikes.iter().position(|it| it.restarts_server()), BTreeMap::new());
         for (key, place, at) in all {
             if let Some(strike) = strike.filter(|strike| self.admits(*strike, place, at)) {
-                restarts.entry(at.group()).or_insert_with(|| aim(strike, key, place, at));
+                restarts.entry(at.group()).or_insert_with(|| Aim::new(strike, key, place, at));
             }
         }
         restarts.into_values().collect()
@@ -90,18 +85,5 @@ impl Sweep<'_> {
         // With an in-process client or a library, the suite's own process is the application.
         let is_of_application = at.is_between_services() || self.is_at_database(at);
         Entry { step, purpose: at.purpose(), is_of_application, time: at.time(), fault: aim }
-    }
-}
-
-/// The round shares its snapshots, so reaching a point counts as no work.
-fn aim(strike: usize, key: &str, place: &Place, at: &Occurrence) -> Aim {
-    Aim {
-        base: Arc::clone(&place.base),
-        index: place.index,
-        at: at.clone(),
-        approach: 0,
-        key: key.to_owned(),
-        strike,
-        is_brief: false,
     }
 }

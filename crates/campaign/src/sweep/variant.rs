@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use sim::internal::knobs::{PREEMPTION_PPM, SUITE_MS};
-use sim::internal::sweep::{Base, Occurrence, PointLog, make_calm};
+use sim::internal::knobs::PREEMPTION_PPM;
+use sim::internal::sweep::{Base, Occurrence, PointLog, Sighting, make_calm};
 use sim::{Case, End, Expansion, Hex, Outcome, PlanStyle, Seed, Spec, Time, mix};
 
-use crate::run::errors::without_faults;
+use super::budget::{Payer, Quote};
+use crate::run::errors::{Rhythms, without_faults};
 
 /// The usual length of a variant after its point.
 const TAIL_MS: u64 = 6_000;
@@ -14,13 +15,21 @@ const TAIL_MS: u64 = 6_000;
 /// The seeds among which the calm run looks for one that shares its warm-up.
 const CALM_TRIES: u64 = 64;
 
-/// A run that strikes one point, or the calm run that finds the first points.
+/// A run of the sweep.
 pub(crate) struct Variant {
     pub(crate) case: Case,
     /// The index of its seed in the campaign.
     pub(crate) index: u64,
     pub(super) seed: Seed,
-    pub(super) strike: Option<Struck>,
+    pub(super) role: Role,
+}
+
+pub(super) enum Role {
+    /// It has no faults, and finds the first points.
+    Calm,
+    Strike(Box<Struck>),
+    /// It repeats a seed or the variant with this aim, and then waits for a periodic request.
+    Wait(Option<Box<Aim>>),
 }
 
 /// One fault at one occurrence of a point.
@@ -37,6 +46,14 @@ pub(super) struct Aim {
     pub(super) strike: usize,
     /// Whether the variant leaves out the pass after the heal, which costs most of its time.
     pub(super) is_brief: bool,
+    pub(super) quote: Quote,
+}
+
+impl Aim {
+    pub(super) fn payer(&self) -> Payer {
+        let Aim { strike, at, .. } = self;
+        Payer { strike: *strike, group: at.group().to_owned(), is_between_services: at.is_between_services() }
+    }
 }
 
 /// The aim of a variant, and its place in the case.
@@ -52,31 +69,29 @@ pub(super) struct Struck {
 pub(crate) struct Survey {
     pub(super) work: u64,
     pub(super) boot_work: u64,
-    /// Whether it is a storm, a cold start or a heavy seed.
-    pub(super) is_costly: bool,
     /// The work of a tail at the pace of this run.
     pub(super) tail: u64,
     /// None after a failure, which most variants would only repeat.
     pub(super) base: Option<Base>,
-    pub(super) points: Vec<(Occurrence, u64)>,
-    /// Further occurrences of the responses to writes. Only the calm run of a suite has them.
-    pub(super) writes: Vec<Occurrence>,
+    pub(super) points: Vec<Sighting>,
+    pub(super) rhythms: Rhythms,
+    /// The time of the run at its end.
+    pub(super) end: Time,
 }
 
 impl Survey {
-    pub(crate) fn new(case: Case, outcome: &Outcome, log: &PointLog) -> Survey {
-        let is_costly = matches!(case.plan_style(), Some(PlanStyle::Storm | PlanStyle::Cold | PlanStyle::Heavy));
+    pub(crate) fn new(case: Case, outcome: &Outcome, log: &PointLog, rhythms: Rhythms) -> Survey {
         let base = || Base::new(case.with_learned(outcome), &outcome.items, outcome.plan_origin());
         let tail =
             log.work() * TAIL_MS / (outcome.plan_time(outcome.time).as_duration().as_millis() as u64).max(TAIL_MS);
         Survey {
             tail,
-            is_costly,
             work: log.work(),
             boot_work: log.boot_work(),
             base: outcome.violation().is_none().then(base),
-            writes: log.take_writes(),
             points: log.take(),
+            rhythms,
+            end: outcome.time,
         }
     }
 }
@@ -90,19 +105,23 @@ impl Variant {
         make_calm(spec, &mut case);
         // Preemption holds threads back, which costs time and can change the requests.
         case.knobs.get_mut(PREEMPTION_PPM).into_iter().for_each(|ppm| *ppm = 0);
-        Some(Variant { seed: case.seed, case, index, strike: None })
+        Some(Variant { seed: case.seed, case, index, role: Role::Calm })
     }
 
     pub(crate) fn is_calm(&self) -> bool {
-        self.strike.is_none()
+        matches!(self.role, Role::Calm)
+    }
+
+    pub(super) fn struck(&self) -> Option<&Struck> {
+        if let Role::Strike(struck) = &self.role { Some(struck) } else { None }
     }
 
     /// Returns the log for its points. Its base has reported those before the strike.
     pub(crate) fn log(&self) -> PointLog {
-        match &self.strike {
-            Some(strike) => PointLog::new(self.seed, Time::from_nanos(strike.aim.at.time().as_nanos() + 1)),
-            None if self.case.knobs.contains_key(SUITE_MS) => PointLog::new(self.seed, Time::ZERO).keeping_writes(),
-            None => PointLog::new(self.seed, Time::ZERO),
+        match &self.role {
+            Role::Calm => PointLog::new(self.seed, Time::ZERO).keeping_spreads(),
+            Role::Strike(strike) => PointLog::new(self.seed, Time::from_nanos(strike.aim.at.time().as_nanos() + 1)),
+            Role::Wait(_) => PointLog::new(self.seed, Time::MAX),
         }
     }
 
@@ -110,22 +129,23 @@ impl Variant {
     /// file that the workload writes after ten seconds.
     pub(crate) fn lengthen(&mut self, outcome: &Outcome) -> bool {
         let is_doubtful = outcome.end != End::Passed && outcome.plan_time(outcome.time) >= self.case.plan.heal.at_ns;
-        let Some(strike) = self.strike.as_mut().filter(|_| is_doubtful) else { return false };
-        strike.whole.take().map(|whole| (self.case, strike.item) = whole).is_some()
+        let Role::Strike(strike) = &mut self.role else { return false };
+        strike.whole.take_if(|_| is_doubtful).map(|whole| (self.case, strike.item) = whole).is_some()
     }
 
     /// Returns the object of its point, and its case without the fault there and without the faults that follow.
     pub(crate) fn control(&self) -> Option<(&str, Case)> {
-        let (strike, mut case) = (self.strike.as_ref()?, self.case.clone());
+        let (strike, mut case) = (self.struck()?, self.case.clone());
         case.plan.items.truncate(strike.item);
         Some((strike.aim.at.object(), case))
     }
 
     /// Names it in a message about its seed.
     pub(crate) fn describe(&self) -> String {
-        match &self.strike {
-            Some(strike) => format!("in its variant `{}`", self.case.plan.items[strike.item]),
-            None => "in the run without faults before it".to_owned(),
+        match &self.role {
+            Role::Calm => "in the run without faults before it".to_owned(),
+            Role::Strike(strike) => format!("in its variant `{}`", self.case.plan.items[strike.item]),
+            Role::Wait(_) => "in its variant that waits for a periodic request".to_owned(),
         }
     }
 }

@@ -12,6 +12,7 @@
 //! | `operator`, `template`, `upgrades` | what it says about commands, members and versions |
 //! | `stored` | the stored form, its conversion from and to the model, and all reserved ids, labels and knobs |
 //! | `point` | the moments at which a sweep strikes |
+//! | `shape` | what tells binary messages apart |
 //! | `model` | a case in types, without any encoding |
 //! | `parts` | the released values that are the same in both forms |
 //! | `stream` | random words for the expansion |
@@ -23,6 +24,7 @@ pub(crate) mod operator;
 pub(crate) mod parts;
 pub(crate) mod point;
 pub(crate) mod protocol;
+pub(crate) mod shape;
 pub(crate) mod spec;
 pub(crate) mod stored;
 pub(crate) mod stream;

@@ -3,10 +3,13 @@
 //! Few of them differ. Each has a *key* in plain words, such as ``db's sync of `#.snap` ``, and moments with the same key count as one point.
 
 use std::fmt;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use crate::case::model::DependencyFaults;
 use crate::case::parts::FaultKinds;
+use crate::case::shape::Shape;
 use crate::vocabulary::{NodeId, Time};
 
 /// The key with which a plan item waits for any point on a connection.
@@ -93,6 +96,29 @@ pub struct Passage {
     pub is_between_services: bool,
     /// A response has the purpose of its request.
     pub purpose: Purpose,
+    /// Only a binary message without a decoder has one.
+    pub shape: Option<Shape>,
+    /// Whether an application has opened the connection, to a service outside of its own cluster.
+    pub is_of_dependency: bool,
+    /// The faults of dependencies that are possible at this message.
+    pub faults: DependencyFaults,
+    /// The number of the segment that such a fault replaces.
+    pub segment: u32,
+    /// The nodes in the group of the process, if the point is a message.
+    pub replicas: Option<Arc<[NodeId]>>,
+}
+
+/// What one run has shown of a point.
+#[derive(Debug)]
+pub struct Sighting {
+    /// The text of its key. Binary messages with the same key have further words for their shape.
+    pub name: String,
+    /// The number of its occurrences.
+    pub count: u64,
+    /// One of them.
+    pub at: Occurrence,
+    /// Many of them, in the order of their times. Only the responses to writes and to binary requests have these, and only on request.
+    pub spread: Vec<Occurrence>,
 }
 
 /// One occurrence of a point in a run.
@@ -140,8 +166,20 @@ impl fmt::Display for PointClass {
 impl Passage {
     /// Describes a point without a peer.
     pub fn new(kind: PointKind, key: PointKey) -> Passage {
-        let purpose = Purpose::Other;
-        Passage { kind, key, peer: None, connection: None, database: None, is_between_services: false, purpose }
+        Passage {
+            kind,
+            key,
+            peer: None,
+            connection: None,
+            database: None,
+            is_between_services: false,
+            purpose: Purpose::Other,
+            shape: None,
+            is_of_dependency: false,
+            faults: DependencyFaults::NONE,
+            segment: 0,
+            replicas: None,
+        }
     }
 
     /// Describes the start of any message on a connection. Fresh seeds count these, and no log has them.
@@ -179,6 +217,16 @@ impl Occurrence {
     /// Whether its message goes from a node to a node of another group.
     pub fn is_between_services(&self) -> bool {
         self.passage.is_between_services
+    }
+
+    /// Whether its message is binary, so that different requests may look alike.
+    pub fn is_opaque(&self) -> bool {
+        self.passage.shape.is_some()
+    }
+
+    /// The process that has opened the connection of its message.
+    pub fn caller(&self) -> Option<NodeId> {
+        if self.kind() == PointKind::Request { Some(self.subject) } else { self.passage.peer }
     }
 
     /// The purpose of its message.

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use crate::case::point::{Occurrence, Passage, PointKind, Purpose};
+use crate::case::point::{Occurrence, Passage, PointKind, Purpose, Sighting};
+use crate::case::shape::{Shapes, Tally};
 use crate::vocabulary::{Seed, Time, below, content_hash, mix};
 
 /// The keys of one kind in a run. A program with more of them prints or sends random text.
@@ -17,8 +18,8 @@ const EVICTED: usize = KEYS_MAX / 4;
 /// The k-th occurrence of a key replaces the kept one with a chance of 1 in this many times k. An early one costs less to reach.
 const EARLY_BIAS: u64 = 3;
 
-/// The occurrences of one write that a log keeps. Beyond that, the log keeps every second one, then every fourth, and so on.
-const WRITES_MAX: u64 = 64;
+/// The occurrences in a [spread](Sighting::spread). Beyond that, the log keeps every second one, then every fourth, and so on.
+const SPREAD_MAX: u64 = 64;
 
 /// A constant of the [context](crate::RunContext) of one run, which receives its points.
 #[derive(Debug)]
@@ -27,7 +28,7 @@ pub struct PointLog {
     seed: Seed,
     /// The points before this time of the plan are those of another run.
     from: Time,
-    keeps_writes: bool,
+    keeps_spreads: bool,
     work: AtomicU64,
     boot_work: AtomicU64,
     keys: Mutex<[BTreeMap<String, Key>; PointKind::COUNT]>,
@@ -40,23 +41,40 @@ struct Key {
     nth: u32,
     /// The time since which there have been no others.
     from: Time,
+    samples: Shapes<Sample>,
+}
+
+#[derive(Debug, Default)]
+struct Sample {
     count: u64,
     kept: Option<Occurrence>,
-    /// The occurrences of a response to a write, at even distances.
-    writes: Vec<Occurrence>,
+    spread: Vec<Occurrence>,
+}
+
+impl Tally for Sample {
+    fn count(&self) -> u64 {
+        self.count
+    }
+
+    fn merge(&mut self, other: Sample) {
+        self.count += other.count;
+        self.kept = self.kept.take().or(other.kept);
+        self.spread.extend(other.spread);
+        self.spread.sort_by_key(|at| (at.time, at.nth));
+    }
 }
 
 impl PointLog {
     /// Creates a log for the points from this time of the plan on.
     pub fn new(seed: Seed, from: Time) -> PointLog {
         let (work, boot_work, keys) = Default::default();
-        PointLog { seed, from, keeps_writes: false, work, boot_work, keys }
+        PointLog { seed, from, keeps_spreads: false, work, boot_work, keys }
     }
 
-    /// Lets the log also keep many occurrences of each response to a write.
+    /// Lets the log also keep [many occurrences](Sighting::spread) of some points.
     #[must_use]
-    pub fn keeping_writes(self) -> PointLog {
-        PointLog { keeps_writes: true, ..self }
+    pub fn keeping_spreads(self) -> PointLog {
+        PointLog { keeps_spreads: true, ..self }
     }
 
     /// The [work](crate::internal::sweep::add_work) of the run, without that of a shared warm-up.
@@ -69,15 +87,15 @@ impl PointLog {
         self.boot_work.load(Ordering::Relaxed)
     }
 
-    /// Takes the responses to writes that the log [has kept](Self::keeping_writes).
-    pub fn take_writes(&self) -> Vec<Occurrence> {
-        self.keys()[PointKind::Answer as usize].values_mut().flat_map(|key| std::mem::take(&mut key.writes)).collect()
-    }
-
-    /// Takes one occurrence of each key, with the number of all.
-    pub fn take(&self) -> Vec<(Occurrence, u64)> {
+    /// Takes all points.
+    pub fn take(&self) -> Vec<Sighting> {
         let keys = std::mem::take(&mut *self.keys()).into_iter().flat_map(BTreeMap::into_values);
-        keys.filter_map(|key| Some((key.kept?, key.count))).collect()
+        let sighting = |(shape, Sample { count, kept, spread }): (Option<String>, Sample)| {
+            let at = kept?;
+            let name = shape.map_or_else(|| at.key().to_owned(), |shape| format!("{} ({shape})", at.key()));
+            Some(Sighting { name, count, at, spread })
+        };
+        keys.flat_map(|key| key.samples.finish()).filter_map(sighting).collect()
     }
 
     /// Forgets an earlier attempt at the run.
@@ -109,18 +127,20 @@ impl PointLog {
         if time < self.from {
             return;
         }
-        key.count += 1;
-        let word = || mix(mix(self.seed.0, content_hash(&passage.key.text)), key.count);
-        if key.count == 1 || below(word(), EARLY_BIAS * key.count) == 0 {
-            key.kept = Some(describe(key.from, key.nth));
+        let sample = key.samples.tally(passage.shape.unwrap_or_default());
+        sample.count += 1;
+        let word = || mix(mix(self.seed.0, content_hash(&passage.key.text)), sample.count);
+        if sample.count == 1 || below(word(), EARLY_BIAS * sample.count) == 0 {
+            sample.kept = Some(describe(key.from, key.nth));
         }
-        let distance = key.count.div_ceil(WRITES_MAX).next_power_of_two();
-        let is_write = (passage.kind, passage.purpose) == (PointKind::Answer, Purpose::Write);
-        if self.keeps_writes && is_write && (key.count - 1).is_multiple_of(distance) {
-            if key.writes.len() as u64 == WRITES_MAX {
-                key.writes = key.writes.drain(..).step_by(2).collect();
+        let distance = sample.count.div_ceil(SPREAD_MAX).next_power_of_two();
+        let needs_spread = passage.purpose == Purpose::Write || passage.shape.is_some();
+        let is_due = passage.kind == PointKind::Answer && (sample.count - 1).is_multiple_of(distance);
+        if self.keeps_spreads && needs_spread && is_due {
+            if sample.spread.len() as u64 >= SPREAD_MAX {
+                sample.spread = sample.spread.drain(..).step_by(2).collect();
             }
-            key.writes.push(describe(key.from, key.nth));
+            sample.spread.push(describe(key.from, key.nth));
         }
     }
 

@@ -4,37 +4,34 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | here | the keys of messages, background work and lines |
+//! | here | the keys of background work and lines |
+//! | `messages` | the keys of requests and responses |
 //! | `files` | the keys of operations on files |
 //! | `words` | what all messages of one kind have in common |
 
 mod files;
+mod messages;
 mod words;
 
 use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
+use std::sync::Arc;
 
 use os::disk::DiskOutput;
 #[cfg(feature = "toml")]
 use os::message::Stream;
-use os::message::{Message as Write, Turn};
-use os::packet::{Connection, Datagram, Payload, host_of};
-use sim::internal::revision;
+use sim::internal::knobs::SUITE_MS;
 use sim::internal::sweep::{Passage, PointKey, PointKind, pass_point, watches_points};
+use sim::internal::{Revision, revision};
 use sim::{Io, NodeId};
 
 pub(crate) use self::files::Files;
-use self::words::gist;
-use super::conversations::Conversations;
-use crate::decode::{Message, Role};
+use super::calls::{Caller, SharedCalls};
+use super::periodic::Recorder;
 #[cfg(feature = "toml")]
 use crate::diagnostics::errors::{Formats, Heard, Reader};
 use crate::launch::layout::Layout;
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::addresses::Addresses;
-
-/// The kernel chooses the ports from here on, so they differ between boots.
-const EPHEMERAL_PORTS: u16 = 32_768;
 
 /// The group of all clients in a key.
 const CLIENT: &str = "a client";
@@ -48,24 +45,41 @@ pub(crate) struct Points {
     /// The name of the group of each process.
     groups: BTreeMap<NodeId, String>,
     own: String,
+    replicas: Arc<[NodeId]>,
     addresses: Addresses,
-    /// Whether the case is one of commit b6068290, whose items wait for the keys of that release.
-    has_released_keys: bool,
+    /// The items of a stored case wait for the keys of its release.
+    revision: Revision,
+    calls: Arc<SharedCalls>,
+    periodic: Option<Recorder>,
     pub(super) files: Files,
 }
 
 impl Points {
-    /// Returns none in a run that has no use for points.
-    pub(super) fn new(layout: &Layout, io: &Io<'_, Vocabulary>) -> Option<Points> {
-        watches_points(io).then(|| {
-            let name = |id: &NodeId| match layout.group_of(*id).and_then(|group| layout.names().nth(group)) {
-                _ if id.is_client() => CLIENT,
-                name => name.unwrap_or("a node"),
-            };
-            let groups = io.nodes().iter().chain(io.clients()).map(|id| (*id, name(id).to_owned())).collect();
-            let (own, addresses) = (name(&io.id()).to_owned(), layout.addresses.clone());
-            let has_released_keys = !revision(io).refines_points();
-            Points { groups, own, addresses, has_released_keys, files: Files::new(has_released_keys) }
+    /// Returns none in a run that has no use for points. A node [is of the harness](Caller::Harness) if it is spared or a workload.
+    pub(super) fn new(layout: &Layout, is_of_harness: bool, io: &Io<'_, Vocabulary>) -> Option<Points> {
+        if !watches_points(io) {
+            return None;
+        }
+        let name = |id: &NodeId| match layout.group_of(*id).and_then(|group| layout.names().nth(group)) {
+            _ if id.is_client() => CLIENT,
+            name => name.unwrap_or("a node"),
+        };
+        let (id, calls) = (io.id(), io.context().get::<SharedCalls>().unwrap_or_default());
+        let caller = match id.is_client() {
+            true if io.find_knob(SUITE_MS).is_some() && io.clients().last() == Some(&id) => Caller::Suite,
+            false if !is_of_harness => Caller::Application,
+            _ => Caller::Harness,
+        };
+        calls.lock().on_boot(id, caller);
+        Some(Points {
+            groups: io.nodes().iter().chain(io.clients()).map(|id| (*id, name(id).to_owned())).collect(),
+            own: name(&id).to_owned(),
+            replicas: io.nodes().iter().copied().filter(|other| name(other) == name(&id)).collect(),
+            addresses: layout.addresses.clone(),
+            revision: revision(io),
+            calls,
+            periodic: Recorder::new(io).filter(|_| caller == Caller::Application),
+            files: Files::new(!revision(io).refines_points()),
         })
     }
 
@@ -86,63 +100,10 @@ impl Points {
         self.on_disk(change, io);
     }
 
-    /// Takes a write that begins a message.
-    pub(super) fn on_write(&self, write: &Write, conversations: &Conversations, io: &mut Io<'_, Vocabulary>) {
-        let Some(peer) = self.addresses.owner(write.peer) else { return };
-        let connection = Some(write.connection.fingerprint());
-        pass_point(io, |_| Passage { peer: Some(peer), connection, ..Passage::any_message() });
-        let named = match self.has_released_keys {
-            true => Some((write.head.clone(), write.len)),
-            false => conversations.undecoded(write),
-        };
-        if let Some((head, len)) = named {
-            let passage = self.passage(peer, write.connection.port, write.turn, &gist(&head, len as usize));
-            passage.into_iter().for_each(|passage| pass_point(io, |_| Passage { connection, ..passage }));
-        }
-    }
-
-    /// Takes a message before the segment that completes it.
-    pub(super) fn on_decoded(&self, message: &Message, to: Ipv4Addr, on: &Connection, io: &mut Io<'_, Vocabulary>) {
-        let (turn, name, purpose, is_query) = match &message.role {
-            Role::Request { name, purpose, is_query } => (Turn::Request, name, *purpose, *is_query),
-            Role::Response { name, purpose, .. } => (Turn::Answer, name, *purpose, false),
-            Role::Data => return,
-        };
-        let Some(peer) = self.addresses.owner(to).filter(|_| !self.has_released_keys) else { return };
-        if let Some(passage) = self.passage(peer, on.port, turn, &format!("\"{name}\"")) {
-            let database = self.groups.get(&peer).filter(|_| is_query).cloned();
-            pass_point(io, |_| Passage { connection: Some(on.fingerprint()), database, purpose, ..passage });
-        }
-    }
-
-    /// A datagram to a port of the kernel's choice goes back to a client.
-    pub(super) fn on_datagram(&self, Datagram { from, to, payload, .. }: &Datagram, io: &mut Io<'_, Vocabulary>) {
-        let peer = host_of(to.ip()).and_then(|host| self.addresses.owner(host));
-        let (Some(peer), Payload::Bytes(bytes)) = (peer, payload) else { return };
-        let (port, turn) =
-            if to.port() < EPHEMERAL_PORTS { (to.port(), Turn::Request) } else { (from.port(), Turn::Push) };
-        let passage = self.passage(peer, port, turn, &gist(bytes, bytes.len()));
-        passage.into_iter().for_each(|passage| pass_point(io, |_| passage));
-    }
-
     pub(super) fn on_work(&self, work: &str, io: &mut Io<'_, Vocabulary>) {
         if !io.id().is_client() {
             pass_point(io, |_| passage_of(&self.own, PointKind::Work, &format!("start of {work}"), work));
         }
-    }
-
-    fn passage(&self, peer: NodeId, port: u16, turn: Turn, name: &str) -> Option<Passage> {
-        let (own, other) = (&self.own, self.groups.get(&peer)?);
-        let port = if port < EPHEMERAL_PORTS { format!(":{port}") } else { String::new() };
-        let (kind, text) = match turn {
-            Turn::Request => (PointKind::Request, format!("{own}'s request to {other}{port} {name}")),
-            Turn::Answer => (PointKind::Answer, format!("{own}{port}'s answer to {other}'s request {name}")),
-            Turn::Push => (PointKind::Answer, format!("{own}{port}'s message to {other} {name}")),
-        };
-        let (caller, callee) = if matches!(turn, Turn::Request) { (own, other) } else { (other, own) };
-        let key = PointKey { text, group: own.clone(), object: format!("{caller} {callee}{port} {name}") };
-        let is_between_services = own != other && own != CLIENT && other != CLIENT;
-        Some(Passage { peer: Some(peer), is_between_services, ..Passage::new(kind, key) })
     }
 }
 

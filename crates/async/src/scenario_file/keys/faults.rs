@@ -1,5 +1,6 @@
 //! The table `faults`.
 
+use sim::internal::knobs::{TABLE, WITHOUT_PREFIX};
 use sim::{CrashModel, FaultClass, FaultKind, PlanStyle, Plans};
 
 use super::Cluster;
@@ -21,8 +22,8 @@ tables! {
         only: Option<Vec<OneOf<FaultKind>>>,
         /// Kinds to add, such as `"io_error"`.
         with: Vec<OneOf<FaultKind>>,
-        /// Kinds to remove.
-        without: Vec<OneOf<FaultKind>>,
+        /// Kinds to remove, and [further faults of the sweep](faults.md#faults-of-dependencies) such as `"error_response"`.
+        without: Vec<OneOf<Removable>>,
         /// A replacement for the default [crash model](crash-models.md).
         crash_model: Option<OneOf<CrashModel>>,
         /// The weights of the [styles of plans](plans.md), or `"classic"` for the seeds of commit 42ff58bf. The default is
@@ -53,17 +54,32 @@ words! {
     CrashModel { "ext4" = Ext4, "posix" = Posix }
 }
 
+/// A word of `without`.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Removable {
+    Kind(FaultKind),
+    /// The name of a knob.
+    OfSweep(&'static str),
+}
+
 impl FaultKeys {
     /// Whether the file turns a kind of fault on or off by its name.
     pub(crate) fn names(&self, kind: FaultKind) -> bool {
-        self.only.iter().flatten().chain(self.with.iter()).chain(self.without.iter()).any(|it| it.value == kind)
+        self.only.iter().flatten().chain(self.with.iter()).any(|it| it.value == kind)
+            || values(&self.without).contains(&Removable::Kind(kind))
     }
 
     pub(super) fn resolve(&self, cluster: &Cluster<'_>, suits_heavy_seeds: bool) -> Result<Faults, Mistake> {
         let added = Vec::from_iter(self.only.iter().flatten().chain(self.with.iter()));
         let base = if self.only.is_given { sim::Faults::none() } else { sim::Faults::swarm() };
-        let with = added.iter().fold(base, |kinds, kind| kinds.with(kind.value));
-        let kinds = values(&self.without).into_iter().fold(with, sim::Faults::without);
+        let (mut kinds, mut switches) = (added.iter().fold(base, |kinds, kind| kinds.with(kind.value)), Vec::new());
+        for removed in values(&self.without) {
+            match removed {
+                Removable::Kind(kind) => kinds = kinds.without(kind),
+                Removable::OfSweep(knob) if !switches.contains(&knob) => switches.push(knob),
+                Removable::OfSweep(_) => {}
+            }
+        }
         let mut styles = self.styles.unwrap_or_else(|| weighted(if suits_heavy_seeds { WITH_HEAVY } else { WEIGHTS }));
         if let Some(reason) = cluster.calm_start {
             self.styles.at.require(!styles.is_classic(), format_args!("weights, because {reason}"))?;
@@ -76,6 +92,7 @@ impl FaultKeys {
         }
         Ok(Faults {
             kinds,
+            switches,
             are_off: self.only.is_given && added.is_empty(),
             styles,
             at_lines: *self.at_lines,
@@ -113,5 +130,13 @@ fn weighted(weights: [u32; 4]) -> Plans {
 impl Words for FaultKind {
     fn words() -> Vec<(&'static str, FaultKind)> {
         FaultKind::ALL.map(|kind| (kind.name(), kind)).into()
+    }
+}
+
+impl Words for Removable {
+    fn words() -> Vec<(&'static str, Removable)> {
+        let kinds = FaultKind::ALL.map(|kind| (kind.name(), Removable::Kind(kind)));
+        let of_sweep = |knob: &'static str| Some((knob.strip_prefix(WITHOUT_PREFIX)?, Removable::OfSweep(knob)));
+        kinds.into_iter().chain(TABLE.iter().filter_map(|row| of_sweep(row.name))).collect()
     }
 }

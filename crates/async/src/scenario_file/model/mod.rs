@@ -96,6 +96,8 @@ pub(crate) enum Processor {
 
 pub(crate) struct Faults {
     pub(crate) kinds: sim::Faults,
+    /// The knobs that remove faults from the sweep.
+    pub(crate) switches: Vec<&'static str>,
     /// Whether the file has asked for no kind.
     pub(crate) are_off: bool,
     /// The weights of the styles, and no other setting.
@@ -202,6 +204,7 @@ impl Description {
         self.turn_rules.is_rehearsal = true;
         self.faults = Faults {
             kinds: sim::Faults::none(),
+            switches: Vec::new(),
             are_off: true,
             styles: Plans::weighted([(PlanStyle::Storm, 1)]),
             at_lines: true,

@@ -8,6 +8,7 @@
 //! | `visitor` | the visits of a built-in client to each of its servers |
 //! | `traffic` | the default requests of HTTP |
 //! | `suite` | the passes of a project's own tests |
+//! | `periodic` | the verdict on a request that has stopped |
 //! | `localhost` | the servers that a suite reaches there |
 //! | `group` | the part of the model that the nodes of a group share |
 //! | `node` | the stages of a node |
@@ -33,6 +34,7 @@ mod localhost;
 mod node;
 pub(super) mod operator;
 mod output;
+pub(super) mod periodic;
 mod probe;
 pub(super) mod progress;
 pub(super) mod properties;

@@ -3,6 +3,7 @@
 //! Nothing here is an event, so no run depends on it. The exception is the case of an incident, whose run ends there.
 
 mod connections;
+mod rhythms;
 mod shortfall;
 mod tally;
 #[cfg(test)]
@@ -18,6 +19,7 @@ use sim::internal::labels::{CAUSE_LABELS, RECOVERY};
 use sim::{NodeId, Outcome, Time, Violation, content_hash};
 
 pub use self::connections::OpenConnection;
+pub use self::rhythms::{Request, RequestId, Rhythms};
 pub use self::shortfall::{Lack, Shortfall};
 pub use self::tally::{Excuse, TestTally};
 pub(crate) use self::verdict::Usual;
@@ -41,6 +43,8 @@ pub enum IncidentKind {
     Exit,
     /// A thread has died of an uncaught error.
     Thread,
+    /// A node no longer makes a request that it makes regularly without faults.
+    Periodic,
     /// A child process has exited by itself, or has crashed.
     Child,
     /// A line has the level fatal or critical.
@@ -101,6 +105,8 @@ pub struct Errors {
     pub shortfall: Option<Shortfall>,
     /// The tests of its suite.
     pub tests: TestTally,
+    /// Only a run that watches its points has them.
+    pub rhythms: Rhythms,
 }
 
 /// The constant in the context of a run that receives its errors.
@@ -124,10 +130,11 @@ impl ErrorLog {
 
 impl IncidentKind {
     /// All kinds.
-    pub const ALL: [IncidentKind; 6] = [
+    pub const ALL: [IncidentKind; 7] = [
         IncidentKind::Suite,
         IncidentKind::Exit,
         IncidentKind::Thread,
+        IncidentKind::Periodic,
         IncidentKind::Child,
         IncidentKind::Fatal,
         IncidentKind::Outage,
@@ -139,6 +146,7 @@ impl IncidentKind {
             IncidentKind::Suite => "sim::incident::suite",
             IncidentKind::Exit => "sim::incident::exit",
             IncidentKind::Thread => "sim::incident::thread",
+            IncidentKind::Periodic => "sim::incident::periodic",
             IncidentKind::Child => "sim::incident::child",
             IncidentKind::Fatal => "sim::incident::fatal",
             IncidentKind::Outage => "sim::incident::outage",

@@ -153,6 +153,7 @@ impl Kernel {
 
     /// Adds a copy of the running process, with one thread that can run.
     pub fn fork(&mut self, space: Rc<Space>, exit_signal: c_int) {
+        self.charge_fork();
         self.last_thread += 1;
         let mut child = self.process.fork(self.last_thread, space, self.machine.base.now());
         child.exit_signal = exit_signal;

@@ -15,6 +15,7 @@
 //! | `jobs` | the processes that enter a node from outside |
 //! | `confinement` | the privileges and limits that a container runtime sets |
 //! | `family` | the births and deaths of processes |
+//! | `forks` | the time of a fork |
 //! | `futexes` | the queues of futexes |
 //! | `aio` | the contexts and requests of asynchronous I/O |
 //! | `signalling`, `descriptors` | the way of a signal to a process; the descriptors of the running one |
@@ -47,6 +48,7 @@ pub mod device;
 pub mod error;
 pub mod family;
 pub mod files;
+mod forks;
 pub mod futexes;
 pub mod identity;
 pub mod ipc;
@@ -82,6 +84,7 @@ use self::credentials::Credentials;
 use self::device::Device;
 use self::family::Zombie;
 use self::files::host::RealFiles;
+use self::forks::Forks;
 use self::identity::PROCESS_ID;
 use self::jobs::Jobs;
 use self::machine::{Kind, Machine, Sink};
@@ -155,6 +158,7 @@ pub struct Kernel {
     /// The holds that wait for their work, and whether any has found it.
     holds: Vec<Hold>,
     has_held: bool,
+    forks: Forks,
     /// The calls since the last pause.
     calls: u32,
     /// The open ports, as the engine knows them.
@@ -242,6 +246,7 @@ impl Kernel {
             may_hang: false,
             holds: Vec::new(),
             has_held: false,
+            forks: Forks::default(),
             calls: 0,
             ports: Vec::new(),
         };
@@ -617,6 +622,7 @@ impl Kernel {
                 self.machine.close_all();
             }
             Input::Reset { peer, connection } => self.machine.tcp.reset(peer, connection, &mut self.machine.base),
+            Input::StandIn(stand_in) => self.machine.tcp.expect(*stand_in),
             Input::Hold { work, lasts_ns } => self.expect_work(work, lasts_ns),
             Input::StartJob(job) => self.start_job(job),
             Input::KillJob(job) => self.kill_job(job),

@@ -1,5 +1,6 @@
 //! What a plan item does.
 
+use super::DependencyFault;
 use crate::case::parts::{Fault, FaultKind};
 use crate::vocabulary::{Domain, Hex};
 
@@ -19,6 +20,8 @@ pub enum Action {
     ChangeMember(MemberStep),
     /// Holds the next child process or thread that begins some background work. The rest of its node goes on.
     Hold,
+    /// Fails the request or the response at its point.
+    FailDependency(DependencyFault),
 }
 
 /// A change of a group's members.
@@ -70,6 +73,7 @@ impl Action {
             Action::Inject(fault) => Some(fault),
             Action::ChangeVersion(_) => Some(Fault::Stop),
             Action::Hold => Some(Fault::Pause),
+            Action::FailDependency(_) => Some(Fault::SessionReset),
             Action::Reseed(..) | Action::Run | Action::ChangeMember(_) => None,
         }
     }

@@ -122,6 +122,10 @@ impl Item {
             Action::Reseed(domain, salt) => Fault::Reseed { domain, salt },
             Action::Hold if self.onset.trigger.is_none() && self.command.is_some() => Fault::Pause,
             Action::Hold => return Some(format!("item {id}: expected a time, and the work to hold")),
+            Action::FailDependency(_) if self.precedes_point() && self.lasts_ns.is_none() => return None,
+            Action::FailDependency(_) => {
+                return Some(format!("item {id}: expected `before` and a request or a response, and no duration"));
+            }
             Action::Run | Action::ChangeMember(_) if self.fits_operator() => return None,
             Action::Run | Action::ChangeMember(_) => {
                 return Some(format!("item {id}: expected a time, one process or role, and no duration"));
@@ -139,12 +143,24 @@ impl Item {
             (Some(TargetShape::Groups | TargetShape::Session), _) => false,
             (Some(_), Target::Node(_) | Target::Nodes(_) | Target::AllBut(_)) => true,
             (Some(_), Target::Subject) => !has_only_time,
+            (Some(_), Target::All) => matches!(fault, Fault::WallJump { .. }),
             (None, Target::All) => matches!(fault, Fault::Reseed { .. }),
             (None, Target::Message { .. }) => {
                 matches!(fault, Fault::Message(_)) && has_only_time && self.command.is_none()
             }
             _ => false,
         }
+    }
+
+    /// Whether it strikes the process at a point, before that process acts.
+    fn precedes_point(&self) -> bool {
+        let is_before = matches!(self.onset.trigger, Some(Trigger { point: Point::Effects(0), .. }));
+        is_before && self.point().is_some() && self.target == Target::Subject && self.role.is_none()
+    }
+
+    /// Whether it steps the wall clocks of all machines together, those of the clients too.
+    pub fn steps_all_clocks(&self) -> bool {
+        self.kind() == Some(FaultKind::WallJump) && self.target == Target::All
     }
 
     fn fits_operator(&self) -> bool {

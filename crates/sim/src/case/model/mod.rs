@@ -1,6 +1,7 @@
 //! A case in types. Nothing here knows how a case is stored, so these types can grow.
 
 mod action;
+mod dependency;
 mod item;
 mod onset;
 mod outage;
@@ -11,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 pub use self::action::{Action, MemberStep, VersionStep};
+pub use self::dependency::{DependencyFault, DependencyFaults};
 pub(crate) use self::item::Aim;
 pub use self::item::Item;
 pub use self::onset::{Cue, Moment, Onset, Trigger};

@@ -12,7 +12,7 @@ pub enum Revision {
     Verdicts,
     /// The rules of commit 2b1b3309.
     Recovery,
-    /// The rules by which control runs judge a suite.
+    /// The rules by which control runs judge a suite, and dependencies fail.
     Controls,
 }
 
@@ -90,4 +90,10 @@ questions! {
     heals_wall_clocks: Controls,
     /// Whether a suite has the directory of its project, and reaches the servers on `localhost`.
     runs_suites_as_on_a_laptop: Controls,
+    /// Whether the messages of a machine without faults are points.
+    strikes_spared_connections: Controls,
+    /// Whether the key of an undecoded message has its context, and whether the sweep has the faults of dependencies.
+    knows_dependencies: Controls,
+    /// Whether a fork takes time.
+    charges_forks: Controls,
 }

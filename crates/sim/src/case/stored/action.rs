@@ -12,12 +12,12 @@
 use std::ops::RangeInclusive;
 
 use super::ids;
-use crate::case::model::{Action, MemberStep, VersionStep};
+use crate::case::model::{Action, DependencyFault, MemberStep, VersionStep};
 use crate::case::parts::{Fault, Target};
 use crate::vocabulary::{Domain, Hex};
 
 /// A new action is one more row. Its tag is any word of eight bytes, and never changes.
-static BY_TAG: [(Action, Hex); 8] = [
+static BY_TAG: [(Action, Hex); 16] = [
     // Under the id of an upgrade, its own fault would be one.
     (Action::Inject(Fault::Stop), tag(b"stop    ")),
     (Action::ChangeVersion(VersionStep::Upgrade), tag(b"upgrade ")),
@@ -27,6 +27,14 @@ static BY_TAG: [(Action, Hex); 8] = [
     (Action::ChangeMember(MemberStep::Remove), tag(b"remove  ")),
     (Action::ChangeMember(MemberStep::Replace), tag(b"replace ")),
     (Action::Hold, tag(b"hold    ")),
+    (Action::FailDependency(DependencyFault::Unavailable), tag(b"http 503")),
+    (Action::FailDependency(DependencyFault::TooManyRequests), tag(b"http 429")),
+    (Action::FailDependency(DependencyFault::GatewayTimeout), tag(b"http 504")),
+    (Action::FailDependency(DependencyFault::Shutdown), tag(b"shutdown")),
+    (Action::FailDependency(DependencyFault::Deadlock), tag(b"deadlock")),
+    (Action::FailDependency(DependencyFault::Loading), tag(b"loading ")),
+    (Action::FailDependency(DependencyFault::Truncation), tag(b"truncate")),
+    (Action::FailDependency(DependencyFault::Silence), tag(b"silence ")),
 ];
 
 /// This table gets no new row.
@@ -111,7 +119,8 @@ mod tests {
         let plain = [Action::Inject(Fault::Stop), Action::Inject(Fault::Crash), Action::Reseed(Domain::Heal, Hex(7))];
         let edges = BY_ID.iter().flat_map(|(.., ids)| [ids.start() - 1, *ids.start(), *ids.end(), ids.end() + 1]);
         for id in edges.chain([0, u32::MAX]) {
-            for action in Action::verbs().map(|(action, _)| action).chain(plain) {
+            let of_dependencies = DependencyFault::ALL.map(Action::FailDependency);
+            for action in Action::verbs().map(|(action, _)| action).chain(plain).chain(of_dependencies) {
                 assert_eq!(decode(encode(action, id), id, &Target::Node(NodeId::node(1))), action, "id {id}");
             }
         }

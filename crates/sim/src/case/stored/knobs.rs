@@ -121,6 +121,20 @@ knobs! {
     SUITE_MS = "sim.suite_ms" { max: Some(u64::MAX) }
     /// At 1, a variant of the sweep ends with the pass of its suite, and has no pass after the heal.
     BRIEF = "sim.brief" { scope: Scope::Free, max: Some(1) }
+    /// The node and the hash of a request that the node has made regularly. The run goes on after the heal until it makes that request again.
+    PERIODIC_REQUEST = "sim.periodic_request" { scope: Scope::Free }
+    /// At 1, the sweep injects no error responses.
+    WITHOUT_ERROR_RESPONSE = "sim.without.error_response" { max: Some(1), is_of_boot: true }
+    /// At 1, the sweep truncates no response.
+    WITHOUT_TRUNCATED_RESPONSE = "sim.without.truncated_response" { max: Some(1), is_of_boot: true }
+    /// At 1, the sweep drops no connection silently.
+    WITHOUT_SILENT_CONNECTION = "sim.without.silent_connection" { max: Some(1), is_of_boot: true }
+    /// At 1, the sweep does not repeat a fault within a run.
+    WITHOUT_REPETITION = "sim.without.repetition" { max: Some(1), is_of_boot: true }
+    /// At 1, the sweep has no delay or pause of a minute.
+    WITHOUT_LONG_DELAY = "sim.without.long_delay" { max: Some(1), is_of_boot: true }
+    /// At 1, the sweep does not step all wall clocks together.
+    WITHOUT_CLOCK_STEP = "sim.without.clock_step" { max: Some(1), is_of_boot: true }
     /// At 1, the case comes from the variant of its seed with dense faults, and at 2 from that with held messages. It does not change a run.
     DENSE = "sim.dense" { scope: Scope::Free, max: Some(2) }
     /// At 1, the case comes from the calm run of a sweep, to which no seed expands. A suite may then end early.
@@ -143,7 +157,7 @@ knobs! {
     VERDICT_RULES = "sim.verdict_rules" { max: Some(1), is_of_boot: true }
     /// At 1, and with `sim.verdict_rules`, the rules of commit 2b1b3309 apply: to recovery, the built-in clients, points, DNS and some limits of Linux.
     RECOVERY_RULES = "sim.recovery_rules" { max: Some(1), is_of_boot: true }
-    /// With both knobs above, the revision of the later rules. At 1, control runs judge a suite, and the heal aligns the wall clocks.
+    /// With both knobs above, the revision of the later rules. At 1, control runs judge a suite, the heal aligns the wall clocks, forks take time, and the sweep has the faults of dependencies.
     RULES = "sim.rules" { max: Some(1), is_of_boot: true }
 
     /// The chance that a stop of a running process begins with `SIGTERM`.
@@ -184,6 +198,9 @@ knobs! {
     /// Begins a knob that a run has learned before it started again, such as the place of a spin loop.
     LEARNED_PREFIX = "sim.learned." { scope: Scope::Recorded }
 }
+
+/// Begins the name of a knob that removes some faults from the sweep. The rest of the name is their word in `faults.without`.
+pub const WITHOUT_PREFIX: &str = "sim.without.";
 
 /// The learned knobs in which the case of a failure keeps its [`CAUSE_LABELS`](super::labels::CAUSE_LABELS). They change no run.
 pub const CAUSE_KNOBS: [&str; 3] = ["sim.learned.cause", "sim.learned.errors", "sim.learned.symptom"];

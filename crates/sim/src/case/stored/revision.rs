@@ -12,7 +12,11 @@ impl Revision {
     /// Returns the revision of a case. The first knob that is too low decides, so a scenario that turns off one revision also turns
     /// off those of later releases.
     pub fn of(case: &Case) -> Revision {
-        let reached = STEPS.iter().take_while(|(_, knob, least)| case.knobs.get(*knob).is_some_and(|it| it >= least));
+        Revision::by_knobs(|name| case.knobs.get(name).copied())
+    }
+
+    pub(crate) fn by_knobs(value: impl Fn(&str) -> Option<u64>) -> Revision {
+        let reached = STEPS.iter().take_while(|(_, knob, least)| value(knob).is_some_and(|it| it >= *least));
         reached.last().map_or(Revision::First, |(revision, ..)| *revision)
     }
 

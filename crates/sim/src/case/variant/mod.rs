@@ -1,19 +1,21 @@
 //! Variants: the case of an earlier run up to one of its [points](super::point), one more fault, and a short tail.
 
+mod load;
 mod strike;
 #[cfg(test)]
 mod tests;
 
-use std::ops::{Range, RangeInclusive};
+use std::ops::RangeInclusive;
 
+use self::load::{renew_load, thin_load};
 pub use self::strike::Strike;
-use self::strike::{AFTER, BEFORE, Blow};
-use super::model::{Action, Cue, Item, Onset, Plan, Trigger};
+use self::strike::{AFTER, BEFORE, Blow, Length};
+use super::model::{Action, Cue, DependencyFault, Item, Onset, Plan, Trigger};
 use super::operator::Site;
-use super::parts::{ClientLoad, Fault, ItemOutcome, Point, Target};
+use super::parts::{Fault, FaultKind, ItemOutcome, Point, Target};
 use super::point::Occurrence;
 use super::spec::Spec;
-use super::stored::knobs::{BULK_BYTES, CALM, OPERATION_MIX, SUITE_MS, VERSIONS_BEHIND};
+use super::stored::knobs::{BRIEF, BULK_BYTES, CALM, OPERATION_MIX, PERIODIC_REQUEST, SUITE_MS, VERSIONS_BEHIND};
 use super::stored::{Case, ids};
 use super::stream::Stream;
 use super::style::Plans;
@@ -28,6 +30,9 @@ const SECOND: u64 = 1_000_000_000;
 const DOWN_NS: RangeInclusive<u64> = 100 * MILLISECOND..=1_500 * MILLISECOND;
 /// The length of a fault that must outlast a timeout, if the scenario names none.
 const LONG_NS: RangeInclusive<u64> = 8 * SECOND..=16 * SECOND;
+/// The other sizes of delays and pauses. Each one just exceeds a timeout of a second or a minute.
+const SECOND_NS: RangeInclusive<u64> = 1_050 * MILLISECOND..=1_500 * MILLISECOND;
+const MINUTE_NS: RangeInclusive<u64> = 61 * SECOND..=70 * SECOND;
 /// The shortest disk errors fail only the sync at the point.
 const ERROR_NS: RangeInclusive<u64> = MILLISECOND..=64 * MILLISECOND;
 
@@ -37,12 +42,12 @@ const RECOVERY_NS: u64 = 2 * SECOND;
 /// A calm run outlasts a timer of one minute.
 const CALM_NS: u64 = 65 * SECOND;
 
-/// A repeated fault strikes this often in all, within this time. Each strike may cost a pool one thread.
-const REPETITIONS: u32 = 8;
+/// A repeated fault strikes each replica this often, within this time. The usual pools have up to 15 connections, and each strike may
+/// cost one. A restart is too costly for that, and empties no pool.
+const REPETITIONS: u32 = 20;
+const REPEATED_RESTARTS: u32 = 3;
 const REPETITIONS_NS: u64 = 20 * SECOND;
-
-/// During the fault, the gap between two operations is at least this part of their distance from its start or its end.
-const THINNING: u32 = 4;
+const REPLICAS_MAX: usize = 5;
 
 /// A node learns of the heal this long before it. With an earlier heal, the run could part from its base before the point.
 pub const HEAL_HORIZON_NS: u64 = 3 * SECOND;
@@ -73,7 +78,7 @@ pub enum Sequel {
     Quiet,
     /// Each command of the operator runs, and the struck node restarts again. A recovery can leave damage that only the next one shows.
     Restart,
-    /// The fault also strikes the next occurrences of its point.
+    /// The fault also strikes the next occurrences of its point, on each replica.
     Repeat,
 }
 
@@ -106,6 +111,7 @@ impl Sweeps {
 pub fn is_variant(case: &Case) -> bool {
     is_dense(case)
         || is_calm(case)
+        || case.knobs.contains_key(PERIODIC_REQUEST)
         || case.plan.items.iter().any(|item| is_swept(item) || ids::SEQUELS.contains(&item.id))
 }
 
@@ -171,6 +177,17 @@ impl Base {
         Base { case, items }
     }
 
+    /// Returns its case with a wait for a [periodic request](PERIODIC_REQUEST), unless something else can hold that request back for good.
+    pub fn awaiting(&self, request: u64) -> Option<Case> {
+        let mut case = self.case.clone();
+        case.knobs.remove(BRIEF);
+        case.knobs.insert(PERIODIC_REQUEST.to_owned(), request);
+        // Nobody can call a node that stays down.
+        case.plan.heal.core = Some(case.nodes.clone());
+        let is_excuse = |item: &Item| item.outlasts_heal || item.kind() == Some(FaultKind::WallJump);
+        self.items.iter().all(|(item, _)| !is_excuse(item)).then_some(case)
+    }
+
     /// Whether its faults begin with the first boot.
     pub fn is_cold(&self) -> bool {
         self.case.warm_up().is_none()
@@ -181,7 +198,7 @@ impl Base {
         let own = || self.before(at).filter(|item| ids::SWEPT.contains(&item.id));
         let ends_process = strike.blow.kinds().iter().flatten().any(|kind| kind.ends_process());
         strike.kind == at.kind()
-            && strike.blow.is_allowed(at)
+            && strike.is_allowed(at)
             && own().count() + 2 <= ids::SWEPT.count()
             && (!ends_process || self.restarts_left(spec, at) > 0)
     }
@@ -202,7 +219,8 @@ impl Base {
         tail: Tail,
     ) -> (Case, usize) {
         let (mut case, plans) = (self.case.clone(), plans(spec));
-        let added = self.items_of(spec, at, strike.blow, &mut Stream::new(seed, "sweep", "lengths"));
+        let (added, effect_ns) = self.items_of(spec, at, strike, &mut Stream::new(seed, "sweep", "lengths"));
+        let sequel = strike.sequel(spec, sequel);
         let end = |item: &Item| {
             let delay_ns = match item.onset.trigger {
                 Some(Trigger { point: Point::AfterNs(delay_ns), .. }) => delay_ns,
@@ -210,7 +228,7 @@ impl Base {
             };
             item.onset.time.max(at.time).plus_nanos(delay_ns).plus_nanos(item.lasts_ns.unwrap_or(0))
         };
-        let fault = at.time..added.iter().map(end).fold(at.time, Time::max);
+        let fault = at.time..added.iter().map(end).fold(at.time.plus_nanos(effect_ns), Time::max);
         let later = self.sequel(spec, at, &added, fault.end, sequel);
         let repeats_until = at.time.plus_nanos(if sequel == Sequel::Repeat { REPETITIONS_NS } else { HEAL_HORIZON_NS });
         let early = later.iter().map(end).fold(fault.end, Time::max).plus_nanos(RECOVERY_NS).max(repeats_until);
@@ -236,7 +254,12 @@ impl Base {
             (Sequel::Quiet, Tail::Whole) => at.time.plus_nanos(1).max(Time::from_duration(*spec.safety.start())),
             _ => heal,
         };
-        case.workload.clients.iter_mut().for_each(|load| thin_load(load, &fault, end_of_load));
+        for load in &mut case.workload.clients {
+            match sequel {
+                Sequel::Repeat => renew_load(load, &(at.time..heal), REPETITIONS),
+                _ => thin_load(load, &fault, end_of_load),
+            }
+        }
         (case, position)
     }
 
@@ -245,8 +268,17 @@ impl Base {
         let mut items = Vec::new();
         match (sequel, fault, fault.iter().find(|item| restarts(item) > 0)) {
             (Sequel::Repeat, [item @ Item { onset: Onset { trigger: Some(trigger), time }, .. }], _) => {
-                let again = |more| Onset::on(Trigger { nth: trigger.nth + more, ..trigger.clone() }, *time);
-                items.extend((1..REPETITIONS).map(|more| Item { onset: again(more), ..item.clone() }));
+                // One replica that retries at once would otherwise take all repetitions.
+                let replicas = at.passage.replicas.iter().flat_map(|all| all.iter().copied());
+                let present = Vec::from_iter(replicas.filter(|id| self.case.nodes.contains(id)).take(REPLICAS_MAX));
+                let nodes = if present.len() > 1 { present.into_iter().map(Some).collect() } else { vec![None] };
+                for more in 1..if restarts(item) > 0 { REPEATED_RESTARTS } else { REPETITIONS } {
+                    for &node in &nodes {
+                        let nth = if node.is_some_and(|it| it != at.subject) { more } else { trigger.nth + more };
+                        let onset = Onset::on(Trigger { node, nth, ..trigger.clone() }, *time);
+                        items.push(Item { onset, ..item.clone() });
+                    }
+                }
             }
             (Sequel::Restart, _, Some(restart)) => {
                 let node = if let Target::Node(node) = restart.target { node } else { at.subject };
@@ -291,17 +323,18 @@ impl Base {
         })
     }
 
-    fn items_of(&self, spec: &Spec, at: &Occurrence, blow: Blow, stream: &mut Stream) -> Vec<Item> {
+    /// Returns the items of a fault, and the time that a fault without a duration needs before the heal.
+    fn items_of(&self, spec: &Spec, at: &Occurrence, strike: &Strike, stream: &mut Stream) -> (Vec<Item>, u64) {
         // Any process may pass the point, so that the item stays right if the shrinker lets another node lead.
         let on = |point| {
             Onset::on(Trigger { cue: Cue::Point(at.key().to_owned()), node: None, nth: at.nth, point }, at.from)
         };
-        let long_ns = match plans(spec).longest_timeout.map(nanos) {
-            Some(timeout_ns) => {
-                stream.between(&(timeout_ns.saturating_add(timeout_ns / 4)..=timeout_ns.saturating_mul(2)))
-            }
-            None => stream.between(&LONG_NS),
-        };
+        let long_ns = stream.between(&match (strike.length, plans(spec).longest_timeout.map(nanos)) {
+            (Length::Second, _) => SECOND_NS,
+            (Length::Timeout, Some(ns)) => ns.saturating_add(ns / 4)..=ns.saturating_mul(2),
+            (Length::Timeout, None) => LONG_NS,
+            (Length::Minute, _) => MINUTE_NS,
+        });
         let long_ns = long_ns.min(self.latest_heal(spec).as_nanos().saturating_sub(at.time.as_nanos()).max(2));
         let (down_ns, error_ns) = (stream.between(&DOWN_NS), stream.octaves(&ERROR_NS));
         let inject = |fault, onset, target| {
@@ -318,10 +351,14 @@ impl Base {
             command: Some(at.object().to_owned()),
             ..Item::new(Action::Hold, Onset::at(at.time), Target::Node(at.subject), Some(lasts_ns))
         };
-        match blow {
+        let items = match strike.blow {
             Blow::Own(fault, point) => vec![inject(fault, on(point), Target::Subject)],
             Blow::Peer(fault) => vec![inject(fault, on(BEFORE), Target::Node(at.passage.peer.expect("it is allowed")))],
             Blow::Reset => vec![Item::inject(Fault::SessionReset, on(BEFORE), Target::Subject, None)],
+            Blow::Dependency(fault) => {
+                vec![Item::new(Action::FailDependency(fault), on(BEFORE), Target::Subject, None)]
+            }
+            Blow::StepClocks(by_ns) => vec![Item::inject(Fault::WallJump { by_ns }, on(BEFORE), Target::All, None)],
             Blow::Delay => {
                 let link = Target::Link { from: at.subject, to: at.passage.peer.expect("a connection has a peer") };
                 vec![inject(Fault::Clog, on(BEFORE), link)]
@@ -341,28 +378,11 @@ impl Base {
                 let runs_here = matches!(site, Site::OneOf(ids) if ids.contains(&at.subject));
                 vec![Item { onset: on(AFTER), target: if runs_here { Target::Subject } else { item.target }, ..item }]
             }
-        }
+        };
+        (items, if strike.blow == Blow::Dependency(DependencyFault::Silence) { long_ns } else { 0 })
     }
 }
 
 fn plans(spec: &Spec) -> Plans {
     spec.faults.plans.expect("only hosted programs have points")
-}
-
-/// Removes the operations that are planned for the time after the heal, and most of those in the middle of a long fault.
-fn thin_load(load: &mut ClientLoad, fault: &Range<Time>, heal: Time) {
-    if let Some((&end, _)) = load.starts_ns.iter().find(|(_, start)| **start >= heal) {
-        load.operations = end;
-        load.starts_ns.split_off(&end);
-        load.omitted.retain(|ordinal| *ordinal < end);
-    }
-    let mut last = fault.start;
-    let thinned = load.starts_ns.extract_if(.., |_, start| {
-        let is_close =
-            fault.contains(start) && (*start - last) * THINNING < (*start - fault.start).min(fault.end - *start);
-        last = if is_close { last } else { *start };
-        is_close
-    });
-    load.omitted.extend(thinned.map(|(ordinal, _)| ordinal));
-    load.omitted.sort_unstable();
 }

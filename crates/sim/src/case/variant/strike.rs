@@ -1,9 +1,15 @@
 //! The faults that a variant can have at each kind of point.
 
+use super::{MINUTE_NS, SECOND, Sequel, plans};
+use crate::case::model::{DependencyFault, Revision};
 use crate::case::parts::{Fault, FaultKind, Point};
 use crate::case::point::{Occurrence, PointKind};
 use crate::case::spec::{Expansion, Spec};
-use crate::case::stored::knobs::SIGTERM_PPM;
+use crate::case::stored::knobs::{
+    SIGTERM_PPM, WITHOUT_CLOCK_STEP, WITHOUT_ERROR_RESPONSE, WITHOUT_LONG_DELAY, WITHOUT_REPETITION,
+    WITHOUT_SILENT_CONNECTION, WITHOUT_TRUNCATED_RESPONSE,
+};
+use crate::vocabulary::nanos;
 
 /// What a [`Strike`] does at its point.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -14,8 +20,11 @@ pub(super) enum Blow {
     Peer(Fault),
     /// Resets the connection of a message, which is lost.
     Reset,
-    /// Holds the messages to the receiver for longer than its timeouts.
+    /// Holds the messages to the receiver.
     Delay,
+    Dependency(DependencyFault),
+    /// Steps all wall clocks together.
+    StepClocks(i64),
     Hold,
     /// Computing takes no time, so no other crash finds work that has been under way for seconds.
     HoldAndCrash,
@@ -25,42 +34,68 @@ pub(super) enum Blow {
     Run(usize),
 }
 
+/// The length of a fault that lasts.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(super) enum Length {
+    Second,
+    /// It exceeds the timeouts of the system.
+    Timeout,
+    Minute,
+}
+
 pub(super) const BEFORE: Point = Point::Effects(0);
 const AFTER_REQUEST: Point = Point::Effects(1);
 pub(super) const AFTER: Point = Point::AfterNs(0);
+
+const HOUR_NS: i64 = 3_600 * SECOND as i64;
 
 const RESET: &str = "reset";
 const DELAY: &str = "delay";
 
 /// Each fault of each kind of point, with its name and its weight. As in fresh seeds, crashes weigh most.
-const BLOWS: [(PointKind, Blow, &str, u64); 23] = [
-    (PointKind::Sync, Blow::Own(Fault::Crash, BEFORE), "crash", 6),
+const BLOWS: [(PointKind, Blow, &str, u64); 31] = [
+    (PointKind::Sync, Blow::Own(Fault::Crash, BEFORE), "crash", 8),
     (PointKind::Sync, Blow::Own(Fault::Stop, BEFORE), "kill", 1),
     (PointKind::Sync, Blow::Own(Fault::IoError, BEFORE), "disk error", 4),
     (PointKind::Wait, Blow::Own(Fault::DiskStall, BEFORE), "stall", 4),
     (PointKind::Wait, Blow::ThenCrash(Fault::DiskStall), "stall and crash", 2),
-    (PointKind::Change, Blow::Own(Fault::Crash, AFTER_REQUEST), "crash", 2),
+    (PointKind::Change, Blow::Own(Fault::Crash, AFTER_REQUEST), "crash", 3),
     (PointKind::Change, Blow::Own(Fault::Stop, BEFORE), "kill", 1),
-    (PointKind::Request, Blow::Peer(Fault::Crash), "crash the receiver", 5),
+    (PointKind::Request, Blow::Peer(Fault::Crash), "crash the receiver", 3),
     (PointKind::Request, Blow::Reset, RESET, 1),
     (PointKind::Request, Blow::Own(Fault::Stop, AFTER), "kill the sender", 1),
     (PointKind::Request, Blow::Own(Fault::Pause, BEFORE), "pause the sender", 1),
     (PointKind::Request, Blow::ThenCrash(Fault::Pause), "pause and crash the sender", 1),
-    (PointKind::Answer, Blow::Reset, RESET, 2),
+    (PointKind::Request, Blow::Dependency(DependencyFault::Unavailable), "503", 1),
+    (PointKind::Request, Blow::Dependency(DependencyFault::TooManyRequests), "429", 1),
+    (PointKind::Request, Blow::Dependency(DependencyFault::Shutdown), "shutdown", 1),
+    (PointKind::Request, Blow::Dependency(DependencyFault::Deadlock), "deadlock", 1),
+    (PointKind::Request, Blow::Dependency(DependencyFault::Loading), "LOADING", 1),
+    (PointKind::Answer, Blow::Reset, RESET, 4),
     (PointKind::Answer, Blow::Delay, DELAY, 1),
     (PointKind::Answer, Blow::Own(Fault::Crash, AFTER), "crash after it", 2),
     (PointKind::Answer, Blow::Own(Fault::Crash, BEFORE), "crash before it", 1),
     (PointKind::Answer, Blow::Peer(Fault::Stop), "kill the receiver", 1),
+    (PointKind::Answer, Blow::Dependency(DependencyFault::GatewayTimeout), "504", 1),
+    (PointKind::Answer, Blow::Dependency(DependencyFault::Truncation), "truncate", 1),
+    (PointKind::Answer, Blow::Dependency(DependencyFault::Silence), "drop silently", 1),
     (PointKind::Work, Blow::Hold, "hold", 2),
     (PointKind::Work, Blow::HoldAndCrash, "hold and crash", 1),
     (PointKind::Goal, Blow::Own(Fault::Crash, BEFORE), "crash", 1),
     (PointKind::Goal, Blow::Own(Fault::Partition, BEFORE), "cut off", 1),
     (PointKind::Line, Blow::Own(Fault::Crash, BEFORE), "crash", 3),
-    (PointKind::Line, Blow::Own(Fault::Partition, BEFORE), "cut off", 1),
+    (PointKind::Line, Blow::Own(Fault::Partition, BEFORE), "cut off", 2),
 ];
 
-/// The weight of each command of the operator, at goals and at lines.
-const RUN_WEIGHT: u64 = 1;
+/// The steps of all clocks. A timer can begin at a line, and a token can expire before any request.
+const STEPS: [(PointKind, i64, &str); 3] = [
+    (PointKind::Line, -HOUR_NS, "step the clocks back"),
+    (PointKind::Line, HOUR_NS, "step the clocks forward"),
+    (PointKind::Request, HOUR_NS, "step the clocks forward"),
+];
+
+/// The other sizes of delays and pauses, each with the end of its name.
+const SIZES: [(Length, &str); 2] = [(Length::Second, "for a second"), (Length::Minute, "for a minute")];
 
 /// One fault at one kind of point.
 #[derive(Clone, Debug)]
@@ -69,35 +104,104 @@ pub struct Strike {
     pub kind: PointKind,
     /// Its name in a report.
     pub name: String,
-    /// Its share of the variants, in proportion to the other weights.
+    /// Its share of the work, in proportion to the other weights.
     pub weight: u64,
     pub(super) blow: Blow,
+    pub(super) length: Length,
+    /// Whether it always has [`Sequel::Repeat`].
+    is_repeated: bool,
 }
 
 impl Strike {
+    fn new(kind: PointKind, blow: Blow, name: &str, weight: u64) -> Strike {
+        Strike { kind, name: name.to_owned(), weight, blow, length: Length::Timeout, is_repeated: false }
+    }
+
     /// Returns those that the faults of a scenario allow.
     pub fn all(spec: &Spec, expansion: &Expansion) -> Vec<Strike> {
+        let mut all = Vec::from(BLOWS.map(|(kind, blow, name, weight)| Strike::new(kind, blow, name, weight)));
+        let sized = all.iter().filter(|it| matches!(it.blow, Blow::Delay | Blow::Own(Fault::Pause, _)));
+        let sizes = |it: &Strike| {
+            SIZES.map(|(length, size)| Strike { name: format!("{} {size}", it.name), length, ..it.clone() })
+        };
+        all.extend(Vec::from_iter(sized.flat_map(sizes)));
+        all.push(Strike { is_repeated: true, ..Strike::new(PointKind::Request, Blow::Reset, "reset repeatedly", 1) });
+        all.extend(STEPS.map(|(kind, by_ns, name)| Strike::new(kind, Blow::StepClocks(by_ns), name, 1)));
+        let commands = spec.faults.operator.commands.iter().enumerate().filter(|(_, (_, site))| site.test().is_none());
+        for (position, (command, _)) in commands {
+            let at = |kind| Strike::new(kind, Blow::Run(position), &format!("run {command}"), 1);
+            all.extend([PointKind::Goal, PointKind::Line].map(at));
+        }
+        all.retain(|strike| spec.faults.plans.is_some() && strike.suits(spec, expansion));
+        all
+    }
+
+    fn suits(&self, spec: &Spec, expansion: &Expansion) -> bool {
         // A stop at a point is SIGKILL, which a scenario with only graceful stops has ruled out.
         let is_graceful = spec.knob(SIGTERM_PPM).is_some_and(|knob| *knob.values.start() >= 1_000_000);
         let allows = |kind| spec.allows(kind, expansion) && !(is_graceful && kind == FaultKind::Stop);
-        let allows = |blow: &Blow| blow.kinds().into_iter().flatten().all(allows);
-        let faults = BLOWS.into_iter().filter(|(_, blow, ..)| allows(blow));
-        let faults = faults.map(|(kind, blow, name, weight)| Strike { kind, name: name.to_owned(), weight, blow });
-        let commands = spec.faults.operator.commands.iter().enumerate().filter(|(_, (_, site))| site.test().is_none());
-        let runs = commands.flat_map(|(position, (command, _))| {
-            let (name, blow) = (format!("run {command}"), Blow::Run(position));
-            [PointKind::Goal, PointKind::Line].map(|kind| Strike { kind, name: name.clone(), weight: RUN_WEIGHT, blow })
-        });
-        let has_lines = spec.faults.plans.is_some_and(|plans| plans.strikes_at_lines);
-        faults.chain(runs).filter(|strike| strike.kind != PointKind::Line || has_lines).collect()
+        let plans = plans(spec);
+        // A scenario that names its longest timeout has a delay beyond that.
+        let has_minute =
+            plans.longest_timeout.is_none() && (plans.is_open_ended || nanos(*spec.safety.end()) >= *MINUTE_NS.end());
+        self.blow.kinds().into_iter().flatten().all(allows)
+            && (self.kind != PointKind::Line || plans.strikes_at_lines)
+            && (self.length != Length::Minute || has_minute)
+            && self.switch().is_none_or(|knob| is_on(spec, knob))
+    }
+
+    /// The knob that turns it off.
+    fn switch(&self) -> Option<&'static str> {
+        match self.blow {
+            Blow::Dependency(DependencyFault::Silence) => Some(WITHOUT_SILENT_CONNECTION),
+            Blow::Dependency(DependencyFault::Truncation) => Some(WITHOUT_TRUNCATED_RESPONSE),
+            Blow::Dependency(_) => Some(WITHOUT_ERROR_RESPONSE),
+            Blow::StepClocks(_) => Some(WITHOUT_CLOCK_STEP),
+            _ if self.length == Length::Minute => Some(WITHOUT_LONG_DELAY),
+            _ => self.is_repeated.then_some(WITHOUT_REPETITION),
+        }
+    }
+
+    /// Returns what follows it, if a variant has drawn this sequel.
+    pub fn sequel(&self, spec: &Spec, drawn: Sequel) -> Sequel {
+        let is_repeatable =
+            !matches!(self.blow, Blow::StepClocks(_) | Blow::Hold | Blow::HoldAndCrash | Blow::ThenCrash(_))
+                && self.length != Length::Minute
+                && is_on(spec, WITHOUT_REPETITION);
+        match drawn {
+            _ if self.is_repeated => Sequel::Repeat,
+            // A short fault that restarts nothing is cheap enough to strike many occurrences in one run.
+            Sequel::Restart if self.is_brief() && is_repeatable => Sequel::Repeat,
+            Sequel::Repeat if !is_repeatable => Sequel::None,
+            _ => drawn,
+        }
+    }
+
+    fn is_brief(&self) -> bool {
+        let is_error = matches!(self.blow, Blow::Dependency(fault) if fault != DependencyFault::Silence);
+        is_error || self.blow == Blow::Reset || self.length == Length::Second
+    }
+
+    /// Estimates the work of a variant, from that of a usual tail and that of a boot of all nodes.
+    pub fn estimate(&self, tail: u64, boot: u64) -> u64 {
+        match self.length {
+            _ if self.blow.kinds().iter().flatten().any(|kind| kind.ends_process()) => tail + boot / 2,
+            // Such a step ends all timers at once, or lets a run wait for its whole deadline.
+            _ if self.is_repeated || matches!(self.blow, Blow::StepClocks(_)) => 3 * tail,
+            _ if self.is_brief() => tail,
+            Length::Minute => 8 * tail,
+            Length::Second | Length::Timeout => 2 * tail,
+        }
     }
 
     /// Returns its rank in the first round, which has the faults that restart nothing. A lost answer hides the most from a sender.
     pub fn first_round(&self) -> Option<u8> {
         match (self.blow, self.kind) {
+            _ if self.is_repeated || self.length != Length::Timeout => None,
             (Blow::Reset, PointKind::Answer) => Some(0),
             (Blow::Reset, _) => Some(1),
-            (Blow::Delay, _) => Some(2),
+            (Blow::Dependency(_), _) if self.switch() == Some(WITHOUT_ERROR_RESPONSE) => Some(2),
+            (Blow::Delay, _) => Some(3),
             _ => None,
         }
     }
@@ -114,8 +218,38 @@ impl Strike {
 
     /// Whether the strike with this name belongs to the first round.
     pub fn is_of_first_round(name: &str) -> bool {
-        [RESET, DELAY].contains(&name)
+        Strike::named(name).is_some_and(|strike| strike.first_round().is_some())
     }
+
+    /// Whether the strike with this name is an error response.
+    pub fn is_error_response(name: &str) -> bool {
+        Strike::named(name).is_some_and(|strike| strike.switch() == Some(WITHOUT_ERROR_RESPONSE))
+    }
+
+    fn named(name: &str) -> Option<Strike> {
+        let (kind, blow, _, weight) = BLOWS.into_iter().find(|(_, _, own, _)| *own == name)?;
+        Some(Strike::new(kind, blow, name, weight))
+    }
+
+    pub(super) fn is_allowed(&self, at: &Occurrence) -> bool {
+        let (blow, passage) = (self.blow, &at.passage);
+        let allowed =
+            if matches!(blow, Blow::HoldAndCrash | Blow::ThenCrash(_)) { [at.allowed[0]; 2] } else { at.allowed };
+        let fits = match blow {
+            Blow::Dependency(fault) => passage.is_of_dependency && passage.faults.contains(fault),
+            Blow::StepClocks(_) => self.kind != PointKind::Request || passage.is_of_dependency,
+            Blow::Reset if self.is_repeated => passage.is_of_dependency,
+            Blow::Reset | Blow::Delay => passage.connection.is_some(),
+            _ => true,
+        };
+        fits && blow.kinds().into_iter().zip(allowed).all(|(kind, all)| kind.is_none_or(|it| all.contains(it)))
+    }
+}
+
+/// Whether the seeds of a scenario have the rules with the faults of dependencies, and lack this knob.
+fn is_on(spec: &Spec, without: &str) -> bool {
+    let least = |name: &str| spec.knob(name).map(|knob| *knob.values.start());
+    Revision::by_knobs(least).knows_dependencies() && least(without).is_none_or(|value| value == 0)
 }
 
 impl Blow {
@@ -124,21 +258,14 @@ impl Blow {
         match self {
             Blow::Own(fault, _) => [fault.kind(), None],
             Blow::Peer(fault) => [None, fault.kind()],
-            Blow::Reset => [Some(FaultKind::SessionReset); 2],
+            Blow::Reset | Blow::Dependency(_) => [Some(FaultKind::SessionReset); 2],
             Blow::Delay => [Some(FaultKind::Clog), None],
+            Blow::StepClocks(_) => [Some(FaultKind::WallJump), None],
             Blow::Hold => [Some(FaultKind::Pause), None],
             // Both faults strike the subject.
             Blow::ThenCrash(fault) => [fault.kind(), Some(FaultKind::Crash)],
             Blow::HoldAndCrash => [Some(FaultKind::Pause), Some(FaultKind::Crash)],
             Blow::Run(_) => [None; 2],
         }
-    }
-
-    pub(super) fn is_allowed(self, at: &Occurrence) -> bool {
-        let allowed =
-            if matches!(self, Blow::HoldAndCrash | Blow::ThenCrash(_)) { [at.allowed[0]; 2] } else { at.allowed };
-        let has_connection = !matches!(self, Blow::Reset | Blow::Delay) || at.passage.connection.is_some();
-        has_connection
-            && self.kinds().into_iter().zip(allowed).all(|(kind, all)| kind.is_none_or(|it| all.contains(it)))
     }
 }

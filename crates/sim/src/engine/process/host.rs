@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use super::flag::Flag;
 use super::journal::Journal;
-use crate::case::model::Revision;
+use crate::case::model::{DependencyFault, Revision};
 use crate::case::operator::{Membership, Task};
 use crate::case::parts::ClientLoad;
 use crate::engine::by_name::ByName;
@@ -121,6 +121,15 @@ pub enum Interference {
         peer: NodeId,
         /// The [number](crate::internal::sweep::Passage::connection) of one connection, or else all of them.
         connection: Option<u64>,
+    },
+    /// Fails one message. Both ends of its connection learn of that before the message arrives.
+    FailDependency {
+        /// What happens to it.
+        fault: DependencyFault,
+        /// The [number](crate::internal::sweep::Passage::connection) of the connection.
+        connection: u64,
+        /// The [number](crate::internal::sweep::Passage::segment) of the segment, for the end that will receive it.
+        segment: Option<u32>,
     },
     /// Holds the next child process or thread that begins some work.
     Hold {

@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::effects::{Effect, Rare};
 use super::host::Interference;
 use super::io::Io;
+use super::revision;
 use crate::case::point::Passage;
 use crate::vocabulary::Protocol;
 
@@ -16,9 +17,11 @@ pub fn watches_points<P: Protocol>(io: &Io<'_, P>) -> bool {
 /// Reports that the next action of this process is at a point. Most runs never ask for its description, which gets the role of the
 /// process, and the time for which it has had it.
 pub fn pass_point<P: Protocol>(io: &mut Io<'_, P>, passage: impl FnOnce(Option<(&str, Duration)>) -> Passage) {
-    if io.cluster.watches_points && !io.healed && !io.is_warming_up() && !io.is_spared() {
+    if io.cluster.watches_points && !io.healed && !io.is_warming_up() {
         let passage = passage(io.host.role.map(|(role, since)| (role, io.run_time() - since)));
-        io.effects.list.push(Effect::Rare(Box::new(Rare::Point(passage))));
+        if !io.is_spared() || (passage.peer.is_some() && revision(io).strikes_spared_connections()) {
+            io.effects.list.push(Effect::Rare(Box::new(Rare::Point(passage))));
+        }
     }
 }
 

@@ -1,5 +1,6 @@
-//! Faults that the kernel of a hosted program carries out: the reset of TCP connections, and the holding of background work.
+//! Faults that the kernel of a hosted program carries out: the faults of TCP connections, and the holding of background work.
 
+use super::points::Message;
 use super::{Due, Input, Shell, Slot, State};
 use crate::case::model::{Action, Aim};
 use crate::case::parts::Fault;
@@ -14,7 +15,7 @@ impl State {
 
     /// Whether an item is such a fault.
     pub(super) fn is_interference(&self, action: Action) -> bool {
-        action == Action::Hold || (action == Action::Inject(Fault::SessionReset) && self.has_connections())
+        action == Action::Hold || (action.fault() == Some(Fault::SessionReset) && self.has_connections())
     }
 
     /// Lets an item reach these processes. That takes an event of its own, because the item may strike between two effects. A reset
@@ -33,9 +34,13 @@ impl dyn Shell {
                 work: item.command.clone().expect("a hold names its work"),
                 lasts_ns: item.lasts_ns.unwrap_or(u64::MAX),
             },
+            Action::FailDependency(fault) => {
+                let Message { receiver, connection, segment, .. } = state.message.expect("it has struck a message");
+                Interference::FailDependency { fault, connection, segment: (slot == receiver).then_some(segment) }
+            }
             _ => {
                 let peer = self.targets(index, state.subject).into_iter().find(|end| *end != slot);
-                let connection = state.connection.filter(|_| item.aim() == Aim::Subject).map(|(_, number)| number);
+                let connection = state.message.filter(|_| item.aim() == Aim::Subject).map(|it| it.connection);
                 Interference::Reset { peer: self.id(peer.expect("a reset has two ends")), connection }
             }
         };

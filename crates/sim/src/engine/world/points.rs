@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use super::{Shell, Slot};
-use crate::case::model::{Cue, Trigger};
+use crate::case::model::{Cue, DependencyFaults, Trigger};
 use crate::case::parts::{FaultKind, FaultKinds};
 use crate::case::point::{ANY_MESSAGE, Occurrence, Passage};
 use crate::judge::survival::Permission;
 use crate::vocabulary::Time;
 
 /// The faults that a variant can have.
-const KINDS: [FaultKind; 8] = [
+const KINDS: [FaultKind; 9] = [
     FaultKind::Crash,
     FaultKind::Stop,
     FaultKind::Pause,
@@ -19,6 +19,7 @@ const KINDS: [FaultKind; 8] = [
     FaultKind::Clog,
     FaultKind::DiskStall,
     FaultKind::IoError,
+    FaultKind::WallJump,
 ];
 
 /// An item that waits for its point.
@@ -28,6 +29,15 @@ pub(super) struct Awaiting {
     pub(super) from: Time,
     /// The number of passages until it is set off.
     pub(super) left: u32,
+}
+
+/// The message on a connection at which an item has been set off.
+#[derive(Clone, Copy)]
+pub(super) struct Message {
+    pub(super) receiver: Slot,
+    pub(super) connection: u64,
+    pub(super) faults: DependencyFaults,
+    pub(super) segment: u32,
 }
 
 impl dyn Shell {
@@ -50,8 +60,10 @@ impl dyn Shell {
             let is_its_key = *key == passage.key.text;
             awaiting.left -= u32::from(is_its_key && awaiting.from <= now && node.is_none_or(|node| node == id));
             if awaiting.left == 0 {
-                let peer = passage.peer.and_then(|peer| self.slot(peer));
-                self.items[awaiting.item].connection = peer.zip(passage.connection);
+                let Passage { peer, connection, faults, segment, .. } = *passage;
+                let ends = peer.and_then(|peer| self.slot(peer)).zip(connection);
+                self.items[awaiting.item].message =
+                    ends.map(|(receiver, connection)| Message { receiver, connection, faults, segment });
                 let incarnation = self.hosts[slot].state.incarnation;
                 self.set_off_at(*point, awaiting.item, (slot, incarnation), due);
             }
@@ -78,10 +90,13 @@ impl dyn Shell {
         let is_target = |kind: FaultKind| match kind {
             _ if self.is_quiet() => false,
             FaultKind::SessionReset => true,
+            FaultKind::Clog | FaultKind::WallJump => !id.is_client(),
             FaultKind::Pause if id.is_client() => self.faults.plans.is_some_and(|plans| plans.pauses_clients),
             _ => !id.is_client() && !self.faults.spared.contains(&id),
         };
-        let strikes = |kind| self.can_strike(kind, slot) && matches!(self.permission(kind, &[slot]), Permission::Fire);
+        // A step of all clocks includes those of spared machines.
+        let is_possible = |kind| kind == FaultKind::WallJump || self.can_strike(kind, slot);
+        let strikes = |kind| is_possible(kind) && matches!(self.permission(kind, &[slot]), Permission::Fire);
         KINDS.into_iter().filter(|kind| is_target(*kind) && strikes(*kind)).fold(FaultKinds::NONE, FaultKinds::with)
     }
 }

@@ -14,6 +14,7 @@ use crate::case::model::{Case, Cue, Moment};
 use crate::case::operator::Membership;
 use crate::case::parts::{FaultKind, FaultKinds, Harm, ItemOutcome};
 use crate::case::spec::Spec;
+use crate::case::stored::knobs::PERIODIC_REQUEST;
 use crate::case::stored::knobs::WARM_UP_NS;
 use crate::case::stored::labels::{LONGEST_OUTAGE_NS, RESTARTS};
 use crate::engine::by_name::ByName;
@@ -78,7 +79,9 @@ impl State {
                 awaits_output: case.plan.items.iter().any(|item| {
                     matches!(item.onset.cue(), Some(Cue::Line(_) | Cue::Moment(Moment::Answer | Moment::SyncedAnswer)))
                 }),
-                watches_points: point_log.is_some() || case.plan.items.iter().any(|item| item.point().is_some()),
+                watches_points: point_log.is_some()
+                    || case.knobs.contains_key(PERIODIC_REQUEST)
+                    || case.plan.items.iter().any(|item| item.point().is_some()),
                 point_log,
                 context,
             }),

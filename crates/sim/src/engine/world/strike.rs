@@ -4,6 +4,7 @@ use std::mem;
 use std::time::Duration;
 
 use super::aim::{Aims, request_of};
+use super::points::Message;
 use super::{Due, Phase, Shell, Slot, State, World};
 use crate::case::model::{Action, Aim, Item, Trigger};
 use crate::case::operator::Membership;
@@ -32,8 +33,7 @@ pub(super) struct ItemState {
     pub(super) struck: Vec<(Slot, u32)>,
     /// The cut or clogged links.
     pub(super) links: Vec<Route>,
-    /// The other end and the number of the connection at its point.
-    pub(super) connection: Option<(Slot, u64)>,
+    pub(super) message: Option<Message>,
     /// Whether it has struck only a child, a thread or a connection, so that there is no outage.
     pub(super) spares_process: bool,
 }
@@ -46,7 +46,7 @@ impl Default for ItemState {
             subject: None,
             struck: Vec::new(),
             links: Vec::new(),
-            connection: None,
+            message: None,
             spares_process: false,
         }
     }
@@ -166,10 +166,13 @@ impl State {
         let (item, nodes) = (&self.case.plan.items[index], 0..self.cluster.nodes.len());
         let resets = item.fault() == Some(Fault::SessionReset) && self.has_connections();
         match item.aim() {
+            _ if item.steps_all_clocks() => (0..self.hosts.len()).collect(),
             Aim::Processes(ids) => ids.iter().filter_map(|id| self.slot(*id)).collect(),
             Aim::Between(one, other) => one.iter().chain(other).filter_map(|id| self.slot(*id)).collect(),
             Aim::OtherNodes(ids) => nodes.filter(|slot| !ids.contains(&self.id(*slot))).collect(),
-            Aim::Subject if resets => subject.into_iter().chain(self.items[index].connection.map(|it| it.0)).collect(),
+            Aim::Subject if resets => {
+                subject.into_iter().chain(self.items[index].message.map(|it| it.receiver)).collect()
+            }
             Aim::Subject => subject.into_iter().collect(),
             Aim::Link(from, to) if resets || self.network.has_sessions() || item.fault() == Some(Fault::Clog) => {
                 [from, to].into_iter().filter_map(|id| self.slot(id)).collect()
@@ -209,14 +212,20 @@ impl dyn Shell {
             Action::Reseed(domain, salt) => return self.reseed(index, domain, salt),
             Action::ChangeVersion(step) => Some(step).filter(|_| !self.faults.versions.is_empty()),
             Action::Run | Action::ChangeMember(_) => return self.operate(index, subject),
-            Action::Inject(_) | Action::Hold => None,
+            Action::Inject(_) | Action::Hold | Action::FailDependency(_) => None,
         };
         let Some((fault, kind)) = item.fault().zip(item.kind()) else { return };
         let mut slots = self.targets(index, subject);
         // At its end, this item restarts or resumes only the processes it struck. The others belong to another item.
         let objection = step.and_then(|step| slots.iter().find_map(|slot| self.objection(step, *slot)));
         let objection = objection.or(self.is_quiet().then_some("a process has stopped the faults"));
-        slots.retain(|slot| objection.is_none() && self.can_strike(kind, *slot));
+        let objection = objection.or(match (item.action, self.items[index].message) {
+            (Action::FailDependency(fault), message) if !message.is_some_and(|it| it.faults.contains(fault)) => {
+                Some("no server or proxy could do that to this message")
+            }
+            _ => None,
+        });
+        slots.retain(|slot| objection.is_none() && (item.steps_all_clocks() || self.can_strike(kind, *slot)));
         slots.sort_unstable();
         slots.dedup();
         if kind == FaultKind::SessionReset && slots.len() < 2 {

@@ -360,8 +360,8 @@ fn triggers(case: &Case) -> Vec<Edit> {
     let edits = |&Item { id: item, onset: Onset { time, ref trigger }, action, .. }: &Item| match trigger {
         // An item with a role keeps it, because it stays right when an edit lets another node lead.
         None => Vec::new(),
-        // Only its point tells which connection it resets.
-        Some(Trigger { cue: Cue::Point(_), .. }) if action == Action::Inject(Fault::SessionReset) => {
+        // Only its point tells which connection it strikes.
+        Some(Trigger { cue: Cue::Point(_), .. }) if action.fault() == Some(Fault::SessionReset) => {
             vec![Edit::FirstFact(item)]
         }
         Some(Trigger { cue: Cue::Moment(_) | Cue::Line(_) | Cue::Point(_), .. }) => vec![

@@ -5,12 +5,14 @@ use std::time::Duration;
 
 use campaign::internal::map_of;
 use sim::internal::Revision;
+use sim::internal::knobs::PERIODIC_REQUEST;
 use sim::{
     Case, Event, Fact, Liveness, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent, RunContext, RunState,
     WarmUp,
 };
 
 use super::{Ledger, Machine, Node, NodeStage, Progress, Stage, TURN_ENDED};
+use crate::host::periodic::RESUMED;
 use crate::host::shared::Volumes;
 use crate::scenario_file::model::Description;
 use crate::scenario_file::runtime::properties::{CHECK, CHECK_PASSED};
@@ -28,6 +30,15 @@ pub(crate) struct Recovered {
     progress: RunState<Progress>,
     volumes: RunState<Volumes>,
     diagnosis: Diagnosis,
+    /// Only a case that waits for a periodic request has it.
+    wait: Option<Wait>,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Wait {
+    /// Whether all else has recovered at some time. What happens during the rest of the wait is no failure of the recovery.
+    has_recovered: bool,
+    has_request: bool,
 }
 
 impl Recovered {
@@ -39,12 +50,36 @@ impl Recovered {
             progress: RunState::default(),
             volumes: RunState::default(),
             diagnosis: Diagnosis::default(),
+            wait: None,
         }
+    }
+
+    fn has_recovered(&self) -> bool {
+        let progress = self.progress.lock();
+        progress.has_recovered()
+            && progress.startup.unrecovered(progress.healed()).is_none()
+            && progress.startup.spinning().is_none()
+            && progress.turns.open().next().is_none()
+    }
+
+    fn observe_wait(&mut self, observed: &Observed<'_, Vocabulary>) {
+        let Some(mut wait) = self.wait else { return };
+        match observed.what {
+            Event::Fact(fact) => wait.has_request |= fact.is_sentence(RESUMED),
+            // The load and the check cause requests too, but have ended by then.
+            Event::Plan(PlanEvent::Healed { .. }) => self.diagnosis.with_errors(|errors| {
+                errors.rhythms.late_from = Some(observed.time + self.description.recover_within / 2);
+            }),
+            _ => {}
+        }
+        wait.has_recovered |= self.has_recovered();
+        self.wait = Some(wait);
     }
 }
 
 impl Liveness<Vocabulary> for Recovered {
     fn begin(&mut self, case: &Case) {
+        self.wait = case.knobs.get(PERIODIC_REQUEST).map(|_| Wait::default());
         let machine = |load| Machine::new(case, load);
         let Description { nodes, setup, turn_rules, .. } = &*self.description;
         *self.progress.lock() = Progress {
@@ -102,17 +137,19 @@ impl Liveness<Vocabulary> for Recovered {
             }
             _ => {}
         }
+        drop(progress);
+        self.observe_wait(observed);
     }
 
     fn met(&self) -> bool {
-        let progress = self.progress.lock();
-        progress.has_recovered()
-            && progress.startup.unrecovered(progress.healed()).is_none()
-            && progress.startup.spinning().is_none()
-            && progress.turns.open().next().is_none()
+        self.wait.map_or_else(|| self.has_recovered(), |wait| wait.has_recovered && wait.has_request)
     }
 
     fn missing(&self) -> String {
+        if self.wait.is_some_and(|wait| wait.has_recovered) {
+            self.diagnosis.with_errors(|errors| errors.rhythms.has_waited_in_vain = true);
+            return "a periodic request did not come".into();
+        }
         let progress = self.progress.lock();
         if let Some(shortfall) = self.diagnosis.state(progress.startup.shortfall(progress.healed())) {
             return shortfall;

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use sim::internal::StrikeListener;
 use sim::internal::knobs::BRIEF;
-use sim::internal::model::Item;
+use sim::internal::model::{Action, DependencyFault, Item};
 use sim::internal::sweep::is_calm;
 use sim::{
     Case, Checks, Event, Family, FaultKind, Finding, Io, NodeId, Observed, PlanEvent, RunContext, RunState, Time,
@@ -112,6 +112,7 @@ impl Log {
         let end = match (item.kind(), item.lasts_ns) {
             (Some(kind), _) if kind.family() == Family::Clock => Some(Time::ZERO),
             (_, Some(ns)) => Some(Time::from_nanos(now.as_nanos().saturating_add(ns))),
+            _ if item.action == Action::FailDependency(DependencyFault::Silence) => None,
             (Some(FaultKind::SessionReset), None) => Some(now),
             (_, None) => None,
         };

@@ -19,7 +19,7 @@ use crate::linux::kernel::error::{
 };
 use crate::linux::kernel::options::{BIND_NO_PORT, DEFER_ACCEPT_S};
 use crate::linux::kernel::socket::{Shut, queue_max};
-use crate::message::Boot;
+use crate::message::{Boot, StandIn};
 use crate::packet::{Connection, Content, Packet, Segment, host_of};
 use crate::zone::SERVER;
 
@@ -435,6 +435,13 @@ impl Connections {
         };
         for id in sides.map(|(_, id)| *id).filter(|id| is_struck(self.get(*id))).collect::<Vec<Id>>() {
             self.change(id, base, |tcp, base| tcp.take_content(Content::Reset, base));
+        }
+    }
+
+    /// Lets a socket replace a segment that it has not taken yet.
+    pub fn expect(&mut self, stand_in: StandIn) {
+        if let Some(id) = self.sides.get(&stand_in.side).copied() {
+            self.get_mut(id).stand_ins.push(stand_in);
         }
     }
 

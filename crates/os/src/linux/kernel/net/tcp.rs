@@ -13,6 +13,7 @@ use crate::linux::kernel::base::{Base, Id, MILLISECOND_NS};
 use crate::linux::kernel::error::{EAGAIN, ECONNREFUSED, ECONNRESET, ENOTCONN, EPIPE, Error};
 use crate::linux::kernel::options::{CORK, LOW_WATER, Options, RECEIVE_BUFFER, SEND_BUFFER, UNSENT_MAX};
 use crate::linux::kernel::socket::{Incoming, Outgoing, Shut};
+use crate::message::StandIn;
 use crate::packet::{Content, Segment};
 
 /// The bytes that a send queue takes under any memory pressure: `tcp_wmem[0]`, less the overhead of one `sk_buff`. Linux guarantees them in
@@ -76,6 +77,7 @@ pub struct Tcp {
     /// Whether a writer may wait for room.
     was_full: bool,
     dialogue: Dialogue,
+    pub stand_ins: Vec<StandIn>,
 }
 
 /// The bytes that a peer may be ahead of the reader. Linux reserves the other half of the buffer for its own structures.
@@ -101,6 +103,7 @@ impl Tcp {
             due: None,
             was_full: false,
             dialogue: Dialogue::default(),
+            stand_ins: Vec::new(),
         }
     }
 
@@ -283,10 +286,36 @@ impl Tcp {
         while self.state != State::Closed
             && let Some(content) = self.transport.as_mut().and_then(Transport::next)
         {
-            self.take_content(content, base);
+            let number = self.transport.as_ref().map(Transport::last_taken);
+            let stand_in = self.stand_ins.extract_if(.., |it| Some(it.segment) == number).next();
+            match (stand_in, content) {
+                (Some(stand_in), Content::Bytes(bytes)) => self.stand_in(stand_in, bytes.len(), base),
+                // Only a stand-in ends a stream before its last segment.
+                (_, Content::Bytes(_) | Content::Finish) if self.is_finished => {}
+                (_, content) => self.take_content(content, base),
+            }
         }
         if let Some(transport) = self.transport.as_mut().filter(|_| self.state != State::Closed) {
             transport.flush(base);
+        }
+    }
+
+    /// Takes the place of a segment with this length.
+    fn stand_in(&mut self, StandIn { forward, reply, ends, .. }: StandIn, len: usize, base: &mut Base) {
+        let transport = self.transport.as_mut().expect("a segment has found the socket by its transport");
+        // The window of the sender counts the bytes that it has sent, and the program will consume others.
+        transport.consume((len as u32).wrapping_sub(forward.len() as u32), base);
+        let replies = !reply.is_empty() && self.state == State::Established;
+        transport.unsent.extend(reply.into_iter().filter(|_| replies));
+        if !forward.is_empty() {
+            self.take_content(Content::Bytes(forward), base);
+        }
+        if ends && self.state != State::Closed {
+            self.take_content(Content::Finish, base);
+            if replies {
+                self.endpoint.socket.shut.writes = true;
+                self.finish(base);
+            }
         }
     }
 

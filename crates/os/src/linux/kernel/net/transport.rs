@@ -176,6 +176,11 @@ impl Transport {
         }
     }
 
+    /// The number of the segment that [`next`](Self::next) has returned last.
+    pub fn last_taken(&self) -> u32 {
+        self.expected - 1
+    }
+
     /// Returns the next content for the socket.
     pub fn next(&mut self) -> Option<Content> {
         let content = self.early.remove(&self.expected)?;

@@ -182,6 +182,7 @@ impl Item {
                 f.write_str(phrase)
             }
             (Action::Inject(fault), _) => fault.write(f, target),
+            (Action::FailDependency(fault), _) => f.write_str(fault.phrase()),
             (Action::Reseed(domain, _), _) => write!(f, "reseed {domain}"),
             (_, Some(command)) => write!(f, "{} {command} on {target}", verb()),
             (_, None) => write!(f, "{} {target}", verb()),

@@ -4,7 +4,7 @@ use serde::Deserialize;
 use serde::de::value::{Error, StrDeserializer};
 
 use super::triggers::{leading_time, nanos, readings};
-use crate::case::model::{Action, Item, Onset, Wording};
+use crate::case::model::{Action, DependencyFault, Item, Onset, Wording};
 use crate::case::parts::{Fate, Fault, FaultKind, Target};
 use crate::vocabulary::{Domain, Hex, NodeId, PPM, Time};
 
@@ -83,6 +83,9 @@ fn item(onset: Onset, words: &str, wording: &Wording) -> Option<Item> {
         // The salt is not printed, and each one is as good as another.
         return Some(Item::new(Action::Reseed(domain, Hex(onset.time.as_nanos())), onset, Target::All, None));
     }
+    if let Some(fault) = DependencyFault::ALL.into_iter().find(|fault| fault.phrase() == words) {
+        return Some(Item::new(Action::FailDependency(fault), onset, Target::Subject, None));
+    }
     let at_point = AT_POINTS.into_iter().filter(|(_, phrase)| *phrase == words).map(|(fault, _)| (fault, "it"));
     let injected = at_point.chain(sized_fault(words)).map(|(fault, object)| (Action::Inject(fault), object));
     let of_verb = |(action, verb)| Some((action, words.strip_prefix(verb)?.strip_prefix(' ')?));
@@ -96,7 +99,11 @@ fn item(onset: Onset, words: &str, wording: &Wording) -> Option<Item> {
         };
         let role = object.strip_prefix("the ").filter(|role| !role.contains(' '));
         let is_subject = role.is_some() || (object == "it" && onset.trigger.is_some());
-        let target = if is_subject { Target::Subject } else { target(object, wording)? };
+        let target = match object {
+            _ if is_subject => Target::Subject,
+            "all" if action.kind() == Some(FaultKind::WallJump) => Target::All,
+            _ => target(object, wording)?,
+        };
         let (command, role) = (command.map(str::to_owned), role.map(str::to_owned));
         // No stored case can have such an item.
         let has_names = command.is_some() || role.is_some();

@@ -1,0 +1,120 @@
+//! Who calls whom in a run, and which request each node is serving. Only a run that watches its points follows that.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use sim::NodeId;
+use sim::internal::sweep::Purpose;
+
+/// A request with more calls than this has probably got no response, as a subscription or a one-way message does not.
+const STEPS_MAX: u32 = 32;
+
+/// The open requests of one node that are remembered.
+const SERVED_MAX: usize = 64;
+
+/// A constant in the context of a run.
+#[derive(Default)]
+pub(super) struct SharedCalls(Mutex<Calls>);
+
+#[derive(Default)]
+pub(super) struct Calls {
+    callers: BTreeMap<NodeId, Caller>,
+    /// The calling group, the called one, and its port.
+    routes: BTreeSet<(String, String, u16)>,
+    /// The requests without a response, the latest last.
+    served: BTreeMap<NodeId, Vec<Served>>,
+    /// The context of the last undecoded request on each connection, by its fingerprint.
+    contexts: BTreeMap<u64, Context>,
+}
+
+/// What a process is to the services that it calls.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Caller {
+    /// A service under test.
+    Application,
+    /// It is the application of a database, and only a test of any other service.
+    Suite,
+    /// A client, a workload or a stub. Its author has not prepared it for errors that the service never sends.
+    Harness,
+}
+
+struct Served {
+    connection: u64,
+    name: String,
+    purpose: Purpose,
+    /// The undecoded requests that the node has made since.
+    steps: u32,
+}
+
+/// The place of a request in the work of its sender.
+#[derive(Clone)]
+pub(super) struct Context {
+    /// For example `(step 2 of "POST /orders")`.
+    pub(super) words: String,
+    /// That of the served request.
+    pub(super) purpose: Purpose,
+}
+
+impl SharedCalls {
+    pub(super) fn lock(&self) -> MutexGuard<'_, Calls> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Calls {
+    pub(super) fn on_boot(&mut self, id: NodeId, caller: Caller) {
+        self.callers.insert(id, caller);
+        self.served.remove(&id);
+    }
+
+    pub(super) fn caller(&self, id: NodeId) -> Caller {
+        self.callers.get(&id).copied().unwrap_or(Caller::Harness)
+    }
+
+    pub(super) fn on_open(&mut self, from: &str, to: &str, port: u16) {
+        self.routes.insert((from.to_owned(), to.to_owned(), port));
+    }
+
+    /// Whether two groups are members of one cluster. In a Compose file each member is a group, but they call each other on one port.
+    pub(super) fn is_cluster(&self, from: &str, to: &str, port: u16) -> bool {
+        from == to || self.routes.contains(&(to.to_owned(), from.to_owned(), port))
+    }
+
+    pub(super) fn on_request(&mut self, server: NodeId, connection: u64, name: &str, purpose: Purpose) {
+        self.on_response(server, connection);
+        let served = self.served.entry(server).or_default();
+        served.drain(..(served.len() + 1).saturating_sub(SERVED_MAX));
+        served.push(Served { connection, name: name.to_owned(), purpose, steps: 0 });
+    }
+
+    pub(super) fn on_response(&mut self, server: NodeId, connection: u64) {
+        if let Some(served) = self.served.get_mut(&server) {
+            served.retain(|request| request.connection != connection);
+        }
+    }
+
+    pub(super) fn on_close(&mut self, server: NodeId, connection: u64) {
+        self.on_response(server, connection);
+        self.contexts.remove(&connection);
+    }
+
+    pub(super) fn is_serving(&self, node: NodeId) -> bool {
+        self.served.get(&node).is_some_and(|served| !served.is_empty())
+    }
+
+    /// Takes an undecoded request. If its sender serves several requests, it probably works for the latest one.
+    pub(super) fn take_step(&mut self, sender: NodeId, connection: u64) {
+        let served = self.served.entry(sender).or_default();
+        served.retain(|request| request.steps < STEPS_MAX);
+        let Some(Served { name, purpose, steps, .. }) = served.last_mut() else {
+            self.contexts.remove(&connection);
+            return;
+        };
+        *steps += 1;
+        self.contexts.insert(connection, Context { words: format!("(step {steps} of {name})"), purpose: *purpose });
+    }
+
+    pub(super) fn context(&self, connection: u64) -> Option<Context> {
+        self.contexts.get(&connection).cloned()
+    }
+}

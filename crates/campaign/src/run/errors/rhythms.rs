@@ -1,0 +1,163 @@
+//! When the applications of a run have made each of their requests. A background task can die without a word, but its requests then stop.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use sim::{NodeId, Time, content_hash};
+
+/// A program with more different requests sends random names.
+const RHYTHMS_MAX: usize = 1_024;
+
+/// Fewer requests have no rhythm.
+const REQUESTS_MIN: u32 = 3;
+
+/// One kind of request of one node: the value of the knob [`PERIODIC_REQUEST`](sim::internal::knobs::PERIODIC_REQUEST).
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct RequestId(pub u64);
+
+/// A request of an application to a dependency.
+pub struct Request<'a> {
+    /// The [object](sim::internal::sweep::PointKey::object) of its point.
+    pub object: &'a str,
+    /// For example `request to db:6379 "ZPOPMIN due"`.
+    pub words: &'a str,
+    /// Its port and its name, which stay the same if another group takes over.
+    pub kind: (u16, &'a str),
+    /// Whether its sender is serving a request of another process.
+    pub is_for_caller: bool,
+}
+
+/// The requests of one run.
+#[derive(Clone, Default, Debug)]
+pub struct Rhythms {
+    all: BTreeMap<RequestId, Rhythm>,
+    /// In a run that waits for a request: the time from which only timers cause requests, and whether nothing else was missing at its end.
+    pub late_from: Option<Time>,
+    /// See `late_from`.
+    pub has_waited_in_vain: bool,
+    /// The requests that its control run has gone on making.
+    pub periodic: Option<BTreeSet<RequestId>>,
+}
+
+#[derive(Clone, Debug)]
+struct Rhythm {
+    words: String,
+    kind: u64,
+    first: Time,
+    last: Time,
+    gap_max: Duration,
+    /// The numbers of those without a caller, and of the late ones.
+    unprompted: u32,
+    late: u32,
+}
+
+impl RequestId {
+    /// Takes the sender, and the object of the request's point.
+    pub fn new(node: NodeId, object: &str) -> RequestId {
+        RequestId(u64::from(node.number()) << 32 | content_hash(object) >> 32)
+    }
+
+    /// The sender.
+    pub fn node(self) -> NodeId {
+        NodeId::node(((self.0 >> 32) as u16).clamp(1, NodeId::NUMBER_MAX))
+    }
+}
+
+impl Rhythms {
+    /// Counts a request.
+    pub fn add(&mut self, id: RequestId, request: &Request<'_>, now: Time) {
+        if self.all.len() == RHYTHMS_MAX && !self.all.contains_key(&id) {
+            return;
+        }
+        let rhythm = self.all.entry(id).or_insert_with(|| Rhythm {
+            words: request.words.to_owned(),
+            kind: content_hash(&request.kind),
+            first: now,
+            last: now,
+            gap_max: Duration::ZERO,
+            unprompted: 0,
+            late: 0,
+        });
+        (rhythm.gap_max, rhythm.last) = (rhythm.gap_max.max(now - rhythm.last), now);
+        rhythm.unprompted += u32::from(!request.is_for_caller);
+        rhythm.late += u32::from(self.late_from.is_some_and(|from| now >= from));
+    }
+
+    /// Returns the requests that have come regularly until the end of the run, each with its longest gap.
+    pub(crate) fn regular(&self, end: Time) -> impl Iterator<Item = (RequestId, Duration)> {
+        self.all.iter().filter_map(move |(id, rhythm)| {
+            let gap = rhythm.gap_max.max(end - rhythm.last);
+            (rhythm.unprompted >= REQUESTS_MIN && 2 * gap < end - rhythm.first).then_some((*id, gap))
+        })
+    }
+
+    pub(crate) fn last(&self, id: RequestId) -> Time {
+        self.all.get(&id).map_or(Time::ZERO, |rhythm| rhythm.last)
+    }
+
+    pub(crate) fn is_late(&self, id: RequestId) -> bool {
+        self.all.get(&id).is_some_and(|rhythm| rhythm.late > 0)
+    }
+
+    /// Returns the requests that have gone on long after the heal.
+    pub fn late(&self) -> impl Iterator<Item = RequestId> {
+        self.all.keys().copied().filter(|id| self.is_late(*id))
+    }
+
+    /// Returns the words of a request that this run has waited for in vain, if its control run goes on making it.
+    ///
+    /// If the other nodes have made up for half of it, a role has moved. A replica that only goes on at its usual pace has taken none.
+    pub fn stopped<'a>(&self, id: RequestId, control: &'a Rhythms) -> Option<&'a str> {
+        let usual = control.all.get(&id).filter(|rhythm| rhythm.late > 0 && control.has_waited_in_vain)?;
+        let of_others = |run: &Rhythms| {
+            let others = run.all.iter().filter(|(other, rhythm)| **other != id && rhythm.kind == usual.kind);
+            others.map(|(_, rhythm)| rhythm.late).sum::<u32>()
+        };
+        (of_others(self) < of_others(control) + usual.late.div_ceil(2)).then_some(&usual.words)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn id(node: u16) -> RequestId {
+        RequestId::new(NodeId::node(node), "poll")
+    }
+
+    fn at(second: u64) -> Time {
+        Time::from_duration(Duration::from_secs(second))
+    }
+
+    /// Each node polls at these seconds.
+    fn run(nodes: &[&[u64]]) -> Rhythms {
+        let mut rhythms = Rhythms { late_from: Some(at(30)), has_waited_in_vain: true, ..Rhythms::default() };
+        let request = Request { object: "poll", words: "poll", kind: (1, "poll"), is_for_caller: false };
+        for (node, seconds) in (1..).zip(nodes) {
+            for second in *seconds {
+                rhythms.add(id(node), &request, at(*second));
+            }
+        }
+        rhythms
+    }
+
+    #[test]
+    fn request_is_regular_if_it_comes_throughout_the_run() {
+        let rhythms = run(&[&[5, 20, 35, 50], &[1, 2, 3, 4], &[20, 50], &[1, 2, 58, 59]]);
+        assert_eq!(Vec::from_iter(rhythms.regular(at(60))), [(id(1), Duration::from_secs(15))]);
+    }
+
+    #[test]
+    fn request_has_stopped_unless_its_control_lacks_it_or_its_role_has_moved() {
+        const ALWAYS: &[u64] = &[10, 30, 40, 50, 60];
+        for (control, faulty, has_stopped) in [
+            ([ALWAYS, &[]], [&[10][..], &[]], true),
+            ([ALWAYS, ALWAYS], [&[10], ALWAYS], true),
+            ([&[10, 20], &[]], [&[10], &[]], false),
+            ([ALWAYS, &[]], [&[10], &[35, 45, 55]], false),
+            ([&[30, 50], &[40, 60]], [&[10], ALWAYS], false),
+        ] {
+            assert_eq!(run(&faulty).stopped(id(1), &run(&control)).is_some(), has_stopped, "{control:?} {faulty:?}");
+        }
+    }
+}

@@ -1,0 +1,70 @@
+//! What a dependency, or a proxy in front of it, can do to one request.
+
+/// A fault of one request between an application and what it calls. Each one counts as a `session_reset`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum DependencyFault {
+    /// HTTP's 503. The server never sees the request.
+    Unavailable,
+    /// HTTP's 429. The server never sees the request.
+    TooManyRequests,
+    /// HTTP's 504, in place of the response. The server has carried out the request.
+    GatewayTimeout,
+    /// PostgreSQL ends the session, as in a fast shutdown.
+    Shutdown,
+    /// PostgreSQL aborts the statement and its transaction.
+    Deadlock,
+    /// Redis refuses the commands, because it loads its data.
+    Loading,
+    /// The connection ends within the body of a response of HTTP.
+    Truncation,
+    /// A NAT forgets the connection, and drops its segments.
+    Silence,
+}
+
+/// A set of them.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct DependencyFaults(u8);
+
+impl DependencyFault {
+    /// All faults.
+    pub const ALL: [DependencyFault; 8] = [
+        DependencyFault::Unavailable,
+        DependencyFault::TooManyRequests,
+        DependencyFault::GatewayTimeout,
+        DependencyFault::Shutdown,
+        DependencyFault::Deadlock,
+        DependencyFault::Loading,
+        DependencyFault::Truncation,
+        DependencyFault::Silence,
+    ];
+
+    /// Its words in a printed plan, which follow the point of a request or a response.
+    pub(crate) const fn phrase(self) -> &'static str {
+        match self {
+            DependencyFault::Unavailable => "respond with 503",
+            DependencyFault::TooManyRequests => "respond with 429",
+            DependencyFault::GatewayTimeout => "replace it with 504",
+            DependencyFault::Shutdown => "respond with a shutdown",
+            DependencyFault::Deadlock => "respond with a deadlock",
+            DependencyFault::Loading => "respond with LOADING",
+            DependencyFault::Truncation => "truncate its body",
+            DependencyFault::Silence => "drop its connection silently",
+        }
+    }
+}
+
+impl DependencyFaults {
+    /// The empty set.
+    pub const NONE: DependencyFaults = DependencyFaults(0);
+
+    /// Adds a fault if the condition holds.
+    #[must_use]
+    pub fn with_if(self, fault: DependencyFault, is_added: bool) -> DependencyFaults {
+        DependencyFaults(self.0 | u8::from(is_added) << fault as u8)
+    }
+
+    /// Whether it has a fault.
+    pub fn contains(self, fault: DependencyFault) -> bool {
+        self.0 >> fault as u8 & 1 == 1
+    }
+}
