@@ -106,8 +106,8 @@ impl Protocol for Http {
     fn faults(&self, Heard { side, bytes, messages, .. }: &Heard<'_>) -> DependencyFaults {
         let mut counted = messages.iter().filter(|message| message.role != Role::Data);
         let is_alone = counted.next().is_some() && counted.next().is_none();
-        // No server acts before the last segment of a request, but a client may have read the first ones of a response.
         let is_refusable = is_alone && self.pending.0.len() == 1 && self.streams.iter().all(Stream::is_idle);
+        // A client may have read the first segments of a head.
         let is_replaceable = is_alone && self.pending.0.is_empty() && bytes.starts_with(b"HTTP/1.");
         let has_body = self.is_within_response() || messages.last().is_some_and(|last| last.role == Role::Data);
         match side {

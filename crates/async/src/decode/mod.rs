@@ -163,7 +163,7 @@ impl Conversation {
         messages
     }
 
-    fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         match &self.state {
             State::Starting(first) => first.is_empty(),
             State::Decoding(protocol, framers) => protocol.is_idle() && framers.iter().all(Framer::is_empty),

@@ -42,6 +42,8 @@ struct Postgres {
     /// The results of the response so far.
     results: Vec<String>,
     has_error: bool,
+    /// Whether the server has said that it is a primary of PostgreSQL 14 or later. Other servers of this protocol may lack `DO`.
+    is_primary: bool,
 }
 
 pub(super) fn recognise(start: &[u8], _port: u16) -> Option<Box<dyn Protocol>> {
@@ -92,7 +94,7 @@ impl Protocol for Postgres {
         let is_write = ["INSERT ", "UPDATE ", "DELETE ", "MERGE "].iter().any(|verb| name.starts_with(verb));
         DependencyFaults::NONE
             .with_if(DependencyFault::Shutdown, is_whole)
-            .with_if(DependencyFault::Deadlock, is_whole && is_one_batch && is_write)
+            .with_if(DependencyFault::Deadlock, is_whole && is_one_batch && is_write && self.is_primary)
     }
 }
 
@@ -204,6 +206,10 @@ impl Postgres {
                 let text = if results.is_empty() { "ready".to_owned() } else { results };
                 let (name, purpose) = self.pending.0.pop_front()?;
                 messages.push(Message::response(name, purpose, status, text));
+                return Some(());
+            }
+            b'S' if let Some(value) = body.strip_prefix(b"in_hot_standby\0") => {
+                self.is_primary = value == b"off\0";
                 return Some(());
             }
             // Replication follows.

@@ -11,9 +11,9 @@ const DEADLOCK: &[u8] = b"DO $$BEGIN RAISE 'deadlock detected' USING ERRCODE = '
 const LOADING: &str = "-LOADING Redis is loading the dataset in memory\r\n";
 const ABORTED: &str = "-EXECABORT Transaction discarded because of previous errors.\r\n";
 
-/// The commands that some version of Redis, or some subcommand, serves while it loads. `COMMAND` lists those of a server.
+/// The commands that Redis serves while it loads, at least with some subcommand, and those of a sentinel, which never loads.
 const SERVED_WHILE_LOADING: &str = "ACL AUTH CLIENT CLUSTER COMMAND CONFIG DEBUG DISCARD ECHO EXEC FUNCTION HELLO INFO LASTSAVE \
-    LATENCY MEMORY MODULE MONITOR MULTI OBJECT PSUBSCRIBE PSYNC PUBLISH PUBSUB PUNSUBSCRIBE QUIT READONLY READWRITE REPLCONF RESET ROLE \
+    LATENCY MEMORY MODULE MONITOR MULTI OBJECT PING PSUBSCRIBE PSYNC PUBLISH PUBSUB PUNSUBSCRIBE QUIT READONLY READWRITE REPLCONF RESET ROLE \
     SCRIPT SELECT SENTINEL SHUTDOWN SLOWLOG SPUBLISH SSUBSCRIBE SUBSCRIBE SUNSUBSCRIBE SYNC TIME UNSUBSCRIBE UNWATCH WATCH XGROUP XINFO";
 
 /// What takes the place of one segment.

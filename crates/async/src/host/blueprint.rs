@@ -164,7 +164,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
     let is_server = supervisor.as_ref().map_or(is_executable, |it| it.is_server() && !it.is_workload());
     let errors =
         (is_server && !place.is_client).then(|| ErrorWatch::new(program.clone(), place.host().name.clone(), io));
-    let is_of_harness = supervisor.as_ref().is_some_and(|it| it.is_spared() || it.is_workload());
+    let is_of_harness = supervisor.as_ref().is_some_and(|it| it.is_workload() || (it.is_spared() && !it.is_server()));
     Prepared {
         errors: errors.flatten(),
         process: Runner::new(blueprint.route.nursery(), container.memory_limit(is_executable), io.follows_boot_seed()),

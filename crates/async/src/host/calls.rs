@@ -3,14 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use sim::NodeId;
 use sim::internal::sweep::Purpose;
+use sim::{NodeId, content_hash};
 
 /// A request with more calls than this has probably got no response, as a subscription or a one-way message does not.
 const STEPS_MAX: u32 = 32;
 
 /// The open requests of one node that are remembered.
 const SERVED_MAX: usize = 64;
+
+/// A program with more different requests sends random names.
+const ROUTES_MAX: usize = 4_096;
 
 /// A constant in the context of a run.
 #[derive(Default)]
@@ -19,8 +22,11 @@ pub(super) struct SharedCalls(Mutex<Calls>);
 #[derive(Default)]
 pub(super) struct Calls {
     callers: BTreeMap<NodeId, Caller>,
-    /// The calling group, the called one, and its port.
-    routes: BTreeSet<(String, String, u16)>,
+    /// The hashes of each calling group, called group, port and name of a request.
+    routes: BTreeSet<u64>,
+    /// Those of the pairs of groups that make the same request to each other.
+    peers: BTreeSet<u64>,
+    databases: BTreeSet<String>,
     /// The requests without a response, the latest last.
     served: BTreeMap<NodeId, Vec<Served>>,
     /// The context of the last undecoded request on each connection, by its fingerprint.
@@ -34,7 +40,7 @@ pub(super) enum Caller {
     Application,
     /// It is the application of a database, and only a test of any other service.
     Suite,
-    /// A client, a workload or a stub. Its author has not prepared it for errors that the service never sends.
+    /// A client, a workload or a command that prepares a service. Its author has not prepared it for errors that the service never sends.
     Harness,
 }
 
@@ -71,13 +77,28 @@ impl Calls {
         self.callers.get(&id).copied().unwrap_or(Caller::Harness)
     }
 
-    pub(super) fn on_open(&mut self, from: &str, to: &str, port: u16) {
-        self.routes.insert((from.to_owned(), to.to_owned(), port));
+    pub(super) fn on_route(&mut self, from: &str, to: &str, port: u16, name: &str) {
+        let route = |from, to| content_hash(&(from, to, port, name));
+        if self.routes.contains(&route(to, from)) {
+            self.peers.extend([(from, to), (to, from)].map(|pair| content_hash(&pair)));
+        } else if self.routes.len() < ROUTES_MAX {
+            self.routes.insert(route(from, to));
+        }
     }
 
-    /// Whether two groups are members of one cluster. In a Compose file each member is a group, but they call each other on one port.
-    pub(super) fn is_cluster(&self, from: &str, to: &str, port: u16) -> bool {
-        from == to || self.routes.contains(&(to.to_owned(), from.to_owned(), port))
+    /// Takes a group that has responded in the protocol of a database.
+    pub(super) fn on_database(&mut self, group: &str) {
+        if !self.databases.contains(group) {
+            self.databases.insert(group.to_owned());
+        }
+    }
+
+    /// Whether a group calls a member of its own cluster, and no dependency.
+    ///
+    /// In a Compose file each member is a group. But members make the same requests to each other, and two services with a webhook do
+    /// not. A database that calls somebody is a replica, a sentinel or a pooler.
+    pub(super) fn is_cluster(&self, from: &str, to: &str) -> bool {
+        from == to || self.databases.contains(from) || self.peers.contains(&content_hash(&(from, to)))
     }
 
     pub(super) fn on_request(&mut self, server: NodeId, connection: u64, name: &str, purpose: Purpose) {

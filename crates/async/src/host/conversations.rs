@@ -10,7 +10,7 @@ use os::message::{Message as Write, Turn};
 use sim::internal::labels::{DECODED_NOTE, tcp};
 use sim::internal::model::DependencyFaults;
 use sim::internal::sweep::watches_points;
-use sim::{Checks, Io, RunContext};
+use sim::{Checks, Io, RunContext, Time};
 
 use super::calls::SharedCalls;
 use crate::decode::{Conversation, Message, Side};
@@ -43,6 +43,8 @@ struct Followed {
     sides: [Sent; 2],
     /// The last write of the client that has begun a message, and its length.
     request: Option<(Vec<u8>, u32)>,
+    /// The number and the time of the client's last segment on the idle connection.
+    start: (u32, Time),
 }
 
 #[derive(Default)]
@@ -53,11 +55,13 @@ struct Sent {
     has_finished: bool,
 }
 
-/// The messages that one segment completes, and the faults that can replace it.
+/// The messages that one segment completes, and the faults that are possible there.
 #[derive(Default)]
 pub(super) struct Decoded {
     pub(super) messages: Vec<Message>,
     pub(super) faults: DependencyFaults,
+    /// The number of the segment that these faults replace: the first one of a request.
+    pub(super) first_segment: u32,
 }
 
 pub(super) struct Conversations {
@@ -98,9 +102,14 @@ impl Conversations {
         let (key, side) = (key(connection), if *from_opener { Side::Client } else { Side::Server });
         if let Content::Open { .. } = content {
             let conversation = Conversation::new(connection.port);
-            all.entry(key).or_insert(Followed { conversation, sides: Default::default(), request: None });
+            all.entry(key).or_insert(Followed {
+                conversation,
+                sides: Default::default(),
+                request: None,
+                start: (0, Time::ZERO),
+            });
         }
-        let Some(Followed { conversation, sides, .. }) = all.get_mut(&key) else { return Decoded::default() };
+        let Some(Followed { conversation, sides, start, .. }) = all.get_mut(&key) else { return Decoded::default() };
         let sent = &mut sides[side as usize];
         sent.has_finished |= *content == Content::Finish;
         let Content::Bytes(bytes) = content else {
@@ -111,6 +120,9 @@ impl Conversations {
         };
         let mut messages = Vec::new();
         if *number > sent.last {
+            if side == Side::Client && conversation.is_idle() {
+                *start = (*number, io.run_time());
+            }
             (sent.last, messages) = (*number, conversation.hear(side, bytes));
             if self.is_for_report && (conversation.is_decoded() || !messages.is_empty()) {
                 sent.texts.truncate(TEXTS_MAX - 1);
@@ -120,7 +132,14 @@ impl Conversations {
         if let Some((_, text)) = sent.texts.iter().find(|(other, _)| other == number) {
             io.note(format_args!("{DECODED_NOTE}{}{} {text}", tcp::PREFIX, connection.port));
         }
-        Decoded { messages, faults: conversation.faults }
+        match (side, *start) {
+            (Side::Server, _) => Decoded { messages, faults: conversation.faults, first_segment: *number },
+            (Side::Client, (first_segment, time)) => {
+                // A server may act on the head of a request. It has not seen one that has left in this very step.
+                let faults = if time == io.run_time() { conversation.faults } else { DependencyFaults::NONE };
+                Decoded { messages, faults, first_segment }
+            }
+        }
     }
 }
 

@@ -174,12 +174,11 @@ impl Process for Hosted {
         };
         match arrival {
             Arrival::Delivered => {}
-            Arrival::Replaced(stand_in, seen) => {
+            Arrival::Replaced(seen) => {
                 // A suite's judge must know what its test has read. The original then looks like a duplicate.
                 if let Some(supervision) = &mut self.supervision {
                     supervision.supervisor.on_segment(peer, &seen, false, io);
                 }
-                self.run(Some(Input::StandIn(Box::new(stand_in))), io);
             }
             Arrival::Changed(segment) => return self.receive(from, os::packet::Packet::Segment(peer, segment), io),
             Arrival::Dropped => return,
@@ -393,7 +392,8 @@ impl Hosted {
 
     fn run(&mut self, input: Option<Input>, io: &mut Io<'_, Vocabulary>) {
         let news = [self.share.as_ref().and_then(Share::news), self.presence.as_mut().and_then(|it| it.news(io))];
-        let answer = self.transport.step(news.into_iter().flatten(), input, io);
+        let stand_in = self.proxy.news.take().map(|it| Input::StandIn(Box::new(it)));
+        let answer = self.transport.step(news.into_iter().flatten().chain(stand_in), input, io);
         self.on_answer(answer, io);
         self.supervise(io);
     }

@@ -13,24 +13,28 @@ use crate::vocabulary::Vocabulary;
 /// The label of the fact that the awaited request has come again after the heal.
 pub(crate) const RESUMED: &str = "sim.periodic_request";
 
-/// A constant that lets a run wait for its whole time, because it counts the requests.
-pub(crate) struct WholeWait;
+/// The late requests from which a control run knows their pace.
+const CONTROL_REQUESTS: u32 = 4;
+
+/// The constant of a control run, which waits for several late requests.
+pub(crate) struct Control;
 
 pub(super) struct Recorder {
     log: Arc<ErrorLog>,
     awaited: Option<RequestId>,
+    late_min: u32,
 }
 
 impl Recorder {
     pub(super) fn new(io: &Io<'_, Vocabulary>) -> Option<Recorder> {
-        let awaited = io.find_knob(PERIODIC_REQUEST).filter(|_| io.context().get::<WholeWait>().is_none());
-        Some(Recorder { log: io.context().get()?, awaited: awaited.map(RequestId) })
+        let late_min = if io.context().get::<Control>().is_some() { CONTROL_REQUESTS } else { 0 };
+        Some(Recorder { log: io.context().get()?, awaited: io.find_knob(PERIODIC_REQUEST).map(RequestId), late_min })
     }
 
     pub(super) fn record(&mut self, request: &Request<'_>, io: &mut Io<'_, Vocabulary>) {
         let id = RequestId::new(io.id(), request.object);
-        self.log.lock().rhythms.add(id, request, io.run_time());
-        if self.awaited.take_if(|awaited| *awaited == id && is_healed(io)).is_some() {
+        let late = self.log.lock().rhythms.add(id, request, io.run_time());
+        if self.awaited.take_if(|awaited| *awaited == id && is_healed(io) && late >= self.late_min).is_some() {
             io.fact(ProgramFact::new(RESUMED, 0, Recorded::of_text(format!("makes its {} again", request.words))));
         }
     }

@@ -15,13 +15,15 @@ pub(super) struct Proxy {
     due: BTreeMap<(u64, u32), DependencyFault>,
     /// The silent connections, each with whether one more acknowledgement gets through.
     silent: BTreeMap<u64, bool>,
+    /// What the kernel must learn with the last segment.
+    pub(super) news: Option<StandIn>,
 }
 
 /// What happens to a segment.
 pub(super) enum Arrival {
     Delivered,
     /// The program reads the bytes of this segment in its place.
-    Replaced(StandIn, Segment),
+    Replaced(Segment),
     /// The kernel gets this segment in its place.
     Changed(Segment),
     Dropped,
@@ -61,7 +63,8 @@ impl Proxy {
                 };
                 let seen = Segment { content: Content::Bytes(forward.clone()), ..*segment };
                 let side = (connection, !from_opener);
-                Arrival::Replaced(StandIn { side, segment: number, forward, reply, ends }, seen)
+                self.news = Some(StandIn { side, segment: number, forward, reply, ends });
+                Arrival::Replaced(seen)
             }
             (None, _) => Arrival::Delivered,
         }

@@ -3,13 +3,15 @@
 use std::time::Duration;
 
 use clap::Args;
-use sim::internal::model::{self, Cue, NamedMessage, Wording};
+use sim::internal::model::{self, Cue, NamedMessage, Onset, Trigger, Wording};
 use sim::internal::{is_hosted, order_before_boot, wording};
 use sim::{Case, Event, FaultKind, Item, NodeNames, Record, RunOptions, Time};
 
 use crate::environment::shell_quoted;
 use crate::logs::plain;
 use crate::run::Runs;
+
+const REPETITIONS_MAX: u32 = 1_000;
 
 /// Changes to the faults of a case.
 #[derive(Args, Debug)]
@@ -43,7 +45,7 @@ impl Changes {
 
     /// Returns the number of items that it adds to the end of a plan.
     pub(super) fn added_count(&self) -> usize {
-        self.with.len()
+        self.with.iter().map(|words| repetitions(words.trim()).1 as usize).sum()
     }
 
     /// Changes a case. A message that is named by its text takes a run, and so do the names of hosts and run times.
@@ -63,10 +65,13 @@ impl Changes {
         }
         let mut wording = None;
         for words in self.with.iter().map(|words| words.trim()) {
-            let item = &resolve(runs, case, words, &mut wording).map_err(|it| format!("--with `{words}`: {it}"))?;
-            let last = case.plan.items.iter().map(|item| item.id).max().unwrap_or(0);
-            case.plan.add(item.clone()).ok_or_else(|| format!("--with: no id is left after that of item {last}"))?;
-            order_before_boot(item, &mut case.knobs);
+            let (once, count) = repetitions(words);
+            let items = resolve(runs, case, once, &mut wording).and_then(|item| repeated(item, count));
+            for item in items.map_err(|it| format!("--with `{words}`: {it}"))? {
+                let last = case.plan.items.iter().map(|item| item.id).max().unwrap_or(0);
+                order_before_boot(&item, &mut case.knobs);
+                case.plan.add(item).ok_or_else(|| format!("--with: no id is left after that of item {last}"))?;
+            }
         }
         Ok(())
     }
@@ -83,6 +88,28 @@ impl Changes {
 pub(super) fn fault_kind(text: &str) -> Result<FaultKind, String> {
     let kind = FaultKind::ALL.into_iter().find(|kind| kind.name() == text);
     kind.ok_or_else(|| format!("expected one of {}", FaultKind::ALL.map(FaultKind::name).join(", ")))
+}
+
+/// Removes an end such as `, 20 times`, and returns its number.
+fn repetitions(words: &str) -> (&str, u32) {
+    let split = words.strip_suffix(" times").and_then(|rest| rest.rsplit_once(", "));
+    split.and_then(|(once, count)| Some((once, count.parse().ok()?))).unwrap_or((words, 1))
+}
+
+/// Returns an item for each of the next occurrences of its trigger.
+fn repeated(item: Item, count: u32) -> Result<Vec<Item>, String> {
+    let first = model::Item::decode(&item);
+    match &first.onset.trigger {
+        _ if count == 1 => Ok(vec![item]),
+        _ if !(1..=REPETITIONS_MAX).contains(&count) => Err(format!("expected 1 to {REPETITIONS_MAX} times")),
+        None => Err("only an item that waits for something can be repeated, and this one has a time".to_owned()),
+        Some(trigger) => {
+            let onset = |more| {
+                Onset::on(Trigger { nth: trigger.nth.saturating_add(more), ..trigger.clone() }, first.onset.time)
+            };
+            Ok((0..count).map(|more| model::Item { onset: onset(more), ..first.clone() }.encode()).collect())
+        }
+    }
 }
 
 /// Returns the item that these words describe. `known` keeps the wording of the last run for further items.
@@ -189,6 +216,9 @@ mod tests {
             "at 2.000s run the clock of n1+n2 -500 ppm wrong",
             "at 2.000s set the wall clock of n1 by -30.000s",
             "at 2.000s set the wall clock of n1 by +7ms",
+            "at 2.000s set the wall clock of all by -3600.000s",
+            "before api's request to db:80 \"GET /\", respond with 503",
+            "before db:80's answer to api's request (step 2 of \"GET /\") of up to 64 bytes, drop its connection silently",
             "at 2.000s flip a bit on the disk of n1",
         ] {
             assert_eq!(model::Item::parse(text).map(|item| item.encode().to_string()).as_deref(), Some(text));

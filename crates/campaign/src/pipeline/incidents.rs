@@ -66,8 +66,9 @@ impl Announcer<'_> {
         // Such an incident gets the line of a failure.
         let rules = scenario.constant::<IncidentRules>();
         let new = self.state().claim(incidents, rules.as_ref().map_or(&[], |rules| &rules.fail_on));
-        let Some(latest) = new.iter().max_by_key(|seen| seen.plan_time) else { return };
-        let control = within(move |age| age >= time, || self.runs.usual_errors(&latest.case.case, latest.plan_time));
+        let Some(latest) = new.iter().max_by_key(|seen| seen.control_until()) else { return };
+        let control =
+            within(move |age| age >= time, || self.runs.usual_errors(&latest.case.case, latest.control_until()));
         let confirmed = self.state().confirm(new, control.ok().and_then(Result::ok).as_ref());
         for seen in confirmed {
             let (Some(kind), Some(path)) = (seen.error.incident, store(self.runs, self.place, self.folder, &seen))
@@ -130,9 +131,9 @@ impl Pipeline<'_> {
         let all: Vec<&Seen> = report.incidents.all().iter().filter(is_whole).collect();
         // The report of an outage is not worth a run, and a healthy database has no other incident.
         let serious = all.iter().take(2 * LISTED_MAX).filter(|seen| seen.error.is_telling());
-        let usual = serious.max_by_key(|seen| seen.plan_time).and_then(|latest| {
+        let usual = serious.max_by_key(|seen| seen.control_until()).and_then(|latest| {
             let _phase = self.watchdog.progress().phase(format!("{}: running a seed without faults", scenario.name()));
-            unless_interrupted(|| self.runs(scenario).usual_errors(&latest.case.case, latest.plan_time))?.ok()
+            unless_interrupted(|| self.runs(scenario).usual_errors(&latest.case.case, latest.control_until()))?.ok()
         });
         let unusual = Incidents::beyond(all.into_iter().cloned(), usual.unwrap_or_default());
         let mut all = Vec::from_iter(unusual.all());

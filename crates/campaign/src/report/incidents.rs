@@ -97,6 +97,10 @@ impl Incidents {
 }
 
 impl Seen {
+    pub(crate) fn control_until(&self) -> Time {
+        self.error.control_until(self.plan_time)
+    }
+
     /// Returns the [part of it that needs a fault](Usual::news), with a case that ends there.
     pub(crate) fn beyond(mut self, usual: &Usual) -> Option<Seen> {
         let news = usual.news(&self.error)?;

@@ -21,6 +21,7 @@ enum Need {
     Kill,
     CleanCrash,
     KilledChild,
+    ErrorResponse,
     Network,
     Starvation,
     Pause,
@@ -84,8 +85,14 @@ impl Needs {
 
     fn without_restarts(failure: &Failure, outcome: &Outcome) -> Needs {
         let fired = outcome.faults.iter().filter(|(_, count)| count.fired > 0).map(|(kind, _)| *kind);
-        let planned = failure.struck.iter().filter_map(|item| Item::decode(item).kind());
+        let is_error =
+            |item: &&sim::Item| matches!(item.action(), Action::FailDependency(it) if it.is_error_response());
+        // An error response counts as a reset, but needs no fault of the network.
+        let has_error = failure.struck.iter().any(|item| is_error(&item));
+        let fired = fired.filter(|kind| !has_error || *kind != FaultKind::SessionReset);
+        let planned = failure.struck.iter().filter(|item| !is_error(item)).filter_map(|item| Item::decode(item).kind());
         let mut all: BTreeSet<Need> = fired.chain(planned).filter_map(Need::of_kind).collect();
+        all.extend(has_error.then_some(Need::ErrorResponse));
         all.extend(failure.struck.iter().filter_map(|item| match item.action() {
             Action::Run => Some(Need::Action),
             Action::ChangeMember(_) => Some(Need::Members),
@@ -173,6 +180,7 @@ impl Need {
     fn words(self) -> &'static str {
         match self {
             Need::Action => "an action",
+            Need::ErrorResponse => "an error response",
             Need::Members => "a change of members",
             Need::Sigterm => "a stop by SIGTERM",
             Need::Upgrade => "a change of version",

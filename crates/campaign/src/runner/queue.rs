@@ -179,7 +179,7 @@ impl<'a> Queue<'a> {
         match (&mut self.sweep, run.survey.take(), run.variant.take()) {
             (Some(sweep), Some(survey), Some(variant)) => {
                 let serious = run.incidents.all().iter().filter(|seen| seen.error.is_telling());
-                let incidents = Vec::from_iter(serious.map(|seen| (seen.error.key, seen.plan_time)));
+                let incidents = Vec::from_iter(serious.map(|seen| (&seen.error, seen.plan_time)));
                 let failure = run.failure.as_ref().map(|failure| content_hash(&FailureKey::of(failure)));
                 sweep.take_variant(&variant, &run.outcome, survey, failure, &incidents);
                 return self.report.take_variant(run, &variant);

@@ -1,7 +1,7 @@
 //! The rule that divides the work of a campaign: prefer what is untried and cheap, and back off from what repeats a known outcome.
 //!
-//! Each fault of each group has an account, and so have the fresh seeds. The account that has paid least for its weight goes next. A seed
-//! pays its work. A variant pays the square of its work, in units of the mean variant, so a fault that costs ten times as much gets a tenth
+//! Each fault of each group has an account, and so have the fresh seeds. The account that has paid least for its weight goes next, but the
+//! seeds get at most half of the work. A seed pays its work. A variant pays the square of its work, in units of the mean variant, so a fault that costs ten times as much gets a tenth
 //! of the time. Its price doubles for each earlier try at its point, and for each run that has only repeated a known failure or incident.
 //!
 //! Work is a count of steps and system calls, so neither the clock nor the number of jobs changes a choice.
@@ -33,6 +33,7 @@ pub(super) struct Payer {
 pub(super) struct Quote {
     /// Below 0, its price halves.
     doublings: i32,
+    work: u64,
     price: u64,
 }
 
@@ -41,6 +42,8 @@ pub(super) struct Budget {
     accounts: BTreeMap<Payer, Account>,
     seeds_work: u64,
     variants: Mean,
+    /// The estimated work of the variants that have not run.
+    reserved: u64,
     /// The work of a variant, until the first one has run.
     first_guess: u64,
 }
@@ -79,7 +82,7 @@ impl Budget {
             doublings @ 0.. => square << doublings,
             halvings => square >> -halvings,
         };
-        Quote { doublings, price: u64::try_from(price.max(1)).unwrap_or(u64::MAX) }
+        Quote { doublings, work, price: u64::try_from(price.max(1)).unwrap_or(u64::MAX) }
     }
 
     /// Returns what an account would have paid for its weight, with one more variant. So a costly fault waits for the cheap ones.
@@ -89,17 +92,22 @@ impl Budget {
 
     /// Returns the same for the seeds, beside accounts with this weight in all.
     pub(super) fn turn_of_seeds(&self, weights: u64) -> u64 {
-        self.seeds_work / SEEDS_WEIGHT.max(weights / SEEDS_ONE_IN)
+        match self.variants.work + self.reserved < self.seeds_work {
+            true => u64::MAX,
+            false => self.seeds_work / SEEDS_WEIGHT.max(weights / SEEDS_ONE_IN),
+        }
     }
 
     /// Takes a variant that has been planned.
     pub(super) fn reserve(&mut self, payer: &Payer, quote: Quote) {
+        self.reserved += quote.work;
         let account = self.accounts.entry(payer.clone()).or_default();
         account.paid = account.paid.saturating_add(quote.price);
     }
 
     /// Takes a variant that has run.
     pub(super) fn settle(&mut self, payer: &Payer, quote: Quote, work: u64, is_repetition: bool) {
+        self.reserved -= quote.work;
         self.variants.add(work);
         let price = self.price(work, quote.doublings).price;
         let account = self.accounts.entry(payer.clone()).or_default();

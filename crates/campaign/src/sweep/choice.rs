@@ -9,7 +9,7 @@ use sim::internal::sweep::{Occurrence, PointClass, Sequel, Tail};
 use sim::{Hex, Seed, content_hash, mix};
 
 use super::budget::{Payer, Quote};
-use super::variant::{Aim, Role, Struck, Variant};
+use super::variant::{Aim, Role, Struck, Variant, subject};
 use super::{AMBIGUOUS_TRIES, Place, Point, Sweep};
 use crate::run::boots;
 use crate::sorting::sort_by_key;
@@ -69,22 +69,28 @@ impl Sweep<'_> {
     /// Returns further variants, or none if it is the turn of the seeds. Those of one seed come together, and in the order of their times,
     /// so that each one resumes from a snapshot that the one before has taken.
     pub(crate) fn plan_more(&mut self, base: Seed) -> Vec<Variant> {
-        // What an earlier variant has suspected or found comes first.
-        let mut batch = Batch { base, planned: self.periodic.take_waits() };
+        let mut batch = Batch { base, planned: Vec::new() };
+        if !self.round.is_empty() {
+            return batch.planned;
+        }
+        // What an earlier variant has found or suspected comes first.
         while let Some(aim) = self.repeats.pop() {
             self.add(aim, Sequel::Repeat, &mut batch);
             self.unlimited += 1;
         }
-        if !batch.planned.is_empty() || !self.round.is_empty() {
+        batch.planned.extend(self.periodic.next_wait());
+        if !batch.planned.is_empty() {
             return batch.planned;
         }
         let left =
             (FIRST_VARIANTS_MAX + self.seeds * VARIANTS_PER_SEED_MAX).saturating_sub(self.planned - self.unlimited);
         let mut offers = self.offers(0..self.strikes.len(), &batch);
-        let turn_of_seeds = self.budget.turn_of_seeds(offers.values().map(|offer| offer.weight).sum());
+        let weights = offers.values().map(|offer| offer.weight).sum();
         while (batch.planned.len() as u64) < (self.planned / 8).clamp(BATCH_MIN, BATCH_MAX).min(left) {
             let turns = offers.iter().map(|(payer, it)| (self.budget.turn(payer, it.weight, it.aim.quote), payer));
-            let Some((_, payer)) = turns.min().filter(|(turn, _)| *turn <= turn_of_seeds) else { break };
+            let Some((_, payer)) = turns.min().filter(|(turn, _)| *turn <= self.budget.turn_of_seeds(weights)) else {
+                break;
+            };
             let payer = payer.clone();
             let Offer { aim, is_of_first_round, .. } = offers.remove(&payer).expect("it has the turn");
             let sequel = SEQUELS[(mix(base.0, self.planned) % SEQUELS.len() as u64) as usize];
@@ -145,7 +151,7 @@ impl Sweep<'_> {
             true => -HEAD_START,
             false => own.min(u64::from(u16::MAX)) as i32 + i32::from(tries.earlier > 0),
         };
-        let repeats = self.repeating.get(at.object()).copied().unwrap_or(0);
+        let repeats = self.repeating.get(&subject(key, at)).copied().unwrap_or(0);
         tried + repeats + if self.is_within_database(place) { HEAD_START } else { 0 }
     }
 

@@ -34,9 +34,10 @@ use sim::{Expansion, ItemOutcome, Outcome, Spec, Time, content_hash, mix};
 use self::budget::{Budget, Quote};
 use self::keys::{Keys, Shapes, begins_with, is_merged};
 use self::periodic::Periodic;
-use self::variant::{Aim, Role, Struck};
+use self::variant::{Aim, Role, Struck, subject};
 pub(crate) use self::variant::{Survey, Variant};
 use crate::run::boots;
+use crate::run::errors::{IncidentKind, ServerError};
 use crate::sorting::{map_of, sort_by_key};
 
 /// The occurrences of a point that are kept from fresh seeds. The latest ones still have their snapshots.
@@ -64,10 +65,12 @@ pub(crate) struct Sweep<'a> {
     /// The groups that get queries, and the groups of nodes that send them.
     databases: BTreeSet<String>,
     applications: BTreeSet<String>,
-    /// The keys of the failures and incidents of variants, and how often each object of a point has only repeated these.
+    /// Whether any message has used TLS. A certificate from the start of the run would not be valid an hour before it.
+    has_certificates: bool,
+    /// The keys of the failures and incidents of variants, and how often each [`subject`] of points has only repeated these.
     outcomes: BTreeSet<u64>,
-    repeating: BTreeMap<String, i32>,
-    /// The number of those that are incidents, and their faults that wait for a repetition.
+    repeating: BTreeMap<u64, i32>,
+    /// The number of the incidents whose faults are repeated, and those of the faults that still wait for that.
     incidents: usize,
     repeats: Vec<Aim>,
     periodic: Periodic,
@@ -167,6 +170,7 @@ impl<'a> Sweep<'a> {
             previous: map_of(previous.iter().map(|point| (point.point.as_str(), point))),
             databases: BTreeSet::new(),
             applications: BTreeSet::new(),
+            has_certificates: false,
             outcomes: BTreeSet::new(),
             repeating: BTreeMap::new(),
             incidents: 0,
@@ -195,7 +199,7 @@ impl<'a> Sweep<'a> {
     /// Takes the next fresh seed.
     pub(crate) fn take_seed(&mut self, index: u64, survey: Survey) {
         self.seeds += 1;
-        self.periodic.suspect(index, &survey, None);
+        self.periodic.suspect(self.spec, index, &survey, None);
         self.take_base(index, boots::boots(index), survey);
     }
 
@@ -208,20 +212,20 @@ impl<'a> Sweep<'a> {
         });
     }
 
-    /// Takes the next run of the sweep, with the key of its failure, and the key of each serious incident with its time in the plan.
+    /// Takes the next run of the sweep, with the key of its failure, and each serious incident with its time in the plan.
     pub(crate) fn take_variant(
         &mut self,
         variant: &Variant,
         outcome: &Outcome,
         survey: Survey,
         failure: Option<u64>,
-        incidents: &[(u64, Time)],
+        incidents: &[(&ServerError, Time)],
     ) {
         let Struck { aim, item, .. } = match &variant.role {
             Role::Calm => return self.take_calm(variant, survey),
             Role::Strike(struck) => &**struck,
-            Role::Wait(aim) => {
-                self.periodic.conclude(&survey);
+            Role::Wait(request, aim) => {
+                self.periodic.conclude(*request, &survey.rhythms);
                 if let Some(aim) = aim {
                     self.take_outcome(aim, failure, incidents);
                 }
@@ -236,10 +240,10 @@ impl<'a> Sweep<'a> {
                 tries.struck += 1;
             }
             is_repetition = self.take_outcome(aim, failure, incidents);
-            self.periodic.suspect(variant.index, &survey, Some((aim, time)));
+            self.periodic.suspect(self.spec, variant.index, &survey, Some((aim, time)));
         }
         if is_repetition {
-            *self.repeating.entry(at.object().to_owned()).or_default() += 1;
+            *self.repeating.entry(subject(key, at)).or_default() += 1;
         }
         if quote.is_due() {
             self.budget.settle(&aim.payer(), *quote, survey.work.saturating_sub(at.work()) + approach, is_repetition);
@@ -250,7 +254,7 @@ impl<'a> Sweep<'a> {
     fn take_calm(&mut self, calm: &Variant, survey: Survey) {
         // A program in Rust has no rule that could wait for a request.
         if has_executables(self.spec) {
-            self.periodic.learn(&survey);
+            self.periodic.learn(&survey.rhythms);
         }
         self.take_base(calm.index, true, survey);
         let strike = self.strikes.iter().position(Strike::loses_response).filter(|_| !self.has_suite);
@@ -274,21 +278,25 @@ impl<'a> Sweep<'a> {
     }
 
     /// Takes what has followed a fault. Returns whether that is something, and nothing new.
-    fn take_outcome(&mut self, aim: &Aim, failure: Option<u64>, incidents: &[(u64, Time)]) -> bool {
-        let caused = Vec::from_iter(incidents.iter().filter(|(_, time)| *time >= aim.at.time()).map(|(key, _)| *key));
-        let new_incidents = caused.iter().filter(|key| self.outcomes.insert(**key)).count();
+    fn take_outcome(&mut self, aim: &Aim, failure: Option<u64>, incidents: &[(&ServerError, Time)]) -> bool {
+        let caused =
+            Vec::from_iter(incidents.iter().filter(|(_, time)| *time >= aim.at.time()).map(|(error, _)| *error));
+        let new = Vec::from_iter(caused.iter().filter(|error| self.outcomes.insert(error.key)));
         let is_new_failure = failure.is_some_and(|key| self.outcomes.insert(key));
         let is_repeatable = self.strikes[aim.strike].sequel(self.spec, Sequel::Repeat) == Sequel::Repeat;
-        if new_incidents > 0 && failure.is_none() && is_repeatable && self.incidents < INCIDENTS_MAX {
-            self.incidents += new_incidents;
+        // A wrong result of a suite is as clear as it can be, and a repetition would take many passes.
+        let may_grow = new.iter().any(|error| error.incident != Some(IncidentKind::Suite));
+        if may_grow && failure.is_none() && is_repeatable && self.incidents < INCIDENTS_MAX {
+            self.incidents += 1;
             self.repeats.push(Aim { is_brief: false, quote: Quote::default(), ..aim.clone() });
         }
-        (failure.is_some() || !caused.is_empty()) && new_incidents == 0 && !is_new_failure
+        (failure.is_some() || !caused.is_empty()) && new.is_empty() && !is_new_failure
     }
 
     fn take_points(&mut self, index: u64, Survey { tail, base, mut points, .. }: Survey, keep: fn(&mut Point, Place)) {
         let (base, is_calm) = (base.map(Arc::new), self.runs == 0 && self.seeds == 0);
         self.runs += 1;
+        self.has_certificates |= points.iter().any(|sighting| sighting.at.is_encrypted());
         // The short keys show which names are random.
         sort_by_key(&mut points, |sighting| sighting.name.len());
         for Sighting { name, count, at, spread } in points {
@@ -309,8 +317,8 @@ impl<'a> Sweep<'a> {
                 sort_by_key(&mut point.spread, Occurrence::time);
             }
             let Some(base) = &base else { continue };
-            let admits = |strike: &usize| base.admits(self.spec, &at, &self.strikes[*strike]);
-            let open: Vec<usize> = (0..self.strikes.len()).filter(admits).collect();
+            let admits = |it: &Strike| base.admits(self.spec, &at, it) && !(self.has_certificates && it.steps_back());
+            let open = Vec::from_iter((0..self.strikes.len()).filter(|strike| admits(&self.strikes[*strike])));
             for strike in &open {
                 let earlier = previous.map_or(0, |point| point.all_strikes(&self.strikes[*strike].name));
                 point.tries.entry(*strike).or_insert(Tries { earlier, ..Tries::default() });

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use sim::internal::knobs::PREEMPTION_PPM;
 use sim::internal::sweep::{Base, Occurrence, PointLog, Sighting, make_calm};
-use sim::{Case, End, Expansion, Hex, Outcome, PlanStyle, Seed, Spec, Time, mix};
+use sim::{Case, End, Expansion, Hex, Outcome, PlanStyle, Seed, Spec, Time, content_hash, mix};
 
 use super::budget::{Payer, Quote};
-use crate::run::errors::{Rhythms, without_faults};
+use crate::run::errors::{RequestId, Rhythms, without_faults};
 
 /// The usual length of a variant after its point.
 const TAIL_MS: u64 = 6_000;
@@ -29,7 +29,7 @@ pub(super) enum Role {
     Calm,
     Strike(Box<Struck>),
     /// It repeats a seed or the variant with this aim, and then waits for a periodic request.
-    Wait(Option<Box<Aim>>),
+    Wait(RequestId, Option<Box<Aim>>),
 }
 
 /// One fault at one occurrence of a point.
@@ -47,6 +47,11 @@ pub(super) struct Aim {
     /// Whether the variant leaves out the pass after the heal, which costs most of its time.
     pub(super) is_brief: bool,
     pub(super) quote: Quote,
+}
+
+/// Returns what the points of a request and its response have in common: their object, and the shape of a binary request.
+pub(super) fn subject(name: &str, at: &Occurrence) -> u64 {
+    content_hash(&(at.object(), name.strip_prefix(at.key())))
 }
 
 impl Aim {
@@ -75,12 +80,11 @@ pub(crate) struct Survey {
     pub(super) base: Option<Base>,
     pub(super) points: Vec<Sighting>,
     pub(super) rhythms: Rhythms,
-    /// The time of the run at its end.
-    pub(super) end: Time,
 }
 
 impl Survey {
-    pub(crate) fn new(case: Case, outcome: &Outcome, log: &PointLog, rhythms: Rhythms) -> Survey {
+    pub(crate) fn new(case: Case, outcome: &Outcome, log: &PointLog, mut rhythms: Rhythms) -> Survey {
+        rhythms.end = outcome.time;
         let base = || Base::new(case.with_learned(outcome), &outcome.items, outcome.plan_origin());
         let tail =
             log.work() * TAIL_MS / (outcome.plan_time(outcome.time).as_duration().as_millis() as u64).max(TAIL_MS);
@@ -91,7 +95,6 @@ impl Survey {
             base: outcome.violation().is_none().then(base),
             points: log.take(),
             rhythms,
-            end: outcome.time,
         }
     }
 }
@@ -121,7 +124,7 @@ impl Variant {
         match &self.role {
             Role::Calm => PointLog::new(self.seed, Time::ZERO).keeping_spreads(),
             Role::Strike(strike) => PointLog::new(self.seed, Time::from_nanos(strike.aim.at.time().as_nanos() + 1)),
-            Role::Wait(_) => PointLog::new(self.seed, Time::MAX),
+            Role::Wait(..) => PointLog::new(self.seed, Time::MAX),
         }
     }
 
@@ -145,7 +148,7 @@ impl Variant {
         match &self.role {
             Role::Calm => "in the run without faults before it".to_owned(),
             Role::Strike(strike) => format!("in its variant `{}`", self.case.plan.items[strike.item]),
-            Role::Wait(_) => "in its variant that waits for a periodic request".to_owned(),
+            Role::Wait(..) => "in its variant that waits for a periodic request".to_owned(),
         }
     }
 }

@@ -29,6 +29,7 @@ pub(crate) struct SimilarityKey {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct ItemKey {
     kind: Option<FaultKind>,
+    of_dependency: Option<model::DependencyFault>,
     /// What it waits for, and whether it strikes within the step of that event.
     trigger: Option<(Cue, bool)>,
     command: Option<String>,
@@ -70,6 +71,7 @@ impl ItemKey {
         let item = model::Item::decode(item);
         let kind = item.kind();
         let trigger = item.onset.trigger.map(|trigger| (trigger.cue, matches!(trigger.point, Point::Effects(_))));
-        ItemKey { kind, trigger, command: item.command, role: item.role }
+        let of_dependency = if let model::Action::FailDependency(fault) = item.action { Some(fault) } else { None };
+        ItemKey { kind, of_dependency, trigger, command: item.command, role: item.role }
     }
 }

@@ -224,6 +224,11 @@ impl Occurrence {
         self.passage.shape.is_some()
     }
 
+    /// Whether its message is one of TLS.
+    pub fn is_encrypted(&self) -> bool {
+        self.passage.shape.is_some_and(Shape::is_encrypted)
+    }
+
     /// The process that has opened the connection of its message.
     pub fn caller(&self) -> Option<NodeId> {
         if self.kind() == PointKind::Request { Some(self.subject) } else { self.passage.peer }

@@ -13,7 +13,7 @@ use sim::internal::model::{DependencyFault, DependencyFaults};
 use sim::internal::sweep::{Passage, PointKey, PointKind, Purpose, Shape, pass_point};
 use sim::{Io, NodeId};
 
-use super::words::{gist, is_binary, is_encrypted, size_class};
+use super::words::{gist, is_binary, size_class};
 use super::{CLIENT, Points};
 use crate::decode::{Role, Status};
 use crate::host::calls::Caller;
@@ -52,10 +52,14 @@ impl Points {
         };
         let Some((head, len)) = undecoded else { return };
         let is_revised = self.revision.knows_dependencies();
-        let mut name =
-            if is_revised && is_encrypted(&head) { size_class(len as usize) } else { gist(&head, len as usize) };
+        // A short record of TLS can look like text by chance.
+        let has_words = !(is_revised && Shape::new(&head, len).is_encrypted());
+        let mut name = if has_words { gist(&head, len as usize) } else { size_class(len as usize) };
         let (mut purpose, mut shape) = (Purpose::Other, None);
-        if is_revised && !self.is_within_cluster(peer, port, turn) {
+        if turn == Turn::Request {
+            self.note_route(peer, port, &name);
+        }
+        if is_revised && !self.is_within_cluster(peer, turn) {
             let mut calls = self.calls.lock();
             match turn {
                 Turn::Request => calls.on_request(peer, connection, &format!("a request {name}"), Purpose::Other),
@@ -80,18 +84,15 @@ impl Points {
         &mut self,
         to: Ipv4Addr,
         segment: &Segment,
-        Decoded { messages, faults }: &Decoded,
+        Decoded { messages, faults, first_segment }: &Decoded,
         io: &mut Io<'_, Vocabulary>,
     ) {
         let Some(peer) = self.addresses.owner(to).filter(|_| self.revision.refines_points()) else { return };
         let (connection, port) = (segment.connection.fingerprint(), segment.connection.port);
         let server = if segment.from_opener { peer } else { io.id() };
-        match (&segment.content, self.groups.get(&peer)) {
-            (Content::Open { .. }, Some(other)) => self.calls.lock().on_open(&self.own, other, port),
-            // A client can finish its side before the response.
-            (Content::Finish, _) if segment.from_opener => {}
-            (Content::Finish | Content::Reset, _) => self.calls.lock().on_close(server, connection),
-            _ => {}
+        // A client can finish its side before the response.
+        if segment.content == Content::Reset || (segment.content == Content::Finish && !segment.from_opener) {
+            self.calls.lock().on_close(server, connection);
         }
         for message in messages {
             let (turn, name, purpose, is_query, is_of_database) = match &message.role {
@@ -103,12 +104,17 @@ impl Points {
             };
             let name = format!("\"{name}\"");
             match turn {
-                Turn::Request if self.is_within_cluster(peer, port, turn) => {}
+                Turn::Request => self.note_route(peer, port, &name),
+                _ if is_of_database => self.calls.lock().on_database(&self.own),
+                _ => {}
+            }
+            match turn {
+                Turn::Request if self.is_within_cluster(peer, turn) => {}
                 Turn::Request => self.calls.lock().on_request(server, connection, &name, purpose),
                 Turn::Answer | Turn::Push => self.calls.lock().on_response(server, connection),
             }
             let database = self.groups.get(&peer).filter(|_| is_query).cloned();
-            let (faults, segment) = (faults.with_if(DependencyFault::Silence, true), segment.number);
+            let (faults, segment) = (faults.with_if(DependencyFault::Silence, true), *first_segment);
             let sent = Sent { peer, connection, port, turn, name: &name, is_of_database };
             self.pass(&sent, |passage| Passage { database, purpose, faults, segment, ..passage }, io);
         }
@@ -139,7 +145,7 @@ impl Points {
         let Some(passage) = self.passage(peer, port, turn, name) else { return };
         let caller = self.calls.lock().caller(if turn == Turn::Request { io.id() } else { peer });
         let is_application = caller == Caller::Application || (caller == Caller::Suite && is_of_database);
-        let is_of_dependency = is_application && !self.is_within_cluster(peer, port, turn);
+        let is_of_dependency = is_application && !self.is_within_cluster(peer, turn);
         if let Some(periodic) = self.periodic.as_mut().filter(|_| is_of_dependency && turn == Turn::Request) {
             let PointKey { text, object, .. } = &passage.key;
             let words = &text[self.own.len() + "'s ".len()..];
@@ -149,10 +155,16 @@ impl Points {
         pass_point(io, |_| describe(Passage { connection: Some(connection), is_of_dependency, ..passage }));
     }
 
-    fn is_within_cluster(&self, peer: NodeId, port: u16, turn: Turn) -> bool {
+    fn note_route(&self, peer: NodeId, port: u16, name: &str) {
+        if let Some(other) = self.groups.get(&peer) {
+            self.calls.lock().on_route(&self.own, other, port, name);
+        }
+    }
+
+    fn is_within_cluster(&self, peer: NodeId, turn: Turn) -> bool {
         let Some(other) = self.groups.get(&peer) else { return false };
         let (from, to) = if turn == Turn::Request { (&self.own, other) } else { (other, &self.own) };
-        self.calls.lock().is_cluster(from, to, port)
+        self.calls.lock().is_cluster(from, to)
     }
 
     fn passage(&self, peer: NodeId, port: u16, turn: Turn, name: &str) -> Option<Passage> {

@@ -55,7 +55,7 @@ pub(crate) struct Points {
 }
 
 impl Points {
-    /// Returns none in a run that has no use for points. A node [is of the harness](Caller::Harness) if it is spared or a workload.
+    /// Returns none in a run that has no use for points. `is_of_harness` says whether a node is a [`Caller::Harness`].
     pub(super) fn new(layout: &Layout, is_of_harness: bool, io: &Io<'_, Vocabulary>) -> Option<Points> {
         if !watches_points(io) {
             return None;

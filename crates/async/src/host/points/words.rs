@@ -34,11 +34,6 @@ pub(super) fn size_class(len: usize) -> String {
     format!("of up to {} bytes", 16u64 << (len.max(16).next_power_of_two().ilog2() - 4).next_multiple_of(2))
 }
 
-/// Whether a message begins with a record of TLS. A short one can look like text by chance.
-pub(super) fn is_encrypted(head: &[u8]) -> bool {
-    matches!(head, [0x14..=0x17, 3, 1..=4, ..])
-}
-
 pub(super) fn is_binary(head: &[u8]) -> bool {
     !head.iter().all(|byte| byte.is_ascii_graphic() || byte.is_ascii_whitespace())
 }

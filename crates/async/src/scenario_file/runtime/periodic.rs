@@ -12,10 +12,10 @@ use campaign::internal::{
     without_faults,
 };
 use sim::internal::knobs::{INCIDENT, PERIODIC_REQUEST};
-use sim::internal::model::Item;
-use sim::{Case, CaseError, End, FaultKind, Outcome, Spec, content_hash};
+use sim::internal::sweep::demands_periodic_requests;
+use sim::{Case, CaseError, End, Outcome, Spec, content_hash};
 
-use crate::host::periodic::WholeWait;
+use crate::host::periodic::Control;
 use crate::scenario_file::model::Description;
 
 /// The shrinker tries many cases with one control run.
@@ -40,10 +40,13 @@ impl Judge {
         let Some(mut violation) = outcome.violation().filter(|_| log.lock().rhythms.has_waited_in_vain).cloned() else {
             return Ok(outcome);
         };
+        outcome.end = End::Passed;
+        if !demands_periodic_requests(&self.spec, case) {
+            return Ok(outcome);
+        }
         let control = self.control(&case.clone().with_learned(&outcome), reruns)?;
         let mut errors = log.lock();
-        errors.rhythms.periodic = Some(control.late().collect());
-        outcome.end = End::Passed;
+        (errors.rhythms.end, errors.rhythms.control) = (outcome.time, Some(Arc::clone(&control)));
         let Some(words) = errors.rhythms.stopped(id, &control) else { return Ok(outcome) };
 
         let (node, kind) = (id.node(), IncidentKind::Periodic);
@@ -76,21 +79,20 @@ impl Judge {
         Ok(outcome)
     }
 
-    /// The control run keeps the jumps of clocks. A schedule by the wall clock may rightly wait after one.
     fn control(&self, case: &Case, reruns: &Reruns<'_>) -> Result<Arc<Rhythms>, CaseError> {
-        let mut control = without_faults(&self.spec, case);
-        let jumps = case.plan.items.iter().filter(|item| Item::decode(item).kind() == Some(FaultKind::WallJump));
-        control.plan.items.extend(jumps.cloned());
+        let control = without_faults(&self.spec, case);
         let controls = || self.controls.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = controls().get(&content_hash(&control)) {
             return Ok(Arc::clone(known));
         }
         let log = Arc::<ErrorLog>::default();
-        reruns.run(&control, &|context| {
+        let outcome = reruns.run(&control, &|context| {
             context.insert(Arc::clone(&log));
-            context.insert(Arc::new(WholeWait));
+            context.insert(Arc::new(Control));
         })?;
-        let rhythms = Arc::new(log.take().rhythms);
+        let mut rhythms = log.take().rhythms;
+        rhythms.end = outcome.time;
+        let rhythms = Arc::new(rhythms);
         let mut controls = controls();
         if controls.len() == REMEMBERED_MAX {
             controls.clear();

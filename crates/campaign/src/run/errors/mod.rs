@@ -321,6 +321,12 @@ impl ServerError {
         self.key != other.key && other.heads.contains(&self.key)
     }
 
+    /// Returns the time of the plan until which a run without faults must last, to tell whether the error needs a fault.
+    pub(crate) fn control_until(&self, plan_time: Time) -> Time {
+        // Its verdict has had a control run already, and comes at the end of a long wait.
+        if self.incident == Some(IncidentKind::Periodic) { Time::ZERO } else { plan_time }
+    }
+
     /// Whether it can tell one bug from another.
     pub(crate) fn is_telling(&self) -> bool {
         self.incident.map_or(!self.is_outage, |kind| kind != IncidentKind::Outage)

@@ -1,6 +1,7 @@
 //! When the applications of a run have made each of their requests. A background task can die without a word, but its requests then stop.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use sim::{NodeId, Time, content_hash};
@@ -10,6 +11,9 @@ const RHYTHMS_MAX: usize = 1_024;
 
 /// Fewer requests have no rhythm.
 const REQUESTS_MIN: u32 = 3;
+
+/// With a single late request in the control run, the period may exceed the whole wait.
+const LATE_MIN: u32 = 2;
 
 /// One kind of request of one node: the value of the knob [`PERIODIC_REQUEST`](sim::internal::knobs::PERIODIC_REQUEST).
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -31,12 +35,14 @@ pub struct Request<'a> {
 #[derive(Clone, Default, Debug)]
 pub struct Rhythms {
     all: BTreeMap<RequestId, Rhythm>,
-    /// In a run that waits for a request: the time from which only timers cause requests, and whether nothing else was missing at its end.
+    /// The time at which the run has ended.
+    pub end: Time,
+    /// In a run that waits for a request, the time from which only timers cause requests.
     pub late_from: Option<Time>,
-    /// See `late_from`.
+    /// Whether such a run has lacked nothing else at its deadline.
     pub has_waited_in_vain: bool,
-    /// The requests that its control run has gone on making.
-    pub periodic: Option<BTreeSet<RequestId>>,
+    /// Those of its control run.
+    pub control: Option<Arc<Rhythms>>,
 }
 
 #[derive(Clone, Debug)]
@@ -57,6 +63,11 @@ impl RequestId {
         RequestId(u64::from(node.number()) << 32 | content_hash(object) >> 32)
     }
 
+    /// Whether two nodes make the same request.
+    pub(crate) fn is_like(self, other: RequestId) -> bool {
+        self.0 as u32 == other.0 as u32
+    }
+
     /// The sender.
     pub fn node(self) -> NodeId {
         NodeId::node(((self.0 >> 32) as u16).clamp(1, NodeId::NUMBER_MAX))
@@ -64,10 +75,10 @@ impl RequestId {
 }
 
 impl Rhythms {
-    /// Counts a request.
-    pub fn add(&mut self, id: RequestId, request: &Request<'_>, now: Time) {
+    /// Counts a request, and returns the number of the late ones with its id.
+    pub fn add(&mut self, id: RequestId, request: &Request<'_>, now: Time) -> u32 {
         if self.all.len() == RHYTHMS_MAX && !self.all.contains_key(&id) {
-            return;
+            return 0;
         }
         let rhythm = self.all.entry(id).or_insert_with(|| Rhythm {
             words: request.words.to_owned(),
@@ -81,10 +92,12 @@ impl Rhythms {
         (rhythm.gap_max, rhythm.last) = (rhythm.gap_max.max(now - rhythm.last), now);
         rhythm.unprompted += u32::from(!request.is_for_caller);
         rhythm.late += u32::from(self.late_from.is_some_and(|from| now >= from));
+        rhythm.late
     }
 
     /// Returns the requests that have come regularly until the end of the run, each with its longest gap.
-    pub(crate) fn regular(&self, end: Time) -> impl Iterator<Item = (RequestId, Duration)> {
+    pub(crate) fn regular(&self) -> impl Iterator<Item = (RequestId, Duration)> {
+        let end = self.end;
         self.all.iter().filter_map(move |(id, rhythm)| {
             let gap = rhythm.gap_max.max(end - rhythm.last);
             (rhythm.unprompted >= REQUESTS_MIN && 2 * gap < end - rhythm.first).then_some((*id, gap))
@@ -95,25 +108,28 @@ impl Rhythms {
         self.all.get(&id).map_or(Time::ZERO, |rhythm| rhythm.last)
     }
 
-    pub(crate) fn is_late(&self, id: RequestId) -> bool {
-        self.all.get(&id).is_some_and(|rhythm| rhythm.late > 0)
+    /// Whether a request with such a gap has had the time to come late, and has not.
+    pub(crate) fn lacks(&self, id: RequestId, gap: Duration) -> bool {
+        gap < self.late_time() && self.all.get(&id).is_none_or(|rhythm| rhythm.late == 0)
     }
 
-    /// Returns the requests that have gone on long after the heal.
-    pub fn late(&self) -> impl Iterator<Item = RequestId> {
-        self.all.keys().copied().filter(|id| self.is_late(*id))
+    fn late_time(&self) -> Duration {
+        self.late_from.map_or(Duration::ZERO, |from| self.end.max(from) - from)
     }
 
     /// Returns the words of a request that this run has waited for in vain, if its control run goes on making it.
     ///
     /// If the other nodes have made up for half of it, a role has moved. A replica that only goes on at its usual pace has taken none.
     pub fn stopped<'a>(&self, id: RequestId, control: &'a Rhythms) -> Option<&'a str> {
-        let usual = control.all.get(&id).filter(|rhythm| rhythm.late > 0 && control.has_waited_in_vain)?;
+        let usual = control.all.get(&id).filter(|rhythm| rhythm.late >= LATE_MIN)?;
         let of_others = |run: &Rhythms| {
             let others = run.all.iter().filter(|(other, rhythm)| **other != id && rhythm.kind == usual.kind);
-            others.map(|(_, rhythm)| rhythm.late).sum::<u32>()
+            others.map(|(_, rhythm)| u128::from(rhythm.late)).sum::<u128>()
         };
-        (of_others(self) < of_others(control) + usual.late.div_ceil(2)).then_some(&usual.words)
+        // Both are rates, multiplied by both times.
+        let found = 2 * of_others(self) * control.late_time().as_millis();
+        let moved = (2 * of_others(control) + u128::from(usual.late)) * self.late_time().as_millis();
+        (found < moved).then_some(&usual.words)
     }
 }
 
@@ -131,7 +147,7 @@ mod tests {
 
     /// Each node polls at these seconds.
     fn run(nodes: &[&[u64]]) -> Rhythms {
-        let mut rhythms = Rhythms { late_from: Some(at(30)), has_waited_in_vain: true, ..Rhythms::default() };
+        let mut rhythms = Rhythms { late_from: Some(at(30)), end: at(60), ..Rhythms::default() };
         let request = Request { object: "poll", words: "poll", kind: (1, "poll"), is_for_caller: false };
         for (node, seconds) in (1..).zip(nodes) {
             for second in *seconds {
@@ -144,7 +160,7 @@ mod tests {
     #[test]
     fn request_is_regular_if_it_comes_throughout_the_run() {
         let rhythms = run(&[&[5, 20, 35, 50], &[1, 2, 3, 4], &[20, 50], &[1, 2, 58, 59]]);
-        assert_eq!(Vec::from_iter(rhythms.regular(at(60))), [(id(1), Duration::from_secs(15))]);
+        assert_eq!(Vec::from_iter(rhythms.regular()), [(id(1), Duration::from_secs(15))]);
     }
 
     #[test]
@@ -153,7 +169,7 @@ mod tests {
         for (control, faulty, has_stopped) in [
             ([ALWAYS, &[]], [&[10][..], &[]], true),
             ([ALWAYS, ALWAYS], [&[10], ALWAYS], true),
-            ([&[10, 20], &[]], [&[10], &[]], false),
+            ([&[10, 20, 40], &[]], [&[10], &[]], false),
             ([ALWAYS, &[]], [&[10], &[35, 45, 55]], false),
             ([&[30, 50], &[40, 60]], [&[10], ALWAYS], false),
         ] {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use sim::internal::is_disturbance;
-use sim::internal::knobs::INCIDENT;
+use sim::internal::knobs::{INCIDENT, PERIODIC_REQUEST};
 use sim::internal::labels::STARVATIONS;
 use sim::{Case, FaultKind, ItemOutcome, Network, Outcome, RunOptions, Spec, THREAD_SCHEDULE, ThreadSchedule, Time};
 
@@ -102,6 +102,7 @@ impl Runs<'_> {
     /// Returns the errors of a case without its faults. That run lasts at least until this time of the plan, for the timers of a server.
     pub(crate) fn usual_errors(&self, case: &Case, until: Time) -> Result<Usual, RunError> {
         let mut calm = without_faults(self.scenario.spec(), case);
+        calm.knobs.remove(PERIODIC_REQUEST);
         calm.plan.heal.at_ns = calm.plan.heal.at_ns.max(until);
         let (_, errors) = self.run_watched(&calm, RunOptions::default(), None, &|_| {})?;
         Ok(errors.to_usual())
@@ -121,9 +122,10 @@ impl Runs<'_> {
         let first_fault = first_fault(self.scenario.spec(), case, outcome);
         due.extend(errors.merged.iter().filter(|it| it.time >= first_fault && !(rules.is_known)(it, outcome)));
         due.retain(|error| error.incident.is_some_and(|kind| rules.fail_on.contains(&kind)));
-        let Some(last) = due.iter().max_by_key(|error| error.time) else { return Ok(passed) };
+        let until = due.iter().map(|error| error.control_until(outcome.plan_time(error.time))).max();
+        let Some(until) = until else { return Ok(passed) };
         let mut case = case.clone().with_learned(outcome);
-        let usual = self.usual_errors(&case, outcome.plan_time(last.time))?;
+        let usual = self.usual_errors(&case, until)?;
         // `due` also has the incidents that exits stand for.
         let Some(error) = due.iter().find(|error| usual.news(error) == Some(error)) else { return Ok(passed) };
         let knob = Awaited::knob_of(error);

@@ -1,7 +1,7 @@
 //! What a dependency, or a proxy in front of it, can do to one request.
 
 /// A fault of one request between an application and what it calls. Each one counts as a `session_reset`.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum DependencyFault {
     /// HTTP's 503. The server never sees the request.
     Unavailable,
@@ -37,6 +37,11 @@ impl DependencyFault {
         DependencyFault::Truncation,
         DependencyFault::Silence,
     ];
+
+    /// Whether the caller gets a whole response with an error.
+    pub fn is_error_response(self) -> bool {
+        !matches!(self, DependencyFault::Truncation | DependencyFault::Silence)
+    }
 
     /// Its words in a printed plan, which follow the point of a request or a response.
     pub(crate) const fn phrase(self) -> &'static str {

@@ -151,6 +151,21 @@ pub fn is_disturbance(spec: &Spec, item: &super::stored::Item) -> bool {
     !is_test && !matches!(item.action(), Action::Reseed(..))
 }
 
+/// Whether each node of a case must go on with its periodic requests after the heal.
+///
+/// Nobody can call a node that stays down. An operator may stop a schedule or change its requests, and a schedule by the wall clock may
+/// rightly wait after a jump.
+pub fn demands_periodic_requests(spec: &Spec, case: &Case) -> bool {
+    let is_excuse = |stored: &super::stored::Item| match Item::decode(stored) {
+        Item { action: Action::Run | Action::ChangeMember(_) | Action::ChangeVersion(_), .. } => {
+            is_disturbance(spec, stored)
+        }
+        item => item.outlasts_heal || item.kind() == Some(FaultKind::WallJump),
+    };
+    let heals_all = case.plan.heal.core.as_ref() == Some(&case.nodes) && spec.faults.operator.pools.is_empty();
+    heals_all && !case.plan.items.iter().any(is_excuse)
+}
+
 /// Whether the sweep has added an item to its case.
 pub fn is_swept(item: &super::stored::Item) -> bool {
     ids::SWEPT.contains(&item.id)
@@ -177,15 +192,13 @@ impl Base {
         Base { case, items }
     }
 
-    /// Returns its case with a wait for a [periodic request](PERIODIC_REQUEST), unless something else can hold that request back for good.
-    pub fn awaiting(&self, request: u64) -> Option<Case> {
+    /// Returns its case with a wait for a [periodic request](PERIODIC_REQUEST), if that wait [proves anything](demands_periodic_requests).
+    pub fn awaiting(&self, spec: &Spec, request: u64) -> Option<Case> {
         let mut case = self.case.clone();
         case.knobs.remove(BRIEF);
         case.knobs.insert(PERIODIC_REQUEST.to_owned(), request);
-        // Nobody can call a node that stays down.
         case.plan.heal.core = Some(case.nodes.clone());
-        let is_excuse = |item: &Item| item.outlasts_heal || item.kind() == Some(FaultKind::WallJump);
-        self.items.iter().all(|(item, _)| !is_excuse(item)).then_some(case)
+        demands_periodic_requests(spec, &case).then_some(case)
     }
 
     /// Whether its faults begin with the first boot.

@@ -178,8 +178,9 @@ impl Strike {
     }
 
     fn is_brief(&self) -> bool {
-        let is_error = matches!(self.blow, Blow::Dependency(fault) if fault != DependencyFault::Silence);
-        is_error || self.blow == Blow::Reset || self.length == Length::Second
+        matches!(self.blow, Blow::Dependency(fault) if fault != DependencyFault::Silence)
+            || self.blow == Blow::Reset
+            || self.length == Length::Second
     }
 
     /// Estimates the work of a variant, from that of a usual tail and that of a boot of all nodes.
@@ -209,6 +210,11 @@ impl Strike {
     /// Whether it restarts a server that has just responded, and so has a connection. The first round of a suite begins with that.
     pub fn restarts_server(&self) -> bool {
         (self.kind, self.blow) == (PointKind::Answer, Blow::Own(Fault::Crash, AFTER))
+    }
+
+    /// Whether it sets the wall clocks back.
+    pub fn steps_back(&self) -> bool {
+        matches!(self.blow, Blow::StepClocks(..0))
     }
 
     /// Whether it loses a response.

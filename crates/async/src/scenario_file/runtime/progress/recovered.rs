@@ -21,6 +21,9 @@ use crate::supervision::recovery::Diagnosis;
 use crate::supervision::startup::Startup;
 use crate::vocabulary::Vocabulary;
 
+/// The load and the check cause requests too, and so does their backlog for at most this long.
+const BACKLOG_MAX: Duration = Duration::from_secs(30);
+
 /// Demands that the healed nodes are ready, and that each client comes to its end.
 #[derive(Clone)]
 pub(crate) struct Recovered {
@@ -64,15 +67,12 @@ impl Recovered {
 
     fn observe_wait(&mut self, observed: &Observed<'_, Vocabulary>) {
         let Some(mut wait) = self.wait else { return };
-        match observed.what {
-            Event::Fact(fact) => wait.has_request |= fact.is_sentence(RESUMED),
-            // The load and the check cause requests too, but have ended by then.
-            Event::Plan(PlanEvent::Healed { .. }) => self.diagnosis.with_errors(|errors| {
-                errors.rhythms.late_from = Some(observed.time + self.description.recover_within / 2);
-            }),
-            _ => {}
+        wait.has_request |= matches!(observed.what, Event::Fact(fact) if fact.is_sentence(RESUMED));
+        if !wait.has_recovered && self.has_recovered() {
+            wait.has_recovered = true;
+            let late_from = observed.time + (self.description.recover_within / 4).min(BACKLOG_MAX);
+            self.diagnosis.with_errors(|errors| errors.rhythms.late_from = Some(late_from));
         }
-        wait.has_recovered |= self.has_recovered();
         self.wait = Some(wait);
     }
 }

@@ -66,7 +66,10 @@ impl Original<'_> {
 
     /// Would the test fail alike if its servers were simply gone, from its last broken request on? Then its error reports that fault.
     pub(super) fn outage(&self, suspect: &Suspect) -> Option<Experiment> {
-        let since = self.log.passes[suspect.pass].exchanges[suspect.breakage?.1].ended;
+        let (exchanges, broken) = (&self.log.passes[suspect.pass].exchanges, suspect.breakage?.1);
+        // A handler rolls back before it passes a deadlock on. A reset of that `ROLLBACK` would give the test another error.
+        let rollback = exchanges.get(broken + 1).filter(|it| it.name.starts_with("ROLLBACK") && it.has_response());
+        let since = rollback.unwrap_or(&exchanges[broken]).ended;
         let control = Control { outage: Some((suspect.pass, since)), until: self.until(suspect), ..Control::default() };
         Some(Experiment { case: self.same_case(), control })
     }
