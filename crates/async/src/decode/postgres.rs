@@ -181,13 +181,15 @@ impl Postgres {
     /// Returns the request with the statements so far, or else one with this name.
     fn describe(&mut self, empty: &str) -> Message {
         let (names, texts): (Vec<String>, Vec<String>) = self.batch.iter().cloned().unzip();
+        // A statement is prepared once for each connection.
+        let purpose = self.purpose.unwrap_or(if self.prepared.is_some() { Purpose::Handshake } else { Purpose::Other });
         let (name, text) = match self.prepared.take() {
             _ if !names.is_empty() => (names.join("; "), texts.join("; ")),
             Some(Statement { name, text, .. }) => (format!("prepare {name}"), format!("prepare {text}")),
             None => (empty.to_owned(), empty.to_owned()),
         };
         let is_query = ["SELECT", "INSERT", "UPDATE", "DELETE", "WITH"].iter().any(|verb| name.contains(verb));
-        Message::request(&name, self.purpose.unwrap_or(Purpose::Other), is_query, text)
+        Message::request(&name, purpose, is_query, text)
     }
 
     fn of_server(&mut self, kind: u8, body: &[u8], messages: &mut Vec<Message>) -> Option<()> {

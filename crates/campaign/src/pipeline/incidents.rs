@@ -12,7 +12,7 @@ use crate::corpus;
 use crate::environment::{Place, unless_interrupted, within};
 use crate::logs::plain;
 use crate::report::Report;
-use crate::report::incidents::{Incidents, Seen};
+use crate::report::incidents::{Control, Incidents, Seen};
 use crate::run::Runs;
 use crate::run::errors::{IncidentKind, IncidentRules, ServerError, Usual};
 use crate::scenario::Scenario;
@@ -57,6 +57,8 @@ struct Announced {
     /// The incidents that were announced, or that wait for their run without faults.
     errors: Vec<ServerError>,
     controls: usize,
+    /// The calm run of the sweep, which spares its variants a control run.
+    calm: Option<Control>,
 }
 
 impl Announcer<'_> {
@@ -67,9 +69,11 @@ impl Announcer<'_> {
         let rules = scenario.constant::<IncidentRules>();
         let new = self.state().claim(incidents, rules.as_ref().map_or(&[], |rules| &rules.fail_on));
         let Some(latest) = new.iter().max_by_key(|seen| seen.control_until()) else { return };
-        let control =
-            within(move |age| age >= time, || self.runs.usual_errors(&latest.case.case, latest.control_until()));
-        let confirmed = self.state().confirm(new, control.ok().and_then(Result::ok).as_ref());
+        let (case, until) = (&latest.case.case, latest.control_until());
+        let calm = self.state().calm.clone().filter(|calm| calm.seed == case.seed && until <= calm.until);
+        let run = || within(move |age| age >= time, || self.runs.usual_errors(case, until)).ok()?.ok();
+        let usual = calm.map(|calm| calm.usual).or_else(run);
+        let confirmed = self.state().confirm(new, usual.as_ref());
         for seen in confirmed {
             let (Some(kind), Some(path)) = (seen.error.incident, store(self.runs, self.place, self.folder, &seen))
             else {
@@ -92,6 +96,7 @@ impl Announced {
     /// Returns the incidents of a run that deserve a run without faults.
     fn claim(&mut self, of_run: &Incidents, failures: &[IncidentKind]) -> Vec<Seen> {
         self.usual.merge(&of_run.usual);
+        self.calm = self.calm.take().or_else(|| of_run.control.clone());
         let mut new = Incidents::beyond(of_run.all().iter().cloned(), self.usual.clone()).all().to_vec();
         new.retain(|seen| {
             let is_failure = seen.error.incident.is_some_and(|kind| failures.contains(&kind));

@@ -5,7 +5,8 @@ use std::mem;
 use serde::{Deserialize, Serialize};
 use sim::internal::is_disturbance;
 use sim::internal::knobs::INCIDENT;
-use sim::{Case, ItemOutcome, Outcome, Time};
+use sim::internal::sweep::is_calm;
+use sim::{Case, ItemOutcome, Outcome, Seed, Time};
 
 use crate::run::StoredCase;
 use crate::run::errors::{Awaited, Errors, IncidentRules, ServerError, TestTally, Usual, first_fault};
@@ -25,6 +26,18 @@ pub(crate) struct Incidents {
     /// The tests of the suite, with those that were no incident.
     #[serde(default, skip_serializing_if = "TestTally::is_empty")]
     pub(crate) tests: TestTally,
+    /// If they are those of one run that has passed without faults, that run can be the control of its variants.
+    #[serde(skip)]
+    pub(crate) control: Option<Control>,
+}
+
+/// A run without faults.
+#[derive(Clone, Debug)]
+pub(crate) struct Control {
+    pub(crate) seed: Seed,
+    /// The time of its heal.
+    pub(crate) until: Time,
+    pub(crate) usual: Usual,
 }
 
 /// An incident in the run with the fewest faults before it.
@@ -43,8 +56,11 @@ pub(crate) struct Seen {
 
 impl Incidents {
     pub(crate) fn of_run(scenario: &Scenario, case: &Case, outcome: &Outcome, errors: &Errors) -> Incidents {
+        let is_control = is_calm(case) && case.plan.items.is_empty() && outcome.violation().is_none();
+        let control =
+            is_control.then(|| Control { seed: case.seed, until: case.plan.heal.at_ns, usual: errors.to_usual() });
         if errors.all().iter().all(|error| error.incident.is_none()) {
-            return Incidents { tests: errors.tests.clone(), ..Incidents::default() };
+            return Incidents { tests: errors.tests.clone(), control, ..Incidents::default() };
         }
         let seen = |error: &ServerError| {
             let mut case = case.clone().with_learned(outcome);
@@ -66,12 +82,12 @@ impl Incidents {
         let first_fault = first_fault(scenario.spec(), case, outcome);
         let usual = errors.all().iter().filter(|error| error.incident.is_some() && error.time < first_fault);
         let seen = errors.incidents(scenario, case, outcome).into_iter().map(seen).collect();
-        Incidents { seen, usual: Usual::of(usual), tests: errors.tests.clone() }
+        Incidents { seen, usual: Usual::of(usual), tests: errors.tests.clone(), control }
     }
 
     /// Returns those of some incidents that need a fault.
     pub(crate) fn beyond(seen: impl Iterator<Item = Seen>, usual: Usual) -> Incidents {
-        let mut incidents = Incidents { seen: seen.collect(), usual, tests: TestTally::default() };
+        let mut incidents = Incidents { seen: seen.collect(), usual, ..Incidents::default() };
         incidents.merge(Incidents::default());
         incidents
     }

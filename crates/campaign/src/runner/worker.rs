@@ -111,7 +111,7 @@ impl<'b> Worker<'_, 'b> {
         // An announcement takes a further run, for which the other workers must not wait.
         drop(queue);
         drop(running);
-        if let Some(incidents) = incidents.filter(|incidents| !incidents.all().is_empty()) {
+        if let Some(incidents) = incidents.filter(|it| !it.all().is_empty() || it.control.is_some()) {
             (self.control.on_incidents)(&incidents, (self.control.seed_time)(self.started.elapsed()));
         }
         true

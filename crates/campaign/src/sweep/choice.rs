@@ -103,7 +103,8 @@ impl Sweep<'_> {
         batch.planned
     }
 
-    /// Returns the offer of each account of some strikes: the point with the fewest doublings, and then the rarest one for its cost.
+    /// Returns the offer of each account of some strikes: the point with the fewest doublings, writes first, and then the rarest one
+    /// for its cost.
     fn offers(&self, strikes: Range<usize>, batch: &Batch) -> BTreeMap<Payer, Offer> {
         let mut best = BTreeMap::new();
         for strike in strikes {
@@ -111,7 +112,8 @@ impl Sweep<'_> {
                 // Counts span many more orders of magnitude than costs do.
                 let price = u128::from(point.seen) * u128::from(self.cost(strike, place, batch)).pow(2);
                 // All that a first boot does is rare, and cold starts are full of faults anyway.
-                let order = (self.doublings(strike, candidate), point.tried(strike), place.base.is_cold());
+                let order =
+                    (self.doublings(strike, candidate), point.tried(strike), place.base.is_cold(), place.at.purpose());
                 let rank = (order, price, mix(batch.base.0, content_hash(&(key, strike))));
                 let known =
                     best.entry((strike, place.at.group(), place.at.is_between_services())).or_insert((rank, candidate));
@@ -141,10 +143,11 @@ impl Sweep<'_> {
             true => tries.planned / AMBIGUOUS_TRIES as u64,
             false => tries.planned,
         };
-        let is_outside_cluster = at.is_between_services() || at.concerns_a_client();
+        // Without any other application, a client may be the library under test.
+        let is_of_application = at.is_between_services() || (at.concerns_a_client() && !self.has_services);
         // Each shard has its own part of the first round. The program may have changed since the last campaign, so that one does not count.
         let is_due = tries.planned == 0
-            && is_outside_cluster
+            && is_of_application
             && self.strikes[strike].first_round().is_some()
             && content_hash(key) % self.shard.1 == self.shard.0;
         let tried = match is_due {
@@ -180,7 +183,8 @@ impl Sweep<'_> {
         others.map(|other| other.aim.at.work().abs_diff(at.work())).fold(alone, u64::min)
     }
 
-    fn add(&mut self, aim: Aim, sequel: Sequel, batch: &mut Batch) {
+    fn add(&mut self, mut aim: Aim, sequel: Sequel, batch: &mut Batch) {
+        aim.is_repeated = self.strikes[aim.strike].sequel(self.spec, sequel) == Sequel::Repeat;
         let Aim { base, index, at, key, strike, .. } = &aim;
         if let Some(point) = self.points.get_mut(&at.kind()).and_then(|points| points.get_mut(key)) {
             let same = point.further.iter_mut().filter(|place| place.at == *at);
@@ -215,6 +219,7 @@ impl Aim {
             key: key.to_owned(),
             strike,
             is_brief: false,
+            is_repeated: false,
             quote: Quote::default(),
         }
     }

@@ -65,6 +65,8 @@ pub(crate) struct Sweep<'a> {
     /// The groups that get queries, and the groups of nodes that send them.
     databases: BTreeSet<String>,
     applications: BTreeSet<String>,
+    /// Whether any message has gone from one service to another.
+    has_services: bool,
     /// Whether any message has used TLS. A certificate from the start of the run would not be valid an hour before it.
     has_certificates: bool,
     /// The keys of the failures and incidents of variants, and how often each [`subject`] of points has only repeated these.
@@ -170,6 +172,7 @@ impl<'a> Sweep<'a> {
             previous: map_of(previous.iter().map(|point| (point.point.as_str(), point))),
             databases: BTreeSet::new(),
             applications: BTreeSet::new(),
+            has_services: false,
             has_certificates: false,
             outcomes: BTreeSet::new(),
             repeating: BTreeMap::new(),
@@ -286,7 +289,7 @@ impl<'a> Sweep<'a> {
         let is_repeatable = self.strikes[aim.strike].sequel(self.spec, Sequel::Repeat) == Sequel::Repeat;
         // A wrong result of a suite is as clear as it can be, and a repetition would take many passes.
         let may_grow = new.iter().any(|error| error.incident != Some(IncidentKind::Suite));
-        if may_grow && failure.is_none() && is_repeatable && self.incidents < INCIDENTS_MAX {
+        if may_grow && !aim.is_repeated && failure.is_none() && is_repeatable && self.incidents < INCIDENTS_MAX {
             self.incidents += 1;
             self.repeats.push(Aim { is_brief: false, quote: Quote::default(), ..aim.clone() });
         }
@@ -296,6 +299,7 @@ impl<'a> Sweep<'a> {
     fn take_points(&mut self, index: u64, Survey { tail, base, mut points, .. }: Survey, keep: fn(&mut Point, Place)) {
         let (base, is_calm) = (base.map(Arc::new), self.runs == 0 && self.seeds == 0);
         self.runs += 1;
+        self.has_services |= points.iter().any(|sighting| sighting.at.is_between_services());
         self.has_certificates |= points.iter().any(|sighting| sighting.at.is_encrypted());
         // The short keys show which names are random.
         sort_by_key(&mut points, |sighting| sighting.name.len());

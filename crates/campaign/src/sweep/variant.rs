@@ -46,6 +46,8 @@ pub(super) struct Aim {
     pub(super) strike: usize,
     /// Whether the variant leaves out the pass after the heal, which costs most of its time.
     pub(super) is_brief: bool,
+    /// Whether the fault also strikes the next occurrences.
+    pub(super) is_repeated: bool,
     pub(super) quote: Quote,
 }
 
