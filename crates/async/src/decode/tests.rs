@@ -1,5 +1,6 @@
 use proptest::collection::vec;
 use proptest::prelude::*;
+use sim::internal::model::DependencyFault;
 
 use super::Side::{Client, Server};
 use super::*;
@@ -110,7 +111,7 @@ fn each_request_and_its_response_have_a_purpose() {
     for (turns, expected) in [
         (http(), "WOOW"),
         (resp(), "WOWWOH"),
-        (postgres(), "HOOOOWW"),
+        (postgres(), "HOOHOWW"),
         (commands("HELLO 3, CLIENT SETINFO a b, lpop q, LLEN q, JSON.SET a b"), "HHWOW"),
         (
             commands("MULTI, SET a b, DISCARD, MULTI, GET a, EXEC, MULTI, GET a, GET b, GET c, GET d, DEL a, EXEC"),
@@ -264,5 +265,77 @@ proptest! {
     #[test]
     fn each_split_of_postgres_gives_the_same_messages(turns in damaged(postgres()), lens in vec(1..40_usize, 1..8)) {
         has_one_result(&turns, &lens)?;
+    }
+}
+
+/// Returns the faults that are possible at the last of some segments.
+fn possible(segments: &[(Side, &[u8])]) -> String {
+    let mut conversation = Conversation::new(PORT);
+    for (side, bytes) in segments {
+        conversation.hear(*side, bytes);
+    }
+    let faults = DependencyFault::ALL.into_iter().filter(|fault| conversation.faults.contains(*fault));
+    Vec::from_iter(faults.map(|fault| format!("{fault:?}"))).join(" ")
+}
+
+#[test]
+fn http_fails_only_a_message_that_is_alone_on_its_connection() {
+    let get: (Side, &[u8]) = (Client, b"GET /a HTTP/1.1\r\n\r\n");
+    let response = |bytes: &'static str| (Server, bytes.as_bytes());
+    for (segments, expected) in [
+        (vec![get], "Unavailable TooManyRequests"),
+        (vec![get, get], ""),
+        (vec![get, response("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok")], "GatewayTimeout Truncation"),
+        (vec![get, response("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n")], "GatewayTimeout Truncation"),
+        (vec![get, response("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n")], "GatewayTimeout"),
+        (vec![get, response("HTTP/1.0 200 OK\r\n\r\nuntil the end")], "GatewayTimeout"),
+        (vec![get, response("HTTP/1.1 200 OK\r\n"), response("Content-Length: 2\r\n\r\nok")], ""),
+    ] {
+        assert_eq!(possible(&segments), expected, "{segments:?}");
+    }
+}
+
+#[test]
+fn redis_refuses_only_whole_commands_that_need_its_data() {
+    for (texts, is_refused) in [
+        (&["GET a, SET b c"][..], true),
+        (&["MULTI, INCR a, EXEC"], true),
+        (&["GET a", "+x\r\n", "GET b"], true),
+        (&["GET a", "", "GET b"], false),
+        (&["GET a, PUBLISH b c"], false),
+        (&["PING"], false),
+        (&["MULTI, INCR a", "+OK\r\n+QUEUED\r\n", "EXEC"], false),
+        (&["WATCH a", "+OK\r\n", "MULTI, INCR a, EXEC"], false),
+    ] {
+        let bytes = |(at, text): (usize, &&str)| match at % 2 {
+            0 => (Client, String::from_iter(text.split(", ").map(command))),
+            _ => (Server, (*text).to_owned()),
+        };
+        let turns = Vec::from_iter(texts.iter().enumerate().map(bytes));
+        let segments = Vec::from_iter(turns.iter().map(|(side, text)| (*side, text.as_bytes())));
+        assert_eq!(possible(&segments) == "Loading", is_refused, "{texts:?}");
+    }
+}
+
+#[test]
+fn postgres_deadlocks_only_the_first_write_of_a_batch_on_a_primary() {
+    let (primary, update) = ("in_hot_standby\0off\0", ("Q", "UPDATE t SET a = 1\0"));
+    let extended = [("P", "\0DELETE FROM t\0"), ("B", "\0\0"), ("E", "\0"), ("S", "")];
+    for (status, request, expected) in [
+        (primary, &[update][..], "Shutdown Deadlock"),
+        (primary, &extended, "Shutdown Deadlock"),
+        (primary, &[("Q", "SELECT 1\0")], "Shutdown"),
+        (primary, &[("Q", "BEGIN; UPDATE t SET a = 1\0")], "Shutdown"),
+        (primary, &[update, update], ""),
+        ("in_hot_standby\0on\0", &[update], "Shutdown"),
+        ("crdb_version\0v1\0", &[update], "Shutdown"),
+    ] {
+        let (login, welcome) = (frames(&[("", "\0\x03\0\0user\0me\0\0")]), frames(&[("S", status), ("Z", "I")]));
+        assert_eq!(possible(&[(Client, &login)]), "");
+        assert_eq!(
+            possible(&[(Client, &login), (Server, &welcome), (Client, &frames(request))]),
+            expected,
+            "{request:?}"
+        );
     }
 }

@@ -9,7 +9,7 @@
 use std::collections::BTreeMap;
 
 /// The weight of the fresh seeds. It about equals that of all faults of one cluster.
-const SEEDS_WEIGHT: u64 = 48;
+const SEEDS_WEIGHT: u64 = 96;
 
 /// With many groups, the seeds still weigh this part of all faults.
 const SEEDS_ONE_IN: u64 = 3;
@@ -33,7 +33,9 @@ pub(super) struct Payer {
 pub(super) struct Quote {
     /// Below 0, its price halves.
     doublings: i32,
+    /// The work after its point, and that of reaching the point.
     work: u64,
+    approach: u64,
     price: u64,
 }
 
@@ -42,8 +44,8 @@ pub(super) struct Budget {
     accounts: BTreeMap<Payer, Account>,
     seeds_work: u64,
     variants: Mean,
-    /// The estimated work of the variants that have not run.
-    reserved: u64,
+    /// All work of the variants, with an estimate for those that have not run.
+    spent: u64,
     /// The work of a variant, until the first one has run.
     first_guess: u64,
 }
@@ -69,20 +71,22 @@ impl Budget {
     }
 
     /// Prices a variant. The estimate of its work counts until its account has had a run.
-    pub(super) fn quote(&self, payer: &Payer, estimate: u64, doublings: i32) -> Quote {
+    pub(super) fn quote(&self, payer: &Payer, estimate: u64, approach: u64, doublings: i32) -> Quote {
         let account = self.accounts.get(payer);
         let work = account.and_then(|account| account.variants.get()).unwrap_or(estimate);
-        self.price(work, doublings + account.map_or(0, |account| account.repeats))
+        self.price(work, approach, doublings + account.map_or(0, |account| account.repeats))
     }
 
-    fn price(&self, work: u64, doublings: i32) -> Quote {
+    fn price(&self, work: u64, approach: u64, doublings: i32) -> Quote {
         let mean = self.variants.get().unwrap_or(self.first_guess).max(1);
         let square = u128::from(work.max(mean / CHEAPEST_ONE_IN).max(1)).pow(2) / u128::from(mean);
+        // The way to a point leaves snapshots for the next variants, and a point deep in a long seed must not cost its fault all turns.
+        let square = square + u128::from(approach);
         let price = match doublings.min(DOUBLINGS_MAX) {
             doublings @ 0.. => square << doublings,
             halvings => square >> -halvings,
         };
-        Quote { doublings, work, price: u64::try_from(price.max(1)).unwrap_or(u64::MAX) }
+        Quote { doublings, work, approach, price: u64::try_from(price.max(1)).unwrap_or(u64::MAX) }
     }
 
     /// Returns what an account would have paid for its weight, with one more variant. So a costly fault waits for the cheap ones.
@@ -92,7 +96,7 @@ impl Budget {
 
     /// Returns the same for the seeds, beside accounts with this weight in all.
     pub(super) fn turn_of_seeds(&self, weights: u64) -> u64 {
-        match self.variants.work + self.reserved < self.seeds_work {
+        match self.spent < self.seeds_work {
             true => u64::MAX,
             false => self.seeds_work / SEEDS_WEIGHT.max(weights / SEEDS_ONE_IN),
         }
@@ -100,16 +104,16 @@ impl Budget {
 
     /// Takes a variant that has been planned.
     pub(super) fn reserve(&mut self, payer: &Payer, quote: Quote) {
-        self.reserved += quote.work;
+        self.spent += quote.work + quote.approach;
         let account = self.accounts.entry(payer.clone()).or_default();
         account.paid = account.paid.saturating_add(quote.price);
     }
 
     /// Takes a variant that has run.
     pub(super) fn settle(&mut self, payer: &Payer, quote: Quote, work: u64, is_repetition: bool) {
-        self.reserved -= quote.work;
+        self.spent = self.spent - quote.work + work;
         self.variants.add(work);
-        let price = self.price(work, quote.doublings).price;
+        let price = self.price(work, quote.approach, quote.doublings).price;
         let account = self.accounts.entry(payer.clone()).or_default();
         account.paid = account.paid.saturating_sub(quote.price).saturating_add(price);
         account.variants.add(work);
@@ -143,7 +147,7 @@ mod tests {
         let (mut budget, mut shares) = (Budget { first_guess: 1_000, ..Budget::default() }, [0; N]);
         let payer = |strike| Payer { strike, group: String::new(), is_between_services: false };
         for _ in 0..3_000 {
-            let quote = |strike: usize| budget.quote(&payer(strike), faults[strike].0, 0);
+            let quote = |strike: usize| budget.quote(&payer(strike), faults[strike].0, 0, 0);
             let next = (0..N).min_by_key(|strike| budget.turn(&payer(*strike), 1, quote(*strike))).unwrap();
             let (quote, (work, repeats)) = (quote(next), faults[next]);
             budget.reserve(&payer(next), quote);

@@ -28,6 +28,9 @@ const VARIANTS_PER_SEED_MAX: u64 = 16;
 /// The halvings of the price of a pair that the first round lacks, and the doublings of that of a point within a stock database.
 const HEAD_START: i32 = 3;
 
+/// About this many variants share the way to a point. Otherwise no fault would ever be the first to go deep into a long seed.
+const SHARERS: u64 = 8;
+
 /// Any variant that is not of the first round draws one of these.
 const SEQUELS: [Sequel; 4] = [Sequel::None, Sequel::None, Sequel::Quiet, Sequel::Restart];
 
@@ -110,7 +113,8 @@ impl Sweep<'_> {
         for strike in strikes {
             for candidate @ (key, point, place) in self.candidates(strike) {
                 // Counts span many more orders of magnitude than costs do.
-                let price = u128::from(point.seen) * u128::from(self.cost(strike, place, batch)).pow(2);
+                let cost = self.estimate(strike, place) + self.approach(place, batch) / SHARERS;
+                let price = u128::from(point.seen) * u128::from(cost).pow(2);
                 // All that a first boot does is rare, and cold starts are full of faults anyway.
                 let order =
                     (self.doublings(strike, candidate), point.tried(strike), place.base.is_cold(), place.at.purpose());
@@ -128,10 +132,15 @@ impl Sweep<'_> {
 
     fn offer(&self, strike: usize, candidate @ (key, point, place): Candidate<'_>, batch: &Batch) -> Offer {
         let mut aim = Aim::new(strike, key, place, &place.at);
-        aim.approach = self.approach(place, batch);
-        aim.quote = self.budget.quote(&aim.payer(), self.cost(strike, place, batch), self.doublings(strike, candidate));
-        // Clients and the members of a cluster expect lost messages. An application seldom expects that its database fails.
-        let weight = self.strikes[strike].weight * if place.at.is_between_services() { 2 } else { 1 };
+        let (estimate, approach) = (self.estimate(strike, place), self.approach(place, batch));
+        aim.quote = self.budget.quote(&aim.payer(), estimate, approach, self.doublings(strike, candidate));
+        // An application seldom expects that its database fails. Clients and the members of a cluster expect lost messages.
+        let factor = match place.at.kind().class() {
+            PointClass::Messages if place.at.is_between_services() => 4,
+            PointClass::Messages => 1,
+            _ => 2,
+        };
+        let weight = self.strikes[strike].weight * factor;
         let is_of_first_round = self.strikes[strike].first_round().is_some() && point.tries[&strike].planned == 0;
         Offer { aim, weight, is_of_first_round }
     }
@@ -172,8 +181,8 @@ impl Sweep<'_> {
             && !self.applications.is_subset(&self.databases)
     }
 
-    fn cost(&self, strike: usize, place: &Place, batch: &Batch) -> u64 {
-        self.strikes[strike].estimate(place.tail, self.boot_work) + self.approach(place, batch)
+    fn estimate(&self, strike: usize, place: &Place) -> u64 {
+        self.strikes[strike].estimate(place.tail, self.boot_work)
     }
 
     /// Estimates the work of reaching a place: a replay from the nearest snapshot, or the whole run so far.
@@ -215,7 +224,6 @@ impl Aim {
             base: Arc::clone(&place.base),
             index: place.index,
             at: at.clone(),
-            approach: 0,
             key: key.to_owned(),
             strike,
             is_brief: false,

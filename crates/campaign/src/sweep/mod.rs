@@ -26,7 +26,6 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use sim::internal::has_executables;
 use sim::internal::knobs::SUITE_MS;
 use sim::internal::sweep::{Base, Occurrence, PointClass, PointKind, Sequel, Sighting, Strike};
 use sim::{Expansion, ItemOutcome, Outcome, Spec, Time, content_hash, mix};
@@ -235,7 +234,7 @@ impl<'a> Sweep<'a> {
                 return;
             }
         };
-        let Aim { at, approach, key, strike, quote, .. } = aim;
+        let Aim { at, key, strike, quote, .. } = aim;
         let mut is_repetition = false;
         if let ItemOutcome::Fired(time) = outcome.items[*item] {
             let point = self.points.get_mut(&at.kind()).and_then(|points| points.get_mut(key));
@@ -249,16 +248,13 @@ impl<'a> Sweep<'a> {
             *self.repeating.entry(subject(key, at)).or_default() += 1;
         }
         if quote.is_due() {
-            self.budget.settle(&aim.payer(), *quote, survey.work.saturating_sub(at.work()) + approach, is_repetition);
+            self.budget.settle(&aim.payer(), *quote, survey.work.saturating_sub(at.work()), is_repetition);
         }
         self.take_points(variant.index, survey, |point, place| point.of_variant = Some(place));
     }
 
     fn take_calm(&mut self, calm: &Variant, survey: Survey) {
-        // A program in Rust has no rule that could wait for a request.
-        if has_executables(self.spec) {
-            self.periodic.learn(&survey.rhythms);
-        }
+        self.periodic.learn(&survey.rhythms);
         self.take_base(calm.index, true, survey);
         let strike = self.strikes.iter().position(Strike::loses_response).filter(|_| !self.has_suite);
         let responses = self.points.get_mut(&PointKind::Answer).into_iter().flatten();

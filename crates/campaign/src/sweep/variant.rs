@@ -39,8 +39,6 @@ pub(super) struct Aim {
     /// The index of the seed of the base.
     pub(super) index: u64,
     pub(super) at: Occurrence,
-    /// The estimated work of reaching it.
-    pub(super) approach: u64,
     /// The key under which the point counts, and the position of the strike.
     pub(super) key: String,
     pub(super) strike: usize,

@@ -73,8 +73,8 @@ fn held_child_is_found() {
 fn correct_server_passes_each_fault_of_the_sweep() {
     let report = report(&with_lines(counter("none", ALL)), "--seeds 40 --sweep --keep-going");
     assert_eq!(report["failures"], Value::Array(Vec::new()));
-    let expected = "crash, crash after it, crash before it, crash the receiver, cut off, delay, hold, hold and crash, kill, \
-        pause the sender, reset, stall, stall and crash";
+    let expected = "crash, crash after it, crash before it, crash the receiver, cut off, delay, delay for a second, hold, \
+        hold and crash, kill, pause the sender, pause the sender for a second, reset, stall, stall and crash";
     assert_eq!(Vec::from_iter(struck(&report)).join(", "), expected);
     // Only a restart prints this line after the warm-up.
     assert!(keys(&report).contains("db's line \"listening\""), "{:?}", keys(&report));

@@ -8,7 +8,7 @@
 //!
 //! A list has one promise in each line. `released.txt` is the list of the latest release. That release has passed the
 //! check itself, so its list includes the promises of the earlier ones. The exit code is 1 for a break,
-//! and 2 if the check could not run. `docs/compatibility.md` says what the check refuses and what it cannot see.
+//! and 2 if the check could not run. `crates/lab/api/README.md` says what the check refuses and what it cannot see.
 //!
 //! # Map
 //!
@@ -69,6 +69,6 @@ fn check(folder: &Path, list: &Path) -> Result<ExitCode, String> {
         return Ok(ExitCode::SUCCESS);
     }
     eprintln!("{}", refusals.join("\n"));
-    eprintln!("api: {} refused; docs/compatibility.md has the rules", refusals.len());
+    eprintln!("api: {} refused; crates/lab/api/README.md has the rules", refusals.len());
     Ok(ExitCode::FAILURE)
 }

@@ -98,6 +98,8 @@ pub struct Passage {
     pub purpose: Purpose,
     /// Only a binary message without a decoder has one.
     pub shape: Option<Shape>,
+    /// Whether the message begins with a record of TLS.
+    pub is_encrypted: bool,
     /// Whether an application has opened the connection, to a service outside of its own cluster.
     pub is_of_dependency: bool,
     /// The faults of dependencies that are possible at this message.
@@ -175,6 +177,7 @@ impl Passage {
             is_between_services: false,
             purpose: Purpose::Other,
             shape: None,
+            is_encrypted: false,
             is_of_dependency: false,
             faults: DependencyFaults::NONE,
             segment: 0,
@@ -226,7 +229,7 @@ impl Occurrence {
 
     /// Whether its message is one of TLS.
     pub fn is_encrypted(&self) -> bool {
-        self.passage.shape.is_some_and(Shape::is_encrypted)
+        self.passage.is_encrypted
     }
 
     /// The process that has opened the connection of its message.

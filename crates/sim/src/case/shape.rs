@@ -37,11 +37,6 @@ impl Shape {
         }))
     }
 
-    /// Whether the message begins with a record of TLS.
-    pub fn is_encrypted(self) -> bool {
-        matches!(self.0, [_, 0x14..=0x17, 3, 1..=4, ..])
-    }
-
     fn without(mut self, field: usize) -> Shape {
         self.0[field] = 0;
         self

@@ -53,8 +53,8 @@ impl Points {
         let Some((head, len)) = undecoded else { return };
         let is_revised = self.revision.knows_dependencies();
         // A short record of TLS can look like text by chance.
-        let has_words = !(is_revised && Shape::new(&head, len).is_encrypted());
-        let mut name = if has_words { gist(&head, len as usize) } else { size_class(len as usize) };
+        let is_encrypted = is_revised && matches!(head[..], [0x14..=0x17, 3, 1..=4, ..]);
+        let mut name = if is_encrypted { size_class(len as usize) } else { gist(&head, len as usize) };
         let (mut purpose, mut shape) = (Purpose::Other, None);
         if turn == Turn::Request {
             self.note_route(peer, port, &name);
@@ -76,7 +76,7 @@ impl Points {
             }
         }
         let sent = Sent { peer, connection, port, turn, name: &name, is_of_database: false };
-        self.pass(&sent, |passage| Passage { purpose, shape, faults, ..passage }, io);
+        self.pass(&sent, |passage| Passage { purpose, shape, is_encrypted, faults, ..passage }, io);
     }
 
     /// Takes a segment before it is sent.

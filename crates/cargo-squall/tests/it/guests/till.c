@@ -1,4 +1,5 @@
-// An HTTP server on port 8000 that takes `POST /orders/N`, and says so if it gets one twice. It answers each other request with 200.
+// An HTTP server on port 8000 that takes `POST /orders/N`, and says so if it gets one twice. It answers each other request with 200,
+// and `GET /menu` also with a body.
 #include <netinet/in.h>
 #include <stdio.h>
 #include <string.h>
@@ -17,8 +18,9 @@ int main(void) {
         if (got <= 0) continue;
         if (sscanf(head, "POST /orders/%d", &order) && order == last) dprintf(1, "order %d twice\n", order);
         if (order) last = order;
-        char answer[64];
-        len = sprintf(answer, "HTTP/1.1 %s\r\nContent-Length: 0\r\n\r\n", order ? "201 Created" : "200 OK");
+        char answer[80];
+        const char *status = order ? "201 Created" : "200 OK", *body = strstr(head, "GET /menu") ? "tea,coffee" : "";
+        len = sprintf(answer, "HTTP/1.1 %s\r\nContent-Length: %zu\r\n\r\n%s", status, strlen(body), body);
         send(client, answer, len, MSG_NOSIGNAL);
     }
 }

@@ -131,6 +131,8 @@ knobs! {
     WITHOUT_SILENT_CONNECTION = "sim.without.silent_connection" { max: Some(1), is_of_boot: true }
     /// At 1, the sweep does not repeat a fault within a run.
     WITHOUT_REPETITION = "sim.without.repetition" { max: Some(1), is_of_boot: true }
+    /// At 1, the sweep has no delay or pause of a second.
+    WITHOUT_SHORT_DELAY = "sim.without.short_delay" { max: Some(1), is_of_boot: true }
     /// At 1, the sweep has no delay or pause of a minute.
     WITHOUT_LONG_DELAY = "sim.without.long_delay" { max: Some(1), is_of_boot: true }
     /// At 1, the sweep does not step all wall clocks together.

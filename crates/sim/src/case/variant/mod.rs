@@ -163,7 +163,8 @@ pub fn demands_periodic_requests(spec: &Spec, case: &Case) -> bool {
         item => item.outlasts_heal || item.kind() == Some(FaultKind::WallJump),
     };
     let heals_all = case.plan.heal.core.as_ref() == Some(&case.nodes) && spec.faults.operator.pools.is_empty();
-    heals_all && !case.plan.items.iter().any(is_excuse)
+    // Only a scenario file has a property that can wait for a request.
+    heals_all && spec.faults.plans.is_some_and(|plans| plans.moves_heal) && !case.plan.items.iter().any(is_excuse)
 }
 
 /// Whether the sweep has added an item to its case.

@@ -7,7 +7,7 @@ use crate::case::point::{Occurrence, PointKind};
 use crate::case::spec::{Expansion, Spec};
 use crate::case::stored::knobs::{
     SIGTERM_PPM, WITHOUT_CLOCK_STEP, WITHOUT_ERROR_RESPONSE, WITHOUT_LONG_DELAY, WITHOUT_REPETITION,
-    WITHOUT_SILENT_CONNECTION, WITHOUT_TRUNCATED_RESPONSE,
+    WITHOUT_SHORT_DELAY, WITHOUT_SILENT_CONNECTION, WITHOUT_TRUNCATED_RESPONSE,
 };
 use crate::vocabulary::nanos;
 
@@ -54,7 +54,7 @@ const DELAY: &str = "delay";
 
 /// Each fault of each kind of point, with its name and its weight. As in fresh seeds, crashes weigh most.
 const BLOWS: [(PointKind, Blow, &str, u64); 31] = [
-    (PointKind::Sync, Blow::Own(Fault::Crash, BEFORE), "crash", 8),
+    (PointKind::Sync, Blow::Own(Fault::Crash, BEFORE), "crash", 12),
     (PointKind::Sync, Blow::Own(Fault::Stop, BEFORE), "kill", 1),
     (PointKind::Sync, Blow::Own(Fault::IoError, BEFORE), "disk error", 4),
     (PointKind::Wait, Blow::Own(Fault::DiskStall, BEFORE), "stall", 4),
@@ -157,6 +157,7 @@ impl Strike {
             Blow::Dependency(DependencyFault::Truncation) => Some(WITHOUT_TRUNCATED_RESPONSE),
             Blow::Dependency(_) => Some(WITHOUT_ERROR_RESPONSE),
             Blow::StepClocks(_) => Some(WITHOUT_CLOCK_STEP),
+            _ if self.length == Length::Second => Some(WITHOUT_SHORT_DELAY),
             _ if self.length == Length::Minute => Some(WITHOUT_LONG_DELAY),
             _ => self.is_repeated.then_some(WITHOUT_REPETITION),
         }

@@ -1,0 +1,182 @@
+//! A dependency returns errors, goes silent, and fails again and again. `.ci/slow dependencies` compares the errors with real servers.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use crate::folder::{Ended, Folder};
+use crate::sweep::{FUZZ, points, report};
+
+/// `ask` sends a request, and returns whether its status is a success. The shell writes each line of the head by itself. Neither function
+/// starts a process, which would cost most of the time.
+const FUNCTIONS: &str = r#"ask() {
+    reply=; exec 3<>/dev/tcp/${2:-db1}/8000 && printf "$1 HTTP/1.1\r\nHost: db\r\n\r\n" >&3 && read -d '' reply <&3
+    [[ $reply = 'HTTP/1.1 2'* ]]
+}
+mkfifo /tmp/never; exec 9<>/tmp/never
+sleep() { ! read -t $1 <&9; }"#;
+
+const ORDER: &str = r#"app'\''s request to db:8000 "POST /orders/#""#;
+const RESPONSE: &str = r#"db:8000'\''s answer to app'\''s request "POST /orders/#""#;
+
+/// An application in the shell calls the guest `till`, whose machine gets no faults.
+pub fn shop(keys: &str, script: &str) -> Folder {
+    let folder = Folder::with(format!(
+        "faults.styles.long = 1\n{keys}
+        nodes.db.command = ['./till']\nnodes.db.ready.port = 8000\nnodes.db.fail_on = 'twice'\nnodes.db.faults = false
+        nodes.app.command = ['bash', 'app.sh']\nnodes.app.after = ['db']\nnodes.app.ready = '^ready'\nnodes.app.fail_on = '^BUG'"
+    ));
+    folder.write("app.sh", format!("{FUNCTIONS}\ntrap '' PIPE\necho ready; sleep 1\n{script}\nexec sleep 9999"));
+    folder.compile("till", &[]);
+    folder
+}
+
+fn replay(folder: &Folder, item: &str) -> Ended {
+    folder.run(&format!("squall replay s.toml --seed 1 --trace text --with '{item}'"))
+}
+
+/// Returns the names of the faults that are possible at some point.
+fn possible(report: &Value) -> BTreeSet<&str> {
+    points(report).flat_map(|point| point["faults"].as_object().unwrap().keys().map(String::as_str)).collect()
+}
+
+const CALM: &str = "duration = '3s'\nfaults.only = []";
+
+#[test]
+fn server_never_sees_a_refused_request_and_carries_out_one_with_a_timeout() {
+    let send = r#"exec 3<>/dev/tcp/db1/8000; printf 'POST /orders/7 HTTP/1.1\r\nHost: db\r\n\r\n' >&3"#;
+    let folder = shop(CALM, &format!("for try in 1 2; do {send}; echo got $(cat <&3 | tr -d '\r'); done"));
+    replay(&folder, &format!("before {ORDER}, respond with 503")).shows(0, "| got HTTP/1.1 503 Service Unavailable ");
+    replay(&folder, &format!("before {ORDER}, respond with 429")).shows(0, "429 Too Many Requests Retry-After: 1 ");
+    replay(&folder, &format!("before {RESPONSE}, replace it with 504"))
+        .shows(1, "| got HTTP/1.1 504 ")
+        .shows(1, "7 twice");
+    // The server has acted by then, and this one is no Redis.
+    for item in [format!("before {RESPONSE}, respond with 503"), format!("before {ORDER}, respond with LOADING")] {
+        replay(&folder, &item).shows(1, "no server or proxy could do that to this message");
+    }
+}
+
+#[test]
+fn request_whose_head_has_arrived_is_not_refused() {
+    let send = r#"exec 3<>/dev/tcp/db1/8000; printf 'POST /orders/7 HTTP/1.1\r\nContent-Length: 1\r\n\r\n' >&3"#;
+    let folder = shop(CALM, &format!("{send}; sleep 0.1; printf x >&3"));
+    assert!(!replay(&folder, &format!("before {ORDER}, respond with 503")).text.contains("HTTP/1.1 503"));
+}
+
+#[test]
+fn response_ends_within_its_body() {
+    let item = r#"before db:8000'\''s answer to app'\''s request "GET /menu", truncate its body"#;
+    replay(&shop(CALM, "ask 'GET /menu'; echo got ${reply##*$'\\n'}."), item).shows(0, "| got tea,c.");
+}
+
+#[test]
+fn redis_refuses_commands_on_a_connection_that_goes_on() {
+    let folder = Folder::with(format!(
+        "{CALM}\nnodes.db = {{ command = ['./tiny_redis', 'plain'], ready.port = 6379 }}
+        nodes.app = {{ command = ['bash', 'app.sh'], after = ['db'], ready = '^ready' }}"
+    ));
+    // The refused bytes exceed the window of the server several times.
+    let command = format!("*3\r\n$3\r\nSET\r\n$3\r\nkey\r\n$9000\r\n{}\r\n", "x".repeat(9_000));
+    let script = "for n in {1..20}; do cat command >&3; read <&3; echo $n $REPLY; done; printf '*2\r\n$3\r\nGET\r\n$1\r\na\r\n' >&3";
+    folder.write("command", command);
+    folder.write(
+        "app.sh",
+        format!("echo ready; sleep 1; exec 3<>/dev/tcp/db1/6379; {script}; read <&3; echo $REPLY; sleep 99"),
+    );
+    folder.compile("tiny_redis", &[]);
+    folder.run("sed -i \"1i copy = ['command']\\nknobs.'sim.os.split_ppm' = 0\" s.toml");
+    let ended = replay(&folder, r#"before app'\''s request to db:6379 "SET key", respond with LOADING, 20 times"#);
+    ended.shows(0, "| 20 -LOADING Redis is loading the dataset in memory").shows(0, "| +0");
+}
+
+#[test]
+fn silent_connection_ends_by_retransmissions_or_after_the_heal() {
+    let send = r#"exec 3<>/dev/tcp/db1/8000; printf 'POST /orders/7 HTTP/1.1\r\n\r\n' >&3"#;
+    let script =
+        format!("{send}; read -t 60 <&3 || echo silent for $SECONDS; echo >&3; cat <&3; echo over after $SECONDS");
+    let seconds = |duration: &str, error: &str| {
+        let check = "check.command = ['sleep', '120']\nrecover_within = '5m'";
+        let folder = shop(&format!("duration = '{duration}'\nfaults.only = []\n{check}"), &script);
+        let ended = replay(&folder, &format!("before {RESPONSE}, drop its connection silently"));
+        let rest = ended.shows(0, "| silent for 6").shows(0, error).text.split_once("| over after ").unwrap().1;
+        rest.lines().next().unwrap().parse::<u32>().unwrap()
+    };
+    // Linux gives up after 924.6 s.
+    assert!((980..1_000).contains(&seconds("20m", "Connection timed out")));
+    assert!((61..70).contains(&seconds("3s", "Connection reset by peer")));
+}
+
+#[test]
+fn step_of_all_clocks_includes_clients_and_spared_machines_and_outlasts_the_heal() {
+    let hour = "['sh', '-c', 'echo $0 has hour $((($(date +%s) - 1699999000) / 3600))'";
+    let folder = Folder::with(format!(
+        "{CALM}\ncheck.command = {hour}, 'client']
+        nodes.stub = {{ command = ['sh', '-c', 'echo up; sleep 2; echo stub has $(date -u +%H); sleep 99'], ready = 'up', faults = false }}
+        nodes.db = {{ command = ['sleep', '99'] }}"
+    ));
+    let ended = replay(&folder, "at 1s set the wall clock of all by +3600s");
+    ended.shows(0, "client has hour 1").shows(0, "stub has 23");
+}
+
+#[test]
+fn sweep_finds_an_application_that_gives_up_after_an_error_response() {
+    let script = |reaction| {
+        let send = r#"exec 3<>/dev/tcp/db1/8000 && printf 'GET /menu HTTP/1.1\r\n\r\n' >&3 && read _ status _ <&3"#;
+        format!("while sleep 1; do status=; {send}; [ \"$status\" != 429 ] || {reaction}; done")
+    };
+    let keys = "duration = '4s'\nfaults.only = ['session_reset']";
+    let folder = shop(keys, &script("echo BUG"));
+    let found = folder.run(&format!("{FUZZ} --seeds 2 --sweep"));
+    found.shows(1, "\"GET /menu\", respond with 429").shows(1, "needs:  an error response");
+    assert_eq!(folder.run(found.after("replay:")).shows(1, "").after("sim: FAILED"), found.after("sim: FAILED"));
+    shop(keys, &script("sleep 1")).run(&format!("{FUZZ} --seeds 2 --sweep")).shows(0, "the first round is complete");
+}
+
+#[test]
+fn repeated_fault_empties_the_pool_of_each_replica() {
+    let leak = "while sleep 0.2; do ask 'GET /menu' || ((++leaked < 15)) || break; done; sleep 3; ask 'POST /orders/1'";
+    // The till fails once both replicas have reported their empty pools.
+    let folder = shop("duration = '9s'\nfaults.only = ['session_reset']\nnodes.app.count = 2", leak);
+    folder.run(&format!("{FUZZ} --seeds 9 --sweep --no-shrink")).shows(1, "order 1 twice").shows(1, " on app2 the 1");
+}
+
+#[test]
+fn each_new_fault_needs_its_kind_and_has_a_switch() {
+    let faults = |keys: &str| {
+        let folder = shop(keys, "while sleep 4; do ask 'GET /menu'; echo asked; done");
+        let report = report(&folder, "--seeds 1 --sweep");
+        Vec::from_iter(possible(&report)).join(", ")
+    };
+    let kinds = "faults.only = ['session_reset', 'clog', 'wall_jump']";
+    let all = "429, 503, 504, delay, delay for a minute, delay for a second, drop silently, reset, reset repeatedly, \
+        step the clocks back, step the clocks forward, truncate";
+    assert_eq!(faults(kinds).as_str(), all);
+    let switches = "'error_response', 'truncated_response', 'silent_connection', 'repetition', 'short_delay', 'long_delay', 'clock_step'";
+    assert_eq!(faults(&format!("{kinds}\nfaults.without = [{switches}]")), "delay, reset");
+    assert_eq!(faults("faults.only = ['clog']\nlongest_timeout = '2s'"), "delay, delay for a second");
+}
+
+#[test]
+fn members_of_a_cluster_get_no_errors_and_services_with_a_webhook_do() {
+    let has_errors = |path_of_two: &str| {
+        let node = |own, other, path| {
+            format!("nodes.{own} = {{ command = ['bash', 'node.sh', '{other}1', '{path}'], ready.port = 8000 }}")
+        };
+        let (one, two) = (node("one", "two", "/vote"), node("two", "one", path_of_two));
+        let faults = "faults = { only = ['session_reset'], styles.long = 1 }";
+        let folder = Folder::with(format!("duration = '3s'\ncopy = ['till']\n{faults}\n{one}\n{two}"));
+        folder.write("node.sh", format!("{FUNCTIONS}\n./till & while ask \"GET $2\" $1; sleep 0.1; do :; done"));
+        folder.compile("till", &[]);
+        possible(&report(&folder, "--seeds 1 --sweep")).contains("503")
+    };
+    assert_eq!(["/vote", "/hook"].map(has_errors), [false, true]);
+}
+
+#[test]
+fn forks_take_time_and_a_loop_of_them_slows_down() {
+    let script = "for count in 500 1500; do start=${EPOCHREALTIME/./}; for ((i = 0; i < count; i++)); do (exit); done
+        echo each took $(((${EPOCHREALTIME/./} - start) / count / 100))00 us; done";
+    let ended = shop("duration = '4s'\nfaults.only = []", script).run("squall replay s.toml --seed 1 --trace text");
+    ended.shows(0, "each took 200 us").shows(0, "each took 900 us");
+}

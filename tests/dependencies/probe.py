@@ -1,0 +1,114 @@
+"""Prints what a client sees of the errors of PostgreSQL and Redis, and after them.
+
+`probe.py real PORT PORT` provokes the errors in servers on this machine.
+`probe.py simulated` only sends the same requests, and a plan injects the errors.
+"""
+
+import socket
+import struct
+import sys
+import threading
+import time
+from collections.abc import Callable
+
+IS_REAL = sys.argv[1] == "real"
+POSTGRES = ("127.0.0.1", int(sys.argv[2])) if IS_REAL else ("pg1", 5432)
+REDIS = ("127.0.0.1", int(sys.argv[3])) if IS_REAL else ("redis1", 6379)
+
+
+def frame(kind: bytes, body: bytes) -> bytes:
+    return kind + struct.pack("!I", len(body) + 4) + body
+
+
+class Session:
+    def __init__(self) -> None:
+        self.peer = socket.create_connection(POSTGRES)
+        self.replies = self.peer.makefile("rb")
+        self.send(frame(b"", b"\0\3\0\0user\0postgres\0\0"))
+
+    def send(self, request: bytes) -> list[str]:
+        """Returns the rows, errors and status of the response."""
+        self.peer.sendall(request)
+        seen = []
+        while head := self.replies.read(5):
+            body = self.replies.read(struct.unpack("!I", head[1:])[0] - 4)
+            if head.startswith(b"E"):
+                fields = body.decode().split("\0")
+                seen += [it for it in fields if it.startswith(("S", "V", "C", "M"))]
+            elif head.startswith(b"D"):
+                seen.append(body[6:].decode())
+            elif head.startswith(b"Z"):
+                return [*seen, f"status {body.decode()}"]
+        return [*seen, "the end of the stream"]
+
+    def simple(self, sql: str) -> list[str]:
+        return self.send(frame(b"Q", f"{sql}\0".encode()))
+
+    def extended(self, sql: str) -> list[str]:
+        parse = frame(b"P", f"\0{sql}\0\0\0".encode())
+        run = frame(b"B", bytes(8)) + frame(b"E", bytes(5)) + frame(b"S", b"")
+        return self.send(parse + run)
+
+
+def begin(table: str) -> Session:
+    session = Session()
+    session.simple(f"CREATE TABLE {table} AS SELECT 0 AS n")
+    session.simple("BEGIN")
+    session.simple("UPDATE first SET n = 1")
+    return session
+
+
+def deadlock(table: str, send: Callable[[Session, str], list[str]]) -> None:
+    session, rival = begin(table), Session()
+    if IS_REAL:
+        # The session that has waited longer is the victim.
+        rival.simple(f"BEGIN; UPDATE {table} SET n = n")
+        sql = "UPDATE first SET n = n; COMMIT"
+        threading.Timer(0.3, rival.simple, [sql]).start()
+    print("seen", table, send(session, f"UPDATE {table} SET n = 1"))
+    print("seen", table, session.simple("SELECT 1"), session.simple("COMMIT"))
+    print("seen", table, session.simple("SELECT n FROM first FOR UPDATE"))
+
+
+def shutdown() -> None:
+    session = begin("ended")
+    if IS_REAL:
+        victim = "pg_stat_activity WHERE state = 'idle in transaction'"
+        Session().simple(f"SELECT pg_terminate_backend(pid, 5000) FROM {victim}")
+    print("seen ended", session.simple("UPDATE ended SET n = 1"))
+    print("seen ended", Session().simple("SELECT n FROM first FOR UPDATE"))
+
+
+def ask(peer: socket.socket, *commands: str) -> list[bytes]:
+    def encode(words: list[str]) -> str:
+        return f"*{len(words)}\r\n" + "".join(f"${len(w)}\r\n{w}\r\n" for w in words)
+
+    peer.sendall("".join(encode(it.split()) for it in commands).encode())
+    replies = peer.makefile("rb")
+    return [replies.readline() for _ in commands]
+
+
+def loading() -> None:
+    peer, other = socket.create_connection(REDIS), socket.create_connection(REDIS)
+    if IS_REAL:
+        ask(other, "DEBUG POPULATE 2000", "CONFIG SET key-load-delay 1000")
+        ask(other, "CONFIG SET loading-process-events-interval-bytes 1024")
+        reload = threading.Thread(target=ask, args=(other, "DEBUG RELOAD"))
+        reload.start()
+        time.sleep(0.5)
+    print("seen redis", ask(peer, "INCR alone", "GET other"))
+    print("seen redis", ask(peer, "MULTI", "INCR alone", "INCR both", "EXEC"))
+    if IS_REAL:
+        reload.join()
+    print("seen redis", ask(peer, "EXISTS alone both"))
+
+
+print("ready", flush=True)
+time.sleep(0.5)
+Session().simple("CREATE TABLE first AS SELECT 0 AS n")
+deadlock("simple", Session.simple)
+deadlock("extended", Session.extended)
+shutdown()
+loading()
+sys.stdout.flush()
+time.sleep(0 if IS_REAL else 99)
