@@ -37,6 +37,8 @@ struct Postgres {
     prepared: Option<Statement>,
     /// What the open transaction has written.
     writes: Option<Vec<String>>,
+    /// Whether it had written anything before the last batch.
+    had_written: bool,
     /// The server ignores a `Sync` during `COPY`, so the one after it belongs to the same request.
     has_copied: bool,
     /// The results of the response so far.
@@ -91,10 +93,12 @@ impl Protocol for Postgres {
         let is_whole = *is_whole && *side == Side::Client && self.headers == [None; 2];
         // The first statement fails, and the server skips the rest until `Sync`. It can wait for a lock from `Parse` on.
         let is_one_batch = self.pending.0.len() == 1 && self.batch.is_empty() && b"QPB".contains(&bytes[0]);
-        let is_write = ["INSERT ", "UPDATE ", "DELETE ", "MERGE "].iter().any(|verb| name.starts_with(verb));
+        // A victim holds a lock that its rival wants. A first `INSERT` holds none, while the others can lock several rows.
+        let may_hold_lock = ["UPDATE ", "DELETE ", "MERGE "].iter().any(|verb| name.starts_with(verb))
+            || (name.starts_with("INSERT ") && self.had_written);
         DependencyFaults::NONE
             .with_if(DependencyFault::Shutdown, is_whole)
-            .with_if(DependencyFault::Deadlock, is_whole && is_one_batch && is_write && self.is_primary)
+            .with_if(DependencyFault::Deadlock, is_whole && is_one_batch && may_hold_lock && self.is_primary)
     }
 }
 
@@ -145,6 +149,9 @@ impl Postgres {
 
     /// The commit of a read and that of a write are different requests.
     fn run(&mut self, Statement { name, text, effect }: &Statement) {
+        if self.batch.is_empty() {
+            self.had_written = self.writes.as_ref().is_some_and(|writes| !writes.is_empty());
+        }
         let mut name = name.clone();
         let purpose = match effect {
             Effect::Write(_) => Purpose::Write,

@@ -326,6 +326,7 @@ fn postgres_deadlocks_only_the_first_write_of_a_batch_on_a_primary() {
         (primary, &extended, "Shutdown Deadlock"),
         (primary, &[("Q", "SELECT 1\0")], "Shutdown"),
         (primary, &[("Q", "BEGIN; UPDATE t SET a = 1\0")], "Shutdown"),
+        (primary, &[("Q", "INSERT INTO t VALUES (1)\0")], "Shutdown"),
         (primary, &[update, update], ""),
         ("in_hot_standby\0on\0", &[update], "Shutdown"),
         ("crdb_version\0v1\0", &[update], "Shutdown"),
@@ -337,5 +338,11 @@ fn postgres_deadlocks_only_the_first_write_of_a_batch_on_a_primary() {
             expected,
             "{request:?}"
         );
+    }
+    let (login, ready) = (frames(&[("", "\0\x03\0\0user\0me\0\0")]), frames(&[("S", primary), ("Z", "I")]));
+    for (before, expected) in [("BEGIN\0", "Shutdown"), ("BEGIN; DELETE FROM t\0", "Shutdown Deadlock")] {
+        let [before, insert] = [before, "INSERT INTO t VALUES (1)\0"].map(|sql| frames(&[("Q", sql)]));
+        let turns = [&login, &ready, &before, &ready, &insert].map(Vec::as_slice);
+        assert_eq!(possible(&Vec::from_iter([Client, Server].into_iter().cycle().zip(turns))), expected);
     }
 }

@@ -184,7 +184,8 @@ impl ErrorWatch {
             Severity::Fatal if is_outage => (Some(IncidentKind::Outage), format!("logged {described}")),
             Severity::Fatal => (Some(IncidentKind::Fatal), format!("logged {described}")),
             Severity::Uncaught => {
-                let kind = if is_excused { IncidentKind::Outage } else { IncidentKind::Thread };
+                let has_lost_client = is_outage && logged.ends_only_a_request() && !self.has_old_rules();
+                let kind = if is_excused || has_lost_client { IncidentKind::Outage } else { IncidentKind::Thread };
                 (Some(kind), format!("lost a thread to the uncaught error {described}"))
             }
         };

@@ -1,8 +1,9 @@
 //! The rule that divides the work of a campaign: prefer what is untried and cheap, and back off from what repeats a known outcome.
 //!
 //! Each fault of each group has an account, and so have the fresh seeds. The account that has paid least for its weight goes next, but the
-//! seeds get at most half of the work. A seed pays its work. A variant pays the square of its work, in units of the mean variant, so a fault that costs ten times as much gets a tenth
-//! of the time. Its price doubles for each earlier try at its point, and for each run that has only repeated a known failure or incident.
+//! seeds get at most half of the work. A seed pays its work. A variant that costs three times the mean pays three times its work, so its fault
+//! gets a third of the time. The price quadruples for each earlier try at the point, and doubles for each run that has only repeated a
+//! known failure or incident.
 //!
 //! Work is a count of steps and system calls, so neither the clock nor the number of jobs changes a choice.
 
@@ -16,6 +17,9 @@ const SEEDS_ONE_IN: u64 = 3;
 
 /// A variant costs at least this part of the mean, for its forks and its checks.
 const CHEAPEST_ONE_IN: u64 = 2;
+
+/// No variant pays more than this many times its work. A restart of a tiny server costs as much as a hundred resets, and must still come.
+const SURCHARGE_MAX: u64 = 4;
 
 const DOUBLINGS_MAX: i32 = 20;
 
@@ -79,12 +83,13 @@ impl Budget {
 
     fn price(&self, work: u64, approach: u64, doublings: i32) -> Quote {
         let mean = self.variants.get().unwrap_or(self.first_guess).max(1);
-        let square = u128::from(work.max(mean / CHEAPEST_ONE_IN).max(1)).pow(2) / u128::from(mean);
+        let counted = work.max(mean / CHEAPEST_ONE_IN).max(1);
+        let charged = u128::from(counted) * u128::from(counted.min(SURCHARGE_MAX * mean)) / u128::from(mean);
         // The way to a point leaves snapshots for the next variants, and a point deep in a long seed must not cost its fault all turns.
-        let square = square + u128::from(approach);
+        let charged = charged + u128::from(approach);
         let price = match doublings.min(DOUBLINGS_MAX) {
-            doublings @ 0.. => square << doublings,
-            halvings => square >> -halvings,
+            doublings @ 0.. => charged << doublings,
+            halvings => charged >> -halvings,
         };
         Quote { doublings, work, approach, price: u64::try_from(price.max(1)).unwrap_or(u64::MAX) }
     }
@@ -158,9 +163,10 @@ mod tests {
     }
 
     #[test]
-    fn fault_that_costs_ten_times_as_much_gets_a_tenth_of_the_work() {
-        let [cheap, equal, costly] = shares([(1_000, false), (1_000, false), (10_000, false)]);
-        assert!(cheap.abs_diff(equal) <= 1_000 && (9..=11).contains(&(cheap / costly)), "{cheap} {equal} {costly}");
+    fn costly_fault_gets_less_work_but_is_not_starved() {
+        let [cheap, equal, costly, huge] = shares([(1_000, false), (1_000, false), (3_000, false), (50_000, false)]);
+        assert!(cheap.abs_diff(equal) <= 1_000 && (2..=3).contains(&(cheap / costly)), "{cheap} {equal} {costly}");
+        assert!((4..=8).contains(&(cheap / huge)), "{cheap} {huge}");
     }
 
     #[test]

@@ -161,7 +161,7 @@ impl Sweep<'_> {
             && content_hash(key) % self.shard.1 == self.shard.0;
         let tried = match is_due {
             true => -HEAD_START,
-            false => own.min(u64::from(u16::MAX)) as i32 + i32::from(tries.earlier > 0),
+            false => 2 * own.min(u64::from(u16::MAX)) as i32 + i32::from(tries.earlier > 0),
         };
         let repeats = self.repeating.get(&subject(key, at)).copied().unwrap_or(0);
         tried + repeats + if self.is_within_database(place) { HEAD_START } else { 0 }

@@ -251,3 +251,15 @@ fn case_of_an_exit_does_not_end_at_another_exit_with_its_code() {
     let replayed = folder.run(replay.unwrap_or_else(|| panic!("{ended:?}")));
     assert!(replayed.shows(0, "sim: INCIDENT").text.lines().nth(1).unwrap().ends_with("code 3"), "{replayed:?}");
 }
+
+#[test]
+fn handler_whose_client_has_left_is_no_dead_thread() {
+    let is_thread = |error: &str| {
+        let head = "Exception occurred during processing of request from ('10.0.0.2', 4711)";
+        let lines = format!(
+            r#"printf "{head}\nTraceback (most recent call last):\n  File \"s.py\", line 9, in write\n{error}\n""#
+        );
+        listed(&server("", &lines).run(FUZZ)).iter().any(|line| line.starts_with("thread"))
+    };
+    assert_eq!(["BrokenPipeError: [Errno 32] Broken pipe", "KeyError: 7"].map(is_thread), [false, true]);
+}

@@ -291,6 +291,11 @@ pub(crate) fn quoted(text: &str) -> String {
 }
 
 impl Logged {
+    /// Whether the thread with this error has only served one connection, and would have ended anyway.
+    pub(crate) fn ends_only_a_request(&self) -> bool {
+        self.line.contains(traceback::END_OF_REQUEST)
+    }
+
     /// Stands for the last line of a program that has exited without an error.
     pub(crate) fn of_line(line: &str) -> Logged {
         Logged { message: Some(quoted(line)), ..Logged::default() }

@@ -1,10 +1,13 @@
 //! The lines with which Python, Node.js, Java, Go and Rust tell of an error.
 
+/// Python's `socketserver` prints this, and goes on with the next request.
+pub(super) const END_OF_REQUEST: &str = "Exception occurred during processing of request";
+
 /// Begins the lines about a thread, a task or a goroutine that has died.
 const THREAD_DEATHS: [&str; 17] = [
     "Exception in thread ",
     "Exception in callback ",
-    "Exception occurred during processing of request",
+    END_OF_REQUEST,
     "Uncaught exception",
     "Uncaught Exception",
     "uncaughtException",
