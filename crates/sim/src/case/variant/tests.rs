@@ -1,8 +1,9 @@
 use std::time::Duration;
 
 use super::*;
+use crate::case::model::Revision;
 use crate::case::operator::Operator;
-use crate::case::parts::{FaultKind, FaultKinds};
+use crate::case::parts::{ClientLoad, FaultKinds};
 use crate::case::point::{Passage, PointKey, PointKind};
 use crate::vocabulary::Hex;
 use crate::{Expansion, Faults, Knob};
@@ -19,7 +20,9 @@ fn with_tail(restarts_max: u32, name: &str, sequel: Sequel, tail: Tail) -> Case 
     let operator = Operator { commands: vec![("backup".into(), Site::OneOf(vec![NODE]))], ..Operator::default() };
     let faults = Faults::none().with(FaultKind::Crash).with(FaultKind::DiskStall);
     let safety = Duration::from_secs(10)..=Duration::from_secs(20);
-    let spec = Spec { faults: faults.with_plans(plans).with_operator(operator), safety, ..Spec::new("variants") };
+    let knobs = Revision::latest_knobs().map(|(name, value)| Knob::linear(name, value..=value)).collect();
+    let spec =
+        Spec { faults: faults.with_plans(plans).with_operator(operator), safety, knobs, ..Spec::new("variants") };
     let mut case = spec.expand(Hex(1), &Expansion::default());
     let starts_ns = (0..60).map(|second| (second, Time::from_nanos(u64::from(second) * SECOND))).collect();
     case.workload.clients = vec![ClientLoad { starts_ns, ..ClientLoad::new(NodeId::client(1), 60) }];
@@ -56,7 +59,7 @@ fn second_restart_follows_each_command_and_precedes_the_heal() {
 #[test]
 fn sequels_keep_to_the_limit_for_restarts() {
     assert_eq!(actions(&variant(1, "crash", Sequel::Restart)), [Action::Inject(Fault::Crash), Action::Run]);
-    assert_eq!([3, 20].map(|most| variant(most, "crash", Sequel::Repeat).plan.items.len()), [3, 8]);
+    assert_eq!([2, 20].map(|most| variant(most, "crash", Sequel::Repeat).plan.items.len()), [2, 3]);
 }
 
 #[test]
@@ -83,4 +86,11 @@ fn crash_comes_within_its_stall() {
     let [stall, crash] = [0, 1].map(|at| Item::decode(&case.plan.items[at]));
     let Point::AfterNs(delay_ns) = crash.onset.trigger.unwrap().point else { panic!("the crash waits") };
     assert!(delay_ns < stall.lasts_ns.unwrap() && Time::from_nanos(SECOND + delay_ns) < case.plan.heal.at_ns);
+}
+
+#[test]
+fn repeated_fault_gets_an_operation_for_each_repetition() {
+    let case = variant(20, "stall", Sequel::Repeat);
+    let later = case.workload.clients[0].starts_ns.values().filter(|start| **start > Time::from_nanos(SECOND));
+    assert_eq!([case.plan.items.len(), later.count()], [REPETITIONS as usize; 2]);
 }
