@@ -13,6 +13,8 @@ use super::{Heard, Message, Pending, Protocol, Purpose, Role, Side, Status};
 /// The codes of `SSLRequest` and `GSSENCRequest`.
 const ENCRYPTIONS: [[u8; 4]; 2] = [[4, 210, 22, 47], [4, 210, 22, 48]];
 
+const LOGIN: &str = "login";
+
 /// The prepared statements and the portals of a connection.
 const NAMES_MAX: usize = 1_024;
 
@@ -90,7 +92,7 @@ impl Protocol for Postgres {
 
     fn faults(&self, Heard { side, bytes, messages, is_whole }: &Heard<'_>) -> DependencyFaults {
         let [Message { role: Role::Request { name, .. }, .. }] = messages else { return DependencyFaults::NONE };
-        let is_whole = *is_whole && *side == Side::Client && self.headers == [None; 2];
+        let is_whole = *is_whole && *side == Side::Client && self.headers == [None; 2] && name != LOGIN;
         // The first statement fails, and the server skips the rest until `Sync`. It can wait for a lock from `Parse` on.
         let is_one_batch = self.pending.0.len() == 1 && self.batch.is_empty() && b"QPB".contains(&bytes[0]);
         // A victim holds a lock that its rival wants. A first `INSERT` holds none, while the others can lock several rows.
@@ -113,8 +115,8 @@ impl Postgres {
             }
             0 => {
                 self.is_started = true;
-                messages.push(Message::request("login", Purpose::Handshake, false, "login".to_owned()));
-                self.pending.push(("login".to_owned(), Purpose::Handshake))?;
+                messages.push(Message::request(LOGIN, Purpose::Handshake, false, LOGIN.to_owned()));
+                self.pending.push((LOGIN.to_owned(), Purpose::Handshake))?;
             }
             b'Q' => {
                 Statement::all(first).iter().for_each(|statement| self.run(statement));

@@ -11,7 +11,7 @@ use crate::record::{ProgramFact, Recorded};
 use crate::vocabulary::Vocabulary;
 
 /// The label of the fact that the awaited request has come again after the heal.
-pub(crate) const RESUMED: &str = "sim.periodic_request";
+pub(crate) const RESUMED: &str = PERIODIC_REQUEST;
 
 /// The late requests from which a control run knows their pace.
 const CONTROL_REQUESTS: u32 = 4;

@@ -2,7 +2,7 @@
 //!
 //! Each fault of each group has an account, and so have the fresh seeds. The account that has paid least for its weight goes next, but the
 //! seeds get at most half of the work. A seed pays its work. A variant that costs three times the mean pays three times its work, so its fault
-//! gets a third of the time. The price quadruples for each earlier try at the point, and doubles for each run that has only repeated a
+//! gets a third of the time. The price grows sixteenfold for each earlier try at the point, and doubles for each run that has only repeated a
 //! known failure or incident.
 //!
 //! Work is a count of steps and system calls, so neither the clock nor the number of jobs changes a choice.
@@ -40,7 +40,9 @@ pub(super) struct Quote {
     /// The work after its point, and that of reaching the point.
     work: u64,
     approach: u64,
+    /// The price of both, and that of the first alone.
     price: u64,
+    tail_price: u64,
 }
 
 #[derive(Default)]
@@ -85,18 +87,20 @@ impl Budget {
         let mean = self.variants.get().unwrap_or(self.first_guess).max(1);
         let counted = work.max(mean / CHEAPEST_ONE_IN).max(1);
         let charged = u128::from(counted) * u128::from(counted.min(SURCHARGE_MAX * mean)) / u128::from(mean);
-        // The way to a point leaves snapshots for the next variants, and a point deep in a long seed must not cost its fault all turns.
-        let charged = charged + u128::from(approach);
-        let price = match doublings.min(DOUBLINGS_MAX) {
-            doublings @ 0.. => charged << doublings,
-            halvings => charged >> -halvings,
+        let scaled = |charged: u128| {
+            let price = match doublings.min(DOUBLINGS_MAX) {
+                doublings @ 0.. => charged << doublings,
+                halvings => charged >> -halvings,
+            };
+            u64::try_from(price.max(1)).unwrap_or(u64::MAX)
         };
-        Quote { doublings, work, approach, price: u64::try_from(price.max(1)).unwrap_or(u64::MAX) }
+        // The way to a point leaves snapshots for the next variants, so it has no surcharge, and lets no fault wait.
+        Quote { doublings, work, approach, price: scaled(charged + u128::from(approach)), tail_price: scaled(charged) }
     }
 
     /// Returns what an account would have paid for its weight, with one more variant. So a costly fault waits for the cheap ones.
     pub(super) fn turn(&self, payer: &Payer, weight: u64, quote: Quote) -> u64 {
-        self.accounts.get(payer).map_or(0, |account| account.paid).saturating_add(quote.price) / weight
+        self.accounts.get(payer).map_or(0, |account| account.paid).saturating_add(quote.tail_price) / weight
     }
 
     /// Returns the same for the seeds, beside accounts with this weight in all.

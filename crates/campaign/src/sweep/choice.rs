@@ -28,6 +28,9 @@ const VARIANTS_PER_SEED_MAX: u64 = 16;
 /// The halvings of the price of a pair that the first round lacks, and the doublings of that of a point within a stock database.
 const HEAD_START: i32 = 3;
 
+/// The doublings for each earlier try. With fewer, a fault with a high weight would get its third try before a light one its first.
+const RETRY_DOUBLINGS: i32 = 4;
+
 /// About this many variants share the way to a point. Otherwise no fault would ever be the first to go deep into a long seed.
 const SHARERS: u64 = 8;
 
@@ -161,7 +164,7 @@ impl Sweep<'_> {
             && content_hash(key) % self.shard.1 == self.shard.0;
         let tried = match is_due {
             true => -HEAD_START,
-            false => 2 * own.min(u64::from(u16::MAX)) as i32 + i32::from(tries.earlier > 0),
+            false => RETRY_DOUBLINGS * own.min(u64::from(u16::MAX)) as i32 + i32::from(tries.earlier > 0),
         };
         let repeats = self.repeating.get(&subject(key, at)).copied().unwrap_or(0);
         tried + repeats + if self.is_within_database(place) { HEAD_START } else { 0 }

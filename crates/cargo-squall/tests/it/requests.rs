@@ -100,7 +100,7 @@ fn first_round_of_a_suite_restarts_its_server_and_tries_a_write_in_each_test() {
 fn shards_divide_the_first_round() {
     let folder = till("'session_reset'", "true");
     folder.run(
-        r#"sed -i 's|^for n.*|sleep 1; for route in {g..z}{x,y}; do ask "GET /$route"; done; sleep 99|' client.sh"#,
+        r#"sed -i 's|^for n.*|for route in {g..z}{x,y}; do ask "GET /$route"; sleep 0.04; done; sleep 99|' client.sh"#,
     );
     let [one, other] =
         ["1/2", "2/2"].map(|shard| pairs(&report(&folder, &format!("--sweep --seeds 2 --shard {shard}"))));
