@@ -6,7 +6,6 @@ use campaign::internal::{ErrorLog, Request, RequestId};
 use sim::Io;
 use sim::internal::knobs::PERIODIC_REQUEST;
 
-use super::transport::is_healed;
 use crate::record::{ProgramFact, Recorded};
 use crate::vocabulary::Vocabulary;
 
@@ -34,7 +33,7 @@ impl Recorder {
     pub(super) fn record(&mut self, request: &Request<'_>, io: &mut Io<'_, Vocabulary>) {
         let id = RequestId::new(io.id(), request.object);
         let late = self.log.lock().rhythms.add(id, request, io.run_time());
-        if self.awaited.take_if(|awaited| *awaited == id && is_healed(io) && late >= self.late_min).is_some() {
+        if self.awaited.take_if(|awaited| *awaited == id && io.is_healed() && late >= self.late_min).is_some() {
             io.fact(ProgramFact::new(RESUMED, 0, Recorded::of_text(format!("makes its {} again", request.words))));
         }
     }

@@ -132,7 +132,7 @@ fn merge_has_the_union_of_the_points_and_the_failure_of_a_variant() {
 
 #[test]
 fn random_text_and_files_make_few_points() {
-    let report = report(&with_lines(counter("noise", CRASHES)), "--seeds 9 --sweep");
+    let report = report(&with_lines(counter("noise", CRASHES)), "--seeds 12 --sweep");
     let keys = keys(&report);
     assert!(keys.len() < 50 && keys.contains("db's line …"), "{keys:#?}");
     let compaction = points(&report).find(|point| point["point"] == "db's rename to `snapshot`");

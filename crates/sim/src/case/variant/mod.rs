@@ -360,10 +360,12 @@ impl Base {
             };
             Item::inject(fault, onset, target, Some(lasts_ns))
         };
-        // The node must know of a hold before its thread gets there, so this item has a time.
+        // The node must know of a hold before its thread gets there, so this item has a time. At the very time of the point, the event
+        // that wakes the thread would come first, and the hold would take the next occurrence.
+        let just_before = Onset::at(Time::from_nanos(at.time.as_nanos().saturating_sub(1)));
         let hold = |lasts_ns| Item {
             command: Some(at.object().to_owned()),
-            ..Item::new(Action::Hold, Onset::at(at.time), Target::Node(at.subject), Some(lasts_ns))
+            ..Item::new(Action::Hold, just_before.clone(), Target::Node(at.subject), Some(lasts_ns))
         };
         let items = match strike.blow {
             Blow::Own(fault, point) => vec![inject(fault, on(point), Target::Subject)],
