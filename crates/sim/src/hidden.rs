@@ -3,7 +3,7 @@
 
 #[doc(hidden)]
 pub use crate::{
-    case::model::{Action as PlanAction, MemberStep, VersionStep},
+    case::model::{Action as PlanAction, DependencyFault, MemberStep, VersionStep},
     case::operator::{Membership, Operator, Pool, Site, Task},
     case::parts::{SWITCH_NOTE, THREAD_NOTE},
     case::stored::Names as ItemNames,

@@ -41,7 +41,7 @@ impl Replacement {
             DependencyFault::Shutdown => reply(of_postgres(b'E', SHUTDOWN), true),
             DependencyFault::Deadlock => forward(of_postgres(b'Q', DEADLOCK), false),
             DependencyFault::Loading => reply(replies_while_loading(segment)?.into_bytes(), false),
-            DependencyFault::Silence => return None,
+            _ => return None,
         })
     }
 }

@@ -1,6 +1,5 @@
 use proptest::collection::vec;
 use proptest::prelude::*;
-use sim::internal::model::DependencyFault;
 
 use super::Side::{Client, Server};
 use super::*;
@@ -274,7 +273,7 @@ fn possible(segments: &[(Side, &[u8])]) -> String {
     for (side, bytes) in segments {
         conversation.hear(*side, bytes);
     }
-    let faults = DependencyFault::ALL.into_iter().filter(|fault| conversation.faults.contains(*fault));
+    let faults = conversation.faults.iter();
     Vec::from_iter(faults.map(|fault| format!("{fault:?}"))).join(" ")
 }
 

@@ -2,6 +2,7 @@
 
 /// A fault of one request between an application and what it calls. Each one counts as a `session_reset`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
 pub enum DependencyFault {
     /// HTTP's 503. The server never sees the request.
     Unavailable,
@@ -27,7 +28,7 @@ pub struct DependencyFaults(u8);
 
 impl DependencyFault {
     /// All faults.
-    pub const ALL: [DependencyFault; 8] = [
+    pub(crate) const ALL: [DependencyFault; 8] = [
         DependencyFault::Unavailable,
         DependencyFault::TooManyRequests,
         DependencyFault::GatewayTimeout,
@@ -66,6 +67,11 @@ impl DependencyFaults {
     #[must_use]
     pub fn with_if(self, fault: DependencyFault, is_added: bool) -> DependencyFaults {
         DependencyFaults(self.0 | u8::from(is_added) << fault as u8)
+    }
+
+    /// Returns its faults.
+    pub fn iter(self) -> impl Iterator<Item = DependencyFault> {
+        DependencyFault::ALL.into_iter().filter(move |fault| self.contains(*fault))
     }
 
     /// Whether it has a fault.
