@@ -276,7 +276,7 @@ impl<'a> Sweep<'a> {
         }
     }
 
-    /// Takes what has followed a fault. Returns whether that is something, and nothing new.
+    /// Takes the failure and the incidents after a fault. Returns whether there are any, and all of them are known.
     fn take_outcome(&mut self, aim: &Aim, failure: Option<u64>, incidents: &[(&ServerError, Time)]) -> bool {
         let caused =
             Vec::from_iter(incidents.iter().filter(|(_, time)| *time >= aim.at.time()).map(|(error, _)| *error));

@@ -1,4 +1,4 @@
-//! When the applications of a run have made each of their requests. A background task can die without a word, but its requests then stop.
+//! When the applications of a run have made each of their requests. A background task can die silently, but its requests then stop.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -52,7 +52,7 @@ struct Rhythm {
     first: Time,
     last: Time,
     gap_max: Duration,
-    /// The numbers of those without a caller, and of the late ones.
+    /// The numbers of the requests that no caller has caused, and of those after `late_from`.
     unprompted: u32,
     late: u32,
 }
