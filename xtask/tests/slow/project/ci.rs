@@ -26,10 +26,10 @@ fn examples_for_ci_are_yaml_with_valid_commands() {
     let (mut commands, mut installs) = (Vec::new(), Vec::new());
     for example in examples() {
         collect(&example, "cargo squall fuzz", &mut commands);
-        collect(&example, "cargo install", &mut installs);
+        collect(&example, "cargo metadata", &mut installs);
     }
     project.must_run("cargo squall campaign github --seeds 4 --shards 2");
-    collect(&parsed(&project.0.read(".github/workflows/campaign.yml")), "cargo install", &mut installs);
+    collect(&parsed(&project.0.read(".github/workflows/campaign.yml")), "cargo metadata", &mut installs);
     assert!(installs.len() == 4 && installs.iter().all(|install| *install == installs[0]), "{installs:?}");
     assert_eq!(commands.len(), 4, "two for GitHub, and two for GitLab: {commands:?}");
     for command in commands {
@@ -43,7 +43,7 @@ fn examples_for_ci_are_yaml_with_valid_commands() {
 #[test]
 fn job_installs_the_revision_or_the_path_that_the_project_uses() {
     let mut installs = Vec::new();
-    examples().iter().for_each(|example| collect(example, "cargo install", &mut installs));
+    examples().iter().for_each(|example| collect(example, "cargo metadata", &mut installs));
     let desk = Desk::new("projects/install");
     let package = |name: &str| format!("[package]\nname = \"{name}\"\nedition = \"2024\"\n");
     let release = |word: &str| {
