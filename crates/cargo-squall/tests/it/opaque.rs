@@ -47,3 +47,14 @@ fn stable_bytes_make_points_and_random_ones_make_none() {
     let tried = summary.split_once("cannot tell apart the requests at 1 point, and has tried ").expect(&summary).1;
     assert!(!summary.contains("is complete") && !tried.starts_with("1 "), "{summary}");
 }
+
+#[test]
+fn pasted_name_with_a_shape_strikes_only_that_shape() {
+    let ask =
+        r"(exec 3<>/dev/tcp/db1/7000 && printf $first'\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0' >&3 && cat <&3 > /dev/null)";
+    let folder = with_client(STORE, &format!("sleep 1; for first in @ @ p @; do {ask} || echo lost $first; done"));
+    let point = "db:7000's answer to a client's request of up to 16 bytes (byte 1 is 0x70)";
+    let item = format!("--with \"before {point}, reset its connection\"");
+    let ended = folder.run(&format!("squall replay s.toml --seed 1 --without session_reset --trace text {item}"));
+    assert!(!ended.shows(0, "lost p").text.contains("lost @"), "{}", ended.text);
+}

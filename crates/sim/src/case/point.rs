@@ -189,6 +189,13 @@ impl Passage {
     pub fn any_message() -> Passage {
         Passage::new(PointKind::Request, PointKey { text: ANY_MESSAGE.to_owned(), ..PointKey::default() })
     }
+
+    /// Returns whether this is its key, or its [name](Sighting::name) in the summary of a campaign.
+    pub(crate) fn is_named(&self, name: &str) -> bool {
+        let Some(rest) = name.strip_prefix(&self.key.text) else { return false };
+        let words = rest.strip_prefix(" (").and_then(|rest| rest.strip_suffix(')'));
+        rest.is_empty() || self.shape.zip(words).is_some_and(|(shape, words)| shape.fits(words))
+    }
 }
 
 impl Occurrence {

@@ -37,6 +37,18 @@ impl Shape {
         }))
     }
 
+    /// Returns whether the message has each field that the words of [`Shapes::finish`] name.
+    pub(crate) fn fits(self, words: &str) -> bool {
+        words.split(", ").all(|word| (0..FIELDS).any(|field| self.word(field) == word))
+    }
+
+    fn word(self, field: usize) -> String {
+        match field {
+            0 => format!("length {}", self.0[field]),
+            _ => format!("byte {field} is {:#04x}", self.0[field]),
+        }
+    }
+
     fn without(mut self, field: usize) -> Shape {
         self.0[field] = 0;
         self
@@ -65,11 +77,8 @@ impl<T: Tally> Shapes<T> {
             }
         }
         let fields = Vec::from_iter((0..FIELDS).filter(|field| !self.is_data[*field]));
-        self.tallies.into_iter().map(move |(Shape(values), tally)| {
-            let words = fields.iter().map(|&field| match field {
-                0 => format!("length {}", values[field]),
-                _ => format!("byte {field} is {:#04x}", values[field]),
-            });
+        self.tallies.into_iter().map(move |(shape, tally)| {
+            let words = fields.iter().map(|field| shape.word(*field));
             ((!fields.is_empty()).then(|| Vec::from_iter(words).join(", ")), tally)
         })
     }

@@ -57,7 +57,7 @@ impl dyn Shell {
             else {
                 unreachable!("the item waits for a point")
             };
-            let is_its_key = *key == passage.key.text;
+            let is_its_key = passage.is_named(key);
             awaiting.left -= u32::from(is_its_key && awaiting.from <= now && node.is_none_or(|node| node == id));
             if awaiting.left == 0 {
                 let Passage { peer, connection, faults, segment, .. } = *passage;
