@@ -25,6 +25,8 @@ const NAME_BYTES_MAX: usize = 48;
 
 const SHOWN_BYTES_MAX: usize = 400;
 
+const SHORTEST: &str = r#"{"antithesis_assert": {"message": "no job is lost", "condition": true}}"#;
+
 const ENDLESS: &str = "it does not end";
 
 /// Other records guide the search of Antithesis, or mark events.
@@ -37,24 +39,32 @@ struct Line {
     squall_stop_faults: Option<String>,
 }
 
+/// An SDK writes all fields. A script needs only the message and the condition.
 #[derive(Deserialize)]
 struct Assertion {
-    assert_type: Kind,
-    display_type: String,
     message: String,
     condition: bool,
-    /// Without it, the record only declares the assertion.
+    #[serde(default)]
+    assert_type: Kind,
+    display_type: Option<String>,
+    /// With `false`, the record only declares the assertion.
+    #[serde(default = "yes")]
     hit: bool,
+    #[serde(default = "yes")]
     must_hit: bool,
-    /// A script that writes to `sdk.jsonl` may leave it out.
     location: Option<Location>,
     #[serde(default)]
     details: Value,
 }
 
-#[derive(Clone, Copy, Deserialize)]
+fn yes() -> bool {
+    true
+}
+
+#[derive(Clone, Copy, Default, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum Kind {
+    #[default]
     Always,
     Sometimes,
     Reachability,
@@ -128,7 +138,7 @@ fn stop_faults(seconds: &str, io: &mut Io<'_, Vocabulary>) {
 fn refusal(text: &[u8], error: &str) -> String {
     let shown = String::from_utf8_lossy(&text[..text.len().min(SHOWN_BYTES_MAX)]);
     let limit = format!("wrote something to {DEVICE} that is no record of the Antithesis SDK, of up to 1 MiB");
-    let way_out = format!("write valid JSON, or set {VARIABLE} to /dev/null");
+    let way_out = format!("write lines such as `{SHORTEST}`, or set {VARIABLE} to /dev/null");
     format!(
         "{limit}: {}: `{}`.\nway out: {way_out}",
         shortened(error.into()),
@@ -154,10 +164,16 @@ impl Assertion {
         }
         if self.hit && is_broken {
             let Assertion { display_type, message, location, details, .. } = self;
-            let Location { file, begin_line } = location.unwrap_or_default();
+            let assertion = match (display_type, location) {
+                (None, None) => format!("{message:?}"),
+                (kind, location) => {
+                    let Location { file, begin_line } = location.unwrap_or_default();
+                    format!("{}({message:?}) at {file}:{begin_line}", kind.unwrap_or_default())
+                }
+            };
             let has_details = !details.is_null() && details.as_object().is_none_or(|details| !details.is_empty());
             let details = if has_details { format!(", with {details}") } else { String::new() };
-            let text = format!("broke the assertion {display_type}({message:?}) at {file}:{begin_line}{details}");
+            let text = format!("broke the assertion {assertion}{details}");
             io.fact(ProgramFact::new(
                 // Programs may use all other labels.
                 &format!("{RESERVED_PREFIX}{name}"),

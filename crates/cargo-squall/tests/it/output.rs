@@ -99,6 +99,15 @@ fn known_failure_matches_the_line_of_an_action_a_check_or_a_report() {
 }
 
 #[test]
+fn script_needs_only_the_message_and_the_condition_of_an_assertion() {
+    let script =
+        |fields: &str| format!(r#"echo '{{"antithesis_assert":{{"message":"kept"{fields}}}}}' > /dev/assertions"#);
+    run(ACTION, &script(r#","condition":true"#)).shows(0, "");
+    run(ACTION, &script(r#","condition":false,"details":7"#)).shows(1, r#"broke the assertion "kept", with 7"#);
+    run(ACTION, &script("")).shows(70, "missing field `condition`").shows(70, "write lines such as");
+}
+
+#[test]
 fn malformed_record_hides_no_later_one() {
     let unclosed = r#"echo '{"antithesis_assert":{"hit":true' > /dev/assertions"#.to_owned() + "\n";
     for malformed in
