@@ -493,6 +493,10 @@ pub enum Child {
         name: String,
         /// The time since its `fork`.
         lasted_ns: u64,
+        /// The time since the last signal from its parent.
+        since_signal_ns: Option<u64>,
+        /// Whether it still runs the program of its parent.
+        is_fork: bool,
         /// Its exit code.
         code: u8,
     },

@@ -241,26 +241,30 @@ impl ErrorWatch {
     }
 
     pub(super) fn on_child(&mut self, child: &Child, at: Circumstances, io: &Io<'_, Vocabulary>) {
+        let mut is_of_one_peer = false;
         let end = match child {
             _ if self.is_signalled(io) || !at.is_ready => return,
-            Child::Exited { name, lasted_ns, code, .. } => {
+            Child::Exited { name, lasted_ns, since_signal_ns, is_fork, code, .. } => {
                 let lasted = Duration::from_nanos(*lasted_ns);
+                // A worker is as old as its server.
+                let is_worker = io.now().as_duration().saturating_sub(lasted) < WORKER_MIN;
                 // A script logs an error and then runs `sleep`. That error is older than the child.
                 let own =
                     self.recent_error(io).filter(|(_, entry)| io.run_time() - entry.time <= lasted.min(WORKER_MIN / 2));
                 let has_crashed = own.is_some_and(|(logged, entry)| logged.has_traceback() && !entry.is_outage);
                 let has_failed = match *code {
-                    // A child for one connection or one job ends with 0. A worker is as old as its server.
-                    0 => {
-                        has_crashed
-                            && lasted >= WORKER_MIN
-                            && io.now().as_duration().saturating_sub(lasted) < WORKER_MIN
-                    }
+                    // A child for one connection or one job ends with 0.
+                    0 => has_crashed && lasted >= WORKER_MIN && is_worker,
                     _ => has_crashed || lasted >= WORKER_MIN,
                 };
-                if !has_failed || own.is_some_and(|(logged, _)| self.is_status(logged)) {
+                let is_plain = own.is_none() && !self.has_old_rules();
+                // Redis cancels a rewrite with SIGUSR1, and the child exits with 255.
+                let has_obeyed = is_plain && since_signal_ns.is_some_and(|ns| Duration::from_nanos(ns) < WORKER_MIN);
+                if !has_failed || has_obeyed || own.is_some_and(|(logged, _)| self.is_status(logged)) {
                     return;
                 }
+                // A backend of PostgreSQL exits with 1 and without a word if a login times out.
+                is_of_one_peer = is_plain && *is_fork && !is_worker;
                 End::ChildCode(name, *code)
             }
             Child::Killed { name, signal, .. } if is_crash_signal(*signal) => End::ChildSignal(name, *signal),
@@ -268,7 +272,7 @@ impl ErrorWatch {
         };
         // PostgreSQL ends a process with each connection that it loses.
         let is_outage = |(logged, entry): &(Logged, ServerError)| logged.severity == Severity::Fatal && entry.is_outage;
-        let is_outage = at.has_disk_excuse || self.recent_error(io).is_some_and(is_outage);
+        let is_outage = is_of_one_peer || at.has_disk_excuse || self.recent_error(io).is_some_and(is_outage);
         self.add_exit(end, Some(if is_outage { IncidentKind::Outage } else { IncidentKind::Child }), io);
     }
 

@@ -200,6 +200,19 @@ fn only_a_child_with_an_error_of_its_own_is_an_incident() {
 }
 
 #[test]
+fn child_that_obeys_its_parent_or_serves_one_peer_is_not_lost() {
+    let incident = |script: &str| {
+        let ended = server("", script).run(&format!("sed -i s/2s/6s/ s.toml; {FUZZ}"));
+        listed(ended.shows(0, "passed")).first().map(|line| line.split(',').next().unwrap().to_owned())
+    };
+    let child = "sh -c 'trap \"exit 255\" USR1; sleep 1.5 & wait; exit 255'";
+    assert_eq!(incident(&format!("{child} & sleep 1.2; kill -USR1 $!; wait")), None);
+    assert_eq!(incident(child).as_deref(), Some("child"));
+    assert_eq!(incident("sleep 1.1; (sleep 1.1; exit 1)").as_deref(), Some("outage"));
+    assert_eq!(incident("(sleep 1.1; exit 1)").as_deref(), Some("child"));
+}
+
+#[test]
 fn killed_child_excuses_only_the_lines_about_it() {
     let folder = server("knobs.'sim.os.kill_child_ppm' = 1000000", "true");
     let errors = "echo CRITICAL: worker died; sleep 0.2; echo FATAL: job table is corrupt";

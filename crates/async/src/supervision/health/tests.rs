@@ -85,7 +85,14 @@ impl Node {
     fn run_child(&mut self, command: &str, ms: u64, code: u8) {
         self.start_child(9, command);
         self.wait(ms);
-        self.on(Event::Child(Child::Exited { id: 9, name: String::new(), lasted_ns: 0, code }));
+        self.on(Event::Child(Child::Exited {
+            id: 9,
+            name: String::new(),
+            lasted_ns: 0,
+            since_signal_ns: None,
+            is_fork: false,
+            code,
+        }));
     }
 
     /// Returns the time until the node has recovered, if nothing else happens.

@@ -197,8 +197,18 @@ impl Kernel {
         let name = String::from_utf8_lossy(&name).trim_end_matches('\0').to_owned();
         let signal = match death {
             Death::Exited(code) if is_of_server => {
-                let lasted_ns = self.machine.base.now().saturating_sub(self.process.started_ns);
-                return self.output(Output::Child(Child::Exited { id, name, lasted_ns, code }));
+                let since = |ns| self.machine.base.now().saturating_sub(ns);
+                let (lasted_ns, since_signal_ns) =
+                    (since(self.process.started_ns), self.process.signalled_ns.map(since));
+                let is_fork = !self.process.has_executed;
+                return self.output(Output::Child(Child::Exited {
+                    id,
+                    name,
+                    lasted_ns,
+                    since_signal_ns,
+                    is_fork,
+                    code,
+                }));
             }
             Death::Exited(_) => return,
             Death::Killed(signal) => signal,

@@ -69,6 +69,10 @@ impl Kernel {
             let line = format!("sim: signal {} does not end process 1, as in a container\n", signal.number);
             self.print(Stream::Stderr.into(), line.into_bytes());
         }
+        let (sender, now) = (self.process.ties.id, self.machine.base.now());
+        if let Some(child) = self.find_process(receiver).filter(|it| it.ties.parent == sender) {
+            child.signalled_ns = Some(now);
+        }
         self.signal(receiver, signal);
         Ok(())
     }

@@ -93,6 +93,8 @@ pub struct Process {
     pub exit_signal: c_int,
     /// Whether it has called `execve` since its fork.
     pub has_executed: bool,
+    /// The monotonic time of the last signal from its parent.
+    pub signalled_ns: Option<u64>,
     /// What `prctl` has set for all threads, by its operation.
     pub settings: BTreeMap<c_int, c_int>,
     /// The monotonic time of its start, and its processor time.
@@ -134,6 +136,7 @@ impl Process {
             busy_ns: 0,
             children_ns: 0,
             has_executed: false,
+            signalled_ns: None,
         }
     }
 
@@ -164,6 +167,7 @@ impl Process {
             lowest_free: self.lowest_free,
             next_timer: 0,
             has_executed: false,
+            signalled_ns: None,
             started_ns,
             busy_ns: 0,
             children_ns: 0,
