@@ -1,11 +1,15 @@
 //! The command `replay` runs one case.
 
+use std::cell::LazyCell;
 use std::fs;
 use std::path::Path;
+use std::sync::Arc;
 
 use sim::internal::is_hosted;
 use sim::internal::knobs::INCIDENT;
-use sim::{Case, End, FaultKind, ItemOutcome, Outcome};
+use sim::internal::model::{self, Cue, Trigger};
+use sim::internal::sweep::PointLog;
+use sim::{Case, End, FaultKind, ItemOutcome, Outcome, Time};
 
 use super::args::{Replay, TraceForm, WhichCase};
 use super::{CommandResult, Context, Exit, trace};
@@ -25,6 +29,9 @@ use crate::story::{FailureReport, ReplayCommand};
 
 /// A longer plan in a file comes from a seed.
 const WRITTEN_MAX: usize = 10;
+
+/// The number of points that a warning offers in place of an unknown one.
+const NEAREST_MAX: usize = 3;
 
 impl Context<'_> {
     pub(super) fn replay(&self, arguments: Replay) -> CommandResult {
@@ -85,7 +92,7 @@ impl Context<'_> {
             }
         };
         runs.warn_of_inputs(stored, &outcome);
-        warn_of_idle_items(which, stored, &outcome);
+        warn_of_idle_items(&runs, which, stored, &outcome);
         stored.case.knobs.extend(outcome.learned_knobs());
         if let Some(path) = &arguments.save {
             save(&self.program.path(path), scenario, &saved, &outcome)?;
@@ -249,11 +256,12 @@ fn print_incidents(runs: &Runs<'_>, case: &Case, outcome: &Outcome, errors: &Err
 }
 
 /// Warns of each item that a user has written and that has not fired. A seed has many such items, and a stored case knows its own.
-fn warn_of_idle_items(which: &WhichCase, stored: &StoredCase, outcome: &Outcome) {
+fn warn_of_idle_items(runs: &Runs<'_>, which: &WhichCase, stored: &StoredCase, outcome: &Outcome) {
     let (items, added) = (&stored.case.plan.items, which.changes.added_count());
     let is_written = which.case.is_some() && !which.changes.concern_items() && stored.fired.is_empty();
     let is_written = is_written && stored.found.is_none() && !stored.case.knobs.contains_key(INCIDENT);
     let first = if is_written && items.len() <= WRITTEN_MAX { 0 } else { items.len() - added };
+    let points = LazyCell::new(|| point_names(runs, &stored.case));
     for (item, result) in items.iter().zip(&outcome.items).skip(first) {
         let reason = match result {
             ItemOutcome::Fired(_) => continue,
@@ -262,7 +270,24 @@ fn warn_of_idle_items(which: &WhichCase, stored: &StoredCase, outcome: &Outcome)
             ItemOutcome::Never => "its time or its trigger did not come before the heal",
         };
         eprintln!("{}", plain(&format!("sim: warning: the item `{item}` never fired: {reason}")));
+        if let Some(Trigger { cue: Cue::Point(name), .. }) = model::Item::decode(item).onset.trigger
+            && *result == ItemOutcome::Never
+            && !points.iter().any(|point| *point == *name)
+        {
+            let mut nearest = Vec::from_iter(points.iter());
+            sort_by_key(&mut nearest, |point| strsim::levenshtein(point, &name));
+            for point in nearest.into_iter().take(NEAREST_MAX) {
+                eprintln!("{}", plain(&format!("  a similar point of this run: {point}")));
+            }
+        }
     }
+}
+
+/// Runs a case again for the names of its points. Nobody can guess `"COPY STDIN [2ee0]"`.
+fn point_names(runs: &Runs<'_>, case: &Case) -> Vec<String> {
+    let log = Arc::new(PointLog::new(case.seed, Time::ZERO));
+    _ = runs.run_logging_points(case, &log);
+    log.take().into_iter().map(|sighting| sighting.name).collect()
 }
 
 /// Describes the original run if it had another digest.

@@ -163,6 +163,14 @@ fn report_names_a_connection_to_a_peer_that_has_rebooted() {
 }
 
 #[test]
+fn unknown_point_gets_the_names_of_similar_ones() {
+    let folder = Folder::with("duration = '2s'\nfaults.only = []\nnodes.db.command = ['sh', 'db.sh']");
+    folder.write("db.sh", "while sleep 0.2; do echo saved the index; echo a client has left; done");
+    let ended = replay(&folder, r#"--with "before db's line \"saved index\", crash it for 1s""#);
+    ended.shows(0, "before the heal\n  a similar point of this run: db's line \"saved the index\"\n");
+}
+
+#[test]
 fn item_that_never_fired_gets_a_warning() {
     let ended = replay(&server("true"), r#"--with "before db's line \"unheard of\", crash it for 1s""#);
     ended.shows(0, "warning: the item `before db's line \"unheard of\", crash it for 1.000s` never fired");
