@@ -3,6 +3,7 @@
 //! A hint is a note, so it is no part of a digest.
 
 use std::collections::BTreeSet;
+use std::fs;
 use std::path::Path;
 
 use os::inputs::WORKING_FOLDER;
@@ -38,9 +39,15 @@ impl HiddenFiles {
 
     fn look_for(&mut self, name: &str) -> Option<String> {
         let is_cache = name.is_empty() || name.ends_with("__pycache__");
-        let exists = !is_cache && self.folders.iter().any(|folder| Path::new(folder).join(name).exists());
+        let exists = !is_cache && self.folders.iter().any(|folder| may_be_needed(&Path::new(folder).join(name)));
         (exists && self.found.insert(name.to_owned())).then(|| name.to_owned())
     }
+}
+
+/// Node.js looks for `package.json` at each start, but runs alike without the mere list of dependencies that `npm install` writes.
+fn may_be_needed(path: &Path) -> bool {
+    let matters = |text: String| ["\"name\"", "\"type\"", "\"imports\""].iter().any(|key| text.contains(key));
+    if path.ends_with("package.json") { fs::read_to_string(path).is_ok_and(matters) } else { path.exists() }
 }
 
 pub(super) fn hint(name: &str) -> String {

@@ -29,6 +29,16 @@ fn program_of_a_virtual_environment_needs_no_activation() {
 }
 
 #[test]
+fn manifest_of_node_gets_a_hint_only_if_it_changes_the_program() {
+    let folder = Folder::with("duration = '1s'\nnodes.a.command = ['sh', '-c', 'cat pack\"\"age.json; sleep 99']");
+    for (manifest, has_hint) in [(r#"{"dependencies": {}}"#, false), (r#"{"type": "module"}"#, true)] {
+        folder.write("package.json", manifest);
+        let ended = folder.run("squall run s.toml");
+        assert_eq!(ended.text.contains("lies beside the scenario file"), has_hint, "{}", ended.text);
+    }
+}
+
+#[test]
 fn hidden_file_is_named_with_the_key_and_init_copies_it() {
     let folder = Folder::with("nodes.a.command = ['sh', 'a.sh']");
     folder.write(

@@ -23,6 +23,7 @@ use crate::scenario_file::runtime::operator::{CANCELLED, FIRST_JOB};
 use crate::scenario_file::runtime::properties::CHECK_PASSED;
 use crate::scenario_file::runtime::suite::SUITE_FACT;
 use crate::scenario_file::runtime::traffic::LEARNED;
+use crate::scenario_file::workload::visits;
 use crate::supervision::startup::READY;
 
 /// A JVM has dozens of threads.
@@ -200,7 +201,7 @@ impl Summary {
             Event::Fact(fact) if fact.label == OPERATOR_FACT => {
                 self.operations.push(format!("{} {}", self.layout.host_name(id), fact.fact))
             }
-            Event::Fact(fact) if fact.label == LEARNED => self.pages.push(fact.fact.clone()),
+            Event::Fact(fact) if fact.label == LEARNED => self.pages.push(visits::explained(&fact.fact)),
             Event::Fact(fact) if fact.label == SUITE_FACT => self.suite.push(fact.fact.clone()),
             _ if id.is_client() => {}
             Event::Process(ProcessEvent::Booted { .. }) => _ = self.ready.entry(id).or_default(),

@@ -18,6 +18,8 @@ const PAUSE: Duration = Duration::from_millis(250);
 /// A server that has served nothing may still be starting. So the last two rounds repeat after this time.
 const LATE_START: Duration = Duration::from_secs(5);
 
+const NOTHING: &str = "nothing";
+
 #[derive(Clone)]
 pub(crate) struct Visits {
     stops: Vec<Stop>,
@@ -55,6 +57,16 @@ pub(crate) fn time_to_learn(servers: usize, timeout: Duration) -> Duration {
     LATE_START + (2 * ROUNDS - 1) * (PAUSE + timeout * (servers * Duty::ALL.len()) as u32)
 }
 
+/// Returns a sentence of [`Visits::end_learning`] for a user. The sentence itself enters digests, so it cannot change.
+pub(crate) fn explained(sentence: &str) -> String {
+    match sentence.strip_suffix(&format!(" serves {NOTHING}")) {
+        Some(server) => {
+            format!("{server} refuses the reads and writes for a primary, which is right only for a replica")
+        }
+        None => sentence.to_owned(),
+    }
+}
+
 impl Visits {
     pub(crate) fn new(servers: impl Iterator<Item = (NodeId, Server)>, pause_max: Duration) -> Visits {
         let stops = servers.flat_map(|(node, server)| {
@@ -83,7 +95,7 @@ impl Visits {
         (self.last, self.rounds) = (None, 0);
         let sentence = |stops: &[Stop]| {
             let duties = Vec::from_iter(stops.iter().filter(|stop| stop.has_served()).map(|stop| stop.duty.name()));
-            let duties = if duties.is_empty() { "nothing".into() } else { duties.join(" and ") };
+            let duties = if duties.is_empty() { NOTHING.into() } else { duties.join(" and ") };
             format!("{} serves {duties}", stops[0].server)
         };
         self.stops.chunks(Duty::ALL.len()).map(sentence).collect()
@@ -169,7 +181,9 @@ mod tests {
                     Turn::End => break,
                 }
             }
-            assert_eq!(visits.end_learning(), [format!("db:80 serves {expected}")]);
+            let sentences = visits.end_learning();
+            assert_eq!(sentences, [format!("db:80 serves {expected}")]);
+            assert_eq!(explained(&sentences[0]).ends_with("only for a replica"), expected == "nothing");
         }
     }
 }

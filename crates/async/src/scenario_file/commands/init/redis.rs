@@ -24,6 +24,9 @@ const MODEL: &str = r#"# Each acknowledged write must survive. Redis promises th
 model = "replicated"
 "#;
 
+const UNSYNCED: &str =
+    "expect a lost write: without `--appendonly yes --appendfsync always`, the server responds before it syncs";
+
 /// Adds what keeps the server in the foreground, within reach of the clients, and away from real data.
 pub(super) fn prepare(draft: &mut Draft) {
     if !REDIS.programs.iter().any(|name| draft.program().starts_with(name)) {
@@ -66,6 +69,9 @@ pub(super) fn finish(draft: &mut Draft, port: u16) -> Clients {
     // Another server may speak the protocol, and lack these options.
     if REDIS.programs.iter().any(|name| draft.program().starts_with(name)) {
         vary_thresholds(draft, &config);
+        if !config.syncs_each_write() {
+            draft.warnings.push(UNSYNCED.into());
+        }
     }
     if config.is_on("cluster-enabled") {
         draft.warnings.push("a cluster needs its slots: add a `setup` with `redis-cli --cluster create`".into());
@@ -148,6 +154,10 @@ impl Config {
         self.all(name).last()?.first().map(String::as_str).filter(|value| !value.is_empty())
     }
 
+    fn syncs_each_write(&self) -> bool {
+        self.is_on("appendonly") && self.value("appendfsync").is_some_and(|value| value.eq_ignore_ascii_case("always"))
+    }
+
     fn is_on(&self, name: &str) -> bool {
         self.value(name).is_some_and(|value| value.eq_ignore_ascii_case("yes"))
     }
@@ -211,6 +221,20 @@ mod tests {
             split(r#"  requirepass "a \"b\"\x41\n" 'c\'\n' d#e """#),
             ["requirepass", "a \"b\"A\n", "c'\\n", "d#e", ""]
         );
+    }
+
+    #[test]
+    fn settings_that_lose_writes_get_a_warning() {
+        for (options, warns) in [
+            ("--appendonly yes", true),
+            ("--appendfsync always", true),
+            ("--appendonly yes --appendfsync ALWAYS", false),
+        ] {
+            let words = format!("valkey-server {options}").split(' ').map(String::from).collect();
+            let mut draft = Draft::new("s.toml".into(), "db".into(), words, 1);
+            finish(&mut draft, 6379);
+            assert_eq!(draft.warnings == [UNSYNCED], warns, "{options}");
+        }
     }
 
     #[test]
