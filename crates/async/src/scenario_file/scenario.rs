@@ -11,8 +11,9 @@ use sim::internal::knobs::{
     BULK_BYTES, BULK_BYTES_MAX, DATE_S, KEY_SUFFIX, MAP_KEYS, MAP_KEYS_MAX, OPERATION_MIX, SUITE_MS, WARM_UP_NS,
 };
 use sim::internal::labels::RECOVERY;
+use sim::internal::model::Wording;
 use sim::internal::{Revision, revision};
-use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority};
+use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority, Time};
 
 use super::inputs::Inputs;
 use super::model::clients::Model;
@@ -123,6 +124,9 @@ pub(super) fn build(name: &str, description: Arc<Description>, inputs: Inputs) -
     let (known, fail_on) = (Arc::clone(&description.known), description.fail_on_incidents.clone());
     let limits = description.suite.iter().filter_map(Suite::norm).flat_map(|norm| norm.limits());
     let (notes, links) = (Notes(description.notes.iter().cloned().chain(limits).collect()), inputs.links());
+    // The report of an interrupted campaign has no run from which it could learn the names.
+    let nodes = (0..description.nodes.len()).flat_map(|group| layout.members(group));
+    let hosts = Wording::new(&nodes.map(|id| (id, layout.host_name(id))).collect(), Time::ZERO);
     let start = move |place: &mut ProgramContext, _: &Setups, io: &mut Io<'_, Vocabulary>| {
         take_calls(place, io);
         let (mut setup, supervisor) = match place.group {
@@ -152,7 +156,7 @@ pub(super) fn build(name: &str, description: Arc<Description>, inputs: Inputs) -
         folders: Some(inputs.local_files.folders),
     });
     let scenario = known::accept(program.build(), &known, fail_on).with_constant(Arc::new(notes));
-    scenario.with_code_coverage(crate::code::report::measure)
+    scenario.with_constant(Arc::new(hosts)).with_code_coverage(crate::code::report::measure)
 }
 
 /// Returns the knobs by which seeds vary their workload, unless the file sets them. A client of the user and a template of HTTP know only

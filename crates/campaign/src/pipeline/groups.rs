@@ -83,14 +83,13 @@ impl<'a> Group<'a> {
     pub(crate) fn describe(&self, position: usize) -> String {
         let member = self.members().nth(position).expect("the group has this member");
         let HandledFailure { failure, key, report, hits, standing, first_seen, .. } = member;
-        let story = [member, self.first].into_iter().find_map(|it| it.report.story.as_ref());
-        let wording = story.map(|story| story.wording.clone()).unwrap_or_default();
+        let wording = &if report.story.is_some() { report } else { &self.first.report }.wording;
         let mut line = String::new();
         if self.members().take(position).all(|earlier| earlier.key != *key) {
             let message = wording.explanation(failure.explanation.lines().next().unwrap_or_default());
             line.extend([message].into_iter().chain(report.error.clone()).map(|part| part + "; "));
         }
-        line += &format!("trigger: {}", trigger(failure, &wording));
+        line += &format!("trigger: {}", trigger(failure, wording));
         line += &match (hits, standing) {
             (_, Standing::Old) => format!(" (known since base {first_seen})"),
             (0 | 1, _) => String::new(),

@@ -1,5 +1,7 @@
 //! Runs the fresh seeds of a scenario, and tells of each failure, incident and abandoned seed at once.
 
+use std::collections::BTreeSet;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
@@ -67,6 +69,7 @@ impl Pipeline<'_> {
         let (place, is_asked_to_go_on) = (self.place, self.goes_on(scenario));
         let stores = self.awaited(scenario).is_none() && (is_asked_to_go_on || !self.is_test());
         let failing = Vec::from_iter(findings.cases_of(scenario).filter_map(|it| it.failure.as_ref()));
+        let announced = Mutex::new(BTreeSet::new());
         let on_failure = |failure: &Failure| {
             // The stored case of this finding has had its line.
             if failing.iter().any(|stored| stored.file_for(failure, directory).is_some()) {
@@ -81,7 +84,10 @@ impl Pipeline<'_> {
                 Ok(path) => place.shown(&path).display().to_string(),
                 Err(error) => format!("cannot write its case: {error}"),
             };
-            let line = found_line(failure, case);
+            let mut line = found_line(failure, case);
+            if !announced.lock().expect("no holder panics").insert(failure.signature.clone()) {
+                line += "\n  a further message or trigger of this property, perhaps of the same bug";
+            }
             if is_asked_to_go_on || keep_going && !may_be_known {
                 progress.print(&line);
             } else if !may_be_known {

@@ -159,7 +159,9 @@ impl Warning {
             }
             Warning::Unrepeated(_) => "look for a static or a thread-local in a checker, and run `cargo squall twin`",
             Warning::Nondeterministic(_) => "a failure may not replay; `twin` compares more seeds",
-            Warning::MostlyKnown { .. } => "a known failure ends its run, so exclude the kind of fault that causes it",
+            Warning::MostlyKnown { .. } => {
+                "a known failure ends its run; if that skips later checks, exclude the kind of fault that causes it"
+            }
             Warning::FewSeeds => {
                 "too few seeds ran to tell whether the faults and the clients test enough: raise --time or --seeds"
             }

@@ -3,8 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use sim::Time;
 use sim::internal::model::Wording;
+use sim::{NodeId, Time};
 
 use crate::logs::{Kind, Kinds};
 use crate::sorting::sort_by_key;
@@ -20,10 +20,16 @@ const FRAME_LINES: usize = 3;
 const ALARMS: [&str; 10] = ["wrn", "ftl", "warn", "warning", "err", "error", "crit", "critical", "fatal", "panic"];
 
 /// Returns the paragraph, in about `room` lines. It does not repeat the lines that `block` shows.
-pub(super) fn paragraph(unusual: &Kinds, wording: &Wording, block: &str, room: usize) -> Option<String> {
+pub(super) fn paragraph(
+    unusual: &Kinds,
+    suspect: Option<NodeId>,
+    wording: &Wording,
+    block: &str,
+    room: usize,
+) -> Option<String> {
     let mut kinds = unusual.in_order();
     kinds.retain(|kind| !is_shown(&kind.text, block));
-    let shown = most_telling(&kinds, room.saturating_sub(FRAME_LINES).clamp(LINES_MIN, LINES_MAX));
+    let shown = most_telling(&kinds, suspect, room.saturating_sub(FRAME_LINES).clamp(LINES_MIN, LINES_MAX));
     let width = shown.iter().map(|kind| wording.node(kind.node).len()).max()?;
     let mut text = "sim: log lines that the same case does not print without faults".to_owned();
     for Kind { time, node, text: line, count, .. } in &shown {
@@ -41,14 +47,15 @@ fn is_shown(line: &str, block: &str) -> bool {
     line.contains('\n') || block.contains(&format!("{line:?}")) || block.contains(&format!(" {line}\n"))
 }
 
-/// Selects lines, in order of time. Servers come before clients, alarms before the rest, and the frames of a traceback last. Then a line counts more, the longer its
-/// process had no news: a burst of lines has one cause, and the first of them names it.
-pub(super) fn most_telling<'a>(kinds: &[&'a Kind], count: usize) -> Vec<&'a Kind> {
+/// Selects lines, in order of time. Servers come before clients, alarms before the rest, and the frames of a traceback last. Next come the lines of the
+/// `suspect`, whose error is behind the failure. Then a line counts more, the longer its process had no news: a burst of lines has one cause,
+/// and the first of them names it.
+pub(super) fn most_telling<'a>(kinds: &[&'a Kind], suspect: Option<NodeId>, count: usize) -> Vec<&'a Kind> {
     let mut last = BTreeMap::new();
     let mut silence = |kind: &Kind| kind.time - last.insert(kind.node, kind.time).unwrap_or(Time::ZERO);
     let mut rank = |kind: &Kind| {
         let is_frame = kind.text.starts_with(char::is_whitespace);
-        (kind.node.is_client(), is_frame, !is_alarm(&kind.text), Reverse(silence(kind)))
+        (kind.node.is_client(), is_frame, !is_alarm(&kind.text), Some(kind.node) != suspect, Reverse(silence(kind)))
     };
     let mut ranked: Vec<_> = kinds.iter().map(|kind| (rank(kind), *kind)).collect();
     sort_by_key(&mut ranked, |(rank, _)| *rank);
@@ -67,5 +74,22 @@ fn abridged(line: &str) -> String {
     match line.char_indices().nth(LINE_CHARACTERS_MAX) {
         Some((end, _)) => format!("{} ({} more characters)", &line[..end], line[end..].chars().count()),
         None => line.to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn alarm_of_the_suspect_precedes_those_of_its_callers() {
+        let kind = |order: usize, node, text: &str| {
+            let time = Time::ZERO.plus_nanos(1_000 / (order as u64 + 1));
+            Kind { order, time, node: NodeId::node(node), text: text.into(), count: 1 }
+        };
+        let (caller, server) = (kind(0, 1, "Error: connect ETIMEDOUT"), kind(1, 2, "Warning: short read"));
+        for (suspect, expected) in [(None, &caller), (Some(server.node), &server)] {
+            assert_eq!(most_telling(&[&caller, &server], suspect, 1)[0].text, expected.text);
+        }
     }
 }

@@ -49,6 +49,8 @@ const REPORT_LINES: usize = 48;
 
 /// The report of a failure.
 pub(crate) struct FailureReport {
+    /// The names and the clock of the report.
+    pub(crate) wording: Wording,
     /// The cause in a few lines. Only the failure of a server has them.
     opening: Vec<String>,
     /// The sentence about the error of a server that best explains the failure.
@@ -66,8 +68,6 @@ pub(crate) struct FailureReport {
 
 /// The events and the log lines that led to a violation.
 pub(crate) struct Cause {
-    /// The names and the clock of the report.
-    pub(crate) wording: Wording,
     /// The event of the sweep's fault, or else of the first fault that the events show.
     pub(crate) fault: Option<u64>,
     pub(crate) events: Story,
@@ -141,8 +141,10 @@ impl FailureReport {
         replay: &ReplayCommand,
     ) -> FailureReport {
         let spec = runs.scenario.spec();
-        let opening = if is_hosted(spec) { opening::without_run(spec, failure) } else { Vec::new() };
+        let wording = runs.scenario.constant::<Wording>().map(Arc::unwrap_or_clone).unwrap_or_default();
+        let opening = if is_hosted(spec) { opening::without_run(spec, failure, &wording) } else { Vec::new() };
         FailureReport {
+            wording,
             opening,
             error: None,
             story: None,
@@ -240,12 +242,13 @@ impl FailureReport {
         });
 
         let of_servers = outcome.zip(violation).filter(|_| story.is_some() && errors.are_watched());
-        let mut error = None;
+        let (mut error, mut suspect) = (None, None);
         let opening = of_servers.map(|(outcome, violation)| {
             let (first_fault, usual) = (first_fault(spec, case, outcome), usual.to_usual());
             let behind = errors.behind(violation, first_fault).and_then(|error| usual.news(error));
             let behind = errors.exit_behind(violation).or(behind);
             error = behind.map(|error| format!("{} {}", wording.node(error.node), error.sentence));
+            suspect = behind.map(|error| error.node);
             let lines = &unusual.in_order();
             let unusual = errors.since(first_fault).filter_map(|error| usual.news(error)).collect();
             opening.lines(&Facts {
@@ -263,13 +266,13 @@ impl FailureReport {
         let story = story.map(|events| {
             let block = block.to_string();
             let taken = format!("{events}\n\n{}\n{block}", waits.as_deref().unwrap_or_default()).lines().count();
-            let excerpt = excerpt::paragraph(&unusual, &wording, &block, REPORT_LINES.saturating_sub(taken));
+            let excerpt = excerpt::paragraph(&unusual, suspect, &wording, &block, REPORT_LINES.saturating_sub(taken));
             let shown = |item: &&Item| events.lines.iter().any(|line| Some(line.event) == strikes.event(item));
             let faults = failure.struck.iter().filter(|item| is_disturbance(spec, item)).filter(shown);
             let fault = faults.min_by_key(|item| !is_swept(item)).and_then(|item| strikes.event(item));
-            Cause { wording, fault, events, starvations, unusual, excerpt }
+            Cause { fault, events, starvations, unusual, excerpt }
         });
-        FailureReport { opening: opening.unwrap_or_default(), error, story, backtrace, waits, block }
+        FailureReport { wording, opening: opening.unwrap_or_default(), error, story, backtrace, waits, block }
     }
 }
 

@@ -151,7 +151,11 @@ impl Opening {
             let is_of_server = !kind.node.is_client() && !kind.text.starts_with(char::is_whitespace);
             is_of_server && !is_known(kind) && !is_late(kind) && !self.is_routine(kind.node, kind.time, &kind.text)
         };
-        most_telling(&Vec::from_iter(facts.lines.iter().copied().filter(is_news)), count)
+        most_telling(
+            &Vec::from_iter(facts.lines.iter().copied().filter(is_news)),
+            facts.behind.map(|it| it.node),
+            count,
+        )
     }
 
     fn is_routine(&self, node: NodeId, time: Time, line: &str) -> bool {
@@ -228,8 +232,8 @@ impl Opening {
 }
 
 /// Returns the lines that a failure has without a further run: its last faults, and its broken promise.
-pub(super) fn without_run(spec: &Spec, failure: &Failure) -> Vec<String> {
-    let (wording, Failure { signature, time, explanation, struck, .. }) = (&Wording::default(), failure);
+pub(super) fn without_run(spec: &Spec, failure: &Failure, wording: &Wording) -> Vec<String> {
+    let Failure { signature, time, explanation, struck, .. } = failure;
     let all = Vec::from_iter(struck.iter().filter(|item| is_disturbance(spec, item)).enumerate());
     let mut shown = Vec::from_iter(all.iter().rev());
     sort_by_key(&mut shown, |(_, item)| (!is_swept(item), Strike::new(*time, 0, item, &[], None).mildness()));

@@ -63,9 +63,9 @@ pub(crate) fn page(
     let mut view = View::new(stored, replay, recording.finish());
     if let Some(violation) = outcome.violation() {
         view = view.with_failure(violation, report.as_ref());
-        if let Some(cause) = cause {
+        if let Some((cause, report)) = cause.zip(report.as_ref()) {
             let items =
-                case.plan.items.iter().map(|item| cause.wording.item(&sim::internal::model::Item::decode(item)));
+                case.plan.items.iter().map(|item| report.wording.item(&sim::internal::model::Item::decode(item)));
             view.plan = items.chain(cause.starvations.iter().cloned()).collect();
         }
         if let Some(search) = why {

@@ -150,6 +150,7 @@ fn one_symptom_has_one_report_and_each_announced_file_keeps_its_message() {
         triggers.iter().any(|it| it["case"].as_str().unwrap().ends_with(line.rsplit('/').next().unwrap()))
     };
     assert!(announced.len() >= 3 && announced.iter().all(is_final), "{ended:?}");
+    assert_eq!(ended.text.matches("perhaps of the same bug").count(), announced.len() - 1, "{ended:?}");
 }
 
 #[test]
@@ -192,4 +193,14 @@ fn rust_test_lists_each_trigger_of_a_symptom() {
         format!("CHECKS=1 SIM_BASE=1 SIM_SEEDS=20 SIM_SHRINK=0 '{}' {test} --exact --nocapture", program.display());
     let ended = Folder::with("").run(&line);
     assert_eq!(ended.shows(101, "  also:   trigger: ").text.matches("sim: FAILED").count(), 1, "{ended:?}");
+}
+
+#[test]
+fn interrupted_campaign_names_the_hosts() {
+    // With the function `squall`, the signal would reach a subshell.
+    let campaign = r#""$0" fuzz s.toml --base 1 --time 2m --keep-going > log 2>&1"#;
+    let interrupt = "until grep -qs FOUND log; do sleep 0.1; done; kill $!; wait $!";
+    let ended = server(1).run(&format!("{campaign} & {interrupt}; cat log"));
+    let failure = ended.shows(0, "interrupted").after("failure:");
+    assert!(failure.contains("db1 stopped") && !failure.contains("n1"), "{ended:?}");
 }

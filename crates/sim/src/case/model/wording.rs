@@ -21,7 +21,7 @@ pub struct Wording {
 
 impl Wording {
     /// A node keeps its id if its name could mean something else: the first host of a group `c` is called `c1`, as a client is.
-    pub(crate) fn new(hosts: &BTreeMap<NodeId, String>, origin: Time) -> Wording {
+    pub fn new(hosts: &BTreeMap<NodeId, String>, origin: Time) -> Wording {
         let mut clear = hosts.clone();
         clear.retain(|_, name| {
             let is_unique = hosts.values().filter(|other| *other == name).count() == 1;
