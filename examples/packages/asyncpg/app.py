@@ -3,7 +3,6 @@
 import asyncio
 import itertools
 import json
-import os
 import time
 from collections.abc import Callable
 from contextlib import suppress
@@ -21,11 +20,10 @@ acknowledged: set[int] = set()
 
 
 def always(message: str, condition: bool, details: object = None) -> None:
-    """Writes a failed assertion, as the Antithesis SDK does. So each promise is a property of its own."""
-    kind = {"assert_type": "always", "display_type": "Always", "hit": True, "must_hit": True}
-    record = {**kind, "message": message, "condition": condition, "details": repr(details)}
+    """Each promise is a property of its own."""
+    record = {"message": message, "condition": condition, "details": repr(details)}
     if not condition:
-        with open(os.environ["ANTITHESIS_SDK_LOCAL_OUTPUT"], "a") as output:
+        with open("/dev/assertions", "a") as output:
             print(json.dumps({"antithesis_assert": record}), file=output)
 
 

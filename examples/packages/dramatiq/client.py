@@ -2,7 +2,6 @@
 
 import itertools
 import json
-import os
 import sys
 import time
 from collections.abc import Callable
@@ -18,11 +17,9 @@ ACCEPTED = Path("accepted")
 
 
 def always(message: str, offenders: list[str]) -> None:
-    """Writes the record of an assertion, as the Antithesis SDK does. So each promise is a property of its own."""
-    kind = {"assert_type": "always", "display_type": "Always", "hit": True, "must_hit": True}
-    location = {"file": "client.py", "begin_line": sys._getframe(1).f_lineno}
-    record = {**kind, "message": message, "condition": not offenders, "location": location, "details": offenders[:10]}
-    with open(os.environ["ANTITHESIS_SDK_LOCAL_OUTPUT"], "a") as output:
+    """Each promise is a property of its own."""
+    record = {"message": message, "condition": not offenders, "details": offenders[:10]}
+    with open("/dev/assertions", "a") as output:
         print(json.dumps({"antithesis_assert": record}), file=output)
 
 

@@ -1,7 +1,6 @@
 """Publishes to broker1, and receives from both brokers with persistent sessions that are offline half of the time."""
 
 import json
-import os
 import sys
 import time
 from collections import Counter
@@ -24,9 +23,8 @@ rounds: list[object] = []
 
 
 def always(message: str, offenders: list[str]) -> None:
-    kind = {"assert_type": "always", "display_type": "Always", "hit": True, "must_hit": True, "location": {}}
-    record = {**kind, "message": message, "condition": not offenders, "details": offenders[:10]}
-    with open(os.environ["ANTITHESIS_SDK_LOCAL_OUTPUT"], "a") as output:
+    record = {"message": message, "condition": not offenders, "details": offenders[:10]}
+    with open("/dev/assertions", "a") as output:
         print(json.dumps({"antithesis_assert": record}), file=output)
 
 

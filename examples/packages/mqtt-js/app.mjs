@@ -5,9 +5,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import mqtt from "mqtt";
 
 function always(message, offenders) {
-  const kind = { assert_type: "always", display_type: "Always", hit: true, must_hit: true, location: {} };
-  const record = { ...kind, message, condition: !offenders.length, details: offenders.slice(0, 10) };
-  appendFileSync(process.env.ANTITHESIS_SDK_LOCAL_OUTPUT, `${JSON.stringify({ antithesis_assert: record })}\n`);
+  const record = { message, condition: !offenders.length, details: offenders.slice(0, 10) };
+  appendFileSync("/dev/assertions", `${JSON.stringify({ antithesis_assert: record })}\n`);
 }
 
 const log = (line) => process.stdout.write(`${line}\n`);

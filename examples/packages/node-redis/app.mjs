@@ -17,11 +17,9 @@ await open(pool);
 const heard = new Set();
 await subscriber.subscribe("news", (message) => heard.add(message));
 
-/** Writes the record of an assertion, as the Antithesis SDK does. So each promise is a property of its own. */
+/** Each promise is a property of its own. */
 function always(message, condition, details) {
-  const record = { assert_type: "always", display_type: "Always", hit: true, must_hit: true, location: {} };
-  const line = JSON.stringify({ antithesis_assert: { ...record, message, condition, details } });
-  appendFileSync(process.env.ANTITHESIS_SDK_LOCAL_OUTPUT, `${line}\n`);
+  appendFileSync("/dev/assertions", `${JSON.stringify({ antithesis_assert: { message, condition, details } })}\n`);
 }
 
 /** A fault may lose a message, so only the last round must get it. */

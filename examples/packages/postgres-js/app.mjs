@@ -14,10 +14,9 @@ let lastId = 0
 
 /** Writes a failed assertion, as the Antithesis SDK does. So each promise is a property of its own. */
 function always(message, condition, details) {
-  const kind = { assert_type: 'always', display_type: 'Always', hit: true, must_hit: true }
-  const record = { ...kind, message, condition, details }
+  const record = { message, condition, details }
   if (!condition)
-    appendFileSync(process.env.ANTITHESIS_SDK_LOCAL_OUTPUT, JSON.stringify({ antithesis_assert: record }) + '\n')
+    appendFileSync('/dev/assertions', JSON.stringify({ antithesis_assert: record }) + '\n')
 }
 
 /** TCP can take two minutes to notice the heal. */
