@@ -493,10 +493,11 @@ pub enum Child {
         name: String,
         /// The time since its `fork`.
         lasted_ns: u64,
-        /// The time since the last signal from its parent.
+        /// The time since its parent has asked it to end.
         since_signal_ns: Option<u64>,
-        /// Whether it still runs the program of its parent.
-        is_fork: bool,
+        /// Whether it is a mere fork of a process that accepts connections, as a backend of PostgreSQL is. The master of a pool of
+        /// workers accepts none.
+        serves_a_peer: bool,
         /// Its exit code.
         code: u8,
     },

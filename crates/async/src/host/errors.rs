@@ -244,7 +244,7 @@ impl ErrorWatch {
         let mut is_of_one_peer = false;
         let end = match child {
             _ if self.is_signalled(io) || !at.is_ready => return,
-            Child::Exited { name, lasted_ns, since_signal_ns, is_fork, code, .. } => {
+            Child::Exited { name, lasted_ns, since_signal_ns, serves_a_peer, code, .. } => {
                 let lasted = Duration::from_nanos(*lasted_ns);
                 // A worker is as old as its server.
                 let is_worker = io.now().as_duration().saturating_sub(lasted) < WORKER_MIN;
@@ -264,7 +264,7 @@ impl ErrorWatch {
                     return;
                 }
                 // A backend of PostgreSQL exits with 1 and without a word if a login times out.
-                is_of_one_peer = is_plain && *is_fork && !is_worker;
+                is_of_one_peer = is_plain && *serves_a_peer && !is_worker;
                 End::ChildCode(name, *code)
             }
             Child::Killed { name, signal, .. } if is_crash_signal(*signal) => End::ChildSignal(name, *signal),

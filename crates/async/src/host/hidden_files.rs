@@ -11,6 +11,8 @@ use os::inputs::WORKING_FOLDER;
 /// Python lists a folder to find a module, so only its error names the missing one. The second text is that of Uvicorn.
 const BEFORE_MODULE: [&str; 2] = ["No module named ", "Could not import module "];
 
+const KEYS_OF_A_PROJECT: [&str; 5] = ["name", "type", "main", "imports", "scripts"];
+
 /// Watches one boot of an executable that sees the real files.
 pub(super) struct HiddenFiles {
     /// The real folders of the scenario.
@@ -46,7 +48,7 @@ impl HiddenFiles {
 
 /// Node.js looks for `package.json` at each start, but runs alike without the mere list of dependencies that `npm install` writes.
 fn may_be_needed(path: &Path) -> bool {
-    let matters = |text: String| ["\"name\"", "\"type\"", "\"imports\""].iter().any(|key| text.contains(key));
+    let matters = |text: String| KEYS_OF_A_PROJECT.iter().any(|key| text.contains(&format!("{key:?}")));
     if path.ends_with("package.json") { fs::read_to_string(path).is_ok_and(matters) } else { path.exists() }
 }
 

@@ -202,14 +202,16 @@ fn only_a_child_with_an_error_of_its_own_is_an_incident() {
 #[test]
 fn child_that_obeys_its_parent_or_serves_one_peer_is_not_lost() {
     let incident = |script: &str| {
-        let ended = server("", script).run(&format!("sed -i s/2s/6s/ s.toml; {FUZZ}"));
+        let folder = server("", script);
+        folder.compile("forker", &[]);
+        let ended = folder.run(&format!("sed -i -e s/2s/6s/ -e '1i copy = [\"forker\"]' s.toml; {FUZZ}"));
         listed(ended.shows(0, "passed")).first().map(|line| line.split(',').next().unwrap().to_owned())
     };
-    let child = "sh -c 'trap \"exit 255\" USR1; sleep 1.5 & wait; exit 255'";
-    assert_eq!(incident(&format!("{child} & sleep 1.2; kill -USR1 $!; wait")), None);
-    assert_eq!(incident(child).as_deref(), Some("child"));
-    assert_eq!(incident("sleep 1.1; (sleep 1.1; exit 1)").as_deref(), Some("outage"));
-    assert_eq!(incident("(sleep 1.1; exit 1)").as_deref(), Some("child"));
+    let signalled = |signal| {
+        incident(&format!("sh -c 'trap \"exit 255\" USR1 HUP; sleep 9 & wait' & sleep 1.2; kill -{signal} $!; wait"))
+    };
+    assert_eq!((signalled("USR1"), signalled("HUP")), (None, Some("child".into())));
+    assert_eq!((incident("./forker accepts"), incident("./forker")), (Some("outage".into()), Some("child".into())));
 }
 
 #[test]

@@ -90,7 +90,7 @@ impl Node {
             name: String::new(),
             lasted_ns: 0,
             since_signal_ns: None,
-            is_fork: false,
+            serves_a_peer: false,
             code,
         }));
     }

@@ -225,6 +225,7 @@ pub fn accept(descriptor: c_int, address: Pointer, len: Pointer, flags: c_int) -
             if !address.is_null() {
                 write_address(&peer, address, len).inspect_err(|_| kernel.machine.release(accepted))?;
             }
+            kernel.process.has_accepted = true;
             kernel.describe(accepted, flags, 0)
         })
     })

@@ -200,13 +200,13 @@ impl Kernel {
                 let since = |ns| self.machine.base.now().saturating_sub(ns);
                 let (lasted_ns, since_signal_ns) =
                     (since(self.process.started_ns), self.process.signalled_ns.map(since));
-                let is_fork = !self.process.has_executed;
+                let serves_a_peer = self.process.is_child_of_acceptor && !self.process.has_executed;
                 return self.output(Output::Child(Child::Exited {
                     id,
                     name,
                     lasted_ns,
                     since_signal_ns,
-                    is_fork,
+                    serves_a_peer,
                     code,
                 }));
             }

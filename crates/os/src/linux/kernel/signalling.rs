@@ -21,6 +21,8 @@ use crate::message::Stream;
 const CRASHES: u64 = bit(SIGABRT) | bit(SIGBUS) | bit(SIGFPE) | bit(SIGILL) | bit(SIGSEGV) | bit(SIGSYS) | bit(SIGTRAP);
 /// The signals that stop a process by default.
 const STOPPING: u64 = bit(libc::SIGSTOP) | bit(libc::SIGTSTP) | bit(libc::SIGTTIN) | bit(libc::SIGTTOU);
+/// The signals by which a parent asks a child to end. Redis uses `SIGUSR1`.
+const ENDING: u64 = bit(libc::SIGINT) | bit(libc::SIGQUIT) | bit(libc::SIGTERM) | bit(libc::SIGUSR1);
 /// The codes of `SIGIO`, each with its events (`band_table` in Linux).
 const POLL_IN: (c_int, u32) = (1, READABLE);
 const POLL_OUT: (c_int, u32) = (2, WRITABLE | BAND);
@@ -70,7 +72,9 @@ impl Kernel {
             self.print(Stream::Stderr.into(), line.into_bytes());
         }
         let (sender, now) = (self.process.ties.id, self.machine.base.now());
-        if let Some(child) = self.find_process(receiver).filter(|it| it.ties.parent == sender) {
+        if let Some(child) =
+            self.find_process(receiver).filter(|it| it.ties.parent == sender && ENDING & bit(signal.number) != 0)
+        {
             child.signalled_ns = Some(now);
         }
         self.signal(receiver, signal);

@@ -93,8 +93,11 @@ pub struct Process {
     pub exit_signal: c_int,
     /// Whether it has called `execve` since its fork.
     pub has_executed: bool,
-    /// The monotonic time of the last signal from its parent.
+    /// The monotonic time at which its parent has last asked it to end.
     pub signalled_ns: Option<u64>,
+    /// Whether it has accepted a connection, and whether its parent had before the fork.
+    pub has_accepted: bool,
+    pub is_child_of_acceptor: bool,
     /// What `prctl` has set for all threads, by its operation.
     pub settings: BTreeMap<c_int, c_int>,
     /// The monotonic time of its start, and its processor time.
@@ -137,6 +140,8 @@ impl Process {
             children_ns: 0,
             has_executed: false,
             signalled_ns: None,
+            has_accepted: false,
+            is_child_of_acceptor: false,
         }
     }
 
@@ -168,6 +173,8 @@ impl Process {
             next_timer: 0,
             has_executed: false,
             signalled_ns: None,
+            has_accepted: false,
+            is_child_of_acceptor: self.has_accepted,
             started_ns,
             busy_ns: 0,
             children_ns: 0,
