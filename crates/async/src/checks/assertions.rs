@@ -44,27 +44,19 @@ struct Line {
 struct Assertion {
     message: String,
     condition: bool,
-    #[serde(default)]
-    assert_type: Kind,
+    assert_type: Option<Kind>,
     display_type: Option<String>,
     /// With `false`, the record only declares the assertion.
-    #[serde(default = "yes")]
-    hit: bool,
-    #[serde(default = "yes")]
-    must_hit: bool,
+    hit: Option<bool>,
+    must_hit: Option<bool>,
     location: Option<Location>,
     #[serde(default)]
     details: Value,
 }
 
-fn yes() -> bool {
-    true
-}
-
-#[derive(Clone, Copy, Default, Deserialize)]
+#[derive(Clone, Copy, Deserialize)]
 #[serde(rename_all = "lowercase")]
 enum Kind {
-    #[default]
     Always,
     Sometimes,
     Reachability,
@@ -149,26 +141,33 @@ fn refusal(text: &[u8], error: &str) -> String {
 impl Assertion {
     fn report(self, io: &mut Io<'_, Vocabulary>) {
         let name = interned(&name_of(&self.message));
-        let (is_met, is_broken) = match self.assert_type {
+        let shown = self.display_type.as_deref().unwrap_or_default();
+        let kind = self.assert_type.unwrap_or(match shown {
+            "Sometimes" => Kind::Sometimes,
+            "Reachable" | "Unreachable" => Kind::Reachability,
+            _ => Kind::Always,
+        });
+        let (hit, must_hit) = (self.hit.unwrap_or(true), self.must_hit.unwrap_or(!shown.ends_with("Unreachable")));
+        let (is_met, is_broken) = match kind {
             Kind::Always => (true, !self.condition),
             Kind::Sometimes => (self.condition, false),
-            Kind::Reachability => (true, !self.must_hit),
+            Kind::Reachability => (true, !must_hit),
         };
-        if self.must_hit {
+        if must_hit {
             io.declare_goal(name);
-            io.count(name, u64::from(self.hit && is_met));
+            io.count(name, u64::from(hit && is_met));
         }
         // One that always holds would be a point of each request.
-        if self.hit && is_met && !matches!(self.assert_type, Kind::Always) {
+        if hit && is_met && !matches!(kind, Kind::Always) {
             pass_goal(name, io);
         }
-        if self.hit && is_broken {
+        if hit && is_broken {
             let Assertion { display_type, message, location, details, .. } = self;
             let assertion = match (display_type, location) {
                 (None, None) => format!("{message:?}"),
                 (kind, location) => {
                     let Location { file, begin_line } = location.unwrap_or_default();
-                    format!("{}({message:?}) at {file}:{begin_line}", kind.unwrap_or_default())
+                    format!("{}({message:?}) at {file}:{begin_line}", kind.as_deref().unwrap_or("Always"))
                 }
             };
             let has_details = !details.is_null() && details.as_object().is_none_or(|details| !details.is_empty());

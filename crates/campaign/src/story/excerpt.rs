@@ -84,7 +84,7 @@ mod tests {
     #[test]
     fn alarm_of_the_suspect_precedes_those_of_its_callers() {
         let kind = |order: usize, node, text: &str| {
-            let time = Time::ZERO.plus_nanos(1_000 / (order as u64 + 1));
+            let time = Time::from_nanos(1_000 / (order as u64 + 1));
             Kind { order, time, node: NodeId::node(node), text: text.into(), count: 1 }
         };
         let (caller, server) = (kind(0, 1, "Error: connect ETIMEDOUT"), kind(1, 2, "Warning: short read"));

@@ -199,7 +199,7 @@ fn rust_test_lists_each_trigger_of_a_symptom() {
 fn interrupted_campaign_names_the_hosts() {
     // With the function `squall`, the signal would reach a subshell.
     let campaign = r#""$0" fuzz s.toml --base 1 --time 2m --keep-going > log 2>&1"#;
-    let interrupt = "until grep -qs FOUND log; do sleep 0.1; done; kill $!; wait $!";
+    let interrupt = "for _ in $(seq 1200); do grep -qs FOUND log && break; sleep 0.1; done; kill $!; wait $!";
     let ended = server(1).run(&format!("{campaign} & {interrupt}; cat log"));
     let failure = ended.shows(0, "interrupted").after("failure:");
     assert!(failure.contains("db1 stopped") && !failure.contains("n1"), "{ended:?}");

@@ -104,6 +104,8 @@ fn script_needs_only_the_message_and_the_condition_of_an_assertion() {
         |fields: &str| format!(r#"echo '{{"antithesis_assert":{{"message":"kept"{fields}}}}}' > /dev/assertions"#);
     run(ACTION, &script(r#","condition":true"#)).shows(0, "");
     run(ACTION, &script(r#","condition":false,"details":7"#)).shows(1, r#"broke the assertion "kept", with 7"#);
+    run(ACTION, &script(r#","condition":false,"display_type":"Sometimes""#)).shows(0, "");
+    run(ACTION, &script(r#","condition":true,"display_type":"Unreachable""#)).shows(1, "s::assert.kept");
     run(ACTION, &script("")).shows(70, "missing field `condition`").shows(70, "write lines such as");
 }
 
