@@ -1,5 +1,6 @@
 //! Generates `docs/reference/commands.md` from the clap trees of `squall` and `cargo squall`.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::{env, fs};
 
@@ -14,8 +15,21 @@ const INTRODUCTION: &str = "\
 `--help`. [Command line](command-line.md) explains the exit codes and the variables, and [Reports](reports.md) the output.
 ";
 
+const TABLE_HEAD: &str = "| argument | meaning | only in |\n|---|---|---|\n";
+
 /// One command in each program that has it.
 type Versions<'a> = Vec<(&'static str, &'a Command)>;
+
+/// An argument that this many commands have stands once, in a table of its own.
+const COMMON_MIN: usize = 3;
+
+/// An argument, with the programs that have it.
+#[derive(Clone)]
+struct Row<'a> {
+    argument: &'a Arg,
+    text: String,
+    programs: BTreeSet<&'static str>,
+}
 
 #[test]
 #[expect(clippy::disallowed_methods, reason = "the page changes only on request")]
@@ -35,7 +49,12 @@ fn page() -> String {
     for (name, versions) in &commands {
         page += &format!("| [`{name}`](#{}) | {} |\n", name.replace(' ', "-"), about(versions[0].1));
     }
-    page + &commands.iter().map(|(name, versions)| section(name, versions)).collect::<String>()
+    let all: Vec<Row<'_>> = commands.iter().flat_map(|(_, versions)| rows(versions)).collect();
+    let is_common = |row: &&Row<'_>| all.iter().filter(|other| other.text == row.text).count() >= COMMON_MIN;
+    let mut common = merged(all.iter().filter(is_common).cloned());
+    common.sort_by_key(|row| !row.argument.is_positional());
+    page += &format!("\n## Common arguments\n\n{TABLE_HEAD}{}", lines(&common, trees.len()));
+    page + &commands.iter().map(|(name, versions)| section(name, versions, &common)).collect::<String>()
 }
 
 /// Returns the listed commands with their full names, in the order of the first program. It has them all.
@@ -56,48 +75,81 @@ fn about(command: &Command) -> String {
     command.get_about().unwrap_or_default().to_string()
 }
 
-fn section(name: &str, versions: &Versions<'_>) -> String {
+fn section(name: &str, versions: &Versions<'_>, common: &[Row<'_>]) -> String {
     let first = versions[0].1;
     let about = first.get_long_about().map_or_else(|| about(first), ToString::to_string).replace("\n\n", ".\n\n");
-    let lines = |text: fn(&Command) -> String, title: &str, start: &str| -> String {
+    let each = |text: fn(&Command) -> String, title: &str, start: &str| -> String {
         versions.iter().map(|(_, it)| format!("{start}{}\n", text(it).trim_start_matches(title).trim())).collect()
     };
-    let usage = lines(|it| it.clone().render_usage().to_string(), "Usage:", "");
-    let examples = lines(|it| it.get_after_help().unwrap_or_default().to_string(), "Example:", "$ ");
+    let usage = each(|it| it.clone().render_usage().to_string(), "Usage:", "");
+    let examples = each(|it| it.get_after_help().unwrap_or_default().to_string(), "Example:", "$ ");
     let about = about.trim_end_matches('.');
-    format!("\n## `{name}`\n\n{about}.\n\n```text\n{usage}```\n\n```console\n{examples}```\n{}", table(versions))
+    let mut section = format!("\n## `{name}`\n\n{about}.\n\n```text\n{usage}```\n\n```console\n{examples}```\n");
+    let (shared, own): (Vec<_>, Vec<_>) =
+        rows(versions).into_iter().partition(|row| common.iter().any(|other| other.text == row.text));
+    if !own.is_empty() {
+        section += &table(own, versions.len());
+    }
+    // The usage names the positional arguments.
+    let options: Vec<String> =
+        shared.iter().filter_map(|row| Some(format!("`--{}`", row.argument.get_long()?))).collect();
+    if !options.is_empty() {
+        section += &format!("\n[Common options](#common-arguments): {}.\n", options.join(", "));
+    }
+    section
 }
 
-/// Returns the arguments under their headings. A row names its program unless all have it.
-fn table(versions: &Versions<'_>) -> String {
-    let mut rows: Vec<(Option<&str>, bool, String, Vec<&str>)> = Vec::new();
-    for (program, command) in versions {
+fn rows<'a>(versions: &Versions<'a>) -> Vec<Row<'a>> {
+    merged(versions.iter().flat_map(|&(program, command)| {
         let shown = command.get_arguments().filter(|it| !it.is_hide_set() && it.get_id() != "help");
         let mut shown: Vec<&Arg> = shown.collect();
         shown.sort_by_key(|argument| argument.get_index());
-        for argument in shown {
-            let row = row(argument);
-            match rows.iter_mut().find(|(.., other, _)| *other == row) {
-                Some((.., programs)) => programs.push(program),
-                None => rows.push((argument.get_help_heading(), !argument.is_positional(), row, vec![program])),
-            }
+        shown.into_iter().map(move |argument| Row { argument, text: row(argument), programs: [program].into() })
+    }))
+}
+
+/// Joins the rows with the same text.
+fn merged<'a>(all: impl Iterator<Item = Row<'a>>) -> Vec<Row<'a>> {
+    let mut rows: Vec<Row<'a>> = Vec::new();
+    for row in all {
+        match rows.iter_mut().find(|other| other.text == row.text) {
+            Some(other) => other.programs.extend(row.programs),
+            None => rows.push(row),
         }
     }
-    let headings: Vec<Option<&str>> = [None].into_iter().chain(rows.iter().map(|(heading, ..)| *heading)).collect();
-    rows.sort_by_key(|(heading, is_option, ..)| (headings.iter().position(|it| it == heading), *is_option));
-    let mut table = String::from("\n| argument | meaning | only in |\n|---|---|---|\n");
-    for group in rows.chunk_by(|one, other| one.0 == other.0) {
-        table.extend(group[0].0.map(|heading| format!("| **{heading}** | | |\n")));
-        for (.., row, programs) in group {
-            let only = if programs.len() < versions.len() { format!("`{}` ", programs[0]) } else { String::new() };
-            table += &format!("| {row} | {only}|\n");
-        }
+    rows
+}
+
+/// Returns the arguments under their headings.
+fn table(mut rows: Vec<Row<'_>>, program_count: usize) -> String {
+    let headings: Vec<Option<&str>> = [None].into_iter().chain(rows.iter().map(Row::heading)).collect();
+    rows.sort_by_key(|row| (headings.iter().position(|it| *it == row.heading()), !row.argument.is_positional()));
+    let mut table = format!("\n{TABLE_HEAD}");
+    for group in rows.chunk_by(|one, other| one.heading() == other.heading()) {
+        table.extend(group[0].heading().map(|heading| format!("| **{heading}** | | |\n")));
+        table += &lines(group, program_count);
     }
     table
 }
 
+/// A row names its program unless all have it.
+fn lines(rows: &[Row<'_>], program_count: usize) -> String {
+    let line = |Row { text, programs, .. }: &Row<'_>| match programs.first() {
+        Some(only) if programs.len() < program_count => format!("| {text} | `{only}` |\n"),
+        _ => format!("| {text} | |\n"),
+    };
+    rows.iter().map(line).collect()
+}
+
+impl<'a> Row<'a> {
+    fn heading(&self) -> Option<&'a str> {
+        self.argument.get_help_heading()
+    }
+}
+
 fn row(argument: &Arg) -> String {
-    let mut row = format!("`{argument}` | {}", argument.get_help().unwrap_or_default());
+    let mut row =
+        format!("`{}` | {}", argument.to_string().replace('|', "\\|"), argument.get_help().unwrap_or_default());
     if argument.get_action().takes_values() {
         row.extend(argument.get_default_values().iter().map(|value| format!(" [default: {}]", value.display())));
         let values = argument.get_possible_values();

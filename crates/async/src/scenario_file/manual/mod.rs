@@ -48,12 +48,20 @@ fn reference_is_current() {
     };
     let text = "These keys and the next tables stand at the top of a TOML file, or under the top-level `x-squall`.";
     section("The top level", text, "", &others);
-    for Key { name, meaning, shape, .. } in &tables {
-        section(&format!("`{name}`"), meaning, &format!("{name}{}.", shape.suffix), &shape.keys);
+    let of_machines = MachineKeys::shape().keys;
+    for Key { name, meaning, mut shape, .. } in tables {
+        let mut text = meaning.to_owned();
+        if of_machines.iter().all(|it| shape.keys.iter().any(|key| key.name == it.name)) {
+            shape.keys.retain(|key| of_machines.iter().all(|it| it.name != key.name) && key.name != "limits");
+            text += " This table also takes `limits` and [the keys of machines](#machines).";
+        }
+        section(&format!("`{name}`"), &text, &format!("{name}{}.", shape.suffix), &shape.keys);
     }
     let text = "These stand in a table `[nodes.NAME]`, or under the `x-squall` of a service.";
     section("Groups and services", text, "", &ServerKeys::shape().keys);
-    section("Only groups", "These stand in a table `[nodes.NAME]`.", "", &<(GroupKeys, MachineKeys)>::shape().keys);
+    section("Only groups", "These stand in a table `[nodes.NAME]`.", "", &GroupKeys::shape().keys);
+    let text = "These stand in `[nodes.NAME]`, `[clients]` or `[suite]`. A suite has no `entrypoint`.";
+    section("Machines", text, "", &of_machines);
     section("Only services", "These stand under the `x-squall` of a service.", "", &ServiceKeys::shape().keys);
     section("Only Compose files", "These stand under the top-level `x-squall`.", "", &ProjectKeys::shape().keys);
     assert_current("docs/reference/keys.md", &page);
