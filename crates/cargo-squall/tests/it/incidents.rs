@@ -201,17 +201,18 @@ fn only_a_child_with_an_error_of_its_own_is_an_incident() {
 
 #[test]
 fn child_that_obeys_its_parent_or_serves_one_peer_is_not_lost() {
-    let incident = |script: &str| {
-        let folder = server("", script);
+    let replay = |script: &str| {
+        let folder = server("copy = ['forker']\nfail_on_incidents = ['child']", script);
         folder.compile("forker", &[]);
-        let ended = folder.run(&format!("sed -i -e s/2s/6s/ -e '1i copy = [\"forker\"]' s.toml; {FUZZ}"));
-        listed(ended.shows(0, "passed")).first().map(|line| line.split(',').next().unwrap().to_owned())
+        folder.run(&format!("sed -i s/2s/6s/ s.toml; {STOP} --without stop"))
     };
     let signalled = |signal| {
-        incident(&format!("sh -c 'trap \"exit 255\" USR1 HUP; sleep 9 & wait' & sleep 1.2; kill -{signal} $!; wait"))
+        replay(&format!("sh -c 'trap \"exit 255\" USR1 HUP; sleep 9 & wait' & sleep 1.2; kill -{signal} $!; wait"))
     };
-    assert_eq!((signalled("USR1"), signalled("HUP")), (None, Some("child".into())));
-    assert_eq!((incident("./forker accepts"), incident("./forker")), (Some("outage".into()), Some("child".into())));
+    assert!(!signalled("USR1").shows(0, "").text.contains("lost its child"));
+    signalled("HUP").shows(1, "lost its child \"sh\", which exited by itself with code 255");
+    replay("./forker accepts").shows(0, "lost its child \"forker\"");
+    replay("./forker").shows(1, "lost its child \"forker\"");
 }
 
 #[test]

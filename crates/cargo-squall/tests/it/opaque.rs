@@ -52,7 +52,10 @@ fn stable_bytes_make_points_and_random_ones_make_none() {
 fn pasted_name_with_a_shape_strikes_only_that_shape() {
     let ask =
         r"(exec 3<>/dev/tcp/db1/7000 && printf $first'\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0' >&3 && cat <&3 > /dev/null)";
-    let folder = with_client(STORE, &format!("sleep 1; for first in @ @ p @; do {ask} || echo lost $first; done"));
+    let folder = with_client(
+        STORE,
+        &format!("for first in @ @ @ @ @ p @; do sleep 0.3; {ask} || echo lost $first; done; sleep 99"),
+    );
     let point = "db:7000's answer to a client's request of up to 16 bytes (byte 1 is 0x70)";
     let item = format!("--with \"before {point}, reset its connection\"");
     let ended = folder.run(&format!("squall replay s.toml --seed 1 --without session_reset --trace text {item}"));
