@@ -78,13 +78,14 @@ fn about(command: &Command) -> String {
 fn section(name: &str, versions: &Versions<'_>, common: &[Row<'_>]) -> String {
     let first = versions[0].1;
     let about = first.get_long_about().map_or_else(|| about(first), ToString::to_string).replace("\n\n", ".\n\n");
-    let each = |text: fn(&Command) -> String, title: &str, start: &str| -> String {
-        versions.iter().map(|(_, it)| format!("{start}{}\n", text(it).trim_start_matches(title).trim())).collect()
-    };
-    let usage = each(|it| it.clone().render_usage().to_string(), "Usage:", "");
-    let examples = each(|it| it.get_after_help().unwrap_or_default().to_string(), "Example:", "$ ");
-    let about = about.trim_end_matches('.');
-    let mut section = format!("\n## `{name}`\n\n{about}.\n\n```text\n{usage}```\n\n```console\n{examples}```\n");
+    let without = |title: &str, text: String| text.trim_start_matches(title).trim().to_owned();
+    let usage: String =
+        versions.iter().map(|(_, it)| without("Usage:", (*it).clone().render_usage().to_string()) + "\n").collect();
+    let example = without("Example:", first.get_after_help().unwrap_or_default().to_string());
+    // The index has the first sentence.
+    let about =
+        about.split_once("\n\n").map(|(_, rest)| format!("{}.\n\n", rest.trim_end_matches('.'))).unwrap_or_default();
+    let mut section = format!("\n## `{name}`\n\n{about}```text\n{usage}```\n\n```console\n$ {example}\n```\n");
     let (shared, own): (Vec<_>, Vec<_>) =
         rows(versions).into_iter().partition(|row| common.iter().any(|other| other.text == row.text));
     if !own.is_empty() {

@@ -174,6 +174,9 @@ fn cells_of(column: &str) -> Vec<(String, String)> {
         columns.extend(head);
     }
     assert_eq!(columns, COLUMNS);
+    if found.iter().all(|(flaw, _)| flaw != "hangs") {
+        found.extend(cells_of("model").into_iter().skip_while(|(flaw, _)| flaw != "hangs"));
+    }
     assert!(found.len() >= 12 && found.iter().all(|(_, cell)| !cell.is_empty()));
     found
 }
