@@ -58,6 +58,7 @@ pub(crate) fn time_to_learn(servers: usize, timeout: Duration) -> Duration {
 }
 
 /// Returns a sentence of [`Visits::end_learning`] for a user. The sentence itself enters digests, so it cannot change.
+#[cfg(feature = "cli")]
 pub(crate) fn explained(sentence: &str) -> String {
     match sentence.strip_suffix(&format!(" serves {NOTHING}")) {
         Some(server) => {
