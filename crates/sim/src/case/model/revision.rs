@@ -96,4 +96,6 @@ questions! {
     knows_dependencies: Controls,
     /// Whether a fork takes time.
     charges_forks: Controls,
+    /// Whether a stop passes over a paused process if each stop must begin with SIGTERM.
+    keeps_stops_graceful: Controls,
 }

@@ -37,6 +37,13 @@ impl State {
         self.cluster.mixer.drawn(Domain::Damage, Chance::from_ppm(ppm), address).is_some()
     }
 
+    /// Whether each stop must begin with SIGTERM.
+    pub(super) fn has_only_graceful_stops(&self) -> bool {
+        let is_certain = |ppm: &u64| *ppm >= u64::from(PPM);
+        self.case.settings.revision.keeps_stops_graceful()
+            && self.cluster.knobs.get(SIGTERM_PPM).is_some_and(is_certain)
+    }
+
     /// Begins a graceful stop. The signal has an event of its own, because the item may strike between two effects.
     pub(super) fn terminate(&mut self, slot: Slot, item: usize) {
         let host = &mut self.hosts[slot];

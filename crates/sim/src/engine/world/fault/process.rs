@@ -39,6 +39,8 @@ impl dyn Shell {
             FaultKind::Pause => host.service == Service::Up,
             FaultKind::Slow => host.slowed_by_ns == 0,
             FaultKind::Stop if host.termination.is_some() => false,
+            // It could only be killed, and a server that saves its data at SIGTERM would then be blamed for the loss.
+            FaultKind::Stop if host.service == Service::Paused && self.has_only_graceful_stops() => false,
             _ => host.service != Service::Down,
         }
     }
