@@ -23,7 +23,7 @@ macro_rules! print {
     ($($text:tt)+) => { std::print!("{}", $crate::inert::inert(&format!($($text)+))) };
 }
 
-/// Returns a text for the log of a job: it has no command and no [secret](crate::secrets). A second call changes nothing.
+/// Returns a text for the log of a job: it has no command and no secret. A second call changes nothing.
 pub fn inert(text: &str) -> String {
     without_commands(&crate::secrets::masked(text))
 }
