@@ -76,6 +76,13 @@ fn without_shrinking_a_report_takes_at_most_two_runs_and_an_alike_failure_none()
 }
 
 #[test]
+fn replay_of_executables_takes_its_story_from_one_further_run() {
+    let ended = Desk::new("lost_results/replay").paste("EXECUTABLES=1 alike replay --seed 1");
+    assert!(ended.stderr.contains("sim: events that led to the failure"), "{ended:?}");
+    assert_eq!(runs(&ended), 2, "{ended:?}");
+}
+
+#[test]
 fn endless_seed_is_named_and_undecided_and_enters_no_total() {
     let desk = Desk::new("lost_results/endless");
     let fuzz = format!("{CLOCK} SOUND=1 ENDLESS=4 {FUZZ} --seeds 6 {SEED_TIME}");

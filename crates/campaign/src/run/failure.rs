@@ -8,9 +8,9 @@ use sim::internal::labels::is_reserved;
 use sim::internal::model;
 use sim::{Case, Class, Digest, End, FaultKind, Item, ItemOutcome, Outcome, Record, RunOptions, Seed, Time};
 
-use super::Runs;
 use super::errors::{Awaited, Errors, INCIDENT_FAILURE, is_incident};
 use super::stored::{Expect, StoredCase};
+use super::{RunError, Runs};
 use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::scenario::{DIVERGENCE, Scenario};
@@ -56,6 +56,24 @@ pub(crate) struct Rerun {
     pub(crate) backtrace: Option<String>,
     /// The errors of the run with that trace.
     pub(crate) errors: Errors,
+}
+
+impl Rerun {
+    /// Runs a failing case for its report. Executables keep their trace, which saves a slow run. That of a state machine can have
+    /// millions of records.
+    pub(crate) fn for_report(runs: &Runs<'_>, case: &Case) -> Result<Rerun, RunError> {
+        if !runs.scenario.spec().has_executables() {
+            return runs.run(case).map(Rerun::from);
+        }
+        let (mut records, mut backtrace) = (Vec::new(), None);
+        let options = RunOptions {
+            trace: Some(&mut |record: &Record| records.push(record.clone())),
+            backtrace: Some(&mut backtrace).filter(|_| wants_backtraces()),
+            ..RunOptions::default()
+        };
+        let (outcome, errors) = runs.run_for_report(case, options)?;
+        Ok(Rerun { outcome, records: Some(records), backtrace, errors })
+    }
 }
 
 impl From<Outcome> for Rerun {
@@ -183,33 +201,25 @@ impl Failure {
     /// Runs the case again, and records its inputs. If the second run differs, the difference replaces the failure, because no result is
     /// reliable then. After a signal it may stay unconfirmed.
     pub(crate) fn confirmed(self, runs: &Runs<'_>) -> Failure {
-        self.confirmed_by(runs, RunOptions::default()).0
+        self.confirmed_by(runs, |case| runs.run(case).map(Rerun::from)).0
     }
 
     /// [Confirms](Self::confirmed) the failure, and returns the run for its report.
     pub(crate) fn confirmed_for_report(self, runs: &Runs<'_>) -> (Failure, Option<Rerun>) {
-        // Executables need another run for their logs. A state machine does not, and its trace can have millions of records.
-        if !runs.scenario.spec().has_executables() {
-            let (failure, outcome) = self.confirmed_by(runs, RunOptions::default());
-            return (failure, outcome.map(|(outcome, _)| Rerun::from(outcome)));
-        }
-        let (mut records, mut backtrace) = (Vec::new(), None);
-        let options = RunOptions {
-            trace: Some(&mut |record: &Record| records.push(record.clone())),
-            backtrace: Some(&mut backtrace).filter(|_| wants_backtraces()),
-            ..RunOptions::default()
-        };
-        let (failure, outcome) = self.confirmed_by(runs, options);
-        (failure, outcome.map(|(outcome, errors)| Rerun { outcome, records: Some(records), backtrace, errors }))
+        self.confirmed_by(runs, |case| Rerun::for_report(runs, case))
     }
 
-    fn confirmed_by(mut self, runs: &Runs<'_>, options: RunOptions<'_>) -> (Failure, Option<(Outcome, Errors)>) {
+    fn confirmed_by(
+        mut self,
+        runs: &Runs<'_>,
+        run: impl FnOnce(&Case) -> Result<Rerun, RunError>,
+    ) -> (Failure, Option<Rerun>) {
         let _phase = self.phase(runs, "confirming");
         let mut case = self.stored.case.clone();
-        let again = unless_interrupted(|| runs.recording_inputs(&mut case, |case| runs.run_for_report(case, options)));
-        let Some(again) = again else { return (self, None) };
+        let Some(rerun) = unless_interrupted(|| runs.recording_inputs(&mut case, run)) else { return (self, None) };
         self.stored.case = case;
-        let Ok((again, errors)) = again else { return (self.diverged("the second was refused".into()), None) };
+        let Ok(rerun) = rerun else { return (self.diverged("the second was refused".into()), None) };
+        let again = &rerun.outcome;
         let failure = match again.violation() {
             Some(violation) if violation.signature == self.signature && again.digest == self.digest => self,
             Some(violation) => {
@@ -218,7 +228,7 @@ impl Failure {
             }
             None => self.diverged(format!("the second nothing, with digest {}", again.digest)),
         };
-        (failure, Some((again, errors)))
+        (failure, Some(rerun))
     }
 
     /// Begins a phase of the work on this failure, such as `explaining`.

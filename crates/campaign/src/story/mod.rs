@@ -92,8 +92,8 @@ impl fmt::Display for Cause {
 impl FailureReport {
     /// Creates the report. `found` is the origin of the failure, and `replay` is the command that replays it.
     ///
-    /// This takes two more runs of the case: the relevant events are known only after the violation. A third one
-    /// tells whether its crash model matters, and a fourth one which log lines of executables do. A signal can cut each run short, and the
+    /// The relevant events are known only after the violation, so this takes two more runs of the case, or one that keeps its trace. A further
+    /// run tells whether its crash model matters, and another one which log lines of executables do. A signal can cut each run short, and the
     /// report then has the results of the earlier ones.
     pub(crate) fn of(
         runs: &Runs<'_>,
@@ -113,7 +113,7 @@ impl FailureReport {
         replay: &ReplayCommand,
     ) -> FailureReport {
         let _phase = failure.phase(runs, "explaining");
-        let Some(rerun) = unless_interrupted(|| runs.run(&failure.stored.case).ok().map(Rerun::from)) else {
+        let Some(rerun) = unless_interrupted(|| Rerun::for_report(runs, &failure.stored.case).ok()) else {
             return FailureReport::brief(runs, failure, found, replay);
         };
         let model = || crash::model_line(failure, tried, || needs_loss(runs, failure));
