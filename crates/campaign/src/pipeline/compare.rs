@@ -6,6 +6,7 @@ use super::Pipeline;
 use super::history::{Evidence, Fixed, History};
 use crate::environment::unless_interrupted;
 use crate::report::Report;
+use crate::run::errors::ServerError;
 use crate::run::{Failure, FailureClass, StoredCase};
 use crate::scenario::Scenario;
 use crate::triage::{FailureKey, Finding, Marks};
@@ -13,6 +14,8 @@ use crate::triage::{FailureKey, Finding, Marks};
 /// A finding before it is shrunk and stored.
 pub(super) struct Pending {
     pub(super) failure: Failure,
+    /// The exit of a server behind it, if its run belongs to this campaign.
+    pub(super) exit: Option<ServerError>,
     pub(super) seed: Seed,
     pub(super) hits: u64,
     pub(super) found: Option<String>,
@@ -64,7 +67,8 @@ impl Pipeline<'_> {
             history.add_failing(&evidence, failed.hits);
             let (failure, found) = (again.unwrap_or(fresh), self.printer.origin(&self.campaign, report, &failed));
             let (seed, hits) = (failed.seed, failed.hits);
-            compared.pending.push(Pending { failure, seed, hits, found, history, name, marks });
+            let exit = report.exits.get(&failure.digest.as_u64()).cloned();
+            compared.pending.push(Pending { failure, exit, seed, hits, found, history, name, marks });
         }
         for history in earlier {
             if report.ignored_properties.contains(history.key.signature()) {
@@ -122,7 +126,7 @@ impl Pipeline<'_> {
             let name = history.key.name(history.trigger);
             let found = Some("only by the case of the last campaign".to_owned());
             let (seed, marks) = (history.seed, Vec::new());
-            compared.pending.push(Pending { failure, seed, hits: 0, found, history, name, marks });
+            compared.pending.push(Pending { failure, exit: None, seed, hits: 0, found, history, name, marks });
         } else if !ends.is_empty() && ends.iter().all(|end| matches!(end, End::Passed | End::Unrecoverable(_))) {
             history.add_clean(evidence);
             let replay = self.printer.replay_seed(&of_seed.case).to_string();

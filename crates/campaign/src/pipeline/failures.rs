@@ -14,6 +14,7 @@ use super::provisional::{FinalFile, Provisional};
 use super::{Pipeline, ScenarioResult};
 use crate::corpus;
 use crate::corpus::store::{CaseStore, StoreError, StoredFailure, is_numbered};
+use crate::run::errors::ServerError;
 use crate::run::needs::Needs;
 use crate::run::shrinking::{ShrinkBudget, ShrinkLimits};
 use crate::run::{Failure, ext4};
@@ -191,7 +192,7 @@ impl Pipeline<'_> {
             };
             if !of_stored.iter().copied().chain(&*failures).any(shows_it) {
                 let time = if self.is_test() { self.shrink_time } else { budget.map(|it| it.share(left)) };
-                let handled = self.store(scenario, *other, Some(ext4::FOUND.to_owned()), self.effort(time), None);
+                let handled = self.store(scenario, *other, None, Some(ext4::FOUND.to_owned()), self.effort(time), None);
                 HandledFailure { hits: 0, ..handled }.add_to(failures);
             }
         }
@@ -214,12 +215,12 @@ impl Pipeline<'_> {
         of_stored: &[&HandledFailure],
         provisional: &Provisional,
     ) -> HandledFailure {
-        let Pending { failure, seed, hits, found, mut history, name, marks } = pending;
+        let Pending { failure, exit, seed, hits, found, mut history, name, marks } = pending;
         let name = name.filter(|_| self.goes_on(scenario));
         let failure = if name.is_some() { failure.keeping_message() } else { failure };
         let earlier = of_stored.iter().find_map(|stored| stored.file_for(&failure, &self.directory));
         let file = provisional.final_file(&failure, name, &marks, earlier, &self.directory);
-        let mut handled = HandledFailure { seed, hits, ..self.store(scenario, failure, found, effort, file) };
+        let mut handled = HandledFailure { seed, hits, ..self.store(scenario, failure, exit, found, effort, file) };
         handled.date_back(&history.first_seen);
         history.keep(&handled.failure);
         // No seed repeats the variant of a guided search, and its hits are no rate.
@@ -232,6 +233,7 @@ impl Pipeline<'_> {
         &self,
         scenario: &Scenario,
         failure: Failure,
+        exit: Option<ServerError>,
         found: Option<String>,
         effort: Effort,
         file: Option<FinalFile>,
@@ -255,12 +257,15 @@ impl Pipeline<'_> {
         };
         let origin = earlier.as_ref().map(|earlier| corpus::same_failure(found.as_deref(), earlier)).or(found.clone());
         // A better case of an earlier campaign may have taken its place.
-        let rerun = rerun.filter(|_| failure.digest == digest);
+        let (rerun, exit) = if failure.digest == digest { (rerun, exit) } else { (None, None) };
         // A scenario with an expected failure must report it, even if it is known.
         let is_documented = case.is_ok() && failure.finding().is_some() && scenario.expected.must_fail.is_none();
         // Only `SIM_SEED` prints the report of such a failure.
         let effort = if is_documented && !self.is_test() { Effort::NoRun } else { effort };
-        let explanation = effort.explain(&runs, &failure, rerun, tried.filter(|_| !is_documented), origin, &replay);
+        let mut explanation = effort.explain(&runs, &failure, rerun, tried.filter(|_| !is_documented), origin, &replay);
+        if let Some(exit) = &exit {
+            explanation.report.add_exit(scenario.spec(), &failure, exit);
+        }
         let handled =
             HandledFailure { likeness, key, ..self.handled(failure, case, replay.to_string(), found, explanation) };
         if is_documented {

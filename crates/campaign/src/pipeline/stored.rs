@@ -176,7 +176,7 @@ impl Pipeline<'_> {
             is_same.then(|| self.stored_failure(scenario, &path, &stored, today, Effort::Full(None)))
         };
         let earlier = [&self.place.corpus, &self.place.scratch].into_iter().find_map(shrunk_before);
-        earlier.unwrap_or_else(|| self.store(scenario, failure, None, self.effort(self.shrink_time), None))
+        earlier.unwrap_or_else(|| self.store(scenario, failure, None, None, self.effort(self.shrink_time), None))
     }
 
     /// Tells of a failure whose report waits for all seeds.
@@ -207,7 +207,7 @@ impl Pipeline<'_> {
             // The case should pass, so no document excuses its failure.
             return HandledFailure {
                 standing: Standing::New,
-                ..self.store(scenario, failure, found, self.effort(self.shrink_time), None)
+                ..self.store(scenario, failure, None, found, self.effort(self.shrink_time), None)
             };
         }
         let runs = self.runs(scenario);

@@ -2,11 +2,13 @@
 
 use super::{Failed, Report};
 use crate::run::Failure;
+use crate::run::errors::ServerError;
 use crate::triage::{Admission, Finding, Marks, Member, admit, findings};
 
 impl Report {
     /// Adds a failure of `hits` seeds. Call this in the order of the indexes.
-    pub(crate) fn take_failure(&mut self, failure: Failure, index: u64, hits: u64) {
+    pub(crate) fn take_failure(&mut self, failure: Failure, exit: Option<ServerError>, index: u64, hits: u64) {
+        self.exits.extend(exit.map(|exit| (failure.digest.as_u64(), exit)));
         let (known, marks) = (self.failures.iter().map(|failed| Marks::of(&failed.failure)), Marks::of(&failure));
         let new = Failed { seed: failure.seed(), failure, index, hits };
         match admit(&Vec::from_iter(known), &marks) {
@@ -18,6 +20,7 @@ impl Report {
             }
             Admission::Same(at) | Admission::NoRoom(at) => self.failures[at].hits += hits,
         }
+        self.exits.retain(|digest, _| self.failures.iter().any(|failed| failed.failure.digest.as_u64() == *digest));
     }
 
     /// Returns the findings, each with its simplest failure and the hits of all.

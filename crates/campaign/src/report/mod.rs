@@ -39,6 +39,7 @@ pub use self::recovery::{Closest, Recoveries};
 use self::swept::Swept;
 use crate::run::Failure;
 use crate::run::archive::Explored;
+use crate::run::errors::ServerError;
 use crate::scenario::{HealthCheck, Scenario};
 use crate::sweep::{Survey, Variant};
 
@@ -85,6 +86,8 @@ pub struct Report {
     pub divergences: Vec<String>,
     /// The number of seeds that no shard of a merge has.
     pub missing_seeds: u64,
+    /// The exit of a server behind each failure, by the digest of its run. A signal leaves no time to run the case again.
+    pub(crate) exits: BTreeMap<u64, ServerError>,
     /// The seeds that took too long. They are in no other field.
     pub(crate) abandoned: Option<Undecided>,
     /// A seed that failed while idle cores helped, and not alone.
@@ -184,6 +187,8 @@ pub(crate) struct Run {
     pub(crate) kinds: Vec<FaultKind>,
     pub(crate) outcome: Outcome,
     pub(crate) failure: Option<Failure>,
+    /// The exit of a server that is behind the failure. Only a run without faults could tell whether its other errors matter.
+    pub(crate) exit: Option<ServerError>,
     pub(crate) incidents: Incidents,
     /// The run for the archive of a guided campaign.
     pub(crate) explored: Option<Explored>,
@@ -213,6 +218,7 @@ impl Report {
             error: None,
             behaviours: Behaviours::default(),
             divergences: Vec::new(),
+            exits: BTreeMap::new(),
             abandoned: None,
             unrepeated: None,
             missing_seeds: 0,
@@ -307,7 +313,7 @@ impl Report {
 
     /// Adds the next run.
     pub(crate) fn take(&mut self, run: Run) {
-        let Run { index, seed, is_fresh, kinds, outcome, failure, incidents, .. } = run;
+        let Run { index, seed, is_fresh, kinds, outcome, failure, exit, incidents, .. } = run;
         self.incidents.merge(incidents);
         self.seeds += 1;
         self.events += outcome.events;
@@ -352,7 +358,7 @@ impl Report {
             End::Passed | End::Failed(_) => {}
         }
         match failure {
-            Some(failure) => self.take_failure(failure, index, 1),
+            Some(failure) => self.take_failure(failure, exit, index, 1),
             None if is_fresh && self.first_passed.len() < PASSED_SAMPLES => {
                 let (digest, learned) = (Hex(outcome.digest.as_u64()), outcome.learned_knobs().collect());
                 self.first_passed.push(Sample { index, digest, failure: None, learned, variant: None });
@@ -364,7 +370,7 @@ impl Report {
     /// Adds the next variant of a sweep. It is no sample of the scenario's seeds, so it enters none of their figures.
     pub(crate) fn take_variant(
         &mut self,
-        Run { index, seed, outcome, failure, incidents, .. }: Run,
+        Run { index, seed, outcome, failure, exit, incidents, .. }: Run,
         variant: &Variant,
     ) {
         self.incidents.merge(incidents);
@@ -373,7 +379,9 @@ impl Report {
             let reason = format!("{reason}, {}", variant.describe());
             self.undecided.get_or_insert(Undecided { runs: 0, seed, index, reason }).runs += 1;
         }
-        failure.into_iter().for_each(|failure| self.take_failure(failure, index, 1));
+        if let Some(failure) = failure {
+            self.take_failure(failure, exit, index, 1);
+        }
     }
 }
 

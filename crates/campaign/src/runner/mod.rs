@@ -43,6 +43,7 @@ use crate::run::archive::{Archive, Explored};
 use crate::run::boots::{self, Boots};
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::{HealthCheck, Scenario};
+use crate::secrets;
 use crate::sweep::{Survey, Sweep, SweptPoint};
 
 /// The settings of a campaign for one scenario.
@@ -240,6 +241,8 @@ impl Campaign {
         };
         let (seed, kinds) = (self.seed(runs.scenario, index), case.fault_kinds());
         let incidents = Incidents::of_run(runs.scenario, &case, &outcome, &errors);
+        // Its sentence quotes a log line, which may have a secret of this seed.
+        let exit = outcome.violation().and_then(|it| errors.exit_behind(it)).filter(|_| secrets::knows_all()).cloned();
         let stored = case.into();
         let failure = Failure::of(runs.scenario, &stored, &outcome);
         let (survey, explored) = match log {
@@ -250,6 +253,18 @@ impl Campaign {
             }
             None => (None, None),
         };
-        Ok(Run { index, seed, is_fresh: false, kinds, outcome, failure, incidents, explored, survey, variant: None })
+        Ok(Run {
+            index,
+            seed,
+            is_fresh: false,
+            kinds,
+            outcome,
+            failure,
+            exit,
+            incidents,
+            explored,
+            survey,
+            variant: None,
+        })
     }
 }

@@ -83,10 +83,10 @@ impl Campaign {
                 }
                 continue;
             };
-            let again = again.ok().filter(|again| again.outcome.digest.as_u64() == digest.0).map(|again| again.failure);
-            match (failure, again) {
-                (None, Some(None)) => {}
-                (Some((_, hits)), Some(Some(failure))) => report.take_failure(failure, *index, *hits),
+            let again = again.ok().filter(|again| again.outcome.digest.as_u64() == digest.0);
+            match (failure, again.map(|again| (again.failure, again.exit))) {
+                (None, Some((None, _))) => {}
+                (Some((_, hits)), Some((Some(failure), exit))) => report.take_failure(failure, exit, *index, *hits),
                 _ => {
                     // The pipeline looks for the place at which its runs part.
                     report.first_passed.extend(failure.is_none().then(|| sample.clone()));

@@ -66,6 +66,11 @@ pub(crate) fn note_operands(operands: &str) {
     operands.clone_into(&mut values_mut().operands);
 }
 
+/// Whether the runs without a trace have had room for all their secrets.
+pub(crate) fn knows_all() -> bool {
+    values().has_room()
+}
+
 /// Returns a text with `***` in place of each secret. A second call changes nothing.
 pub(crate) fn masked(text: &str) -> String {
     values().masked(text)

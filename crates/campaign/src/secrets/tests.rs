@@ -120,6 +120,20 @@ fn common_or_public_value_is_masked_only_in_the_place_of_a_credential() {
 }
 
 #[test]
+fn secrets_of_runs_are_masked_for_as_long_as_the_list_has_room() {
+    let (mut values, mut passwords) = (Values::default(), (0..).map(|seed| format!("xq{seed}-Password")));
+    let mut is_masked = |values: &mut Values| {
+        let password = passwords.next().unwrap();
+        values.add("PASSWORD", &password, Origin::Run);
+        values.masked(&password) == MASK
+    };
+    while values.has_room() {
+        assert!(is_masked(&mut values));
+    }
+    assert!(!is_masked(&mut values));
+}
+
+#[test]
 fn operands_of_a_printed_command_stay() {
     let mut values = knowing(&[("TOKEN", "MadeUpWord")]);
     values.operands = "s.toml --suite 'test --token=MadeUpWord'".to_owned();

@@ -63,7 +63,7 @@ pub(super) struct Found {
 impl Values {
     pub(super) fn add(&mut self, name: &str, value: &str, origin: Origin) {
         let (name, value) = (name.replace(|it: char| !it.is_ascii_alphanumeric(), "_"), value.trim());
-        let is_full = origin == Origin::Run && self.forms.len() >= FORMS_MAX && !sim::takes_notes();
+        let is_full = origin == Origin::Run && !self.has_room() && !sim::takes_notes();
         if is_common(value) || is_full || !self.known.insert((name.clone(), value.to_owned(), origin)) {
             return;
         }
@@ -76,6 +76,10 @@ impl Values {
             }
             self.forms.push(Form { name: name.clone(), text, origin });
         }
+    }
+
+    pub(super) fn has_room(&self) -> bool {
+        self.forms.len() < FORMS_MAX
     }
 
     pub(super) fn add_public(&mut self, text: &str) {

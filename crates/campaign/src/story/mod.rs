@@ -25,7 +25,9 @@ use std::sync::Arc;
 use sim::internal::model::{self, Wording};
 use sim::internal::sweep::is_swept;
 use sim::internal::{Describer, StateLog, hear_state, is_disturbance, is_hosted, wording};
-use sim::{Class, Event, Item, NodeNames, Outcome, PlanEvent, Record, RunOptions, Story, StoryTeller, Target, Time};
+use sim::{
+    Class, Event, Item, NodeNames, Outcome, PlanEvent, Record, RunOptions, Spec, Story, StoryTeller, Target, Time,
+};
 
 use self::block::{Block, RunFacts};
 pub use self::clues::Clues;
@@ -38,7 +40,7 @@ pub(crate) use self::strike::action;
 use self::threads::Threads;
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::logs::{Kinds, plain};
-use crate::run::errors::{Errors, first_fault};
+use crate::run::errors::{Errors, ServerError, first_fault};
 use crate::run::ext4::{NotOnExt4, may_lose, needs_loss};
 use crate::run::failure::Rerun;
 use crate::run::needs::Needs;
@@ -142,7 +144,7 @@ impl FailureReport {
     ) -> FailureReport {
         let spec = runs.scenario.spec();
         let wording = runs.scenario.constant::<Wording>().map(Arc::unwrap_or_clone).unwrap_or_default();
-        let opening = if is_hosted(spec) { opening::without_run(spec, failure, &wording) } else { Vec::new() };
+        let opening = if is_hosted(spec) { opening::without_run(spec, failure, None, &wording) } else { Vec::new() };
         FailureReport {
             wording,
             opening,
@@ -151,6 +153,14 @@ impl FailureReport {
             backtrace: None,
             waits: None,
             block: Block::new(failure, found, replay),
+        }
+    }
+
+    /// Adds the exit of a server in the first run to a [brief](Self::brief) report. A full one has it already.
+    pub(crate) fn add_exit(&mut self, spec: &Spec, failure: &Failure, exit: &ServerError) {
+        if self.block.facts.is_none() {
+            self.opening = opening::without_run(spec, failure, Some(exit), &self.wording);
+            self.error = Some(opening::sentence(exit, &self.wording));
         }
     }
 
@@ -247,7 +257,7 @@ impl FailureReport {
             let (first_fault, usual) = (first_fault(spec, case, outcome), usual.to_usual());
             let behind = errors.behind(violation, first_fault).and_then(|error| usual.news(error));
             let behind = errors.exit_behind(violation).or(behind);
-            error = behind.map(|error| format!("{} {}", wording.node(error.node), error.sentence));
+            error = behind.map(|error| opening::sentence(error, &wording));
             suspect = behind.map(|error| error.node);
             let lines = &unusual.in_order();
             let unusual = errors.since(first_fault).filter_map(|error| usual.news(error)).collect();

@@ -231,8 +231,13 @@ impl Opening {
     }
 }
 
-/// Returns the lines that a failure has without a further run: its last faults, and its broken promise.
-pub(super) fn without_run(spec: &Spec, failure: &Failure, wording: &Wording) -> Vec<String> {
+/// Returns the lines that a failure has without a further run: its last faults, the exit of its server, and its broken promise.
+pub(super) fn without_run(
+    spec: &Spec,
+    failure: &Failure,
+    exit: Option<&ServerError>,
+    wording: &Wording,
+) -> Vec<String> {
     let Failure { signature, time, explanation, struck, .. } = failure;
     let all = Vec::from_iter(struck.iter().filter(|item| is_disturbance(spec, item)).enumerate());
     let mut shown = Vec::from_iter(all.iter().rev());
@@ -241,7 +246,14 @@ pub(super) fn without_run(spec: &Spec, failure: &Failure, wording: &Wording) -> 
     sort_by_key(&mut shown, |(order, _)| *order);
     let others = (all.len() > shown.len()).then(|| (None, "faults", count_of_faults(all.len())));
     let faults = shown.iter().map(|(_, item)| (None, "fault", action(item, &[], wording)));
-    others.into_iter().chain(faults).chain(failure_line(signature, *time, explanation, wording)).map(format).collect()
+    let exit = exit.map(|exit| (Some(exit.time), "then", sentence(exit, wording)));
+    let failure = failure_line(signature, *time, explanation, wording);
+    others.into_iter().chain(faults).chain(exit).chain(failure).map(format).collect()
+}
+
+/// Returns the sentence about an error, with its host.
+pub(super) fn sentence(error: &ServerError, wording: &Wording) -> String {
+    format!("{} {}", wording.node(error.node), error.sentence)
 }
 
 /// The case of an incident ends with the line about it, and needs no other.
@@ -273,7 +285,7 @@ fn errors(facts: &Facts<'_>) -> Vec<Line> {
     }
     let line = |error: &ServerError| {
         let title = if error.incident.is_some() { "incident" } else { "then" };
-        (Some(error.time), title, format!("{} {}", facts.wording.node(error.node), error.sentence))
+        (Some(error.time), title, sentence(error, facts.wording))
     };
     chosen.into_iter().map(line).collect()
 }

@@ -204,3 +204,23 @@ fn interrupted_campaign_names_the_hosts() {
     let failure = ended.shows(0, "interrupted").after("failure:");
     assert!(failure.contains("db1 stopped") && !failure.contains("n1"), "{ended:?}");
 }
+
+/// The report of an interrupted campaign has no further run either.
+#[test]
+fn report_without_a_further_run_has_the_error_of_the_server() {
+    let folder = Folder::with(
+        "duration = '3s'\nshare_boots = false\nfaults.only = ['stop', 'pause']\nnodes.db.command = ['bash', 'db.sh']",
+    );
+    let script = "now() { echo ${EPOCHREALTIME/./}; }
+        [ -e booted ] || { : > booted; while last=$(now); sleep 0.2; (( $(now) - last < 300000 )); do :; done; }
+        echo ERROR: lock is stale; exit 1";
+    folder.write("db.sh", script);
+    let shard = format!("{FUZZ} --shard 1/1 --json 1.json > log 2>&1; rm -rf sim-seeds; squall merge s.toml 1.json");
+    for command in [FUZZ, &shard] {
+        let ended = folder.run(&format!("rm -rf sim-seeds; {command} --no-shrink"));
+        let case = ended.shows(1, "  also:   trigger: ").after("also:").rsplit(' ').next().unwrap();
+        let report = folder.run(&format!("cat {}", case.replace(".json", ".txt")));
+        assert!(!report.text.contains("events that led"), "{report:?}");
+        assert!(report.after("then:").ends_with("with code 1, after the error \"ERROR: lock is stale\""), "{report:?}");
+    }
+}
