@@ -59,6 +59,7 @@ impl KnownFailure {
     /// Describes a failure of this property: the signature after `FAILED` in the report, or its second half. Reports print the reason.
     ///
     /// It also needs a [message](Self::message) or an [output](Self::output), or it would hide each further bug of the property.
+    /// An assertion needs neither, because its name is its message.
     /// The property `incident` silences an incident.
     pub fn new(property: &str, reason: &str) -> KnownFailure {
         let (property, reason) = (second_half(property).to_owned(), reason.to_owned());
@@ -109,7 +110,7 @@ impl KnownFailure {
             Some(format!("no property is called `{}`: expected {expected}", self.property))
         } else if self.reason.trim().is_empty() {
             Some("expected a reason that is not empty".into())
-        } else if self.message.is_none() && self.output.is_none() {
+        } else if self.message.is_none() && self.output.is_none() && needs_pattern(&self.property) {
             Some("expected a text in `message` or `output`".into())
         } else if self.message.iter().chain(&self.output).any(|pattern| pattern.is_match("")) {
             Some("expected no empty text, which would accept each failure of the property".into())
@@ -127,6 +128,11 @@ fn or_text(earlier: Option<Pattern>, text: &str) -> Pattern {
 
 pub(crate) fn second_half(signature: &str) -> &str {
     signature.rsplit("::").next().unwrap_or_default()
+}
+
+/// `stopped` covers each exit of each server, but an assertion makes one claim.
+pub(crate) fn needs_pattern(property: &str) -> bool {
+    !property.starts_with(ASSERTION_PREFIX)
 }
 
 /// Lists the valid properties, unless this is one. `own` are those of the scenario.

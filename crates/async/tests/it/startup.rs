@@ -274,6 +274,7 @@ fn mistake_in_a_known_failure_is_refused() {
         let line = refusal(failure);
         assert!(line.starts_with(&format!("scenario `mistaken`: known failure \"lock\": {expected}")), "{line}");
     }
+    drop(locked("assertion").known("lock", KnownFailure::new("assert.kept", "Why.")).build());
 }
 
 #[test]

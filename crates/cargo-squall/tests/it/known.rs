@@ -47,6 +47,17 @@ fn failure_must_match_each_key() {
 }
 
 #[test]
+fn assertion_needs_no_pattern_and_is_known_only_after_its_fault() {
+    let record = r#"{"antithesis_assert": {"message": "kept", "condition": false}}"#;
+    for (fault, code, word) in [("stop", 0, "sim: KNOWN"), ("crash", 1, "sim: FAILED")] {
+        let known = format!("known.lost = {{ reason = 'r', property = 'assert.kept', fault = '{fault}' }}");
+        let folder = Folder::with(scenario(". ./db.sh", &known));
+        folder.write("db.sh", format!("test -e booted && echo '{record}' > /dev/assertions; : > booted"));
+        folder.fuzz(8).shows(code, word);
+    }
+}
+
+#[test]
 fn line_of_an_earlier_boot_or_of_another_node_excuses_nothing() {
     Folder::with(scenario("test -e booted && exit 1; echo old bug; : > booted", KNOWN)).fuzz(8).shows(1, "FAILED");
     let other = format!("nodes.other.command = ['sh', '-c', 'sleep 0.1; exit 1']\n{KNOWN}");

@@ -48,7 +48,8 @@ pub(super) fn resolve(name: &str, keys: &Located<KnownKeys>) -> Result<KnownFail
     if let Some(expected) = known::expected_property(half, &OF_FILES) {
         return Err(property.at.unexpected(format_args!("`{}`", property.value), expected));
     }
-    keys.at.require(message.is_given || output.is_given, "a pattern in `message` or `output`")?;
+    let has_pattern = message.is_given || output.is_given;
+    keys.at.require(has_pattern || !known::needs_pattern(half), "a pattern in `message` or `output`")?;
     for key in [message, output] {
         // A stray `|` would accept every failure of the property.
         if let Some(any) = key.as_ref().filter(|pattern| pattern.is_match("")) {
