@@ -25,7 +25,7 @@
 //! | `choices` | the choices of the simulated Linux, as knobs |
 //! | `threads` | the schedule of a program's threads |
 //! | `contacts` | counts whether clients reach the nodes |
-//! | `retransmissions` | marks the segments that its kernel repeats |
+//! | `remarks` | marks the connection of a segment, and a retransmission, in a trace |
 //! | `proxy` | the faults of dependencies |
 //! | `points` | the keys of its actions, for the sweep |
 //! | `periodic` | the requests that a node makes regularly |
@@ -55,8 +55,8 @@ pub(crate) mod periodic;
 pub(crate) mod points;
 mod proxy;
 pub(crate) mod real_files;
+mod remarks;
 pub(crate) mod restart;
-mod retransmissions;
 mod search_path;
 pub(crate) mod shared;
 pub(crate) mod supervisor;
@@ -86,7 +86,7 @@ use self::hidden_files::HiddenFiles;
 use self::listener::{OutputEvent, OutputListener};
 use self::points::Points;
 use self::proxy::{Arrival, Proxy};
-use self::retransmissions::Retransmissions;
+use self::remarks::Remarks;
 use self::search_path::SearchPath;
 use self::shared::Share;
 use self::supervisor::{Order, Supervision};
@@ -137,7 +137,7 @@ pub struct Hosted {
     /// Only a run that watches its points has them.
     points: Option<Points>,
     proxy: Proxy,
-    retransmissions: Retransmissions,
+    remarks: Remarks,
     listener: Option<Arc<OutputListener>>,
     /// Whether it runs the command of `squall exec`.
     is_visited: bool,
@@ -152,7 +152,7 @@ impl Process for Hosted {
     const IS_SEQUENTIAL: bool = true;
 
     fn boot(io: &mut Io<'_, Vocabulary>) -> Result<Hosted, Refusal> {
-        Ok(Hosted::start(0, None, Retransmissions::default(), io))
+        Ok(Hosted::start(0, None, Remarks::default(), io))
     }
 
     fn restart(mut machine: Hosted, uptime: Time, io: &mut Io<'_, Vocabulary>) -> Result<Hosted, Refusal> {
@@ -161,9 +161,9 @@ impl Process for Hosted {
             _ => give_up("has lost the process of its machine", "allow more memory, or use fewer jobs", ""),
         };
         let started_ns = machine.transport.started_ns + uptime.as_nanos();
-        let retransmissions = std::mem::take(&mut machine.retransmissions);
+        let remarks = std::mem::take(&mut machine.remarks);
         drop(machine);
-        Ok(Hosted::start(started_ns, Some(remains), retransmissions, io))
+        Ok(Hosted::start(started_ns, Some(remains), remarks, io))
     }
 
     fn on_message(&mut self, from: NodeId, packet: Packet, io: &mut Io<'_, Vocabulary>) {
@@ -291,12 +291,7 @@ impl Process for Hosted {
 }
 
 impl Hosted {
-    fn start(
-        started_ns: u64,
-        remains: Option<Vec<u8>>,
-        retransmissions: Retransmissions,
-        io: &mut Io<'_, Vocabulary>,
-    ) -> Hosted {
+    fn start(started_ns: u64, remains: Option<Vec<u8>>, remarks: Remarks, io: &mut Io<'_, Vocabulary>) -> Hosted {
         let Prepared {
             process,
             hosts,
@@ -348,7 +343,7 @@ impl Hosted {
             points,
             conversations: Conversations::new(io),
             proxy: Proxy::default(),
-            retransmissions,
+            remarks,
             listener: io.context().get(),
             is_visited: false,
             has_synced: false,

@@ -211,7 +211,7 @@ impl Hosted {
         match wire::outgoing(packet, &self.addresses) {
             Some((Receivers::One(receiver), packet)) => {
                 connections::follow(receiver, &packet, &decoded.messages, io);
-                self.retransmissions.on_send(receiver, &packet, io);
+                self.remarks.on_send(receiver, &packet, io);
                 io.send(receiver, packet);
             }
             Some((Receivers::All, packet)) => {

@@ -100,7 +100,7 @@ fn try_seed(runs: &Runs<'_>, seed: u64) -> Result<(), CheckError> {
 }
 
 impl SeedRun {
-    /// Returns the trace, as `--trace text` prints it. It has no real time, so the same code and seed give the same text.
+    /// Returns the trace, as `SIM_TRACE=1` prints it. It has no real time, so the same code and seed give the same text.
     pub fn trace(&self) -> String {
         trace_of(&self.records)
     }

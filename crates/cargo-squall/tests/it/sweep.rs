@@ -151,6 +151,36 @@ fn reset_ends_a_connection_with_both_ends_alive_and_a_hold_ends_with_the_heal() 
 }
 
 #[test]
+fn only_the_text_trace_of_a_new_case_names_each_connection() {
+    let folder = counter("none", "only = []");
+    let names = |options: &str| {
+        let trace = folder.run(&format!("squall replay s.toml {options}"));
+        let opened = trace.shows(0, "").text.lines().filter_map(|line| line.split_once("-> n1 tcp 7000 connects ("));
+        Vec::from_iter(opened.map(|(_, rest)| rest.split(')').next().unwrap().to_owned()))
+    };
+    let all = names("--seed 1 --trace text --with 'at 1s reset the session c1->n1' --save case.json");
+    assert!(all.len() >= 2 && BTreeSet::from_iter(&all).len() == all.len(), "{all:?}");
+    let trace = folder.run("squall replay s.toml case.json --trace text").text;
+    assert!(trace.lines().filter(|line| line.contains("(connection ")).all(|line| line.contains("->")), "{trace}");
+    assert!(
+        !folder.run("squall replay s.toml case.json --trace jsonl").shows(0, "tcp 7000").text.contains("(connection")
+    );
+    let mut case: Value = serde_json::from_str(&folder.run("cat case.json").text).unwrap();
+    case["knobs"].as_object_mut().unwrap().remove("sim.rules").expect("a revision");
+    folder.write("case.json", case.to_string());
+    assert_eq!(names("case.json --trace text"), [""; 0]);
+}
+
+#[test]
+fn connections_of_two_boots_have_different_names() {
+    let folder = counter("none", "only = []");
+    let caller = "nodes.app = { command = ['bash', '-c', 'exec 3<> /dev/tcp/db1/7000; sleep 99'], after = ['db'] }";
+    folder.run(&format!("echo \"\n{caller}\" >> s.toml"));
+    let trace = folder.run("squall replay s.toml --seed 1 --trace text --with 'at 1s crash app1 for 1s'");
+    assert!(trace.shows(0, ", boot 2)").text.matches("connects (connection 1 of n").count() == 2, "{trace:?}");
+}
+
+#[test]
 fn fresh_seeds_reset_and_hold_unless_their_kinds_are_off() {
     let folder = counter("none", ALL);
     let plans = |options: &str| {

@@ -6,7 +6,7 @@ use std::hash::Hash;
 use std::mem;
 use std::sync::Arc;
 
-use crate::case::stored::labels::{DECODED_NOTE, RETRANSMISSION, RETRANSMISSION_NOTE, WARMED_UP};
+use crate::case::stored::labels::{DECODED_NOTE, REMARK_NOTE, WARMED_UP};
 use crate::engine::disk::{Blow, File};
 use crate::engine::features::{Feature, Features};
 use crate::engine::process::HostState;
@@ -48,8 +48,8 @@ struct Trace {
     recorded: u64,
     /// The names of files, as a reader of the records knows them.
     names: FileNames,
-    /// The receiver of the next record, if that is a retransmission.
-    retransmits_to: Option<String>,
+    /// The receiver of the next record, and the remark for that message.
+    remark: Option<(String, String)>,
     decoded: Box<Decoded>,
 }
 
@@ -214,7 +214,7 @@ impl Decoded {
                 self.next = Some(decoded.to_owned());
                 return false;
             }
-            Event::Note { text } if text.starts_with(RETRANSMISSION_NOTE) => return true,
+            Event::Note { text } if text.starts_with(REMARK_NOTE) => return true,
             Event::Sent { to, message, .. } if let Some(decoded) = &self.next => {
                 if self.sent.len() == Decoded::SENT_MAX {
                     self.sent.clear();
@@ -244,12 +244,14 @@ impl Trace {
         if !self.decoded.apply(host.id, &mut what) {
             return;
         }
-        match (&mut what, self.retransmits_to.take()) {
-            (Event::Note { text }, _) if let Some(to) = text.strip_prefix(RETRANSMISSION_NOTE) => {
-                self.retransmits_to = Some(to.to_owned());
+        match (&mut what, self.remark.take()) {
+            (Event::Note { text }, _) if let Some(rest) = text.strip_prefix(REMARK_NOTE) => {
+                self.remark = rest.split_once('\n').map(|(to, remark)| (to.to_owned(), remark.to_owned()));
                 return;
             }
-            (Event::Sent { to, message, .. }, Some(marked)) if to.to_string() == marked => *message += RETRANSMISSION,
+            (Event::Sent { to, message, .. }, Some((marked, remark))) if to.to_string() == marked => {
+                *message += &remark
+            }
             _ => {}
         }
         let Step { time, number, scheduled } = step;

@@ -98,4 +98,6 @@ questions! {
     charges_forks: Controls,
     /// Whether a stop passes over a paused process if each stop must begin with SIGTERM.
     keeps_stops_graceful: Controls,
+    /// Whether a live trace names the connection of each sent segment.
+    names_connections: Controls,
 }

@@ -96,8 +96,9 @@ pub const RETRANSMISSION: &str = " (retransmission)";
 /// The label of the fact that a hosted node is ready.
 pub const READY: &str = "ready";
 
-/// Begins a note that marks the next message to a process as such. The process follows. No printed line can look like it.
-pub const RETRANSMISSION_NOTE: &str = "\nretransmits to ";
+/// Begins a note that extends the text of the next message to a process. The process and the text follow, each on its line. No printed
+/// line can look like it.
+pub const REMARK_NOTE: &str = "\nremark to ";
 
 /// Begins a note with a better text for the next message. Only the run of a report has it.
 pub const DECODED_NOTE: &str = "\ndecoded as ";

@@ -1,0 +1,52 @@
+//! Adds to the text of a segment what a reader of a trace cannot see: its connection, and whether the kernel has sent it before.
+//!
+//! The remarks are a note, because the released type `Packet` cannot grow. The trace merges the note into the next message.
+
+use std::collections::BTreeMap;
+
+use sim::internal::labels::{REMARK_NOTE, RETRANSMISSION};
+use sim::internal::{LiveTrace, revision};
+use sim::{Io, NodeId};
+
+use crate::vocabulary::Vocabulary;
+use crate::vocabulary::packet::{Connection, Content, Packet, Segment};
+
+/// The number of the last segment on each side of a connection. Only a run with a trace has them.
+#[derive(Default)]
+pub(super) struct Remarks(BTreeMap<(Connection, bool), u32>);
+
+impl Remarks {
+    /// Takes a packet right before it is sent.
+    pub(super) fn on_send(&mut self, to: NodeId, packet: &Packet, io: &mut Io<'_, Vocabulary>) {
+        let Packet::Segment(segment) = packet else { return };
+        if !sim::takes_notes() {
+            return;
+        }
+        // Users keep snapshots of the other traces, and of those of stored cases.
+        let is_named = revision(io).names_connections() && io.context().get::<LiveTrace>().is_some();
+        let mut remarks = if is_named { name(segment.connection) } else { String::new() };
+        if self.is_retransmission(segment) {
+            remarks += RETRANSMISSION;
+        }
+        if !remarks.is_empty() {
+            io.note(format_args!("{REMARK_NOTE}{to}\n{remarks}"));
+        }
+    }
+
+    /// Without a mark, it would look like a retry of the program.
+    fn is_retransmission(&mut self, Segment { connection, from_opener, number, content, .. }: &Segment) -> bool {
+        if matches!(content, Content::Consumed(_) | Content::Nothing | Content::Reset) {
+            return false;
+        }
+        let last = self.0.entry((*connection, *from_opener)).or_default();
+        let is_old = *number <= *last;
+        *last = (*last).max(*number);
+        is_old
+    }
+}
+
+/// All connections of a pool have the same hosts and port. Each boot counts its own from 1.
+fn name(Connection { opener, boot, number, .. }: Connection) -> String {
+    let boot = if boot > 1 { format!(", boot {boot}") } else { String::new() };
+    format!(" (connection {number} of {opener}{boot})")
+}
