@@ -10,7 +10,7 @@ use sim::internal::labels::{KILLED, KILLED_AT_HEAL};
 use sim::internal::model::Wording;
 use sim::internal::sweep::is_swept;
 use sim::internal::{Note, is_disturbance};
-use sim::{Death, Event, NodeId, PlanEvent, ProcessEvent, Record, Spec, Time, Violation};
+use sim::{Death, Event, KILL_CHILD_PPM, NodeId, PlanEvent, ProcessEvent, Record, Spec, Time, Violation};
 
 use super::excerpt::{is_alarm, most_telling};
 use super::routine::Routine;
@@ -91,8 +91,13 @@ impl Opening {
             }
             // The program has ignored the SIGTERM of a stop, or has hung since then.
             (Event::Reached { label: KILLED | KILLED_AT_HEAL }, Some(node)) => {
-                if let Some(stop) = self.strikes.iter_mut().rfind(|it| it.is_restart() && it.nodes.contains(&node)) {
+                if let Some(stop) = last_restart(&mut self.strikes, node) {
                     stop.add_death(node, self.work.recent(node, stop.time));
+                }
+            }
+            (Event::Reached { label: KILL_CHILD_PPM }, Some(node)) => {
+                if let Some(stop) = last_restart(&mut self.strikes, node) {
+                    stop.has_spared_parent = true;
                 }
             }
             (Event::Process(ProcessEvent::Died(death)), Some(node)) => {
@@ -291,7 +296,17 @@ fn errors(facts: &Facts<'_>) -> Vec<Line> {
 }
 
 fn logged(wording: &Wording, title: &'static str, time: Time, node: NodeId, text: &str) -> Line {
-    (Some(time), title, format!("{} logged \"{}\"", wording.node(node), text.trim()))
+    let host = wording.node(node);
+    let sentence = match text.strip_prefix("sim: ") {
+        // The harness has printed it, as a shell prints `Killed`.
+        Some(note) => format!("on {host}, {note}"),
+        None => format!("{host} logged \"{}\"", text.trim()),
+    };
+    (Some(time), title, sentence)
+}
+
+fn last_restart(strikes: &mut [Strike], node: NodeId) -> Option<&mut Strike> {
+    strikes.iter_mut().rfind(|strike| strike.is_restart() && strike.nodes.contains(&node))
 }
 
 /// Whether a fault has restarted the server of a line soon after that line.

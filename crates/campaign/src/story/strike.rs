@@ -19,6 +19,8 @@ pub(super) struct Strike {
     pub(super) event: u64,
     pub(super) item: sim::Item,
     pub(super) nodes: Vec<NodeId>,
+    /// Whether a stop has killed only a child process.
+    pub(super) has_spared_parent: bool,
     losses: Vec<Damage>,
     /// The changes of files that the fault has interrupted, each with its process.
     changes: Vec<(NodeId, Change)>,
@@ -45,7 +47,7 @@ impl Strike {
     ) -> Strike {
         let request = request.filter(|_| matches!(moment(item), Some(Moment::Answer | Moment::SyncedAnswer))).cloned();
         let (item, nodes) = (item.clone(), nodes.to_vec());
-        Strike { time, event, item, nodes, losses: Vec::new(), changes: Vec::new(), request }
+        Strike { time, event, item, nodes, has_spared_parent: false, losses: Vec::new(), changes: Vec::new(), request }
     }
 
     pub(super) fn add_loss(&mut self, loss @ Loss { name, fate, .. }: Loss<'_>) {
@@ -89,6 +91,9 @@ impl Strike {
 
     pub(super) fn describe(&self, wording: &Wording) -> String {
         let mut text = action(&self.item, &self.nodes, wording);
+        if self.has_spared_parent {
+            text += "; it killed only a child process";
+        }
         // The largest files have the data, and a small one is a lock file. The offsets of the lost writes follow in the events.
         let mut losses = Vec::from_iter(&self.losses);
         sort_by_key(&mut losses, |loss| Reverse(loss.len));

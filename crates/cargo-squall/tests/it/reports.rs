@@ -147,6 +147,20 @@ fn replay_begins_with_the_verdict_then_the_fault_the_error_and_the_promise() {
 }
 
 #[test]
+fn report_says_that_a_stop_has_killed_only_a_child() {
+    let folder = Folder::with(
+        "duration = '2s'
+        faults.only = []
+        knobs.'sim.os.kill_child_ppm' = 1000000
+        nodes.db = { command = ['sh', '-c', 'sleep 99 & wait $!; sleep 0.1; echo gives up'], fail_on = 'gives up' }",
+    );
+    let ended = replay(&folder, "--with 'at 1s stop n1 for 500ms'");
+    let lines = opening(ended.shows(1, "s::output"));
+    assert!(lines[0].ends_with("stop db1 for 500ms; it killed only a child process"), "{lines:?}");
+    assert!(lines[1].contains("s, on db1, the child process 2 "), "{lines:?}");
+}
+
+#[test]
 fn report_names_a_connection_to_a_peer_that_has_rebooted() {
     let folder = Folder::with(
         "duration = '4s'
