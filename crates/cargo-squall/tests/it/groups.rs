@@ -215,9 +215,9 @@ fn report_without_a_further_run_has_the_error_of_the_server() {
         [ -e booted ] || { : > booted; while last=$(now); sleep 0.2; (( $(now) - last < 300000 )); do :; done; }
         echo ERROR: lock is stale; exit 1";
     folder.write("db.sh", script);
-    let shard = format!("{FUZZ} --shard 1/1 --json 1.json > log 2>&1; rm -rf sim-seeds; squall merge s.toml 1.json");
-    for command in [FUZZ, &shard] {
-        let ended = folder.run(&format!("rm -rf sim-seeds; {command} --no-shrink"));
+    folder.run(&format!("{FUZZ} --shard 1/1 --json 1.json"));
+    for command in [FUZZ, "squall merge s.toml 1.json"] {
+        let ended = folder.run(&format!("rm -rf sim-seeds; {command}"));
         let case = ended.shows(1, "  also:   trigger: ").after("also:").rsplit(' ').next().unwrap();
         let report = folder.run(&format!("cat {}", case.replace(".json", ".txt")));
         assert!(!report.text.contains("events that led"), "{report:?}");
