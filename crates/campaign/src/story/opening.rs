@@ -14,7 +14,7 @@ use sim::{Death, Event, KILL_CHILD_PPM, NodeId, PlanEvent, ProcessEvent, Record,
 
 use super::excerpt::{is_alarm, most_telling};
 use super::routine::Routine;
-use super::strike::{Strike, action};
+use super::strike::{Strike, Victim, action};
 use super::transcript::{Printed, Transcript};
 use super::work::Work;
 use crate::logs::{Kind, plain};
@@ -92,12 +92,13 @@ impl Opening {
             // The program has ignored the SIGTERM of a stop, or has hung since then.
             (Event::Reached { label: KILLED | KILLED_AT_HEAL }, Some(node)) => {
                 if let Some(stop) = last_restart(&mut self.strikes, node) {
+                    stop.victim = Some(Victim::Survivor(time));
                     stop.add_death(node, self.work.recent(node, stop.time));
                 }
             }
             (Event::Reached { label: KILL_CHILD_PPM }, Some(node)) => {
                 if let Some(stop) = last_restart(&mut self.strikes, node) {
-                    stop.has_spared_parent = true;
+                    stop.victim = Some(Victim::Child);
                 }
             }
             (Event::Process(ProcessEvent::Died(death)), Some(node)) => {

@@ -19,13 +19,21 @@ pub(super) struct Strike {
     pub(super) event: u64,
     pub(super) item: sim::Item,
     pub(super) nodes: Vec<NodeId>,
-    /// Whether a stop has killed only a child process.
-    pub(super) has_spared_parent: bool,
+    pub(super) victim: Option<Victim>,
     losses: Vec<Damage>,
     /// The changes of files that the fault has interrupted, each with its process.
     changes: Vec<(NodeId, Change)>,
     /// For a fault at an answer: the last message to its node, and the sender.
     request: Option<(NodeId, String)>,
+}
+
+/// The process that a stop has killed, if the words of its item do not tell.
+#[derive(Clone, Copy)]
+pub(super) enum Victim {
+    /// Its parent has gone on.
+    Child,
+    /// It was still running at this time, in spite of SIGTERM.
+    Survivor(Time),
 }
 
 /// A file that a crash has damaged.
@@ -47,7 +55,7 @@ impl Strike {
     ) -> Strike {
         let request = request.filter(|_| matches!(moment(item), Some(Moment::Answer | Moment::SyncedAnswer))).cloned();
         let (item, nodes) = (item.clone(), nodes.to_vec());
-        Strike { time, event, item, nodes, has_spared_parent: false, losses: Vec::new(), changes: Vec::new(), request }
+        Strike { time, event, item, nodes, victim: None, losses: Vec::new(), changes: Vec::new(), request }
     }
 
     pub(super) fn add_loss(&mut self, loss @ Loss { name, fate, .. }: Loss<'_>) {
@@ -91,8 +99,10 @@ impl Strike {
 
     pub(super) fn describe(&self, wording: &Wording) -> String {
         let mut text = action(&self.item, &self.nodes, wording);
-        if self.has_spared_parent {
-            text += "; it killed only a child process";
+        match self.victim {
+            Some(Victim::Child) => text += "; it killed only a child process",
+            Some(Victim::Survivor(time)) => text += &format!("; it outlived SIGTERM, and was killed at {time}"),
+            None => {}
         }
         // The largest files have the data, and a small one is a lock file. The offsets of the lost writes follow in the events.
         let mut losses = Vec::from_iter(&self.losses);

@@ -50,7 +50,8 @@ fn failure_must_match_each_key() {
 fn assertion_needs_no_pattern_and_is_known_only_after_its_fault() {
     let record = r#"{"antithesis_assert": {"message": "kept", "condition": false}}"#;
     for (fault, code, word) in [("stop", 0, "sim: KNOWN"), ("crash", 1, "sim: FAILED")] {
-        let known = format!("copy = ['db.sh']\nknown.lost = {{ reason = 'r', property = 'assert.kept', fault = '{fault}' }}");
+        let known =
+            format!("copy = ['db.sh']\nknown.lost = {{ reason = 'r', property = 'assert.kept', fault = '{fault}' }}");
         let folder = Folder::with(scenario(". ./db.sh", &known));
         folder.write("db.sh", format!("test -e booted && echo '{record}' > /dev/assertions; : > booted"));
         folder.fuzz(8).shows(code, word);

@@ -161,6 +161,25 @@ fn report_says_that_a_stop_has_killed_only_a_child() {
 }
 
 #[test]
+fn report_says_that_a_server_has_outlived_sigterm() {
+    let killed = "for 10ms; it outlived SIGTERM, and was killed at 3.100s";
+    for (handler, ending) in [("''", killed), ("'exit 0'", "for 10ms")] {
+        let folder = Folder::with(
+            "duration = '5s'
+            faults.only = []
+            knobs = { 'sim.os.kill_child_ppm' = 0, 'sim.os.sigterm_ppm' = 1000000 }
+            nodes.db = { command = ['sh', 'db.sh'], fail_on = 'gives up' }",
+        );
+        folder.write(
+            "db.sh",
+            format!("[ -e booted ] && echo gives up; : > booted; trap {handler} TERM; sleep 99 & wait"),
+        );
+        let ended = replay(&folder, "--with 'at 1s stop n1 for 10ms'");
+        assert!(opening(ended.shows(1, "s::output"))[0].ends_with(ending), "{ended:?}");
+    }
+}
+
+#[test]
 fn report_names_a_connection_to_a_peer_that_has_rebooted() {
     let folder = Folder::with(
         "duration = '4s'
