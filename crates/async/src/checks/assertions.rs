@@ -6,6 +6,7 @@
 use serde::Deserialize;
 use serde_json::Value;
 use sim::internal::labels::RESERVED_PREFIX;
+use sim::internal::revision;
 use sim::internal::sweep::{Passage, PointKey, PointKind, pass_point};
 use sim::{ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, OPERATOR_FACT, Observed, content_hash};
 
@@ -165,6 +166,7 @@ impl Assertion {
             let Assertion { display_type, message, location, details, .. } = self;
             let assertion = match (display_type, location) {
                 (None, None) => format!("{message:?}"),
+                (Some(kind), None) if revision(io).omits_unknown_locations() => format!("{kind}({message:?})"),
                 (kind, location) => {
                     let Location { file, begin_line } = location.unwrap_or_default();
                     format!("{}({message:?}) at {file}:{begin_line}", kind.as_deref().unwrap_or("Always"))

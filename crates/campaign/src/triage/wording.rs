@@ -14,7 +14,17 @@ const UUID: &[u8] = b"00000000-0000-0000-0000-000000000000";
 /// Returns an explanation in the words of the releases. Their reports and the patterns of known failures have these.
 pub fn released_wording(explanation: &str) -> String {
     let text = explanation.rsplit_once(ALSO).map_or(explanation, |(_, rest)| rest);
-    text.replacen(" stopped unexpectedly: ", " stopped, although none of its disk requests had failed: ", 1)
+    with_location(text).unwrap_or_else(|| {
+        text.replacen(" stopped unexpectedly: ", " stopped, although none of its disk requests had failed: ", 1)
+    })
+}
+
+/// The releases placed a broken assertion without a location at `:0`.
+fn with_location(explanation: &str) -> Option<String> {
+    let (assertion, details) =
+        explanation.split_at(explanation.find("\"), with ").map_or(explanation.len(), |at| at + 2));
+    let is_unplaced = assertion.contains(" broke the assertion ") && assertion.ends_with("\")");
+    is_unplaced.then(|| format!("{assertion} at :0{details}"))
 }
 
 /// Hashes what the explanation of a server's failure claims. Ids, repeated words and the order within a list do not count.
@@ -161,6 +171,21 @@ mod tests {
         ] {
             assert_eq!(check(one) == check(other), is_same, "{one} and {other}");
         }
+    }
+
+    #[test]
+    fn released_wording_places_only_an_assertion_without_a_location() {
+        for (today, released) in [
+            (r#"Always("a")"#, r#"Always("a") at :0"#),
+            (r#"Always("a"), with ["(b)"]"#, r#"Always("a") at :0, with ["(b)"]"#),
+            (r#"Always("a") at db.go:7, with 1"#, r#"Always("a") at db.go:7, with 1"#),
+            (r#""a", with 1"#, r#""a", with 1"#),
+        ] {
+            let [today, released] = [today, released].map(|text| format!("n1 broke the assertion {text}"));
+            assert_eq!(released_wording(&today), released);
+            assert_eq!(released_wording(&released), released);
+        }
+        assert_eq!(released_wording(r#"c1 got Err("gone")"#), r#"c1 got Err("gone")"#);
     }
 
     #[test]

@@ -1,5 +1,7 @@
 //! The output of each process is judged: that of servers, of the commands beside them, and of the clients' machines.
 
+use serde_json::Value;
+
 use crate::compose::{project, squall};
 use crate::folder::{Ended, Folder};
 
@@ -107,6 +109,20 @@ fn script_needs_only_the_message_and_the_condition_of_an_assertion() {
     run(ACTION, &script(r#","condition":false,"display_type":"Sometimes""#)).shows(0, "");
     run(ACTION, &script(r#","condition":true,"display_type":"Unreachable""#)).shows(1, "s::assert.kept");
     run(ACTION, &script("")).shows(70, "missing field `condition`").shows(70, "write lines such as");
+}
+
+#[test]
+fn assertion_without_a_location_has_one_only_for_released_cases_and_patterns() {
+    let folder = with_tool(&format!("faults.only = []\n{CHECK}"), &always("kept", false, "7"));
+    folder.run("squall replay s.toml --seed 1 --save case.json").shows(1, r#"Always("kept"), with {"got":"7"}"#);
+    let mut case: Value = serde_json::from_str(&folder.run("cat case.json").text).unwrap();
+    case["knobs"].as_object_mut().unwrap().remove("sim.rules").expect("a revision");
+    folder.write("case.json", case.to_string());
+    folder.run("squall replay s.toml case.json").shows(1, r#"Always("kept") at :0, with {"got":"7"}"#);
+
+    let known = r"known.old = { reason = 'r', property = 'assert.kept', message = '\) at :0, with' }";
+    let folder = with_tool(&format!("faults.only = []\n{CHECK}\n{known}"), &always("kept", false, "7"));
+    folder.fuzz(2).shows(0, "sim: KNOWN");
 }
 
 #[test]

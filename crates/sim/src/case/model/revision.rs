@@ -96,8 +96,10 @@ questions! {
     knows_dependencies: Controls,
     /// Whether a fork takes time.
     charges_forks: Controls,
-    /// Whether a stop passes over a paused process if each stop must begin with SIGTERM.
+    /// Whether a process gets its grace period if a scenario file has only graceful stops.
     keeps_stops_graceful: Controls,
     /// Whether a live trace names the connection of each sent segment.
     names_connections: Controls,
+    /// Whether a broken assertion without a location has none in its explanation, in place of `:0`.
+    omits_unknown_locations: Controls,
 }
