@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use sim::internal::labels::{KILLED, KILLED_AT_HEAL};
+use sim::internal::labels::{KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL};
 use sim::internal::model::Wording;
 use sim::internal::sweep::is_swept;
 use sim::internal::{Note, is_disturbance};
@@ -14,7 +14,7 @@ use sim::{Death, Event, KILL_CHILD_PPM, NodeId, PlanEvent, ProcessEvent, Record,
 
 use super::excerpt::{is_alarm, most_telling};
 use super::routine::Routine;
-use super::strike::{Strike, Victim, action};
+use super::strike::{Kill, Strike, action};
 use super::transcript::{Printed, Transcript};
 use super::work::Work;
 use crate::logs::{Kind, plain};
@@ -37,8 +37,9 @@ const NEWS_MAX: Duration = Duration::from_secs(60);
 #[derive(Default)]
 pub(super) struct Opening {
     strikes: Vec<Strike>,
-    /// The last death of each process.
+    /// The last death of each process, and its last pause.
     deaths: BTreeMap<NodeId, Time>,
+    pauses: BTreeMap<NodeId, Time>,
     /// The crashes of each machine, and its last boot.
     crashes: BTreeMap<NodeId, Vec<Time>>,
     boots: BTreeMap<NodeId, Time>,
@@ -89,16 +90,21 @@ impl Opening {
             (Event::Arrived { from, message, .. }, Some(node)) => {
                 _ = self.inputs.insert(node, (*from, message.clone()))
             }
-            // The program has ignored the SIGTERM of a stop, or has hung since then.
-            (Event::Reached { label: KILLED | KILLED_AT_HEAL }, Some(node)) => {
+            (Event::Reached { label: label @ (KILLED | KILLED_AT_HEAL | KILLED_AFTER_CHILD) }, Some(node)) => {
                 if let Some(stop) = last_restart(&mut self.strikes, node) {
-                    stop.victim = Some(Victim::Survivor(time));
+                    let kill = match *label {
+                        KILLED_AFTER_CHILD => Kill::Parent(time),
+                        KILLED_AT_HEAL => Kill::AtHeal(time),
+                        _ if self.pauses.get(&node) >= Some(&stop.time) => Kill::Paused(time),
+                        _ => Kill::Overdue(time),
+                    };
+                    stop.kills.insert(node, kill);
                     stop.add_death(node, self.work.recent(node, stop.time));
                 }
             }
             (Event::Reached { label: KILL_CHILD_PPM }, Some(node)) => {
                 if let Some(stop) = last_restart(&mut self.strikes, node) {
-                    stop.victim = Some(Victim::Child);
+                    stop.kills.insert(node, Kill::Child);
                 }
             }
             (Event::Process(ProcessEvent::Died(death)), Some(node)) => {
@@ -109,6 +115,7 @@ impl Opening {
                 self.deaths.insert(node, time);
                 self.crashes.entry(node).or_default().extend((*death != Death::Process).then_some(time));
             }
+            (Event::Process(ProcessEvent::Paused), Some(node)) => _ = self.pauses.insert(node, time),
             (Event::Process(ProcessEvent::Booted { .. }), Some(node)) => _ = self.boots.insert(node, time),
             _ => {}
         }

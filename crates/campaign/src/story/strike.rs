@@ -1,6 +1,7 @@
 //! The line about one fault in the opening of a report: the item, and the files or the request that it has hit.
 
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 use sim::internal::Loss;
 use sim::internal::model::{Cue, Item, Moment, Wording};
@@ -19,7 +20,7 @@ pub(super) struct Strike {
     pub(super) event: u64,
     pub(super) item: sim::Item,
     pub(super) nodes: Vec<NodeId>,
-    pub(super) victim: Option<Victim>,
+    pub(super) kills: BTreeMap<NodeId, Kill>,
     losses: Vec<Damage>,
     /// The changes of files that the fault has interrupted, each with its process.
     changes: Vec<(NodeId, Change)>,
@@ -27,13 +28,31 @@ pub(super) struct Strike {
     request: Option<(NodeId, String)>,
 }
 
-/// The process that a stop has killed, if the words of its item do not tell.
+/// What a stop has killed on one node, if the words of its item do not tell.
 #[derive(Clone, Copy)]
-pub(super) enum Victim {
-    /// Its parent has gone on.
+pub(super) enum Kill {
+    /// A child, whose parent has gone on.
     Child,
-    /// It was still running at this time, in spite of SIGTERM.
-    Survivor(Time),
+    /// A child, and later its parent.
+    Parent(Time),
+    /// A server that has ignored its signal, or whose shutdown hangs.
+    Overdue(Time),
+    /// A server from whose grace period a pause has taken time.
+    Paused(Time),
+    /// A server whose grace period the heal has cut short.
+    AtHeal(Time),
+}
+
+impl Kill {
+    fn describe(self, host: &str) -> String {
+        match self {
+            Kill::Child => format!("it killed only a child process of {host}"),
+            Kill::Parent(time) => format!("it killed a child process of {host}, and the other processes at {time}"),
+            Kill::Overdue(time) => format!("{host} had not exited after its grace period, and was killed at {time}"),
+            Kill::Paused(time) => format!("{host} was paused during its grace period, and was killed at {time}"),
+            Kill::AtHeal(time) => format!("the faults ended during the shutdown of {host}, so it was killed at {time}"),
+        }
+    }
 }
 
 /// A file that a crash has damaged.
@@ -55,7 +74,7 @@ impl Strike {
     ) -> Strike {
         let request = request.filter(|_| matches!(moment(item), Some(Moment::Answer | Moment::SyncedAnswer))).cloned();
         let (item, nodes) = (item.clone(), nodes.to_vec());
-        Strike { time, event, item, nodes, victim: None, losses: Vec::new(), changes: Vec::new(), request }
+        Strike { time, event, item, nodes, kills: BTreeMap::new(), losses: Vec::new(), changes: Vec::new(), request }
     }
 
     pub(super) fn add_loss(&mut self, loss @ Loss { name, fate, .. }: Loss<'_>) {
@@ -99,10 +118,8 @@ impl Strike {
 
     pub(super) fn describe(&self, wording: &Wording) -> String {
         let mut text = action(&self.item, &self.nodes, wording);
-        match self.victim {
-            Some(Victim::Child) => text += "; it killed only a child process",
-            Some(Victim::Survivor(time)) => text += &format!("; it outlived SIGTERM, and was killed at {time}"),
-            None => {}
+        for (node, kill) in &self.kills {
+            text += &format!("; {}", kill.describe(&wording.node(*node)));
         }
         // The largest files have the data, and a small one is a lock file. The offsets of the lost writes follow in the events.
         let mut losses = Vec::from_iter(&self.losses);

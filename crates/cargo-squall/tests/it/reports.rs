@@ -156,27 +156,49 @@ fn report_says_that_a_stop_has_killed_only_a_child() {
     );
     let ended = replay(&folder, "--with 'at 1s stop n1 for 500ms'");
     let lines = opening(ended.shows(1, "s::output"));
-    assert!(lines[0].ends_with("stop db1 for 500ms; it killed only a child process"), "{lines:?}");
+    assert!(lines[0].ends_with("stop db1 for 500ms; it killed only a child process of db1"), "{lines:?}");
     assert!(lines[1].contains("s, on db1, the child process 2 "), "{lines:?}");
 }
 
 #[test]
-fn report_says_that_a_server_has_outlived_sigterm() {
-    let killed = "for 10ms; it outlived SIGTERM, and was killed at 3.100s";
-    for (handler, ending) in [("''", killed), ("'exit 0'", "for 10ms")] {
-        let folder = Folder::with(
+fn report_says_why_a_stop_has_ended_with_a_kill() {
+    let (stop, drain) = ("--with 'at 1s stop n1 for 10ms'", "'sleep 0.3; exit 0'");
+    let paused = format!("{stop} --with 'at 1.1s pause n1 for 3s'");
+    for (child_ppm, handler, items, sentence) in [
+        (0, drain, stop, None),
+        (0, "''", stop, Some("db1 had not exited after its grace period, and was killed at 3.")),
+        (0, drain, &paused, Some("db1 was paused during its grace period, and was killed at 3.")),
+        (0, drain, "--with 'at 4.9s stop n1 for 10ms'", Some("the faults ended during the shutdown of db1, so it was")),
+        (1_000_000, "''", stop, Some("it killed a child process of db1, and the other processes at 5.")),
+    ] {
+        let folder = Folder::with(format!(
             "duration = '5s'
             faults.only = []
-            knobs = { 'sim.os.kill_child_ppm' = 0, 'sim.os.sigterm_ppm' = 1000000 }
-            nodes.db = { command = ['sh', 'db.sh'], fail_on = 'gives up' }",
-        );
-        folder.write(
-            "db.sh",
-            format!("[ -e booted ] && echo gives up; : > booted; trap {handler} TERM; sleep 99 & wait"),
-        );
-        let ended = replay(&folder, "--with 'at 1s stop n1 for 10ms'");
-        assert!(opening(ended.shows(1, "s::output"))[0].ends_with(ending), "{ended:?}");
+            knobs = {{ 'sim.os.kill_child_ppm' = {child_ppm}, 'sim.os.sigterm_ppm' = 999999 }}
+            nodes.db = {{ command = ['sh', 'db.sh'], fail_on = 'gives up' }}"
+        ));
+        let script =
+            format!("[ -e booted ] && echo gives up; : > booted; trap {handler} TERM; sleep 99 & wait; sleep 99");
+        folder.write("db.sh", script);
+        let ended = replay(&folder, items);
+        let lines = opening(ended.shows(1, "s::output"));
+        let said = lines[0].split_once("; ").map(|(_, rest)| rest);
+        assert!(said.zip(sentence).map_or(said == sentence, |(said, start)| said.starts_with(start)), "{lines:?}");
     }
+}
+
+#[test]
+fn report_tells_the_nodes_of_one_stop_apart() {
+    let folder = Folder::with(
+        "duration = '2s'
+        faults.only = []
+        knobs = { 'sim.os.kill_child_ppm' = 1000000, 'sim.os.sigterm_ppm' = 0 }
+        nodes.db = { command = ['sh', '-c', 'sleep 99 & wait $!; sleep 0.1; echo gives up'], fail_on = 'gives up' }
+        nodes.web.command = ['sleep', '99']",
+    );
+    let ended = replay(&folder, "--with 'at 1s stop db1+web1 for 500ms'");
+    let lines = opening(ended.shows(1, "s::output"));
+    assert!(lines[0].ends_with("for 500ms; it killed only a child process of db1"), "{lines:?}");
 }
 
 #[test]

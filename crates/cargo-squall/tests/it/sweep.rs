@@ -160,7 +160,7 @@ fn only_the_text_trace_of_a_new_case_names_each_connection() {
     };
     let all = names("--seed 1 --trace text --with 'at 1s reset the session c1->n1' --save case.json");
     assert!(all.len() >= 2 && BTreeSet::from_iter(&all).len() == all.len(), "{all:?}");
-    let trace = folder.run("squall replay s.toml case.json --trace text").text;
+    let trace = folder.run("squall replay s.toml case.json --trace text").shows(0, "(connection ").text.clone();
     assert!(trace.lines().filter(|line| line.contains("(connection ")).all(|line| line.contains("->")), "{trace}");
     assert!(
         !folder.run("squall replay s.toml case.json --trace jsonl").shows(0, "tcp 7000").text.contains("(connection")

@@ -110,7 +110,7 @@ pub const KILLED: &str = "sim.killed";
 pub const KILLED_AT_HEAL: &str = "sim.killed_at_heal";
 
 /// The label for a process that has lost a child, and has not exited by itself.
-pub(crate) const KILLED_AFTER_CHILD: &str = "sim.killed_after_child";
+pub const KILLED_AFTER_CHILD: &str = "sim.killed_after_child";
 
 /// The label for the end of the warm-up. Its record has no process.
 pub(crate) const WARMED_UP: &str = "sim.warmed_up";
