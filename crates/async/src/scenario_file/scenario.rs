@@ -67,6 +67,10 @@ pub(super) fn build(name: &str, description: Arc<Description>, inputs: Inputs) -
         for (name, values) in &description.knobs {
             builder = builder.knob(name, values.clone());
         }
+        // A stop that kills a child has no SIGTERM, and ends with a kill of the parent.
+        if description.knobs.get(sim::SIGTERM_PPM).is_some_and(|ppm| *ppm.start() >= 1_000_000) {
+            builder = builder.default_knob(sim::KILL_CHILD_PPM, 0..=0);
+        }
         for switch in &faults.switches {
             builder = builder.knob(switch, 1..=1);
         }

@@ -1,10 +1,10 @@
-//! The stops and restarts of a Compose file's services, and their empty commands.
+//! The stops and restarts of servers, and the empty commands of a Compose file.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::archives::{SQUALL, image};
 use crate::compose::{project, squall};
-use crate::folder::Ended;
+use crate::folder::{Ended, Folder};
 
 /// Returns the times of the lines with this part, in tenths of a second.
 fn times(ended: &Ended, part: &str) -> Vec<u64> {
@@ -102,6 +102,52 @@ x-squall:
         let [asked, killed] = ["gets SIGTERM", "is killed"].map(|part| times(ended.shows(0, "| asked"), part)[0]);
         assert_eq!(killed - asked, tenths, "{}", ended.text);
     }
+}
+
+/// Returns a scenario with only graceful stops, whose server is sound only if this handler of SIGTERM has removed `unsaved`.
+fn saving(keys: &str, handler: &str) -> Folder {
+    let folder = Folder::with(format!(
+        "{keys}
+        knobs.'sim.os.sigterm_ppm' = 1000000
+        nodes.db = {{ command = ['sh', 'db.sh'], fail_on = 'has lost data' }}"
+    ));
+    let serve = "while :; do sleep 99 & wait; done";
+    folder.write("db.sh", format!("[ -e unsaved ] && echo has lost data; trap '{handler}' TERM; : > unsaved; {serve}"));
+    folder
+}
+
+const SAVE: &str = "sleep 1.5; rm unsaved; exit 0";
+
+#[test]
+fn campaign_with_only_graceful_stops_blames_only_a_server_that_does_not_save() {
+    let keys = "duration = '5s'\nfaults.only = ['stop', 'pause']";
+    saving(keys, SAVE).fuzz(24).shows(0, "");
+    saving(keys, "exit 0").fuzz(24).shows(1, "has lost data");
+}
+
+#[test]
+fn no_fault_cuts_a_graceful_stop_short_except_in_a_released_case() {
+    let folder = saving("duration = '5s'\nfaults.only = []", SAVE);
+    for items in [
+        "--with 'at 4s stop db1 for 10ms'",
+        "--with 'at 1s stop db1 for 10ms' --with 'at 1.1s pause db1 for 3s'",
+        "--with 'at 1s pause db1 for 1s' --with 'at 1.1s stop db1 for 10ms'",
+    ] {
+        folder
+            .run(&format!("squall replay s.toml --seed 1 {items} --save case.json"))
+            .shows(0, "never fired: it could cut a graceful stop short");
+        let mut case: Value = serde_json::from_str(&folder.run("cat case.json").text).unwrap();
+        assert_eq!(case["knobs"]["sim.os.kill_child_ppm"], 0);
+        case["knobs"].as_object_mut().unwrap().remove("sim.rules").expect("a revision");
+        folder.write("case.json", case.to_string());
+        folder.run("squall replay s.toml case.json").shows(1, "has lost data");
+    }
+}
+
+#[test]
+fn scenario_that_is_shorter_than_the_grace_period_still_has_graceful_stops() {
+    let folder = saving("duration = '1s'\nfaults.only = []", "exit 0");
+    folder.run("squall replay s.toml --seed 1 --with 'at 0.4s stop db1 for 10ms'").shows(1, "has lost data");
 }
 
 #[test]

@@ -194,7 +194,7 @@ impl Plans {
     }
 
     /// Whether supervisors watch the nodes, as in a scenario file. Only such a scenario has a warm-up.
-    pub(super) fn is_supervised(&self) -> bool {
+    pub(crate) fn is_supervised(&self) -> bool {
         self.warm_up.is_some()
     }
 

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use sim::internal::Revision;
 use sim::{
     Case, DiskError, Event, Fault, FaultKind, Faults, GRACE_NS, Io, Item, ItemOutcome, Knob, NodeId, PlanEvent, Point,
     ProcessEvent, Refusal, Request, SIGCONT_PPM, SIGTERM_PPM, Signal, Stop, StoryTeller, Target, Time, When,
@@ -186,20 +185,6 @@ fn signal_waits_for_a_process_that_pauses_at_the_same_moment() {
 fn stop_of_a_paused_process_has_no_signal() {
     let lines = life(&case(0, &[strike(Fault::Pause, 10, 50), strike(Fault::Stop, 20, 100)]));
     assert_eq!(lines, ["10 pauses", "20 ends", "120 boots again"]);
-}
-
-#[test]
-fn latest_rules_kill_no_paused_process_if_each_stop_must_have_its_signal() {
-    let mut system = with_signals::<Drains>();
-    let mut case = case(0, &[strike(Fault::Pause, 10, 50), strike(Fault::Stop, 20, 100)]);
-    for (name, value) in Revision::latest_knobs() {
-        system.spec.knobs.push(Knob::linear(name, value..=value));
-        case.knobs.insert(name.into(), value);
-    }
-    let spared = ItemOutcome::Withheld("there was nothing to strike");
-    assert_eq!(run(&system, &case).items[1], spared);
-    case.knobs.insert(SIGTERM_PPM.into(), 999_999);
-    assert!(!matches!(run(&system, &case).items[1], ItemOutcome::Withheld(_)));
 }
 
 #[test]

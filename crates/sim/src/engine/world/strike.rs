@@ -225,12 +225,14 @@ impl dyn Shell {
             }
             _ => None,
         });
+        let is_spared = slots.iter().any(|slot| self.cuts_shutdown_short(kind, *slot));
         slots.retain(|slot| objection.is_none() && (item.steps_all_clocks() || self.can_strike(kind, *slot)));
         slots.sort_unstable();
         slots.dedup();
         if kind == FaultKind::SessionReset && slots.len() < 2 {
             slots.clear();
         }
+        let objection = objection.or(is_spared.then_some("it could cut a graceful stop short"));
         let outcome = match self.permission(kind, &slots) {
             // This is not a decision of the survival budget, so it does not count as withheld.
             _ if slots.is_empty() => ItemOutcome::Withheld(objection.unwrap_or("there was nothing to strike")),

@@ -36,11 +36,10 @@ impl dyn Shell {
     pub(super) fn can_strike_process(&self, kind: FaultKind, slot: Slot) -> bool {
         let host = &self.hosts[slot];
         match kind {
+            _ if self.cuts_shutdown_short(kind, slot) => false,
             FaultKind::Pause => host.service == Service::Up,
             FaultKind::Slow => host.slowed_by_ns == 0,
             FaultKind::Stop if host.termination.is_some() => false,
-            // It could only be killed, and a server that saves its data at SIGTERM would then be blamed for the loss.
-            FaultKind::Stop if host.service == Service::Paused && self.has_only_graceful_stops() => false,
             _ => host.service != Service::Down,
         }
     }
