@@ -4,7 +4,7 @@
 //! them. Its kernel exists only there, and the clock, network and disk belong to an engine in another process. Outside of the
 //! simulation the calls act as always.
 //!
-//! **Use [`squall-async`](https://docs.rs/squall-async), not this crate.** It connects this one to the engine, and its interface
+//! **Use `squall-async`, not this crate.** It connects this one to the engine, and its interface
 //! is stable. The interface here may change in any release. `squall-async` exposes none of its types, only the behaviour of
 //! the simulated system calls.
 //!
