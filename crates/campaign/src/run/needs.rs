@@ -68,7 +68,11 @@ impl Needs {
         let must_crash = failure.struck.iter().any(|item| premise.has_item(item.id) && ext4::is_crash(item.action()));
         // A kill closes connections and so shifts the timing. The failure may then come after the heal, which the shrinker has moved close.
         let with_kills = with_kills(failure.stored.case.clone()).into();
-        let is_kill_enough = || !must_crash && runs.today(&with_kills).is_some_and(|found| found.repeats(failure));
+        // A kill is no milder than a stop by SIGTERM for a server that saves its data at that signal.
+        let must_terminate =
+            premise.has_graceful_stops() && !failure.struck.iter().any(|it| ext4::is_crash(it.action()));
+        let is_kill_enough =
+            || !must_crash && !must_terminate && runs.today(&with_kills).is_some_and(|found| found.repeats(failure));
         if let Some(restart) = restart(failure, &outcome, tried, &is_kill_enough, &|| ext4::needs_loss(runs, failure)) {
             needs.all.insert(restart);
             needs.all.extend((died_unready && needs_cold_start(runs, failure)).then_some(Need::FirstBoot));

@@ -29,6 +29,9 @@ fn with_location(explanation: &str) -> Option<String> {
 
 /// Hashes what the explanation of a server's failure claims. Ids, repeated words and the order within a list do not count.
 pub(super) fn message(property: &str, explanation: &str) -> u64 {
+    // A released case and a fresh seed must have one message.
+    let located = with_location(explanation);
+    let explanation = located.as_deref().unwrap_or(explanation);
     let claim = match explanation.contains('"') {
         // One lost write has as many forms as there are operations around it.
         _ if property == "linearizability" => "",
@@ -184,6 +187,7 @@ mod tests {
             let [today, released] = [today, released].map(|text| format!("n1 broke the assertion {text}"));
             assert_eq!(released_wording(&today), released);
             assert_eq!(released_wording(&released), released);
+            assert_eq!(message("assert.a", &today), message("assert.a", &released));
         }
         assert_eq!(released_wording(r#"c1 got Err("gone")"#), r#"c1 got Err("gone")"#);
     }

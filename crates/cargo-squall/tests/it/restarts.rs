@@ -119,23 +119,26 @@ fn saving(keys: &str, handler: &str) -> Folder {
 const SAVE: &str = "sleep 1.5; rm unsaved; exit 0";
 
 #[test]
-fn campaign_with_only_graceful_stops_blames_only_a_server_that_does_not_save() {
-    let keys = "duration = '5s'\nfaults.only = ['stop', 'pause']";
-    saving(keys, SAVE).fuzz(24).shows(0, "");
-    saving(keys, "exit 0").fuzz(24).shows(1, "has lost data");
+fn scenario_with_only_graceful_stops_blames_a_server_only_until_it_saves() {
+    let folder = saving("duration = '2s'\nfaults.only = ['stop']", "exit 0");
+    let found = folder.run("squall fuzz s.toml --base 1 --seeds 8");
+    assert_eq!(found.shows(1, "has lost data").after("needs:"), "a stop by SIGTERM");
+    folder.run(&format!("sed -i 's/exit 0/{SAVE}/' db.sh"));
+    folder.run(found.after("replay:")).shows(0, "");
+    folder.fuzz(30).shows(0, "");
 }
 
 #[test]
-fn no_fault_cuts_a_graceful_stop_short_except_in_a_released_case() {
-    let folder = saving("duration = '5s'\nfaults.only = []", SAVE);
-    for items in [
-        "--with 'at 4s stop db1 for 10ms'",
-        "--with 'at 1s stop db1 for 10ms' --with 'at 1.1s pause db1 for 3s'",
-        "--with 'at 1s pause db1 for 1s' --with 'at 1.1s stop db1 for 10ms'",
-    ] {
-        folder
-            .run(&format!("squall replay s.toml --seed 1 {items} --save case.json"))
-            .shows(0, "never fired: it could cut a graceful stop short");
+fn stop_that_could_not_be_graceful_strikes_only_in_a_released_case() {
+    let folder = saving("duration = '2s'\nfaults.only = []", SAVE);
+    folder
+        .run("squall replay s.toml --seed 1 --with 'at 1.9s stop db1 for 10ms' --trace text")
+        .shows(0, "gets SIGTERM");
+    for items in
+        ["--with 'at 3s stop db1 for 10ms'", "--with 'at 1s pause db1 for 1s' --with 'at 1.1s stop db1 for 10ms'"]
+    {
+        let replayed = folder.run(&format!("squall replay s.toml --seed 1 {items} --save case.json"));
+        replayed.shows(0, "never fired: the stop could not be graceful");
         let mut case: Value = serde_json::from_str(&folder.run("cat case.json").text).unwrap();
         assert_eq!(case["knobs"]["sim.os.kill_child_ppm"], 0);
         case["knobs"].as_object_mut().unwrap().remove("sim.rules").expect("a revision");
@@ -145,9 +148,16 @@ fn no_fault_cuts_a_graceful_stop_short_except_in_a_released_case() {
 }
 
 #[test]
-fn scenario_that_is_shorter_than_the_grace_period_still_has_graceful_stops() {
-    let folder = saving("duration = '1s'\nfaults.only = []", "exit 0");
-    folder.run("squall replay s.toml --seed 1 --with 'at 0.4s stop db1 for 10ms'").shows(1, "has lost data");
+fn heal_leaves_a_service_its_grace_period_after_the_last_graceful_stop() {
+    for (keys, drain_s) in [("", 9), ("stop_grace_period: 30s", 29)] {
+        let folder = project(&format!(
+            r#"
+services:
+  a: {{ image: db, command: ["trap 'sleep {drain_s}; echo saved; exit 0' TERM; sleep 999 & wait"], {keys} }}
+x-squall: {{ duration: 2s, faults: {{ only: [] }}, knobs: {{ sim.os.sigterm_ppm: 1000000 }} }}"#
+        ));
+        squall(&folder, "replay --seed 1 --with 'at 1.9s stop n1 for 1s' --trace text").shows(0, "| saved");
+    }
 }
 
 #[test]

@@ -284,6 +284,11 @@ impl Faults {
         }
     }
 
+    /// The time before the heal in which no stop begins, if all stops are graceful.
+    pub(crate) fn shutdown(&self) -> Option<Duration> {
+        self.plans?.shutdown
+    }
+
     /// Sets the class of `kind`.
     #[must_use]
     pub fn classed(mut self, kind: FaultKind, class: FaultClass) -> Faults {

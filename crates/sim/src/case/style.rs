@@ -84,6 +84,8 @@ pub struct Plans {
     pub(super) sweeps: bool,
     /// Whether a variant may heal earlier than its seed. A client in Rust learns that time at its boot, and paces itself by it.
     pub(super) moves_heal: bool,
+    /// The time before the heal in which no stop begins, if the scenario has [only graceful stops](with_graceful_stops).
+    pub(super) shutdown: Option<Duration>,
 }
 
 impl Default for Plans {
@@ -108,6 +110,7 @@ impl Plans {
             heavy: None,
             sweeps: false,
             moves_heal: false,
+            shutdown: None,
         }
     }
 
@@ -194,7 +197,7 @@ impl Plans {
     }
 
     /// Whether supervisors watch the nodes, as in a scenario file. Only such a scenario has a warm-up.
-    pub(crate) fn is_supervised(&self) -> bool {
+    pub(super) fn is_supervised(&self) -> bool {
         self.warm_up.is_some()
     }
 
@@ -217,4 +220,12 @@ pub fn after_warm_up(plans: Plans, bound: Duration) -> Plans {
     let warm = Plans::weighted([(PlanStyle::Long, 2), (PlanStyle::Storm, 1)]);
     let weights = if plans.weights == Plans::default().weights { warm.weights } else { plans.weights };
     Plans { weights, warm_up: Some(bound), ..plans }
+}
+
+/// Declares that each stop gets SIGTERM and its grace period. A server that saves its data only then would be blamed for a kill.
+///
+/// The heal kills a process that still shuts down, so it comes later by the longest grace period, and no stop begins in that time.
+pub fn with_graceful_stops(plans: Plans, grace: Duration) -> Plans {
+    // A grace period of an hour would make each seed that long.
+    Plans { shutdown: Some(grace.min(Duration::from_secs(60))), ..plans }
 }

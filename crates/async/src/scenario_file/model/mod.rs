@@ -25,6 +25,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::internal::IncidentKind;
+use sim::internal::knobs::{DEFAULT_GRACE_NS, GRACE_NS, SIGTERM_PPM};
 use sim::{CrashModel, NodeId, PlanStyle, Plans, Site, TestCommand};
 
 use self::clients::{BuiltIn, ClientProgram, Clients, Workload};
@@ -165,6 +166,16 @@ impl Description {
                 suite.as_ref().and_then(|it| it.trial.pace(revision)).map_or(Duration::ZERO, Pace::time_after_heal)
             }
         }
+    }
+
+    /// Returns the longest grace period, if the file asks that each stop begins with SIGTERM. Classic seeds keep their runs.
+    pub(crate) fn graceful_stops(&self) -> Option<Duration> {
+        let least = |knob| self.knobs.get(knob).map(|values| *values.start());
+        if least(SIGTERM_PPM) < Some(1_000_000) || self.faults.styles.is_classic() || self.turn_rules.is_rehearsal {
+            return None;
+        }
+        let usual = Duration::from_nanos(least(GRACE_NS).unwrap_or(DEFAULT_GRACE_NS));
+        self.nodes.iter().map(|nodes| nodes.service.as_ref().and_then(|it| it.grace).unwrap_or(usual)).max()
     }
 
     /// Whether a node runs code of the project, and no stock database.

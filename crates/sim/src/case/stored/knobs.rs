@@ -222,6 +222,9 @@ pub const INCIDENT: &str = "sim.learned.incident";
 /// the [count](crate::Io::count) under its name.
 pub const CHOICE_PREFIX: &str = "sim.os.";
 
+/// Real supervisors wait for 10 to 90 s between SIGTERM and SIGKILL, but few runs are that long.
+pub const DEFAULT_GRACE_NS: u64 = 2_000_000_000;
+
 /// Some of the [`free_knobs`]. Its length is a part of its released type.
 pub const FREE_KNOBS: [&str; 3] = [CRASH_MODEL, DROPPED_SWITCHES, INSTRUMENTED];
 

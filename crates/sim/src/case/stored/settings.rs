@@ -4,17 +4,14 @@ use std::time::Duration;
 
 use super::Case;
 use super::knobs::{
-    BOOT_SEED, CRASH_MODEL, DATE_S, DELAYED_APPENDS, FAULTS_BEFORE_BOOT, FINISH_NS, GRACE_NS, LASTING_STALLS,
-    PLAN_STYLE, SERVICE_NS, SYNC_NS, THREAD_SCHEDULE, UNSYNCED_KEPT_PPM, VERSIONS_BEHIND, WARM_UP_NS, WRITEBACK,
-    is_choice,
+    BOOT_SEED, CRASH_MODEL, DATE_S, DEFAULT_GRACE_NS, DELAYED_APPENDS, FAULTS_BEFORE_BOOT, FINISH_NS, GRACE_NS,
+    LASTING_STALLS, PLAN_STYLE, SERVICE_NS, SYNC_NS, THREAD_SCHEDULE, UNSYNCED_KEPT_PPM, VERSIONS_BEHIND, WARM_UP_NS,
+    WRITEBACK, is_choice,
 };
 use crate::case::model::{Revision, Settings, Speed};
 use crate::case::parts::{CrashModel, ThreadSchedule};
 use crate::case::style::PlanStyle;
 use crate::vocabulary::{Hex, PPM, Seed};
-
-/// Real supervisors wait for 10 to 90 s between SIGTERM and SIGKILL, but few runs are that long.
-const DEFAULT_GRACE_NS: u64 = 2_000_000_000;
 
 impl Case {
     /// Returns the model that the knob [`CRASH_MODEL`] selects, if it selects one.

@@ -141,7 +141,6 @@ pub(crate) struct State {
     disk_chances: DiskChances,
     limits: Limits,
     faults: Faults,
-    graceful_stops: Option<signal::GracefulStops>,
     items: Vec<ItemState>,
     /// The number of items in the case. Those of a script follow them.
     planned_count: usize,

@@ -12,14 +12,12 @@
 //! | another stop | it finds nothing to strike |
 
 use super::{Due, Input, Shell, Slot, State};
-use crate::case::model::Case;
 use crate::case::parts::FaultKind;
-use crate::case::spec::Spec;
 use crate::case::stored::knobs::{SIGCONT_PPM, SIGTERM_PPM};
 use crate::case::stored::labels::{KILLED, KILLED_AT_HEAL};
 use crate::engine::process::Signal;
 use crate::judge::survival::Service;
-use crate::vocabulary::{Address, Chance, Domain, PPM, content_hash, nanos};
+use crate::vocabulary::{Address, Chance, Domain, PPM, content_hash};
 
 /// A graceful stop whose process still runs.
 #[derive(Clone, Copy)]
@@ -32,24 +30,6 @@ pub(super) struct Termination {
     pub(super) is_restart_due: bool,
 }
 
-/// A scenario file has asked that each stop begins with SIGTERM, usually because its server saves its data only then. After a kill, the
-/// server would be blamed for the loss. A test in Rust can arrange its own faults, and gets them as it has planned them.
-#[derive(Clone, Copy)]
-pub(super) struct GracefulStops {
-    /// A stop needs its grace period before the heal, but at most this time. Otherwise a short scenario would have no stops.
-    /// It does not depend on the case, because the shrinker moves the heal.
-    margin_max_ns: u64,
-}
-
-impl GracefulStops {
-    pub(super) fn of(spec: &Spec, case: &Case) -> Option<GracefulStops> {
-        let is_file = spec.faults.plans.is_some_and(|plans| plans.is_supervised());
-        let is_certain = case.knobs.get(SIGTERM_PPM).is_some_and(|ppm| *ppm >= u64::from(PPM));
-        (is_file && is_certain && case.settings.revision.keeps_stops_graceful())
-            .then(|| GracefulStops { margin_max_ns: nanos(*spec.safety.start()) / 2 })
-    }
-}
-
 impl State {
     /// Decides a choice for one process of a plan item.
     pub(super) fn chooses(&self, knob: &str, item: usize, slot: Slot) -> bool {
@@ -58,30 +38,21 @@ impl State {
         self.cluster.mixer.drawn(Domain::Damage, Chance::from_ppm(ppm), address).is_some()
     }
 
-    /// Whether this fault could cost a process its grace period, although the scenario has [only graceful stops](GracefulStops).
+    /// Whether this fault is a stop that would lack its signal or its grace period, although the scenario has only graceful stops.
     pub(super) fn cuts_shutdown_short(&self, kind: FaultKind, slot: Slot) -> bool {
-        let (Some(stops), host) = (self.graceful_stops, &self.hosts[slot]) else { return false };
-        let needed_ns = self.grace_ns(slot).min(stops.margin_max_ns);
-        match kind {
-            FaultKind::Stop => {
-                host.service == Service::Paused || self.now().plus_nanos(needed_ns) > self.cluster.heal_at
-            }
-            FaultKind::Pause => host.termination.is_some(),
-            _ => false,
-        }
-    }
-
-    fn grace_ns(&self, slot: Slot) -> u64 {
-        self.hosts[slot].state.grace_ns.unwrap_or(self.case.settings.grace_ns)
+        let Some(shutdown) = self.faults.shutdown() else { return false };
+        kind == FaultKind::Stop
+            && self.case.settings.revision.keeps_stops_graceful()
+            && (self.hosts[slot].service == Service::Paused || self.now() + shutdown > self.cluster.heal_at)
     }
 
     /// Begins a graceful stop. The signal has an event of its own, because the item may strike between two effects.
     pub(super) fn terminate(&mut self, slot: Slot, item: usize) {
         let host = &mut self.hosts[slot];
         host.termination = Some(Termination { item, is_delivered: false, is_restart_due: false });
-        let incarnation = host.state.incarnation;
+        let (incarnation, grace_ns) = (host.state.incarnation, host.state.grace_ns);
         self.schedule_after(0, Due::Terminate(slot as u16));
-        self.schedule_after(self.grace_ns(slot), Due::Kill(slot as u16, incarnation));
+        self.schedule_after(grace_ns.unwrap_or(self.case.settings.grace_ns), Due::Kill(slot as u16, incarnation));
     }
 
     /// Ends a graceful stop by the end of its process. Returns whether there was one.

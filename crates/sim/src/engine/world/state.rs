@@ -8,7 +8,6 @@ use std::time::Duration;
 use super::aim::Aims;
 use super::disk::DiskChances;
 use super::lines::Lines;
-use super::signal::GracefulStops;
 use super::strike::ItemState;
 use super::{Due, Host, Input, Pending, Phase, PlainEvent, Queued, Slot, State, Stuck, Waiting, Which};
 use crate::case::model::{Case, Cue, Moment};
@@ -95,7 +94,6 @@ impl State {
             },
             limits: spec.limits.scaled_for(&case),
             faults: spec.faults.clone(),
-            graceful_stops: GracefulStops::of(spec, &case),
             items: case.plan.items.iter().map(|_| ItemState::default()).collect(),
             planned_count: case.plan.items.len(),
             unknown_receiver: None,

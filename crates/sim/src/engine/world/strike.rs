@@ -232,7 +232,7 @@ impl dyn Shell {
         if kind == FaultKind::SessionReset && slots.len() < 2 {
             slots.clear();
         }
-        let objection = objection.or(is_spared.then_some("it could cut a graceful stop short"));
+        let objection = objection.or(is_spared.then_some("the stop could not be graceful"));
         let outcome = match self.permission(kind, &slots) {
             // This is not a decision of the survival budget, so it does not count as withheld.
             _ if slots.is_empty() => ItemOutcome::Withheld(objection.unwrap_or("there was nothing to strike")),

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 use crate::case::model;
 use crate::case::parts::ItemOutcome;
 use crate::case::spec::{Expansion, Faults, Spec};
+use crate::case::stored::knobs::SIGTERM_PPM;
 use crate::case::stored::{Case, Item, Plan};
 use crate::case::swarm::dense::{self, Attack, Cues};
 use crate::engine::outcome::Outcome;
@@ -19,6 +20,7 @@ pub struct Premise {
     /// The ids of the items that `arrange` has added.
     items: BTreeSet<u32>,
     is_scripted: bool,
+    has_graceful_stops: bool,
     latency_max_ns: u64,
 }
 
@@ -48,7 +50,8 @@ impl Premise {
             items.extend(case.plan.items.iter().filter(is_arranged).map(|item| item.id));
         }
         let latency_max_ns = nanos(*spec.latency.end()).max(case.network.latency_max_ns);
-        Premise { items, is_scripted: spec.faults.protocol.is_scripted, latency_max_ns }
+        let (is_scripted, has_graceful_stops) = (spec.faults.protocol.is_scripted, spec.faults.shutdown().is_some());
+        Premise { items, is_scripted, has_graceful_stops, latency_max_ns }
     }
 
     /// Whether the scenario prescribes the item with this id.
@@ -61,12 +64,21 @@ impl Premise {
         self.is_scripted
     }
 
+    /// Whether each stop begins with SIGTERM. After a kill, even a server that saves its data at that signal would fail.
+    pub fn has_graceful_stops(&self) -> bool {
+        self.has_graceful_stops
+    }
+
+    /// Whether the plan is free.
     pub(super) fn is_empty(&self) -> bool {
         self.items.is_empty() && !self.is_scripted
     }
 
     /// Undoes what an edit has done to the premise. Returns nothing if the edit has removed a process that must stay.
     pub(super) fn restored(&self, mut case: model::Case, before: &model::Case) -> Option<model::Case> {
+        if self.has_graceful_stops {
+            case.knobs.extend(before.knobs.get(SIGTERM_PPM).map(|ppm| (SIGTERM_PPM.to_owned(), *ppm)));
+        }
         if self.is_empty() {
             return Some(case);
         }
