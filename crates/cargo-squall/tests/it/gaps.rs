@@ -36,6 +36,15 @@ fn script_that_ends_before_the_faults_gets_a_warning_also_in_a_merge() {
 }
 
 #[test]
+fn script_need_not_run_while_the_heal_waits_for_shutdowns() {
+    let lasting = |seconds: &str| {
+        fuzz(&format!("knobs.'sim.os.sigterm_ppm' = 1000000\n{COUNTER}clients.script = ['sleep', '{seconds}']"))
+    };
+    assert!(kinds(&lasting("0.1")).contains(&"short_script"));
+    assert!(!kinds(&lasting("1.5")).contains(&"short_script"));
+}
+
+#[test]
 fn check_needs_the_notes_of_a_client_or_the_data_of_a_node() {
     let ask = format!("{} ask $0 read", Path::new(SQUALL).with_file_name("examples/service").display());
     let asks = format!("check.command = ['sh', '-c', 'until {ask}; do sleep 1; done', '{{db.addresses}}']\n");

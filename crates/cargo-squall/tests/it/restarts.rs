@@ -129,22 +129,36 @@ fn scenario_with_only_graceful_stops_blames_a_server_only_until_it_saves() {
 }
 
 #[test]
-fn stop_that_could_not_be_graceful_strikes_only_in_a_released_case() {
+fn graceful_stop_becomes_a_kill_only_in_a_released_case() {
     let folder = saving("duration = '2s'\nfaults.only = []", SAVE);
-    folder
-        .run("squall replay s.toml --seed 1 --with 'at 1.9s stop db1 for 10ms' --trace text")
-        .shows(0, "gets SIGTERM");
-    for items in
-        ["--with 'at 3s stop db1 for 10ms'", "--with 'at 1s pause db1 for 1s' --with 'at 1.1s stop db1 for 10ms'"]
-    {
-        let replayed = folder.run(&format!("squall replay s.toml --seed 1 {items} --save case.json"));
-        replayed.shows(0, "never fired: the stop could not be graceful");
+    for (items, text) in [
+        ("--with 'at 1.9s stop db1 for 10ms'", "gets SIGTERM"),
+        ("--with 'at 1s pause db1 for 1s' --with 'at 1.1s stop db1 for 10ms'", "could not stop gracefully"),
+    ] {
+        folder.run(&format!("squall replay s.toml --seed 1 {items} --trace text --save case.json")).shows(0, text);
         let mut case: Value = serde_json::from_str(&folder.run("cat case.json").text).unwrap();
         assert_eq!(case["knobs"]["sim.os.kill_child_ppm"], 0);
         case["knobs"].as_object_mut().unwrap().remove("sim.rules").expect("a revision");
         folder.write("case.json", case.to_string());
         folder.run("squall replay s.toml case.json").shows(1, "has lost data");
     }
+}
+
+#[test]
+fn no_fault_outlasts_the_duration_while_the_heal_waits_for_shutdowns() {
+    let folder = saving("duration = '2s'\nfaults.only = []", SAVE);
+    let replay = |item: &str| folder.run(&format!("squall replay s.toml --seed 1 --with '{item}' --trace text"));
+    let paused = replay("at 1s pause db1 for 9s");
+    let [began, ended] = ["plan: at", "is over"].map(|part| times(paused.shows(0, ""), part)[0]);
+    assert_eq!(ended - began, 10, "{}", paused.text);
+    replay("at 3s crash db1 for 10ms").shows(0, "never fired");
+}
+
+#[test]
+fn why_finds_a_graceful_stop_shortly_before_its_violation() {
+    let folder = saving("duration = '2s'\nfaults.only = []", "exit 0");
+    let why = "squall why s.toml --seed 1 --with 'at 1s stop db1 for 10ms' --branches";
+    folder.run(&format!("{why} 16")).shows(0, "became likely after 0.100000000s, by 1.100000000s");
 }
 
 #[test]

@@ -284,7 +284,7 @@ impl Faults {
         }
     }
 
-    /// The time before the heal in which no stop begins, if all stops are graceful.
+    /// The time between the end of the faults and the heal, if all stops are graceful.
     pub(crate) fn shutdown(&self) -> Option<Duration> {
         self.plans?.shutdown
     }

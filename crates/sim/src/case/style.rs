@@ -84,7 +84,7 @@ pub struct Plans {
     pub(super) sweeps: bool,
     /// Whether a variant may heal earlier than its seed. A client in Rust learns that time at its boot, and paces itself by it.
     pub(super) moves_heal: bool,
-    /// The time before the heal in which no stop begins, if the scenario has [only graceful stops](with_graceful_stops).
+    /// The time between the end of the faults and the heal, if the scenario has [only graceful stops](with_graceful_stops).
     pub(super) shutdown: Option<Duration>,
 }
 
@@ -224,8 +224,8 @@ pub fn after_warm_up(plans: Plans, bound: Duration) -> Plans {
 
 /// Declares that each stop gets SIGTERM and its grace period. A server that saves its data only then would be blamed for a kill.
 ///
-/// The heal kills a process that still shuts down, so it comes later by the longest grace period, and no stop begins in that time.
-pub fn with_graceful_stops(plans: Plans, grace: Duration) -> Plans {
-    // A grace period of an hour would make each seed that long.
-    Plans { shutdown: Some(grace.min(Duration::from_secs(60))), ..plans }
+/// The heal kills a process that still shuts down. So the faults end at the heal of the plan, and the engine heals `shutdown` later.
+/// The plan does not contain that delay, because the sweep, the shrinker and `why` each move its heal close to a fault.
+pub fn with_graceful_stops(plans: Plans, shutdown: Duration) -> Plans {
+    Plans { shutdown: Some(shutdown), ..plans }
 }

@@ -71,7 +71,7 @@ const TIMEOUT_MAX: Duration = Duration::from_secs(600);
 tables! {
     struct TopKeys {
         // A server needs seconds to start, so the default is longer than that of other scenarios.
-        /// The time with faults, which ends with the heal. Without this key, [long faults](plans.md#long-faults) get the time that they need.
+        /// The time with faults, before the heal. Without this key, [long faults](plans.md#long-faults) get the time that they need.
         duration: Between<Duration> = ["5s", "20s"],
         /// The server's longest timeout, which most long faults then outlast: at most half of `duration`, or else `"10m"`. By default each
         /// seed makes a guess.

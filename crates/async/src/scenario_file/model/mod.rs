@@ -168,14 +168,16 @@ impl Description {
         }
     }
 
-    /// Returns the longest grace period, if the file asks that each stop begins with SIGTERM. Classic seeds keep their runs.
+    /// Returns the delay of the heal, if the file asks that each stop begins with SIGTERM. Classic seeds keep their runs.
     pub(crate) fn graceful_stops(&self) -> Option<Duration> {
         let least = |knob| self.knobs.get(knob).map(|values| *values.start());
         if least(SIGTERM_PPM) < Some(1_000_000) || self.faults.styles.is_classic() || self.turn_rules.is_rehearsal {
             return None;
         }
         let usual = Duration::from_nanos(least(GRACE_NS).unwrap_or(DEFAULT_GRACE_NS));
-        self.nodes.iter().map(|nodes| nodes.service.as_ref().and_then(|it| it.grace).unwrap_or(usual)).max()
+        let periods = self.nodes.iter().map(|nodes| nodes.service.as_ref().and_then(|it| it.grace).unwrap_or(usual));
+        // A grace period of an hour would make each seed that long.
+        periods.max().map(|longest| longest.min(Duration::from_secs(60)))
     }
 
     /// Whether a node runs code of the project, and no stock database.

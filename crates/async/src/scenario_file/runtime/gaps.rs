@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use campaign::internal::Gap;
+use sim::internal::Revision;
 use sim::{Case, Checks, Event, Fact, Finding, NodeId, Observed, PlanEvent, ProcessEvent, RunContext, RunState, Time};
 
 use super::properties::CHECK_PASSED;
@@ -24,6 +25,8 @@ pub(crate) struct Gaps {
     is_suite_alone: Option<bool>,
     /// The time with faults.
     duration: Duration,
+    /// The time between the end of the faults and the heal.
+    shutdown: Duration,
     healed_at: Option<Time>,
     /// The clients whose script runs.
     scripts: BTreeSet<NodeId>,
@@ -45,13 +48,14 @@ pub(crate) fn of(description: &Description) -> Gaps {
         has_faults: !description.faults.are_off,
         has_clients: description.clients.is_some(),
         is_suite_alone: description.suite.as_ref().and_then(Suite::norm).map(|norm| !norm.first.has_data),
+        shutdown: description.graceful_stops().unwrap_or_default(),
         ..Gaps::default()
     }
 }
 
 impl Gaps {
     fn is_script_short(&self, healed_at: Time) -> Option<bool> {
-        let origin = healed_at.as_duration().saturating_sub(self.duration);
+        let origin = healed_at.as_duration().saturating_sub(self.duration + self.shutdown);
         let overlap = self.last_end.as_duration().saturating_sub(self.first_start?.as_duration().max(origin));
         Some(self.scripts.is_empty() && overlap < self.duration / 4)
     }
@@ -91,6 +95,9 @@ impl Gaps {
 impl Checks<Vocabulary> for Gaps {
     fn begin(&mut self, case: &Case) {
         self.duration = case.plan.heal.at_ns.as_duration();
+        if !Revision::of(case).keeps_stops_graceful() {
+            self.shutdown = Duration::ZERO;
+        }
     }
 
     fn share_state(&self, context: &mut RunContext) {

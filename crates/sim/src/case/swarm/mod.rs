@@ -111,7 +111,6 @@ impl Spec {
         if !upgrades_first {
             self.add_upgrades(&mut case, seed, expansion);
         }
-        case.plan.heal.at_ns = case.plan.heal.at_ns + self.faults.shutdown().unwrap_or_default();
         case
     }
 

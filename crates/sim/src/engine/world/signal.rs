@@ -11,6 +11,8 @@
 //! | a crash or a wipe | its item restarts the process |
 //! | another stop | it finds nothing to strike |
 
+use std::time::Duration;
+
 use super::{Due, Input, Shell, Slot, State};
 use crate::case::parts::FaultKind;
 use crate::case::stored::knobs::{SIGCONT_PPM, SIGTERM_PPM};
@@ -38,12 +40,19 @@ impl State {
         self.cluster.mixer.drawn(Domain::Damage, Chance::from_ppm(ppm), address).is_some()
     }
 
-    /// Whether this fault is a stop that would lack its signal or its grace period, although the scenario has only graceful stops.
+    /// The time between the end of the faults and the heal, if this run has only graceful stops.
+    pub(super) fn shutdown(&self) -> Option<Duration> {
+        self.faults.shutdown().filter(|_| self.case.settings.revision.keeps_stops_graceful())
+    }
+
+    /// Whether the faults have ended, and the heal waits only for graceful stops.
+    pub(super) fn awaits_shutdowns(&self) -> bool {
+        self.shutdown().is_some_and(|shutdown| self.now() + shutdown > self.cluster.heal_at)
+    }
+
+    /// Whether this fault is a stop that would lack its signal, although the run has only graceful stops.
     pub(super) fn cuts_shutdown_short(&self, kind: FaultKind, slot: Slot) -> bool {
-        let Some(shutdown) = self.faults.shutdown() else { return false };
-        kind == FaultKind::Stop
-            && self.case.settings.revision.keeps_stops_graceful()
-            && (self.hosts[slot].service == Service::Paused || self.now() + shutdown > self.cluster.heal_at)
+        kind == FaultKind::Stop && self.hosts[slot].service == Service::Paused && self.shutdown().is_some()
     }
 
     /// Begins a graceful stop. The signal has an event of its own, because the item may strike between two effects.

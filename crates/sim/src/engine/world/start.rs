@@ -76,8 +76,13 @@ impl State {
         Arc::make_mut(&mut self.cluster).origin = Some(origin);
         self.schedule_items(is_included);
         if !self.faults.protocol.is_scripted {
-            Arc::make_mut(&mut self.cluster).heal_at = origin + self.case.plan.heal.at_ns.as_duration();
+            let (end_of_faults, shutdown) = (origin + self.case.plan.heal.at_ns.as_duration(), self.shutdown());
+            Arc::make_mut(&mut self.cluster).heal_at = end_of_faults + shutdown.unwrap_or_default();
             self.schedule(self.cluster.heal_at, Due::Heal);
+            // A scenario may survive only faults that fit into its `duration`, such as pauses below the time of a lease.
+            if let Some(shutdown) = shutdown {
+                self.schedule(end_of_faults, Due::Quiet(shutdown.as_millis() as u32 + 1));
+            }
         }
     }
 

@@ -203,7 +203,7 @@ impl dyn Shell {
 
     /// Carries out an item, unless it is withheld.
     pub(super) fn strike(&mut self, index: usize, subject: Option<Slot>) {
-        if self.phase != Phase::Safety {
+        if self.phase != Phase::Safety || self.awaits_shutdowns() {
             return;
         }
         let case = std::sync::Arc::clone(&self.case);
@@ -232,7 +232,7 @@ impl dyn Shell {
         if kind == FaultKind::SessionReset && slots.len() < 2 {
             slots.clear();
         }
-        let objection = objection.or(is_spared.then_some("the stop could not be graceful"));
+        let objection = objection.or(is_spared.then_some("a paused process could not stop gracefully"));
         let outcome = match self.permission(kind, &slots) {
             // This is not a decision of the survival budget, so it does not count as withheld.
             _ if slots.is_empty() => ItemOutcome::Withheld(objection.unwrap_or("there was nothing to strike")),
