@@ -47,7 +47,9 @@ fn print(likelihood: &Likelihood, records: &[Record]) {
         print_line!("  the search was cut short; more time can tell more");
     }
     let Some((from, to)) = rise else {
-        return match is_cut_short {
+        // A step from 0 of 8 to 8 of 8 is not significant, but it does not show that the failure needs the whole run.
+        let mut steps = rates.values().zip(rates.values().skip(1));
+        return match *is_cut_short || steps.any(|(before, after)| after.failed > before.failed + after.runs / 2) {
             _ if rates.values().next().is_some_and(|first| first.runs > 1 && first.failed > first.runs / 2) => {
                 print_line!("  the failure is likely from the start")
             }

@@ -159,6 +159,7 @@ fn why_finds_a_graceful_stop_shortly_before_its_violation() {
     let folder = saving("duration = '2s'\nfaults.only = []", "exit 0");
     let why = "squall why s.toml --seed 1 --with 'at 1s stop db1 for 10ms' --branches";
     folder.run(&format!("{why} 16")).shows(0, "became likely after 0.100000000s, by 1.100000000s");
+    folder.run(&format!("{why} 4")).shows(0, "these runs are too few");
 }
 
 #[test]
