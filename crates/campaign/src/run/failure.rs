@@ -10,12 +10,15 @@ use sim::{Case, Class, Digest, End, FaultKind, Item, ItemOutcome, Outcome, Recor
 
 use super::errors::{Awaited, Errors, INCIDENT_FAILURE, is_incident};
 use super::stored::{Expect, StoredCase};
-use super::{RunError, Runs};
+use super::{RealInputs, RunError, Runs};
 use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::scenario::{DIVERGENCE, Scenario};
 use crate::sorting::sort_by_key;
 use crate::triage::{self, Sighting};
+
+const TWIN_HINT: &str = "`twin` finds the first difference";
+const FILE_HINT: &str = "a third run agrees with the second, so a real file may have changed after the first";
 
 /// Begins the finding of an [accepted](Failure::accepted) failure, because [`Failure`] cannot get a field. No file has such a finding.
 const ACCEPTED: &str = "accepted as ";
@@ -218,17 +221,18 @@ impl Failure {
         let mut case = self.stored.case.clone();
         let Some(rerun) = unless_interrupted(|| runs.recording_inputs(&mut case, run)) else { return (self, None) };
         self.stored.case = case;
-        let Ok(rerun) = rerun else { return (self.diverged("the second was refused".into()), None) };
+        let Ok(rerun) = rerun else { return (self.diverged("the second was refused", TWIN_HINT), None) };
         let again = &rerun.outcome;
-        let failure = match again.violation() {
-            Some(violation) if violation.signature == self.signature && again.digest == self.digest => self,
-            Some(violation) => {
-                let second = format!("the second {} with digest {}", violation.signature, again.digest);
-                self.diverged(second)
-            }
-            None => self.diverged(format!("the second nothing, with digest {}", again.digest)),
-        };
-        (failure, Some(rerun))
+        let shown = again.violation().map(|violation| &violation.signature);
+        if shown == Some(&self.signature) && again.digest == self.digest {
+            return (self, Some(rerun));
+        }
+        let second = format!("the second {} with digest {}", shown.map_or("nothing,", String::as_str), again.digest);
+        // `twin` finds nothing if somebody has installed a package between the two runs.
+        let has_settled = runs.scenario.constant::<RealInputs>().is_some()
+            && unless_interrupted(|| runs.run(&self.stored.case))
+                .is_some_and(|third| third.is_ok_and(|third| third.digest == again.digest));
+        (self.diverged(&second, if has_settled { FILE_HINT } else { TWIN_HINT }), Some(rerun))
     }
 
     /// Begins a phase of the work on this failure, such as `explaining`.
@@ -237,13 +241,13 @@ impl Failure {
         runs.watchdog.progress().phase(format!("{scenario}: {work} {signature} of seed {seed}"))
     }
 
-    fn diverged(self, second: String) -> Failure {
+    fn diverged(self, second: &str, hint: &str) -> Failure {
         let first = format!("the first showed {} with digest {}", self.signature, self.digest);
         Failure {
             class: FailureClass::Divergence,
             signature: DIVERGENCE.into(),
             identity: String::new(),
-            explanation: format!("two runs of this case differ: {first}, {second}; `twin` finds the first difference"),
+            explanation: format!("two runs of this case differ: {first}, {second}; {hint}"),
             ..self
         }
     }

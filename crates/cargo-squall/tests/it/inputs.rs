@@ -107,6 +107,18 @@ fn campaign_names_the_place_at_which_two_runs_of_a_seed_part() {
 }
 
 #[test]
+fn divergence_points_to_a_real_file_that_changes_during_the_campaign() {
+    // The campaign stores the case in this folder before it runs the case again.
+    let folder = with_script("[ -e cases ] || kill -ABRT $$");
+    let ended = folder.run("squall fuzz s.toml --base 1 --seeds 1 --jobs 1 --out data/cases");
+    ended.shows(3, "sim::divergence").shows(3, "a real file may have changed after the first");
+
+    folder.compile("generated", &[]);
+    folder.write("a.sh", r#""$DATA/../generated" & sleep 0.5; kill -ABRT $$"#);
+    folder.fuzz(1).shows(3, "`twin` finds the first difference");
+}
+
+#[test]
 fn saved_case_has_the_present_fingerprints() {
     let folder = with_script("true");
     is_quiet(&folder, SAVE);
