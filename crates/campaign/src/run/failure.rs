@@ -18,7 +18,8 @@ use crate::sorting::sort_by_key;
 use crate::triage::{self, Sighting};
 
 const TWIN_HINT: &str = "`twin` finds the first difference";
-const FILE_HINT: &str = "a third run agrees with the second, so a real file may have changed after the first";
+const FILE_HINT: &str =
+    "a third run agrees with the second, so a real file may have changed after the first; otherwise try `twin`";
 
 /// Begins the finding of an [accepted](Failure::accepted) failure, because [`Failure`] cannot get a field. No file has such a finding.
 const ACCEPTED: &str = "accepted as ";

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::archives::{SQUALL, image};
 use crate::compose::{project, squall};
-use crate::folder::{Ended, Folder};
+use crate::folder::{Ended, Folder, service};
 
 /// Returns the times of the lines with this part, in tenths of a second.
 fn times(ended: &Ended, part: &str) -> Vec<u64> {
@@ -152,6 +152,36 @@ fn no_fault_outlasts_the_duration_while_the_heal_waits_for_shutdowns() {
     let [began, ended] = ["plan: at", "is over"].map(|part| times(paused.shows(0, ""), part)[0]);
     assert_eq!(ended - began, 10, "{}", paused.text);
     replay("at 3s crash db1 for 10ms").shows(0, "never fired");
+    // The branches of `why` need these.
+    assert!(!replay("at 3s reseed loss").shows(0, "").text.contains("never fired"));
+}
+
+#[test]
+fn clients_keep_their_pace_if_the_heal_waits_for_shutdowns() {
+    let starts = |ppm| {
+        let knob = format!("faults.only = []\nknobs.'sim.os.sigterm_ppm' = {ppm}");
+        let folder = Folder::with(format!("{knob}\n{}", service("counter", "sound")));
+        let ended = folder.run("squall replay s.toml --seed 1 --trace text");
+        times(ended.shows(0, ""), "deadline").into_iter().filter(|tenths| *tenths < 20).collect::<Vec<_>>()
+    };
+    let usual = starts(999_999);
+    assert!(usual.len() > 10);
+    assert_eq!(starts(1_000_000), usual);
+}
+
+#[test]
+fn minority_can_stay_down_after_a_heal_that_waits_for_shutdowns() {
+    for (survival, stays_down) in [("majority-returns", true), ("all-return", false)] {
+        let folder = Folder::with(format!(
+            "duration = '2s'
+            faults.only = []
+            knobs.'sim.os.sigterm_ppm' = 1000000
+            nodes.db = {{ count = 3, command = ['sleep', '999'], survival = '{survival}' }}"
+        ));
+        let replay = |seed| format!("squall replay s.toml --seed {seed} --with 'at 1s crash db3 for 2s' --trace text");
+        let is_down = |seed| !folder.run(&replay(seed)).shows(0, "healed").text.contains("boots again");
+        assert_eq!((1..=8).any(is_down), stays_down);
+    }
 }
 
 #[test]

@@ -151,6 +151,18 @@ fn reset_ends_a_connection_with_both_ends_alive_and_a_hold_ends_with_the_heal() 
 }
 
 #[test]
+fn hold_ends_with_the_faults_if_the_heal_waits_for_shutdowns() {
+    let folder = counter("none", "only = []");
+    folder.run(r#"sed -i '1i knobs."sim.os.sigterm_ppm" = 1000000' s.toml"#);
+    let held =
+        folder.run("squall replay s.toml --seed 1 --trace text --with 'at 1s hold a child process on n1 for 99s'");
+    // The next request would end the hold too, but an idle server gets none.
+    let (before, _) = held.shows(0, "").text.split_once("resizes `/data/export`").expect("a second export");
+    let step = before.lines().rfind(|line| !line.starts_with(' ')).expect("a step");
+    assert!(step.starts_with("6.200000000s"), "{step}");
+}
+
+#[test]
 fn only_the_text_trace_of_a_new_case_names_each_connection() {
     let folder = counter("none", "only = []");
     let names = |options: &str| {

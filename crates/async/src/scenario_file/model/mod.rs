@@ -25,8 +25,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::internal::IncidentKind;
+use sim::internal::Revision;
 use sim::internal::knobs::{DEFAULT_GRACE_NS, GRACE_NS, SIGTERM_PPM};
-use sim::{CrashModel, NodeId, PlanStyle, Plans, Site, TestCommand};
+use sim::{Case, CrashModel, NodeId, PlanStyle, Plans, Site, TestCommand};
 
 use self::clients::{BuiltIn, ClientProgram, Clients, Workload};
 use self::command::Command;
@@ -178,6 +179,12 @@ impl Description {
         let periods = self.nodes.iter().map(|nodes| nodes.service.as_ref().and_then(|it| it.grace).unwrap_or(usual));
         // A grace period of an hour would make each seed that long.
         periods.max().map(|longest| longest.min(Duration::from_secs(60)))
+    }
+
+    /// Returns the time from the start of the faults to the heal, which can wait for [graceful stops](Self::graceful_stops).
+    pub(crate) fn time_to_heal(&self, case: &Case) -> Duration {
+        let delay = self.graceful_stops().filter(|_| Revision::of(case).keeps_stops_graceful());
+        case.plan.heal.at_ns.as_duration() + delay.unwrap_or_default()
     }
 
     /// Whether a node runs code of the project, and no stock database.

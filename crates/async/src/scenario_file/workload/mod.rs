@@ -74,7 +74,7 @@ pub(crate) fn value_bytes(io: &Io<'_, Vocabulary>) -> u64 {
 
 /// What the clients of a run know together.
 pub(crate) struct Course<'a> {
-    /// The time with faults.
+    /// The time from the origin of the plan to the heal.
     pub(crate) duration: Duration,
     /// The highest ordinal that has been due, in a run with a warm-up.
     pub(crate) furthest_ordinal: Option<u32>,

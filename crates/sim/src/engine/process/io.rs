@@ -111,7 +111,7 @@ impl<P: Protocol> Io<'_, P> {
         self.cluster.later_mixer.is_some()
     }
 
-    /// The virtual time until the faults end; zero after that. Like [`is_healed`](Self::is_healed), this is for clients.
+    /// The virtual time until the heal; zero after that. Like [`is_healed`](Self::is_healed), this is for clients.
     pub fn until_heal(&self) -> Duration {
         self.cluster.heal_at.as_duration().saturating_sub(self.clock.1.as_duration())
     }

@@ -25,6 +25,7 @@ impl Due {
                 | Due::WarmUp(_)
                 | Due::Quiet(_)
                 | Due::QuietEnds
+                | Due::FaultsEnd
                 | Due::Heal
                 | Due::Demand
         )

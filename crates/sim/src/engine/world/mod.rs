@@ -245,6 +245,8 @@ enum Due {
     /// A period without faults begins, with its milliseconds.
     Quiet(u32),
     QuietEnds,
+    /// The faults end, and the heal waits for graceful stops.
+    FaultsEnd,
     Heal,
     Demand,
     Halt,
@@ -502,6 +504,7 @@ impl dyn Shell {
             Due::Changed(slot) => self.end_change(slot as Slot),
             Due::Quiet(millis) => self.begin_quiet(millis),
             Due::QuietEnds => self.end_quiet(),
+            Due::FaultsEnd => self.end_faults(),
             Due::Heal => self.heal(),
             Due::Demand => self.demand(),
             Due::Halt => self.halt(),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{Due, Phase, Shell, State};
-use crate::vocabulary::Chance;
+use crate::vocabulary::{Chance, Time};
 
 impl State {
     pub(super) fn is_quiet(&self) -> bool {
@@ -29,14 +29,28 @@ impl State {
 impl dyn Shell {
     /// Ends each fault before its time. Overlapping periods merge.
     pub(super) fn begin_quiet(&mut self, millis: u32) {
-        let end = self.now().plus_nanos(u64::from(millis) * 1_000_000);
+        self.quiet_until(self.now().plus_nanos(u64::from(millis) * 1_000_000), |_, _| false);
+    }
+
+    /// Ends the faults before a heal that waits for graceful stops. Those that the heal would leave in force stay: a cluster that
+    /// cannot recover without its third node would otherwise pass.
+    pub(super) fn end_faults(&mut self) {
+        let mut healed = self.choose_core();
+        healed.extend(&self.cluster.clients);
+        self.quiet_until(self.cluster.heal_at.plus_nanos(1), |state, index| {
+            state.case.plan.items[index].outlasts_heal
+                || state.items[index].struck.iter().all(|(slot, _)| !healed.contains(&state.id(*slot)))
+        });
+    }
+
+    fn quiet_until(&mut self, end: Time, stays: impl Fn(&State, usize) -> bool) {
         if self.phase != Phase::Safety || Some(end) <= self.cluster.quiet_until {
             return;
         }
         Arc::make_mut(&mut self.cluster).quiet_until = Some(end);
         self.schedule(end, Due::QuietEnds);
         for index in 0..self.items.len() {
-            if self.is_in_force(index) {
+            if self.is_in_force(index) && !stays(self, index) {
                 self.item_ends(index);
             }
         }

@@ -45,6 +45,12 @@ impl State {
         self.faults.shutdown().filter(|_| self.case.settings.revision.keeps_stops_graceful())
     }
 
+    /// Shortens a fault that only its process ends, so that it does not last while the heal waits.
+    pub(super) fn within_faults(&self, lasts_ns: u64) -> u64 {
+        let left = |shutdown| self.cluster.heal_at.as_duration().saturating_sub(self.now().as_duration() + shutdown);
+        self.shutdown().map_or(lasts_ns, |shutdown| lasts_ns.min(left(shutdown).as_nanos() as u64))
+    }
+
     /// Whether the faults have ended, and the heal waits only for graceful stops.
     pub(super) fn awaits_shutdowns(&self) -> bool {
         self.shutdown().is_some_and(|shutdown| self.now() + shutdown > self.cluster.heal_at)

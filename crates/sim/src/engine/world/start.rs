@@ -80,8 +80,8 @@ impl State {
             Arc::make_mut(&mut self.cluster).heal_at = end_of_faults + shutdown.unwrap_or_default();
             self.schedule(self.cluster.heal_at, Due::Heal);
             // A scenario may survive only faults that fit into its `duration`, such as pauses below the time of a lease.
-            if let Some(shutdown) = shutdown {
-                self.schedule(end_of_faults, Due::Quiet(shutdown.as_millis() as u32 + 1));
+            if shutdown.is_some() {
+                self.schedule(end_of_faults, Due::FaultsEnd);
             }
         }
     }

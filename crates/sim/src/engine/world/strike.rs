@@ -203,13 +203,14 @@ impl dyn Shell {
 
     /// Carries out an item, unless it is withheld.
     pub(super) fn strike(&mut self, index: usize, subject: Option<Slot>) {
-        if self.phase != Phase::Safety || self.awaits_shutdowns() {
+        if self.phase != Phase::Safety {
             return;
         }
         let case = std::sync::Arc::clone(&self.case);
         let item = &case.plan.items[index];
         let step = match item.action {
             Action::Reseed(domain, salt) => return self.reseed(index, domain, salt),
+            _ if self.awaits_shutdowns() => return,
             Action::ChangeVersion(step) => Some(step).filter(|_| !self.faults.versions.is_empty()),
             Action::Run | Action::ChangeMember(_) => return self.operate(index, subject),
             Action::Inject(_) | Action::Hold | Action::FailDependency(_) => None,
@@ -261,7 +262,7 @@ impl dyn Shell {
     pub(super) fn item_ends(&mut self, index: usize) {
         let id = self.case.plan.items[index].id;
         self.emit(0, Event::Plan(PlanEvent::ItemEnded { id }));
-        if self.phase != Phase::Safety {
+        if self.phase != Phase::Safety || self.awaits_shutdowns() {
             return;
         }
         let fault = self.case.plan.items[index].fault().expect("only a fault has an end");
@@ -272,10 +273,8 @@ impl dyn Shell {
         self.end_link_fault(index, fault);
     }
 
-    /// Ends the safety phase. A sufficient core is healed, and all other nodes stay as they are.
-    pub(super) fn heal(&mut self) {
-        self.kill_terminating();
-        self.kill_parents();
+    /// Returns the nodes that a heal would mend now.
+    pub(super) fn choose_core(&mut self) -> Vec<NodeId> {
         let address = Address::new(0, 0, 0);
         let draw = self.cluster.mixer.decide(Domain::Heal, address);
         let core = match &self.case.plan.heal.core {
@@ -287,7 +286,14 @@ impl dyn Shell {
             Some(core) => core.clone(),
             None => self.heal_core(&self.damage(), draw),
         };
-        let core = self.with_all_if_needed(core);
+        self.with_all_if_needed(core)
+    }
+
+    /// Ends the safety phase. A sufficient core is healed, and all other nodes stay as they are.
+    pub(super) fn heal(&mut self) {
+        self.kill_terminating();
+        self.kill_parents();
+        let core = self.choose_core();
         self.phase = Phase::Healing;
         self.armed = ByName::default();
         self.aims = Aims::default();

@@ -43,7 +43,7 @@ pub(crate) struct Progress {
     /// Whether the faults still wait for `setup_complete`.
     pub(crate) awaits_setup: bool,
     pub(crate) volumes: Filled,
-    heal_at: Time,
+    time_to_heal: Duration,
     pub(crate) is_set_up: bool,
     pub(crate) has_warm_up: bool,
     /// Whether an operation has had a result, or a node has sent data to a script.
@@ -86,7 +86,7 @@ pub(crate) fn of_client<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Mac
 pub(crate) fn with_course<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&Course<'_>) -> T) -> T {
     with(io, |progress| {
         action(&Course {
-            duration: progress.heal_at.as_duration(),
+            duration: progress.time_to_heal,
             furthest_ordinal: progress.has_warm_up.then_some(progress.furthest_ordinal),
             ledger: progress.ledger.as_ref(),
         })

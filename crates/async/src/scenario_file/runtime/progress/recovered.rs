@@ -85,7 +85,7 @@ impl Liveness<Vocabulary> for Recovered {
         *self.progress.lock() = Progress {
             startup: Startup::new(case, nodes.len(), &self.operator.spares(&case.nodes)),
             has_warm_up: case.warm_up().is_some(),
-            heal_at: case.plan.heal.at_ns,
+            time_to_heal: self.description.time_to_heal(case),
             is_set_up: setup.is_none() && self.description.built_in().is_none(),
             awaits_setup: turn_rules.awaits_setup,
             turns: Turns::new(case, &self.operator, turn_rules.is_rehearsal),
