@@ -149,8 +149,9 @@ fn no_fault_outlasts_the_duration_while_the_heal_waits_for_shutdowns() {
     let folder = saving("duration = '2s'\nfaults.only = []", SAVE);
     let replay = |item: &str| folder.run(&format!("squall replay s.toml --seed 1 --with '{item}' --trace text"));
     let paused = replay("at 1s pause db1 for 9s");
-    let [began, ended] = ["plan: at", "is over"].map(|part| times(paused.shows(0, ""), part)[0]);
+    let [began, ended] = ["plan: at", "the faults end"].map(|part| times(paused.shows(0, ""), part)[0]);
     assert_eq!(ended - began, 10, "{}", paused.text);
+    assert!(paused.text.find("resumes").expect("an end of the pause") < paused.text.find("healed").expect("a heal"));
     replay("at 3s crash db1 for 10ms").shows(0, "never fired");
     // The branches of `why` need these.
     assert!(!replay("at 3s reseed loss").shows(0, "").text.contains("never fired"));
@@ -170,17 +171,23 @@ fn clients_keep_their_pace_if_the_heal_waits_for_shutdowns() {
 }
 
 #[test]
-fn minority_can_stay_down_after_a_heal_that_waits_for_shutdowns() {
-    for (survival, stays_down) in [("majority-returns", true), ("all-return", false)] {
-        let folder = Folder::with(format!(
-            "duration = '2s'
-            faults.only = []
-            knobs.'sim.os.sigterm_ppm' = 1000000
-            nodes.db = {{ count = 3, command = ['sleep', '999'], survival = '{survival}' }}"
-        ));
-        let replay = |seed| format!("squall replay s.toml --seed {seed} --with 'at 1s crash db3 for 2s' --trace text");
-        let is_down = |seed| !folder.run(&replay(seed)).shows(0, "healed").text.contains("boots again");
-        assert_eq!((1..=8).any(is_down), stays_down);
+fn end_of_the_faults_mends_what_a_heal_without_a_wait_would() {
+    let folder = Folder::with("");
+    let mended = |ppm, item: &str, seed| {
+        let nodes = "nodes.db = { count = 3, command = ['sleep', '999'], survival = 'majority-returns' }";
+        folder
+            .write("s.toml", format!("duration = '2s'\nfaults.only = []\nknobs.'sim.os.sigterm_ppm' = {ppm}\n{nodes}"));
+        let ended = folder.run(&format!("squall replay s.toml --seed {seed} --with '{item}' --trace text"));
+        let core = ended.shows(0, "").text.split_once("healed: ").unwrap().1.split_once(']').unwrap().0.to_owned();
+        let (_, step) = ended.text.split_once("\n2.100000000s").unwrap();
+        let effects = step.lines().skip(1).take_while(|line| line.starts_with(' ')).map(String::from);
+        (core, effects.collect::<Vec<_>>())
+    };
+    for item in ["at 1s crash db2+db3 for 2s", "at 1s stop the clock of db3 for 2s"] {
+        let usual = [1, 2, 3, 4].map(|seed| mended(999_999, item, seed));
+        assert!(usual.iter().all(|(_, effects)| !effects.is_empty()), "{usual:?}");
+        assert!(usual.iter().any(|(core, _)| !core.contains("n3")), "{usual:?}");
+        assert_eq!([1, 2, 3, 4].map(|seed| mended(1_000_000, item, seed)), usual);
     }
 }
 

@@ -161,6 +161,8 @@ pub(crate) struct State {
     phase: Phase,
     /// The healed nodes.
     core: Option<Vec<NodeId>>,
+    /// The core that the end of the faults has mended, while the heal waits for graceful stops.
+    early_core: Option<Vec<NodeId>>,
     stuck: Option<Stuck>,
     /// The facts that the current sync has made true.
     facts: Vec<Ticket>,

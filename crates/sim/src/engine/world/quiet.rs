@@ -10,6 +10,16 @@ impl State {
         self.cluster.quiet_until.is_some()
     }
 
+    /// Lets the period last until `end`, and returns whether that is later than before.
+    pub(super) fn extend_quiet(&mut self, end: Time) -> bool {
+        let is_later = Some(end) > self.cluster.quiet_until;
+        if is_later {
+            Arc::make_mut(&mut self.cluster).quiet_until = Some(end);
+            self.schedule(end, Due::QuietEnds);
+        }
+        is_later
+    }
+
     pub(super) fn end_quiet(&mut self) {
         if self.cluster.quiet_until == Some(self.now()) {
             Arc::make_mut(&mut self.cluster).quiet_until = None;
@@ -29,28 +39,12 @@ impl State {
 impl dyn Shell {
     /// Ends each fault before its time. Overlapping periods merge.
     pub(super) fn begin_quiet(&mut self, millis: u32) {
-        self.quiet_until(self.now().plus_nanos(u64::from(millis) * 1_000_000), |_, _| false);
-    }
-
-    /// Ends the faults before a heal that waits for graceful stops. Those that the heal would leave in force stay: a cluster that
-    /// cannot recover without its third node would otherwise pass.
-    pub(super) fn end_faults(&mut self) {
-        let mut healed = self.choose_core();
-        healed.extend(&self.cluster.clients);
-        self.quiet_until(self.cluster.heal_at.plus_nanos(1), |state, index| {
-            state.case.plan.items[index].outlasts_heal
-                || state.items[index].struck.iter().all(|(slot, _)| !healed.contains(&state.id(*slot)))
-        });
-    }
-
-    fn quiet_until(&mut self, end: Time, stays: impl Fn(&State, usize) -> bool) {
-        if self.phase != Phase::Safety || Some(end) <= self.cluster.quiet_until {
+        let end = self.now().plus_nanos(u64::from(millis) * 1_000_000);
+        if self.phase != Phase::Safety || !self.extend_quiet(end) {
             return;
         }
-        Arc::make_mut(&mut self.cluster).quiet_until = Some(end);
-        self.schedule(end, Due::QuietEnds);
         for index in 0..self.items.len() {
-            if self.is_in_force(index) && !stays(self, index) {
+            if self.is_in_force(index) {
                 self.item_ends(index);
             }
         }

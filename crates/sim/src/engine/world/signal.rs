@@ -18,6 +18,7 @@ use crate::case::parts::FaultKind;
 use crate::case::stored::knobs::{SIGCONT_PPM, SIGTERM_PPM};
 use crate::case::stored::labels::{KILLED, KILLED_AT_HEAL};
 use crate::engine::process::Signal;
+use crate::event::Event;
 use crate::judge::survival::Service;
 use crate::vocabulary::{Address, Chance, Domain, PPM, content_hash};
 
@@ -53,7 +54,7 @@ impl State {
 
     /// Whether the faults have ended, and the heal waits only for graceful stops.
     pub(super) fn awaits_shutdowns(&self) -> bool {
-        self.shutdown().is_some_and(|shutdown| self.now() + shutdown > self.cluster.heal_at)
+        self.early_core.is_some()
     }
 
     /// Whether this fault is a stop that would lack its signal, although the run has only graceful stops.
@@ -88,6 +89,16 @@ impl State {
 }
 
 impl dyn Shell {
+    /// Mends the cluster as the heal does, but kills no process that still shuts down. Checkers and clients wait for the heal.
+    pub(super) fn end_faults(&mut self) {
+        self.note(0, &Event::Note { text: "sim: the faults end, and the heal waits for graceful stops".into() });
+        self.kill_parents();
+        let (core, end) = (self.choose_core(), self.cluster.heal_at.plus_nanos(1));
+        self.extend_quiet(end);
+        self.early_core = Some(core.clone());
+        self.mend(&core);
+    }
+
     /// Delivers a pending SIGTERM. It interrupts a busy process, and waits for a paused one.
     pub(super) fn deliver_terminate(&mut self, slot: Slot) {
         let host = &mut self.hosts[slot];

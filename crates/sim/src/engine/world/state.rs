@@ -105,6 +105,7 @@ impl State {
             awaiting: Vec::new(),
             phase: Phase::Safety,
             core: None,
+            early_core: None,
             stuck: None,
             facts: Vec::new(),
             events_now: 0,

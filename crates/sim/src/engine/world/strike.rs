@@ -260,9 +260,13 @@ impl dyn Shell {
 
     /// Ends the effect of an item. After the heal no effect ends: all nodes outside the core stay as they are.
     pub(super) fn item_ends(&mut self, index: usize) {
+        // Before the heal, a report would take the event for the end of the effect.
+        if self.awaits_shutdowns() {
+            return;
+        }
         let id = self.case.plan.items[index].id;
         self.emit(0, Event::Plan(PlanEvent::ItemEnded { id }));
-        if self.phase != Phase::Safety || self.awaits_shutdowns() {
+        if self.phase != Phase::Safety {
             return;
         }
         let fault = self.case.plan.items[index].fault().expect("only a fault has an end");
@@ -293,16 +297,26 @@ impl dyn Shell {
     pub(super) fn heal(&mut self) {
         self.kill_terminating();
         self.kill_parents();
-        let core = self.choose_core();
+        // A case stores one core, so its replay must choose the same one twice. Only a change of members needs a new one.
+        let early_core = self.early_core.take().filter(|_| self.faults.operator.pools.is_empty());
+        let core = early_core.unwrap_or_else(|| self.choose_core());
         self.phase = Phase::Healing;
-        self.armed = ByName::default();
-        self.aims = Aims::default();
         self.core = Some(core.clone());
-        let healed: Vec<Slot> =
-            core.iter().chain(&std::sync::Arc::clone(&self.cluster).clients).filter_map(|id| self.slot(*id)).collect();
         // Checkers see the heal before its consequences. Otherwise they would count the first facts of a restarted
         // process as progress of the safety phase.
-        self.emit(0, Event::Plan(PlanEvent::Healed { core }));
+        self.emit(0, Event::Plan(PlanEvent::Healed { core: core.clone() }));
+        self.mend(&core);
+        self.wake_callers();
+        (0..self.cluster.nodes.len()).for_each(|slot| self.try_removal(slot));
+        self.phase = Phase::Liveness(self.now());
+        self.schedule_demands();
+    }
+
+    /// Ends the faults of a core and of the clients, and those that no node may keep.
+    pub(super) fn mend(&mut self, core: &[NodeId]) {
+        self.armed = ByName::default();
+        self.aims = Aims::default();
+        let healed: Vec<Slot> = core.iter().chain(&self.cluster.clients).filter_map(|id| self.slot(*id)).collect();
         self.disk_chances.calm();
         self.heal_links(&healed);
         self.unblock_all();
@@ -312,6 +326,7 @@ impl dyn Shell {
         for slot in healed {
             self.mend_disk(slot);
             self.hosts[slot].state.disk.disarm();
+            self.hosts[slot].termination.iter_mut().for_each(|termination| termination.is_restart_due = true);
             match self.hosts[slot].service {
                 Service::Down => self.restart(slot),
                 Service::Paused => self.resume(slot),
@@ -319,10 +334,6 @@ impl dyn Shell {
             }
         }
         self.pause_suspended_machines();
-        self.wake_callers();
-        (0..self.cluster.nodes.len()).for_each(|slot| self.try_removal(slot));
-        self.phase = Phase::Liveness(self.now());
-        self.schedule_demands();
     }
 
     /// Adds all sound nodes to a core in two cases.
