@@ -68,7 +68,7 @@ pub(super) fn build(name: &str, description: Arc<Description>, inputs: Inputs) -
             builder = builder.knob(name, values.clone());
         }
         // A stop that kills a child has no SIGTERM, and ends with a kill of the parent.
-        if description.graceful_stops().is_some() {
+        if description.heal_delay().is_some() {
             builder = builder.default_knob(sim::KILL_CHILD_PPM, 0..=0);
         }
         for switch in &faults.switches {
@@ -215,7 +215,7 @@ fn plans(description: &Description) -> Plans {
     let Description { faults, clients, .. } = description;
     let plans = faults.restarts_max.into_iter().fold(faults.styles, Plans::max_restarts);
     let plans = description.longest_timeout.into_iter().fold(plans, Plans::longest_timeout);
-    let plans = description.graceful_stops().into_iter().fold(plans, sim::internal::with_graceful_stops);
+    let plans = description.heal_delay().into_iter().fold(plans, sim::internal::with_graceful_stops);
     // Without clients and faults, the boot is the whole test.
     let shares_boots = description.shares_boots.unwrap_or(clients.is_some() || !faults.are_off);
     let plans = if shares_boots { plans.with_boot_seeds(&LOAD_KNOBS) } else { plans };

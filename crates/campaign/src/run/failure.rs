@@ -203,7 +203,7 @@ impl Failure {
     }
 
     /// Runs the case again, and records its inputs. If the second run differs, the difference replaces the failure, because no result is
-    /// reliable then. After a signal it may stay unconfirmed.
+    /// reliable then; a scenario with real inputs gets a third run. After a signal the failure may stay unconfirmed.
     pub(crate) fn confirmed(self, runs: &Runs<'_>) -> Failure {
         self.confirmed_by(runs, |case| runs.run(case).map(Rerun::from)).0
     }

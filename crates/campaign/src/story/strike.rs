@@ -37,7 +37,7 @@ pub(super) enum Kill {
     Parent(Time),
     /// A server that has ignored its signal, or whose shutdown hangs.
     Overdue(Time),
-    /// A server from whose grace period a pause has taken time.
+    /// A server that was paused during its grace period.
     Paused(Time),
     /// A server whose grace period the heal has cut short.
     AtHeal(Time),

@@ -285,8 +285,8 @@ impl Faults {
     }
 
     /// The time between the end of the faults and the heal, if all stops are graceful.
-    pub(crate) fn shutdown(&self) -> Option<Duration> {
-        self.plans?.shutdown
+    pub(crate) fn heal_delay(&self) -> Option<Duration> {
+        self.plans?.heal_delay
     }
 
     /// Sets the class of `kind`.

@@ -85,7 +85,7 @@ pub struct Plans {
     /// Whether a variant may heal earlier than its seed. A client in Rust learns that time at its boot, and paces itself by it.
     pub(super) moves_heal: bool,
     /// The time between the end of the faults and the heal, if the scenario has [only graceful stops](with_graceful_stops).
-    pub(super) shutdown: Option<Duration>,
+    pub(super) heal_delay: Option<Duration>,
 }
 
 impl Default for Plans {
@@ -110,7 +110,7 @@ impl Plans {
             heavy: None,
             sweeps: false,
             moves_heal: false,
-            shutdown: None,
+            heal_delay: None,
         }
     }
 
@@ -222,10 +222,10 @@ pub fn after_warm_up(plans: Plans, bound: Duration) -> Plans {
     Plans { weights, warm_up: Some(bound), ..plans }
 }
 
-/// Declares that each stop gets SIGTERM and its grace period. A server that saves its data only then would be blamed for a kill.
+/// Declares that each stop gets SIGTERM and its grace period. A server that saves its data only at SIGTERM would be blamed for a kill.
 ///
-/// The heal kills a process that still shuts down. So the faults end at the heal of the plan, and the engine heals `shutdown` later.
-/// The plan does not contain that delay, because the sweep, the shrinker and `why` each move its heal close to a fault.
-pub fn with_graceful_stops(plans: Plans, shutdown: Duration) -> Plans {
-    Plans { shutdown: Some(shutdown), ..plans }
+/// The heal kills a process that still shuts down. So the faults end at `plan.heal.at_ns`, and the heal comes `heal_delay` later.
+/// The plan does not contain that delay, because the sweep, the shrinker and `why` each move that time close to a fault.
+pub fn with_graceful_stops(plans: Plans, heal_delay: Duration) -> Plans {
+    Plans { heal_delay: Some(heal_delay), ..plans }
 }

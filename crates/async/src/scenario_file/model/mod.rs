@@ -170,7 +170,7 @@ impl Description {
     }
 
     /// Returns the delay of the heal, if the file asks that each stop begins with SIGTERM. Classic seeds keep their runs.
-    pub(crate) fn graceful_stops(&self) -> Option<Duration> {
+    pub(crate) fn heal_delay(&self) -> Option<Duration> {
         let least = |knob| self.knobs.get(knob).map(|values| *values.start());
         if least(SIGTERM_PPM) < Some(1_000_000) || self.faults.styles.is_classic() || self.turn_rules.is_rehearsal {
             return None;
@@ -181,9 +181,9 @@ impl Description {
         periods.max().map(|longest| longest.min(Duration::from_secs(60)))
     }
 
-    /// Returns the time from the start of the faults to the heal, which can wait for [graceful stops](Self::graceful_stops).
+    /// Returns the time from the start of the faults to the heal, including [its delay](Self::heal_delay).
     pub(crate) fn time_to_heal(&self, case: &Case) -> Duration {
-        let delay = self.graceful_stops().filter(|_| Revision::of(case).keeps_stops_graceful());
+        let delay = self.heal_delay().filter(|_| Revision::of(case).keeps_stops_graceful());
         case.plan.heal.at_ns.as_duration() + delay.unwrap_or_default()
     }
 

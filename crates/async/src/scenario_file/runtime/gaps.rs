@@ -26,7 +26,7 @@ pub(crate) struct Gaps {
     /// The time with faults.
     duration: Duration,
     /// The time between the end of the faults and the heal.
-    shutdown: Duration,
+    heal_delay: Duration,
     healed_at: Option<Time>,
     /// The clients whose script runs.
     scripts: BTreeSet<NodeId>,
@@ -48,14 +48,14 @@ pub(crate) fn of(description: &Description) -> Gaps {
         has_faults: !description.faults.are_off,
         has_clients: description.clients.is_some(),
         is_suite_alone: description.suite.as_ref().and_then(Suite::norm).map(|norm| !norm.first.has_data),
-        shutdown: description.graceful_stops().unwrap_or_default(),
+        heal_delay: description.heal_delay().unwrap_or_default(),
         ..Gaps::default()
     }
 }
 
 impl Gaps {
     fn is_script_short(&self, healed_at: Time) -> Option<bool> {
-        let origin = healed_at.as_duration().saturating_sub(self.duration + self.shutdown);
+        let origin = healed_at.as_duration().saturating_sub(self.duration + self.heal_delay);
         let overlap = self.last_end.as_duration().saturating_sub(self.first_start?.as_duration().max(origin));
         Some(self.scripts.is_empty() && overlap < self.duration / 4)
     }
@@ -96,7 +96,7 @@ impl Checks<Vocabulary> for Gaps {
     fn begin(&mut self, case: &Case) {
         self.duration = case.plan.heal.at_ns.as_duration();
         if !Revision::of(case).keeps_stops_graceful() {
-            self.shutdown = Duration::ZERO;
+            self.heal_delay = Duration::ZERO;
         }
     }
 

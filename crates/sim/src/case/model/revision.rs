@@ -96,7 +96,7 @@ questions! {
     knows_dependencies: Controls,
     /// Whether a fork takes time.
     charges_forks: Controls,
-    /// Whether a process gets its grace period if a scenario file has only graceful stops.
+    /// Whether a scenario file with only graceful stops delays the heal, and stops no paused process.
     keeps_stops_graceful: Controls,
     /// Whether a live trace names the connection of each sent segment.
     names_connections: Controls,

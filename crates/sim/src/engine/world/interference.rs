@@ -32,7 +32,7 @@ impl dyn Shell {
         let interference = match item.action {
             Action::Hold => Interference::Hold {
                 work: item.command.clone().expect("a hold names its work"),
-                lasts_ns: self.within_faults(item.lasts_ns.unwrap_or(u64::MAX)),
+                lasts_ns: self.clamp_hold(item.lasts_ns.unwrap_or(u64::MAX)),
             },
             Action::FailDependency(fault) => {
                 let Message { receiver, connection, segment, .. } = state.message.expect("it has struck a message");

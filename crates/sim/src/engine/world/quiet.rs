@@ -1,4 +1,4 @@
-//! Periods without faults. A test asks for one to check a recovery in mid-run.
+//! Periods without faults. A test asks for one to check a recovery in mid-run, and one precedes a delayed heal.
 
 use std::sync::Arc;
 

@@ -7,6 +7,7 @@
 //! | the process stops itself, for any reason | it stays down until the end of the item |
 //! | the item ends | the process restarts as soon as it has ended |
 //! | the grace period passes, or the heal comes | the process is killed |
+//! | the faults end, and the heal is delayed | the grace period goes on, and a node of the core restarts as soon as its process has ended |
 //! | a pause | the grace period goes on |
 //! | a crash or a wipe | its item restarts the process |
 //! | another stop | it finds nothing to strike |
@@ -42,14 +43,14 @@ impl State {
     }
 
     /// The time between the end of the faults and the heal, if this run has only graceful stops.
-    pub(super) fn shutdown(&self) -> Option<Duration> {
-        self.faults.shutdown().filter(|_| self.case.settings.revision.keeps_stops_graceful())
+    pub(super) fn heal_delay(&self) -> Option<Duration> {
+        self.faults.heal_delay().filter(|_| self.case.settings.revision.keeps_stops_graceful())
     }
 
-    /// Shortens a fault that only its process ends, so that it does not last while the heal waits.
-    pub(super) fn within_faults(&self, lasts_ns: u64) -> u64 {
-        let left = |shutdown| self.cluster.heal_at.as_duration().saturating_sub(self.now().as_duration() + shutdown);
-        self.shutdown().map_or(lasts_ns, |shutdown| lasts_ns.min(left(shutdown).as_nanos() as u64))
+    /// Shortens a hold so that it ends with the faults. The process ends a hold, so `mend` cannot.
+    pub(super) fn clamp_hold(&self, lasts_ns: u64) -> u64 {
+        let left = |delay| self.cluster.heal_at.as_duration().saturating_sub(self.now().as_duration() + delay);
+        self.heal_delay().map_or(lasts_ns, |delay| lasts_ns.min(left(delay).as_nanos() as u64))
     }
 
     /// Whether the faults have ended, and the heal waits only for graceful stops.
@@ -57,9 +58,9 @@ impl State {
         self.early_core.is_some()
     }
 
-    /// Whether this fault is a stop that would lack its signal, although the run has only graceful stops.
-    pub(super) fn cuts_shutdown_short(&self, kind: FaultKind, slot: Slot) -> bool {
-        kind == FaultKind::Stop && self.hosts[slot].service == Service::Paused && self.shutdown().is_some()
+    /// Whether this fault would stop a paused process, which cannot handle SIGTERM, in a run with only graceful stops.
+    pub(super) fn would_skip_sigterm(&self, kind: FaultKind, slot: Slot) -> bool {
+        kind == FaultKind::Stop && self.hosts[slot].service == Service::Paused && self.heal_delay().is_some()
     }
 
     /// Begins a graceful stop. The signal has an event of its own, because the item may strike between two effects.

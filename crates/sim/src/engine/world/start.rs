@@ -76,11 +76,11 @@ impl State {
         Arc::make_mut(&mut self.cluster).origin = Some(origin);
         self.schedule_items(is_included);
         if !self.faults.protocol.is_scripted {
-            let (end_of_faults, shutdown) = (origin + self.case.plan.heal.at_ns.as_duration(), self.shutdown());
-            Arc::make_mut(&mut self.cluster).heal_at = end_of_faults + shutdown.unwrap_or_default();
+            let (end_of_faults, delay) = (origin + self.case.plan.heal.at_ns.as_duration(), self.heal_delay());
+            Arc::make_mut(&mut self.cluster).heal_at = end_of_faults + delay.unwrap_or_default();
             self.schedule(self.cluster.heal_at, Due::Heal);
-            // A scenario may survive only faults that fit into its `duration`, such as pauses below the time of a lease.
-            if shutdown.is_some() {
+            // No fault may last through the delay: a pause that fits into `duration` could then outlast a lease.
+            if delay.is_some() {
                 self.schedule(end_of_faults, Due::FaultsEnd);
             }
         }

@@ -226,7 +226,7 @@ impl dyn Shell {
             }
             _ => None,
         });
-        let is_spared = slots.iter().any(|slot| self.cuts_shutdown_short(kind, *slot));
+        let is_spared = slots.iter().any(|slot| self.would_skip_sigterm(kind, *slot));
         slots.retain(|slot| objection.is_none() && (item.steps_all_clocks() || self.can_strike(kind, *slot)));
         slots.sort_unstable();
         slots.dedup();
@@ -260,7 +260,7 @@ impl dyn Shell {
 
     /// Ends the effect of an item. After the heal no effect ends: all nodes outside the core stay as they are.
     pub(super) fn item_ends(&mut self, index: usize) {
-        // Before the heal, a report would take the event for the end of the effect.
+        // A node outside the core stays cut off, but a report would read `ItemEnded` before the heal as the end of its partition.
         if self.awaits_shutdowns() {
             return;
         }
@@ -297,7 +297,7 @@ impl dyn Shell {
     pub(super) fn heal(&mut self) {
         self.kill_terminating();
         self.kill_parents();
-        // A case stores one core, so its replay must choose the same one twice. Only a change of members needs a new one.
+        // A case stores only one core, so the heal reuses the one from the end of the faults, unless the members can have changed since.
         let early_core = self.early_core.take().filter(|_| self.faults.operator.pools.is_empty());
         let core = early_core.unwrap_or_else(|| self.choose_core());
         self.phase = Phase::Healing;
@@ -312,7 +312,7 @@ impl dyn Shell {
         self.schedule_demands();
     }
 
-    /// Ends the faults of a core and of the clients, and those that no node may keep.
+    /// Ends all faults of the core and of the clients. On the other nodes it ends only clock faults, slowness and disk stalls.
     pub(super) fn mend(&mut self, core: &[NodeId]) {
         self.armed = ByName::default();
         self.aims = Aims::default();

@@ -50,7 +50,7 @@ impl Premise {
             items.extend(case.plan.items.iter().filter(is_arranged).map(|item| item.id));
         }
         let latency_max_ns = nanos(*spec.latency.end()).max(case.network.latency_max_ns);
-        let (is_scripted, has_graceful_stops) = (spec.faults.protocol.is_scripted, spec.faults.shutdown().is_some());
+        let (is_scripted, has_graceful_stops) = (spec.faults.protocol.is_scripted, spec.faults.heal_delay().is_some());
         Premise { items, is_scripted, has_graceful_stops, latency_max_ns }
     }
 
@@ -69,7 +69,7 @@ impl Premise {
         self.has_graceful_stops
     }
 
-    /// Whether the plan is free.
+    /// Whether the shrinker may remove any item of the plan.
     pub(super) fn is_empty(&self) -> bool {
         self.items.is_empty() && !self.is_scripted
     }

@@ -36,7 +36,7 @@ impl dyn Shell {
     pub(super) fn can_strike_process(&self, kind: FaultKind, slot: Slot) -> bool {
         let host = &self.hosts[slot];
         match kind {
-            _ if self.cuts_shutdown_short(kind, slot) => false,
+            _ if self.would_skip_sigterm(kind, slot) => false,
             FaultKind::Pause => host.service == Service::Up,
             FaultKind::Slow => host.slowed_by_ns == 0,
             FaultKind::Stop if host.termination.is_some() => false,
