@@ -12,10 +12,11 @@ use crate::PROGRAM;
 const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../released");
 
 /// The folder with the cases of each release. A table of the same name has their results.
-const CASES: [&str; 5] = ["cases", "42ff58bf/cases", "51900de0/cases", "b6068290/cases", "2b1b3309/cases"];
+const CASES: [&str; 6] =
+    ["cases", "42ff58bf/cases", "51900de0/cases", "b6068290/cases", "2b1b3309/cases", "605ddbae/cases"];
 
 /// Their programs need Python, BusyBox or Redis, so `.ci/slow released` runs them.
-const HOSTED_CASES: [&str; 7] = [
+const HOSTED_CASES: [&str; 8] = [
     "42ff58bf/counter/case.json",
     "51900de0/compose/case.json",
     "51900de0/counter/case.json",
@@ -23,6 +24,7 @@ const HOSTED_CASES: [&str; 7] = [
     "b6068290/redis/case.json",
     "b6068290/redis/two-points.json",
     "2b1b3309/suite/case.json",
+    "605ddbae/suite/case.json",
 ];
 
 /// Its scenario is in the async tutorial, so the test of that tutorial runs it.
@@ -31,7 +33,7 @@ const TUTORIAL_CASE: &str = "votes.json";
 #[test]
 fn cases_run_without_a_migration_and_keep_their_exit_codes_and_digests() {
     let mut changed = Vec::new();
-    assert_eq!(CASES.map(|folder| replay_all(folder, &mut changed)), [10, 8, 5, 4, 4]);
+    assert_eq!(CASES.map(|folder| replay_all(folder, &mut changed)), [10, 8, 5, 4, 4, 4]);
     assert!(changed.is_empty(), "these cases have other digests:\n{}", changed.join("\n"));
 }
 

@@ -10,13 +10,13 @@ const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/release
 
 #[test]
 fn each_released_key_and_value_is_accepted() {
-    assert_eq!(["42ff58bf", "51900de0", "b6068290", "2b1b3309"].map(list_all), [13, 11, 12, 6]);
+    assert_eq!(["42ff58bf", "51900de0", "b6068290", "2b1b3309", "605ddbae"].map(list_all), [13, 11, 12, 6, 4]);
 }
 
 #[test]
 fn a_released_report_opens_as_the_previous_one() {
     let folder = Folder::with(service("counter", "sound"));
-    for scenario in ["42ff58bf/counter", "51900de0/counter", "b6068290/redis", "2b1b3309/suite"] {
+    for scenario in ["42ff58bf/counter", "51900de0/counter", "b6068290/redis", "2b1b3309/suite", "605ddbae/suite"] {
         let report = fs::read(format!("{RELEASED}/{scenario}/report.json"));
         folder.write("old.json", report.expect("a file of the repository"));
         folder.run("squall fuzz s.toml --base 1 --seeds 1 --previous old.json").shows(0, "passed");

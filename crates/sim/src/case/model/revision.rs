@@ -12,7 +12,7 @@ pub enum Revision {
     Verdicts,
     /// The rules of commit 2b1b3309.
     Recovery,
-    /// The rules by which control runs judge a suite, and dependencies fail.
+    /// The rules of commit 605ddbae.
     Controls,
 }
 
