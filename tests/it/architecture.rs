@@ -25,7 +25,7 @@ enum Outside {
 
 use Outside::{Anything, Only};
 
-const RULES: [Rule; 30] = [
+const RULES: [Rule; 33] = [
     // A core needs no dependency, so it can run anywhere. `serde` is optional.
     Rule { name: "raft", inside: &[], outside: Only(&["serde"]) },
     Rule { name: "paxos", inside: &[], outside: Only(&["serde"]) },
@@ -93,13 +93,19 @@ const RULES: [Rule; 30] = [
             "thiserror",
         ]),
     },
-    // Only this crate and the tests of users know a runtime.
+    // The decoders only read bytes. They share the names of faults with the engine.
+    Rule { name: "decoders", inside: &["sim"], outside: Only(&["httparse"]) },
+    // Only this crate and the tests of users know a runtime. It knows no file format, and only its examples use `async`.
     Rule {
-        name: "async",
-        inside: &["binary", "campaign", "clients", "hosting", "oracle", "os", "sim"],
+        name: "programs",
+        inside: &["async", "binary", "campaign", "clients", "decoders", "oracle", "os", "sim"],
+        outside: Only(&["postcard", "regex-lite", "serde", "serde_json", "thiserror", "tokio"]),
+    },
+    Rule {
+        name: "scenario-file",
+        inside: &["campaign", "clients", "decoders", "hosting", "oracle", "os", "programs", "sim"],
         outside: Only(&[
             "flate2",
-            "httparse",
             "humantime",
             "libyaml-safer",
             "postcard",
@@ -111,13 +117,14 @@ const RULES: [Rule; 30] = [
             "sha2",
             "tar",
             "thiserror",
-            "tokio",
             "toml",
         ]),
     },
+    // It only re-exports.
+    Rule { name: "async", inside: &["campaign", "oracle", "programs", "scenario-file", "sim"], outside: Only(&[]) },
     // Only its tests use the engine, for their random numbers.
     Rule { name: "history", inside: &["campaign", "oracle", "sim"], outside: Anything },
-    Rule { name: "cargo-squall", inside: &["async", "campaign", "history"], outside: Anything },
+    Rule { name: "cargo-squall", inside: &["async", "campaign", "history", "scenario-file", "sim"], outside: Anything },
     // It only re-exports.
     Rule { name: "squall", inside: &["campaign", "hosting", "oracle", "sim"], outside: Only(&[]) },
     // The scenarios connect the cores with the engine. Snapshots of `kv` are JSON.
@@ -294,7 +301,13 @@ fn harness_reads_items_only_through_their_model() {
         tokens.windows(4).any(is_raw)
     };
     assert!(sources(STORED).iter().any(reads), "{STORED} reads no item");
-    for source in outside_of_stored(&["crates/sim", "crates/campaign", "crates/async", "crates/cargo-squall"]) {
+    for source in outside_of_stored(&[
+        "crates/sim",
+        "crates/campaign",
+        "crates/programs",
+        "crates/scenario-file",
+        "crates/cargo-squall",
+    ]) {
         assert!(!reads(&source), "{}: decode the item first", source.path.display());
     }
 }

@@ -66,71 +66,49 @@
 //!
 //! # Map
 //!
-//! Each module uses only those below it.
+//! This crate only re-exports. `squall-programs` runs the programs, and `squall-scenario-file` reads the files.
 //!
 //! | module | holds |
 //! |---|---|
-//! | `scenario_file` | scenarios of executables from a TOML file, with the feature `toml` |
+//! | `scenario_file` | scenarios of executables from a TOML file or a Compose file, with the feature `toml` |
 //! | [`storage`] | the crash test for key-value engines |
-//! | `builder` | programs, groups and versions, and the scenario that they make |
-//! | `supervision` | `init`, readiness, recovery and known failures, for programs and scenario files |
-//! | `host` | the engine's side of a program |
-//! | `image` | finds and unpacks container images |
-//! | `launch` | the real process of a boot, and its inputs |
-//! | `inspector` | answers the questions of nodes about their machine code |
-//! | `code` | the machine code of executables and its coverage, with the feature `breakpoints` |
-//! | `checks` | judges operations and assertions |
-//! | `vocabulary` | the types in events, and the packets of the simulated network |
-//! | `place` | what a program knows about the cluster |
-//! | `operation` | the type of the answer to each operation |
-//! | `record` | facts and operations that a program records |
-//! | `decode` | the requests and responses of HTTP, Redis and PostgreSQL in the bytes of a connection |
-//! | `diagnostics` | a program's output, errors and backtraces |
-//! | `postgres` | how Squall finds and initialises PostgreSQL |
-//! | `stock` | what Squall knows of stock databases |
-//! | `user_cache` | the folder for unpacked images and analysed executables |
 
-// A digest includes the type name of each recorded value. So moving `place`, `record` or `storage::step` would change digests.
-mod builder;
-mod checks;
-#[cfg(feature = "breakpoints")]
-mod code;
-mod decode;
-mod diagnostics;
-mod host;
-#[cfg(feature = "toml")]
-mod image;
-mod inspector;
-mod launch;
-mod operation;
-mod place;
-mod postgres;
-mod record;
 #[cfg(feature = "toml")]
 pub mod scenario_file;
-mod stock;
 pub mod storage;
-mod supervision;
-#[cfg(feature = "breakpoints")]
-mod user_cache;
-mod vocabulary;
 
-pub use builder::budgets::EachGroup;
-pub use builder::group::{Group, cluster};
-pub use builder::program::{Program, blocking_program, executable, program};
-pub use builder::version::Version;
 #[cfg(feature = "cli")]
 #[doc(no_inline)]
 pub use campaign::cli;
 #[doc(inline)]
 pub use campaign::{Builder, CheckError, HealthCheck, Scenario, SeedRun};
-pub use checks::linearizability::Linearizable;
-pub use host::Hosted;
-pub use launch::setup::Setup;
-pub use operation::ClientOperation;
 pub use oracle;
-pub use place::{ClientCall, Host, ProgramContext};
-pub use record::{ProgramFact, Recorded, fact, reached};
+#[doc(inline)]
+pub use programs::internal::builder::budgets::EachGroup;
+#[doc(inline)]
+pub use programs::internal::builder::group::{Group, cluster};
+#[doc(inline)]
+pub use programs::internal::builder::program::{Program, blocking_program, executable, program};
+#[doc(inline)]
+pub use programs::internal::builder::version::Version;
+#[doc(inline)]
+pub use programs::internal::checks::linearizability::Linearizable;
+#[doc(inline)]
+pub use programs::internal::context::{ClientCall, Host, ProgramContext};
+#[doc(inline)]
+pub use programs::internal::host::Hosted;
+#[doc(inline)]
+pub use programs::internal::launch::setup::Setup;
+#[doc(inline)]
+pub use programs::internal::operation::ClientOperation;
+#[doc(inline)]
+pub use programs::internal::record::{ProgramFact, Recorded, fact, reached};
+#[doc(inline)]
+pub use programs::internal::supervision::known::KnownFailure;
+#[doc(inline)]
+pub use programs::internal::vocabulary::Vocabulary;
+#[doc(inline)]
+pub use programs::internal::vocabulary::packet::{Bytes, Connection, Content, Packet, Segment};
 #[doc(inline)]
 pub use sim::{
     AllReturn, CRASH_MODEL, Case, Checker, Checks, CrashModel, Damage, DurableMajority, Event, Fault, FaultClass,
@@ -138,9 +116,6 @@ pub use sim::{
     ON_RESIZE, ON_SYNC, ON_WRITE, Observed, OperationId, Outcome, Permission, PlanEvent, PlanStyle, Plans, Recoverable,
     Rollback, RunOptions, StaticMajority, Steady, Strike, Survival, ThreadSchedule, Time, Witness,
 };
-pub use supervision::known::KnownFailure;
-pub use vocabulary::Vocabulary;
-pub use vocabulary::packet::{Bytes, Connection, Content, Packet, Segment};
 
 // The first names of these types also mean something else, in this crate or in one that it works with.
 #[cfg(feature = "cli")]
@@ -155,15 +130,8 @@ pub use sim::{Item as PlannedFault, Pending as PendingEvent, Stated as TracedFac
 #[expect(ambiguous_glob_reexports, reason = "both crates have a module `internal`, and users need neither")]
 pub use campaign::*;
 #[doc(hidden)]
-pub use place::{ClientCall as Call, ProgramContext as Place};
+pub use programs::internal::context::{ClientCall as Call, ProgramContext as Place};
 #[doc(hidden)]
-pub use record::ProgramFact as Stated;
+pub use programs::internal::record::ProgramFact as Stated;
 #[doc(hidden)]
 pub use sim::*;
-
-/// The root of the repository. Both this package and the one in `tests` can build the unit tests.
-#[cfg(all(test, feature = "toml"))]
-fn repository() -> &'static std::path::Path {
-    let mut above = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
-    above.find(|directory| directory.join("Cargo.lock").exists()).expect("the package is in a workspace")
-}

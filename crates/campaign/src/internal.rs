@@ -2,7 +2,8 @@
 
 pub use crate::environment::date::{parse as parse_date, resolve as resolve_date};
 pub use crate::environment::wall::Stopwatch;
-pub use crate::environment::{halt_if_abandoned, on_this_machine};
+pub use crate::environment::{halt_if_abandoned, on_this_machine, shell_quoted};
+pub use crate::exit::Exit;
 pub use crate::inert::inert;
 pub use crate::report::gaps::Gap;
 pub use crate::run::errors::{

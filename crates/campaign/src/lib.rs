@@ -81,6 +81,7 @@
 //! | `internal` | names for the other crates of Squall, which any version may change |
 //! | `check` | `check()` for tests, to which `cargo squall` can hand a command; given seeds for other test tools |
 //! | `cli` | feature `cli`: the commands |
+//! | `exit` | the exit codes of the commands |
 //! | `pipeline` | the way of `check()`, `fuzz` and `merge` through stored cases, fresh seeds and their failures |
 //! | `corpus` | the stored cases |
 //! | `view` | a page that shows one run |
@@ -113,6 +114,7 @@ pub mod cli;
 pub mod code_coverage;
 mod corpus;
 mod environment;
+mod exit;
 mod export;
 mod halt;
 #[doc(hidden)]

@@ -24,16 +24,19 @@ pub const VARIABLES: [&str; 3] = [RUNTIME, "RUSTC_WRAPPER", "CARGO_BUILD_BUILD_D
 const SOURCE: &str = include_str!("../runtime/runtime.rs");
 
 /// The packages without probes.
-pub const HARNESS: [&str; 10] = [
+pub const HARNESS: [&str; 13] = [
     "squall",
     "squall-async",
     "squall-binary",
     "squall-campaign",
     "squall-clients",
+    "squall-decoders",
     "squall-history",
     "squall-hosting",
     "squall-oracle",
     "squall-os",
+    "squall-programs",
+    "squall-scenario-file",
     "squall-sim",
 ];
 
@@ -123,5 +126,5 @@ pub fn is_needed_by(file: &Path) -> bool {
     let is_json = file.extension().is_some_and(|extension| extension == "json") && file.is_file();
     let text = is_json.then(|| fs::read(file).ok()).flatten().unwrap_or_default();
     let json: Value = serde_json::from_slice(&text).unwrap_or_default();
-    json[FIELD] == true || json["knobs"][squall_async::INSTRUMENTED] == 1
+    json[FIELD] == true || json["knobs"][sim::INSTRUMENTED] == 1
 }

@@ -11,14 +11,22 @@ use crate::tutorial::{ASYNC_SERVICE, root};
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// `squall-async`, and the packages that it needs.
-const PACKAGES: [&str; 5] = ["squall-async", "squall-campaign", "squall-oracle", "squall-os", "squall-sim"];
+const PACKAGES: [&str; 7] = [
+    "squall-async",
+    "squall-campaign",
+    "squall-decoders",
+    "squall-oracle",
+    "squall-os",
+    "squall-programs",
+    "squall-sim",
+];
 
 #[test]
 fn async_tutorial_finds_its_bug_with_the_packages_for_the_registry() {
     let folder = Folder::empty_at(outside("packages"));
     // An optional dependency needs a package, but cargo would warn of a patch for it.
     let selected = PACKAGES.map(|package| format!("--package {package}")).join(" ")
-        + " --package squall-binary --package squall-clients --package squall-hosting";
+        + " --package squall-binary --package squall-clients --package squall-hosting --package squall-scenario-file";
     let options = "--manifest-path \"$SQUALL/Cargo.toml\" --locked --no-verify --allow-dirty --target-dir packed";
     must_run(&folder, &format!("cargo package {selected} {options}"));
     // With the old times in the archives, cargo would take the build of an earlier run for fresh.

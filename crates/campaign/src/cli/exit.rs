@@ -1,77 +1,15 @@
-//! Exit codes.
+//! The exit code of each failure and problem.
 
-use std::process::ExitCode;
-
+use crate::exit::Exit;
 use crate::pipeline::shards::ShardFault;
 use crate::pipeline::{Cause, Problem};
+use crate::run::Failure;
 use crate::run::mistake::is_mistake;
-use crate::run::{Failure, FailureClass};
-
-/// The result of a command. Its number is the exit code.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-#[repr(u8)]
-pub enum Exit {
-    /// No failure, or only known ones.
-    Clean = 0,
-    /// A safety violation, or a panic in hosted code.
-    Safety = 1,
-    /// Missing progress, or a run without end.
-    Liveness = 2,
-    /// Two runs of one seed differ.
-    Divergence = 3,
-    /// No operation had an answer, or no client reached a node. With `--deny-miss` also a missed goal, an outdated exemption,
-    /// another failed health check, or seeds that tested nothing.
-    Missed = 4,
-    /// It is unknown whether progress was possible.
-    Undecided = 5,
-    /// A stale or unreadable stored case.
-    Corpus = 6,
-    /// A part of the campaign did not run: a shard, a test, or all seeds.
-    Incomplete = 7,
-    /// A wrong command line, or an unusable file on it.
-    Usage = 64,
-    /// The command names no scenario of this test.
-    Elsewhere = 66,
-    /// A bug of the harness, or a call to hosted code without end.
-    Bug = 70,
-    /// With `--bisect`: this commit cannot tell whether it has the bug.
-    Untestable = 125,
-    /// Ctrl-C or `SIGTERM` without a failure.
-    Interrupted = 130,
-}
-
-/// If several results apply, the first one in this order counts.
-const ORDER: [Exit; 13] = [
-    Exit::Usage,
-    Exit::Bug,
-    Exit::Divergence,
-    Exit::Safety,
-    Exit::Liveness,
-    Exit::Incomplete,
-    Exit::Corpus,
-    Exit::Undecided,
-    Exit::Untestable,
-    Exit::Missed,
-    Exit::Interrupted,
-    Exit::Clean,
-    Exit::Elsewhere,
-];
 
 impl Exit {
     /// An incident changes no exit code.
     pub(super) fn of_failure(failure: &Failure) -> Exit {
         if failure.is_incident() { Exit::Clean } else { failure.class.into() }
-    }
-
-    /// Returns the result with this exit code.
-    pub fn of_code(code: u8) -> Option<Exit> {
-        ORDER.into_iter().find(|exit| *exit as u8 == code)
-    }
-
-    /// Combines the results of two parts of a command.
-    #[must_use]
-    pub fn and(self, other: Exit) -> Exit {
-        ORDER.into_iter().find(|exit| *exit == self || *exit == other).unwrap_or(self)
     }
 
     /// Returns the result of a run that has ended with this message in place of an outcome.
@@ -89,36 +27,5 @@ impl Exit {
             Cause::Shards(ShardFault::Conflicting { .. }) | Cause::Divergence { .. } => Exit::Divergence,
             Cause::Shards(ShardFault::Repeated { .. } | ShardFault::Days(_)) => Exit::Clean,
         }
-    }
-}
-
-impl From<FailureClass> for Exit {
-    fn from(class: FailureClass) -> Exit {
-        match class {
-            FailureClass::Divergence => Exit::Divergence,
-            FailureClass::Safety => Exit::Safety,
-            FailureClass::Liveness => Exit::Liveness,
-        }
-    }
-}
-
-impl From<Exit> for ExitCode {
-    fn from(exit: Exit) -> ExitCode {
-        ExitCode::from(exit as u8)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn more_serious_results_win() {
-        assert_eq!(Exit::Clean.and(Exit::Interrupted), Exit::Interrupted);
-        assert_eq!(Exit::Liveness.and(Exit::Safety), Exit::Safety);
-        assert_eq!(Exit::Safety.and(Exit::Divergence), Exit::Divergence);
-        assert_eq!(Exit::Missed.and(Exit::Undecided), Exit::Undecided);
-        assert_eq!(Exit::Corpus.and(Exit::Bug), Exit::Bug);
-        assert_eq!(Exit::Interrupted.and(Exit::Safety), Exit::Safety);
     }
 }

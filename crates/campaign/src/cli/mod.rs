@@ -53,7 +53,6 @@ use clap::{CommandFactory, Parser};
 pub use self::args::BUNDLE;
 use self::args::Command;
 pub use self::exec::Exec;
-pub use self::exit::Exit;
 pub use self::fuzz::writable;
 use self::handover::Host;
 pub(crate) use self::handover::take_over;
@@ -62,6 +61,7 @@ pub use self::progress::interruption;
 use self::tree::refuse;
 pub use crate::environment::shell_quoted;
 use crate::environment::{Place, STEP_LIMIT, Settings, Watchdog};
+pub use crate::exit::Exit;
 use crate::pipeline::{Error, catches_panics};
 use crate::scenario::Scenario;
 

@@ -8,9 +8,8 @@ use campaign::internal::cli;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Arg, CommandFactory, Parser, ValueHint, value_parser};
 use clap_complete::Shell;
-use squall_async::Seed;
-use squall_async::scenario_file::ScenarioFile;
-use squall_async::scenario_file::internal::{Language, NODES_MAX};
+use scenario_file::internal::{Language, NODES_MAX, ScenarioFile};
+use sim::Seed;
 
 use crate::line::with_version;
 

@@ -10,8 +10,7 @@ use std::{env, fs};
 
 use campaign::cli::{Exit, shell_quoted};
 use campaign::internal::cli;
-use squall_async::scenario_file::ScenarioFile;
-use squall_async::scenario_file::internal::{Init, SUITE};
+use scenario_file::internal::{Init, SUITE, ScenarioFile};
 
 use self::line::{Command, Line, OnFile};
 
@@ -86,7 +85,7 @@ fn restart(path: &Path, suite: Option<OsString>, arguments: &[OsString]) -> Resu
     #[cfg(not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]
     return Err(format!(
         "only Linux on x86-64 with glibc can run executables; {}",
-        squall_async::scenario_file::internal::OTHER_MACHINES
+        scenario_file::internal::OTHER_MACHINES
     ));
 }
 

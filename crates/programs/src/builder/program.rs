@@ -1,0 +1,552 @@
+//! The builder for a hosted program.
+
+use std::ffi::OsStr;
+use std::io::{self, Write};
+use std::mem::ManuallyDrop;
+use std::ops::RangeInclusive;
+use std::path::PathBuf;
+use std::process::Termination;
+use std::thread;
+use std::time::Duration;
+
+use campaign::internal::{boxed, refusing_given_seeds, resolve_date, settled_by};
+use campaign::{Builder, Scenario};
+use oracle::bank::{Balanced, Bank};
+use oracle::isolation::{Isolation, Level};
+use oracle::linearizability::Model;
+use os::message::{Exit, Subject};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use sim::internal::knobs::{DATE_S, DNS};
+use sim::internal::labels::is_reserved;
+use sim::internal::{BoxedChecks, BoxedSurvival};
+use sim::{
+    CRASH_MODEL, Checker, Checks, CrashModel, FaultKind, Liveness, LivenessProperty, Plans, Property, StaticMajority,
+    Survival, THREAD_SCHEDULE, ThreadSchedule,
+};
+
+use super::start::Settings;
+use super::supervised::Starts;
+use crate::checks::answers::Answers;
+use crate::checks::assertions::Assertions;
+use crate::checks::linearizability::Linearizable;
+use crate::checks::malformed::{self, Malformed};
+use crate::context::{ProgramContext, version_position};
+use crate::diagnostics::ending::failure_of;
+use crate::host::blueprint::{Blueprint, BootArguments, SetupOf, Setups, Supervised};
+use crate::host::containers::Containers;
+use crate::host::conversations::FreshConversations;
+use crate::host::errors::FreshErrors;
+use crate::host::first_start::FirstStarts;
+use crate::host::{Hosted, choices, real_files};
+use crate::launch::fingerprints::Fingerprints;
+use crate::launch::layout::Layout;
+use crate::launch::nurseries::{self, Route};
+use crate::launch::setup::Setup;
+use crate::record;
+use crate::supervision::known::KnownFailure;
+use crate::supervision::sign::Sign;
+use crate::vocabulary::Vocabulary;
+
+const OUTDATED_CAPTURES: &str = "this test builds the program again, but its nodes keep the values that the closures captured the \
+                                 first time: pass these by a `Setup` or a knob, or build the program once";
+
+/// What a process runs.
+pub(crate) enum Main {
+    /// A function, which returns why it has ended.
+    Linked(Box<dyn Fn(ProgramContext) -> Exit + Send + Sync>),
+    Executable(PathBuf),
+    /// Nothing, unless its set-up names an executable.
+    Idle,
+}
+
+/// Builds a scenario from an async program; [`program`], [`blocking_program`], [`executable`] or [`cluster`](crate::builder::group::cluster) creates it.
+pub struct Program<K = (), V = StaticMajority>
+where
+    K: Checks<Vocabulary>,
+    V: Survival<Vocabulary>,
+{
+    builder: Builder<Hosted, Hosted, K, V>,
+    layout: Layout,
+    pub(crate) setups: Setups,
+    mains: Mains,
+    plans: Plans,
+    pub(super) start: Settings,
+}
+
+/// The code that runs in the processes of a scenario.
+struct Mains {
+    /// The versions of each group, or the one program of all nodes.
+    nodes: Vec<Vec<Main>>,
+    client: Main,
+    /// Parts of the messages of the panics that the program may catch.
+    allowed_panics: Vec<String>,
+}
+
+/// Starts a scenario whose nodes run an async function, each in a runtime of tokio with one thread.
+///
+/// A node must not end by itself: the run fails if its function returns. There are two exceptions. After `SIGTERM` it may return `Ok`,
+/// or exit with the code 0 or 143. After a failed disk request it may also end with an error.
+pub fn program<F>(name: &str, main: impl Fn(ProgramContext) -> F + Send + Sync + 'static) -> Program
+where
+    F: Future<Output: Termination>,
+{
+    blocking_program(name, move |place| block_on(main(place)))
+}
+
+/// Starts a scenario whose nodes run an ordinary function. It may create runtimes and threads of its own.
+pub fn blocking_program<T: Termination>(
+    name: &str,
+    main: impl Fn(ProgramContext) -> T + Send + Sync + 'static,
+) -> Program {
+    Program::new(name, Layout::default(), vec![vec![main_of_node(main)]], Vec::new())
+}
+
+/// Starts a scenario whose nodes run an executable as it is, in any language. A name without a slash is searched in the `PATH` of the node.
+///
+/// The [set-up](Program::setup) gives it its arguments. It must be built for x86-64. The guide `docs/guides/servers/executables.md` has the
+/// details.
+pub fn executable(name: &str, path: impl Into<PathBuf>) -> Program {
+    Program::new(name, Layout::default(), vec![vec![Main::Executable(path.into())]], Vec::new())
+}
+
+/// Lets supervisors choose what each boot runs.
+pub fn with_supervisors<K, V>(mut program: Program<K, V>, supervised: Supervised) -> Program<K, V>
+where
+    K: Checks<Vocabulary>,
+    V: Survival<Vocabulary>,
+{
+    program.setups.supervised = Some(supervised);
+    program
+}
+
+pub(crate) fn main_of_node<T: Termination>(main: impl Fn(ProgramContext) -> T + Send + Sync + 'static) -> Main {
+    let returned = || Exit::new("returned from its main function".into(), 0);
+    Main::Linked(Box::new(move |place| failure_of(main(place)).unwrap_or_else(returned)))
+}
+
+pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    // The drop of a runtime waits for its blocking tasks. One without an end would hide the panic or error that ends the future.
+    let runtime = ManuallyDrop::new(runtime.expect("a simulated operating system refuses no runtime"));
+    let output = runtime.block_on(future);
+    ManuallyDrop::into_inner(runtime).shutdown_timeout(Duration::from_secs(1));
+    output
+}
+
+impl Program {
+    pub(crate) fn new(name: &str, layout: Layout, nodes: Vec<Vec<Main>>, of_groups: Vec<Option<SetupOf>>) -> Program {
+        // Calls of real processes take longer than those of simulated ones, so there are fewer.
+        let builder = campaign::scenario::<Hosted>(name).clients::<Hosted>(0..=0).operations(1..=100).bursts(true);
+        let mains = Mains { nodes, client: Main::Idle, allowed_panics: Vec::new() };
+        let setups = Setups { of_groups, ..Setups::default() };
+        Program { builder, layout, setups, mains, plans: Plans::default(), start: Settings::default() }
+    }
+}
+
+impl<K, V> Program<K, V>
+where
+    K: Checks<Vocabulary>,
+    V: Survival<Vocabulary>,
+{
+    /// Sets the number of nodes. Each seed selects one from the range. In a [`cluster`](crate::builder::group::cluster), each group has its own.
+    #[must_use]
+    pub fn nodes(self, count: RangeInclusive<u16>) -> Self {
+        self.scenario(|builder| builder.nodes(count))
+    }
+
+    /// Sets the arguments, variables, working folder and initial files of each node. A group can have [its own](crate::builder::group::Group::setup)
+    /// in place of this one.
+    ///
+    /// The function runs before each boot, outside of the simulation. So it can read real files and the variables of the host. It
+    /// must return the same for the same context, or a seed cannot be replayed.
+    #[must_use]
+    pub fn setup(mut self, setup: impl Fn(&ProgramContext) -> Setup + Send + Sync + 'static) -> Self {
+        self.setups.of_other_nodes = Some(Box::new(move |place, _| setup(place)));
+        self
+    }
+
+    /// Sets the [set-up](Self::setup) of each client.
+    #[must_use]
+    pub fn client_setup(mut self, setup: impl Fn(&ProgramContext) -> Setup + Send + Sync + 'static) -> Self {
+        self.setups.of_clients = Some(Box::new(move |place, _| setup(place)));
+        self
+    }
+
+    /// Sets an executable and its arguments that prepare a new disk, as `initdb` does. A group can have [its own](crate::builder::group::Group::init).
+    ///
+    /// The command runs before the first start of a node, and again after a wipe. It has the [set-up](Self::setup) of the node, apart
+    /// from the arguments. No fault strikes that machine meanwhile, and its files are durable afterwards. An exit code other than 0
+    /// violates the property `init`. The scenario gets a [warm-up](Self::ready).
+    ///
+    /// # Panics
+    /// Panics without a word.
+    #[must_use]
+    #[track_caller]
+    pub fn init(mut self, command: impl IntoIterator<Item: AsRef<OsStr>>) -> Self {
+        self.start.of_other_nodes.set_init(command.into_iter().map(|word| word.as_ref().to_owned()).collect());
+        self
+    }
+
+    /// Lets a node be ready from a line that contains this text, until its process ends. By default it is ready at its boot. A group can
+    /// have [its own sign](crate::builder::group::Group::ready).
+    ///
+    /// The scenario gets a *warm-up*: the faults and the clients begin when all nodes are ready, and many seeds
+    /// [share that boot](Self::share_boots). After the heal, the nodes must [get ready again](Self::recover_within).
+    #[must_use]
+    pub fn ready(mut self, text: &str) -> Self {
+        self.start.of_other_nodes.set_ready_line(text);
+        self
+    }
+
+    /// Lets a node be [ready](Self::ready) once it listens on this port with TCP, or binds it with UDP. Loopback does not count.
+    #[must_use]
+    pub fn ready_port(mut self, port: u16) -> Self {
+        self.start.of_other_nodes.ready = Some(Sign::Port(port));
+        self
+    }
+
+    /// Sets the time in which the nodes must get [ready](Self::ready), 60 s by default. It applies to the warm-up, and to the property
+    /// `recovery` after the heal.
+    #[must_use]
+    pub fn recover_within(mut self, bound: Duration) -> Self {
+        self.start.recover_within = bound;
+        self
+    }
+
+    /// Sets whether seeds share their [warm-up](Self::ready), as they do by default. Such seeds start from a snapshot, and have the same
+    /// knobs and numbers of nodes and clients. A campaign of *n* seeds has about √*n* boots.
+    #[must_use]
+    pub fn share_boots(mut self, shares_boots: bool) -> Self {
+        self.start.shares_boots = shares_boots;
+        self
+    }
+
+    /// Accepts a failure that you cannot fix now. The check counts its seeds and goes on, and neither shrinks nor stores it. This changes no
+    /// run, so the failure still ends its own.
+    #[must_use]
+    pub fn known(mut self, name: &str, failure: KnownFailure) -> Self {
+        self.start.known.insert(name.to_owned(), failure.0);
+        self
+    }
+
+    /// Adds clients that run an async function. A client may end by itself. If it returns an error, the run fails.
+    #[must_use]
+    pub fn clients<F>(
+        mut self,
+        count: RangeInclusive<u16>,
+        main: impl Fn(ProgramContext) -> F + Send + Sync + 'static,
+    ) -> Self
+    where
+        F: Future<Output: Termination>,
+    {
+        self.mains.client = Main::Linked(Box::new(move |place| {
+            block_on(async { failure_of(main(place).await).map(os::exit) });
+            record::finished();
+            idle()
+        }));
+        self.scenario(|builder| builder.clients::<Hosted>(count))
+    }
+
+    /// Sets the number of [calls](ProgramContext::calls) for each client, 1 to 100 by default.
+    #[must_use]
+    pub fn operations(self, count: RangeInclusive<u32>) -> Self {
+        self.scenario(|builder| builder.operations(count))
+    }
+
+    /// Excludes one fault kind, so no seed uses it.
+    #[must_use]
+    pub fn without(self, kind: FaultKind) -> Self {
+        self.scenario(|builder| builder.without(kind))
+    }
+
+    /// Excludes each fault that ends a process: `crash`, `power_loss`, `stop` and `wipe`. This suits a system without durable state.
+    #[must_use]
+    pub fn without_restarts(self) -> Self {
+        self.scenario(Builder::without_restarts)
+    }
+
+    /// Lets [`check`](Self::check) run fresh seeds for this real [time](Builder::time), in place of a fixed number.
+    #[must_use]
+    pub fn time(self, time: Duration) -> Self {
+        self.scenario(|builder| builder.time(time))
+    }
+
+    /// Sets the styles of the fault plans. With [`Plans::classic`], each seed has the run that it had at commit 42ff58bf.
+    #[must_use]
+    pub fn plans(self, plans: Plans) -> Self {
+        Program { plans, ..self }
+    }
+
+    /// Sets the states that a crash can leave on a disk, in fresh seeds. A stored case keeps its own model.
+    #[must_use]
+    pub fn crash_model(self, model: CrashModel) -> Self {
+        self.scenario(|builder| builder.crash_model(model))
+    }
+
+    /// Sets the wall clock at the start of fresh seeds: `"2026-03-01"`, `"2026-03-01T12:00:00Z"`, or `"today"`. By default it shows
+    /// 14 November 2023. A stored case keeps its own date.
+    ///
+    /// With `"today"`, a certificate that was issued before the test is valid. Printed commands then fix the date by `SIM_TODAY`.
+    ///
+    /// # Panics
+    /// Panics if the text is no such date from 1971 to 2199.
+    #[must_use]
+    #[track_caller]
+    pub fn date(self, date: &str) -> Self {
+        match resolve_date(date) {
+            Ok(date_s) => self.scenario(|builder| builder.knob(DATE_S, date_s..=date_s)),
+            Err(problem) => panic!("date: {problem}"),
+        }
+    }
+
+    /// Turns all [choices](sim::CHOICE_PREFIX) of the simulated Linux off in fresh seeds, also `SIGTERM` and `SIGCONT`. A later
+    /// [knob](Builder::knob) turns one on again.
+    #[must_use]
+    pub fn without_choices(self) -> Self {
+        self.scenario(|builder| choices::knobs().fold(builder, |builder, (name, _)| builder.knob(name, 0..=0)))
+    }
+
+    /// Lets all fresh seeds switch threads by one policy. By default each seed draws one.
+    #[must_use]
+    pub fn thread_schedule(self, schedule: ThreadSchedule) -> Self {
+        self.scenario(|builder| builder.knob(THREAD_SCHEDULE, schedule.to_knob()..=schedule.to_knob()))
+    }
+
+    /// Lets nodes and clients catch the panics whose message contains `text`. Each call adds a text, and `""` matches all panics.
+    ///
+    /// By default each panic fails the run, because a task of tokio or a thread would hide it. An allowed panic unwinds as on a
+    /// real machine, and is a line of the output. It still fails the run if it ends the main function of a node or a client.
+    ///
+    /// If the program replaces the panic hook and does not call the one before, messages are unknown, and only `""` matches.
+    #[must_use]
+    pub fn allow_caught_panics(mut self, text: &str) -> Self {
+        self.mains.allowed_panics.push(text.to_owned());
+        self
+    }
+
+    /// Adds a safety property, checked at every step.
+    #[must_use]
+    pub fn checker<H: Checker<Vocabulary>>(self, name: &'static str, checker: H) -> Program<(K, Property<H>), V> {
+        self.scenario(|builder| builder.checker(name, checker))
+    }
+
+    /// Adds progress that the cluster must make within `bound` after the faults.
+    #[must_use]
+    pub fn liveness<L: Liveness<Vocabulary>>(
+        self,
+        name: &'static str,
+        bound: Duration,
+        liveness: L,
+    ) -> Program<(K, LivenessProperty<L>), V> {
+        self.scenario(|builder| builder.liveness(name, bound, liveness))
+    }
+
+    /// Demands that the recorded operations of the clients are linearizable, by a model such as
+    /// [`Map`](oracle::linearizability::Map).
+    #[must_use]
+    pub fn linearizable<M>(self, _: M) -> Program<(K, Property<Linearizable<M>>), V>
+    where
+        M: Model<Operation: Serialize + DeserializeOwned, Output: Serialize + DeserializeOwned>,
+    {
+        self.checker("linearizability", Linearizable::default())
+    }
+
+    /// Demands this level of [isolation](oracle::isolation). Each operation that a client records is a
+    /// [`Transaction`](oracle::isolation::Transaction), and its output the [`Reads`](oracle::isolation::Reads).
+    #[must_use]
+    pub fn isolation(self, level: Level) -> Program<(K, Property<Isolation>), V> {
+        self.scenario(|builder| builder.isolation(level))
+    }
+
+    /// Demands that each read of a [bank](oracle::bank) shows its total, and no negative balance. Each answer that a client records is a
+    /// [`Reply`](oracle::bank::Reply).
+    #[must_use]
+    pub fn bank(self, bank: Bank) -> Program<(K, Property<Balanced>), V> {
+        self.scenario(|builder| builder.bank(bank))
+    }
+
+    /// Sets the faults that the cluster must survive. By default a majority of the nodes stays up.
+    ///
+    /// In a [`cluster`](crate::builder::group::cluster), this one budget sees all nodes, and replaces [those of the groups](crate::builder::group::Group::survival).
+    #[must_use]
+    pub fn survival<W: Survival<Vocabulary>>(self, survival: W) -> Program<K, W> {
+        self.scenario(|builder| builder.survival(survival))
+    }
+
+    /// Changes the scenario by any method of its [`Builder`].
+    #[must_use]
+    pub fn scenario<L, W>(
+        self,
+        change: impl FnOnce(Builder<Hosted, Hosted, K, V>) -> Builder<Hosted, Hosted, L, W>,
+    ) -> Program<L, W>
+    where
+        L: Checks<Vocabulary>,
+        W: Survival<Vocabulary>,
+    {
+        let Program { builder, layout, setups, mains, plans, start } = self;
+        Program { builder: change(builder), layout, setups, mains, plans, start }
+    }
+
+    /// Returns the finished scenario.
+    ///
+    /// Nodes run in copies of this program. A copy runs the same code as far as this call, and never returns from it.
+    ///
+    /// # Panics
+    /// Panics if the number of [nodes](Self::nodes) is not that of the groups, or if an
+    /// [ignored property](Builder::ignore_property) or a [choice](sim::CHOICE_PREFIX) does not exist. Also panics for a mistake in a
+    /// [known failure](Self::known).
+    #[track_caller]
+    pub fn build(self) -> Scenario {
+        self.scenario(boxed).build_boxed()
+    }
+
+    /// Builds the scenario and [checks](Scenario::check) it. On other platforms than Linux on x86-64, it only prints a line.
+    ///
+    /// # Panics
+    /// Panics if the check fails.
+    #[track_caller]
+    pub fn check(self) {
+        self.scenario(boxed).check_boxed();
+    }
+}
+
+// Nothing here is generic, so the engine is compiled in this crate and not in each test.
+impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
+    #[track_caller]
+    fn build_boxed(self) -> Scenario {
+        let Program { builder, layout, mut setups, mains, plans, start } = self;
+        let starts = Starts::new(start, &layout);
+        let (builder, plans) = (starts.add_checks(builder), starts.plans(plans));
+        setups.supervised = setups.supervised.or_else(|| starts.supervised());
+        let supervised = setups.supervised.iter().flat_map(|supervised| &supervised.executables);
+        let folders = setups.supervised.as_ref().and_then(|supervised| supervised.folders.clone());
+        let has_executables = folders.is_some() || mains.executables().chain(supervised.clone()).next().is_some();
+        let is_executable = |main: &Main| matches!(main, Main::Executable(_));
+        let are_executables = mains.nodes.iter().map(|versions| versions.iter().map(is_executable).collect()).collect();
+        // With this knob, the report of a failure tells whether it also happens on ext4.
+        let builder = builder.default_knob(CRASH_MODEL, 0..=0).plans(plans);
+        let copies = setups.supervised.as_ref().map(|supervised| supervised.copies.clone()).unwrap_or_default();
+        let fingerprints = Fingerprints::of(mains.executables().chain(supervised), &copies);
+        let builder = fingerprints.declare(choices::declare(builder, plans, has_executables));
+        let builder = if folders.is_some() { builder.default_knob(sim::FIXED_FOLDER, 1..=1) } else { builder };
+        let builder = if layout.hosts.is_some() { builder.default_knob(DNS, 1..=1) } else { builder };
+        // A warm-up brings its own property `recovery`.
+        let answers = Answers::new(matches!(mains.client, Main::Linked(_)) && !starts.has_warm_up());
+        let first_starts = (
+            FirstStarts::new(has_executables && layout.hosts.is_none()),
+            Containers::default(),
+            (FreshErrors, FreshConversations),
+        );
+        let scenario =
+            builder.checks((answers, fingerprints, Assertions, (Malformed::default(), first_starts))).build();
+        let scenario = match starts.accept(scenario) {
+            Ok(scenario) => settled_by(scenario, malformed::settle),
+            // Not in a closure: the panic would report its location in place of the caller's.
+            Err(mistake) => panic!("{mistake}"),
+        };
+        let from_path = setups.supervised.as_ref().map(|supervised| supervised.from_path.clone()).unwrap_or_default();
+        let scenario = if has_executables {
+            real_files::attach(scenario, folders.unwrap_or_default(), from_path)
+        } else {
+            scenario
+        };
+        let (name, spec) = (scenario.name(), scenario.spec());
+        if let Some(refusal) = choices::refusal(&spec.knobs) {
+            panic!("scenario `{name}`: {refusal}");
+        }
+        assert!(
+            !layout.has_groups() || spec.nodes == layout.nodes(),
+            "scenario `{name}`: its groups have {:?} nodes, so it cannot have {:?}: set the number in each group",
+            layout.nodes(),
+            spec.nodes
+        );
+        let has_captures = mains.capture_values();
+        if nurseries::program_of_copy().is_some_and(|program| program == name) {
+            mains.serve();
+        }
+        let knobs = spec.knobs.iter().map(|knob| knob.name.clone()).filter(|knob| !is_reserved(knob)).collect();
+        let route = Route::here(name);
+        let is_outdated = route.is_taken_again() && has_captures;
+        let scenario = Blueprint { layout, setups, knobs, has_executables, are_executables, route }.attach(scenario);
+        if is_outdated { refusing_given_seeds(scenario, OUTDATED_CAPTURES) } else { scenario }
+    }
+
+    #[track_caller]
+    fn check_boxed(self) {
+        let layout = self.layout.clone();
+        let scenario = self.build_boxed();
+        if !os::IS_SUPPORTED {
+            let name = scenario.name();
+            let advice = os::OTHER_MACHINES;
+            // A test runner would hide the line of `eprintln!`, because the test passes.
+            let _ = writeln!(io::stderr(), "{name}: SKIPPED, because only Linux on x86-64 can run it; {advice}");
+        } else if nurseries::program_of_copy().is_none() {
+            if layout.has_groups() {
+                // Reports name nodes by their ids. A test runner shows this line above that of a failure.
+                println!("sim: the nodes of {} are {layout}", scenario.name());
+            }
+            scenario.check();
+        }
+    }
+}
+
+impl Mains {
+    fn all(&self) -> impl Iterator<Item = &Main> {
+        self.nodes.iter().flatten().chain([&self.client])
+    }
+
+    fn executables(&self) -> impl Iterator<Item = &PathBuf> {
+        self.all().filter_map(|main| if let Main::Executable(path) = main { Some(path) } else { None })
+    }
+
+    fn capture_values(&self) -> bool {
+        self.all().any(|main| matches!(main, Main::Linked(function) if size_of_val(&**function) > 0))
+    }
+
+    fn serve(self) {
+        os::serve(Box::new(|boot_arguments| {
+            self.run(postcard::from_bytes(&boot_arguments).expect("the engine sends `BootArguments`"))
+        }));
+    }
+
+    /// Runs the program of this process to its end. Returns only if it cannot start, with the reason.
+    fn run(self, BootArguments { place, mut launch }: BootArguments) -> String {
+        os::watch_panics(self.allowed_panics, || {
+            let of_node =
+                |place: &ProgramContext| self.nodes.get(place.group.unwrap_or(0))?.get(version_position(place));
+            let main = match &place {
+                Some(place) if place.is_client => Some(&self.client),
+                Some(place) => of_node(place),
+                None => Some(&Main::Idle),
+            };
+            let main = main.expect("two different scenarios of one test need different names");
+            let replaced = launch.executable.take().map(|path| Main::Executable(path.into()));
+            #[cfg(feature = "scenario-file")]
+            let client = launch.client.take();
+            match launch.carry_out() {
+                Ok(()) => {}
+                // Only a supervised process replaces its program.
+                Err(error) if replaced.is_some() && !os::has_disk_error() => {
+                    os::cannot_start(Subject::Folder, error.to_string(), "choose a folder that its user may enter")
+                }
+                Err(error) => return error.to_string(),
+            }
+            #[cfg(feature = "scenario-file")]
+            if let Some(client) = client {
+                os::exit(failure_of(client.run()).unwrap_or(Exit::new("has prepared the service".into(), 0)));
+            }
+            os::exit(match replaced.as_ref().unwrap_or(main) {
+                Main::Linked(function) => function(place.expect("a process without a place is idle")),
+                Main::Executable(path) => os::exec(path),
+                Main::Idle => idle(),
+            })
+        })
+    }
+}
+
+fn idle() -> ! {
+    loop {
+        thread::park();
+    }
+}

@@ -1,0 +1,85 @@
+//! What a test says about the start of its nodes, and its known failures.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::time::Duration;
+
+use crate::supervision::known::KnownRule;
+use crate::supervision::pattern::Pattern;
+use crate::supervision::policy::{NodePolicy, Readiness};
+use crate::supervision::sign::Sign;
+use crate::supervision::startup::RECOVER_WITHIN;
+
+/// How the nodes of one group start.
+#[derive(Clone, Default)]
+pub(super) struct Start {
+    /// The executable and its arguments, or nothing.
+    pub(super) init: Vec<OsString>,
+    pub(super) ready: Option<Sign>,
+    pub(super) after: Vec<String>,
+    pub(super) restart_codes: Vec<u8>,
+}
+
+impl Start {
+    #[track_caller]
+    pub(super) fn set_init(&mut self, words: Vec<OsString>) {
+        assert!(!words.is_empty(), "init: expected an executable and its arguments, received no word");
+        self.init = words;
+    }
+
+    pub(super) fn policy(&self, recover_within: Duration) -> NodePolicy {
+        NodePolicy {
+            ready: self.ready.clone().map(Readiness::Sign),
+            ports: None,
+            has_ports: false,
+            restart_codes: self.restart_codes.clone(),
+            restart_limits: None,
+            has_probation: false,
+            recover_within,
+        }
+    }
+
+    pub(super) fn set_ready_line(&mut self, text: &str) {
+        self.ready = Some(Sign::Line(Pattern::AnyOf(vec![text.to_owned()])));
+    }
+}
+
+/// What the builder has gathered.
+pub(super) struct Settings {
+    /// A program without groups has one, with the defaults.
+    pub(super) of_groups: Vec<Start>,
+    /// Its `init` and its sign apply to each group without its own.
+    pub(super) of_other_nodes: Start,
+    pub(super) known: BTreeMap<String, KnownRule>,
+    pub(super) recover_within: Duration,
+    pub(super) shares_boots: bool,
+}
+
+impl Default for Settings {
+    fn default() -> Settings {
+        Settings {
+            of_groups: vec![Start::default()],
+            of_other_nodes: Start::default(),
+            known: BTreeMap::new(),
+            recover_within: RECOVER_WITHIN,
+            shares_boots: true,
+        }
+    }
+}
+
+/// Returns why the groups with these names cannot start in their order.
+pub(super) fn mistake_in_order(names: &[&str], starts: &[Start]) -> Option<String> {
+    let mut left: Vec<(&str, &[String])> = names.iter().zip(starts).map(|(name, it)| (*name, &it.after[..])).collect();
+    for (name, after) in &left {
+        if let Some(unknown) = after.iter().find(|other| !names.contains(&other.as_str())) {
+            return Some(format!("group {name:?} starts after {unknown:?}: expected one of {}", names.join(", ")));
+        }
+    }
+    loop {
+        let is_left = |name: &String| left.iter().any(|(other, _)| other == name);
+        let Some(free) = left.iter().position(|(_, after)| !after.iter().any(is_left)) else { break };
+        left.remove(free);
+    }
+    let left: Vec<&str> = left.iter().map(|(name, _)| *name).collect();
+    (!left.is_empty()).then(|| format!("the groups {left:?} would wait for ever: expected no circle in `after`"))
+}

@@ -1,0 +1,306 @@
+//! Gives a program the stages, the state and the properties of [`crate::supervision`], as a scenario file has them.
+//!
+//! A client in Rust paces itself, and learns its calls and the time of the heal at its boot. So it waits for the end of the warm-up, and
+//! the seeds that share a boot still differ in their calls.
+
+use std::collections::BTreeMap;
+use std::ffi::OsString;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use campaign::Scenario;
+use campaign::internal::{BoxedBuilder, boxed};
+use os::message::{Exit, Stream};
+use sim::internal::labels::RECOVERY;
+use sim::internal::{BoxedChecks, after_warm_up, revision};
+use sim::{
+    Case, Io, Liveness, LivenessProperty, NodeId, Observed, Plans, Property, RunContext, RunState, Time, WarmUp,
+};
+
+use super::start::{Settings, Start};
+use crate::context::ProgramContext;
+use crate::host::Hosted;
+use crate::host::blueprint::{Setups, Supervised, take_calls};
+use crate::host::event::Event;
+use crate::host::exit::Ending;
+use crate::host::supervisor::{Order, Supervisor};
+use crate::launch::fingerprints::Copies;
+use crate::launch::layout::Layout;
+use crate::launch::setup::Setup;
+use crate::supervision::health::Reaction;
+use crate::supervision::known::{self, KnownRule};
+use crate::supervision::policy::{NodePolicy, Rules};
+use crate::supervision::recovery::Diagnosis;
+use crate::supervision::reported::INIT;
+use crate::supervision::server::Server;
+use crate::supervision::stages::Member;
+use crate::supervision::startup::{NodeStart, Startup, state_ready};
+use crate::vocabulary::Vocabulary;
+
+/// The settings of a finished program.
+pub(super) struct Starts {
+    layout: Layout,
+    groups: Vec<Start>,
+    /// One for each group.
+    policies: Vec<Arc<NodePolicy>>,
+    known: Arc<[KnownRule]>,
+    recover_within: Duration,
+    shares_boots: bool,
+}
+
+impl Starts {
+    pub(super) fn new(settings: Settings, layout: &Layout) -> Arc<Starts> {
+        let Settings { of_groups, of_other_nodes, known, recover_within, shares_boots } = settings;
+        let complete = |own: Start| Start {
+            init: if own.init.is_empty() { of_other_nodes.init.clone() } else { own.init },
+            ready: own.ready.or_else(|| of_other_nodes.ready.clone()),
+            ..own
+        };
+        let groups = Vec::from_iter(of_groups.into_iter().map(complete));
+        let policies = groups.iter().map(|start| Arc::new(start.policy(recover_within))).collect();
+        let known = known.into_iter().map(|(name, failure)| KnownRule { name, ..failure }).collect();
+        Arc::new(Starts { layout: layout.clone(), groups, policies, known, recover_within, shares_boots })
+    }
+
+    /// Whether the test has told how its nodes get ready. Otherwise its runs have no further events.
+    pub(super) fn has_warm_up(&self) -> bool {
+        self.groups.iter().any(|Start { init, ready, after, restart_codes, .. }| {
+            !init.is_empty() || ready.is_some() || !after.is_empty() || !restart_codes.is_empty()
+        })
+    }
+
+    pub(super) fn plans(&self, plans: Plans) -> Plans {
+        if !self.has_warm_up() {
+            return plans;
+        }
+        let plans = after_warm_up(plans, self.recover_within).with_faults_at_answers(true);
+        if self.shares_boots { plans.with_boot_seeds(&[]) } else { plans }
+    }
+
+    pub(super) fn add_checks(&self, mut builder: BoxedBuilder<Hosted, Hosted>) -> BoxedBuilder<Hosted, Hosted> {
+        let has_init = self.executables().next().is_some();
+        let recovered =
+            NodesRecover { groups: self.groups.len(), run: RunState::default(), diagnosis: Diagnosis::default() };
+        let all = [
+            has_init.then(|| BoxedChecks::new(Property::new(INIT.name, INIT))),
+            (!self.known.is_empty()).then(|| BoxedChecks::new(known::listener(&self.known))),
+            self.has_warm_up()
+                .then(|| BoxedChecks::new(LivenessProperty::new(RECOVERY, self.recover_within, recovered))),
+        ];
+        for checks in all.into_iter().flatten() {
+            builder = boxed(builder.checks(checks));
+        }
+        builder
+    }
+
+    /// Lets a scenario accept the known failures. An error is one line.
+    pub(super) fn accept(&self, scenario: Scenario) -> Result<Scenario, String> {
+        for failure in self.known.iter() {
+            if let Some(mistake) = failure.mistake(scenario.signatures()) {
+                return Err(format!("scenario `{}`: known failure {:?}: {mistake}", scenario.name(), failure.name));
+            }
+        }
+        Ok(if self.known.is_empty() { scenario } else { known::accept(scenario, &self.known, Vec::new()) })
+    }
+
+    /// Returns the supervisors, unless they would have nothing to do.
+    pub(super) fn supervised(self: &Arc<Starts>) -> Option<Supervised> {
+        let starts = Arc::clone(self);
+        let start = move |place: &mut ProgramContext, setups: &Setups, io: &mut Io<'_, Vocabulary>| {
+            let group = (!place.is_client).then(|| place.group.unwrap_or(0));
+            Machine { starts: Arc::clone(&starts), group }.boot(place, setups, io)
+        };
+        (self.has_warm_up() || !self.known.is_empty()).then(|| Supervised {
+            start: Box::new(start),
+            executables: self.executables().map(PathBuf::from).collect(),
+            from_path: Vec::new(),
+            copies: Copies::new(),
+            folders: None,
+        })
+    }
+
+    fn executables(&self) -> impl Iterator<Item = &OsString> {
+        self.groups.iter().filter_map(|group| group.init.first())
+    }
+}
+
+/// What the supervisors of a run share.
+#[derive(Clone, Default)]
+struct Run {
+    startup: Startup,
+    has_warm_up: bool,
+    /// The boots in which a machine has waited, or has run `init`.
+    preparations: BTreeMap<NodeId, u32>,
+}
+
+fn with_run<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Run) -> T) -> T {
+    match io.context().lock() {
+        Some(mut run) => action(&mut run),
+        // A program without a warm-up has nothing to wait for.
+        None => action(&mut Run::default()),
+    }
+}
+
+/// A node of the group with this position, or else a client.
+struct Machine {
+    starts: Arc<Starts>,
+    group: Option<usize>,
+}
+
+impl Machine {
+    fn boot(
+        self,
+        place: &mut ProgramContext,
+        setups: &Setups,
+        io: &mut Io<'_, Vocabulary>,
+    ) -> (Setup, Option<Box<dyn Supervisor>>) {
+        let (is_initialised, must_wait) = (Machine::is_initialised(io), self.must_wait(io));
+        let init = self.group.filter(|_| !is_initialised).map_or(&[][..], |group| &self.starts.groups[group].init);
+        // A program counts only its own starts.
+        place.boot -= with_run(io, |run| {
+            let count = run.preparations.entry(io.id()).or_default();
+            std::mem::replace(count, *count + u32::from(must_wait || !init.is_empty()))
+        });
+        if must_wait {
+            (setups.of(place, io.context()).running(&[]), Some(self.wait(io)))
+        } else if !init.is_empty() {
+            (setups.of(place, io.context()).running(init), Some(self.initialise(io)))
+        } else {
+            take_calls(place, io);
+            (setups.of(place, io.context()), self.group.map(|group| self.watch(group, io)))
+        }
+    }
+
+    fn watch(&self, group: usize, io: &Io<'_, Vocabulary>) -> Box<dyn Supervisor> {
+        let rules = Rules::of_program(revision(io));
+        let server = || Server::boot(Arc::clone(&self.starts.policies[group]), rules, io);
+        Box::new(Watch { group, server: self.starts.has_warm_up().then(server) })
+    }
+}
+
+impl Member for Machine {
+    fn start<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut NodeStart) -> T) -> T {
+        with_run(io, |run| action(run.startup.node(io.id())))
+    }
+
+    fn must_wait(&self, io: &Io<'_, Vocabulary>) -> bool {
+        let Starts { layout, groups, .. } = &*self.starts;
+        with_run(io, |run| match self.group {
+            Some(group) => {
+                let before =
+                    layout.names().enumerate().filter(|(_, name)| groups[group].after.iter().any(|it| it == name));
+                before.flat_map(|(other, _)| layout.members(other)).any(|id| run.startup.is_starting(id))
+            }
+            None if run.has_warm_up => io.is_warming_up(),
+            None => !run.startup.has_started(),
+        })
+    }
+
+    fn judge(&self, line: &str, io: &mut Io<'_, Vocabulary>) {
+        known::hear(line, io);
+    }
+}
+
+/// The supervisor of a node's own program.
+struct Watch {
+    group: usize,
+    /// A program that has only known failures has none, because its runs must have no further events.
+    server: Option<Server<Machine>>,
+}
+
+impl Watch {
+    fn drive(
+        &mut self,
+        io: &mut Io<'_, Vocabulary>,
+        step: impl FnOnce(&mut Server<Machine>, &mut Io<'_, Vocabulary>) -> Reaction,
+    ) -> Reaction {
+        let reaction = self.server.as_mut().map(|server| step(server, io)).unwrap_or_default();
+        if reaction.became_ready {
+            state_ready(self.group, io);
+        }
+        reaction
+    }
+}
+
+impl Supervisor for Watch {
+    fn runs_main(&self) -> bool {
+        true
+    }
+
+    fn is_server(&self) -> bool {
+        true
+    }
+
+    fn is_ready(&self) -> bool {
+        self.server.as_ref().is_none_or(Server::is_ready)
+    }
+
+    fn on_report(&self, lines: &[String], io: &Io<'_, Vocabulary>) {
+        lines.iter().for_each(|line| known::hear(line, io));
+    }
+
+    fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
+        known::hear(line, io);
+        self.on_event(Event::Line(line), io);
+    }
+
+    fn on_event(&mut self, event: Event<'_>, io: &mut Io<'_, Vocabulary>) {
+        self.drive(io, |server, io| server.on(event, io));
+    }
+
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
+        let event = Event::Exit { code: exit.code, ending: &exit.reason };
+        if self.drive(io, |server, io| server.on(event, io)).restarts { Ending::Planned } else { Ending::of(exit) }
+    }
+
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        self.drive(io, Server::act);
+        None
+    }
+
+    fn deadline(&self) -> Option<Time> {
+        self.server.as_ref()?.deadline()
+    }
+}
+
+/// Lets the faults wait for all nodes, and demands that the healed ones recover. A client in Rust has its own part of `recovery`.
+#[derive(Clone)]
+struct NodesRecover {
+    groups: usize,
+    run: RunState<Run>,
+    diagnosis: Diagnosis,
+}
+
+impl Liveness<Vocabulary> for NodesRecover {
+    fn begin(&mut self, case: &Case) {
+        let startup = Startup::new(case, self.groups, &[]);
+        *self.run.lock() = Run { startup, has_warm_up: case.warm_up().is_some(), ..Run::default() };
+    }
+
+    fn share_state(&self, context: &mut RunContext) {
+        context.share(&self.run);
+        self.diagnosis.attach(context);
+    }
+
+    fn readiness(&self) -> WarmUp {
+        let startup = &self.run.lock().startup;
+        startup.excuse(startup.awaited().map_or(WarmUp::Complete, |id| WarmUp::Starting(id, startup.missing(id))))
+    }
+
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
+        self.run.lock().startup.observe(observed);
+    }
+
+    fn met(&self) -> bool {
+        let startup = &self.run.lock().startup;
+        startup.core.as_ref().is_some_and(|core| startup.unrecovered(core.iter()).is_none())
+            && startup.spinning().is_none()
+    }
+
+    fn missing(&self) -> String {
+        let startup = &self.run.lock().startup;
+        let shortfall = startup.shortfall(startup.core.iter().flatten()).or_else(|| startup.spinning());
+        self.diagnosis.state(shortfall).unwrap_or_default()
+    }
+}

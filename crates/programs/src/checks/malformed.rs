@@ -1,0 +1,67 @@
+//! The malformed records of the Antithesis SDK.
+//!
+//! Such a record may be a broken assertion, so its run must not pass. But a refusal at once would hide the later records. So the run goes
+//! on, and the refusal takes the place of its result, unless it has found a bug by then.
+
+use std::collections::BTreeMap;
+
+use sim::internal::labels::MALFORMED_PREFIX;
+use sim::{Checks, Class, End, Io, NOT_SIMULATED, NodeId, Outcome, RunContext, RunState, Violation, interned};
+
+use crate::vocabulary::Vocabulary;
+
+/// Brings the first malformed record into the outcome of a run.
+#[derive(Clone, Default)]
+pub(crate) struct Malformed(RunState<Refusals>);
+
+#[derive(Clone, Default)]
+struct Refusals {
+    first: Option<String>,
+    /// For each boot of a process, the refusal of its last record, in case that never ends.
+    suspected: BTreeMap<(NodeId, u32), String>,
+}
+
+/// `refusal` is a sentence without its subject.
+pub(super) fn note(refusal: String, io: &Io<'_, Vocabulary>) {
+    if let Some(mut refusals) = io.context().lock::<Refusals>() {
+        refusals.first.get_or_insert_with(|| format!("{} {refusal}", io.id()));
+    }
+}
+
+/// Notes a refusal that holds unless this boot writes more.
+pub(super) fn suspect(refusal: Option<String>, io: &Io<'_, Vocabulary>) {
+    let Some(mut refusals) = io.context().lock::<Refusals>() else { return };
+    match refusal {
+        Some(refusal) => refusals.suspected.insert((io.id(), io.incarnation()), format!("{} {refusal}", io.id())),
+        None => refusals.suspected.remove(&(io.id(), io.incarnation())),
+    };
+}
+
+/// Refuses a run with a malformed record. That also explains missing progress, because the record may be `setup_complete`.
+pub(crate) fn settle(outcome: &mut Outcome) {
+    let Some(refusal) = outcome.reached.keys().find_map(|label| label.strip_prefix(MALFORMED_PREFIX)) else { return };
+    if outcome.violation().is_none_or(|violation| violation.class == Class::Liveness) {
+        outcome.end = End::Failed(Box::new(Violation {
+            class: Class::Panic,
+            signature: NOT_SIMULATED.into(),
+            identity: refusal.into(),
+            node: None,
+            time: outcome.time,
+            event: outcome.events,
+            explanation: refusal.into(),
+            witnesses: Vec::new(),
+        }));
+    }
+}
+
+impl Checks<Vocabulary> for Malformed {
+    fn share_state(&self, context: &mut RunContext) {
+        context.share(&self.0);
+    }
+
+    fn reached(&self, labels: &mut BTreeMap<&'static str, u64>) {
+        let refusals = self.0.lock();
+        let first = refusals.first.iter().chain(refusals.suspected.values()).next();
+        labels.extend(first.map(|refusal| (interned(&format!("{MALFORMED_PREFIX}{refusal}")), 1)));
+    }
+}

@@ -1,0 +1,154 @@
+//! Decodes the TCP connections of a run, for its points and its report. Other runs follow none.
+//!
+//! Both ends share one decoder, and each gives it the segments that it sends for the first time. So the bytes come in order, and a request before its response.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use campaign::internal::ForReport;
+use decoders::internal::{Conversation, Message, Side};
+use os::message::{Message as Write, Turn};
+use os::packet::{Connection, Content, Segment};
+use sim::internal::labels::{DECODED_NOTE, tcp};
+use sim::internal::model::DependencyFaults;
+use sim::internal::sweep::watches_points;
+use sim::{Checks, Io, RunContext, Time};
+
+use super::calls::SharedCalls;
+use crate::vocabulary::Vocabulary;
+
+/// The messages that a report shows of one segment.
+const SHOWN_MAX: usize = 4;
+
+/// The last segments of each side whose texts are kept for their retransmission.
+const TEXTS_MAX: usize = 16;
+
+/// Gives each attempt at a run a place for its connections.
+#[derive(Clone, Copy)]
+pub(crate) struct FreshConversations;
+
+impl Checks<Vocabulary> for FreshConversations {
+    fn share_state(&self, context: &mut RunContext) {
+        context.insert(Arc::<Shared>::default());
+        context.insert(Arc::<SharedCalls>::default());
+    }
+}
+
+/// By the opener, its boot, and the number of the connection.
+#[derive(Default)]
+struct Shared(Mutex<BTreeMap<(u32, u32, u64), Followed>>);
+
+struct Followed {
+    conversation: Conversation,
+    sides: [Sent; 2],
+    /// The last write of the client that has begun a message, and its length.
+    request: Option<(Vec<u8>, u32)>,
+    /// The number and the time of the client's last segment on the idle connection.
+    start: (u32, Time),
+}
+
+#[derive(Default)]
+struct Sent {
+    /// The number of the last segment.
+    last: u32,
+    texts: VecDeque<(u32, String)>,
+    has_finished: bool,
+}
+
+/// The messages that one segment completes, and the faults that are possible there.
+#[derive(Default)]
+pub(super) struct Decoded {
+    pub(super) messages: Vec<Message>,
+    pub(super) faults: DependencyFaults,
+    /// The number of the segment that these faults replace: the first one of a request.
+    pub(super) first_segment: u32,
+}
+
+pub(super) struct Conversations {
+    shared: Arc<Shared>,
+    is_for_report: bool,
+}
+
+impl Conversations {
+    pub(super) fn new(io: &Io<'_, Vocabulary>) -> Option<Conversations> {
+        let is_for_report = sim::takes_notes() && io.context().get::<ForReport>().is_some();
+        let shared = io.context().get().filter(|_| is_for_report || watches_points(io))?;
+        Some(Conversations { shared, is_for_report })
+    }
+
+    /// Takes a write before its segments. Unless a decoder will name its message, returns the bytes that do, with the length of all.
+    ///
+    /// A server can answer the first segment of a long request, so an answer has the name of the client's whole write.
+    pub(super) fn undecoded(&self, write: &Write) -> Option<(Vec<u8>, u32)> {
+        let mut all = self.shared.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let own = (write.head.clone(), write.len);
+        let Some(Followed { conversation, request, .. }) = all.get_mut(&key(&write.connection)) else {
+            return Some(own);
+        };
+        match write.turn {
+            Turn::Request => {
+                *request = Some(own.clone());
+                (!conversation.will_decode(Side::Client, &write.head)).then_some(own)
+            }
+            Turn::Answer => (!conversation.is_decoded()).then(|| request.clone().unwrap_or(own)),
+            Turn::Push => (!conversation.owes_response()).then_some(own),
+        }
+    }
+
+    /// Takes a segment right before it is sent.
+    pub(super) fn on_send(&self, segment: &Segment, io: &mut Io<'_, Vocabulary>) -> Decoded {
+        let Segment { connection, from_opener, number, content, .. } = segment;
+        let mut all = self.shared.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let (key, side) = (key(connection), if *from_opener { Side::Client } else { Side::Server });
+        if let Content::Open { .. } = content {
+            let conversation = Conversation::new(connection.port);
+            all.entry(key).or_insert(Followed {
+                conversation,
+                sides: Default::default(),
+                request: None,
+                start: (0, Time::ZERO),
+            });
+        }
+        let Some(Followed { conversation, sides, start, .. }) = all.get_mut(&key) else { return Decoded::default() };
+        let sent = &mut sides[side as usize];
+        sent.has_finished |= *content == Content::Finish;
+        let Content::Bytes(bytes) = content else {
+            if *content == Content::Reset || sides.iter().all(|sent| sent.has_finished) {
+                all.remove(&key);
+            }
+            return Decoded::default();
+        };
+        let mut messages = Vec::new();
+        if *number > sent.last {
+            if side == Side::Client && conversation.is_idle() {
+                *start = (*number, io.run_time());
+            }
+            (sent.last, messages) = (*number, conversation.hear(side, bytes));
+            if self.is_for_report && (conversation.is_decoded() || !messages.is_empty()) {
+                sent.texts.truncate(TEXTS_MAX - 1);
+                sent.texts.push_front((*number, describe(&messages)));
+            }
+        }
+        if let Some((_, text)) = sent.texts.iter().find(|(other, _)| other == number) {
+            io.note(format_args!("{DECODED_NOTE}{}{} {text}", tcp::PREFIX, connection.port));
+        }
+        match (side, *start) {
+            (Side::Server, _) => Decoded { messages, faults: conversation.faults, first_segment: *number },
+            (Side::Client, (first_segment, time)) => {
+                // A server may act on the head of a request. It has not seen one that has left in this very step.
+                let faults = if time == io.run_time() { conversation.faults } else { DependencyFaults::NONE };
+                Decoded { messages, faults, first_segment }
+            }
+        }
+    }
+}
+
+fn key(connection: &Connection) -> (u32, u32, u64) {
+    (connection.opener.to_bits(), connection.boot, connection.number)
+}
+
+fn describe(messages: &[Message]) -> String {
+    let mut texts = Vec::from_iter(messages.iter().take(SHOWN_MAX).map(|message| format!("`{}`", message.text)));
+    texts.extend((messages.len() > SHOWN_MAX).then(|| format!("and {} more", messages.len() - SHOWN_MAX)));
+    if texts.is_empty() { "sends a part of a message".to_owned() } else { texts.join(" ") }
+}

@@ -1,0 +1,179 @@
+//! The files of a hosted program on the disk of the engine.
+
+use std::collections::BTreeMap;
+
+use os::disk::{Attributes, DiskError, DiskOutput, Entry, File, FileId, Mount, Scope};
+use os::message::{Boot, Input};
+use sim::file_system::{self, FileSystem, Kind, Stored};
+use sim::internal::revision;
+use sim::{Io, Protocol, Request};
+
+use super::points;
+use crate::launch::setup::{Files, Initial};
+
+/// The mode of a symbolic link.
+const LINK: u32 = 0o120_777;
+
+/// The bytes in the message of a boot that are set aside for all but the data of a file.
+const ROOM: usize = 512;
+
+/// The disk of a node, with the ids that its process uses.
+#[derive(Default)]
+pub(crate) struct Disk {
+    files: BTreeMap<FileId, sim::File>,
+    /// The files and the tickets of the syncs that have not ended yet.
+    syncs: BTreeMap<Request, (FileId, u64)>,
+}
+
+/// Puts the files of a set-up on a new disk. Real files still show through the folders on their way.
+pub(crate) fn install<P: Protocol>(files: &Files, io: &mut Io<'_, P>) {
+    let (wall_ns, mut inode) = (io.wall().as_nanos(), Attributes::root().inode);
+    let runs_binaries = revision(io).runs_copied_binaries();
+    let is_program = |bytes: &[u8]| bytes.starts_with(b"#!") || (runs_binaries && bytes.starts_with(b"\x7fELF"));
+    let mut disk = io.file_system();
+    for (path, initial) in files {
+        let (mut folder, mut end) = (file_system::ROOT, 0);
+        for name in path.split('/').filter(|name| !name.is_empty()) {
+            end += 1 + name.len();
+            let is_hidden = path[..end]
+                .match_indices('/')
+                .any(|(at, _)| matches!(files.get(&path[..=at]), Some(Initial::EmptyFolder)));
+            folder = disk.find(folder, name).unwrap_or_else(|| {
+                inode += 1;
+                let (mode, real, bytes) = match initial {
+                    Initial::File(bytes) if end == path.len() => {
+                        (Attributes::REGULAR | if is_program(bytes) { 0o111 } else { 0 }, None, &bytes[..])
+                    }
+                    _ if is_hidden || (matches!(initial, Initial::EmptyFolder) && end + 1 == path.len()) => {
+                        (Attributes::FOLDER, None, &[][..])
+                    }
+                    _ => (Attributes::FOLDER, Some(path[..end].to_owned()), &[][..]),
+                };
+                let attributes = match initial {
+                    Initial::Link(target) if end == path.len() => {
+                        Attributes { target: Some(target.clone()), ..Attributes::new(inode, LINK, wall_ns) }
+                    }
+                    _ => Attributes { real, ..Attributes::new(inode, mode, wall_ns) },
+                };
+                disk.install(folder, name, kind(&attributes), encode(&attributes), bytes)
+            });
+        }
+    }
+}
+
+/// The error of a disk that is failing or full.
+pub(crate) fn trouble<P: Protocol>(io: &mut Io<'_, P>) -> Option<DiskError> {
+    io.file_system().trouble().map(for_node)
+}
+
+impl Disk {
+    /// Adds the files that have survived to a boot, and encodes it. `names` learns their names.
+    pub(crate) fn boot<P: Protocol>(
+        boot: Boot<'_>,
+        names: Option<&mut points::Files>,
+        io: &mut Io<'_, P>,
+    ) -> (Disk, Vec<u8>) {
+        let (trouble, disk) = (trouble(io), io.file_system());
+        let stored = disk.surviving();
+        let ids: BTreeMap<sim::File, FileId> = stored.iter().map(|stored| stored.file).zip(0..).collect();
+        if let Some(names) = names {
+            for Stored { file: folder, entries, .. } in &stored {
+                entries.iter().for_each(|(name, file)| names.name(&(ids[folder], (*name).to_owned()), ids[file]));
+            }
+        }
+        // A buffer that grows would copy the data again.
+        let room =
+            stored.iter().map(|stored| ROOM + stored.pages.iter().map(|(_, bytes)| bytes.len() + 8).sum::<usize>());
+        let mut message = Vec::with_capacity(boot.argument.len() + room.sum::<usize>());
+        let files = stored.into_iter().map(|Stored { attributes, entries, len, pages, .. }| File {
+            attributes: decode(attributes),
+            entries: entries.into_iter().map(|(name, file)| (name.to_owned(), ids[&file])).collect(),
+            len,
+            pages: pages.into_iter().map(|(page, bytes)| (page, bytes.into())).collect(),
+        });
+        let boot = Boot { disk: Mount { files: files.collect(), trouble, ..boot.disk }, ..boot };
+        os::message::encode(&boot, &mut message);
+        (Disk { files: ids.into_iter().map(|(file, id)| (id, file)).collect(), syncs: BTreeMap::new() }, message)
+    }
+
+    /// Returns the file of a sync that has ended, and the input for the program.
+    pub(crate) fn synced(&mut self, request: Request, result: Result<(), sim::DiskError>) -> (FileId, Input) {
+        let (file, ticket) = self.syncs.remove(&request).expect("the disk reports only on syncs");
+        (file, Input::Synced { ticket, error: result.err().map(for_node) })
+    }
+
+    fn entry<'a>(&self, (folder, name): &'a Entry) -> (sim::File, &'a str) {
+        (self.files[folder], name)
+    }
+
+    pub(crate) fn carry_out<P: Protocol>(&mut self, output: DiskOutput, mut disk: FileSystem<'_, '_, P>) {
+        let files = &self.files;
+        match output {
+            DiskOutput::Install(id, attributes, (folder, name), bytes) => {
+                self.files
+                    .insert(id, disk.install(files[&folder], &name, kind(&attributes), encode(&attributes), &bytes));
+            }
+            DiskOutput::Create(id, attributes) => {
+                _ = self.files.insert(id, disk.create(kind(&attributes), encode(&attributes)))
+            }
+            DiskOutput::Link(id, (folder, name)) => disk.link(files[&folder], &name, files[&id]),
+            DiskOutput::Rename(from, to) => disk.rename(self.entry(&from), self.entry(&to)),
+            DiskOutput::Exchange(one, other) => disk.exchange(self.entry(&one), self.entry(&other)),
+            DiskOutput::Remove((folder, name)) => disk.remove(files[&folder], &name),
+            DiskOutput::Write(id, at, bytes) => disk.write(files[&id], at, &bytes),
+            DiskOutput::Resize(id, len) => disk.resize(files[&id], len),
+            DiskOutput::Punch(id, bytes) => disk.punch(files[&id], bytes),
+            DiskOutput::Describe(id, attributes) => disk.set_attributes(files[&id], encode(&attributes)),
+            DiskOutput::WriteBack(id) => disk.write_back(files[&id]),
+            DiskOutput::Close(id) => sim::internal::close_file(&mut disk, files[&id]),
+            DiskOutput::Sync { file: id, scope, fails, ticket } => {
+                let (file, fails) = (files[&id], fails.map(for_engine));
+                let request = match scope {
+                    Scope::All => disk.sync(file, file_system::Scope::All, fails),
+                    Scope::Data => disk.sync(file, file_system::Scope::Data, fails),
+                    Scope::Range(bytes) => disk.sync(file, file_system::Scope::Range(bytes), fails),
+                    Scope::Write(bytes) => disk.sync_write(file, bytes, fails),
+                    Scope::Disk => disk.sync(file, file_system::Scope::Disk, fails),
+                };
+                self.syncs.insert(request, (id, ticket));
+            }
+            DiskOutput::Release(id) => disk.release(self.files.remove(&id).expect("a node releases a file once")),
+            DiskOutput::Failed(id, error) => disk.failed(files[&id], for_engine(error)),
+            DiskOutput::Recovered => disk.recover(),
+        }
+    }
+}
+
+pub fn kind(attributes: &Attributes) -> Kind {
+    match &attributes.target {
+        Some(target) => Kind::Link(target.clone()),
+        None if attributes.is_folder() => Kind::Folder,
+        None if attributes.is_regular() => Kind::Regular,
+        None => Kind::Special,
+    }
+}
+
+pub fn decode(attributes: &[u8]) -> Attributes {
+    match attributes {
+        [] => Attributes::root(),
+        bytes => postcard::from_bytes(bytes).expect("an earlier boot has encoded them"),
+    }
+}
+
+pub fn encode(attributes: &Attributes) -> Vec<u8> {
+    postcard::to_allocvec(attributes).expect("attributes are plain data")
+}
+
+fn for_node(error: sim::DiskError) -> DiskError {
+    match error {
+        sim::DiskError::Io => DiskError::Io,
+        sim::DiskError::NoSpace => DiskError::NoSpace,
+    }
+}
+
+fn for_engine(error: DiskError) -> sim::DiskError {
+    match error {
+        DiskError::Io => sim::DiskError::Io,
+        DiskError::NoSpace => sim::DiskError::NoSpace,
+    }
+}

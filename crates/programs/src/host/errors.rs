@@ -1,0 +1,387 @@
+//! Watches a server for errors and exits, and tells the campaign which of them are incidents.
+
+use std::collections::BTreeSet;
+use std::fmt;
+use std::sync::Arc;
+use std::time::Duration;
+
+use campaign::internal::{Awaited, ErrorLog, INCIDENT_FAILURE, IncidentKind, IncidentRules, ServerError};
+use os::message::{Child, Exit, ExitKind, Stream, is_crash_signal, signal_text};
+use sim::internal::knobs::INCIDENT;
+use sim::{Checks, Io, RunContext, Signal, Time, content_hash};
+
+use super::exit::Ending;
+use crate::diagnostics::errors::{Formats, Heard, Logged, Reader, Severity, is_filler, quoted};
+use crate::diagnostics::streams::Streams;
+use crate::vocabulary::Vocabulary;
+
+/// A program can take this long from an error to its exit.
+const SHUTDOWN_MAX: Duration = Duration::from_secs(5);
+
+/// A shorter child without a traceback is a command such as `grep`, whose exit code is its answer.
+const WORKER_MIN: Duration = Duration::from_secs(1);
+
+/// The different lines of a boot that are remembered, and the earlier keys of a traceback.
+const LINES_MAX: usize = 256;
+const HEADS_MAX: usize = 64;
+
+/// Empties the log for each attempt at a run. A scenario that runs without a campaign gets one.
+#[derive(Clone, Copy)]
+pub(crate) struct FreshErrors;
+
+impl Checks<Vocabulary> for FreshErrors {
+    fn share_state(&self, context: &mut RunContext) {
+        match context.get::<ErrorLog>() {
+            Some(log) => _ = log.take(),
+            None => context.insert(Arc::<ErrorLog>::default()),
+        }
+    }
+}
+
+/// The state of a server when something happens to it.
+#[derive(Clone, Copy)]
+pub(super) struct Circumstances {
+    pub(super) is_ready: bool,
+    pub(super) has_disk_excuse: bool,
+}
+
+/// How a server or its child has ended.
+#[derive(Clone, Copy)]
+enum End<'a> {
+    Code(u8),
+    Reason(&'a str),
+    Signal(i32),
+    ChildCode(&'a str, u8),
+    ChildSignal(&'a str, i32),
+}
+
+impl End<'_> {
+    fn is_of_child(self) -> bool {
+        matches!(self, End::ChildCode(..) | End::ChildSignal(..))
+    }
+
+    /// Returns its part of a key. An exit code is no data, so it stays. Stored cases contain keys, and thus fix the other choices.
+    fn key_text(self) -> String {
+        let has_name = |signal| (1..=15).contains(&signal);
+        let masks_numbers = match self {
+            End::Code(_) => false,
+            End::Reason(_) => true,
+            End::Signal(signal) => has_name(signal),
+            End::ChildCode(child, _) => child.contains('('),
+            End::ChildSignal(child, signal) => child.contains('(') || has_name(signal),
+        };
+        if masks_numbers { campaign::line_template(&self.to_string()) } else { self.to_string() }
+    }
+}
+
+/// A sentence without its subject.
+impl fmt::Display for End<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            End::Code(code) => write!(f, "exited by itself with code {code}"),
+            End::Reason(reason) => write!(f, "ended by itself ({})", quoted(reason)),
+            End::Signal(signal) => write!(f, "was killed by {}", signal_text(signal)),
+            End::ChildCode(name, code) => write!(f, "lost its child {name:?}, which exited by itself with code {code}"),
+            End::ChildSignal(name, signal) => write!(f, "lost its child {name:?} to {}", signal_text(signal)),
+        }
+    }
+}
+
+/// Follows the output and the exits of one boot of a server.
+pub(super) struct ErrorWatch {
+    log: Arc<ErrorLog>,
+    service: String,
+    host: String,
+    streams: Streams,
+    reader: Reader,
+    /// The last line, unless it belongs to an error, and the time until which it would explain an exit.
+    last_line: Option<(Logged, Time)>,
+    /// The keys of such lines.
+    seen: BTreeSet<u64>,
+    /// The keys that the last error has had while its lines came.
+    heads: Vec<u64>,
+    /// The error that would explain an exit now, and its entry in the log.
+    recent: Option<(Logged, ServerError)>,
+    /// Whether a fault has asked the server to stop.
+    is_stopping: bool,
+    /// When a fault has last killed one of its children.
+    child_killed: Option<Time>,
+    /// The incident at which this case ends, and its entry once it has come.
+    awaited: Option<Awaited>,
+    due: Option<ServerError>,
+}
+
+impl ErrorWatch {
+    pub(super) fn new(service: String, host: String, io: &Io<'_, Vocabulary>) -> Option<ErrorWatch> {
+        let log = io.context().get::<ErrorLog>()?;
+        log.lock().watch(io.id(), &service);
+        let awaited = io.find_knob(INCIDENT).map(Awaited::from_knob);
+        let formats = if awaited.is_some_and(|it| it.has_old_rules) { Formats::Plain } else { Formats::PlainAndJson };
+        Some(ErrorWatch {
+            log,
+            service,
+            host,
+            streams: Streams::default(),
+            reader: Reader::new(formats),
+            last_line: None,
+            seen: BTreeSet::new(),
+            heads: Vec::new(),
+            recent: None,
+            is_stopping: false,
+            child_killed: None,
+            awaited,
+            due: None,
+        })
+    }
+
+    pub(super) fn on_signal(&mut self, signal: Signal, io: &Io<'_, Vocabulary>) {
+        self.is_stopping |= signal == Signal::Terminate;
+        self.child_killed = (signal == Signal::KillChild).then(|| io.run_time()).or(self.child_killed);
+    }
+
+    /// Whether a signal of a fault can be the reason for an exit now.
+    fn is_signalled(&self, io: &Io<'_, Vocabulary>) -> bool {
+        self.is_stopping || self.child_killed.is_some_and(|time| io.run_time() - time <= SHUTDOWN_MAX)
+    }
+
+    /// Whether a fatal line only says that its server is out of service for now. PostgreSQL logs one for each client that it
+    /// refuses while it starts, and for each connection that it closes after `SIGTERM`.
+    fn is_status(&self, logged: &Logged) -> bool {
+        logged.severity == Severity::Fatal
+            && (logged.tells_of_a_phase() || (self.is_stopping && logged.is_outage()))
+            && !self.has_old_rules()
+    }
+
+    /// Whether the case is that of a release's incident, which must still end at it.
+    fn has_old_rules(&self) -> bool {
+        self.awaited.is_some_and(|it| it.has_old_rules)
+    }
+
+    pub(super) fn hear(&mut self, stream: Stream, text: &[u8], at: Circumstances, io: &Io<'_, Vocabulary>) {
+        let mut streams = std::mem::take(&mut self.streams);
+        streams.split(stream, text, |line| self.on_line(stream, line, at, io));
+        self.streams = streams;
+    }
+
+    fn on_line(&mut self, stream: Stream, line: &str, at: Circumstances, io: &Io<'_, Vocabulary>) {
+        let heard = self.reader.hear(stream, line, io.run_time());
+        if heard == Heard::Nothing {
+            if !is_filler(line) {
+                self.on_plain_line(line, at, io);
+            }
+            return;
+        }
+        let logged = &self.reader.last;
+        let is_excused = self.is_stopping || (self.is_signalled(io) && logged.tells_of_a_kill());
+        // A fault can cut a traceback short, and its head alone would count as another error.
+        let is_cut = self.reader.awaits_exception();
+        let is_status = self.is_status(logged);
+        let (is_outage, described) = (is_excused || is_cut || is_status || logged.is_outage(), logged.describe());
+        // A thread stays dead after the outage that has killed it.
+        let (incident, sentence) = match logged.severity {
+            _ if is_cut || is_status => (None, format!("logged {described}")),
+            Severity::Error => (None, format!("logged {described}")),
+            Severity::Fatal if is_outage => (Some(IncidentKind::Outage), format!("logged {described}")),
+            Severity::Fatal => (Some(IncidentKind::Fatal), format!("logged {described}")),
+            Severity::Uncaught => {
+                let has_lost_client = is_outage && logged.ends_only_a_request() && !self.has_old_rules();
+                let kind = if is_excused || has_lost_client { IncidentKind::Outage } else { IncidentKind::Thread };
+                (Some(kind), format!("lost a thread to the uncaught error {described}"))
+            }
+        };
+        if heard == Heard::Begins {
+            self.heads.clear();
+        }
+        let heads = self.heads.clone();
+        let error = ServerError { incident, is_outage, heads, ..self.entry(None, Some(logged), sentence, io) };
+        if self.heads.len() < HEADS_MAX && !self.heads.contains(&error.key) {
+            self.heads.push(error.key);
+        }
+        // A program that gives up logs further errors on its way out.
+        let is_graver = |(recent, entry): &(Logged, ServerError)| {
+            recent.severity > logged.severity && io.run_time() - entry.time <= SHUTDOWN_MAX
+        };
+        if !self.recent.as_ref().is_some_and(is_graver) {
+            self.recent = Some((logged.clone(), error.clone()));
+        }
+        self.look_for_awaited(&error);
+        if heard == Heard::Begins { self.log.lock().add(error) } else { self.log.lock().amend(error) }
+    }
+
+    /// A line of the start-up, or one that each request prints, explains only an exit at the same moment.
+    fn on_plain_line(&mut self, line: &str, at: Circumstances, io: &Io<'_, Vocabulary>) {
+        let logged = Logged::of_line(line);
+        let is_new = self.seen.len() < LINES_MAX && self.seen.insert(logged.key());
+        let lasts = if is_new && at.is_ready { WORKER_MIN } else { Duration::ZERO };
+        self.last_line = Some((logged, io.run_time() + lasts));
+    }
+
+    /// Takes the exit of the first process.
+    pub(super) fn on_exit(&mut self, exit: &Exit, ending: Ending, at: Circumstances, io: &Io<'_, Vocabulary>) {
+        let mut streams = std::mem::take(&mut self.streams);
+        streams.flush(|stream, line| self.on_line(stream, line, at, io));
+        let is_accepted = ending == Ending::Planned;
+        // NATS ends an orderly shutdown with code 1, which its scenario declares.
+        let is_orderly = self.is_stopping && ending == Ending::Clean && !self.has_old_rules();
+        if is_orderly || (self.is_signalled(io) && (is_accepted || exit.is_clean())) {
+            return;
+        }
+        let end = match exit.kind {
+            ExitKind::Call => End::Code(exit.code),
+            ExitKind::Other => End::Reason(&exit.reason),
+        };
+        let kind =
+            if at.has_disk_excuse { Some(IncidentKind::Outage) } else { is_accepted.then_some(IncidentKind::Exit) };
+        self.add_exit(end, kind.filter(|_| at.is_ready), io);
+    }
+
+    /// Takes the death of the first process by a signal. That fails the run, so it is no incident.
+    pub(super) fn on_killed(&mut self, signal: i32, io: &Io<'_, Vocabulary>) {
+        self.add_exit(End::Signal(signal), None, io);
+    }
+
+    pub(super) fn on_child(&mut self, child: &Child, at: Circumstances, io: &Io<'_, Vocabulary>) {
+        let mut is_of_one_peer = false;
+        let end = match child {
+            _ if self.is_signalled(io) || !at.is_ready => return,
+            Child::Exited { name, lasted_ns, since_signal_ns, serves_a_peer, code, .. } => {
+                let lasted = Duration::from_nanos(*lasted_ns);
+                // A worker is as old as its server.
+                let is_worker = io.now().as_duration().saturating_sub(lasted) < WORKER_MIN;
+                // A script logs an error and then runs `sleep`. That error is older than the child.
+                let own =
+                    self.recent_error(io).filter(|(_, entry)| io.run_time() - entry.time <= lasted.min(WORKER_MIN / 2));
+                let has_crashed = own.is_some_and(|(logged, entry)| logged.has_traceback() && !entry.is_outage);
+                let has_failed = match *code {
+                    // A child for one connection or one job ends with 0.
+                    0 => has_crashed && lasted >= WORKER_MIN && is_worker,
+                    _ => has_crashed || lasted >= WORKER_MIN,
+                };
+                let is_plain = own.is_none() && !self.has_old_rules();
+                // Redis cancels a rewrite with SIGUSR1, and the child exits with 255.
+                let has_obeyed = is_plain && since_signal_ns.is_some_and(|ns| Duration::from_nanos(ns) < WORKER_MIN);
+                if !has_failed || has_obeyed || own.is_some_and(|(logged, _)| self.is_status(logged)) {
+                    return;
+                }
+                // A backend of PostgreSQL exits with 1 and without a word if a login times out.
+                is_of_one_peer = is_plain && *serves_a_peer && !is_worker;
+                End::ChildCode(name, *code)
+            }
+            Child::Killed { name, signal, .. } if is_crash_signal(*signal) => End::ChildSignal(name, *signal),
+            Child::Started { .. } | Child::Killed { .. } => return,
+        };
+        // PostgreSQL ends a process with each connection that it loses.
+        let is_outage = |(logged, entry): &(Logged, ServerError)| logged.severity == Severity::Fatal && entry.is_outage;
+        let is_outage = is_of_one_peer || at.has_disk_excuse || self.recent_error(io).is_some_and(is_outage);
+        self.add_exit(end, Some(if is_outage { IncidentKind::Outage } else { IncidentKind::Child }), io);
+    }
+
+    fn recent_error(&self, io: &Io<'_, Vocabulary>) -> Option<&(Logged, ServerError)> {
+        self.recent.as_ref().filter(|(_, entry)| io.run_time() - entry.time <= SHUTDOWN_MAX)
+    }
+
+    fn add_exit(&mut self, end: End<'_>, incident: Option<IncidentKind>, io: &Io<'_, Vocabulary>) {
+        let (logged, quoted) = self.recent_error(io).cloned().unzip();
+        let after = if logged.is_some() { "error" } else { "line" };
+        let line = self.last_line.as_ref().filter(|(_, until)| io.run_time() <= *until);
+        let logged = logged.or_else(|| line.map(|(line, _)| line.clone()));
+        let sentence =
+            logged.as_ref().map_or(end.to_string(), |it| format!("{end}, after the {after} {}", it.describe()));
+        let is_outage = incident == Some(IncidentKind::Outage) || logged.as_ref().is_some_and(Logged::is_outage);
+        // A server that gives up before it is ready says nothing about the exits of a ready one.
+        let exit_key = incident.map(|_| content_hash(&(&self.service, end.key_text())));
+        let bare = ServerError { incident, exit_key, ..self.entry(Some(end), None, end.to_string(), io) };
+        let unexplained = quoted.as_ref().map(|error| (error.key, Box::new(bare.clone())));
+        let stands_for = quoted.clone().filter(|error| error.incident.is_some()).map(Box::new);
+        let entry = self.entry(Some(end), logged.as_ref(), sentence, io);
+        let exit = ServerError { incident, is_outage, unexplained, exit_key, stands_for, ..entry };
+        self.look_for_awaited(&exit);
+        self.log.lock().add_exit(exit, quoted.as_ref(), end.is_of_child());
+        // Only a routine error leaves its exit unexplained. The first one of its kind makes that another incident.
+        if quoted.is_some_and(|error| self.log.lock().has_before(error.key, error.time)) {
+            self.look_for_awaited(&bare);
+        }
+    }
+
+    fn entry(
+        &self,
+        end: Option<End<'_>>,
+        logged: Option<&Logged>,
+        sentence: String,
+        io: &Io<'_, Vocabulary>,
+    ) -> ServerError {
+        let ending = end.map(End::key_text).unwrap_or_default();
+        let hash = content_hash(&(&self.service, ending, logged.map(|it| (it.severity as u8, it.key()))));
+        let lines = logged.into_iter().flat_map(|it| [Some(&it.line), it.exception.as_ref()]).flatten();
+        ServerError {
+            incident: None,
+            key: (hash >> 32).max(1),
+            node: io.id(),
+            host: self.host.clone(),
+            time: io.run_time(),
+            sentence,
+            lines: lines.cloned().collect(),
+            is_outage: false,
+            heads: Vec::new(),
+            unexplained: None,
+            exit_key: None,
+            stands_for: None,
+        }
+    }
+
+    fn look_for_awaited(&mut self, error: &ServerError) {
+        if self.awaited.is_some_and(|it| it.key == error.key) && error.incident.is_some() {
+            self.due = Some(error.clone());
+        }
+    }
+
+    pub(super) fn is_due(&self) -> bool {
+        self.due.is_some()
+    }
+
+    /// Ends the run at the incident that [is due](Self::is_due).
+    pub(super) fn fail(&mut self, io: &Io<'_, Vocabulary>) -> ! {
+        fail(self.due.take().expect("an incident is due"), io)
+    }
+}
+
+/// Takes a suite that has failed although each of its requests got the usual status. `lines` tell of its failure, and `quote` shows them.
+pub fn report_hidden_fault(quote: &str, lines: Vec<String>, io: &Io<'_, Vocabulary>) {
+    let hash = content_hash(&(IncidentKind::Suite.name(), lines.first().map(|line| campaign::line_template(line))));
+    let error = ServerError {
+        incident: Some(IncidentKind::Suite),
+        key: (hash >> 32).max(1),
+        node: io.id(),
+        host: io.id().to_string(),
+        time: io.run_time(),
+        sentence: format!(
+            "failed the suite although each request got its usual status, so the service has hidden a fault and may have returned wrong data{quote}"
+        ),
+        lines,
+        is_outage: false,
+        heads: Vec::new(),
+        unexplained: None,
+        exit_key: None,
+        stands_for: None,
+    };
+    report_of_suite(error, io);
+}
+
+pub fn report_of_suite(error: ServerError, io: &Io<'_, Vocabulary>) {
+    if let Some(log) = io.context().get::<ErrorLog>() {
+        log.lock().add(error);
+    }
+}
+
+/// Returns the incident that a suite has just reported, if the case ends there.
+pub(super) fn due_of_suite(io: &Io<'_, Vocabulary>) -> Option<ServerError> {
+    let key = Awaited::from_knob(io.find_knob(INCIDENT).filter(|_| io.id().is_client())?).key;
+    io.context().get::<ErrorLog>()?.lock().last_of(io.id()).filter(|error| error.key == key).cloned()
+}
+
+/// Ends the run at an incident.
+pub(super) fn fail(ServerError { incident, sentence, .. }: ServerError, io: &Io<'_, Vocabulary>) -> ! {
+    let kind = incident.expect("only an incident is awaited");
+    let fails = io.context().get::<IncidentRules>().is_some_and(|rules| rules.fail_on.contains(&kind));
+    sim::internal::fail_with(if fails { INCIDENT_FAILURE } else { kind.signature() }, kind.name().into(), sentence)
+}

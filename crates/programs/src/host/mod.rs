@@ -1,0 +1,600 @@
+//! The engine's side of a hosted program.
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | the process that the engine calls |
+//! | `outputs` | what the engine does for each output of a step |
+//! | `blueprint` | what the engine needs to boot the processes of a scenario |
+//! | `supervisor` | the engine's side of a program's input and output |
+//! | `restart` | the restart of a control run |
+//! | `visit` | the command of `squall exec` |
+//! | `listener` | shows the programs to a command while they run |
+//! | `exit` | which ends of a program are failures |
+//! | `errors`, `connections` | the errors and incidents of a server, and the connections on which a program waits |
+//! | `first_start` | the hint for a node that fails on the remains of its first start |
+//! | `disk_errors` | whether a program has recovered from its disk errors |
+//! | `transport` | the messages to and from its process |
+//! | `disk` | the files of a program on the disk of the engine |
+//! | `shared` | the volumes that running services share |
+//! | `event` | what a supervisor learns about the health of its server |
+//! | `containers` | which containers run, for DNS |
+//! | `breakpoints` | the breakpoints of an executable, and the spin loops that a case learns |
+//! | `real_files` | what executables read and write of the real files |
+//! | `search_path` | the hints for a script that misses the `PATH` of its user |
+//! | `hidden_files` | the hints for a program that misses a file of its project |
+//! | `choices` | the choices of the simulated Linux, as knobs |
+//! | `threads` | the schedule of a program's threads |
+//! | `contacts` | counts whether clients reach the nodes |
+//! | `remarks` | marks the connection of a segment, and a retransmission, in a trace |
+//! | `proxy` | the faults of dependencies |
+//! | `points` | the keys of its actions, for the sweep |
+//! | `periodic` | the requests that a node makes regularly |
+//! | `conversations` | decodes its connections, for points and reports |
+//! | `calls` | who calls whom, and for which request |
+//! | `obstacles` | counts the absent calls and the limits that a program meets |
+
+pub mod blueprint;
+mod breakpoints;
+mod calls;
+pub mod choices;
+mod connections;
+mod contacts;
+pub(crate) mod containers;
+pub(crate) mod conversations;
+pub mod disk;
+mod disk_errors;
+pub mod errors;
+pub mod event;
+pub mod exit;
+pub(crate) mod first_start;
+mod hidden_files;
+pub mod listener;
+mod obstacles;
+mod outputs;
+pub mod periodic;
+pub mod points;
+mod proxy;
+pub mod real_files;
+mod remarks;
+pub mod restart;
+mod search_path;
+pub mod shared;
+pub mod supervisor;
+mod threads;
+mod transport;
+mod visit;
+
+use std::sync::Arc;
+
+use os::Ended;
+use os::disk::Mount;
+use os::inputs::Access;
+use os::message::{Boot, Exit, Input, Output, Panic, Pause};
+use sim::internal::revision;
+use sim::internal::sweep::{Interference, add_work, take_interference};
+use sim::{Io, NodeId, Process, Refusal, Request, Signal, Stop, Time};
+
+use self::blueprint::{Prepared, prepare};
+use self::contacts::Contacts;
+use self::containers::Presence;
+use self::conversations::Conversations;
+use self::disk::Disk;
+use self::errors::{Circumstances, ErrorWatch};
+use self::event::Event;
+use self::exit::{Ending, ExitPolicy};
+use self::hidden_files::HiddenFiles;
+use self::listener::{OutputEvent, OutputListener};
+use self::points::Points;
+use self::proxy::{Arrival, Proxy};
+use self::remarks::Remarks;
+use self::search_path::SearchPath;
+use self::shared::Share;
+use self::supervisor::{Order, Supervision};
+use self::transport::{Transport, encode, is_healed, until_heal_ns};
+use crate::checks::{activity, assertions};
+use crate::diagnostics::ending::{frames_of_program, give_up, give_up_on_host};
+use crate::diagnostics::output::Printed;
+use crate::diagnostics::sanitizer::{Report, Scanner};
+use crate::launch::keys::Keys;
+use crate::vocabulary::addresses::Addresses;
+use crate::vocabulary::packet::Packet;
+use crate::vocabulary::{Vocabulary, wire};
+
+/// The [work](add_work) of a step and of a boot, in system calls. It has only to be right within a factor of two.
+const STEP_WORK: u64 = 10;
+const BOOT_WORK: u64 = 5_000;
+
+/// A hosted program, on a node or as a client. It runs in an operating system process of its own, from a boot to the next crash.
+///
+/// If only the program ends, that process goes on as its machine: it closes the sockets, and refuses new connections.
+pub struct Hosted {
+    own: NodeId,
+    addresses: Addresses,
+    transport: Transport,
+    exit_policy: ExitPolicy,
+    keys: Keys,
+    disk: Disk,
+    /// Only a service with shared mounts has one.
+    share: Option<Share>,
+    /// Only a service of a Compose file has one, until its program ends.
+    presence: Option<Presence>,
+    printed: Printed,
+    /// Only an executable has one.
+    scanner: Option<Scanner>,
+    /// Only a server has one.
+    errors: Option<ErrorWatch>,
+    conversations: Option<Conversations>,
+    /// Only an executable without an image has one, in a run that somebody reads.
+    search_path: Option<SearchPath>,
+    hidden_files: Option<HiddenFiles>,
+    assertions: assertions::Reader,
+    /// It ends with the program.
+    supervision: Option<Supervision>,
+    restart: Option<restart::Pending>,
+    /// Only a scenario with executables counts them.
+    contacts: Option<Contacts>,
+    /// Only a run that watches its points has them.
+    points: Option<Points>,
+    proxy: Proxy,
+    remarks: Remarks,
+    listener: Option<Arc<OutputListener>>,
+    /// Whether it runs the command of `squall exec`.
+    is_visited: bool,
+    has_image: bool,
+    /// Whether a sync has ended since its last answer.
+    has_synced: bool,
+}
+
+impl Process for Hosted {
+    type Protocol = Vocabulary;
+
+    const IS_SEQUENTIAL: bool = true;
+
+    fn boot(io: &mut Io<'_, Vocabulary>) -> Result<Hosted, Refusal> {
+        Ok(Hosted::start(0, None, Remarks::default(), io))
+    }
+
+    fn restart(mut machine: Hosted, uptime: Time, io: &mut Io<'_, Vocabulary>) -> Result<Hosted, Refusal> {
+        let remains = match machine.transport.ask(vec![Input::HandOver]) {
+            Some(Output::Remains(remains)) => remains,
+            _ => give_up("has lost the process of its machine", "allow more memory, or use fewer jobs", ""),
+        };
+        let started_ns = machine.transport.started_ns + uptime.as_nanos();
+        let remarks = std::mem::take(&mut machine.remarks);
+        drop(machine);
+        Ok(Hosted::start(started_ns, Some(remains), remarks, io))
+    }
+
+    fn on_message(&mut self, from: NodeId, packet: Packet, io: &mut Io<'_, Vocabulary>) {
+        let incoming = wire::incoming(from, self.own, packet.clone(), &self.addresses);
+        let (peer, arrival) = match &incoming {
+            os::packet::Packet::Segment(peer, segment) => (*peer, self.proxy.take(segment, is_healed(io))),
+            os::packet::Packet::Datagram(_) => return self.receive(from, incoming, io),
+        };
+        match arrival {
+            Arrival::Delivered => {}
+            Arrival::Replaced(seen) => {
+                // A suite's judge must know what its test has read. The original then looks like a duplicate.
+                if let Some(supervision) = &mut self.supervision {
+                    supervision.supervisor.on_segment(peer, &seen, false, io);
+                }
+            }
+            Arrival::Changed(segment) => return self.receive(from, os::packet::Packet::Segment(peer, segment), io),
+            Arrival::Dropped => return,
+            Arrival::Refused(reset) => return self.transmit(os::packet::Packet::Segment(peer, reset), io),
+        }
+        connections::follow(from, &packet, &[], io);
+        self.receive(from, incoming, io);
+    }
+
+    fn on_deadline(&mut self, io: &mut Io<'_, Vocabulary>) {
+        self.fail_by_due_report(io);
+        // The deadline may be that of the supervisor alone.
+        if self.supervision.is_none() || self.transport.is_due(io) || self.has_urgent_news() {
+            self.run(None, io);
+        } else {
+            self.supervise(io);
+        }
+    }
+
+    fn on_disk(&mut self, request: Request, result: Result<(), sim::DiskError>, io: &mut Io<'_, Vocabulary>) {
+        let (file, synced) = self.disk.synced(request, result);
+        self.exit_policy.on_synced(file, result.is_ok(), io.now());
+        self.has_synced = true;
+        self.run(Some(synced), io);
+    }
+
+    fn on_signal(&mut self, signal: Signal, io: &mut Io<'_, Vocabulary>) {
+        self.exit_policy.on_signal(signal, io.now());
+        if matches!(signal, Signal::Terminate | Signal::KillChild) {
+            self.assertions.on_kill();
+            self.errors.iter_mut().for_each(|errors| errors.on_signal(signal, io));
+            self.tell(Event::Signal, io);
+        }
+        let input = match signal {
+            Signal::Terminate => Input::Terminate(self.exit_policy.stop_signal()),
+            Signal::KillChild => {
+                Input::KillChild { random: io.draw("child"), restarts: self.exit_policy.excuses_all() }
+            }
+            Signal::Visit => {
+                self.is_visited = true;
+                visit::start(self.has_image, io)
+            }
+            Signal::Task if let Some(interference) = take_interference(io) => match interference {
+                Interference::Reset { peer, connection } => {
+                    let peer = self.addresses.of(peer);
+                    if let Some(supervision) = &mut self.supervision {
+                        supervision.supervisor.on_reset(peer, connection, io);
+                    }
+                    if let Some((points, connection)) = self.points.as_ref().zip(connection) {
+                        points.on_reset(connection, io);
+                    }
+                    Input::Reset { peer, connection }
+                }
+                Interference::FailDependency { fault, connection, segment } => {
+                    return self.proxy.expect(fault, connection, segment);
+                }
+                Interference::Hold { work, lasts_ns } => {
+                    Input::Hold { work, lasts_ns: lasts_ns.min(io.until_heal().as_nanos() as u64) }
+                }
+            },
+            Signal::Task => {
+                if let (Some(task), Some(supervision)) = (io.take_task(), &mut self.supervision) {
+                    supervision.supervisor.on_task(task, io);
+                }
+                return self.supervise(io);
+            }
+            _ => Input::Continue,
+        };
+        self.run(Some(input), io);
+    }
+
+    fn on_stop(&mut self, stop: Stop, io: &mut Io<'_, Vocabulary>) -> bool {
+        if self.is_visited {
+            sim::halt();
+        }
+        self.fail_by_any_report(io);
+        (self.supervision, self.errors) = (None, None);
+        self.share.iter().for_each(Share::leave);
+        self.presence = None;
+        self.printed.finish(io);
+        // After a cut, TCP could repeat an answer whose write never reached the disk.
+        self.run(Some(Input::Kill { resets: stop.is_cut_short }), io);
+        true
+    }
+
+    fn next_deadline(&self) -> Option<Time> {
+        let supervision = self.supervision.as_ref().filter(|_| !self.transport.was_suspended);
+        let supervisor = supervision.and_then(|it| it.supervisor.deadline());
+        let report = self.report().map(|report| report.due);
+        self.transport
+            .wakes_at
+            .into_iter()
+            .chain(supervisor)
+            .chain(report)
+            .chain(self.restart.filter(|_| supervision.is_some()).map(|it| it.deadline))
+            .chain(self.has_urgent_news().then_some(Time::ZERO))
+            .min()
+    }
+
+    fn unfinished_note(hosted: &Hosted) -> Option<String> {
+        hosted.printed.unfinished()
+    }
+
+    fn threads(hosted: &mut Hosted) -> Vec<String> {
+        match hosted.transport.ask(vec![Input::Describe]) {
+            Some(Output::Threads(waiters)) => threads::describe(waiters),
+            _ => Vec::new(),
+        }
+    }
+}
+
+impl Hosted {
+    fn start(started_ns: u64, remains: Option<Vec<u8>>, remarks: Remarks, io: &mut Io<'_, Vocabulary>) -> Hosted {
+        let Prepared {
+            process,
+            hosts,
+            mut zone,
+            addresses,
+            boot_arguments,
+            mut container,
+            keys,
+            data_folders,
+            is_executable,
+            supervisor,
+            contacts,
+            points,
+            errors,
+        } = prepare(io);
+        add_work(io, BOOT_WORK);
+        choices::decide_failed_pages(io);
+        io.set_finished(false);
+        io.set_spared(supervisor.as_ref().is_some_and(|supervisor| supervisor.is_spared()));
+        sim::internal::set_grace(io, supervisor.as_ref().and_then(|supervisor| supervisor.grace()));
+        let is_watched = sim::takes_notes() || io.context().get::<OutputListener>().is_some();
+        let gets_hints = is_executable && container.image.is_none() && is_watched;
+        // A machine that only waits must not create the mount points of its service.
+        container.runtime.mounts.iter_mut().filter(|_| !is_executable).for_each(|point| point.source = None);
+        let (share, shared) = Share::join(&container.runtime.mounts, &hosts[0].0, io).unzip();
+        let is_client = io.id().is_client() || supervisor.as_ref().is_some_and(|it| it.is_workload());
+        let presence = zone
+            .as_mut()
+            .filter(|_| !is_client)
+            .and_then(|zone| Presence::enter(addresses.of(io.id()), is_executable, zone, io));
+        let mut hosted = Hosted {
+            own: io.id(),
+            addresses,
+            transport: Transport::new(process, started_ns, io),
+            exit_policy: ExitPolicy::new(container.stop_signal, io),
+            keys,
+            disk: Disk::default(),
+            share,
+            presence,
+            printed: Printed::default(),
+            scanner: is_executable.then(Scanner::default),
+            errors,
+            search_path: gets_hints.then(SearchPath::default),
+            hidden_files: (gets_hints && !container.is_in_project).then(|| HiddenFiles::new(real_files::folders(io))),
+            assertions: assertions::Reader::new(revision(io).checks_assertion_records()),
+            supervision: supervisor.map(Supervision::new),
+            restart: restart::Pending::of(io),
+            contacts,
+            points,
+            conversations: Conversations::new(io),
+            proxy: Proxy::default(),
+            remarks,
+            listener: io.context().get(),
+            is_visited: false,
+            has_synced: false,
+            has_image: container.image.is_some(),
+        };
+        hosted.show(OutputEvent::Boot(io.incarnation()), io);
+        let behaviour = choices::behaviour(io);
+        let boot = Boot {
+            seed: behaviour.seed,
+            breakpoints: if is_executable { breakpoints::of_case(&behaviour, io) } else { Default::default() },
+            number: io.incarnation(),
+            time: hosted.transport.clocks_at_boot(io),
+            hosts,
+            neighbours: hosted.addresses.0.values().copied().collect(),
+            zone,
+            choices: behaviour.choices,
+            schedule: behaviour.schedule,
+            until_heal_ns: until_heal_ns(io),
+            is_healed: is_healed(io),
+            remains,
+            has_input: hosted.supervision.as_ref().is_some_and(|it| it.supervisor.gives_input()),
+            traces_calls: hosted.listener.as_ref().is_some_and(|listener| listener.traces_calls),
+            has_full_vdso: io.find_knob(sim::FULL_VDSO) == Some(1),
+            corrections: choices::corrections(io),
+            quotas: container.quotas(),
+            user: container.user,
+            runtime: container.runtime,
+            data_folders,
+            real: real_files::settings(is_executable, container.image, container.is_in_project, io),
+            disk: Mount { is_ext4: behaviour.is_ext4, ..Mount::default() },
+            shared: shared.unwrap_or_default(),
+            argument: encode(&boot_arguments),
+        };
+        let (disk, message) = Disk::boot(boot, hosted.points.as_mut().map(|points| &mut points.files), io);
+        hosted.disk = disk;
+        let answer = hosted.transport.exchange(&message, io);
+        hosted.on_answer(answer, io);
+        hosted.supervise(io);
+        hosted
+    }
+
+    fn run(&mut self, input: Option<Input>, io: &mut Io<'_, Vocabulary>) {
+        let news = [self.share.as_ref().and_then(Share::news), self.presence.as_mut().and_then(|it| it.news(io))];
+        let stand_in = self.proxy.news.take().map(|it| Input::StandIn(Box::new(it)));
+        let answer = self.transport.step(news.into_iter().flatten().chain(stand_in), input, io);
+        self.on_answer(answer, io);
+        self.supervise(io);
+    }
+
+    fn receive(&mut self, from: NodeId, packet: os::packet::Packet, io: &mut Io<'_, Vocabulary>) {
+        self.contacts.iter_mut().for_each(|contacts| contacts.on_receive(from, &packet, io));
+        if contacts::has_data(&packet) {
+            activity::on_data(from, io);
+        }
+        if !from.is_client() && contacts::has_data(&packet) {
+            self.supervision.iter_mut().for_each(|it| it.supervisor.on_data(io));
+        }
+        if let (os::packet::Packet::Segment(peer, segment), Some(supervision)) = (&packet, &mut self.supervision) {
+            if supervision.supervisor.intercepts(*peer, segment, false, io) {
+                return self.supervise(io);
+            }
+            supervision.supervisor.on_segment(*peer, segment, false, io);
+        }
+        match self.transport.hold(packet, io) {
+            Some(urgent) => self.run(Some(Input::Packet(urgent)), io),
+            None => self.supervise(io),
+        }
+    }
+
+    fn has_urgent_news(&self) -> bool {
+        self.share.as_ref().is_some_and(Share::is_due)
+    }
+
+    fn show(&self, event: OutputEvent<'_>, io: &Io<'_, Vocabulary>) {
+        if let Some(listener) = &self.listener {
+            listener.show(event, io);
+        }
+    }
+
+    fn tell(&mut self, event: Event<'_>, io: &mut Io<'_, Vocabulary>) {
+        if let Some(supervision) = &mut self.supervision {
+            supervision.supervisor.on_event(event, io);
+        }
+    }
+
+    fn supervise(&mut self, io: &mut Io<'_, Vocabulary>) {
+        if io.is_suspended() {
+            return;
+        }
+        let was_pending = self.restart.is_some() && self.supervision.is_some();
+        self.restart = self.restart.and_then(|it| it.unless_due(io));
+        let restart =
+            (was_pending && self.restart.is_none()).then(|| Order::Restart("a control run restarts it".into()));
+        match restart.or_else(|| self.supervision.as_mut()?.supervisor.act(io)) {
+            Some(Order::Send(peer, segment)) => {
+                self.transmit(os::packet::Packet::Segment(peer, segment), io);
+                self.supervise(io);
+            }
+            Some(Order::Deliver(peer, segment)) => {
+                if let Some(supervision) = &mut self.supervision {
+                    supervision.supervisor.on_segment(peer, &segment, false, io);
+                }
+                self.run(Some(Input::Packet(os::packet::Packet::Segment(peer, segment))), io);
+            }
+            Some(Order::Write(text)) => {
+                self.show(OutputEvent::Input(&text), io);
+                self.run(Some(Input::Text(text)), io);
+            }
+            Some(Order::StartJob(job)) => {
+                if let Some(scanner) = self.scanner.as_mut().filter(|_| revision(io).judges_output_of_jobs()) {
+                    scanner.watch(&job);
+                }
+                self.run(Some(Input::StartJob(job)), io);
+            }
+            Some(Order::KillJob(job)) => {
+                self.assertions.on_kill();
+                self.run(Some(Input::KillJob(job)), io);
+            }
+            Some(Order::Restart(reason)) => {
+                self.fail_by_any_report(io);
+                self.supervision = None;
+                self.printed.finish(io);
+                io.stop_to_restart(reason);
+            }
+            None => {}
+        }
+    }
+
+    fn exit(&mut self, exit: Exit, io: &mut Io<'_, Vocabulary>) {
+        if self.exit_policy.has_disk_excuse() {
+            self.tell(Event::DiskExcuse, io);
+        }
+        let circumstances = self.circumstances();
+        let ending = self.supervision.take().map_or(Ending::of(&exit), |supervision| supervision.end(&exit, io));
+        if let Some(errors) = &mut self.errors {
+            errors.on_exit(&exit, ending, circumstances, io);
+        }
+        self.end_at_incident(io);
+        self.printed.last_read.take_if(|_| ending == Ending::Planned);
+        self.printed.finish(io);
+        if matches!(ending, Ending::Failed | Ending::Undeclared) {
+            self.give_hints(self.search_path.iter().flat_map(SearchPath::explain_failure).collect(), io);
+            first_start::on_failure(io);
+        }
+        self.exit_policy.stop(exit, ending, io);
+    }
+
+    fn circumstances(&self) -> Circumstances {
+        let is_ready = self.supervision.as_ref().is_none_or(|it| it.supervisor.is_ready());
+        Circumstances { is_ready, has_disk_excuse: self.exit_policy.has_disk_excuse() }
+    }
+
+    /// Ends the run if it is that of the case of an incident, and the incident has come.
+    fn end_at_incident(&mut self, io: &mut Io<'_, Vocabulary>) {
+        if let Some(errors) = self.errors.as_mut().filter(|errors| errors.is_due()) {
+            self.printed.rescue(io);
+            errors.fail(io);
+        }
+        if let Some(incident) = errors::due_of_suite(io) {
+            self.printed.rescue(io);
+            errors::fail(incident, io);
+        }
+    }
+
+    /// Lets go of a program that has ended without an exit code.
+    fn end_program(&mut self, io: &mut Io<'_, Vocabulary>) {
+        self.supervision = None;
+        self.printed.finish(io);
+    }
+
+    /// Carries out the actions of one step.
+    fn on_answer(&mut self, answer: Result<Pause, Ended>, io: &mut Io<'_, Vocabulary>) {
+        let pause = answer.unwrap_or_else(|ended| {
+            self.fail_by_any_report(io);
+            self.printed.rescue(io);
+            match ended.limit() {
+                Some((limit, way_out)) if ended.may_be_of_host() => give_up_on_host(&limit, way_out),
+                Some((limit, way_out)) => give_up(&limit, way_out, ""),
+                None => {
+                    sim::panic_from("", 0, ended.suspect().map_or(ended.reason(), |it| breakpoints::learn(it, io)), "")
+                }
+            }
+        });
+        add_work(io, STEP_WORK + u64::from(pause.calls));
+        io.set_has_children(pause.has_children);
+        if pause.has_children {
+            first_start::on_children(io);
+        }
+        if let Some(supervision) = &mut self.supervision {
+            supervision.on_spin(pause.spins_in, io);
+        }
+        if let Some(struck) = pause.struck {
+            choices::count(struck, io);
+        }
+        for access in pause.accesses {
+            match (access, &mut self.search_path) {
+                (Access::Started(path), Some(search_path)) => search_path.on_start(path),
+                (Access::Missed(path), _) => {
+                    let name = self.hidden_files.as_mut().and_then(|hidden| hidden.on_miss(&path));
+                    self.explain_hidden(name, io);
+                }
+                (access, _) => real_files::take(access, io),
+            }
+        }
+        // At its first boot, a program can read only what it has just written.
+        self.printed.last_read = pause.last_read.filter(|_| io.incarnation() > 1);
+        threads::count(pause.switch_count, &pause.switches, io);
+        let mut switches = pause.switches.iter().filter(|_| sim::takes_notes()).peekable();
+        for (position, output) in pause.outputs.into_iter().map(Some).chain([None]).enumerate() {
+            while let Some(switch) = switches.next_if(|switch| switch.position <= position) {
+                self.printed.note(threads::note(switch), io);
+            }
+            output.into_iter().for_each(|output| self.carry_out(output, io));
+        }
+        if let Some(open) = pause.ports {
+            self.tell(Event::OpenPorts(open), io);
+        }
+        self.fail_by_due_report(io);
+        self.end_at_incident(io);
+        self.printed.end_call();
+        self.contacts.iter_mut().for_each(|contacts| contacts.end_step(io));
+    }
+
+    /// A backtrace costs more than most runs, so it is empty unless this run keeps one.
+    fn backtrace(&mut self) -> String {
+        match sim::keeps_backtrace().then(|| self.transport.ask(Vec::new())).flatten() {
+            Some(Output::Backtrace(backtrace)) => frames_of_program(&backtrace),
+            _ => String::new(),
+        }
+    }
+
+    fn fail(&mut self, Panic { message, file, line }: Panic, io: &mut Io<'_, Vocabulary>) -> ! {
+        self.printed.rescue(io);
+        sim::panic_from(&file, line, message, &self.backtrace())
+    }
+
+    fn report(&self) -> Option<&Report> {
+        self.scanner.as_ref()?.report()
+    }
+
+    fn fail_by_due_report(&mut self, io: &mut Io<'_, Vocabulary>) {
+        if self.report().is_some_and(|report| report.due <= io.now()) {
+            self.fail_by_any_report(io);
+        }
+    }
+
+    /// Even the beginning of a sanitizer's report explains more than the end of the program, and nothing excuses it.
+    fn fail_by_any_report(&mut self, io: &mut Io<'_, Vocabulary>) {
+        if let Some(report) = self.scanner.as_ref().and_then(Scanner::report) {
+            self.supervision.iter().for_each(|it| it.supervisor.on_report(&report.lines, io));
+            self.printed.rescue(io);
+            report.fail();
+        }
+    }
+}

@@ -1,0 +1,249 @@
+//! Carries out the outputs of a program's step.
+
+use os::disk::DiskOutput;
+use os::message::{Exit, JobId, JobOutput, Output, Panic, Subject, killed_by, signal_text};
+use os::shared::Act;
+use sim::internal::{Note, revision, set_unserved};
+use sim::{Io, NodeId, OperationId, Process, interned};
+
+use super::containers::Presence;
+use super::conversations::Decoded;
+use super::event::Event;
+use super::listener::OutputEvent;
+use super::{Hosted, connections, contacts, first_start, hidden_files, obstacles, visit};
+use crate::checks::activity;
+use crate::checks::assertions::pass_goal;
+use crate::diagnostics::ending::{give_up, shortened};
+use crate::record::{ProgramFact, Told, is_returned};
+use crate::vocabulary::Vocabulary;
+use crate::vocabulary::wire::{self, Receivers};
+
+/// The exit code of a shell or a container whose program is missing.
+const NOT_FOUND: u8 = 127;
+
+impl Hosted {
+    pub(super) fn carry_out(&mut self, output: Output, io: &mut Io<'_, Vocabulary>) {
+        self.show(OutputEvent::Output(&output), io);
+        if matches!(
+            output,
+            Output::Exited(_) | Output::Killed { .. } | Output::Unsupported { .. } | Output::Deadlocked { .. }
+        ) {
+            self.fail_by_any_report(io);
+        }
+        match output {
+            Output::Packet(packet) => self.send(packet, io),
+            Output::Message(write) => {
+                if let Some((points, conversations)) = self.points.as_mut().zip(self.conversations.as_ref()) {
+                    points.on_write(&write, conversations, io);
+                }
+            }
+            Output::Work(work) => self.points.iter().for_each(|points| points.on_work(&work, io)),
+            Output::Absent(feature) => obstacles::count_absent(&feature, io),
+            Output::OutsideName(name) => obstacles::count_outside_name(&name, io),
+            Output::Exhausted(quota) => obstacles::count_limit(quota, io),
+            Output::Disk(output) => {
+                if let DiskOutput::Failed(file, _) = output {
+                    self.exit_policy.on_disk_error(file);
+                }
+                activity::on_disk(&output, io);
+                self.show_write(&output);
+                self.points.iter_mut().for_each(|points| points.on_disk(&output, io));
+                self.disk.carry_out(output, io.file_system());
+            }
+            Output::Shared(report) => {
+                if let Act::Change(change) = &report.act {
+                    activity::on_disk(change, io);
+                    self.show_write(change);
+                    self.points.iter_mut().for_each(|points| points.on_shared(&report.path, change, io));
+                }
+                self.share.as_ref().expect("only a shared mount has reports").take(*report, io);
+            }
+            Output::Print(stream, text) => {
+                self.printed.print(&text, io);
+                self.explain_missing(&text, io);
+                let circumstances = self.circumstances();
+                self.errors.iter_mut().for_each(|errors| errors.hear(stream, &text, circumstances, io));
+                self.scanner.iter_mut().for_each(|scanner| scanner.hear(stream, &text, io.now()));
+                // A supervisor could take a line of the report for a bad answer, and end the run first.
+                if self.report().is_none() {
+                    self.supervision.iter_mut().for_each(|supervision| supervision.hear(stream, &text, io));
+                }
+            }
+            Output::Job(visit::JOB, output) => visit::hear(output, io),
+            Output::Job(job, output) => self.hear_job(job, &output, io),
+            Output::Listening { address, .. } => {
+                activity::on_port(io);
+                first_start::on_port(io);
+                self.presence.iter_mut().for_each(Presence::on_port);
+                self.tell(Event::Port(address), io);
+            }
+            Output::Call(_) => {}
+            Output::Asserted(text) => {
+                if self.assertions.hear(&text, io) {
+                    self.supervision.iter_mut().for_each(|it| it.supervisor.on_setup(io));
+                }
+            }
+            Output::Tell(message) => self.listen(&message, io),
+            Output::Panicked(panic) => self.fail(panic, io),
+            Output::Killed { signal } if self.exit_policy.excuses_death_by(signal) => {
+                self.end_program(io);
+                io.stop("SIGTERM has no handler");
+            }
+            Output::Killed { signal } if self.exit_policy.excuses_all() => {
+                self.end_program(io);
+                io.stop_to_restart(killed_by(signal));
+            }
+            // A linked program aborts only for a bug.
+            Output::Killed { signal } if self.scanner.is_some() && self.exit_policy.excuses_abort(signal) => {
+                self.end_program(io);
+                io.stop_with_error(killed_by(signal));
+            }
+            Output::Killed { signal } => {
+                self.errors.iter_mut().for_each(|errors| errors.on_killed(signal, io));
+                self.fail(Panic { message: killed_by(signal), ..Panic::default() }, io)
+            }
+            Output::Exited(exit) => self.exit(exit, io),
+            Output::ChildKilled { id, name, signal } => {
+                let (name, signal) = (&format!("{name:?}"), &signal_text(signal));
+                self.printed.note(Note::KilledChild { id, name, signal }.to_string(), io);
+            }
+            Output::Child(child) => {
+                let circumstances = self.circumstances();
+                self.errors.iter_mut().for_each(|errors| errors.on_child(&child, circumstances, io));
+                self.tell(Event::Child(child), io);
+            }
+            // What has started before is no mistake in the scenario: the program has lost its own file.
+            Output::CannotStart { subject, reason, .. }
+                if self.supervision.as_ref().is_some_and(|it| it.supervisor.has_started_before(&subject, io)) =>
+            {
+                if !matches!(subject, Subject::Job(_)) {
+                    self.exit(Exit::new(reason, NOT_FOUND), io);
+                }
+            }
+            Output::CannotStart { subject: Subject::Job(_), .. }
+                if self.is_visited || !revision(io).refuses_missing_jobs() => {}
+            Output::CannotStart { subject, reason, way_out } => self.keys.refuse(&subject, &reason, &way_out, io.now()),
+            Output::Unsupported { limit, way_out } => {
+                self.printed.rescue(io);
+                give_up(&limit, &way_out, &self.backtrace());
+            }
+            Output::Deadlocked { waits, identity } => {
+                self.printed.rescue(io);
+                if sim::takes_notes() {
+                    for thread in Hosted::threads(self) {
+                        sim::note(Note::Wait(&thread));
+                    }
+                }
+                sim::fail_by_deadlock(&shortened(waits), identity);
+            }
+            Output::Backtrace(_) | Output::Remains(_) | Output::Threads(_) => {
+                unreachable!("a node sends these only on request")
+            }
+        }
+    }
+
+    fn show_write(&mut self, change: &DiskOutput) {
+        if let (DiskOutput::Write(file, at, bytes), Some(supervision)) = (change, &mut self.supervision) {
+            supervision.supervisor.on_write(*file, *at, bytes);
+        }
+    }
+
+    fn explain_missing(&mut self, text: &[u8], io: &mut Io<'_, Vocabulary>) {
+        let hints = self.search_path.as_mut().map(|search_path| search_path.hear(text));
+        self.give_hints(hints.unwrap_or_default(), io);
+        let name = self.hidden_files.as_mut().and_then(|hidden| hidden.hear(text));
+        self.explain_hidden(name, io);
+    }
+
+    pub(super) fn explain_hidden(&mut self, name: Option<String>, io: &mut Io<'_, Vocabulary>) {
+        let Some(name) = name else { return };
+        self.show(OutputEvent::Hidden(&name), io);
+        self.give_hints(vec![hidden_files::hint(&name)], io);
+    }
+
+    pub(super) fn give_hints(&mut self, hints: Vec<String>, io: &mut Io<'_, Vocabulary>) {
+        for hint in hints {
+            self.show(OutputEvent::Hint(&hint), io);
+            self.printed.note(format!("sim: {hint}"), io);
+        }
+    }
+
+    /// The exit code of a job would explain less than its sanitizer's report, so the supervisor learns no more of such a job.
+    fn hear_job(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
+        if let JobOutput::Print(_, text) = output {
+            self.explain_missing(text, io);
+        }
+        if !self.scanner.as_mut().is_some_and(|scanner| scanner.hear_job(job, output, io.now())) {
+            self.supervision.iter_mut().for_each(|it| it.supervisor.on_job(job, output, io));
+        } else if let JobOutput::Print(_, text) = output {
+            self.printed.print(text, io);
+        }
+    }
+
+    fn send(&mut self, packet: os::packet::Packet, io: &mut Io<'_, Vocabulary>) {
+        if let (os::packet::Packet::Segment(peer, segment), Some(supervision)) = (&packet, &mut self.supervision) {
+            if supervision.supervisor.intercepts(*peer, segment, true, io) {
+                return;
+            }
+            supervision.supervisor.on_segment(*peer, segment, true, io);
+        }
+        self.transmit(packet, io);
+    }
+
+    pub(super) fn transmit(&mut self, packet: os::packet::Packet, io: &mut Io<'_, Vocabulary>) {
+        self.contacts.iter_mut().for_each(|contacts| contacts.on_send(&packet, &self.addresses, io));
+        if matches!(packet, os::packet::Packet::Datagram(_)) && contacts::has_data(&packet) {
+            self.supervision.iter_mut().for_each(|it| it.supervisor.on_data(io));
+        }
+        if let (os::packet::Packet::Datagram(datagram), Some(points)) = (&packet, &self.points) {
+            points.on_datagram(datagram, io);
+        }
+        let mut decoded = Decoded::default();
+        if let (os::packet::Packet::Segment(peer, segment), Some(conversations)) = (&packet, &self.conversations) {
+            decoded = conversations.on_send(segment, io);
+            if let Some(points) = &mut self.points {
+                points.on_segment(*peer, segment, &decoded, io);
+            }
+        }
+        if contacts::is_answer(&packet) {
+            io.answers(std::mem::take(&mut self.has_synced));
+        }
+        match wire::outgoing(packet, &self.addresses) {
+            Some((Receivers::One(receiver), packet)) => {
+                connections::follow(receiver, &packet, &decoded.messages, io);
+                self.remarks.on_send(receiver, &packet, io);
+                io.send(receiver, packet);
+            }
+            Some((Receivers::All, packet)) => {
+                let others: Vec<NodeId> =
+                    io.nodes().iter().chain(io.clients()).copied().filter(|id| *id != self.own).collect();
+                others.into_iter().for_each(|receiver| io.send(receiver, packet.clone()));
+            }
+            None => {}
+        }
+    }
+
+    /// Takes a message of the program.
+    fn listen(&self, message: &[u8], io: &mut Io<'_, Vocabulary>) {
+        let id = |ordinal| OperationId { client: self.own, ordinal };
+        match postcard::from_bytes(message).expect("the program uses this crate") {
+            Told::Fact { label, subject, value } => io.fact(ProgramFact::new(&label, subject, value)),
+            Told::Reached(label) => {
+                io.reached(interned(&label));
+                pass_goal(&label, io);
+            }
+            Told::Invoked { ordinal, operation } => {
+                set_unserved(revision(io).tracks_unserved_clients(), io);
+                io.invoke(id(ordinal), operation);
+            }
+            Told::Responded { ordinal, reply } => {
+                if is_returned(&reply) {
+                    set_unserved(false, io);
+                }
+                io.respond(id(ordinal), reply);
+            }
+            Told::Finished => io.set_finished(true),
+            Told::Restart(reason) => io.stop_to_restart(reason),
+        }
+    }
+}

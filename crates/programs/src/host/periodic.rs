@@ -1,0 +1,40 @@
+//! Records when an application makes each of its requests, so that a campaign can miss one that has stopped.
+
+use std::sync::Arc;
+
+use campaign::internal::{ErrorLog, Request, RequestId};
+use sim::Io;
+use sim::internal::knobs::PERIODIC_REQUEST;
+
+use crate::record::{ProgramFact, Recorded};
+use crate::vocabulary::Vocabulary;
+
+/// The label of the fact that the awaited request has come again after the heal.
+pub const RESUMED: &str = PERIODIC_REQUEST;
+
+/// The late requests from which a control run knows their pace.
+const CONTROL_REQUESTS: u32 = 4;
+
+/// The constant of a control run, which waits for several late requests.
+pub struct Control;
+
+pub(super) struct Recorder {
+    log: Arc<ErrorLog>,
+    awaited: Option<RequestId>,
+    late_min: u32,
+}
+
+impl Recorder {
+    pub(super) fn new(io: &Io<'_, Vocabulary>) -> Option<Recorder> {
+        let late_min = if io.context().get::<Control>().is_some() { CONTROL_REQUESTS } else { 0 };
+        Some(Recorder { log: io.context().get()?, awaited: io.find_knob(PERIODIC_REQUEST).map(RequestId), late_min })
+    }
+
+    pub(super) fn record(&mut self, request: &Request<'_>, io: &mut Io<'_, Vocabulary>) {
+        let id = RequestId::new(io.id(), request.object);
+        let late = self.log.lock().rhythms.add(id, request, io.run_time());
+        if self.awaited.take_if(|awaited| *awaited == id && io.is_healed() && late >= self.late_min).is_some() {
+            io.fact(ProgramFact::new(RESUMED, 0, Recorded::of_text(format!("makes its {} again", request.words))));
+        }
+    }
+}

@@ -1,0 +1,184 @@
+//! The keys of requests and responses.
+//!
+//! A decoder names a request by its command. Any other request has its first words, or else its size. Binary ones look alike, so their
+//! keys also say what the sender was doing.
+
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+
+use campaign::internal::Request;
+use decoders::internal::{Role, Status};
+use os::message::{Message as Write, Turn};
+use os::packet::{Content, Datagram, Payload, Segment, host_of};
+use sim::internal::model::{DependencyFault, DependencyFaults};
+use sim::internal::sweep::{Passage, PointKey, PointKind, Purpose, Shape, pass_point};
+use sim::{Io, NodeId};
+
+use super::words::{gist, is_binary, size_class};
+use super::{CLIENT, Points};
+use crate::host::calls::Caller;
+use crate::host::conversations::{Conversations, Decoded};
+use crate::vocabulary::Vocabulary;
+
+/// The kernel chooses the ports from here on, so they differ between boots.
+const EPHEMERAL_PORTS: u16 = 32_768;
+
+/// A message on a connection.
+struct Sent<'a> {
+    peer: NodeId,
+    connection: u64,
+    port: u16,
+    turn: Turn,
+    name: &'a str,
+    /// Whether a decoder has found the protocol of a database.
+    is_of_database: bool,
+}
+
+impl Points {
+    /// Takes a write that begins a message.
+    pub(in crate::host) fn on_write(&mut self, write: &Write, all: &Conversations, io: &mut Io<'_, Vocabulary>) {
+        let Some(peer) = self.addresses.owner(write.peer) else { return };
+        let (connection, port, turn) = (write.connection.fingerprint(), write.connection.port, write.turn);
+        let faults = DependencyFaults::NONE.with_if(DependencyFault::Silence, true);
+        pass_point(io, |_| Passage {
+            peer: Some(peer),
+            connection: Some(connection),
+            faults,
+            ..Passage::any_message()
+        });
+        let undecoded = match self.revision.refines_points() {
+            true => all.undecoded(write),
+            false => Some((write.head.clone(), write.len)),
+        };
+        let Some((head, len)) = undecoded else { return };
+        let is_revised = self.revision.knows_dependencies();
+        // A short record of TLS can look like text by chance.
+        let is_encrypted = is_revised && matches!(head[..], [0x14..=0x17, 3, 1..=4, ..]);
+        let mut name = if is_encrypted { size_class(len as usize) } else { gist(&head, len as usize) };
+        let (mut purpose, mut shape) = (Purpose::Other, None);
+        if turn == Turn::Request {
+            self.note_route(peer, port, &name);
+        }
+        if is_revised && !self.is_within_cluster(peer, turn) {
+            let mut calls = self.calls.lock();
+            match turn {
+                Turn::Request => calls.on_request(peer, connection, &format!("a request {name}"), Purpose::Other),
+                Turn::Answer | Turn::Push => calls.on_response(io.id(), connection),
+            }
+            if is_binary(&head) {
+                shape = Some(Shape::new(&head, len));
+                if turn == Turn::Request {
+                    calls.take_step(io.id(), connection);
+                }
+                if let Some(context) = calls.context(connection).filter(|_| turn != Turn::Push) {
+                    (name, purpose) = (format!("{} {name}", context.words), context.purpose);
+                }
+            }
+        }
+        let sent = Sent { peer, connection, port, turn, name: &name, is_of_database: false };
+        self.pass(&sent, |passage| Passage { purpose, shape, is_encrypted, faults, ..passage }, io);
+    }
+
+    /// Takes a segment before it is sent.
+    pub(in crate::host) fn on_segment(
+        &mut self,
+        to: Ipv4Addr,
+        segment: &Segment,
+        Decoded { messages, faults, first_segment }: &Decoded,
+        io: &mut Io<'_, Vocabulary>,
+    ) {
+        let Some(peer) = self.addresses.owner(to).filter(|_| self.revision.refines_points()) else { return };
+        let (connection, port) = (segment.connection.fingerprint(), segment.connection.port);
+        let server = if segment.from_opener { peer } else { io.id() };
+        // A client can finish its side before the response.
+        if segment.content == Content::Reset || (segment.content == Content::Finish && !segment.from_opener) {
+            self.calls.lock().on_close(server, connection);
+        }
+        for message in messages {
+            let (turn, name, purpose, is_query, is_of_database) = match &message.role {
+                Role::Request { name, purpose, is_query } => (Turn::Request, name, *purpose, *is_query, *is_query),
+                Role::Response { name, purpose, status } => {
+                    (Turn::Answer, name, *purpose, false, !matches!(status, Status::Http(_)))
+                }
+                Role::Data => continue,
+            };
+            let name = format!("\"{name}\"");
+            match turn {
+                Turn::Request => self.note_route(peer, port, &name),
+                _ if is_of_database => self.calls.lock().on_database(&self.own),
+                _ => {}
+            }
+            match turn {
+                Turn::Request if self.is_within_cluster(peer, turn) => {}
+                Turn::Request => self.calls.lock().on_request(server, connection, &name, purpose),
+                Turn::Answer | Turn::Push => self.calls.lock().on_response(server, connection),
+            }
+            let database = self.groups.get(&peer).filter(|_| is_query).cloned();
+            let (faults, segment) = (faults.with_if(DependencyFault::Silence, true), *first_segment);
+            let sent = Sent { peer, connection, port, turn, name: &name, is_of_database };
+            self.pass(&sent, |passage| Passage { database, purpose, faults, segment, ..passage }, io);
+        }
+    }
+
+    /// Takes the reset of a fault, which has no segment.
+    pub(in crate::host) fn on_reset(&self, connection: u64, io: &Io<'_, Vocabulary>) {
+        self.calls.lock().on_close(io.id(), connection);
+    }
+
+    /// A datagram to a port of the kernel's choice goes back to a client.
+    pub(in crate::host) fn on_datagram(
+        &self,
+        Datagram { from, to, payload, .. }: &Datagram,
+        io: &mut Io<'_, Vocabulary>,
+    ) {
+        let peer = host_of(to.ip()).and_then(|host| self.addresses.owner(host));
+        let (Some(peer), Payload::Bytes(bytes)) = (peer, payload) else { return };
+        let (port, turn) =
+            if to.port() < EPHEMERAL_PORTS { (to.port(), Turn::Request) } else { (from.port(), Turn::Push) };
+        if let Some(passage) = self.passage(peer, port, turn, &gist(bytes, bytes.len())) {
+            pass_point(io, |_| passage);
+        }
+    }
+
+    fn pass(&mut self, sent: &Sent<'_>, describe: impl FnOnce(Passage) -> Passage, io: &mut Io<'_, Vocabulary>) {
+        let Sent { peer, connection, port, turn, name, is_of_database } = *sent;
+        let Some(passage) = self.passage(peer, port, turn, name) else { return };
+        let caller = self.calls.lock().caller(if turn == Turn::Request { io.id() } else { peer });
+        let is_application = caller == Caller::Application || (caller == Caller::Suite && is_of_database);
+        let is_of_dependency = is_application && !self.is_within_cluster(peer, turn);
+        if let Some(periodic) = self.periodic.as_mut().filter(|_| is_of_dependency && turn == Turn::Request) {
+            let PointKey { text, object, .. } = &passage.key;
+            let words = &text[self.own.len() + "'s ".len()..];
+            let is_for_caller = self.calls.lock().is_serving(io.id());
+            periodic.record(&Request { object, words, kind: (port, name), is_for_caller }, io);
+        }
+        pass_point(io, |_| describe(Passage { connection: Some(connection), is_of_dependency, ..passage }));
+    }
+
+    fn note_route(&self, peer: NodeId, port: u16, name: &str) {
+        if let Some(other) = self.groups.get(&peer) {
+            self.calls.lock().on_route(&self.own, other, port, name);
+        }
+    }
+
+    fn is_within_cluster(&self, peer: NodeId, turn: Turn) -> bool {
+        let Some(other) = self.groups.get(&peer) else { return false };
+        let (from, to) = if turn == Turn::Request { (&self.own, other) } else { (other, &self.own) };
+        self.calls.lock().is_cluster(from, to)
+    }
+
+    fn passage(&self, peer: NodeId, port: u16, turn: Turn, name: &str) -> Option<Passage> {
+        let (own, other) = (&self.own, self.groups.get(&peer)?);
+        let port = if port < EPHEMERAL_PORTS { format!(":{port}") } else { String::new() };
+        let (kind, text) = match turn {
+            Turn::Request => (PointKind::Request, format!("{own}'s request to {other}{port} {name}")),
+            Turn::Answer => (PointKind::Answer, format!("{own}{port}'s answer to {other}'s request {name}")),
+            Turn::Push => (PointKind::Answer, format!("{own}{port}'s message to {other} {name}")),
+        };
+        let (caller, callee) = if matches!(turn, Turn::Request) { (own, other) } else { (other, own) };
+        let key = PointKey { text, group: own.clone(), object: format!("{caller} {callee}{port} {name}") };
+        let is_between_services = own != other && own != CLIENT && other != CLIENT;
+        let replicas = Some(Arc::clone(&self.replicas));
+        Some(Passage { peer: Some(peer), is_between_services, replicas, ..Passage::new(kind, key) })
+    }
+}

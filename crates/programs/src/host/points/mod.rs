@@ -1,0 +1,139 @@
+//! Gives the actions of a program their keys, as points at which a sweep can strike.
+//!
+//! A key must be the same wherever the program does the same, and differ where a fault would have another effect.
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | the keys of background work and lines |
+//! | `messages` | the keys of requests and responses |
+//! | `files` | the keys of operations on files |
+//! | `words` | what all messages of one kind have in common |
+
+mod files;
+mod messages;
+mod words;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use os::disk::DiskOutput;
+use os::message::Stream;
+use sim::internal::knobs::SUITE_MS;
+use sim::internal::sweep::{Passage, PointKey, PointKind, pass_point, watches_points};
+use sim::internal::{Revision, revision};
+use sim::{Io, NodeId};
+
+pub(crate) use self::files::Files;
+use super::calls::{Caller, SharedCalls};
+use super::periodic::Recorder;
+use crate::diagnostics::errors::{Formats, Heard, Reader};
+use crate::launch::layout::Layout;
+use crate::vocabulary::Vocabulary;
+use crate::vocabulary::addresses::Addresses;
+
+/// The group of all clients in a key.
+const CLIENT: &str = "a client";
+
+/// A longer template of a line mostly goes on with data.
+const LINE_WORDS_MAX: usize = 16;
+
+/// The points of one boot.
+pub(crate) struct Points {
+    /// The name of the group of each process.
+    groups: BTreeMap<NodeId, String>,
+    own: String,
+    replicas: Arc<[NodeId]>,
+    addresses: Addresses,
+    /// The items of a stored case wait for the keys of its release.
+    revision: Revision,
+    calls: Arc<SharedCalls>,
+    periodic: Option<Recorder>,
+    pub(super) files: Files,
+}
+
+impl Points {
+    /// Returns none in a run that has no use for points. `is_of_harness` says whether a node is a [`Caller::Harness`].
+    pub(super) fn new(layout: &Layout, is_of_harness: bool, io: &Io<'_, Vocabulary>) -> Option<Points> {
+        if !watches_points(io) {
+            return None;
+        }
+        let name = |id: &NodeId| match layout.group_of(*id).and_then(|group| layout.names().nth(group)) {
+            _ if id.is_client() => CLIENT,
+            name => name.unwrap_or("a node"),
+        };
+        let (id, calls) = (io.id(), io.context().get::<SharedCalls>().unwrap_or_default());
+        let caller = match id.is_client() {
+            true if io.find_knob(SUITE_MS).is_some() && io.clients().last() == Some(&id) => Caller::Suite,
+            false if !is_of_harness => Caller::Application,
+            _ => Caller::Harness,
+        };
+        calls.lock().on_boot(id, caller);
+        Some(Points {
+            groups: io.nodes().iter().chain(io.clients()).map(|id| (*id, name(id).to_owned())).collect(),
+            own: name(&id).to_owned(),
+            replicas: io.nodes().iter().copied().filter(|other| name(other) == name(&id)).collect(),
+            addresses: layout.addresses.clone(),
+            revision: revision(io),
+            calls,
+            periodic: Recorder::new(io).filter(|_| caller == Caller::Application),
+            files: Files::new(!revision(io).refines_points()),
+        })
+    }
+
+    pub(super) fn on_disk(&mut self, output: &DiskOutput, io: &mut Io<'_, Vocabulary>) {
+        // No fault strikes the disk of a client.
+        if !io.id().is_client() {
+            self.files.take(output, &self.own, io);
+        }
+    }
+
+    /// Another service or an earlier boot may have given the file its name.
+    pub(super) fn on_shared(&mut self, path: &str, change: &DiskOutput, io: &mut Io<'_, Vocabulary>) {
+        if let DiskOutput::Write(file, ..) | DiskOutput::Resize(file, _) = change
+            && let Some((_, name)) = path.rsplit_once('/').filter(|_| !path.ends_with(" (deleted)"))
+        {
+            self.files.names.insert(*file, name.to_owned());
+        }
+        self.on_disk(change, io);
+    }
+
+    pub(super) fn on_work(&self, work: &str, io: &mut Io<'_, Vocabulary>) {
+        if !io.id().is_client() {
+            pass_point(io, |_| passage_of(&self.own, PointKind::Work, &format!("start of {work}"), work));
+        }
+    }
+}
+
+/// Describes the point at which a group does something with an object.
+fn passage_of(group: &str, kind: PointKind, action: &str, object: &str) -> Passage {
+    Passage::new(kind, PointKey { text: format!("{group}'s {action}"), group: group.into(), object: object.into() })
+}
+
+/// The points in the output of one boot.
+pub struct LinePoints(Reader);
+
+/// The items of stored cases count these points, so the reader must group lines as it always has.
+impl Default for LinePoints {
+    fn default() -> LinePoints {
+        LinePoints(Reader::new(Formats::Plain))
+    }
+}
+
+impl LinePoints {
+    /// Takes a line that a node of this group has printed. Of a traceback, only the first line is a point.
+    pub fn pass(&mut self, group: &str, line: &str, io: &mut Io<'_, Vocabulary>) {
+        if !watches_points(io) {
+            return;
+        }
+        let is_within_error = self.0.hear(Stream::Stderr, line, io.run_time()) != Heard::Begins && self.0.is_open();
+        if line.trim().is_empty() || (is_within_error && revision(io).refines_points()) {
+            return;
+        }
+        pass_point(io, |_| {
+            let template = campaign::line_template(line);
+            let words: Vec<&str> = template.split(' ').take(LINE_WORDS_MAX).map(words::clipped).collect();
+            let words = words.join(" ");
+            passage_of(group, PointKind::Line, &format!("line \"{words}\""), &words)
+        });
+    }
+}

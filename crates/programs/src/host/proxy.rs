@@ -1,0 +1,71 @@
+//! Carries out the faults of dependencies, on the segments that arrive at one machine.
+
+use std::collections::BTreeMap;
+
+use decoders::internal::Replacement;
+use os::message::StandIn;
+use os::packet::{Content, Segment};
+use sim::internal::model::DependencyFault;
+
+/// Stands between the network and the kernel.
+#[derive(Default)]
+pub(super) struct Proxy {
+    /// The faults whose segments are on their way, by the fingerprint of the connection and the number of the segment.
+    due: BTreeMap<(u64, u32), DependencyFault>,
+    /// The silent connections, each with whether one more acknowledgement gets through.
+    silent: BTreeMap<u64, bool>,
+    /// What the kernel must learn with the last segment.
+    pub(super) news: Option<StandIn>,
+}
+
+/// What happens to a segment.
+pub(super) enum Arrival {
+    Delivered,
+    /// The program reads the bytes of this segment in its place.
+    Replaced(Segment),
+    /// The kernel gets this segment in its place.
+    Changed(Segment),
+    Dropped,
+    /// Its sender gets this reset.
+    Refused(Segment),
+}
+
+impl Proxy {
+    /// Only the receiver of the struck message gets the number of its segment.
+    pub(super) fn expect(&mut self, fault: DependencyFault, connection: u64, segment: Option<u32>) {
+        match (fault, segment) {
+            (DependencyFault::Silence, _) => _ = self.silent.insert(connection, segment.is_some()),
+            (_, Some(segment)) => _ = self.due.insert((connection, segment), fault),
+            (_, None) => {}
+        }
+    }
+
+    pub(super) fn take(&mut self, segment: &Segment, is_healed: bool) -> Arrival {
+        let Segment { connection, from_opener, number, acceptor, .. } = *segment;
+        let bare =
+            |from_opener, expects, content| Segment { connection, from_opener, number: 0, expects, acceptor, content };
+        match (self.silent.get_mut(&connection.fingerprint()), &segment.content) {
+            // A server acknowledges a request long before a slow response. The client then has nothing to retransmit, and only a timeout
+            // or a keepalive ends its wait.
+            (Some(is_due @ true), _) => {
+                *is_due = false;
+                Arrival::Changed(bare(from_opener, segment.expects, Content::Nothing))
+            }
+            (Some(_), _) if !is_healed => Arrival::Dropped,
+            (Some(_), Content::Reset) => Arrival::Delivered,
+            // The heal cannot bring back what the NAT has forgotten, but the next segment tells its sender so.
+            (Some(_), _) => Arrival::Refused(bare(!from_opener, 0, Content::Reset)),
+            (None, Content::Bytes(bytes)) => {
+                let fault = self.due.remove(&(connection.fingerprint(), number));
+                let Some(Replacement { forward, reply, ends }) = fault.and_then(|it| Replacement::of(it, bytes)) else {
+                    return Arrival::Delivered;
+                };
+                let seen = Segment { content: Content::Bytes(forward.clone()), ..*segment };
+                let side = (connection, !from_opener);
+                self.news = Some(StandIn { side, segment: number, forward, reply, ends });
+                Arrival::Replaced(seen)
+            }
+            (None, _) => Arrival::Delivered,
+        }
+    }
+}

@@ -1,0 +1,100 @@
+//! What executables do with real files: a case records their reads, and a write among real data gets a warning.
+
+use std::collections::BTreeSet;
+use std::io::{self, Write};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use campaign::{RealInputs, Scenario};
+use os::inputs::{Access, RealSettings};
+use sim::{FIXED_FOLDER, Io};
+
+use super::listener::{OutputEvent, OutputListener};
+use crate::launch::inputs::RealTree;
+use crate::vocabulary::Vocabulary;
+
+/// Parts of the paths of caches, and of the counters of a JVM. Their real content does not decide a verdict.
+const HARMLESS: [&str; 3] = ["/__pycache__/", "/.cache/", "/hsperfdata_"];
+
+/// A new file in these trees is a setting, a log or a process id, and no data.
+pub const WITHOUT_DATA: [&str; 3] = ["/etc", "/run", "/var/log"];
+
+const WARNINGS_MAX: usize = 3;
+
+/// A constant of each scenario with executables.
+struct Watch {
+    tree: RealTree,
+    /// The folders that have had their warning.
+    warned: Mutex<BTreeSet<String>>,
+}
+
+/// Watches the executables of a scenario. A scenario file has [folders](RealSettings::folders).
+pub(crate) fn attach(scenario: Scenario, folders: Vec<String>, from_path: Vec<PathBuf>) -> Scenario {
+    let tree = RealTree { folders, from_path };
+    let (selects, hashes) = (tree.clone(), tree.clone());
+    let inputs = RealInputs::new(move |paths| selects.select(&paths), move |name| hashes.fingerprint(name));
+    scenario.with_constant(Arc::new(inputs)).with_constant(Arc::new(Watch { tree, warned: Mutex::default() }))
+}
+
+pub fn has_fixed_folder(io: &Io<'_, Vocabulary>) -> bool {
+    io.find_knob(FIXED_FOLDER) == Some(1)
+}
+
+/// Returns the real folders that a node sees as that of its scenario.
+pub(super) fn folders(io: &Io<'_, Vocabulary>) -> Vec<String> {
+    let watch = io.context().get::<Watch>().filter(|_| has_fixed_folder(io));
+    watch.map(|watch| watch.tree.folders.clone()).unwrap_or_default()
+}
+
+/// A linked program reports nothing: it shares its heap with the kernel, so a list would change its addresses.
+pub(super) fn settings(
+    is_executable: bool,
+    image: Option<Vec<String>>,
+    is_in_project: bool,
+    io: &Io<'_, Vocabulary>,
+) -> RealSettings {
+    // The digest of an image stands for all its files.
+    if image.is_some() {
+        return RealSettings { image, ..RealSettings::default() };
+    }
+
+    RealSettings {
+        folders: folders(io),
+        is_in_project,
+        reports_reads: is_executable && RealInputs::are_listed(),
+        reports_writes: is_executable,
+        image: None,
+    }
+}
+
+pub(super) fn take(access: Access, io: &Io<'_, Vocabulary>) {
+    let (path, is_new) = match access {
+        Access::Read(path) => return RealInputs::add(path),
+        Access::Changed(path) => (path, false),
+        Access::Created(path) => (path, true),
+        Access::Started(_) | Access::Missed(_) => return,
+    };
+    let (Some(watch), Some((folder, _))) = (io.context().get::<Watch>(), path.rsplit_once('/')) else { return };
+    let is_below = |above: &str| Path::new(folder).starts_with(above);
+    let has_no_data =
+        || WITHOUT_DATA.into_iter().any(is_below) || watch.tree.is_shared(folder) || watch.tree.list(folder).is_empty();
+    let is_harmless = || HARMLESS.iter().any(|part| path.contains(part));
+    if let Some(listener) = io.context().get::<OutputListener>().filter(|_| !is_harmless()) {
+        return listener.show(OutputEvent::Write(&path, !is_new || !has_no_data()), io);
+    }
+    let mut warned = watch.warned.lock().unwrap_or_else(PoisonError::into_inner);
+    let is_known = warned.len() == WARNINGS_MAX || warned.iter().any(|known| is_below(known));
+    if is_known || is_harmless() || is_new && has_no_data() {
+        return;
+    }
+    warned.insert(folder.to_owned());
+    let key = if watch.tree.folders.is_empty() { "`Setup::dir`" } else { "the key `folders`" };
+    // A test runner would hide the line of `eprintln!` if the test passes.
+    let _ = writeln!(
+        io::stderr(),
+        "sim: {}: {} writes among real files, at {}, so each node starts with the data of this machine: hide that directory with {key}",
+        io.scenario(),
+        io.id(),
+        campaign::internal::inert(&campaign::plain(&format!("{path:?}")))
+    );
+}

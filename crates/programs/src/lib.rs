@@ -1,0 +1,52 @@
+//! Runs real programs as the nodes of a simulation: Rust code that is linked into the test, and unmodified Linux executables.
+//!
+//! **Use `squall-async`, not this crate.** It has no stable interface.
+//!
+//! # Map
+//!
+//! Each module uses only those below it.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `internal` | the names for other crates |
+//! | `storage` | the crash test for key-value engines |
+//! | `builder` | programs, groups and versions, and the scenario that they make |
+//! | `stock` | what Squall knows of stock databases |
+//! | `supervision` | `init`, readiness, recovery and known failures, for programs and scenario files |
+//! | `host` | the engine's side of a program |
+//! | `launch` | the real process of a boot, and its inputs |
+//! | `inspector` | answers the questions of nodes about their machine code |
+//! | `code` | the machine code of executables and its coverage, with the feature `breakpoints` |
+//! | `checks` | judges operations and assertions |
+//! | `context` | what a program knows about the cluster |
+//! | `vocabulary` | the types in events, and the packets of the simulated network |
+//! | `operation` | the type of the answer to each operation |
+//! | `record` | facts and operations that a program records |
+//! | `diagnostics` | a program's output, errors and backtraces |
+//! | `postgres` | how Squall finds and initialises PostgreSQL |
+//! | `user_cache` | the folder for unpacked images and analysed executables |
+
+mod builder;
+#[expect(missing_docs, reason = "only other crates of Squall see the undocumented names")]
+mod checks;
+#[cfg(feature = "breakpoints")]
+mod code;
+mod context;
+mod diagnostics;
+#[expect(missing_docs, reason = "only other crates of Squall see the undocumented names")]
+mod host;
+mod inspector;
+#[doc(hidden)]
+pub mod internal;
+#[expect(missing_docs, reason = "only other crates of Squall see the undocumented names")]
+mod launch;
+mod operation;
+mod postgres;
+mod record;
+#[expect(missing_docs, reason = "only other crates of Squall see the undocumented names")]
+mod stock;
+mod storage;
+#[expect(missing_docs, reason = "only other crates of Squall see the undocumented names")]
+mod supervision;
+mod user_cache;
+mod vocabulary;

@@ -1,0 +1,245 @@
+//! The failures that a scenario accepts.
+//!
+//! Nothing here is an event, so a further one changes no run.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use campaign::Scenario;
+use campaign::internal::{IncidentKind, IncidentRules, ServerError, released_wording};
+use sim::{
+    ASSERTION_PREFIX, Checks, Event, FaultKind, Finding, Io, NodeId, Observed, Outcome, PROCESS_PREFIX, ProcessEvent,
+    RunContext, RunState, Violation, interned,
+};
+
+use super::pattern::Pattern;
+use crate::vocabulary::Vocabulary;
+
+/// The property by which a known failure silences an incident.
+const INCIDENT: &str = "incident";
+
+/// The properties that the engine judges in each scenario.
+const OF_ENGINE: [&str; 9] = [
+    INCIDENT,
+    "stopped",
+    "panic",
+    "deadlock",
+    "sanitizer",
+    "not_ready",
+    "no_progress",
+    "message_storm",
+    "too_many_events",
+];
+
+/// A failure that a test [accepts](crate::builder::program::Program::known), such as a bug of a server that you cannot fix. A failure must meet all its
+/// conditions.
+///
+/// ```
+/// # use squall_async::{FaultKind, KnownFailure};
+/// let torn_log = KnownFailure::new("stopped", "The server relies on atomic writes of sectors.")
+///     .output("log: checksum mismatch")
+///     .fault(FaultKind::TornWrite);
+/// ```
+#[derive(Clone, Debug)]
+#[must_use]
+pub struct KnownFailure(pub(crate) KnownRule);
+
+/// The conditions of a known failure, from Rust or from a scenario file.
+#[derive(Clone, Debug)]
+pub struct KnownRule {
+    pub name: String,
+    pub reason: String,
+    /// The second half of a signature. The first one is the name of the scenario, and changes with a copy of its file.
+    pub property: String,
+    pub message: Option<Pattern>,
+    pub output: Option<Pattern>,
+    pub fault: Option<FaultKind>,
+    /// Only the lines of these nodes count, if it has any.
+    pub nodes: Option<Vec<NodeId>>,
+}
+
+#[deny(missing_docs)]
+impl KnownFailure {
+    /// Describes a failure of this property: the signature after `FAILED` in the report, or its second half. Reports print the reason.
+    ///
+    /// It also needs a [message](Self::message) or an [output](Self::output), or it would hide each further bug of the property.
+    /// An assertion needs neither, because its name is its message.
+    /// The property `incident` silences an incident.
+    pub fn new(property: &str, reason: &str) -> KnownFailure {
+        let (property, reason) = (second_half(property).to_owned(), reason.to_owned());
+        let name = String::new();
+        KnownFailure(KnownRule { name, reason, property, message: None, output: None, fault: None, nodes: None })
+    }
+
+    /// Demands that the explanation of the failure contains this text. Each further call adds an alternative.
+    pub fn message(self, text: &str) -> KnownFailure {
+        KnownFailure(KnownRule { message: Some(or_text(self.0.message, text)), ..self.0 })
+    }
+
+    /// Demands that the failed node has printed a line with this text since its last boot. Any node counts for a wrong or missing
+    /// answer. Each further call adds an alternative.
+    pub fn output(self, text: &str) -> KnownFailure {
+        KnownFailure(KnownRule { output: Some(or_text(self.0.output, text)), ..self.0 })
+    }
+
+    /// Demands that this kind of fault has struck in the run, on any node.
+    pub fn fault(self, kind: FaultKind) -> KnownFailure {
+        KnownFailure(KnownRule { fault: Some(kind), ..self.0 })
+    }
+}
+
+impl KnownRule {
+    fn concerns(&self, node: NodeId) -> bool {
+        self.nodes.as_ref().is_none_or(|nodes| nodes.contains(&node))
+    }
+
+    fn has_fault(&self, outcome: &Outcome) -> bool {
+        self.fault.is_none_or(|kind| outcome.faults.get(&kind).is_some_and(|count| count.fired > 0))
+    }
+
+    /// The line of any known failure is no news as an incident either. Only its own lines count, or it would silence each later one.
+    fn silences(&self, error: &ServerError, outcome: &Outcome) -> bool {
+        let message = format!("{} {}", error.host, error.sentence);
+        let is_described = |pattern: &Pattern| pattern.is_match(&message);
+        let has_output = self.output.as_ref().map(|pattern| error.lines.iter().any(|line| pattern.is_match(line)));
+        self.has_fault(outcome)
+            && self.concerns(error.node)
+            && match self.property == INCIDENT {
+                true => has_output != Some(false) && self.message.as_ref().is_none_or(is_described),
+                false => has_output == Some(true),
+            }
+    }
+
+    /// Returns its first mistake, in a scenario with these signatures.
+    pub(crate) fn mistake(&self, signatures: &[String]) -> Option<String> {
+        let own: Vec<&str> = signatures.iter().map(|signature| second_half(signature)).collect();
+        if let Some(expected) = expected_property(&self.property, &own) {
+            Some(format!("no property is called `{}`: expected {expected}", self.property))
+        } else if self.reason.trim().is_empty() {
+            Some("expected a reason that is not empty".into())
+        } else if self.message.is_none() && self.output.is_none() && needs_pattern(&self.property) {
+            Some("expected a text in `message` or `output`".into())
+        } else if self.message.iter().chain(&self.output).any(|pattern| pattern.is_match("")) {
+            Some("expected no empty text, which would accept each failure of the property".into())
+        } else {
+            None
+        }
+    }
+}
+
+fn or_text(earlier: Option<Pattern>, text: &str) -> Pattern {
+    let mut texts = if let Some(Pattern::AnyOf(texts)) = earlier { texts } else { Vec::new() };
+    texts.push(text.to_owned());
+    Pattern::AnyOf(texts)
+}
+
+pub fn second_half(signature: &str) -> &str {
+    signature.rsplit("::").next().unwrap_or_default()
+}
+
+/// `stopped` covers each exit of each server, but an assertion makes one claim.
+pub fn needs_pattern(property: &str) -> bool {
+    !property.starts_with(ASSERTION_PREFIX)
+}
+
+/// Lists the valid properties, unless this is one. `own` are those of the scenario.
+pub fn expected_property(property: &str, own: &[&str]) -> Option<String> {
+    let all = [own, &OF_ENGINE].concat();
+    (!all.contains(&property) && !property.starts_with(ASSERTION_PREFIX))
+        .then(|| format!("one of {} or {ASSERTION_PREFIX}NAME", all.join(", ")))
+}
+
+/// Brings the matches of the patterns `output` into the outcome of a run.
+#[derive(Clone)]
+pub struct Listener(RunState<Heard>);
+
+#[derive(Clone, Default)]
+struct Heard {
+    failures: Arc<[KnownRule]>,
+    /// The labels of the patterns that each node has matched since its last boot.
+    labels: BTreeMap<NodeId, BTreeSet<&'static str>>,
+}
+
+/// Takes a line of a node or a client.
+pub fn hear(line: &str, io: &Io<'_, Vocabulary>) {
+    let Some(mut heard) = io.context().lock::<Heard>() else { return };
+    let Heard { failures, labels } = &mut *heard;
+    for known in failures.iter().filter(|known| known.concerns(io.id())) {
+        if known.output.as_ref().is_some_and(|pattern| pattern.is_match(line)) {
+            let label = interned(&format!("{PROCESS_PREFIX}{}{}", io.id(), label_end(&known.name)));
+            labels.entry(io.id()).or_default().insert(label);
+        }
+    }
+}
+
+pub fn listener(failures: &Arc<[KnownRule]>) -> Listener {
+    let heard = RunState::<Heard>::default();
+    heard.lock().failures = Arc::clone(failures);
+    Listener(heard)
+}
+
+/// Lets a scenario accept these failures, and gives it its rules for incidents.
+pub fn accept(scenario: Scenario, failures: &Arc<[KnownRule]>, fail_on: Vec<IncidentKind>) -> Scenario {
+    let (accepted, silenced) = (Arc::clone(failures), Arc::clone(failures));
+    let is_known =
+        Box::new(move |error: &ServerError, outcome: &Outcome| silenced.iter().any(|it| it.silences(error, outcome)));
+    scenario
+        .accepting(move |outcome| find(&accepted, outcome))
+        .with_constant(Arc::new(IncidentRules { fail_on, is_known }))
+}
+
+/// Returns the name and the reason of the first known failure that describes the failure of a run, as one line.
+fn find(failures: &[KnownRule], outcome: &Outcome) -> Option<String> {
+    let violation = outcome.violation()?;
+    let explanations = [violation.explanation.clone(), released_wording(&violation.explanation)];
+    let known = failures.iter().find(|known| {
+        let describes = |explanation: &String| {
+            known.message.as_ref().is_none_or(|pattern| pattern.is_match(explanation))
+                && (known.output.is_none() || was_printed(&known.name, violation, explanation, outcome))
+        };
+        second_half(&violation.signature) == known.property
+            && known.has_fault(outcome)
+            && explanations.iter().any(describes)
+    })?;
+    let reason = known.reason.replace(char::is_control, " ");
+    Some(format!("{}: {}", known.name, reason.split_whitespace().collect::<Vec<_>>().join(" ")))
+}
+
+/// The line of one node must not excuse the exit of another. A failure of the whole cluster can have its cause in any node.
+/// The line of a client excuses only a failure of this client.
+fn was_printed(name: &str, violation: &Violation, explanation: &str, outcome: &Outcome) -> bool {
+    let failed = match violation.node {
+        // A client that crashes has a bug of its own.
+        Some(node) => (!node.is_client() || violation.signature.starts_with("sim::")).then_some(node),
+        // The explanation of a missing recovery begins with the node that is not ready.
+        None => explanation.split(' ').next().and_then(|word| word.parse::<NodeId>().ok()).filter(|it| !it.is_client()),
+    };
+    let end = label_end(name);
+    let mut nodes = outcome.reached.keys().filter_map(|label| label.strip_prefix(PROCESS_PREFIX)?.strip_suffix(&end));
+    let counts = |id: NodeId| match id.is_client() {
+        true => violation.node == Some(id),
+        false => failed.is_none_or(|failed| failed == id),
+    };
+    nodes.any(|node| node.parse().is_ok_and(counts))
+}
+
+fn label_end(name: &str) -> String {
+    format!(".known.{name}")
+}
+
+impl Checks<Vocabulary> for Listener {
+    fn share_state(&self, context: &mut RunContext) {
+        context.share(&self.0);
+    }
+
+    /// A program prints nothing before the event of its boot.
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<Finding>) {
+        if let Event::Process(ProcessEvent::Booted { .. }) = observed.what {
+            self.0.lock().labels.remove(&observed.node);
+        }
+    }
+
+    fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
+        goals.extend(self.0.lock().labels.values().flatten().map(|label| (*label, 1)));
+    }
+}

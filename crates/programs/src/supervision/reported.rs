@@ -1,0 +1,42 @@
+//! The properties that supervisors judge, and the facts by which they tell of a violation.
+
+use sim::{Checker, Event, Fact, Flaw, Io, Judgement, Observed, PlanEvent};
+
+use crate::record::{ProgramFact, Recorded, is_sentence};
+use crate::vocabulary::Vocabulary;
+
+/// A supervisor states a fact with the label `broken` for a violation.
+#[derive(Clone, Copy)]
+pub struct Reported {
+    pub name: &'static str,
+    pub broken: &'static str,
+    /// The label of the fact that shows that it holds. Without one, the heal does.
+    pub passed: Option<&'static str>,
+}
+
+pub const INIT: Reported = Reported::new("init", "init_failed");
+
+impl Reported {
+    pub const fn new(name: &'static str, broken: &'static str) -> Reported {
+        Reported { name, broken, passed: None }
+    }
+}
+
+impl Checker<Vocabulary> for Reported {
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) -> Judgement {
+        match observed.what {
+            Event::Fact(fact) if is_sentence(fact, self.broken) => Judgement::holds_if(false, || Flaw {
+                explanation: format!("{} {fact:?}", observed.node),
+                witnesses: vec![observed.witness(fact.subject())],
+            }),
+            Event::Fact(fact) if Some(fact.label()) == self.passed => Judgement::Holds,
+            Event::Plan(PlanEvent::Healed { .. }) if self.passed.is_none() => Judgement::Holds,
+            _ => Judgement::Irrelevant,
+        }
+    }
+}
+
+/// States a fact whose text is this sentence.
+pub fn state(label: &str, subject: u64, sentence: std::fmt::Arguments<'_>, io: &mut Io<'_, Vocabulary>) {
+    io.fact(ProgramFact::new(label, subject, Recorded::of_text(sentence.to_string())));
+}

@@ -1,0 +1,41 @@
+//! The keys that only `x-squall` has. It shares all others with a TOML file.
+
+use std::marker::PhantomData;
+
+use crate::keys::table::{Kind, Located, Table, tables};
+use crate::keys::tree::{Node, Value};
+use crate::mistake::{Mistake, Position};
+
+tables! {
+    struct ProjectKeys {
+        /// The [test templates](../guides/servers/test-commands.md) to use. The default is all templates, and `[]` turns test commands off.
+        templates: Lenient<Vec<String>>,
+        /// Whether commands and faults wait for this event, besides the readiness of all services. The default is `true` with test commands.
+        setup_complete: Lenient<bool>,
+    }
+
+    struct ServiceKeys {
+        /// Whether a run [waits for the service's exit](../guides/servers/compose.md#starts-and-exits).
+        completes: Lenient<bool>,
+        /// Keys of the service that Squall must not read.
+        ignore: Lenient<Vec<String>>,
+        /// The paths for the service's [default traffic](../guides/servers/compose.md#default-traffic), in place of `/`. `[]` turns that
+        /// traffic off.
+        paths: Lenient<Vec<String>>,
+    }
+}
+
+/// A value of the kind `K`, with the lenient spellings of Compose. It stays a node, because a service outside of the active profiles may have any value.
+pub(crate) struct Lenient<K>(PhantomData<K>);
+
+impl<K> Kind for Lenient<K> {
+    type Value = Node;
+
+    fn read(node: &Node) -> Result<Node, Mistake> {
+        Ok(node.clone())
+    }
+
+    fn absent(at: &Position) -> Result<Node, Mistake> {
+        Ok(Node { at: at.clone(), value: Value::Null })
+    }
+}

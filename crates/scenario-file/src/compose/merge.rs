@@ -1,0 +1,154 @@
+//! Merges an override file into the files before it, by the rules of Compose. Each value keeps its file and its line.
+
+use std::collections::BTreeMap;
+
+use campaign::internal::map_of;
+
+use super::mounts::absolute;
+use crate::keys::tree::{Node, Value};
+use crate::mistake::Mistake;
+
+/// Compose merges the last four, which Squall does not read.
+const REPLACED: [&str; 9] = [
+    "services.*.command",
+    "services.*.entrypoint",
+    "services.*.healthcheck.test",
+    "services.*.ulimits.*",
+    "networks.*.ipam.config",
+    "services.*.deploy.labels",
+    "services.*.logging",
+    "networks.*.labels",
+    "volumes.*.labels",
+];
+/// Each is a mapping, or a list of `NAME=VALUE`.
+const PAIRS: [&str; 4] =
+    ["services.*.environment", "services.*.labels", "services.*.annotations", "services.*.sysctls"];
+/// Each is a mapping, or a list of its keys.
+const NAMES: [&str; 2] = ["services.*.depends_on", "services.*.networks"];
+/// Each is a list, or its only item.
+const ITEMS: [&str; 6] = [
+    "services.*.env_file",
+    "services.*.label_file",
+    "services.*.tmpfs",
+    "services.*.dns",
+    "services.*.dns_opt",
+    "services.*.dns_search",
+];
+
+/// Returns a tree without tags. The first file is merged into nothing.
+pub(super) fn merged(base: Node, other: Node) -> Result<Node, Mistake> {
+    Ok(merge(Some(base), other, &[])?.unwrap_or_default())
+}
+
+/// Returns none if the key is removed.
+fn merge(base: Option<Node>, other: Node, path: &[&str]) -> Result<Option<Node>, Mistake> {
+    let is = |patterns: &[&str]| patterns.iter().any(|pattern| matches(pattern, path));
+    let base = match base {
+        Some(base) if !base.is_null() && !matches!(other.value, Value::Reset | Value::Override(_)) => base,
+        _ => return Ok(untagged(other)),
+    };
+    let (of_base, of_other) = (base.at.clone(), other.at.clone());
+    let is_of_pair = path.split_last().is_some_and(|(_, outer)| PAIRS.iter().any(|pattern| matches(pattern, outer)));
+    let value = if is(&REPLACED) || is_of_pair {
+        return Ok(untagged(other));
+    } else if other.is_null() {
+        return Ok(Some(base));
+    } else if matches("services.*.build", path) {
+        return Ok(untagged(other));
+    } else if is(&PAIRS) {
+        mappings(pairs(base, &['='])?, pairs(other, &['='])?, path)?
+    } else if is(&NAMES) {
+        mappings(names(base, path)?, names(other, path)?, path)?
+    } else if matches("services.*.extra_hosts", path) {
+        lists(hosts(base)?, hosts(other)?, path)
+    } else if is(&ITEMS) {
+        lists(base.one_or_more(), other.one_or_more(), path)
+    } else {
+        match (base.value, &other.value) {
+            (Value::Map(entries), _) => mappings(entries, other.entries()?, path)?,
+            (Value::List(nodes), Value::List(_)) => lists(nodes, other.one_or_more(), path),
+            (Value::List(_), _) => return Err(other.instead_of("a list, as in the file that it overrides")),
+            _ => return Ok(untagged(other)),
+        }
+    };
+    // The earlier file is usually right by itself, so a list that is wrong as a whole has got that way here.
+    Ok(Some(Node { at: if let Value::List(_) = value { of_other } else { of_base }, value }))
+}
+
+fn matches(pattern: &str, path: &[&str]) -> bool {
+    pattern.split('.').count() == path.len() && pattern.split('.').zip(path).all(|(own, key)| own == "*" || own == *key)
+}
+
+fn untagged(Node { at, value }: Node) -> Option<Node> {
+    let value = match value {
+        Value::Reset => return None,
+        Value::Override(node) => untagged(*node)?.value,
+        Value::List(nodes) => Value::List(nodes.into_iter().filter_map(untagged).collect()),
+        Value::Map(entries) => {
+            Value::Map(map_of(entries.into_iter().filter_map(|(name, node)| Some((name, untagged(node)?)))))
+        }
+        value => value,
+    };
+    Some(Node { at, value })
+}
+
+fn mappings(mut base: BTreeMap<String, Node>, other: BTreeMap<String, Node>, path: &[&str]) -> Result<Value, Mistake> {
+    for (name, node) in other {
+        let node = merge(base.remove(&name), node, &[path, &[&name]].concat())?;
+        base.extend(node.map(|node| (name, node)));
+    }
+    Ok(Value::Map(base))
+}
+
+/// An item with the identity of an earlier one takes its place.
+fn lists(base: Vec<Node>, other: Vec<Node>, path: &[&str]) -> Value {
+    let (mut nodes, mut indices) = (Vec::new(), BTreeMap::new());
+    for node in base.into_iter().chain(other.into_iter().filter_map(untagged)) {
+        match identity(&node, path).map(|identity| *indices.entry(identity).or_insert(nodes.len())) {
+            Some(index) if index < nodes.len() => nodes[index] = node,
+            _ => nodes.push(node),
+        }
+    }
+    Value::List(nodes)
+}
+
+fn identity(node: &Node, path: &[&str]) -> Option<String> {
+    let ["services", _, key @ ..] = path else { return None };
+    let of = |name: &str| if let Value::Map(entries) = &node.value { entries.get(name)?.scalar() } else { None };
+    let target = |folder| Some(absolute(folder, node.scalar().or(of("target")).or(of("source"))?));
+    match (key, node.scalar()) {
+        (["volumes"], Some(text)) => Some(absolute("/", text.split(':').nth(1).unwrap_or(text))),
+        (["volumes" | "configs"], _) => target("/"),
+        (["secrets"], _) => target("/run/secrets"),
+        (["env_file"], text) => text.or(of("path")).map(String::from),
+        (["x-squall", ..], _) => None,
+        (_, text) => text.map(String::from),
+    }
+}
+
+fn pairs(node: Node, separators: &[char]) -> Result<BTreeMap<String, Node>, Mistake> {
+    let node = if let Value::List(_) = node.value { untagged(node).unwrap_or_default() } else { node };
+    node.pairs(separators).map(map_of)
+}
+
+/// A dependency in a list waits only for the start, whatever an earlier file says.
+fn names(node: Node, path: &[&str]) -> Result<BTreeMap<String, Node>, Mistake> {
+    let is_short = matches!(node.value, Value::List(_)) && path.last() == Some(&"depends_on");
+    let mut names = pairs(node, &[])?;
+    for node in names.values_mut().filter(|_| is_short) {
+        let entry = |(key, text): (&str, &str)| (key.to_owned(), Node { at: node.at.clone(), value: text.into() });
+        node.value = Value::Map([("condition", "service_started"), ("required", "true")].map(entry).into());
+    }
+    Ok(names)
+}
+
+/// A host can have several addresses, so these add up.
+fn hosts(node: Node) -> Result<Vec<Node>, Mistake> {
+    let mut hosts = Vec::new();
+    for (name, addresses) in untagged(node).unwrap_or_default().pairs(&['=', ':'])? {
+        for address in addresses.one_or_more() {
+            hosts.push(Node { value: Value::Quoted(format!("{name}={}", address.text()?)), ..address });
+        }
+    }
+    Ok(hosts)
+}

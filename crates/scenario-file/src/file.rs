@@ -1,0 +1,163 @@
+//! A scenario file with the files that it names, and its errors.
+
+use std::fmt;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use campaign::Scenario;
+use serde::{Deserialize, Serialize};
+
+use crate::compose::{self, Variables};
+use crate::inputs::{self, Inputs};
+use crate::mistake::{Mistake, Problem};
+use crate::model::Description;
+use crate::{runtime, scenario, toml};
+
+/// A valid scenario file, with the files that it names.
+pub struct ScenarioFile {
+    pub(crate) source: Source,
+    pub(crate) description: Description,
+}
+
+/// All that a scenario needs from the machine, apart from installed files.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Source {
+    pub(crate) name: String,
+    pub(crate) file_name: String,
+    pub(crate) text: String,
+    pub(crate) inputs: Inputs,
+}
+
+/// The reason why a file describes no scenario. It is one line.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Error {
+    /// None where the cause names its own subject.
+    path: Option<PathBuf>,
+    pub(crate) cause: Box<Cause>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub(crate) enum Cause {
+    #[error("{0}")]
+    AtKey(Mistake),
+    /// The file or its `.env` does not open, so no key is to blame.
+    #[error(transparent)]
+    WholeFile(#[from] Problem),
+    #[error("the packed scenario is damaged")]
+    DamagedBundle,
+    #[error(transparent)]
+    Init(#[from] crate::commands::init::InitError),
+}
+
+impl Error {
+    pub(crate) fn new(cause: impl Into<Cause>) -> Error {
+        Error { path: None, cause: Box::new(cause.into()) }
+    }
+}
+
+impl fmt::Display for Error {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let path = self.path.as_ref().map_or(String::new(), |path| format!("{}: ", path.display()));
+        f.write_str(&format!("{path}{}", self.cause).replace(char::is_control, " "))
+    }
+}
+
+impl std::error::Error for Error {}
+
+impl ScenarioFile {
+    /// Reads a file. Its name, without the ending, is that of the scenario. With `.yaml` or `.yml` it is a Compose file.
+    ///
+    /// # Errors
+    /// Returns the first mistake in the file, such as an unknown key or a missing executable.
+    pub fn read(path: impl AsRef<Path>) -> Result<ScenarioFile, Error> {
+        ScenarioFile::of_text(path.as_ref(), inputs::read_text(path.as_ref()))
+    }
+
+    pub(crate) fn of_text(path: &Path, text: Result<String, Problem>) -> Result<ScenarioFile, Error> {
+        let read = || {
+            let text = text?;
+            let path = std::path::absolute(path).map_err(Problem::from)?;
+            let name = path.file_stem().and_then(|stem| stem.to_str()).unwrap_or_default().to_owned();
+            let is_plain = |letter: char| letter.is_alphanumeric() || "-_. ".contains(letter);
+            if !name.starts_with(char::is_alphanumeric) || !name.chars().all(is_plain) {
+                return Err(
+                    Problem::expected("a file name of letters, digits, and inner `-`, `_`, `.` and spaces").into()
+                );
+            }
+            let inputs = Inputs::in_folder(path.parent().map(PathBuf::from).unwrap_or_default());
+            let file_name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+            ScenarioFile::parse(Source { name, file_name, text, inputs })
+        };
+        read().map_err(|mut cause| {
+            let file = if let Cause::AtKey(mistake) = &mut cause { mistake.at.file.take() } else { None };
+            Error { path: Some(file.map_or(path.to_owned(), |file| path.with_file_name(&*file))), ..Error::new(cause) }
+        })
+    }
+
+    /// The name of the scenario.
+    pub fn name(&self) -> &str {
+        &self.source.name
+    }
+
+    /// The name of its file.
+    #[doc(hidden)]
+    pub fn file_name(&self) -> &str {
+        &self.source.file_name
+    }
+
+    /// Whether a path has the ending of a Compose file.
+    #[doc(hidden)]
+    pub fn is_compose(path: &Path) -> bool {
+        path.extension().is_some_and(|end| end.eq_ignore_ascii_case("yaml") || end.eq_ignore_ascii_case("yml"))
+    }
+
+    /// Returns the file with all that it copies to the nodes, for another process of this same build.
+    #[doc(hidden)]
+    pub fn pack(&self) -> Vec<u8> {
+        postcard::to_allocvec(&self.source).expect("a source is plain data")
+    }
+
+    /// Opens the result of [`pack`](Self::pack).
+    #[doc(hidden)]
+    pub fn unpack(packed: &[u8]) -> Result<ScenarioFile, Error> {
+        ScenarioFile::unpack_in(packed, None)
+    }
+
+    /// Copies the executables that lie beside the file into the folder `bin` of a bundle.
+    #[doc(hidden)]
+    pub fn copy_executables(&self, bin: &Path) -> std::io::Result<()> {
+        self.source.inputs.copy_to(bin)
+    }
+
+    /// Like [`unpack`](Self::unpack), with the folder of the [copied executables](Self::copy_executables).
+    #[doc(hidden)]
+    pub fn unpack_in(packed: &[u8], bin: Option<&Path>) -> Result<ScenarioFile, Error> {
+        let mut source: Source = postcard::from_bytes(packed).map_err(|_| Error::new(Cause::DamagedBundle))?;
+        bin.into_iter().try_for_each(|bin| source.inputs.prefer(bin)).map_err(Error::new)?;
+        ScenarioFile::parse(source).map_err(Error::new)
+    }
+
+    pub(crate) fn parse(mut source: Source) -> Result<ScenarioFile, Cause> {
+        let Source { file_name, text, inputs, .. } = &mut source;
+        let description = if ScenarioFile::is_compose(file_name.as_ref()) {
+            compose::read(file_name, text, Variables::new(inputs)?)
+        } else {
+            toml::read(text, inputs)
+        };
+        Ok(ScenarioFile { description: description.map_err(Cause::AtKey)?, source })
+    }
+
+    /// Returns the scenario. As with [`Program::build`](programs::internal::builder::program::Program::build), a copy of this program never returns from this call.
+    ///
+    /// A file with a suite first runs that without faults.
+    pub fn build(self) -> Scenario {
+        let try_released = self.try_suite();
+        let description = Arc::new(self.description);
+        let scenario = scenario::build(&self.source.name, Arc::clone(&description), self.source.inputs);
+        let scenario = match try_released {
+            Some(try_released) => runtime::suite::with_judge(scenario, Arc::clone(&description), try_released),
+            None => scenario,
+        };
+        runtime::periodic::with_judge(scenario, description)
+    }
+}

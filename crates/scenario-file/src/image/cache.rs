@@ -1,0 +1,72 @@
+//! The cache of images. An entry appears whole or not at all, whichever process is killed or runs at the same time. A damaged one is made again.
+
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+
+use programs::internal::launch::nurseries;
+use programs::internal::user_cache;
+
+use super::seal::{self, Condition};
+
+/// A new form of its entries needs a new number.
+const FOLDER: &str = "images-1";
+
+/// Returns the path of an entry. If it is missing or damaged, `create` first makes a file or a folder at another path.
+///
+/// The entries of earlier versions have no seal. Such an entry stays if it `is_worth_keeping`.
+pub(super) fn entry(
+    name: &str,
+    is_worth_keeping: impl Fn(&Path) -> bool,
+    create: impl FnOnce(&Path) -> io::Result<()>,
+) -> io::Result<PathBuf> {
+    let cache = user_cache::folder(FOLDER)
+        .ok_or_else(|| io::Error::other("expected an absolute path for the cache in XDG_CACHE_HOME or HOME"))?;
+    let [path, partial, lock] = ["", ".partial", ".lock"].map(|end| cache.join(format!("{name}{end}")));
+    // The process that has started this copy has just checked the entry.
+    if (nurseries::program_of_copy().is_some() && path.exists()) || is_intact(&path) {
+        return Ok(path);
+    }
+    let lock = fs::create_dir_all(&cache).and_then(|()| File::create(lock));
+    let lock = match lock {
+        Ok(lock) => lock,
+        // Nobody can seal an entry in a cache that is read-only.
+        Err(_) if !seal::path_of(&path).exists() && path.exists() => return Ok(path),
+        Err(error) => {
+            return Err(io::Error::other(format!(
+                "the cache {cache:?}: {error}; set XDG_CACHE_HOME to another directory"
+            )));
+        }
+    };
+    lock.lock()?;
+    let make = || {
+        // Without its seal, the rest of a damaged entry would look like one of an earlier version.
+        [&path, &seal::path_of(&path), &partial].into_iter().for_each(|rest| remove(rest));
+        create(&partial).and_then(|()| fs::rename(&partial, &path)).inspect_err(|_| remove(&partial))?;
+        seal::write(&path)
+    };
+    match seal::condition(&path) {
+        Condition::Untouched | Condition::Touched => {}
+        Condition::Unsealed if is_worth_keeping(&path) => seal::write(&path)?,
+        Condition::Unsealed => make()?,
+        Condition::Damaged => {
+            eprintln!("sim: repairing {path:?} in the cache, because its content has changed");
+            make().map_err(|error| io::Error::other(format!("cannot repair {path:?} in the cache: {error}")))?;
+        }
+    }
+    Ok(path)
+}
+
+fn is_intact(path: &Path) -> bool {
+    let condition = seal::condition(path);
+    if condition == Condition::Touched {
+        // After a failure, the next command only reads the entry again.
+        drop(seal::renew(path));
+    }
+    matches!(condition, Condition::Untouched | Condition::Touched)
+}
+
+/// A failure shows when the path is created again.
+fn remove(path: &Path) {
+    drop(fs::remove_file(path).or_else(|_| fs::remove_dir_all(path)));
+}

@@ -1,0 +1,83 @@
+//! The programs that a suite finds in its project, as in a shell with the project's environment activated.
+
+use std::path::{Path, PathBuf};
+use std::{env, fs};
+
+use campaign::internal::{Origin, note_variable};
+use os::inputs::SCENARIO_FOLDER;
+use programs::internal::launch::fingerprints::find;
+use programs::internal::launch::setup;
+
+use super::{Inputs, read_text};
+
+const VIRTUAL_ENV: &str = "VIRTUAL_ENV";
+const NODE_PROGRAMS: &str = "node_modules/.bin";
+
+impl Inputs {
+    /// Returns the path of a command's first word. That of a file in the project is relative.
+    pub(crate) fn program(&mut self, word: &str) -> Option<PathBuf> {
+        if let Some(folder) = self.folder.clone() {
+            let places = if word.contains('/') { vec![PathBuf::new()] } else { self.program_folders() };
+            let own = places.iter().map(|place| place.join(word)).find(|path| folder.join(path).is_file());
+            let found = own.or_else(|| installed(word).filter(|_| !word.contains('/')));
+            self.programs.extend(found.map(|path| (word.to_owned(), self.relative(path))));
+        }
+        self.programs.get(word).cloned()
+    }
+
+    /// Returns the variables by which this program finds the other programs of its project.
+    pub(crate) fn variables_for(&mut self, word: &str) -> Vec<(&'static str, String)> {
+        let mut folders = self.program_folders();
+        // The scripts of a package begin with `env node`, and a version manager keeps that program in the home folder.
+        let words = [word].into_iter().chain(self.has_folder(NODE_PROGRAMS).then_some("node"));
+        for path in words.filter(|word| !word.contains('/')).filter_map(|word| self.program(word)) {
+            let is_known =
+                |folder: &&Path| env::split_paths(setup::PATH).chain(folders.clone()).any(|it| it == **folder);
+            folders.extend(path.parent().filter(|folder| !is_known(folder)).map(Path::to_owned));
+        }
+        let in_node = |path: &PathBuf| Path::new(SCENARIO_FOLDER).join(path).display().to_string();
+        let path = Vec::from_iter(folders.iter().map(in_node).chain([setup::PATH.to_owned()])).join(":");
+        [("PATH", path)].into_iter().chain(self.virtual_environment().map(|it| (VIRTUAL_ENV, in_node(&it)))).collect()
+    }
+
+    /// Lets reports mask the secrets of the project's `.env`, which the tests read by themselves.
+    pub(crate) fn note_secrets(&self) {
+        let Some(Ok(text)) = self.local_files.folders.last().map(|it| read_text(&Path::new(it).join(".env"))) else {
+            return;
+        };
+        for (name, value) in text.lines().filter_map(|line| line.split_once('=')) {
+            let (name, value) = (name.split_whitespace().last(), value.split(" #").next().unwrap_or_default());
+            note_variable(name.unwrap_or_default(), value.trim().trim_matches(['"', '\'']), Origin::Scenario);
+        }
+    }
+
+    fn program_folders(&mut self) -> Vec<PathBuf> {
+        let of_python = self.virtual_environment().map(|folder| folder.join("bin"));
+        of_python.into_iter().chain(self.has_folder(NODE_PROGRAMS).then(|| NODE_PROGRAMS.into())).collect()
+    }
+
+    fn virtual_environment(&mut self) -> Option<PathBuf> {
+        let activated = self.variable(VIRTUAL_ENV).map(|path| fs::canonicalize(&path).unwrap_or(path.into()));
+        let mut all = activated.map(|path| self.relative(path)).into_iter().chain([".venv".into(), "venv".into()]);
+        all.find(|folder| self.has_folder(folder.join("bin")))
+    }
+
+    pub(super) fn has_folder(&self, name: impl AsRef<Path>) -> bool {
+        self.local_files.folders.iter().any(|folder| Path::new(folder).join(&name).is_dir())
+    }
+
+    /// A case must replay whether or not the project's own environment is activated.
+    fn relative(&self, path: PathBuf) -> PathBuf {
+        let within = self.local_files.folders.last().and_then(|folder| path.strip_prefix(folder).ok());
+        within.unwrap_or(&path).to_owned()
+    }
+}
+
+#[expect(
+    clippy::disallowed_methods,
+    reason = "users expect the program that their shell runs, and a case records its hash"
+)]
+fn installed(name: &str) -> Option<PathBuf> {
+    let of_user = env::var_os("PATH").and_then(|folders| find(name.as_ref(), &folders));
+    of_user.or_else(|| find(name.as_ref(), setup::PATH.as_ref()))
+}

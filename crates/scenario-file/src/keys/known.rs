@@ -1,0 +1,68 @@
+//! The tables `known.NAME`.
+
+use programs::internal::supervision::known::{self, KnownRule};
+use programs::internal::supervision::pattern::Pattern;
+use regex_lite::Regex;
+use sim::FaultKind;
+
+use super::table::{Kind, Located, Table, tables};
+use super::tree::Node;
+use super::values::OneOf;
+use crate::mistake::Mistake;
+
+/// The properties that a file can have, apart from its assertions and those of the engine.
+const OF_FILES: [&str; 11] = [
+    "linearizability",
+    "isolation",
+    "bank",
+    "messages",
+    "replicated",
+    "client",
+    "check",
+    "command",
+    "output",
+    "init",
+    "recovery",
+];
+
+tables! {
+    struct KnownKeys {
+        /// Why the failure is accepted, such as a link to the bug. Reports print this text.
+        reason: String,
+        /// The signature after `FAILED` in the report, or its second half. `"incident"` silences [an incident](../guides/failures/findings.md#incidents).
+        property: String,
+        /// A pattern for the explanation, which follows the line with `FAILED`.
+        message: Option<Regex>,
+        /// A pattern for a line that the failed node has printed since its last boot. Any node counts for a wrong or missing response, and for
+        /// a failed script or check, and so do the lines of this script or check.
+        output: Option<Regex>,
+        /// A [kind of fault](faults.md) that was injected in the run, on any node.
+        fault: Option<OneOf<FaultKind>>,
+    }
+}
+
+pub(super) fn resolve(name: &str, keys: &Located<KnownKeys>) -> Result<KnownRule, Mistake> {
+    let KnownKeys { reason, property, message, output, fault } = &keys.value;
+    reason.at.require(!reason.trim().is_empty(), "a `reason` that is not empty")?;
+    let half = known::second_half(property);
+    if let Some(expected) = known::expected_property(half, &OF_FILES) {
+        return Err(property.at.unexpected(format_args!("`{}`", property.value), expected));
+    }
+    let has_pattern = message.is_given || output.is_given;
+    keys.at.require(has_pattern || !known::needs_pattern(half), "a pattern in `message` or `output`")?;
+    for key in [message, output] {
+        // A stray `|` would accept every failure of the property.
+        if let Some(any) = key.as_ref().filter(|pattern| pattern.is_match("")) {
+            return Err(key.at.unexpected(format_args!("`{any}`"), "a pattern that needs some text"));
+        }
+    }
+    Ok(KnownRule {
+        name: name.to_owned(),
+        reason: reason.value.clone(),
+        property: half.to_owned(),
+        message: message.value.clone().map(Pattern::Regex),
+        output: output.value.clone().map(Pattern::Regex),
+        fault: fault.value,
+        nodes: None,
+    })
+}

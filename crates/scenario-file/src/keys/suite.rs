@@ -1,0 +1,153 @@
+//! The key `suite`.
+
+use std::time::Duration;
+
+use sim::NodeId;
+
+use super::limits::LimitKeys;
+use super::machine::{Machine, MachineKeys, Scope};
+use super::splitting;
+use super::table::{Kind, Located, Table, tables};
+use super::tree::{Node, Value};
+use super::values::{Exec, Word};
+use crate::inputs::Inputs;
+use crate::mistake::{Mistake, Position};
+use crate::model::command::Command;
+use crate::model::suite::Suite;
+
+/// This variable replaces the key `suite`. The option `--suite` of `squall` sets it.
+pub const VARIABLE: &str = "SIM_SUITE";
+
+tables! {
+    struct SuiteKeys {
+        /// The command that runs the tests, and exits with 0 if they pass. `suite = [...]` is short for this key.
+        command: Option<Exec>,
+        /// The Compose service that runs the tests. Beside a `command`, the service only lends its image, variables and mounts. `suite: NAME`
+        /// is short for this key.
+        service: Option<String>,
+        /// The longest time of the suite without faults.
+        timeout: Duration = "10m",
+        /// The [limits](scenario-files.md#limits) of the suite's machine.
+        limits: LimitKeys,
+    }
+}
+
+/// A command, or a table.
+pub(crate) struct SuiteValue;
+
+impl Kind for SuiteValue {
+    type Value = (SuiteKeys, MachineKeys);
+
+    fn read(node: &Node) -> Result<Self::Value, Mistake> {
+        match node.value {
+            Value::Map(_) => <(SuiteKeys, MachineKeys)>::read(node),
+            Value::List(_) => SuiteValue::read(&Node {
+                at: node.at.clone(),
+                value: Value::Map([("command".into(), node.clone())].into()),
+            }),
+            _ => Err(node.instead_of("a command such as [\"pytest\", \"tests\"], or a table")),
+        }
+    }
+}
+
+/// Puts the text of `--suite` in place of the key `suite` and of the clients. Returns its node, if the option is given.
+pub(crate) fn apply_option<'a>(settings: &'a mut Node, inputs: &mut Inputs) -> Option<&'a mut Node> {
+    let Value::Map(entries) = &mut settings.value else { return None };
+    let value = Value::Quoted(inputs.variable(VARIABLE)?);
+    entries.insert("suite".into(), Node { at: Position::of_option("--suite"), value });
+    if entries.remove("clients").is_some() {
+        inputs.warn("--suite replaces the clients of the file".into());
+    }
+    entries.get_mut("suite")
+}
+
+/// Splits the text of a suite into the words of its command.
+pub(crate) fn split(suite: &Node, text: &str) -> Result<Value, Mistake> {
+    let words = splitting::split(text).ok_or_else(|| suite.instead_of("quotes and parentheses in pairs"))?;
+    Ok(Value::List(words.into_iter().map(|word| Node { at: suite.at.clone(), value: Value::Quoted(word) }).collect()))
+}
+
+/// The container of a Compose service, as `docker compose run` would start it.
+pub(crate) struct Container {
+    pub(crate) service: String,
+    /// Whether the service is a stock database, whose image has no test runner.
+    pub(crate) is_stock: bool,
+    pub(crate) machine: Machine,
+    pub(crate) entrypoint: Option<Vec<Word>>,
+    pub(crate) command: Option<Vec<Word>>,
+}
+
+/// Returns the suite on the machine of this client, and what it finds there. Without an image of its own it runs in the `container`, or
+/// else on the `usual` machine.
+pub(super) fn resolve(
+    at: &Position,
+    (keys, own): &(SuiteKeys, MachineKeys),
+    container: Option<Container>,
+    usual: &Machine,
+    client: NodeId,
+    scope: &mut Scope<'_>,
+) -> Result<(Suite, Machine), Mistake> {
+    at.require(keys.command.is_given || keys.service.is_given, "a `command`, or in a Compose file a `service`")?;
+    keys.service.only_if(container.is_some(), "a `command`, because only a Compose file has services")?;
+    own.image.only_if(!keys.service.is_given, "an `image` or a `service`, but not both")?;
+    own.entrypoint.only_if(false, "no `entrypoint`, because `command` replaces it")?;
+    let (plain, container) = (own.machine(&keys.limits)?, container.filter(|_| !own.image.is_given));
+    let mut in_project = plain.clone();
+    in_project.container.is_in_project = true;
+    let machine = match &container {
+        None => Machine { image: plain.image.clone().or(usual.image.clone()), ..plain },
+        Some(Container { machine, .. }) => {
+            let mut machine = Machine { files: plain.files, is_service: !keys.command.is_given, ..machine.clone() };
+            machine.env.extend(plain.env);
+            machine.container.user = plain.container.user.or(machine.container.user);
+            machine.container.memory_bytes = plain.container.memory_bytes.or(machine.container.memory_bytes);
+            machine
+        }
+    };
+    let chosen = container.as_ref().filter(|_| !keys.service.is_given);
+    // The image of a database keeps a program that it has, such as `redis-cli`, or the `sh` that calls it.
+    let leaves_image = |words: &[Word], scope: &mut Scope<'_>| {
+        chosen.is_some_and(|it| it.is_stock)
+            && !scope.has_program(&machine, words)
+            && scope.has_program(&in_project, words)
+    };
+    let (command, machine) = match &*keys.command {
+        Some(words) if machine.image.is_none() || leaves_image(words, scope) => {
+            if chosen.is_some() {
+                let reason = "all services are databases, so the suite runs with the programs of this machine";
+                scope.inputs.warn(format!("{reason}, and gets no service's variables"));
+            }
+            let earlier = scope.exec_with_folders(&machine, words).ok().map(Box::new);
+            (Command { earlier, ..scope.exec(&in_project, words)? }, in_project)
+        }
+        Some(words) => {
+            if let Some(Container { service, .. }) = chosen {
+                let choice = format!("the suite gets the image, variables and mounts of the service {service}");
+                scope.inputs.warn(format!("{choice}; the key `suite.service` chooses another one"));
+            }
+            (scope.exec_with_folders(&machine, words)?, machine)
+        }
+        None => {
+            let Container { entrypoint, command, .. } = container.expect("the suite has a service");
+            (scope.main(&machine, entrypoint.as_deref(), command.as_deref(), at)?, machine)
+        }
+    };
+    let suite =
+        Suite { key: at.to_string(), machine: client, command, timeout: *keys.timeout, trial: Default::default() };
+    Ok((suite, machine))
+}
+
+/// Returns the `setup` beside a suite. A migration needs what the tests need, but a program such as `psql` may be only on the `usual` machine.
+pub(super) fn setup(
+    words: &[Word],
+    of_suite: &Machine,
+    usual: &Machine,
+    scope: &mut Scope<'_>,
+) -> Result<Command, Mistake> {
+    let earlier = scope.exec(usual, words).ok().map(Box::new);
+    let command = match scope.has_program(of_suite, words) {
+        true => scope.exec(of_suite, words)?,
+        false => scope.exec(&Machine { env: of_suite.env.clone(), ..usual.clone() }, words)?,
+    };
+    Ok(Command { earlier, ..command })
+}

@@ -1,0 +1,248 @@
+//! The scenario that both readers produce. It is valid, its defaults are applied, and it knows no syntax.
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | the whole scenario, its faults and actions |
+//! | `nodes`, `readiness` | a group or a service |
+//! | `clients` | the clients, and their operations |
+//! | `traffic` | the default requests of HTTP |
+//! | `suite` | the tests of a project, and what they do without faults |
+//! | `command`, `template` | an executable with its arguments and files, and texts with placeholders |
+//! | `patterns` | the goals and roles that lines of output give |
+
+pub(super) mod clients;
+pub(super) mod command;
+pub(super) mod nodes;
+pub(super) mod patterns;
+pub(super) mod readiness;
+pub(super) mod suite;
+pub(super) mod template;
+pub(super) mod traffic;
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+use std::time::Duration;
+
+use campaign::internal::IncidentKind;
+use programs::internal::launch::layout::Layout;
+use programs::internal::supervision::known::KnownRule;
+use sim::internal::Revision;
+use sim::internal::knobs::{DEFAULT_GRACE_NS, GRACE_NS, SIGTERM_PPM};
+use sim::{Case, CrashModel, NodeId, PlanStyle, Plans, Site, TestCommand, interned};
+
+use self::clients::{BuiltIn, ClientProgram, Clients, Workload};
+use self::command::Command;
+use self::nodes::{Life, Nodes};
+use self::patterns::Goals;
+use self::suite::{Pace, Suite};
+use self::traffic::Traffic;
+
+/// The limit for the nodes of a group, and that for the clients. Each one is a process.
+pub(crate) const COUNT_MAX: u16 = 100;
+
+/// The folder of a container with its test templates.
+pub(crate) const TEMPLATES: &str = "/opt/antithesis/test/v1";
+
+pub(crate) struct Description {
+    /// The time with faults.
+    pub(crate) duration: RangeInclusive<Duration>,
+    /// Whether long faults may exceed the duration.
+    pub(crate) is_open_ended: bool,
+    pub(crate) longest_timeout: Option<Duration>,
+    pub(crate) recover_within: Duration,
+    /// None leaves it to the faults of a run, which `squall run` turns off.
+    pub(crate) shares_boots: Option<bool>,
+    /// None leaves it to the host, like each knob that the file does not name.
+    pub(crate) processor: Option<Processor>,
+    /// The wall clock at the start, in seconds since 1970, unless it is the default one.
+    pub(crate) date_s: Option<u64>,
+    pub(crate) knobs: BTreeMap<String, RangeInclusive<u64>>,
+    pub(crate) goals: Goals,
+    /// In the order of their names.
+    pub(crate) known: Arc<[KnownRule]>,
+    pub(crate) fail_on_incidents: Vec<IncidentKind>,
+    pub(crate) faults: Faults,
+    pub(crate) layout: Layout,
+    /// The groups, in the order of the layout.
+    pub(crate) nodes: Vec<Nodes>,
+    /// `setup` and `check` need a machine even without clients.
+    pub(crate) client_machines: RangeInclusive<u16>,
+    pub(crate) clients: Option<Clients>,
+    pub(crate) traffic: Option<Traffic>,
+    pub(crate) suite: Option<Suite>,
+    /// The command, and the time for one try.
+    pub(crate) setup: Option<(Command, Duration)>,
+    /// The check on the machine of each client.
+    pub(crate) check: Option<Command>,
+    /// Or else the check inside each node of the group at this position.
+    pub(crate) node_check: Option<(usize, Command)>,
+    pub(crate) actions: Vec<Action>,
+    /// The test commands of a Compose file, by their names.
+    pub(crate) tests: BTreeMap<String, TestCommand>,
+    pub(crate) turn_rules: TurnRules,
+    /// What each summary says about the settings that the scenario has got by default.
+    pub(crate) notes: Vec<String>,
+}
+
+/// Each has its value of the knob.
+#[derive(Clone, Copy)]
+pub(crate) enum Processor {
+    Host,
+    V1,
+    V2,
+    V3,
+    V4,
+}
+
+pub(crate) struct Faults {
+    pub(crate) kinds: sim::Faults,
+    /// The knobs that remove faults from the sweep.
+    pub(crate) switches: Vec<&'static str>,
+    /// Whether the file has asked for no kind.
+    pub(crate) are_off: bool,
+    /// The weights of the styles, and no other setting.
+    pub(crate) styles: Plans,
+    pub(crate) at_lines: bool,
+    pub(crate) at_answers: bool,
+    pub(crate) restarts_max: Option<u32>,
+    pub(crate) crash_model: Option<CrashModel>,
+}
+
+pub(crate) struct Action {
+    pub(crate) name: String,
+    /// None for the machine of a client.
+    pub(crate) group: Option<usize>,
+    pub(crate) site: Site,
+    pub(crate) command: Command,
+    pub(crate) timeout: Duration,
+}
+
+#[derive(Clone, Copy, Default)]
+pub(crate) struct TurnRules {
+    /// Whether the commands and the faults wait for `setup_complete`.
+    pub(crate) awaits_setup: bool,
+    /// Whether each command gets its turn and its time, as `squall run` promises.
+    pub(crate) is_rehearsal: bool,
+}
+
+impl Description {
+    pub(crate) fn workload(&self) -> Option<&Workload> {
+        self.clients.as_ref()?.workload.as_ref()
+    }
+
+    pub(crate) fn has_check(&self) -> bool {
+        self.check.is_some() || self.node_check.is_some()
+    }
+
+    pub(crate) fn built_in(&self) -> Option<&BuiltIn> {
+        if let ClientProgram::BuiltIn(client) = &self.clients.as_ref()?.program { Some(client) } else { None }
+    }
+
+    /// Returns the nodes of the groups with these names.
+    pub(crate) fn members_of(&self, names: &[String]) -> impl Iterator<Item = NodeId> {
+        let groups = self.nodes.iter().enumerate().filter(|(_, nodes)| names.contains(&nodes.name));
+        groups.flat_map(|(group, _)| self.layout.members(group))
+    }
+
+    /// Returns the actions for the machines of a group, or else for those of the clients.
+    pub(crate) fn actions_on(&self, group: Option<usize>) -> impl Iterator<Item = &Command> {
+        self.actions.iter().filter(move |action| action.group == group).map(|action| &action.command)
+    }
+
+    /// The time that the operator may need after the heal: for an action, or for the three commands of a replacement.
+    pub(crate) fn time_for_operator(&self) -> Duration {
+        let changes = self.nodes.iter().filter_map(|nodes| Some(3 * nodes.members.as_ref()?.timeout));
+        // The last test command waits for the recovery, and for the others.
+        let tests = (!self.tests.is_empty()).then_some(self.recover_within);
+        self.actions.iter().map(|action| action.timeout).chain(changes).chain(tests).max().unwrap_or_default()
+    }
+
+    /// The time that a suite may need after the heal. No trial has more passes than that of commit 2b1b3309.
+    pub(crate) fn time_for_suite(&self, revision: sim::internal::Revision) -> Duration {
+        match &self.suite {
+            Some(suite) if self.turn_rules.is_rehearsal => (suite::released::REHEARSED as u32 + 2) * suite.timeout,
+            suite => {
+                suite.as_ref().and_then(|it| it.trial.pace(revision)).map_or(Duration::ZERO, Pace::time_after_heal)
+            }
+        }
+    }
+
+    /// Returns the delay of the heal, if the file asks that each stop begins with SIGTERM. Classic seeds keep their runs.
+    pub(crate) fn heal_delay(&self) -> Option<Duration> {
+        let least = |knob| self.knobs.get(knob).map(|values| *values.start());
+        if least(SIGTERM_PPM) < Some(1_000_000) || self.faults.styles.is_classic() || self.turn_rules.is_rehearsal {
+            return None;
+        }
+        let usual = Duration::from_nanos(least(GRACE_NS).unwrap_or(DEFAULT_GRACE_NS));
+        let periods = self.nodes.iter().map(|nodes| nodes.service.as_ref().and_then(|it| it.grace).unwrap_or(usual));
+        // A grace period of an hour would make each seed that long.
+        periods.max().map(|longest| longest.min(Duration::from_secs(60)))
+    }
+
+    /// Returns the time from the start of the faults to the heal, including [its delay](Self::heal_delay).
+    pub(crate) fn time_to_heal(&self, case: &Case) -> Duration {
+        let delay = self.heal_delay().filter(|_| Revision::of(case).keeps_stops_graceful());
+        case.plan.heal.at_ns.as_duration() + delay.unwrap_or_default()
+    }
+
+    /// Whether a node runs code of the project, and no stock database.
+    pub(crate) fn has_own_code(&self, node: NodeId) -> bool {
+        self.layout.group_of(node).is_some_and(|group| self.nodes[group].has_own_code())
+    }
+
+    /// Returns the length of the longest chain of groups that must start before this one.
+    pub(crate) fn depth_of(&self, group: usize) -> u32 {
+        let earlier = (0..self.nodes.len()).filter(|other| self.nodes[group].after.contains(&self.nodes[*other].name));
+        earlier.map(|other| self.depth_of(other) + 1).max().unwrap_or(0)
+    }
+
+    pub(crate) fn has_any_own_code(&self) -> bool {
+        self.nodes.iter().any(Nodes::has_own_code)
+    }
+
+    /// Whether the scenario sends requests of its own, in place of the default traffic.
+    pub(crate) fn has_requests(&self) -> bool {
+        let completes = |nodes: &Nodes| nodes.life() == Life::MustComplete;
+        self.clients.is_some() || self.suite.is_some() || !self.tests.is_empty() || self.nodes.iter().any(completes)
+    }
+
+    /// Gives these sites the default traffic, from a further client's machine.
+    pub(crate) fn add_traffic(&mut self, sites: Vec<traffic::Site>) {
+        if !sites.is_empty() {
+            let count = self.client_machines.end() + 1;
+            (self.client_machines, self.traffic) =
+                (count..=count, Some(Traffic { machine: NodeId::client(count), sites }));
+        }
+    }
+
+    /// Turns it into a short run with a warm-up and without faults, in which the operator does everything once.
+    pub(crate) fn rehearse(&mut self) {
+        let shortest = *self.duration.start();
+        (self.duration, self.is_open_ended) = (shortest..=shortest, false);
+        self.turn_rules.is_rehearsal = true;
+        self.faults = Faults {
+            kinds: sim::Faults::none(),
+            switches: Vec::new(),
+            are_off: true,
+            styles: Plans::weighted([(PlanStyle::Storm, 1)]),
+            at_lines: true,
+            at_answers: false,
+            restarts_max: None,
+            crash_model: None,
+        };
+    }
+}
+
+impl Action {
+    pub(crate) fn goal(&self) -> &'static str {
+        interned(&format!("action:{}", self.name))
+    }
+}
+
+impl Faults {
+    /// Whether some seeds have one of these styles.
+    pub(crate) fn has_any(&self, styles: &[PlanStyle]) -> bool {
+        styles.iter().any(|style| self.styles.weight(*style) > 0)
+    }
+}

@@ -1,0 +1,331 @@
+//! The stages of a client's machine: it waits for the nodes, runs the set-up, the client and the check.
+//!
+//! A process runs one executable, so each stage is a boot of its own. The disk stays.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use campaign::internal::refuse_mistake;
+use clients::internal::{Program, Task as ClientTask};
+use os::message::{Exit, JobId, JobOutput, Stream};
+use programs::internal::context::{ProgramContext, call_ordinals};
+use programs::internal::diagnostics::ending::after_line;
+use programs::internal::host::exit::Ending;
+use programs::internal::host::supervisor::{Order, Supervisor};
+use programs::internal::launch::setup::{BootSettings, Setup};
+use programs::internal::supervision::known;
+use programs::internal::supervision::reported::state;
+use programs::internal::supervision::stages::POLL;
+use programs::internal::vocabulary::Vocabulary;
+use sim::internal::{delay_restart, revision};
+use sim::{Io, Task, Time};
+
+use super::built_in::{self, Preparation};
+use super::dialogue::Dialogue;
+use super::operator::Tasks;
+use super::progress::{self, Stage, of_client};
+use super::properties::{CHECK, CHECK_PASSED, CLIENT};
+use super::{localhost, suite, traffic, view, visitor};
+use crate::model::Description;
+use crate::model::clients::ClientProgram;
+use crate::model::command::Command;
+use crate::workload::SCRIPT_STARTED;
+
+/// The clients that `squall init` writes exit with these words.
+const UNFILLED: &str = "fill in put() and get()";
+
+/// After this many failures, a set-up pauses for a second. The pause doubles, but a server that starts late must still get a try.
+const QUICK_SETUPS: u32 = 3;
+const SETUP_DOUBLINGS_MAX: u32 = 4;
+
+/// Returns all that runs on the clients' machines.
+pub(crate) fn commands(description: &Description) -> impl Iterator<Item = &Command> {
+    let stages = [Stage::SettingUp, Stage::Working, Stage::Checking].into_iter();
+    stages.filter_map(|stage| command_of(stage, description)).chain(description.actions_on(None))
+}
+
+fn command_of(stage: Stage, description: &Description) -> Option<&Command> {
+    match stage {
+        Stage::SettingUp => description.setup.as_ref().map(|(command, _)| command),
+        Stage::Working => match &description.clients.as_ref()?.program {
+            ClientProgram::Command(command) => Some(command),
+            ClientProgram::BuiltIn(_) => None,
+        },
+        Stage::Checking => description.check.as_ref(),
+        Stage::Waiting | Stage::Preparing | Stage::Resting | Stage::Done => None,
+    }
+}
+
+pub(crate) fn boot(
+    description: &Arc<Description>,
+    place: &ProgramContext,
+    io: &Io<'_, Vocabulary>,
+) -> (Setup, Option<Box<dyn Supervisor>>) {
+    if description.traffic.as_ref().is_some_and(|traffic| traffic.machine == io.id()) {
+        return traffic::boot(description, io);
+    }
+    if let Some(own) = description.suite.as_ref().filter(|suite| suite.machine == io.id()) {
+        let (mut setup, supervisor) = suite::boot(description, own, place, io);
+        BootSettings::of(&mut setup).container.runtime.published = localhost::servers(description, io);
+        return (setup, supervisor);
+    }
+    let stage = of_client(io, |machine| {
+        // Only the first boot has calls.
+        machine.agenda.ordinals.extend(call_ordinals(place));
+        machine.stage
+    });
+    let whole = view::of_program(place, io);
+    // Only the first boot installs files.
+    let mut setup =
+        commands(description).fold(Setup::new(), |setup, command| command.for_case(io).install(setup, &whole));
+    let own = if stage == Stage::Working { whole } else { view::of_operator(place, io) };
+    if let Some(command) = command_of(stage, description).map(|command| command.for_case(io)) {
+        setup = command.launch(setup, &own, io).current_dir(&command.working_folder);
+    }
+    if stage == Stage::SettingUp {
+        BootSettings::of(&mut setup).container.runtime.published = localhost::servers(description, io);
+    }
+    BootSettings::of(&mut setup).client = match stage {
+        Stage::Preparing => built_in::job(description, ClientTask::Prepare, io).map(Box::new).map(Program::Client),
+        Stage::Working => built_in::job(description, ClientTask::Work, io).map(Box::new).map(Program::Client),
+        _ => None,
+    };
+    let dialogue = |workload| Dialogue::new(workload, description.built_in().is_some());
+    let client = Client {
+        description: Arc::clone(description),
+        stage,
+        dialogue: description.workload().filter(|_| stage == Stage::Working).cloned().map(dialogue),
+        preparation: Preparation::default(),
+        tasks: Tasks::new(description, place),
+        has_begun: false,
+        last_line: None,
+        deadline: None,
+    };
+    (setup, Some(Box::new(client)))
+}
+
+/// Slows the tries of a set-up that keeps failing without faults. A migration costs a second of CPU time, and would run hundreds of times.
+///
+/// Beside a suite, the set-up is part of the user's tests, so its lasting failure is a mistake, as that of the suite is.
+fn after_failed_setup(description: &Description, ending: &str, io: &mut Io<'_, Vocabulary>) {
+    if !io.is_warming_up() || !revision(io).runs_suites_as_on_a_laptop() {
+        return;
+    }
+    let failures = of_client(io, |machine| {
+        machine.failed_setups += 1;
+        machine.failed_setups
+    });
+    let Some(doublings) = failures.checked_sub(QUICK_SETUPS) else { return };
+    let pause = Duration::from_secs(1 << doublings.min(SETUP_DOUBLINGS_MAX));
+    // The warm-up could end before the next try does, and that would count as a failure of the service.
+    let is_last = io.run_time().as_duration() + 2 * pause >= description.recover_within;
+    if is_last && description.suite.is_some() {
+        let expected = "setup.command: expected a command that succeeds without faults";
+        refuse_mistake(&format!("{expected}, but it has failed {failures} times, and last {ending}"));
+    }
+    delay_restart(io, pause);
+}
+
+/// The supervisor for one boot.
+struct Client {
+    description: Arc<Description>,
+    stage: Stage,
+    dialogue: Option<Dialogue>,
+    preparation: Preparation,
+    tasks: Tasks,
+    has_begun: bool,
+    last_line: Option<String>,
+    deadline: Option<Time>,
+}
+
+impl Client {
+    fn after_work(&self) -> Stage {
+        if self.description.check.is_some() { Stage::Resting } else { Stage::Done }
+    }
+
+    fn setup_timeout(&self) -> Duration {
+        self.description.setup.as_ref().map_or(Duration::ZERO, |(_, timeout)| *timeout)
+    }
+
+    fn enter(&mut self, stage: Stage, io: &mut Io<'_, Vocabulary>) {
+        self.stage = stage;
+        of_client(io, |machine| (machine.stage, machine.setback) = (stage, None));
+        match stage {
+            Stage::Preparing => Preparation::begin(io),
+            Stage::Working => visitor::begin(&self.description, io),
+            Stage::Done => state("finished", 0, format_args!("has finished"), io),
+            _ => {}
+        }
+    }
+
+    fn start(&mut self, stage: Stage, what: &str, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        self.enter(stage, io);
+        Some(Order::Restart(format!("the {what} starts")))
+    }
+
+    fn begin_script(&mut self, io: &mut Io<'_, Vocabulary>) {
+        if !std::mem::replace(&mut self.has_begun, true) && !io.is_healed() {
+            state(SCRIPT_STARTED, 0, format_args!("starts its script"), io);
+        }
+    }
+
+    fn poll(&mut self, io: &Io<'_, Vocabulary>) -> Option<Order> {
+        self.deadline = Some(io.now() + POLL);
+        None
+    }
+
+    /// Describes the end of a program, as a sentence without its subject.
+    fn describe(&self, exit: &Exit) -> String {
+        format!("{}{}", exit.reason, after_line(self.last_line.clone()))
+    }
+
+    fn wait(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        match progress::with(io, |progress| (progress.startup.has_started(), progress.is_set_up)) {
+            (true, false) if io.id() == io.clients()[0] => {
+                let stage = if self.description.setup.is_some() { Stage::SettingUp } else { Stage::Preparing };
+                self.start(stage, "set-up", io)
+            }
+            (true, true) if self.description.clients.is_some() => self.start(Stage::Working, "client", io),
+            (true, true) => {
+                self.enter(self.after_work(), io);
+                self.act(io)
+            }
+            _ => self.poll(io),
+        }
+    }
+
+    fn work(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        match &mut self.dialogue {
+            Some(dialogue) if dialogue.is_over(io) => {
+                self.enter(self.after_work(), io);
+                self.act(io)
+            }
+            Some(dialogue) => {
+                let order = dialogue.act(io);
+                self.deadline = Some(dialogue.deadline);
+                order
+            }
+            // The end of the script would cut an action short.
+            None if io.is_healed() && self.tasks.is_busy() => None,
+            None if io.is_healed() => {
+                self.enter(self.after_work(), io);
+                Some(Order::Restart("the faults have ended".into()))
+            }
+            None => {
+                self.begin_script(io);
+                self.deadline = Some(io.now() + progress::until_next_phase(io));
+                None
+            }
+        }
+    }
+}
+
+impl Supervisor for Client {
+    fn gives_input(&self) -> bool {
+        self.dialogue.is_some()
+    }
+
+    fn counts_contacts(&self) -> bool {
+        self.stage == Stage::Working
+    }
+
+    fn on_report(&self, lines: &[String], io: &Io<'_, Vocabulary>) {
+        lines.iter().for_each(|line| known::hear(line, io));
+    }
+
+    fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
+        self.description.goals.hear(line, io);
+        if self.stage == Stage::Preparing {
+            self.preparation.hear(&self.description, line, io);
+        }
+        // A client with a model prints the errors of each fault, and these must not excuse a wrong answer.
+        if self.dialogue.is_none() {
+            known::hear(line, io);
+        }
+        match &mut self.dialogue {
+            _ if line.trim().is_empty() => {}
+            Some(dialogue) if stream == Stream::Stdout => dialogue.hear(line, io),
+            _ => self.last_line = Some(line.to_owned()),
+        }
+    }
+
+    fn on_data(&mut self, io: &Io<'_, Vocabulary>) {
+        if self.stage == Stage::Working && self.dialogue.is_none() {
+            progress::with(io, |progress| progress.has_answer = true);
+        }
+    }
+
+    fn on_job(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
+        self.tasks.hear(job, output, io);
+    }
+
+    fn on_task(&mut self, task: Task, io: &mut Io<'_, Vocabulary>) {
+        self.tasks.take(task, self.stage == Stage::Working, io);
+    }
+
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
+        let ending = self.describe(exit);
+        match (self.stage, exit.code) {
+            _ if self.dialogue.is_some() && ending.contains(UNFILLED) => {
+                refuse_mistake(&format!("clients.command: expected a client that is filled in, but it {ending}"))
+            }
+            _ if self.dialogue.is_some() => return Ending::Failed,
+            (Stage::SettingUp, 0) if self.description.built_in().is_some() => self.enter(Stage::Preparing, io),
+            (Stage::SettingUp | Stage::Preparing, 0) => {
+                progress::with(io, |progress| progress.is_set_up = true);
+                state("set_up", 0, format_args!("has set the service up"), io);
+                self.enter(if self.description.clients.is_some() { Stage::Working } else { Stage::Waiting }, io);
+            }
+            // The service may not serve yet, and after a cold start faults strike too.
+            (Stage::SettingUp, _) => {
+                after_failed_setup(&self.description, &ending, io);
+                of_client(io, |machine| machine.setback = Some(ending));
+            }
+            (Stage::Working, code) => {
+                self.begin_script(io);
+                if code != 0 {
+                    state(CLIENT.broken, 0, format_args!("ran its script, which {ending}"), io);
+                }
+                self.enter(self.after_work(), io);
+            }
+            (Stage::Checking, code) => {
+                let label = if code == 0 { CHECK_PASSED } else { CHECK.broken };
+                state(label, 0, format_args!("ran the check, which {ending}"), io);
+                self.enter(Stage::Done, io);
+            }
+            (Stage::Waiting | Stage::Preparing | Stage::Resting | Stage::Done, _) => return Ending::Failed,
+        }
+        Ending::Planned
+    }
+
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+        // The property `recovery` lets the run wait.
+        io.set_finished(true);
+        if let Some(order) = self.tasks.act(io) {
+            return Some(order);
+        }
+        self.deadline = None;
+        match self.stage {
+            Stage::Waiting => self.wait(io),
+            Stage::SettingUp if io.now().as_duration() >= self.setup_timeout() => {
+                let what = format!("ran for its whole `timeout` of {:?}", self.setup_timeout());
+                of_client(io, |machine| machine.setback = Some(what.clone()));
+                Some(Order::Restart(format!("the set-up {what}")))
+            }
+            Stage::SettingUp => {
+                self.deadline = Some(Time::from_duration(self.setup_timeout()));
+                None
+            }
+            Stage::Working => self.work(io),
+            Stage::Resting if progress::with(io, |progress| progress.is_at_rest()) => {
+                self.start(Stage::Checking, "check", io)
+            }
+            Stage::Resting => self.poll(io),
+            Stage::Preparing | Stage::Checking | Stage::Done => None,
+        }
+    }
+
+    fn deadline(&self) -> Option<Time> {
+        self.deadline.into_iter().chain(self.tasks.deadline()).min()
+    }
+}

@@ -1,0 +1,147 @@
+//! Tells whether a run has tested nothing, although its properties hold. A campaign warns if most of its runs say so.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use campaign::internal::Gap;
+use programs::internal::checks::activity::{Activity, Effect};
+use programs::internal::vocabulary::Vocabulary;
+use sim::internal::Revision;
+use sim::{Case, Checks, Event, Fact, Finding, NodeId, Observed, PlanEvent, ProcessEvent, RunContext, RunState, Time};
+
+use super::properties::CHECK_PASSED;
+use crate::model::Description;
+use crate::model::suite::Suite;
+use crate::workload::SCRIPT_STARTED;
+
+#[derive(Clone, Default)]
+pub(crate) struct Gaps {
+    /// Whether commands run inside the nodes. Their requests need no network.
+    has_jobs: bool,
+    /// Whether the scenario has faults. A seed that draws none must still tell, because it may be the only one.
+    has_faults: bool,
+    has_clients: bool,
+    /// Whether the suite exchanges no data with a node, if there is one.
+    is_suite_alone: Option<bool>,
+    /// The time with faults.
+    duration: Duration,
+    /// The time between the end of the faults and the heal.
+    heal_delay: Duration,
+    healed_at: Option<Time>,
+    /// The clients whose script runs.
+    scripts: BTreeSet<NodeId>,
+    /// The start of the first script, and the last end before the heal.
+    first_start: Option<Time>,
+    last_end: Time,
+    /// Whether a check has got data from a node, once one has passed.
+    is_check_answered: Option<bool>,
+    /// Whether a check has passed inside a node.
+    is_node_checked: bool,
+    /// The strongest effect of a check on the disks of the nodes, once one has passed.
+    effect_of_checks: Option<Effect>,
+    activity: RunState<Activity>,
+}
+
+pub(crate) fn of(description: &Description) -> Gaps {
+    Gaps {
+        has_jobs: !description.tests.is_empty() || !description.actions.is_empty(),
+        has_faults: !description.faults.are_off,
+        has_clients: description.clients.is_some(),
+        is_suite_alone: description.suite.as_ref().and_then(Suite::norm).map(|norm| !norm.first.has_data),
+        heal_delay: description.heal_delay().unwrap_or_default(),
+        ..Gaps::default()
+    }
+}
+
+impl Gaps {
+    fn is_script_short(&self, healed_at: Time) -> Option<bool> {
+        let origin = healed_at.as_duration().saturating_sub(self.duration + self.heal_delay);
+        let overlap = self.last_end.as_duration().saturating_sub(self.first_start?.as_duration().max(origin));
+        Some(self.scripts.is_empty() && overlap < self.duration / 4)
+    }
+
+    /// A program without a port may test itself on its own disk.
+    fn lacks_traffic(&self, activity: &Activity) -> bool {
+        !self.has_jobs && !activity.has_traffic && (activity.has_open_port || !activity.has_written)
+    }
+
+    /// A check judges the notes of its client, or the data of the nodes. A service that never syncs may well have its data in memory.
+    fn lacks_data(&self, activity: &Activity) -> Option<bool> {
+        let are_nodes_empty = activity.has_synced && !activity.has_stored && !self.has_jobs;
+        // Inside a node it sees no notes. Without clients, the nodes make their own data.
+        if self.is_node_checked {
+            let are_idle = !activity.has_traffic && !activity.has_written && !self.has_jobs;
+            return Some(are_idle || (self.has_clients && are_nodes_empty));
+        }
+        Some((!self.is_check_answered? || are_nodes_empty) && !activity.has_notes)
+    }
+
+    /// Only a write shows that the service takes writes again. The clients of a model make one by themselves.
+    fn lacks_final_write(&self, activity: &Activity) -> Option<bool> {
+        self.first_start.and(self.effect_of_checks).map(|effect| effect < activity.requests.usual_effect())
+    }
+
+    fn on_passed_check(&mut self, id: NodeId) {
+        let activity = self.activity.lock();
+        self.effect_of_checks = self.effect_of_checks.max(Some(activity.requests.effect_of(id)));
+        if id.is_client() {
+            *self.is_check_answered.get_or_insert(false) |= activity.in_contact.contains(&id);
+        } else {
+            self.is_node_checked = true;
+        }
+    }
+}
+
+impl Checks<Vocabulary> for Gaps {
+    fn begin(&mut self, case: &Case) {
+        self.duration = case.plan.heal.at_ns.as_duration();
+        if !Revision::of(case).keeps_stops_graceful() {
+            self.heal_delay = Duration::ZERO;
+        }
+    }
+
+    fn share_state(&self, context: &mut RunContext) {
+        context.share(&self.activity);
+    }
+
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<Finding>) {
+        let Observed { node, time, .. } = *observed;
+        match observed.what {
+            Event::Fact(fact) if fact.label() == SCRIPT_STARTED => {
+                self.scripts.insert(node);
+                if self.first_start.is_none() {
+                    self.first_start = Some(time);
+                    self.activity.lock().requests.start_counting();
+                }
+            }
+            Event::Fact(fact) if fact.label() == CHECK_PASSED => self.on_passed_check(node),
+            Event::Process(ProcessEvent::Booted { .. }) => {
+                let mut activity = self.activity.lock();
+                activity.in_contact.remove(&node);
+                activity.requests.on_boot(node);
+            }
+            Event::Process(ProcessEvent::Died(_)) if self.healed_at.is_none() && self.scripts.contains(&node) => {
+                self.scripts.remove(&node);
+                self.last_end = time;
+            }
+            Event::Plan(PlanEvent::Healed { .. }) => self.healed_at = Some(time),
+            _ => {}
+        }
+    }
+
+    fn reached(&self, labels: &mut BTreeMap<&'static str, u64>) {
+        let Some(healed_at) = self.healed_at.filter(|_| self.has_faults) else { return };
+        let (activity, is_script_short) = (self.activity.lock(), self.is_script_short(healed_at));
+        let lacks_data = self.lacks_data(&activity);
+        // These explain the silence better.
+        let has_cause = [is_script_short, self.is_suite_alone].contains(&Some(true));
+        let gaps = [
+            (Gap::ShortScript, is_script_short),
+            (Gap::NoTraffic, (!has_cause).then(|| self.lacks_traffic(&activity))),
+            (Gap::SuiteWithoutRequests, self.is_suite_alone),
+            (Gap::CheckWithoutData, lacks_data),
+            (Gap::CheckWithoutWrite, self.lacks_final_write(&activity).filter(|_| lacks_data != Some(true))),
+        ];
+        labels.extend(gaps.into_iter().filter_map(|(gap, is_open)| Some(gap.count(is_open?))));
+    }
+}

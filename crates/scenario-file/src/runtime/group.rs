@@ -1,0 +1,42 @@
+//! One group of nodes, as its supervisors see it.
+
+use std::sync::Arc;
+
+use programs::internal::supervision::policy::NodePolicy;
+
+use crate::model::Description;
+use crate::model::command::Command;
+use crate::model::nodes::Nodes;
+
+/// One group of a description. Its supervisors share it.
+#[derive(Clone)]
+pub(crate) struct Servers {
+    pub(crate) description: Arc<Description>,
+    pub(crate) group: usize,
+    pub(super) policy: Arc<NodePolicy>,
+}
+
+impl Servers {
+    pub(crate) fn new(description: &Arc<Description>, group: usize) -> Servers {
+        let policy = Arc::new(description.nodes[group].policy(description.recover_within));
+        Servers { description: Arc::clone(description), group, policy }
+    }
+
+    pub(super) fn nodes(&self) -> &Nodes {
+        &self.description.nodes[self.group]
+    }
+
+    /// The check, if it runs inside its nodes.
+    pub(super) fn check(&self) -> Option<&Command> {
+        self.description.node_check.as_ref().filter(|(group, _)| *group == self.group).map(|(_, command)| command)
+    }
+
+    /// Returns all that runs on its machines.
+    pub(crate) fn commands(&self) -> impl Iterator<Item = &Command> {
+        let Nodes { programs, init, ready, members, .. } = self.nodes();
+        let probe = ready.iter().filter_map(|ready| Some(ready.probe()?.0));
+        let own = programs.iter().chain(init).chain(probe).chain(members.iter().flat_map(|members| &members.init));
+        let changes = members.iter().flat_map(|members| members.join.iter().chain([&members.leave]));
+        own.chain(self.description.actions_on(Some(self.group))).chain(changes).chain(self.check())
+    }
+}

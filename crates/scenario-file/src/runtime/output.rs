@@ -1,0 +1,36 @@
+//! Judges the lines of a server, of `init`, and of the commands of the operator.
+//!
+//! A probe is meant to fail until its node is ready, so its lines do not come here.
+
+use programs::internal::diagnostics::ending::shortened;
+use programs::internal::supervision::known;
+use programs::internal::supervision::reported::state;
+use programs::internal::vocabulary::Vocabulary;
+use sim::Io;
+use sim::internal::revision;
+
+use super::properties::OUTPUT;
+use crate::model::Description;
+use crate::model::nodes::Nodes;
+
+/// Takes a line of the server or of `init`.
+pub(super) fn judge(nodes: &Nodes, line: &str, io: &mut Io<'_, Vocabulary>) {
+    known::hear(line, io);
+    if is_forbidden(nodes, line) {
+        state(OUTPUT.broken, 0, format_args!("printed {:?}", shortened(line.to_owned())), io);
+    }
+}
+
+/// Takes a line of the job with this name. The machine of a client has no `fail_on`.
+pub(super) fn judge_job(description: &Description, name: &str, line: &str, io: &mut Io<'_, Vocabulary>) {
+    known::hear(line, io);
+    let group = description.layout.group_of(io.id());
+    if revision(io).judges_output_of_jobs() && group.is_some_and(|group| is_forbidden(&description.nodes[group], line))
+    {
+        state(OUTPUT.broken, 0, format_args!("ran `{name}`, which printed {:?}", shortened(line.to_owned())), io);
+    }
+}
+
+fn is_forbidden(nodes: &Nodes, line: &str) -> bool {
+    nodes.fail_on.as_ref().is_some_and(|pattern| pattern.is_match(line))
+}

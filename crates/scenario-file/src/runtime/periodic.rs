@@ -1,0 +1,103 @@
+//! The incident `periodic`: a node no longer makes a request that it makes regularly without faults.
+//!
+//! A case with the knob [`PERIODIC_REQUEST`] counts as recovered only once that request has come again. If it never does, a control run
+//! without the faults decides between an incident and nothing.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use campaign::Scenario;
+use campaign::internal::{
+    Awaited, ErrorLog, INCIDENT_FAILURE, IncidentKind, JudgedRun, RequestId, Reruns, Rhythms, ServerError, judged_by,
+    without_faults,
+};
+use programs::internal::host::periodic::Control;
+use sim::internal::knobs::{INCIDENT, PERIODIC_REQUEST};
+use sim::internal::sweep::demands_periodic_requests;
+use sim::{Case, CaseError, End, Outcome, Spec, content_hash};
+
+use crate::model::Description;
+
+/// The shrinker tries many cases with one control run.
+const REMEMBERED_MAX: usize = 16;
+
+struct Judge {
+    description: Arc<Description>,
+    spec: Spec,
+    controls: Mutex<BTreeMap<u64, Arc<Rhythms>>>,
+}
+
+pub(crate) fn with_judge(scenario: Scenario, description: Arc<Description>) -> Scenario {
+    let judge = Judge { description, spec: scenario.spec().clone(), controls: Mutex::default() };
+    judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run))
+}
+
+impl Judge {
+    fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
+        let Some(id) = case.knobs.get(PERIODIC_REQUEST).copied().map(RequestId) else { return run(&|_| {}) };
+        let log = reruns.constant::<ErrorLog>().unwrap_or_default();
+        let mut outcome = run(&|context| context.insert(Arc::clone(&log)))?;
+        let Some(mut violation) = outcome.violation().filter(|_| log.lock().rhythms.has_waited_in_vain).cloned() else {
+            return Ok(outcome);
+        };
+        outcome.end = End::Passed;
+        if !demands_periodic_requests(&self.spec, case) {
+            return Ok(outcome);
+        }
+        let control = self.control(&case.clone().with_learned(&outcome), reruns)?;
+        let mut errors = log.lock();
+        (errors.rhythms.end, errors.rhythms.control) = (outcome.time, Some(Arc::clone(&control)));
+        let Some(words) = errors.rhythms.stopped(id, &control) else { return Ok(outcome) };
+
+        let (node, kind) = (id.node(), IncidentKind::Periodic);
+        let group = self.description.layout.group_of(node);
+        let within = self.description.recover_within;
+        let error = ServerError {
+            incident: Some(kind),
+            key: (content_hash(&(kind.name(), group, words)) >> 32).max(1),
+            node,
+            host: self.description.layout.host_name(node),
+            time: violation.time,
+            sentence: format!(
+                "stopped its periodic {words}: it made none within {within:?} of the heal, although it goes on without the faults"
+            ),
+            lines: Vec::new(),
+            is_outage: false,
+            heads: Vec::new(),
+            unexplained: None,
+            exit_key: None,
+            stands_for: None,
+        };
+        if case.knobs.get(INCIDENT).is_some_and(|knob| Awaited::from_knob(*knob).key == error.key) {
+            let fails = self.description.fail_on_incidents.contains(&kind);
+            violation.signature = if fails { INCIDENT_FAILURE } else { kind.signature() }.to_owned();
+            (violation.identity, violation.node) = (kind.name().to_owned(), Some(node));
+            violation.explanation = format!("{node} {}", error.sentence);
+            outcome.end = End::Failed(Box::new(violation));
+        }
+        errors.add(error);
+        Ok(outcome)
+    }
+
+    fn control(&self, case: &Case, reruns: &Reruns<'_>) -> Result<Arc<Rhythms>, CaseError> {
+        let control = without_faults(&self.spec, case);
+        let controls = || self.controls.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = controls().get(&content_hash(&control)) {
+            return Ok(Arc::clone(known));
+        }
+        let log = Arc::<ErrorLog>::default();
+        let outcome = reruns.run(&control, &|context| {
+            context.insert(Arc::clone(&log));
+            context.insert(Arc::new(Control));
+        })?;
+        let mut rhythms = log.take().rhythms;
+        rhythms.end = outcome.time;
+        let rhythms = Arc::new(rhythms);
+        let mut controls = controls();
+        if controls.len() == REMEMBERED_MAX {
+            controls.clear();
+        }
+        controls.insert(content_hash(&control), Arc::clone(&rhythms));
+        Ok(rhythms)
+    }
+}

@@ -1,0 +1,68 @@
+//! The probes of `ready.command` and of a health check.
+
+use os::message::{Job, JobId, JobOutput};
+use programs::internal::diagnostics::ending::after_line;
+use programs::internal::diagnostics::streams::Streams;
+use programs::internal::host::event::Verdict;
+use programs::internal::host::supervisor::Order;
+use sim::Time;
+
+use crate::model::readiness::Pace;
+
+/// Runs a command inside of a node, again and again.
+pub(crate) struct Probe {
+    /// The last try.
+    job: Job,
+    pace: Pace,
+    is_running: bool,
+    begun: Streams,
+    last_line: Option<String>,
+    /// The timeout of this try, or else the start of the next one.
+    pub(crate) deadline: Time,
+}
+
+impl Probe {
+    pub(crate) fn new(words: Vec<String>, pace: Pace) -> Probe {
+        let (job, deadline) = (Job { id: JobId(0), words }, Time::from_duration(*pace.pause.start()));
+        Probe { job, pace, is_running: false, begun: Streams::default(), last_line: None, deadline }
+    }
+
+    pub(crate) fn runs(&self, program: &str) -> bool {
+        self.job.words.first().is_some_and(|word| word == program)
+    }
+
+    pub(crate) fn act(&mut self, now: Time) -> Option<Order> {
+        if now < self.deadline {
+            return None;
+        }
+        self.deadline = now + self.pace.timeout;
+        if std::mem::replace(&mut self.is_running, true) {
+            self.last_line = Some(format!("sim: killed after {:?}", self.pace.timeout));
+            return Some(Order::KillJob(self.job.id));
+        }
+        self.job.id.0 += 1;
+        Some(Order::StartJob(self.job.clone()))
+    }
+
+    /// Takes the output of any job.
+    pub(crate) fn hear(&mut self, job: JobId, output: &JobOutput, now: Time) -> Option<Verdict> {
+        let mut keep = |line: &str| self.last_line = Some(line.to_owned());
+        match output {
+            _ if job != self.job.id => None,
+            JobOutput::Print(stream, text) => {
+                self.begun.split(*stream, text, keep);
+                None
+            }
+            JobOutput::Exited(0) => {
+                (self.is_running, self.deadline) = (false, now);
+                Some(Verdict::Passed)
+            }
+            JobOutput::Exited(code) => {
+                self.begun.flush(|_, line| keep(line));
+                self.is_running = false;
+                self.deadline = now + (now.as_duration() / 4).clamp(*self.pace.pause.start(), *self.pace.pause.end());
+                Some(Verdict::Failed(format!("exited with {code}{}", after_line(self.last_line.take()))))
+            }
+        }
+    }
+}

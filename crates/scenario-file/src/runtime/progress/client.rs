@@ -1,0 +1,94 @@
+//! How far a client has come.
+
+use programs::internal::record::Recorded;
+use sim::{Case, ClientLoad, NodeId};
+
+use super::Progress;
+use crate::workload::agenda::Agenda;
+use crate::workload::visits::Visits;
+
+/// What outlasts the programs of a client.
+#[derive(Clone, Default)]
+pub(crate) struct Machine {
+    pub(crate) stage: Stage,
+    pub(crate) agenda: Agenda,
+    /// Whether it has no operation left for the warm-up.
+    pub(super) has_given_up: bool,
+    /// The operations after the heal, and those of them that have read their part.
+    pub(crate) final_tries: u32,
+    pub(crate) final_reads: u32,
+    /// What it has found in the first part.
+    pub(crate) first_part: Option<Recorded>,
+    /// Whether it has read all its parts.
+    pub(crate) has_read: bool,
+    /// Its writes after the heal.
+    pub(crate) final_writes: u32,
+    /// Whether one of them has succeeded, and no read has followed.
+    pub(crate) must_read_back: bool,
+    /// The lowest ordinal that no operation has had.
+    pub(crate) free_ordinal: u32,
+    /// The last thing that went wrong, as a sentence without its subject.
+    pub(crate) setback: Option<String>,
+    /// The tries of the set-up that have failed in the warm-up.
+    pub(crate) failed_setups: u32,
+    /// Only the machines of the default traffic and of a suite have it, and the one with the visits.
+    pub(crate) polling: Option<Polling>,
+    /// Only the first built-in client has them, if it has several servers and a warm-up.
+    pub(crate) visits: Option<Visits>,
+}
+
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) enum Polling {
+    /// The warm-up waits for it.
+    Learning,
+    /// The sentence about the page or the server that has not recovered.
+    Missing(String),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
+pub(crate) enum Stage {
+    /// For the nodes, or for the set-up on another machine.
+    #[default]
+    Waiting,
+    SettingUp,
+    /// A built-in client creates its tables.
+    Preparing,
+    Working,
+    /// Until the check can begin.
+    Resting,
+    Checking,
+    Done,
+}
+
+impl Progress {
+    /// The nodes that must serve again.
+    pub(crate) fn healed_nodes(&self) -> Vec<NodeId> {
+        self.healed().copied().collect()
+    }
+}
+
+impl Machine {
+    pub(super) fn new(case: &Case, load: &ClientLoad) -> Machine {
+        Machine { agenda: Agenda::new(case, load), free_ordinal: load.operations, ..Machine::default() }
+    }
+
+    /// Says what the client has failed to do.
+    pub(super) fn missing(&self, id: NodeId) -> String {
+        let setback = self.setback.as_ref().map_or(String::new(), |setback| format!(" (it last {setback})"));
+        match &self.polling {
+            Some(Polling::Learning) => {
+                return format!("{id} had no time to try each server; raise `recover_within`");
+            }
+            Some(Polling::Missing(sentence)) => return sentence.clone(),
+            None => {}
+        }
+        match self.stage {
+            Stage::Waiting | Stage::SettingUp => format!("the set-up on {id}{setback} did not succeed"),
+            Stage::Preparing => format!("{id}{setback} could not use the service of `clients.url`"),
+            Stage::Working if self.must_read_back => format!("{id}{setback} could not read its final write back"),
+            Stage::Working if self.has_read => format!("the service answered reads, but {id}{setback} could not write"),
+            Stage::Working => format!("{id}{setback} got no answers to its final reads"),
+            _ => format!("the check on {id} did not end"),
+        }
+    }
+}

@@ -1,0 +1,169 @@
+//! The liveness property of a scenario file. It owns the progress of a run, and keeps it up to date with the events.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use campaign::internal::map_of;
+use programs::internal::host::periodic::RESUMED;
+use programs::internal::host::shared::Volumes;
+use programs::internal::record::is_sentence;
+use programs::internal::supervision::recovery::Diagnosis;
+use programs::internal::supervision::startup::Startup;
+use programs::internal::vocabulary::Vocabulary;
+use sim::internal::Revision;
+use sim::internal::knobs::PERIODIC_REQUEST;
+use sim::{
+    Case, Event, Fact, Liveness, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent, RunContext, RunState,
+    WarmUp,
+};
+
+use super::{Ledger, Machine, Node, NodeStage, Progress, Stage, TURN_ENDED};
+use crate::model::Description;
+use crate::runtime::properties::{CHECK, CHECK_PASSED};
+use crate::runtime::turns::Turns;
+
+/// The load and the check cause requests too, and so does their backlog for at most this long.
+const BACKLOG_MAX: Duration = Duration::from_secs(30);
+
+/// Demands that the healed nodes are ready, and that each client comes to its end.
+#[derive(Clone)]
+pub(crate) struct Recovered {
+    description: Arc<Description>,
+    ledger: Option<Ledger>,
+    operator: Operator,
+    progress: RunState<Progress>,
+    volumes: RunState<Volumes>,
+    diagnosis: Diagnosis,
+    /// Only a case that waits for a periodic request has it.
+    wait: Option<Wait>,
+}
+
+#[derive(Clone, Copy, Default)]
+struct Wait {
+    /// Whether all else has recovered at some time. What happens during the rest of the wait is no failure of the recovery.
+    has_recovered: bool,
+    has_request: bool,
+}
+
+impl Recovered {
+    pub(crate) fn new(description: Arc<Description>, ledger: Option<Ledger>, operator: Operator) -> Recovered {
+        Recovered {
+            description,
+            operator,
+            ledger,
+            progress: RunState::default(),
+            volumes: RunState::default(),
+            diagnosis: Diagnosis::default(),
+            wait: None,
+        }
+    }
+
+    fn has_recovered(&self) -> bool {
+        let progress = self.progress.lock();
+        progress.has_recovered()
+            && progress.startup.unrecovered(progress.healed()).is_none()
+            && progress.startup.spinning().is_none()
+            && progress.turns.open().next().is_none()
+    }
+
+    fn observe_wait(&mut self, observed: &Observed<'_, Vocabulary>) {
+        let Some(mut wait) = self.wait else { return };
+        wait.has_request |= matches!(observed.what, Event::Fact(fact) if is_sentence(fact, RESUMED));
+        if !wait.has_recovered && self.has_recovered() {
+            wait.has_recovered = true;
+            let late_from = observed.time + (self.description.recover_within / 4).min(BACKLOG_MAX);
+            self.diagnosis.with_errors(|errors| errors.rhythms.late_from = Some(late_from));
+        }
+        self.wait = Some(wait);
+    }
+}
+
+impl Liveness<Vocabulary> for Recovered {
+    fn begin(&mut self, case: &Case) {
+        self.wait = case.knobs.get(PERIODIC_REQUEST).map(|_| Wait::default());
+        let machine = |load| Machine::new(case, load);
+        let Description { nodes, setup, turn_rules, .. } = &*self.description;
+        *self.progress.lock() = Progress {
+            startup: Startup::new(case, nodes.len(), &self.operator.spares(&case.nodes)),
+            has_warm_up: case.warm_up().is_some(),
+            time_to_heal: self.description.time_to_heal(case),
+            is_set_up: setup.is_none() && self.description.built_in().is_none(),
+            awaits_setup: turn_rules.awaits_setup,
+            turns: Turns::new(case, &self.operator, turn_rules.is_rehearsal),
+            ledger: self.ledger.clone(),
+            clients: map_of(case.workload.clients.iter().map(|load| (load.id, machine(load)))),
+            ..Progress::default()
+        };
+    }
+
+    fn further_time(&self, case: &Case) -> Duration {
+        self.description.time_for_suite(Revision::of(case))
+    }
+
+    fn share_state(&self, context: &mut RunContext) {
+        context.share(&self.progress);
+        Volumes::share(&self.volumes, context);
+        self.diagnosis.attach(context);
+    }
+
+    /// Lets the faults wait for all nodes, for the set-up, and for a first answer.
+    fn readiness(&self) -> WarmUp {
+        let progress = self.progress.lock();
+        progress.startup.excuse(progress.readiness())
+    }
+
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
+        let mut progress = self.progress.lock();
+        progress.ledger.iter_mut().for_each(|ledger| ledger.observe(observed));
+        progress.changes.observe(observed);
+        progress.startup.observe(observed);
+        match observed.what {
+            Event::Fact(fact) if fact.label() == OPERATOR_FACT && fact.subject() > TURN_ENDED => {
+                progress.turns.end((fact.subject() - TURN_ENDED) as u32)
+            }
+            // A crash can drop the actions of a node's last step.
+            Event::Fact(fact) if is_sentence(fact, CHECK_PASSED) || is_sentence(fact, CHECK.broken) => {
+                progress.nodes.get_mut(&observed.node).into_iter().for_each(|node| node.is_checked = true);
+            }
+            Event::Process(ProcessEvent::Died(_) | ProcessEvent::Stopped { .. }) => {
+                progress.operating.remove(&observed.node);
+                progress.turns.lose(observed.node);
+            }
+            Event::Plan(PlanEvent::Healed { .. }) => {
+                progress.turns.heal();
+                let Progress { startup, nodes, .. } = &mut *progress;
+                let is_checked_again =
+                    |node: &Node| matches!(node.stage, NodeStage::Started { is_checked_again: true, .. });
+                startup.ready.retain(|id| !nodes.get(id).is_some_and(is_checked_again));
+            }
+            _ => {}
+        }
+        drop(progress);
+        self.observe_wait(observed);
+    }
+
+    fn met(&self) -> bool {
+        self.wait.map_or_else(|| self.has_recovered(), |wait| wait.has_recovered && wait.has_request)
+    }
+
+    fn missing(&self) -> String {
+        if self.wait.is_some_and(|wait| wait.has_recovered) {
+            self.diagnosis.with_errors(|errors| errors.rhythms.has_waited_in_vain = true);
+            return "a periodic request did not come".into();
+        }
+        let progress = self.progress.lock();
+        if let Some(shortfall) = self.diagnosis.state(progress.startup.shortfall(progress.healed())) {
+            return shortfall;
+        }
+        // Those that wait or rest depend on the others.
+        let is_busy = |stage| [Stage::SettingUp, Stage::Preparing, Stage::Working, Stage::Checking].contains(&stage);
+        let busy = progress.clients.iter().filter(|(_, it)| is_busy(it.stage));
+        let busy = busy.min_by_key(|(_, it)| it.stage == Stage::Working && it.has_read);
+        busy.map(|(id, machine)| progress.missing_of_replicas(*id).unwrap_or_else(|| machine.missing(*id)))
+            .or_else(|| self.diagnosis.state(progress.startup.spinning()))
+            .or_else(|| progress.missing_of_operator())
+            .or_else(|| Some(format!("the check on {} did not end", progress.unchecked().next()?)))
+            .or_else(|| Some(progress.turns.open().next()?.missing().1))
+            .unwrap_or_else(|| "the clients did not begin".into())
+    }
+}

@@ -1,0 +1,132 @@
+//! Runs a project's own test suite, and judges its tests. Each *pass* runs the whole suite, in a boot of its own.
+//!
+//! A run only records what the tests did. After its end, control runs decide why a test has failed.
+//!
+//! | module | holds |
+//! |---|---|
+//! | `runner` | the supervisor: the order of the passes |
+//! | `logbook` | the record of the passes and faults of a run |
+//! | `requests` | the requests of a pass, and their results |
+//! | `results` | the results of the tests, from the output of a runner |
+//! | `trial` | the passes without faults |
+//! | `plan` | the times of the passes in a fresh seed |
+//! | `judge` | the verdict on a run, from control runs |
+//! | `controls` | the one change that each control run makes |
+//! | `meddler` | breaks and delays the suite's requests in a control run |
+//! | `incident` | the key and the sentence of a finding |
+//! | `released` | the supervisor for the stored cases of commit 2b1b3309 |
+
+mod controls;
+mod incident;
+mod judge;
+mod logbook;
+mod meddler;
+mod plan;
+mod released;
+mod requests;
+mod results;
+mod runner;
+mod trial;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use campaign::internal::refuse_mistake;
+use programs::internal::context::{ProgramContext, call_ordinals};
+use programs::internal::host::supervisor::{Order, Supervisor};
+use programs::internal::launch::setup::Setup;
+use programs::internal::supervision::reported::state;
+use programs::internal::vocabulary::Vocabulary;
+use sim::Io;
+use sim::internal::revision;
+
+pub(crate) use self::judge::with_judge;
+pub(crate) use self::logbook::SharedPasses;
+pub(crate) use self::plan::plan;
+use super::progress::{self, Polling, Stage, of_client};
+use super::view;
+use crate::model::Description;
+use crate::model::suite::{Exchange, SharedTrial, Status, Suite, Trial};
+
+/// The label of the facts about passes.
+pub(crate) const SUITE_FACT: &str = "suite";
+
+/// Counts the passes that begin before the heal.
+const STARTED: &str = "suite_started";
+
+/// The pause after the first failed pass since the heal. It grows, because each pass costs much CPU time.
+const RETRY: Duration = Duration::from_secs(1);
+
+pub(super) fn boot(
+    description: &Arc<Description>,
+    suite: &Suite,
+    place: &ProgramContext,
+    io: &Io<'_, Vocabulary>,
+) -> (Setup, Option<Box<dyn Supervisor>>) {
+    // Only the first boot has calls.
+    of_client(io, |machine| {
+        machine.agenda.ordinals.extend(call_ordinals(place));
+        machine.stage = machine.stage.max(Stage::Working);
+    });
+    progress::with(io, |progress| progress.has_answer = true);
+    let waits = || Polling::Missing(format!("the suite on {} did not end", io.id()));
+    of_client(io, |machine| _ = machine.polling.get_or_insert_with(waits));
+    let names_tests = revision(io).judges_by_controls();
+    let (supervisor, is_pass) =
+        if names_tests { runner::boot(description, io) } else { released::boot(description, io) };
+    let place = view::of_operator(place, io);
+    let command = suite.command.for_case(io);
+    let mut setup = command.install(Setup::new(), &place);
+    if is_pass {
+        setup = command.launch(setup, &place, io);
+    }
+    // Only the first boot installs files, and it is no pass.
+    if names_tests {
+        setup = results::with_plugin(setup, command, &place);
+    }
+    (setup, Some(supervisor))
+}
+
+/// Restarts the machine for a pass.
+fn start(io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    io.count(STARTED, (!io.is_healed()).into());
+    // The usual delay of a restart is longer than most suites, so the pass would miss its fault.
+    sim::internal::delay_restart(io, Duration::ZERO);
+    Some(Order::Restart("the suite starts".into()))
+}
+
+/// Lets the run end without a further pass.
+fn finish(reason: &str, io: &mut Io<'_, Vocabulary>) {
+    state(SUITE_FACT, 0, format_args!("ran the suite, which {reason}"), io);
+    of_client(io, |machine| machine.stage = Stage::Done);
+}
+
+/// Describes a result, as the beginning of a sentence.
+fn describe(Exchange { text, status, .. }: &Exchange) -> String {
+    match status {
+        Status::Http(code) => format!("`{text}` got {code}, and "),
+        Status::Done | Status::Error => format!("`{text}` got an unusual response, and "),
+        Status::Missing | Status::Closed => format!("`{text}` got no response, and "),
+    }
+}
+
+/// Returns what the suite does without faults, or ends the run if it fails then.
+fn result_of<T>(suite: &Suite, trial: &SharedTrial<T>) -> Arc<T> {
+    match trial.get() {
+        Trial::Passed(result) => result,
+        Trial::Failed(failure, output) => refuse(suite, trial, &failure, output),
+        Trial::Open => unreachable!("the trial of a suite comes before its first run"),
+    }
+}
+
+/// Ends a run whose suite does not pass without faults.
+fn refuse<T>(suite: &Suite, trial: &SharedTrial<T>, failure: &str, output: Vec<String>) -> ! {
+    let is_local = output.iter().any(|line| line.contains("localhost") || line.contains("127.0.0.1"));
+    let hint = if is_local {
+        "; on localhost, the suite finds only the ports that a service publishes, or on which a node listens for other machines"
+    } else {
+        ""
+    };
+    trial.set(Trial::Failed(failure.to_owned(), output));
+    refuse_mistake(&format!("{}: expected a suite that passes without faults, but it {failure}{hint}", suite.key))
+}

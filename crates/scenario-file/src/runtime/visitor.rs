@@ -1,0 +1,106 @@
+//! The part of a dialogue that carries out the [`Visits`] of a built-in client.
+
+use std::time::Duration;
+
+use clients::internal::{LEAVE, Visit};
+use programs::internal::supervision::reported::state;
+use programs::internal::vocabulary::Vocabulary;
+use sim::internal::revision;
+use sim::{Io, Membership};
+
+use super::built_in;
+use super::progress::{self, Polling, of_client};
+use super::traffic::LEARNED;
+use crate::model::Description;
+use crate::workload::visits::{Turn, Visits};
+
+/// The state of one boot of a client.
+#[derive(Default)]
+pub(super) struct Visitor {
+    /// Whether the program owes the answer to a visit.
+    pub(super) is_open: bool,
+    /// Whether it has closed its connections, so that they hold up no visit of the first client.
+    has_left: bool,
+}
+
+/// What the dialogue does in place of an operation.
+pub(super) enum Errand {
+    /// It writes the line, and waits for its answer.
+    Ask(String),
+    Tell(&'static str),
+    Wait(Duration),
+}
+
+/// Lets the warm-up wait for the visits of this client, if it needs any. With one server, the final operations show as much.
+pub(super) fn begin(description: &Description, io: &Io<'_, Vocabulary>) {
+    let servers = description.built_in().into_iter().flat_map(|client| &client.servers);
+    let servers = Vec::from_iter(servers.filter(|(id, _)| io.nodes().contains(id)));
+    if servers.len() > 1 && io.id() == io.clients()[0] && io.is_warming_up() && revision(io).visits_each_server() {
+        let servers = servers.into_iter().map(|(id, port)| (*id, built_in::server(&description.layout, *id, *port)));
+        let visits = Visits::new(servers, description.recover_within / 16);
+        of_client(io, |machine| (machine.visits, machine.polling) = (Some(visits), Some(Polling::Learning)));
+    }
+}
+
+impl Visitor {
+    /// Returns the next errand before the heal, if one is due.
+    pub(super) fn learn(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Errand> {
+        let is_learning = of_client(io, |machine| machine.polling == Some(Polling::Learning));
+        if !is_learning || (io.is_warming_up() && !progress::with(io, |progress| progress.is_set_up_for_work())) {
+            return None;
+        }
+        // A run that demands no recovery does not wait for the visits.
+        let is_member = |id| io.membership(id) == Membership::Member;
+        let turn = if io.is_warming_up() { with_visits(io, |it| it.learn(is_member))? } else { Turn::End };
+        self.carry_out(turn).or_else(|| {
+            for sentence in with_visits(io, Visits::end_learning)? {
+                state(LEARNED, 0, format_args!("{sentence}"), io);
+            }
+            of_client(io, |machine| machine.polling = None);
+            None
+        })
+    }
+
+    /// Whether the client has no errand left after its final operations.
+    pub(super) fn is_done(&self, io: &Io<'_, Vocabulary>) -> bool {
+        progress::with(io, |progress| {
+            let Some(visits) = &progress.clients[&io.clients()[0]].visits else { return true };
+            if io.id() == io.clients()[0] { visits.are_over(&progress.healed_nodes()) } else { self.has_left }
+        })
+    }
+
+    /// Returns the next errand after the final operations.
+    pub(super) fn judge(&mut self, io: &Io<'_, Vocabulary>) -> Option<Errand> {
+        let healed = progress::with(io, |progress| progress.healed_nodes());
+        let Some(turn) = with_visits(io, |visits| visits.judge(&healed)) else {
+            self.has_left = true;
+            return Some(Errand::Tell(LEAVE));
+        };
+        self.carry_out(turn)
+    }
+
+    /// Takes the answer to the open visit.
+    pub(super) fn hear(&mut self, line: &str, io: &Io<'_, Vocabulary>) {
+        self.is_open = false;
+        with_visits(io, |visits| visits.hear(Visit::result(line), io.is_healed()));
+        if io.is_healed() {
+            let healed = progress::with(io, |progress| progress.healed_nodes());
+            of_client(io, |it| {
+                it.polling = it.visits.as_ref().and_then(|it| it.missing(&healed)).map(Polling::Missing)
+            });
+        }
+    }
+
+    fn carry_out(&mut self, turn: Turn) -> Option<Errand> {
+        self.is_open = matches!(turn, Turn::Visit(_));
+        match turn {
+            Turn::Visit(line) => Some(Errand::Ask(line)),
+            Turn::Pause(time) => Some(Errand::Wait(time)),
+            Turn::End => None,
+        }
+    }
+}
+
+fn with_visits<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Visits) -> T) -> Option<T> {
+    of_client(io, |machine| machine.visits.as_mut().map(action))
+}

@@ -1,0 +1,122 @@
+//! Reads a TOML file into the model.
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | the whole file, and the rules between its groups |
+//! | `group` | the keys of one group |
+//! | `syntax` | the text as a tree |
+
+mod group;
+mod syntax;
+
+use std::collections::BTreeMap;
+use std::ops::Deref;
+use std::time::Duration;
+
+use clients::internal::poller::is_path;
+use programs::internal::launch::layout::{Layout, LayoutError};
+use sim::PlanStyle;
+
+pub(super) use self::group::GroupKeys;
+use super::inputs::Inputs;
+use super::keys::machine::MachineKeys;
+use super::keys::server::{ServerKeys, Sign};
+use super::keys::table::{Kind, Located, Table, tables, values};
+use super::keys::tree::Node;
+use super::keys::values::Map;
+use super::keys::{Cluster, TopKeys, order, suite};
+use super::mistake::Mistake;
+use super::model::traffic::{PATHS_MAX, Site};
+use super::model::{Description, TurnRules};
+
+/// All keys of a table `[nodes.NAME]`.
+type Group = (GroupKeys, (MachineKeys, ServerKeys));
+
+tables! {
+    struct FileKeys {
+        /// A group of nodes.
+        nodes: Map<Group>,
+    }
+}
+
+pub(super) fn read(text: &str, inputs: &mut Inputs) -> Result<Description, Mistake> {
+    let mut tree = syntax::parse(text)?;
+    if let Some(option) = suite::apply_option(&mut tree, inputs) {
+        option.value = suite::split(option, option.scalar().unwrap_or_default())?;
+    }
+    let (top, FileKeys { nodes }) = <(TopKeys, FileKeys)>::read(&tree)?;
+    nodes.at.require(!nodes.is_empty(), "at least one table [nodes.NAME]")?;
+    let (layout, all) = (layout(&nodes)?, || nodes.values().map(|group| &group.value.0));
+    check_order(&nodes)?;
+    let mut scope = top.scope(nodes.keys().map(String::as_str).collect(), inputs);
+    let groups = nodes.iter().map(|(name, group)| {
+        let (own, (machine, server)) = &group.value;
+        own.resolve(name, machine, server, &mut scope)
+    });
+    // The crash of a primary would fail the `pg_basebackup` of its replica.
+    let calm_start = all().any(|group| group.init.is_given && !group.after.is_empty());
+    let calm_start = calm_start.then_some("the `init` of a group with `after` must end before all faults");
+    let cluster = Cluster {
+        at: &nodes.at,
+        layout,
+        groups: groups.collect::<Result<_, _>>()?,
+        at_answers: false,
+        calm_start,
+        start_time: Duration::ZERO,
+        tests: BTreeMap::new(),
+        turn_rules: TurnRules::default(),
+        of_suite: None,
+    };
+    let mut description = top.resolve(cluster, &mut scope)?;
+    let has_warm_ups = description.faults.has_any(&[PlanStyle::Long, PlanStyle::Storm, PlanStyle::Heavy]);
+    let expected = "`faults.styles` with `long`, `storm` or `heavy`, because members change only after a warm-up";
+    all().try_for_each(|group| group.members.only_if(has_warm_ups, expected))?;
+    add_traffic(&nodes, &mut description, inputs)?;
+    Ok(description)
+}
+
+fn add_traffic(
+    groups: &BTreeMap<String, Located<Group>>,
+    description: &mut Description,
+    inputs: &mut Inputs,
+) -> Result<(), Mistake> {
+    let mut sites = Vec::new();
+    for (position, (GroupKeys { paths, .. }, (_, server))) in groups.values().map(Deref::deref).enumerate() {
+        if paths.is_empty() {
+            continue;
+        }
+        let Some(Sign::Port(port)) = *server.ready else { return Err(paths.at.expected("`ready.port` beside it")) };
+        paths.at.require(paths.len() <= PATHS_MAX, format_args!("at most {PATHS_MAX} paths"))?;
+        if let Some(path) = paths.iter().find(|path| !is_path(path)) {
+            return Err(path.at.unexpected(&path.value, "a path such as /items?limit=5, without spaces"));
+        } else if description.has_requests() {
+            inputs.warn(format!("{}: nobody requests these, because the file has its own clients or tests", paths.at));
+            continue;
+        }
+        let site =
+            |node| Site { paths: values(paths), key: Some(paths.at.to_string()), ..Site::plain(node, port, position) };
+        sites.extend(description.layout.members(position).map(site));
+    }
+    description.add_traffic(sites);
+    Ok(())
+}
+
+fn layout(groups: &Located<BTreeMap<String, Located<Group>>>) -> Result<Layout, Mistake> {
+    let sizes = groups.iter().map(|(name, group)| Ok((name.clone(), group.value.0.machines()?)));
+    Layout::new(sizes.collect::<Result<_, Mistake>>()?).map_err(|error| match &error {
+        LayoutError::Group { name, .. } => groups[name].at.refuse(error),
+        LayoutError::Size(_) => groups.at.refuse(error),
+    })
+}
+
+fn check_order(groups: &BTreeMap<String, Located<Group>>) -> Result<(), Mistake> {
+    let mut waits = BTreeMap::new();
+    for (name, group) in groups {
+        let after = &group.value.0.after;
+        if let Some(unknown) = after.iter().find(|other| !groups.contains_key(&other.value)) {
+            return Err(unknown.at.unexpected(&unknown.value, format_args!("some of the groups {:?}", groups.keys())));
+        }
+        waits.insert(name.as_str(), after.iter().map(|other| Located::new(&other.at, other.as_str())).collect());
+    }
+    order::of(waits).map(drop)
+}
