@@ -1,5 +1,7 @@
 //! Names for the other crates of Squall. Any version may change them.
 
+pub use crate::diagnosis::mistake::{mistake_of, refuse_mistake, refuse_test};
+pub use crate::diagnosis::{AwaitedIncident, Diagnosis, NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode};
 pub use crate::environment::date::{parse as parse_date, resolve as resolve_date};
 pub use crate::environment::wall::Stopwatch;
 pub use crate::environment::{halt_if_abandoned, on_this_machine, shell_quoted};
@@ -7,10 +9,9 @@ pub use crate::exit::Exit;
 pub use crate::inert::inert;
 pub use crate::report::gaps::Gap;
 pub use crate::run::errors::{
-    Awaited, ErrorLog, Errors, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, Lack, OpenConnection, Request,
-    RequestId, Rhythms, ServerError, Shortfall, TestTally, first_fault, without_faults,
+    ErrorLog, Errors, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection, Request, RequestId,
+    Rhythms, ServerError, TestTally, first_fault, without_faults,
 };
-pub use crate::run::mistake::{mistake_of, refuse_mistake, refuse_test};
 pub use crate::run::{CONTENT_MARK, ForReport, TIMED_BITS};
 pub use crate::runner::VariantEvents;
 pub use crate::scenario::builder::{BoxedBuilder, boxed, default_arrange, default_seeds};
@@ -19,7 +20,6 @@ pub use crate::scenario::{Notes, refusing_given_seeds, settled_by};
 pub use crate::secrets::{Origin, note_arguments, note_public, note_variable};
 pub use crate::sorting::{map_of, sort_by_key, try_map_of};
 pub use crate::story::Clues;
-pub use crate::triage::{ALSO, released_wording};
 
 /// The parts from which a program builds its command line.
 #[cfg(feature = "cli")]

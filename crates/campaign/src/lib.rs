@@ -94,6 +94,7 @@
 //! | `sweep` | the variants that strike the points of seeds |
 //! | `run` | one run: its case, its inputs, the errors of its servers, its failure, and the shrinker |
 //! | `triage` | whether two failures are the same |
+//! | `diagnosis` | what a run has found, as one value |
 //! | `scenario` | a system under test with its expectations |
 //! | `code_coverage` | the lines and functions that a campaign has run |
 //! | `environment` | variables, files, wall time |
@@ -113,6 +114,7 @@ pub mod cli;
 #[doc(hidden)]
 pub mod code_coverage;
 mod corpus;
+mod diagnosis;
 mod environment;
 mod exit;
 mod export;

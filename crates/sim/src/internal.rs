@@ -1,9 +1,10 @@
 //! Names for the other crates of Squall. Any version may change them.
 
+pub use crate::case::fit::is_refused_for_a_knob;
 pub use crate::case::model::Revision;
 pub use crate::case::spec::{has_crash_models, has_executables, is_hosted, is_instrumented};
 pub use crate::case::stored::ids::FIRST_OF_BRANCH;
-pub use crate::case::stored::{knobs, labels};
+pub use crate::case::stored::{diagnosis_names, knobs, labels};
 pub use crate::case::style::{after_warm_up, with_graceful_stops};
 pub use crate::case::swarm::arranged::order_before_boot;
 pub use crate::case::variant::is_disturbance;
@@ -23,6 +24,8 @@ pub use crate::explain::shrink::with_patience;
 pub use crate::explain::story::starvation::{STARVATION_MIN, Starvations};
 pub use crate::explain::story::{hear_state, with_inputs, wording};
 pub use crate::judge::boxed::{BoxedChecks, BoxedSurvival};
+pub use crate::judge::claim::{ClaimLog, EngineClaim, LoggedClaim, overdue_message};
+pub use crate::vocabulary::{is_of_engine, property_of};
 
 /// The decoded form of a plan. Code that reads or edits items uses it, because a stored item can be in disguise.
 pub mod model {

@@ -10,12 +10,12 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::{env, io, panic, thread};
 
-use sim::internal::knobs::INCIDENT;
 use sim::{Case, Checks, End, Expansion, Process, Seed, Survival};
 
 use self::printer::Test;
 use self::seeds::trace_of;
 pub use self::seeds::{CheckError, SeedRun};
+use crate::diagnosis::AwaitedIncident;
 use crate::environment::cores::Cores;
 use crate::environment::progress::Audience;
 use crate::environment::settings::{ShrinkVariables, export_folder, wants_trace};
@@ -104,7 +104,7 @@ impl From<ExportError> for Red {
 impl From<&Problem> for Red {
     fn from(problem: &Problem) -> Red {
         let advice = match &problem.cause {
-            Cause::Stale { reason, .. } if reason.starts_with("knob ") => {
+            Cause::Stale { is_for_a_knob: true, .. } => {
                 "\n  if this test varies its scenario, as in `proptest!`, delete the case and call `try_check`"
             }
             _ => "",
@@ -241,11 +241,11 @@ impl Check<'_> {
             return Ok(line);
         }
         let runs = self.pipeline.runs(self.scenario);
-        if stored.case.knobs.contains_key(INCIDENT)
+        if AwaitedIncident::of_case(&stored.case).is_some()
             && let Some(incident) = runs.today(&stored).filter(Failure::is_incident)
         {
             let report = FailureReport::of(&runs, &incident, None, &self.test.replay_case(path, &BTreeSet::new()));
-            self.pipeline.watchdog.progress().print(report.to_string().trim_start_matches("sim: "));
+            self.pipeline.watchdog.progress().print_report(&report.to_string());
             return Ok(format!("{} shows an incident", self.pipeline.place.shown(path).display()));
         }
         let mut findings = Findings::default();

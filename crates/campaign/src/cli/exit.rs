@@ -1,10 +1,10 @@
 //! The exit code of each failure and problem.
 
+use crate::diagnosis::mistake::is_mistake;
 use crate::exit::Exit;
 use crate::pipeline::shards::ShardFault;
 use crate::pipeline::{Cause, Problem};
 use crate::run::Failure;
-use crate::run::mistake::is_mistake;
 
 impl Exit {
     /// An incident changes no exit code.

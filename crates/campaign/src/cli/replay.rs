@@ -6,7 +6,6 @@ use std::path::Path;
 use std::sync::Arc;
 
 use sim::internal::is_hosted;
-use sim::internal::knobs::INCIDENT;
 use sim::internal::model::{self, Cue, Trigger};
 use sim::internal::sweep::PointLog;
 use sim::{Case, End, FaultKind, ItemOutcome, Outcome, Time};
@@ -15,6 +14,7 @@ use super::args::{Replay, TraceForm, WhichCase};
 use super::{CommandResult, Context, Exit, trace};
 use crate::corpus::status::{lost, status_of};
 use crate::corpus::{self, CaseStatus, variations};
+use crate::diagnosis::AwaitedIncident;
 use crate::environment::{date, shell_quoted};
 use crate::export::{Export, ExportError};
 use crate::logs::{LogFiles, plain};
@@ -234,7 +234,7 @@ fn print_result(
             let ignored: Vec<String> = scenario.ignored(&stored.case).into_iter().collect();
             let ignored = if ignored.is_empty() { String::new() } else { format!("; ignored: {}", ignored.join(", ")) };
             print(format!("  all properties hold{ignored}"));
-            if ignored.is_empty() && (stored.found.is_some() || stored.case.knobs.contains_key(INCIDENT)) {
+            if ignored.is_empty() && (stored.found.is_some() || AwaitedIncident::of_case(&stored.case).is_some()) {
                 print("  this case now passes".to_owned());
             }
             Exit::Clean
@@ -259,7 +259,7 @@ fn print_incidents(runs: &Runs<'_>, case: &Case, outcome: &Outcome, errors: &Err
 fn warn_of_idle_items(runs: &Runs<'_>, which: &WhichCase, stored: &StoredCase, outcome: &Outcome) {
     let (items, added) = (&stored.case.plan.items, which.changes.added_count());
     let is_written = which.case.is_some() && !which.changes.concern_items() && stored.fired.is_empty();
-    let is_written = is_written && stored.found.is_none() && !stored.case.knobs.contains_key(INCIDENT);
+    let is_written = is_written && stored.found.is_none() && AwaitedIncident::of_case(&stored.case).is_none();
     let first = if is_written && items.len() <= WRITTEN_MAX { 0 } else { items.len() - added };
     let points = LazyCell::new(|| point_names(runs, &stored.case));
     for (item, result) in items.iter().zip(&outcome.items).skip(first) {

@@ -38,14 +38,15 @@ impl KnownCase {
         runs: &Runs<'_>,
     ) -> io::Result<Option<KnownCase>> {
         let key_of = |stored: &StoredCase| similarity(stored).map(SimilarityKey::without_finding);
-        let (failure_key, key) = (FailureKey::worded(failure), key_of(stored));
+        let (failure_key, key) = (FailureKey::worded(&failure.diagnosis()), key_of(stored));
         for path in list(corpus, &stored.case.scenario)? {
             // `corpus check` reports unreadable files.
             let Ok(stored) = read(&path) else { continue };
             if stored.expect.finding().is_none() || key_of(&stored) != key {
                 continue;
             }
-            let is_same = |today: &Failure| today.finding().is_some() && FailureKey::worded(today) == failure_key;
+            let is_same =
+                |today: &Failure| today.finding().is_some() && FailureKey::worded(&today.diagnosis()) == failure_key;
             if let Some(failure) = runs.today(&stored).filter(is_same) {
                 return Ok(Some(KnownCase { path, stored, failure }));
             }

@@ -7,7 +7,7 @@ use super::migrate::{Migration, migrate};
 use super::similar::similarity;
 use super::store::rank;
 use super::{CaseStatus, judge, list, read, skipped};
-use crate::run::{Expect, Runs, StoredCase};
+use crate::run::{Expect, Failure, Runs, StoredCase};
 use crate::sorting::sort_by_key;
 use crate::triage::{FailureKey, SimilarityKey};
 
@@ -44,10 +44,10 @@ pub(crate) fn decisions(runs: &Runs<'_>, directory: &Path, scenario: &str) -> io
         match judge(runs, &stored).0 {
             CaseStatus::Stale(reason) => decisions.push((path, stale(runs, &stored, reason))),
             CaseStatus::Bug(message) => decisions.push((path, Decision::Review(message))),
-            CaseStatus::Failed(failure) => usable.push((path, stored, Some(FailureKey::of(&*failure)))),
+            CaseStatus::Failed(failure) => usable.push((path, stored, Some(failure.key()))),
             CaseStatus::AsExpected { .. } | CaseStatus::Undecided(_) => {
                 // For an expected failure `judge` does not return the failure, so run the case again.
-                let failure = runs.today(&stored).as_ref().map(FailureKey::of);
+                let failure = runs.today(&stored).as_ref().map(Failure::key);
                 usable.push((path, stored, failure));
             }
         }

@@ -14,7 +14,7 @@ use crate::run::ext4::NotOnExt4;
 use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, Runs, StoredCase};
 use crate::sorting::sort_by_key;
-use crate::triage::{FailureKey, Suspects};
+use crate::triage::Similarity;
 
 /// Stores failures of one scenario.
 #[derive(Clone, Copy)]
@@ -146,7 +146,7 @@ impl CaseStore<'_> {
         let default = path(self.directory, failure);
         let is_same = |file: &Path| {
             let today = read(file).ok().and_then(|stored| self.runs.today(&stored));
-            today.is_some_and(|today| FailureKey::of(&today) == FailureKey::of(failure))
+            today.is_some_and(|today| today.compare(&failure.key()) == Similarity::Same)
         };
         let stored = named.filter(|named| is_beside(named, &default));
         stored.into_iter().chain([default.clone()]).find(|file| is_same(file)).unwrap_or_else(|| unused(&default))
@@ -161,7 +161,7 @@ impl CaseStore<'_> {
         own: &Path,
         first: &Path,
     ) -> io::Result<Vec<SimilarCase>> {
-        let failure_key = FailureKey::of(failure);
+        let failure_key = failure.key();
         let key = similarity(stored);
         let mut similar = Vec::new();
         for path in list(self.directory, &stored.case.scenario)? {
@@ -174,15 +174,16 @@ impl CaseStore<'_> {
             let today = if is_same_run(&other, stored) { Some(failure.clone()) } else { self.runs.today(&other) };
             let is_rival = |today: &Failure| match self.file {
                 // The first finding with a message has one name, whatever its class is.
-                Some(_) => !Suspects::of(today).overlap(&Suspects::of(failure)),
+                Some(_) => !today.diagnosis().suspects.overlap(&failure.diagnosis().suspects),
                 // The variants of one seed have its file name, whatever their faults are.
                 None => {
                     (is_variant(&other.case) || is_variant(&stored.case))
                         && failure_key.symptom().is_some()
-                        && Suspects::of(today) != Suspects::of(failure)
+                        && today.diagnosis().suspects != failure.diagnosis().suspects
                 }
             };
-            let equal = today.filter(|today| FailureKey::of(today) == failure_key && !(path == own && is_rival(today)));
+            let equal = today
+                .filter(|today| today.compare(&failure_key) == Similarity::Same && !(path == own && is_rival(today)));
             similar.extend(equal.map(|failure| SimilarCase { path, stored: other, failure }));
         }
         sort_by_key(&mut similar, |similar| (rank(&similar.stored), similar.path.clone()));

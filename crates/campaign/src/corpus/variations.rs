@@ -10,10 +10,11 @@ use std::{fs, io};
 
 use sim::internal::is_hosted;
 use sim::internal::model::{Action, Plan};
-use sim::{Case, DROPPED_SWITCHES, Domain, FINGERPRINT_PREFIX, Hex, LEARNED_PREFIX, Outcome, RunOptions, mix};
+use sim::{Case, DROPPED_SWITCHES, Domain, FINGERPRINT_PREFIX, Hex, Outcome, RunOptions, mix};
 
 use super::known::is_known;
 use super::{CaseStatus, render, with_origin, write};
+use crate::diagnosis;
 use crate::environment::progress::SLOW;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, GRACE, Place, file, within};
@@ -68,7 +69,7 @@ pub(crate) struct Varied {
 #[cfg(feature = "cli")]
 pub(crate) fn accept(scenario: &crate::scenario::Scenario, stored: &mut StoredCase, outcome: &Outcome) {
     if stored.found.is_some() && is_hosted(scenario.spec()) {
-        stored.case.knobs.insert(accepted_knob(), fingerprint(outcome));
+        diagnosis::stored::record_fix(&mut stored.case, outcome);
     }
 }
 
@@ -175,7 +176,7 @@ impl Variations<'_> {
             && stored.expect == Expect::Pass
             && outcome.violation().is_none()
             && !runs.scenario.ignored(&stored.case).contains(signature)
-            && stored.case.knobs.get(&accepted_knob()) != Some(&fingerprint(outcome))
+            && !diagnosis::stored::is_accepted_fix(&stored.case, outcome)
     }
 }
 
@@ -229,14 +230,4 @@ fn variation(mut case: Case, number: u64) -> Case {
         case.seed = Hex(random);
     }
     case
-}
-
-/// The knob with the digest of the passing run that the user has accepted. No version refuses a learned knob that it does not know.
-fn accepted_knob() -> String {
-    format!("{LEARNED_PREFIX}passed")
-}
-
-/// JavaScript and `jq` round larger numbers.
-fn fingerprint(outcome: &Outcome) -> u64 {
-    outcome.digest.as_u64() >> 16
 }

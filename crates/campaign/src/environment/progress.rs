@@ -96,6 +96,11 @@ impl Progress {
         lock(&self.state).print(line);
     }
 
+    /// Prints the report of a failure, which has its own prefix.
+    pub(crate) fn print_report(&self, report: &str) {
+        lock(&self.state).write(report);
+    }
+
     /// Shows the present phase, and the slowest run if it is [slow](SLOW).
     pub(super) fn show(&self, slow: Option<(Seed, String)>) {
         let (mut state, now) = (lock(&self.state), self.started.elapsed());
@@ -190,10 +195,14 @@ impl State {
     }
 
     fn print(&mut self, line: &str) {
+        self.write(&format!("sim: {line}"));
+    }
+
+    fn write(&mut self, text: &str) {
         if !matches!(self.audience, Audience::Nobody) {
             self.clear();
             // A closed pipe does not end the campaign.
-            let _ = io::stderr().write_all(inert(&format!("sim: {line}\n")).as_bytes());
+            let _ = io::stderr().write_all(inert(&format!("{text}\n")).as_bytes());
         }
     }
 

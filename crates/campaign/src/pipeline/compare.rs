@@ -9,7 +9,7 @@ use crate::report::Report;
 use crate::run::errors::ServerError;
 use crate::run::{Failure, FailureClass, StoredCase};
 use crate::scenario::Scenario;
-use crate::triage::{FailureKey, Finding, Marks};
+use crate::triage::{Finding, Marks, Similarity};
 
 /// A finding before it is shrunk and stored.
 pub(super) struct Pending {
@@ -83,15 +83,16 @@ impl Pipeline<'_> {
     /// Gives the history of a release the key of the bug that its case shows today. A release can have one history for all failures
     /// with one wording.
     fn with_symptom(&self, scenario: &Scenario, report: &Report, mut old: History) -> History {
-        let mut keys = report.failures.iter().map(|failed| FailureKey::of(&failed.failure));
+        let mut keys = report.failures.iter().map(|failed| failed.failure.key());
         let has_rivals = keys.any(|key| key.symptom().is_some() && key.signature() == old.key.signature());
-        let is_clear = old.key.has_cause() && report.failures.iter().any(|failed| old.key.is_of(&failed.failure));
+        let is_clear = old.key.has_cause()
+            && report.failures.iter().any(|failed| failed.failure.compare(&old.key) == Similarity::Same);
         if has_rivals
             && !is_clear
             && old.key.symptom().is_none()
             && let Some(today) = self.again(scenario, &old)
         {
-            old.key = FailureKey::of(&today);
+            old.key = today.key();
             old.keep(&today);
         }
         old
@@ -101,7 +102,7 @@ impl Pipeline<'_> {
     fn again(&self, scenario: &Scenario, old: &History) -> Option<Failure> {
         let run = || self.runs(scenario).run_with_errors(&old.case.case, RunOptions::default());
         let (outcome, errors) = unless_interrupted(run)?.ok()?;
-        Failure::of(scenario, &old.case, &outcome).filter(|it| old.case_key.is_still_of(it, &|key| errors.has(key)))
+        Failure::of(scenario, &old.case, &outcome).filter(|it| old.is_repeated_by(it, &|key| errors.has(key)))
     }
 
     /// Returns the failure, unless a test waits for it and a second run shows it too.
@@ -121,7 +122,7 @@ impl Pipeline<'_> {
         };
         let both = unless_interrupted(|| [&history.case, &of_seed].into_iter().filter_map(run).unzip());
         let (failures, ends): (Vec<_>, Vec<_>) = both.unwrap_or_default();
-        if let Some(failure) = failures.into_iter().flatten().find(|failure| history.key.is_shown_by(failure)) {
+        if let Some(failure) = failures.into_iter().flatten().find(|failure| history.persists_in(failure)) {
             history.add_failing(evidence, 0);
             let name = history.key.name(history.trigger);
             let found = Some("only by the case of the last campaign".to_owned());

@@ -21,7 +21,7 @@ use crate::run::{Failure, ext4};
 use crate::scenario::Scenario;
 use crate::sorting::sort_by_key;
 use crate::story::FailureReport;
-use crate::triage::{ALIKE_MAX, FURTHER_MAX, FailureKey, Likeness, Marks, Suspects};
+use crate::triage::{self, ALIKE_MAX, FURTHER_MAX, FailureKey, GroupKey, Similarity};
 
 /// A failure and its stored case.
 pub(crate) struct HandledFailure {
@@ -37,7 +37,7 @@ pub(crate) struct HandledFailure {
     /// Whether it has had no further run, because it is like another failure.
     pub(crate) is_brief: bool,
     /// Those of the failure before its case was shrunk.
-    pub(super) likeness: Likeness,
+    pub(super) group_key: GroupKey,
     pub(super) key: FailureKey,
     pub(crate) needs: Option<Needs>,
     /// Another failure that its case has on ext4, until that is handled too.
@@ -75,18 +75,16 @@ enum Level {
 }
 
 impl Level {
-    /// Each finding is its scenario's position, its standing and its key. An old failure gets no report, so it cannot stand for a new one.
-    fn among(
-        earlier: &[(usize, Standing, FailureKey)],
-        (scenario, standing, key): &(usize, Standing, FailureKey),
-    ) -> Level {
-        let peers = earlier.iter().filter(|it| (&it.0, &it.1) == (scenario, standing) && key.symptom().is_some());
-        let level = |(.., other): &(_, _, FailureKey)| match other.symptom() == key.symptom() {
-            true if other == key => Level::Trigger,
-            true => Level::Message,
-            false => Level::Report,
-        };
-        peers.map(level).max().unwrap_or(Level::Report)
+    /// Returns the level of a failure after the earlier ones with its scenario and its standing. An old failure gets no report, so it
+    /// cannot stand for a new one.
+    fn among<'a>(earlier: impl Iterator<Item = &'a FailureKey>, failure: &Failure) -> Level {
+        let diagnosis = failure.diagnosis();
+        let of_servers = earlier.filter(|key| key.symptom().is_some());
+        match of_servers.map(|key| triage::compare(key, &diagnosis)).max() {
+            Some(Similarity::Same) => Level::Trigger,
+            Some(Similarity::SameMessage | Similarity::SameSymptom) => Level::Message,
+            Some(Similarity::SameProperty | Similarity::Different) | None => Level::Report,
+        }
     }
 }
 
@@ -107,9 +105,10 @@ impl Pipeline<'_> {
         }
         let (mut seen, mut levels) = (Vec::new(), Vec::new());
         for (index, pending) in &all {
-            let own = (*index, self.standing_of(pending), FailureKey::of(&pending.failure));
-            levels.push(Level::among(&seen, &own));
-            seen.push(own);
+            let class = (*index, self.standing_of(pending));
+            let peers = seen.iter().filter(|(other, _)| *other == class).map(|(_, key)| key);
+            levels.push(Level::among(peers, &pending.failure));
+            seen.push((class, pending.failure.key()));
         }
         let mut all = Vec::from_iter(levels.into_iter().zip(all));
         sort_by_key(&mut all, |(level, _)| *level);
@@ -123,7 +122,7 @@ impl Pipeline<'_> {
                 continue;
             }
             // One error is one bug, so its document covers each trigger.
-            let key = FailureKey::of(&pending.failure);
+            let key = pending.failure.key();
             let documented = failures.iter_mut().find(|it| !it.counts() && it.key == key);
             if let Some(known) = documented.filter(|_| level == Level::Trigger && key.names_a_cause()) {
                 known.count_in(pending, self.campaign.guided);
@@ -136,9 +135,9 @@ impl Pipeline<'_> {
                 Level::Trigger => total,
             } - done;
             let time = if self.is_test() { self.shrink_time } else { budget.as_ref().map(|it| it.share(left)) };
-            let (standing, likeness) = (self.standing_of(&pending), Likeness::of(&pending.failure));
+            let (standing, group_key) = (self.standing_of(&pending), pending.failure.group_key());
             let mut alike =
-                Vec::from_iter(failures.iter_mut().filter(|it| it.standing == standing && it.likeness == likeness));
+                Vec::from_iter(failures.iter_mut().filter(|it| it.standing == standing && it.group_key == group_key));
             let is_small = pending.failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal);
             let effort = match (level, self.effort(time)) {
                 // Nights add triggers without an end. Those that no fresh run has shown make room.
@@ -150,12 +149,12 @@ impl Pipeline<'_> {
                     effort
                 }
                 (Level::Trigger, _) => Effort::NoRun,
-                _ if !likeness.is_of_servers() && alike.len() >= ALIKE_MAX => {
+                _ if !group_key.is_of_servers() && alike.len() >= ALIKE_MAX => {
                     alike[0].count_in(pending, self.campaign.guided);
                     continue;
                 }
                 (_, Effort::Full(_)) if is_small => Effort::Full(None),
-                (_, effort) => effort.after_alike(!likeness.is_of_servers() && !alike.is_empty()),
+                (_, effort) => effort.after_alike(!group_key.is_of_servers() && !alike.is_empty()),
             };
             let handled = self.handle_failure(scenario, pending, effort, of_stored, provisional);
             let is_last = self.is_test() && handled.counts() && !scenario.keeps_going();
@@ -188,7 +187,7 @@ impl Pipeline<'_> {
                 let case = &failure.stored.case;
                 case.scenario == scenario.name()
                     && case.crash_model() == Some(CrashModel::Ext4)
-                    && FailureKey::of(failure) == FailureKey::of(&*other)
+                    && failure.key() == other.key()
             };
             if !of_stored.iter().copied().chain(&*failures).any(shows_it) {
                 let time = if self.is_test() { self.shrink_time } else { budget.map(|it| it.share(left)) };
@@ -241,7 +240,7 @@ impl Pipeline<'_> {
         let runs = self.runs(scenario);
         let (failure, rerun) = effort.confirm(&runs, failure);
         let shrinking = if let Effort::Full(shrinking) = effort { shrinking } else { None };
-        let (likeness, key, digest) = (Likeness::of(&failure), FailureKey::of(&failure), failure.digest);
+        let (group_key, key, digest) = (failure.group_key(), failure.key(), failure.digest);
         let (directory, corpus, by) = (&*self.directory, &*self.place.corpus, &*self.finder);
         let named = file.as_ref().filter(|file| file.is_named).map(|file| file.path.as_path());
         let is_provisional = |path: &Path| file.as_ref().is_some_and(|file| file.is_provisional && file.path == path);
@@ -267,7 +266,7 @@ impl Pipeline<'_> {
             explanation.report.add_exit(scenario.spec(), &failure, exit);
         }
         let handled =
-            HandledFailure { likeness, key, ..self.handled(failure, case, replay.to_string(), found, explanation) };
+            HandledFailure { group_key, key, ..self.handled(failure, case, replay.to_string(), found, explanation) };
         if is_documented {
             return HandledFailure { standing: Standing::Documented, ..handled };
         }
@@ -288,8 +287,8 @@ impl Pipeline<'_> {
         let (seed, first_seen, histories) = (failure.seed(), self.campaign.base.to_string(), Vec::new());
         let standing = Standing::New;
         HandledFailure {
-            likeness: Likeness::of(&failure),
-            key: FailureKey::of(&failure),
+            group_key: failure.group_key(),
+            key: failure.key(),
             is_brief,
             failure,
             case,
@@ -315,23 +314,23 @@ impl HandledFailure {
 
     /// Whether it is the failure of a server, which shares its report with all that have its symptom.
     pub(crate) fn has_symptom(&self) -> bool {
-        self.likeness.is_of_servers() && self.counts()
+        self.group_key.is_of_servers() && self.counts()
     }
 
     /// Whether a test that reports this failure has no need to report the other one. Each finding of a server gets its line.
     pub(crate) fn stands_for(&self, other: &Failure) -> bool {
         self.counts()
             && other.shows(&self.failure.signature, &self.failure.identity)
-            && Marks::of(&self.failure).may_explain(&Marks::of(other))
+            && self.failure.marks().may_explain(&other.marks())
     }
 
     /// Returns the file of a stored case, if the finding of a fresh failure can have written it in an earlier campaign.
     pub(super) fn file_for(&self, fresh: &Failure, directory: &Path) -> Option<&Path> {
-        let (file, marks) = (self.path()?, Marks::of(fresh));
+        let (file, marks) = (self.path()?, fresh.marks());
         let mut names = marks.name().into_iter().chain(marks.names_by_class());
         let is_own = names.any(|name| is_numbered(file, &corpus::named_path(directory, fresh, name)))
-            && self.key.says_the_same(&marks.key)
-            && Suspects::of(&self.failure).overlap(&Suspects::of(fresh));
+            && fresh.compare(&self.key) >= Similarity::SameMessage
+            && self.failure.diagnosis().suspects.overlap(&fresh.diagnosis().suspects);
         is_own.then_some(file)
     }
 
@@ -378,7 +377,7 @@ impl HandledFailure {
     /// Whether a later failure has the same file, or has removed it as a worse copy.
     fn is_replaced_by(&self, later: &HandledFailure) -> bool {
         let is_gone = |case: &Path| Some(case) == later.path() || !case.exists();
-        self.path().is_some_and(is_gone) && FailureKey::of(&self.failure) == FailureKey::of(&later.failure)
+        self.path().is_some_and(is_gone) && self.failure.key() == later.failure.key()
     }
 
     /// Takes the case of a later failure, and adds its seeds.

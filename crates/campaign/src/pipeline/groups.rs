@@ -5,13 +5,14 @@ use std::cmp::Reverse;
 use sim::internal::model::Wording;
 
 use super::{HandledFailure, Standing};
+use crate::diagnosis::{Diagnosis, TriggerClass};
 use crate::environment::Place;
 use crate::logs::plain;
 use crate::run::Failure;
 use crate::run::needs::Needs;
 use crate::sorting::sort_by_key;
 use crate::story::action;
-use crate::triage::{Class, FURTHER_MAX, Likeness, Suspects, needed_fault};
+use crate::triage::FURTHER_MAX;
 
 /// A line lists the faults of a case that has at most this many.
 const FAULTS_MAX: usize = 2;
@@ -86,7 +87,7 @@ impl<'a> Group<'a> {
         let wording = &if report.story.is_some() { report } else { &self.first.report }.wording;
         let mut line = String::new();
         if self.members().take(position).all(|earlier| earlier.key != *key) {
-            let message = wording.explanation(failure.explanation.lines().next().unwrap_or_default());
+            let message = wording.explanation(&report.diagnosis.headline());
             line.extend([message].into_iter().chain(report.error.clone()).map(|part| part + "; "));
         }
         line += &format!("trigger: {}", trigger(failure, wording));
@@ -103,10 +104,10 @@ impl<'a> Group<'a> {
         let needs = self.first.needs.as_ref().zip(other.needs.as_ref());
         other.path().is_some()
             && match self.is_symptom() {
-                true => other.has_symptom() && self.first.likeness == other.likeness,
+                true => other.has_symptom() && self.first.group_key == other.group_key,
                 false => {
                     self.first.standing == other.standing
-                        && Likeness::of(&self.first.failure) == Likeness::of(&other.failure)
+                        && self.first.failure.group_key() == other.failure.group_key()
                         && (other.is_brief || needs.is_some_and(|(own, new)| own.may_be_those_of(new)))
                 }
             }
@@ -115,10 +116,11 @@ impl<'a> Group<'a> {
 
 /// Describes the fault that a failure needs, as far as runs have shown it.
 fn trigger(failure: &Failure, wording: &Wording) -> String {
-    let faults = Vec::from_iter(failure.struck.iter().filter(|item| Class::of(item).is_some()));
-    let classes = Vec::from_iter(Suspects::of(failure).classes.iter().map(Class::to_string));
+    let Diagnosis { suspects, needed_fault, .. } = failure.diagnosis();
+    let faults = Vec::from_iter(failure.struck.iter().filter(|item| TriggerClass::of(item).is_some()));
+    let classes = Vec::from_iter(suspects.classes.iter().map(TriggerClass::to_string));
     let describe = |item: &sim::Item| action(item, &[], wording);
-    match needed_fault(failure.into()) {
+    match &needed_fault {
         _ if classes.is_empty() => "none".to_owned(),
         _ if (1..=FAULTS_MAX).contains(&faults.len()) => Vec::from_iter(faults.into_iter().map(describe)).join(" · "),
         Some(fault) => format!("{}, after {} other faults", describe(fault), faults.len().saturating_sub(1)),

@@ -7,9 +7,10 @@ use serde::{Deserialize, Serialize};
 use sim::Seed;
 use sim::internal::sweep::is_variant;
 
+use crate::diagnosis::Trigger;
 use crate::report::silence::RULE_OF_THREE;
 use crate::run::{Expect, Failure, StoredCase};
-use crate::triage::{FailureKey, Trigger};
+use crate::triage::{self, FailureKey, Similarity};
 
 /// The history of a failure. Each report passes it on to the next campaign.
 #[derive(Clone, Serialize, Deserialize)]
@@ -56,13 +57,13 @@ impl History {
     /// Begins the history of a new failure.
     pub(crate) fn new(failure: &Failure, trigger: Option<Trigger>, evidence: &Evidence) -> History {
         History {
-            key: FailureKey::of(failure),
+            key: failure.key(),
             trigger,
             first_seen: evidence.range.clone(),
             seed: failure.seed(),
             message: failure.explanation.clone(),
             case: unmarked(failure),
-            case_key: FailureKey::of(failure),
+            case_key: failure.key(),
             options: evidence.options.clone(),
             failing: BTreeMap::new(),
             clean: BTreeMap::new(),
@@ -71,23 +72,39 @@ impl History {
 
     /// Gives the history the key and the trigger of the finding that continues it, so that the form of a release lasts one night.
     pub(crate) fn continued(self, failure: &Failure, trigger: Option<Trigger>) -> History {
-        History { key: FailureKey::of(failure), trigger, ..self }
+        History { key: failure.key(), trigger, ..self }
     }
 
     /// Whether a finding of this campaign continues the history.
     pub(crate) fn is_of(&self, failure: &Failure, trigger: Option<Trigger>) -> bool {
-        self.key.is_of(failure) && (self.trigger.is_none() || self.trigger == trigger)
+        failure.compare(&self.key) == Similarity::Same && (self.trigger.is_none() || self.trigger == trigger)
     }
 
     /// Whether a finding with another trigger is no news. Each night's sweep reaches a bug at further points.
     pub(crate) fn explains(&self, failure: &Failure, trigger: Option<Trigger>) -> bool {
         let may_be_the_same = self.trigger.zip(trigger).is_none_or(|(old, new)| old.may_be(new));
-        self.key.is_of(failure) && (self.key.names_a_cause() || may_be_the_same)
+        failure.compare(&self.key) == Similarity::Same && (self.key.names_a_cause() || may_be_the_same)
+    }
+
+    /// Whether the bug is still there, by this failure of its case or its seed. The message may differ, as that of a shrunk case does.
+    pub(crate) fn persists_in(&self, failure: &Failure) -> bool {
+        let today = failure.diagnosis();
+        let errors = self.key.likeliest_error().zip(today.causes.likeliest_error());
+        triage::compare(&self.key, &today) >= Similarity::SameProperty
+            && today.known_as.is_none()
+            && errors.is_none_or(|(earlier, today)| earlier == today)
+    }
+
+    /// Whether its case still has the same failure, in a run that `has` certain errors.
+    pub(crate) fn is_repeated_by(&self, failure: &Failure, has: &dyn Fn(u64) -> bool) -> bool {
+        let today = failure.diagnosis();
+        triage::compare(&self.case_key, &today) == Similarity::Same
+            || triage::has_blamed_a_neighbour(&self.case_key, &today, has)
     }
 
     /// Replaces the case by that of this failure.
     pub(crate) fn keep(&mut self, failure: &Failure) {
-        (self.case, self.case_key) = (unmarked(failure), FailureKey::of(failure));
+        (self.case, self.case_key) = (unmarked(failure), failure.key());
     }
 
     /// Adds a campaign with the bug, in which this number of seeds showed it.

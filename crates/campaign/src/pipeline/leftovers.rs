@@ -6,7 +6,6 @@ use std::{fs, io};
 use super::provisional::Provisional;
 use super::{Findings, HandledFailure, Pipeline, ScenarioResult};
 use crate::environment::progress::BRIEF;
-use crate::triage::FailureKey;
 
 impl Pipeline<'_> {
     /// Removes the files whose failures the reports have, and names the others.
@@ -24,7 +23,7 @@ impl Pipeline<'_> {
                 // A line has announced this trigger, and the final cases have others.
                 let is_announced =
                     self.goes_on(scenario) && key.symptom().is_some() && path.starts_with(&self.directory);
-                if !is_announced && report.failures.iter().any(|failed| FailureKey::of(&failed.failure) == key) {
+                if !is_announced && report.failures.iter().any(|failed| failed.failure.key() == key) {
                     // An error is ignored, because a second case of one failure does no harm.
                     _ = fs::remove_file(path);
                 } else {

@@ -25,7 +25,7 @@ pub(crate) enum Cause {
     /// A stored file is not a case.
     Unreadable(Unreadable),
     /// A case no longer tests its original failure.
-    Stale { case: PathBuf, reason: String },
+    Stale { case: PathBuf, reason: String, is_for_a_knob: bool },
     /// It is unknown whether progress was possible in a case.
     UndecidedCase { case: PathBuf, reason: String },
     /// The harness failed in a case.
@@ -107,7 +107,7 @@ impl fmt::Display for Problem {
         match cause {
             Cause::Unlisted { folder, error } => write!(f, "{}: {error}", folder.display()),
             Cause::Unreadable(unreadable) => unreadable.fmt(f),
-            Cause::Stale { case, reason } => write!(f, "STALE {}: {reason}", case.display()),
+            Cause::Stale { case, reason, .. } => write!(f, "STALE {}: {reason}", case.display()),
             Cause::UndecidedCase { case, reason } => write!(f, "UNDECIDED {}: {reason}", case.display()),
             Cause::BugInCase { case, reason } => write!(f, "{}: {reason}", case.display()),
             Cause::Bug { seed, reason } => write!(f, "{scenario}  seed {seed}: {reason}"),

@@ -10,7 +10,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use crate::corpus;
 use crate::corpus::store::unused;
 use crate::run::Failure;
-use crate::triage::{ALIKE_MAX, Admission, FailureKey, Likeness, Marks, admit};
+use crate::triage::{ALIKE_MAX, Admission, FailureKey, GroupKey, Marks, admit};
 
 /// The most failures of one signature with such a case. A text with a random word makes each failure unlike all others.
 const SIGNATURE_MAX: usize = 100;
@@ -22,7 +22,7 @@ pub(super) struct Provisional(Mutex<Vec<Entry>>);
 struct Entry {
     scenario: String,
     marks: Marks,
-    likeness: Likeness,
+    group_key: GroupKey,
     /// The name under which it was announced.
     name: Option<u64>,
     /// The file, while it is provisional.
@@ -48,7 +48,7 @@ impl Provisional {
         by: &str,
         goes_on: bool,
     ) -> Option<io::Result<PathBuf>> {
-        let (scenario, marks, likeness) = (&failure.stored.case.scenario, Marks::of(failure), Likeness::of(failure));
+        let (scenario, marks, group_key) = (&failure.stored.case.scenario, failure.marks(), failure.group_key());
         // The lock is held during the write. So no seed counts as failed before its failure has a file.
         let mut entries = self.entries();
         let earlier =
@@ -58,7 +58,7 @@ impl Provisional {
         let is_new = match marks.name() {
             Some(_) => name.is_some() && admit(&known, &marks) == Admission::New,
             None => {
-                let alike = earlier.clone().filter(|it| it.likeness == likeness).count();
+                let alike = earlier.clone().filter(|it| it.group_key == group_key).count();
                 known.len() < SIGNATURE_MAX && alike < ALIKE_MAX && !known.contains(&marks)
             }
         };
@@ -74,7 +74,7 @@ impl Provisional {
             None => write(failure, directory, by),
         };
         let path = written.as_ref().ok().filter(|(_, is_new)| *is_new).map(|(path, _)| path.clone());
-        entries.push(Entry { scenario: scenario.clone(), marks, likeness, name, path });
+        entries.push(Entry { scenario: scenario.clone(), marks, group_key, name, path });
         Some(written.map(|(path, _)| path))
     }
 
@@ -88,8 +88,7 @@ impl Provisional {
         earlier: Option<&Path>,
         directory: &Path,
     ) -> Option<FinalFile> {
-        let (path, marks) =
-            (corpus::named_path(directory, failure, name.unwrap_or(failure.seed().0)), Marks::of(failure));
+        let (path, marks) = (corpus::named_path(directory, failure, name.unwrap_or(failure.seed().0)), failure.marks());
         let is_own = |entry: &Entry, file: &Path| match name {
             Some(_) => runs.contains(&entry.marks) && file.parent() == path.parent(),
             None => entry.marks == marks && file == path,

@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use sim::Outcome;
+use sim::internal::is_refused_for_a_knob;
 
 use super::effort::Effort;
 use super::lines::found_line;
@@ -17,7 +18,6 @@ use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, within};
 use crate::run::{Expect, Failure, StoredCase};
 use crate::scenario::Scenario;
-use crate::triage::{FailureKey, Likeness};
 
 /// The result of a stored case.
 pub(crate) struct StoredResult {
@@ -139,17 +139,19 @@ impl Pipeline<'_> {
             CaseStatus::AsExpected { known } => Ok((known, None)),
             CaseStatus::Failed(failure) => {
                 self.announce(scenario, &failure, path);
-                let (likeness, key) = (Likeness::of(&*failure), FailureKey::of(&*failure));
+                let (group_key, key) = (failure.group_key(), failure.key());
                 let mut alike =
-                    findings.failures().filter(|it| it.standing == Standing::New && it.likeness == likeness);
+                    findings.failures().filter(|it| it.standing == Standing::New && it.group_key == group_key);
                 let effort = match self.effort(self.shrink_time) {
-                    effort if !likeness.is_of_servers() => effort.after_alike(alike.next().is_some()),
+                    effort if !group_key.is_of_servers() => effort.after_alike(alike.next().is_some()),
                     _ if alike.any(|it| it.key == key) => Effort::NoRun,
                     effort => effort,
                 };
                 Ok((false, Some(self.stored_failure(scenario, path, &stored, *failure, effort))))
             }
-            CaseStatus::Stale(reason) => Err(Cause::Stale { case, reason }),
+            CaseStatus::Stale(reason) => {
+                Err(Cause::Stale { case, reason, is_for_a_knob: is_refused_for_a_knob(scenario.spec(), &stored.case) })
+            }
             CaseStatus::Undecided(reason) => Err(Cause::UndecidedCase { case, reason }),
             CaseStatus::Bug(reason) => Err(Cause::BugInCase { case, reason }),
         };

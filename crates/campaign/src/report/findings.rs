@@ -3,13 +3,13 @@
 use super::{Failed, Report};
 use crate::run::Failure;
 use crate::run::errors::ServerError;
-use crate::triage::{Admission, Finding, Marks, Member, admit, findings};
+use crate::triage::{Admission, Finding, Member, admit, findings};
 
 impl Report {
     /// Adds a failure of `hits` seeds. Call this in the order of the indexes.
     pub(crate) fn take_failure(&mut self, failure: Failure, exit: Option<ServerError>, index: u64, hits: u64) {
         self.exits.extend(exit.map(|exit| (failure.digest.as_u64(), exit)));
-        let (known, marks) = (self.failures.iter().map(|failed| Marks::of(&failed.failure)), Marks::of(&failure));
+        let (known, marks) = (self.failures.iter().map(|failed| failed.failure.marks()), failure.marks());
         let new = Failed { seed: failure.seed(), failure, index, hits };
         match admit(&Vec::from_iter(known), &marks) {
             Admission::New => self.failures.push(new),
@@ -26,7 +26,7 @@ impl Report {
     /// Returns the findings, each with its simplest failure and the hits of all.
     pub(crate) fn findings(&self) -> Vec<(Failed, Finding)> {
         let member = |Failed { failure, index, hits, .. }: &Failed| Member {
-            marks: Marks::of(failure),
+            marks: failure.marks(),
             hits: *hits,
             cost: failure.cost(),
             index: *index,

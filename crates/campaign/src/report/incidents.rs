@@ -4,12 +4,12 @@ use std::mem;
 
 use serde::{Deserialize, Serialize};
 use sim::internal::is_disturbance;
-use sim::internal::knobs::INCIDENT;
 use sim::internal::sweep::is_calm;
 use sim::{Case, ItemOutcome, Outcome, Seed, Time};
 
+use crate::diagnosis::AwaitedIncident;
 use crate::run::StoredCase;
-use crate::run::errors::{Awaited, Errors, IncidentRules, ServerError, TestTally, Usual, first_fault};
+use crate::run::errors::{Errors, IncidentRules, ServerError, TestTally, Usual, first_fault};
 use crate::scenario::Scenario;
 use crate::sorting::sort_by_key;
 
@@ -64,7 +64,7 @@ impl Incidents {
         }
         let seen = |error: &ServerError| {
             let mut case = case.clone().with_learned(outcome);
-            case.knobs.insert(INCIDENT.to_owned(), Awaited::knob_of(error));
+            AwaitedIncident::set(&mut case, error.key);
             let before = |(item, outcome): (&sim::Item, &ItemOutcome)| match *outcome {
                 ItemOutcome::Fired(time) if time <= error.time && is_disturbance(scenario.spec(), item) => {
                     Some((time, item.to_string()))
@@ -121,7 +121,7 @@ impl Seen {
     pub(crate) fn beyond(mut self, usual: &Usual) -> Option<Seen> {
         let news = usual.news(&self.error)?;
         if news.key != self.error.key {
-            self.case.case.knobs.insert(INCIDENT.to_owned(), Awaited::knob_of(news));
+            AwaitedIncident::set(&mut self.case.case, news.key);
             self.error = news.clone();
         }
         Some(self)

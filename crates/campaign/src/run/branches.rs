@@ -15,11 +15,11 @@ use sim::internal::model::{Action, Item, Onset, Plan};
 use sim::{Case, Domain, Hex, ItemOutcome, Outcome, RunOptions, Seed, Spec, Target, Time, Violation, mix};
 
 use super::{Memo, RunError, Runs};
+use crate::diagnosis::words::normalized;
 use crate::environment::progress::{INTERRUPTED, Phase};
 use crate::environment::threads::spawn_in;
 use crate::environment::unless_interrupted;
 use crate::environment::wall::Stopwatch;
-use crate::triage::normalized;
 
 /// The moments of the first overview, equally spaced in events.
 const MOMENTS: usize = 12;

@@ -134,5 +134,5 @@ fn failure_of(runs: &Runs<'_>, first: &Failure, case: Case, until_heal: bool) ->
 /// As for the shrinker, a failure needs the same signature and identity, and must come before the heal if the first one does.
 fn is_same(first: &Failure, found: &Failure, outcome: &Outcome) -> bool {
     let is_late = outcome.plan_time(first.time) < found.stored.case.plan.heal.at_ns && outcome.core.is_some();
-    !is_late && found.repeats(first) && triage::is_kept(&first.stored.case, outcome)
+    !is_late && found.repeats(first) && triage::may_replace(&first.diagnosis(), &found.diagnosis())
 }

@@ -3,19 +3,19 @@
 use std::fmt;
 use std::time::Duration;
 
-use sim::internal::knobs::{CAUSE_KNOBS, INCIDENT};
 use sim::internal::labels::is_reserved;
-use sim::internal::model;
+use sim::internal::{model, property_of};
 use sim::{Case, Class, Digest, End, FaultKind, Item, ItemOutcome, Outcome, Record, RunOptions, Seed, Time};
 
-use super::errors::{Awaited, Errors, INCIDENT_FAILURE, is_incident};
+use super::errors::{Errors, INCIDENT_FAILURE, is_incident};
 use super::stored::{Expect, StoredCase};
 use super::{RealInputs, RunError, Runs};
+use crate::diagnosis::{self, Diagnosis};
 use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::scenario::{DIVERGENCE, Scenario};
 use crate::sorting::sort_by_key;
-use crate::triage::{self, Sighting};
+use crate::triage::{self, FailureKey, GroupKey, Marks, Similarity};
 
 const TWIN_HINT: &str = "`twin` finds the first difference";
 const FILE_HINT: &str =
@@ -106,14 +106,6 @@ impl From<Class> for FailureClass {
     }
 }
 
-impl<'a> From<&'a Failure> for Sighting<'a> {
-    fn from(failure: &'a Failure) -> Sighting<'a> {
-        let Failure { signature, identity, explanation, digest, struck, stored, .. } = failure;
-        let accepted = failure.accepted();
-        Sighting { signature, identity, explanation, digest: *digest, accepted, case: &stored.case, struck }
-    }
-}
-
 impl Failure {
     /// Returns the failure of a run, if it failed.
     pub fn of(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Option<Failure> {
@@ -158,13 +150,42 @@ impl Failure {
 
     /// Returns the second half of the signature.
     pub fn property(&self) -> &str {
-        self.signature.rsplit("::").next().unwrap_or(&self.signature)
+        property_of(&self.signature)
+    }
+
+    /// Decodes what its run has found. Only a further run has the [claim](Diagnosis::with_claim).
+    pub(crate) fn diagnosis(&self) -> Diagnosis {
+        let verdict = Diagnosis {
+            signature: self.signature.clone(),
+            identity: self.identity.clone(),
+            message: self.explanation.clone(),
+            known_as: self.accepted().map(String::from),
+            digest: Some(self.digest),
+            ..Diagnosis::default()
+        };
+        verdict.with_case(&self.stored.case, &self.struck)
+    }
+
+    pub(crate) fn key(&self) -> FailureKey {
+        FailureKey::of(&self.diagnosis())
+    }
+
+    pub(crate) fn group_key(&self) -> GroupKey {
+        GroupKey::of(&self.stored.case.scenario, &self.diagnosis())
+    }
+
+    pub(crate) fn marks(&self) -> Marks {
+        Marks::of(&self.diagnosis())
+    }
+
+    /// Tells how much it has in common with an earlier failure.
+    pub(crate) fn compare(&self, earlier: &FailureKey) -> Similarity {
+        triage::compare(earlier, &self.diagnosis())
     }
 
     /// Returns the knobs that its case has from a run, and not from the seed.
     pub(crate) fn learned_knobs(&self) -> Vec<(String, u64)> {
-        let is_learned = |name: &str| name.starts_with(sim::LEARNED_PREFIX) && !CAUSE_KNOBS.contains(&name);
-        self.stored.case.knobs.clone().into_iter().filter(|(name, _)| is_learned(name)).collect()
+        diagnosis::stored::learned_knobs(&self.stored.case)
     }
 
     /// Whether its case has ended at an incident that is no failure.
@@ -174,23 +195,23 @@ impl Failure {
 
     /// Returns the key of its incident, if the scenario makes that a failure.
     pub(crate) fn incident_key(&self) -> Option<u64> {
-        let knob = self.stored.case.knobs.get(INCIDENT).filter(|_| self.signature == INCIDENT_FAILURE)?;
-        Some(Awaited::from_knob(*knob).key)
+        self.diagnosis().incident.filter(|_| self.signature == INCIDENT_FAILURE).map(|incident| incident.key)
     }
 
     /// Whether the failure has this signature and identity.
     pub(crate) fn shows(&self, signature: &str, identity: &str) -> bool {
-        Sighting::from(self).shows(signature, identity)
+        self.diagnosis().shows(signature, identity)
     }
 
-    /// Whether a variant of a case has the failure of that case.
+    /// Whether a variant of a case has the failure of that case, and is known only if that is.
     pub(super) fn repeats(&self, first: &Failure) -> bool {
         self.shows(&first.signature, &first.identity) && self.accepted() == first.accepted()
     }
 
-    /// Returns the failure with a case that [keeps its message](triage::keep_message).
+    /// Returns the failure with a case that [keeps its message](diagnosis::stored::keep_message).
     pub(crate) fn keeping_message(mut self) -> Failure {
-        triage::keep_message(&mut self.stored.case, &self.signature, &self.explanation);
+        let diagnosis = self.diagnosis();
+        diagnosis::stored::keep_message(&mut self.stored.case, &diagnosis);
         self
     }
 
@@ -236,6 +257,16 @@ impl Failure {
         (self.diverged(&second, if has_settled { FILE_HINT } else { TWIN_HINT }), Some(rerun))
     }
 
+    /// Returns the line `sim: FAILED`, and below it the sentence of its diagnosis.
+    pub(crate) fn verdict(&self, diagnosis: &Diagnosis) -> String {
+        let Failure { signature, time, event, digest, stored, .. } = self;
+        let Case { scenario, seed, .. } = &stored.case;
+        let verdict = if self.is_incident() { "INCIDENT" } else { "FAILED" };
+        let facts = format!("{scenario}  {signature}  seed {seed}  at {time}  event {event}  digest {digest}");
+        let known = diagnosis.known_as.as_ref().map(|line| format!("\n  known:  {line}")).unwrap_or_default();
+        format!("sim: {verdict} {facts}\n  {}{known}", diagnosis.sentence().replace('\n', "\n  "))
+    }
+
     /// Begins a phase of the work on this failure, such as `explaining`.
     pub(crate) fn phase<'a>(&self, runs: &Runs<'a>, work: &str) -> Phase<'a> {
         let (scenario, signature, seed) = (runs.scenario.name(), &self.signature, self.seed());
@@ -257,12 +288,7 @@ impl Failure {
 /// The facts in one line, and the explanation below it.
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Failure { signature, explanation, time, event, digest, stored, .. } = self;
-        let Case { scenario, seed, .. } = &stored.case;
-        let verdict = if self.is_incident() { "INCIDENT" } else { "FAILED" };
-        writeln!(f, "sim: {verdict} {scenario}  {signature}  seed {seed}  at {time}  event {event}  digest {digest}")?;
-        write!(f, "  {}", explanation.replace('\n', "\n  "))?;
-        self.accepted().map_or(Ok(()), |line| write!(f, "\n  known:  {line}"))
+        f.write_str(&self.verdict(&self.diagnosis()))
     }
 }
 
@@ -272,7 +298,7 @@ pub(crate) fn with_results(scenario: &Scenario, stored: &StoredCase, outcome: &O
     with_results.expect = expected(scenario, stored, outcome);
     with_results.case.plan.heal.core = with_results.case.plan.heal.core.or_else(|| outcome.core.clone());
     with_results.case.knobs.extend(outcome.learned_knobs());
-    triage::record(&mut with_results.case, outcome);
+    diagnosis::stored::record(&mut with_results.case, outcome);
     outcome.name_lines(&mut with_results.case.plan);
     with_results.fired = fired(&stored.case, outcome);
     with_results.reached = reached_labels(outcome);

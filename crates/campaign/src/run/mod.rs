@@ -8,7 +8,6 @@ pub(crate) mod ext4;
 pub(crate) mod failure;
 mod inputs;
 mod memo;
-pub(crate) mod mistake;
 pub(crate) mod needs;
 pub(crate) mod shrinking;
 mod stored;
@@ -22,18 +21,19 @@ use std::sync::Arc;
 use sim::file_system::ShowDisk;
 #[cfg(feature = "cli")]
 use sim::internal::LiveTrace;
-use sim::internal::knobs::{INCIDENT, WARM_UP_NS};
+use sim::internal::knobs::WARM_UP_NS;
 use sim::internal::labels::SUSPECTED_MISTAKE;
 use sim::internal::sweep::PointLog;
-use sim::internal::{StateLog, is_hosted};
+use sim::internal::{ClaimLog, StateLog, is_hosted};
 use sim::{Case, CaseError, HALTED, NOT_SIMULATED, Outcome, Record, RunContext, RunOptions, Time};
 
-use self::errors::{Awaited, ErrorLog, Errors, first_fault};
+use self::errors::{ErrorLog, Errors, first_fault};
 pub use self::failure::{Failure, FailureClass};
 pub use self::inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};
 pub use self::memo::Memo;
 pub use self::shrinking::{SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
 pub use self::stored::{CASE_FORMAT, Expect, Found, StoredCase};
+use crate::diagnosis::{AwaitedIncident, mistake};
 use crate::environment::{Watchdog, debugger, unless_interrupted};
 use crate::scenario::Scenario;
 
@@ -216,7 +216,9 @@ impl Runs<'_> {
         let watch = break_at.is_none().then(|| self.watchdog.watch(&case.scenario, case.seed));
         let pulse = watch.as_ref().map(|watch| &watch.signs.pulse);
         let log = is_hosted(self.scenario.spec()).then(Arc::<ErrorLog>::default);
+        let claims = Arc::<ClaimLog>::default();
         let add = |context: &mut RunContext| {
+            context.insert(Arc::clone(&claims));
             log.iter().for_each(|log| context.insert(Arc::clone(log)));
             watch.iter().for_each(|watch| context.insert(Arc::clone(&watch.signs.probe)));
             add_constants(context);
@@ -235,8 +237,9 @@ impl Runs<'_> {
         if errors.are_watched() {
             let first_fault = first_fault(self.scenario.spec(), case, &outcome);
             errors.forget_routine(first_fault);
-            errors.label(&mut outcome, first_fault, case.knobs.get(INCIDENT).map(|knob| Awaited::from_knob(*knob).key));
+            errors.label(&mut outcome, first_fault, AwaitedIncident::of_case(case));
         }
+        errors.claim = outcome.violation().and_then(|violation| errors.claim_behind(violation, &claims));
         Ok((outcome, errors))
     }
 }

@@ -7,12 +7,13 @@ use std::thread;
 use std::time::Duration;
 
 use sim::internal::{has_executables, with_patience};
-use sim::{Candidate, Case, End, Outcome, Shrinker, Shrunk, Size};
+use sim::{Candidate, End, Outcome, Shrinker, Shrunk, Size};
 
 use super::ext4::{self, NotOnExt4};
 use super::failure::{Failure, FailureClass};
 use super::stored::StoredCase;
 use super::{Memo, RunError, Runs};
+use crate::diagnosis::Diagnosis;
 use crate::environment::progress::Phase;
 use crate::environment::settings::ShrinkVariables;
 use crate::environment::threads::spawn_in;
@@ -130,8 +131,7 @@ impl ShrinkLimits {
         let search = Search {
             runs,
             shrinker: Mutex::new(shrinker),
-            original: &stored.case,
-            accepted: failure.accepted(),
+            original: failure.diagnosis(),
             memo: Memo::default(),
             reported: Condvar::new(),
             started: Stopwatch::start(),
@@ -217,9 +217,7 @@ impl ShrinkBudget {
 struct Search<'a> {
     runs: &'a Runs<'a>,
     shrinker: Mutex<Shrinker>,
-    original: &'a Case,
-    /// The known failure that it matches.
-    accepted: Option<&'a str>,
+    original: Diagnosis,
     memo: Memo,
     /// Signals a finished run, because there may be new candidates.
     reported: Condvar,
@@ -241,7 +239,7 @@ impl Search<'_> {
             let run = within(move |age| age >= time.saturating_add(GRACE), run);
             let mut shrinker = self.shrinker();
             match run {
-                Ok(Ok(outcome)) => shrinker.report(&candidate, Ok(self.without_other_fault(outcome))),
+                Ok(Ok(outcome)) => shrinker.report(&candidate, Ok(self.without_other_failure(outcome))),
                 Ok(Err(RunError::Case(error))) => shrinker.report(&candidate, Err(error)),
                 Ok(Err(RunError::Bug(_))) | Err(_) => self.failed.store(true, Ordering::Relaxed),
             }
@@ -258,11 +256,11 @@ impl Search<'_> {
         self.reported.notify_all();
     }
 
-    /// A failure must not shrink to a known one, or to one with another error, although the signature and the identity are the same.
-    fn without_other_fault(&self, outcome: Outcome) -> Outcome {
-        let is_other = outcome.violation().is_some()
-            && (self.runs.scenario.accepted(&outcome).as_deref() != self.accepted
-                || !triage::is_kept(self.original, &outcome));
+    /// The shrinker compares only signatures and identities. So a run that [cannot replace](triage::may_replace) the original passes for it.
+    fn without_other_failure(&self, outcome: Outcome) -> Outcome {
+        let found = Diagnosis::of_outcome(&outcome);
+        let found = found.map(|found| Diagnosis { known_as: self.runs.scenario.accepted(&outcome), ..found });
+        let is_other = found.is_some_and(|found| !triage::may_replace(&self.original, &found));
         if is_other { Outcome { end: End::Passed, ..outcome } } else { outcome }
     }
 

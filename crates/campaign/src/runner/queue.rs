@@ -14,7 +14,6 @@ use super::Campaign;
 use crate::report::{HarnessError, Report, Run, Undecided};
 use crate::run::archive::{Explored, GENERATION};
 use crate::sweep::{Sweep, Variant};
-use crate::triage::FailureKey;
 
 /// The distance between the positions of two seeds. The variants lie between them.
 const STRIDE: u64 = 1 << 20;
@@ -180,7 +179,7 @@ impl<'a> Queue<'a> {
             (Some(sweep), Some(survey), Some(variant)) => {
                 let serious = run.incidents.all().iter().filter(|seen| seen.error.is_telling());
                 let incidents = Vec::from_iter(serious.map(|seen| (&seen.error, seen.plan_time)));
-                let failure = run.failure.as_ref().map(|failure| content_hash(&FailureKey::of(failure)));
+                let failure = run.failure.as_ref().map(|failure| content_hash(&failure.key()));
                 sweep.take_variant(&variant, &run.outcome, survey, failure, &incidents);
                 return self.report.take_variant(run, &variant);
             }

@@ -1,12 +1,13 @@
 //! The runs of a [sweep](crate::sweep): the calm run before the first seed, and the variants between the seeds.
 
 use super::{Campaign, Shard};
+use crate::diagnosis::stored::record_trigger;
 use crate::report::Run;
 use crate::run::boots::Boots;
 use crate::run::{RunError, Runs};
 use crate::scenario::Scenario;
 use crate::sweep::{Sweep, Variant};
-use crate::triage::{FailureKey, record_trigger};
+use crate::triage::Similarity;
 
 impl Campaign {
     /// Returns the run without faults whose points the first round visits, if this shard has such a round.
@@ -35,8 +36,11 @@ impl Campaign {
         {
             let fails_anyway = self.keep_going && {
                 let control = boots.memo_of_variant(index).run(|| self.run_case(runs, control.clone(), index, None));
-                let own = FailureKey::of(&*failure);
-                control.ok().and_then(|run| run.failure).is_some_and(|other| FailureKey::of(&other).says_the_same(&own))
+                let own = failure.key();
+                control
+                    .ok()
+                    .and_then(|run| run.failure)
+                    .is_some_and(|other| other.compare(&own) >= Similarity::SameMessage)
             };
             record_trigger(&mut failure.stored.case, Some(object).filter(|_| !fails_anyway));
         }

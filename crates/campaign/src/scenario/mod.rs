@@ -18,8 +18,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use sim::file_system::ShowDisk;
-use sim::internal::is_hosted;
 use sim::internal::protocol::removed_kinds;
+use sim::internal::{is_hosted, property_of};
 use sim::{ASSERTION_PREFIX, Case, CaseError, Outcome, RunContext, RunOptions, Spec};
 
 pub use self::builder::{Builder, scenario};
@@ -194,7 +194,7 @@ pub(crate) fn named<'a>(
 ) -> Result<BTreeSet<String>, String> {
     let mut named = BTreeSet::new();
     for name in names {
-        let is_named = |signature: &&String| *signature == name || signature.rsplit("::").next() == Some(name);
+        let is_named = |signature: &&String| *signature == name || property_of(signature) == name;
         let assertions = suites.iter().filter_map(|suite| assertion(name, suite));
         let mut found = known.iter().filter(is_named).cloned().chain(assertions).peekable();
         if found.peek().is_none() {

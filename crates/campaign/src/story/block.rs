@@ -7,6 +7,7 @@ use sim::internal::sweep::is_swept;
 use sim::{Item, Shrunk, Story, Time};
 
 use super::{ReplayCommand, Strikes};
+use crate::diagnosis::Diagnosis;
 use crate::logs::plain;
 use crate::quantity::Span;
 use crate::run::Failure;
@@ -68,8 +69,13 @@ pub(super) struct RunFacts {
 }
 
 impl Block {
-    pub(super) fn new(failure: &Failure, found: Option<String>, replay: &ReplayCommand) -> Block {
-        Block { verdict: failure.to_string(), found, facts: None, needs: None, replay: replay.clone() }
+    pub(super) fn new(
+        failure: &Failure,
+        diagnosis: &Diagnosis,
+        found: Option<String>,
+        replay: &ReplayCommand,
+    ) -> Block {
+        Block { verdict: failure.verdict(diagnosis), found, facts: None, needs: None, replay: replay.clone() }
     }
 
     pub(super) fn set_needs(&mut self, needs: Option<&Needs>) {

@@ -38,6 +38,7 @@ pub(crate) use self::restarts::Restarts;
 use self::states::States;
 pub(crate) use self::strike::action;
 use self::threads::Threads;
+use crate::diagnosis::Diagnosis;
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::logs::{Kinds, plain};
 use crate::run::errors::{Errors, ServerError, first_fault};
@@ -51,6 +52,8 @@ const REPORT_LINES: usize = 48;
 
 /// The report of a failure.
 pub(crate) struct FailureReport {
+    /// What the run has found. Each form of the report takes its sentence from here.
+    pub(crate) diagnosis: Diagnosis,
     /// The names and the clock of the report.
     pub(crate) wording: Wording,
     /// The cause in a few lines. Only the failure of a server has them.
@@ -145,15 +148,9 @@ impl FailureReport {
         let spec = runs.scenario.spec();
         let wording = runs.scenario.constant::<Wording>().map(Arc::unwrap_or_clone).unwrap_or_default();
         let opening = if is_hosted(spec) { opening::without_run(spec, failure, None, &wording) } else { Vec::new() };
-        FailureReport {
-            wording,
-            opening,
-            error: None,
-            story: None,
-            backtrace: None,
-            waits: None,
-            block: Block::new(failure, found, replay),
-        }
+        let diagnosis = failure.diagnosis();
+        let block = Block::new(failure, &diagnosis, found, replay);
+        FailureReport { diagnosis, wording, opening, error: None, story: None, backtrace: None, waits: None, block }
     }
 
     /// Adds the exit of a server in the first run to a [brief](Self::brief) report. A full one has it already.
@@ -214,6 +211,7 @@ impl FailureReport {
         let compare = || printed.unusual(runs, case, !errors.all().is_empty());
         let (unusual, usual) = story.as_ref().and_then(|_| unless_interrupted(compare)).unwrap_or_default();
 
+        let diagnosis = failure.diagnosis().with_claim(errors.claim.as_ref());
         let violation = outcome.and_then(Outcome::violation);
         let explanation = violation.map_or("", |violation| &violation.explanation);
         let mut states =
@@ -232,7 +230,7 @@ impl FailureReport {
         let other_faults = by_chance.cloned().chain(starved).chain(strikes.of_messages(&failure.struck)).collect();
         let has_faults = !failure.struck.is_empty() || !starvations.is_empty();
         let has_plan = strikes.scripted.is_empty() || !case.plan.items.is_empty();
-        let mut block = Block::new(failure, found, replay);
+        let mut block = Block::new(failure, &diagnosis, found, replay);
         block.facts = Some(RunFacts {
             output: output.unwrap_or_default(),
             states,
@@ -262,6 +260,7 @@ impl FailureReport {
             let lines = &unusual.in_order();
             let unusual = errors.since(first_fault).filter_map(|error| usual.news(error)).collect();
             opening.lines(&Facts {
+                diagnosis: &diagnosis,
                 violation,
                 wording: &wording,
                 errors: &errors,
@@ -282,7 +281,16 @@ impl FailureReport {
             let fault = faults.min_by_key(|item| !is_swept(item)).and_then(|item| strikes.event(item));
             Cause { fault, events, starvations, unusual, excerpt }
         });
-        FailureReport { wording, opening: opening.unwrap_or_default(), error, story, backtrace, waits, block }
+        FailureReport {
+            diagnosis,
+            wording,
+            opening: opening.unwrap_or_default(),
+            error,
+            story,
+            backtrace,
+            waits,
+            block,
+        }
     }
 }
 

@@ -1,5 +1,6 @@
 //! The absent calls, the limits and the outside names that the processes of a failure have met. They may be its cause, but most are harmless.
 
+use sim::internal::is_of_engine;
 use sim::internal::labels::OUTSIDE_PREFIX;
 use sim::internal::model::Wording;
 use sim::{ABSENT_PREFIX, Case, LIMIT_PREFIX, NodeId, Outcome, PROCESS_PREFIX, Violation};
@@ -23,7 +24,7 @@ pub(super) fn lines(case: &Case, outcome: &Outcome, wording: &Wording) -> Vec<St
 /// Returns the node that has failed by itself. A client often fails because of a server.
 fn only_node(violation: &Violation) -> Option<NodeId> {
     violation.node.filter(|node| !node.is_client()).filter(|node| match &violation.witnesses[..] {
-        [] => violation.signature.starts_with("sim::"),
+        [] => is_of_engine(&violation.signature),
         witnesses => witnesses.iter().all(|witness| witness.node == *node),
     })
 }

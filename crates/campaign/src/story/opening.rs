@@ -17,6 +17,7 @@ use super::routine::Routine;
 use super::strike::{Kill, Strike, action};
 use super::transcript::{Printed, Transcript};
 use super::work::Work;
+use crate::diagnosis::Diagnosis;
 use crate::logs::{Kind, plain};
 use crate::run::Failure;
 use crate::run::errors::{Errors, INCIDENT_FAILURE, ServerError};
@@ -52,6 +53,7 @@ pub(super) struct Opening {
 
 /// What else is known of the run.
 pub(super) struct Facts<'a> {
+    pub(super) diagnosis: &'a Diagnosis,
     pub(super) violation: &'a Violation,
     pub(super) wording: &'a Wording,
     pub(super) errors: &'a Errors,
@@ -150,8 +152,7 @@ impl Opening {
         lines.splice(..0, strikes.iter().map(|strike| (Some(strike.time), "fault", strike.describe(wording))));
         lines.extend(others.map(|text| (None, "faults", text)));
         sort_by_key(&mut lines, |(time, title, _)| (*time, *title != "before"));
-        let Violation { time, explanation, signature, .. } = facts.violation;
-        lines.extend(failure_line(signature, *time, explanation, wording));
+        lines.extend(failure_line(facts.diagnosis, facts.violation.time, wording));
         lines.into_iter().map(format).collect()
     }
 
@@ -251,7 +252,7 @@ pub(super) fn without_run(
     exit: Option<&ServerError>,
     wording: &Wording,
 ) -> Vec<String> {
-    let Failure { signature, time, explanation, struck, .. } = failure;
+    let Failure { time, struck, .. } = failure;
     let all = Vec::from_iter(struck.iter().filter(|item| is_disturbance(spec, item)).enumerate());
     let mut shown = Vec::from_iter(all.iter().rev());
     sort_by_key(&mut shown, |(_, item)| (!is_swept(item), Strike::new(*time, 0, item, &[], None).mildness()));
@@ -260,7 +261,7 @@ pub(super) fn without_run(
     let others = (all.len() > shown.len()).then(|| (None, "faults", count_of_faults(all.len())));
     let faults = shown.iter().map(|(_, item)| (None, "fault", action(item, &[], wording)));
     let exit = exit.map(|exit| (Some(exit.time), "then", sentence(exit, wording)));
-    let failure = failure_line(signature, *time, explanation, wording);
+    let failure = failure_line(&failure.diagnosis(), *time, wording);
     others.into_iter().chain(faults).chain(exit).chain(failure).map(format).collect()
 }
 
@@ -270,9 +271,9 @@ pub(super) fn sentence(error: &ServerError, wording: &Wording) -> String {
 }
 
 /// The case of an incident ends with the line about it, and needs no other.
-fn failure_line(signature: &str, time: Time, explanation: &str, wording: &Wording) -> Option<Line> {
-    let first = explanation.lines().next().unwrap_or_default();
-    (!signature.starts_with(INCIDENT_FAILURE)).then(|| (Some(time), "failure", wording.explanation(first)))
+fn failure_line(diagnosis: &Diagnosis, time: Time, wording: &Wording) -> Option<Line> {
+    let line = || (Some(time), "failure", wording.explanation(&diagnosis.headline()));
+    (!diagnosis.signature.starts_with(INCIDENT_FAILURE)).then(line)
 }
 
 fn count_of_faults(count: usize) -> String {

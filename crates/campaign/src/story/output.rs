@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use sim::internal::Note;
+use sim::internal::{Note, is_of_engine};
 use sim::{Event, ProcessEvent, Record, SANITIZER, Violation};
 
 /// The number of lines to keep.
@@ -24,8 +24,7 @@ impl<'a> LastLines<'a> {
 
     pub(super) fn observe(&mut self, record: &Record) {
         // The node of a checker's violation is only the one whose event revealed it.
-        if record.node.is_none() || record.node != self.violation.node || !self.violation.signature.starts_with("sim::")
-        {
+        if record.node.is_none() || record.node != self.violation.node || !is_of_engine(&self.violation.signature) {
             return;
         }
         match &record.what {

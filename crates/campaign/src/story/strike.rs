@@ -8,8 +8,8 @@ use sim::internal::model::{Cue, Item, Moment, Wording};
 use sim::{NodeId, Target, Time};
 
 use super::work::Change;
+use crate::diagnosis::TriggerClass;
 use crate::sorting::sort_by_key;
-use crate::triage::Class;
 
 const LOSSES_MAX: usize = 2;
 const CHANGES_MAX: usize = 3;
@@ -96,7 +96,7 @@ impl Strike {
     }
 
     pub(super) fn is_restart(&self) -> bool {
-        Class::of(&self.item) == Some(Class::Restart)
+        TriggerClass::of(&self.item) == Some(TriggerClass::Restart)
     }
 
     /// Whether a file has lost data, or is left missing or empty.
@@ -106,13 +106,17 @@ impl Strike {
 
     /// A storm has a hundred pauses and jumps of clocks, and one crash that loses data or one kill in the middle of a job.
     pub(super) fn mildness(&self) -> u8 {
-        match Class::of(&self.item) {
-            Some(Class::Restart) if !self.losses.is_empty() || (self.has_damaged() && self.item.time().is_none()) => 0,
-            Some(Class::Restart) if self.has_damaged() => 1,
-            Some(Class::Restart | Class::DiskError | Class::Operator) => 2,
-            Some(Class::Network) => 3,
-            Some(Class::Delay) => 4,
-            Some(Class::Clock) | None => 5,
+        match TriggerClass::of(&self.item) {
+            Some(TriggerClass::Restart)
+                if !self.losses.is_empty() || (self.has_damaged() && self.item.time().is_none()) =>
+            {
+                0
+            }
+            Some(TriggerClass::Restart) if self.has_damaged() => 1,
+            Some(TriggerClass::Restart | TriggerClass::DiskError | TriggerClass::Operator) => 2,
+            Some(TriggerClass::Network) => 3,
+            Some(TriggerClass::Delay) => 4,
+            Some(TriggerClass::Clock) | None => 5,
         }
     }
 

@@ -11,7 +11,8 @@ use std::collections::BTreeSet;
 
 use sim::content_hash;
 
-use super::{Class, FailureKey, Sighting, Suspects, Trigger};
+use super::FailureKey;
+use crate::diagnosis::{Diagnosis, SuspectedFaults, Trigger, TriggerClass};
 use crate::sorting::sort_by_key;
 
 /// The most further symptoms of one property, and the most further messages, errors and triggers of one symptom. An error can have a
@@ -26,7 +27,7 @@ const LEVELS: usize = 5;
 pub(crate) struct Marks {
     pub(crate) key: FailureKey,
     /// Only the failure of a server has any.
-    pub(super) suspects: Suspects,
+    pub(super) suspects: SuspectedFaults,
 }
 
 /// The place of a failed run among earlier ones.
@@ -64,10 +65,9 @@ pub(crate) struct Finding {
 }
 
 impl Marks {
-    pub(crate) fn of<'a>(failure: impl Into<Sighting<'a>>) -> Marks {
-        let failure = failure.into();
-        let key = FailureKey::of(failure);
-        Marks { suspects: key.symptom().map(|_| Suspects::of(failure)).unwrap_or_default(), key }
+    pub(crate) fn of(diagnosis: &Diagnosis) -> Marks {
+        let key = FailureKey::of(diagnosis);
+        Marks { suspects: key.symptom().map(|_| diagnosis.suspects.clone()).unwrap_or_default(), key }
     }
 
     /// Returns the name of the finding that a server's failure begins, if it is the first one with its key. It does not depend on the seed.
@@ -165,8 +165,9 @@ fn by_classes(members: &[Member], mut rest: Vec<usize>) -> Vec<Finding> {
 }
 
 /// Returns the class that explains most failures. One that has been enough on its own comes first.
-fn likeliest(members: &[&Member]) -> Option<Class> {
-    let with = |class: Class| members.iter().filter(move |member| member.marks.suspects.classes.contains(&class));
+fn likeliest(members: &[&Member]) -> Option<TriggerClass> {
+    let with =
+        |class: TriggerClass| members.iter().filter(move |member| member.marks.suspects.classes.contains(&class));
     let is_enough = |class| with(class).any(|member| member.marks.suspects.classes.len() == 1);
     let hits = |class| with(class).map(|member| member.hits).sum::<u64>();
     let all = members.iter().flat_map(|member| member.marks.suspects.classes.iter().copied());

@@ -3,7 +3,7 @@
 use sim::internal::model::{self, Cue};
 use sim::{Case, FaultKind, Item, Point, Seed};
 
-use super::normalized;
+use crate::diagnosis::words::normalized;
 use crate::sorting::sort_by_key;
 
 /// The parts of a case that similar cases have in common. Times, knobs and the affected nodes do not matter.

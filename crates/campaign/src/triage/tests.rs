@@ -1,26 +1,32 @@
 use std::collections::BTreeSet;
 
-use sim::internal::knobs::CAUSE_KNOBS;
-use sim::{Expansion, Hex, Spec};
-
 use super::*;
+use crate::diagnosis::{CauseKey, Causes, Diagnosis, SuspectedFaults, TriggerClass};
 
-/// Describes the failed run of a server: its own error, the error of any service, its explanation, its faults and their point.
-fn run(own_error: Option<u64>, error: Option<u64>, explanation: &str, classes: &[Class], point: Option<u64>) -> Marks {
-    let mut case = Spec::new("s").expand(Hex(1), &Expansion::default());
-    let labels = Cause::new(0, error).labels([].into_iter(), Cause::new(0, own_error));
-    case.knobs.extend(CAUSE_KNOBS.map(str::to_owned).into_iter().zip(labels));
-    let (signature, digest) = ("s::check", Digest::from_u64(0));
-    let sighting = Sighting { signature, identity: "", explanation, digest, accepted: None, case: &case, struck: &[] };
-    Marks { key: FailureKey::of(sighting), suspects: Suspects { classes: classes.iter().copied().collect(), point } }
+/// Describes the failure of a server with its own error, and with the error of any service.
+fn diagnosis(signature: &str, own_error: Option<u64>, error: Option<u64>, message: &str) -> Diagnosis {
+    let causes = Causes::new(CauseKey::new(None, error), [].into_iter(), CauseKey::new(None, own_error));
+    Diagnosis { signature: signature.into(), message: message.into(), causes, ..Diagnosis::default() }
 }
 
-fn seed(message: &str, classes: &[Class]) -> Marks {
+/// Describes the failed run of a server: its own error, the error of any service, its explanation, its faults and their point.
+fn run(
+    own_error: Option<u64>,
+    error: Option<u64>,
+    explanation: &str,
+    classes: &[TriggerClass],
+    point: Option<u64>,
+) -> Marks {
+    let suspects = SuspectedFaults { classes: classes.iter().copied().collect(), point };
+    Marks::of(&Diagnosis { suspects, ..diagnosis("s::check", own_error, error, explanation) })
+}
+
+fn seed(message: &str, classes: &[TriggerClass]) -> Marks {
     run(None, None, &format!("the check printed {message:?}"), classes, None)
 }
 
 fn variant(message: &str, point: u64) -> Marks {
-    run(None, None, &format!("the check printed {message:?}"), &[Class::Network], Some(point))
+    run(None, None, &format!("the check printed {message:?}"), &[TriggerClass::Network], Some(point))
 }
 
 /// Returns the number of symptoms, and the findings of these runs.
@@ -37,7 +43,7 @@ fn triage(runs: impl IntoIterator<Item = Marks>) -> (usize, Vec<Finding>) {
 
 #[test]
 fn each_symptom_gets_a_report_and_each_message_or_trigger_a_line() {
-    use Class::{Delay, Network, Restart};
+    use TriggerClass::{Delay, Network, Restart};
     let exit = |error, explanation| run(Some(error), Some(error), explanation, &[Restart], None);
     let beside = |error| run(None, Some(error), "the check failed", &[Restart], None);
     let table = [
@@ -75,7 +81,7 @@ fn triggers_of_one_bug_displace_no_message_and_messages_no_symptom() {
 
 #[test]
 fn each_new_class_is_announced_under_the_name_of_its_final_finding() {
-    use Class::{Delay, Network, Restart};
+    use TriggerClass::{Delay, Network, Restart};
     let table = [
         (vec![seed("lost", &[Restart, Delay]), seed("lost", &[Network]), variant("lost", 1)], 3),
         (vec![seed("lost", &[Restart]), seed("lost", &[Restart, Delay]), seed("lost", &[Delay])], 2),
@@ -96,23 +102,21 @@ fn each_new_class_is_announced_under_the_name_of_its_final_finding() {
 
 #[test]
 fn key_of_a_release_still_matches_its_case() {
-    let mut case = Spec::new("s").expand(Hex(1), &Expansion::default());
-    let labels = Cause::new(0, Some(7)).labels([].into_iter(), Cause::new(0, Some(7)));
-    case.knobs.extend(CAUSE_KNOBS.map(str::to_owned).into_iter().zip(labels));
-    let (signature, explanation, digest) = ("s::recovery", "n1 did not listen on port 80 again", Digest::from_u64(0));
-    let today = Sighting { signature, identity: "", explanation, digest, accepted: None, case: &case, struck: &[] };
+    let signature = "s::recovery";
+    let today = &diagnosis(signature, Some(7), Some(7), "n1 did not listen on port 80 again");
     let released = |cause: u64| -> FailureKey {
         let key = serde_json::json!({ "signature": signature, "identity": "", "explanation": "", "cause": cause });
         serde_json::from_value(key).expect("a key")
     };
-    assert!(released(7).is_of(today) && !released(8).is_of(today));
+    assert_eq!([7, 8].map(|cause| compare(&released(cause), today)), [Similarity::Same, Similarity::SameProperty]);
     // The release has taken the error of a neighbour for the cause. Without that error, the case shows another bug.
-    assert!(released(8).is_still_of(today, &|key| key == 8) && !released(8).is_still_of(today, &|_| false));
+    assert!(has_blamed_a_neighbour(&released(8), today, &|key| key == 8));
+    assert!(!has_blamed_a_neighbour(&released(8), today, &|_| false));
 }
 
 #[test]
 fn failure_explains_only_those_with_its_message_and_one_of_its_classes() {
-    use Class::{Delay, Restart};
+    use TriggerClass::{Delay, Restart};
     for (own, other, explains) in [
         (seed("lost", &[Restart]), seed("lost", &[Restart, Delay]), true),
         (seed("lost", &[]), seed("lost", &[Delay]), true),
@@ -122,4 +126,33 @@ fn failure_explains_only_those_with_its_message_and_one_of_its_classes() {
     ] {
         assert_eq!(own.may_explain(&other), explains, "{own:?} and {other:?}");
     }
+}
+
+#[test]
+fn comparison_returns_the_most_that_two_failures_share() {
+    let check = |error, line: &str| diagnosis("s::check", None, error, &format!("the check printed {line:?}"));
+    let earlier = FailureKey::of(&check(Some(7), "job 3 is lost"));
+    for (today, expected) in [
+        (check(Some(7), "job 41 is lost"), Similarity::Same),
+        (check(Some(8), "job 3 is lost"), Similarity::SameMessage),
+        (check(Some(7), "job 3 ran twice"), Similarity::SameSymptom),
+        (diagnosis("s::check", Some(7), Some(7), "job 3 is lost"), Similarity::SameProperty),
+        (Diagnosis { identity: "a.rs".into(), ..check(Some(7), "job 3 is lost") }, Similarity::Different),
+        (Diagnosis { known_as: Some("loss".into()), ..check(Some(7), "job 3 is lost") }, Similarity::Different),
+        (diagnosis("s::recovery", None, Some(7), "job 3 is lost"), Similarity::Different),
+    ] {
+        assert_eq!(compare(&earlier, &today), expected, "{today:?}");
+    }
+}
+
+#[test]
+fn edited_case_may_lose_errors_but_gain_none_and_keeps_a_pinned_message() {
+    let check = |error, line: &str| diagnosis("s::check", None, error, &format!("the check printed {line:?}"));
+    let causes = Causes::new(CauseKey::new(None, Some(7)), [7, 8].into_iter(), CauseKey::new(None, None));
+    let original = Diagnosis { causes, ..check(None, "lost") };
+    let errors = [Some(7), Some(8), None, Some(9)];
+    assert_eq!(errors.map(|error| may_replace(&original, &check(error, "repeated"))), [true, true, true, false]);
+    assert!(!may_replace(&original, &Diagnosis { known_as: Some("loss".into()), ..original.clone() }));
+    let pinned = Diagnosis { kept_message: original.symptom_and_message(), ..original };
+    assert_eq!(["lost", "repeated"].map(|line| may_replace(&pinned, &check(None, line))), [true, false]);
 }

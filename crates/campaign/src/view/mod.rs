@@ -143,9 +143,9 @@ impl<'a> View<'a> {
         };
         let story = lines.filter_map(line).collect();
         let Violation { signature, explanation, event, .. } = violation;
+        let explanation = plain(&report.map_or_else(|| explanation.clone(), |report| report.diagnosis.sentence()));
         let (opening, fault) = (report.map_or(&[][..], FailureReport::opening), cause.and_then(|cause| cause.fault));
-        self.failure =
-            Some(Broken { signature, explanation: plain(explanation), opening, fault, event: *event, story });
+        self.failure = Some(Broken { signature, explanation, opening, fault, event: *event, story });
         self
     }
 

@@ -266,8 +266,9 @@ impl Recording {
             Event::Arrived { from, tag, occurrence, .. } => self.arrive(row, record.node, *from, *tag, *occurrence),
             Event::Process(event) => self.live(row, lane, event),
             Event::Disk(event) => record.node.into_iter().for_each(|node| self.write(row, node, event)),
-            Event::Clock(event @ ClockEvent::Rate { .. }) => {
-                self.change(row, lane, "clock", event.to_string().trim_start_matches("clock: "));
+            Event::Clock(ClockEvent::Rate { error_ppm: 0 }) => self.change(row, lane, "clock", "right again"),
+            Event::Clock(ClockEvent::Rate { error_ppm }) => {
+                self.change(row, lane, "clock", &format!("{error_ppm:+} ppm"));
             }
             Event::Plan(event) => self.strike(row, event),
             _ => {}

@@ -31,7 +31,7 @@ use crate::launch::setup::Setup;
 use crate::supervision::health::Reaction;
 use crate::supervision::known::{self, KnownRule};
 use crate::supervision::policy::{NodePolicy, Rules};
-use crate::supervision::recovery::Diagnosis;
+use crate::supervision::recovery::ShortfallReporter;
 use crate::supervision::reported::INIT;
 use crate::supervision::server::Server;
 use crate::supervision::stages::Member;
@@ -80,8 +80,11 @@ impl Starts {
 
     pub(super) fn add_checks(&self, mut builder: BoxedBuilder<Hosted, Hosted>) -> BoxedBuilder<Hosted, Hosted> {
         let has_init = self.executables().next().is_some();
-        let recovered =
-            NodesRecover { groups: self.groups.len(), run: RunState::default(), diagnosis: Diagnosis::default() };
+        let recovered = NodesRecover {
+            groups: self.groups.len(),
+            run: RunState::default(),
+            reporter: ShortfallReporter::default(),
+        };
         let all = [
             has_init.then(|| BoxedChecks::new(Property::new(INIT.name, INIT))),
             (!self.known.is_empty()).then(|| BoxedChecks::new(known::listener(&self.known))),
@@ -269,7 +272,7 @@ impl Supervisor for Watch {
 struct NodesRecover {
     groups: usize,
     run: RunState<Run>,
-    diagnosis: Diagnosis,
+    reporter: ShortfallReporter,
 }
 
 impl Liveness<Vocabulary> for NodesRecover {
@@ -280,7 +283,7 @@ impl Liveness<Vocabulary> for NodesRecover {
 
     fn share_state(&self, context: &mut RunContext) {
         context.share(&self.run);
-        self.diagnosis.attach(context);
+        self.reporter.attach(context);
     }
 
     fn readiness(&self) -> WarmUp {
@@ -301,6 +304,6 @@ impl Liveness<Vocabulary> for NodesRecover {
     fn missing(&self) -> String {
         let startup = &self.run.lock().startup;
         let shortfall = startup.shortfall(startup.core.iter().flatten()).or_else(|| startup.spinning());
-        self.diagnosis.state(shortfall).unwrap_or_default()
+        self.reporter.state(shortfall).unwrap_or_default()
     }
 }

@@ -5,9 +5,8 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::internal::{Awaited, ErrorLog, INCIDENT_FAILURE, IncidentKind, IncidentRules, ServerError};
+use campaign::internal::{AwaitedIncident, ErrorLog, INCIDENT_FAILURE, IncidentKind, IncidentRules, ServerError};
 use os::message::{Child, Exit, ExitKind, Stream, is_crash_signal, signal_text};
-use sim::internal::knobs::INCIDENT;
 use sim::{Checks, Io, RunContext, Signal, Time, content_hash};
 
 use super::exit::Ending;
@@ -107,7 +106,7 @@ pub(super) struct ErrorWatch {
     /// When a fault has last killed one of its children.
     child_killed: Option<Time>,
     /// The incident at which this case ends, and its entry once it has come.
-    awaited: Option<Awaited>,
+    awaited: Option<AwaitedIncident>,
     due: Option<ServerError>,
 }
 
@@ -115,7 +114,7 @@ impl ErrorWatch {
     pub(super) fn new(service: String, host: String, io: &Io<'_, Vocabulary>) -> Option<ErrorWatch> {
         let log = io.context().get::<ErrorLog>()?;
         log.lock().watch(io.id(), &service);
-        let awaited = io.find_knob(INCIDENT).map(Awaited::from_knob);
+        let awaited = AwaitedIncident::of_run(io);
         let formats = if awaited.is_some_and(|it| it.has_old_rules) { Formats::Plain } else { Formats::PlainAndJson };
         Some(ErrorWatch {
             log,
@@ -375,7 +374,7 @@ pub fn report_of_suite(error: ServerError, io: &Io<'_, Vocabulary>) {
 
 /// Returns the incident that a suite has just reported, if the case ends there.
 pub(super) fn due_of_suite(io: &Io<'_, Vocabulary>) -> Option<ServerError> {
-    let key = Awaited::from_knob(io.find_knob(INCIDENT).filter(|_| io.id().is_client())?).key;
+    let key = AwaitedIncident::of_run(io).filter(|_| io.id().is_client())?.key;
     io.context().get::<ErrorLog>()?.lock().last_of(io.id()).filter(|error| error.key == key).cloned()
 }
 

@@ -25,10 +25,16 @@ pub enum OutputEvent<'a> {
     Hidden(&'a str),
     /// An explanation of its last output, or of its end.
     Hint(&'a str),
+    /// What the warm-up has learned of a page or a server, for a user. A page that responds with a status below 400 has its path here.
+    Learned {
+        sentence: &'a str,
+        working_path: Option<&'a str>,
+    },
 }
 
 impl OutputListener {
-    pub(super) fn show(&self, event: OutputEvent<'_>, io: &Io<'_, Vocabulary>) {
+    /// Passes on an event of the present process.
+    pub fn show(&self, event: OutputEvent<'_>, io: &Io<'_, Vocabulary>) {
         (self.watch)(io.id(), io.run_time(), event);
     }
 }

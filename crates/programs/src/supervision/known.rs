@@ -6,10 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use campaign::Scenario;
-use campaign::internal::{IncidentKind, IncidentRules, ServerError, released_wording};
+use campaign::internal::{Diagnosis, IncidentKind, IncidentRules, ServerError};
+use sim::internal::property_of;
 use sim::{
     ASSERTION_PREFIX, Checks, Event, FaultKind, Finding, Io, NodeId, Observed, Outcome, PROCESS_PREFIX, ProcessEvent,
-    RunContext, RunState, Violation, interned,
+    RunContext, RunState, interned,
 };
 
 use super::pattern::Pattern;
@@ -66,7 +67,7 @@ impl KnownFailure {
     /// An assertion needs neither, because its name is its message.
     /// The property `incident` silences an incident.
     pub fn new(property: &str, reason: &str) -> KnownFailure {
-        let (property, reason) = (second_half(property).to_owned(), reason.to_owned());
+        let (property, reason) = (property_of(property).to_owned(), reason.to_owned());
         let name = String::new();
         KnownFailure(KnownRule { name, reason, property, message: None, output: None, fault: None, nodes: None })
     }
@@ -112,7 +113,7 @@ impl KnownRule {
 
     /// Returns its first mistake, in a scenario with these signatures.
     pub(crate) fn mistake(&self, signatures: &[String]) -> Option<String> {
-        let own: Vec<&str> = signatures.iter().map(|signature| second_half(signature)).collect();
+        let own: Vec<&str> = signatures.iter().map(|signature| property_of(signature)).collect();
         if let Some(expected) = expected_property(&self.property, &own) {
             Some(format!("no property is called `{}`: expected {expected}", self.property))
         } else if self.reason.trim().is_empty() {
@@ -131,10 +132,6 @@ fn or_text(earlier: Option<Pattern>, text: &str) -> Pattern {
     let mut texts = if let Some(Pattern::AnyOf(texts)) = earlier { texts } else { Vec::new() };
     texts.push(text.to_owned());
     Pattern::AnyOf(texts)
-}
-
-pub fn second_half(signature: &str) -> &str {
-    signature.rsplit("::").next().unwrap_or_default()
 }
 
 /// `stopped` covers each exit of each server, but an assertion makes one claim.
@@ -190,16 +187,14 @@ pub fn accept(scenario: Scenario, failures: &Arc<[KnownRule]>, fail_on: Vec<Inci
 
 /// Returns the name and the reason of the first known failure that describes the failure of a run, as one line.
 fn find(failures: &[KnownRule], outcome: &Outcome) -> Option<String> {
-    let violation = outcome.violation()?;
-    let explanations = [violation.explanation.clone(), released_wording(&violation.explanation)];
+    let diagnosis = Diagnosis::of_outcome(outcome)?;
+    let messages = diagnosis.messages();
     let known = failures.iter().find(|known| {
-        let describes = |explanation: &String| {
-            known.message.as_ref().is_none_or(|pattern| pattern.is_match(explanation))
-                && (known.output.is_none() || was_printed(&known.name, violation, explanation, outcome))
+        let describes = |(message, blamed): &(String, Option<NodeId>)| {
+            known.message.as_ref().is_none_or(|pattern| pattern.is_match(message))
+                && (known.output.is_none() || was_printed(&known.name, *blamed, outcome))
         };
-        second_half(&violation.signature) == known.property
-            && known.has_fault(outcome)
-            && explanations.iter().any(describes)
+        diagnosis.property() == known.property && known.has_fault(outcome) && messages.iter().any(describes)
     })?;
     let reason = known.reason.replace(char::is_control, " ");
     Some(format!("{}: {}", known.name, reason.split_whitespace().collect::<Vec<_>>().join(" ")))
@@ -207,18 +202,12 @@ fn find(failures: &[KnownRule], outcome: &Outcome) -> Option<String> {
 
 /// The line of one node must not excuse the exit of another. A failure of the whole cluster can have its cause in any node.
 /// The line of a client excuses only a failure of this client.
-fn was_printed(name: &str, violation: &Violation, explanation: &str, outcome: &Outcome) -> bool {
-    let failed = match violation.node {
-        // A client that crashes has a bug of its own.
-        Some(node) => (!node.is_client() || violation.signature.starts_with("sim::")).then_some(node),
-        // The explanation of a missing recovery begins with the node that is not ready.
-        None => explanation.split(' ').next().and_then(|word| word.parse::<NodeId>().ok()).filter(|it| !it.is_client()),
-    };
+fn was_printed(name: &str, blamed: Option<NodeId>, outcome: &Outcome) -> bool {
     let end = label_end(name);
     let mut nodes = outcome.reached.keys().filter_map(|label| label.strip_prefix(PROCESS_PREFIX)?.strip_suffix(&end));
     let counts = |id: NodeId| match id.is_client() {
-        true => violation.node == Some(id),
-        false => failed.is_none_or(|failed| failed == id),
+        true => outcome.violation().is_some_and(|violation| violation.node == Some(id)),
+        false => blamed.is_none_or(|blamed| blamed == id),
     };
     nodes.any(|node| node.parse().is_ok_and(counts))
 }

@@ -22,8 +22,6 @@ use crate::model::Action;
 use crate::runtime::operator::{CANCELLED, FIRST_JOB};
 use crate::runtime::properties::CHECK_PASSED;
 use crate::runtime::suite::SUITE_FACT;
-use crate::runtime::traffic::LEARNED;
-use crate::workload::visits;
 
 /// A JVM has dozens of threads.
 const THREADS_MAX: usize = 12;
@@ -59,6 +57,7 @@ impl ScenarioFile {
             return Exit::Usage;
         }
         summary.answers = std::mem::take(&mut console.answers);
+        summary.pages = std::mem::take(&mut console.learned);
         summary.print(&case, &outcome, has_model)
     }
 }
@@ -70,6 +69,8 @@ struct Console {
     of_jobs: BTreeMap<(NodeId, JobId), Streams>,
     /// The number of the clients' lines on stdout, by their first word.
     answers: BTreeMap<String, u64>,
+    /// What the warm-up has learned of pages and servers.
+    learned: Vec<String>,
     /// Whether stdout has lost its reader, such as `head`.
     is_closed: bool,
     has_warned: bool,
@@ -85,6 +86,7 @@ impl Console {
             begun: BTreeMap::new(),
             of_jobs: BTreeMap::new(),
             answers: BTreeMap::new(),
+            learned: Vec::new(),
             is_closed: false,
             has_warned: false,
         }
@@ -95,7 +97,9 @@ impl Console {
             OutputEvent::Boot(1) if self.begun.contains_key(&id) => {
                 eprintln!("sim: the run starts again, because it has found a spin loop");
                 (self.begun, self.answers) = ([(id, Streams::default())].into(), BTreeMap::new());
+                self.learned.clear();
             }
+            OutputEvent::Learned { sentence, .. } => self.learned.push(sentence.to_owned()),
             OutputEvent::Boot(_) => self.flush(id, time),
             OutputEvent::Input(text) => self.print(id, time, '<', text.trim_end()),
             OutputEvent::Output(Output::Print(stream, text)) => {
@@ -200,7 +204,6 @@ impl Summary {
             Event::Fact(fact) if fact.label == OPERATOR_FACT => {
                 self.operations.push(format!("{} {}", self.layout.host_name(id), fact.fact))
             }
-            Event::Fact(fact) if fact.label == LEARNED => self.pages.push(visits::explained(&fact.fact)),
             Event::Fact(fact) if fact.label == SUITE_FACT => self.suite.push(fact.fact.clone()),
             _ if id.is_client() => {}
             Event::Process(ProcessEvent::Booted { .. }) => _ = self.ready.entry(id).or_default(),

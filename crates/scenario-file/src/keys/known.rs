@@ -44,7 +44,7 @@ tables! {
 pub(super) fn resolve(name: &str, keys: &Located<KnownKeys>) -> Result<KnownRule, Mistake> {
     let KnownKeys { reason, property, message, output, fault } = &keys.value;
     reason.at.require(!reason.trim().is_empty(), "a `reason` that is not empty")?;
-    let half = known::second_half(property);
+    let half = sim::internal::property_of(property);
     if let Some(expected) = known::expected_property(half, &OF_FILES) {
         return Err(property.at.unexpected(format_args!("`{}`", property.value), expected));
     }

@@ -8,11 +8,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use campaign::Scenario;
 use campaign::internal::{
-    Awaited, ErrorLog, INCIDENT_FAILURE, IncidentKind, JudgedRun, RequestId, Reruns, Rhythms, ServerError, judged_by,
-    without_faults,
+    AwaitedIncident, ErrorLog, INCIDENT_FAILURE, IncidentKind, JudgedRun, RequestId, Reruns, Rhythms, ServerError,
+    judged_by, without_faults,
 };
 use programs::internal::host::periodic::Control;
-use sim::internal::knobs::{INCIDENT, PERIODIC_REQUEST};
+use sim::internal::knobs::PERIODIC_REQUEST;
 use sim::internal::sweep::demands_periodic_requests;
 use sim::{Case, CaseError, End, Outcome, Spec, content_hash};
 
@@ -68,7 +68,7 @@ impl Judge {
             exit_key: None,
             stands_for: None,
         };
-        if case.knobs.get(INCIDENT).is_some_and(|knob| Awaited::from_knob(*knob).key == error.key) {
+        if AwaitedIncident::of_case(case).is_some_and(|awaited| awaited.key == error.key) {
             let fails = self.description.fail_on_incidents.contains(&kind);
             violation.signature = if fails { INCIDENT_FAILURE } else { kind.signature() }.to_owned();
             (violation.identity, violation.node) = (kind.name().to_owned(), Some(node));

@@ -3,14 +3,13 @@
 use std::time::Duration;
 
 use clients::internal::{LEAVE, Visit};
-use programs::internal::supervision::reported::state;
 use programs::internal::vocabulary::Vocabulary;
 use sim::internal::revision;
 use sim::{Io, Membership};
 
 use super::built_in;
 use super::progress::{self, Polling, of_client};
-use super::traffic::LEARNED;
+use super::traffic::state_learned;
 use crate::model::Description;
 use crate::workload::visits::{Turn, Visits};
 
@@ -53,8 +52,14 @@ impl Visitor {
         let is_member = |id| io.membership(id) == Membership::Member;
         let turn = if io.is_warming_up() { with_visits(io, |it| it.learn(is_member))? } else { Turn::End };
         self.carry_out(turn).or_else(|| {
-            for sentence in with_visits(io, Visits::end_learning)? {
-                state(LEARNED, 0, format_args!("{sentence}"), io);
+            for (server, duties) in with_visits(io, Visits::end_learning)? {
+                if duties.is_empty() {
+                    let advice = "refuses the reads and writes for a primary, which is right only for a replica";
+                    state_learned(&format!("{server} serves nothing"), &format!("{server} {advice}"), None, io);
+                } else {
+                    let fact = format!("{server} serves {}", duties.join(" and "));
+                    state_learned(&fact, &fact, None, io);
+                }
             }
             of_client(io, |machine| machine.polling = None);
             None

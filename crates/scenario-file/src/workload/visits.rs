@@ -18,8 +18,6 @@ const PAUSE: Duration = Duration::from_millis(250);
 /// A server that has served nothing may still be starting. So the last two rounds repeat after this time.
 const LATE_START: Duration = Duration::from_secs(5);
 
-const NOTHING: &str = "nothing";
-
 #[derive(Clone)]
 pub(crate) struct Visits {
     stops: Vec<Stop>,
@@ -57,16 +55,6 @@ pub(crate) fn time_to_learn(servers: usize, timeout: Duration) -> Duration {
     LATE_START + (2 * ROUNDS - 1) * (PAUSE + timeout * (servers * Duty::ALL.len()) as u32)
 }
 
-/// Returns a sentence of [`Visits::end_learning`] for a user. The sentence itself enters digests, so it cannot change.
-pub(crate) fn explained(sentence: &str) -> String {
-    match sentence.strip_suffix(&format!(" serves {NOTHING}")) {
-        Some(server) => {
-            format!("{server} refuses the reads and writes for a primary, which is right only for a replica")
-        }
-        None => sentence.to_owned(),
-    }
-}
-
 impl Visits {
     pub(crate) fn new(servers: impl Iterator<Item = (NodeId, Server)>, pause_max: Duration) -> Visits {
         let stops = servers.flat_map(|(node, server)| {
@@ -90,15 +78,12 @@ impl Visits {
         }
     }
 
-    /// Returns a sentence about each server.
-    pub(crate) fn end_learning(&mut self) -> Vec<String> {
+    /// Returns each server with the duties that it has served.
+    pub(crate) fn end_learning(&mut self) -> Vec<(String, Vec<&'static str>)> {
         (self.last, self.rounds) = (None, 0);
-        let sentence = |stops: &[Stop]| {
-            let duties = Vec::from_iter(stops.iter().filter(|stop| stop.has_served()).map(|stop| stop.duty.name()));
-            let duties = if duties.is_empty() { NOTHING.into() } else { duties.join(" and ") };
-            format!("{} serves {duties}", stops[0].server)
-        };
-        self.stops.chunks(Duty::ALL.len()).map(sentence).collect()
+        let duties =
+            |stops: &[Stop]| stops.iter().filter(|stop| stop.has_served()).map(|stop| stop.duty.name()).collect();
+        self.stops.chunks(Duty::ALL.len()).map(|stops| (stops[0].server.clone(), duties(stops))).collect()
     }
 
     /// Takes the next turn after the heal. It looks for heirs only once a server has failed.
@@ -171,7 +156,7 @@ mod tests {
 
     #[test]
     fn the_warm_up_waits_once_for_a_server_that_starts_late() {
-        for (start_s, expected) in [(0, "reads and writes"), (2, "reads and writes"), (9, "nothing")] {
+        for (start_s, expected) in [(0, vec!["reads", "writes"]), (2, vec!["reads", "writes"]), (9, vec![])] {
             let server = Server { name: "db".into(), address: ([10, 0, 0, 1], 80).into() };
             let (mut visits, mut now) = (Visits::new([(NodeId::node(1), server)].into_iter(), PAUSE), Duration::ZERO);
             loop {
@@ -181,9 +166,7 @@ mod tests {
                     Turn::End => break,
                 }
             }
-            let sentences = visits.end_learning();
-            assert_eq!(sentences, [format!("db:80 serves {expected}")]);
-            assert_eq!(explained(&sentences[0]).ends_with("only for a replica"), expected == "nothing");
+            assert_eq!(visits.end_learning(), [("db:80".to_owned(), expected)]);
         }
     }
 }

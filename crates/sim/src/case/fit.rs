@@ -64,6 +64,13 @@ impl Spec {
     }
 }
 
+/// Whether a scenario refuses a case because a knob has no value, or one outside of its range.
+pub fn is_refused_for_a_knob(spec: &Spec, case: &Case) -> bool {
+    Knobs::of(spec)
+        .wrong_value(&case.knobs)
+        .is_some_and(|reason| spec.admit(case).err() == Some(CaseError::Misfit(reason)))
+}
+
 fn misfit(case: &Case, knobs: &Knobs<'_>) -> Option<String> {
     let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();
     let misplaced = case.nodes.iter().find(|id| id.is_client()).or(clients.iter().find(|id| !id.is_client()));
@@ -116,16 +123,11 @@ impl<'a> Knobs<'a> {
 
     /// Returns the reason why these values do not fit.
     fn refusal(&self, values: &BTreeMap<String, u64>) -> Option<String> {
-        let mut absent = self.absent(values).peekable();
         // The search is slow, and shrinking validates thousands of short runs.
-        let is_suspect = absent.peek().is_some() || values.len() > self.0.len();
+        let is_suspect = self.absent(values).next().is_some() || values.len() > self.0.len();
         let is_free = |name: &str| free_knobs().any(|free| free == name) || is_recorded(name);
         let unknown =
             values.keys().find(|name| is_suspect && !is_free(name) && self.0.iter().all(|knob| knob.name != *name));
-        let outside = |knob @ Declared { name, values: range, .. }: &Declared<'_>| {
-            let value = values.get(*name).filter(|value| !knob.allows(**value))?;
-            Some(format!("knob `{name}` is {value}: expected {} to {}", range.start(), range.end()))
-        };
         let lacks = |name: &str| {
             is_suspect
                 && values.get(name).is_some_and(|value| *value > 0)
@@ -137,7 +139,18 @@ impl<'a> Knobs<'a> {
             .or_else(|| {
                 lacks(INSTRUMENTED).then(|| "the case needs the build of `cargo squall --instrument`".to_owned())
             })
-            .or_else(|| absent.find(|knob| knob.off.is_none()).map(|knob| format!("knob `{}` is missing", knob.name)))
+            .or_else(|| self.wrong_value(values))
+    }
+
+    /// Names a knob that has no value, or one outside of its range.
+    fn wrong_value(&self, values: &BTreeMap<String, u64>) -> Option<String> {
+        let outside = |knob @ Declared { name, values: range, .. }: &Declared<'_>| {
+            let value = values.get(*name).filter(|value| !knob.allows(**value))?;
+            Some(format!("knob `{name}` is {value}: expected {} to {}", range.start(), range.end()))
+        };
+        let missing = self.absent(values).find(|knob| knob.off.is_none());
+        missing
+            .map(|knob| format!("knob `{}` is missing", knob.name))
             .or_else(|| self.0.iter().find_map(outside))
             .or_else(|| {
                 [CRASH_MODEL, DATE_S, PLAN_STYLE].into_iter().find_map(|name| outside(&Declared::of(knobs::row(name)?)))

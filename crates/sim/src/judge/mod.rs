@@ -3,6 +3,7 @@
 pub(crate) mod boxed;
 pub(crate) mod calls;
 pub(crate) mod check;
+pub(crate) mod claim;
 pub(crate) mod context;
 pub(crate) mod property;
 pub(crate) mod steady;

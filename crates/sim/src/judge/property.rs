@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::case::stored::Case;
 use crate::event::{Event, PlanEvent};
 use crate::judge::check::{Checker, Extent, Flaw, Judgement, Liveness, Observed, WarmUp};
+use crate::judge::claim::{ClaimLog, overdue_message};
 use crate::judge::context::RunContext;
 use crate::vocabulary::{Protocol, Time};
 
@@ -304,7 +305,7 @@ impl<P: Protocol, L: Liveness<P>> Checks<P> for LivenessProperty<L> {
 
     fn overdue(&self, since_heal: Duration, found: &mut Vec<Finding>) {
         if since_heal >= self.bound && !self.is_met {
-            let explanation = format!("{} within {:?} of the heal", self.liveness.missing(), self.bound);
+            let explanation = overdue_message(&self.liveness.missing(), self.bound);
             found.push(Finding { property: self.name, flaw: Flaw { explanation, witnesses: Vec::new() } });
         }
     }
@@ -333,6 +334,7 @@ impl<P: Protocol, L: Liveness<P>> Checks<P> for LivenessProperty<L> {
     }
 
     fn share_state(&self, context: &mut RunContext) {
+        ClaimLog::note_bound(context, self.name, self.bound);
         self.liveness.share_state(context);
     }
 }

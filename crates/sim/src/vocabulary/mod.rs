@@ -11,6 +11,7 @@ mod notice;
 mod payload;
 mod plain;
 pub mod sample;
+mod signature;
 mod status;
 mod time;
 
@@ -24,6 +25,7 @@ pub use self::notice::{DiskError, Link, Refusal};
 pub use self::payload::{Channel, Fact, NoFact, Payload, Protocol};
 pub use self::plain::{Plain, PlainProtocol};
 pub(crate) use self::sample::{Chance, PPM, below, exponential};
+pub use self::signature::{is_of_engine, property_of};
 pub use self::status::{Epoch, Status};
 pub use self::time::Time;
 pub(crate) use self::time::{Span, nanos};

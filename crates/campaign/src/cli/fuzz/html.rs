@@ -70,7 +70,7 @@ impl Fuzzed<'_> {
         // The variants of a sweep share their seed.
         let name =
             file_name(&if is_variant(&failure.stored.case) { format!("{name}-{}", failure.digest) } else { name });
-        let (mut signature, explanation) = (escaped(&failure.signature), lines(&failure.explanation));
+        let (mut signature, explanation) = (escaped(&failure.signature), lines(&handled.report.diagnosis.sentence()));
         if let Some(page) =
             unless_interrupted(|| view::page(&self.pipeline.runs(scenario), &failure.stored, replay, None))
         {

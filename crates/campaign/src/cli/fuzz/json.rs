@@ -12,6 +12,7 @@ use super::super::{Exit, shell_line};
 use super::Fuzzed;
 use super::terminal::message;
 use crate::code_coverage::CodeCoverage;
+use crate::diagnosis::words::normalized;
 use crate::environment::{date, file};
 use crate::inert::inert_json;
 use crate::pipeline::groups::Group;
@@ -26,7 +27,6 @@ use crate::run::Failure;
 use crate::run::errors::IncidentKind;
 use crate::secrets::masked_json;
 use crate::sorting::{map_of, sort_by_key};
-use crate::triage::normalized;
 
 /// The format number of the file.
 const FORMAT: u32 = 1;

@@ -1,10 +1,9 @@
-//! The errors of the servers in one run. `async` hears them, and a campaign finds its incidents and the causes of its failures among them.
+//! The errors of the servers in one run. `programs` hears them, and a campaign finds its incidents and the causes of its failures among them.
 //!
 //! Nothing here is an event, so no run depends on it. The exception is the case of an incident, whose run ends there.
 
 mod connections;
 mod rhythms;
-mod shortfall;
 mod tally;
 #[cfg(test)]
 mod tests;
@@ -15,17 +14,17 @@ use std::mem;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use serde::{Deserialize, Serialize};
-use sim::internal::labels::{CAUSE_LABELS, RECOVERY};
-use sim::{NodeId, Outcome, Time, Violation, content_hash};
+use sim::internal::labels::RECOVERY;
+use sim::internal::{ClaimLog, is_of_engine, property_of};
+use sim::{NodeId, Outcome, Time, Violation};
 
 pub use self::connections::OpenConnection;
 pub use self::rhythms::{Request, RequestId, Rhythms};
-pub use self::shortfall::{Lack, Shortfall};
 pub use self::tally::{Excuse, TestTally};
 pub(crate) use self::verdict::Usual;
-pub use self::verdict::{Awaited, IncidentRules, first_fault, without_faults};
+pub use self::verdict::{IncidentRules, first_fault, without_faults};
+use crate::diagnosis::{self, AwaitedIncident, CauseKey, Causes, Claim, Shortfall};
 use crate::sorting::sort_by_key;
-use crate::triage::Cause;
 
 /// The signature of an incident that its scenario makes a failure.
 pub const INCIDENT_FAILURE: &str = "sim::incident";
@@ -66,7 +65,7 @@ pub struct ServerError {
     pub host: String,
     /// The time of the run.
     pub time: Time,
-    /// A sentence without its subject.
+    /// A sentence without its subject. It is a released form, which the patterns of known failures match.
     pub sentence: String,
     /// The lines that it quotes, for the patterns of known failures.
     #[serde(skip)]
@@ -103,6 +102,8 @@ pub struct Errors {
     pub connections: BTreeMap<(NodeId, u32, u64), OpenConnection>,
     /// Why the run has failed, if a node has not recovered.
     pub shortfall: Option<Shortfall>,
+    /// The value behind the run's violation, unless a checker has worded that. Runs of state machines have one too.
+    pub(crate) claim: Option<Claim>,
     /// The tests of its suite.
     pub tests: TestTally,
     /// Only a run that watches its points has them.
@@ -266,34 +267,44 @@ impl Errors {
         (exit.time == violation.time || Some(exit.time) == last_exit).then_some(exit)
     }
 
-    /// Adds the labels with the cause of its violation to the outcome of this run. `incident` is the key at which the run was to end.
-    pub(super) fn label(&self, outcome: &mut Outcome, first_fault: Time, incident: Option<u64>) {
-        if let Some(violation) = outcome.violation() {
-            outcome.reached.extend(CAUSE_LABELS.into_iter().zip(self.causes(violation, first_fault, incident)));
-        }
+    /// Adds the causes of its violation to the outcome of this run, which was to end at `incident`.
+    pub(super) fn label(&self, outcome: &mut Outcome, first_fault: Time, incident: Option<AwaitedIncident>) {
+        let Some(violation) = outcome.violation() else { return };
+        let causes = self.causes(violation, first_fault, incident.map(|it| it.key));
+        let shortfall = self.shortfall_in(violation);
+        diagnosis::stored::label(outcome, causes, shortfall);
     }
 
-    fn causes(&self, violation: &Violation, first_fault: Time, incident: Option<u64>) -> [u64; 3] {
+    fn causes(&self, violation: &Violation, first_fault: Time, incident: Option<u64>) -> Causes {
         let service = self.failed_service(violation);
-        let cause = |error| Cause::new(service.map_or(0, content_hash), error);
         let behind = self.behind(violation, first_fault);
         let incident = incident.filter(|_| service.is_some() && violation.signature.starts_with(INCIDENT_FAILURE));
         let own_error = behind.filter(|error| self.is_of_failed_service(error, violation)).map(|error| error.key);
-        let diagnosis = self.shortfall_in(violation).map(|shortfall| shortfall.reason as u64);
+        let gap = self.shortfall_in(violation).map(|shortfall| shortfall.gap as u64);
         // Shrinking may remove an error that has only come with another fault. It must not turn one exit into another.
         let others = self.since(first_fault).filter(|it| it.is_telling() && self.exit_behind(violation).is_none());
-        let symptom = cause(incident.or(own_error).or(diagnosis));
-        cause(behind.map(|error| error.key)).labels(others.map(|error| cause(Some(error.key))), symptom)
+        let cause = |error| CauseKey::new(service.map(String::as_str), error);
+        let symptom = cause(incident.or(own_error).or(gap));
+        Causes::new(cause(behind.map(|error| error.key)), others.map(|error| error.key), symptom)
     }
 
-    fn shortfall_in(&self, violation: &Violation) -> Option<Shortfall> {
-        self.shortfall.filter(|_| violation.signature.rsplit("::").next() == Some(RECOVERY))
+    /// Returns what the supervisors or the engine have said of a violation.
+    pub(super) fn claim_behind(&self, violation: &Violation, log: &ClaimLog) -> Option<Claim> {
+        let mut logged = log.lock();
+        match self.shortfall_in(violation) {
+            Some(shortfall) => Some(Claim::NotRecovered(shortfall.clone(), logged.recovery_bound?)),
+            None => logged.claim.take().map(Claim::OfEngine),
+        }
     }
 
-    /// Returns the server that has failed by itself. The node of a checker's violation has only revealed it.
+    fn shortfall_in(&self, violation: &Violation) -> Option<&Shortfall> {
+        self.shortfall.as_ref().filter(|_| property_of(&violation.signature) == RECOVERY)
+    }
+
+    /// Returns the server that has failed by itself.
     fn failed_node(&self, violation: &Violation) -> Option<NodeId> {
-        let own = violation.node.filter(|_| violation.signature.starts_with("sim::"));
-        own.or(self.shortfall_in(violation).map(|shortfall| shortfall.node)).filter(|node| !node.is_client())
+        let own = violation.node.filter(|_| is_of_engine(&violation.signature));
+        own.or(self.shortfall_in(violation).map(|shortfall| shortfall.failed.node)).filter(|node| !node.is_client())
     }
 
     fn failed_service(&self, violation: &Violation) -> Option<&String> {

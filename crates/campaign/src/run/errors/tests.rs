@@ -1,6 +1,7 @@
 use sim::{Class, Violation};
 
 use super::*;
+use crate::diagnosis::{NodeCondition, RecoveryGap, UnrecoveredNode};
 
 const DB: NodeId = NodeId::node(1);
 const API: NodeId = NodeId::node(2);
@@ -28,11 +29,11 @@ fn error(node: NodeId, key: u64, time_ns: u64) -> ServerError {
 }
 
 /// Returns the symptom of a run that has not recovered. The database may have exited at 5 ns, and a node may have logged an error later.
-fn symptom(shortfall: Shortfall, exit: Option<u64>, logger: Option<NodeId>, explanation: &str) -> u64 {
+fn symptom(shortfall: &Shortfall, exit: Option<u64>, logger: Option<NodeId>, explanation: &str) -> Option<CauseKey> {
     let log = ErrorLog::default();
     log.lock().watch(DB, "db");
     log.lock().watch(API, "api");
-    log.lock().shortfall = Some(shortfall);
+    log.lock().shortfall = Some(shortfall.clone());
     if let Some(key) = exit {
         log.lock().add_exit(error(DB, key, 5), None, false);
     }
@@ -49,29 +50,32 @@ fn symptom(shortfall: Shortfall, exit: Option<u64>, logger: Option<NodeId>, expl
         explanation: explanation.to_owned(),
         witnesses: Vec::new(),
     };
-    log.take().causes(&violation, Time::ZERO, None)[2]
+    log.take().causes(&violation, Time::ZERO, None).symptom
 }
 
 #[test]
 fn shortfalls_are_grouped_by_their_values_and_not_by_their_wording() {
-    let lacks = |node, reason| Shortfall { node, reason, last_exit: None };
-    let loops = |reason| Shortfall { node: DB, reason, last_exit: Some(Time::from_nanos(5)) };
+    let lacks = |node, gap| {
+        let failed = UnrecoveredNode { node, condition: NodeCondition::NotBooted };
+        Shortfall { failed, waiting: None, gap, last_exit: None }
+    };
+    let loops = |gap| Shortfall { last_exit: Some(Time::from_nanos(5)), ..lacks(DB, gap) };
     let table = [
-        ('a', loops(Lack::Uptime), Some(EMPTY_JOURNAL), None),
+        ('a', loops(RecoveryGap::Uptime), Some(EMPTY_JOURNAL), None),
         // Neither the moment within the crash loop nor the complaint of a neighbour makes another bug.
-        ('a', loops(Lack::Port), Some(EMPTY_JOURNAL), Some(API)),
-        ('b', loops(Lack::Port), Some(STALE_LOCK), Some(API)),
-        ('c', lacks(DB, Lack::Port), None, None),
-        ('c', lacks(DB, Lack::Port), None, Some(API)),
-        ('d', lacks(DB, Lack::Port), None, Some(DB)),
-        ('e', lacks(DB, Lack::Readiness), None, None),
-        ('f', lacks(DB, Lack::Progress), None, None),
-        ('g', lacks(API, Lack::Readiness), None, None),
+        ('a', loops(RecoveryGap::Port), Some(EMPTY_JOURNAL), Some(API)),
+        ('b', loops(RecoveryGap::Port), Some(STALE_LOCK), Some(API)),
+        ('c', lacks(DB, RecoveryGap::Port), None, None),
+        ('c', lacks(DB, RecoveryGap::Port), None, Some(API)),
+        ('d', lacks(DB, RecoveryGap::Port), None, Some(DB)),
+        ('e', lacks(DB, RecoveryGap::Readiness), None, None),
+        ('f', lacks(DB, RecoveryGap::Progress), None, None),
+        ('g', lacks(API, RecoveryGap::Readiness), None, None),
     ];
-    for (group, shortfall, exit, logger) in table {
-        let own = symptom(shortfall, exit, logger, "n1 did not stay up (it last called exit(1))");
-        for (other_group, shortfall, exit, logger) in table {
-            let other = symptom(shortfall, exit, logger, "some other words about n2");
+    for (group, shortfall, exit, logger) in &table {
+        let own = symptom(shortfall, *exit, *logger, "n1 did not stay up (it last called exit(1))");
+        for (other_group, shortfall, exit, logger) in &table {
+            let other = symptom(shortfall, *exit, *logger, "some other words about n2");
             assert_eq!(own == other, group == other_group, "{group} and {other_group}");
         }
     }

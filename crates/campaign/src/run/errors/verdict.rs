@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use sim::internal::is_disturbance;
-use sim::internal::knobs::{INCIDENT, PERIODIC_REQUEST};
+use sim::internal::knobs::PERIODIC_REQUEST;
 use sim::internal::labels::STARVATIONS;
 use sim::{Case, FaultKind, ItemOutcome, Network, Outcome, RunOptions, Spec, THREAD_SCHEDULE, ThreadSchedule, Time};
 
 use super::{Errors, IncidentKind, ServerError};
+use crate::diagnosis::AwaitedIncident;
 use crate::run::{RunError, Runs};
 use crate::scenario::Scenario;
 
@@ -25,30 +26,6 @@ type IsKnown = dyn Fn(&ServerError, &Outcome) -> bool + Send + Sync;
 impl IncidentRules {
     pub(crate) fn knows(scenario: &Scenario, error: &ServerError, outcome: &Outcome) -> bool {
         scenario.constant::<IncidentRules>().is_some_and(|rules| (rules.is_known)(error, outcome))
-    }
-}
-
-/// The incident at which the run of a case ends: the value of the knob [`INCIDENT`].
-#[derive(Clone, Copy)]
-pub struct Awaited {
-    /// The key of the incident.
-    pub key: u64,
-    /// Whether the case is of a release that read no tracebacks in JSON, and counted a database that starts. Other rules would
-    /// miss its incident.
-    pub has_old_rules: bool,
-}
-
-impl Awaited {
-    /// A key has 32 bits, and those releases stored it alone.
-    const NEW_RULES: u64 = 1 << 32;
-
-    /// Decodes the knob.
-    pub fn from_knob(value: u64) -> Awaited {
-        Awaited { key: value & !Awaited::NEW_RULES, has_old_rules: value & Awaited::NEW_RULES == 0 }
-    }
-
-    pub(crate) fn knob_of(error: &ServerError) -> u64 {
-        error.key | Awaited::NEW_RULES
     }
 }
 
@@ -128,12 +105,12 @@ impl Runs<'_> {
         let usual = self.usual_errors(&case, until)?;
         // `due` also has the incidents that exits stand for.
         let Some(error) = due.iter().find(|error| usual.news(error) == Some(error)) else { return Ok(passed) };
-        let knob = Awaited::knob_of(error);
-        case.knobs.insert(INCIDENT.to_owned(), knob);
+        AwaitedIncident::set(&mut case, error.key);
         let (mut failed, errors) = self.run_watched(&case, RunOptions::default(), None, &|_| {})?;
         // The stored case gets these knobs, so each further run of it ends at the incident by itself.
         let learned = outcome.reached.iter().filter(|(name, _)| name.starts_with(sim::LEARNED_PREFIX));
-        failed.reached.extend(learned.map(|(name, value)| (*name, *value)).chain([(INCIDENT, knob)]));
+        failed.reached.extend(learned.map(|(name, value)| (*name, *value)));
+        AwaitedIncident::teach(&mut failed, error.key);
         Ok((failed, errors))
     }
 }
@@ -171,6 +148,6 @@ pub fn without_faults(spec: &Spec, case: &Case) -> Case {
     if case.thread_schedule() == Some(ThreadSchedule::Starvation) {
         case.knobs.insert(THREAD_SCHEDULE.to_owned(), ThreadSchedule::RandomWalk.to_knob());
     }
-    case.knobs.remove(INCIDENT);
+    AwaitedIncident::clear(&mut case);
     case
 }

@@ -4,11 +4,10 @@
 //! runs and listens. If one ends without a fault, the next one must last twice as long as the longest such try.
 
 use std::collections::BTreeSet;
-use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::internal::Lack;
+use campaign::internal::{NodeCondition, RecoveryGap};
 use os::message::{Child, Port};
 use sim::Time;
 
@@ -78,16 +77,6 @@ pub(super) enum Instability {
     EndedTry(String),
 }
 
-/// A sentence without its subject.
-impl fmt::Display for Instability {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Instability::ClosedPorts(ports) => write!(f, "did not listen on {ports} again"),
-            Instability::EndedTry(ending) => write!(f, "did not stay up (it last {ending})"),
-        }
-    }
-}
-
 impl History {
     /// Says what the next boot must show to be ready.
     pub(super) fn missing_at_boot(&self, policy: &NodePolicy) -> Option<String> {
@@ -107,17 +96,20 @@ impl History {
     }
 
     /// Says why the server has not recovered for good. At each moment of a crash loop something else is missing.
-    pub(super) fn shortfall(&self) -> Option<String> {
-        let wrong_port = self.wrong_port.as_ref().map_or(String::new(), |it| format!(" (it last {it})"));
-        Some(format!("{}{wrong_port}", self.unstable.as_ref().or(self.crash_loop.as_ref())?))
+    pub(super) fn condition(&self) -> Option<NodeCondition> {
+        let wrong_port = self.wrong_port.clone();
+        Some(match self.unstable.as_ref().or(self.crash_loop.as_ref())?.clone() {
+            Instability::ClosedPorts(ports) => NodeCondition::ClosedPorts { ports, wrong_port },
+            Instability::EndedTry(ending) => NodeCondition::CrashLoop { ending, wrong_port },
+        })
     }
 
     /// Returns what a server lacks that has not recovered. A crash loop has closed ports at some moments, and is the same at all.
-    pub(super) fn lack(&self) -> Lack {
+    pub(super) fn gap(&self) -> RecoveryGap {
         match self.crash_loop.as_ref().or(self.unstable.as_ref()) {
-            Some(Instability::EndedTry(_)) => Lack::Uptime,
-            Some(Instability::ClosedPorts(_)) => Lack::Port,
-            None => Lack::Readiness,
+            Some(Instability::EndedTry(_)) => RecoveryGap::Uptime,
+            Some(Instability::ClosedPorts(_)) => RecoveryGap::Port,
+            None => RecoveryGap::Readiness,
         }
     }
 }

@@ -203,7 +203,8 @@ fn the_crash_of_a_child_counts_while_the_server_does_not_listen_yet() {
         node.reboot();
         node.on(Event::Child(Child::Killed { id: 2, name: "worker".into(), signal: SIGSEGV }));
         node.wait(start_ms);
-        assert_eq!(node.history.shortfall().as_deref(), Some("did not listen on port 80 again"));
+        let closed = NodeCondition::ClosedPorts { ports: "port 80".into(), wrong_port: None };
+        assert_eq!(node.history.condition(), Some(closed));
         node.on(Event::OpenPorts(vec![PORT]));
         node.wait(1);
         assert_eq!(node.recovery_ms(), Some(expected_ms));

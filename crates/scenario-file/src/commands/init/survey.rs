@@ -145,7 +145,7 @@ impl Survey {
                 self.failure = Some(format!("{rule}{}", exit.reason));
                 self.ended = Some(id);
             }
-            OutputEvent::Output(_) | OutputEvent::Input(_) | OutputEvent::Hint(_) => {}
+            OutputEvent::Output(_) | OutputEvent::Input(_) | OutputEvent::Hint(_) | OutputEvent::Learned { .. } => {}
         }
         if self.ends_at.is_some_and(|end| end <= time) {
             sim::halt();

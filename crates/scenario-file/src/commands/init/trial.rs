@@ -7,7 +7,7 @@ use campaign::internal::mistake_of;
 use clients::internal::{Dialect, Protocol};
 use os::message::Output;
 use programs::internal::host::listener::{OutputEvent, OutputListener};
-use sim::{Event, Hex, NodeId};
+use sim::{Hex, NodeId};
 
 use super::boot::likely_port;
 use super::draft::Draft;
@@ -15,7 +15,6 @@ use super::survey::Survey;
 use crate::file::Error;
 use crate::model::clients::ClientProgram;
 use crate::model::traffic::Site;
-use crate::runtime::traffic;
 
 /// Each silent port costs some virtual seconds.
 const PORTS_MAX: usize = 4;
@@ -58,22 +57,20 @@ pub(super) fn pages(draft: &Draft, port: u16) -> Result<(Vec<String>, BTreeSet<S
     let mut file = draft.file()?;
     let sites = file.description.layout.members(0).map(|node| Site::plain(node, port, 0)).collect();
     file.description.add_traffic(sites);
-    let (hidden, mut paths) = (Arc::new(Mutex::new(BTreeSet::new())), Vec::new());
-    let shared = Arc::clone(&hidden);
+    let found = Arc::new(Mutex::new((Vec::new(), BTreeSet::new())));
+    let shared = Arc::clone(&found);
     let watch = move |_, _, event: OutputEvent<'_>| {
-        if let OutputEvent::Hidden(name) = event {
-            shared.lock().unwrap_or_else(PoisonError::into_inner).insert(name.to_owned());
+        let (paths, hidden) = &mut *shared.lock().unwrap_or_else(PoisonError::into_inner);
+        match event {
+            OutputEvent::Hidden(name) => _ = hidden.insert(name.to_owned()),
+            OutputEvent::Learned { working_path: Some(path), .. } if paths.iter().all(|it| it != path) => {
+                paths.push(path.to_owned());
+            }
+            _ => {}
         }
     };
-    file.run_calmly(Hex(1), OutputListener { traces_calls: false, watch: Box::new(watch) }, &mut |record| {
-        if let Event::Fact(fact) = &record.what
-            && let Some(path) = traffic::working_path(&fact.fact).filter(|_| fact.label == traffic::LEARNED)
-            && !paths.contains(&path)
-        {
-            paths.push(path);
-        }
-    });
-    Ok((paths, std::mem::take(&mut *hidden.lock().unwrap_or_else(PoisonError::into_inner))))
+    file.run_calmly(Hex(1), OutputListener { traces_calls: false, watch: Box::new(watch) }, &mut |_| ());
+    Ok(std::mem::take(&mut *found.lock().unwrap_or_else(PoisonError::into_inner)))
 }
 
 /// Runs the finished scenario as `squall run` does, and returns its failure.

@@ -7,7 +7,7 @@ use campaign::internal::map_of;
 use programs::internal::host::periodic::RESUMED;
 use programs::internal::host::shared::Volumes;
 use programs::internal::record::is_sentence;
-use programs::internal::supervision::recovery::Diagnosis;
+use programs::internal::supervision::recovery::ShortfallReporter;
 use programs::internal::supervision::startup::Startup;
 use programs::internal::vocabulary::Vocabulary;
 use sim::internal::Revision;
@@ -33,7 +33,7 @@ pub(crate) struct Recovered {
     operator: Operator,
     progress: RunState<Progress>,
     volumes: RunState<Volumes>,
-    diagnosis: Diagnosis,
+    reporter: ShortfallReporter,
     /// Only a case that waits for a periodic request has it.
     wait: Option<Wait>,
 }
@@ -53,7 +53,7 @@ impl Recovered {
             ledger,
             progress: RunState::default(),
             volumes: RunState::default(),
-            diagnosis: Diagnosis::default(),
+            reporter: ShortfallReporter::default(),
             wait: None,
         }
     }
@@ -72,7 +72,7 @@ impl Recovered {
         if !wait.has_recovered && self.has_recovered() {
             wait.has_recovered = true;
             let late_from = observed.time + (self.description.recover_within / 4).min(BACKLOG_MAX);
-            self.diagnosis.with_errors(|errors| errors.rhythms.late_from = Some(late_from));
+            self.reporter.with_errors(|errors| errors.rhythms.late_from = Some(late_from));
         }
         self.wait = Some(wait);
     }
@@ -103,7 +103,7 @@ impl Liveness<Vocabulary> for Recovered {
     fn share_state(&self, context: &mut RunContext) {
         context.share(&self.progress);
         Volumes::share(&self.volumes, context);
-        self.diagnosis.attach(context);
+        self.reporter.attach(context);
     }
 
     /// Lets the faults wait for all nodes, for the set-up, and for a first answer.
@@ -148,11 +148,11 @@ impl Liveness<Vocabulary> for Recovered {
 
     fn missing(&self) -> String {
         if self.wait.is_some_and(|wait| wait.has_recovered) {
-            self.diagnosis.with_errors(|errors| errors.rhythms.has_waited_in_vain = true);
+            self.reporter.with_errors(|errors| errors.rhythms.has_waited_in_vain = true);
             return "a periodic request did not come".into();
         }
         let progress = self.progress.lock();
-        if let Some(shortfall) = self.diagnosis.state(progress.startup.shortfall(progress.healed())) {
+        if let Some(shortfall) = self.reporter.state(progress.startup.shortfall(progress.healed())) {
             return shortfall;
         }
         // Those that wait or rest depend on the others.
@@ -160,7 +160,7 @@ impl Liveness<Vocabulary> for Recovered {
         let busy = progress.clients.iter().filter(|(_, it)| is_busy(it.stage));
         let busy = busy.min_by_key(|(_, it)| it.stage == Stage::Working && it.has_read);
         busy.map(|(id, machine)| progress.missing_of_replicas(*id).unwrap_or_else(|| machine.missing(*id)))
-            .or_else(|| self.diagnosis.state(progress.startup.spinning()))
+            .or_else(|| self.reporter.state(progress.startup.spinning()))
             .or_else(|| progress.missing_of_operator())
             .or_else(|| Some(format!("the check on {} did not end", progress.unchecked().next()?)))
             .or_else(|| Some(progress.turns.open().next()?.missing().1))

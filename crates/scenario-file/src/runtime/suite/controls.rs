@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use campaign::internal::{map_of, sort_by_key, without_faults};
-use sim::internal::knobs::INCIDENT;
+use campaign::internal::{AwaitedIncident, map_of, sort_by_key, without_faults};
 use sim::internal::model::{Action, Item};
 use sim::{Case, Family, Fault, NodeId, Spec, Target, Time};
 
@@ -56,7 +55,7 @@ pub(super) struct Original<'a> {
 impl Original<'_> {
     fn same_case(&self) -> Case {
         let mut case = self.case.clone();
-        case.knobs.remove(INCIDENT);
+        AwaitedIncident::clear(&mut case);
         case
     }
 

@@ -4,12 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use campaign::Scenario;
-use campaign::internal::{Awaited, ErrorLog, Excuse, JudgedRun, Reruns, TestTally, first_fault, judged_by};
+use campaign::internal::{AwaitedIncident, ErrorLog, Excuse, JudgedRun, Reruns, TestTally, first_fault, judged_by};
 use programs::internal::host::restart::OrderedRestart;
 use programs::internal::stock::Durability;
-use sim::internal::Revision;
-use sim::internal::knobs::INCIDENT;
 use sim::internal::labels::RECOVERY;
+use sim::internal::{Revision, property_of};
 use sim::{Case, CaseError, End, Fault, NodeId, Outcome, RunContext, Spec, Time, content_hash};
 
 use super::controls::{Experiment, Original, is_restart};
@@ -83,8 +82,7 @@ impl Judge {
             (self.try_released)();
             return run(&|_| {});
         }
-        let awaited =
-            case.knobs.get(INCIDENT).map(|knob| Awaited::from_knob(*knob).key).filter(|it| may_be_of_suite(*it));
+        let awaited = AwaitedIncident::of_case(case).map(|it| it.key).filter(|it| may_be_of_suite(*it));
         let (logbook, known) = (Arc::<Logbook>::default(), self.verdicts().get(&content_hash(case)).cloned());
         let add_logbook = |context: &mut RunContext| context.insert(Arc::clone(&logbook));
         let judge = |outcome: &Outcome| self.judge(case, outcome, &logbook.lock(), awaited, reruns);
@@ -147,7 +145,7 @@ impl Judge {
 }
 
 fn misses_recovery(outcome: &Outcome) -> bool {
-    outcome.violation().is_some_and(|it| it.signature.rsplit("::").next() == Some(RECOVERY))
+    outcome.violation().is_some_and(|it| property_of(&it.signature) == RECOVERY)
 }
 
 impl Verdict {

@@ -22,6 +22,7 @@ use clients::internal::Program;
 use clients::internal::poller::{self, Answer};
 use os::message::{Exit, Stream};
 use programs::internal::host::exit::Ending;
+use programs::internal::host::listener::{OutputEvent, OutputListener};
 use programs::internal::host::supervisor::{Order, Supervisor};
 use programs::internal::launch::setup::{BootSettings, Setup};
 use programs::internal::supervision::reported::state;
@@ -41,7 +42,7 @@ use crate::model::traffic::Site;
 use crate::workload::roles;
 
 /// The label of the facts that tell what the warm-up has learned.
-pub(crate) const LEARNED: &str = "page_learned";
+const LEARNED: &str = "page_learned";
 
 /// Counts the good answers during the faults.
 const ANSWERED: &str = "ok_get";
@@ -182,7 +183,9 @@ impl Poller {
                 PageState::OfRole(status) => format!("answers {status}, and is not judged, because its peers differ"),
                 _ => format!("is left out: it {}", last_failure(page)),
             };
-            state(LEARNED, 0, format_args!("GET {}{} {verdict}", port.server, page.path), io);
+            let fact = format!("GET {}{} {verdict}", port.server, page.path);
+            let works = matches!(page.state, PageState::Judged(200..400) | PageState::OfRole(200..400));
+            state_learned(&fact, &fact, works.then_some(&*page.path), io);
         }
         for port in self.ports.iter_mut().filter(|_| !self.is_legacy) {
             let heirs = Vec::from_iter(port.pages.iter().filter_map(Page::heir));
@@ -278,10 +281,12 @@ impl Poller {
     }
 }
 
-/// Returns the path in the text of a fact [`LEARNED`], if that page answers with a status below 400.
-pub(crate) fn working_path(fact: &str) -> Option<String> {
-    let (place, status) = fact.strip_prefix("GET ")?.split_once(" answers ")?;
-    status.starts_with(['2', '3']).then(|| place.find('/').map(|start| place[start..].to_owned()))?
+/// States what the warm-up has learned. The text of the fact enters digests, so only the `sentence` for users may change.
+pub(crate) fn state_learned(fact: &str, sentence: &str, working_path: Option<&str>, io: &mut Io<'_, Vocabulary>) {
+    state(LEARNED, 0, format_args!("{fact}"), io);
+    if let Some(listener) = io.context().get::<OutputListener>() {
+        listener.show(OutputEvent::Learned { sentence, working_path }, io);
+    }
 }
 
 /// Returns a sentence without its subject.

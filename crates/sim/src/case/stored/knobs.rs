@@ -204,18 +204,6 @@ knobs! {
 /// Begins the name of a knob that removes some faults from the sweep. The rest of the name is their word in `faults.without`.
 pub const WITHOUT_PREFIX: &str = "sim.without.";
 
-/// The learned knobs in which the case of a failure keeps its [`CAUSE_LABELS`](super::labels::CAUSE_LABELS). They change no run.
-pub const CAUSE_KNOBS: [&str; 3] = ["sim.learned.cause", "sim.learned.errors", "sim.learned.symptom"];
-
-/// The learned knob of a failing variant: the hash of its point's object, or 0 if the case also fails without the fault at that point.
-pub const TRIGGER: &str = "sim.learned.trigger";
-
-/// The learned knob with the hash of the symptom and the message that a case must keep while it is shrunk.
-pub const KEPT_MESSAGE: &str = "sim.learned.message";
-
-/// The learned knob with the key of the incident at which a run ends.
-pub const INCIDENT: &str = "sim.learned.incident";
-
 /// Begins the name of a choice: a knob for a behaviour that the operating system may have or not. 0 turns it off.
 ///
 /// If its range begins at 0, it is off in a third of the seeds. The shrinker turns it off unless the failure needs it. Reports show

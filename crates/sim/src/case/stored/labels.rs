@@ -57,9 +57,6 @@ pub const WARNING_PREFIX: &str = "sim.on.warning.";
 /// The same for a warning that is due only if its value is 0 in all runs.
 pub const IF_UNUSED_PREFIX: &str = "sim.on.if_unused.";
 
-/// The hash of the cause of a failure, a set of bits for the other errors of its run, and the hash of its symptom. These labels are no counts, like [`PROCESS_PREFIX`].
-pub const CAUSE_LABELS: [&str; 3] = ["sim.on.cause", "sim.on.errors", "sim.on.symptom"];
-
 /// Begins the line about a mistake in a test, which ends a run without a verdict.
 pub const MISTAKE_IN_TEST: &str = "a mistake in the test: ";
 

@@ -7,11 +7,12 @@
 //! |---|---|
 //! | here, `plan` | the types of a case and its plan, and their conversion from and to the model |
 //! | `action`, `onset` | the encodings within an item |
-//! | `ids`, `labels`, `knobs` | the reserved numbers and names |
+//! | `ids`, `labels`, `knobs`, `diagnosis_names` | the reserved numbers and names |
 //! | `settings`, `revision` | what the knobs of a case say |
 //! | `size` | the largest case |
 
 mod action;
+pub mod diagnosis_names;
 pub(crate) mod ids;
 pub mod knobs;
 pub mod labels;

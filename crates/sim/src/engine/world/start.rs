@@ -16,6 +16,7 @@ use crate::case::parts::{Fault, Network};
 use crate::case::stored::labels::WARMED_UP;
 use crate::event::{Event, PlanEvent};
 use crate::judge::check::{Class, Violation, WarmUp};
+use crate::judge::claim::EngineClaim;
 use crate::vocabulary::{Mixer, Salts, Seed, Time};
 
 /// The time between two looks at a cluster that warms up. It also keeps the origin in its place when shrinking changes a latency.
@@ -140,8 +141,7 @@ impl dyn Shell {
         match self.readiness() {
             WarmUp::Starting(id, missing) if self.now().as_duration() >= bound => {
                 self.note(0, &Event::Plan(PlanEvent::Demanded));
-                let explanation =
-                    format!("the cluster did not get ready within {bound:?}, without any fault: {missing}");
+                let explanation = self.state_claim(&EngineClaim::NotReady { bound, missing });
                 let violation = self.observer.violation(Class::Liveness, "sim::not_ready", explanation);
                 self.fail_with_threads(Violation { node: Some(id), ..violation });
             }

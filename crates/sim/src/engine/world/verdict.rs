@@ -8,6 +8,7 @@ use crate::case::stored::labels::RECOVERY;
 use crate::engine::panics::Panicked;
 use crate::event::{Event, Note};
 use crate::judge::check::{Class, Flaw, Violation};
+use crate::judge::claim::{ClaimLog, EngineClaim};
 use crate::judge::property::Finding;
 use crate::judge::survival::{Recoverable, Service};
 use crate::vocabulary::{NodeId, Refusal, Time};
@@ -37,14 +38,22 @@ impl State {
     #[cold]
     fn fail_by_limit(&mut self, in_flight: usize) {
         let limits = self.limits;
-        let (property, explanation) = if self.events_now >= limits.events_at_once {
-            ("no_progress", format!("{} events at one moment of virtual time", self.events_now))
+        let (signature, claim) = if self.events_now >= limits.events_at_once {
+            ("sim::no_progress", EngineClaim::Livelock { events: self.events_now })
         } else if in_flight >= limits.messages_in_flight {
-            ("message_storm", format!("{in_flight} messages are in flight"))
+            ("sim::message_storm", EngineClaim::MessageStorm { messages: in_flight })
         } else {
-            ("too_many_events", format!("the run has not ended after {} events", self.observer.step.number))
+            ("sim::too_many_events", EngineClaim::Endless { events: self.observer.step.number })
         };
-        self.observer.fail(self.observer.violation(Class::Limit, &format!("sim::{property}"), explanation));
+        self.observer.fail(self.observer.violation(Class::Limit, signature, self.state_claim(&claim)));
+    }
+
+    /// Logs a claim, unless an earlier violation stands, and returns its message.
+    pub(super) fn state_claim(&self, claim: &EngineClaim) -> String {
+        if self.observer.violation.is_none() {
+            ClaimLog::note_claim(&self.cluster.context, claim);
+        }
+        claim.message()
     }
 
     /// A process may refuse to serve only after a fault that its scenario classes as detected.
@@ -53,8 +62,7 @@ impl State {
         if self.hosts[slot].suffered.iter().any(|kind| self.faults.class(kind) == FaultClass::Detected) {
             return;
         }
-        let explanation =
-            format!("{} refused to serve, although it met only faults that it must survive: {refusal}", self.id(slot));
+        let explanation = self.state_claim(&EngineClaim::Refused { node: self.id(slot), reason: refusal.to_string() });
         let violation = self.observer.violation(Class::Safety, "sim::refused", explanation);
         self.observer.fail(Violation { identity: refusal.0.clone(), node: Some(self.id(slot)), ..violation });
     }
@@ -66,12 +74,9 @@ impl State {
             return;
         }
         let id = self.id(slot);
-        let manner = match self.hosts[slot].state.is_disk_excuse_over {
-            _ if id.is_client() => "",
-            true => ", although it had recovered from its disk errors",
-            false => " unexpectedly",
-        };
-        let explanation = format!("{id} stopped{manner}: {reason}");
+        let had_disk_errors = self.hosts[slot].state.is_disk_excuse_over;
+        let explanation =
+            self.state_claim(&EngineClaim::Stopped { process: id, reason: reason.to_owned(), had_disk_errors });
         let violation = self.observer.violation(Class::Safety, "sim::stopped", explanation);
         self.observer.fail(Violation { identity: reason.to_owned(), node: Some(id), ..violation });
     }
@@ -102,13 +107,15 @@ impl dyn Shell {
     pub(super) fn fail_by_panic(&mut self, slot: Slot, panicked: Panicked) {
         self.abandon();
         let (id, Panicked { file, line, message, verdict }) = (self.id(slot), panicked);
-        let (signature, explanation) = match (&verdict, file.as_str()) {
-            (Some((signature, _)), _) => (*signature, format!("{id} {message}")),
-            (None, "") => ("sim::panic", format!("{id} failed: {message}")),
-            (None, _) => ("sim::panic", format!("{id} panicked at {file}:{line}: {message}")),
+        let (signature, identity, explanation) = match verdict {
+            Some((signature, identity)) => (signature, identity, format!("{id} {message}")),
+            None => {
+                let identity = format!("{file}: {message}");
+                let location = (!file.is_empty()).then_some((file, line));
+                ("sim::panic", identity, self.state_claim(&EngineClaim::Panicked { process: id, location, message }))
+            }
         };
         let violation = self.observer.violation(Class::Panic, signature, explanation);
-        let identity = verdict.map_or_else(|| format!("{file}: {message}"), |(_, identity)| identity);
         self.observer.fail(Violation { identity, node: Some(id), ..violation });
     }
 
@@ -137,7 +144,7 @@ impl dyn Shell {
     pub(crate) fn fail_if_unserved(&mut self, finish_by: Time, patience: Duration) {
         let Some(client) = self.unserved(finish_by) else { return };
         let bound = finish_by - self.cluster.heal_at + patience;
-        let explanation = format!("{client} kept asking, and got no further answer within {bound:?} of the heal");
+        let explanation = self.state_claim(&EngineClaim::Unserved { client, bound });
         self.fail_by_progress(Finding { property: RECOVERY, flaw: Flaw { explanation, witnesses: Vec::new() } });
     }
 

@@ -17,6 +17,7 @@ use crate::case::stored::knobs::{INSTRUMENTED, THREAD_SCHEDULE, is_choice};
 use crate::case::stored::labels::SCRIPT;
 use crate::engine::outcome::Outcome;
 use crate::judge::check::Class;
+use crate::vocabulary::property_of;
 
 /// The marks of one failure.
 #[derive(Clone)]
@@ -111,7 +112,7 @@ fn is_waiting(outcome: &Outcome) -> bool {
 
 /// The identity of a script's failure is its line, and another line is another assertion.
 fn comparable(signature: &str, identity: &str) -> String {
-    if signature.rsplit("::").next() == Some(SCRIPT) { identity.to_owned() } else { without_numbers(identity) }
+    if property_of(signature) == SCRIPT { identity.to_owned() } else { without_numbers(identity) }
 }
 
 /// Replaces each number in the identity by `#`. A panic at index 12 of 9 counts as the same as one at index 1 of 0.

@@ -2,15 +2,16 @@
 
 use sim::Digest;
 
-use super::wording::{normalized, observation};
-use super::{FailureKey, Sighting, property_of};
+use super::FailureKey;
+use crate::diagnosis::Diagnosis;
+use crate::diagnosis::words::{normalized, observation};
 
 /// The most alike failures of a state machine that get a line and a case of their own. Further ones only count.
 pub(crate) const ALIKE_MAX: usize = 20;
 
-/// Two failures are alike if their `Likeness` is equal.
+/// Two failures are alike if their `GroupKey` is equal.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Likeness {
+pub(crate) enum GroupKey {
     /// The failures of servers are alike by their symptom.
     Symptom { scenario: String, symptom: u64 },
     /// The explanations of state machines can still differ in the proof.
@@ -24,23 +25,22 @@ pub(crate) enum Likeness {
     },
 }
 
-impl Likeness {
-    pub(crate) fn of<'a>(failure: impl Into<Sighting<'a>>) -> Likeness {
-        let failure @ Sighting { signature, identity, explanation, digest, case, .. } = failure.into();
-        let scenario = case.scenario.clone();
-        match FailureKey::of(failure).symptom() {
-            Some(symptom) => Likeness::Symptom { scenario, symptom },
-            None => Likeness::Wording {
+impl GroupKey {
+    pub(crate) fn of(scenario: &str, diagnosis: &Diagnosis) -> GroupKey {
+        let (scenario, Diagnosis { signature, identity, message, digest, .. }) = (scenario.to_owned(), diagnosis);
+        match FailureKey::of(diagnosis).symptom() {
+            Some(symptom) => GroupKey::Symptom { scenario, symptom },
+            None => GroupKey::Wording {
                 scenario,
-                signature: signature.to_owned(),
+                signature: signature.clone(),
                 identity: normalized(identity),
-                observation: observation(property_of(signature), explanation),
-                exit: (signature == "sim::stopped").then_some(digest),
+                observation: observation(diagnosis.property(), message),
+                exit: digest.filter(|_| signature == "sim::stopped"),
             },
         }
     }
 
     pub(crate) fn is_of_servers(&self) -> bool {
-        matches!(self, Likeness::Symptom { .. })
+        matches!(self, GroupKey::Symptom { .. })
     }
 }

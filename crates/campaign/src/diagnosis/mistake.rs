@@ -1,6 +1,7 @@
 //! A mistake in a scenario file or a test that only a run can show, such as a program that an image lacks.
 //!
-//! It ends a campaign as a limit of the harness does, and has another message and exit code.
+//! It ends a campaign as a limit of the harness does, and has another message and exit code. The released [`RunError`](crate::RunError) and
+//! the reports of shards hold only text, so the first words of that text tell the kinds apart, and must not change.
 
 use sim::internal::labels::MISTAKE_IN_TEST;
 use sim::{NOT_SIMULATED, Violation};
@@ -24,7 +25,7 @@ pub fn mistake_of(violation: &Violation) -> Option<&str> {
     (violation.signature == NOT_SIMULATED && is_mistake(line)).then_some(line)
 }
 
-/// Whether the message of a [`RunError`](super::RunError) is such a line.
+/// Whether the message of a [`RunError`](crate::RunError) is such a line.
 pub(crate) fn is_mistake(message: &str) -> bool {
     message.starts_with(MISTAKE) || message.starts_with(MISTAKE_IN_TEST)
 }

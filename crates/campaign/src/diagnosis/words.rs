@@ -1,34 +1,18 @@
-//! The comparison of texts. A checker returns only a sentence, and a user's check only a line, so their words must stand for values.
+//! The parts of a message that are the same in all seeds. A checker returns only a sentence, and a user's check only a line, so their
+//! words must stand for values. Stored keys contain the results, so the rules here are a released form.
 
 use std::collections::BTreeSet;
 
 use sim::content_hash;
 use sim::internal::labels::RECOVERY;
 
-/// Follows the node that keeps exiting, in the explanation of a missing recovery. The releases named only the node behind it.
-pub const ALSO: &str = "; also, ";
+use super::message::with_location;
 
 /// Each `0` stands for a hex digit.
 const UUID: &[u8] = b"00000000-0000-0000-0000-000000000000";
 
-/// Returns an explanation in the words of the releases. Their reports and the patterns of known failures have these.
-pub fn released_wording(explanation: &str) -> String {
-    let text = explanation.rsplit_once(ALSO).map_or(explanation, |(_, rest)| rest);
-    with_location(text).unwrap_or_else(|| {
-        text.replacen(" stopped unexpectedly: ", " stopped, although none of its disk requests had failed: ", 1)
-    })
-}
-
-/// The releases placed a broken assertion without a location at `:0`.
-fn with_location(explanation: &str) -> Option<String> {
-    let (assertion, details) =
-        explanation.split_at(explanation.find("\"), with ").map_or(explanation.len(), |at| at + 2));
-    let is_unplaced = assertion.contains(" broke the assertion ") && assertion.ends_with("\")");
-    is_unplaced.then(|| format!("{assertion} at :0{details}"))
-}
-
 /// Hashes what the explanation of a server's failure claims. Ids, repeated words and the order within a list do not count.
-pub(super) fn message(property: &str, explanation: &str) -> u64 {
+pub(super) fn hash_of_claim(property: &str, explanation: &str) -> u64 {
     // A released case and a fresh seed must have one message.
     let located = with_location(explanation);
     let explanation = located.as_deref().unwrap_or(explanation);
@@ -74,7 +58,7 @@ fn lists(text: &str) -> Vec<BTreeSet<String>> {
 }
 
 /// Returns what a checker of state machines has observed, without the proof that it is wrong. A single letter is the name of a key.
-pub(super) fn observation(property: &str, explanation: &str) -> String {
+pub(crate) fn observation(property: &str, explanation: &str) -> String {
     let Some((answer, _)) = explanation.split_once(", but ").filter(|_| property == "linearizability") else {
         return normalized(explanation);
     };
@@ -156,7 +140,7 @@ mod tests {
 
     #[test]
     fn message_is_what_a_check_says_without_ids_and_the_order_of_its_lists() {
-        let check = |line: &str| message("check", &format!("c1 ran the check: exit 1, after the line {line:?}"));
+        let check = |line: &str| hash_of_claim("check", &format!("c1 ran the check: exit 1, after the line {line:?}"));
         for (one, other, is_same) in [
             ("lost: job-7, mail, order", "lost: order, job-31, job-4, mail", true),
             ("lost job-7", "lost job-8, job-9", true),
@@ -177,25 +161,9 @@ mod tests {
     }
 
     #[test]
-    fn released_wording_places_only_an_assertion_without_a_location() {
-        for (today, released) in [
-            (r#"Always("a")"#, r#"Always("a") at :0"#),
-            (r#"Always("a"), with ["(b)"]"#, r#"Always("a") at :0, with ["(b)"]"#),
-            (r#"Always("a") at db.go:7, with 1"#, r#"Always("a") at db.go:7, with 1"#),
-            (r#""a", with 1"#, r#""a", with 1"#),
-        ] {
-            let [today, released] = [today, released].map(|text| format!("n1 broke the assertion {text}"));
-            assert_eq!(released_wording(&today), released);
-            assert_eq!(released_wording(&released), released);
-            assert_eq!(message("assert.a", &today), message("assert.a", &released));
-        }
-        assert_eq!(released_wording(r#"c1 got Err("gone")"#), r#"c1 got Err("gone")"#);
-    }
-
-    #[test]
     fn message_is_a_claim_without_its_proof() {
         let lost = ["message 7 is lost: c1 sent it", "message 9 is lost: c2 got a later one", "message 9 came twice"];
-        let [one, other, repeated] = lost.map(|explanation| message("messages", explanation));
+        let [one, other, repeated] = lost.map(|explanation| hash_of_claim("messages", explanation));
         assert!(one == other && one != repeated);
     }
 

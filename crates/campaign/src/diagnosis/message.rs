@@ -1,0 +1,77 @@
+//! The messages of failures, in the words of the releases.
+//!
+//! **Do not reword them.** Users' patterns match these words, and stored keys hash them. To improve a report, edit `sentence`.
+
+use sim::NodeId;
+use sim::internal::overdue_message;
+
+use super::{Claim, Diagnosis, NodeCondition, Shortfall, UnrecoveredNode};
+
+/// Follows the node that keeps exiting. The releases up to 2b1b3309 named only the node behind it.
+const ALSO: &str = "; also, ";
+
+impl Claim {
+    pub(super) fn message(&self) -> String {
+        match self {
+            Claim::OfEngine(claim) => claim.message(),
+            Claim::NotRecovered(shortfall, bound) => overdue_message(&shortfall.message(), *bound),
+        }
+    }
+}
+
+impl Shortfall {
+    /// Returns the text for `Liveness::missing`.
+    pub fn message(&self) -> String {
+        let also = self.waiting.as_ref().map(|waiting| format!("{ALSO}{}", waiting.message()));
+        self.failed.message() + &also.unwrap_or_default()
+    }
+}
+
+impl UnrecoveredNode {
+    /// Returns the text for `WarmUp::Starting`.
+    pub fn message(&self) -> String {
+        let node = self.node;
+        let last = |it: &Option<String>| it.as_ref().map_or(String::new(), |it| format!(" (it last {it})"));
+        match &self.condition {
+            NodeCondition::NotBooted => format!("{node} did not boot"),
+            NodeCondition::NotReady(reason) => format!("{node} {reason}"),
+            NodeCondition::ClosedPorts { ports, wrong_port } => {
+                format!("{node} did not listen on {ports} again{}", last(wrong_port))
+            }
+            NodeCondition::CrashLoop { ending, wrong_port } => {
+                format!("{node} did not stay up (it last {ending}){}", last(wrong_port))
+            }
+            NodeCondition::SpinLoop(place) => format!("{node} did not leave its loop in {place}"),
+        }
+    }
+}
+
+impl Diagnosis {
+    /// Returns each form of the message that the pattern of a known failure may match, with the node that it blames.
+    pub fn messages(&self) -> [(String, Option<NodeId>); 2] {
+        [(self.message.clone(), self.failed_node), (earlier_message(&self.message), self.earlier_failed_node)]
+    }
+}
+
+/// Returns the server with which each of [these forms](Diagnosis::messages) begins. A user's property returns only text, such as
+/// `n2 has no leader`, and the known failures of the releases rely on its first word.
+pub(super) fn servers_at_start(message: &str) -> [Option<NodeId>; 2] {
+    [message, &earlier_message(message)]
+        .map(|it| it.split(' ').next()?.parse().ok().filter(|id: &NodeId| !id.is_client()))
+}
+
+/// Returns a message as the releases up to 2b1b3309 had it. A failure of a shard or a stored report has only its text.
+pub(crate) fn earlier_message(explanation: &str) -> String {
+    let text = explanation.rsplit_once(ALSO).map_or(explanation, |(_, rest)| rest);
+    with_location(text).unwrap_or_else(|| {
+        text.replacen(" stopped unexpectedly: ", " stopped, although none of its disk requests had failed: ", 1)
+    })
+}
+
+/// They placed a broken assertion without a location at `:0`.
+pub(super) fn with_location(explanation: &str) -> Option<String> {
+    let (assertion, details) =
+        explanation.split_at(explanation.find("\"), with ").map_or(explanation.len(), |at| at + 2));
+    let is_unplaced = assertion.contains(" broke the assertion ") && assertion.ends_with("\")");
+    is_unplaced.then(|| format!("{assertion} at :0{details}"))
+}

@@ -1,0 +1,124 @@
+//! What a run has found, as one value.
+//!
+//! A failure has two texts. Its *message* is the explanation of its violation. That is a released form: users' patterns match it, JSON
+//! reports contain it, and stored keys hash it. Its *sentence* is what a report prints, and nothing else reads that.
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | the [`Diagnosis`] |
+//! | `sentence` | the words that reports print, which may change |
+//! | `stored` | the conversion from and to the knobs of a case and the labels of an outcome |
+//! | `message` | the words of the releases, which must not change |
+//! | `mistake` | the end of a run at a mistake in its test, which leaves nothing to diagnose |
+//! | `words` | the parts of a message that are the same in all seeds |
+//! | `claim` | what the harness itself says of a failure |
+//! | `cause` | the failed service and its errors |
+//! | `trigger` | the faults that can have caused a failure |
+
+mod cause;
+mod claim;
+mod message;
+pub(crate) mod mistake;
+mod sentence;
+pub(crate) mod stored;
+#[cfg(test)]
+mod tests;
+mod trigger;
+pub(crate) mod words;
+
+use sim::internal::{is_of_engine, property_of};
+use sim::{Case, Digest, Item, NodeId, Outcome, content_hash};
+
+pub(crate) use self::cause::{CauseKey, Causes};
+pub(crate) use self::claim::Claim;
+pub use self::claim::{NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode};
+pub(crate) use self::message::earlier_message;
+pub use self::stored::AwaitedIncident;
+pub(crate) use self::trigger::{SuspectedFaults, Trigger, TriggerClass};
+
+/// What a failed run has found. `Failure` and `Violation` are released and cannot grow, so their parts are decoded into this.
+#[derive(Clone, Default, Debug)]
+pub struct Diagnosis {
+    /// `suite::property`.
+    pub(crate) signature: String,
+    /// Separates failures of one signature, such as two different panics.
+    pub(crate) identity: String,
+    pub(crate) message: String,
+    /// The value behind the message. A checker returns only text, and no case stores a claim.
+    pub(crate) claim: Option<Claim>,
+    /// The process that has failed by itself, or has not recovered. Only an outcome tells it.
+    pub(crate) failed_node: Option<NodeId>,
+    /// The same in the [earlier message](earlier_message), which names a node that may only wait for the failed one.
+    pub(crate) earlier_failed_node: Option<NodeId>,
+    pub(crate) causes: Causes,
+    pub(crate) suspects: SuspectedFaults,
+    /// The fault of the sweep without which the case does not fail.
+    pub(crate) needed_fault: Option<Item>,
+    /// The incident at which the run was to end.
+    pub(crate) incident: Option<AwaitedIncident>,
+    /// The name and the reason of the scenario's known failure that describes it.
+    pub(crate) known_as: Option<String>,
+    /// The [hash](Self::symptom_and_message) that a smaller case must keep.
+    pub(crate) kept_message: Option<u64>,
+    pub(crate) digest: Option<Digest>,
+}
+
+impl Diagnosis {
+    /// Returns what an outcome alone tells, if its run has failed. That leaves out the faults.
+    pub fn of_outcome(outcome: &Outcome) -> Option<Diagnosis> {
+        let violation = outcome.violation()?;
+        let [failed_node, earlier_failed_node] = match (violation.node, stored::unrecovered_nodes(outcome)) {
+            // A client that crashes has a bug of its own. One whose response breaks a property has only revealed another's.
+            (Some(node), _) => [Some(node).filter(|_| !node.is_client() || is_of_engine(&violation.signature)); 2],
+            (None, [Some(failed), waiting]) => [Some(failed), waiting.or(Some(failed))],
+            (None, [None, _]) => message::servers_at_start(&violation.explanation),
+        };
+        Some(Diagnosis {
+            signature: violation.signature.clone(),
+            identity: violation.identity.clone(),
+            message: violation.explanation.clone(),
+            failed_node,
+            earlier_failed_node,
+            causes: Causes::of_outcome(outcome),
+            digest: Some(outcome.digest),
+            ..Diagnosis::default()
+        })
+    }
+
+    /// Adds what the case of a failure stores. `struck` are its injected items, in order.
+    pub(crate) fn with_case(self, case: &Case, struck: &[Item]) -> Diagnosis {
+        let (causes, sweep) = (Causes::of_case(case), stored::swept_fault(case));
+        // Only the failures of servers are told apart by their faults, and a state machine has hundreds.
+        let struck = if causes.symptom.is_some() { struck } else { &[] };
+        Diagnosis {
+            causes,
+            suspects: SuspectedFaults::of(case, struck, sweep),
+            needed_fault: sweep.needed_among(struck).cloned(),
+            incident: AwaitedIncident::of_case(case),
+            kept_message: stored::kept_message(case),
+            ..self
+        }
+    }
+
+    /// Adds the claim that a run of the case has logged, if it is the one behind the message.
+    pub(crate) fn with_claim(self, claim: Option<&Claim>) -> Diagnosis {
+        Diagnosis { claim: claim.filter(|claim| claim.message() == self.message).cloned(), ..self }
+    }
+
+    /// Returns the second half of the signature.
+    pub fn property(&self) -> &str {
+        property_of(&self.signature)
+    }
+
+    /// Returns the hash of the message, if the symptom of a server has no error. The wording of a failure with an error says little:
+    /// each `exit(1)` has the same, and one crash loop has many.
+    pub(crate) fn message_hash(&self) -> Option<u64> {
+        let has_no_error = self.causes.symptom?.error.is_none();
+        has_no_error.then(|| stored::shortened(words::hash_of_claim(self.property(), &self.message)))
+    }
+
+    /// Returns the hash of both. Only the failure of a server has one.
+    pub(crate) fn symptom_and_message(&self) -> Option<u64> {
+        Some(stored::shortened(content_hash(&(self.causes.symptom?, self.message_hash()))))
+    }
+}

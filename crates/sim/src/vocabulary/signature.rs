@@ -1,0 +1,12 @@
+//! The parts of a signature, such as `raft::election_safety`.
+
+/// Returns the name of the property: all that follows the last `::`.
+pub fn property_of(signature: &str) -> &str {
+    signature.rsplit_once("::").map_or(signature, |(_, property)| property)
+}
+
+/// Whether the engine judges this property in each scenario, as it does `sim::panic`. The node of such a violation has failed by
+/// itself, whereas that of a checker's violation has only revealed it.
+pub fn is_of_engine(signature: &str) -> bool {
+    signature.starts_with("sim::")
+}
