@@ -9,8 +9,8 @@ pub use crate::exit::Exit;
 pub use crate::inert::inert;
 pub use crate::report::gaps::Gap;
 pub use crate::run::errors::{
-    ErrorLog, Errors, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection, Request, RequestId,
-    Rhythms, ServerError, TestTally, first_fault, without_faults,
+    DependencyRequest, ErrorLog, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection, RequestId,
+    RequestTimings, RunErrors, ServerError, TestTally, first_fault, without_faults,
 };
 pub use crate::run::{CONTENT_MARK, ForReport, TIMED_BITS};
 pub use crate::runner::VariantEvents;

@@ -8,10 +8,10 @@ use os::code::{Breakpoints, Inspector, Location, SiteList, Sites};
 #[cfg(feature = "breakpoints")]
 use crate::code::{coverage, library, sites};
 
-pub(crate) struct Library;
+pub(crate) struct BinaryInspector;
 
 #[cfg(feature = "breakpoints")]
-impl Inspector for Library {
+impl Inspector for BinaryInspector {
     fn sites(&self, path: &str, file: File, wanted: &Breakpoints) -> Option<Sites> {
         let known = library::open(path, file)?;
         Some(sites::select(&known, wanted, detours(&known, wanted)))
@@ -44,7 +44,7 @@ impl Inspector for Library {
 }
 
 #[cfg(feature = "breakpoints")]
-fn detours(known: &library::Known, wanted: &Breakpoints) -> Vec<os::code::Detour> {
+fn detours(known: &library::AnalysedBinary, wanted: &Breakpoints) -> Vec<os::code::Detour> {
     let file = known.binary.identity();
     let heads = wanted.loops.iter().filter(|head| head.file == stored_identity(file));
     sites::detours(known, heads.map(|head| (head.offset, place(Location { file, ..*head }))))

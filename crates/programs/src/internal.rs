@@ -48,7 +48,7 @@ pub mod record {
 }
 
 pub mod stock {
-    pub use crate::stock::{DiskNeed, Durability, POSTGRES, REDIS, Refusal, Stock};
+    pub use crate::stock::{DiskAssumption, Durability, KnownStartFailure, POSTGRES, REDIS, StockDatabase};
 }
 
 pub mod storage {

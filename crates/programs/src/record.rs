@@ -14,7 +14,7 @@ use sim::{Fact, interned};
 
 /// A message of a program to its [host](crate::host::Hosted).
 #[derive(Debug, Serialize, Deserialize)]
-pub(crate) enum Told {
+pub(crate) enum ProgramMessage {
     Fact { label: String, subject: u64, value: Recorded },
     Reached(String),
     Invoked { ordinal: u32, operation: Recorded },
@@ -146,33 +146,33 @@ impl Fact for ProgramFact {
 ///
 /// It does nothing outside of the simulation.
 pub fn fact<F: Fact + Serialize>(fact: &F) {
-    tell(|| Told::Fact { label: fact.label().into(), subject: fact.subject(), value: recorded(fact) });
+    tell(|| ProgramMessage::Fact { label: fact.label().into(), subject: fact.subject(), value: recorded(fact) });
 }
 
 /// Counts one more visit to this place in the code, for a coverage goal. It does nothing outside of the simulation.
 pub fn reached(label: &str) {
-    tell(|| Told::Reached(label.into()));
+    tell(|| ProgramMessage::Reached(label.into()));
 }
 
 pub(crate) fn invoked<T: Serialize + Debug>(ordinal: u32, operation: &T) {
-    tell(|| Told::Invoked { ordinal, operation: recorded(operation) });
+    tell(|| ProgramMessage::Invoked { ordinal, operation: recorded(operation) });
 }
 
 pub(crate) fn responded<T: Serialize + Debug>(ordinal: u32, reply: &T) {
-    tell(|| Told::Responded { ordinal, reply: recorded(reply) });
+    tell(|| ProgramMessage::Responded { ordinal, reply: recorded(reply) });
 }
 
 /// Tells that the function of a client has returned.
 pub(crate) fn finished() {
-    tell(|| Told::Finished);
+    tell(|| ProgramMessage::Finished);
 }
 
 /// Asks for the end of this process, and for a new one. It takes effect once all threads wait.
 pub(crate) fn restart(reason: &str) {
-    tell(|| Told::Restart(reason.into()));
+    tell(|| ProgramMessage::Restart(reason.into()));
 }
 
-fn tell(message: impl FnOnce() -> Told) {
+fn tell(message: impl FnOnce() -> ProgramMessage) {
     if os::is_inside() {
         os::tell(&postcard::to_allocvec(&message()).expect("messages are plain data"));
     }

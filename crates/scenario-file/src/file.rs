@@ -8,15 +8,15 @@ use campaign::Scenario;
 use serde::{Deserialize, Serialize};
 
 use crate::compose::{self, Variables};
-use crate::inputs::{self, Inputs};
+use crate::inputs::{self, InputFiles};
 use crate::mistake::{Mistake, Problem};
-use crate::model::Description;
+use crate::model::ScenarioModel;
 use crate::{runtime, scenario, toml};
 
 /// A valid scenario file, with the files that it names.
 pub struct ScenarioFile {
     pub(crate) source: Source,
-    pub(crate) description: Description,
+    pub(crate) description: ScenarioModel,
 }
 
 /// All that a scenario needs from the machine, apart from installed files.
@@ -25,7 +25,7 @@ pub(crate) struct Source {
     pub(crate) name: String,
     pub(crate) file_name: String,
     pub(crate) text: String,
-    pub(crate) inputs: Inputs,
+    pub(crate) inputs: InputFiles,
 }
 
 /// The reason why a file describes no scenario. It is one line.
@@ -33,11 +33,11 @@ pub(crate) struct Source {
 pub struct Error {
     /// None where the cause names its own subject.
     path: Option<PathBuf>,
-    pub(crate) cause: Box<Cause>,
+    pub(crate) cause: Box<ErrorCause>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub(crate) enum Cause {
+pub(crate) enum ErrorCause {
     #[error("{0}")]
     AtKey(Mistake),
     /// The file or its `.env` does not open, so no key is to blame.
@@ -50,7 +50,7 @@ pub(crate) enum Cause {
 }
 
 impl Error {
-    pub(crate) fn new(cause: impl Into<Cause>) -> Error {
+    pub(crate) fn new(cause: impl Into<ErrorCause>) -> Error {
         Error { path: None, cause: Box::new(cause.into()) }
     }
 }
@@ -84,12 +84,12 @@ impl ScenarioFile {
                     Problem::expected("a file name of letters, digits, and inner `-`, `_`, `.` and spaces").into()
                 );
             }
-            let inputs = Inputs::in_folder(path.parent().map(PathBuf::from).unwrap_or_default());
+            let inputs = InputFiles::in_folder(path.parent().map(PathBuf::from).unwrap_or_default());
             let file_name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
             ScenarioFile::parse(Source { name, file_name, text, inputs })
         };
         read().map_err(|mut cause| {
-            let file = if let Cause::AtKey(mistake) = &mut cause { mistake.at.file.take() } else { None };
+            let file = if let ErrorCause::AtKey(mistake) = &mut cause { mistake.at.file.take() } else { None };
             Error { path: Some(file.map_or(path.to_owned(), |file| path.with_file_name(&*file))), ..Error::new(cause) }
         })
     }
@@ -132,19 +132,19 @@ impl ScenarioFile {
     /// Like [`unpack`](Self::unpack), with the folder of the [copied executables](Self::copy_executables).
     #[doc(hidden)]
     pub fn unpack_in(packed: &[u8], bin: Option<&Path>) -> Result<ScenarioFile, Error> {
-        let mut source: Source = postcard::from_bytes(packed).map_err(|_| Error::new(Cause::DamagedBundle))?;
+        let mut source: Source = postcard::from_bytes(packed).map_err(|_| Error::new(ErrorCause::DamagedBundle))?;
         bin.into_iter().try_for_each(|bin| source.inputs.prefer(bin)).map_err(Error::new)?;
         ScenarioFile::parse(source).map_err(Error::new)
     }
 
-    pub(crate) fn parse(mut source: Source) -> Result<ScenarioFile, Cause> {
+    pub(crate) fn parse(mut source: Source) -> Result<ScenarioFile, ErrorCause> {
         let Source { file_name, text, inputs, .. } = &mut source;
         let description = if ScenarioFile::is_compose(file_name.as_ref()) {
             compose::read(file_name, text, Variables::new(inputs)?)
         } else {
             toml::read(text, inputs)
         };
-        Ok(ScenarioFile { description: description.map_err(Cause::AtKey)?, source })
+        Ok(ScenarioFile { description: description.map_err(ErrorCause::AtKey)?, source })
     }
 
     /// Returns the scenario. As with [`Program::build`](programs::internal::builder::program::Program::build), a copy of this program never returns from this call.

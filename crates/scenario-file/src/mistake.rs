@@ -13,13 +13,13 @@ const PLACEHOLDERS: &str = "{name}, {address}, {number}, {GROUP.names}, {GROUP.a
 /// A problem at one key. It prints as one line, such as ``line 4: nodes.db.count: expected 1 to 100; received 0``.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Mistake {
-    pub(crate) at: Position,
+    pub(crate) at: KeyPosition,
     pub(crate) problem: Problem,
 }
 
 /// A missing key has the line of its table. An item of a list has its own line, and the key of the list.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Position {
+pub(crate) struct KeyPosition {
     /// None if the user's file is the only one.
     pub(crate) file: Option<Arc<str>>,
     /// 0 for an option of the command line.
@@ -128,35 +128,35 @@ impl Mistake {
     }
 }
 
-impl Position {
+impl KeyPosition {
     /// The start of one of several files.
-    pub(crate) fn in_file(name: &str) -> Position {
-        Position { file: Some(name.into()), ..Position::default() }
+    pub(crate) fn in_file(name: &str) -> KeyPosition {
+        KeyPosition { file: Some(name.into()), ..KeyPosition::default() }
     }
 
     /// An option of the command line that replaces a key.
-    pub(crate) fn of_option(name: &str) -> Position {
-        Position { file: None, line: 0, key: name.into() }
+    pub(crate) fn of_option(name: &str) -> KeyPosition {
+        KeyPosition { file: None, line: 0, key: name.into() }
     }
 
     /// The start of its file.
-    pub(crate) fn top(&self) -> Position {
-        Position { file: self.file.clone(), ..Position::default() }
+    pub(crate) fn top(&self) -> KeyPosition {
+        KeyPosition { file: self.file.clone(), ..KeyPosition::default() }
     }
 
     /// Whether the other one is this key, or a key below it on the same line.
-    pub(crate) fn contains(&self, other: &Position) -> bool {
+    pub(crate) fn contains(&self, other: &KeyPosition) -> bool {
         let is_below = other.key.strip_prefix(&*self.key).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'));
         is_below && (&self.file, self.line) == (&other.file, other.line)
     }
 
-    pub(crate) fn below(&self, name: &str) -> Position {
+    pub(crate) fn below(&self, name: &str) -> KeyPosition {
         let dot = if self.key.is_empty() { "" } else { "." };
-        Position { key: format!("{}{dot}{name:.64}", self.key).into(), ..self.clone() }
+        KeyPosition { key: format!("{}{dot}{name:.64}", self.key).into(), ..self.clone() }
     }
 
-    pub(crate) fn on_line(&self, line: usize) -> Position {
-        Position { line, ..self.clone() }
+    pub(crate) fn on_line(&self, line: usize) -> KeyPosition {
+        KeyPosition { line, ..self.clone() }
     }
 
     pub(crate) fn refuse(&self, problem: impl Into<Problem>) -> Mistake {
@@ -177,9 +177,9 @@ impl Position {
 }
 
 /// The start of the file.
-impl Default for Position {
-    fn default() -> Position {
-        Position { file: None, line: 1, key: Arc::default() }
+impl Default for KeyPosition {
+    fn default() -> KeyPosition {
+        KeyPosition { file: None, line: 1, key: Arc::default() }
     }
 }
 
@@ -214,7 +214,7 @@ impl fmt::Display for Mistake {
 }
 
 /// For example `line 4: nodes.db.count`, or `--suite`.
-impl fmt::Display for Position {
+impl fmt::Display for KeyPosition {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if self.line == 0 {
             return f.write_str(&self.key);

@@ -12,10 +12,10 @@ use programs::internal::builder::program::with_supervisors;
 use programs::internal::builder::version::idle_version;
 use programs::internal::context::{ProgramContext, group_position};
 use programs::internal::host::Hosted;
-use programs::internal::host::blueprint::{Setups, Supervised, take_calls};
+use programs::internal::host::blueprint::{Setups, SupervisedProcesses, take_calls};
 use programs::internal::host::real_files::has_fixed_folder;
 use programs::internal::launch::setup::BootSettings;
-use programs::internal::stock::DiskNeed;
+use programs::internal::stock::DiskAssumption;
 use programs::internal::supervision::known;
 use programs::internal::vocabulary::Vocabulary;
 use sim::internal::knobs::{
@@ -26,14 +26,14 @@ use sim::internal::model::Wording;
 use sim::internal::{Revision, revision};
 use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority, Time};
 
-use super::inputs::Inputs;
+use super::inputs::InputFiles;
 use super::model::clients::Model;
-use super::model::nodes::{Budget, Nodes};
+use super::model::nodes::{NodeGroup, SurvivalBudget};
 use super::model::suite::Suite;
 use super::model::template::SCRIPT_INTERVAL_MS;
-use super::model::{Action, Description};
-use super::runtime::group::Servers;
-use super::runtime::progress::Recovered;
+use super::model::{OperatorAction, ScenarioModel};
+use super::runtime::group::ServerGroup;
+use super::runtime::progress::RecoveryProperty;
 use super::runtime::suite::{self, SharedPasses};
 use super::runtime::{built_in, client, gaps, operator, properties, traffic};
 use super::workload::{self, load};
@@ -52,15 +52,15 @@ const KEY_SUFFIXES: u64 = 99;
 /// The usual time of a check suffices for a run of this length, the longest of the default `duration`.
 const USUAL_RUN: Duration = Duration::from_secs(20);
 
-pub(super) fn build(name: &str, description: Arc<Description>, inputs: Inputs) -> Scenario {
+pub(super) fn build(name: &str, description: Arc<ScenarioModel>, inputs: InputFiles) -> Scenario {
     for name in description.layout.names().chain([name]) {
         campaign::internal::note_public(name);
     }
     let operator = operator::of(&description);
-    let Description { layout, faults, .. } = &*description;
+    let ScenarioModel { layout, faults, .. } = &*description;
     let spared = description.nodes.iter().enumerate().filter(|(_, nodes)| nodes.is_spared);
     let spared = spared.flat_map(|(group, _)| layout.members(group)).collect();
-    let recovered = Recovered::new(Arc::clone(&description), properties::ledger(&description), operator.clone());
+    let recovered = RecoveryProperty::new(Arc::clone(&description), properties::ledger(&description), operator.clone());
     let recovery =
         LivenessProperty::new(RECOVERY, description.recover_within + description.time_for_operator(), recovered);
     let groups = description.nodes.iter().map(group).collect();
@@ -108,7 +108,7 @@ pub(super) fn build(name: &str, description: Arc<Description>, inputs: Inputs) -
         builder
             .clients::<Hosted>(description.client_machines.clone())
             .operations(1..=1)
-            .arrange(if description.nodes.iter().any(Nodes::awaits_ports) { plan_with_ports } else { plan_load })
+            .arrange(if description.nodes.iter().any(NodeGroup::awaits_ports) { plan_with_ports } else { plan_load })
             .safety(description.duration.clone())
             .faults(faults.kinds.clone().with_spared(spared).with_operator(operator.clone()))
             .checks(properties::of(&description))
@@ -117,9 +117,9 @@ pub(super) fn build(name: &str, description: Arc<Description>, inputs: Inputs) -
             .checks(recovery.extended_by(time_for_check(&description)))
     });
 
-    let servers = |group| Servers::new(&description, group);
+    let servers = |group| ServerGroup::new(&description, group);
     let groups = Vec::from_iter((0..description.nodes.len()).map(servers));
-    let commands = groups.iter().flat_map(Servers::commands).chain(client::commands(&description));
+    let commands = groups.iter().flat_map(ServerGroup::commands).chain(client::commands(&description));
     let commands = commands.chain(description.suite.as_ref().map(|suite| &suite.command));
     // A stored case has the hashes of the programs that its release ran.
     let commands = Vec::from_iter(commands.flat_map(|command| [command].into_iter().chain(command.earlier.as_deref())));
@@ -141,8 +141,8 @@ pub(super) fn build(name: &str, description: Arc<Description>, inputs: Inputs) -
         // A stored case of an earlier release keeps its disk.
         if revision(io).adapts_disks() {
             match group_position(place).and_then(|group| description.nodes[group].service.as_ref()?.disk) {
-                Some(DiskNeed::Ext4) => sim::internal::assume_ext4(io),
-                Some(DiskNeed::AtomicSectors) => sim::internal::assume_atomic_sectors(io),
+                Some(DiskAssumption::Ext4) => sim::internal::assume_ext4(io),
+                Some(DiskAssumption::AtomicSectors) => sim::internal::assume_atomic_sectors(io),
                 None => {}
             }
             // A machine in the project has only the link to it.
@@ -154,7 +154,7 @@ pub(super) fn build(name: &str, description: Arc<Description>, inputs: Inputs) -
         }
         (setup, supervisor)
     };
-    let supervised = Supervised {
+    let supervised = SupervisedProcesses {
         start: Box::new(start),
         executables,
         from_path,
@@ -168,7 +168,7 @@ pub(super) fn build(name: &str, description: Arc<Description>, inputs: Inputs) -
 
 /// Returns the knobs by which seeds vary their workload, unless the file sets them. A client of the user and a template of HTTP know only
 /// three keys, and get no bulk data.
-fn workload_knobs(description: &Description) -> Vec<(&'static str, RangeInclusive<u64>)> {
+fn workload_knobs(description: &ScenarioModel) -> Vec<(&'static str, RangeInclusive<u64>)> {
     let varies = !description.faults.styles.is_classic() && !description.turn_rules.is_rehearsal;
     let Some(model) = description.workload().filter(|_| varies).map(|workload| workload.model) else {
         return Vec::new();
@@ -199,7 +199,7 @@ fn plan_with_ports(case: &mut Case) {
     case.knobs.get_mut(WARM_UP_NS).into_iter().for_each(|bound_ns| *bound_ns = bound_ns.saturating_mul(2));
 }
 
-fn group(nodes: &Nodes) -> Group {
+fn group(nodes: &NodeGroup) -> Group {
     let versions = nodes.versions.iter().map(|name| idle_version(name));
     let group = match nodes.versions.is_empty() {
         true => idle_group(&nodes.name, nodes.count.clone()),
@@ -207,15 +207,15 @@ fn group(nodes: &Nodes) -> Group {
     };
     match nodes.survival {
         _ if nodes.is_spared => group.survival(AllReturn),
-        Budget::Majority => group.survival(StaticMajority),
-        Budget::DurableMajority => group.survival(DurableMajority),
-        Budget::MajorityReturns => group.survival(MajorityReturns),
-        Budget::AllReturn => group.survival(AllReturn),
+        SurvivalBudget::Majority => group.survival(StaticMajority),
+        SurvivalBudget::DurableMajority => group.survival(DurableMajority),
+        SurvivalBudget::MajorityReturns => group.survival(MajorityReturns),
+        SurvivalBudget::AllReturn => group.survival(AllReturn),
     }
 }
 
-fn plans(description: &Description) -> Plans {
-    let Description { faults, clients, .. } = description;
+fn plans(description: &ScenarioModel) -> Plans {
+    let ScenarioModel { faults, clients, .. } = description;
     let plans = faults.restarts_max.into_iter().fold(faults.styles, Plans::max_restarts);
     let plans = description.longest_timeout.into_iter().fold(plans, Plans::longest_timeout);
     let plans = description.heal_delay().into_iter().fold(plans, sim::internal::with_graceful_stops);
@@ -234,10 +234,10 @@ fn plans(description: &Description) -> Plans {
 }
 
 /// Returns each coverage goal, with the seeds within which a campaign must reach it.
-fn goals(description: &Description) -> Vec<(&'static str, u64)> {
-    let Description { clients, goals, nodes, tests, .. } = description;
+fn goals(description: &ScenarioModel) -> Vec<(&'static str, u64)> {
+    let ScenarioModel { clients, goals, nodes, tests, .. } = description;
     let of_operator =
-        nodes.iter().flat_map(|nodes| nodes.roles.goals()).chain(description.actions.iter().map(Action::goal));
+        nodes.iter().flat_map(|nodes| nodes.roles.goals()).chain(description.actions.iter().map(OperatorAction::goal));
     let usual = clients.iter().flat_map(workload::goals).chain(goals.labels()).chain(of_operator);
     // A seed has one template, and one of its first and last commands.
     let of_tests = tests.keys().map(|name| (operator::goal_of_test(name), GOAL_SEEDS * tests.len().div_ceil(4) as u64));
@@ -247,7 +247,7 @@ fn goals(description: &Description) -> Vec<(&'static str, u64)> {
 }
 
 /// Longer runs write more data, so the check gets more time.
-fn time_for_check(description: &Description) -> fn(&Case) -> Duration {
+fn time_for_check(description: &ScenarioModel) -> fn(&Case) -> Duration {
     if !description.has_check() || !description.is_open_ended {
         return |_| Duration::ZERO;
     }

@@ -20,7 +20,7 @@ use crate::export::{Export, ExportError};
 use crate::logs::{LogFiles, plain};
 use crate::pipeline::Error;
 use crate::pipeline::incidents::LISTED_MAX;
-use crate::run::errors::{Errors, ServerError};
+use crate::run::errors::{RunErrors, ServerError};
 use crate::run::failure::with_results;
 use crate::run::{Failure, Found, RunError, Runs, StoredCase};
 use crate::scenario::Scenario;
@@ -78,7 +78,7 @@ impl Context<'_> {
         let name = which.name();
         let runs = Runs { scenario, watchdog: &self.watchdog };
         let run = |case: &Case| match arguments.break_at {
-            Some(event) => runs.run_to_break(case, event).map(|outcome| (outcome, Errors::default())),
+            Some(event) => runs.run_to_break(case, event).map(|outcome| (outcome, RunErrors::default())),
             None => trace::run(&runs, case, arguments.trace, logs),
         };
         let mut saved = stored.clone();
@@ -243,7 +243,7 @@ fn print_result(
 }
 
 /// Prints the most serious incidents of a run without a violation.
-fn print_incidents(runs: &Runs<'_>, case: &Case, outcome: &Outcome, errors: &Errors) {
+fn print_incidents(runs: &Runs<'_>, case: &Case, outcome: &Outcome, errors: &RunErrors) {
     let incidents = errors.incidents(runs.scenario, case, outcome);
     let Some(last) = incidents.last() else { return };
     let usual = runs.usual_errors(case, outcome.plan_time(last.time)).unwrap_or_default();

@@ -13,7 +13,7 @@ use super::columns::Columns;
 use crate::environment::threads::spawn_in;
 use crate::inert::inert_json;
 use crate::logs::{LogFiles, plain};
-use crate::run::errors::Errors;
+use crate::run::errors::RunErrors;
 use crate::run::{RunError, Runs};
 
 /// The format number of `--trace jsonl`.
@@ -35,7 +35,7 @@ pub(super) fn run(
     case: &Case,
     form: Option<TraceForm>,
     mut logs: Option<&mut LogFiles>,
-) -> Result<(Outcome, Errors), RunError> {
+) -> Result<(Outcome, RunErrors), RunError> {
     if form.is_none() && logs.is_none() {
         return runs.run_with_errors(case, RunOptions::default());
     }

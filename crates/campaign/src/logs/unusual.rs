@@ -7,7 +7,7 @@ use sim::{Case, End, NodeId, Record, RunOptions, Time};
 use super::template;
 use super::text::plain;
 use crate::run::Runs;
-use crate::run::errors::{Errors, without_faults};
+use crate::run::errors::{RunErrors, without_faults};
 use crate::sorting::sort_by_key;
 
 /// The lines of a run, by template.
@@ -37,7 +37,7 @@ impl Kinds {
 
     /// Returns the kinds that the case does not print without its faults, and the errors that it has then. If it does not pass then, it
     /// returns no kinds. This can take one run.
-    pub(crate) fn unusual(mut self, runs: &Runs<'_>, case: &Case, has_errors: bool) -> (Kinds, Errors) {
+    pub(crate) fn unusual(mut self, runs: &Runs<'_>, case: &Case, has_errors: bool) -> (Kinds, RunErrors) {
         let calm = without_faults(runs.scenario.spec(), case);
         if (self.0.is_empty() && !has_errors) || calm == *case {
             return Default::default();

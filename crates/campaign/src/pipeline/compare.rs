@@ -9,7 +9,7 @@ use crate::report::Report;
 use crate::run::errors::ServerError;
 use crate::run::{Failure, FailureClass, StoredCase};
 use crate::scenario::Scenario;
-use crate::triage::{Finding, Marks, Similarity};
+use crate::triage::{Finding, FindingKey, Similarity};
 
 /// A finding before it is shrunk and stored.
 pub(super) struct Pending {
@@ -22,8 +22,8 @@ pub(super) struct Pending {
     pub(super) history: History,
     /// The [name](Finding::name) of its file.
     pub(super) name: Option<u64>,
-    /// The marks of its runs in this campaign.
-    pub(super) marks: Vec<Marks>,
+    /// The finding keys of its runs in this campaign.
+    pub(super) run_keys: Vec<FindingKey>,
 }
 
 /// The failures of this campaign and of the last one.
@@ -48,7 +48,7 @@ impl Pipeline<'_> {
         let open = self.previous.histories(scenario.name()).filter(|old| !old.is_closed(&evidence));
         let all_earlier = Vec::from_iter(open.map(|old| self.with_symptom(scenario, report, old.clone())));
         let (mut earlier, mut compared) = (all_earlier.clone(), Compared::default());
-        for (failed, Finding { trigger, name, marks, .. }) in report.findings() {
+        for (failed, Finding { trigger, name, run_keys, .. }) in report.findings() {
             let fresh = Some(&failed.failure).filter(|failure| failure.accepted().is_none());
             let Some(fresh) = fresh.and_then(|failure| self.unless_awaited(scenario, failure)) else { continue };
             let old = earlier.extract_if(.., |old| old.is_of(&fresh, trigger)).next();
@@ -68,7 +68,7 @@ impl Pipeline<'_> {
             let (failure, found) = (again.unwrap_or(fresh), self.printer.origin(&self.campaign, report, &failed));
             let (seed, hits) = (failed.seed, failed.hits);
             let exit = report.exits.get(&failure.digest.as_u64()).cloned();
-            compared.pending.push(Pending { failure, exit, seed, hits, found, history, name, marks });
+            compared.pending.push(Pending { failure, exit, seed, hits, found, history, name, run_keys });
         }
         for history in earlier {
             if report.ignored_properties.contains(history.key.signature()) {
@@ -126,8 +126,8 @@ impl Pipeline<'_> {
             history.add_failing(evidence, 0);
             let name = history.key.name(history.trigger);
             let found = Some("only by the case of the last campaign".to_owned());
-            let (seed, marks) = (history.seed, Vec::new());
-            compared.pending.push(Pending { failure, exit: None, seed, hits: 0, found, history, name, marks });
+            let (seed, run_keys) = (history.seed, Vec::new());
+            compared.pending.push(Pending { failure, exit: None, seed, hits: 0, found, history, name, run_keys });
         } else if !ends.is_empty() && ends.iter().all(|end| matches!(end, End::Passed | End::Unrecoverable(_))) {
             history.add_clean(evidence);
             let replay = self.printer.replay_seed(&of_seed.case).to_string();

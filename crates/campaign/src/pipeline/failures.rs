@@ -214,11 +214,11 @@ impl Pipeline<'_> {
         of_stored: &[&HandledFailure],
         provisional: &Provisional,
     ) -> HandledFailure {
-        let Pending { failure, exit, seed, hits, found, mut history, name, marks } = pending;
+        let Pending { failure, exit, seed, hits, found, mut history, name, run_keys } = pending;
         let name = name.filter(|_| self.goes_on(scenario));
         let failure = if name.is_some() { failure.keeping_message() } else { failure };
         let earlier = of_stored.iter().find_map(|stored| stored.file_for(&failure, &self.directory));
-        let file = provisional.final_file(&failure, name, &marks, earlier, &self.directory);
+        let file = provisional.final_file(&failure, name, &run_keys, earlier, &self.directory);
         let mut handled = HandledFailure { seed, hits, ..self.store(scenario, failure, exit, found, effort, file) };
         handled.date_back(&history.first_seen);
         history.keep(&handled.failure);
@@ -321,13 +321,13 @@ impl HandledFailure {
     pub(crate) fn stands_for(&self, other: &Failure) -> bool {
         self.counts()
             && other.shows(&self.failure.signature, &self.failure.identity)
-            && self.failure.marks().may_explain(&other.marks())
+            && self.failure.finding_key().may_explain(&other.finding_key())
     }
 
     /// Returns the file of a stored case, if the finding of a fresh failure can have written it in an earlier campaign.
     pub(super) fn file_for(&self, fresh: &Failure, directory: &Path) -> Option<&Path> {
-        let (file, marks) = (self.path()?, fresh.marks());
-        let mut names = marks.name().into_iter().chain(marks.names_by_class());
+        let (file, finding_key) = (self.path()?, fresh.finding_key());
+        let mut names = finding_key.name().into_iter().chain(finding_key.names_by_class());
         let is_own = names.any(|name| is_numbered(file, &corpus::named_path(directory, fresh, name)))
             && fresh.compare(&self.key) >= Similarity::SameMessage
             && self.failure.diagnosis().suspects.overlap(&fresh.diagnosis().suspects);

@@ -14,7 +14,7 @@ use crate::logs::plain;
 use crate::report::Report;
 use crate::report::incidents::{Control, Incidents, Seen};
 use crate::run::Runs;
-use crate::run::errors::{IncidentKind, IncidentRules, ServerError, Usual};
+use crate::run::errors::{BaselineErrors, IncidentKind, IncidentRules, ServerError};
 use crate::scenario::Scenario;
 
 /// The number of incidents that a summary lists.
@@ -53,7 +53,7 @@ pub(super) struct Announcer<'a> {
 
 #[derive(Default)]
 struct Announced {
-    usual: Usual,
+    usual: BaselineErrors,
     /// The incidents that were announced, or that wait for their run without faults.
     errors: Vec<ServerError>,
     controls: usize,
@@ -107,7 +107,7 @@ impl Announced {
     }
 
     /// Returns those of the claimed incidents that their run without faults lacks. If that run has no result, a later one can try.
-    fn confirm(&mut self, claimed: Vec<Seen>, usual: Option<&Usual>) -> Vec<Seen> {
+    fn confirm(&mut self, claimed: Vec<Seen>, usual: Option<&BaselineErrors>) -> Vec<Seen> {
         self.errors.retain(|error| claimed.iter().all(|seen| seen.error.key != error.key));
         let Some(usual) = usual else { return Vec::new() };
         self.usual.merge(usual);

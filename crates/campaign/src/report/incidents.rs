@@ -9,7 +9,7 @@ use sim::{Case, ItemOutcome, Outcome, Seed, Time};
 
 use crate::diagnosis::AwaitedIncident;
 use crate::run::StoredCase;
-use crate::run::errors::{Errors, IncidentRules, ServerError, TestTally, Usual, first_fault};
+use crate::run::errors::{BaselineErrors, IncidentRules, RunErrors, ServerError, TestTally, first_fault};
 use crate::scenario::Scenario;
 use crate::sorting::sort_by_key;
 
@@ -22,7 +22,7 @@ pub(crate) struct Incidents {
     /// The most serious one comes first.
     seen: Vec<Seen>,
     /// The incidents that have come before the first fault of a run.
-    pub(crate) usual: Usual,
+    pub(crate) usual: BaselineErrors,
     /// The tests of the suite, with those that were no incident.
     #[serde(default, skip_serializing_if = "TestTally::is_empty")]
     pub(crate) tests: TestTally,
@@ -37,7 +37,7 @@ pub(crate) struct Control {
     pub(crate) seed: Seed,
     /// The time of its heal.
     pub(crate) until: Time,
-    pub(crate) usual: Usual,
+    pub(crate) usual: BaselineErrors,
 }
 
 /// An incident in the run with the fewest faults before it.
@@ -55,7 +55,7 @@ pub(crate) struct Seen {
 }
 
 impl Incidents {
-    pub(crate) fn of_run(scenario: &Scenario, case: &Case, outcome: &Outcome, errors: &Errors) -> Incidents {
+    pub(crate) fn of_run(scenario: &Scenario, case: &Case, outcome: &Outcome, errors: &RunErrors) -> Incidents {
         let is_control = is_calm(case) && case.plan.items.is_empty() && outcome.violation().is_none();
         let control =
             is_control.then(|| Control { seed: case.seed, until: case.plan.heal.at_ns, usual: errors.to_usual() });
@@ -82,11 +82,11 @@ impl Incidents {
         let first_fault = first_fault(scenario.spec(), case, outcome);
         let usual = errors.all().iter().filter(|error| error.incident.is_some() && error.time < first_fault);
         let seen = errors.incidents(scenario, case, outcome).into_iter().map(seen).collect();
-        Incidents { seen, usual: Usual::of(usual), tests: errors.tests.clone(), control }
+        Incidents { seen, usual: BaselineErrors::of(usual), tests: errors.tests.clone(), control }
     }
 
     /// Returns those of some incidents that need a fault.
-    pub(crate) fn beyond(seen: impl Iterator<Item = Seen>, usual: Usual) -> Incidents {
+    pub(crate) fn beyond(seen: impl Iterator<Item = Seen>, usual: BaselineErrors) -> Incidents {
         let mut incidents = Incidents { seen: seen.collect(), usual, ..Incidents::default() };
         incidents.merge(Incidents::default());
         incidents
@@ -118,7 +118,7 @@ impl Seen {
     }
 
     /// Returns the [part of it that needs a fault](Usual::news), with a case that ends there.
-    pub(crate) fn beyond(mut self, usual: &Usual) -> Option<Seen> {
+    pub(crate) fn beyond(mut self, usual: &BaselineErrors) -> Option<Seen> {
         let news = usual.news(&self.error)?;
         if news.key != self.error.key {
             AwaitedIncident::set(&mut self.case.case, news.key);

@@ -41,7 +41,7 @@ use crate::run::Failure;
 use crate::run::archive::Explored;
 use crate::run::errors::ServerError;
 use crate::scenario::{HealthCheck, Scenario};
-use crate::sweep::{Survey, Variant};
+use crate::sweep::{RunObservations, Variant};
 
 /// The most passing seeds that a campaign runs twice.
 const PASSED_SAMPLES: usize = 3;
@@ -193,7 +193,7 @@ pub(crate) struct Run {
     /// The run for the archive of a guided campaign.
     pub(crate) explored: Option<Explored>,
     /// What it tells a sweep, and the variant that it is.
-    pub(crate) survey: Option<Survey>,
+    pub(crate) survey: Option<RunObservations>,
     pub(crate) variant: Option<Variant>,
 }
 

@@ -7,7 +7,7 @@ use sim::internal::labels::is_reserved;
 use sim::internal::{model, property_of};
 use sim::{Case, Class, Digest, End, FaultKind, Item, ItemOutcome, Outcome, Record, RunOptions, Seed, Time};
 
-use super::errors::{Errors, INCIDENT_FAILURE, is_incident};
+use super::errors::{INCIDENT_FAILURE, RunErrors, is_incident};
 use super::stored::{Expect, StoredCase};
 use super::{RealInputs, RunError, Runs};
 use crate::diagnosis::{self, Diagnosis};
@@ -15,7 +15,7 @@ use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::scenario::{DIVERGENCE, Scenario};
 use crate::sorting::sort_by_key;
-use crate::triage::{self, FailureKey, GroupKey, Marks, Similarity};
+use crate::triage::{self, FailureKey, FindingKey, GroupKey, Similarity};
 
 const TWIN_HINT: &str = "`twin` finds the first difference";
 const FILE_HINT: &str =
@@ -59,7 +59,7 @@ pub(crate) struct Rerun {
     pub(crate) records: Option<Vec<Record>>,
     pub(crate) backtrace: Option<String>,
     /// The errors of the run with that trace.
-    pub(crate) errors: Errors,
+    pub(crate) errors: RunErrors,
 }
 
 impl Rerun {
@@ -82,7 +82,7 @@ impl Rerun {
 
 impl From<Outcome> for Rerun {
     fn from(outcome: Outcome) -> Rerun {
-        Rerun { outcome, records: None, backtrace: None, errors: Errors::default() }
+        Rerun { outcome, records: None, backtrace: None, errors: RunErrors::default() }
     }
 }
 
@@ -174,8 +174,8 @@ impl Failure {
         GroupKey::of(&self.stored.case.scenario, &self.diagnosis())
     }
 
-    pub(crate) fn marks(&self) -> Marks {
-        Marks::of(&self.diagnosis())
+    pub(crate) fn finding_key(&self) -> FindingKey {
+        FindingKey::of(&self.diagnosis())
     }
 
     /// Tells how much it has in common with an earlier failure.

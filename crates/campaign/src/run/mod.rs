@@ -27,7 +27,7 @@ use sim::internal::sweep::PointLog;
 use sim::internal::{ClaimLog, StateLog, is_hosted};
 use sim::{Case, CaseError, HALTED, NOT_SIMULATED, Outcome, Record, RunContext, RunOptions, Time};
 
-use self::errors::{ErrorLog, Errors, first_fault};
+use self::errors::{ErrorLog, RunErrors, first_fault};
 pub use self::failure::{Failure, FailureClass};
 pub use self::inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};
 pub use self::memo::Memo;
@@ -83,13 +83,21 @@ impl Runs<'_> {
 
     /// Runs a case with a [live](LiveTrace) trace.
     #[cfg(feature = "cli")]
-    pub(crate) fn run_live(&self, case: &Case, trace: &mut dyn FnMut(&Record)) -> Result<(Outcome, Errors), RunError> {
+    pub(crate) fn run_live(
+        &self,
+        case: &Case,
+        trace: &mut dyn FnMut(&Record),
+    ) -> Result<(Outcome, RunErrors), RunError> {
         let options = RunOptions { trace: Some(trace), ..RunOptions::default() };
         self.run_judged(case, options, &|context| context.insert(Arc::new(LiveTrace)))
     }
 
     /// Runs a case, whose points go to a log.
-    pub(crate) fn run_logging_points(&self, case: &Case, log: &Arc<PointLog>) -> Result<(Outcome, Errors), RunError> {
+    pub(crate) fn run_logging_points(
+        &self,
+        case: &Case,
+        log: &Arc<PointLog>,
+    ) -> Result<(Outcome, RunErrors), RunError> {
         self.run_judged(case, RunOptions::default(), &|context| context.insert(Arc::clone(log)))
     }
 
@@ -99,7 +107,7 @@ impl Runs<'_> {
         case: &Case,
         options: RunOptions<'_>,
         log: &Arc<StateLog>,
-    ) -> Result<(Outcome, Errors), RunError> {
+    ) -> Result<(Outcome, RunErrors), RunError> {
         self.run_judged(case, options, &|context| {
             context.insert(Arc::clone(log));
             context.insert(Arc::new(ForReport));
@@ -107,7 +115,11 @@ impl Runs<'_> {
     }
 
     /// Runs a case whose trace, if it has one, is [for a report](ForReport).
-    pub(crate) fn run_for_report(&self, case: &Case, options: RunOptions<'_>) -> Result<(Outcome, Errors), RunError> {
+    pub(crate) fn run_for_report(
+        &self,
+        case: &Case,
+        options: RunOptions<'_>,
+    ) -> Result<(Outcome, RunErrors), RunError> {
         self.run_judged(case, options, &|context| context.insert(Arc::new(ForReport)))
     }
 
@@ -146,7 +158,11 @@ impl Runs<'_> {
     }
 
     /// Runs a case, and also returns the errors of its servers.
-    pub(crate) fn run_with_errors(&self, case: &Case, options: RunOptions<'_>) -> Result<(Outcome, Errors), RunError> {
+    pub(crate) fn run_with_errors(
+        &self,
+        case: &Case,
+        options: RunOptions<'_>,
+    ) -> Result<(Outcome, RunErrors), RunError> {
         self.run_judged(case, options, &|_| {})
     }
 
@@ -155,7 +171,7 @@ impl Runs<'_> {
         case: &Case,
         options: RunOptions<'_>,
         add_constants: &dyn Fn(&mut RunContext),
-    ) -> Result<(Outcome, Errors), RunError> {
+    ) -> Result<(Outcome, RunErrors), RunError> {
         let (outcome, errors) = self.run_watched(case, options, None, add_constants)?;
         self.failing_on_incidents(case, (self.unless_at_limit(case, outcome)?, errors))
     }
@@ -210,7 +226,7 @@ impl Runs<'_> {
         options: RunOptions<'_>,
         show: Option<&mut ShowDisk<'_>>,
         add_constants: &dyn Fn(&mut RunContext),
-    ) -> Result<(Outcome, Errors), RunError> {
+    ) -> Result<(Outcome, RunErrors), RunError> {
         let RunOptions { fates, features, until_heal, backtrace, break_at, .. } = options;
         // Only Linux tells whether a debugger is attached, but here the user has announced one.
         let watch = break_at.is_none().then(|| self.watchdog.watch(&case.scenario, case.seed));

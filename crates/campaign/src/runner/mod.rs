@@ -44,7 +44,7 @@ use crate::run::boots::{self, Boots};
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::{HealthCheck, Scenario};
 use crate::secrets;
-use crate::sweep::{Survey, Sweep, SweptPoint};
+use crate::sweep::{RunObservations, Sweep, SweptPoint};
 
 /// The settings of a campaign for one scenario.
 #[derive(Clone, Debug)]
@@ -246,7 +246,7 @@ impl Campaign {
         let stored = case.into();
         let failure = Failure::of(runs.scenario, &stored, &outcome);
         let (survey, explored) = match log {
-            Some(log) => (Some(Survey::new(stored.case, &outcome, &log, errors.rhythms)), None),
+            Some(log) => (Some(RunObservations::new(stored.case, &outcome, &log, errors.rhythms)), None),
             // Most variants of a failed run would show the same failure.
             None if self.guided && failure.is_none() => {
                 (None, Some(Explored::new(stored.case.with_learned(&outcome), &outcome)))

@@ -106,8 +106,8 @@ impl Values {
 
     fn masked_json(&self, json: &str) -> String {
         edit_strings(json, |place, text| match place {
-            Place::Exact => self.with_references(text),
-            Place::Other => self.masked(text),
+            JsonStringKind::Exact => self.with_references(text),
+            JsonStringKind::Other => self.masked(text),
         })
     }
 
@@ -116,8 +116,8 @@ impl Values {
             return json.to_owned();
         }
         edit_strings(json, |place, text| match place {
-            Place::Exact => self.restored(text),
-            Place::Other => text.to_owned(),
+            JsonStringKind::Exact => self.restored(text),
+            JsonStringKind::Other => text.to_owned(),
         })
     }
 }
@@ -177,21 +177,21 @@ fn unquoted(word: &str) -> &str {
     word.trim_matches(['"', '\'', ';'])
 }
 
-enum Place {
+enum JsonStringKind {
     /// One of [`EXACT_FIELDS`], or a label that is the key of an object.
     Exact,
     Other,
 }
 
 /// Replaces the strings of a JSON text, and keeps its layout and the names of its fields. A broken text stays broken for its parser.
-fn edit_strings(json: &str, edit: impl Fn(Place, &str) -> String) -> String {
+fn edit_strings(json: &str, edit: impl Fn(JsonStringKind, &str) -> String) -> String {
     let (mut edited, mut end, mut field) = (String::with_capacity(json.len()), 0, "");
     while let Some(range) = next_string(json, end) {
         let (literal, is_key) = (&json[range.clone()], json[range.end..].trim_start().starts_with(':'));
         let place = match is_key {
-            true => literal.contains(' ').then_some(Place::Exact),
-            false if EXACT_FIELDS.contains(&field) => Some(Place::Exact),
-            false => Some(Place::Other),
+            true => literal.contains(' ').then_some(JsonStringKind::Exact),
+            false if EXACT_FIELDS.contains(&field) => Some(JsonStringKind::Exact),
+            false => Some(JsonStringKind::Other),
         };
         let changed = place.and_then(|place| {
             let text: String = serde_json::from_slice(literal.as_bytes()).ok()?;

@@ -41,7 +41,7 @@ use self::threads::Threads;
 use crate::diagnosis::Diagnosis;
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::logs::{Kinds, plain};
-use crate::run::errors::{Errors, ServerError, first_fault};
+use crate::run::errors::{RunErrors, ServerError, first_fault};
 use crate::run::ext4::{NotOnExt4, may_lose, needs_loss};
 use crate::run::failure::Rerun;
 use crate::run::needs::Needs;
@@ -312,7 +312,7 @@ struct Seen {
     states: States,
     backtrace: Option<String>,
     opening: Opening,
-    errors: Errors,
+    errors: RunErrors,
 }
 
 /// Returns the story, and the last lines of the process that has failed.

@@ -20,7 +20,7 @@ use super::work::Work;
 use crate::diagnosis::Diagnosis;
 use crate::logs::{Kind, plain};
 use crate::run::Failure;
-use crate::run::errors::{Errors, INCIDENT_FAILURE, ServerError};
+use crate::run::errors::{INCIDENT_FAILURE, RunErrors, ServerError};
 use crate::sorting::sort_by_key;
 
 const FAULTS_MAX: usize = 3;
@@ -56,7 +56,7 @@ pub(super) struct Facts<'a> {
     pub(super) diagnosis: &'a Diagnosis,
     pub(super) violation: &'a Violation,
     pub(super) wording: &'a Wording,
-    pub(super) errors: &'a Errors,
+    pub(super) errors: &'a RunErrors,
     /// The errors that need a fault, in the order of their times.
     pub(super) unusual: Vec<&'a ServerError>,
     /// The one that best explains the violation.

@@ -25,7 +25,7 @@ const DOUBLINGS_MAX: i32 = 20;
 
 /// One fault, at the points of one group.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) struct Payer {
+pub(super) struct AccountKey {
     /// The position of the strike.
     pub(super) strike: usize,
     pub(super) group: String,
@@ -34,7 +34,7 @@ pub(super) struct Payer {
 
 /// What a variant is expected to cost.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Quote {
+pub(super) struct CostEstimate {
     /// Below 0, its price halves.
     doublings: i32,
     /// The work after its point, and that of reaching the point.
@@ -46,10 +46,10 @@ pub(super) struct Quote {
 }
 
 #[derive(Default)]
-pub(super) struct Budget {
-    accounts: BTreeMap<Payer, Account>,
+pub(super) struct WorkBudget {
+    accounts: BTreeMap<AccountKey, FaultAccount>,
     seeds_work: u64,
-    variants: Mean,
+    variants: MeanWork,
     /// All work of the variants, with an estimate for those that have not run.
     spent: u64,
     /// The work of a variant, until the first one has run.
@@ -57,33 +57,33 @@ pub(super) struct Budget {
 }
 
 #[derive(Default)]
-struct Account {
+struct FaultAccount {
     paid: u64,
-    variants: Mean,
+    variants: MeanWork,
     /// Each run that only repeats a known outcome adds one, and each other run takes one away.
     repeats: i32,
 }
 
 #[derive(Default)]
-struct Mean {
+struct MeanWork {
     runs: u64,
     work: u64,
 }
 
-impl Budget {
+impl WorkBudget {
     /// Takes a fresh seed or the calm run, with the work of a usual variant of it.
     pub(super) fn charge_seed(&mut self, work: u64, tail: u64) {
         (self.seeds_work, self.first_guess) = (self.seeds_work + work, tail);
     }
 
     /// Prices a variant. The estimate of its work counts until its account has had a run.
-    pub(super) fn quote(&self, payer: &Payer, estimate: u64, approach: u64, doublings: i32) -> Quote {
+    pub(super) fn quote(&self, payer: &AccountKey, estimate: u64, approach: u64, doublings: i32) -> CostEstimate {
         let account = self.accounts.get(payer);
         let work = account.and_then(|account| account.variants.get()).unwrap_or(estimate);
         self.price(work, approach, doublings + account.map_or(0, |account| account.repeats))
     }
 
-    fn price(&self, work: u64, approach: u64, doublings: i32) -> Quote {
+    fn price(&self, work: u64, approach: u64, doublings: i32) -> CostEstimate {
         let mean = self.variants.get().unwrap_or(self.first_guess).max(1);
         let counted = work.max(mean / CHEAPEST_ONE_IN).max(1);
         let charged = u128::from(counted) * u128::from(counted.min(SURCHARGE_MAX * mean)) / u128::from(mean);
@@ -95,11 +95,17 @@ impl Budget {
             u64::try_from(price.max(1)).unwrap_or(u64::MAX)
         };
         // The way to a point leaves snapshots for the next variants, so it has no surcharge, and lets no fault wait.
-        Quote { doublings, work, approach, price: scaled(charged + u128::from(approach)), tail_price: scaled(charged) }
+        CostEstimate {
+            doublings,
+            work,
+            approach,
+            price: scaled(charged + u128::from(approach)),
+            tail_price: scaled(charged),
+        }
     }
 
     /// Returns what an account would have paid for its weight, with one more variant. So a costly fault waits for the cheap ones.
-    pub(super) fn turn(&self, payer: &Payer, weight: u64, quote: Quote) -> u64 {
+    pub(super) fn turn(&self, payer: &AccountKey, weight: u64, quote: CostEstimate) -> u64 {
         self.accounts.get(payer).map_or(0, |account| account.paid).saturating_add(quote.tail_price) / weight
     }
 
@@ -112,14 +118,14 @@ impl Budget {
     }
 
     /// Takes a variant that has been planned.
-    pub(super) fn reserve(&mut self, payer: &Payer, quote: Quote) {
+    pub(super) fn reserve(&mut self, payer: &AccountKey, quote: CostEstimate) {
         self.spent += quote.work + quote.approach;
         let account = self.accounts.entry(payer.clone()).or_default();
         account.paid = account.paid.saturating_add(quote.price);
     }
 
     /// Takes a variant that has run.
-    pub(super) fn settle(&mut self, payer: &Payer, quote: Quote, work: u64, is_repetition: bool) {
+    pub(super) fn settle(&mut self, payer: &AccountKey, quote: CostEstimate, work: u64, is_repetition: bool) {
         self.spent = self.spent - quote.work + work;
         self.variants.add(work);
         let price = self.price(work, quote.approach, quote.doublings).price;
@@ -130,14 +136,14 @@ impl Budget {
     }
 }
 
-impl Quote {
+impl CostEstimate {
     /// Whether an account pays for the variant. The default quote is that of a variant outside of the budget.
     pub(super) fn is_due(self) -> bool {
         self.price > 0
     }
 }
 
-impl Mean {
+impl MeanWork {
     fn add(&mut self, work: u64) {
         (self.runs, self.work) = (self.runs + 1, self.work + work);
     }
@@ -153,8 +159,8 @@ mod tests {
 
     /// Returns the work that each of some faults gets in 3,000 variants. Each has its cost, and says whether it repeats an outcome.
     fn shares<const N: usize>(faults: [(u64, bool); N]) -> [u64; N] {
-        let (mut budget, mut shares) = (Budget { first_guess: 1_000, ..Budget::default() }, [0; N]);
-        let payer = |strike| Payer { strike, group: String::new(), is_between_services: false };
+        let (mut budget, mut shares) = (WorkBudget { first_guess: 1_000, ..WorkBudget::default() }, [0; N]);
+        let payer = |strike| AccountKey { strike, group: String::new(), is_between_services: false };
         for _ in 0..3_000 {
             let quote = |strike: usize| budget.quote(&payer(strike), faults[strike].0, 0, 0);
             let next = (0..N).min_by_key(|strike| budget.turn(&payer(*strike), 1, quote(*strike))).unwrap();

@@ -8,9 +8,9 @@ use sim::internal::knobs::BRIEF;
 use sim::internal::sweep::{Occurrence, PointClass, Sequel, Tail};
 use sim::{Hex, Seed, content_hash, mix};
 
-use super::budget::{Payer, Quote};
-use super::variant::{Aim, Role, Struck, Variant, subject};
-use super::{AMBIGUOUS_TRIES, Place, Point, Sweep};
+use super::budget::{AccountKey, CostEstimate};
+use super::variant::{PlannedInjection, TargetedFault, Variant, VariantKind, subject};
+use super::{AMBIGUOUS_TRIES, InjectionPoint, PointOccurrence, Sweep};
 use crate::run::boots;
 use crate::sorting::sort_by_key;
 
@@ -38,17 +38,17 @@ const SHARERS: u64 = 8;
 const SEQUELS: [Sequel; 4] = [Sequel::None, Sequel::None, Sequel::Quiet, Sequel::Restart];
 
 /// The variants that are being planned.
-struct Batch {
+struct VariantBatch {
     /// The seed of the campaign.
     base: Seed,
     planned: Vec<Variant>,
 }
 
-pub(super) type Candidate<'a> = (&'a str, &'a Point, &'a Place);
+pub(super) type CandidateOccurrence<'a> = (&'a str, &'a InjectionPoint, &'a PointOccurrence);
 
 /// The next variant of one account.
-struct Offer {
-    aim: Aim,
+struct NextVariant {
+    aim: TargetedFault,
     weight: u64,
     is_of_first_round: bool,
 }
@@ -62,7 +62,7 @@ impl Sweep<'_> {
         if self.round.is_empty() {
             return self.plan_more(base);
         }
-        let mut batch = Batch { base, planned: Vec::new() };
+        let mut batch = VariantBatch { base, planned: Vec::new() };
         while batch.planned.len() < SUITE_BATCH
             && let Some(aim) = self.round.pop_front()
         {
@@ -75,7 +75,7 @@ impl Sweep<'_> {
     /// Returns further variants, or none if it is the turn of the seeds. Those of one seed come together, and in the order of their times,
     /// so that each one resumes from a snapshot that the one before has taken.
     pub(crate) fn plan_more(&mut self, base: Seed) -> Vec<Variant> {
-        let mut batch = Batch { base, planned: Vec::new() };
+        let mut batch = VariantBatch { base, planned: Vec::new() };
         if !self.round.is_empty() {
             return batch.planned;
         }
@@ -98,7 +98,7 @@ impl Sweep<'_> {
                 break;
             };
             let payer = payer.clone();
-            let Offer { aim, is_of_first_round, .. } = offers.remove(&payer).expect("it has the turn");
+            let NextVariant { aim, is_of_first_round, .. } = offers.remove(&payer).expect("it has the turn");
             let sequel = SEQUELS[(mix(base.0, self.planned) % SEQUELS.len() as u64) as usize];
             self.budget.reserve(&payer, aim.quote);
             self.add(aim, if is_of_first_round { Sequel::None } else { sequel }, &mut batch);
@@ -111,7 +111,7 @@ impl Sweep<'_> {
 
     /// Returns the offer of each account of some strikes: the point with the fewest doublings, writes first, and then the rarest one
     /// for its cost.
-    fn offers(&self, strikes: Range<usize>, batch: &Batch) -> BTreeMap<Payer, Offer> {
+    fn offers(&self, strikes: Range<usize>, batch: &VariantBatch) -> BTreeMap<AccountKey, NextVariant> {
         let mut best = BTreeMap::new();
         for strike in strikes {
             for candidate @ (key, point, place) in self.candidates(strike) {
@@ -133,8 +133,13 @@ impl Sweep<'_> {
         offers.map(|offer| (offer.aim.payer(), offer)).collect()
     }
 
-    fn offer(&self, strike: usize, candidate @ (key, point, place): Candidate<'_>, batch: &Batch) -> Offer {
-        let mut aim = Aim::new(strike, key, place, &place.at);
+    fn offer(
+        &self,
+        strike: usize,
+        candidate @ (key, point, place): CandidateOccurrence<'_>,
+        batch: &VariantBatch,
+    ) -> NextVariant {
+        let mut aim = TargetedFault::new(strike, key, place, &place.at);
         let (estimate, approach) = (self.estimate(strike, place), self.approach(place, batch));
         aim.quote = self.budget.quote(&aim.payer(), estimate, approach, self.doublings(strike, candidate));
         // An application seldom expects that its database fails. Clients and the members of a cluster expect lost messages.
@@ -145,11 +150,11 @@ impl Sweep<'_> {
         };
         let weight = self.strikes[strike].weight * factor;
         let is_of_first_round = self.strikes[strike].first_round().is_some() && point.tries[&strike].planned == 0;
-        Offer { aim, weight, is_of_first_round }
+        NextVariant { aim, weight, is_of_first_round }
     }
 
     /// Returns how often the price of a variant doubles, for what is known about its point.
-    fn doublings(&self, strike: usize, (key, point, place): Candidate<'_>) -> i32 {
+    fn doublings(&self, strike: usize, (key, point, place): CandidateOccurrence<'_>) -> i32 {
         let (tries, at) = (&point.tries[&strike], &place.at);
         let own = match point.is_ambiguous && self.strikes[strike].loses_response() {
             true => tries.planned / AMBIGUOUS_TRIES as u64,
@@ -170,7 +175,7 @@ impl Sweep<'_> {
         tried + repeats + if self.is_within_database(place) { HEAD_START } else { 0 }
     }
 
-    pub(super) fn candidates(&self, strike: usize) -> impl Iterator<Item = Candidate<'_>> {
+    pub(super) fn candidates(&self, strike: usize) -> impl Iterator<Item = CandidateOccurrence<'_>> {
         self.points.get(&self.strikes[strike].kind).into_iter().flatten().flat_map(move |(key, point)| {
             let places = point.further.iter().chain(&point.of_seeds).chain(&point.of_variant);
             places.filter(move |place| place.open.contains(&strike)).map(move |place| (key.as_str(), point, place))
@@ -178,26 +183,26 @@ impl Sweep<'_> {
     }
 
     /// Whether a point is a file, a line or background work of a database that an application uses. Its bugs are not those of the user.
-    fn is_within_database(&self, place: &Place) -> bool {
+    fn is_within_database(&self, place: &PointOccurrence) -> bool {
         place.at.kind().class() != PointClass::Messages
             && self.databases.contains(place.at.group())
             && !self.applications.is_subset(&self.databases)
     }
 
-    fn estimate(&self, strike: usize, place: &Place) -> u64 {
+    fn estimate(&self, strike: usize, place: &PointOccurrence) -> u64 {
         self.strikes[strike].estimate(place.tail, self.boot_work)
     }
 
     /// Estimates the work of reaching a place: a replay from the nearest snapshot, or the whole run so far.
-    fn approach(&self, Place { base, index, at, .. }: &Place, batch: &Batch) -> u64 {
+    fn approach(&self, PointOccurrence { base, index, at, .. }: &PointOccurrence, batch: &VariantBatch) -> u64 {
         let alone = if boots::is_recorded(*index, self.latest) { at.live_work() } else { self.boot_work + at.work() };
         let others = batch.planned.iter().filter_map(Variant::struck).filter(|it| Arc::ptr_eq(&it.aim.base, base));
         others.map(|other| other.aim.at.work().abs_diff(at.work())).fold(alone, u64::min)
     }
 
-    fn add(&mut self, mut aim: Aim, sequel: Sequel, batch: &mut Batch) {
+    fn add(&mut self, mut aim: TargetedFault, sequel: Sequel, batch: &mut VariantBatch) {
         aim.is_repeated = self.strikes[aim.strike].sequel(self.spec, sequel) == Sequel::Repeat;
-        let Aim { base, index, at, key, strike, .. } = &aim;
+        let TargetedFault { base, index, at, key, strike, .. } = &aim;
         if let Some(point) = self.points.get_mut(&at.kind()).and_then(|points| points.get_mut(key)) {
             let same = point.further.iter_mut().filter(|place| place.at == *at);
             let of_runs = point.of_seeds.iter_mut().chain(&mut point.of_variant);
@@ -216,14 +221,19 @@ impl Sweep<'_> {
             (case, item)
         });
         let whole = (whole.0 != case).then_some(whole);
-        batch.planned.push(Variant { case, index, seed, role: Role::Strike(Box::new(Struck { aim, item, whole })) });
+        batch.planned.push(Variant {
+            case,
+            index,
+            seed,
+            role: VariantKind::Strike(Box::new(PlannedInjection { aim, item, whole })),
+        });
     }
 }
 
-impl Aim {
+impl TargetedFault {
     /// Aims at one occurrence of a place's point.
-    pub(super) fn new(strike: usize, key: &str, place: &Place, at: &Occurrence) -> Aim {
-        Aim {
+    pub(super) fn new(strike: usize, key: &str, place: &PointOccurrence, at: &Occurrence) -> TargetedFault {
+        TargetedFault {
             base: Arc::clone(&place.base),
             index: place.index,
             at: at.clone(),
@@ -231,12 +241,12 @@ impl Aim {
             strike,
             is_brief: false,
             is_repeated: false,
-            quote: Quote::default(),
+            quote: CostEstimate::default(),
         }
     }
 }
 
-impl Point {
+impl InjectionPoint {
     fn tried(&self, strike: usize) -> u64 {
         self.tries[&strike].planned.saturating_add(self.tries[&strike].earlier)
     }

@@ -22,32 +22,32 @@ const STRANGERS_MAX: usize = 4_096;
 /// Stands for the rest of a key.
 const REST: &str = "…";
 
-pub(super) struct Keys {
+pub(super) struct PointKeyTrie {
     branches_max: usize,
-    root: Word,
+    root: TrieNode,
     len: usize,
     /// The round in which each of them was seen, by its [hash](stranger).
     strangers: BTreeMap<u64, u64>,
 }
 
 #[derive(Default)]
-struct Word {
-    next: BTreeMap<String, Word>,
+struct TrieNode {
+    next: BTreeMap<String, TrieNode>,
     /// The round in which it was seen first, unless another one has had it too.
     only_round: Option<u64>,
     /// Whether it has had too many branches.
     precedes_data: bool,
 }
 
-impl Default for Keys {
-    fn default() -> Keys {
-        Keys { branches_max: BRANCHES_MAX, root: Word::default(), len: 0, strangers: BTreeMap::new() }
+impl Default for PointKeyTrie {
+    fn default() -> PointKeyTrie {
+        PointKeyTrie { branches_max: BRANCHES_MAX, root: TrieNode::default(), len: 0, strangers: BTreeMap::new() }
     }
 }
 
-impl Keys {
-    pub(super) fn of_messages() -> Keys {
-        Keys { branches_max: BRANCHES_OF_MESSAGES_MAX, ..Keys::default() }
+impl PointKeyTrie {
+    pub(super) fn of_messages() -> PointKeyTrie {
+        PointKeyTrie { branches_max: BRANCHES_OF_MESSAGES_MAX, ..PointKeyTrie::default() }
     }
 
     /// Returns the key under which a key counts. Runs of the same round can share random text, because they share their boot.
@@ -79,7 +79,10 @@ impl Keys {
                 }
                 self.len += 1;
             }
-            at = at.next.entry(text.to_owned()).or_insert_with(|| Word { only_round: Some(round), ..Word::default() });
+            at = at
+                .next
+                .entry(text.to_owned())
+                .or_insert_with(|| TrieNode { only_round: Some(round), ..TrieNode::default() });
             at.only_round.take_if(|first| *first != round);
             start += text.len() + 1;
         }
@@ -87,9 +90,9 @@ impl Keys {
     }
 }
 
-impl Word {
+impl TrieNode {
     fn len(&self) -> usize {
-        1 + self.next.values().map(Word::len).sum::<usize>()
+        1 + self.next.values().map(TrieNode::len).sum::<usize>()
     }
 }
 
@@ -100,14 +103,14 @@ fn stranger(before: &str, word: &str) -> u64 {
 
 /// Admits the shapes of binary messages as points. Each run finds its own, and a short one can take a counter for a type.
 #[derive(Default)]
-pub(super) struct Shapes {
+pub(super) struct BinaryMessageShapes {
     /// The first run that has told the messages under each key apart.
     first_runs: BTreeMap<u64, u64>,
     /// The seed that has shown a shape first, until the shape is admitted.
     seeds: BTreeMap<u64, Option<u64>>,
 }
 
-impl Shapes {
+impl BinaryMessageShapes {
     /// Returns the name of a shape if the first run with shapes for this key has it, or two seeds do. Otherwise it returns the key.
     pub(super) fn name<'a>(&mut self, key: &'a str, name: &'a str, run: u64, seed: u64) -> &'a str {
         if name == key || (self.seeds.len() >= STRANGERS_MAX && !self.seeds.contains_key(&content_hash(name))) {
@@ -138,7 +141,7 @@ mod tests {
 
     /// Returns the keys that remain of these, which come with their rounds.
     fn kept(all: impl Iterator<Item = (String, u64)>) -> BTreeSet<String> {
-        let (mut keys, mut kept) = (Keys::default(), BTreeSet::<String>::new());
+        let (mut keys, mut kept) = (PointKeyTrie::default(), BTreeSet::<String>::new());
         for (key, round) in all {
             let key = keys.add(&key, round, &mut |begun| kept.retain(|key| !begins_with(key, begun)));
             kept.insert(key);
@@ -156,7 +159,7 @@ mod tests {
 
     #[test]
     fn one_run_keeps_a_hundred_requests_and_loses_random_names() {
-        let mut keys = Keys::of_messages();
+        let mut keys = PointKeyTrie::of_messages();
         let mut add = |key: String| keys.add(&key, 0, &mut |_| {}) == key;
         assert!((0..100).all(|number| add(format!("request C{number}"))));
         assert!(!(0..500).all(|number| add(format!("request C1 w{number}"))));
@@ -164,7 +167,7 @@ mod tests {
 
     #[test]
     fn later_shape_needs_two_seeds() {
-        let mut shapes = Shapes::default();
+        let mut shapes = BinaryMessageShapes::default();
         let seen =
             [("a (1)", 0, 0), ("a (2)", 0, 0), ("a (3)", 1, 0), ("a (3)", 2, 0), ("a (1)", 2, 0), ("a (3)", 3, 1)];
         let names = seen.map(|(name, run, seed)| shapes.name("a", name, run, seed));

@@ -30,11 +30,11 @@ use sim::internal::knobs::SUITE_MS;
 use sim::internal::sweep::{Base, Occurrence, PointClass, PointKind, Sequel, Sighting, Strike};
 use sim::{Expansion, ItemOutcome, Outcome, Spec, Time, content_hash, mix};
 
-use self::budget::{Budget, Quote};
-use self::keys::{Keys, Shapes, begins_with, is_merged};
-use self::periodic::Periodic;
-use self::variant::{Aim, Role, Struck, subject};
-pub(crate) use self::variant::{Survey, Variant};
+use self::budget::{CostEstimate, WorkBudget};
+use self::keys::{BinaryMessageShapes, PointKeyTrie, begins_with, is_merged};
+use self::periodic::PeriodicRequests;
+use self::variant::{PlannedInjection, TargetedFault, VariantKind, subject};
+pub(crate) use self::variant::{RunObservations, Variant};
 use crate::run::boots;
 use crate::run::errors::{IncidentKind, ServerError};
 use crate::sorting::{map_of, sort_by_key};
@@ -55,10 +55,10 @@ pub(crate) struct Sweep<'a> {
     /// The number of its shard, from 0 on, and that of all.
     shard: (u64, u64),
     strikes: Vec<Strike>,
-    budget: Budget,
-    keys: BTreeMap<PointClass, Keys>,
-    shapes: Shapes,
-    points: BTreeMap<PointKind, BTreeMap<String, Point>>,
+    budget: WorkBudget,
+    keys: BTreeMap<PointClass, PointKeyTrie>,
+    shapes: BinaryMessageShapes,
+    points: BTreeMap<PointKind, BTreeMap<String, InjectionPoint>>,
     /// The points of the last campaign.
     previous: BTreeMap<&'a str, &'a SweptPoint>,
     /// The groups that get queries, and the groups of nodes that send them.
@@ -73,10 +73,10 @@ pub(crate) struct Sweep<'a> {
     repeating: BTreeMap<u64, i32>,
     /// The number of the incidents whose faults are repeated, and those of the faults that still wait for that.
     incidents: usize,
-    repeats: Vec<Aim>,
-    periodic: Periodic,
+    repeats: Vec<TargetedFault>,
+    periodic: PeriodicRequests,
     /// The part of a suite's first round that is not planned yet.
-    round: VecDeque<Aim>,
+    round: VecDeque<TargetedFault>,
     /// The numbers of the fresh seeds, and of all runs.
     seeds: u64,
     runs: u64,
@@ -89,22 +89,22 @@ pub(crate) struct Sweep<'a> {
 }
 
 #[derive(Default)]
-struct Point {
+struct InjectionPoint {
     seen: u64,
     /// Whether different requests may hide behind it.
     is_ambiguous: bool,
     /// Many occurrences in the calm run, in the order of their times. Without a suite, a few of them become `further` places.
     spread: Vec<Occurrence>,
-    further: Vec<Place>,
+    further: Vec<PointOccurrence>,
     /// The latest last.
-    of_seeds: Vec<Place>,
-    of_variant: Option<Place>,
+    of_seeds: Vec<PointOccurrence>,
+    of_variant: Option<PointOccurrence>,
     /// By the position of each strike that it has admitted.
-    tries: BTreeMap<usize, Tries>,
+    tries: BTreeMap<usize, InjectionCounts>,
 }
 
 #[derive(Default)]
-struct Tries {
+struct InjectionCounts {
     planned: u64,
     struck: u64,
     /// The strikes of earlier campaigns.
@@ -112,7 +112,7 @@ struct Tries {
 }
 
 /// An occurrence of a point, in a run that has passed.
-struct Place {
+struct PointOccurrence {
     base: Arc<Base>,
     /// The index of the seed of this run.
     index: u64,
@@ -164,9 +164,9 @@ impl<'a> Sweep<'a> {
             has_suite: spec.knobs.iter().any(|knob| knob.name == SUITE_MS),
             shard,
             strikes,
-            budget: Budget::default(),
-            keys: map_of([(PointClass::Messages, Keys::of_messages())]),
-            shapes: Shapes::default(),
+            budget: WorkBudget::default(),
+            keys: map_of([(PointClass::Messages, PointKeyTrie::of_messages())]),
+            shapes: BinaryMessageShapes::default(),
             points: BTreeMap::new(),
             previous: map_of(previous.iter().map(|point| (point.point.as_str(), point))),
             databases: BTreeSet::new(),
@@ -177,7 +177,7 @@ impl<'a> Sweep<'a> {
             repeating: BTreeMap::new(),
             incidents: 0,
             repeats: Vec::new(),
-            periodic: Periodic::default(),
+            periodic: PeriodicRequests::default(),
             round: VecDeque::new(),
             seeds: 0,
             runs: 0,
@@ -199,13 +199,13 @@ impl<'a> Sweep<'a> {
     }
 
     /// Takes the next fresh seed.
-    pub(crate) fn take_seed(&mut self, index: u64, survey: Survey) {
+    pub(crate) fn take_seed(&mut self, index: u64, survey: RunObservations) {
         self.seeds += 1;
         self.periodic.suspect(self.spec, index, &survey, None);
         self.take_base(index, boots::boots(index), survey);
     }
 
-    fn take_base(&mut self, index: u64, has_booted: bool, survey: Survey) {
+    fn take_base(&mut self, index: u64, has_booted: bool, survey: RunObservations) {
         self.budget.charge_seed(survey.work + if has_booted { survey.boot_work } else { 0 }, survey.tail);
         (self.latest, self.boot_work) = (index, self.boot_work.max(survey.boot_work));
         self.take_points(index, survey, |point, place| {
@@ -219,14 +219,14 @@ impl<'a> Sweep<'a> {
         &mut self,
         variant: &Variant,
         outcome: &Outcome,
-        survey: Survey,
+        survey: RunObservations,
         failure: Option<u64>,
         incidents: &[(&ServerError, Time)],
     ) {
-        let Struck { aim, item, .. } = match &variant.role {
-            Role::Calm => return self.take_calm(variant, survey),
-            Role::Strike(struck) => &**struck,
-            Role::Wait(request, aim) => {
+        let PlannedInjection { aim, item, .. } = match &variant.role {
+            VariantKind::Calm => return self.take_calm(variant, survey),
+            VariantKind::Strike(struck) => &**struck,
+            VariantKind::Wait(request, aim) => {
                 self.periodic.conclude(*request, &survey.rhythms);
                 if let Some(aim) = aim {
                     self.take_outcome(aim, failure, incidents);
@@ -234,7 +234,7 @@ impl<'a> Sweep<'a> {
                 return;
             }
         };
-        let Aim { at, key, strike, quote, .. } = aim;
+        let TargetedFault { at, key, strike, quote, .. } = aim;
         let mut is_repetition = false;
         if let ItemOutcome::Fired(time) = outcome.items[*item] {
             let point = self.points.get_mut(&at.kind()).and_then(|points| points.get_mut(key));
@@ -253,18 +253,20 @@ impl<'a> Sweep<'a> {
         self.take_points(variant.index, survey, |point, place| point.of_variant = Some(place));
     }
 
-    fn take_calm(&mut self, calm: &Variant, survey: Survey) {
+    fn take_calm(&mut self, calm: &Variant, survey: RunObservations) {
         self.periodic.learn(&survey.rhythms);
         self.take_base(calm.index, true, survey);
         let strike = self.strikes.iter().position(Strike::loses_response).filter(|_| !self.has_suite);
         let responses = self.points.get_mut(&PointKind::Answer).into_iter().flatten();
         for (key, point) in responses.filter(|(_, point)| point.is_ambiguous) {
-            let Some((Place { base, index, at: first, tail, .. }, strike)) = point.of_seeds.last().zip(strike) else {
+            let Some((PointOccurrence { base, index, at: first, tail, .. }, strike)) =
+                point.of_seeds.last().zip(strike)
+            else {
                 continue;
             };
             let others = order::spread(point.spread.len(), mix(calm.seed.0, content_hash(key)));
             let others = others.into_iter().map(|at| &point.spread[at]).filter(|at| *at != first);
-            let place = |at: &Occurrence| Place {
+            let place = |at: &Occurrence| PointOccurrence {
                 base: Arc::clone(base),
                 index: *index,
                 at: at.clone(),
@@ -277,7 +279,7 @@ impl<'a> Sweep<'a> {
     }
 
     /// Takes the failure and the incidents after a fault. Returns whether there are any, and all of them are known.
-    fn take_outcome(&mut self, aim: &Aim, failure: Option<u64>, incidents: &[(&ServerError, Time)]) -> bool {
+    fn take_outcome(&mut self, aim: &TargetedFault, failure: Option<u64>, incidents: &[(&ServerError, Time)]) -> bool {
         let caused =
             Vec::from_iter(incidents.iter().filter(|(_, time)| *time >= aim.at.time()).map(|(error, _)| *error));
         let new = Vec::from_iter(caused.iter().filter(|error| self.outcomes.insert(error.key)));
@@ -287,12 +289,17 @@ impl<'a> Sweep<'a> {
         let may_grow = new.iter().any(|error| error.incident != Some(IncidentKind::Suite));
         if may_grow && !aim.is_repeated && failure.is_none() && is_repeatable && self.incidents < INCIDENTS_MAX {
             self.incidents += 1;
-            self.repeats.push(Aim { is_brief: false, quote: Quote::default(), ..aim.clone() });
+            self.repeats.push(TargetedFault { is_brief: false, quote: CostEstimate::default(), ..aim.clone() });
         }
         (failure.is_some() || !caused.is_empty()) && new.is_empty() && !is_new_failure
     }
 
-    fn take_points(&mut self, index: u64, Survey { tail, base, mut points, .. }: Survey, keep: fn(&mut Point, Place)) {
+    fn take_points(
+        &mut self,
+        index: u64,
+        RunObservations { tail, base, mut points, .. }: RunObservations,
+        keep: fn(&mut InjectionPoint, PointOccurrence),
+    ) {
         let (base, is_calm) = (base.map(Arc::new), self.runs == 0 && self.seeds == 0);
         self.runs += 1;
         self.has_services |= points.iter().any(|sighting| sighting.at.is_between_services());
@@ -321,10 +328,10 @@ impl<'a> Sweep<'a> {
             let open = Vec::from_iter((0..self.strikes.len()).filter(|strike| admits(&self.strikes[*strike])));
             for strike in &open {
                 let earlier = previous.map_or(0, |point| point.all_strikes(&self.strikes[*strike].name));
-                point.tries.entry(*strike).or_insert(Tries { earlier, ..Tries::default() });
+                point.tries.entry(*strike).or_insert(InjectionCounts { earlier, ..InjectionCounts::default() });
             }
             if !open.is_empty() {
-                keep(point, Place { base: Arc::clone(base), index, at, tail, open });
+                keep(point, PointOccurrence { base: Arc::clone(base), index, at, tail, open });
             }
         }
     }

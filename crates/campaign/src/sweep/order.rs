@@ -9,8 +9,8 @@ use crate::sorting::sort_by_key;
 pub(super) const TRIES_MAX: usize = 12;
 
 /// One fault of the round, with all that decides its place.
-pub(super) struct Entry<T> {
-    pub(super) step: Step,
+pub(super) struct FirstRoundFault<T> {
+    pub(super) step: FaultCategory,
     pub(super) purpose: Purpose,
     /// Whether the code under test has sent the request. A test that loses its own HTTP request mostly just fails with that error.
     pub(super) is_of_application: bool,
@@ -19,7 +19,7 @@ pub(super) struct Entry<T> {
 }
 
 #[derive(Clone, Copy)]
-pub(super) enum Step {
+pub(super) enum FaultCategory {
     Restart,
     /// The loss of the response to a write, with the number of this try from 0 on, and the number of the write's occurrences.
     Write {
@@ -35,17 +35,17 @@ pub(super) enum Step {
 /// Returns the restarts, and then each write of the application once. Further tries of the writes then take turns with the other faults.
 ///
 /// Equal faults come in the order of their times, so that each variant finds the snapshots of the one before.
-pub(super) fn order<T>(entries: Vec<Entry<T>>) -> Vec<T> {
+pub(super) fn order<T>(entries: Vec<FirstRoundFault<T>>) -> Vec<T> {
     let (mut first, mut again, mut others) = (Vec::new(), Vec::new(), Vec::new());
-    for Entry { step, purpose, is_of_application, time, fault } in entries {
+    for FirstRoundFault { step, purpose, is_of_application, time, fault } in entries {
         let other = |rank| (purpose == Purpose::Handshake, !is_of_application, purpose, rank, time);
         match step {
-            Step::Restart => first.push(((0, time), fault)),
-            Step::Write { number: 0, .. } if is_of_application => first.push(((1, time), fault)),
-            Step::Write { number: 0, .. } => others.push((other(0), fault)),
+            FaultCategory::Restart => first.push(((0, time), fault)),
+            FaultCategory::Write { number: 0, .. } if is_of_application => first.push(((1, time), fault)),
+            FaultCategory::Write { number: 0, .. } => others.push((other(0), fault)),
             // A write gets its further tries in proportion to its frequency.
-            Step::Write { number, of } => again.push(((!is_of_application, (number << 16) / of, time), fault)),
-            Step::Other { rank } => others.push((other(rank), fault)),
+            FaultCategory::Write { number, of } => again.push(((!is_of_application, (number << 16) / of, time), fault)),
+            FaultCategory::Other { rank } => others.push((other(rank), fault)),
         }
     }
     sort_by_key(&mut first, |(rank, _)| *rank);
@@ -75,9 +75,9 @@ mod tests {
 
     #[test]
     fn restarts_and_writes_come_first_and_handshakes_last() {
-        let (write, other) = (|number, of| Step::Write { number, of }, |rank| Step::Other { rank });
+        let (write, other) = (|number, of| FaultCategory::Write { number, of }, |rank| FaultCategory::Other { rank });
         let expected = [
-            ("restart", Step::Restart, Purpose::Handshake, false, 5),
+            ("restart", FaultCategory::Restart, Purpose::Handshake, false, 5),
             ("rare write", write(0, 2), Purpose::Write, true, 3),
             ("frequent write", write(0, 9), Purpose::Write, true, 4),
             ("frequent write again", write(1, 9), Purpose::Write, true, 8),
@@ -92,12 +92,8 @@ mod tests {
             ("the test's POST a fourth time", write(3, 9), Purpose::Write, false, 4),
             ("login", other(0), Purpose::Handshake, true, 0),
         ];
-        let entries = expected.into_iter().rev().map(|(fault, step, purpose, is_of_application, time_ns)| Entry {
-            step,
-            purpose,
-            is_of_application,
-            time: Time::from_nanos(time_ns),
-            fault,
+        let entries = expected.into_iter().rev().map(|(fault, step, purpose, is_of_application, time_ns)| {
+            FirstRoundFault { step, purpose, is_of_application, time: Time::from_nanos(time_ns), fault }
         });
         assert_eq!(order(entries.collect()), expected.map(|(name, ..)| name));
     }

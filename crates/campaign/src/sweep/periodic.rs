@@ -7,14 +7,14 @@ use std::time::Duration;
 
 use sim::{Hex, Spec, Time};
 
-use super::variant::{Aim, Role, Survey, Variant};
-use crate::run::errors::{RequestId, Rhythms};
+use super::variant::{RunObservations, TargetedFault, Variant, VariantKind};
+use crate::run::errors::{RequestId, RequestTimings};
 
 /// A request is overdue after twice its longest gap, and this time.
 const MARGIN: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
-pub(super) struct Periodic {
+pub(super) struct PeriodicRequests {
     /// The regular requests of the calm run, each with its longest gap.
     gaps: BTreeMap<RequestId, Duration>,
     /// Each fault gets one wait for a request, and so do all seeds together. A fault at the request itself counts separately.
@@ -22,15 +22,21 @@ pub(super) struct Periodic {
     waits: VecDeque<(RequestId, Variant)>,
 }
 
-impl Periodic {
-    pub(super) fn learn(&mut self, calm: &Rhythms) {
+impl PeriodicRequests {
+    pub(super) fn learn(&mut self, calm: &RequestTimings) {
         self.gaps = calm.regular().collect();
     }
 
     /// Takes a run. `strike` has its fault, and the time of the run at which that has struck.
-    pub(super) fn suspect(&mut self, spec: &Spec, index: u64, survey: &Survey, strike: Option<(&Aim, Time)>) {
+    pub(super) fn suspect(
+        &mut self,
+        spec: &Spec,
+        index: u64,
+        survey: &RunObservations,
+        strike: Option<(&TargetedFault, Time)>,
+    ) {
         let (Some(base), rhythms) = (&survey.base, &survey.rhythms) else { return };
-        let struck = strike.and_then(|(Aim { at, .. }, time)| {
+        let struck = strike.and_then(|(TargetedFault { at, .. }, time)| {
             let id = RequestId::new(at.caller().filter(|id| !id.is_client())?, at.object());
             // A retry is no sign of life: the task may give up after it.
             (rhythms.last(id) < time + *self.gaps.get(&id)? / 2).then_some((id, true))
@@ -43,13 +49,13 @@ impl Periodic {
             && let Some(case) = base.awaiting(spec, id.0)
         {
             self.suspicions.insert(suspicion);
-            let role = Role::Wait(id, strike.map(|(aim, _)| Box::new(aim.clone())));
+            let role = VariantKind::Wait(id, strike.map(|(aim, _)| Box::new(aim.clone())));
             self.waits.push_back((id, Variant { case, index, seed: Hex(id.0), role }));
         }
     }
 
     /// Takes a run that has waited for a request. If that has stopped, so may have others of the same task.
-    pub(super) fn conclude(&mut self, awaited: RequestId, rhythms: &Rhythms) {
+    pub(super) fn conclude(&mut self, awaited: RequestId, rhythms: &RequestTimings) {
         let Some(control) = &rhythms.control else { return };
         // Only the load has caused these.
         self.gaps.retain(|id, gap| !control.lacks(*id, *gap));

@@ -6,8 +6,8 @@ use sim::internal::knobs::PREEMPTION_PPM;
 use sim::internal::sweep::{Base, Occurrence, PointLog, Sighting, make_calm};
 use sim::{Case, End, Expansion, Hex, Outcome, PlanStyle, Seed, Spec, Time, content_hash, mix};
 
-use super::budget::{Payer, Quote};
-use crate::run::errors::{RequestId, Rhythms, without_faults};
+use super::budget::{AccountKey, CostEstimate};
+use crate::run::errors::{RequestId, RequestTimings, without_faults};
 
 /// The usual length of a variant after its point.
 const TAIL_MS: u64 = 6_000;
@@ -21,20 +21,20 @@ pub(crate) struct Variant {
     /// The index of its seed in the campaign.
     pub(crate) index: u64,
     pub(super) seed: Seed,
-    pub(super) role: Role,
+    pub(super) role: VariantKind,
 }
 
-pub(super) enum Role {
+pub(super) enum VariantKind {
     /// It has no faults, and finds the first points.
     Calm,
-    Strike(Box<Struck>),
+    Strike(Box<PlannedInjection>),
     /// It repeats a seed or the variant with this aim, and then waits for a periodic request.
-    Wait(RequestId, Option<Box<Aim>>),
+    Wait(RequestId, Option<Box<TargetedFault>>),
 }
 
 /// One fault at one occurrence of a point.
 #[derive(Clone)]
-pub(super) struct Aim {
+pub(super) struct TargetedFault {
     pub(super) base: Arc<Base>,
     /// The index of the seed of the base.
     pub(super) index: u64,
@@ -46,7 +46,7 @@ pub(super) struct Aim {
     pub(super) is_brief: bool,
     /// Whether the fault also strikes the next occurrences.
     pub(super) is_repeated: bool,
-    pub(super) quote: Quote,
+    pub(super) quote: CostEstimate,
 }
 
 /// Returns what the points of a request and its response have in common: their object, and the shape of a binary request.
@@ -54,16 +54,16 @@ pub(super) fn subject(name: &str, at: &Occurrence) -> u64 {
     content_hash(&(at.object(), name.strip_prefix(at.key())))
 }
 
-impl Aim {
-    pub(super) fn payer(&self) -> Payer {
-        let Aim { strike, at, .. } = self;
-        Payer { strike: *strike, group: at.group().to_owned(), is_between_services: at.is_between_services() }
+impl TargetedFault {
+    pub(super) fn payer(&self) -> AccountKey {
+        let TargetedFault { strike, at, .. } = self;
+        AccountKey { strike: *strike, group: at.group().to_owned(), is_between_services: at.is_between_services() }
     }
 }
 
 /// The aim of a variant, and its place in the case.
-pub(super) struct Struck {
-    pub(super) aim: Aim,
+pub(super) struct PlannedInjection {
+    pub(super) aim: TargetedFault,
     /// The position of its plan item.
     pub(super) item: usize,
     /// The case and this position with a [whole tail](sim::internal::sweep::Tail::Whole), if that differs.
@@ -71,7 +71,7 @@ pub(super) struct Struck {
 }
 
 /// What a run tells the sweep.
-pub(crate) struct Survey {
+pub(crate) struct RunObservations {
     pub(super) work: u64,
     pub(super) boot_work: u64,
     /// The work of a tail at the pace of this run.
@@ -79,16 +79,16 @@ pub(crate) struct Survey {
     /// None after a failure, which most variants would only repeat.
     pub(super) base: Option<Base>,
     pub(super) points: Vec<Sighting>,
-    pub(super) rhythms: Rhythms,
+    pub(super) rhythms: RequestTimings,
 }
 
-impl Survey {
-    pub(crate) fn new(case: Case, outcome: &Outcome, log: &PointLog, mut rhythms: Rhythms) -> Survey {
+impl RunObservations {
+    pub(crate) fn new(case: Case, outcome: &Outcome, log: &PointLog, mut rhythms: RequestTimings) -> RunObservations {
         rhythms.end = outcome.time;
         let base = || Base::new(case.with_learned(outcome), &outcome.items, outcome.plan_origin());
         let tail =
             log.work() * TAIL_MS / (outcome.plan_time(outcome.time).as_duration().as_millis() as u64).max(TAIL_MS);
-        Survey {
+        RunObservations {
             tail,
             work: log.work(),
             boot_work: log.boot_work(),
@@ -108,23 +108,25 @@ impl Variant {
         make_calm(spec, &mut case);
         // Preemption holds threads back, which costs time and can change the requests.
         case.knobs.get_mut(PREEMPTION_PPM).into_iter().for_each(|ppm| *ppm = 0);
-        Some(Variant { seed: case.seed, case, index, role: Role::Calm })
+        Some(Variant { seed: case.seed, case, index, role: VariantKind::Calm })
     }
 
     pub(crate) fn is_calm(&self) -> bool {
-        matches!(self.role, Role::Calm)
+        matches!(self.role, VariantKind::Calm)
     }
 
-    pub(super) fn struck(&self) -> Option<&Struck> {
-        if let Role::Strike(struck) = &self.role { Some(struck) } else { None }
+    pub(super) fn struck(&self) -> Option<&PlannedInjection> {
+        if let VariantKind::Strike(struck) = &self.role { Some(struck) } else { None }
     }
 
     /// Returns the log for its points. Its base has reported those before the strike.
     pub(crate) fn log(&self) -> PointLog {
         match &self.role {
-            Role::Calm => PointLog::new(self.seed, Time::ZERO).keeping_spreads(),
-            Role::Strike(strike) => PointLog::new(self.seed, Time::from_nanos(strike.aim.at.time().as_nanos() + 1)),
-            Role::Wait(..) => PointLog::new(self.seed, Time::MAX),
+            VariantKind::Calm => PointLog::new(self.seed, Time::ZERO).keeping_spreads(),
+            VariantKind::Strike(strike) => {
+                PointLog::new(self.seed, Time::from_nanos(strike.aim.at.time().as_nanos() + 1))
+            }
+            VariantKind::Wait(..) => PointLog::new(self.seed, Time::MAX),
         }
     }
 
@@ -132,7 +134,7 @@ impl Variant {
     /// file that the workload writes after ten seconds.
     pub(crate) fn lengthen(&mut self, outcome: &Outcome) -> bool {
         let is_doubtful = outcome.end != End::Passed && outcome.plan_time(outcome.time) >= self.case.plan.heal.at_ns;
-        let Role::Strike(strike) = &mut self.role else { return false };
+        let VariantKind::Strike(strike) = &mut self.role else { return false };
         strike.whole.take_if(|_| is_doubtful).map(|whole| (self.case, strike.item) = whole).is_some()
     }
 
@@ -146,9 +148,9 @@ impl Variant {
     /// Names it in a message about its seed.
     pub(crate) fn describe(&self) -> String {
         match &self.role {
-            Role::Calm => "in the run without faults before it".to_owned(),
-            Role::Strike(strike) => format!("in its variant `{}`", self.case.plan.items[strike.item]),
-            Role::Wait(..) => "in its variant that waits for a periodic request".to_owned(),
+            VariantKind::Calm => "in the run without faults before it".to_owned(),
+            VariantKind::Strike(strike) => format!("in its variant `{}`", self.case.plan.items[strike.item]),
+            VariantKind::Wait(..) => "in its variant that waits for a periodic request".to_owned(),
         }
     }
 }

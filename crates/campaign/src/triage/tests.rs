@@ -16,29 +16,29 @@ fn run(
     explanation: &str,
     classes: &[TriggerClass],
     point: Option<u64>,
-) -> Marks {
+) -> FindingKey {
     let suspects = SuspectedFaults { classes: classes.iter().copied().collect(), point };
-    Marks::of(&Diagnosis { suspects, ..diagnosis("s::check", own_error, error, explanation) })
+    FindingKey::of(&Diagnosis { suspects, ..diagnosis("s::check", own_error, error, explanation) })
 }
 
-fn seed(message: &str, classes: &[TriggerClass]) -> Marks {
+fn seed(message: &str, classes: &[TriggerClass]) -> FindingKey {
     run(None, None, &format!("the check printed {message:?}"), classes, None)
 }
 
-fn variant(message: &str, point: u64) -> Marks {
+fn variant(message: &str, point: u64) -> FindingKey {
     run(None, None, &format!("the check printed {message:?}"), &[TriggerClass::Network], Some(point))
 }
 
 /// Returns the number of symptoms, and the findings of these runs.
-fn triage(runs: impl IntoIterator<Item = Marks>) -> (usize, Vec<Finding>) {
-    let mut members: Vec<Member> = Vec::new();
-    for (index, marks) in (0..).zip(runs) {
-        match admit(&Vec::from_iter(members.iter().map(|it| it.marks.clone())), &marks) {
-            Admission::New => members.push(Member { marks, hits: 1, cost: 1, index }),
-            Admission::Same(at) | Admission::NoRoom(at) => members[at].hits += 1,
+fn triage(runs: impl IntoIterator<Item = FindingKey>) -> (usize, Vec<Finding>) {
+    let mut members: Vec<DuplicateRuns> = Vec::new();
+    for (index, finding_key) in (0..).zip(runs) {
+        match admit(&Vec::from_iter(members.iter().map(|it| it.finding_key.clone())), &finding_key) {
+            Deduplication::New => members.push(DuplicateRuns { finding_key, hits: 1, cost: 1, index }),
+            Deduplication::Same(at) | Deduplication::NoRoom(at) => members[at].hits += 1,
         }
     }
-    (BTreeSet::from_iter(members.iter().map(|it| it.marks.key.symptom())).len(), findings(&members))
+    (BTreeSet::from_iter(members.iter().map(|it| it.finding_key.key.symptom())).len(), findings(&members))
 }
 
 #[test]
@@ -93,7 +93,7 @@ fn each_new_class_is_announced_under_the_name_of_its_final_finding() {
         let (findings, mut announced) = (triage(runs.clone()).1, Vec::new());
         for run in &runs {
             let Some(name) = run.name_after(&announced) else { continue };
-            assert!(findings.iter().any(|it| it.name == Some(name) && it.marks.contains(run)), "{runs:?}");
+            assert!(findings.iter().any(|it| it.name == Some(name) && it.run_keys.contains(run)), "{runs:?}");
             announced.push(run.clone());
         }
         assert_eq!((announced.len(), findings.len()), (count, count), "{runs:?}");

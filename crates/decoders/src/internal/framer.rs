@@ -1,6 +1,6 @@
 //! Cuts one direction of a connection into lines and counted bytes, with bounded memory.
 
-use super::{Message, Protocol, Side};
+use super::{DecodedMessage, ProtocolDecoder, Side};
 
 /// A protocol gets only this much of counted bytes.
 pub(super) const KEPT_MAX: usize = 4 << 10;
@@ -12,7 +12,7 @@ const COUNT_MAX: usize = 256 << 20;
 
 /// What comes next in a stream.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Part {
+pub(super) enum ExpectedFrame {
     /// The protocol gets a line without its end, which is `\n` or `\r\n`.
     Line,
     Bytes(usize),
@@ -31,13 +31,13 @@ impl Framer {
         &mut self,
         mut bytes: &[u8],
         side: Side,
-        protocol: &mut dyn Protocol,
-        messages: &mut Vec<Message>,
+        protocol: &mut dyn ProtocolDecoder,
+        messages: &mut Vec<DecodedMessage>,
     ) -> Option<()> {
         loop {
             let is_complete = match protocol.expects(side) {
-                Part::Line => self.add_to_line(&mut bytes)?,
-                Part::Bytes(count) => self.add_counted(&mut bytes, count)?,
+                ExpectedFrame::Line => self.add_to_line(&mut bytes)?,
+                ExpectedFrame::Bytes(count) => self.add_counted(&mut bytes, count)?,
             };
             if !is_complete {
                 return Some(());

@@ -3,10 +3,10 @@
 use httparse::{EMPTY_HEADER, Header, ParserConfig, Status};
 use sim::internal::model::{DependencyFault, DependencyFaults};
 
-use super::framer::Part;
+use super::framer::ExpectedFrame;
 use super::stand_in::head_len;
 use super::text::{TEXT_MAX, masked, shown};
-use super::{Heard, Message, Pending, Protocol, Purpose, Role, Side};
+use super::{DecodedMessage, DecodedSegment, MessageKind, PendingRequests, ProtocolDecoder, Purpose, Side};
 
 const METHODS: [&str; 7] = ["GET", "POST", "PUT", "DELETE", "PATCH", "HEAD", "OPTIONS"];
 
@@ -15,15 +15,15 @@ const READS: [&str; 3] = ["GET", "HEAD", "OPTIONS"];
 const HEAD_MAX: usize = 64 << 10;
 
 #[derive(Default)]
-struct Http {
-    streams: [Stream; 2],
+struct HttpDecoder {
+    streams: [ParseState; 2],
     /// The name and the purpose of each request, and whether its method is `HEAD`.
-    pending: Pending<(String, Purpose, bool)>,
+    pending: PendingRequests<(String, Purpose, bool)>,
     /// The name, the purpose and the text of the request whose body is under way. No server acts before its end.
     unfinished: Option<(String, Purpose, String)>,
 }
 
-enum Stream {
+enum ParseState {
     /// The lines so far.
     Head(Vec<u8>),
     Body(usize),
@@ -33,83 +33,83 @@ enum Stream {
     Trailers,
 }
 
-pub(super) fn recognise(start: &[u8], _port: u16) -> Option<Box<dyn Protocol>> {
+pub(super) fn recognise(start: &[u8], _port: u16) -> Option<Box<dyn ProtocolDecoder>> {
     let has_target = |rest: &[u8]| rest.starts_with(b" /") || rest.starts_with(b" http://");
     let is_http = METHODS.iter().any(|method| start.strip_prefix(method.as_bytes()).is_some_and(has_target));
-    is_http.then(|| Box::<Http>::default() as _)
+    is_http.then(|| Box::<HttpDecoder>::default() as _)
 }
 
-impl Default for Stream {
-    fn default() -> Stream {
-        Stream::Head(Vec::new())
+impl Default for ParseState {
+    fn default() -> ParseState {
+        ParseState::Head(Vec::new())
     }
 }
 
-impl Stream {
+impl ParseState {
     fn is_idle(&self) -> bool {
-        matches!(self, Stream::Head(head) if head.is_empty())
+        matches!(self, ParseState::Head(head) if head.is_empty())
     }
 }
 
-impl Protocol for Http {
-    fn expects(&self, side: Side) -> Part {
+impl ProtocolDecoder for HttpDecoder {
+    fn expects(&self, side: Side) -> ExpectedFrame {
         match self.streams[side as usize] {
-            Stream::Body(len) | Stream::Chunk(len) => Part::Bytes(len),
-            _ => Part::Line,
+            ParseState::Body(len) | ParseState::Chunk(len) => ExpectedFrame::Bytes(len),
+            _ => ExpectedFrame::Line,
         }
     }
 
-    fn take(&mut self, side: Side, part: &[u8], messages: &mut Vec<Message>) -> Option<()> {
+    fn take(&mut self, side: Side, part: &[u8], messages: &mut Vec<DecodedMessage>) -> Option<()> {
         self.streams[side as usize] = match std::mem::take(&mut self.streams[side as usize]) {
-            Stream::Head(head) if part.is_empty() && head.is_empty() => Stream::default(),
-            Stream::Head(head) if part.is_empty() => {
+            ParseState::Head(head) if part.is_empty() && head.is_empty() => ParseState::default(),
+            ParseState::Head(head) if part.is_empty() => {
                 let head = [&head[..], b"\n"].concat();
                 if side == Side::Client { self.request(&head)? } else { self.response(&head, messages)? }
             }
             // Another protocol would never send the empty line.
-            Stream::Head(head) if head.is_empty() && !part.windows(7).any(|it| it == b"HTTP/1.") => return None,
-            Stream::Head(mut head) => {
+            ParseState::Head(head) if head.is_empty() && !part.windows(7).any(|it| it == b"HTTP/1.") => return None,
+            ParseState::Head(mut head) => {
                 head.extend([part, b"\n"].concat());
-                (head.len() <= HEAD_MAX).then_some(Stream::Head(head))?
+                (head.len() <= HEAD_MAX).then_some(ParseState::Head(head))?
             }
-            Stream::Body(_) => {
+            ParseState::Body(_) => {
                 self.body(side, part, messages);
-                Stream::default()
+                ParseState::default()
             }
-            Stream::ChunkSize => match httparse::parse_chunk_size(&[part, b"\r\n"].concat()).ok()? {
-                Status::Complete((_, 0)) => Stream::Trailers,
-                Status::Complete((_, size)) => Stream::Chunk(size.try_into().ok()?),
+            ParseState::ChunkSize => match httparse::parse_chunk_size(&[part, b"\r\n"].concat()).ok()? {
+                Status::Complete((_, 0)) => ParseState::Trailers,
+                Status::Complete((_, size)) => ParseState::Chunk(size.try_into().ok()?),
                 Status::Partial => return None,
             },
-            Stream::Chunk(_) => {
-                messages.push(Message::data(shown(part, TEXT_MAX)));
-                Stream::ChunkEnd
+            ParseState::Chunk(_) => {
+                messages.push(DecodedMessage::data(shown(part, TEXT_MAX)));
+                ParseState::ChunkEnd
             }
-            Stream::ChunkEnd => part.is_empty().then_some(Stream::ChunkSize)?,
-            Stream::Trailers if part.is_empty() => {
+            ParseState::ChunkEnd => part.is_empty().then_some(ParseState::ChunkSize)?,
+            ParseState::Trailers if part.is_empty() => {
                 self.body(side, &[], messages);
-                Stream::default()
+                ParseState::default()
             }
-            Stream::Trailers => Stream::Trailers,
+            ParseState::Trailers => ParseState::Trailers,
         };
         Some(())
     }
 
     fn owes_response(&self) -> bool {
-        !self.pending.0.is_empty() || matches!(self.streams[Side::Server as usize], Stream::Body(_))
+        !self.pending.0.is_empty() || matches!(self.streams[Side::Server as usize], ParseState::Body(_))
     }
 
     fn is_idle(&self) -> bool {
-        self.pending.0.is_empty() && self.streams.iter().all(Stream::is_idle)
+        self.pending.0.is_empty() && self.streams.iter().all(ParseState::is_idle)
     }
 
-    fn faults(&self, Heard { side, bytes, messages, .. }: &Heard<'_>) -> DependencyFaults {
-        let mut counted = messages.iter().filter(|message| message.role != Role::Data);
+    fn faults(&self, DecodedSegment { side, bytes, messages, .. }: &DecodedSegment<'_>) -> DependencyFaults {
+        let mut counted = messages.iter().filter(|message| message.role != MessageKind::Data);
         let is_alone = counted.next().is_some() && counted.next().is_none();
-        let is_refusable = is_alone && self.pending.0.len() == 1 && self.streams.iter().all(Stream::is_idle);
+        let is_refusable = is_alone && self.pending.0.len() == 1 && self.streams.iter().all(ParseState::is_idle);
         // A client may have read the first segments of a head.
         let is_replaceable = is_alone && self.pending.0.is_empty() && bytes.starts_with(b"HTTP/1.");
-        let has_body = self.is_within_response() || messages.last().is_some_and(|last| last.role == Role::Data);
+        let has_body = self.is_within_response() || messages.last().is_some_and(|last| last.role == MessageKind::Data);
         match side {
             Side::Client => DependencyFaults::NONE
                 .with_if(DependencyFault::Unavailable, is_refusable)
@@ -122,12 +122,12 @@ impl Protocol for Http {
     }
 
     fn is_within_response(&self) -> bool {
-        !matches!(self.streams[Side::Server as usize], Stream::Head(_))
+        !matches!(self.streams[Side::Server as usize], ParseState::Head(_))
     }
 }
 
-impl Http {
-    fn request(&mut self, head: &[u8]) -> Option<Stream> {
+impl HttpDecoder {
+    fn request(&mut self, head: &[u8]) -> Option<ParseState> {
         let mut headers = room_for(head);
         let mut request = httparse::Request::new(&mut headers);
         request.parse(head).ok().filter(Status::is_complete)?;
@@ -137,11 +137,11 @@ impl Http {
         let purpose = if READS.contains(&method) { Purpose::Other } else { Purpose::Write };
         self.pending.push((name.clone(), purpose, method == "HEAD")).filter(|()| method != "CONNECT")?;
         self.unfinished = Some((name, purpose, shown(format!("{method} {target}").as_bytes(), TEXT_MAX)));
-        Some(body_of(request.headers)?.unwrap_or(Stream::Body(0)))
+        Some(body_of(request.headers)?.unwrap_or(ParseState::Body(0)))
     }
 
     /// A client can act on the status, so the response counts from the end of its head.
-    fn response(&mut self, head: &[u8], messages: &mut Vec<Message>) -> Option<Stream> {
+    fn response(&mut self, head: &[u8], messages: &mut Vec<DecodedMessage>) -> Option<ParseState> {
         let mut headers = room_for(head);
         let mut response = httparse::Response::new(&mut headers);
         let mut parser = ParserConfig::default();
@@ -150,24 +150,24 @@ impl Http {
         let status = response.code?;
         let text = shown(format!("{status} {}", response.reason.unwrap_or_default()).as_bytes(), TEXT_MAX);
         if status < 200 && status != 101 {
-            messages.push(Message::data(text));
-            return Some(Stream::default());
+            messages.push(DecodedMessage::data(text));
+            return Some(ParseState::default());
         }
         let (name, purpose, is_head) = self.pending.0.pop_front()?;
-        messages.push(Message::response(name, purpose, super::Status::Http(status), text));
+        messages.push(DecodedMessage::response(name, purpose, super::ResponseStatus::Http(status), text));
         match status {
             101 => None,
-            _ if is_head || [204, 304].contains(&status) => Some(Stream::default()),
+            _ if is_head || [204, 304].contains(&status) => Some(ParseState::default()),
             // A body without a length lasts until the connection ends.
             _ => body_of(response.headers)?,
         }
     }
 
-    fn body(&mut self, side: Side, bytes: &[u8], messages: &mut Vec<Message>) {
+    fn body(&mut self, side: Side, bytes: &[u8], messages: &mut Vec<DecodedMessage>) {
         if let Some((name, purpose, text)) = self.unfinished.take_if(|_| side == Side::Client) {
-            messages.push(Message::request(&name, purpose, false, text));
+            messages.push(DecodedMessage::request(&name, purpose, false, text));
         }
-        messages.extend((!bytes.is_empty()).then(|| Message::data(shown(bytes, TEXT_MAX))));
+        messages.extend((!bytes.is_empty()).then(|| DecodedMessage::data(shown(bytes, TEXT_MAX))));
     }
 }
 
@@ -176,14 +176,14 @@ fn room_for(head: &[u8]) -> Vec<Header<'static>> {
 }
 
 /// Returns the body that these headers announce, if any. The outer none is for a length that is no number.
-fn body_of(headers: &[Header<'_>]) -> Option<Option<Stream>> {
+fn body_of(headers: &[Header<'_>]) -> Option<Option<ParseState>> {
     let last_item = |name: &str| {
         let header = headers.iter().rfind(|header| header.name.eq_ignore_ascii_case(name))?;
         header.value.rsplit(|byte| *byte == b',').next().map(<[u8]>::trim_ascii)
     };
     Some(match (last_item("transfer-encoding"), last_item("content-length")) {
-        (Some(coding), _) => coding.eq_ignore_ascii_case(b"chunked").then_some(Stream::ChunkSize),
-        (None, Some(length)) => Some(Stream::Body(str::from_utf8(length).ok()?.parse().ok()?)),
+        (Some(coding), _) => coding.eq_ignore_ascii_case(b"chunked").then_some(ParseState::ChunkSize),
+        (None, Some(length)) => Some(ParseState::Body(str::from_utf8(length).ok()?.parse().ok()?)),
         (None, None) => None,
     })
 }

@@ -5,10 +5,12 @@ use std::mem;
 
 use sim::internal::model::{DependencyFault, DependencyFaults};
 
-use super::framer::Part;
-use super::sql::{Effect, Statement};
+use super::framer::ExpectedFrame;
+use super::sql::{Statement, TransactionEffect};
 use super::text::{TEXT_MAX, shown};
-use super::{Heard, Message, Pending, Protocol, Purpose, Role, Side, Status};
+use super::{
+    DecodedMessage, DecodedSegment, MessageKind, PendingRequests, ProtocolDecoder, Purpose, ResponseStatus, Side,
+};
 
 /// The codes of `SSLRequest` and `GSSENCRequest`.
 const ENCRYPTIONS: [[u8; 4]; 2] = [[4, 210, 22, 47], [4, 210, 22, 48]];
@@ -22,13 +24,13 @@ const NAMES_MAX: usize = 1_024;
 const STATEMENTS_MAX: usize = 3;
 
 #[derive(Default)]
-struct Postgres {
+struct PostgresDecoder {
     /// The type and the length of the message whose body comes next. The first messages of a client have the type 0.
     headers: [Option<(u8, usize)>; 2],
     is_started: bool,
     /// Whether the next byte of the server accepts or refuses encryption.
     negotiates: bool,
-    pending: Pending<(String, Purpose)>,
+    pending: PendingRequests<(String, Purpose)>,
     /// By the kind of a name, which is `S` or `P`, and the name.
     named: BTreeMap<(u8, Vec<u8>), Statement>,
     /// The names and the texts of the first different statements that have run since the last request.
@@ -50,14 +52,14 @@ struct Postgres {
     is_primary: bool,
 }
 
-pub(super) fn recognise(start: &[u8], _port: u16) -> Option<Box<dyn Protocol>> {
+pub(super) fn recognise(start: &[u8], _port: u16) -> Option<Box<dyn ProtocolDecoder>> {
     let [0, 0, _, _, code @ ..] = *start.first_chunk::<8>()? else { return None };
-    (code.starts_with(&[0, 3]) || ENCRYPTIONS.contains(&code)).then(|| Box::<Postgres>::default() as _)
+    (code.starts_with(&[0, 3]) || ENCRYPTIONS.contains(&code)).then(|| Box::<PostgresDecoder>::default() as _)
 }
 
-impl Protocol for Postgres {
-    fn expects(&self, side: Side) -> Part {
-        Part::Bytes(match (self.headers[side as usize], side) {
+impl ProtocolDecoder for PostgresDecoder {
+    fn expects(&self, side: Side) -> ExpectedFrame {
+        ExpectedFrame::Bytes(match (self.headers[side as usize], side) {
             (Some((_, len)), _) => len,
             (None, Side::Client) if !self.is_started => 4,
             (None, Side::Server) if self.negotiates => 1,
@@ -65,12 +67,12 @@ impl Protocol for Postgres {
         })
     }
 
-    fn take(&mut self, side: Side, part: &[u8], messages: &mut Vec<Message>) -> Option<()> {
+    fn take(&mut self, side: Side, part: &[u8], messages: &mut Vec<DecodedMessage>) -> Option<()> {
         match (self.headers[side as usize].take(), side) {
             (Some((kind, _)), Side::Client) => self.of_client(kind, part, messages),
             (Some((kind, _)), Side::Server) => self.of_server(kind, part, messages),
             (None, Side::Server) if mem::take(&mut self.negotiates) => {
-                (part == b"N").then(|| messages.push(Message::data("no encryption".to_owned())))
+                (part == b"N").then(|| messages.push(DecodedMessage::data("no encryption".to_owned())))
             }
             (None, _) => {
                 let (kind, len) = part.split_last_chunk()?;
@@ -90,8 +92,10 @@ impl Protocol for Postgres {
         self.is_started && self.pending.0.is_empty() && self.batch.is_empty() && self.headers == [None; 2]
     }
 
-    fn faults(&self, Heard { side, bytes, messages, is_whole }: &Heard<'_>) -> DependencyFaults {
-        let [Message { role: Role::Request { name, .. }, .. }] = messages else { return DependencyFaults::NONE };
+    fn faults(&self, DecodedSegment { side, bytes, messages, is_whole }: &DecodedSegment<'_>) -> DependencyFaults {
+        let [DecodedMessage { role: MessageKind::Request { name, .. }, .. }] = messages else {
+            return DependencyFaults::NONE;
+        };
         let is_whole = *is_whole && *side == Side::Client && self.headers == [None; 2] && name != LOGIN;
         // The first statement fails, and the server skips the rest until `Sync`. It can wait for a lock from `Parse` on.
         let is_one_batch = self.pending.0.len() == 1 && self.batch.is_empty() && b"QPB".contains(&bytes[0]);
@@ -104,18 +108,18 @@ impl Protocol for Postgres {
     }
 }
 
-impl Postgres {
-    fn of_client(&mut self, kind: u8, body: &[u8], messages: &mut Vec<Message>) -> Option<()> {
+impl PostgresDecoder {
+    fn of_client(&mut self, kind: u8, body: &[u8], messages: &mut Vec<DecodedMessage>) -> Option<()> {
         let mut strings = body.split(|byte| *byte == 0);
         let (first, second) = (strings.next()?, strings.next().unwrap_or_default());
         match kind {
             0 if ENCRYPTIONS.contains(body.first_chunk()?) => {
                 self.negotiates = true;
-                messages.push(Message::data("asks for encryption".to_owned()));
+                messages.push(DecodedMessage::data("asks for encryption".to_owned()));
             }
             0 => {
                 self.is_started = true;
-                messages.push(Message::request(LOGIN, Purpose::Handshake, false, LOGIN.to_owned()));
+                messages.push(DecodedMessage::request(LOGIN, Purpose::Handshake, false, LOGIN.to_owned()));
                 self.pending.push((LOGIN.to_owned(), Purpose::Handshake))?;
             }
             b'Q' => {
@@ -135,7 +139,7 @@ impl Postgres {
             b'S' | b'F' => self.request(messages)?,
             // The response has no marked end, and the statements still belong to the next `Sync`.
             b'H' => messages.push(self.describe("flush")),
-            b'X' => messages.push(Message::data("logout".to_owned())),
+            b'X' => messages.push(DecodedMessage::data("logout".to_owned())),
             _ => {}
         }
         Some(())
@@ -156,18 +160,25 @@ impl Postgres {
         }
         let mut name = name.clone();
         let purpose = match effect {
-            Effect::Write(_) => Purpose::Write,
-            Effect::Commit if self.writes.as_ref().is_some_and(|writes| !writes.is_empty()) => Purpose::Write,
-            Effect::Setting => Purpose::Handshake,
-            Effect::None | Effect::Begin | Effect::Commit | Effect::Rollback => Purpose::Other,
+            TransactionEffect::Write(_) => Purpose::Write,
+            TransactionEffect::Commit if self.writes.as_ref().is_some_and(|writes| !writes.is_empty()) => {
+                Purpose::Write
+            }
+            TransactionEffect::Setting => Purpose::Handshake,
+            TransactionEffect::None
+            | TransactionEffect::Begin
+            | TransactionEffect::Commit
+            | TransactionEffect::Rollback => Purpose::Other,
         };
         self.purpose = Some(self.purpose.map_or(purpose, |other| other.min(purpose)));
         match (effect, &mut self.writes) {
-            (Effect::Begin, writes) => *writes = Some(Vec::new()),
-            (Effect::Write(write), Some(writes)) if writes.len() < STATEMENTS_MAX && !writes.contains(write) => {
+            (TransactionEffect::Begin, writes) => *writes = Some(Vec::new()),
+            (TransactionEffect::Write(write), Some(writes))
+                if writes.len() < STATEMENTS_MAX && !writes.contains(write) =>
+            {
                 writes.push(write.clone());
             }
-            (Effect::Commit | Effect::Rollback, writes) => {
+            (TransactionEffect::Commit | TransactionEffect::Rollback, writes) => {
                 let writes = writes.take().filter(|writes| !writes.is_empty());
                 name.extend(writes.map(|writes| format!(" after {}", writes.join(", "))));
             }
@@ -178,9 +189,9 @@ impl Postgres {
         }
     }
 
-    fn request(&mut self, messages: &mut Vec<Message>) -> Option<()> {
+    fn request(&mut self, messages: &mut Vec<DecodedMessage>) -> Option<()> {
         let message = self.describe("sync");
-        let Role::Request { name, purpose, .. } = &message.role else { unreachable!("it is a request") };
+        let MessageKind::Request { name, purpose, .. } = &message.role else { unreachable!("it is a request") };
         let request = (name.clone(), *purpose);
         (self.batch, self.purpose, self.has_copied) = (Vec::new(), None, false);
         messages.push(message);
@@ -188,7 +199,7 @@ impl Postgres {
     }
 
     /// Returns the request with the statements so far, or else one with this name.
-    fn describe(&mut self, empty: &str) -> Message {
+    fn describe(&mut self, empty: &str) -> DecodedMessage {
         let (names, texts): (Vec<String>, Vec<String>) = self.batch.iter().cloned().unzip();
         // A statement is prepared once for each connection.
         let purpose = self.purpose.unwrap_or(if self.prepared.is_some() { Purpose::Handshake } else { Purpose::Other });
@@ -198,25 +209,25 @@ impl Postgres {
             None => (empty.to_owned(), empty.to_owned()),
         };
         let is_query = ["SELECT", "INSERT", "UPDATE", "DELETE", "WITH"].iter().any(|verb| name.contains(verb));
-        Message::request(&name, purpose, is_query, text)
+        DecodedMessage::request(&name, purpose, is_query, text)
     }
 
-    fn of_server(&mut self, kind: u8, body: &[u8], messages: &mut Vec<Message>) -> Option<()> {
+    fn of_server(&mut self, kind: u8, body: &[u8], messages: &mut Vec<DecodedMessage>) -> Option<()> {
         let field = |code: &[u8]| body.split(|byte| *byte == 0).find_map(|field| field.strip_prefix(code));
         self.has_error |= kind == b'E';
         let result = match kind {
             b'C' => shown(field(b"")?, TEXT_MAX),
             b'E' => shown(&[field(b"S")?, b": ", field(b"M")?].concat(), TEXT_MAX),
             b'A' => {
-                messages.push(Message::data("a notification".to_owned()));
+                messages.push(DecodedMessage::data("a notification".to_owned()));
                 return Some(());
             }
             b'Z' => {
                 let results = mem::take(&mut self.results).join("; ");
-                let status = if mem::take(&mut self.has_error) { Status::Error } else { Status::Done };
+                let status = if mem::take(&mut self.has_error) { ResponseStatus::Error } else { ResponseStatus::Done };
                 let text = if results.is_empty() { "ready".to_owned() } else { results };
                 let (name, purpose) = self.pending.0.pop_front()?;
-                messages.push(Message::response(name, purpose, status, text));
+                messages.push(DecodedMessage::response(name, purpose, status, text));
                 return Some(());
             }
             b'S' if let Some(value) = body.strip_prefix(b"in_hot_standby\0") => {
@@ -229,7 +240,7 @@ impl Postgres {
         };
         // The server ends the connection after these.
         if kind == b'E' && matches!(field(b"V").or(field(b"S")), Some(b"FATAL" | b"PANIC")) {
-            messages.push(Message::data(result));
+            messages.push(DecodedMessage::data(result));
         } else if self.results.len() < STATEMENTS_MAX || kind == b'E' {
             self.results.truncate(STATEMENTS_MAX);
             self.results.push(result);

@@ -2,10 +2,10 @@
 
 use sim::internal::model::{DependencyFault, DependencyFaults};
 
-use super::framer::Part;
+use super::framer::ExpectedFrame;
 use super::stand_in::replies_while_loading;
 use super::text::{TEXT_MAX, VALUE_MAX, masked, shown, tag, varies};
-use super::{Heard, Message, Pending, Protocol, Purpose, Side, Status};
+use super::{DecodedMessage, DecodedSegment, PendingRequests, ProtocolDecoder, Purpose, ResponseStatus, Side};
 
 /// Any protocol of lines looks like inline commands, so they count only on this port.
 const PORT: u16 = 6379;
@@ -38,10 +38,10 @@ const READS: &str = "BITCOUNT BITPOS DBSIZE DISCARD DUMP EVALSHA_RO EVAL_RO EXEC
 const STREAMS: [&str; 3] = ["PSYNC", "SYNC", "MONITOR"];
 
 #[derive(Default)]
-struct Resp {
-    values: [Value; 2],
+struct RespDecoder {
+    values: [PartialValue; 2],
     /// The name and the purpose of each command. Those within a transaction have none.
-    pending: Pending<Option<(String, Purpose)>>,
+    pending: PendingRequests<Option<(String, Purpose)>>,
     /// The names and the texts of the first different commands after `MULTI`.
     transaction: Option<Vec<(String, String)>>,
     /// Whether any command of that transaction writes.
@@ -52,7 +52,7 @@ struct Resp {
 
 /// The value that is under way.
 #[derive(Default)]
-struct Value {
+struct PartialValue {
     /// The byte of its type.
     kind: Option<u8>,
     /// The elements that each open aggregate lacks, the outermost first.
@@ -63,18 +63,18 @@ struct Value {
     count: usize,
 }
 
-pub(super) fn recognise(start: &[u8], port: u16) -> Option<Box<dyn Protocol>> {
+pub(super) fn recognise(start: &[u8], port: u16) -> Option<Box<dyn ProtocolDecoder>> {
     let is_array = matches!(start, [b'*', b'1'..=b'9', ..]);
     (is_array || (port == PORT && start.first().is_some_and(u8::is_ascii_alphabetic)))
-        .then(|| Box::<Resp>::default() as _)
+        .then(|| Box::<RespDecoder>::default() as _)
 }
 
-impl Protocol for Resp {
-    fn expects(&self, side: Side) -> Part {
-        self.values[side as usize].string.map_or(Part::Line, Part::Bytes)
+impl ProtocolDecoder for RespDecoder {
+    fn expects(&self, side: Side) -> ExpectedFrame {
+        self.values[side as usize].string.map_or(ExpectedFrame::Line, ExpectedFrame::Bytes)
     }
 
-    fn take(&mut self, side: Side, part: &[u8], messages: &mut Vec<Message>) -> Option<()> {
+    fn take(&mut self, side: Side, part: &[u8], messages: &mut Vec<DecodedMessage>) -> Option<()> {
         let value = &mut self.values[side as usize];
         if side == Side::Client && value.kind.is_none() && !part.starts_with(b"*") {
             part.split(u8::is_ascii_whitespace).filter(|word| !word.is_empty()).for_each(|word| value.keep(word));
@@ -102,14 +102,14 @@ impl Protocol for Resp {
         !has_state && self.pending.0.is_empty() && self.values.iter().all(|value| value.kind.is_none())
     }
 
-    fn faults(&self, heard: &Heard<'_>) -> DependencyFaults {
+    fn faults(&self, heard: &DecodedSegment<'_>) -> DependencyFaults {
         let is_refusable = heard.side == Side::Client && heard.is_whole && replies_while_loading(heard.bytes).is_some();
         DependencyFaults::NONE.with_if(DependencyFault::Loading, is_refusable)
     }
 }
 
-impl Resp {
-    fn command(&mut self, value: &Value, messages: &mut Vec<Message>) -> Option<()> {
+impl RespDecoder {
+    fn command(&mut self, value: &PartialValue, messages: &mut Vec<DecodedMessage>) -> Option<()> {
         let (command, arguments) = value.words.split_first()?;
         let is_word = command.iter().all(|byte| byte.is_ascii_alphanumeric() || b"._".contains(byte));
         let command = is_word.then(|| shown(command, VALUE_MAX).to_ascii_uppercase())?;
@@ -137,7 +137,7 @@ impl Resp {
             (_, None) => {}
         }
         let is_stream = STREAMS.contains(&command.as_str()) || name.eq_ignore_ascii_case("CLIENT REPLY");
-        messages.push(Message::request(&name, purpose, !is_stream && !UPKEEP.contains(&command.as_str()), text));
+        messages.push(DecodedMessage::request(&name, purpose, !is_stream && !UPKEEP.contains(&command.as_str()), text));
         self.is_watching = match command.as_str() {
             "WATCH" => true,
             "EXEC" | "DISCARD" | "UNWATCH" => false,
@@ -147,7 +147,7 @@ impl Resp {
         self.pending.push(Some((name, purpose))).filter(|()| !is_stream)
     }
 
-    fn reply(&mut self, value: &Value, messages: &mut Vec<Message>) {
+    fn reply(&mut self, value: &PartialValue, messages: &mut Vec<DecodedMessage>) {
         let begins_with = |end: &[u8]| value.words.first().is_some_and(|word| word.ends_with(end));
         let is_push = value.kind == Some(b'>') || (self.has_subscribed && value.kind == Some(b'*'));
         let is_due = match self.pending.0.front() {
@@ -157,16 +157,17 @@ impl Resp {
         };
         match self.pending.0.pop_front_if(|_| is_due) {
             Some(Some((name, purpose))) => {
-                let status = if matches!(value.kind, Some(b'-' | b'!')) { Status::Error } else { Status::Done };
-                messages.push(Message::response(name, purpose, status, value.text()));
+                let status =
+                    if matches!(value.kind, Some(b'-' | b'!')) { ResponseStatus::Error } else { ResponseStatus::Done };
+                messages.push(DecodedMessage::response(name, purpose, status, value.text()));
             }
             Some(None) if value.kind == Some(b'+') => {}
-            Some(None) | None => messages.push(Message::data(value.text())),
+            Some(None) | None => messages.push(DecodedMessage::data(value.text())),
         }
     }
 }
 
-impl Value {
+impl PartialValue {
     /// Takes a line or a string, and returns whether the value is complete.
     fn take(&mut self, part: &[u8]) -> Option<bool> {
         if let Some(len) = self.string.take() {

@@ -15,12 +15,12 @@ pub(super) struct Statement {
     /// For example `INSERT entries [3fa2]`.
     pub(super) name: String,
     pub(super) text: String,
-    pub(super) effect: Effect,
+    pub(super) effect: TransactionEffect,
 }
 
 /// What a statement does to its transaction.
 #[derive(Clone)]
-pub(super) enum Effect {
+pub(super) enum TransactionEffect {
     None,
     Begin,
     /// Its verb and its table.
@@ -33,7 +33,7 @@ pub(super) enum Effect {
 
 impl Default for Statement {
     fn default() -> Statement {
-        Statement { name: "a statement".to_owned(), text: "a statement".to_owned(), effect: Effect::None }
+        Statement { name: "a statement".to_owned(), text: "a statement".to_owned(), effect: TransactionEffect::None }
     }
 }
 
@@ -68,16 +68,21 @@ impl Statement {
         });
         let is_setting = ["SET", "SHOW", "RESET", "DISCARD"].contains(&verb.as_str());
         let (name, effect) = match (verb.as_str(), write) {
-            ("BEGIN" | "START", _) => (verb, Effect::Begin),
-            ("ROLLBACK", _) if upper.iter().any(|word| word == "TO") => ("ROLLBACK TO".to_owned(), Effect::None),
-            ("COMMIT" | "END", _) => (verb, Effect::Commit),
-            ("ROLLBACK" | "ABORT", _) => (verb, Effect::Rollback),
+            ("BEGIN" | "START", _) => (verb, TransactionEffect::Begin),
+            ("ROLLBACK", _) if upper.iter().any(|word| word == "TO") => {
+                ("ROLLBACK TO".to_owned(), TransactionEffect::None)
+            }
+            ("COMMIT" | "END", _) => (verb, TransactionEffect::Commit),
+            ("ROLLBACK" | "ABORT", _) => (verb, TransactionEffect::Rollback),
             (_, write) => {
                 let from = upper.iter().position(|word| word == "FROM").unwrap_or(0);
                 let subject = write.clone().unwrap_or_else(|| verb + &table(from + 1));
                 // A set, because a list of values can have any length.
                 let others = upper.iter().filter(|word| !varies(word) && !VALUES.contains(&word.as_str()));
-                let effect = write.map_or(if is_setting { Effect::Setting } else { Effect::None }, Effect::Write);
+                let effect = write.map_or(
+                    if is_setting { TransactionEffect::Setting } else { TransactionEffect::None },
+                    TransactionEffect::Write,
+                );
                 (format!("{subject} {}", tag(&BTreeSet::from_iter(others))), effect)
             }
         };

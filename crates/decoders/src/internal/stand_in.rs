@@ -18,7 +18,7 @@ const SERVED_WHILE_LOADING: &str = "ACL AUTH CLIENT CLUSTER COMMAND CONFIG DEBUG
 
 /// What takes the place of one segment.
 #[derive(PartialEq, Eq, Debug)]
-pub struct Replacement {
+pub struct InjectedBytes {
     /// The bytes for its receiver, and those for its sender.
     pub forward: Vec<u8>,
     pub reply: Vec<u8>,
@@ -26,11 +26,11 @@ pub struct Replacement {
     pub ends: bool,
 }
 
-impl Replacement {
+impl InjectedBytes {
     /// Returns none if the fault replaces no segment, or does not fit this one.
-    pub fn of(fault: DependencyFault, segment: &[u8]) -> Option<Replacement> {
-        let reply = |reply, ends| Replacement { forward: Vec::new(), reply, ends };
-        let forward = |forward, ends| Replacement { forward, reply: Vec::new(), ends };
+    pub fn of(fault: DependencyFault, segment: &[u8]) -> Option<InjectedBytes> {
+        let reply = |reply, ends| InjectedBytes { forward: Vec::new(), reply, ends };
+        let forward = |forward, ends| InjectedBytes { forward, reply: Vec::new(), ends };
         Some(match fault {
             DependencyFault::Unavailable => reply(response("503 Service Unavailable", ""), true),
             DependencyFault::TooManyRequests => reply(response("429 Too Many Requests", "Retry-After: 1\r\n"), true),

@@ -9,8 +9,8 @@ type Turns = Vec<(Side, Vec<u8>)>;
 const PORT: u16 = 7000;
 
 /// Returns the messages of a conversation whose turns come in pieces of these lengths, and whether it is still decoded.
-fn decoded(turns: &Turns, lens: &[usize]) -> (Vec<Message>, bool) {
-    let (mut conversation, mut messages, mut lens) = (Conversation::new(PORT), Vec::new(), lens.iter().cycle());
+fn decoded(turns: &Turns, lens: &[usize]) -> (Vec<DecodedMessage>, bool) {
+    let (mut conversation, mut messages, mut lens) = (ConnectionDecoder::new(PORT), Vec::new(), lens.iter().cycle());
     for (side, bytes) in turns {
         let mut rest = &bytes[..];
         while !rest.is_empty() {
@@ -24,10 +24,10 @@ fn decoded(turns: &Turns, lens: &[usize]) -> (Vec<Message>, bool) {
 /// Returns a line for each message, without the tags of its name.
 fn lines(turns: &Turns) -> Vec<String> {
     let untagged = |name: &str| Vec::from_iter(name.split(' ').filter(|word| !word.starts_with('['))).join(" ");
-    let line = |Message { role, text }| match role {
-        Role::Request { name, .. } => format!("> {} | {text}", untagged(&name)),
-        Role::Response { name, .. } => format!("< {} | {text}", untagged(&name)),
-        Role::Data => text,
+    let line = |DecodedMessage { role, text }| match role {
+        MessageKind::Request { name, .. } => format!("> {} | {text}", untagged(&name)),
+        MessageKind::Response { name, .. } => format!("< {} | {text}", untagged(&name)),
+        MessageKind::Data => text,
     };
     decoded(turns, &[]).0.into_iter().map(line).collect()
 }
@@ -92,11 +92,11 @@ fn postgres() -> Turns {
 fn each_request_and_its_response_have_a_purpose() {
     let letters = |turns: &Turns| {
         let (mut requests, mut responses) = (String::new(), String::new());
-        for Message { role, .. } in decoded(turns, &[]).0 {
+        for DecodedMessage { role, .. } in decoded(turns, &[]).0 {
             match role {
-                Role::Request { purpose, .. } => requests.push_str(&format!("{purpose:?}")[..1]),
-                Role::Response { purpose, .. } => responses.push_str(&format!("{purpose:?}")[..1]),
-                Role::Data => {}
+                MessageKind::Request { purpose, .. } => requests.push_str(&format!("{purpose:?}")[..1]),
+                MessageKind::Response { purpose, .. } => responses.push_str(&format!("{purpose:?}")[..1]),
+                MessageKind::Data => {}
             }
         }
         assert!(requests.starts_with(&responses), "{requests} {responses}");
@@ -212,7 +212,7 @@ fn tls_upgrades_other_protocols_and_huge_messages_are_opaque() {
         assert!(!decoded(&turns(texts), &[]).1, "{texts:?}");
     }
     assert!(!decoded(&vec![postgres().remove(0), (Server, b"S".to_vec())], &[]).1);
-    assert_eq!([PORT, 6379].map(|port| Conversation::new(port).will_decode(Client, b"PING\r\n")), [false, true]);
+    assert_eq!([PORT, 6379].map(|port| ConnectionDecoder::new(port).will_decode(Client, b"PING\r\n")), [false, true]);
 }
 
 #[test]
@@ -240,9 +240,12 @@ fn damaged(valid: Turns) -> impl Strategy<Value = Turns> {
 fn has_one_result(turns: &Turns, lens: &[usize]) -> Result<(), TestCaseError> {
     let whole = decoded(turns, &[]);
     prop_assert_eq!(&decoded(turns, lens), &whole);
-    for Message { role, text } in whole.0 {
-        let name =
-            if let Role::Request { name, .. } | Role::Response { name, .. } = role { name } else { String::new() };
+    for DecodedMessage { role, text } in whole.0 {
+        let name = if let MessageKind::Request { name, .. } | MessageKind::Response { name, .. } = role {
+            name
+        } else {
+            String::new()
+        };
         prop_assert!(!name.contains(['"', '`']) && !text.contains('`'), "{name} {text}");
         prop_assert!(name.bytes().chain(text.bytes()).all(|byte| (b' '..=b'~').contains(&byte)), "{name} {text}");
     }
@@ -269,7 +272,7 @@ proptest! {
 
 /// Returns the faults that are possible at the last of some segments.
 fn possible(segments: &[(Side, &[u8])]) -> String {
-    let mut conversation = Conversation::new(PORT);
+    let mut conversation = ConnectionDecoder::new(PORT);
     for (side, bytes) in segments {
         conversation.hear(*side, bytes);
     }

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use sim::internal::BoxedSurvival;
 use sim::{Case, Damage, Event, NodeId, Observed, Permission, Recoverable, Strike, Survival};
 
-use crate::launch::layout::Layout;
+use crate::launch::layout::ClusterLayout;
 use crate::vocabulary::Vocabulary;
 
 /// The budget of one group.
-pub(crate) type Budget = BoxedSurvival<Vocabulary>;
+pub(crate) type GroupSurvivalBudget = BoxedSurvival<Vocabulary>;
 
 /// The survival budget of a [`cluster`](crate::builder::group::cluster): each group has [its own](crate::builder::group::Group::survival), which sees only the nodes
 /// of this group. It also sees the events of the clients and of the plan.
@@ -17,12 +17,12 @@ pub(crate) type Budget = BoxedSurvival<Vocabulary>;
 /// A fault strikes if all groups allow it, and the heal repairs the core of each group.
 #[derive(Clone)]
 pub struct EachGroup {
-    layout: Arc<Layout>,
-    budgets: Vec<Budget>,
+    layout: Arc<ClusterLayout>,
+    budgets: Vec<GroupSurvivalBudget>,
 }
 
 impl EachGroup {
-    pub(crate) fn new(layout: Layout, budgets: Vec<Budget>) -> EachGroup {
+    pub(crate) fn new(layout: ClusterLayout, budgets: Vec<GroupSurvivalBudget>) -> EachGroup {
         EachGroup { layout: Arc::new(layout), budgets }
     }
 
@@ -31,7 +31,7 @@ impl EachGroup {
     }
 
     /// Returns the position and the budget of each group, with the damage to its nodes.
-    fn parts(&self, damage: &Damage) -> impl Iterator<Item = (usize, &Budget, Damage)> {
+    fn parts(&self, damage: &Damage) -> impl Iterator<Item = (usize, &GroupSurvivalBudget, Damage)> {
         self.budgets.iter().enumerate().map(move |(group, budget)| {
             let mut part = damage.clone();
             part.nodes.retain(|node| self.layout.group_of(node.id) == Some(group));

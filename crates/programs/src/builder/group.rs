@@ -7,16 +7,16 @@ use std::process::Termination;
 
 use sim::{AllReturn, FaultKind, Rollback, StaticMajority, Survival, VERSION_PREFIX, Versions, interned};
 
-use super::budgets::{Budget, EachGroup};
-use super::program::{Main, Program, block_on, main_of_node};
-use super::start::{self, Start};
+use super::budgets::{EachGroup, GroupSurvivalBudget};
+use super::program::{EntryPoint, Program, block_on, main_of_node};
+use super::start::{self, GroupStartup};
 use super::version::{self, Version};
 use crate::context::ProgramContext;
-use crate::host::blueprint::SetupOf;
-use crate::launch::layout::Layout;
+use crate::host::blueprint::SetupFn;
+use crate::launch::layout::ClusterLayout;
 use crate::launch::setup::Setup;
-use crate::supervision::known::{KnownFailure, KnownRule};
-use crate::supervision::sign::Sign;
+use crate::supervision::known::{KnownFailure, KnownFailureRule};
+use crate::supervision::sign::ReadySignal;
 use crate::vocabulary::Vocabulary;
 
 /// Nodes of a [`cluster`] that run one program, under one name.
@@ -27,12 +27,12 @@ pub struct Group {
     name: String,
     count: RangeInclusive<u16>,
     /// One for each version, or the only one.
-    mains: Vec<Main>,
+    mains: Vec<EntryPoint>,
     versions: Vec<String>,
     rollback: Rollback,
-    setup: Option<SetupOf>,
-    budget: Budget,
-    start: Start,
+    setup: Option<SetupFn>,
+    budget: GroupSurvivalBudget,
+    start: GroupStartup,
     pub(super) preset: Preset,
 }
 
@@ -42,7 +42,7 @@ pub(super) struct Preset {
     /// The set-up of the group adds to it.
     pub(super) base: Setup,
     pub(super) without: Vec<FaultKind>,
-    pub(super) known: Vec<(&'static str, KnownRule)>,
+    pub(super) known: Vec<(&'static str, KnownFailureRule)>,
 }
 
 impl Group {
@@ -70,7 +70,7 @@ impl Group {
 
     /// Creates a group whose nodes run an [`executable`](crate::builder::program::executable).
     pub fn executable(name: &str, count: RangeInclusive<u16>, path: impl Into<PathBuf>) -> Group {
-        Group::with_main(name, count, Main::Executable(path.into()))
+        Group::with_main(name, count, EntryPoint::Executable(path.into()))
     }
 
     /// Creates a group whose nodes get upgrades, one after another, and keep their disks. The oldest
@@ -97,13 +97,13 @@ impl Group {
             }
         }
         let has_no_spare = *count.start() < 3;
-        let group = Group { mains, versions, ..Group::with_main(name, count, Main::Idle) };
+        let group = Group { mains, versions, ..Group::with_main(name, count, EntryPoint::Idle) };
         // The budget of a majority would withhold each upgrade.
         if has_no_spare { group.survival(AllReturn) } else { group }
     }
 
-    pub(crate) fn with_main(name: &str, count: RangeInclusive<u16>, main: Main) -> Group {
-        let (mains, budget) = (vec![main], Budget::new(StaticMajority));
+    pub(crate) fn with_main(name: &str, count: RangeInclusive<u16>, main: EntryPoint) -> Group {
+        let (mains, budget) = (vec![main], GroupSurvivalBudget::new(StaticMajority));
         Group {
             name: name.to_owned(),
             count,
@@ -112,7 +112,7 @@ impl Group {
             rollback: Rollback::Never,
             setup: None,
             budget,
-            start: Start::default(),
+            start: GroupStartup::default(),
             preset: Preset::default(),
         }
     }
@@ -146,7 +146,7 @@ impl Group {
 
     /// Lets a node of this group be [ready](Program::ready_port) once it has opened this port.
     pub fn ready_port(mut self, port: u16) -> Group {
-        self.start.ready = Some(Sign::Port(port));
+        self.start.ready = Some(ReadySignal::Port(port));
         self
     }
 
@@ -170,7 +170,7 @@ impl Group {
     /// By default a majority of them stays up, so a group of one or two nodes never crashes. With [`AllReturn`](sim::AllReturn), all
     /// may crash at once. That suits a proxy without state.
     pub fn survival(self, survival: impl Survival<Vocabulary>) -> Group {
-        Group { budget: Budget::new(survival), ..self }
+        Group { budget: GroupSurvivalBudget::new(survival), ..self }
     }
 }
 
@@ -194,7 +194,7 @@ impl Group {
 #[track_caller]
 pub fn cluster(name: &str, groups: impl IntoIterator<Item = Group>) -> Program<(), EachGroup> {
     let groups = Vec::from_iter(groups);
-    match Layout::new(groups.iter().map(|group| (group.name.clone(), group.count.clone())).collect()) {
+    match ClusterLayout::new(groups.iter().map(|group| (group.name.clone(), group.count.clone())).collect()) {
         Ok(layout) => cluster_in(layout, name, groups),
         // Not in a closure: the panic would report its location in place of the caller's.
         Err(problem) => panic!("scenario `{name}`: {problem}"),
@@ -203,12 +203,12 @@ pub fn cluster(name: &str, groups: impl IntoIterator<Item = Group>) -> Program<(
 
 /// Creates a group without a program of its own. Its supervisors name an executable for each boot.
 pub fn idle_group(name: &str, count: RangeInclusive<u16>) -> Group {
-    Group::with_main(name, count, Main::Idle)
+    Group::with_main(name, count, EntryPoint::Idle)
 }
 
 /// Starts a scenario with the groups of a layout.
 #[track_caller]
-pub fn cluster_in(layout: Layout, name: &str, groups: Vec<Group>) -> Program<(), EachGroup> {
+pub fn cluster_in(layout: ClusterLayout, name: &str, groups: Vec<Group>) -> Program<(), EachGroup> {
     let (mut mains, mut setups, mut budgets) = (Vec::new(), Vec::new(), Vec::new());
     let (mut releases, mut starts, mut presets) = (Vec::new(), Vec::new(), Vec::new());
     for Group { mains: own, versions, rollback, setup, budget, start, preset, .. } in groups {

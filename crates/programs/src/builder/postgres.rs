@@ -9,7 +9,7 @@ use super::group::{Group, Preset};
 use crate::launch::nurseries;
 use crate::launch::setup::{BootSettings, Setup};
 use crate::postgres::{INITDB_OPTIONS, newest_with};
-use crate::stock::{DiskNeed, POSTGRES};
+use crate::stock::{DiskAssumption, POSTGRES};
 
 const FOLDER: &str = "/postgres";
 const DATA: &str = "/postgres/data";
@@ -57,7 +57,7 @@ impl Group {
             .file(ACCESS, "host all all all trust");
         BootSettings::of(&mut base).executable = Some(postgres.clone());
 
-        let without = Vec::from_iter((POSTGRES.disk == DiskNeed::AtomicSectors).then_some(FaultKind::TornWrite));
+        let without = Vec::from_iter((POSTGRES.disk == DiskAssumption::AtomicSectors).then_some(FaultKind::TornWrite));
         let known = Vec::from_iter(POSTGRES.refusal.map(|refusal| ("postgres_lock_file", refusal.of("stopped"))));
 
         let mut group = Group::executable(name, 1..=1, postgres);

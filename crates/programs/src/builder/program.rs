@@ -25,34 +25,34 @@ use sim::{
     Survival, THREAD_SCHEDULE, ThreadSchedule,
 };
 
-use super::start::Settings;
-use super::supervised::Starts;
-use crate::checks::answers::Answers;
-use crate::checks::assertions::Assertions;
+use super::start::StartupSettings;
+use super::supervised::ClusterStartup;
+use crate::checks::answers::AnswerCounter;
+use crate::checks::assertions::AssertionChecker;
 use crate::checks::linearizability::Linearizable;
-use crate::checks::malformed::{self, Malformed};
+use crate::checks::malformed::{self, MalformedRecordCheck};
 use crate::context::{ProgramContext, version_position};
 use crate::diagnostics::ending::failure_of;
-use crate::host::blueprint::{Blueprint, BootArguments, SetupOf, Setups, Supervised};
-use crate::host::containers::Containers;
-use crate::host::conversations::FreshConversations;
-use crate::host::errors::FreshErrors;
-use crate::host::first_start::FirstStarts;
+use crate::host::blueprint::{BootArguments, ProcessBlueprint, SetupFn, Setups, SupervisedProcesses};
+use crate::host::containers::ContainerTracker;
+use crate::host::conversations::ConnectionTableReset;
+use crate::host::errors::ErrorLogReset;
+use crate::host::first_start::FirstStartTracker;
 use crate::host::{Hosted, choices, real_files};
 use crate::launch::fingerprints::Fingerprints;
-use crate::launch::layout::Layout;
-use crate::launch::nurseries::{self, Route};
+use crate::launch::layout::ClusterLayout;
+use crate::launch::nurseries::{self, RelaunchPath};
 use crate::launch::setup::Setup;
 use crate::record;
 use crate::supervision::known::KnownFailure;
-use crate::supervision::sign::Sign;
+use crate::supervision::sign::ReadySignal;
 use crate::vocabulary::Vocabulary;
 
 const OUTDATED_CAPTURES: &str = "this test builds the program again, but its nodes keep the values that the closures captured the \
                                  first time: pass these by a `Setup` or a knob, or build the program once";
 
 /// What a process runs.
-pub(crate) enum Main {
+pub(crate) enum EntryPoint {
     /// A function, which returns why it has ended.
     Linked(Box<dyn Fn(ProgramContext) -> Exit + Send + Sync>),
     Executable(PathBuf),
@@ -67,18 +67,18 @@ where
     V: Survival<Vocabulary>,
 {
     builder: Builder<Hosted, Hosted, K, V>,
-    layout: Layout,
+    layout: ClusterLayout,
     pub(crate) setups: Setups,
-    mains: Mains,
+    mains: EntryPoints,
     plans: Plans,
-    pub(super) start: Settings,
+    pub(super) start: StartupSettings,
 }
 
 /// The code that runs in the processes of a scenario.
-struct Mains {
+struct EntryPoints {
     /// The versions of each group, or the one program of all nodes.
-    nodes: Vec<Vec<Main>>,
-    client: Main,
+    nodes: Vec<Vec<EntryPoint>>,
+    client: EntryPoint,
     /// Parts of the messages of the panics that the program may catch.
     allowed_panics: Vec<String>,
 }
@@ -99,7 +99,7 @@ pub fn blocking_program<T: Termination>(
     name: &str,
     main: impl Fn(ProgramContext) -> T + Send + Sync + 'static,
 ) -> Program {
-    Program::new(name, Layout::default(), vec![vec![main_of_node(main)]], Vec::new())
+    Program::new(name, ClusterLayout::default(), vec![vec![main_of_node(main)]], Vec::new())
 }
 
 /// Starts a scenario whose nodes run an executable as it is, in any language. A name without a slash is searched in the `PATH` of the node.
@@ -107,11 +107,11 @@ pub fn blocking_program<T: Termination>(
 /// The [set-up](Program::setup) gives it its arguments. It must be built for x86-64. The guide `docs/guides/servers/executables.md` has the
 /// details.
 pub fn executable(name: &str, path: impl Into<PathBuf>) -> Program {
-    Program::new(name, Layout::default(), vec![vec![Main::Executable(path.into())]], Vec::new())
+    Program::new(name, ClusterLayout::default(), vec![vec![EntryPoint::Executable(path.into())]], Vec::new())
 }
 
 /// Lets supervisors choose what each boot runs.
-pub fn with_supervisors<K, V>(mut program: Program<K, V>, supervised: Supervised) -> Program<K, V>
+pub fn with_supervisors<K, V>(mut program: Program<K, V>, supervised: SupervisedProcesses) -> Program<K, V>
 where
     K: Checks<Vocabulary>,
     V: Survival<Vocabulary>,
@@ -120,9 +120,9 @@ where
     program
 }
 
-pub(crate) fn main_of_node<T: Termination>(main: impl Fn(ProgramContext) -> T + Send + Sync + 'static) -> Main {
+pub(crate) fn main_of_node<T: Termination>(main: impl Fn(ProgramContext) -> T + Send + Sync + 'static) -> EntryPoint {
     let returned = || Exit::new("returned from its main function".into(), 0);
-    Main::Linked(Box::new(move |place| failure_of(main(place)).unwrap_or_else(returned)))
+    EntryPoint::Linked(Box::new(move |place| failure_of(main(place)).unwrap_or_else(returned)))
 }
 
 pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
@@ -135,12 +135,17 @@ pub(crate) fn block_on<F: Future>(future: F) -> F::Output {
 }
 
 impl Program {
-    pub(crate) fn new(name: &str, layout: Layout, nodes: Vec<Vec<Main>>, of_groups: Vec<Option<SetupOf>>) -> Program {
+    pub(crate) fn new(
+        name: &str,
+        layout: ClusterLayout,
+        nodes: Vec<Vec<EntryPoint>>,
+        of_groups: Vec<Option<SetupFn>>,
+    ) -> Program {
         // Calls of real processes take longer than those of simulated ones, so there are fewer.
         let builder = campaign::scenario::<Hosted>(name).clients::<Hosted>(0..=0).operations(1..=100).bursts(true);
-        let mains = Mains { nodes, client: Main::Idle, allowed_panics: Vec::new() };
+        let mains = EntryPoints { nodes, client: EntryPoint::Idle, allowed_panics: Vec::new() };
         let setups = Setups { of_groups, ..Setups::default() };
-        Program { builder, layout, setups, mains, plans: Plans::default(), start: Settings::default() }
+        Program { builder, layout, setups, mains, plans: Plans::default(), start: StartupSettings::default() }
     }
 }
 
@@ -202,7 +207,7 @@ where
     /// Lets a node be [ready](Self::ready) once it listens on this port with TCP, or binds it with UDP. Loopback does not count.
     #[must_use]
     pub fn ready_port(mut self, port: u16) -> Self {
-        self.start.of_other_nodes.ready = Some(Sign::Port(port));
+        self.start.of_other_nodes.ready = Some(ReadySignal::Port(port));
         self
     }
 
@@ -240,7 +245,7 @@ where
     where
         F: Future<Output: Termination>,
     {
-        self.mains.client = Main::Linked(Box::new(move |place| {
+        self.mains.client = EntryPoint::Linked(Box::new(move |place| {
             block_on(async { failure_of(main(place).await).map(os::exit) });
             record::finished();
             idle()
@@ -416,13 +421,13 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
     #[track_caller]
     fn build_boxed(self) -> Scenario {
         let Program { builder, layout, mut setups, mains, plans, start } = self;
-        let starts = Starts::new(start, &layout);
+        let starts = ClusterStartup::new(start, &layout);
         let (builder, plans) = (starts.add_checks(builder), starts.plans(plans));
         setups.supervised = setups.supervised.or_else(|| starts.supervised());
         let supervised = setups.supervised.iter().flat_map(|supervised| &supervised.executables);
         let folders = setups.supervised.as_ref().and_then(|supervised| supervised.folders.clone());
         let has_executables = folders.is_some() || mains.executables().chain(supervised.clone()).next().is_some();
-        let is_executable = |main: &Main| matches!(main, Main::Executable(_));
+        let is_executable = |main: &EntryPoint| matches!(main, EntryPoint::Executable(_));
         let are_executables = mains.nodes.iter().map(|versions| versions.iter().map(is_executable).collect()).collect();
         // With this knob, the report of a failure tells whether it also happens on ext4.
         let builder = builder.default_knob(CRASH_MODEL, 0..=0).plans(plans);
@@ -432,14 +437,15 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         let builder = if folders.is_some() { builder.default_knob(sim::FIXED_FOLDER, 1..=1) } else { builder };
         let builder = if layout.hosts.is_some() { builder.default_knob(DNS, 1..=1) } else { builder };
         // A warm-up brings its own property `recovery`.
-        let answers = Answers::new(matches!(mains.client, Main::Linked(_)) && !starts.has_warm_up());
+        let answers = AnswerCounter::new(matches!(mains.client, EntryPoint::Linked(_)) && !starts.has_warm_up());
         let first_starts = (
-            FirstStarts::new(has_executables && layout.hosts.is_none()),
-            Containers::default(),
-            (FreshErrors, FreshConversations),
+            FirstStartTracker::new(has_executables && layout.hosts.is_none()),
+            ContainerTracker::default(),
+            (ErrorLogReset, ConnectionTableReset),
         );
-        let scenario =
-            builder.checks((answers, fingerprints, Assertions, (Malformed::default(), first_starts))).build();
+        let scenario = builder
+            .checks((answers, fingerprints, AssertionChecker, (MalformedRecordCheck::default(), first_starts)))
+            .build();
         let scenario = match starts.accept(scenario) {
             Ok(scenario) => settled_by(scenario, malformed::settle),
             // Not in a closure: the panic would report its location in place of the caller's.
@@ -466,9 +472,10 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
             mains.serve();
         }
         let knobs = spec.knobs.iter().map(|knob| knob.name.clone()).filter(|knob| !is_reserved(knob)).collect();
-        let route = Route::here(name);
+        let route = RelaunchPath::here(name);
         let is_outdated = route.is_taken_again() && has_captures;
-        let scenario = Blueprint { layout, setups, knobs, has_executables, are_executables, route }.attach(scenario);
+        let scenario =
+            ProcessBlueprint { layout, setups, knobs, has_executables, are_executables, route }.attach(scenario);
         if is_outdated { refusing_given_seeds(scenario, OUTDATED_CAPTURES) } else { scenario }
     }
 
@@ -491,17 +498,17 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
     }
 }
 
-impl Mains {
-    fn all(&self) -> impl Iterator<Item = &Main> {
+impl EntryPoints {
+    fn all(&self) -> impl Iterator<Item = &EntryPoint> {
         self.nodes.iter().flatten().chain([&self.client])
     }
 
     fn executables(&self) -> impl Iterator<Item = &PathBuf> {
-        self.all().filter_map(|main| if let Main::Executable(path) = main { Some(path) } else { None })
+        self.all().filter_map(|main| if let EntryPoint::Executable(path) = main { Some(path) } else { None })
     }
 
     fn capture_values(&self) -> bool {
-        self.all().any(|main| matches!(main, Main::Linked(function) if size_of_val(&**function) > 0))
+        self.all().any(|main| matches!(main, EntryPoint::Linked(function) if size_of_val(&**function) > 0))
     }
 
     fn serve(self) {
@@ -518,10 +525,10 @@ impl Mains {
             let main = match &place {
                 Some(place) if place.is_client => Some(&self.client),
                 Some(place) => of_node(place),
-                None => Some(&Main::Idle),
+                None => Some(&EntryPoint::Idle),
             };
             let main = main.expect("two different scenarios of one test need different names");
-            let replaced = launch.executable.take().map(|path| Main::Executable(path.into()));
+            let replaced = launch.executable.take().map(|path| EntryPoint::Executable(path.into()));
             #[cfg(feature = "scenario-file")]
             let client = launch.client.take();
             match launch.carry_out() {
@@ -537,9 +544,9 @@ impl Mains {
                 os::exit(failure_of(client.run()).unwrap_or(Exit::new("has prepared the service".into(), 0)));
             }
             os::exit(match replaced.as_ref().unwrap_or(main) {
-                Main::Linked(function) => function(place.expect("a process without a place is idle")),
-                Main::Executable(path) => os::exec(path),
-                Main::Idle => idle(),
+                EntryPoint::Linked(function) => function(place.expect("a process without a place is idle")),
+                EntryPoint::Executable(path) => os::exec(path),
+                EntryPoint::Idle => idle(),
             })
         })
     }

@@ -4,23 +4,23 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::time::Duration;
 
-use crate::supervision::known::KnownRule;
-use crate::supervision::pattern::Pattern;
+use crate::supervision::known::KnownFailureRule;
+use crate::supervision::pattern::LinePattern;
 use crate::supervision::policy::{NodePolicy, Readiness};
-use crate::supervision::sign::Sign;
+use crate::supervision::sign::ReadySignal;
 use crate::supervision::startup::RECOVER_WITHIN;
 
 /// How the nodes of one group start.
 #[derive(Clone, Default)]
-pub(super) struct Start {
+pub(super) struct GroupStartup {
     /// The executable and its arguments, or nothing.
     pub(super) init: Vec<OsString>,
-    pub(super) ready: Option<Sign>,
+    pub(super) ready: Option<ReadySignal>,
     pub(super) after: Vec<String>,
     pub(super) restart_codes: Vec<u8>,
 }
 
-impl Start {
+impl GroupStartup {
     #[track_caller]
     pub(super) fn set_init(&mut self, words: Vec<OsString>) {
         assert!(!words.is_empty(), "init: expected an executable and its arguments, received no word");
@@ -40,26 +40,26 @@ impl Start {
     }
 
     pub(super) fn set_ready_line(&mut self, text: &str) {
-        self.ready = Some(Sign::Line(Pattern::AnyOf(vec![text.to_owned()])));
+        self.ready = Some(ReadySignal::Line(LinePattern::AnyOf(vec![text.to_owned()])));
     }
 }
 
 /// What the builder has gathered.
-pub(super) struct Settings {
+pub(super) struct StartupSettings {
     /// A program without groups has one, with the defaults.
-    pub(super) of_groups: Vec<Start>,
+    pub(super) of_groups: Vec<GroupStartup>,
     /// Its `init` and its sign apply to each group without its own.
-    pub(super) of_other_nodes: Start,
-    pub(super) known: BTreeMap<String, KnownRule>,
+    pub(super) of_other_nodes: GroupStartup,
+    pub(super) known: BTreeMap<String, KnownFailureRule>,
     pub(super) recover_within: Duration,
     pub(super) shares_boots: bool,
 }
 
-impl Default for Settings {
-    fn default() -> Settings {
-        Settings {
-            of_groups: vec![Start::default()],
-            of_other_nodes: Start::default(),
+impl Default for StartupSettings {
+    fn default() -> StartupSettings {
+        StartupSettings {
+            of_groups: vec![GroupStartup::default()],
+            of_other_nodes: GroupStartup::default(),
             known: BTreeMap::new(),
             recover_within: RECOVER_WITHIN,
             shares_boots: true,
@@ -68,7 +68,7 @@ impl Default for Settings {
 }
 
 /// Returns why the groups with these names cannot start in their order.
-pub(super) fn mistake_in_order(names: &[&str], starts: &[Start]) -> Option<String> {
+pub(super) fn mistake_in_order(names: &[&str], starts: &[GroupStartup]) -> Option<String> {
     let mut left: Vec<(&str, &[String])> = names.iter().zip(starts).map(|(name, it)| (*name, &it.after[..])).collect();
     for (name, after) in &left {
         if let Some(unknown) = after.iter().find(|other| !names.contains(&other.as_str())) {

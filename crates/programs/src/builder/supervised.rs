@@ -18,54 +18,54 @@ use sim::{
     Case, Io, Liveness, LivenessProperty, NodeId, Observed, Plans, Property, RunContext, RunState, Time, WarmUp,
 };
 
-use super::start::{Settings, Start};
+use super::start::{GroupStartup, StartupSettings};
 use crate::context::ProgramContext;
 use crate::host::Hosted;
-use crate::host::blueprint::{Setups, Supervised, take_calls};
-use crate::host::event::Event;
-use crate::host::exit::Ending;
-use crate::host::supervisor::{Order, Supervisor};
-use crate::launch::fingerprints::Copies;
-use crate::launch::layout::Layout;
+use crate::host::blueprint::{Setups, SupervisedProcesses, take_calls};
+use crate::host::event::ServerEvent;
+use crate::host::exit::ExitVerdict;
+use crate::host::supervisor::{Supervisor, SupervisorAction};
+use crate::launch::fingerprints::CopiedFiles;
+use crate::launch::layout::ClusterLayout;
 use crate::launch::setup::Setup;
-use crate::supervision::health::Reaction;
-use crate::supervision::known::{self, KnownRule};
-use crate::supervision::policy::{NodePolicy, Rules};
+use crate::supervision::health::HealthReaction;
+use crate::supervision::known::{self, KnownFailureRule};
+use crate::supervision::policy::{NodePolicy, RecoveryRules};
 use crate::supervision::recovery::ShortfallReporter;
 use crate::supervision::reported::INIT;
-use crate::supervision::server::Server;
-use crate::supervision::stages::Member;
-use crate::supervision::startup::{NodeStart, Startup, state_ready};
+use crate::supervision::server::ServerMonitor;
+use crate::supervision::stages::GroupMember;
+use crate::supervision::startup::{NodeStartState, StartupProgress, state_ready};
 use crate::vocabulary::Vocabulary;
 
 /// The settings of a finished program.
-pub(super) struct Starts {
-    layout: Layout,
-    groups: Vec<Start>,
+pub(super) struct ClusterStartup {
+    layout: ClusterLayout,
+    groups: Vec<GroupStartup>,
     /// One for each group.
     policies: Vec<Arc<NodePolicy>>,
-    known: Arc<[KnownRule]>,
+    known: Arc<[KnownFailureRule]>,
     recover_within: Duration,
     shares_boots: bool,
 }
 
-impl Starts {
-    pub(super) fn new(settings: Settings, layout: &Layout) -> Arc<Starts> {
-        let Settings { of_groups, of_other_nodes, known, recover_within, shares_boots } = settings;
-        let complete = |own: Start| Start {
+impl ClusterStartup {
+    pub(super) fn new(settings: StartupSettings, layout: &ClusterLayout) -> Arc<ClusterStartup> {
+        let StartupSettings { of_groups, of_other_nodes, known, recover_within, shares_boots } = settings;
+        let complete = |own: GroupStartup| GroupStartup {
             init: if own.init.is_empty() { of_other_nodes.init.clone() } else { own.init },
             ready: own.ready.or_else(|| of_other_nodes.ready.clone()),
             ..own
         };
         let groups = Vec::from_iter(of_groups.into_iter().map(complete));
         let policies = groups.iter().map(|start| Arc::new(start.policy(recover_within))).collect();
-        let known = known.into_iter().map(|(name, failure)| KnownRule { name, ..failure }).collect();
-        Arc::new(Starts { layout: layout.clone(), groups, policies, known, recover_within, shares_boots })
+        let known = known.into_iter().map(|(name, failure)| KnownFailureRule { name, ..failure }).collect();
+        Arc::new(ClusterStartup { layout: layout.clone(), groups, policies, known, recover_within, shares_boots })
     }
 
     /// Whether the test has told how its nodes get ready. Otherwise its runs have no further events.
     pub(super) fn has_warm_up(&self) -> bool {
-        self.groups.iter().any(|Start { init, ready, after, restart_codes, .. }| {
+        self.groups.iter().any(|GroupStartup { init, ready, after, restart_codes, .. }| {
             !init.is_empty() || ready.is_some() || !after.is_empty() || !restart_codes.is_empty()
         })
     }
@@ -80,7 +80,7 @@ impl Starts {
 
     pub(super) fn add_checks(&self, mut builder: BoxedBuilder<Hosted, Hosted>) -> BoxedBuilder<Hosted, Hosted> {
         let has_init = self.executables().next().is_some();
-        let recovered = NodesRecover {
+        let recovered = RecoveryProperty {
             groups: self.groups.len(),
             run: RunState::default(),
             reporter: ShortfallReporter::default(),
@@ -108,17 +108,17 @@ impl Starts {
     }
 
     /// Returns the supervisors, unless they would have nothing to do.
-    pub(super) fn supervised(self: &Arc<Starts>) -> Option<Supervised> {
+    pub(super) fn supervised(self: &Arc<ClusterStartup>) -> Option<SupervisedProcesses> {
         let starts = Arc::clone(self);
         let start = move |place: &mut ProgramContext, setups: &Setups, io: &mut Io<'_, Vocabulary>| {
             let group = (!place.is_client).then(|| place.group.unwrap_or(0));
-            Machine { starts: Arc::clone(&starts), group }.boot(place, setups, io)
+            GroupMembership { starts: Arc::clone(&starts), group }.boot(place, setups, io)
         };
-        (self.has_warm_up() || !self.known.is_empty()).then(|| Supervised {
+        (self.has_warm_up() || !self.known.is_empty()).then(|| SupervisedProcesses {
             start: Box::new(start),
             executables: self.executables().map(PathBuf::from).collect(),
             from_path: Vec::new(),
-            copies: Copies::new(),
+            copies: CopiedFiles::new(),
             folders: None,
         })
     }
@@ -130,35 +130,35 @@ impl Starts {
 
 /// What the supervisors of a run share.
 #[derive(Clone, Default)]
-struct Run {
-    startup: Startup,
+struct SupervisorState {
+    startup: StartupProgress,
     has_warm_up: bool,
     /// The boots in which a machine has waited, or has run `init`.
     preparations: BTreeMap<NodeId, u32>,
 }
 
-fn with_run<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Run) -> T) -> T {
+fn with_run<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut SupervisorState) -> T) -> T {
     match io.context().lock() {
         Some(mut run) => action(&mut run),
         // A program without a warm-up has nothing to wait for.
-        None => action(&mut Run::default()),
+        None => action(&mut SupervisorState::default()),
     }
 }
 
 /// A node of the group with this position, or else a client.
-struct Machine {
-    starts: Arc<Starts>,
+struct GroupMembership {
+    starts: Arc<ClusterStartup>,
     group: Option<usize>,
 }
 
-impl Machine {
+impl GroupMembership {
     fn boot(
         self,
         place: &mut ProgramContext,
         setups: &Setups,
         io: &mut Io<'_, Vocabulary>,
     ) -> (Setup, Option<Box<dyn Supervisor>>) {
-        let (is_initialised, must_wait) = (Machine::is_initialised(io), self.must_wait(io));
+        let (is_initialised, must_wait) = (GroupMembership::is_initialised(io), self.must_wait(io));
         let init = self.group.filter(|_| !is_initialised).map_or(&[][..], |group| &self.starts.groups[group].init);
         // A program counts only its own starts.
         place.boot -= with_run(io, |run| {
@@ -176,19 +176,19 @@ impl Machine {
     }
 
     fn watch(&self, group: usize, io: &Io<'_, Vocabulary>) -> Box<dyn Supervisor> {
-        let rules = Rules::of_program(revision(io));
-        let server = || Server::boot(Arc::clone(&self.starts.policies[group]), rules, io);
-        Box::new(Watch { group, server: self.starts.has_warm_up().then(server) })
+        let rules = RecoveryRules::of_program(revision(io));
+        let server = || ServerMonitor::boot(Arc::clone(&self.starts.policies[group]), rules, io);
+        Box::new(NodeSupervisor { group, server: self.starts.has_warm_up().then(server) })
     }
 }
 
-impl Member for Machine {
-    fn start<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut NodeStart) -> T) -> T {
+impl GroupMember for GroupMembership {
+    fn start<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut NodeStartState) -> T) -> T {
         with_run(io, |run| action(run.startup.node(io.id())))
     }
 
     fn must_wait(&self, io: &Io<'_, Vocabulary>) -> bool {
-        let Starts { layout, groups, .. } = &*self.starts;
+        let ClusterStartup { layout, groups, .. } = &*self.starts;
         with_run(io, |run| match self.group {
             Some(group) => {
                 let before =
@@ -206,18 +206,18 @@ impl Member for Machine {
 }
 
 /// The supervisor of a node's own program.
-struct Watch {
+struct NodeSupervisor {
     group: usize,
     /// A program that has only known failures has none, because its runs must have no further events.
-    server: Option<Server<Machine>>,
+    server: Option<ServerMonitor<GroupMembership>>,
 }
 
-impl Watch {
+impl NodeSupervisor {
     fn drive(
         &mut self,
         io: &mut Io<'_, Vocabulary>,
-        step: impl FnOnce(&mut Server<Machine>, &mut Io<'_, Vocabulary>) -> Reaction,
-    ) -> Reaction {
+        step: impl FnOnce(&mut ServerMonitor<GroupMembership>, &mut Io<'_, Vocabulary>) -> HealthReaction,
+    ) -> HealthReaction {
         let reaction = self.server.as_mut().map(|server| step(server, io)).unwrap_or_default();
         if reaction.became_ready {
             state_ready(self.group, io);
@@ -226,7 +226,7 @@ impl Watch {
     }
 }
 
-impl Supervisor for Watch {
+impl Supervisor for NodeSupervisor {
     fn runs_main(&self) -> bool {
         true
     }
@@ -236,7 +236,7 @@ impl Supervisor for Watch {
     }
 
     fn is_ready(&self) -> bool {
-        self.server.as_ref().is_none_or(Server::is_ready)
+        self.server.as_ref().is_none_or(ServerMonitor::is_ready)
     }
 
     fn on_report(&self, lines: &[String], io: &Io<'_, Vocabulary>) {
@@ -245,20 +245,24 @@ impl Supervisor for Watch {
 
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         known::hear(line, io);
-        self.on_event(Event::Line(line), io);
+        self.on_event(ServerEvent::Line(line), io);
     }
 
-    fn on_event(&mut self, event: Event<'_>, io: &mut Io<'_, Vocabulary>) {
+    fn on_event(&mut self, event: ServerEvent<'_>, io: &mut Io<'_, Vocabulary>) {
         self.drive(io, |server, io| server.on(event, io));
     }
 
-    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
-        let event = Event::Exit { code: exit.code, ending: &exit.reason };
-        if self.drive(io, |server, io| server.on(event, io)).restarts { Ending::Planned } else { Ending::of(exit) }
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> ExitVerdict {
+        let event = ServerEvent::Exit { code: exit.code, ending: &exit.reason };
+        if self.drive(io, |server, io| server.on(event, io)).restarts {
+            ExitVerdict::Planned
+        } else {
+            ExitVerdict::of(exit)
+        }
     }
 
-    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
-        self.drive(io, Server::act);
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
+        self.drive(io, ServerMonitor::act);
         None
     }
 
@@ -269,16 +273,17 @@ impl Supervisor for Watch {
 
 /// Lets the faults wait for all nodes, and demands that the healed ones recover. A client in Rust has its own part of `recovery`.
 #[derive(Clone)]
-struct NodesRecover {
+struct RecoveryProperty {
     groups: usize,
-    run: RunState<Run>,
+    run: RunState<SupervisorState>,
     reporter: ShortfallReporter,
 }
 
-impl Liveness<Vocabulary> for NodesRecover {
+impl Liveness<Vocabulary> for RecoveryProperty {
     fn begin(&mut self, case: &Case) {
-        let startup = Startup::new(case, self.groups, &[]);
-        *self.run.lock() = Run { startup, has_warm_up: case.warm_up().is_some(), ..Run::default() };
+        let startup = StartupProgress::new(case, self.groups, &[]);
+        *self.run.lock() =
+            SupervisorState { startup, has_warm_up: case.warm_up().is_some(), ..SupervisorState::default() };
     }
 
     fn share_state(&self, context: &mut RunContext) {

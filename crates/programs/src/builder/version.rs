@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::process::Termination;
 
-use super::program::{Main, block_on, main_of_node};
+use super::program::{EntryPoint, block_on, main_of_node};
 use crate::context::ProgramContext;
 
 const NAME_BYTES_MAX: usize = 40;
@@ -12,7 +12,7 @@ const NAME_BYTES_MAX: usize = 40;
 #[must_use]
 pub struct Version {
     pub(crate) name: String,
-    pub(crate) main: Main,
+    pub(crate) main: EntryPoint,
 }
 
 impl Version {
@@ -31,13 +31,13 @@ impl Version {
 
     /// Creates a version that runs an [`executable`](crate::builder::program::executable).
     pub fn executable(name: &str, path: impl Into<PathBuf>) -> Version {
-        Version { name: name.to_owned(), main: Main::Executable(path.into()) }
+        Version { name: name.to_owned(), main: EntryPoint::Executable(path.into()) }
     }
 }
 
 /// Creates a version of an [idle group](super::group::idle_group).
 pub fn idle_version(name: &str) -> Version {
-    Version { name: name.to_owned(), main: Main::Idle }
+    Version { name: name.to_owned(), main: EntryPoint::Idle }
 }
 
 /// A mistake in the name of a version.

@@ -9,7 +9,7 @@ use crate::vocabulary::Vocabulary;
 
 /// The traffic and the writes of one run. `runtime::gaps` reads them.
 #[derive(Clone, Default)]
-pub struct Activity {
+pub struct RunActivity {
     /// The clients with data from a node since their last boot, and the nodes with data from a client.
     pub in_contact: BTreeSet<NodeId>,
     /// Whether the machine of a client has written to a file before the heal.
@@ -22,30 +22,30 @@ pub struct Activity {
     pub has_traffic: bool,
     /// Whether a node has written to a file during the faults.
     pub has_written: bool,
-    pub requests: Requests,
+    pub requests: DiskUseOfRequests,
 }
 
 /// What the nodes do with their disks between a request and its answer. Other writes are background work, and tell nothing about a client.
 #[derive(Clone, Default)]
-pub struct Requests {
+pub struct DiskUseOfRequests {
     /// Each client that waits for a node, with the strongest effect so far. A check inside a node is a client of this node.
-    open: BTreeMap<(NodeId, NodeId), Effect>,
+    open: BTreeMap<(NodeId, NodeId), DiskEffect>,
     /// The number of requests with each effect, between the start of the scripts and the heal.
     counts: [u64; 3],
     /// The strongest effect that each client has had since its boot.
-    strongest: BTreeMap<NodeId, Effect>,
+    strongest: BTreeMap<NodeId, DiskEffect>,
 }
 
 /// A server may write a log for each request, but syncs only for one that changes its data.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
-pub enum Effect {
+pub enum DiskEffect {
     #[default]
     None,
     Write,
     Sync,
 }
 
-impl Requests {
+impl DiskUseOfRequests {
     /// Background work can coincide with a request. A script has an effect only if one of so many requests has it.
     const REQUESTS_PER_EFFECT: u64 = 16;
 
@@ -60,22 +60,22 @@ impl Requests {
     }
 
     /// Returns the strongest effect that the requests have often had.
-    pub fn usual_effect(&self) -> Effect {
+    pub fn usual_effect(&self) -> DiskEffect {
         let [others, writes, syncs] = self.counts;
         let is_usual = |count: u64| count > 0 && count * Self::REQUESTS_PER_EFFECT >= others + writes + syncs;
         match (is_usual(syncs), is_usual(writes + syncs)) {
-            (true, _) => Effect::Sync,
-            (false, true) => Effect::Write,
-            (false, false) => Effect::None,
+            (true, _) => DiskEffect::Sync,
+            (false, true) => DiskEffect::Write,
+            (false, false) => DiskEffect::None,
         }
     }
 
-    pub fn effect_of(&self, client: NodeId) -> Effect {
+    pub fn effect_of(&self, client: NodeId) -> DiskEffect {
         self.strongest.get(&client).copied().unwrap_or_default()
     }
 
     /// Any node counts, because the one that has the request may forward it.
-    fn on_effect(&mut self, effect: Effect) {
+    fn on_effect(&mut self, effect: DiskEffect) {
         for ((client, _), so_far) in &mut self.open {
             *so_far = effect.max(*so_far);
             let strongest = self.strongest.entry(*client).or_default();
@@ -85,13 +85,13 @@ impl Requests {
 }
 
 pub(crate) fn on_data(from: NodeId, io: &Io<'_, Vocabulary>) {
-    let Some(mut activity) = io.context().lock::<Activity>() else { return };
+    let Some(mut activity) = io.context().lock::<RunActivity>() else { return };
     activity.has_traffic |= are_faults_on(io);
     if from.is_client() == io.id().is_client() {
         return;
     }
     activity.in_contact.insert(io.id());
-    let Requests { open, counts, .. } = &mut activity.requests;
+    let DiskUseOfRequests { open, counts, .. } = &mut activity.requests;
     if from.is_client() {
         open.entry((from, io.id())).or_default();
     } else if let Some(effect) = open.remove(&(io.id(), from)) {
@@ -101,30 +101,30 @@ pub(crate) fn on_data(from: NodeId, io: &Io<'_, Vocabulary>) {
 
 /// Notes that the command `check` starts inside this node.
 pub fn on_check(io: &Io<'_, Vocabulary>) {
-    if let Some(mut activity) = io.context().lock::<Activity>() {
-        activity.requests.open.insert((io.id(), io.id()), Effect::None);
+    if let Some(mut activity) = io.context().lock::<RunActivity>() {
+        activity.requests.open.insert((io.id(), io.id()), DiskEffect::None);
     }
 }
 
 pub(crate) fn on_disk(output: &DiskOutput, io: &Io<'_, Vocabulary>) {
-    let Some(mut activity) = io.context().lock::<Activity>() else { return };
+    let Some(mut activity) = io.context().lock::<RunActivity>() else { return };
     match output {
         DiskOutput::Write(..) if io.id().is_client() => activity.has_notes |= !io.is_healed(),
         DiskOutput::Write(..) => {
             activity.has_stored |= !io.is_healed() && activity.in_contact.contains(&io.id());
             activity.has_written |= are_faults_on(io);
-            activity.requests.on_effect(Effect::Write);
+            activity.requests.on_effect(DiskEffect::Write);
         }
         DiskOutput::Sync { .. } if !io.id().is_client() => {
             activity.has_synced = true;
-            activity.requests.on_effect(Effect::Sync);
+            activity.requests.on_effect(DiskEffect::Sync);
         }
         _ => {}
     }
 }
 
 pub(crate) fn on_port(io: &Io<'_, Vocabulary>) {
-    if let Some(mut activity) = io.context().lock::<Activity>() {
+    if let Some(mut activity) = io.context().lock::<RunActivity>() {
         activity.has_open_port = true;
     }
 }

@@ -13,7 +13,7 @@ use crate::record::{Recorded, is_returned};
 use crate::vocabulary::Vocabulary;
 
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Answers {
+pub(crate) struct AnswerCounter {
     /// Whether its clients are linked programs. The engine judges their `recovery`, and a scenario may ignore that by its name.
     has_recovery: bool,
     /// The number of rejected and unknown operations.
@@ -22,13 +22,13 @@ pub(crate) struct Answers {
     has_data: Option<bool>,
 }
 
-impl Answers {
-    pub(crate) fn new(has_recovery: bool) -> Answers {
-        Answers { has_recovery, ..Answers::default() }
+impl AnswerCounter {
+    pub(crate) fn new(has_recovery: bool) -> AnswerCounter {
+        AnswerCounter { has_recovery, ..AnswerCounter::default() }
     }
 }
 
-impl Checks<Vocabulary> for Answers {
+impl Checks<Vocabulary> for AnswerCounter {
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<Finding>) {
         let Event::Responded { reply, .. } = observed.what else { return };
         self.unanswered += u64::from(!is_returned(reply));

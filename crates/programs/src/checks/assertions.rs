@@ -11,7 +11,7 @@ use sim::internal::sweep::{Passage, PointKey, PointKind, pass_point};
 use sim::{ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, OPERATOR_FACT, Observed, content_hash, interned};
 
 use super::malformed;
-use super::records::{Piece, Splitter};
+use super::records::{JsonSplitter, OutputChunk};
 use crate::diagnostics::ending::{give_up, shortened};
 use crate::record::{ProgramFact, Recorded};
 use crate::vocabulary::Vocabulary;
@@ -71,17 +71,17 @@ struct Location {
 }
 
 /// The records of one boot.
-pub(crate) struct Reader {
-    records: Splitter,
+pub(crate) struct AssertionReader {
+    records: JsonSplitter,
     /// Whether it looks for records without an end. Older cases run without that.
     is_strict: bool,
     /// Whether a kill may have cut the present record short.
     may_be_cut: bool,
 }
 
-impl Reader {
-    pub(crate) fn new(is_strict: bool) -> Reader {
-        Reader { records: Splitter::default(), is_strict, may_be_cut: false }
+impl AssertionReader {
+    pub(crate) fn new(is_strict: bool) -> AssertionReader {
+        AssertionReader { records: JsonSplitter::default(), is_strict, may_be_cut: false }
     }
 
     /// Learns that the harness kills some processes of the machine.
@@ -94,7 +94,7 @@ impl Reader {
         let mut is_set_up = false;
         for byte in text {
             let piece = self.records.push(*byte).or_else(|| self.is_strict.then(|| self.records.catch_up())?);
-            let Some(Piece { text, json }) = piece else { continue };
+            let Some(OutputChunk { text, json }) = piece else { continue };
             let is_cut = std::mem::take(&mut self.may_be_cut) && !looks_whole(&text);
             match json.map(|json| serde_json::from_slice::<Line>(&json)) {
                 Some(Ok(line)) => {
@@ -200,9 +200,9 @@ fn name_of(message: &str) -> String {
 
 /// Turns each broken assertion into a violation of its own property.
 #[derive(Clone, Copy)]
-pub(crate) struct Assertions;
+pub(crate) struct AssertionChecker;
 
-impl Checks<Vocabulary> for Assertions {
+impl Checks<Vocabulary> for AssertionChecker {
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>, found: &mut Vec<Finding>) {
         let Some(fact) = observed.fact() else { return };
         if let Some(property) =

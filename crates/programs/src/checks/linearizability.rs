@@ -17,12 +17,12 @@ use crate::vocabulary::packet::Packet;
 #[derive(Clone, Debug)]
 pub struct Linearizable<M: Model> {
     checker: Linearizability<M>,
-    answers: Answers<M>,
+    answers: DataAnswerWatch<M>,
 }
 
 /// Looks for an answer with data.
 #[derive(Clone, Debug)]
-struct Answers<M: Model> {
+struct DataAnswerWatch<M: Model> {
     /// The outputs that an empty object would give to the open operations, until an answer has shown data.
     of_empty: BTreeMap<OperationId, M::Output>,
     /// Whether an answer has shown data. It is unknown before the first one.
@@ -31,22 +31,22 @@ struct Answers<M: Model> {
 
 impl<M: Model> Default for Linearizable<M> {
     fn default() -> Linearizable<M> {
-        let answers = Answers { of_empty: BTreeMap::new(), has_data: None };
+        let answers = DataAnswerWatch { of_empty: BTreeMap::new(), has_data: None };
         Linearizable { checker: Linearizability::default(), answers }
     }
 }
 
 /// The vocabulary of a program with the operations of a model.
-struct Typed<M>(PhantomData<M>);
+struct TypedVocabulary<M>(PhantomData<M>);
 
-impl<M: Model> Protocol for Typed<M> {
+impl<M: Model> Protocol for TypedVocabulary<M> {
     type Message = Packet;
     type Fact = ProgramFact;
     type Operation = M::Operation;
     type Reply = Answer<M::Output>;
 }
 
-impl<M: Model> Modelled for Typed<M> {
+impl<M: Model> Modelled for TypedVocabulary<M> {
     type Model = M;
 
     fn operation(operation: &M::Operation) -> Option<M::Operation> {
@@ -85,18 +85,25 @@ where
     }
 
     fn extent(&self) -> Extent {
-        Checker::<Typed<M>>::extent(&self.checker)
+        Checker::<TypedVocabulary<M>>::extent(&self.checker)
     }
 
     fn add_counts(&self, counts: &mut BTreeMap<&'static str, u64>) {
-        Checker::<Typed<M>>::add_counts(&self.checker, counts);
+        Checker::<TypedVocabulary<M>>::add_counts(&self.checker, counts);
         counts.extend(self.answers.has_data.map(|has_data| Gap::NoDataRead.count(!has_data)));
     }
 }
 
 impl<M: Model> Linearizable<M> {
-    fn judge(&mut self, observed: &Observed<'_, Vocabulary>, event: &sim::LiveEvent<'_, Typed<M>>) -> Judgement {
+    fn judge(
+        &mut self,
+        observed: &Observed<'_, Vocabulary>,
+        event: &sim::LiveEvent<'_, TypedVocabulary<M>>,
+    ) -> Judgement {
         let Observed { time, event: number, node, incarnation, .. } = *observed;
-        Checker::<Typed<M>>::observe(&mut self.checker, &Observed::new(time, number, node, incarnation, event))
+        Checker::<TypedVocabulary<M>>::observe(
+            &mut self.checker,
+            &Observed::new(time, number, node, incarnation, event),
+        )
     }
 }

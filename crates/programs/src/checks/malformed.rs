@@ -12,10 +12,10 @@ use crate::vocabulary::Vocabulary;
 
 /// Brings the first malformed record into the outcome of a run.
 #[derive(Clone, Default)]
-pub(crate) struct Malformed(RunState<Refusals>);
+pub(crate) struct MalformedRecordCheck(RunState<MalformedRecords>);
 
 #[derive(Clone, Default)]
-struct Refusals {
+struct MalformedRecords {
     first: Option<String>,
     /// For each boot of a process, the refusal of its last record, in case that never ends.
     suspected: BTreeMap<(NodeId, u32), String>,
@@ -23,14 +23,14 @@ struct Refusals {
 
 /// `refusal` is a sentence without its subject.
 pub(super) fn note(refusal: String, io: &Io<'_, Vocabulary>) {
-    if let Some(mut refusals) = io.context().lock::<Refusals>() {
+    if let Some(mut refusals) = io.context().lock::<MalformedRecords>() {
         refusals.first.get_or_insert_with(|| format!("{} {refusal}", io.id()));
     }
 }
 
 /// Notes a refusal that holds unless this boot writes more.
 pub(super) fn suspect(refusal: Option<String>, io: &Io<'_, Vocabulary>) {
-    let Some(mut refusals) = io.context().lock::<Refusals>() else { return };
+    let Some(mut refusals) = io.context().lock::<MalformedRecords>() else { return };
     match refusal {
         Some(refusal) => refusals.suspected.insert((io.id(), io.incarnation()), format!("{} {refusal}", io.id())),
         None => refusals.suspected.remove(&(io.id(), io.incarnation())),
@@ -54,7 +54,7 @@ pub(crate) fn settle(outcome: &mut Outcome) {
     }
 }
 
-impl Checks<Vocabulary> for Malformed {
+impl Checks<Vocabulary> for MalformedRecordCheck {
     fn share_state(&self, context: &mut RunContext) {
         context.share(&self.0);
     }

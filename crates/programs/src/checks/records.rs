@@ -19,7 +19,7 @@ const RECORD_BYTES_MAX: usize = 1 << 20;
 const STARTS: [&[u8]; 2] = [b"{\"antithesis_", b"{\"squall_"];
 
 /// A part of the output.
-pub(super) struct Piece {
+pub(super) struct OutputChunk {
     /// As the program has written it.
     pub(super) text: Vec<u8>,
     /// None if the record does not end.
@@ -28,61 +28,61 @@ pub(super) struct Piece {
 
 /// Finds the end of a record by its brackets. Older SDKs write the end of a line apart, so another thread can put its record in between.
 #[derive(Default)]
-pub(super) struct Splitter {
+pub(super) struct JsonSplitter {
     text: Vec<u8>,
     record: Vec<u8>,
     /// The string, number or word that has begun.
     token: Vec<u8>,
-    state: State,
+    state: LexerState,
     depth: usize,
 }
 
 #[derive(Clone, Copy, Default)]
-enum State {
+enum LexerState {
     #[default]
     Outside,
     InString,
     AfterBackslash,
 }
 
-impl Splitter {
+impl JsonSplitter {
     /// The text of the record that has begun.
     pub(super) fn begun(&self) -> &[u8] {
         &self.text
     }
 
     /// Gives up the record that has begun, if its last bytes are the start of another one.
-    pub(super) fn catch_up(&mut self) -> Option<Piece> {
+    pub(super) fn catch_up(&mut self) -> Option<OutputChunk> {
         let (before, start) = STARTS.iter().find_map(|start| Some((self.text.strip_suffix(*start)?, *start)))?;
         // The details of an assertion can quote a record.
         if matches!(before.iter().rfind(|byte| **byte != b' ')?, b':' | b',' | b'[') {
             return None;
         }
         let text = before.to_vec();
-        *self = Splitter::default();
+        *self = JsonSplitter::default();
         start.iter().for_each(|byte| drop(self.push(*byte)));
-        Some(Piece { text, json: None })
+        Some(OutputChunk { text, json: None })
     }
 
     /// Returns the record that this byte completes. Text outside of any braces comes back at once, for the parser to refuse.
-    pub(super) fn push(&mut self, byte: u8) -> Option<Piece> {
+    pub(super) fn push(&mut self, byte: u8) -> Option<OutputChunk> {
         if self.depth == 0 && byte != b'{' {
-            return (!byte.is_ascii_whitespace()).then(|| Piece { text: vec![byte], json: Some(vec![byte]) });
+            return (!byte.is_ascii_whitespace()).then(|| OutputChunk { text: vec![byte], json: Some(vec![byte]) });
         }
         self.text.push(byte);
         if self.text.len() > RECORD_BYTES_MAX {
-            return Some(Piece { text: mem::take(self).text, json: None });
+            return Some(OutputChunk { text: mem::take(self).text, json: None });
         }
         match (self.state, byte) {
-            (State::Outside, b'{' | b'[' | b'}' | b']' | b',' | b':' | b' ' | b'\t' | b'\r' | b'\n') => {
+            (LexerState::Outside, b'{' | b'[' | b'}' | b']' | b',' | b':' | b' ' | b'\t' | b'\r' | b'\n') => {
                 self.end_token();
                 self.punctuate(byte);
-                let Splitter { text, record, .. } = (self.depth == 0).then(|| mem::take(self))?;
-                return Some(Piece { text, json: Some(record) });
+                let JsonSplitter { text, record, .. } = (self.depth == 0).then(|| mem::take(self))?;
+                return Some(OutputChunk { text, json: Some(record) });
             }
-            (State::Outside, b'"') | (State::AfterBackslash, _) => self.state = State::InString,
-            (State::InString, b'"') => self.state = State::Outside,
-            (State::InString, b'\\') => self.state = State::AfterBackslash,
+            (LexerState::Outside, b'"') | (LexerState::AfterBackslash, _) => self.state = LexerState::InString,
+            (LexerState::InString, b'"') => self.state = LexerState::Outside,
+            (LexerState::InString, b'\\') => self.state = LexerState::AfterBackslash,
             _ => {}
         }
         self.token.push(byte);

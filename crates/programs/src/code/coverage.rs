@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use super::library::Known;
+use super::library::AnalysedBinary;
 use super::lock;
 
 /// Runtimes of languages and sanitizers, which no scenario sets out to test.
@@ -16,7 +16,7 @@ pub(crate) fn is_on() -> bool {
 }
 
 /// Returns the sites of the blocks that no run has entered yet, sorted and flattened.
-pub(crate) fn wanted(known: &Known) -> Vec<u8> {
+pub(crate) fn wanted(known: &AnalysedBinary) -> Vec<u8> {
     let (blocks, mut entered) = (known.binary.blocks(), lock(&known.entered));
     if entered.is_none() && !is_runtime(&known.name) {
         *entered = Some(if known.binary.is_described() { vec![false; blocks.len()] } else { Vec::new() });
@@ -26,7 +26,7 @@ pub(crate) fn wanted(known: &Known) -> Vec<u8> {
 }
 
 /// Records that a run has entered the blocks at these offsets.
-pub(crate) fn entered(known: &Known, offsets: &[u32]) {
+pub(crate) fn entered(known: &AnalysedBinary, offsets: &[u32]) {
     let (blocks, mut entered) = (known.binary.blocks(), lock(&known.entered));
     for index in offsets.iter().filter_map(|offset| blocks.binary_search_by_key(offset, binary::offset_of).ok()) {
         if let Some(is_entered) = entered.as_mut().and_then(|entered| entered.get_mut(index)) {

@@ -10,7 +10,7 @@ use super::lock;
 use crate::user_cache;
 
 /// An executable or a shared library.
-pub(crate) struct Known {
+pub(crate) struct AnalysedBinary {
     /// The path by which a guest opened it first. Other runs may know it by other paths.
     pub name: String,
     pub binary: Binary,
@@ -20,54 +20,54 @@ pub(crate) struct Known {
 }
 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
-enum Key {
+enum FileIdentity {
     Inode { device: u64, inode: u64, size: u64, changed: (i64, i64) },
     Content(u64),
 }
 
 /// Only the jobs that need the same file wait for its analysis.
-type Slot = Arc<OnceLock<Option<Arc<Known>>>>;
+type AnalysisSlot = Arc<OnceLock<Option<Arc<AnalysedBinary>>>>;
 
-static FILES: Mutex<BTreeMap<Key, Slot>> = Mutex::new(BTreeMap::new());
+static FILES: Mutex<BTreeMap<FileIdentity, AnalysisSlot>> = Mutex::new(BTreeMap::new());
 
 /// Returns the analysis of a file, unless it is no x86-64 ELF file. `name` is its path as the guest sees it.
-pub(crate) fn open(name: &str, file: File) -> Option<Arc<Known>> {
+pub(crate) fn open(name: &str, file: File) -> Option<Arc<AnalysedBinary>> {
     let folder = user_cache::folder("sites");
     if let Some(key) = inode(&file) {
         return cached(key, name, || Binary::read(file, folder.as_deref()));
     }
     // A file of the simulated disk is a new `memfd` at each boot, and its node may overwrite it.
     let (bytes, hash) = binary::content_of(file)?;
-    cached(Key::Content(hash), name, || Binary::parse(bytes, folder.as_deref()))
+    cached(FileIdentity::Content(hash), name, || Binary::parse(bytes, folder.as_deref()))
 }
 
 /// Returns a file that [`open`] has analysed.
-pub(crate) fn find(identity: u64) -> Option<Arc<Known>> {
+pub(crate) fn find(identity: u64) -> Option<Arc<AnalysedBinary>> {
     all().into_iter().find(|known| known.binary.identity() == identity)
 }
 
-pub(super) fn all() -> Vec<Arc<Known>> {
+pub(super) fn all() -> Vec<Arc<AnalysedBinary>> {
     lock(&FILES).values().filter_map(|slot| slot.get()?.clone()).collect()
 }
 
-fn cached(key: Key, name: &str, analyse: impl FnOnce() -> Option<Binary>) -> Option<Arc<Known>> {
+fn cached(key: FileIdentity, name: &str, analyse: impl FnOnce() -> Option<Binary>) -> Option<Arc<AnalysedBinary>> {
     let slot = Arc::clone(lock(&FILES).entry(key).or_default());
     // Copies of a file share their coverage.
     let known = |binary: Binary| {
         find(binary.identity())
-            .unwrap_or_else(|| Arc::new(Known { name: name.to_owned(), binary, entered: Mutex::default() }))
+            .unwrap_or_else(|| Arc::new(AnalysedBinary { name: name.to_owned(), binary, entered: Mutex::default() }))
     };
     slot.get_or_init(|| analyse().map(known)).clone()
 }
 
 /// Returns the key of a real file. A `memfd` has no link.
 #[cfg(unix)]
-fn inode(file: &File) -> Option<Key> {
+fn inode(file: &File) -> Option<FileIdentity> {
     use std::os::unix::fs::MetadataExt;
 
     let status = file.metadata().ok().filter(|status| status.nlink() > 0)?;
     let changed = (status.ctime(), status.ctime_nsec());
-    Some(Key::Inode { device: status.dev(), inode: status.ino(), size: status.size(), changed })
+    Some(FileIdentity::Inode { device: status.dev(), inode: status.ino(), size: status.size(), changed })
 }
 
 #[cfg(not(unix))]

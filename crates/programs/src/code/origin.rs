@@ -17,7 +17,7 @@ pub(super) enum Language<'a> {
     Other,
 }
 
-pub(super) struct Origin {
+pub(super) struct FunctionOrigin {
     /// A Go package, a source file or a namespace.
     pub module: String,
     /// The name within the module. All instances of a generic function have the same.
@@ -27,7 +27,7 @@ pub(super) struct Origin {
 }
 
 impl Language<'_> {
-    pub fn origin(&self, name: &str, path: Option<&str>) -> Origin {
+    pub fn origin(&self, name: &str, path: Option<&str>) -> FunctionOrigin {
         let is_foreign = |path: String| FOREIGN_PATHS.split(' ').any(|part| path.contains(part));
         let mut origin = match *self {
             Language::Go { main, root } => of_go(name, path, main, root),
@@ -38,7 +38,7 @@ impl Language<'_> {
     }
 }
 
-fn of_go(name: &str, path: Option<&str>, main: &str, root: &str) -> Origin {
+fn of_go(name: &str, path: Option<&str>, main: &str, root: &str) -> FunctionOrigin {
     let name = without_arguments(name, '[', ']');
     let folder_size = name.rfind('/').unwrap_or(0);
     let dot = name[folder_size..].find('.').map(|dot| folder_size + dot);
@@ -51,7 +51,7 @@ fn of_go(name: &str, path: Option<&str>, main: &str, root: &str) -> Origin {
     let is_initializer = name == "init" || name.starts_with("init.") || name.starts_with("map.init.");
     let is_written = !is_initializer && !name.split('.').any(is_implicit);
     let is_own = is_written && path.is_some_and(|path| package == "main" || has_owner_of(main, &package, path, root));
-    Origin { module: package, name, is_own }
+    FunctionOrigin { module: package, name, is_own }
 }
 
 /// Whether a package has the owner of the main one, as `go.etcd.io/raft` in etcd. The builds of distributions list no modules,
@@ -68,7 +68,7 @@ fn has_owner_of(main: &str, package: &str, path: &str, root: &str) -> bool {
     }
 }
 
-fn of_other(name: &str, path: Option<&str>) -> Origin {
+fn of_other(name: &str, path: Option<&str>) -> FunctionOrigin {
     // The compiler splits and copies functions: `put.cold`, `Log::put [clone .isra.0]`.
     let name = without_arguments(name, '<', '>');
     let name = name.split('.').next().unwrap_or_default().trim_end_matches(" [clone ");
@@ -81,7 +81,7 @@ fn of_other(name: &str, path: Option<&str>) -> Origin {
         (None, Some(rest)) => (rest.split([' ', '>']).next().unwrap_or_default(), name),
         (None, None) => name.rsplit_once("::").unwrap_or(("", name)),
     };
-    Origin { module: module.to_owned(), name: name.to_owned(), is_own }
+    FunctionOrigin { module: module.to_owned(), name: name.to_owned(), is_own }
 }
 
 /// Removes the generic arguments from a name.
@@ -134,7 +134,7 @@ mod tests {
             ("<db::Log<T> as Drop>::drop", ("db::Log", "<db::Log as Drop>::drop", true)),
             ("std::sort<db::Key>", ("std", "sort", false)),
         ] {
-            let Origin { module, name, is_own } = Language::Other.origin(name, None);
+            let FunctionOrigin { module, name, is_own } = Language::Other.origin(name, None);
             assert_eq!((&module[..], &name[..], is_own), expected);
         }
     }

@@ -3,14 +3,14 @@
 use os::code::{Breakpoints, Detour, Emulated, Instruction, SiteList, Sites};
 
 use super::coverage;
-use super::library::Known;
+use super::library::AnalysedBinary;
 
 /// A boot arms about so many of a file's sites for preemption, but at least one in [`SHARE_MAX`].
 const ARMED_SITES: usize = 16_384;
 const SHARE_MAX: usize = 16;
 
 /// Returns the detours of spin loops. `heads` are their offsets, each with its text for messages.
-pub(crate) fn detours(known: &Known, heads: impl Iterator<Item = (u32, String)>) -> Vec<Detour> {
+pub(crate) fn detours(known: &AnalysedBinary, heads: impl Iterator<Item = (u32, String)>) -> Vec<Detour> {
     let mut detours = Vec::new();
     for (detour, place) in heads.filter_map(|(head, place)| Some((known.binary.detour(head)?, place))) {
         let binary::Detour { start, original, code, distances, .. } = detour;
@@ -21,14 +21,14 @@ pub(crate) fn detours(known: &Known, heads: impl Iterator<Item = (u32, String)>)
     detours
 }
 
-pub(crate) fn switches(known: &Known, seed: u64, detours: &[Detour]) -> SiteList {
+pub(crate) fn switches(known: &AnalysedBinary, seed: u64, detours: &[Detour]) -> SiteList {
     let all = known.binary.switches();
     let highest = u64::MAX / (all.len() / ARMED_SITES + 1).min(SHARE_MAX) as u64;
     let is_armed = |offset: u32| (u64::from(offset) ^ seed).wrapping_mul(0x9e37_79b9_7f4a_7c15) <= highest;
     list(all, |offset| is_armed(offset) && !is_moved(offset, detours))
 }
 
-pub(crate) fn select(known: &Known, wanted: &Breakpoints, detours: Vec<Detour>) -> Sites {
+pub(crate) fn select(known: &AnalysedBinary, wanted: &Breakpoints, detours: Vec<Detour>) -> Sites {
     let binary = &known.binary;
     let blocks = if wanted.covers { coverage::wanted(known) } else { Vec::new() };
     Sites {

@@ -5,7 +5,7 @@ use sim::{Io, Protocol};
 
 /// The output of one process.
 #[derive(Default)]
-pub struct Printed {
+pub struct ProcessOutput {
     /// The last line, before it ends.
     line: Vec<u8>,
     /// The lines of the current call, in a run with a trace.
@@ -14,7 +14,7 @@ pub struct Printed {
     pub last_read: Option<(String, u64)>,
 }
 
-impl Printed {
+impl ProcessOutput {
     /// Notes the lines that this text completes.
     pub fn print<P: Protocol>(&mut self, text: &[u8], io: &mut Io<'_, P>) {
         if !sim::takes_notes() {

@@ -10,7 +10,7 @@ use os::message::{Job, JobId, JobOutput, Stream};
 use sim::Time;
 
 use super::ending::{give_up, shortened};
-use super::streams::Streams;
+use super::streams::LineBuffers;
 
 /// The time for the rest of a report. Reading the symbols can take several steps, but the last line may never come.
 const REPORT_TIME_MAX: Duration = Duration::from_millis(100);
@@ -23,35 +23,36 @@ const COMPILED: &str = "c cc cpp cxx c++ h hh hpp hxx def inc inl ipp tcc m mm l
 
 /// Reads the output of one boot, and keeps its first report.
 #[derive(Default)]
-pub(crate) struct Scanner {
-    begun: Streams,
+pub(crate) struct ReportScanner {
+    begun: LineBuffers,
     /// The program of each job, and the lines that it has begun. The children of a job can print after its end.
-    jobs: BTreeMap<JobId, (String, Streams)>,
+    jobs: BTreeMap<JobId, (String, LineBuffers)>,
     report: Option<Report>,
 }
 
 /// Only the lines of one source belong to a report.
 #[derive(Clone, Copy, PartialEq, Eq)]
-struct Source {
+struct OutputSource {
     job: Option<JobId>,
     stream: Stream,
 }
 
-impl Scanner {
+impl ReportScanner {
     pub(crate) fn hear(&mut self, stream: Stream, text: &[u8], now: Time) {
-        self.begun.split(stream, text, |line| take(&mut self.report, Source { job: None, stream }, line, now));
+        self.begun.split(stream, text, |line| take(&mut self.report, OutputSource { job: None, stream }, line, now));
     }
 
     /// Reads the output of this job too.
     pub(crate) fn watch(&mut self, job: &Job) {
         let program = job.words.first().and_then(|path| path.rsplit('/').next()).unwrap_or_default();
-        self.jobs.insert(job.id, (program.to_owned(), Streams::default()));
+        self.jobs.insert(job.id, (program.to_owned(), LineBuffers::default()));
     }
 
     /// Takes the output of any job. Returns whether this job has a report.
     pub(crate) fn hear_job(&mut self, id: JobId, output: &JobOutput, now: Time) -> bool {
         let Some((program, begun)) = self.jobs.get_mut(&id) else { return false };
-        let mut on_line = |stream, line: &str| take(&mut self.report, Source { job: Some(id), stream }, line, now);
+        let mut on_line =
+            |stream, line: &str| take(&mut self.report, OutputSource { job: Some(id), stream }, line, now);
         match output {
             JobOutput::Print(stream, text) => begun.split(*stream, text, |line| on_line(*stream, line)),
             JobOutput::Exited(_) => begun.flush(on_line),
@@ -69,7 +70,7 @@ impl Scanner {
     }
 }
 
-fn take(report: &mut Option<Report>, source: Source, line: &str, now: Time) {
+fn take(report: &mut Option<Report>, source: OutputSource, line: &str, now: Time) {
     let line = without_colours(line);
     match report {
         Some(report) if report.source == source && !report.is_complete => report.add(&line, now),
@@ -80,8 +81,8 @@ fn take(report: &mut Option<Report>, source: Source, line: &str, now: Time) {
 
 /// A report, from its headline on.
 pub(crate) struct Report {
-    kind: Kind,
-    source: Source,
+    kind: ReportKind,
+    source: OutputSource,
     /// The program of its job.
     program: Option<String>,
     /// The name of the sanitizer, and what it has found.
@@ -93,7 +94,7 @@ pub(crate) struct Report {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum Kind {
+enum ReportKind {
     /// It ends with a line `SUMMARY:`.
     Summarised,
     /// That of `go build -race` ends with a row of `=`.
@@ -107,7 +108,7 @@ enum Kind {
 impl Report {
     /// Ends the run.
     pub(crate) fn fail(&self) -> ! {
-        if self.kind == Kind::Broken {
+        if self.kind == ReportKind::Broken {
             let way_out = match self.summary.starts_with("LeakSanitizer") {
                 true => "keep `detect_leaks=0` in the variable `LSAN_OPTIONS` of each process",
                 false => "build the program without this sanitizer",
@@ -118,17 +119,17 @@ impl Report {
         sim::fail_by_sanitizer(&(self.summary.clone() + &origin), identity(&self.summary), &self.lines.join("\n"))
     }
 
-    fn begin(source: Source, line: &str, now: Time) -> Option<Report> {
+    fn begin(source: OutputSource, line: &str, now: Time) -> Option<Report> {
         let (kind, summary) = headline(line)?;
-        let due = if matches!(kind, Kind::Summarised | Kind::GoRace) { now + REPORT_TIME_MAX } else { now };
+        let due = if matches!(kind, ReportKind::Summarised | ReportKind::GoRace) { now + REPORT_TIME_MAX } else { now };
         let lines = vec![shortened(line.to_owned())];
         Some(Report { kind, source, program: None, summary: shortened(summary), lines, is_complete: false, due })
     }
 
     fn add(&mut self, line: &str, now: Time) {
         match (self.kind, line.strip_prefix("SUMMARY: ")) {
-            (Kind::Summarised, Some(summary)) => self.summary = shortened(summary.to_owned()),
-            (Kind::GoRace, _) if line.starts_with("==========") => {
+            (ReportKind::Summarised, Some(summary)) => self.summary = shortened(summary.to_owned()),
+            (ReportKind::GoRace, _) if line.starts_with("==========") => {
                 // Each race on a map is in the same function of the runtime.
                 let mut functions = self.lines.iter().filter_map(|line| line.strip_prefix("  ")?.strip_suffix("()"));
                 let own = functions.find(|function| !function.starts_with("runtime."));
@@ -150,18 +151,18 @@ impl Report {
 }
 
 /// Returns the kind and a first summary of the report that this line begins.
-fn headline(line: &str) -> Option<(Kind, String)> {
+fn headline(line: &str) -> Option<(ReportKind, String)> {
     if line == "WARNING: DATA RACE" {
-        return Some((Kind::GoRace, "Go's race detector: data race".into()));
+        return Some((ReportKind::GoRace, "Go's race detector: data race".into()));
     }
     // `contains` is much faster than `split_once`, and nearly each line ends here.
     if line.contains(": runtime error: ") {
         let (place, what) = line.split_once(": runtime error: ").filter(|(place, _)| is_in_compiled_source(place))?;
-        return Some((Kind::Undefined, format!("UndefinedBehaviorSanitizer: {what} at {place}")));
+        return Some((ReportKind::Undefined, format!("UndefinedBehaviorSanitizer: {what} at {place}")));
     }
     let after_pid = line.strip_prefix("==").and_then(|rest| Some(rest.split_once("==")?.1));
     let text = after_pid.unwrap_or(line);
-    let broken = || Some((Kind::Broken, text.to_owned()));
+    let broken = || Some((ReportKind::Broken, text.to_owned()));
     let troubles = [
         "Shadow memory range interleaves",
         "ERROR: Failed to protect the shadow gap",
@@ -184,7 +185,7 @@ fn headline(line: &str) -> Option<(Kind, String)> {
         ("WARNING", "Thread") => what.contains(" (pid="),
         _ => false,
     };
-    is_bug.then(|| (Kind::Summarised, message.to_owned()))
+    is_bug.then(|| (ReportKind::Summarised, message.to_owned()))
 }
 
 /// Whether this is `FILE:LINE:COLUMN`, and not the time or the address before a panic that a Go server has logged.

@@ -7,9 +7,9 @@ const LINE_BYTES_MAX: usize = 1 << 20;
 
 /// The lines that a program has begun.
 #[derive(Default)]
-pub struct Streams([Vec<u8>; 2]);
+pub struct LineBuffers([Vec<u8>; 2]);
 
-impl Streams {
+impl LineBuffers {
     /// Passes on each line that this text completes, without its end.
     pub fn split(&mut self, stream: Stream, text: &[u8], mut on_line: impl FnMut(&str)) {
         let line = &mut self.0[stream as usize];

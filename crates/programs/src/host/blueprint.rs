@@ -16,21 +16,21 @@ use sim::internal::knobs::DNS;
 use sim::internal::revision;
 use sim::{Io, NodeId, OperationId, RunContext};
 
-use super::contacts::Contacts;
+use super::contacts::ClientContactCounter;
 use super::disk;
 use super::errors::ErrorWatch;
-use super::points::Points;
+use super::points::InjectionPoints;
 use super::supervisor::Supervisor;
 use crate::context::{self, ClientCall, Host, ProgramContext, version_position};
-use crate::launch::container::Container;
-use crate::launch::fingerprints::Copies;
-use crate::launch::keys::Keys;
-use crate::launch::layout::Layout;
-use crate::launch::nurseries::Route;
-use crate::launch::runner::Runner;
-use crate::launch::setup::{BootSettings, Initial, Launch, Setup};
+use crate::launch::container::ContainerSettings;
+use crate::launch::fingerprints::CopiedFiles;
+use crate::launch::keys::SettingLocations;
+use crate::launch::layout::ClusterLayout;
+use crate::launch::nurseries::RelaunchPath;
+use crate::launch::runner::BootRunner;
+use crate::launch::setup::{BootSettings, InitialFile, ProcessLaunch, Setup};
 use crate::vocabulary::Vocabulary;
-use crate::vocabulary::addresses::Addresses;
+use crate::vocabulary::addresses::AddressOverrides;
 
 /// The ordinals of each boot of a client. A restarted one has no calls left, and must not reuse their ordinals for its final calls.
 const ORDINALS_PER_BOOT: u32 = 1 << 20;
@@ -39,80 +39,80 @@ const ORDINALS_PER_BOOT: u32 = 1 << 20;
 const CALLS_MAX: usize = 10_000_000;
 
 /// Returns the set-up of a process.
-pub(crate) type SetupOf = Box<dyn Fn(&ProgramContext, &RunContext) -> Setup + Send + Sync>;
+pub(crate) type SetupFn = Box<dyn Fn(&ProgramContext, &RunContext) -> Setup + Send + Sync>;
 
 /// The set-ups of a scenario.
 #[derive(Default)]
 pub struct Setups {
-    pub(crate) of_groups: Vec<Option<SetupOf>>,
+    pub(crate) of_groups: Vec<Option<SetupFn>>,
     /// The names of the versions of each group.
     pub(crate) versions: Vec<Vec<String>>,
-    pub(crate) of_other_nodes: Option<SetupOf>,
-    pub(crate) of_clients: Option<SetupOf>,
+    pub(crate) of_other_nodes: Option<SetupFn>,
+    pub(crate) of_clients: Option<SetupFn>,
     /// If there are supervisors, they choose the set-up of each boot.
-    pub(crate) supervised: Option<Supervised>,
+    pub(crate) supervised: Option<SupervisedProcesses>,
 }
 
 /// The processes of a scenario with supervisors.
-pub struct Supervised {
-    pub start: Box<Start>,
+pub struct SupervisedProcesses {
+    pub start: Box<BootFn>,
     /// All executables that a set-up can name.
     pub executables: Vec<PathBuf>,
     /// Those of them that were found in the user's `PATH`.
     pub from_path: Vec<PathBuf>,
-    pub copies: Copies,
+    pub copies: CopiedFiles,
     /// Only a scenario file has them. See [`os::inputs::RealSettings::folders`].
     pub folders: Option<Vec<String>>,
 }
 
 /// Returns the set-up and the supervisor for the next boot of a process. A client has no calls, unless this [takes them](take_calls).
-type Start =
+type BootFn =
     dyn Fn(&mut ProgramContext, &Setups, &mut Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) + Send + Sync;
 
 /// The description of a scenario's processes.
-pub(crate) struct Blueprint {
-    pub(crate) layout: Layout,
+pub(crate) struct ProcessBlueprint {
+    pub(crate) layout: ClusterLayout,
     pub(crate) setups: Setups,
     /// The names of the scenario's own knobs.
     pub(crate) knobs: Vec<String>,
     pub(crate) has_executables: bool,
     /// For each version of each group, whether it is an executable.
     pub(crate) are_executables: Vec<Vec<bool>>,
-    pub(crate) route: Route,
+    pub(crate) route: RelaunchPath,
 }
 
 /// The first blueprint of each name. A scenario of `Hosted` processes that no `Program` has built uses it.
-static FIRST: Mutex<BTreeMap<String, Arc<Blueprint>>> = Mutex::new(BTreeMap::new());
+static FIRST: Mutex<BTreeMap<String, Arc<ProcessBlueprint>>> = Mutex::new(BTreeMap::new());
 
 /// The message of the engine to a program that starts.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct BootArguments {
     /// Only a process that runs the main function or the executable of its `Program` has one.
     pub(crate) place: Option<ProgramContext>,
-    pub(crate) launch: Launch,
+    pub(crate) launch: ProcessLaunch,
 }
 
 /// A process that waits for its boot.
-pub(crate) struct Prepared {
-    pub(crate) process: Runner,
+pub(crate) struct PreparedProcess {
+    pub(crate) process: BootRunner,
     /// Each name with each of its addresses. The first one is the name of this host.
     pub(crate) hosts: Vec<(String, Ipv4Addr)>,
     pub(crate) zone: Option<Zone>,
-    pub(crate) addresses: Addresses,
+    pub(crate) addresses: AddressOverrides,
     pub(crate) boot_arguments: BootArguments,
-    pub(crate) container: Container,
-    pub(crate) keys: Keys,
+    pub(crate) container: ContainerSettings,
+    pub(crate) keys: SettingLocations,
     pub(crate) data_folders: Vec<String>,
     pub(crate) is_executable: bool,
     pub(crate) supervisor: Option<Box<dyn Supervisor>>,
-    pub(crate) contacts: Option<Contacts>,
-    pub(crate) points: Option<Points>,
+    pub(crate) contacts: Option<ClientContactCounter>,
+    pub(crate) points: Option<InjectionPoints>,
     pub(super) errors: Option<ErrorWatch>,
 }
 
 /// Starts a process, and puts the initial files on a new disk. A mistake in the set-up ends the run.
-pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
-    let blueprint = Blueprint::of(io).unwrap_or_else(|| {
+pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> PreparedProcess {
+    let blueprint = ProcessBlueprint::of(io).unwrap_or_else(|| {
         let line = format!("has no program: expected a call of `Program::build` for the name `{}`", io.scenario());
         sim::not_simulated(&line, "")
     });
@@ -143,7 +143,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
         Some(key) => refuse_mistake(&format!("{key}: its machine has {mistake}")),
         None => sim::not_simulated(&format!("has a set-up with {mistake}"), ""),
     });
-    if let Some(Initial::File(text)) = files.get("/etc/hosts")
+    if let Some(InitialFile::File(text)) = files.get("/etc/hosts")
         && container.image.is_none()
         && revision(io).runs_suites_as_on_a_laptop()
     {
@@ -154,7 +154,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
             for (path, text) in
                 [("/etc/hosts", hosts_file(&hosts)), ("/etc/resolv.conf", resolver_file(zone.as_ref()).into())]
             {
-                files.entry(path.into()).or_insert(Initial::File(text.into()));
+                files.entry(path.into()).or_insert(InitialFile::File(text.into()));
             }
         }
         disk::install(&files, io);
@@ -166,9 +166,13 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
     let errors =
         (is_server && !place.is_client).then(|| ErrorWatch::new(program.clone(), place.host().name.clone(), io));
     let is_of_harness = supervisor.as_ref().is_some_and(|it| it.is_workload() || (it.is_spared() && !it.is_server()));
-    Prepared {
+    PreparedProcess {
         errors: errors.flatten(),
-        process: Runner::new(blueprint.route.nursery(), container.memory_limit(is_executable), io.follows_boot_seed()),
+        process: BootRunner::new(
+            blueprint.route.nursery(),
+            container.memory_limit(is_executable),
+            io.follows_boot_seed(),
+        ),
         hosts,
         zone,
         addresses: layout.addresses.clone(),
@@ -178,8 +182,8 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> Prepared {
         data_folders,
         is_executable,
         supervisor,
-        contacts: counts_contacts.then(Contacts::default),
-        points: Points::new(layout, is_of_harness, io),
+        contacts: counts_contacts.then(ClientContactCounter::default),
+        points: InjectionPoints::new(layout, is_of_harness, io),
     }
 }
 
@@ -209,7 +213,7 @@ pub fn take_calls(place: &mut ProgramContext, io: &mut Io<'_, Vocabulary>) {
     }
 }
 
-impl Blueprint {
+impl ProcessBlueprint {
     /// Gives this blueprint to the runs of its scenario. A name would not be enough, because two scenarios can have the same.
     pub(crate) fn attach(self, scenario: Scenario) -> Scenario {
         let blueprint = Arc::new(self);
@@ -218,7 +222,7 @@ impl Blueprint {
         scenario.with_constant(blueprint)
     }
 
-    fn of(io: &Io<'_, Vocabulary>) -> Option<Arc<Blueprint>> {
+    fn of(io: &Io<'_, Vocabulary>) -> Option<Arc<ProcessBlueprint>> {
         io.context().get().or_else(|| FIRST.lock().unwrap_or_else(PoisonError::into_inner).get(io.scenario()).cloned())
     }
 

@@ -17,25 +17,25 @@ const ROUTES_MAX: usize = 4_096;
 
 /// A constant in the context of a run.
 #[derive(Default)]
-pub(super) struct SharedCalls(Mutex<Calls>);
+pub(super) struct SharedCallGraph(Mutex<CallGraph>);
 
 #[derive(Default)]
-pub(super) struct Calls {
-    callers: BTreeMap<NodeId, Caller>,
+pub(super) struct CallGraph {
+    callers: BTreeMap<NodeId, CallerKind>,
     /// The hashes of each calling group, called group, port and name of a request.
     routes: BTreeSet<u64>,
     /// Those of the pairs of groups that make the same request to each other.
     peers: BTreeSet<u64>,
     databases: BTreeSet<String>,
     /// The requests without a response, the latest last.
-    served: BTreeMap<NodeId, Vec<Served>>,
+    served: BTreeMap<NodeId, Vec<OpenRequest>>,
     /// The context of the last undecoded request on each connection, by its fingerprint.
-    contexts: BTreeMap<u64, Context>,
+    contexts: BTreeMap<u64, RequestContext>,
 }
 
 /// What a process is to the services that it calls.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Caller {
+pub(super) enum CallerKind {
     /// A service under test.
     Application,
     /// It is the application of a database, and only a test of any other service.
@@ -44,7 +44,7 @@ pub(super) enum Caller {
     Harness,
 }
 
-struct Served {
+struct OpenRequest {
     connection: u64,
     name: String,
     purpose: Purpose,
@@ -54,27 +54,27 @@ struct Served {
 
 /// The place of a request in the work of its sender.
 #[derive(Clone)]
-pub(super) struct Context {
+pub(super) struct RequestContext {
     /// For example `(step 2 of "POST /orders")`.
     pub(super) words: String,
     /// That of the served request.
     pub(super) purpose: Purpose,
 }
 
-impl SharedCalls {
-    pub(super) fn lock(&self) -> MutexGuard<'_, Calls> {
+impl SharedCallGraph {
+    pub(super) fn lock(&self) -> MutexGuard<'_, CallGraph> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Calls {
-    pub(super) fn on_boot(&mut self, id: NodeId, caller: Caller) {
+impl CallGraph {
+    pub(super) fn on_boot(&mut self, id: NodeId, caller: CallerKind) {
         self.callers.insert(id, caller);
         self.served.remove(&id);
     }
 
-    pub(super) fn caller(&self, id: NodeId) -> Caller {
-        self.callers.get(&id).copied().unwrap_or(Caller::Harness)
+    pub(super) fn caller(&self, id: NodeId) -> CallerKind {
+        self.callers.get(&id).copied().unwrap_or(CallerKind::Harness)
     }
 
     pub(super) fn on_route(&mut self, from: &str, to: &str, port: u16, name: &str) {
@@ -105,7 +105,7 @@ impl Calls {
         self.on_response(server, connection);
         let served = self.served.entry(server).or_default();
         served.drain(..(served.len() + 1).saturating_sub(SERVED_MAX));
-        served.push(Served { connection, name: name.to_owned(), purpose, steps: 0 });
+        served.push(OpenRequest { connection, name: name.to_owned(), purpose, steps: 0 });
     }
 
     pub(super) fn on_response(&mut self, server: NodeId, connection: u64) {
@@ -127,15 +127,16 @@ impl Calls {
     pub(super) fn take_step(&mut self, sender: NodeId, connection: u64) {
         let served = self.served.entry(sender).or_default();
         served.retain(|request| request.steps < STEPS_MAX);
-        let Some(Served { name, purpose, steps, .. }) = served.last_mut() else {
+        let Some(OpenRequest { name, purpose, steps, .. }) = served.last_mut() else {
             self.contexts.remove(&connection);
             return;
         };
         *steps += 1;
-        self.contexts.insert(connection, Context { words: format!("(step {steps} of {name})"), purpose: *purpose });
+        self.contexts
+            .insert(connection, RequestContext { words: format!("(step {steps} of {name})"), purpose: *purpose });
     }
 
-    pub(super) fn context(&self, connection: u64) -> Option<Context> {
+    pub(super) fn context(&self, connection: u64) -> Option<RequestContext> {
         self.contexts.get(&connection).cloned()
     }
 }

@@ -1,7 +1,7 @@
 //! The connections that a program has opened, for the report of a failure. Only a run with a trace follows them.
 
 use campaign::internal::{ErrorLog, OpenConnection};
-use decoders::internal::{Message, Role};
+use decoders::internal::{DecodedMessage, MessageKind};
 use sim::{Io, NodeId};
 
 use crate::vocabulary::Vocabulary;
@@ -11,7 +11,7 @@ use crate::vocabulary::packet::{Bytes, Content, Packet, Segment};
 const QUOTED_MAX: usize = 60;
 
 /// Takes a packet that this process sends to a peer, or receives from it, with the messages that a sent one completes.
-pub(super) fn follow(peer: NodeId, packet: &Packet, decoded: &[Message], io: &Io<'_, Vocabulary>) {
+pub(super) fn follow(peer: NodeId, packet: &Packet, decoded: &[DecodedMessage], io: &Io<'_, Vocabulary>) {
     let Packet::Segment(Segment { connection, from_opener, content, .. }) = packet else { return };
     if !sim::takes_notes() || connection.opener != io.id() {
         return;
@@ -25,7 +25,7 @@ pub(super) fn follow(peer: NodeId, packet: &Packet, decoded: &[Message], io: &Io
         (Content::Finish | Content::Reset, _) => _ = all.remove(&key),
         (Content::Bytes(Bytes(bytes)), Some(open)) if *from_opener => {
             open.request.get_or_insert_with(|| format!("\"{}\"", bytes[..bytes.len().min(QUOTED_MAX)].escape_ascii()));
-            let request = decoded.iter().rfind(|message| matches!(message.role, Role::Request { .. }));
+            let request = decoded.iter().rfind(|message| matches!(message.role, MessageKind::Request { .. }));
             request.into_iter().for_each(|message| open.request = Some(format!("\"{}\"", message.text)));
         }
         (Content::Bytes(_), Some(open)) => (open.heard, open.request) = (io.run_time(), None),

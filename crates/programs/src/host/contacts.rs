@@ -4,17 +4,17 @@ use os::packet::{Content, Datagram, Packet, Payload, Segment};
 use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Io, NodeId};
 
 use crate::vocabulary::Vocabulary;
-use crate::vocabulary::addresses::Addresses;
-use crate::vocabulary::wire::{self, Receivers};
+use crate::vocabulary::addresses::AddressOverrides;
+use crate::vocabulary::wire::{self, PacketDestination};
 
 /// Watches the packets of one process.
 #[derive(Default)]
-pub(crate) struct Contacts {
+pub(crate) struct ClientContactCounter {
     /// Whether this step has got a datagram from the other side, and has not refused it so far.
     has_datagram: bool,
 }
 
-impl Contacts {
+impl ClientContactCounter {
     pub(crate) fn on_receive(&mut self, from: NodeId, packet: &Packet, io: &mut Io<'_, Vocabulary>) {
         match packet {
             _ if from.is_client() == io.id().is_client() => {}
@@ -24,14 +24,14 @@ impl Contacts {
         }
     }
 
-    pub(crate) fn on_send(&mut self, packet: &Packet, addresses: &Addresses, io: &mut Io<'_, Vocabulary>) {
+    pub(crate) fn on_send(&mut self, packet: &Packet, addresses: &AddressOverrides, io: &mut Io<'_, Vocabulary>) {
         match packet {
             Packet::Datagram(Datagram { payload: Payload::Refusal, .. }) => self.has_datagram = false,
             Packet::Datagram(_) | Packet::Segment(_, Segment { content: Content::Open { .. }, .. })
                 if io.id().is_client() =>
             {
                 let is_for_a_node =
-                    matches!(wire::receivers(packet, addresses), Some(Receivers::One(id)) if !id.is_client());
+                    matches!(wire::receivers(packet, addresses), Some(PacketDestination::One(id)) if !id.is_client());
                 io.count(CLIENT_ATTEMPTS, is_for_a_node.into());
             }
             _ => {}

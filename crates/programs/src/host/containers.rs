@@ -23,18 +23,18 @@ const START: Duration = Duration::from_secs(1);
 
 /// Keeps the state of a run across boots.
 #[derive(Clone, Default)]
-pub(crate) struct Containers(RunState<States>);
+pub(crate) struct ContainerTracker(RunState<ContainerStates>);
 
 /// A container counts as running until its first boot, because those of one moment start together.
 #[derive(Clone, Default)]
-struct States {
-    absent: BTreeMap<Ipv4Addr, Absence>,
+struct ContainerStates {
+    absent: BTreeMap<Ipv4Addr, DownReason>,
     /// Those that have ever opened a port.
     servers: BTreeSet<Ipv4Addr>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Absence {
+enum DownReason {
     /// It waits for its dependencies, or has completed.
     Idle,
     /// It has ended, and its machine has not booted again.
@@ -42,28 +42,33 @@ enum Absence {
 }
 
 /// The entry of one boot. The container stops when it is dropped.
-pub(super) struct Presence {
+pub(super) struct RunningContainerGuard {
     own: Ipv4Addr,
-    states: Arc<Mutex<States>>,
+    states: Arc<Mutex<ContainerStates>>,
     awaits_port: bool,
     /// The absent containers, as its kernel knows them.
     known: Vec<Ipv4Addr>,
 }
 
-impl Checks<Vocabulary> for Containers {
+impl Checks<Vocabulary> for ContainerTracker {
     fn share_state(&self, context: &mut RunContext) {
         context.share(&self.0);
     }
 }
 
-impl Presence {
+impl RunningContainerGuard {
     /// Clients and workloads do not enter. They keep all names, so that their errors are those of the service.
-    pub(super) fn enter(own: Ipv4Addr, runs: bool, zone: &mut Zone, io: &Io<'_, Vocabulary>) -> Option<Presence> {
+    pub(super) fn enter(
+        own: Ipv4Addr,
+        runs: bool,
+        zone: &mut Zone,
+        io: &Io<'_, Vocabulary>,
+    ) -> Option<RunningContainerGuard> {
         let states = io.context().get().filter(|_| revision(io).hides_stopped_containers())?;
-        let mut presence = Presence { own, states, awaits_port: false, known: Vec::new() };
+        let mut presence = RunningContainerGuard { own, states, awaits_port: false, known: Vec::new() };
         presence.awaits_port = {
             let mut states = presence.lock();
-            _ = if runs { states.absent.remove(&own) } else { states.absent.insert(own, Absence::Idle) };
+            _ = if runs { states.absent.remove(&own) } else { states.absent.insert(own, DownReason::Idle) };
             states.servers.contains(&own)
         };
         presence.known = presence.absent(io);
@@ -86,17 +91,17 @@ impl Presence {
     fn absent(&self, io: &Io<'_, Vocabulary>) -> Vec<Ipv4Addr> {
         let is_starting = self.awaits_port || io.now().as_duration() < START;
         let states = self.lock();
-        let hidden = states.absent.iter().filter(|(_, absence)| **absence == Absence::Idle || !is_starting);
+        let hidden = states.absent.iter().filter(|(_, absence)| **absence == DownReason::Idle || !is_starting);
         hidden.map(|(address, _)| *address).collect()
     }
 
-    fn lock(&self) -> MutexGuard<'_, States> {
+    fn lock(&self) -> MutexGuard<'_, ContainerStates> {
         self.states.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-impl Drop for Presence {
+impl Drop for RunningContainerGuard {
     fn drop(&mut self) {
-        self.lock().absent.insert(self.own, Absence::Stopped);
+        self.lock().absent.insert(self.own, DownReason::Stopped);
     }
 }

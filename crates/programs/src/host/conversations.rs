@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use campaign::internal::ForReport;
-use decoders::internal::{Conversation, Message, Side};
+use decoders::internal::{ConnectionDecoder, DecodedMessage, Side};
 use os::message::{Message as Write, Turn};
 use os::packet::{Connection, Content, Segment};
 use sim::internal::labels::{DECODED_NOTE, tcp};
@@ -14,7 +14,7 @@ use sim::internal::model::DependencyFaults;
 use sim::internal::sweep::watches_points;
 use sim::{Checks, Io, RunContext, Time};
 
-use super::calls::SharedCalls;
+use super::calls::SharedCallGraph;
 use crate::vocabulary::Vocabulary;
 
 /// The messages that a report shows of one segment.
@@ -25,22 +25,22 @@ const TEXTS_MAX: usize = 16;
 
 /// Gives each attempt at a run a place for its connections.
 #[derive(Clone, Copy)]
-pub(crate) struct FreshConversations;
+pub(crate) struct ConnectionTableReset;
 
-impl Checks<Vocabulary> for FreshConversations {
+impl Checks<Vocabulary> for ConnectionTableReset {
     fn share_state(&self, context: &mut RunContext) {
-        context.insert(Arc::<Shared>::default());
-        context.insert(Arc::<SharedCalls>::default());
+        context.insert(Arc::<ConnectionTable>::default());
+        context.insert(Arc::<SharedCallGraph>::default());
     }
 }
 
 /// By the opener, its boot, and the number of the connection.
 #[derive(Default)]
-struct Shared(Mutex<BTreeMap<(u32, u32, u64), Followed>>);
+struct ConnectionTable(Mutex<BTreeMap<(u32, u32, u64), TrackedConnection>>);
 
-struct Followed {
-    conversation: Conversation,
-    sides: [Sent; 2],
+struct TrackedConnection {
+    conversation: ConnectionDecoder,
+    sides: [SentSegments; 2],
     /// The last write of the client that has begun a message, and its length.
     request: Option<(Vec<u8>, u32)>,
     /// The number and the time of the client's last segment on the idle connection.
@@ -48,7 +48,7 @@ struct Followed {
 }
 
 #[derive(Default)]
-struct Sent {
+struct SentSegments {
     /// The number of the last segment.
     last: u32,
     texts: VecDeque<(u32, String)>,
@@ -57,23 +57,23 @@ struct Sent {
 
 /// The messages that one segment completes, and the faults that are possible there.
 #[derive(Default)]
-pub(super) struct Decoded {
-    pub(super) messages: Vec<Message>,
+pub(super) struct SegmentMessages {
+    pub(super) messages: Vec<DecodedMessage>,
     pub(super) faults: DependencyFaults,
     /// The number of the segment that these faults replace: the first one of a request.
     pub(super) first_segment: u32,
 }
 
-pub(super) struct Conversations {
-    shared: Arc<Shared>,
+pub(super) struct ConnectionTracker {
+    shared: Arc<ConnectionTable>,
     is_for_report: bool,
 }
 
-impl Conversations {
-    pub(super) fn new(io: &Io<'_, Vocabulary>) -> Option<Conversations> {
+impl ConnectionTracker {
+    pub(super) fn new(io: &Io<'_, Vocabulary>) -> Option<ConnectionTracker> {
         let is_for_report = sim::takes_notes() && io.context().get::<ForReport>().is_some();
         let shared = io.context().get().filter(|_| is_for_report || watches_points(io))?;
-        Some(Conversations { shared, is_for_report })
+        Some(ConnectionTracker { shared, is_for_report })
     }
 
     /// Takes a write before its segments. Unless a decoder will name its message, returns the bytes that do, with the length of all.
@@ -82,7 +82,7 @@ impl Conversations {
     pub(super) fn undecoded(&self, write: &Write) -> Option<(Vec<u8>, u32)> {
         let mut all = self.shared.0.lock().unwrap_or_else(PoisonError::into_inner);
         let own = (write.head.clone(), write.len);
-        let Some(Followed { conversation, request, .. }) = all.get_mut(&key(&write.connection)) else {
+        let Some(TrackedConnection { conversation, request, .. }) = all.get_mut(&key(&write.connection)) else {
             return Some(own);
         };
         match write.turn {
@@ -96,27 +96,29 @@ impl Conversations {
     }
 
     /// Takes a segment right before it is sent.
-    pub(super) fn on_send(&self, segment: &Segment, io: &mut Io<'_, Vocabulary>) -> Decoded {
+    pub(super) fn on_send(&self, segment: &Segment, io: &mut Io<'_, Vocabulary>) -> SegmentMessages {
         let Segment { connection, from_opener, number, content, .. } = segment;
         let mut all = self.shared.0.lock().unwrap_or_else(PoisonError::into_inner);
         let (key, side) = (key(connection), if *from_opener { Side::Client } else { Side::Server });
         if let Content::Open { .. } = content {
-            let conversation = Conversation::new(connection.port);
-            all.entry(key).or_insert(Followed {
+            let conversation = ConnectionDecoder::new(connection.port);
+            all.entry(key).or_insert(TrackedConnection {
                 conversation,
                 sides: Default::default(),
                 request: None,
                 start: (0, Time::ZERO),
             });
         }
-        let Some(Followed { conversation, sides, start, .. }) = all.get_mut(&key) else { return Decoded::default() };
+        let Some(TrackedConnection { conversation, sides, start, .. }) = all.get_mut(&key) else {
+            return SegmentMessages::default();
+        };
         let sent = &mut sides[side as usize];
         sent.has_finished |= *content == Content::Finish;
         let Content::Bytes(bytes) = content else {
             if *content == Content::Reset || sides.iter().all(|sent| sent.has_finished) {
                 all.remove(&key);
             }
-            return Decoded::default();
+            return SegmentMessages::default();
         };
         let mut messages = Vec::new();
         if *number > sent.last {
@@ -133,11 +135,11 @@ impl Conversations {
             io.note(format_args!("{DECODED_NOTE}{}{} {text}", tcp::PREFIX, connection.port));
         }
         match (side, *start) {
-            (Side::Server, _) => Decoded { messages, faults: conversation.faults, first_segment: *number },
+            (Side::Server, _) => SegmentMessages { messages, faults: conversation.faults, first_segment: *number },
             (Side::Client, (first_segment, time)) => {
                 // A server may act on the head of a request. It has not seen one that has left in this very step.
                 let faults = if time == io.run_time() { conversation.faults } else { DependencyFaults::NONE };
-                Decoded { messages, faults, first_segment }
+                SegmentMessages { messages, faults, first_segment }
             }
         }
     }
@@ -147,7 +149,7 @@ fn key(connection: &Connection) -> (u32, u32, u64) {
     (connection.opener.to_bits(), connection.boot, connection.number)
 }
 
-fn describe(messages: &[Message]) -> String {
+fn describe(messages: &[DecodedMessage]) -> String {
     let mut texts = Vec::from_iter(messages.iter().take(SHOWN_MAX).map(|message| format!("`{}`", message.text)));
     texts.extend((messages.len() > SHOWN_MAX).then(|| format!("and {} more", messages.len() - SHOWN_MAX)));
     if texts.is_empty() { "sends a part of a message".to_owned() } else { texts.join(" ") }

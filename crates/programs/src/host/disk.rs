@@ -9,7 +9,7 @@ use sim::internal::revision;
 use sim::{Io, Protocol, Request};
 
 use super::points;
-use crate::launch::setup::{Files, Initial};
+use crate::launch::setup::{InitialFile, InitialFiles};
 
 /// The mode of a symbolic link.
 const LINK: u32 = 0o120_777;
@@ -26,7 +26,7 @@ pub(crate) struct Disk {
 }
 
 /// Puts the files of a set-up on a new disk. Real files still show through the folders on their way.
-pub(crate) fn install<P: Protocol>(files: &Files, io: &mut Io<'_, P>) {
+pub(crate) fn install<P: Protocol>(files: &InitialFiles, io: &mut Io<'_, P>) {
     let (wall_ns, mut inode) = (io.wall().as_nanos(), Attributes::root().inode);
     let runs_binaries = revision(io).runs_copied_binaries();
     let is_program = |bytes: &[u8]| bytes.starts_with(b"#!") || (runs_binaries && bytes.starts_with(b"\x7fELF"));
@@ -37,20 +37,20 @@ pub(crate) fn install<P: Protocol>(files: &Files, io: &mut Io<'_, P>) {
             end += 1 + name.len();
             let is_hidden = path[..end]
                 .match_indices('/')
-                .any(|(at, _)| matches!(files.get(&path[..=at]), Some(Initial::EmptyFolder)));
+                .any(|(at, _)| matches!(files.get(&path[..=at]), Some(InitialFile::EmptyFolder)));
             folder = disk.find(folder, name).unwrap_or_else(|| {
                 inode += 1;
                 let (mode, real, bytes) = match initial {
-                    Initial::File(bytes) if end == path.len() => {
+                    InitialFile::File(bytes) if end == path.len() => {
                         (Attributes::REGULAR | if is_program(bytes) { 0o111 } else { 0 }, None, &bytes[..])
                     }
-                    _ if is_hidden || (matches!(initial, Initial::EmptyFolder) && end + 1 == path.len()) => {
+                    _ if is_hidden || (matches!(initial, InitialFile::EmptyFolder) && end + 1 == path.len()) => {
                         (Attributes::FOLDER, None, &[][..])
                     }
                     _ => (Attributes::FOLDER, Some(path[..end].to_owned()), &[][..]),
                 };
                 let attributes = match initial {
-                    Initial::Link(target) if end == path.len() => {
+                    InitialFile::Link(target) if end == path.len() => {
                         Attributes { target: Some(target.clone()), ..Attributes::new(inode, LINK, wall_ns) }
                     }
                     _ => Attributes { real, ..Attributes::new(inode, mode, wall_ns) },
@@ -70,7 +70,7 @@ impl Disk {
     /// Adds the files that have survived to a boot, and encodes it. `names` learns their names.
     pub(crate) fn boot<P: Protocol>(
         boot: Boot<'_>,
-        names: Option<&mut points::Files>,
+        names: Option<&mut points::FilePoints>,
         io: &mut Io<'_, P>,
     ) -> (Disk, Vec<u8>) {
         let (trouble, disk) = (trouble(io), io.file_system());

@@ -9,9 +9,9 @@ use campaign::internal::{AwaitedIncident, ErrorLog, INCIDENT_FAILURE, IncidentKi
 use os::message::{Child, Exit, ExitKind, Stream, is_crash_signal, signal_text};
 use sim::{Checks, Io, RunContext, Signal, Time, content_hash};
 
-use super::exit::Ending;
-use crate::diagnostics::errors::{Formats, Heard, Logged, Reader, Severity, is_filler, quoted};
-use crate::diagnostics::streams::Streams;
+use super::exit::ExitVerdict;
+use crate::diagnostics::errors::{ErrorLogParser, LineOutcome, LogFormats, LoggedError, Severity, is_filler, quoted};
+use crate::diagnostics::streams::LineBuffers;
 use crate::vocabulary::Vocabulary;
 
 /// A program can take this long from an error to its exit.
@@ -26,9 +26,9 @@ const HEADS_MAX: usize = 64;
 
 /// Empties the log for each attempt at a run. A scenario that runs without a campaign gets one.
 #[derive(Clone, Copy)]
-pub(crate) struct FreshErrors;
+pub(crate) struct ErrorLogReset;
 
-impl Checks<Vocabulary> for FreshErrors {
+impl Checks<Vocabulary> for ErrorLogReset {
     fn share_state(&self, context: &mut RunContext) {
         match context.get::<ErrorLog>() {
             Some(log) => _ = log.take(),
@@ -39,14 +39,14 @@ impl Checks<Vocabulary> for FreshErrors {
 
 /// The state of a server when something happens to it.
 #[derive(Clone, Copy)]
-pub(super) struct Circumstances {
+pub(super) struct ServerStatus {
     pub(super) is_ready: bool,
     pub(super) has_disk_excuse: bool,
 }
 
 /// How a server or its child has ended.
 #[derive(Clone, Copy)]
-enum End<'a> {
+enum ExitCause<'a> {
     Code(u8),
     Reason(&'a str),
     Signal(i32),
@@ -54,34 +54,36 @@ enum End<'a> {
     ChildSignal(&'a str, i32),
 }
 
-impl End<'_> {
+impl ExitCause<'_> {
     fn is_of_child(self) -> bool {
-        matches!(self, End::ChildCode(..) | End::ChildSignal(..))
+        matches!(self, ExitCause::ChildCode(..) | ExitCause::ChildSignal(..))
     }
 
     /// Returns its part of a key. An exit code is no data, so it stays. Stored cases contain keys, and thus fix the other choices.
     fn key_text(self) -> String {
         let has_name = |signal| (1..=15).contains(&signal);
         let masks_numbers = match self {
-            End::Code(_) => false,
-            End::Reason(_) => true,
-            End::Signal(signal) => has_name(signal),
-            End::ChildCode(child, _) => child.contains('('),
-            End::ChildSignal(child, signal) => child.contains('(') || has_name(signal),
+            ExitCause::Code(_) => false,
+            ExitCause::Reason(_) => true,
+            ExitCause::Signal(signal) => has_name(signal),
+            ExitCause::ChildCode(child, _) => child.contains('('),
+            ExitCause::ChildSignal(child, signal) => child.contains('(') || has_name(signal),
         };
         if masks_numbers { campaign::line_template(&self.to_string()) } else { self.to_string() }
     }
 }
 
 /// A sentence without its subject.
-impl fmt::Display for End<'_> {
+impl fmt::Display for ExitCause<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
-            End::Code(code) => write!(f, "exited by itself with code {code}"),
-            End::Reason(reason) => write!(f, "ended by itself ({})", quoted(reason)),
-            End::Signal(signal) => write!(f, "was killed by {}", signal_text(signal)),
-            End::ChildCode(name, code) => write!(f, "lost its child {name:?}, which exited by itself with code {code}"),
-            End::ChildSignal(name, signal) => write!(f, "lost its child {name:?} to {}", signal_text(signal)),
+            ExitCause::Code(code) => write!(f, "exited by itself with code {code}"),
+            ExitCause::Reason(reason) => write!(f, "ended by itself ({})", quoted(reason)),
+            ExitCause::Signal(signal) => write!(f, "was killed by {}", signal_text(signal)),
+            ExitCause::ChildCode(name, code) => {
+                write!(f, "lost its child {name:?}, which exited by itself with code {code}")
+            }
+            ExitCause::ChildSignal(name, signal) => write!(f, "lost its child {name:?} to {}", signal_text(signal)),
         }
     }
 }
@@ -91,16 +93,16 @@ pub(super) struct ErrorWatch {
     log: Arc<ErrorLog>,
     service: String,
     host: String,
-    streams: Streams,
-    reader: Reader,
+    streams: LineBuffers,
+    reader: ErrorLogParser,
     /// The last line, unless it belongs to an error, and the time until which it would explain an exit.
-    last_line: Option<(Logged, Time)>,
+    last_line: Option<(LoggedError, Time)>,
     /// The keys of such lines.
     seen: BTreeSet<u64>,
     /// The keys that the last error has had while its lines came.
     heads: Vec<u64>,
     /// The error that would explain an exit now, and its entry in the log.
-    recent: Option<(Logged, ServerError)>,
+    recent: Option<(LoggedError, ServerError)>,
     /// Whether a fault has asked the server to stop.
     is_stopping: bool,
     /// When a fault has last killed one of its children.
@@ -115,13 +117,14 @@ impl ErrorWatch {
         let log = io.context().get::<ErrorLog>()?;
         log.lock().watch(io.id(), &service);
         let awaited = AwaitedIncident::of_run(io);
-        let formats = if awaited.is_some_and(|it| it.has_old_rules) { Formats::Plain } else { Formats::PlainAndJson };
+        let formats =
+            if awaited.is_some_and(|it| it.has_old_rules) { LogFormats::Plain } else { LogFormats::PlainAndJson };
         Some(ErrorWatch {
             log,
             service,
             host,
-            streams: Streams::default(),
-            reader: Reader::new(formats),
+            streams: LineBuffers::default(),
+            reader: ErrorLogParser::new(formats),
             last_line: None,
             seen: BTreeSet::new(),
             heads: Vec::new(),
@@ -145,7 +148,7 @@ impl ErrorWatch {
 
     /// Whether a fatal line only says that its server is out of service for now. PostgreSQL logs one for each client that it
     /// refuses while it starts, and for each connection that it closes after `SIGTERM`.
-    fn is_status(&self, logged: &Logged) -> bool {
+    fn is_status(&self, logged: &LoggedError) -> bool {
         logged.severity == Severity::Fatal
             && (logged.tells_of_a_phase() || (self.is_stopping && logged.is_outage()))
             && !self.has_old_rules()
@@ -156,15 +159,15 @@ impl ErrorWatch {
         self.awaited.is_some_and(|it| it.has_old_rules)
     }
 
-    pub(super) fn hear(&mut self, stream: Stream, text: &[u8], at: Circumstances, io: &Io<'_, Vocabulary>) {
+    pub(super) fn hear(&mut self, stream: Stream, text: &[u8], at: ServerStatus, io: &Io<'_, Vocabulary>) {
         let mut streams = std::mem::take(&mut self.streams);
         streams.split(stream, text, |line| self.on_line(stream, line, at, io));
         self.streams = streams;
     }
 
-    fn on_line(&mut self, stream: Stream, line: &str, at: Circumstances, io: &Io<'_, Vocabulary>) {
+    fn on_line(&mut self, stream: Stream, line: &str, at: ServerStatus, io: &Io<'_, Vocabulary>) {
         let heard = self.reader.hear(stream, line, io.run_time());
-        if heard == Heard::Nothing {
+        if heard == LineOutcome::Nothing {
             if !is_filler(line) {
                 self.on_plain_line(line, at, io);
             }
@@ -188,7 +191,7 @@ impl ErrorWatch {
                 (Some(kind), format!("lost a thread to the uncaught error {described}"))
             }
         };
-        if heard == Heard::Begins {
+        if heard == LineOutcome::Begins {
             self.heads.clear();
         }
         let heads = self.heads.clone();
@@ -197,37 +200,37 @@ impl ErrorWatch {
             self.heads.push(error.key);
         }
         // A program that gives up logs further errors on its way out.
-        let is_graver = |(recent, entry): &(Logged, ServerError)| {
+        let is_graver = |(recent, entry): &(LoggedError, ServerError)| {
             recent.severity > logged.severity && io.run_time() - entry.time <= SHUTDOWN_MAX
         };
         if !self.recent.as_ref().is_some_and(is_graver) {
             self.recent = Some((logged.clone(), error.clone()));
         }
         self.look_for_awaited(&error);
-        if heard == Heard::Begins { self.log.lock().add(error) } else { self.log.lock().amend(error) }
+        if heard == LineOutcome::Begins { self.log.lock().add(error) } else { self.log.lock().amend(error) }
     }
 
     /// A line of the start-up, or one that each request prints, explains only an exit at the same moment.
-    fn on_plain_line(&mut self, line: &str, at: Circumstances, io: &Io<'_, Vocabulary>) {
-        let logged = Logged::of_line(line);
+    fn on_plain_line(&mut self, line: &str, at: ServerStatus, io: &Io<'_, Vocabulary>) {
+        let logged = LoggedError::of_line(line);
         let is_new = self.seen.len() < LINES_MAX && self.seen.insert(logged.key());
         let lasts = if is_new && at.is_ready { WORKER_MIN } else { Duration::ZERO };
         self.last_line = Some((logged, io.run_time() + lasts));
     }
 
     /// Takes the exit of the first process.
-    pub(super) fn on_exit(&mut self, exit: &Exit, ending: Ending, at: Circumstances, io: &Io<'_, Vocabulary>) {
+    pub(super) fn on_exit(&mut self, exit: &Exit, ending: ExitVerdict, at: ServerStatus, io: &Io<'_, Vocabulary>) {
         let mut streams = std::mem::take(&mut self.streams);
         streams.flush(|stream, line| self.on_line(stream, line, at, io));
-        let is_accepted = ending == Ending::Planned;
+        let is_accepted = ending == ExitVerdict::Planned;
         // NATS ends an orderly shutdown with code 1, which its scenario declares.
-        let is_orderly = self.is_stopping && ending == Ending::Clean && !self.has_old_rules();
+        let is_orderly = self.is_stopping && ending == ExitVerdict::Clean && !self.has_old_rules();
         if is_orderly || (self.is_signalled(io) && (is_accepted || exit.is_clean())) {
             return;
         }
         let end = match exit.kind {
-            ExitKind::Call => End::Code(exit.code),
-            ExitKind::Other => End::Reason(&exit.reason),
+            ExitKind::Call => ExitCause::Code(exit.code),
+            ExitKind::Other => ExitCause::Reason(&exit.reason),
         };
         let kind =
             if at.has_disk_excuse { Some(IncidentKind::Outage) } else { is_accepted.then_some(IncidentKind::Exit) };
@@ -236,10 +239,10 @@ impl ErrorWatch {
 
     /// Takes the death of the first process by a signal. That fails the run, so it is no incident.
     pub(super) fn on_killed(&mut self, signal: i32, io: &Io<'_, Vocabulary>) {
-        self.add_exit(End::Signal(signal), None, io);
+        self.add_exit(ExitCause::Signal(signal), None, io);
     }
 
-    pub(super) fn on_child(&mut self, child: &Child, at: Circumstances, io: &Io<'_, Vocabulary>) {
+    pub(super) fn on_child(&mut self, child: &Child, at: ServerStatus, io: &Io<'_, Vocabulary>) {
         let mut is_of_one_peer = false;
         let end = match child {
             _ if self.is_signalled(io) || !at.is_ready => return,
@@ -264,29 +267,30 @@ impl ErrorWatch {
                 }
                 // A backend of PostgreSQL exits with 1 and without a word if a login times out.
                 is_of_one_peer = is_plain && *serves_a_peer && !is_worker;
-                End::ChildCode(name, *code)
+                ExitCause::ChildCode(name, *code)
             }
-            Child::Killed { name, signal, .. } if is_crash_signal(*signal) => End::ChildSignal(name, *signal),
+            Child::Killed { name, signal, .. } if is_crash_signal(*signal) => ExitCause::ChildSignal(name, *signal),
             Child::Started { .. } | Child::Killed { .. } => return,
         };
         // PostgreSQL ends a process with each connection that it loses.
-        let is_outage = |(logged, entry): &(Logged, ServerError)| logged.severity == Severity::Fatal && entry.is_outage;
+        let is_outage =
+            |(logged, entry): &(LoggedError, ServerError)| logged.severity == Severity::Fatal && entry.is_outage;
         let is_outage = is_of_one_peer || at.has_disk_excuse || self.recent_error(io).is_some_and(is_outage);
         self.add_exit(end, Some(if is_outage { IncidentKind::Outage } else { IncidentKind::Child }), io);
     }
 
-    fn recent_error(&self, io: &Io<'_, Vocabulary>) -> Option<&(Logged, ServerError)> {
+    fn recent_error(&self, io: &Io<'_, Vocabulary>) -> Option<&(LoggedError, ServerError)> {
         self.recent.as_ref().filter(|(_, entry)| io.run_time() - entry.time <= SHUTDOWN_MAX)
     }
 
-    fn add_exit(&mut self, end: End<'_>, incident: Option<IncidentKind>, io: &Io<'_, Vocabulary>) {
+    fn add_exit(&mut self, end: ExitCause<'_>, incident: Option<IncidentKind>, io: &Io<'_, Vocabulary>) {
         let (logged, quoted) = self.recent_error(io).cloned().unzip();
         let after = if logged.is_some() { "error" } else { "line" };
         let line = self.last_line.as_ref().filter(|(_, until)| io.run_time() <= *until);
         let logged = logged.or_else(|| line.map(|(line, _)| line.clone()));
         let sentence =
             logged.as_ref().map_or(end.to_string(), |it| format!("{end}, after the {after} {}", it.describe()));
-        let is_outage = incident == Some(IncidentKind::Outage) || logged.as_ref().is_some_and(Logged::is_outage);
+        let is_outage = incident == Some(IncidentKind::Outage) || logged.as_ref().is_some_and(LoggedError::is_outage);
         // A server that gives up before it is ready says nothing about the exits of a ready one.
         let exit_key = incident.map(|_| content_hash(&(&self.service, end.key_text())));
         let bare = ServerError { incident, exit_key, ..self.entry(Some(end), None, end.to_string(), io) };
@@ -304,12 +308,12 @@ impl ErrorWatch {
 
     fn entry(
         &self,
-        end: Option<End<'_>>,
-        logged: Option<&Logged>,
+        end: Option<ExitCause<'_>>,
+        logged: Option<&LoggedError>,
         sentence: String,
         io: &Io<'_, Vocabulary>,
     ) -> ServerError {
-        let ending = end.map(End::key_text).unwrap_or_default();
+        let ending = end.map(ExitCause::key_text).unwrap_or_default();
         let hash = content_hash(&(&self.service, ending, logged.map(|it| (it.severity as u8, it.key()))));
         let lines = logged.into_iter().flat_map(|it| [Some(&it.line), it.exception.as_ref()]).flatten();
         ServerError {

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use os::message::{Child, Port};
 
 /// Something that a server has done, or that was done to it.
-pub enum Event<'a> {
+pub enum ServerEvent<'a> {
     Line(&'a str),
     /// The server has opened a port.
     Port(SocketAddr),
@@ -13,7 +13,7 @@ pub enum Event<'a> {
     OpenPorts(Vec<Port>),
     Child(Child),
     /// A probe has ended.
-    Probe(Verdict),
+    Probe(ReadinessResult),
     /// A thread has begun to spin in this place, or none spins any more.
     Spin(Option<String>),
     /// A fault asks the server to stop, or kills one of its processes.
@@ -30,7 +30,7 @@ pub enum Event<'a> {
 }
 
 /// The end of one try to get ready.
-pub enum Verdict {
+pub enum ReadinessResult {
     Passed,
     /// How it ended, as a sentence without its subject.
     Failed(String),

@@ -22,7 +22,7 @@ const CHILD_KILLED: u8 = 128 + 9;
 
 /// What the end of a program means.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Ending {
+pub enum ExitVerdict {
     /// The process boots again.
     Planned,
     /// It is correct after `SIGTERM`.
@@ -32,9 +32,9 @@ pub enum Ending {
     Undeclared,
 }
 
-impl Ending {
-    pub(crate) fn of(exit: &Exit) -> Ending {
-        if exit.is_clean() { Ending::Clean } else { Ending::Failed }
+impl ExitVerdict {
+    pub(crate) fn of(exit: &Exit) -> ExitVerdict {
+        if exit.is_clean() { ExitVerdict::Clean } else { ExitVerdict::Failed }
     }
 }
 
@@ -98,15 +98,15 @@ impl ExitPolicy {
     }
 
     /// Reports an exit to the engine. `ending` is its meaning unless the kill of a child excuses it.
-    pub(super) fn stop(&self, exit: Exit, ending: Ending, io: &mut Io<'_, Vocabulary>) {
+    pub(super) fn stop(&self, exit: Exit, ending: ExitVerdict, io: &mut Io<'_, Vocabulary>) {
         let is_excused = self.may_give_up_until.is_some_and(|until| io.now() <= until || exit.code == CHILD_KILLED);
         let ending = match ending {
-            _ if is_excused => Ending::Planned,
-            Ending::Undeclared if self.excuses_death_by(i32::from(exit.code) - 128) => Ending::Clean,
+            _ if is_excused => ExitVerdict::Planned,
+            ExitVerdict::Undeclared if self.excuses_death_by(i32::from(exit.code) - 128) => ExitVerdict::Clean,
             _ => ending,
         };
         // The reason is a part of the digest and of the identity, and a note is not.
-        if ending == Ending::Undeclared && self.has_got_sigterm {
+        if ending == ExitVerdict::Undeclared && self.has_got_sigterm {
             let code = exit.code;
             io.note(format_args!(
                 "sim: this exit follows SIGTERM; if it is an orderly shutdown, set `sigterm_code = {code}`"
@@ -116,9 +116,9 @@ impl ExitPolicy {
             sim::internal::end_disk_excuse(io);
         }
         match ending {
-            Ending::Planned => io.stop_to_restart(exit.reason),
-            Ending::Clean => io.stop(exit.reason),
-            Ending::Failed | Ending::Undeclared => io.stop_with_error(exit.reason),
+            ExitVerdict::Planned => io.stop_to_restart(exit.reason),
+            ExitVerdict::Clean => io.stop(exit.reason),
+            ExitVerdict::Failed | ExitVerdict::Undeclared => io.stop_with_error(exit.reason),
         }
     }
 }

@@ -10,25 +10,25 @@ use crate::vocabulary::Vocabulary;
 
 /// Keeps the state of a run across boots. A scenario that cannot have an `init` has none.
 #[derive(Clone)]
-pub(crate) struct FirstStarts(Option<RunState<Nodes>>);
+pub(crate) struct FirstStartTracker(Option<RunState<NodePhases>>);
 
 #[derive(Clone, Default)]
-struct Nodes(BTreeMap<NodeId, Phase>);
+struct NodePhases(BTreeMap<NodeId, FirstStartPhase>);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Phase {
+enum FirstStartPhase {
     /// Its first boot has started other processes, within the reach of faults.
     Preparing,
     HasOpenedPort,
 }
 
-impl FirstStarts {
-    pub(crate) fn new(can_have_init: bool) -> FirstStarts {
-        FirstStarts(can_have_init.then(RunState::default))
+impl FirstStartTracker {
+    pub(crate) fn new(can_have_init: bool) -> FirstStartTracker {
+        FirstStartTracker(can_have_init.then(RunState::default))
     }
 }
 
-impl Checks<Vocabulary> for FirstStarts {
+impl Checks<Vocabulary> for FirstStartTracker {
     fn share_state(&self, context: &mut RunContext) {
         self.0.iter().for_each(|nodes| context.share(nodes));
     }
@@ -40,22 +40,22 @@ pub(super) fn on_children(io: &Io<'_, Vocabulary>) {
     let is_exposed = io.incarnation() == 1 && !io.is_spared() && !io.is_warming_up();
     if has_company
         && is_exposed
-        && let Some(mut nodes) = io.context().lock::<Nodes>()
+        && let Some(mut nodes) = io.context().lock::<NodePhases>()
     {
-        nodes.0.entry(io.id()).or_insert(Phase::Preparing);
+        nodes.0.entry(io.id()).or_insert(FirstStartPhase::Preparing);
     }
 }
 
 pub(super) fn on_port(io: &Io<'_, Vocabulary>) {
-    if let Some(mut nodes) = io.context().lock::<Nodes>() {
-        nodes.0.insert(io.id(), Phase::HasOpenedPort);
+    if let Some(mut nodes) = io.context().lock::<NodePhases>() {
+        nodes.0.insert(io.id(), FirstStartPhase::HasOpenedPort);
     }
 }
 
 /// Takes an exit with an error. The hint is a note, so it changes no digest.
 pub(super) fn on_failure(io: &mut Io<'_, Vocabulary>) {
-    let phase = io.context().lock::<Nodes>().and_then(|nodes| nodes.0.get(&io.id()).copied());
-    if io.incarnation() > 1 && phase == Some(Phase::Preparing) {
+    let phase = io.context().lock::<NodePhases>().and_then(|nodes| nodes.0.get(&io.id()).copied());
+    if io.incarnation() > 1 && phase == Some(FirstStartPhase::Preparing) {
         io.note(format_args!(
             "sim: its first start opened no port; if a fault cut short a command that prepares the disk, such as `initdb`, \
              move this command to `init`, which no fault strikes"

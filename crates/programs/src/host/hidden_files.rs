@@ -14,15 +14,15 @@ const BEFORE_MODULE: [&str; 2] = ["No module named ", "Could not import module "
 const KEYS_OF_A_PROJECT: [&str; 5] = ["name", "type", "main", "imports", "scripts"];
 
 /// Watches one boot of an executable that sees the real files.
-pub(super) struct HiddenFiles {
+pub(super) struct HiddenFileWatch {
     /// The real folders of the scenario.
     folders: Vec<String>,
     found: BTreeSet<String>,
 }
 
-impl HiddenFiles {
-    pub(super) fn new(folders: Vec<String>) -> HiddenFiles {
-        HiddenFiles { folders, found: BTreeSet::new() }
+impl HiddenFileWatch {
+    pub(super) fn new(folders: Vec<String>) -> HiddenFileWatch {
+        HiddenFileWatch { folders, found: BTreeSet::new() }
     }
 
     /// Takes a missing path, and returns its name beside the scenario if it is there.

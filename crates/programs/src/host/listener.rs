@@ -8,10 +8,10 @@ use crate::vocabulary::Vocabulary;
 /// A constant of a scenario. It does not change a run, but it may [end](sim::halt()) it.
 pub struct OutputListener {
     pub traces_calls: bool,
-    pub watch: Box<Watch>,
+    pub watch: Box<OutputCallback>,
 }
 
-type Watch = dyn Fn(NodeId, Time, OutputEvent<'_>) + Send + Sync;
+type OutputCallback = dyn Fn(NodeId, Time, OutputEvent<'_>) + Send + Sync;
 
 pub enum OutputEvent<'a> {
     /// The number of a boot. Another first boot means that the run has started again.

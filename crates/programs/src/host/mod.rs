@@ -74,29 +74,29 @@ use sim::internal::revision;
 use sim::internal::sweep::{Interference, add_work, take_interference};
 use sim::{Io, NodeId, Process, Refusal, Request, Signal, Stop, Time};
 
-use self::blueprint::{Prepared, prepare};
-use self::contacts::Contacts;
-use self::containers::Presence;
-use self::conversations::Conversations;
+use self::blueprint::{PreparedProcess, prepare};
+use self::contacts::ClientContactCounter;
+use self::containers::RunningContainerGuard;
+use self::conversations::ConnectionTracker;
 use self::disk::Disk;
-use self::errors::{Circumstances, ErrorWatch};
-use self::event::Event;
-use self::exit::{Ending, ExitPolicy};
-use self::hidden_files::HiddenFiles;
+use self::errors::{ErrorWatch, ServerStatus};
+use self::event::ServerEvent;
+use self::exit::{ExitPolicy, ExitVerdict};
+use self::hidden_files::HiddenFileWatch;
 use self::listener::{OutputEvent, OutputListener};
-use self::points::Points;
-use self::proxy::{Arrival, Proxy};
-use self::remarks::Remarks;
-use self::search_path::SearchPath;
-use self::shared::Share;
-use self::supervisor::{Order, Supervision};
-use self::transport::{Transport, encode, is_healed, until_heal_ns};
+use self::points::InjectionPoints;
+use self::proxy::{FaultProxy, SegmentFate};
+use self::remarks::SegmentAnnotator;
+use self::search_path::MissingProgramWatch;
+use self::shared::VolumeHandle;
+use self::supervisor::{LineBufferedSupervisor, SupervisorAction};
+use self::transport::{ProcessChannel, encode, is_healed, until_heal_ns};
 use crate::checks::{activity, assertions};
 use crate::diagnostics::ending::{frames_of_program, give_up, give_up_on_host};
-use crate::diagnostics::output::Printed;
-use crate::diagnostics::sanitizer::{Report, Scanner};
-use crate::launch::keys::Keys;
-use crate::vocabulary::addresses::Addresses;
+use crate::diagnostics::output::ProcessOutput;
+use crate::diagnostics::sanitizer::{Report, ReportScanner};
+use crate::launch::keys::SettingLocations;
+use crate::vocabulary::addresses::AddressOverrides;
 use crate::vocabulary::packet::Packet;
 use crate::vocabulary::{Vocabulary, wire};
 
@@ -109,34 +109,34 @@ const BOOT_WORK: u64 = 5_000;
 /// If only the program ends, that process goes on as its machine: it closes the sockets, and refuses new connections.
 pub struct Hosted {
     own: NodeId,
-    addresses: Addresses,
-    transport: Transport,
+    addresses: AddressOverrides,
+    transport: ProcessChannel,
     exit_policy: ExitPolicy,
-    keys: Keys,
+    keys: SettingLocations,
     disk: Disk,
     /// Only a service with shared mounts has one.
-    share: Option<Share>,
+    share: Option<VolumeHandle>,
     /// Only a service of a Compose file has one, until its program ends.
-    presence: Option<Presence>,
-    printed: Printed,
+    presence: Option<RunningContainerGuard>,
+    printed: ProcessOutput,
     /// Only an executable has one.
-    scanner: Option<Scanner>,
+    scanner: Option<ReportScanner>,
     /// Only a server has one.
     errors: Option<ErrorWatch>,
-    conversations: Option<Conversations>,
+    conversations: Option<ConnectionTracker>,
     /// Only an executable without an image has one, in a run that somebody reads.
-    search_path: Option<SearchPath>,
-    hidden_files: Option<HiddenFiles>,
-    assertions: assertions::Reader,
+    search_path: Option<MissingProgramWatch>,
+    hidden_files: Option<HiddenFileWatch>,
+    assertions: assertions::AssertionReader,
     /// It ends with the program.
-    supervision: Option<Supervision>,
-    restart: Option<restart::Pending>,
+    supervision: Option<LineBufferedSupervisor>,
+    restart: Option<restart::PendingRestart>,
     /// Only a scenario with executables counts them.
-    contacts: Option<Contacts>,
+    contacts: Option<ClientContactCounter>,
     /// Only a run that watches its points has them.
-    points: Option<Points>,
-    proxy: Proxy,
-    remarks: Remarks,
+    points: Option<InjectionPoints>,
+    proxy: FaultProxy,
+    remarks: SegmentAnnotator,
     listener: Option<Arc<OutputListener>>,
     /// Whether it runs the command of `squall exec`.
     is_visited: bool,
@@ -151,7 +151,7 @@ impl Process for Hosted {
     const IS_SEQUENTIAL: bool = true;
 
     fn boot(io: &mut Io<'_, Vocabulary>) -> Result<Hosted, Refusal> {
-        Ok(Hosted::start(0, None, Remarks::default(), io))
+        Ok(Hosted::start(0, None, SegmentAnnotator::default(), io))
     }
 
     fn restart(mut machine: Hosted, uptime: Time, io: &mut Io<'_, Vocabulary>) -> Result<Hosted, Refusal> {
@@ -172,16 +172,16 @@ impl Process for Hosted {
             os::packet::Packet::Datagram(_) => return self.receive(from, incoming, io),
         };
         match arrival {
-            Arrival::Delivered => {}
-            Arrival::Replaced(seen) => {
+            SegmentFate::Delivered => {}
+            SegmentFate::Replaced(seen) => {
                 // A suite's judge must know what its test has read. The original then looks like a duplicate.
                 if let Some(supervision) = &mut self.supervision {
                     supervision.supervisor.on_segment(peer, &seen, false, io);
                 }
             }
-            Arrival::Changed(segment) => return self.receive(from, os::packet::Packet::Segment(peer, segment), io),
-            Arrival::Dropped => return,
-            Arrival::Refused(reset) => return self.transmit(os::packet::Packet::Segment(peer, reset), io),
+            SegmentFate::Changed(segment) => return self.receive(from, os::packet::Packet::Segment(peer, segment), io),
+            SegmentFate::Dropped => return,
+            SegmentFate::Refused(reset) => return self.transmit(os::packet::Packet::Segment(peer, reset), io),
         }
         connections::follow(from, &packet, &[], io);
         self.receive(from, incoming, io);
@@ -209,7 +209,7 @@ impl Process for Hosted {
         if matches!(signal, Signal::Terminate | Signal::KillChild) {
             self.assertions.on_kill();
             self.errors.iter_mut().for_each(|errors| errors.on_signal(signal, io));
-            self.tell(Event::Signal, io);
+            self.tell(ServerEvent::Signal, io);
         }
         let input = match signal {
             Signal::Terminate => Input::Terminate(self.exit_policy.stop_signal()),
@@ -255,7 +255,7 @@ impl Process for Hosted {
         }
         self.fail_by_any_report(io);
         (self.supervision, self.errors) = (None, None);
-        self.share.iter().for_each(Share::leave);
+        self.share.iter().for_each(VolumeHandle::leave);
         self.presence = None;
         self.printed.finish(io);
         // After a cut, TCP could repeat an answer whose write never reached the disk.
@@ -290,8 +290,13 @@ impl Process for Hosted {
 }
 
 impl Hosted {
-    fn start(started_ns: u64, remains: Option<Vec<u8>>, remarks: Remarks, io: &mut Io<'_, Vocabulary>) -> Hosted {
-        let Prepared {
+    fn start(
+        started_ns: u64,
+        remains: Option<Vec<u8>>,
+        remarks: SegmentAnnotator,
+        io: &mut Io<'_, Vocabulary>,
+    ) -> Hosted {
+        let PreparedProcess {
             process,
             hosts,
             mut zone,
@@ -315,33 +320,34 @@ impl Hosted {
         let gets_hints = is_executable && container.image.is_none() && is_watched;
         // A machine that only waits must not create the mount points of its service.
         container.runtime.mounts.iter_mut().filter(|_| !is_executable).for_each(|point| point.source = None);
-        let (share, shared) = Share::join(&container.runtime.mounts, &hosts[0].0, io).unzip();
+        let (share, shared) = VolumeHandle::join(&container.runtime.mounts, &hosts[0].0, io).unzip();
         let is_client = io.id().is_client() || supervisor.as_ref().is_some_and(|it| it.is_workload());
         let presence = zone
             .as_mut()
             .filter(|_| !is_client)
-            .and_then(|zone| Presence::enter(addresses.of(io.id()), is_executable, zone, io));
+            .and_then(|zone| RunningContainerGuard::enter(addresses.of(io.id()), is_executable, zone, io));
         let mut hosted = Hosted {
             own: io.id(),
             addresses,
-            transport: Transport::new(process, started_ns, io),
+            transport: ProcessChannel::new(process, started_ns, io),
             exit_policy: ExitPolicy::new(container.stop_signal, io),
             keys,
             disk: Disk::default(),
             share,
             presence,
-            printed: Printed::default(),
-            scanner: is_executable.then(Scanner::default),
+            printed: ProcessOutput::default(),
+            scanner: is_executable.then(ReportScanner::default),
             errors,
-            search_path: gets_hints.then(SearchPath::default),
-            hidden_files: (gets_hints && !container.is_in_project).then(|| HiddenFiles::new(real_files::folders(io))),
-            assertions: assertions::Reader::new(revision(io).checks_assertion_records()),
-            supervision: supervisor.map(Supervision::new),
-            restart: restart::Pending::of(io),
+            search_path: gets_hints.then(MissingProgramWatch::default),
+            hidden_files: (gets_hints && !container.is_in_project)
+                .then(|| HiddenFileWatch::new(real_files::folders(io))),
+            assertions: assertions::AssertionReader::new(revision(io).checks_assertion_records()),
+            supervision: supervisor.map(LineBufferedSupervisor::new),
+            restart: restart::PendingRestart::of(io),
             contacts,
             points,
-            conversations: Conversations::new(io),
-            proxy: Proxy::default(),
+            conversations: ConnectionTracker::new(io),
+            proxy: FaultProxy::default(),
             remarks,
             listener: io.context().get(),
             is_visited: false,
@@ -385,7 +391,8 @@ impl Hosted {
     }
 
     fn run(&mut self, input: Option<Input>, io: &mut Io<'_, Vocabulary>) {
-        let news = [self.share.as_ref().and_then(Share::news), self.presence.as_mut().and_then(|it| it.news(io))];
+        let news =
+            [self.share.as_ref().and_then(VolumeHandle::news), self.presence.as_mut().and_then(|it| it.news(io))];
         let stand_in = self.proxy.news.take().map(|it| Input::StandIn(Box::new(it)));
         let answer = self.transport.step(news.into_iter().flatten().chain(stand_in), input, io);
         self.on_answer(answer, io);
@@ -413,7 +420,7 @@ impl Hosted {
     }
 
     fn has_urgent_news(&self) -> bool {
-        self.share.as_ref().is_some_and(Share::is_due)
+        self.share.as_ref().is_some_and(VolumeHandle::is_due)
     }
 
     fn show(&self, event: OutputEvent<'_>, io: &Io<'_, Vocabulary>) {
@@ -422,7 +429,7 @@ impl Hosted {
         }
     }
 
-    fn tell(&mut self, event: Event<'_>, io: &mut Io<'_, Vocabulary>) {
+    fn tell(&mut self, event: ServerEvent<'_>, io: &mut Io<'_, Vocabulary>) {
         if let Some(supervision) = &mut self.supervision {
             supervision.supervisor.on_event(event, io);
         }
@@ -434,34 +441,34 @@ impl Hosted {
         }
         let was_pending = self.restart.is_some() && self.supervision.is_some();
         self.restart = self.restart.and_then(|it| it.unless_due(io));
-        let restart =
-            (was_pending && self.restart.is_none()).then(|| Order::Restart("a control run restarts it".into()));
+        let restart = (was_pending && self.restart.is_none())
+            .then(|| SupervisorAction::Restart("a control run restarts it".into()));
         match restart.or_else(|| self.supervision.as_mut()?.supervisor.act(io)) {
-            Some(Order::Send(peer, segment)) => {
+            Some(SupervisorAction::Send(peer, segment)) => {
                 self.transmit(os::packet::Packet::Segment(peer, segment), io);
                 self.supervise(io);
             }
-            Some(Order::Deliver(peer, segment)) => {
+            Some(SupervisorAction::Deliver(peer, segment)) => {
                 if let Some(supervision) = &mut self.supervision {
                     supervision.supervisor.on_segment(peer, &segment, false, io);
                 }
                 self.run(Some(Input::Packet(os::packet::Packet::Segment(peer, segment))), io);
             }
-            Some(Order::Write(text)) => {
+            Some(SupervisorAction::Write(text)) => {
                 self.show(OutputEvent::Input(&text), io);
                 self.run(Some(Input::Text(text)), io);
             }
-            Some(Order::StartJob(job)) => {
+            Some(SupervisorAction::StartJob(job)) => {
                 if let Some(scanner) = self.scanner.as_mut().filter(|_| revision(io).judges_output_of_jobs()) {
                     scanner.watch(&job);
                 }
                 self.run(Some(Input::StartJob(job)), io);
             }
-            Some(Order::KillJob(job)) => {
+            Some(SupervisorAction::KillJob(job)) => {
                 self.assertions.on_kill();
                 self.run(Some(Input::KillJob(job)), io);
             }
-            Some(Order::Restart(reason)) => {
+            Some(SupervisorAction::Restart(reason)) => {
                 self.fail_by_any_report(io);
                 self.supervision = None;
                 self.printed.finish(io);
@@ -473,26 +480,26 @@ impl Hosted {
 
     fn exit(&mut self, exit: Exit, io: &mut Io<'_, Vocabulary>) {
         if self.exit_policy.has_disk_excuse() {
-            self.tell(Event::DiskExcuse, io);
+            self.tell(ServerEvent::DiskExcuse, io);
         }
         let circumstances = self.circumstances();
-        let ending = self.supervision.take().map_or(Ending::of(&exit), |supervision| supervision.end(&exit, io));
+        let ending = self.supervision.take().map_or(ExitVerdict::of(&exit), |supervision| supervision.end(&exit, io));
         if let Some(errors) = &mut self.errors {
             errors.on_exit(&exit, ending, circumstances, io);
         }
         self.end_at_incident(io);
-        self.printed.last_read.take_if(|_| ending == Ending::Planned);
+        self.printed.last_read.take_if(|_| ending == ExitVerdict::Planned);
         self.printed.finish(io);
-        if matches!(ending, Ending::Failed | Ending::Undeclared) {
-            self.give_hints(self.search_path.iter().flat_map(SearchPath::explain_failure).collect(), io);
+        if matches!(ending, ExitVerdict::Failed | ExitVerdict::Undeclared) {
+            self.give_hints(self.search_path.iter().flat_map(MissingProgramWatch::explain_failure).collect(), io);
             first_start::on_failure(io);
         }
         self.exit_policy.stop(exit, ending, io);
     }
 
-    fn circumstances(&self) -> Circumstances {
+    fn circumstances(&self) -> ServerStatus {
         let is_ready = self.supervision.as_ref().is_none_or(|it| it.supervisor.is_ready());
-        Circumstances { is_ready, has_disk_excuse: self.exit_policy.has_disk_excuse() }
+        ServerStatus { is_ready, has_disk_excuse: self.exit_policy.has_disk_excuse() }
     }
 
     /// Ends the run if it is that of the case of an incident, and the incident has come.
@@ -558,7 +565,7 @@ impl Hosted {
             output.into_iter().for_each(|output| self.carry_out(output, io));
         }
         if let Some(open) = pause.ports {
-            self.tell(Event::OpenPorts(open), io);
+            self.tell(ServerEvent::OpenPorts(open), io);
         }
         self.fail_by_due_report(io);
         self.end_at_incident(io);
@@ -591,7 +598,7 @@ impl Hosted {
 
     /// Even the beginning of a sanitizer's report explains more than the end of the program, and nothing excuses it.
     fn fail_by_any_report(&mut self, io: &mut Io<'_, Vocabulary>) {
-        if let Some(report) = self.scanner.as_ref().and_then(Scanner::report) {
+        if let Some(report) = self.scanner.as_ref().and_then(ReportScanner::report) {
             self.supervision.iter().for_each(|it| it.supervisor.on_report(&report.lines, io));
             self.printed.rescue(io);
             report.fail();

@@ -6,17 +6,17 @@ use os::shared::Act;
 use sim::internal::{Note, revision, set_unserved};
 use sim::{Io, NodeId, OperationId, Process, interned};
 
-use super::containers::Presence;
-use super::conversations::Decoded;
-use super::event::Event;
+use super::containers::RunningContainerGuard;
+use super::conversations::SegmentMessages;
+use super::event::ServerEvent;
 use super::listener::OutputEvent;
 use super::{Hosted, connections, contacts, first_start, hidden_files, obstacles, visit};
 use crate::checks::activity;
 use crate::checks::assertions::pass_goal;
 use crate::diagnostics::ending::{give_up, shortened};
-use crate::record::{ProgramFact, Told, is_returned};
+use crate::record::{ProgramFact, ProgramMessage, is_returned};
 use crate::vocabulary::Vocabulary;
-use crate::vocabulary::wire::{self, Receivers};
+use crate::vocabulary::wire::{self, PacketDestination};
 
 /// The exit code of a shell or a container whose program is missing.
 const NOT_FOUND: u8 = 127;
@@ -74,8 +74,8 @@ impl Hosted {
             Output::Listening { address, .. } => {
                 activity::on_port(io);
                 first_start::on_port(io);
-                self.presence.iter_mut().for_each(Presence::on_port);
-                self.tell(Event::Port(address), io);
+                self.presence.iter_mut().for_each(RunningContainerGuard::on_port);
+                self.tell(ServerEvent::Port(address), io);
             }
             Output::Call(_) => {}
             Output::Asserted(text) => {
@@ -110,7 +110,7 @@ impl Hosted {
             Output::Child(child) => {
                 let circumstances = self.circumstances();
                 self.errors.iter_mut().for_each(|errors| errors.on_child(&child, circumstances, io));
-                self.tell(Event::Child(child), io);
+                self.tell(ServerEvent::Child(child), io);
             }
             // What has started before is no mistake in the scenario: the program has lost its own file.
             Output::CannotStart { subject, reason, .. }
@@ -198,7 +198,7 @@ impl Hosted {
         if let (os::packet::Packet::Datagram(datagram), Some(points)) = (&packet, &self.points) {
             points.on_datagram(datagram, io);
         }
-        let mut decoded = Decoded::default();
+        let mut decoded = SegmentMessages::default();
         if let (os::packet::Packet::Segment(peer, segment), Some(conversations)) = (&packet, &self.conversations) {
             decoded = conversations.on_send(segment, io);
             if let Some(points) = &mut self.points {
@@ -209,12 +209,12 @@ impl Hosted {
             io.answers(std::mem::take(&mut self.has_synced));
         }
         match wire::outgoing(packet, &self.addresses) {
-            Some((Receivers::One(receiver), packet)) => {
+            Some((PacketDestination::One(receiver), packet)) => {
                 connections::follow(receiver, &packet, &decoded.messages, io);
                 self.remarks.on_send(receiver, &packet, io);
                 io.send(receiver, packet);
             }
-            Some((Receivers::All, packet)) => {
+            Some((PacketDestination::All, packet)) => {
                 let others: Vec<NodeId> =
                     io.nodes().iter().chain(io.clients()).copied().filter(|id| *id != self.own).collect();
                 others.into_iter().for_each(|receiver| io.send(receiver, packet.clone()));
@@ -227,23 +227,23 @@ impl Hosted {
     fn listen(&self, message: &[u8], io: &mut Io<'_, Vocabulary>) {
         let id = |ordinal| OperationId { client: self.own, ordinal };
         match postcard::from_bytes(message).expect("the program uses this crate") {
-            Told::Fact { label, subject, value } => io.fact(ProgramFact::new(&label, subject, value)),
-            Told::Reached(label) => {
+            ProgramMessage::Fact { label, subject, value } => io.fact(ProgramFact::new(&label, subject, value)),
+            ProgramMessage::Reached(label) => {
                 io.reached(interned(&label));
                 pass_goal(&label, io);
             }
-            Told::Invoked { ordinal, operation } => {
+            ProgramMessage::Invoked { ordinal, operation } => {
                 set_unserved(revision(io).tracks_unserved_clients(), io);
                 io.invoke(id(ordinal), operation);
             }
-            Told::Responded { ordinal, reply } => {
+            ProgramMessage::Responded { ordinal, reply } => {
                 if is_returned(&reply) {
                     set_unserved(false, io);
                 }
                 io.respond(id(ordinal), reply);
             }
-            Told::Finished => io.set_finished(true),
-            Told::Restart(reason) => io.stop_to_restart(reason),
+            ProgramMessage::Finished => io.set_finished(true),
+            ProgramMessage::Restart(reason) => io.stop_to_restart(reason),
         }
     }
 }

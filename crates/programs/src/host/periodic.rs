@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use campaign::internal::{ErrorLog, Request, RequestId};
+use campaign::internal::{DependencyRequest, ErrorLog, RequestId};
 use sim::Io;
 use sim::internal::knobs::PERIODIC_REQUEST;
 
@@ -16,21 +16,25 @@ pub const RESUMED: &str = PERIODIC_REQUEST;
 const CONTROL_REQUESTS: u32 = 4;
 
 /// The constant of a control run, which waits for several late requests.
-pub struct Control;
+pub struct ControlRunSettings;
 
-pub(super) struct Recorder {
+pub(super) struct RequestRecorder {
     log: Arc<ErrorLog>,
     awaited: Option<RequestId>,
     late_min: u32,
 }
 
-impl Recorder {
-    pub(super) fn new(io: &Io<'_, Vocabulary>) -> Option<Recorder> {
-        let late_min = if io.context().get::<Control>().is_some() { CONTROL_REQUESTS } else { 0 };
-        Some(Recorder { log: io.context().get()?, awaited: io.find_knob(PERIODIC_REQUEST).map(RequestId), late_min })
+impl RequestRecorder {
+    pub(super) fn new(io: &Io<'_, Vocabulary>) -> Option<RequestRecorder> {
+        let late_min = if io.context().get::<ControlRunSettings>().is_some() { CONTROL_REQUESTS } else { 0 };
+        Some(RequestRecorder {
+            log: io.context().get()?,
+            awaited: io.find_knob(PERIODIC_REQUEST).map(RequestId),
+            late_min,
+        })
     }
 
-    pub(super) fn record(&mut self, request: &Request<'_>, io: &mut Io<'_, Vocabulary>) {
+    pub(super) fn record(&mut self, request: &DependencyRequest<'_>, io: &mut Io<'_, Vocabulary>) {
         let id = RequestId::new(io.id(), request.object);
         let late = self.log.lock().rhythms.add(id, request, io.run_time());
         if self.awaited.take_if(|awaited| *awaited == id && io.is_healed() && late >= self.late_min).is_some() {

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use decoders::internal::Replacement;
+use decoders::internal::InjectedBytes;
 use os::message::StandIn;
 use os::packet::{Content, Segment};
 use sim::internal::model::DependencyFault;
 
 /// Stands between the network and the kernel.
 #[derive(Default)]
-pub(super) struct Proxy {
+pub(super) struct FaultProxy {
     /// The faults whose segments are on their way, by the fingerprint of the connection and the number of the segment.
     due: BTreeMap<(u64, u32), DependencyFault>,
     /// The silent connections, each with whether one more acknowledgement gets through.
@@ -19,7 +19,7 @@ pub(super) struct Proxy {
 }
 
 /// What happens to a segment.
-pub(super) enum Arrival {
+pub(super) enum SegmentFate {
     Delivered,
     /// The program reads the bytes of this segment in its place.
     Replaced(Segment),
@@ -30,7 +30,7 @@ pub(super) enum Arrival {
     Refused(Segment),
 }
 
-impl Proxy {
+impl FaultProxy {
     /// Only the receiver of the struck message gets the number of its segment.
     pub(super) fn expect(&mut self, fault: DependencyFault, connection: u64, segment: Option<u32>) {
         match (fault, segment) {
@@ -40,7 +40,7 @@ impl Proxy {
         }
     }
 
-    pub(super) fn take(&mut self, segment: &Segment, is_healed: bool) -> Arrival {
+    pub(super) fn take(&mut self, segment: &Segment, is_healed: bool) -> SegmentFate {
         let Segment { connection, from_opener, number, acceptor, .. } = *segment;
         let bare =
             |from_opener, expects, content| Segment { connection, from_opener, number: 0, expects, acceptor, content };
@@ -49,23 +49,24 @@ impl Proxy {
             // or a keepalive ends its wait.
             (Some(is_due @ true), _) => {
                 *is_due = false;
-                Arrival::Changed(bare(from_opener, segment.expects, Content::Nothing))
+                SegmentFate::Changed(bare(from_opener, segment.expects, Content::Nothing))
             }
-            (Some(_), _) if !is_healed => Arrival::Dropped,
-            (Some(_), Content::Reset) => Arrival::Delivered,
+            (Some(_), _) if !is_healed => SegmentFate::Dropped,
+            (Some(_), Content::Reset) => SegmentFate::Delivered,
             // The heal cannot bring back what the NAT has forgotten, but the next segment tells its sender so.
-            (Some(_), _) => Arrival::Refused(bare(!from_opener, 0, Content::Reset)),
+            (Some(_), _) => SegmentFate::Refused(bare(!from_opener, 0, Content::Reset)),
             (None, Content::Bytes(bytes)) => {
                 let fault = self.due.remove(&(connection.fingerprint(), number));
-                let Some(Replacement { forward, reply, ends }) = fault.and_then(|it| Replacement::of(it, bytes)) else {
-                    return Arrival::Delivered;
+                let Some(InjectedBytes { forward, reply, ends }) = fault.and_then(|it| InjectedBytes::of(it, bytes))
+                else {
+                    return SegmentFate::Delivered;
                 };
                 let seen = Segment { content: Content::Bytes(forward.clone()), ..*segment };
                 let side = (connection, !from_opener);
                 self.news = Some(StandIn { side, segment: number, forward, reply, ends });
-                Arrival::Replaced(seen)
+                SegmentFate::Replaced(seen)
             }
-            (None, _) => Arrival::Delivered,
+            (None, _) => SegmentFate::Delivered,
         }
     }
 }

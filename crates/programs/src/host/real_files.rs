@@ -10,7 +10,7 @@ use os::inputs::{Access, RealSettings};
 use sim::{FIXED_FOLDER, Io};
 
 use super::listener::{OutputEvent, OutputListener};
-use crate::launch::inputs::RealTree;
+use crate::launch::inputs::RealFileTree;
 use crate::vocabulary::Vocabulary;
 
 /// Parts of the paths of caches, and of the counters of a JVM. Their real content does not decide a verdict.
@@ -22,18 +22,18 @@ pub const WITHOUT_DATA: [&str; 3] = ["/etc", "/run", "/var/log"];
 const WARNINGS_MAX: usize = 3;
 
 /// A constant of each scenario with executables.
-struct Watch {
-    tree: RealTree,
+struct RealFileWatch {
+    tree: RealFileTree,
     /// The folders that have had their warning.
     warned: Mutex<BTreeSet<String>>,
 }
 
 /// Watches the executables of a scenario. A scenario file has [folders](RealSettings::folders).
 pub(crate) fn attach(scenario: Scenario, folders: Vec<String>, from_path: Vec<PathBuf>) -> Scenario {
-    let tree = RealTree { folders, from_path };
+    let tree = RealFileTree { folders, from_path };
     let (selects, hashes) = (tree.clone(), tree.clone());
     let inputs = RealInputs::new(move |paths| selects.select(&paths), move |name| hashes.fingerprint(name));
-    scenario.with_constant(Arc::new(inputs)).with_constant(Arc::new(Watch { tree, warned: Mutex::default() }))
+    scenario.with_constant(Arc::new(inputs)).with_constant(Arc::new(RealFileWatch { tree, warned: Mutex::default() }))
 }
 
 pub fn has_fixed_folder(io: &Io<'_, Vocabulary>) -> bool {
@@ -42,7 +42,7 @@ pub fn has_fixed_folder(io: &Io<'_, Vocabulary>) -> bool {
 
 /// Returns the real folders that a node sees as that of its scenario.
 pub(super) fn folders(io: &Io<'_, Vocabulary>) -> Vec<String> {
-    let watch = io.context().get::<Watch>().filter(|_| has_fixed_folder(io));
+    let watch = io.context().get::<RealFileWatch>().filter(|_| has_fixed_folder(io));
     watch.map(|watch| watch.tree.folders.clone()).unwrap_or_default()
 }
 
@@ -74,7 +74,7 @@ pub(super) fn take(access: Access, io: &Io<'_, Vocabulary>) {
         Access::Created(path) => (path, true),
         Access::Started(_) | Access::Missed(_) => return,
     };
-    let (Some(watch), Some((folder, _))) = (io.context().get::<Watch>(), path.rsplit_once('/')) else { return };
+    let (Some(watch), Some((folder, _))) = (io.context().get::<RealFileWatch>(), path.rsplit_once('/')) else { return };
     let is_below = |above: &str| Path::new(folder).starts_with(above);
     let has_no_data =
         || WITHOUT_DATA.into_iter().any(is_below) || watch.tree.is_shared(folder) || watch.tree.list(folder).is_empty();

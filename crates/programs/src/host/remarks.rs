@@ -13,9 +13,9 @@ use crate::vocabulary::packet::{Connection, Content, Packet, Segment};
 
 /// The number of the last segment on each side of a connection. Only a run with a trace has them.
 #[derive(Default)]
-pub(super) struct Remarks(BTreeMap<(Connection, bool), u32>);
+pub(super) struct SegmentAnnotator(BTreeMap<(Connection, bool), u32>);
 
-impl Remarks {
+impl SegmentAnnotator {
     /// Takes a packet right before it is sent.
     pub(super) fn on_send(&mut self, to: NodeId, packet: &Packet, io: &mut Io<'_, Vocabulary>) {
         let Packet::Segment(segment) = packet else { return };

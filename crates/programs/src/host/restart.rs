@@ -7,23 +7,23 @@ use sim::{Io, NodeId, Time};
 use crate::vocabulary::Vocabulary;
 
 /// A constant that restarts the programs of some nodes, each at a time of the run. They keep their disks.
-pub struct OrderedRestart(pub BTreeMap<NodeId, Time>);
+pub struct ScheduledRestarts(pub BTreeMap<NodeId, Time>);
 
 /// The restart that one boot waits for.
 #[derive(Clone, Copy)]
-pub(super) struct Pending {
+pub(super) struct PendingRestart {
     time: Time,
     /// By the clock of the process, whose rate can be wrong.
     pub(super) deadline: Time,
 }
 
-impl Pending {
-    pub(super) fn of(io: &Io<'_, Vocabulary>) -> Option<Pending> {
-        let time = *io.context().get::<OrderedRestart>()?.0.get(&io.id())?;
-        Pending { time, deadline: Time::ZERO }.unless_due(io)
+impl PendingRestart {
+    pub(super) fn of(io: &Io<'_, Vocabulary>) -> Option<PendingRestart> {
+        let time = *io.context().get::<ScheduledRestarts>()?.0.get(&io.id())?;
+        PendingRestart { time, deadline: Time::ZERO }.unless_due(io)
     }
 
-    pub(super) fn unless_due(self, io: &Io<'_, Vocabulary>) -> Option<Pending> {
-        (io.run_time() < self.time).then(|| Pending { deadline: io.now() + (self.time - io.run_time()), ..self })
+    pub(super) fn unless_due(self, io: &Io<'_, Vocabulary>) -> Option<PendingRestart> {
+        (io.run_time() < self.time).then(|| PendingRestart { deadline: io.now() + (self.time - io.run_time()), ..self })
     }
 }

@@ -19,7 +19,7 @@ const ADVICE: &str = "nodes do not inherit PATH, so use the full path, or set `e
 
 /// Watches one boot of an executable that sees the real files.
 #[derive(Default)]
-pub(super) struct SearchPath {
+pub(super) struct MissingProgramWatch {
     /// The programs that it has started by their names.
     started: BTreeSet<PathBuf>,
     /// The names that have had their hint.
@@ -28,7 +28,7 @@ pub(super) struct SearchPath {
     line: Vec<u8>,
 }
 
-impl SearchPath {
+impl MissingProgramWatch {
     pub(super) fn on_start(&mut self, path: String) {
         self.started.insert(path.into());
     }

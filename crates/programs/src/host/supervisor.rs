@@ -11,9 +11,9 @@ use os::message::{Exit, Job, JobId, JobOutput, Stream, Subject};
 use os::packet::Segment;
 use sim::{Io, Task, Time};
 
-use super::event::Event;
-use super::exit::Ending;
-use crate::diagnostics::streams::Streams;
+use super::event::ServerEvent;
+use super::exit::ExitVerdict;
+use crate::diagnostics::streams::LineBuffers;
 use crate::vocabulary::Vocabulary;
 
 /// Watches a program from its boot to its end.
@@ -67,7 +67,7 @@ pub trait Supervisor: Send + Sync {
     fn on_mount(&self, _: &mut Io<'_, Vocabulary>) {}
 
     /// Takes what only the health of a server depends on.
-    fn on_event(&mut self, _: Event<'_>, _: &mut Io<'_, Vocabulary>) {}
+    fn on_event(&mut self, _: ServerEvent<'_>, _: &mut Io<'_, Vocabulary>) {}
 
     /// Learns that a process has reported `setup_complete`.
     fn on_setup(&mut self, _: &Io<'_, Vocabulary>) {}
@@ -100,10 +100,10 @@ pub trait Supervisor: Send + Sync {
     /// Gets a task of the operator. A program that only prepares its machine ignores it.
     fn on_task(&mut self, _: Task, _: &mut Io<'_, Vocabulary>) {}
 
-    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending;
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> ExitVerdict;
 
     /// Runs whenever the program waits, and at the deadline.
-    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order>;
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction>;
 
     fn deadline(&self) -> Option<Time> {
         None
@@ -111,7 +111,7 @@ pub trait Supervisor: Send + Sync {
 }
 
 /// What a supervisor does to its program.
-pub enum Order {
+pub enum SupervisorAction {
     /// Writes to its stdin.
     Write(String),
     /// Kills it for this reason. The process boots again.
@@ -125,15 +125,15 @@ pub enum Order {
 }
 
 /// A supervisor with the lines that its program has begun.
-pub(crate) struct Supervision {
+pub(crate) struct LineBufferedSupervisor {
     pub(super) supervisor: Box<dyn Supervisor>,
-    begun: Streams,
+    begun: LineBuffers,
     spins: bool,
 }
 
-impl Supervision {
-    pub(crate) fn new(supervisor: Box<dyn Supervisor>) -> Supervision {
-        Supervision { supervisor, begun: Default::default(), spins: false }
+impl LineBufferedSupervisor {
+    pub(crate) fn new(supervisor: Box<dyn Supervisor>) -> LineBufferedSupervisor {
+        LineBufferedSupervisor { supervisor, begun: Default::default(), spins: false }
     }
 
     pub(crate) fn hear(&mut self, stream: Stream, text: &[u8], io: &mut Io<'_, Vocabulary>) {
@@ -142,11 +142,11 @@ impl Supervision {
 
     pub(crate) fn on_spin(&mut self, place: Option<String>, io: &mut Io<'_, Vocabulary>) {
         if std::mem::replace(&mut self.spins, place.is_some()) != place.is_some() {
-            self.supervisor.on_event(Event::Spin(place), io);
+            self.supervisor.on_event(ServerEvent::Spin(place), io);
         }
     }
 
-    pub(crate) fn end(mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
+    pub(crate) fn end(mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> ExitVerdict {
         self.begun.flush(|stream, line| self.supervisor.on_line(stream, line, io));
         self.supervisor.on_exit(exit, io)
     }

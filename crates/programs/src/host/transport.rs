@@ -11,7 +11,7 @@ use sim::internal::sweep::HEAL_HORIZON_NS;
 use sim::{Io, Time};
 
 use super::{choices, disk};
-use crate::launch::runner::Runner;
+use crate::launch::runner::BootRunner;
 use crate::vocabulary::Vocabulary;
 
 /// The most that a node learns of the time until the heal. It exceeds the longest starvation, so it changes no run. With the exact
@@ -19,9 +19,9 @@ use crate::vocabulary::Vocabulary;
 const HEAL_HORIZON: Duration = Duration::from_nanos(HEAL_HORIZON_NS);
 
 /// The connection to the process of one boot. It does not interpret the actions of the program.
-pub(super) struct Transport {
+pub(super) struct ProcessChannel {
     probe: Option<Arc<Probe>>,
-    process: Runner,
+    process: BootRunner,
     /// The time for which the machine had been up when this program started.
     pub(super) started_ns: u64,
     /// The time at which the node continues by itself.
@@ -37,9 +37,9 @@ pub(super) struct Transport {
     received: Vec<u8>,
 }
 
-impl Transport {
-    pub(super) fn new(process: Runner, started_ns: u64, io: &Io<'_, Vocabulary>) -> Transport {
-        Transport {
+impl ProcessChannel {
+    pub(super) fn new(process: BootRunner, started_ns: u64, io: &Io<'_, Vocabulary>) -> ProcessChannel {
+        ProcessChannel {
             probe: io.context().get(),
             process,
             started_ns,

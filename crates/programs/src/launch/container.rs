@@ -21,7 +21,7 @@ const NAME_BYTES_MAX: usize = 32;
 
 /// Each missing setting has its default.
 #[derive(Clone, Debug, Default)]
-pub struct Container {
+pub struct ContainerSettings {
     /// The real folders of its unpacked image.
     pub image: Option<Vec<String>>,
     /// See [`os::inputs::RealSettings::is_in_project`].
@@ -59,7 +59,7 @@ impl ContainerError {
     }
 }
 
-impl Container {
+impl ContainerSettings {
     pub fn check(&self) -> Result<(), ContainerError> {
         let outside = |value: Option<u64>, valid: RangeInclusive<u64>| value.filter(|value| !valid.contains(value));
         if let Some(user) = self.user.as_ref().filter(|user| !user.splitn(2, ':').all(is_name_or_id)) {

@@ -16,7 +16,7 @@ use super::{nurseries, setup};
 pub(super) const BITS: u32 = 48;
 
 /// The content of files, by their relative paths.
-pub type Copies = BTreeMap<String, Vec<u8>>;
+pub type CopiedFiles = BTreeMap<String, Vec<u8>>;
 
 /// Warns of a case that was recorded with other files.
 #[derive(Clone, Default)]
@@ -30,7 +30,7 @@ pub(crate) struct Fingerprints {
 impl Fingerprints {
     /// Reads these executables, the interpreters of scripts, and the libraries that they load at their start. It skips what it cannot read:
     /// the first boot reports that. `copies` are further files with their content.
-    pub(crate) fn of<'a>(executables: impl Iterator<Item = &'a PathBuf>, copies: &Copies) -> Fingerprints {
+    pub(crate) fn of<'a>(executables: impl Iterator<Item = &'a PathBuf>, copies: &CopiedFiles) -> Fingerprints {
         if nurseries::program_of_copy().is_some() {
             return Fingerprints::default();
         }

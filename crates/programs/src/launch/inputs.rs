@@ -22,14 +22,14 @@ const CORPUS: &str = "sim-seeds";
 
 /// The real files, as the nodes of a scenario see them.
 #[derive(Clone)]
-pub(crate) struct RealTree {
+pub(crate) struct RealFileTree {
     /// See [`os::inputs::RealSettings::folders`].
     pub(crate) folders: Vec<String>,
     /// The programs that were found in the user's `PATH`. A program sees its own path, so its run depends on that.
     pub(crate) from_path: Vec<PathBuf>,
 }
 
-impl RealTree {
+impl RealFileTree {
     /// Whether the names in a folder come and go with other work, such as the cases and reports of a campaign.
     pub(crate) fn is_shared(&self, folder: &str) -> bool {
         SHARED.contains(&folder)

@@ -12,30 +12,30 @@ use crate::diagnostics::ending::give_up;
 
 /// Each key is a text such as `line 4: nodes.db.user`. A set-up in Rust has none.
 #[derive(Clone, Debug, Default)]
-pub struct Keys {
+pub struct SettingLocations {
     pub program: Option<String>,
     pub user: Option<String>,
     pub groups: Option<String>,
     pub folder: Option<String>,
     /// By their first words.
-    pub jobs: BTreeMap<String, JobKey>,
+    pub jobs: BTreeMap<String, JobLocation>,
 }
 
 #[derive(Clone, Debug)]
-pub struct JobKey {
+pub struct JobLocation {
     key: String,
     /// The time for which its program may be missing.
     patience: Duration,
     missing_since: Option<Time>,
 }
 
-impl JobKey {
-    pub fn new(key: String, patience: Duration) -> JobKey {
-        JobKey { key, patience, missing_since: None }
+impl JobLocation {
+    pub fn new(key: String, patience: Duration) -> JobLocation {
+        JobLocation { key, patience, missing_since: None }
     }
 }
 
-impl Keys {
+impl SettingLocations {
     /// Ends the run, because something cannot start. It returns for a job that has no key, or whose program may still appear.
     pub(crate) fn refuse(&mut self, subject: &Subject, reason: &str, way_out: &str, now: Time) {
         let key = match subject {

@@ -12,32 +12,32 @@ use campaign::internal::sort_by_key;
 use os::zone::Zone;
 use sim::NodeId;
 
-use crate::vocabulary::addresses::Addresses;
+use crate::vocabulary::addresses::AddressOverrides;
 
 /// The longest label of a host name, without the digits of a member.
 const NAME_BYTES_MAX: usize = 63 - 4;
 
 /// The groups of a cluster. Without any, all nodes run one program, and are named by their ids.
 #[derive(Clone, Default)]
-pub struct Layout {
+pub struct ClusterLayout {
     groups: Vec<(String, RangeInclusive<u16>)>,
     /// The group of each node from `n1` on, and its number there.
     members: Vec<(usize, u16)>,
-    pub addresses: Addresses,
+    pub addresses: AddressOverrides,
     /// Only the services of a Compose file have them.
-    pub hosts: Option<Hosts>,
+    pub hosts: Option<HostTables>,
 }
 
 /// The names that each process can resolve, with their addresses.
 #[derive(Clone, Default)]
-pub struct Hosts {
-    pub of_nodes: BTreeMap<NodeId, Names>,
-    pub of_clients: Names,
+pub struct HostTables {
+    pub of_nodes: BTreeMap<NodeId, HostTable>,
+    pub of_clients: HostTable,
 }
 
 /// The names that one process can resolve.
 #[derive(Clone, Default)]
-pub struct Names {
+pub struct HostTable {
     /// Those in its `/etc/hosts`. The first name of a node is its own.
     pub local: Vec<(String, Ipv4Addr)>,
     pub zone: Zone,
@@ -67,18 +67,18 @@ pub enum GroupError {
     Clash(String),
 }
 
-impl Layout {
+impl ClusterLayout {
     /// Deals the ids to groups with these names and numbers of nodes.
-    pub fn new(groups: Vec<(String, RangeInclusive<u16>)>) -> Result<Layout, LayoutError> {
+    pub fn new(groups: Vec<(String, RangeInclusive<u16>)>) -> Result<ClusterLayout, LayoutError> {
         for (index, (name, count)) in groups.iter().enumerate() {
             check_group(name, count, &groups[..index])
                 .map_err(|problem| LayoutError::Group { name: name.clone(), problem })?;
         }
-        Layout::with_any_names(groups)
+        ClusterLayout::with_any_names(groups)
     }
 
     /// Deals the ids, and leaves the names to the caller.
-    pub fn with_any_names(groups: Vec<(String, RangeInclusive<u16>)>) -> Result<Layout, LayoutError> {
+    pub fn with_any_names(groups: Vec<(String, RangeInclusive<u16>)>) -> Result<ClusterLayout, LayoutError> {
         let most: usize = groups.iter().map(|(_, count)| usize::from(*count.end())).sum();
         if !(1..=usize::from(NodeId::NUMBER_MAX)).contains(&most) {
             return Err(LayoutError::Size(most));
@@ -87,7 +87,7 @@ impl Layout {
         let mut members: Vec<(usize, u16)> =
             all.flat_map(|(group, (_, count))| (1..=*count.end()).map(move |number| (group, number))).collect();
         sort_by_key(&mut members, |(group, number)| number.saturating_sub(*groups[*group].1.start()));
-        Ok(Layout { groups, members, ..Layout::default() })
+        Ok(ClusterLayout { groups, members, ..ClusterLayout::default() })
     }
 
     pub(crate) fn has_groups(&self) -> bool {
@@ -141,7 +141,7 @@ impl Layout {
 }
 
 /// For example `n1 = db1, n2 = proxy1, n3 = db2`.
-impl fmt::Display for Layout {
+impl fmt::Display for ClusterLayout {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let ids = (1..=*self.nodes().end()).map(NodeId::node);
         f.write_str(&ids.map(|id| format!("{id} = {}", self.host_name(id))).collect::<Vec<_>>().join(", "))

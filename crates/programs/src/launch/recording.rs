@@ -17,34 +17,34 @@ const SNAPSHOTS_MAX: usize = 64;
 const ROOT: usize = 0;
 
 /// The tree for the next boots. A full one gives way to an empty one.
-pub(super) struct Recordings {
+pub(super) struct BootRecordings {
     budget: u64,
-    newest: Mutex<Arc<Mutex<Tree>>>,
+    newest: Mutex<Arc<Mutex<RecordingTree>>>,
 }
 
-impl Default for Recordings {
-    fn default() -> Recordings {
-        Recordings::new(Memo::budget())
+impl Default for BootRecordings {
+    fn default() -> BootRecordings {
+        BootRecordings::new(Memo::budget())
     }
 }
 
-impl Recordings {
-    fn new(budget: u64) -> Recordings {
-        Recordings { budget, newest: Mutex::new(Tree::new(budget)) }
+impl BootRecordings {
+    fn new(budget: u64) -> BootRecordings {
+        BootRecordings { budget, newest: Mutex::new(RecordingTree::new(budget)) }
     }
 
-    pub(super) fn root(&self) -> Position {
+    pub(super) fn root(&self) -> RecordingCursor {
         let mut newest = lock(&self.newest);
         if lock(&newest).is_full() {
-            *newest = Tree::new(self.budget);
+            *newest = RecordingTree::new(self.budget);
         }
-        Position { tree: Arc::clone(&newest), at: ROOT, boot: None }
+        RecordingCursor { tree: Arc::clone(&newest), at: ROOT, boot: None }
     }
 }
 
-struct Tree {
-    nodes: Vec<Node>,
-    snapshots: Snapshots<Arc<Snapshot>>,
+struct RecordingTree {
+    nodes: Vec<RecordingNode>,
+    snapshots: SnapshotCache<Arc<Snapshot>>,
     /// The messages that got no answer, with their positions. Each seed learns a spin loop anew, and the watchdog is slow.
     spins: Vec<(usize, Vec<u8>, Ended)>,
     /// The bytes of the nodes.
@@ -53,23 +53,23 @@ struct Tree {
 }
 
 #[derive(Default)]
-struct Node {
+struct RecordingNode {
     parent: usize,
     children: Vec<usize>,
-    exchange: Exchange,
+    exchange: MessageAndAnswer,
 }
 
 #[derive(Clone, Default)]
-pub(super) struct Exchange {
+pub(super) struct MessageAndAnswer {
     pub(super) message: Arc<[u8]>,
     pub(super) answer: Arc<[u8]>,
 }
 
-impl Tree {
-    fn new(budget: u64) -> Arc<Mutex<Tree>> {
-        Arc::new(Mutex::new(Tree {
-            nodes: vec![Node::default()],
-            snapshots: Snapshots::default(),
+impl RecordingTree {
+    fn new(budget: u64) -> Arc<Mutex<RecordingTree>> {
+        Arc::new(Mutex::new(RecordingTree {
+            nodes: vec![RecordingNode::default()],
+            snapshots: SnapshotCache::default(),
             spins: Vec::new(),
             bytes: 0,
             budget,
@@ -91,10 +91,10 @@ impl Tree {
 
     fn add(&mut self, parent: usize, message: &[u8], answer: &[u8]) -> usize {
         let child = self.nodes.len();
-        let exchange = Exchange { message: message.into(), answer: answer.into() };
-        self.nodes.push(Node { parent, children: Vec::new(), exchange });
+        let exchange = MessageAndAnswer { message: message.into(), answer: answer.into() };
+        self.nodes.push(RecordingNode { parent, children: Vec::new(), exchange });
         self.nodes[parent].children.push(child);
-        self.bytes += (2 * size_of::<Node>() + message.len() + answer.len()) as u64;
+        self.bytes += (2 * size_of::<RecordingNode>() + message.len() + answer.len()) as u64;
         self.snapshots.trim(self.room());
         child
     }
@@ -114,15 +114,15 @@ impl Tree {
 /// Snapshots by the position at which they were taken.
 ///
 /// They are evicted as in the cache policy GreedyDual. A snapshot after a boot of 3 s outlasts many that each save 50 ms of a replay.
-struct Snapshots<S> {
+struct SnapshotCache<S> {
     /// The last one was used last.
-    kept: VecDeque<Kept<S>>,
+    kept: VecDeque<CachedSnapshot<S>>,
     bytes: u64,
     /// The worth of the last one that was evicted. It rises, so that an unused snapshot gives way in the end.
     floor: Duration,
 }
 
-struct Kept<S> {
+struct CachedSnapshot<S> {
     at: usize,
     bytes: u64,
     /// The real time that it took to get here, from the boot or from the snapshot before.
@@ -132,16 +132,16 @@ struct Kept<S> {
     snapshot: S,
 }
 
-impl<S> Default for Snapshots<S> {
-    fn default() -> Snapshots<S> {
-        Snapshots { kept: VecDeque::new(), bytes: 0, floor: Duration::ZERO }
+impl<S> Default for SnapshotCache<S> {
+    fn default() -> SnapshotCache<S> {
+        SnapshotCache { kept: VecDeque::new(), bytes: 0, floor: Duration::ZERO }
     }
 }
 
-impl<S: Clone> Snapshots<S> {
+impl<S: Clone> SnapshotCache<S> {
     fn keep(&mut self, at: usize, snapshot: S, bytes: u64, cost: Duration, room: u64) {
         self.bytes += bytes;
-        self.kept.push_back(Kept { at, bytes, cost, floor: self.floor, snapshot });
+        self.kept.push_back(CachedSnapshot { at, bytes, cost, floor: self.floor, snapshot });
         self.trim(room);
     }
 
@@ -161,25 +161,25 @@ impl<S: Clone> Snapshots<S> {
 
     fn get(&mut self, at: usize) -> Option<S> {
         let kept = self.kept.remove(self.index(at)?)?;
-        Some(self.kept.push_back_mut(Kept { floor: self.floor, ..kept }).snapshot.clone())
+        Some(self.kept.push_back_mut(CachedSnapshot { floor: self.floor, ..kept }).snapshot.clone())
     }
 }
 
-impl<S> Kept<S> {
+impl<S> CachedSnapshot<S> {
     fn worth(&self) -> Duration {
         self.floor + self.cost
     }
 }
 
 /// The messages of a boot so far.
-pub(super) struct Position {
-    tree: Arc<Mutex<Tree>>,
+pub(super) struct RecordingCursor {
+    tree: Arc<Mutex<RecordingTree>>,
     at: usize,
     /// The message of the boot, if no process has had it. The tree has only its hash, because it contains the whole disk.
     boot: Option<Arc<[u8]>>,
 }
 
-impl Position {
+impl RecordingCursor {
     /// Returns what the tree keeps of the next message.
     fn kept<'a>(&self, message: &'a [u8]) -> Cow<'a, [u8]> {
         if self.at == ROOT { content_hash(message).to_le_bytes().to_vec().into() } else { message.into() }
@@ -223,7 +223,7 @@ impl Position {
     }
 
     /// Resumes the last snapshot on the way here, if there is one. Also returns the exchanges after it, the last one first.
-    pub(super) fn resume(&mut self) -> (Option<Process>, Vec<Exchange>) {
+    pub(super) fn resume(&mut self) -> (Option<Process>, Vec<MessageAndAnswer>) {
         let snapshot = lock(&self.tree).last_snapshot(self.at);
         let (from, process) = snapshot.and_then(|(at, snapshot)| Some((at, snapshot.resume()?))).unzip();
         let tree = lock(&self.tree);
@@ -237,9 +237,9 @@ impl Position {
 
     /// Takes a snapshot of the process that is here, unless there is one or it does not fit. It took `cost` to get here.
     pub(super) fn keep(&self, process: &mut Process, cost: Duration) {
-        let is_missing = |tree: &MutexGuard<'_, Tree>| tree.snapshots.index(self.at).is_none();
+        let is_missing = |tree: &MutexGuard<'_, RecordingTree>| tree.snapshots.index(self.at).is_none();
         // Each seed needs all nodes. If they evicted each other, no seed would find any.
-        let taken = |tree: &Tree| if Memo::is_search() { 0 } else { tree.snapshots.bytes };
+        let taken = |tree: &RecordingTree| if Memo::is_search() { 0 } else { tree.snapshots.bytes };
         let bytes_max = Some(lock(&self.tree)).filter(is_missing).map(|tree| tree.room().saturating_sub(taken(&tree)));
         if let Some(snapshot) = bytes_max.and_then(|bytes_max| process.snapshot(bytes_max))
             && let Some(mut tree) = Some(lock(&self.tree)).filter(is_missing)
@@ -266,14 +266,14 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 mod tests {
     use super::*;
 
-    fn keep(snapshots: &mut Snapshots<()>, at: usize, bytes: u64) -> Vec<usize> {
+    fn keep(snapshots: &mut SnapshotCache<()>, at: usize, bytes: u64) -> Vec<usize> {
         snapshots.keep(at, (), bytes, Duration::ZERO, 100);
         snapshots.kept.iter().map(|kept| kept.at).collect()
     }
 
     #[test]
     fn one_snapshot_too_many_ends_the_least_recently_used() {
-        let mut snapshots = Snapshots::default();
+        let mut snapshots = SnapshotCache::default();
         (1..=64).for_each(|at| _ = keep(&mut snapshots, at, 1));
         assert_eq!(snapshots.get(1), Some(()));
         assert_eq!(keep(&mut snapshots, 65, 1), Vec::from_iter((3..=64).chain([1, 65])));
@@ -281,7 +281,7 @@ mod tests {
 
     #[test]
     fn snapshot_after_a_slow_boot_outlasts_cheap_ones_but_not_for_ever() {
-        let mut snapshots = Snapshots::default();
+        let mut snapshots = SnapshotCache::default();
         snapshots.keep(0, (), 50, Duration::from_secs(3), 100);
         let mut is_kept_after = |mut positions: std::ops::Range<usize>| {
             positions.all(|at| {
@@ -294,7 +294,7 @@ mod tests {
 
     #[test]
     fn snapshots_share_their_room() {
-        let mut snapshots = Snapshots::default();
+        let mut snapshots = SnapshotCache::default();
         (1..=3).for_each(|at| _ = keep(&mut snapshots, at, 25));
         assert_eq!(keep(&mut snapshots, 4, 25), [1, 2, 3, 4]);
         assert_eq!(keep(&mut snapshots, 5, 26), [3, 4, 5]);
@@ -303,7 +303,7 @@ mod tests {
     #[test]
     #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
     fn spin_loop_belongs_to_one_message_at_one_position() {
-        let recordings = Recordings::new(2_000);
+        let recordings = BootRecordings::new(2_000);
         let ended =
             Ended::Spins(os::code::Suspect { head: None, body: 0, is_periodic: true, is_alone: false, now_ns: 0 });
         let mut position = recordings.root();
@@ -317,7 +317,7 @@ mod tests {
 
     #[test]
     fn full_tree_serves_its_boots_to_their_end_and_the_next_boot_records_anew() {
-        let (recordings, mut answer) = (Recordings::new(2_000), Vec::new());
+        let (recordings, mut answer) = (BootRecordings::new(2_000), Vec::new());
         let (mut first, mut second) = (recordings.root(), recordings.root());
         assert!(first.record(b"boot", b"up"));
         lock(&first.tree).bytes = 1_000;

@@ -10,7 +10,7 @@ use campaign::Memo;
 use campaign::internal::Stopwatch;
 use os::{Ended, Nursery, Process};
 
-use super::recording::{Position, Recordings, check};
+use super::recording::{BootRecordings, RecordingCursor, check};
 use crate::diagnostics::ending::give_up_on_host;
 
 /// A replay with fewer messages and less real time is cheaper than a snapshot. Python imports a whole application in a few messages.
@@ -18,25 +18,25 @@ const REPLAY_MIN: usize = 64;
 const REPLAY_TIME_MIN: Duration = Duration::from_millis(50);
 
 /// Passes the messages of one boot to its process.
-pub(crate) struct Runner {
+pub(crate) struct BootRunner {
     nursery: &'static Nursery,
     memory_limit: Option<u64>,
     /// It has had all messages so far.
     process: Option<Process>,
     /// None if no other run can use the answers, and once the recording is full.
-    position: Option<Position>,
+    position: Option<RecordingCursor>,
     /// The real time since the process was booted or resumed, which its snapshot saves. Only a search ranks its snapshots by that.
     age: Option<Stopwatch>,
     /// Whether the next message is the first one after the warm-up.
     ends_warm_up: bool,
 }
 
-impl Runner {
-    pub(crate) fn new(nursery: &'static Nursery, memory_limit: Option<u64>, is_warming_up: bool) -> Runner {
-        let recordings = Memo::current::<Recordings>().filter(|_| is_warming_up || Memo::is_search());
+impl BootRunner {
+    pub(crate) fn new(nursery: &'static Nursery, memory_limit: Option<u64>, is_warming_up: bool) -> BootRunner {
+        let recordings = Memo::current::<BootRecordings>().filter(|_| is_warming_up || Memo::is_search());
         let position = recordings.map(|recordings| recordings.root());
         let process = position.is_none().then(|| boot(nursery).with_memory_limit(memory_limit));
-        Runner { nursery, memory_limit, process, position, age: None, ends_warm_up: false }
+        BootRunner { nursery, memory_limit, process, position, age: None, ends_warm_up: false }
     }
 
     /// Announces that other runs will part from this one at its next message.
@@ -78,7 +78,7 @@ impl Runner {
 
 /// Returns a process that has had all messages so far, and the number of those that it had to replay.
 fn catch_up(
-    position: &mut Position,
+    position: &mut RecordingCursor,
     nursery: &'static Nursery,
     answer: &mut Vec<u8>,
 ) -> Result<(Process, usize), Ended> {

@@ -8,8 +8,8 @@ use std::path::{Component, Path, PathBuf};
 use campaign::internal::{Origin, note_arguments, note_variable};
 use serde::{Deserialize, Serialize};
 
-use super::container::{Container, ContainerError};
-use super::keys::Keys;
+use super::container::{ContainerError, ContainerSettings};
+use super::keys::SettingLocations;
 use crate::checks::assertions::{DEVICE, VARIABLE};
 
 /// The largest file of a simulated disk.
@@ -61,9 +61,9 @@ pub struct BootSettings {
     #[cfg(feature = "scenario-file")]
     pub client: Option<clients::internal::Program>,
     /// The image, the user and the limits.
-    pub container: Container,
+    pub container: ContainerSettings,
     /// The keys of the scenario file that a failed start blames.
-    pub keys: Keys,
+    pub keys: SettingLocations,
     /// The absolute paths of [`os::message::Boot::data_folders`].
     pub data_folders: BTreeSet<String>,
     /// Symbolic links, by their absolute paths. An initial file at or below such a path comes first.
@@ -208,7 +208,7 @@ impl Setup {
         program: &str,
         host: &str,
         is_executable: bool,
-    ) -> Result<(Launch, Files, Container), SetupError> {
+    ) -> Result<(ProcessLaunch, InitialFiles, ContainerSettings), SetupError> {
         let Setup { arguments, variables, current_dir, files, boot } = self;
         let BootSettings { executable, container, links, .. } = boot;
         container.check().map_err(SetupError::Container)?;
@@ -222,7 +222,7 @@ impl Setup {
             true => (name, [OsStr::new(NO_LEAK_CHECK.1), &value].join(OsStr::new(":"))),
             false => (name, value),
         });
-        let launch = Launch {
+        let launch = ProcessLaunch {
             arguments: arguments.map(|argument| text("argument", &argument)).collect::<Result<_, _>>()?,
             defaults: defaults
                 .iter()
@@ -238,7 +238,7 @@ impl Setup {
         let mut files = named(files, launch.current_dir.as_deref())?;
         for (path, target) in links {
             if !files.keys().any(|other| Path::new(other).starts_with(&path)) {
-                files.insert(path, Initial::Link(target));
+                files.insert(path, InitialFile::Link(target));
             }
         }
         Ok((launch, files, container))
@@ -274,15 +274,15 @@ pub enum SetupError {
 #[derive(Debug, thiserror::Error)]
 // The text becomes the reason of an exit, which stored cases and reports contain.
 #[error("cannot enter its working folder {folder:?}: {error}")]
-pub(crate) struct EnterError {
+pub(crate) struct WorkingDirectoryError {
     folder: String,
     error: io::Error,
 }
 
 /// The initial files, by their absolute paths. That of a folder ends with a slash.
-pub(crate) type Files = BTreeMap<String, Initial>;
+pub(crate) type InitialFiles = BTreeMap<String, InitialFile>;
 
-pub(crate) enum Initial {
+pub(crate) enum InitialFile {
     File(Vec<u8>),
     Link(String),
     /// It hides a real folder of the same name.
@@ -292,7 +292,7 @@ pub(crate) enum Initial {
 
 /// The part of a set-up that the process of a node carries out.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Launch {
+pub(crate) struct ProcessLaunch {
     arguments: Vec<CString>,
     defaults: Vec<CString>,
     variables: Vec<CString>,
@@ -302,14 +302,14 @@ pub(crate) struct Launch {
     pub(crate) client: Option<clients::internal::Program>,
 }
 
-impl Launch {
+impl ProcessLaunch {
     /// Prepares this process for its program.
-    pub(crate) fn carry_out(self) -> Result<(), EnterError> {
+    pub(crate) fn carry_out(self) -> Result<(), WorkingDirectoryError> {
         os::start_with(self.arguments, self.defaults, self.variables);
         let Some(folder) = self.current_dir else { return Ok(()) };
         // An earlier boot may have removed the folder, or may have had another one.
         let entered = std::fs::create_dir_all(&folder).and_then(|()| std::env::set_current_dir(&folder));
-        entered.map_err(|error| EnterError { folder, error })
+        entered.map_err(|error| WorkingDirectoryError { folder, error })
     }
 }
 
@@ -348,12 +348,12 @@ pub fn absolute(path: &Path, current_dir: Option<&str>) -> Result<String, SetupE
     }
 }
 
-fn named(entries: Vec<(PathBuf, Option<Vec<u8>>)>, current_dir: Option<&str>) -> Result<Files, SetupError> {
+fn named(entries: Vec<(PathBuf, Option<Vec<u8>>)>, current_dir: Option<&str>) -> Result<InitialFiles, SetupError> {
     if entries.len() > FILES_MAX {
         return Err(SetupError::TooManyFiles(entries.len()));
     }
     let working = current_dir.filter(|folder| *folder != "/");
-    let mut files = Files::from_iter(working.map(|folder| (format!("{folder}/"), Initial::WorkingFolder)));
+    let mut files = InitialFiles::from_iter(working.map(|folder| (format!("{folder}/"), InitialFile::WorkingFolder)));
     for (path, content) in entries {
         let name = absolute(&path, current_dir)?;
         match content {
@@ -363,10 +363,10 @@ fn named(entries: Vec<(PathBuf, Option<Vec<u8>>)>, current_dir: Option<&str>) ->
             Some(bytes) if bytes.len() > FILE_BYTES_MAX => {
                 return Err(SetupError::FileTooLarge { path, bytes: bytes.len() });
             }
-            Some(bytes) => drop(files.insert(name, Initial::File(bytes))),
+            Some(bytes) => drop(files.insert(name, InitialFile::File(bytes))),
             // The invented machine has files in both.
             None if name == "/" || name == "/etc" => {}
-            None => drop(files.insert(name + "/", Initial::EmptyFolder)),
+            None => drop(files.insert(name + "/", InitialFile::EmptyFolder)),
         }
     }
     for name in files.keys() {

@@ -6,11 +6,11 @@ use campaign::{Builder, Scenario};
 use sim::internal::knobs::{DELAYED_APPENDS, FAILED_PAGES_PPM, VERDICT_RULES};
 use sim::{AllReturn, CRASH_MODEL, Checks, CrashModel, FaultKind, Plans, RunContext, SIGTERM_PPM};
 
-use super::driver::{Async, Blocking, FOLDER, Open, drive};
+use super::driver::{AsyncEngine, BlockingEngine, FOLDER, OpenFn, drive};
 use super::engine::{AsyncKeyValue, KeyValue};
-use super::judge::{CRASH_IN_COMMIT, Judge, PROPERTIES, RECOVERY_CHECKED, at_first_start};
+use super::judge::{CRASH_IN_COMMIT, PROPERTIES, RECOVERY_CHECKED, StorageChecker, at_first_start};
 use super::plan::{self, EMPTY_FOLDER};
-use super::step::{ACKNOWLEDGED, COMMITS, OPENS, Progress};
+use super::step::{ACKNOWLEDGED, COMMITS, OPENS, WorkloadProgress};
 use super::workload::{BATCH_KEYS, KNOBS, SCALE};
 use crate::builder::program::{Program, blocking_program};
 use crate::host::Hosted;
@@ -19,12 +19,12 @@ use crate::vocabulary::Vocabulary;
 
 /// Starts the crash test of an engine. `sim-seeds/NAME` contains its stored cases.
 pub fn test<E: KeyValue + 'static>(name: &str) -> CrashTest {
-    CrashTest::new(name, Blocking::<E>::open)
+    CrashTest::new(name, BlockingEngine::<E>::open)
 }
 
 /// Starts the crash test of an async engine. `sim-seeds/NAME` contains its stored cases.
 pub fn test_async<E: AsyncKeyValue + 'static>(name: &str) -> CrashTest {
-    CrashTest::new(name, Async::<E>::open)
+    CrashTest::new(name, AsyncEngine::<E>::open)
 }
 
 /// Builds a crash test; [`test`](test()) or [`test_async`] creates it. `K` are the checks that [`scenario`](Self::scenario) has added.
@@ -32,7 +32,7 @@ pub fn test_async<E: AsyncKeyValue + 'static>(name: &str) -> CrashTest {
 pub struct CrashTest<K: Checks<Vocabulary> = ()>(Program<K, AllReturn>);
 
 impl CrashTest {
-    fn new(name: &str, open: Open) -> CrashTest {
+    fn new(name: &str, open: OpenFn) -> CrashTest {
         let mut program = blocking_program::<()>(name, move |place| drive(open, &place))
             .nodes(1..=1)
             .allow_caught_panics("")
@@ -147,13 +147,13 @@ impl<K: Checks<Vocabulary>> CrashTest<K> {
         self.judged().check();
     }
 
-    fn judged(self) -> Program<(K, Judge), AllReturn> {
-        self.0.scenario(|builder| builder.checks(Judge::default()))
+    fn judged(self) -> Program<(K, StorageChecker), AllReturn> {
+        self.0.scenario(|builder| builder.checks(StorageChecker::default()))
     }
 }
 
 /// Tells a process where the last one has ended.
 fn setup(context: &RunContext) -> Setup {
-    let progress = context.lock::<Progress>().map(|progress| *progress).unwrap_or_default();
+    let progress = context.lock::<WorkloadProgress>().map(|progress| *progress).unwrap_or_default();
     Setup::new().dir(FOLDER).args(progress.to_arguments())
 }

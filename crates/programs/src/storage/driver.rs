@@ -10,7 +10,7 @@ use std::{env, io, iter, thread};
 use tokio::runtime::Runtime;
 
 use super::engine::{AsyncKeyValue, Batch, KeyValue, Result, Scan};
-use super::step::{Entry, Method, Progress, Step, entry};
+use super::step::{KeyChecksum, Method, Step, WorkloadProgress, entry};
 use super::workload::Workload;
 use crate::context::ProgramContext;
 use crate::diagnostics::ending::shortened;
@@ -19,7 +19,7 @@ use crate::record::{self, fact};
 pub(super) const FOLDER: &str = "/data";
 
 /// An open engine of either kind.
-pub(super) trait Store {
+pub(super) trait OpenEngine {
     fn commit(&self, batch: Batch) -> Result<()>;
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>>;
     fn scan(&self, scan: &mut Scan) -> Result<()>;
@@ -28,17 +28,17 @@ pub(super) trait Store {
     fn idle(&self, time: Duration);
 }
 
-pub(super) type Open = fn(&Path) -> Result<Box<dyn Store>>;
+pub(super) type OpenFn = fn(&Path) -> Result<Box<dyn OpenEngine>>;
 
-pub(super) struct Blocking<E>(E);
+pub(super) struct BlockingEngine<E>(E);
 
-impl<E: KeyValue + 'static> Blocking<E> {
-    pub(super) fn open(folder: &Path) -> Result<Box<dyn Store>> {
-        Ok(Box::new(Blocking(E::open(folder)?)))
+impl<E: KeyValue + 'static> BlockingEngine<E> {
+    pub(super) fn open(folder: &Path) -> Result<Box<dyn OpenEngine>> {
+        Ok(Box::new(BlockingEngine(E::open(folder)?)))
     }
 }
 
-impl<E: KeyValue> Store for Blocking<E> {
+impl<E: KeyValue> OpenEngine for BlockingEngine<E> {
     fn commit(&self, batch: Batch) -> Result<()> {
         self.0.commit(batch)
     }
@@ -62,16 +62,16 @@ impl<E: KeyValue> Store for Blocking<E> {
 }
 
 /// The runtime is never dropped, because that would wait for its blocking tasks.
-pub(super) struct Async<E>(E, ManuallyDrop<Runtime>);
+pub(super) struct AsyncEngine<E>(E, ManuallyDrop<Runtime>);
 
-impl<E: AsyncKeyValue + 'static> Async<E> {
-    pub(super) fn open(folder: &Path) -> Result<Box<dyn Store>> {
+impl<E: AsyncKeyValue + 'static> AsyncEngine<E> {
+    pub(super) fn open(folder: &Path) -> Result<Box<dyn OpenEngine>> {
         let runtime = ManuallyDrop::new(tokio::runtime::Builder::new_current_thread().enable_all().build()?);
-        Ok(Box::new(Async(runtime.block_on(E::open(folder))?, runtime)))
+        Ok(Box::new(AsyncEngine(runtime.block_on(E::open(folder))?, runtime)))
     }
 }
 
-impl<E: AsyncKeyValue> Store for Async<E> {
+impl<E: AsyncKeyValue> OpenEngine for AsyncEngine<E> {
     fn commit(&self, batch: Batch) -> Result<()> {
         self.1.block_on(async { self.0.commit(batch).await })
     }
@@ -85,7 +85,7 @@ impl<E: AsyncKeyValue> Store for Async<E> {
     }
 
     fn close(self: Box<Self>) -> Result<()> {
-        let Async(engine, runtime) = *self;
+        let AsyncEngine(engine, runtime) = *self;
         runtime.block_on(async { engine.close().await })
     }
 
@@ -95,16 +95,16 @@ impl<E: AsyncKeyValue> Store for Async<E> {
 }
 
 /// Runs one process. The store is never opened twice in it: a thread of a closed engine may still hold its lock.
-pub(super) fn drive(open: Open, place: &ProgramContext) -> ! {
+pub(super) fn drive(open: OpenFn, place: &ProgramContext) -> ! {
     tell_of_panics();
-    let Progress { seed, batches, needs_store } = Progress::from_arguments(env::args().skip(1));
+    let WorkloadProgress { seed, batches, needs_store } = WorkloadProgress::from_arguments(env::args().skip(1));
     if needs_store {
         prepare(|folder| fs::read_dir(folder)?.try_for_each(|entry| remove(&entry?)));
     }
     fact(&Step::Opens);
     let store = call(Method::Open, || open(FOLDER.as_ref())).unwrap_or_else(|| restart("`open` has failed"));
     fact(&Step::Opened);
-    let driver = Driver { store, workload: Workload::new(seed, place), batches, errors: 0 };
+    let driver = WorkloadDriver { store, workload: Workload::new(seed, place), batches, errors: 0 };
     match (needs_store, place.heal_after.is_zero()) {
         (true, _) => driver.create(),
         (false, false) => driver.work(place),
@@ -112,15 +112,15 @@ pub(super) fn drive(open: Open, place: &ProgramContext) -> ! {
     }
 }
 
-struct Driver {
-    store: Box<dyn Store>,
+struct WorkloadDriver {
+    store: Box<dyn OpenEngine>,
     workload: Workload,
     /// The number of the last batch that has begun.
     batches: u64,
     errors: u64,
 }
 
-impl Driver {
+impl WorkloadDriver {
     /// Leaves a store that is durable as a whole. It has one batch, because many engines create their files only then.
     fn create(mut self) -> ! {
         self.commit();
@@ -174,13 +174,14 @@ impl Driver {
         }
     }
 
-    fn get(&self, key: &[u8]) -> Option<Entry> {
+    fn get(&self, key: &[u8]) -> Option<KeyChecksum> {
         call(Method::Get, || self.store.get(key)).map(|value| entry(key, value.as_deref()))
     }
 
     /// A later batch could hide a loss, so a process that cannot read everything writes nothing.
     fn read_all(&self) {
-        let found: Option<Vec<Entry>> = self.workload.keys_through(self.batches).map(|key| self.get(&key)).collect();
+        let found: Option<Vec<KeyChecksum>> =
+            self.workload.keys_through(self.batches).map(|key| self.get(&key)).collect();
         fact(&Step::GotAll(found.unwrap_or_else(|| restart("`get` has failed"))));
         let mut scan = Scan::new();
         call(Method::Scan, || self.store.scan(&mut scan)).unwrap_or_else(|| restart("`scan` has failed"));
@@ -199,7 +200,7 @@ impl Driver {
     }
 }
 
-fn close(store: Box<dyn Store>) -> Result<()> {
+fn close(store: Box<dyn OpenEngine>) -> Result<()> {
     fact(&Step::Closes);
     store.close()
 }

@@ -6,14 +6,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::step::{Checksum, Entry};
+use super::step::{Checksum, KeyChecksum};
 
 /// A batch, and the value that it gives to a key.
 type Write = (u64, Option<Checksum>);
 
 /// All batches of a run.
 #[derive(Clone, Default)]
-pub(super) struct History {
+pub(super) struct BatchHistory {
     writes: BTreeMap<String, Vec<Write>>,
     /// The batches that must be there.
     acknowledged: BTreeSet<u64>,
@@ -32,8 +32,8 @@ pub(super) enum Anomaly<'a> {
     Torn { batch: u64, present: &'a str, absent: &'a str },
 }
 
-impl History {
-    pub(super) fn begin(&mut self, batch: u64, writes: Vec<Entry>) {
+impl BatchHistory {
+    pub(super) fn begin(&mut self, batch: u64, writes: Vec<KeyChecksum>) {
         writes.into_iter().for_each(|(key, value)| self.writes.entry(key).or_default().push((batch, value)));
     }
 
@@ -74,8 +74,8 @@ impl History {
         })
     }
 
-    fn in_doubt(&self) -> History {
-        History { writes: self.writes.clone(), acknowledged: BTreeSet::new() }
+    fn in_doubt(&self) -> BatchHistory {
+        BatchHistory { writes: self.writes.clone(), acknowledged: BTreeSet::new() }
     }
 
     /// The writes that can decide the value of a key: the last acknowledged one, and all after it.
@@ -132,7 +132,7 @@ mod tests {
 
     #[test]
     fn a_lost_key_is_no_proof_of_a_torn_delete() {
-        let mut history = History::default();
+        let mut history = BatchHistory::default();
         history.begin(1, vec![("a".into(), value(1))]);
         history.acknowledge(1);
         history.begin(2, vec![("a".into(), None), ("b".into(), value(2))]);
@@ -147,7 +147,7 @@ mod tests {
         for (code, acknowledged) in (0..16_u32.pow(BATCHES)).flat_map(|code| (0..8).map(move |set| (code, set))) {
             let write =
                 |batch: u32, key: usize| Some(code >> (4 * batch + 2 * key as u32) & 3).filter(|digit| *digit < 3);
-            let mut history = History::default();
+            let mut history = BatchHistory::default();
             for batch in 0..BATCHES {
                 let writes = (0..2).filter_map(|key| Some((KEYS[key].to_owned(), value(write(batch, key)?))));
                 history.begin(batch.into(), writes.collect());

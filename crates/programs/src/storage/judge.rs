@@ -8,9 +8,9 @@ use sim::{
     Witness, interned,
 };
 
-use super::history::{Anomaly, History};
+use super::history::{Anomaly, BatchHistory};
 use super::plan::is_first_start;
-use super::step::{Checksum, Entry, Method, Progress, Step};
+use super::step::{Checksum, KeyChecksum, Method, Step, WorkloadProgress};
 use crate::vocabulary::Vocabulary;
 
 const OPENS: &str = "opens";
@@ -35,11 +35,11 @@ const BOUND: Duration = Duration::from_secs(60);
 
 /// All properties. They share one history.
 #[derive(Clone, Default)]
-pub(super) struct Judge {
+pub(super) struct StorageChecker {
     /// The set-up passes it to each process.
-    progress: RunState<Progress>,
+    progress: RunState<WorkloadProgress>,
     is_first_start: bool,
-    history: History,
+    history: BatchHistory,
     /// The start of each batch, and its acknowledgement.
     batches: BTreeMap<u64, Vec<Witness>>,
     /// The method that was called last, unless it has returned. Reads are not announced.
@@ -56,10 +56,10 @@ pub(super) struct Judge {
     goals: BTreeMap<&'static str, u64>,
 }
 
-impl Checks<Vocabulary> for Judge {
+impl Checks<Vocabulary> for StorageChecker {
     fn begin(&mut self, case: &Case) {
         self.is_first_start = is_first_start(case);
-        *self.progress.lock() = Progress { seed: case.seed.0, batches: 0, needs_store: !self.is_first_start };
+        *self.progress.lock() = WorkloadProgress { seed: case.seed.0, batches: 0, needs_store: !self.is_first_start };
     }
 
     fn share_state(&self, context: &mut RunContext) {
@@ -113,7 +113,7 @@ impl Checks<Vocabulary> for Judge {
     }
 }
 
-impl Judge {
+impl StorageChecker {
     fn died(&mut self, death: Death, time: Time) {
         if death != Death::Process && self.pending == Some(Method::Commit) {
             *self.goals.entry(CRASH_IN_COMMIT).or_default() += 1;
@@ -121,7 +121,7 @@ impl Judge {
         self.crashed = (death != Death::Process).then_some(time).or(self.crashed);
         if self.progress.lock().needs_store {
             // The next process empties the folder.
-            (self.history, self.progress.lock().batches) = (History::default(), 0);
+            (self.history, self.progress.lock().batches) = (BatchHistory::default(), 0);
         }
         (self.is_down, self.is_finished, self.pending, self.ended) = (true, false, None, Some((death, time)));
     }
@@ -177,7 +177,7 @@ impl Judge {
         Vec::new()
     }
 
-    fn scanned(&mut self, entries: &[Entry], here: Witness) -> Vec<Finding> {
+    fn scanned(&mut self, entries: &[KeyChecksum], here: Witness) -> Vec<Finding> {
         let keys: Vec<String> = self.history.keys().map(str::to_owned).collect();
         let mut found: BTreeMap<&str, _> = keys.iter().map(|key| (key.as_str(), None)).collect();
         match entries.iter().find(|(key, value)| found.insert(key, *value).flatten().is_some()) {
@@ -279,7 +279,7 @@ impl Judge {
     }
 }
 
-fn by_key(entries: &[Entry]) -> BTreeMap<&str, Option<Checksum>> {
+fn by_key(entries: &[KeyChecksum]) -> BTreeMap<&str, Option<Checksum>> {
     entries.iter().map(|(key, value)| (key.as_str(), *value)).collect()
 }
 

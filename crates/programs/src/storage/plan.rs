@@ -5,7 +5,7 @@ use sim::internal::model::{Cue, Item, Moment, Onset, Plan, Trigger};
 use sim::{Case, Fault, FaultKind, Faults, Point, Target, Time};
 
 use super::step::OPENS;
-use super::workload::{Dice, SCALE};
+use super::workload::{SCALE, SplittableRandom};
 
 /// The knob that is 1 if a seed begins with an empty folder, and 0 if it begins with a durable store.
 pub(super) const EMPTY_FOLDER: &str = "empty_folder";
@@ -41,7 +41,7 @@ pub(super) fn is_first_start(case: &Case) -> bool {
 }
 
 pub(super) fn with_some_first_starts(case: &mut Case) {
-    arrange(case, Dice(case.seed.0).of(EMPTY_FOLDER, 0).below(SEEDS_PER_FIRST_START) == 0);
+    arrange(case, SplittableRandom(case.seed.0).of(EMPTY_FOLDER, 0).below(SEEDS_PER_FIRST_START) == 0);
 }
 
 pub(super) fn without_first_start(case: &mut Case) {
@@ -53,7 +53,7 @@ pub(super) fn with_first_start(case: &mut Case) {
 }
 
 fn arrange(case: &mut Case, is_first_start: bool) {
-    let dice = Dice(case.seed.0).of("plan", 0);
+    let dice = SplittableRandom(case.seed.0).of("plan", 0);
     case.knobs.insert(EMPTY_FOLDER.to_owned(), is_first_start.into());
     let mut plan = Plan::decode(&case.plan);
     for item in &mut plan.items {
@@ -82,7 +82,7 @@ fn arrange(case: &mut Case, is_first_start: bool) {
 }
 
 /// Adds a fault within the first calls of the engine. Few faults of the swarm come that early.
-fn strike_first_open(plan: &mut Plan, case: &Case, dice: Dice) {
+fn strike_first_open(plan: &mut Plan, case: &Case, dice: SplittableRandom) {
     let faults = [Fault::Crash, Fault::Crash, Fault::Crash, Fault::Stop, Fault::IoError, Fault::NoSpace];
     let fault = faults[dice.of("fault", 0).below(faults.len() as u64) as usize];
     let point = match dice.of("point", 0).below(4) {
@@ -95,7 +95,7 @@ fn strike_first_open(plan: &mut Plan, case: &Case, dice: Dice) {
 
 /// Adds crashes in the first sync after a file has grown or shrunk, in half of the seeds. Like a rename, that is a rare change of
 /// metadata: a file that doubles its length does so ten times in its life, and a crash in a random sync nearly never meets one.
-fn strike_resizes(plan: &mut Plan, case: &Case, dice: Dice) {
+fn strike_resizes(plan: &mut Plan, case: &Case, dice: SplittableRandom) {
     let mut nth = 0;
     for index in 0..dice.of("resizes", 0).below(2 * RESIZES_MAX).saturating_sub(RESIZES_MAX - 1) {
         nth += 1 + dice.of("resize", index).size(3) as u32;

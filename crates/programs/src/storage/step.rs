@@ -11,7 +11,7 @@ pub(super) const ACKNOWLEDGED: &str = "acknowledged";
 
 /// The state that outlives a process. On the disk it would be subject to the faults, so the judge keeps it.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Progress {
+pub(super) struct WorkloadProgress {
     pub(super) seed: u64,
     /// The number of the last batch that has begun. The first one has 1.
     pub(super) batches: u64,
@@ -19,14 +19,14 @@ pub(super) struct Progress {
     pub(super) needs_store: bool,
 }
 
-impl Progress {
+impl WorkloadProgress {
     pub(super) fn to_arguments(self) -> [String; 3] {
         [self.seed, self.batches, self.needs_store.into()].map(|number| number.to_string())
     }
 
-    pub(super) fn from_arguments(mut arguments: impl Iterator<Item = String>) -> Progress {
+    pub(super) fn from_arguments(mut arguments: impl Iterator<Item = String>) -> WorkloadProgress {
         let mut next = || arguments.next().and_then(|text| text.parse().ok()).expect("the set-up passes three numbers");
-        Progress { seed: next(), batches: next(), needs_store: next() == 1 }
+        WorkloadProgress { seed: next(), batches: next(), needs_store: next() == 1 }
     }
 }
 
@@ -44,10 +44,10 @@ impl Checksum {
 }
 
 /// A key, and its value if it has one.
-pub(super) type Entry = (String, Option<Checksum>);
+pub(super) type KeyChecksum = (String, Option<Checksum>);
 
 /// Most keys end in hyphens. `key00007-{40}` stands for one with 40 of them.
-pub(super) fn entry(key: &[u8], value: Option<&[u8]>) -> Entry {
+pub(super) fn entry(key: &[u8], value: Option<&[u8]>) -> KeyChecksum {
     let name = match key.iter().rev().take_while(|byte| **byte == b'-').count() {
         0 => key.escape_ascii().to_string(),
         hyphens => format!("{}-{{{hyphens}}}", key[..key.len() - hyphens].escape_ascii()),
@@ -85,15 +85,15 @@ pub(super) enum Step {
     Created,
     Commits {
         batch: u64,
-        writes: Vec<Entry>,
+        writes: Vec<KeyChecksum>,
     },
     Acknowledged {
         batch: u64,
     },
-    Got(Entry),
+    Got(KeyChecksum),
     /// The values of all keys that any batch has written, right after `open`.
-    GotAll(Vec<Entry>),
-    Scanned(Vec<Entry>),
+    GotAll(Vec<KeyChecksum>),
+    Scanned(Vec<KeyChecksum>),
     Closes,
     Failed {
         method: Method,
@@ -138,7 +138,7 @@ impl Fact for Step {
 impl Debug for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         const SHOWN: usize = 3;
-        let values = |entries: &[Entry]| entries.iter().filter(|(_, value)| value.is_some()).count();
+        let values = |entries: &[KeyChecksum]| entries.iter().filter(|(_, value)| value.is_some()).count();
         match self {
             Step::Opens => write!(f, "opens the store"),
             Step::Opened => write!(f, "has opened the store"),

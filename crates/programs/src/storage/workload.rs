@@ -37,11 +37,11 @@ const BATCHES_PER_IDLE: u64 = 64;
 
 /// A random number, and the source of others.
 #[derive(Clone, Copy)]
-pub(super) struct Dice(pub(super) u64);
+pub(super) struct SplittableRandom(pub(super) u64);
 
-impl Dice {
-    pub(super) fn of(self, label: &str, index: u64) -> Dice {
-        Dice(mix(mix(self.0, content_hash(label)), index))
+impl SplittableRandom {
+    pub(super) fn of(self, label: &str, index: u64) -> SplittableRandom {
+        SplittableRandom(mix(mix(self.0, content_hash(label)), index))
     }
 
     pub(super) fn below(self, end: u64) -> u64 {
@@ -57,7 +57,7 @@ impl Dice {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Phase {
+enum WorkloadPhase {
     /// Puts neighbouring keys.
     Growth,
     /// Puts and deletes any keys.
@@ -68,7 +68,7 @@ enum Phase {
 
 /// The workload of one seed.
 pub(super) struct Workload {
-    dice: Dice,
+    dice: SplittableRandom,
     keys: u64,
     key_bytes: u64,
     value_bytes: u64,
@@ -86,7 +86,7 @@ pub(super) struct Workload {
 impl Workload {
     pub(super) fn new(seed: u64, place: &ProgramContext) -> Workload {
         Workload {
-            dice: Dice(seed).of("workload", 0),
+            dice: SplittableRandom(seed).of("workload", 0),
             keys: (place.knob("keys") * place.knob(SCALE)).max(1),
             key_bytes: place.knob("key_bytes").min(KEY_BYTES_MAX),
             value_bytes: place.knob("value_bytes"),
@@ -138,28 +138,28 @@ impl Workload {
         self.dice.of("give up", number).below(2) == 0
     }
 
-    fn phase(&self, number: u64) -> Phase {
+    fn phase(&self, number: u64) -> WorkloadPhase {
         let phase = number / self.phase_batches;
         match self.dice.of("phase", phase).below(5) {
-            0 | 1 => Phase::Growth,
-            2 if phase > 0 && self.delete_percent > 0 => Phase::Decay,
-            _ => Phase::Churn,
+            0 | 1 => WorkloadPhase::Growth,
+            2 if phase > 0 && self.delete_percent > 0 => WorkloadPhase::Decay,
+            _ => WorkloadPhase::Churn,
         }
     }
 
     /// Returns the keys of a batch, each with the length of its value.
     fn writes(&self, number: u64) -> Vec<(u64, Option<usize>)> {
         let phase = self.phase(number);
-        let source = if phase == Phase::Decay { number - self.phase_batches } else { number };
-        let (dice, is_growth) = (self.dice.of("batch", source), self.phase(source) == Phase::Growth);
+        let source = if phase == WorkloadPhase::Decay { number - self.phase_batches } else { number };
+        let (dice, is_growth) = (self.dice.of("batch", source), self.phase(source) == WorkloadPhase::Growth);
         let (mut writes, mut seen, mut bytes) = (Vec::new(), BTreeSet::new(), 0);
         for index in 0..=dice.size(self.batch_keys - 1) {
             let dice = dice.of("write", index);
             let key = if is_growth { (source * self.batch_keys + index) % self.keys } else { dice.below(self.keys) };
             let deletes = match phase {
-                Phase::Growth => false,
-                Phase::Churn => dice.of("delete", 0).below(100) < self.delete_percent,
-                Phase::Decay => true,
+                WorkloadPhase::Growth => false,
+                WorkloadPhase::Churn => dice.of("delete", 0).below(100) < self.delete_percent,
+                WorkloadPhase::Decay => true,
             };
             let len = (!deletes).then(|| dice.of("len", 0).size(self.value_bytes) as usize);
             if bytes < BATCH_BYTES && seen.insert(key) {

@@ -8,40 +8,40 @@ use std::collections::{BTreeMap, BTreeSet};
 use os::message::{Child, is_crash_signal, signal_text};
 use sim::Time;
 
-use super::moment::{Moment, UPTIME};
+use super::moment::{EventContext, UPTIME};
 
 /// The limit of `short_lived`. A script can start ever new commands, such as one for each key.
 const COMMANDS_MAX: usize = 256;
 
 #[derive(Clone, Default)]
-pub(super) struct Children {
-    running: BTreeMap<u32, Running>,
+pub(super) struct ChildProcesses {
+    running: BTreeMap<u32, RunningChild>,
     /// Tells for each worker whether its last try has lasted a second.
-    workers: BTreeMap<Words, bool>,
+    workers: BTreeMap<CommandLine, bool>,
     /// The commands that have ended during the warm-up. A partition can make such a poll last as long as a worker.
-    short_lived: BTreeSet<Words>,
+    short_lived: BTreeSet<CommandLine>,
 }
 
-type Words = Vec<String>;
+type CommandLine = Vec<String>;
 
 #[derive(Clone)]
-struct Running {
-    words: Words,
+struct RunningChild {
+    words: CommandLine,
     /// The time of the run at which the child started.
     since: Time,
     /// Whether the child started during the warm-up, before any child with the same command had ended.
     may_be_worker: bool,
 }
 
-impl Children {
+impl ChildProcesses {
     /// Returns a sentence without its subject if this event is a try of a crash loop. A worker may need a peer that stays down, so its
     /// exit codes count only if `are_peers_up`.
-    pub(super) fn on(&mut self, child: Child, are_peers_up: bool, at: Moment) -> Option<String> {
+    pub(super) fn on(&mut self, child: Child, are_peers_up: bool, at: EventContext) -> Option<String> {
         match child {
             Child::Started { id, words } => {
                 let is_known = self.short_lived.contains(&words) || self.short_lived.len() >= COMMANDS_MAX;
                 let may_be_worker = at.is_warming_up && !is_known;
-                self.running.insert(id, Running { words, since: at.run_time, may_be_worker });
+                self.running.insert(id, RunningChild { words, since: at.run_time, may_be_worker });
                 None
             }
             Child::Exited { id, code, .. } => {
@@ -73,8 +73,8 @@ impl Children {
         self.workers.values_mut().for_each(|has_lasted| *has_lasted = false);
     }
 
-    fn end(&mut self, id: u32, time: Time) -> Option<Words> {
-        let Running { words, since, may_be_worker } = self.running.remove(&id)?;
+    fn end(&mut self, id: u32, time: Time) -> Option<CommandLine> {
+        let RunningChild { words, since, may_be_worker } = self.running.remove(&id)?;
         let has_lasted = time - since >= UPTIME;
         if self.workers.contains_key(&words) || (may_be_worker && has_lasted) {
             self.workers.insert(words.clone(), has_lasted);
@@ -84,10 +84,10 @@ impl Children {
 
     /// Whether this command stands for a worker that is down. A wrapper may pass other arguments after a restart, so each command
     /// with the same program does, until one of them stays up.
-    fn lacks_worker(&self, failed: &Words, time: Time) -> bool {
-        let is_successor = |child: &Running| child.words.first() == failed.first() && time - child.since >= UPTIME;
+    fn lacks_worker(&self, failed: &CommandLine, time: Time) -> bool {
+        let is_successor = |child: &RunningChild| child.words.first() == failed.first() && time - child.since >= UPTIME;
         let has_successor = self.running.values().any(is_successor);
-        let is_running = |words: &Words| self.running.values().any(|child| child.words == *words);
+        let is_running = |words: &CommandLine| self.running.values().any(|child| child.words == *words);
         let mut down = self.workers.iter().filter(|(words, has_lasted)| !**has_lasted && !is_running(words));
         down.any(|(words, _)| words == failed || (words.first() == failed.first() && !has_successor))
     }

@@ -13,7 +13,7 @@ use sim::{
     RunContext, RunState, interned,
 };
 
-use super::pattern::Pattern;
+use super::pattern::LinePattern;
 use crate::vocabulary::Vocabulary;
 
 /// The property by which a known failure silences an incident.
@@ -43,17 +43,17 @@ const OF_ENGINE: [&str; 9] = [
 /// ```
 #[derive(Clone, Debug)]
 #[must_use]
-pub struct KnownFailure(pub(crate) KnownRule);
+pub struct KnownFailure(pub(crate) KnownFailureRule);
 
 /// The conditions of a known failure, from Rust or from a scenario file.
 #[derive(Clone, Debug)]
-pub struct KnownRule {
+pub struct KnownFailureRule {
     pub name: String,
     pub reason: String,
     /// The second half of a signature. The first one is the name of the scenario, and changes with a copy of its file.
     pub property: String,
-    pub message: Option<Pattern>,
-    pub output: Option<Pattern>,
+    pub message: Option<LinePattern>,
+    pub output: Option<LinePattern>,
     pub fault: Option<FaultKind>,
     /// Only the lines of these nodes count, if it has any.
     pub nodes: Option<Vec<NodeId>>,
@@ -69,27 +69,27 @@ impl KnownFailure {
     pub fn new(property: &str, reason: &str) -> KnownFailure {
         let (property, reason) = (property_of(property).to_owned(), reason.to_owned());
         let name = String::new();
-        KnownFailure(KnownRule { name, reason, property, message: None, output: None, fault: None, nodes: None })
+        KnownFailure(KnownFailureRule { name, reason, property, message: None, output: None, fault: None, nodes: None })
     }
 
     /// Demands that the explanation of the failure contains this text. Each further call adds an alternative.
     pub fn message(self, text: &str) -> KnownFailure {
-        KnownFailure(KnownRule { message: Some(or_text(self.0.message, text)), ..self.0 })
+        KnownFailure(KnownFailureRule { message: Some(or_text(self.0.message, text)), ..self.0 })
     }
 
     /// Demands that the failed node has printed a line with this text since its last boot. Any node counts for a wrong or missing
     /// answer. Each further call adds an alternative.
     pub fn output(self, text: &str) -> KnownFailure {
-        KnownFailure(KnownRule { output: Some(or_text(self.0.output, text)), ..self.0 })
+        KnownFailure(KnownFailureRule { output: Some(or_text(self.0.output, text)), ..self.0 })
     }
 
     /// Demands that this kind of fault has struck in the run, on any node.
     pub fn fault(self, kind: FaultKind) -> KnownFailure {
-        KnownFailure(KnownRule { fault: Some(kind), ..self.0 })
+        KnownFailure(KnownFailureRule { fault: Some(kind), ..self.0 })
     }
 }
 
-impl KnownRule {
+impl KnownFailureRule {
     fn concerns(&self, node: NodeId) -> bool {
         self.nodes.as_ref().is_none_or(|nodes| nodes.contains(&node))
     }
@@ -101,7 +101,7 @@ impl KnownRule {
     /// The line of any known failure is no news as an incident either. Only its own lines count, or it would silence each later one.
     fn silences(&self, error: &ServerError, outcome: &Outcome) -> bool {
         let message = format!("{} {}", error.host, error.sentence);
-        let is_described = |pattern: &Pattern| pattern.is_match(&message);
+        let is_described = |pattern: &LinePattern| pattern.is_match(&message);
         let has_output = self.output.as_ref().map(|pattern| error.lines.iter().any(|line| pattern.is_match(line)));
         self.has_fault(outcome)
             && self.concerns(error.node)
@@ -128,10 +128,10 @@ impl KnownRule {
     }
 }
 
-fn or_text(earlier: Option<Pattern>, text: &str) -> Pattern {
-    let mut texts = if let Some(Pattern::AnyOf(texts)) = earlier { texts } else { Vec::new() };
+fn or_text(earlier: Option<LinePattern>, text: &str) -> LinePattern {
+    let mut texts = if let Some(LinePattern::AnyOf(texts)) = earlier { texts } else { Vec::new() };
     texts.push(text.to_owned());
-    Pattern::AnyOf(texts)
+    LinePattern::AnyOf(texts)
 }
 
 /// `stopped` covers each exit of each server, but an assertion makes one claim.
@@ -148,19 +148,19 @@ pub fn expected_property(property: &str, own: &[&str]) -> Option<String> {
 
 /// Brings the matches of the patterns `output` into the outcome of a run.
 #[derive(Clone)]
-pub struct Listener(RunState<Heard>);
+pub struct KnownOutputCheck(RunState<OutputMatches>);
 
 #[derive(Clone, Default)]
-struct Heard {
-    failures: Arc<[KnownRule]>,
+struct OutputMatches {
+    failures: Arc<[KnownFailureRule]>,
     /// The labels of the patterns that each node has matched since its last boot.
     labels: BTreeMap<NodeId, BTreeSet<&'static str>>,
 }
 
 /// Takes a line of a node or a client.
 pub fn hear(line: &str, io: &Io<'_, Vocabulary>) {
-    let Some(mut heard) = io.context().lock::<Heard>() else { return };
-    let Heard { failures, labels } = &mut *heard;
+    let Some(mut heard) = io.context().lock::<OutputMatches>() else { return };
+    let OutputMatches { failures, labels } = &mut *heard;
     for known in failures.iter().filter(|known| known.concerns(io.id())) {
         if known.output.as_ref().is_some_and(|pattern| pattern.is_match(line)) {
             let label = interned(&format!("{PROCESS_PREFIX}{}{}", io.id(), label_end(&known.name)));
@@ -169,14 +169,14 @@ pub fn hear(line: &str, io: &Io<'_, Vocabulary>) {
     }
 }
 
-pub fn listener(failures: &Arc<[KnownRule]>) -> Listener {
-    let heard = RunState::<Heard>::default();
+pub fn listener(failures: &Arc<[KnownFailureRule]>) -> KnownOutputCheck {
+    let heard = RunState::<OutputMatches>::default();
     heard.lock().failures = Arc::clone(failures);
-    Listener(heard)
+    KnownOutputCheck(heard)
 }
 
 /// Lets a scenario accept these failures, and gives it its rules for incidents.
-pub fn accept(scenario: Scenario, failures: &Arc<[KnownRule]>, fail_on: Vec<IncidentKind>) -> Scenario {
+pub fn accept(scenario: Scenario, failures: &Arc<[KnownFailureRule]>, fail_on: Vec<IncidentKind>) -> Scenario {
     let (accepted, silenced) = (Arc::clone(failures), Arc::clone(failures));
     let is_known =
         Box::new(move |error: &ServerError, outcome: &Outcome| silenced.iter().any(|it| it.silences(error, outcome)));
@@ -186,7 +186,7 @@ pub fn accept(scenario: Scenario, failures: &Arc<[KnownRule]>, fail_on: Vec<Inci
 }
 
 /// Returns the name and the reason of the first known failure that describes the failure of a run, as one line.
-fn find(failures: &[KnownRule], outcome: &Outcome) -> Option<String> {
+fn find(failures: &[KnownFailureRule], outcome: &Outcome) -> Option<String> {
     let diagnosis = Diagnosis::of_outcome(outcome)?;
     let messages = diagnosis.messages();
     let known = failures.iter().find(|known| {
@@ -216,7 +216,7 @@ fn label_end(name: &str) -> String {
     format!(".known.{name}")
 }
 
-impl Checks<Vocabulary> for Listener {
+impl Checks<Vocabulary> for KnownOutputCheck {
     fn share_state(&self, context: &mut RunContext) {
         context.share(&self.0);
     }

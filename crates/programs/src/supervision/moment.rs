@@ -9,7 +9,7 @@ pub(super) const UPTIME: Duration = Duration::from_secs(1);
 
 /// The circumstances of an event.
 #[derive(Clone, Copy)]
-pub(super) struct Moment {
+pub(super) struct EventContext {
     /// The clock of the server, which starts at its boot.
     pub(super) now: Time,
     pub(super) run_time: Time,

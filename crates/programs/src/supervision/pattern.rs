@@ -2,18 +2,18 @@
 
 /// A test in Rust gives plain texts, so its project needs no crate for regular expressions.
 #[derive(Clone, Debug)]
-pub enum Pattern {
+pub enum LinePattern {
     AnyOf(Vec<String>),
     #[cfg(feature = "scenario-file")]
     Regex(regex_lite::Regex),
 }
 
-impl Pattern {
+impl LinePattern {
     pub(crate) fn is_match(&self, line: &str) -> bool {
         match self {
-            Pattern::AnyOf(texts) => texts.iter().any(|text| line.contains(text)),
+            LinePattern::AnyOf(texts) => texts.iter().any(|text| line.contains(text)),
             #[cfg(feature = "scenario-file")]
-            Pattern::Regex(regex) => regex.is_match(line),
+            LinePattern::Regex(regex) => regex.is_match(line),
         }
     }
 }

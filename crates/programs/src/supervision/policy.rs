@@ -7,7 +7,7 @@ use os::message::Port;
 use sim::internal::Revision;
 
 use super::restarts::RestartLimits;
-use super::sign::Sign;
+use super::sign::ReadySignal;
 
 pub struct NodePolicy {
     /// None if the server is ready at its boot.
@@ -26,7 +26,7 @@ pub struct NodePolicy {
 
 /// The sign that a server is ready.
 pub enum Readiness {
-    Sign(Sign),
+    Sign(ReadySignal),
     /// The command of this key succeeds.
     Probe(&'static str),
     /// The server has opened its ports, and has run for a second.
@@ -37,7 +37,7 @@ pub enum Readiness {
 /// The rules for a server. Older revisions had other rules for files than for Rust programs. A new rule is no new variant, but a
 /// question of the [`Revision`].
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Rules {
+pub enum RecoveryRules {
     /// Those of files in commit 51900de0: a server has recovered once it is ready.
     ReadyOnly,
     /// Those of files in commit b6068290: the server must also listen, and stay up.
@@ -48,25 +48,25 @@ pub enum Rules {
     Unified,
 }
 
-impl Rules {
-    pub fn of_file(revision: Revision) -> Rules {
+impl RecoveryRules {
+    pub fn of_file(revision: Revision) -> RecoveryRules {
         if revision.unifies_supervision() {
-            Rules::Unified
+            RecoveryRules::Unified
         } else if revision.demands_stable_servers() {
-            Rules::OfFiles
+            RecoveryRules::OfFiles
         } else {
-            Rules::ReadyOnly
+            RecoveryRules::ReadyOnly
         }
     }
 
-    pub(crate) fn of_program(revision: Revision) -> Rules {
-        if revision.unifies_supervision() { Rules::Unified } else { Rules::OfPrograms }
+    pub(crate) fn of_program(revision: Revision) -> RecoveryRules {
+        if revision.unifies_supervision() { RecoveryRules::Unified } else { RecoveryRules::OfPrograms }
     }
 }
 
 impl NodePolicy {
     pub(super) fn declares(&self, port: &Port) -> bool {
-        matches!(self.ready, Some(Readiness::Sign(Sign::Port(number))) if number == port.number)
+        matches!(self.ready, Some(Readiness::Sign(ReadySignal::Port(number))) if number == port.number)
             || self.ports.as_ref().is_some_and(|ports| ports.contains(port))
     }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use os::message::Port;
 use sim::Time;
 
-use super::moment::{Moment, UPTIME};
+use super::moment::{EventContext, UPTIME};
 use super::policy::NodePolicy;
 
 /// The time for the next declared port to open. Some never do, such as that of a debugger.
@@ -16,7 +16,7 @@ const NEXT_PORT: Duration = Duration::from_secs(5);
 
 /// The ports of one boot. The methods call those of all boots `earlier`.
 #[derive(Default)]
-pub(super) struct Ports {
+pub(super) struct ListeningPorts {
     /// The open ports that are declared, or that the server itself listens on.
     open: BTreeSet<Port>,
     /// Those that this boot has opened first, and that nobody has declared. They may serve only a set-up, or one request.
@@ -25,7 +25,7 @@ pub(super) struct Ports {
     opened_at: Time,
 }
 
-impl Ports {
+impl ListeningPorts {
     /// Leaves out each undeclared port that may belong to a command of the operator, or to a single DNS query.
     pub(super) fn of_server(
         open: Vec<Port>,
@@ -73,7 +73,7 @@ impl Ports {
 
     /// Returns the time at which a service has had long enough to open its declared ports for the first time. The run waits for none of
     /// them beyond `recover_within`: a worker often inherits the `EXPOSE` of a web server.
-    pub(super) fn awaited_until(&self, policy: &NodePolicy, at: Moment) -> Time {
+    pub(super) fn awaited_until(&self, policy: &NodePolicy, at: EventContext) -> Time {
         let Some(declared) = policy.ports.as_ref().filter(|ports| !ports.is_empty()) else { return Time::ZERO };
         match declared.intersection(&self.open).count() {
             0 => at.now + policy.recover_within.saturating_sub(at.run_time.as_duration()),

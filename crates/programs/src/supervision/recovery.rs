@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use campaign::internal::{ErrorLog, Errors, NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode};
+use campaign::internal::{ErrorLog, NodeCondition, RecoveryGap, RunErrors, Shortfall, UnrecoveredNode};
 use sim::{NodeId, RunContext, RunState};
 
-use super::startup::Startup;
+use super::startup::StartupProgress;
 
 /// Passes a [`Shortfall`] on to the campaign, because `Liveness::missing` can return only its sentence.
 #[derive(Clone, Default)]
@@ -23,14 +23,14 @@ impl ShortfallReporter {
         message
     }
 
-    pub fn with_errors(&self, change: impl FnOnce(&mut Errors)) {
+    pub fn with_errors(&self, change: impl FnOnce(&mut RunErrors)) {
         if let Some(log) = &*self.0.lock() {
             change(&mut log.lock());
         }
     }
 }
 
-impl Startup {
+impl StartupProgress {
     /// Returns one of these healed nodes that is not ready, or has not recovered for good.
     pub fn unrecovered<'a>(&self, mut healed: impl Iterator<Item = &'a NodeId> + Clone) -> Option<NodeId> {
         let is_unstable = |id: &&NodeId| self.nodes.get(id).is_some_and(|node| node.history.unstable.is_some());

@@ -7,22 +7,22 @@ use crate::vocabulary::Vocabulary;
 
 /// A supervisor states a fact with the label `broken` for a violation.
 #[derive(Clone, Copy)]
-pub struct Reported {
+pub struct SupervisorProperty {
     pub name: &'static str,
     pub broken: &'static str,
     /// The label of the fact that shows that it holds. Without one, the heal does.
     pub passed: Option<&'static str>,
 }
 
-pub const INIT: Reported = Reported::new("init", "init_failed");
+pub const INIT: SupervisorProperty = SupervisorProperty::new("init", "init_failed");
 
-impl Reported {
-    pub const fn new(name: &'static str, broken: &'static str) -> Reported {
-        Reported { name, broken, passed: None }
+impl SupervisorProperty {
+    pub const fn new(name: &'static str, broken: &'static str) -> SupervisorProperty {
+        SupervisorProperty { name, broken, passed: None }
     }
 }
 
-impl Checker<Vocabulary> for Reported {
+impl Checker<Vocabulary> for SupervisorProperty {
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>) -> Judgement {
         match observed.what {
             Event::Fact(fact) if is_sentence(fact, self.broken) => Judgement::holds_if(false, || Flaw {

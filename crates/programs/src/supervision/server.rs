@@ -1,36 +1,36 @@
-//! The one driver of [`Health`]: it passes on the events of a server, and carries out the reactions.
+//! The one driver of [`BootHealth`]: it passes on the events of a server, and carries out the reactions.
 
 use std::marker::PhantomData;
 use std::sync::Arc;
 
 use sim::{Io, OPERATOR_FACT, Time};
 
-use super::health::{Health, Reaction};
-use super::moment::Moment;
-use super::policy::{NodePolicy, Rules};
+use super::health::{BootHealth, HealthReaction};
+use super::moment::EventContext;
+use super::policy::{NodePolicy, RecoveryRules};
 use super::reported::state;
-use super::stages::Member;
-use crate::host::event::Event;
+use super::stages::GroupMember;
+use crate::host::event::ServerEvent;
 use crate::vocabulary::Vocabulary;
 
 /// The watch over one boot of a server. `M` knows where its form of test keeps the state of a run.
-pub struct Server<M> {
-    health: Health,
+pub struct ServerMonitor<M> {
+    health: BootHealth,
     member: PhantomData<M>,
 }
 
-impl<M: Member> Server<M> {
-    pub fn boot(policy: Arc<NodePolicy>, rules: Rules, io: &Io<'_, Vocabulary>) -> Server<M> {
+impl<M: GroupMember> ServerMonitor<M> {
+    pub fn boot(policy: Arc<NodePolicy>, rules: RecoveryRules, io: &Io<'_, Vocabulary>) -> ServerMonitor<M> {
         let at = Self::moment(io);
         let health = M::start(io, |node| {
             node.begin(node.history.missing_at_boot(&policy));
-            Health::boot(policy, rules, &mut node.history, at)
+            BootHealth::boot(policy, rules, &mut node.history, at)
         });
-        Server { health, member: PhantomData }
+        ServerMonitor { health, member: PhantomData }
     }
 
-    fn moment(io: &Io<'_, Vocabulary>) -> Moment {
-        Moment {
+    fn moment(io: &Io<'_, Vocabulary>) -> EventContext {
+        EventContext {
             now: io.now(),
             run_time: io.run_time(),
             is_warming_up: io.is_warming_up(),
@@ -41,7 +41,7 @@ impl<M: Member> Server<M> {
 
     /// The caller states that the node is ready, because a new member must join its group first.
     #[must_use]
-    pub fn on(&mut self, event: Event<'_>, io: &mut Io<'_, Vocabulary>) -> Reaction {
+    pub fn on(&mut self, event: ServerEvent<'_>, io: &mut Io<'_, Vocabulary>) -> HealthReaction {
         let at = Self::moment(io);
         let reaction = M::start(io, |node| {
             let mut reaction = self.health.on(event, &mut node.history, at);
@@ -54,11 +54,11 @@ impl<M: Member> Server<M> {
     }
 
     #[must_use]
-    pub fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Reaction {
+    pub fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> HealthReaction {
         if self.deadline().is_some_and(|time| time <= io.now()) {
-            self.on(Event::Deadline, io)
+            self.on(ServerEvent::Deadline, io)
         } else {
-            Reaction::default()
+            HealthReaction::default()
         }
     }
 

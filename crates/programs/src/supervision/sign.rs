@@ -2,36 +2,36 @@
 
 use std::net::SocketAddr;
 
-use super::pattern::Pattern;
-use crate::host::event::Verdict;
+use super::pattern::LinePattern;
+use crate::host::event::ReadinessResult;
 
 #[derive(Clone)]
-pub enum Sign {
-    Line(Pattern),
+pub enum ReadySignal {
+    Line(LinePattern),
     Port(u16),
 }
 
-impl Sign {
+impl ReadySignal {
     pub(crate) fn is_line(&self, line: &str) -> bool {
-        matches!(self, Sign::Line(pattern) if pattern.is_match(line))
+        matches!(self, ReadySignal::Line(pattern) if pattern.is_match(line))
     }
 
     /// Judges a port that the node has opened, if this sign is one.
-    pub(crate) fn judge_port(&self, address: SocketAddr) -> Option<Verdict> {
-        let Sign::Port(wanted) = *self else { return None };
+    pub(crate) fn judge_port(&self, address: SocketAddr) -> Option<ReadinessResult> {
+        let ReadySignal::Port(wanted) = *self else { return None };
         Some(match address.port() {
-            port if port != wanted => Verdict::Failed(format!("opened port {port}")),
+            port if port != wanted => ReadinessResult::Failed(format!("opened port {port}")),
             // Some start scripts first run a private server there.
-            _ if address.ip().is_loopback() => Verdict::Failed("opened it only on loopback".into()),
-            _ => Verdict::Passed,
+            _ if address.ip().is_loopback() => ReadinessResult::Failed("opened it only on loopback".into()),
+            _ => ReadinessResult::Passed,
         })
     }
 
     /// Says that it is missing, as a sentence without its subject.
     pub(crate) fn missing(&self) -> String {
         match self {
-            Sign::Line(_) => "printed no line that matches `ready`".into(),
-            Sign::Port(port) => format!("did not listen on port {port}"),
+            ReadySignal::Line(_) => "printed no line that matches `ready`".into(),
+            ReadySignal::Port(port) => format!("did not listen on port {port}"),
         }
     }
 }

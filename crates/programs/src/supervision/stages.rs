@@ -9,10 +9,10 @@ use sim::{Io, Time};
 
 use super::known;
 use super::reported::{INIT, state};
-use super::startup::NodeStart;
+use super::startup::NodeStartState;
 use crate::diagnostics::ending::after_line;
-use crate::host::exit::Ending;
-use crate::host::supervisor::{Order, Supervisor};
+use crate::host::exit::ExitVerdict;
+use crate::host::supervisor::{Supervisor, SupervisorAction};
 use crate::vocabulary::Vocabulary;
 
 /// The time between two looks at the other processes.
@@ -21,9 +21,9 @@ pub const POLL: Duration = Duration::from_millis(50);
 pub const NOT_ADMITTED: &str = "did not finish its `members.init`";
 
 /// What the stages and the server need to know of a machine's group.
-pub trait Member: Send + Sync + Sized + 'static {
+pub trait GroupMember: Send + Sync + Sized + 'static {
     /// Reads or changes the start of this machine. The action must not call this again.
-    fn start<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut NodeStart) -> T) -> T;
+    fn start<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut NodeStartState) -> T) -> T;
 
     fn must_wait(&self, io: &Io<'_, Vocabulary>) -> bool;
 
@@ -46,35 +46,35 @@ pub trait Member: Send + Sync + Sized + 'static {
     /// Returns the supervisor of a boot without a program.
     fn wait(self, io: &Io<'_, Vocabulary>) -> Box<dyn Supervisor> {
         Self::start(io, |node| node.missing = Some("waited for the groups of `after`".into()));
-        Box::new(Waiting { member: self, deadline: Time::ZERO })
+        Box::new(WaitingSupervisor { member: self, deadline: Time::ZERO })
     }
 
     /// Returns the supervisor of a boot with `init`.
     fn initialise(self, io: &Io<'_, Vocabulary>) -> Box<dyn Supervisor> {
         Self::start(io, |node| node.begin(Some("did not finish its `init`".into())));
-        Box::new(Initialising::new(self, None))
+        Box::new(InitSupervisor::new(self, None))
     }
 }
 
-struct Waiting<M> {
+struct WaitingSupervisor<M> {
     member: M,
     deadline: Time,
 }
 
-impl<M: Member> Supervisor for Waiting<M> {
+impl<M: GroupMember> Supervisor for WaitingSupervisor<M> {
     fn is_spared(&self) -> bool {
         true
     }
 
     fn on_line(&mut self, _: Stream, _: &str, _: &mut Io<'_, Vocabulary>) {}
 
-    fn on_exit(&mut self, _: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
-        Ending::Failed
+    fn on_exit(&mut self, _: &Exit, _: &mut Io<'_, Vocabulary>) -> ExitVerdict {
+        ExitVerdict::Failed
     }
 
-    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         self.deadline = io.now() + POLL;
-        (!self.member.must_wait(io)).then(|| Order::Restart("its turn to start has come".into()))
+        (!self.member.must_wait(io)).then(|| SupervisorAction::Restart("its turn to start has come".into()))
     }
 
     fn deadline(&self) -> Option<Time> {
@@ -83,16 +83,16 @@ impl<M: Member> Supervisor for Waiting<M> {
 }
 
 /// The supervisor of `init`. No operator would start a server on the remains of a crashed `initdb`, so no fault strikes its machine.
-pub struct Initialising<M> {
+pub struct InitSupervisor<M> {
     member: M,
     last_line: Option<String>,
     /// The timeout of `members.init`. That command meets the faults of the other nodes, so it starts again until it succeeds.
     try_until: Option<Time>,
 }
 
-impl<M: Member> Initialising<M> {
-    pub fn new(member: M, try_until: Option<Time>) -> Initialising<M> {
-        Initialising { member, last_line: None, try_until }
+impl<M: GroupMember> InitSupervisor<M> {
+    pub fn new(member: M, try_until: Option<Time>) -> InitSupervisor<M> {
+        InitSupervisor { member, last_line: None, try_until }
     }
 
     fn note_setback(&mut self, ending: &str, io: &Io<'_, Vocabulary>) {
@@ -101,7 +101,7 @@ impl<M: Member> Initialising<M> {
     }
 }
 
-impl<M: Member> Supervisor for Initialising<M> {
+impl<M: GroupMember> Supervisor for InitSupervisor<M> {
     fn is_spared(&self) -> bool {
         true
     }
@@ -117,7 +117,7 @@ impl<M: Member> Supervisor for Initialising<M> {
         }
     }
 
-    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> ExitVerdict {
         if exit.code == 0 {
             M::start(io, |node| node.is_initialised = true);
         } else if self.try_until.is_some() {
@@ -126,13 +126,13 @@ impl<M: Member> Supervisor for Initialising<M> {
             let printed = after_line(self.last_line.take());
             state(INIT.broken, 0, format_args!("ran its `init`, which {}{printed}", exit.reason), io);
         }
-        Ending::Planned
+        ExitVerdict::Planned
     }
 
-    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         (self.try_until? <= io.now()).then(|| {
             self.note_setback("ran for its whole `timeout`", io);
-            Order::Restart("`members.init` ran for its whole `timeout`".into())
+            SupervisorAction::Restart("`members.init` ran for its whole `timeout`".into())
         })
     }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 use sim::internal::labels::RECOVERY;
 use sim::{Case, Event, Fact, Io, NodeId, Observed, PlanEvent, ProcessEvent, WarmUp};
 
-use super::health::History;
+use super::health::HealthHistory;
 use super::reported::state;
 use crate::record::is_sentence;
 use crate::vocabulary::Vocabulary;
@@ -18,7 +18,7 @@ pub const READY: &str = sim::internal::labels::READY;
 pub const RECOVER_WITHIN: Duration = Duration::from_secs(60);
 
 #[derive(Clone, Default)]
-pub struct Startup {
+pub struct StartupProgress {
     /// The groups of which no node has been ready so far.
     starting_groups: BTreeSet<u64>,
     /// The nodes that have not been ready so far.
@@ -29,22 +29,22 @@ pub struct Startup {
     pub core: Option<Vec<NodeId>>,
     /// Whether the run demands no recovery.
     is_optional: bool,
-    pub(super) nodes: BTreeMap<NodeId, NodeStart>,
+    pub(super) nodes: BTreeMap<NodeId, NodeStartState>,
 }
 
 /// What outlasts the boots of a node.
 #[derive(Clone, Default)]
-pub struct NodeStart {
+pub struct NodeStartState {
     /// Whether it has run `init` or its server.
     pub has_begun: bool,
     /// Whether `init` has prepared its present disk.
     pub(crate) is_initialised: bool,
     /// Why it is not ready, as a sentence without its subject.
     pub missing: Option<String>,
-    pub(super) history: History,
+    pub(super) history: HealthHistory,
 }
 
-impl NodeStart {
+impl NodeStartState {
     /// Notes a boot of `init` or of the server.
     pub fn begin(&mut self, missing: Option<String>) {
         (self.has_begun, self.missing) = (true, missing);
@@ -60,13 +60,13 @@ pub fn state_ready(group: usize, io: &mut Io<'_, Vocabulary>) {
     state(READY, group as u64, format_args!("is ready"), io);
 }
 
-impl Startup {
-    pub fn new(case: &Case, groups: usize, spares: &[NodeId]) -> Startup {
-        Startup {
+impl StartupProgress {
+    pub fn new(case: &Case, groups: usize, spares: &[NodeId]) -> StartupProgress {
+        StartupProgress {
             starting_groups: (0..groups as u64).collect(),
             starting: case.nodes.iter().copied().filter(|id| !spares.contains(id)).collect(),
             is_optional: case.unbounded || case.ignored_properties.contains(&format!("{}::{RECOVERY}", case.scenario)),
-            ..Startup::default()
+            ..StartupProgress::default()
         }
     }
 
@@ -93,7 +93,7 @@ impl Startup {
         }
     }
 
-    pub fn node(&mut self, id: NodeId) -> &mut NodeStart {
+    pub fn node(&mut self, id: NodeId) -> &mut NodeStartState {
         self.nodes.entry(id).or_default()
     }
 

@@ -10,9 +10,9 @@ use super::packet::{address_of, process_at};
 
 /// The processes whose addresses do not follow from their ids.
 #[derive(Clone, Default)]
-pub struct Addresses(pub Arc<BTreeMap<NodeId, Ipv4Addr>>);
+pub struct AddressOverrides(pub Arc<BTreeMap<NodeId, Ipv4Addr>>);
 
-impl Addresses {
+impl AddressOverrides {
     /// Returns the address of a machine.
     pub fn of(&self, id: NodeId) -> Ipv4Addr {
         self.0.get(&id).copied().unwrap_or_else(|| address_of(id))

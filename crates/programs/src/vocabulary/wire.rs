@@ -6,36 +6,36 @@ use std::sync::Arc;
 use os::packet::{self as inner, HOPS, Payload, WINDOW, host_of, is_broadcast, v6_of};
 use sim::NodeId;
 
-use super::addresses::Addresses;
+use super::addresses::AddressOverrides;
 use super::packet::{Bytes, Connection, Content, Packet, Segment};
 
 /// The processes that a packet is for.
-pub(crate) enum Receivers {
+pub(crate) enum PacketDestination {
     One(NodeId),
     /// Broadcast or multicast: each other host decides whether it listens.
     All,
 }
 
 /// Returns the processes that a packet of a kernel is for, unless none can have its address.
-pub(crate) fn receivers(packet: &inner::Packet, addresses: &Addresses) -> Option<Receivers> {
+pub(crate) fn receivers(packet: &inner::Packet, addresses: &AddressOverrides) -> Option<PacketDestination> {
     let host = match packet {
         inner::Packet::Segment(host, _) => *host,
         inner::Packet::Datagram(datagram) => match datagram.to.ip() {
-            to if to.is_multicast() || is_broadcast(to) => return Some(Receivers::All),
+            to if to.is_multicast() || is_broadcast(to) => return Some(PacketDestination::All),
             to => host_of(to)?,
         },
     };
-    addresses.owner(host).map(Receivers::One)
+    addresses.owner(host).map(PacketDestination::One)
 }
 
 /// Returns a packet of a kernel for the network, unless no process can have its address.
-pub(crate) fn outgoing(packet: inner::Packet, addresses: &Addresses) -> Option<(Receivers, Packet)> {
+pub(crate) fn outgoing(packet: inner::Packet, addresses: &AddressOverrides) -> Option<(PacketDestination, Packet)> {
     let receivers = receivers(&packet, addresses)?;
     let inner::Segment { connection, from_opener, number, mut expects, acceptor, content } = match packet {
         inner::Packet::Segment(_, segment) => segment,
         inner::Packet::Datagram(datagram) => {
             let packet = match (datagram.from, &receivers, &datagram.payload) {
-                (SocketAddr::V4(from), Receivers::One(_), Payload::Bytes(bytes)) if datagram.hops == HOPS => {
+                (SocketAddr::V4(from), PacketDestination::One(_), Payload::Bytes(bytes)) if datagram.hops == HOPS => {
                     Packet::Datagram { from, to: datagram.to.port(), bytes: Bytes(Arc::from(&bytes[..])) }
                 }
                 _ => Packet::encoded(&datagram),
@@ -65,7 +65,12 @@ pub(crate) fn outgoing(packet: inner::Packet, addresses: &Addresses) -> Option<(
 }
 
 /// Returns a packet of the network for the kernel of its receiver.
-pub(crate) fn incoming(sender: NodeId, receiver: NodeId, packet: Packet, addresses: &Addresses) -> inner::Packet {
+pub(crate) fn incoming(
+    sender: NodeId,
+    receiver: NodeId,
+    packet: Packet,
+    addresses: &AddressOverrides,
+) -> inner::Packet {
     let (sender, own) = (addresses.of(sender), addresses.of(receiver));
     let Segment { connection, from_opener, number, mut expects, acceptor, content } = match (packet.decoded(), packet) {
         (Some(mut datagram), _) => {

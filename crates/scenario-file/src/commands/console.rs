@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use campaign::internal::{Clues, Exit, inert, mistake_of};
 use os::message::{Call, JobId, JobOutput, Output, Stream, signal_text};
-use programs::internal::diagnostics::streams::Streams;
+use programs::internal::diagnostics::streams::LineBuffers;
 use programs::internal::host::listener::{OutputEvent, OutputListener};
-use programs::internal::launch::layout::Layout;
+use programs::internal::launch::layout::ClusterLayout;
 use programs::internal::supervision::startup::READY;
 use sim::internal::Note;
 use sim::internal::labels::{OUTSIDE_PREFIX, WARNING_PREFIX};
@@ -18,7 +18,7 @@ use sim::{
 };
 
 use crate::file::ScenarioFile;
-use crate::model::Action;
+use crate::model::OperatorAction;
 use crate::runtime::operator::{CANCELLED, FIRST_JOB};
 use crate::runtime::properties::CHECK_PASSED;
 use crate::runtime::suite::SUITE_FACT;
@@ -37,11 +37,11 @@ impl ScenarioFile {
         let watch = move |id, time, event: OutputEvent<'_>| {
             shared.lock().unwrap_or_else(PoisonError::into_inner).show(id, time, event)
         };
-        let mut summary = Summary {
+        let mut summary = RunSummary {
             layout: layout.clone(),
-            actions: self.description.actions.iter().map(Action::goal).collect(),
+            actions: self.description.actions.iter().map(OperatorAction::goal).collect(),
             notes: self.description.notes.clone(),
-            ..Summary::default()
+            ..RunSummary::default()
         };
         let (case, outcome) =
             self.run_calmly(seed, OutputListener { traces_calls, watch: Box::new(watch) }, &mut |record| {
@@ -63,10 +63,10 @@ impl ScenarioFile {
 }
 
 struct Console {
-    layout: Layout,
+    layout: ClusterLayout,
     width: usize,
-    begun: BTreeMap<NodeId, Streams>,
-    of_jobs: BTreeMap<(NodeId, JobId), Streams>,
+    begun: BTreeMap<NodeId, LineBuffers>,
+    of_jobs: BTreeMap<(NodeId, JobId), LineBuffers>,
     /// The number of the clients' lines on stdout, by their first word.
     answers: BTreeMap<String, u64>,
     /// What the warm-up has learned of pages and servers.
@@ -77,7 +77,7 @@ struct Console {
 }
 
 impl Console {
-    fn new(layout: Layout) -> Console {
+    fn new(layout: ClusterLayout) -> Console {
         let width =
             (1..=*layout.nodes().end()).map(|number| layout.host_name(NodeId::node(number)).len()).fold(3, usize::max);
         Console {
@@ -96,7 +96,7 @@ impl Console {
         match event {
             OutputEvent::Boot(1) if self.begun.contains_key(&id) => {
                 eprintln!("sim: the run starts again, because it has found a spin loop");
-                (self.begun, self.answers) = ([(id, Streams::default())].into(), BTreeMap::new());
+                (self.begun, self.answers) = ([(id, LineBuffers::default())].into(), BTreeMap::new());
                 self.learned.clear();
             }
             OutputEvent::Learned { sentence, .. } => self.learned.push(sentence.to_owned()),
@@ -153,7 +153,10 @@ impl Console {
     }
 
     fn flush(&mut self, id: NodeId, time: Time) {
-        self.begun.insert(id, Streams::default()).unwrap_or_default().flush(|_, line| self.print(id, time, '|', line));
+        self.begun
+            .insert(id, LineBuffers::default())
+            .unwrap_or_default()
+            .flush(|_, line| self.print(id, time, '|', line));
     }
 
     fn flush_all(&mut self, time: Time) {
@@ -175,8 +178,8 @@ fn describe(Call { thread, text, result, .. }: &Call) -> String {
 }
 
 #[derive(Default)]
-struct Summary {
-    layout: Layout,
+struct RunSummary {
+    layout: ClusterLayout,
     /// The time at which each node first got ready.
     ready: BTreeMap<NodeId, Option<Time>>,
     answers: BTreeMap<String, u64>,
@@ -193,7 +196,7 @@ struct Summary {
     clues: Clues,
 }
 
-impl Summary {
+impl RunSummary {
     fn observe(&mut self, record: &Record) {
         self.clues.observe(record);
         if let Event::Plan(PlanEvent::Struck { item, withheld: Some(reason), .. }) = &record.what {

@@ -5,12 +5,12 @@ use std::io;
 
 use os::image::{Content, Entry};
 use programs::internal::checks::assertions::{DEVICE, VARIABLE};
-use programs::internal::launch::layout::Layout;
+use programs::internal::launch::layout::ClusterLayout;
 use sim::{Prefix, TestCommand};
 
-use super::definition::Definition;
-use crate::image::{Image, Layer};
-use crate::keys::tree::Node;
+use super::definition::ServiceDefinition;
+use crate::image::{Image, MountLayer};
+use crate::keys::tree::SyntaxNode;
 use crate::mistake::{Mistake, Problem};
 use crate::model::TEMPLATES;
 
@@ -18,7 +18,7 @@ pub(super) const OUTPUT: &str = "/.squall/output";
 const STOP_FAULTS: &str = "/.squall/stop_faults";
 const EXCLUSIONS: [&str; 2] = ["com.antithesis.exclude_from_faults", "com.antithesis.exclude.faults"];
 
-pub(super) fn add_files(layer: &mut Layer<'_>) -> io::Result<()> {
+pub(super) fn add_files(layer: &mut MountLayer<'_>) -> io::Result<()> {
     let script = layer
         .text(&format!("#!/bin/sh\nprintf '{{\"squall_stop_faults\":\"%s\"}}\\n' \"${{1:?}}\" > {DEVICE}\n"), 0o755);
     let folder = layer.folder(0o1777, [0; 2]);
@@ -41,16 +41,16 @@ pub(super) fn add_variables(image: &Image, env: &mut BTreeMap<String, String>) {
 }
 
 /// Whether a service has one of the marks that keep the faults of Antithesis away.
-pub(super) fn is_excluded(service: &Definition) -> bool {
+pub(super) fn is_excluded(service: &ServiceDefinition) -> bool {
     service.labels.iter().any(|label| EXCLUSIONS.contains(&label.as_str()))
         || service.attachment.address.is_some_and(|address| matches!(address.octets(), [10, 20, 20, 130..=255]))
 }
 
 /// Finds the commands in the images of these groups, by their names `TEMPLATE/FILE`. `wanted` can list templates.
 pub(super) fn commands<'a>(
-    groups: impl Iterator<Item = (usize, &'a Definition, &'a Image)>,
-    wanted: &Node,
-    layout: &Layout,
+    groups: impl Iterator<Item = (usize, &'a ServiceDefinition, &'a Image)>,
+    wanted: &SyntaxNode,
+    layout: &ClusterLayout,
 ) -> Result<BTreeMap<String, TestCommand>, Mistake> {
     let (names, mut commands, mut owners) = (wanted.clone().texts()?, BTreeMap::new(), BTreeMap::new());
     let is_wanted = |name: &String| !name.starts_with("helper_") && (wanted.is_null() || names.contains(name));

@@ -7,19 +7,19 @@ use campaign::internal::{map_of, try_map_of};
 use os::message::{Confinement, Port};
 
 use super::extension::ServiceKeys;
-use super::mapping::Keys;
-use super::mounts::{Declarations, Mount, Mounts};
-use super::network::{Attachment, Networks};
-use super::restart::Restart;
-use super::variables::{PROJECT, Values, Variables};
+use super::mapping::UnreadKeys;
+use super::mounts::{Mount, Mounts, TopLevelDeclarations};
+use super::network::{NetworkAttachment, Networks};
+use super::restart::RestartSettings;
+use super::variables::{PROJECT, VariableValues, Variables};
 use super::{hardening, ports};
-use crate::image::{HealthCheck, Pull};
+use crate::image::{HealthCheck, PullPolicy};
 use crate::keys::image::signal_of;
 use crate::keys::limits::bytes_of;
 use crate::keys::splitting;
-use crate::keys::table::{Located, Table};
-use crate::keys::tree::{Node, Value};
-use crate::mistake::{Mistake, Position, Problem};
+use crate::keys::table::{KeyTable, Located};
+use crate::keys::tree::{SyntaxNode, SyntaxValue};
+use crate::mistake::{KeyPosition, Mistake, Problem};
 use crate::model::COUNT_MAX;
 
 /// These keys are about the real machine, its share for a container, or the tools of Docker.
@@ -31,12 +31,12 @@ const USUAL: [(&str, &str); 4] =
     [("ipc", "private"), ("ipc", "shareable"), ("runtime", "runc"), ("userns_mode", "host")];
 
 /// A service as its file describes it. Its image has the defaults.
-pub(super) struct Definition {
-    pub(super) at: Position,
+pub(super) struct ServiceDefinition {
+    pub(super) at: KeyPosition,
     /// Its position is that of `build` if the file has no name for it.
     pub(super) image: Located<String>,
     pub(super) has_build: bool,
-    pub(super) pull: Pull,
+    pub(super) pull: PullPolicy,
     pub(super) replicas: u16,
     pub(super) command: Located<Option<Vec<String>>>,
     pub(super) entrypoint: Located<Option<Vec<String>>>,
@@ -53,53 +53,53 @@ pub(super) struct Definition {
     /// Those of the container, from `ports` and `expose`.
     pub(super) ports: BTreeSet<Port>,
     /// Those from `ports`.
-    pub(super) published: ports::Published,
+    pub(super) published: ports::PublishedPorts,
     pub(super) paths: Located<Vec<String>>,
     pub(super) is_read_only: bool,
     pub(super) memory_bytes: Located<Option<u64>>,
     pub(super) confinement: Confinement,
-    pub(super) restart: Restart,
+    pub(super) restart: RestartSettings,
     pub(super) health: Located<Option<HealthCheck>>,
     pub(super) dependencies: BTreeMap<String, Dependency>,
     pub(super) mounts: Vec<Mount>,
     pub(super) shared_memory_size: Option<u64>,
-    pub(super) attachment: Attachment,
+    pub(super) attachment: NetworkAttachment,
     /// The names of its labels and annotations that have a value.
     pub(super) labels: Vec<String>,
     /// Whether a run waits for its exit.
     pub(super) completes: bool,
     /// Its `x-squall`.
-    pub(super) settings: Node,
+    pub(super) settings: SyntaxNode,
 }
 
 pub(super) struct Dependency {
-    pub(super) at: Position,
-    pub(super) condition: Condition,
+    pub(super) at: KeyPosition,
+    pub(super) condition: DependsOnCondition,
     pub(super) is_required: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Condition {
+pub(super) enum DependsOnCondition {
     Started,
     Healthy,
     Completed,
 }
 
-impl Definition {
+impl ServiceDefinition {
     /// Returns none for a service outside of the active profiles.
     pub(super) fn read(
         name: &str,
-        node: Node,
-        declarations: &Declarations,
+        node: SyntaxNode,
+        declarations: &TopLevelDeclarations,
         networks: &Networks,
         variables: &mut Variables<'_>,
-    ) -> Result<Option<Definition>, Mistake> {
+    ) -> Result<Option<ServiceDefinition>, Mistake> {
         let (at, mut keys) = (node.at.clone(), node.keys()?);
         let settings = keys.take("x-squall").keys()?.rest();
         let ServiceKeys { ignore, completes, paths } = ServiceKeys::take(&settings)?;
         ignore.value.texts()?.iter().for_each(|key| _ = keys.take(key));
         let mut deploy = keys.take("deploy").keys()?;
-        let count = |node: Node| {
+        let count = |node: SyntaxNode| {
             node.read(&format!("0 to {COUNT_MAX}"), |text| text.parse().ok().filter(|count| *count <= COUNT_MAX))
         };
         let replicas = count(keys.take("scale"))?.or(count(deploy.take("replicas"))?).unwrap_or(1);
@@ -116,7 +116,7 @@ impl Definition {
         let attachment = networks.attach(name, &mut keys, variables.inputs)?;
         let labels = [keys.take("labels").pairs(&['='])?, keys.take("annotations").pairs(&['='])?].concat();
         let policy = keys.take("pull_policy").unless_empty().read("a policy such as missing, never or build", pull)?;
-        let pull = if image.is_null() { Pull::Never } else { policy.unwrap_or(Pull::IfMissing) };
+        let pull = if image.is_null() { PullPolicy::Never } else { policy.unwrap_or(PullPolicy::IfMissing) };
         let mut resources = deploy.take("resources").keys()?;
         let mut limits = resources.take("limits").keys()?;
         for (node, effect) in [
@@ -135,7 +135,7 @@ impl Definition {
         let published = keys.take("ports").one_or_more();
         let ports = [published.clone(), keys.take("expose").one_or_more()].concat();
         let Mounts { own: mounts, shared_memory_size } = declarations.mounts_of(&mut keys, variables)?;
-        let definition = Definition {
+        let definition = ServiceDefinition {
             image,
             has_build,
             pull,
@@ -155,12 +155,12 @@ impl Definition {
             has_input: keys.take("stdin_open").is_on()? | keys.take("tty").is_on()?,
             has_ports: !ports.is_empty(),
             ports: ports::read(&ports),
-            published: ports::Published::read(&published),
+            published: ports::PublishedPorts::read(&published),
             paths: ports::paths(paths.value)?,
             is_read_only: keys.take("read_only").is_on()?,
             memory_bytes: memory(keys.take("mem_limit"), limits.take("memory"))?,
             confinement: hardening::read(&mut keys, limits.take("pids"), variables.inputs)?,
-            restart: Restart::read(&keys.take("restart"), deploy.take("restart_policy"))?,
+            restart: RestartSettings::read(&keys.take("restart"), deploy.take("restart_policy"))?,
             health: health(keys.take("healthcheck"))?,
             dependencies: dependencies(keys.take("depends_on"), &attachment)?,
             mounts,
@@ -180,21 +180,21 @@ impl Definition {
         Ok(Some(definition))
     }
 
-    pub(super) fn awaits(&self, name: &str, condition: Condition) -> bool {
+    pub(super) fn awaits(&self, name: &str, condition: DependsOnCondition) -> bool {
         self.dependencies.get(name).is_some_and(|dependency| dependency.condition == condition)
     }
 }
 
-pub(super) fn refuse_other_files(node: &Node) -> Result<(), Mistake> {
+pub(super) fn refuse_other_files(node: &SyntaxNode) -> Result<(), Mistake> {
     if node.is_null() { Ok(()) } else { Err(node.at.refuse(Problem::SeveralFiles)) }
 }
 
 /// A run must repeat, so no policy replaces a local image.
-fn pull(policy: &str) -> Option<Pull> {
+fn pull(policy: &str) -> Option<PullPolicy> {
     match policy {
-        "never" | "build" => Some(Pull::Never),
-        "missing" | "if_not_present" | "always" | "refresh" | "daily" | "weekly" => Some(Pull::IfMissing),
-        _ => policy.starts_with("every_").then_some(Pull::IfMissing),
+        "never" | "build" => Some(PullPolicy::Never),
+        "missing" | "if_not_present" | "always" | "refresh" | "daily" | "weekly" => Some(PullPolicy::IfMissing),
+        _ => policy.starts_with("every_").then_some(PullPolicy::IfMissing),
     }
 }
 
@@ -203,15 +203,18 @@ fn is_active(profiles: &[String], variables: &mut Variables<'_>) -> bool {
     profiles.is_empty() || variables.get("COMPOSE_PROFILES").is_some_and(|active| active.split(',').any(is_own))
 }
 
-fn command(node: Node) -> Result<Option<Vec<String>>, Mistake> {
-    if let Value::List(_) = node.value {
+fn command(node: SyntaxNode) -> Result<Option<Vec<String>>, Mistake> {
+    if let SyntaxValue::List(_) = node.value {
         node.texts().map(Some)
     } else {
         node.read("quotes and parentheses in pairs", splitting::split)
     }
 }
 
-fn environment(keys: &mut Keys, variables: &mut Variables<'_>) -> Result<BTreeMap<String, Option<String>>, Mistake> {
+fn environment(
+    keys: &mut UnreadKeys,
+    variables: &mut Variables<'_>,
+) -> Result<BTreeMap<String, Option<String>>, Mistake> {
     let mut own = BTreeMap::new();
     for (name, node) in keys.take("environment").pairs(&['='])? {
         if name.is_empty() || name.contains(['=', '\0']) {
@@ -220,7 +223,7 @@ fn environment(keys: &mut Keys, variables: &mut Variables<'_>) -> Result<BTreeMa
         own.insert(name.clone(), node.optional_text()?.or_else(|| variables.get(&name)));
     }
     // A file can refer to these, even if it sets them too.
-    let mut values = Values::new();
+    let mut values = VariableValues::new();
     let known = map_of(own.clone().into_iter().filter_map(|(name, value)| Some((name, value?))));
     let outer = variables.defaults.clone();
     variables.defaults = map_of(known.into_iter().chain(outer.clone()));
@@ -230,7 +233,7 @@ fn environment(keys: &mut Keys, variables: &mut Variables<'_>) -> Result<BTreeMa
     read.map(|()| map_of(values.into_iter().map(|(name, value)| (name, Some(value))).chain(own)))
 }
 
-fn env_file(node: Node, values: &mut Values, variables: &mut Variables<'_>) -> Result<(), Mistake> {
+fn env_file(node: SyntaxNode, values: &mut VariableValues, variables: &mut Variables<'_>) -> Result<(), Mistake> {
     let (at, mut keys) = (node.at.clone(), node.keys_or("path")?);
     let (path, is_required) = (keys.take("path").text()?, keys.take("required").flag()? != Some(false));
     let is_raw = keys.take("format").unless_empty().read("raw", |text| (text == "raw").then_some(()))?.is_some();
@@ -243,20 +246,20 @@ fn env_file(node: Node, values: &mut Values, variables: &mut Variables<'_>) -> R
     }
 }
 
-fn user(node: Node) -> Result<Option<String>, Mistake> {
+fn user(node: SyntaxNode) -> Result<Option<String>, Mistake> {
     Ok(node.optional_text()?.map(|user| user.trim_end_matches(':').to_owned()).filter(|user| !user.is_empty()))
 }
 
-fn memory(own: Node, of_deploy: Node) -> Result<Located<Option<u64>>, Mistake> {
+fn memory(own: SyntaxNode, of_deploy: SyntaxNode) -> Result<Located<Option<u64>>, Mistake> {
     // For Docker, each unit is binary, and 0 is no limit.
     let bytes = |text: &str| bytes_of(text.to_lowercase().trim_end_matches('b'));
-    let size = |node: Node| Ok(node.read("a size such as 512m", bytes)?.filter(|bytes| *bytes > 0));
+    let size = |node: SyntaxNode| Ok(node.read("a size such as 512m", bytes)?.filter(|bytes| *bytes > 0));
     let (own, of_deploy) = (own.located(size)?, of_deploy.located(size)?);
     Ok(if own.is_some() { own } else { of_deploy })
 }
 
 /// Its position is that of its test, which can be in another file than its other keys.
-fn health(node: Node) -> Result<Located<Option<HealthCheck>>, Mistake> {
+fn health(node: SyntaxNode) -> Result<Located<Option<HealthCheck>>, Mistake> {
     if node.is_null() {
         return node.located(|_| Ok(None));
     }
@@ -282,28 +285,30 @@ fn health(node: Node) -> Result<Located<Option<HealthCheck>>, Mistake> {
     keys.finish("retries start_interval").and(Ok(Located::new(&at, Some(check))))
 }
 
-fn dependencies(node: Node, attachment: &Attachment) -> Result<BTreeMap<String, Dependency>, Mistake> {
+fn dependencies(node: SyntaxNode, attachment: &NetworkAttachment) -> Result<BTreeMap<String, Dependency>, Mistake> {
     let links = attachment
         .links
         .iter()
-        .map(|(_, other)| (other.value.clone(), Node { at: other.at.clone(), value: Value::Null }));
-    let read = |(name, node): (String, Node)| {
+        .map(|(_, other)| (other.value.clone(), SyntaxNode { at: other.at.clone(), value: SyntaxValue::Null }));
+    let read = |(name, node): (String, SyntaxNode)| {
         let (at, mut keys) = (node.at.clone(), node.keys()?);
         let condition = keys
             .take("condition")
             .read("service_started, service_healthy or service_completed_successfully", condition)?;
         let is_required = keys.take("required").flag()? != Some(false);
-        keys.finish("restart")
-            .and(Ok((name, Dependency { at, condition: condition.unwrap_or(Condition::Started), is_required })))
+        keys.finish("restart").and(Ok((
+            name,
+            Dependency { at, condition: condition.unwrap_or(DependsOnCondition::Started), is_required },
+        )))
     };
     try_map_of(links.chain(node.pairs(&[])?).map(read))
 }
 
-pub(super) fn condition(text: &str) -> Option<Condition> {
+pub(super) fn condition(text: &str) -> Option<DependsOnCondition> {
     match text {
-        "service_started" => Some(Condition::Started),
-        "service_healthy" => Some(Condition::Healthy),
-        "service_completed_successfully" => Some(Condition::Completed),
+        "service_started" => Some(DependsOnCondition::Started),
+        "service_healthy" => Some(DependsOnCondition::Healthy),
+        "service_completed_successfully" => Some(DependsOnCondition::Completed),
         _ => None,
     }
 }

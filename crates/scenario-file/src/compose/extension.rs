@@ -2,9 +2,9 @@
 
 use std::marker::PhantomData;
 
-use crate::keys::table::{Kind, Located, Table, tables};
-use crate::keys::tree::{Node, Value};
-use crate::mistake::{Mistake, Position};
+use crate::keys::table::{KeyTable, Located, ValueParser, tables};
+use crate::keys::tree::{SyntaxNode, SyntaxValue};
+use crate::mistake::{KeyPosition, Mistake};
 
 tables! {
     struct ProjectKeys {
@@ -28,14 +28,14 @@ tables! {
 /// A value of the kind `K`, with the lenient spellings of Compose. It stays a node, because a service outside of the active profiles may have any value.
 pub(crate) struct Lenient<K>(PhantomData<K>);
 
-impl<K> Kind for Lenient<K> {
-    type Value = Node;
+impl<K> ValueParser for Lenient<K> {
+    type Value = SyntaxNode;
 
-    fn read(node: &Node) -> Result<Node, Mistake> {
+    fn read(node: &SyntaxNode) -> Result<SyntaxNode, Mistake> {
         Ok(node.clone())
     }
 
-    fn absent(at: &Position) -> Result<Node, Mistake> {
-        Ok(Node { at: at.clone(), value: Value::Null })
+    fn absent(at: &KeyPosition) -> Result<SyntaxNode, Mistake> {
+        Ok(SyntaxNode { at: at.clone(), value: SyntaxValue::Null })
     }
 }

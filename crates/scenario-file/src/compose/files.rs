@@ -10,17 +10,17 @@ use os::image::{Content, Entry};
 use os::message::MountPoint;
 
 use super::antithesis;
-use super::definition::Definition;
-use super::mounts::{MOUNTS_MAX, Mount, SHARED_MEMORY, Source};
+use super::definition::ServiceDefinition;
+use super::mounts::{MOUNTS_MAX, Mount, MountSource, SHARED_MEMORY};
 use super::project::Project;
-use super::sharing::Sharing;
-use crate::image::{Image, Layer};
-use crate::inputs::Inputs;
+use super::sharing::SharedVolumeSources;
+use crate::image::{Image, MountLayer};
+use crate::inputs::InputFiles;
 use crate::keys::table::Located;
 use crate::mistake::{Mistake, Problem};
-use crate::model::nodes::Volume;
+use crate::model::nodes::SharedMount;
 
-pub(super) struct FileSystem {
+pub(super) struct ContainerFileSystem {
     /// The key of its image among the inputs.
     pub(super) key: String,
     pub(super) image: Image,
@@ -36,20 +36,20 @@ const TMPFS_PERMISSIONS: u32 = 0o1777;
 const ROOT: [u32; 2] = [0; 2];
 
 /// All that decides the first content of the mounts.
-struct Contents<'a> {
+struct MountContents<'a> {
     project: &'a Project,
     bases: &'a BTreeMap<&'a String, Image>,
-    origins: Origins<'a>,
-    sharing: Sharing<'a>,
+    origins: VolumeOrigins<'a>,
+    sharing: SharedVolumeSources<'a>,
     /// The folder with the images, which no bind mount shows.
     archives: PathBuf,
 }
 
 /// The image and the path of the folder with which each named volume begins.
-type Origins<'a> = BTreeMap<&'a str, (&'a Image, &'a str)>;
+type VolumeOrigins<'a> = BTreeMap<&'a str, (&'a Image, &'a str)>;
 
 /// Returns one for each of [`Project::all`].
-pub(super) fn of(project: &Project, inputs: &mut Inputs) -> Result<Vec<FileSystem>, Mistake> {
+pub(super) fn of(project: &Project, inputs: &mut InputFiles) -> Result<Vec<ContainerFileSystem>, Mistake> {
     let mut bases = BTreeMap::new();
     for (name, service) in project.all() {
         let image = inputs.image_by(&service.image, project.pull_of(&service.image)).map_err(|problem| {
@@ -61,10 +61,10 @@ pub(super) fn of(project: &Project, inputs: &mut Inputs) -> Result<Vec<FileSyste
         bases.insert(name, image.map_err(|problem| service.image.at.refuse(problem))?.clone());
     }
     let archives = fs::canonicalize(&inputs.origin).unwrap_or_default().join("images");
-    let (origins, sharing) = (origins(project, &bases), Sharing::of(project));
+    let (origins, sharing) = (origins(project, &bases), SharedVolumeSources::of(project));
     sharing.warnings(project).for_each(|warning| inputs.warn(warning));
-    let contents = Contents { project, bases: &bases, origins, sharing, archives };
-    let assemble = |(name, service): (&String, &Definition)| {
+    let contents = MountContents { project, bases: &bases, origins, sharing, archives };
+    let assemble = |(name, service): (&String, &ServiceDefinition)| {
         let (key, base) = (format!("mounts of {name}"), &bases[name]);
         let mounts = mounts(service, base)?;
         // A bundle has it already.
@@ -73,7 +73,7 @@ pub(super) fn of(project: &Project, inputs: &mut Inputs) -> Result<Vec<FileSyste
         }
         let place = |mount: &Mount| Some((mount.target.clone(), contents.sharing.place(&mount.source)?));
         let shared = mounts.iter().filter_map(place).collect();
-        Ok(FileSystem {
+        Ok(ContainerFileSystem {
             image: inputs.images[&key].clone(),
             key,
             mounts,
@@ -85,11 +85,11 @@ pub(super) fn of(project: &Project, inputs: &mut Inputs) -> Result<Vec<FileSyste
 }
 
 /// Docker copies the folder of an image into a volume, with its owner, as long as the volume is empty.
-fn origins<'a>(project: &'a Project, bases: &'a BTreeMap<&String, Image>) -> Origins<'a> {
-    let (mut origins, mut filled) = (Origins::new(), Vec::new());
+fn origins<'a>(project: &'a Project, bases: &'a BTreeMap<&String, Image>) -> VolumeOrigins<'a> {
+    let (mut origins, mut filled) = (VolumeOrigins::new(), Vec::new());
     for (service, image) in project.order.iter().map(|name| (project.definition(name), &bases[name])) {
         for Mount { source, target, .. } in &service.mounts {
-            if let Source::Volume { name: Some(name), copies: true } = &source.value
+            if let MountSource::Volume { name: Some(name), copies: true } = &source.value
                 && folder_at(target, image).is_some()
                 && !filled.contains(&name)
             {
@@ -106,10 +106,10 @@ fn folder_at(path: &str, image: &Image) -> Option<Entry> {
 }
 
 /// Adds an anonymous volume for each `VOLUME` of the image.
-fn mounts(service: &Definition, base: &Image) -> Result<Vec<Mount>, Mistake> {
+fn mounts(service: &ServiceDefinition, base: &Image) -> Result<Vec<Mount>, Mistake> {
     let anonymous = base.defaults.volumes.iter().flat_map(BTreeMap::keys).map(|target| Mount {
         at: service.image.at.clone(),
-        source: Located::new(&service.image.at, Source::Volume { name: None, copies: true }),
+        source: Located::new(&service.image.at, MountSource::Volume { name: None, copies: true }),
         target: target.clone(),
         is_read_only: false,
     });
@@ -122,8 +122,13 @@ fn mounts(service: &Definition, base: &Image) -> Result<Vec<Mount>, Mistake> {
     Ok(mounts.into_iter().map(|(target, mount)| Mount { target, ..mount }).collect())
 }
 
-fn mounted(service: &Definition, base: &Image, mounts: &[Mount], contents: &Contents<'_>) -> Result<Image, Mistake> {
-    let (mut layer, mut defaults) = (Layer::above(base), base.defaults.clone());
+fn mounted(
+    service: &ServiceDefinition,
+    base: &Image,
+    mounts: &[Mount],
+    contents: &MountContents<'_>,
+) -> Result<Image, Mistake> {
+    let (mut layer, mut defaults) = (MountLayer::above(base), base.defaults.clone());
     defaults.user = service.user.value.clone().or(defaults.user);
     defaults.working_dir = service.working_dir.value.clone().or(defaults.working_dir);
     defaults.stop_signal = service.stop_signal.clone().or(defaults.stop_signal);
@@ -148,13 +153,13 @@ fn mounted(service: &Definition, base: &Image, mounts: &[Mount], contents: &Cont
     Ok(image)
 }
 
-fn user_of(service: &Definition, base: &Image) -> [u32; 2] {
+fn user_of(service: &ServiceDefinition, base: &Image) -> [u32; 2] {
     base.ids_of(service.user.as_deref().or(base.defaults.user.as_deref()).unwrap_or_default())
 }
 
-impl Contents<'_> {
+impl MountContents<'_> {
     /// Adds the shared volumes of these mounts. Each service gets the same files for a volume, whichever part it mounts.
-    fn add_volumes(&self, mounts: &[Mount], layer: &mut Layer<'_>) -> Result<(), Mistake> {
+    fn add_volumes(&self, mounts: &[Mount], layer: &mut MountLayer<'_>) -> Result<(), Mistake> {
         let own = mounts.iter().filter_map(|mount| Some((self.sharing.place(&mount.source)?.volume, &mount.at)));
         for (volume, at) in map_of(own) {
             let mut users = Vec::new();
@@ -171,7 +176,7 @@ impl Contents<'_> {
                 layer.make_folder(&place.root()).map_err(|error| at.refuse(error))?;
                 // The node creates a missing folder when it starts. An inner source can be one that a copy leaves out.
                 let adds_nothing = match &*mount.source {
-                    Source::Bind { path, .. } => !Path::new(path).exists(),
+                    MountSource::Bind { path, .. } => !Path::new(path).exists(),
                     other => other.shared_path().is_some_and(|name| name.contains('/')),
                 };
                 if !adds_nothing && layer.find(&place.in_image()).is_none() {
@@ -191,10 +196,16 @@ impl Contents<'_> {
     }
 
     /// Returns the first content of a mount. A real file gets this owner, because its own differs between machines.
-    fn entry(&self, mount: &Mount, base: &Image, owner: [u32; 2], layer: &mut Layer<'_>) -> Result<Entry, Mistake> {
+    fn entry(
+        &self,
+        mount: &Mount,
+        base: &Image,
+        owner: [u32; 2],
+        layer: &mut MountLayer<'_>,
+    ) -> Result<Entry, Mistake> {
         let Mount { source, target, .. } = mount;
         Ok(match &source.value {
-            Source::Bind { path, may_be_missing } => match fs::canonicalize(path) {
+            MountSource::Bind { path, may_be_missing } => match fs::canonicalize(path) {
                 Err(error)
                     if *may_be_missing
                         && error.kind() == io::ErrorKind::NotFound
@@ -206,23 +217,23 @@ impl Contents<'_> {
                     .and_then(|real| layer.real(&real, owner, &self.archives))
                     .map_err(|error| source.at.refuse(Problem::from(error).in_file(path)))?,
             },
-            Source::Volume { name, copies } => {
+            MountSource::Volume { name, copies } => {
                 let own = || folder_at(target, base).filter(|_| *copies).map(|folder| (base, folder));
                 match name.as_deref().map_or_else(own, |name| self.origin(name)) {
                     Some((image, folder)) => layer.of_image(image, folder),
                     None => layer.folder(0o755, ROOT),
                 }
             }
-            Source::Tmpfs { permissions, owner, volume, .. } => {
+            MountSource::Tmpfs { permissions, owner, volume, .. } => {
                 let covered = folder_at(target, base).filter(|_| volume.is_none()).map(|folder| folder.permissions);
                 layer.folder(permissions.or(covered).unwrap_or(TMPFS_PERMISSIONS), *owner)
             }
-            Source::Text { text, permissions, owner } => Entry { owner: *owner, ..layer.text(text, *permissions) },
+            MountSource::Text { text, permissions, owner } => Entry { owner: *owner, ..layer.text(text, *permissions) },
         })
     }
 }
 
-impl FileSystem {
+impl ContainerFileSystem {
     pub(super) fn mount_points(&self, is_read_only: bool) -> Vec<MountPoint> {
         let point = |path: &str, is_read_only, is_tmpfs| MountPoint {
             path: path.to_owned(),
@@ -232,10 +243,12 @@ impl FileSystem {
             source: self.shared.get(path).cloned(),
         };
         // Compose copies a text into the container. Only a mount can put it above a shared one.
-        let own =
-            self.mounts.iter().filter(|it| !matches!(*it.source, Source::Text { .. }) || self.is_shared(&it.target));
+        let own = self
+            .mounts
+            .iter()
+            .filter(|it| !matches!(*it.source, MountSource::Text { .. }) || self.is_shared(&it.target));
         let own = own.map(|mount| match *mount.source {
-            Source::Tmpfs { size, .. } => MountPoint { size, ..point(&mount.target, mount.is_read_only, true) },
+            MountSource::Tmpfs { size, .. } => MountPoint { size, ..point(&mount.target, mount.is_read_only, true) },
             _ => point(&mount.target, mount.is_read_only, false),
         });
         let shared_memory = MountPoint { size: self.shared_memory_size, ..point(SHARED_MEMORY, false, true) };
@@ -253,17 +266,22 @@ impl FileSystem {
     }
 
     /// The mounts whose changes a one-shot service can hand on.
-    pub(super) fn volumes(&self) -> Vec<Volume> {
+    pub(super) fn volumes(&self) -> Vec<SharedMount> {
         let volume = |mount: &Mount| {
             let targets = self.mounts.iter().map(|inner| inner.target.clone());
             let inner =
                 targets.filter(|inner| *inner != mount.target && Path::new(inner).starts_with(&mount.target)).collect();
             let [user, group] = self.image.ids_of(self.image.defaults.user.as_deref().unwrap_or_default());
-            let owner = matches!(*mount.source, Source::Bind { .. }).then_some(Owner { user, group });
-            Some(Volume { owner, source: mount.source.shared_path()?.to_owned(), target: mount.target.clone(), inner })
+            let owner = matches!(*mount.source, MountSource::Bind { .. }).then_some(Owner { user, group });
+            Some(SharedMount {
+                owner,
+                source: mount.source.shared_path()?.to_owned(),
+                target: mount.target.clone(),
+                inner,
+            })
         };
         let is_on_disk =
-            |it: &&Mount| !self.shared.contains_key(&it.target) && !matches!(*it.source, Source::Tmpfs { .. });
+            |it: &&Mount| !self.shared.contains_key(&it.target) && !matches!(*it.source, MountSource::Tmpfs { .. });
         self.mounts.iter().filter(is_on_disk).filter_map(volume).collect()
     }
 }

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use os::message::{Confinement, Quotas};
-use programs::internal::launch::container::Container;
+use programs::internal::launch::container::ContainerSettings;
 
-use super::mapping::Keys;
-use crate::inputs::Inputs;
+use super::mapping::UnreadKeys;
+use crate::inputs::InputFiles;
 use crate::keys::limits::checked;
-use crate::keys::tree::Node;
+use crate::keys::tree::SyntaxNode;
 use crate::mistake::{Mistake, Problem};
 
 /// In the order of their numbers.
@@ -22,7 +22,7 @@ const RESOURCES: &str =
     "cpu fsize data stack core rss nproc nofile memlock as locks sigpending msgqueue nice rtprio rttime";
 
 /// `pids` is the limit under `deploy`.
-pub(super) fn read(keys: &mut Keys, pids: Node, inputs: &mut Inputs) -> Result<Confinement, Mistake> {
+pub(super) fn read(keys: &mut UnreadKeys, pids: SyntaxNode, inputs: &mut InputFiles) -> Result<Confinement, Mistake> {
     let add = keys.take("cap_add");
     let (at, added, dropped) = (add.at.clone(), capabilities(add)?, capabilities(keys.take("cap_drop"))?);
     // As in Docker, a named capability wins over `ALL`, and else `cap_add` wins.
@@ -42,18 +42,18 @@ pub(super) fn read(keys: &mut Keys, pids: Node, inputs: &mut Inputs) -> Result<C
     })
 }
 
-fn capabilities(node: Node) -> Result<u64, Mistake> {
+fn capabilities(node: SyntaxNode) -> Result<u64, Mistake> {
     let set = |name: &str| {
         let name = name.to_uppercase();
         let number = CAPABILITIES.split(' ').position(|own| own == name.strip_prefix("CAP_").unwrap_or(&name));
         number.map(|number| 1 << number).or((name == "ALL").then_some(ALL))
     };
-    let add = |all, node: &Node| Ok(all | node.read("a capability such as IPC_LOCK, or ALL", set)?.unwrap_or(0));
+    let add = |all, node: &SyntaxNode| Ok(all | node.read("a capability such as IPC_LOCK, or ALL", set)?.unwrap_or(0));
     node.one_or_more().iter().try_fold(0, add)
 }
 
 /// Returns whether `no-new-privileges` is on.
-fn security_options(node: Node, inputs: &mut Inputs) -> Result<bool, Mistake> {
+fn security_options(node: SyntaxNode, inputs: &mut InputFiles) -> Result<bool, Mistake> {
     let mut is_on = false;
     for (name, node) in node.pairs(&['=', ':'])? {
         match (&*name, node.scalar()) {
@@ -67,7 +67,7 @@ fn security_options(node: Node, inputs: &mut Inputs) -> Result<bool, Mistake> {
     Ok(is_on)
 }
 
-fn ulimits(node: Node) -> Result<BTreeMap<u32, [u64; 2]>, Mistake> {
+fn ulimits(node: SyntaxNode) -> Result<BTreeMap<u32, [u64; 2]>, Mistake> {
     let mut limits = BTreeMap::new();
     for (name, node) in node.entries()?.into_iter().filter(|(name, node)| !name.starts_with("x-") && !node.is_null()) {
         let resource = (0..).zip(RESOURCES.split(' ')).find(|(_, own)| *own == name);
@@ -82,11 +82,12 @@ fn ulimits(node: Node) -> Result<BTreeMap<u32, [u64; 2]>, Mistake> {
         };
         let highest = if name == "nofile" { Quotas::OPEN_FILES_MAX.into() } else { u64::MAX };
         // -1 means no limit.
-        let limit = |node: &Node| Ok(node.number::<i64>()?.map(|it| it.try_into().unwrap_or(highest).min(highest)));
+        let limit =
+            |node: &SyntaxNode| Ok(node.number::<i64>()?.map(|it| it.try_into().unwrap_or(highest).min(highest)));
         let (soft, hard): (Option<u64>, _) = (limit(&ends[0])?, limit(&ends[1])?);
         if name == "nofile" {
-            checked(Container { open_files: hard, ..Container::default() }, &ends[1].at)?;
-            checked(Container { open_files: soft, ..Container::default() }, &ends[0].at)?;
+            checked(ContainerSettings { open_files: hard, ..ContainerSettings::default() }, &ends[1].at)?;
+            checked(ContainerSettings { open_files: soft, ..ContainerSettings::default() }, &ends[0].at)?;
         }
         // `docker compose config` leaves out a limit of 0.
         let values = match name == "nofile" {
@@ -100,7 +101,7 @@ fn ulimits(node: Node) -> Result<BTreeMap<u32, [u64; 2]>, Mistake> {
 }
 
 /// Returns `somaxconn`.
-fn sysctls(node: Node, inputs: &mut Inputs) -> Result<Option<u32>, Mistake> {
+fn sysctls(node: SyntaxNode, inputs: &mut InputFiles) -> Result<Option<u32>, Mistake> {
     let mut backlog_max = None;
     for (name, node) in node.pairs(&['='])? {
         match (&*name, node.scalar()) {

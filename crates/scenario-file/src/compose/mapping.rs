@@ -5,18 +5,18 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use crate::keys::table::Located;
-use crate::keys::tree::{Node, Value};
-use crate::mistake::{Mistake, Position, Problem};
+use crate::keys::tree::{SyntaxNode, SyntaxValue};
+use crate::mistake::{KeyPosition, Mistake, Problem};
 
 /// The keys of a mapping that nobody has read yet.
-pub(super) struct Keys {
-    at: Position,
-    left: BTreeMap<String, Node>,
+pub(super) struct UnreadKeys {
+    at: KeyPosition,
+    left: BTreeMap<String, SyntaxNode>,
 }
 
-impl Node {
+impl SyntaxNode {
     pub(super) fn is_null(&self) -> bool {
-        matches!(self.value, Value::Null)
+        matches!(self.value, SyntaxValue::Null)
     }
 
     pub(super) fn text(&self) -> Result<String, Mistake> {
@@ -40,20 +40,24 @@ impl Node {
     }
 
     /// Reads a value that can still prove wrong beside an image or another service.
-    pub(super) fn located<T>(self, read: impl FnOnce(Node) -> Result<T, Mistake>) -> Result<Located<T>, Mistake> {
+    pub(super) fn located<T>(self, read: impl FnOnce(SyntaxNode) -> Result<T, Mistake>) -> Result<Located<T>, Mistake> {
         Ok(Located { at: self.at.clone(), is_given: !self.is_null(), value: read(self)? })
     }
 
     /// Takes an empty text, as from a variable that is not set, for a missing value.
-    pub(super) fn unless_empty(self) -> Node {
-        if self.text().is_ok_and(|text| text.is_empty()) { Node { value: Value::Null, ..self } } else { self }
+    pub(super) fn unless_empty(self) -> SyntaxNode {
+        if self.text().is_ok_and(|text| text.is_empty()) {
+            SyntaxNode { value: SyntaxValue::Null, ..self }
+        } else {
+            self
+        }
     }
 
     /// Whether a key with this value asks for nothing.
     pub(super) fn is_off(&self) -> bool {
         match &self.value {
-            Value::List(nodes) => nodes.is_empty(),
-            Value::Map(entries) => entries.is_empty(),
+            SyntaxValue::List(nodes) => nodes.is_empty(),
+            SyntaxValue::Map(entries) => entries.is_empty(),
             _ => self.text().is_ok_and(|text| text.is_empty() || text == "false"),
         }
     }
@@ -80,68 +84,68 @@ impl Node {
         Ok(self.flag()? == Some(true))
     }
 
-    pub(super) fn one_or_more(self) -> Vec<Node> {
+    pub(super) fn one_or_more(self) -> Vec<SyntaxNode> {
         match self.value {
-            Value::Null => Vec::new(),
-            Value::List(nodes) => nodes,
+            SyntaxValue::Null => Vec::new(),
+            SyntaxValue::List(nodes) => nodes,
             _ => vec![self],
         }
     }
 
     pub(super) fn texts(self) -> Result<Vec<String>, Mistake> {
-        self.one_or_more().iter().map(Node::text).collect()
+        self.one_or_more().iter().map(SyntaxNode::text).collect()
     }
 
-    pub(super) fn entries(self) -> Result<BTreeMap<String, Node>, Mistake> {
+    pub(super) fn entries(self) -> Result<BTreeMap<String, SyntaxNode>, Mistake> {
         match self.value {
-            Value::Null => Ok(BTreeMap::new()),
-            Value::Map(entries) => Ok(entries),
+            SyntaxValue::Null => Ok(BTreeMap::new()),
+            SyntaxValue::Map(entries) => Ok(entries),
             _ => Err(self.instead_of("a mapping")),
         }
     }
 
     /// Reads a mapping, or a list of `NAME` and `NAME=VALUE`.
-    pub(super) fn pairs(self, separators: &[char]) -> Result<Vec<(String, Node)>, Mistake> {
-        let Value::List(nodes) = self.value else { return Ok(Vec::from_iter(self.entries()?)) };
-        let split = |node: Node| {
+    pub(super) fn pairs(self, separators: &[char]) -> Result<Vec<(String, SyntaxNode)>, Mistake> {
+        let SyntaxValue::List(nodes) = self.value else { return Ok(Vec::from_iter(self.entries()?)) };
+        let split = |node: SyntaxNode| {
             let text = node.text()?;
             let (name, value) = text
                 .split_once(separators)
-                .map_or((&*text, Value::Null), |(name, value)| (name, Value::Quoted(value.into())));
-            Ok((name.to_owned(), Node { value, ..node }))
+                .map_or((&*text, SyntaxValue::Null), |(name, value)| (name, SyntaxValue::Quoted(value.into())));
+            Ok((name.to_owned(), SyntaxNode { value, ..node }))
         };
         nodes.into_iter().map(split).collect()
     }
 
-    pub(super) fn keys(self) -> Result<Keys, Mistake> {
-        Ok(Keys { at: self.at.clone(), left: self.entries()? })
+    pub(super) fn keys(self) -> Result<UnreadKeys, Mistake> {
+        Ok(UnreadKeys { at: self.at.clone(), left: self.entries()? })
     }
 
     /// Reads a mapping, or a scalar that is short for one of its keys.
-    pub(super) fn keys_or(self, key: &str) -> Result<Keys, Mistake> {
+    pub(super) fn keys_or(self, key: &str) -> Result<UnreadKeys, Mistake> {
         if self.text().is_ok() {
-            Ok(Keys { at: self.at.clone(), left: [(key.to_owned(), self)].into() })
+            Ok(UnreadKeys { at: self.at.clone(), left: [(key.to_owned(), self)].into() })
         } else {
             self.keys()
         }
     }
 }
 
-impl Keys {
+impl UnreadKeys {
     /// A missing key has the value null.
-    pub(super) fn take(&mut self, name: &str) -> Node {
-        self.left.remove(name).unwrap_or_else(|| Node { at: self.at.below(name), value: Value::Null })
+    pub(super) fn take(&mut self, name: &str) -> SyntaxNode {
+        self.left.remove(name).unwrap_or_else(|| SyntaxNode { at: self.at.below(name), value: SyntaxValue::Null })
     }
 
     /// Takes a key only if it has this value.
     pub(super) fn skip_if(&mut self, name: &str, value: &str) {
-        if self.left.get(name).and_then(Node::scalar) == Some(value) {
+        if self.left.get(name).and_then(SyntaxNode::scalar) == Some(value) {
             self.left.remove(name);
         }
     }
 
-    pub(super) fn rest(self) -> Node {
-        Node { at: self.at, value: Value::Map(self.left) }
+    pub(super) fn rest(self) -> SyntaxNode {
+        SyntaxNode { at: self.at, value: SyntaxValue::Map(self.left) }
     }
 
     /// Refuses the keys that are left, apart from extensions and the words of `meaningless`.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use campaign::internal::map_of;
 
 use super::mounts::absolute;
-use crate::keys::tree::{Node, Value};
+use crate::keys::tree::{SyntaxNode, SyntaxValue};
 use crate::mistake::Mistake;
 
 /// Compose merges the last four, which Squall does not read.
@@ -36,15 +36,15 @@ const ITEMS: [&str; 6] = [
 ];
 
 /// Returns a tree without tags. The first file is merged into nothing.
-pub(super) fn merged(base: Node, other: Node) -> Result<Node, Mistake> {
+pub(super) fn merged(base: SyntaxNode, other: SyntaxNode) -> Result<SyntaxNode, Mistake> {
     Ok(merge(Some(base), other, &[])?.unwrap_or_default())
 }
 
 /// Returns none if the key is removed.
-fn merge(base: Option<Node>, other: Node, path: &[&str]) -> Result<Option<Node>, Mistake> {
+fn merge(base: Option<SyntaxNode>, other: SyntaxNode, path: &[&str]) -> Result<Option<SyntaxNode>, Mistake> {
     let is = |patterns: &[&str]| patterns.iter().any(|pattern| matches(pattern, path));
     let base = match base {
-        Some(base) if !base.is_null() && !matches!(other.value, Value::Reset | Value::Override(_)) => base,
+        Some(base) if !base.is_null() && !matches!(other.value, SyntaxValue::Reset | SyntaxValue::Override(_)) => base,
         _ => return Ok(untagged(other)),
     };
     let (of_base, of_other) = (base.at.clone(), other.at.clone());
@@ -65,43 +65,47 @@ fn merge(base: Option<Node>, other: Node, path: &[&str]) -> Result<Option<Node>,
         lists(base.one_or_more(), other.one_or_more(), path)
     } else {
         match (base.value, &other.value) {
-            (Value::Map(entries), _) => mappings(entries, other.entries()?, path)?,
-            (Value::List(nodes), Value::List(_)) => lists(nodes, other.one_or_more(), path),
-            (Value::List(_), _) => return Err(other.instead_of("a list, as in the file that it overrides")),
+            (SyntaxValue::Map(entries), _) => mappings(entries, other.entries()?, path)?,
+            (SyntaxValue::List(nodes), SyntaxValue::List(_)) => lists(nodes, other.one_or_more(), path),
+            (SyntaxValue::List(_), _) => return Err(other.instead_of("a list, as in the file that it overrides")),
             _ => return Ok(untagged(other)),
         }
     };
     // The earlier file is usually right by itself, so a list that is wrong as a whole has got that way here.
-    Ok(Some(Node { at: if let Value::List(_) = value { of_other } else { of_base }, value }))
+    Ok(Some(SyntaxNode { at: if let SyntaxValue::List(_) = value { of_other } else { of_base }, value }))
 }
 
 fn matches(pattern: &str, path: &[&str]) -> bool {
     pattern.split('.').count() == path.len() && pattern.split('.').zip(path).all(|(own, key)| own == "*" || own == *key)
 }
 
-fn untagged(Node { at, value }: Node) -> Option<Node> {
+fn untagged(SyntaxNode { at, value }: SyntaxNode) -> Option<SyntaxNode> {
     let value = match value {
-        Value::Reset => return None,
-        Value::Override(node) => untagged(*node)?.value,
-        Value::List(nodes) => Value::List(nodes.into_iter().filter_map(untagged).collect()),
-        Value::Map(entries) => {
-            Value::Map(map_of(entries.into_iter().filter_map(|(name, node)| Some((name, untagged(node)?)))))
+        SyntaxValue::Reset => return None,
+        SyntaxValue::Override(node) => untagged(*node)?.value,
+        SyntaxValue::List(nodes) => SyntaxValue::List(nodes.into_iter().filter_map(untagged).collect()),
+        SyntaxValue::Map(entries) => {
+            SyntaxValue::Map(map_of(entries.into_iter().filter_map(|(name, node)| Some((name, untagged(node)?)))))
         }
         value => value,
     };
-    Some(Node { at, value })
+    Some(SyntaxNode { at, value })
 }
 
-fn mappings(mut base: BTreeMap<String, Node>, other: BTreeMap<String, Node>, path: &[&str]) -> Result<Value, Mistake> {
+fn mappings(
+    mut base: BTreeMap<String, SyntaxNode>,
+    other: BTreeMap<String, SyntaxNode>,
+    path: &[&str],
+) -> Result<SyntaxValue, Mistake> {
     for (name, node) in other {
         let node = merge(base.remove(&name), node, &[path, &[&name]].concat())?;
         base.extend(node.map(|node| (name, node)));
     }
-    Ok(Value::Map(base))
+    Ok(SyntaxValue::Map(base))
 }
 
 /// An item with the identity of an earlier one takes its place.
-fn lists(base: Vec<Node>, other: Vec<Node>, path: &[&str]) -> Value {
+fn lists(base: Vec<SyntaxNode>, other: Vec<SyntaxNode>, path: &[&str]) -> SyntaxValue {
     let (mut nodes, mut indices) = (Vec::new(), BTreeMap::new());
     for node in base.into_iter().chain(other.into_iter().filter_map(untagged)) {
         match identity(&node, path).map(|identity| *indices.entry(identity).or_insert(nodes.len())) {
@@ -109,12 +113,12 @@ fn lists(base: Vec<Node>, other: Vec<Node>, path: &[&str]) -> Value {
             _ => nodes.push(node),
         }
     }
-    Value::List(nodes)
+    SyntaxValue::List(nodes)
 }
 
-fn identity(node: &Node, path: &[&str]) -> Option<String> {
+fn identity(node: &SyntaxNode, path: &[&str]) -> Option<String> {
     let ["services", _, key @ ..] = path else { return None };
-    let of = |name: &str| if let Value::Map(entries) = &node.value { entries.get(name)?.scalar() } else { None };
+    let of = |name: &str| if let SyntaxValue::Map(entries) = &node.value { entries.get(name)?.scalar() } else { None };
     let target = |folder| Some(absolute(folder, node.scalar().or(of("target")).or(of("source"))?));
     match (key, node.scalar()) {
         (["volumes"], Some(text)) => Some(absolute("/", text.split(':').nth(1).unwrap_or(text))),
@@ -126,28 +130,29 @@ fn identity(node: &Node, path: &[&str]) -> Option<String> {
     }
 }
 
-fn pairs(node: Node, separators: &[char]) -> Result<BTreeMap<String, Node>, Mistake> {
-    let node = if let Value::List(_) = node.value { untagged(node).unwrap_or_default() } else { node };
+fn pairs(node: SyntaxNode, separators: &[char]) -> Result<BTreeMap<String, SyntaxNode>, Mistake> {
+    let node = if let SyntaxValue::List(_) = node.value { untagged(node).unwrap_or_default() } else { node };
     node.pairs(separators).map(map_of)
 }
 
 /// A dependency in a list waits only for the start, whatever an earlier file says.
-fn names(node: Node, path: &[&str]) -> Result<BTreeMap<String, Node>, Mistake> {
-    let is_short = matches!(node.value, Value::List(_)) && path.last() == Some(&"depends_on");
+fn names(node: SyntaxNode, path: &[&str]) -> Result<BTreeMap<String, SyntaxNode>, Mistake> {
+    let is_short = matches!(node.value, SyntaxValue::List(_)) && path.last() == Some(&"depends_on");
     let mut names = pairs(node, &[])?;
     for node in names.values_mut().filter(|_| is_short) {
-        let entry = |(key, text): (&str, &str)| (key.to_owned(), Node { at: node.at.clone(), value: text.into() });
-        node.value = Value::Map([("condition", "service_started"), ("required", "true")].map(entry).into());
+        let entry =
+            |(key, text): (&str, &str)| (key.to_owned(), SyntaxNode { at: node.at.clone(), value: text.into() });
+        node.value = SyntaxValue::Map([("condition", "service_started"), ("required", "true")].map(entry).into());
     }
     Ok(names)
 }
 
 /// A host can have several addresses, so these add up.
-fn hosts(node: Node) -> Result<Vec<Node>, Mistake> {
+fn hosts(node: SyntaxNode) -> Result<Vec<SyntaxNode>, Mistake> {
     let mut hosts = Vec::new();
     for (name, addresses) in untagged(node).unwrap_or_default().pairs(&['=', ':'])? {
         for address in addresses.one_or_more() {
-            hosts.push(Node { value: Value::Quoted(format!("{name}={}", address.text()?)), ..address });
+            hosts.push(SyntaxNode { value: SyntaxValue::Quoted(format!("{name}={}", address.text()?)), ..address });
         }
     }
     Ok(hosts)

@@ -47,31 +47,31 @@ mod zone;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use programs::internal::launch::layout::Layout;
-use programs::internal::stock::Stock;
+use programs::internal::launch::layout::ClusterLayout;
+use programs::internal::stock::StockDatabase;
 use sim::internal::knobs::GRACE_NS;
 use sim::{NodeId, TestCommand};
 
-use self::definition::Condition;
+use self::definition::DependsOnCondition;
 use self::extension::{ProjectKeys, ServiceKeys};
 use self::project::Project;
-use self::service::Parts;
+use self::service::ServiceParts;
 pub(super) use self::variables::Variables;
 use super::keys::server::ServerKeys;
-use super::keys::suite::Container;
-use super::keys::table::{Kind, Located};
-use super::keys::{Cluster, TopKeys};
+use super::keys::suite::SuiteContainer;
+use super::keys::table::{Located, ValueParser};
+use super::keys::{ParsedCluster, TopLevelKeys};
 use super::mistake::{Mistake, Problem};
-use super::model::{Description, TurnRules};
+use super::model::{ScenarioModel, TestCommandRules};
 
 const START_PERIODS_MAX: Duration = Duration::from_secs(3_600);
 /// The default of `stop_grace_period`.
 const GRACE_DEFAULT_NS: u64 = 10_000_000_000;
 
-pub(super) fn read(file_name: &str, text: &str, mut variables: Variables<'_>) -> Result<Description, Mistake> {
+pub(super) fn read(file_name: &str, text: &str, mut variables: Variables<'_>) -> Result<ScenarioModel, Mistake> {
     let project = Project::read(file_name, text, &mut variables)?;
     let (inputs, services) = (variables.inputs, &project.services);
-    let (top, own) = <(TopKeys, ProjectKeys)>::read(&project.settings)?;
+    let (top, own) = <(TopLevelKeys, ProjectKeys)>::read(&project.settings)?;
     let keys = project.all().map(|(_, service)| Ok(<(ServerKeys, ServiceKeys)>::read(&service.settings)?.0));
     let keys = keys.collect::<Result<Vec<_>, Mistake>>()?;
     let awaits_setup = own.setup_complete.flag()?;
@@ -79,20 +79,31 @@ pub(super) fn read(file_name: &str, text: &str, mut variables: Variables<'_>) ->
 
     let systems = files::of(&project, inputs)?;
     let groups = || services.iter().zip(&systems).enumerate();
-    let lasting = groups().filter(|(_, ((name, _), _))| !project.awaits(name, Condition::Completed));
+    let lasting = groups().filter(|(_, ((name, _), _))| !project.awaits(name, DependsOnCondition::Completed));
     let lasting = lasting.map(|(group, ((_, service), files))| (group, service, &files.image));
     let tests = antithesis::commands(lasting, &own.templates, &layout)?;
     let parts = groups().map(|(group, ((name, _), files))| {
         let is_own = |test: &&TestCommand| layout.members(group).any(|id| test.nodes.contains(&id));
-        Parts { name, project: &project, keys: &keys[group], files, tests: tests.values().filter(is_own).collect() }
+        ServiceParts {
+            name,
+            project: &project,
+            keys: &keys[group],
+            files,
+            tests: tests.values().filter(is_own).collect(),
+        }
     });
     let parts = Vec::from_iter(parts);
     let stocks = Vec::from_iter(groups().map(|(_, ((_, service), files))| stock::of(service, &files.image)));
     let of_suite = top.suite.as_ref().map(|(suite, _)| {
         let (position, name) = lender(&project, &stocks, &suite.service)?;
-        let parts =
-            Parts { name, project: &project, keys: &keys[position], files: &systems[position], tests: Vec::new() };
-        Ok::<_, Mistake>(Container {
+        let parts = ServiceParts {
+            name,
+            project: &project,
+            keys: &keys[position],
+            files: &systems[position],
+            tests: Vec::new(),
+        };
+        Ok::<_, Mistake>(SuiteContainer {
             is_stock: stocks.get(position).is_some_and(Option::is_some),
             ..parts.container()?
         })
@@ -111,7 +122,7 @@ pub(super) fn read(file_name: &str, text: &str, mut variables: Variables<'_>) ->
     let start_periods = services.values().filter_map(|service| Some(service.health.as_ref()?.start_period));
     let delays = services.values().filter_map(|service| Some(service.restart.limits?.delay));
     let start_time = start_periods.map(Duration::from_nanos).chain(delays).sum::<Duration>();
-    let cluster = Cluster {
+    let cluster = ParsedCluster {
         at: &project.at,
         groups: parts.iter().map(|it| it.group(spares_drivers, &mut scope)).collect::<Result<_, _>>()?,
         layout,
@@ -119,7 +130,7 @@ pub(super) fn read(file_name: &str, text: &str, mut variables: Variables<'_>) ->
         // An entrypoint runs `initdb` itself, and nobody can tell when that ends.
         calm_start: Some("services start without faults"),
         start_time: start_time.min(START_PERIODS_MAX),
-        turn_rules: TurnRules { awaits_setup: awaits_setup.unwrap_or(!tests.is_empty()), is_rehearsal: false },
+        turn_rules: TestCommandRules { awaits_setup: awaits_setup.unwrap_or(!tests.is_empty()), is_rehearsal: false },
         tests: tests.clone(),
         of_suite: of_suite.transpose()?,
     };
@@ -135,7 +146,7 @@ pub(super) fn read(file_name: &str, text: &str, mut variables: Variables<'_>) ->
 /// Returns the service in whose container a suite runs, with its position. An image that the project builds mostly has its test runner.
 fn lender<'a>(
     project: &'a Project,
-    stocks: &[Option<&Stock>],
+    stocks: &[Option<&StockDatabase>],
     named: &Located<Option<String>>,
 ) -> Result<(usize, &'a str), Mistake> {
     let mut all = project.all().enumerate();
@@ -147,8 +158,8 @@ fn lender<'a>(
     found.map(|(position, (name, _))| (position, name.as_str())).ok_or_else(expected)
 }
 
-fn layout(project: &Project, clients: u16) -> Result<Layout, Mistake> {
-    let mut layout = Layout::with_any_names(
+fn layout(project: &Project, clients: u16) -> Result<ClusterLayout, Mistake> {
+    let mut layout = ClusterLayout::with_any_names(
         project.services.iter().map(|(name, it)| (name.clone(), it.replicas..=it.replicas)).collect(),
     )
     .map_err(|error| project.at.refuse(error))?;

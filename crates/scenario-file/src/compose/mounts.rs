@@ -5,12 +5,12 @@ use std::path::Path;
 
 use os::message::MEMORY_BYTES;
 
-use super::mapping::Keys;
+use super::mapping::UnreadKeys;
 use super::variables::Variables;
 use crate::keys::limits::bytes_of;
 use crate::keys::table::Located;
-use crate::keys::tree::{Node, Value};
-use crate::mistake::{Mistake, Position, Problem};
+use crate::keys::tree::{SyntaxNode, SyntaxValue};
+use crate::mistake::{KeyPosition, Mistake, Problem};
 
 /// The kernel tells mounts apart by one byte.
 pub(super) const MOUNTS_MAX: usize = 250;
@@ -31,14 +31,14 @@ pub(super) struct Mounts {
 #[derive(Clone)]
 pub(super) struct Mount {
     /// That of its target.
-    pub(super) at: Position,
-    pub(super) source: Located<Source>,
+    pub(super) at: KeyPosition,
+    pub(super) source: Located<MountSource>,
     pub(super) target: String,
     pub(super) is_read_only: bool,
 }
 
 #[derive(Clone, PartialEq, Debug)]
-pub(super) enum Source {
+pub(super) enum MountSource {
     /// An absolute path of this machine.
     Bind {
         path: String,
@@ -65,19 +65,19 @@ pub(super) enum Source {
 }
 
 /// The top-level keys to which mounts refer.
-pub(super) struct Declarations {
-    volumes: BTreeMap<String, Node>,
-    configs: BTreeMap<String, Node>,
-    secrets: BTreeMap<String, Node>,
+pub(super) struct TopLevelDeclarations {
+    volumes: BTreeMap<String, SyntaxNode>,
+    configs: BTreeMap<String, SyntaxNode>,
+    secrets: BTreeMap<String, SyntaxNode>,
 }
 
-impl Declarations {
-    pub(super) fn take(top: &mut Keys) -> Result<Declarations, Mistake> {
+impl TopLevelDeclarations {
+    pub(super) fn take(top: &mut UnreadKeys) -> Result<TopLevelDeclarations, Mistake> {
         let [volumes, configs, secrets] = ["volumes", "configs", "secrets"].map(|key| top.take(key).entries());
-        Ok(Declarations { volumes: volumes?, configs: configs?, secrets: secrets? })
+        Ok(TopLevelDeclarations { volumes: volumes?, configs: configs?, secrets: secrets? })
     }
 
-    pub(super) fn mounts_of(&self, service: &mut Keys, variables: &mut Variables<'_>) -> Result<Mounts, Mistake> {
+    pub(super) fn mounts_of(&self, service: &mut UnreadKeys, variables: &mut Variables<'_>) -> Result<Mounts, Mistake> {
         let mut mounts = BTreeMap::new();
         let mut shared_memory_size = docker_size(&service.take("shm_size")).or(Some(SHARED_MEMORY_BYTES));
         for key in ["volumes", "tmpfs", "configs", "secrets"] {
@@ -90,7 +90,7 @@ impl Declarations {
                     _ => file(node, &self.secrets, "/run/secrets", variables)?,
                 };
                 let target = absolute("/", &mount.target);
-                if let (SHARED_MEMORY, Source::Tmpfs { size, .. }) = (&*target, &*mount.source) {
+                if let (SHARED_MEMORY, MountSource::Tmpfs { size, .. }) = (&*target, &*mount.source) {
                     shared_memory_size = *size;
                     continue;
                 } else if !mount.target.starts_with('/') {
@@ -104,12 +104,12 @@ impl Declarations {
         Ok(Mounts { own: mounts.into_values().collect(), shared_memory_size })
     }
 
-    fn short_volume(&self, node: &Node, variables: &mut Variables<'_>) -> Result<Mount, Mistake> {
+    fn short_volume(&self, node: &SyntaxNode, variables: &mut Variables<'_>) -> Result<Mount, Mistake> {
         let text = node.text()?;
         let parts = Vec::from_iter(text.split(':'));
         let has = |option| parts.get(2).is_some_and(|options| options.split(',').any(|it| it == option));
         let (source, target) = match parts[..] {
-            [target] => (Source::Volume { name: None, copies: true }, target),
+            [target] => (MountSource::Volume { name: None, copies: true }, target),
             [path, target] | [path, target, _] if path.starts_with(['.', '/', '~']) => {
                 (bind(path, true, &node.at, variables)?, target)
             }
@@ -121,7 +121,7 @@ impl Declarations {
         Ok(Mount::short(&node.at, source, target, has("ro")))
     }
 
-    fn long_volume(&self, mut keys: Keys, variables: &mut Variables<'_>) -> Result<Mount, Mistake> {
+    fn long_volume(&self, mut keys: UnreadKeys, variables: &mut Variables<'_>) -> Result<Mount, Mistake> {
         let (kind, source) = (keys.take("type"), keys.take("source"));
         let options = keys.take(&kind.text()?);
         let (has_options, mut options) = (!options.is_null(), options.keys()?);
@@ -137,15 +137,22 @@ impl Declarations {
                 let copies = !options.take("nocopy").is_on()?;
                 match self.volume(source.optional_text()?.as_deref(), copies, &source.at, variables)? {
                     // Docker copies when it creates the containers, before any of them has made this folder.
-                    Source::Volume { name: Some(name), .. } if let Some(path) = subpath(options.take("subpath"))? => {
-                        Source::Volume { name: Some(name + &path), copies: false }
+                    MountSource::Volume { name: Some(name), .. }
+                        if let Some(path) = subpath(options.take("subpath"))? =>
+                    {
+                        MountSource::Volume { name: Some(name + &path), copies: false }
                     }
                     whole => whole,
                 }
             }
             "tmpfs" => {
                 let permissions = permissions(&options.take("mode"))?;
-                Source::Tmpfs { permissions, owner: [0; 2], size: docker_size(&options.take("size")), volume: None }
+                MountSource::Tmpfs {
+                    permissions,
+                    owner: [0; 2],
+                    size: docker_size(&options.take("size")),
+                    volume: None,
+                }
             }
             other => {
                 let (expected, received) = ("bind, volume or tmpfs", other.to_owned());
@@ -164,10 +171,10 @@ impl Declarations {
         &self,
         name: Option<&str>,
         copies: bool,
-        at: &Position,
+        at: &KeyPosition,
         variables: &mut Variables<'_>,
-    ) -> Result<Source, Mistake> {
-        let Some(key) = name else { return Ok(Source::Volume { name: None, copies }) };
+    ) -> Result<MountSource, Mistake> {
+        let Some(key) = name else { return Ok(MountSource::Volume { name: None, copies }) };
         let mut keys = declared(key, &self.volumes, at)?;
         if is_external(&keys.take("external")) {
             variables.inputs.warn(format!("the external volume {key} begins without the data that Docker has for it"));
@@ -178,37 +185,42 @@ impl Declarations {
         keys.finish("labels")?;
         let (at, mut options) = (options.at.clone(), options.keys()?);
         match options.take("type").optional_text()?.as_deref() {
-            None => options.finish("").and(Ok(Source::Volume { name: Some(name), copies })),
+            None => options.finish("").and(Ok(MountSource::Volume { name: Some(name), copies })),
             Some("tmpfs") => Ok(tmpfs_with(&options.take("o").optional_text()?.unwrap_or_default(), Some(name))),
             Some(_) => Err(at.refuse(Problem::UnsupportedKey)),
         }
     }
 }
 
-fn declared(name: &str, all: &BTreeMap<String, Node>, at: &Position) -> Result<Keys, Mistake> {
+fn declared(name: &str, all: &BTreeMap<String, SyntaxNode>, at: &KeyPosition) -> Result<UnreadKeys, Mistake> {
     all.get(name).ok_or_else(|| at.refuse(Problem::Undeclared(name.to_owned())))?.clone().keys()
 }
 
 /// Returns it with a leading slash, unless it means the whole volume.
-fn subpath(node: Node) -> Result<Option<String>, Mistake> {
+fn subpath(node: SyntaxNode) -> Result<Option<String>, Mistake> {
     let is_inside = |path: &str| !path.starts_with('/') && path.split('/').all(|name| name != "..");
     let path = node.read("a relative path without `..`", |path| is_inside(path).then(|| absolute("/", path)))?;
     Ok(path.filter(|path| path != "/"))
 }
 
 /// An old form has a mapping with the name.
-fn is_external(node: &Node) -> bool {
+fn is_external(node: &SyntaxNode) -> bool {
     node.is_on() != Ok(false)
 }
 
-fn bind(path: &str, may_be_missing: bool, at: &Position, variables: &mut Variables<'_>) -> Result<Source, Mistake> {
+fn bind(
+    path: &str,
+    may_be_missing: bool,
+    at: &KeyPosition,
+    variables: &mut Variables<'_>,
+) -> Result<MountSource, Mistake> {
     let path = path
         .strip_prefix('~')
         .map_or(path.to_owned(), |rest| format!("{}/{rest}", variables.get("HOME").unwrap_or_default()));
     let path = absolute(&variables.inputs.origin, &path);
     // This is the usual way to hide a file of an image.
     if path == "/dev/null" {
-        return Ok(Source::Text { text: String::new(), permissions: 0o666, owner: [0; 2] });
+        return Ok(MountSource::Text { text: String::new(), permissions: 0o666, owner: [0; 2] });
     }
     let path = variables.inputs.without_links(path);
     if path == "/"
@@ -217,10 +229,10 @@ fn bind(path: &str, may_be_missing: bool, at: &Position, variables: &mut Variabl
     {
         return Err(at.refuse(Problem::ReservedSource(path)));
     }
-    Ok(Source::Bind { path, may_be_missing })
+    Ok(MountSource::Bind { path, may_be_missing })
 }
 
-fn tmpfs(node: &Node) -> Result<Mount, Mistake> {
+fn tmpfs(node: &SyntaxNode) -> Result<Mount, Mistake> {
     let text = node.text()?;
     let (target, options) = text.split_once(':').unwrap_or((&text, ""));
     let is_read_only = options.split(',').any(|option| option == "ro");
@@ -228,13 +240,13 @@ fn tmpfs(node: &Node) -> Result<Mount, Mistake> {
 }
 
 /// Reads options such as `mode=750,uid=7,size=1m`.
-fn tmpfs_with(options: &str, volume: Option<String>) -> Source {
+fn tmpfs_with(options: &str, volume: Option<String>) -> MountSource {
     let number =
         |key, radix| options.split(',').find_map(|option| u32::from_str_radix(option.strip_prefix(key)?, radix).ok());
     let (permissions, owner) =
         (number("mode=", 8).map(|mode| mode & 0o7777), ["uid=", "gid="].map(|key| number(key, 10).unwrap_or(0)));
     let size = options.rsplit(',').find_map(|option| option.strip_prefix("size=")).and_then(linux_size);
-    Source::Tmpfs { permissions, owner, size, volume }
+    MountSource::Tmpfs { permissions, owner, size, volume }
 }
 
 /// Reads the size of a tmpfs, such as `64m` or `10%`. 0 is no limit.
@@ -247,14 +259,14 @@ fn linux_size(text: &str) -> Option<u64> {
 }
 
 /// For Docker, `1gb` is `1g`.
-fn docker_size(node: &Node) -> Option<u64> {
+fn docker_size(node: &SyntaxNode) -> Option<u64> {
     linux_size(node.text().ok()?.trim_end_matches(['b', 'B']))
 }
 
 /// Reads a config or a secret. As in Docker, its mode and owner do not apply to a real file.
 fn file(
-    node: Node,
-    all: &BTreeMap<String, Node>,
+    node: SyntaxNode,
+    all: &BTreeMap<String, SyntaxNode>,
     folder: &str,
     variables: &mut Variables<'_>,
 ) -> Result<Mount, Mistake> {
@@ -271,16 +283,16 @@ fn file(
     let permissions = permissions(&keys.take("mode"))?.unwrap_or(0o444);
     let variable = declared.take("environment").read("a variable that is set", |name| variables.get(name))?;
     let source = match declared.take("content").optional_text()?.or(variable) {
-        Some(text) => Located::new(&place.at, Source::Text { text, permissions, owner }),
+        Some(text) => Located::new(&place.at, MountSource::Text { text, permissions, owner }),
         None => declared.take("file").located(|file| bind(&file.text()?, false, &file.at, variables))?,
     };
-    let is_read_only = matches!(*source, Source::Bind { .. });
+    let is_read_only = matches!(*source, MountSource::Bind { .. });
     keys.finish("").and(declared.finish("labels name")).and(Ok(Mount { at: place.at, source, target, is_read_only }))
 }
 
 /// A number without quotes has become decimal.
-fn permissions(node: &Node) -> Result<Option<u32>, Mistake> {
-    let radix = if matches!(node.value, Value::Quoted(_)) { 8 } else { 10 };
+fn permissions(node: &SyntaxNode) -> Result<Option<u32>, Mistake> {
+    let radix = if matches!(node.value, SyntaxValue::Quoted(_)) { 8 } else { 10 };
     node.read("a mode such as 0440", |text| u32::from_str_radix(text, radix).ok().filter(|mode| *mode <= 0o7777))
 }
 
@@ -299,23 +311,23 @@ pub(super) fn absolute(folder: &str, path: &str) -> String {
 
 impl Mount {
     /// A mount that is written as one text.
-    fn short(at: &Position, source: Source, target: &str, is_read_only: bool) -> Mount {
+    fn short(at: &KeyPosition, source: MountSource, target: &str, is_read_only: bool) -> Mount {
         Mount { at: at.clone(), source: Located::new(at, source), target: target.to_owned(), is_read_only }
     }
 }
 
-impl Source {
+impl MountSource {
     /// The path by which other services can mount it. That of a volume is its name.
     pub(super) fn shared_path(&self) -> Option<&str> {
         match self {
-            Source::Bind { path, .. }
-            | Source::Volume { name: Some(path), .. }
-            | Source::Tmpfs { volume: Some(path), .. } => Some(path),
+            MountSource::Bind { path, .. }
+            | MountSource::Volume { name: Some(path), .. }
+            | MountSource::Tmpfs { volume: Some(path), .. } => Some(path),
             _ => None,
         }
     }
 
-    pub(super) fn overlaps(&self, other: &Source) -> bool {
+    pub(super) fn overlaps(&self, other: &MountSource) -> bool {
         let paths = self.shared_path().map(Path::new).zip(other.shared_path().map(Path::new));
         paths.is_some_and(|(one, other)| one.starts_with(other) || other.starts_with(one))
     }

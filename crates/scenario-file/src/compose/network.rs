@@ -7,18 +7,18 @@ use std::sync::Arc;
 
 use campaign::internal::map_of;
 use os::zone::Zone;
-use programs::internal::launch::layout::{Hosts, Layout, Names};
-use programs::internal::vocabulary::addresses::Addresses;
+use programs::internal::launch::layout::{ClusterLayout, HostTable, HostTables};
+use programs::internal::vocabulary::addresses::AddressOverrides;
 use programs::internal::vocabulary::packet::address_of;
 use sim::NodeId;
 
-use super::mapping::Keys;
+use super::mapping::UnreadKeys;
 use super::variables::{PROJECT, Variables};
-use super::zone::{self, Domain, Member, Search};
-use crate::inputs::Inputs;
+use super::zone::{self, DnsContainer, DnsNetwork, DnsSearchSettings};
+use crate::inputs::InputFiles;
 use crate::keys::table::Located;
-use crate::keys::tree::Node;
-use crate::mistake::{Mistake, Position, Problem};
+use crate::keys::tree::SyntaxNode;
+use crate::mistake::{KeyPosition, Mistake, Problem};
 use crate::model::COUNT_MAX;
 
 const DEFAULT: &str = "default";
@@ -48,8 +48,8 @@ struct Network {
 }
 
 /// How a service appears on the network.
-pub(super) struct Attachment {
-    at: Position,
+pub(super) struct NetworkAttachment {
+    at: KeyPosition,
     pub(super) hostname: Option<String>,
     container_name: Option<String>,
     pub(super) address: Option<Ipv4Addr>,
@@ -58,13 +58,13 @@ pub(super) struct Attachment {
     /// Further names that only it resolves: for other services, and for addresses.
     pub(super) links: Vec<(String, Located<String>)>,
     extra_hosts: Vec<(String, Ipv4Addr)>,
-    search: Search,
+    search: DnsSearchSettings,
 }
 
 impl Networks {
-    pub(super) fn read(node: Node, is_named: bool, variables: &mut Variables<'_>) -> Result<Networks, Mistake> {
+    pub(super) fn read(node: SyntaxNode, is_named: bool, variables: &mut Variables<'_>) -> Result<Networks, Mistake> {
         let (project, mut declared) = (variables.get(PROJECT).unwrap_or_default(), BTreeMap::new());
-        for (key, network) in [(DEFAULT.to_owned(), Node::default())].into_iter().chain(node.entries()?) {
+        for (key, network) in [(DEFAULT.to_owned(), SyntaxNode::default())].into_iter().chain(node.entries()?) {
             let (mut keys, mut subnet) = (network.keys()?, None);
             keys.take("driver").support("bridge or overlay", |driver| matches!(driver, "bridge" | "overlay"))?;
             for pool in keys.take("ipam").keys()?.take("config").one_or_more() {
@@ -87,7 +87,12 @@ impl Networks {
         Ok(Networks { project, is_named, declared })
     }
 
-    pub(super) fn attach(&self, name: &str, service: &mut Keys, inputs: &mut Inputs) -> Result<Attachment, Mistake> {
+    pub(super) fn attach(
+        &self,
+        name: &str,
+        service: &mut UnreadKeys,
+        inputs: &mut InputFiles,
+    ) -> Result<NetworkAttachment, Mistake> {
         let hostname = service.take("hostname").unless_empty().read(NAME, host_name)?;
         let container_name = service.take("container_name").unless_empty().read(NAME, host_name)?;
         let own = [Some(name.to_owned()), container_name.clone(), hostname.clone()];
@@ -95,7 +100,7 @@ impl Networks {
         let (mut at, mut address, mut names) = (networks.at.clone(), None, BTreeMap::new());
         let mut networks = networks.pairs(&[])?;
         if networks.is_empty() {
-            networks.push((DEFAULT.into(), Node::default()));
+            networks.push((DEFAULT.into(), SyntaxNode::default()));
         }
         for (network, node) in networks {
             if !self.declared.contains_key(&network) {
@@ -121,7 +126,7 @@ impl Networks {
             );
             keys.finish("gw_priority priority")?;
         }
-        let link = |(other, alias): (String, Node)| {
+        let link = |(other, alias): (String, SyntaxNode)| {
             Ok((alias.read(NAME, host_name)?.unwrap_or(other.clone()), Located::new(&alias.at, other)))
         };
         let links = service.take("links").pairs(&[':'])?.into_iter().map(link).collect::<Result<_, Mistake>>()?;
@@ -136,22 +141,23 @@ impl Networks {
                 }
             }
         }
-        let search = Search { domains: words(service.take("dns_search"))?, options: words(service.take("dns_opt"))? };
-        Ok(Attachment { at, hostname, container_name, address, names, links, extra_hosts, search })
+        let search =
+            DnsSearchSettings { domains: words(service.take("dns_search"))?, options: words(service.take("dns_opt"))? };
+        Ok(NetworkAttachment { at, hostname, container_name, address, names, links, extra_hosts, search })
     }
 
     /// Whether all networks of a service are internal.
-    pub(super) fn isolate(&self, service: &Attachment) -> bool {
+    pub(super) fn isolate(&self, service: &NetworkAttachment) -> bool {
         service.names.keys().all(|network| self.declared[network].is_internal)
     }
 
     /// Gives the nodes their addresses and names. There is one service for each group.
-    pub(super) fn connect(&self, services: &[&Attachment], layout: &mut Layout) -> Result<(), Mistake> {
+    pub(super) fn connect(&self, services: &[&NetworkAttachment], layout: &mut ClusterLayout) -> Result<(), Mistake> {
         let nodes = Vec::from_iter(
             services.iter().enumerate().flat_map(|(group, it)| layout.members(group).map(move |id| (id, *it))),
         );
-        (layout.addresses, layout.hosts) = (self.addresses(&nodes)?, Some(Hosts::default()));
-        let visible = |viewer: Option<&Attachment>| {
+        (layout.addresses, layout.hosts) = (self.addresses(&nodes)?, Some(HostTables::default()));
+        let visible = |viewer: Option<&NetworkAttachment>| {
             let mut hosts = BTreeSet::new();
             for (id, service) in &nodes {
                 for (_, names) in
@@ -165,7 +171,7 @@ impl Networks {
             }
             hosts
         };
-        let of_node = |(id, service): &(NodeId, &Attachment)| {
+        let of_node = |(id, service): &(NodeId, &NetworkAttachment)| {
             let own = (service.hostname.clone().unwrap_or_else(|| layout.host_name(*id)), layout.addresses.of(*id));
             let first = Vec::from_iter([own].into_iter().chain(service.extra_hosts.clone()));
             // In Docker these are in `/etc/hosts`, which comes before DNS.
@@ -174,19 +180,27 @@ impl Networks {
             );
             let short = service.hostname.as_ref().and_then(|name| name.split_once('.')).map(|(short, _)| short);
             let local = first.iter().cloned().chain(short.map(|short| (short.to_owned(), first[0].1))).collect();
-            (*id, Names { local, zone: self.zone(Some(service), services, layout), listed: [first, others].concat() })
+            (
+                *id,
+                HostTable { local, zone: self.zone(Some(service), services, layout), listed: [first, others].concat() },
+            )
         };
         let zone = self.zone(None, services, layout);
-        let of_clients = Names { local: Vec::new(), zone, listed: Vec::from_iter(visible(None)) };
-        layout.hosts = Some(Hosts { of_nodes: map_of(nodes.iter().map(of_node)), of_clients });
+        let of_clients = HostTable { local: Vec::new(), zone, listed: Vec::from_iter(visible(None)) };
+        layout.hosts = Some(HostTables { of_nodes: map_of(nodes.iter().map(of_node)), of_clients });
         Ok(())
     }
 
     /// Returns what a service or a client finds in DNS.
-    fn zone(&self, viewer: Option<&Attachment>, services: &[&Attachment], layout: &Layout) -> Zone {
+    fn zone(
+        &self,
+        viewer: Option<&NetworkAttachment>,
+        services: &[&NetworkAttachment],
+        layout: &ClusterLayout,
+    ) -> Zone {
         let of = |project: &str| {
             let domains = self.domains(project, viewer, services, layout);
-            zone::of(domains, viewer.map_or(&Search::default(), |it| &it.search))
+            zone::of(domains, viewer.map_or(&DnsSearchSettings::default(), |it| &it.search))
         };
         if self.is_named {
             return of(&self.project);
@@ -200,15 +214,15 @@ impl Networks {
     fn domains(
         &self,
         project: &str,
-        viewer: Option<&Attachment>,
-        services: &[&Attachment],
-        layout: &Layout,
-    ) -> Vec<Domain> {
-        let member = |service: &Attachment, names: &[String], id: NodeId, number: u16| {
+        viewer: Option<&NetworkAttachment>,
+        services: &[&NetworkAttachment],
+        layout: &ClusterLayout,
+    ) -> Vec<DnsNetwork> {
+        let member = |service: &NetworkAttachment, names: &[String], id: NodeId, number: u16| {
             let numbered = format!("{}-{number}", names[0]);
             let container = service.container_name.clone().unwrap_or_else(|| format!("{project}-{numbered}"));
             let links = viewer.iter().flat_map(|it| &it.links).filter(|(_, other)| other.value == names[0]);
-            Member {
+            DnsContainer {
                 address: layout.addresses.of(id),
                 // The last one stands for the id of the container.
                 names: [&[container], names, &[layout.host_name(id)]].concat(),
@@ -222,19 +236,19 @@ impl Networks {
                 let Some(names) = service.names.get(key) else { continue };
                 members.extend(layout.members(group).zip(1..).map(|(id, number)| member(service, names, id, number)));
             }
-            Domain { name: name.clone().unwrap_or_else(|| format!("{project}_{key}")), has_v6: *has_v6, members }
+            DnsNetwork { name: name.clone().unwrap_or_else(|| format!("{project}_{key}")), has_v6: *has_v6, members }
         });
         domains.collect()
     }
 
-    fn addresses(&self, nodes: &[(NodeId, &Attachment)]) -> Result<Addresses, Mistake> {
+    fn addresses(&self, nodes: &[(NodeId, &NetworkAttachment)]) -> Result<AddressOverrides, Mistake> {
         let mut owners = BTreeMap::new();
         for (id, service) in nodes {
             if let Some(address) = service.address.filter(|address| owners.insert(*address, *id).is_some()) {
                 return Err(service.at.refuse(Problem::TakenAddress(address)));
             }
         }
-        let subnet = |service: &Attachment| {
+        let subnet = |service: &NetworkAttachment| {
             service.names.keys().map(|network| self.declared[network].subnet.clone()).find(|it| !it.is_empty())
         };
         let others = nodes.iter().filter(|(_, it)| it.address.is_none()).map(|(id, service)| (*id, subnet(service)));
@@ -244,7 +258,7 @@ impl Networks {
             owners.insert(wanted.find(|address| !owners.contains_key(address)).expect("there are few processes"), id);
         }
         let moved = owners.into_iter().filter(|(address, id)| *address != address_of(*id));
-        Ok(Addresses(Arc::new(map_of(moved.map(|(address, id)| (id, address))))))
+        Ok(AddressOverrides(Arc::new(map_of(moved.map(|(address, id)| (id, address))))))
     }
 }
 
@@ -254,7 +268,7 @@ pub(super) fn host_name(text: &str) -> Option<String> {
 }
 
 /// Reads the values for a line of `/etc/resolv.conf`.
-fn words(node: Node) -> Result<Vec<String>, Mistake> {
+fn words(node: SyntaxNode) -> Result<Vec<String>, Mistake> {
     let word = |text: &str| (!text.contains(char::is_whitespace)).then(|| text.to_owned());
     node.one_or_more().into_iter().filter_map(|it| it.unless_empty().read("one word", word).transpose()).collect()
 }

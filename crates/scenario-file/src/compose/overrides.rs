@@ -2,23 +2,23 @@
 
 use super::mounts::absolute;
 use super::variables::Variables;
-use crate::mistake::{Mistake, Position, Problem};
+use crate::mistake::{KeyPosition, Mistake, Problem};
 
 /// Without `--file`, Compose takes the first file of each list that exists.
 const NAMES: [&str; 4] = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 const OVERRIDES: [&str; 4] =
     ["compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml"];
 
-pub(super) struct File {
-    pub(super) top: Position,
+pub(super) struct ComposeFile {
+    pub(super) top: KeyPosition,
     pub(super) text: String,
 }
 
 /// Returns the named file, and then those that override it.
 ///
 /// A user must name a file, so that cannot mean `--file`. The others apply if it is the one with which `docker compose` in its folder begins.
-pub(super) fn files(name: &str, text: &str, variables: &mut Variables<'_>) -> Result<Vec<File>, Mistake> {
-    let mut files = vec![File { top: Position::default(), text: text.to_owned() }];
+pub(super) fn files(name: &str, text: &str, variables: &mut Variables<'_>) -> Result<Vec<ComposeFile>, Mistake> {
+    let mut files = vec![ComposeFile { top: KeyPosition::default(), text: text.to_owned() }];
     let (listed, separator) = (variables.get("COMPOSE_FILE"), variables.get("COMPOSE_PATH_SEPARATOR"));
     let inputs = &mut *variables.inputs;
     let separator = separator.as_deref().filter(|it| !it.is_empty()).unwrap_or(":");
@@ -38,16 +38,16 @@ pub(super) fn files(name: &str, text: &str, variables: &mut Variables<'_>) -> Re
         None => Vec::new(),
     };
     for other in candidates {
-        let refuse = |problem: Problem| Position::in_file(other).refuse(problem);
+        let refuse = |problem: Problem| KeyPosition::in_file(other).refuse(problem);
         let Some(text) = inputs.settings(other).map_err(refuse)? else {
-            Position::in_file(other).require(listed.is_none(), "this file, because COMPOSE_FILE lists it")?;
+            KeyPosition::in_file(other).require(listed.is_none(), "this file, because COMPOSE_FILE lists it")?;
             continue;
         };
         inputs.warn(format!("merging {other} into {name}"));
         // So a case warns if the file has changed.
         inputs.copies.insert(format!("text of {other}"), text.clone().into());
-        files[0].top = Position::in_file(name);
-        files.push(File { top: Position::in_file(other), text });
+        files[0].top = KeyPosition::in_file(name);
+        files.push(ComposeFile { top: KeyPosition::in_file(other), text });
         if listed.is_none() {
             break;
         }

@@ -9,7 +9,7 @@ use clients::internal::poller::is_path;
 use os::message::Port;
 
 use crate::keys::table::Located;
-use crate::keys::tree::Node;
+use crate::keys::tree::SyntaxNode;
 use crate::mistake::Mistake;
 use crate::model::traffic::PATHS_MAX;
 
@@ -21,11 +21,11 @@ const LOCALHOST: &str = "localhost";
 
 /// The TCP ports of a container in `ports`, each with the hosts and ports at which a browser finds it.
 #[derive(Clone, Default)]
-pub(super) struct Published(BTreeMap<u16, Vec<(String, u16)>>);
+pub(super) struct PublishedPorts(BTreeMap<u16, Vec<(String, u16)>>);
 
-impl Published {
-    pub(super) fn read(entries: &[Node]) -> Published {
-        let mut published = Published::default();
+impl PublishedPorts {
+    pub(super) fn read(entries: &[SyntaxNode]) -> PublishedPorts {
+        let mut published = PublishedPorts::default();
         for text in entries.iter().filter_map(short_form) {
             let mut parts = text.rsplitn(3, ':').skip(1);
             let (outer, host) = (parts.next().and_then(range), parts.next().unwrap_or_default());
@@ -58,7 +58,7 @@ impl Published {
 }
 
 /// Reads the entries of `ports` and `expose`, in their short and their long form.
-pub(super) fn read(entries: &[Node]) -> BTreeSet<Port> {
+pub(super) fn read(entries: &[SyntaxNode]) -> BTreeSet<Port> {
     entries.iter().filter_map(short_form).flat_map(|text| parse(&text)).collect()
 }
 
@@ -71,9 +71,9 @@ pub(super) fn parse(text: &str) -> Vec<Port> {
 }
 
 /// Reads the key `paths`, with the pages that the default traffic requests on these ports.
-pub(super) fn paths(node: Node) -> Result<Located<Vec<String>>, Mistake> {
+pub(super) fn paths(node: SyntaxNode) -> Result<Located<Vec<String>>, Mistake> {
     let expected = "a path such as /api/items, in ASCII and without spaces or `#`";
-    let path = |node: &Node| {
+    let path = |node: &SyntaxNode| {
         node.text().and_then(|it| if is_path(&it) { Ok(it) } else { Err(node.at.unexpected(it, expected)) })
     };
     let mut paths = node.located(|node| node.one_or_more().iter().map(path).collect::<Result<Vec<_>, _>>())?;
@@ -83,7 +83,7 @@ pub(super) fn paths(node: Node) -> Result<Located<Vec<String>>, Mistake> {
     Ok(paths)
 }
 
-fn short_form(entry: &Node) -> Option<String> {
+fn short_form(entry: &SyntaxNode) -> Option<String> {
     let mut keys = entry.clone().keys_or("target").ok()?;
     let mut text = keys.take("target").text().ok()?;
     if let Ok(outer) = keys.take("published").text() {

@@ -4,30 +4,30 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use campaign::internal::map_of;
 
-use super::definition::{Condition, Definition, refuse_other_files};
-use super::mounts::{Declarations, absolute};
+use super::definition::{DependsOnCondition, ServiceDefinition, refuse_other_files};
+use super::mounts::{TopLevelDeclarations, absolute};
 use super::network::{Networks, host_name};
-use super::overrides::{self, File};
+use super::overrides::{self, ComposeFile};
 use super::variables::{PROJECT, Variables};
 use super::{merge, refusals, suite, yaml};
-use crate::image::Pull;
+use crate::image::PullPolicy;
 use crate::keys::order;
 use crate::keys::table::Located;
-use crate::keys::tree::{Node, Value};
-use crate::mistake::{Mistake, Position};
+use crate::keys::tree::{SyntaxNode, SyntaxValue};
+use crate::mistake::{KeyPosition, Mistake};
 use crate::model::COUNT_MAX;
 
 pub(super) struct Project {
     /// That of the key `services`.
-    pub(super) at: Position,
-    pub(super) services: BTreeMap<String, Definition>,
+    pub(super) at: KeyPosition,
+    pub(super) services: BTreeMap<String, ServiceDefinition>,
     /// The service that runs the suite. It is a client, and no group.
-    pub(super) suite: Option<(String, Definition)>,
+    pub(super) suite: Option<(String, ServiceDefinition)>,
     /// Each service comes after those on which it depends.
     pub(super) order: Vec<String>,
     pub(super) networks: Networks,
     /// Its `x-squall`.
-    pub(super) settings: Node,
+    pub(super) settings: SyntaxNode,
 }
 
 impl Project {
@@ -35,17 +35,17 @@ impl Project {
         let files = overrides::files(file_name, text, variables)?;
         let (name, is_named) = project_name(&files, variables)?;
         variables.defaults.entry(PROJECT.into()).or_insert(name);
-        let tree = files.iter().try_fold(Node::default(), |tree, file| {
+        let tree = files.iter().try_fold(SyntaxNode::default(), |tree, file| {
             merge::merged(tree, yaml::parse(&file.text, &file.top, &mut |text| variables.substitute(text))?)
         })?;
         refusals::listed(tree, |tree| Project::of_tree(tree, is_named, variables))
     }
 
-    fn of_tree(tree: Node, is_named: bool, variables: &mut Variables<'_>) -> Result<Project, Mistake> {
+    fn of_tree(tree: SyntaxNode, is_named: bool, variables: &mut Variables<'_>) -> Result<Project, Mistake> {
         let mut top = tree.keys()?;
         refuse_other_files(&top.take("include"))?;
         let (declarations, networks) =
-            (Declarations::take(&mut top)?, Networks::read(top.take("networks"), is_named, variables)?);
+            (TopLevelDeclarations::take(&mut top)?, Networks::read(top.take("networks"), is_named, variables)?);
         let (listed, settings) = (top.take("services"), top.take("x-squall"));
         top.finish("name version")?;
         let mut settings = settings.keys()?.rest();
@@ -56,7 +56,9 @@ impl Project {
                 .ok_or_else(|| node.at.expected("a name of at most 63 letters, digits, `-`, `_` and `.`"))?;
             // As with `docker compose run`, its profiles and its number of replicas do not count.
             let node = if of_suite.as_ref() == Some(&name) { without(node, ["profiles", "scale"]) } else { node };
-            services.extend(Definition::read(&name, node, &declarations, &networks, variables)?.map(|it| (name, it)));
+            services.extend(
+                ServiceDefinition::read(&name, node, &declarations, &networks, variables)?.map(|it| (name, it)),
+            );
         }
         let mut suite = of_suite.and_then(|name| services.remove_entry(&name));
         let containers: usize = services.values().map(|service| usize::from(service.replicas)).sum();
@@ -79,45 +81,45 @@ impl Project {
     }
 
     /// Returns the services in the order of their names, and then that of the suite.
-    pub(super) fn all(&self) -> impl Iterator<Item = (&String, &Definition)> {
+    pub(super) fn all(&self) -> impl Iterator<Item = (&String, &ServiceDefinition)> {
         self.services.iter().chain(self.suite.as_ref().map(|(name, service)| (name, service)))
     }
 
-    pub(super) fn definition(&self, name: &str) -> &Definition {
+    pub(super) fn definition(&self, name: &str) -> &ServiceDefinition {
         self.all().find_map(|(own, service)| (own == name).then_some(service)).expect("the project has this service")
     }
 
     /// Compose pulls a missing image if any of its services allows that.
-    pub(super) fn pull_of(&self, image: &str) -> Pull {
-        let allows = |service: &Definition| *service.image == image && service.pull == Pull::IfMissing;
-        if self.all().any(|(_, service)| allows(service)) { Pull::IfMissing } else { Pull::Never }
+    pub(super) fn pull_of(&self, image: &str) -> PullPolicy {
+        let allows = |service: &ServiceDefinition| *service.image == image && service.pull == PullPolicy::IfMissing;
+        if self.all().any(|(_, service)| allows(service)) { PullPolicy::IfMissing } else { PullPolicy::Never }
     }
 
     /// Whether any service waits for this state of another one.
-    pub(super) fn awaits(&self, name: &str, condition: Condition) -> bool {
+    pub(super) fn awaits(&self, name: &str, condition: DependsOnCondition) -> bool {
         self.all().any(|(_, service)| service.awaits(name, condition))
     }
 
     /// Whether any service would not start after a failure of this one. With `required: false`, Compose only warns.
     pub(super) fn requires_completion(&self, name: &str) -> bool {
         let mut dependencies = self.all().filter_map(|(_, service)| service.dependencies.get(name));
-        dependencies.any(|dependency| dependency.is_required && dependency.condition == Condition::Completed)
+        dependencies.any(|dependency| dependency.is_required && dependency.condition == DependsOnCondition::Completed)
     }
 }
 
-fn without(mut node: Node, keys: [&str; 2]) -> Node {
-    if let Value::Map(entries) = &mut node.value {
+fn without(mut node: SyntaxNode, keys: [&str; 2]) -> SyntaxNode {
+    if let SyntaxValue::Map(entries) = &mut node.value {
         entries.retain(|key, _| !keys.contains(&key.as_str()));
     }
     node
 }
 
 /// The other values of the file can refer to it. Also returns whether the user has chosen it.
-fn project_name(files: &[File], variables: &mut Variables<'_>) -> Result<(String, bool), Mistake> {
-    let mut node = Node::default();
+fn project_name(files: &[ComposeFile], variables: &mut Variables<'_>) -> Result<(String, bool), Mistake> {
+    let mut node = SyntaxNode::default();
     for file in files {
         let tree = yaml::parse(&file.text, &file.top, &mut |text| Ok(text.to_owned()))?;
-        let own = merge::merged(Node::default(), tree)?.keys()?.take("name");
+        let own = merge::merged(SyntaxNode::default(), tree)?.keys()?.take("name");
         node = if own.is_null() { node } else { own };
     }
     let name = match node.optional_text()? {
@@ -129,7 +131,7 @@ fn project_name(files: &[File], variables: &mut Variables<'_>) -> Result<(String
     Ok((name.trim_start_matches(['-', '_']).to_owned(), !node.is_null() || variables.get(PROJECT).is_some()))
 }
 
-fn start_order(services: &BTreeMap<String, Definition>) -> Result<Vec<String>, Mistake> {
+fn start_order(services: &BTreeMap<String, ServiceDefinition>) -> Result<Vec<String>, Mistake> {
     let waits = services.iter().map(|(name, service)| {
         (name.as_str(), service.dependencies.iter().map(|(other, it)| Located::new(&it.at, other.as_str())).collect())
     });

@@ -1,13 +1,16 @@
 //! Lists all refused keys of a file in one message, so that its user can judge the whole effort at once.
 
-use crate::keys::tree::{Node, Value};
+use crate::keys::tree::{SyntaxNode, SyntaxValue};
 use crate::mistake::{Mistake, Problem};
 
 /// Each one reads the whole file again.
 const TRIES_MAX: usize = 100;
 
 /// A reader stops at its first mistake. After a refusal it runs again without that key, to find the next one.
-pub(super) fn listed<T>(mut tree: Node, mut read: impl FnMut(Node) -> Result<T, Mistake>) -> Result<T, Mistake> {
+pub(super) fn listed<T>(
+    mut tree: SyntaxNode,
+    mut read: impl FnMut(SyntaxNode) -> Result<T, Mistake>,
+) -> Result<T, Mistake> {
     let first = match read(tree.clone()) {
         Err(mistake) if is_refusal(&mistake.problem) => mistake,
         result => return result,
@@ -44,14 +47,14 @@ fn is_refusal(problem: &Problem) -> bool {
 }
 
 /// Removes the innermost value that has a mistake. Returns whether there is one.
-fn remove(node: &mut Node, mistake: &Mistake) -> bool {
-    let is_wrong = |node: &Node| node.at.contains(&mistake.at);
+fn remove(node: &mut SyntaxNode, mistake: &Mistake) -> bool {
+    let is_wrong = |node: &SyntaxNode| node.at.contains(&mistake.at);
     match &mut node.value {
-        Value::Map(entries) => {
+        SyntaxValue::Map(entries) => {
             entries.values_mut().any(|node| remove(node, mistake))
                 || entries.extract_if(.., |_, node| is_wrong(node)).next().is_some()
         }
-        Value::List(nodes) => {
+        SyntaxValue::List(nodes) => {
             nodes.iter_mut().any(|node| remove(node, mistake))
                 || nodes.extract_if(.., |node| is_wrong(node)).next().is_some()
         }

@@ -5,25 +5,25 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-use super::definition::Condition;
-use super::mounts::{Mount, Source};
+use super::definition::DependsOnCondition;
+use super::mounts::{Mount, MountSource};
 use super::project::Project;
 
 /// The one name in the root of a volume.
 const TOP: &str = "source";
 
 /// The outermost source of each shared volume, by its number.
-pub(super) struct Sharing<'a>(Vec<&'a str>);
+pub(super) struct SharedVolumeSources<'a>(Vec<&'a str>);
 
-impl<'a> Sharing<'a> {
-    pub(super) fn of(project: &'a Project) -> Sharing<'a> {
+impl<'a> SharedVolumeSources<'a> {
+    pub(super) fn of(project: &'a Project) -> SharedVolumeSources<'a> {
         let all = || project.all().flat_map(|(_, it)| &it.mounts).filter_map(|it| it.source.shared_path());
         let mut roots = Vec::new();
         for path in contested(project).into_iter().filter_map(|mount| mount.source.shared_path()) {
             let root = all().filter(|other| Path::new(path).starts_with(other)).min_by_key(|other| other.len());
             roots.extend(root.filter(|root| !roots.contains(root)));
         }
-        Sharing(roots)
+        SharedVolumeSources(roots)
     }
 
     /// Returns a warning for each volume that only its readers make shared. A shared volume loses no write, so a backup
@@ -41,7 +41,7 @@ impl<'a> Sharing<'a> {
     }
 
     /// Returns the place of a source in its volume, if that is shared.
-    pub(super) fn place(&self, source: &Source) -> Option<os::shared::Source> {
+    pub(super) fn place(&self, source: &MountSource) -> Option<os::shared::Source> {
         let path = source.shared_path()?;
         let (root, volume) = self.0.iter().zip(0..).find(|(root, _)| Path::new(path).starts_with(root))?;
         Some(os::shared::Source { volume, path: format!("{TOP}{}", &path[root.len()..]) })
@@ -54,7 +54,7 @@ fn contested(project: &Project) -> Vec<&Mount> {
     let (mut earlier, mut contested) = (Vec::new(), Vec::new());
     for (name, service) in project.order.iter().map(|name| (name, project.definition(name))) {
         let mut before = BTreeSet::from_iter(service.dependencies.keys().flat_map(|other| completed[other].clone()));
-        before.extend(service.dependencies.keys().filter(|other| service.awaits(other, Condition::Completed)));
+        before.extend(service.dependencies.keys().filter(|other| service.awaits(other, DependsOnCondition::Completed)));
         let own = service.mounts.iter().map(|mount| (name, mount));
         contested.extend(service.mounts.iter().filter(|mount| {
             let replicas = own.clone().filter(|_| service.replicas > 1);

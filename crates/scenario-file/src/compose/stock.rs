@@ -3,19 +3,19 @@
 
 use std::sync::Arc;
 
-use programs::internal::stock::{DiskNeed, POSTGRES, REDIS, Stock};
-use programs::internal::supervision::known::KnownRule;
+use programs::internal::stock::{DiskAssumption, POSTGRES, REDIS, StockDatabase};
+use programs::internal::supervision::known::KnownFailureRule;
 
-use super::definition::Definition;
+use super::definition::ServiceDefinition;
 use crate::image::Image;
 use crate::keys::faults::FaultKeys;
-use crate::model::Description;
+use crate::model::ScenarioModel;
 
 /// With a restart policy, a refusal to start is a crash loop.
 const PROPERTIES: [&str; 2] = ["stopped", "recovery"];
 
 /// Returns the database that a service runs, if any.
-pub(super) fn of(service: &Definition, image: &Image) -> Option<&'static Stock> {
+pub(super) fn of(service: &ServiceDefinition, image: &Image) -> Option<&'static StockDatabase> {
     let own = service.command.as_deref().filter(|words| words.first().is_some_and(|first| !first.starts_with('-')));
     // The entrypoint of an official image puts its server before options.
     let runs_image = own.is_none() && service.entrypoint.is_none();
@@ -25,7 +25,7 @@ pub(super) fn of(service: &Definition, image: &Image) -> Option<&'static Stock> 
     let programs = [program(&whole), program(command)];
     let name = service.image.rsplit('/').next()?.split([':', '@']).next()?.rsplit(['-', '_']).next()?;
     // A project may build an image such as `shop-redis` for any purpose.
-    let is_named = |stock: &Stock| runs_image && !service.has_build && stock.images.contains(&name);
+    let is_named = |stock: &StockDatabase| runs_image && !service.has_build && stock.images.contains(&name);
     [&POSTGRES, &REDIS]
         .into_iter()
         .find(|it| is_named(it) || programs.iter().flatten().any(|own| it.programs.contains(own)))
@@ -43,12 +43,12 @@ fn program(words: &[String]) -> Option<&str> {
 }
 
 /// Adds the assumptions and the known failure of the database in a group, as far as the file has no setting of its own.
-pub(super) fn apply(stock: &'static Stock, group: usize, faults: &FaultKeys, description: &mut Description) {
+pub(super) fn apply(stock: &'static StockDatabase, group: usize, faults: &FaultKeys, description: &mut ScenarioModel) {
     description.nodes[group].stock = Some(stock);
     let mut applied = Vec::new();
     let (is_set, effect) = match stock.disk {
-        DiskNeed::Ext4 => (faults.crash_model.is_given, "its disk has the crash model of ext4"),
-        DiskNeed::AtomicSectors => (faults.names(sim::FaultKind::TornWrite), "its disk has no torn writes"),
+        DiskAssumption::Ext4 => (faults.crash_model.is_given, "its disk has the crash model of ext4"),
+        DiskAssumption::AtomicSectors => (faults.names(sim::FaultKind::TornWrite), "its disk has no torn writes"),
     };
     // Classic seeds keep the disks of their release.
     if !is_set && !faults.styles.as_ref().is_some_and(sim::Plans::is_classic) {
@@ -59,7 +59,8 @@ pub(super) fn apply(stock: &'static Stock, group: usize, faults: &FaultKeys, des
     let is_known = |name: &str| description.known.iter().any(|known| known.name == name);
     if let Some(refusal) = stock.refusal.as_ref().filter(|refusal| !is_known(refusal.name)) {
         let (name, nodes) = (format!("{service}_{}", refusal.name), Vec::from_iter(description.layout.members(group)));
-        let known = |property| KnownRule { name: name.clone(), nodes: Some(nodes.clone()), ..refusal.of(property) };
+        let known =
+            |property| KnownFailureRule { name: name.clone(), nodes: Some(nodes.clone()), ..refusal.of(property) };
         description.known = Arc::from_iter(description.known.iter().cloned().chain(PROPERTIES.map(known)));
         applied.push(format!("its known failure `{}` is accepted", refusal.name));
     }

@@ -7,16 +7,16 @@ use std::{env, fs};
 
 use serde_json::{Value, json};
 
-use super::definition::{Definition, condition};
-use super::mounts::{Source, absolute};
+use super::definition::{ServiceDefinition, condition};
+use super::mounts::{MountSource, absolute};
 use super::project::Project;
 use super::variables::Variables;
-use crate::inputs::Inputs;
+use crate::inputs::InputFiles;
 use crate::keys::image::signal_of;
-use crate::mistake::{Mistake, Position, Problem};
+use crate::mistake::{KeyPosition, Mistake, Problem};
 
 fn read(path: &Path) -> Result<Project, Mistake> {
-    let (mut inputs, name) = (Inputs::in_folder(path.parent().unwrap().into()), path.file_name().unwrap());
+    let (mut inputs, name) = (InputFiles::in_folder(path.parent().unwrap().into()), path.file_name().unwrap());
     Project::read(name.to_str().unwrap(), &fs::read_to_string(path).unwrap(), &mut Variables::new(&mut inputs).unwrap())
 }
 
@@ -37,7 +37,7 @@ fn compare(project: &Project, config: &str) {
     }
 }
 
-fn compare_service(ours: &Definition, theirs: &Value) {
+fn compare_service(ours: &ServiceDefinition, theirs: &Value) {
     let entries = |key: &str| theirs[key].as_object().into_iter().flatten();
     let plain = json!({
     "image": *ours.image,
@@ -87,7 +87,7 @@ fn compare_service(ours: &Definition, theirs: &Value) {
     assert_eq!(ours.ports, ports.flat_map(|text| super::ports::parse(&text)).collect());
 }
 
-fn compare_mounts(ours: &Definition, theirs: &Value, config: &Value) {
+fn compare_mounts(ours: &ServiceDefinition, theirs: &Value, config: &Value) {
     let list = |key: &str| theirs[key].as_array().into_iter().flatten();
     let mut expected = BTreeMap::new();
     for it in list("volumes") {
@@ -109,10 +109,10 @@ fn compare_mounts(ours: &Definition, theirs: &Value, config: &Value) {
     // Each node has this one.
     expected.remove("/dev/shm");
     assert_eq!(Vec::from_iter(ours.mounts.iter().map(|it| &it.target)), Vec::from_iter(expected.keys()));
-    for mount in ours.mounts.iter().filter(|it| !matches!(*it.source, Source::Text { .. })) {
+    for mount in ours.mounts.iter().filter(|it| !matches!(*it.source, MountSource::Text { .. })) {
         let (sources, is_read_only) = expected[&mount.target];
         // We resolve the links of a path, such as `/etc/localtime`.
-        let real = |path: &str| Inputs::in_folder("/".into()).without_links(absolute("/", path));
+        let real = |path: &str| InputFiles::in_folder("/".into()).without_links(absolute("/", path));
         let source = mount.source.shared_path();
         let is_same = sources.contains(&source) || sources[0].is_some_and(|path| source == Some(&real(path)));
         assert!(is_same && mount.is_read_only == is_read_only, "{}: {source:?}, {sources:?}", mount.target);
@@ -207,7 +207,7 @@ fn each_form_of_a_signal_has_its_number() {
 fn each_form_of_a_port_names_that_of_the_container() {
     let text =
         "[80, '8080:81', '[::1]:9000-9001:82-83/udp', { target: 84, protocol: udp }, { target: 85 }, '', 86/sctp]";
-    let entries = super::yaml::parse(text, &Position::default(), &mut |text| Ok(text.into())).unwrap().one_or_more();
+    let entries = super::yaml::parse(text, &KeyPosition::default(), &mut |text| Ok(text.into())).unwrap().one_or_more();
     let ports = Vec::from_iter(super::ports::read(&entries).into_iter().map(|port| (port.number, port.is_tcp)));
     assert_eq!(ports, [(80, true), (81, true), (82, false), (83, false), (84, false), (85, true)]);
 }
@@ -216,8 +216,8 @@ fn each_form_of_a_port_names_that_of_the_container() {
 fn each_form_of_a_port_names_its_address_on_the_host() {
     let text =
         "[80, '1:81', '[::1]:2-3:82-83', '127.0.0.2:4-5:84', '127.0.0.1::85', { target: 86, published: 6 }, 7:87/udp]";
-    let entries = super::yaml::parse(text, &Position::default(), &mut |text| Ok(text.into())).unwrap().one_or_more();
-    let published = super::ports::Published::read(&entries);
+    let entries = super::yaml::parse(text, &KeyPosition::default(), &mut |text| Ok(text.into())).unwrap().one_or_more();
+    let published = super::ports::PublishedPorts::read(&entries);
     let addresses =
         published.ports().flat_map(|port| published.addresses(port)).map(|(host, port)| format!("{host}:{port}"));
     let expected = "localhost:80 localhost:1 localhost:2 localhost:3 127.0.0.2:4 127.0.0.2:5 localhost:85 localhost:6";
@@ -228,7 +228,7 @@ fn each_form_of_a_port_names_its_address_on_the_host() {
 fn file_that_is_cut_anywhere_is_read_or_refused_with_a_line() {
     let text = include_str!("../../tests/compose/compose.yaml");
     for end in (0..text.len()).step_by(5) {
-        let mistake = super::yaml::parse(&text[..end], &Position::default(), &mut |text| Ok(text.into())).err();
+        let mistake = super::yaml::parse(&text[..end], &KeyPosition::default(), &mut |text| Ok(text.into())).err();
         assert!(
             mistake.is_none_or(|mistake| (1..=text[..end].lines().count() + 1).contains(&mistake.at.line)),
             "{end}"

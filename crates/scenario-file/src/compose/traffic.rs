@@ -3,13 +3,13 @@
 use clients::internal::poller::is_path;
 use regex_lite::Regex;
 
-use super::definition::{Condition, Definition};
+use super::definition::{DependsOnCondition, ServiceDefinition};
 use super::project::Project;
-use crate::inputs::Inputs;
+use crate::inputs::InputFiles;
 use crate::mistake::Mistake;
-use crate::model::Description;
-use crate::model::nodes::Nodes;
-use crate::model::traffic::Site;
+use crate::model::ScenarioModel;
+use crate::model::nodes::NodeGroup;
+use crate::model::traffic::PublishedPort;
 
 /// The limit for the ports of a service. A range can publish thousands.
 const PORTS_MAX: usize = 16;
@@ -29,13 +29,14 @@ const NOT_HTTP: [&[u16]; 5] = [
 ];
 
 /// Gives a file its traffic, unless it has requests of its own.
-pub(super) fn add(project: &Project, description: &mut Description, inputs: &mut Inputs) -> Result<(), Mistake> {
+pub(super) fn add(project: &Project, description: &mut ScenarioModel, inputs: &mut InputFiles) -> Result<(), Mistake> {
     let services = || project.services.values();
     let has_requests = description.has_requests() || services().any(|it| it.completes);
     let mut sites = Vec::new();
     for (group, (name, service)) in project.services.iter().enumerate() {
         let (paths, is_named) = (&service.paths, !service.paths.is_empty());
-        let ports = if project.awaits(name, Condition::Completed) { Vec::new() } else { ports(project, service) };
+        let ports =
+            if project.awaits(name, DependsOnCondition::Completed) { Vec::new() } else { ports(project, service) };
         paths.at.require(!is_named || !ports.is_empty(), "a lasting service with a TCP port in `ports`")?;
         if is_named && has_requests {
             inputs.warn(format!("{}: nobody requests these, because the file has its own clients or tests", paths.at));
@@ -43,13 +44,13 @@ pub(super) fn add(project: &Project, description: &mut Description, inputs: &mut
         if has_requests || (paths.is_given && !is_named) {
             continue;
         }
-        let is_alike = |other: &Definition| {
+        let is_alike = |other: &ServiceDefinition| {
             (&*other.image, &*other.entrypoint, &*other.command)
                 == (&*service.image, &*service.entrypoint, &*service.command)
         };
         let program = services().position(is_alike).unwrap_or(group);
         for node in description.layout.members(group) {
-            sites.extend(ports.iter().map(|port| Site {
+            sites.extend(ports.iter().map(|port| PublishedPort {
                 node,
                 port: *port,
                 addresses: service.published.addresses(*port),
@@ -65,7 +66,7 @@ pub(super) fn add(project: &Project, description: &mut Description, inputs: &mut
 }
 
 /// Returns the path that the health check of a service requests on this port, as in `curl -f localhost:8080/health`.
-fn health_path(nodes: &Nodes, port: u16) -> Option<String> {
+fn health_path(nodes: &NodeGroup, port: u16) -> Option<String> {
     let url = Regex::new(r#"(?:http://[\w.-]+|localhost|127\.0\.0\.1)(?::(\d+))?(/[^\s'"`;|&)]+)"#)
         .expect("the pattern is valid");
     let (command, _) = nodes.ready.as_ref()?.probe()?;
@@ -75,7 +76,7 @@ fn health_path(nodes: &Nodes, port: u16) -> Option<String> {
 }
 
 /// Returns the ports that may speak HTTP. A service with `paths` says that one does.
-fn ports(project: &Project, service: &Definition) -> Vec<u16> {
+fn ports(project: &Project, service: &ServiceDefinition) -> Vec<u16> {
     let published = || service.published.ports();
     // Docker publishes no port of a container that has only internal networks.
     let is_reachable = !project.networks.isolate(&service.attachment);

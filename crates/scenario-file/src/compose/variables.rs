@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use campaign::internal::{Origin, note_variable};
 
-use crate::inputs::Inputs;
+use crate::inputs::InputFiles;
 use crate::mistake::Problem;
 
 /// The variable with the name of the project.
@@ -13,19 +13,20 @@ pub(super) const PROJECT: &str = "COMPOSE_PROJECT_NAME";
 const BYTES_MAX: usize = 16 << 20;
 const DEPTH_MAX: usize = 32;
 
-pub(super) type Values = BTreeMap<String, String>;
+pub(super) type VariableValues = BTreeMap<String, String>;
 
 pub(crate) struct Variables<'a> {
-    pub(super) inputs: &'a mut Inputs,
+    pub(super) inputs: &'a mut InputFiles,
     /// Those of `.env`. The environment of this process comes first.
-    pub(super) defaults: Values,
+    pub(super) defaults: VariableValues,
     bytes: usize,
 }
 
 impl Variables<'_> {
     /// Reads the file `.env`.
-    pub(crate) fn new(inputs: &mut Inputs) -> Result<Variables<'_>, Problem> {
-        let (mut variables, mut defaults) = (Variables { inputs, defaults: Values::new(), bytes: 0 }, Values::new());
+    pub(crate) fn new(inputs: &mut InputFiles) -> Result<Variables<'_>, Problem> {
+        let (mut variables, mut defaults) =
+            (Variables { inputs, defaults: VariableValues::new(), bytes: 0 }, VariableValues::new());
         variables.read_file(".env", &mut defaults)?;
         Ok(Variables { defaults, ..variables })
     }
@@ -38,11 +39,11 @@ impl Variables<'_> {
     }
 
     pub(super) fn substitute(&mut self, text: &str) -> Result<String, Problem> {
-        self.expand(text, &Values::new(), 0)
+        self.expand(text, &VariableValues::new(), 0)
     }
 
     /// Adds the variables of a file. Returns whether it exists.
-    pub(super) fn read_file(&mut self, name: &str, values: &mut Values) -> Result<bool, Problem> {
+    pub(super) fn read_file(&mut self, name: &str, values: &mut VariableValues) -> Result<bool, Problem> {
         let Some(text) = self.inputs.settings(name).map_err(|problem| problem.in_file(name))? else {
             return Ok(false);
         };
@@ -60,7 +61,7 @@ impl Variables<'_> {
     }
 
     /// The same for the format of `docker run --env-file`, in which quotes and `$` are plain characters.
-    pub(super) fn read_raw_file(&mut self, name: &str, values: &mut Values) -> Result<bool, Problem> {
+    pub(super) fn read_raw_file(&mut self, name: &str, values: &mut VariableValues) -> Result<bool, Problem> {
         let Some(text) = self.inputs.settings(name).map_err(|problem| problem.in_file(name))? else {
             return Ok(false);
         };
@@ -77,7 +78,7 @@ impl Variables<'_> {
     }
 
     /// Returns the text behind the statement.
-    fn read_statement<'t>(&mut self, text: &'t str, values: &mut Values) -> Result<&'t str, Problem> {
+    fn read_statement<'t>(&mut self, text: &'t str, values: &mut VariableValues) -> Result<&'t str, Problem> {
         let split_line = |text: &'t str| text.split_once('\n').unwrap_or((text, ""));
         if text.starts_with('#') {
             return Ok(split_line(text).1);
@@ -106,7 +107,7 @@ impl Variables<'_> {
     }
 
     /// `earlier` has the variables of the lines so far.
-    fn expand(&mut self, mut text: &str, earlier: &Values, depth: usize) -> Result<String, Problem> {
+    fn expand(&mut self, mut text: &str, earlier: &VariableValues, depth: usize) -> Result<String, Problem> {
         let mut whole = String::new();
         while let Some((before, rest)) = text.split_once('$') {
             let value;
@@ -124,7 +125,7 @@ impl Variables<'_> {
         if whole.contains('\0') { Err(Problem::expected("a text without NUL")) } else { Ok(whole) }
     }
 
-    fn evaluate(&mut self, expression: &str, earlier: &Values, depth: usize) -> Result<String, Problem> {
+    fn evaluate(&mut self, expression: &str, earlier: &VariableValues, depth: usize) -> Result<String, Problem> {
         let expected = "a variable such as ${NAME:-default}, or `$$` for a `$`";
         let refuse = || Err(Problem::unexpected(format_args!("${{{expression:.40}}}"), expected));
         let (name, rest) = split_name(expression);

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use libyaml_safer::{EventData, MappingStyle, Parser, ScalarStyle, SequenceStyle};
 use regex_lite::Regex;
 
-use crate::keys::tree::{Node, Value};
-use crate::mistake::{Mistake, Position, Problem};
+use crate::keys::tree::{SyntaxNode, SyntaxValue};
+use crate::mistake::{KeyPosition, Mistake, Problem};
 
 /// The limit for a file with all its aliases expanded.
 const EXPANDED_BYTES_MAX: usize = 8 << 20;
@@ -18,17 +18,17 @@ struct Reader<'a> {
     text: &'a str,
     parser: Parser<&'a [u8]>,
     /// Each with its expanded size.
-    anchors: BTreeMap<String, (Value, usize)>,
+    anchors: BTreeMap<String, (SyntaxValue, usize)>,
     bytes: usize,
     /// The number of open brackets and braces.
     flow_depth: usize,
 }
 
 /// Replaces the variables of a text.
-type Substitute<'a> = dyn FnMut(&str) -> Result<String, Problem> + 'a;
+type InterpolateFn<'a> = dyn FnMut(&str) -> Result<String, Problem> + 'a;
 
 /// Reads one document, which begins at `top`.
-pub(super) fn parse(text: &str, top: &Position, substitute: &mut Substitute<'_>) -> Result<Node, Mistake> {
+pub(super) fn parse(text: &str, top: &KeyPosition, substitute: &mut InterpolateFn<'_>) -> Result<SyntaxNode, Mistake> {
     // The parser panics at a block scalar without a line break, and at a tag just before a comma. With a space there, we refuse the tag.
     let text = format!("{}\n", text.strip_suffix('\n').unwrap_or(text));
     document(&Regex::new(r"(![^\s,]*),").expect("the pattern is valid").replace_all(&text, "$1 ,"), top)?;
@@ -36,7 +36,7 @@ pub(super) fn parse(text: &str, top: &Position, substitute: &mut Substitute<'_>)
     complete(&mut root, 0, substitute).and(Ok(root))
 }
 
-fn document(text: &str, top: &Position) -> Result<Node, Mistake> {
+fn document(text: &str, top: &KeyPosition) -> Result<SyntaxNode, Mistake> {
     let mut reader = Reader { text, parser: Parser::new(), anchors: BTreeMap::new(), bytes: 0, flow_depth: 0 };
     reader.parser.set_input(text.trim_start_matches('\u{feff}').as_bytes());
     let root = reader.next(top, 0)?.unwrap_or_default();
@@ -50,7 +50,7 @@ fn document(text: &str, top: &Position) -> Result<Node, Mistake> {
 
 impl Reader<'_> {
     /// Returns a value for this key, or none at the end of a list, a mapping or the file.
-    fn next(&mut self, key: &Position, depth: usize) -> Result<Option<Node>, Mistake> {
+    fn next(&mut self, key: &KeyPosition, depth: usize) -> Result<Option<SyntaxNode>, Mistake> {
         let event = self.parser.parse().map_err(|error| {
             // Only a forbidden character has no mark.
             let is_forbidden = |letter: char| letter.is_control() && !letter.is_whitespace();
@@ -97,35 +97,44 @@ impl Reader<'_> {
             }
             EventData::Scalar { value, style, anchor, .. } => {
                 self.bytes += value.len();
-                (if style == ScalarStyle::Plain && tag.is_none() { plain(value) } else { Value::Quoted(value) }, anchor)
+                (
+                    if style == ScalarStyle::Plain && tag.is_none() {
+                        plain(value)
+                    } else {
+                        SyntaxValue::Quoted(value)
+                    },
+                    anchor,
+                )
             }
             EventData::SequenceStart { anchor, .. } => (
-                Value::List(std::iter::from_fn(|| self.next(key, depth + 1).transpose()).collect::<Result<_, _>>()?),
+                SyntaxValue::List(
+                    std::iter::from_fn(|| self.next(key, depth + 1).transpose()).collect::<Result<_, _>>()?,
+                ),
                 anchor,
             ),
-            EventData::MappingStart { anchor, .. } => (Value::Map(self.mapping(key, depth + 1)?), anchor),
+            EventData::MappingStart { anchor, .. } => (SyntaxValue::Map(self.mapping(key, depth + 1)?), anchor),
         };
         self.flow_depth -= usize::from(is_flow);
         let value = match tag {
-            Some("!reset") => Value::Reset,
-            Some("!override") => Value::Override(Node { at: at.clone(), value }.into()),
+            Some("!reset") => SyntaxValue::Reset,
+            Some("!override") => SyntaxValue::Override(SyntaxNode { at: at.clone(), value }.into()),
             _ => value,
         };
         if self.bytes > EXPANDED_BYTES_MAX {
             return Err(at.expected(format!("at most {} MiB with all aliases expanded", EXPANDED_BYTES_MAX >> 20)));
         }
         self.anchors.extend(anchor.map(|anchor| (anchor, (value.clone(), self.bytes - before))));
-        Ok(Some(Node { at, value }))
+        Ok(Some(SyntaxNode { at, value }))
     }
 
-    fn mapping(&mut self, outer: &Position, depth: usize) -> Result<BTreeMap<String, Node>, Mistake> {
+    fn mapping(&mut self, outer: &KeyPosition, depth: usize) -> Result<BTreeMap<String, SyntaxNode>, Mistake> {
         let mut entries = BTreeMap::new();
         while let Some(key) = self.next(outer, depth)? {
             let name = key.text()?;
             key.at.require(!name.starts_with('\u{a0}'), "spaces before this key, not no-break spaces")?;
             let at = key.at.below(&name);
             let value = self.next(&at, depth)?.unwrap_or_default().value;
-            if let Some(first) = entries.insert(name, Node { at, value }) {
+            if let Some(first) = entries.insert(name, SyntaxNode { at, value }) {
                 return Err(first.at.on_line(key.at.line).refuse(Problem::RepeatedKey));
             }
         }
@@ -137,12 +146,12 @@ impl Reader<'_> {
 }
 
 /// Compose parses a number, and prints it again: a program gets `1.1` for `1.10`, and `493` for `0755`.
-fn plain(text: String) -> Value {
+fn plain(text: String) -> SyntaxValue {
     match &*text {
-        "" | "~" | "null" | "Null" | "NULL" => Value::Null,
-        "True" | "TRUE" | "False" | "FALSE" => Value::Plain(text.to_lowercase()),
-        _ if text.starts_with('_') => Value::Plain(text),
-        _ => Value::Plain(number(&text.replace('_', "").to_lowercase()).unwrap_or(text)),
+        "" | "~" | "null" | "Null" | "NULL" => SyntaxValue::Null,
+        "True" | "TRUE" | "False" | "FALSE" => SyntaxValue::Plain(text.to_lowercase()),
+        _ if text.starts_with('_') => SyntaxValue::Plain(text),
+        _ => SyntaxValue::Plain(number(&text.replace('_', "").to_lowercase()).unwrap_or(text)),
     }
 }
 
@@ -164,18 +173,18 @@ fn number(text: &str) -> Option<String> {
 }
 
 /// Gives each value the key under which it takes effect, and replaces its variables.
-fn complete(node: &mut Node, depth: usize, substitute: &mut Substitute<'_>) -> Result<(), Mistake> {
-    let Node { at, value } = node;
+fn complete(node: &mut SyntaxNode, depth: usize, substitute: &mut InterpolateFn<'_>) -> Result<(), Mistake> {
+    let SyntaxNode { at, value } = node;
     check_depth(at, depth)?;
-    let children: Vec<(Position, &mut Node)> = match value {
-        Value::Null | Value::Float(_) | Value::Date(_) | Value::Reset => Vec::new(),
-        Value::Override(node) => vec![(at.clone(), node)],
-        Value::Plain(text) | Value::Quoted(text) => {
+    let children: Vec<(KeyPosition, &mut SyntaxNode)> = match value {
+        SyntaxValue::Null | SyntaxValue::Float(_) | SyntaxValue::Date(_) | SyntaxValue::Reset => Vec::new(),
+        SyntaxValue::Override(node) => vec![(at.clone(), node)],
+        SyntaxValue::Plain(text) | SyntaxValue::Quoted(text) => {
             *text = substitute(text).map_err(|problem| at.refuse(problem))?;
             Vec::new()
         }
-        Value::List(nodes) => nodes.iter_mut().map(|node| (at.clone(), node)).collect(),
-        Value::Map(entries) => entries.iter_mut().map(|(name, node)| (at.below(name), node)).collect(),
+        SyntaxValue::List(nodes) => nodes.iter_mut().map(|node| (at.clone(), node)).collect(),
+        SyntaxValue::Map(entries) => entries.iter_mut().map(|(name, node)| (at.below(name), node)).collect(),
     };
     children.into_iter().try_for_each(|(key, child)| {
         child.at = key.on_line(child.at.line);
@@ -183,6 +192,6 @@ fn complete(node: &mut Node, depth: usize, substitute: &mut Substitute<'_>) -> R
     })
 }
 
-fn check_depth(at: &Position, depth: usize) -> Result<(), Mistake> {
+fn check_depth(at: &KeyPosition, depth: usize) -> Result<(), Mistake> {
     at.require(depth <= DEPTH_MAX, format_args!("at most {DEPTH_MAX} levels"))
 }

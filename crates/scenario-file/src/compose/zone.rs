@@ -8,15 +8,15 @@ use os::packet::v6_of;
 use os::zone::{SERVER, Zone};
 
 /// A network, as far as DNS knows it.
-pub(super) struct Domain {
+pub(super) struct DnsNetwork {
     /// Such as `shop_default`.
     pub(super) name: String,
     pub(super) has_v6: bool,
-    pub(super) members: Vec<Member>,
+    pub(super) members: Vec<DnsContainer>,
 }
 
 /// A container on one network.
-pub(super) struct Member {
+pub(super) struct DnsContainer {
     pub(super) address: Ipv4Addr,
     /// The first one is that of the container.
     pub(super) names: Vec<String>,
@@ -26,15 +26,15 @@ pub(super) struct Member {
 
 /// The keys `dns_search` and `dns_opt`.
 #[derive(Default)]
-pub(super) struct Search {
+pub(super) struct DnsSearchSettings {
     pub(super) domains: Vec<String>,
     pub(super) options: Vec<String>,
 }
 
-type Table = BTreeMap<String, Vec<IpAddr>>;
+type DnsTable = BTreeMap<String, Vec<IpAddr>>;
 
 /// Returns what a container on these networks finds. Docker takes the first network that has a name, and prefers links.
-pub(super) fn of(mut domains: Vec<Domain>, search: &Search) -> Zone {
+pub(super) fn of(mut domains: Vec<DnsNetwork>, search: &DnsSearchSettings) -> Zone {
     sort_by_key(&mut domains, |domain| domain.name.clone());
     let mut zone = Zone { resolver_file: search.file(), ..Zone::default() };
     let links = domains.iter().map(|domain| (domain, domain.table(|member| &member.links)));
@@ -54,13 +54,13 @@ pub(super) fn of(mut domains: Vec<Domain>, search: &Search) -> Zone {
     zone
 }
 
-impl Domain {
-    fn addresses(&self, member: &Member) -> impl Iterator<Item = IpAddr> {
+impl DnsNetwork {
+    fn addresses(&self, member: &DnsContainer) -> impl Iterator<Item = IpAddr> {
         [member.address.into()].into_iter().chain(self.has_v6.then(|| v6_of(member.address).into()))
     }
 
-    fn table(&self, names: fn(&Member) -> &[String]) -> Table {
-        let mut table = Table::new();
+    fn table(&self, names: fn(&DnsContainer) -> &[String]) -> DnsTable {
+        let mut table = DnsTable::new();
         for (member, name) in self.members.iter().flat_map(|it| names(it).iter().map(move |name| (it, name))) {
             let addresses = table.entry(name.to_lowercase()).or_default();
             // The name of a service is often that of its host too.
@@ -72,7 +72,7 @@ impl Domain {
     }
 }
 
-impl Search {
+impl DnsSearchSettings {
     /// Returns `/etc/resolv.conf`. The domain `.` means none.
     fn file(&self) -> String {
         let domains: String = self.domains.iter().filter(|it| *it != ".").map(|it| format!(" {it}")).collect();

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use programs::internal::launch::nurseries;
 use programs::internal::user_cache;
 
-use super::seal::{self, Condition};
+use super::seal::{self, CacheIntegrity};
 
 /// A new form of its entries needs a new number.
 const FOLDER: &str = "images-1";
@@ -46,10 +46,10 @@ pub(super) fn entry(
         seal::write(&path)
     };
     match seal::condition(&path) {
-        Condition::Untouched | Condition::Touched => {}
-        Condition::Unsealed if is_worth_keeping(&path) => seal::write(&path)?,
-        Condition::Unsealed => make()?,
-        Condition::Damaged => {
+        CacheIntegrity::Untouched | CacheIntegrity::Touched => {}
+        CacheIntegrity::Unsealed if is_worth_keeping(&path) => seal::write(&path)?,
+        CacheIntegrity::Unsealed => make()?,
+        CacheIntegrity::Damaged => {
             eprintln!("sim: repairing {path:?} in the cache, because its content has changed");
             make().map_err(|error| io::Error::other(format!("cannot repair {path:?} in the cache: {error}")))?;
         }
@@ -59,11 +59,11 @@ pub(super) fn entry(
 
 fn is_intact(path: &Path) -> bool {
     let condition = seal::condition(path);
-    if condition == Condition::Touched {
+    if condition == CacheIntegrity::Touched {
         // After a failure, the next command only reads the entry again.
         drop(seal::renew(path));
     }
-    matches!(condition, Condition::Untouched | Condition::Touched)
+    matches!(condition, CacheIntegrity::Untouched | CacheIntegrity::Touched)
 }
 
 /// A failure shows when the path is created again.

@@ -22,7 +22,7 @@ const WHITEOUT: &[u8] = b".wh.";
 /// After the prefix of a whiteout, this name hides all siblings.
 const OPAQUE: &[u8] = b".wh..opq";
 
-pub(super) struct Tree {
+pub(super) struct UnpackedTree {
     folder: PathBuf,
     listings: BTreeMap<u32, Listing>,
     /// The entries that the present layer has added or passed through, each with its listing. Its whiteouts spare them.
@@ -32,22 +32,31 @@ pub(super) struct Tree {
 }
 
 /// The stream of a layer without its compression.
-struct Checked<'a> {
+struct VerifiedLayerStream<'a> {
     stream: Box<dyn Read>,
     hasher: Sha256,
     allowed: &'a Cell<u64>,
 }
 
-impl Tree {
-    pub(super) fn create(folder: &Path) -> io::Result<Tree> {
+impl UnpackedTree {
+    pub(super) fn create(folder: &Path) -> io::Result<UnpackedTree> {
         fs::create_dir(folder)?;
-        Ok(Tree { folder: folder.into(), listings: BTreeMap::new(), fresh: BTreeSet::new(), last_number: 0, bytes: 0 })
+        Ok(UnpackedTree {
+            folder: folder.into(),
+            listings: BTreeMap::new(),
+            fresh: BTreeSet::new(),
+            last_number: 0,
+            bytes: 0,
+        })
     }
 
     pub(super) fn apply(&mut self, layer: Take<File>, digest: &str) -> io::Result<()> {
         let allowed = Cell::new(HEADER_BYTES_MAX);
-        let mut archive =
-            tar::Archive::new(Checked { stream: decompressed(layer)?, hasher: Sha256::new(), allowed: &allowed });
+        let mut archive = tar::Archive::new(VerifiedLayerStream {
+            stream: decompressed(layer)?,
+            hasher: Sha256::new(),
+            allowed: &allowed,
+        });
         self.fresh.clear();
         for member in archive.entries()? {
             // The message of `tar` would quote binary data.
@@ -107,7 +116,7 @@ impl Tree {
         Ok(used.len())
     }
 
-    fn add(&mut self, path: &[u8], member: &mut tar::Entry<'_, Checked<'_>>) -> io::Result<()> {
+    fn add(&mut self, path: &[u8], member: &mut tar::Entry<'_, VerifiedLayerStream<'_>>) -> io::Result<()> {
         let (number, kind) = (self.next_number(), member.header().entry_type());
         let target = member.link_name_bytes().unwrap_or_default().into_owned();
         if number > FILES_MAX || path.len().max(target.len()) > PATH_BYTES_MAX {
@@ -202,7 +211,7 @@ impl Tree {
     }
 }
 
-impl Read for Checked<'_> {
+impl Read for VerifiedLayerStream<'_> {
     fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
         let len = self.stream.read(into)?;
         let left = self.allowed.get().checked_sub(len as u64);

@@ -14,7 +14,7 @@ const PLATFORM: &str = "linux/amd64";
 const NAMES: [&str; 2] = ["io.containerd.image.name", "org.opencontainers.image.ref.name"];
 
 /// An image in the table of contents of an archive.
-pub(super) struct Listed {
+pub(super) struct ListedImage {
     /// Its tags and digests.
     pub(super) names: Vec<String>,
     /// One image for another platform must not hide the others.
@@ -97,7 +97,7 @@ pub(crate) struct HealthCheck {
 }
 
 /// A newer Docker writes both tables of contents, and only that of OCI has all platforms.
-pub(super) fn list(archive: &Archive) -> io::Result<Vec<Listed>> {
+pub(super) fn list(archive: &Archive) -> io::Result<Vec<ListedImage>> {
     let (has_index, has_manifest) = (archive.open("index.json").is_ok(), archive.open("manifest.json").is_ok());
     let index = has_index.then(|| read::<Document>(archive, "index.json")).transpose()?;
     let descriptors = index.and_then(|(_, index)| index.manifests).unwrap_or_default();
@@ -109,12 +109,12 @@ pub(super) fn list(archive: &Archive) -> io::Result<Vec<Listed>> {
         let (digest, document) = read::<Document>(archive, "manifest.json")?;
         let manifest = document.manifest(|it| it.digest.trim_start_matches("sha256:").to_owned());
         let manifest = manifest.ok_or_else(|| io::Error::other("expected a manifest of schema 2 or of OCI"));
-        Ok(vec![Listed { names: vec![digest], manifest }])
+        Ok(vec![ListedImage { names: vec![digest], manifest }])
     } else if has_manifest {
         let (_, manifests) = read::<Vec<Manifest>>(archive, "manifest.json")?;
         Ok(manifests
             .into_iter()
-            .map(|mut it| Listed { names: it.repo_tags.take().unwrap_or_default(), manifest: Ok(it) })
+            .map(|mut it| ListedImage { names: it.repo_tags.take().unwrap_or_default(), manifest: Ok(it) })
             .collect())
     } else {
         Err(io::Error::other(
@@ -132,9 +132,9 @@ impl Document {
 }
 
 impl Descriptor {
-    fn resolve(self, archive: &Archive) -> Listed {
+    fn resolve(self, archive: &Archive) -> ListedImage {
         let mut names = Vec::from_iter(NAMES.iter().find_map(|key| self.annotations.as_ref()?.get(*key).cloned()));
-        Listed { manifest: self.follow(archive, &mut names), names }
+        ListedImage { manifest: self.follow(archive, &mut names), names }
     }
 
     /// Goes down to a manifest, and adds each digest on the way. Digests cannot form a cycle.

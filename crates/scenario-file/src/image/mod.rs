@@ -32,12 +32,12 @@ use os::image::{Content, Entry, Listing, walk};
 use programs::internal::launch::nurseries;
 use serde::{Deserialize, Serialize};
 
-use self::layers::Tree;
+use self::layers::UnpackedTree;
 use self::manifest::Configuration;
 pub(crate) use self::manifest::{Defaults, HealthCheck};
-pub(crate) use self::mounts::Layer;
-use self::seal::Condition;
-pub(crate) use self::sources::Pull;
+pub(crate) use self::mounts::MountLayer;
+use self::seal::CacheIntegrity;
+pub(crate) use self::sources::PullPolicy;
 
 /// The file of an unpacked image that has its [`Summary`].
 const SUMMARY: &str = "summary.json";
@@ -66,7 +66,7 @@ struct Summary {
 
 impl Image {
     /// Opens the image with a name, or with a path from the folder of a scenario. An error is one line.
-    pub(crate) fn open(name: &str, beside: &Path, pull: Pull) -> io::Result<Image> {
+    pub(crate) fn open(name: &str, beside: &Path, pull: PullPolicy) -> io::Result<Image> {
         let (archive, manifest) = sources::find(name, beside, pull)?;
         let (digest, Configuration { created, config, rootfs, .. }) = manifest.configuration(&archive)?;
         let folder = cache::entry(
@@ -74,7 +74,7 @@ impl Image {
             |_| false,
             |folder| {
                 eprintln!("sim: unpacking the image {name:?}");
-                let mut tree = Tree::create(folder)?;
+                let mut tree = UnpackedTree::create(folder)?;
                 for (number, (layer, digest)) in (1..).zip(manifest.layers.iter().zip(&rootfs.diff_ids)) {
                     let applied = archive.open(layer).and_then(|layer| tree.apply(layer, digest));
                     applied.map_err(|error| io::Error::other(format!("layer {number}: {error}")))?;
@@ -165,7 +165,7 @@ impl Image {
             let copy = bin.join(Path::new(folder).file_name().unwrap_or_default());
             *folder = copy.display().to_string();
             // The process that has started a copy of this program has just checked the files.
-            if nurseries::program_of_copy().is_none() && seal::condition(&copy) == Condition::Damaged {
+            if nurseries::program_of_copy().is_none() && seal::condition(&copy) == CacheIntegrity::Damaged {
                 return Err(io::Error::other(format!("the files in {copy:?} have changed: make the bundle again")));
             }
             summary(&copy).map(drop)

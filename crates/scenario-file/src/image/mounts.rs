@@ -27,23 +27,29 @@ const POOL: &str = "mounted";
 /// The files of an image have lower numbers.
 const FIRST_NUMBER: u32 = 1 << 31;
 
-pub(crate) struct Layer<'a> {
+pub(crate) struct MountLayer<'a> {
     base: &'a Image,
     listings: BTreeMap<u32, Listing>,
     /// Each file after its digest.
-    files: BTreeMap<u32, (String, Data)>,
+    files: BTreeMap<u32, (String, FileContent)>,
     last_number: u32,
     bound_bytes: u64,
 }
 
-enum Data {
+enum FileContent {
     Real(PathBuf),
     Text(String),
 }
 
-impl Layer<'_> {
-    pub(crate) fn above(base: &Image) -> Layer<'_> {
-        Layer { base, listings: BTreeMap::new(), files: BTreeMap::new(), last_number: FIRST_NUMBER, bound_bytes: 0 }
+impl MountLayer<'_> {
+    pub(crate) fn above(base: &Image) -> MountLayer<'_> {
+        MountLayer {
+            base,
+            listings: BTreeMap::new(),
+            files: BTreeMap::new(),
+            last_number: FIRST_NUMBER,
+            bound_bytes: 0,
+        }
     }
 
     /// Returns an empty folder.
@@ -52,7 +58,7 @@ impl Layer<'_> {
     }
 
     pub(crate) fn text(&mut self, text: &str, permissions: u32) -> Entry {
-        let content = self.add_file(digest_of(text.as_bytes()), Data::Text(text.to_owned()), text.len() as u64);
+        let content = self.add_file(digest_of(text.as_bytes()), FileContent::Text(text.to_owned()), text.len() as u64);
         Entry { content, permissions, owner: [0; 2], modified: MODIFIED }
     }
 
@@ -70,7 +76,7 @@ impl Layer<'_> {
         let content = if status.is_symlink() {
             Content::Link(fs::read_link(path)?.into_os_string().into_encoded_bytes())
         } else if status.is_file() {
-            self.add_file(digest_of_file(path).map_err(with_path)?, Data::Real(path.to_owned()), status.len())
+            self.add_file(digest_of_file(path).map_err(with_path)?, FileContent::Real(path.to_owned()), status.len())
         } else if status.is_dir() {
             let mut entries =
                 fs::read_dir(path).and_then(Iterator::collect::<io::Result<Vec<_>>>).map_err(with_path)?;
@@ -100,7 +106,7 @@ impl Layer<'_> {
             }
             Content::File(number, len) if image.digest != self.base.digest => {
                 let path = Path::new(&image.folders[0]).join(number.to_string());
-                self.add_file(format!("{}-{number}", image.digest), Data::Real(path), len)
+                self.add_file(format!("{}-{number}", image.digest), FileContent::Real(path), len)
             }
             same => same,
         };
@@ -167,9 +173,9 @@ impl Layer<'_> {
                 fs::remove_file(&pooled)?;
             }
             match data {
-                Data::Text(text) => fs::write(path, text)?,
-                Data::Real(_) if fs::hard_link(&pooled, &path).is_ok() => {}
-                Data::Real(real) => {
+                FileContent::Text(text) => fs::write(path, text)?,
+                FileContent::Real(_) if fs::hard_link(&pooled, &path).is_ok() => {}
+                FileContent::Real(real) => {
                     io::copy(&mut File::open(real)?, &mut File::create(&path)?)?;
                     // The real file may have changed meanwhile, and a file system may have no hard links.
                     drop(fs::hard_link(&path, pool.join(folder_name(&digest_of_file(&path)?))));
@@ -190,7 +196,7 @@ impl Layer<'_> {
         Content::Folder(self.last_number)
     }
 
-    fn add_file(&mut self, digest: String, data: Data, len: u64) -> Content {
+    fn add_file(&mut self, digest: String, data: FileContent, len: u64) -> Content {
         self.last_number += 1;
         self.files.insert(self.last_number, (digest, data));
         Content::File(self.last_number, len)

@@ -4,7 +4,7 @@ const HUB: &str = "docker.io";
 
 /// A name such as `redis`, `registry.example:5000/team/app:1` or `redis:7@sha256:…`.
 #[derive(Clone, Copy)]
-pub(super) struct Name<'a> {
+pub(super) struct ImageName<'a> {
     registry: &'a str,
     /// On Docker Hub it lacks `library/`.
     repository: &'a str,
@@ -12,8 +12,8 @@ pub(super) struct Name<'a> {
     pub(super) digest: Option<&'a str>,
 }
 
-impl<'a> Name<'a> {
-    pub(super) fn of(text: &'a str) -> Name<'a> {
+impl<'a> ImageName<'a> {
+    pub(super) fn of(text: &'a str) -> ImageName<'a> {
         let (text, digest) = text.split_once('@').map_or((text, None), |(text, digest)| (text, Some(digest)));
         let (registry, rest) = match text.split_once('/') {
             Some(("index.docker.io", rest)) => (HUB, rest),
@@ -22,7 +22,7 @@ impl<'a> Name<'a> {
         };
         let (repository, tag) = rest.split_once(':').map_or((rest, None), |(rest, tag)| (rest, Some(tag)));
         let repository = repository.strip_prefix("library/").filter(|_| registry == HUB).unwrap_or(repository);
-        Name { registry, repository, tag, digest }
+        ImageName { registry, repository, tag, digest }
     }
 
     /// Whether it is the id of a local image, which no registry knows.
@@ -35,18 +35,18 @@ impl<'a> Name<'a> {
     pub(super) fn is(self, own: &str) -> bool {
         match self.digest {
             Some(digest) => own.rsplit('@').next() == Some(digest),
-            None => self.short() == Name::of(own).short(),
+            None => self.short() == ImageName::of(own).short(),
         }
     }
 
     /// Returns the tag of a name that has a digest too.
-    pub(super) fn without_digest(self) -> Option<Name<'a>> {
-        self.digest.and(self.tag).map(|_| Name { digest: None, ..self })
+    pub(super) fn without_digest(self) -> Option<ImageName<'a>> {
+        self.digest.and(self.tag).map(|_| ImageName { digest: None, ..self })
     }
 
     /// Podman would search other registries for a short name, and skopeo refuses a tag beside a digest.
     pub(super) fn for_pull(self) -> String {
-        let Name { registry, repository, .. } = self;
+        let ImageName { registry, repository, .. } = self;
         let library = if registry == HUB && !repository.contains('/') { "library/" } else { "" };
         match self.digest {
             Some(digest) => format!("{registry}/{library}{repository}@{digest}"),
@@ -63,7 +63,7 @@ impl<'a> Name<'a> {
 
 #[cfg(test)]
 mod tests {
-    use super::Name;
+    use super::ImageName;
 
     #[test]
     fn each_form_names_one_registry_and_a_tag_or_a_digest() {
@@ -77,7 +77,7 @@ mod tests {
             ("host:5000/library/app", "host:5000/library/app:latest"),
             ("registry.example/app:1@sha256:01", "registry.example/app@sha256:01"),
         ] {
-            assert_eq!(Name::of(name).for_pull(), whole);
+            assert_eq!(ImageName::of(name).for_pull(), whole);
         }
     }
 }

@@ -14,7 +14,7 @@ use super::streams::{digest_of_file, finish};
 
 /// How much of an entry is as it was.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Condition {
+pub(super) enum CacheIntegrity {
     Untouched,
     /// Its metadata has changed, for example by a copy, and its content has not.
     Touched,
@@ -41,16 +41,16 @@ pub(super) fn renew(entry: &Path) -> io::Result<()> {
     campaign::file::write(&path_of(entry), &format!("{digest}\n{}\n", stamp(entry)?))
 }
 
-pub(super) fn condition(entry: &Path) -> Condition {
-    let (Ok(seal), true) = (fs::read(path_of(entry)), entry.exists()) else { return Condition::Unsealed };
+pub(super) fn condition(entry: &Path) -> CacheIntegrity {
+    let (Ok(seal), true) = (fs::read(path_of(entry)), entry.exists()) else { return CacheIntegrity::Unsealed };
     let seal = String::from_utf8_lossy(&seal);
     let agrees = |line: usize, now: io::Result<String>| now.is_ok_and(|now| seal.lines().nth(line) == Some(&now));
     if agrees(1, stamp(entry)) {
-        Condition::Untouched
+        CacheIntegrity::Untouched
     } else if agrees(0, digest(entry)) {
-        Condition::Touched
+        CacheIntegrity::Touched
     } else {
-        Condition::Damaged
+        CacheIntegrity::Damaged
     }
 }
 

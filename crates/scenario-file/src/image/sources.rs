@@ -9,8 +9,8 @@ use programs::internal::launch::nurseries;
 
 use super::archive::Archive;
 use super::cache;
-use super::manifest::{Listed, Manifest, list};
-use super::name::Name;
+use super::manifest::{ListedImage, Manifest, list};
+use super::name::ImageName;
 use super::streams::digest_of;
 
 /// The folder of archives, beside the scenario.
@@ -19,12 +19,12 @@ const ENDINGS: [&str; 4] = [".tar", ".tgz", ".gz", ".zst"];
 
 /// Whether a registry may be asked for an image.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Pull {
+pub(crate) enum PullPolicy {
     IfMissing,
     Never,
 }
 
-pub(super) fn find(name: &str, beside: &Path, pull: Pull) -> io::Result<(Archive, Manifest)> {
+pub(super) fn find(name: &str, beside: &Path, pull: PullPolicy) -> io::Result<(Archive, Manifest)> {
     // Whether a folder `redis` exists must not decide: it often has the Dockerfile for this name.
     let path = if name.starts_with(['.', '/']) || has_ending(name) {
         beside.join(name)
@@ -34,10 +34,10 @@ pub(super) fn find(name: &str, beside: &Path, pull: Pull) -> io::Result<(Archive
         return Err(io::Error::other(
             "expected a name such as \"redis:7\", or a path such as \"redis.tar\" or \"./layout\"",
         ));
-    } else if let Some(found) = in_folder(Name::of(name), &beside.join(FOLDER))? {
+    } else if let Some(found) = in_folder(ImageName::of(name), &beside.join(FOLDER))? {
         return Ok((found.archive, found.manifest));
-    } else if let Some(tag) = Name::of(name).without_digest()
-        && let Some(Found { path, archive, manifest }) = in_folder(tag, &beside.join(FOLDER))?
+    } else if let Some(tag) = ImageName::of(name).without_digest()
+        && let Some(FoundImage { path, archive, manifest }) = in_folder(tag, &beside.join(FOLDER))?
     {
         // `docker save` drops the digest that a registry has given to an image.
         if nurseries::program_of_copy().is_none() {
@@ -51,7 +51,7 @@ pub(super) fn find(name: &str, beside: &Path, pull: Pull) -> io::Result<(Archive
     only(list(&archive)?).map(|manifest| (archive, manifest))
 }
 
-struct Found {
+struct FoundImage {
     path: PathBuf,
     archive: Archive,
     manifest: Manifest,
@@ -62,7 +62,7 @@ fn has_ending(name: &str) -> bool {
 }
 
 /// Returns the one image for this platform. It can have several tags.
-fn only(mut images: Vec<Listed>) -> io::Result<Manifest> {
+fn only(mut images: Vec<ListedImage>) -> io::Result<Manifest> {
     sort_by_key(&mut images, |image| image.manifest.is_err());
     let mut manifests = images.into_iter().map(|image| image.manifest);
     let first = manifests.next().ok_or_else(|| io::Error::other("the archive has no image"))??;
@@ -74,28 +74,28 @@ fn only(mut images: Vec<Listed>) -> io::Result<Manifest> {
     }
 }
 
-fn in_folder(name: Name<'_>, folder: &Path) -> io::Result<Option<Found>> {
+fn in_folder(name: ImageName<'_>, folder: &Path) -> io::Result<Option<FoundImage>> {
     let mut paths = Vec::from_iter(fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()));
     paths.retain(|path| has_ending(&path.to_string_lossy()) || path.join("index.json").is_file());
     paths.sort();
-    let mut found: Option<Found> = None;
+    let mut found: Option<FoundImage> = None;
     for path in &paths {
         let with_path = |error| io::Error::other(format!("{path:?}: {error}"));
         let archive = Archive::at(path).map_err(with_path)?;
         let mut images = list(&archive).map_err(with_path)?;
         images.retain(|image| image.names.iter().any(|own| name.is(own)));
-        if let Some(Found { path: first, .. }) = found.as_ref().filter(|_| !images.is_empty()) {
+        if let Some(FoundImage { path: first, .. }) = found.as_ref().filter(|_| !images.is_empty()) {
             // The campaign could test an old build.
             return Err(io::Error::other(format!("both {first:?} and {path:?} have it: remove one")));
         } else if !images.is_empty() {
-            found = Some(Found { path: path.clone(), archive, manifest: only(images).map_err(with_path)? });
+            found = Some(FoundImage { path: path.clone(), archive, manifest: only(images).map_err(with_path)? });
         }
     }
     Ok(found)
 }
 
 /// A local image comes first. Only a missing one is pulled, as by `docker run`.
-fn from_tool(name: &str, pull: Pull) -> io::Result<PathBuf> {
+fn from_tool(name: &str, pull: PullPolicy) -> io::Result<PathBuf> {
     let missing =
         |reason: &str| io::Error::other(format!("no archive in the directory `{FOLDER}` has this image, and {reason}"));
     let cached = |key: &str, ending: &str, is_whole: fn(&Path) -> bool, save: &dyn Fn(&str) -> io::Result<String>| {
@@ -111,12 +111,12 @@ fn from_tool(name: &str, pull: Pull) -> io::Result<PathBuf> {
     let engines = ["docker", "podman"];
     if let Some((tool, id)) = engines.into_iter().find_map(|tool| Some((tool, id(tool, name).ok()?))) {
         return save(tool, id);
-    } else if Name::of(name).is_id() {
+    } else if ImageName::of(name).is_id() {
         return Err(missing("neither docker nor podman has an image with this id"));
-    } else if pull == Pull::Never {
+    } else if pull == PullPolicy::Never {
         return Err(missing("neither docker nor podman; Compose would not pull it"));
     }
-    let name = &Name::of(name).for_pull();
+    let name = &ImageName::of(name).for_pull();
     // Without this transport, Podman would take the start of a name such as `dir:5000/app` for one.
     let remote = &format!("docker://{name}");
     let pull = |tool| {

@@ -29,7 +29,7 @@ pub(super) fn decompressed(stream: impl Read + 'static) -> io::Result<Box<dyn Re
     let mut stream: Box<dyn BufRead> = Box::new(BufReader::with_capacity(1 << 16, stream));
     Ok(match stream.fill_buf()? {
         start if start.starts_with(GZIP) => Box::new(MultiGzDecoder::new(stream)),
-        start if start.starts_with(ZSTD) => Box::new(Frames { stream, decoder: FrameDecoder::new() }),
+        start if start.starts_with(ZSTD) => Box::new(ZstdStream { stream, decoder: FrameDecoder::new() }),
         _ => stream,
     })
 }
@@ -62,12 +62,12 @@ pub(super) fn expect_digest(expected: &str, received: &str) -> io::Result<()> {
 }
 
 /// A stream of zstd. With `zstd:chunked` it has a frame for each file, and skippable ones at its end.
-struct Frames {
+struct ZstdStream {
     stream: Box<dyn BufRead>,
     decoder: FrameDecoder,
 }
 
-impl Read for Frames {
+impl Read for ZstdStream {
     fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
         while self.decoder.can_collect() == 0 {
             if !self.decoder.is_finished() {

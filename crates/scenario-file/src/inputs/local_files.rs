@@ -24,7 +24,7 @@ pub(crate) struct LocalFiles {
 
 /// The way to a file, in the paths of a node.
 #[derive(Default)]
-struct Trail {
+struct SymlinkChain {
     /// The folders and links on it, and the file.
     steps: BTreeSet<PathBuf>,
     /// None if an absolute link leads to an installed file.
@@ -78,8 +78,8 @@ impl LocalFiles {
     }
 
     /// Resolves a path as a node does. Returns none if it leaves the folders around the scenario.
-    fn trail(&self, path: &Path) -> Option<Trail> {
-        let (mut trail, mut links) = (Trail::default(), 0);
+    fn trail(&self, path: &Path) -> Option<SymlinkChain> {
+        let (mut trail, mut links) = (SymlinkChain::default(), 0);
         let (mut at, mut rest) = (PathBuf::from(SCENARIO_TOP), path.strip_prefix(SCENARIO_TOP).ok()?.to_owned());
         while let Some(part) = rest.components().next() {
             match part {
@@ -96,7 +96,7 @@ impl LocalFiles {
                 at.pop();
             }
         }
-        Some(Trail { end: Some(at), ..trail })
+        Some(SymlinkChain { end: Some(at), ..trail })
     }
 }
 

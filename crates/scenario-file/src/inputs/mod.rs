@@ -10,14 +10,14 @@ use std::{env, fs, io};
 
 use campaign::internal::map_of;
 use os::inputs::{SCENARIO_FOLDER, WORKING_FOLDER};
-use programs::internal::launch::fingerprints::{Copies, find, start_of};
+use programs::internal::launch::fingerprints::{CopiedFiles, find, start_of};
 use programs::internal::launch::{nurseries, setup};
 use serde::{Deserialize, Serialize};
 use sim::internal::knobs::{DATE_DEFAULT_S, DATE_LAG_MAX_S, DATE_MAX_S};
 
 use self::local_files::LocalFiles;
 use super::mistake::Problem;
-use crate::image::{Image, Pull};
+use crate::image::{Image, PullPolicy};
 
 const TEXT_BYTES_MAX: u64 = 1 << 20;
 /// Each first boot writes them to its disk.
@@ -36,11 +36,11 @@ const IMAGES: &str = "images";
 
 /// The files beside a scenario file, as far as it names them.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct Inputs {
+pub(crate) struct InputFiles {
     /// None once they are packed: another machine lacks the folder.
     #[serde(skip)]
     folder: Option<PathBuf>,
-    pub(crate) copies: Copies,
+    pub(crate) copies: CopiedFiles,
     /// The path of each executable that stays where it is.
     executables: BTreeMap<String, PathBuf>,
     /// The same for the commands that work in the project.
@@ -58,9 +58,9 @@ pub(crate) struct Inputs {
     warnings: BTreeSet<String>,
 }
 
-impl Inputs {
-    pub(crate) fn in_folder(folder: PathBuf) -> Inputs {
-        Inputs {
+impl InputFiles {
+    pub(crate) fn in_folder(folder: PathBuf) -> InputFiles {
+        InputFiles {
             local_files: LocalFiles::of(&folder),
             origin: folder.display().to_string(),
             variables: BTreeMap::new(),
@@ -96,10 +96,10 @@ impl Inputs {
     }
 
     pub(crate) fn image(&mut self, name: &str) -> Result<&Image, Problem> {
-        self.image_by(name, Pull::IfMissing)
+        self.image_by(name, PullPolicy::IfMissing)
     }
 
-    pub(crate) fn image_by(&mut self, name: &str, pull: Pull) -> Result<&Image, Problem> {
+    pub(crate) fn image_by(&mut self, name: &str, pull: PullPolicy) -> Result<&Image, Problem> {
         if let Some(folder) = self.folder.as_ref().filter(|_| !self.images.contains_key(name)) {
             let image = Image::open(name, folder, pull).map_err(|error| of_image(name, error))?;
             self.images.insert(name.to_owned(), image);
@@ -136,7 +136,7 @@ impl Inputs {
     }
 
     /// Returns all that a case must record, by the names that a warning shows.
-    pub(crate) fn fingerprints(&self) -> Copies {
+    pub(crate) fn fingerprints(&self) -> CopiedFiles {
         let named = |(key, image): (&String, &Image)| match image.folders.len() {
             1 => (image.digest.clone(), Vec::new()),
             _ => (key.clone(), image.digest.clone().into()),
@@ -174,12 +174,12 @@ impl Inputs {
     }
 
     /// Returns the file with this name, or all files below the folder with it.
-    pub(crate) fn tree(&mut self, name: &str) -> Result<Copies, Problem> {
+    pub(crate) fn tree(&mut self, name: &str) -> Result<CopiedFiles, Problem> {
         self.tree_without(name, &[])
     }
 
     /// Returns the files below a folder, without what tools have generated there. Any other word has none.
-    pub(crate) fn sources(&mut self, word: &str) -> Result<Copies, Problem> {
+    pub(crate) fn sources(&mut self, word: &str) -> Result<CopiedFiles, Problem> {
         // Go names its packages as `./...`, and pytest a test as `tests/test_api.py::test_sum`.
         let name = word.trim_end_matches("/...").split("::").next().unwrap_or_default();
         let is_missing =
@@ -187,7 +187,7 @@ impl Inputs {
         let skipped =
             [&GENERATED[..], &PACKAGES, (Path::new(name) == Path::new(".")).then_some(IMAGES).as_slice()].concat();
         if is_missing {
-            return Ok(Copies::new());
+            return Ok(CopiedFiles::new());
         }
         // A suite that works in its project needs no copies, so its excess must not count against other commands.
         let before = self.copies.clone();
@@ -201,7 +201,7 @@ impl Inputs {
         map_of(PACKAGES.into_iter().filter(exists).map(link))
     }
 
-    fn tree_without(&mut self, name: &str, skipped: &[&str]) -> Result<Copies, Problem> {
+    fn tree_without(&mut self, name: &str, skipped: &[&str]) -> Result<CopiedFiles, Problem> {
         let mut names = vec![name.to_owned()];
         while let Some((path, next)) = names.pop().and_then(|next| Some((self.below(&next)?, next))) {
             if path.is_file() {

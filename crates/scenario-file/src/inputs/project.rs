@@ -8,12 +8,12 @@ use os::inputs::SCENARIO_FOLDER;
 use programs::internal::launch::fingerprints::find;
 use programs::internal::launch::setup;
 
-use super::{Inputs, read_text};
+use super::{InputFiles, read_text};
 
 const VIRTUAL_ENV: &str = "VIRTUAL_ENV";
 const NODE_PROGRAMS: &str = "node_modules/.bin";
 
-impl Inputs {
+impl InputFiles {
     /// Returns the path of a command's first word. That of a file in the project is relative.
     pub(crate) fn program(&mut self, word: &str) -> Option<PathBuf> {
         if let Some(folder) = self.folder.clone() {

@@ -3,12 +3,12 @@
 use sim::internal::knobs::{TABLE, WITHOUT_PREFIX};
 use sim::{CrashModel, FaultClass, FaultKind, PlanStyle, Plans};
 
-use super::Cluster;
-use super::table::{Kind, Located, Table, tables, values};
-use super::tree::{Node, Value};
-use super::values::{OneOf, U32, Words, words};
+use super::ParsedCluster;
+use super::table::{KeyTable, Located, ValueParser, tables, values};
+use super::tree::{SyntaxNode, SyntaxValue};
+use super::values::{Keyword, KeywordEnum, U32, words};
 use crate::mistake::Mistake;
-use crate::model::Faults;
+use crate::model::FaultSettings;
 
 const STYLES: [PlanStyle; 4] = [PlanStyle::Long, PlanStyle::Storm, PlanStyle::Cold, PlanStyle::Heavy];
 /// A seed with short faults restarts its servers dozens of times. With these weights, such seeds take about a third of the CPU time.
@@ -19,16 +19,16 @@ const WITH_HEAVY: [u32; 4] = [32, 8, 8, 1];
 tables! {
     struct FaultKeys {
         /// The only [kinds of fault](faults.md). By default there are all tolerated ones.
-        only: Option<Vec<OneOf<FaultKind>>>,
+        only: Option<Vec<Keyword<FaultKind>>>,
         /// Kinds to add, such as `"io_error"`.
-        with: Vec<OneOf<FaultKind>>,
+        with: Vec<Keyword<FaultKind>>,
         /// Kinds to remove, and [further faults of the sweep](faults.md#faults-of-dependencies) such as `"error_response"`.
-        without: Vec<OneOf<Removable>>,
+        without: Vec<Keyword<RemovableFault>>,
         /// A replacement for the default [crash model](crash-models.md).
-        crash_model: Option<OneOf<CrashModel>>,
+        crash_model: Option<Keyword<CrashModel>>,
         /// The weights of the [styles of plans](plans.md), or `"classic"` for the seeds of commit 42ff58bf. The default is
         /// `{ long = 4, storm = 1, cold = 1 }`, with [a few heavy seeds](plans.md#heavy-seeds).
-        styles: Option<Styles>,
+        styles: Option<PlanStyles>,
         /// Whether some faults [wait for a line of output](plans.md#faults-at-log-lines).
         at_lines: bool = true,
         /// Whether some faults [are injected between a request and its response](plans.md#faults-at-answers). The default is `true` only in a
@@ -56,7 +56,7 @@ words! {
 
 /// A word of `without`.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Removable {
+pub(crate) enum RemovableFault {
     Kind(FaultKind),
     /// The name of a knob.
     OfSweep(&'static str),
@@ -66,18 +66,22 @@ impl FaultKeys {
     /// Whether the file turns a kind of fault on or off by its name.
     pub(crate) fn names(&self, kind: FaultKind) -> bool {
         self.only.iter().flatten().chain(self.with.iter()).any(|it| it.value == kind)
-            || values(&self.without).contains(&Removable::Kind(kind))
+            || values(&self.without).contains(&RemovableFault::Kind(kind))
     }
 
-    pub(super) fn resolve(&self, cluster: &Cluster<'_>, suits_heavy_seeds: bool) -> Result<Faults, Mistake> {
+    pub(super) fn resolve(
+        &self,
+        cluster: &ParsedCluster<'_>,
+        suits_heavy_seeds: bool,
+    ) -> Result<FaultSettings, Mistake> {
         let added = Vec::from_iter(self.only.iter().flatten().chain(self.with.iter()));
         let base = if self.only.is_given { sim::Faults::none() } else { sim::Faults::swarm() };
         let (mut kinds, mut switches) = (added.iter().fold(base, |kinds, kind| kinds.with(kind.value)), Vec::new());
         for removed in values(&self.without) {
             match removed {
-                Removable::Kind(kind) => kinds = kinds.without(kind),
-                Removable::OfSweep(knob) if !switches.contains(&knob) => switches.push(knob),
-                Removable::OfSweep(_) => {}
+                RemovableFault::Kind(kind) => kinds = kinds.without(kind),
+                RemovableFault::OfSweep(knob) if !switches.contains(&knob) => switches.push(knob),
+                RemovableFault::OfSweep(_) => {}
             }
         }
         let mut styles = self.styles.unwrap_or_else(|| weighted(if suits_heavy_seeds { WITH_HEAVY } else { WEIGHTS }));
@@ -90,7 +94,7 @@ impl FaultKeys {
             let [long, storm, cold, heavy] = STYLES.map(|style| styles.weight(style));
             styles = weighted([long, storm.saturating_add(cold), 0, heavy]);
         }
-        Ok(Faults {
+        Ok(FaultSettings {
             kinds,
             switches,
             are_off: self.only.is_given && added.is_empty(),
@@ -104,14 +108,14 @@ impl FaultKeys {
 }
 
 /// The word `"classic"`, or a table of weights.
-pub(crate) struct Styles;
+pub(crate) struct PlanStyles;
 
-impl Kind for Styles {
+impl ValueParser for PlanStyles {
     type Value = Plans;
 
-    fn read(node: &Node) -> Result<Plans, Mistake> {
+    fn read(node: &SyntaxNode) -> Result<Plans, Mistake> {
         match &node.value {
-            Value::Map(_) => {
+            SyntaxValue::Map(_) => {
                 let WeightKeys { long, storm, cold, heavy } = WeightKeys::read(node)?;
                 let weights = [*long, *storm, *cold, *heavy];
                 node.at.require(weights != [0; 4], "a weight above 0")?;
@@ -127,16 +131,16 @@ fn weighted(weights: [u32; 4]) -> Plans {
     Plans::weighted(STYLES.into_iter().zip(weights))
 }
 
-impl Words for FaultKind {
+impl KeywordEnum for FaultKind {
     fn words() -> Vec<(&'static str, FaultKind)> {
         FaultKind::ALL.map(|kind| (kind.name(), kind)).into()
     }
 }
 
-impl Words for Removable {
-    fn words() -> Vec<(&'static str, Removable)> {
-        let kinds = FaultKind::ALL.map(|kind| (kind.name(), Removable::Kind(kind)));
-        let of_sweep = |knob: &'static str| Some((knob.strip_prefix(WITHOUT_PREFIX)?, Removable::OfSweep(knob)));
+impl KeywordEnum for RemovableFault {
+    fn words() -> Vec<(&'static str, RemovableFault)> {
+        let kinds = FaultKind::ALL.map(|kind| (kind.name(), RemovableFault::Kind(kind)));
+        let of_sweep = |knob: &'static str| Some((knob.strip_prefix(WITHOUT_PREFIX)?, RemovableFault::OfSweep(knob)));
         kinds.into_iter().chain(TABLE.iter().filter_map(|row| of_sweep(row.name))).collect()
     }
 }

@@ -3,15 +3,15 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use programs::internal::launch::container::Container;
+use programs::internal::launch::container::ContainerSettings;
 
-use super::values::{Word, literal};
+use super::values::{CommandWord, literal};
 use crate::image::{Defaults, Image};
-use crate::mistake::Position;
+use crate::mistake::KeyPosition;
 use crate::model::template::Template;
 
 /// Adds the files, the user and the variables of an image.
-pub(super) fn apply(image: &Image, container: &mut Container, variables: &mut BTreeMap<String, Template>) {
+pub(super) fn apply(image: &Image, container: &mut ContainerSettings, variables: &mut BTreeMap<String, Template>) {
     let Defaults { env, user, stop_signal, .. } = &image.defaults;
     container.image = Some(image.folders.clone());
     container.stop_signal = stop_signal.as_deref().and_then(signal_of);
@@ -24,7 +24,12 @@ pub(super) fn apply(image: &Image, container: &mut Container, variables: &mut BT
 }
 
 /// Returns the whole command. The image's own words get the position `at`.
-pub(super) fn words(image: &Image, entrypoint: Option<&[Word]>, command: &[Word], at: &Position) -> Vec<Word> {
+pub(super) fn words(
+    image: &Image,
+    entrypoint: Option<&[CommandWord]>,
+    command: &[CommandWord],
+    at: &KeyPosition,
+) -> Vec<CommandWord> {
     let own = |words: &Option<Vec<String>>| literal(words.as_deref().unwrap_or_default(), at);
     let mut words = entrypoint.map_or_else(|| own(&image.defaults.entrypoint), Vec::from);
     // This is how Docker removes an entrypoint.

@@ -1,13 +1,13 @@
 //! The tables `known.NAME`.
 
-use programs::internal::supervision::known::{self, KnownRule};
-use programs::internal::supervision::pattern::Pattern;
+use programs::internal::supervision::known::{self, KnownFailureRule};
+use programs::internal::supervision::pattern::LinePattern;
 use regex_lite::Regex;
 use sim::FaultKind;
 
-use super::table::{Kind, Located, Table, tables};
-use super::tree::Node;
-use super::values::OneOf;
+use super::table::{KeyTable, Located, ValueParser, tables};
+use super::tree::SyntaxNode;
+use super::values::Keyword;
 use crate::mistake::Mistake;
 
 /// The properties that a file can have, apart from its assertions and those of the engine.
@@ -37,11 +37,11 @@ tables! {
         /// a failed script or check, and so do the lines of this script or check.
         output: Option<Regex>,
         /// A [kind of fault](faults.md) that was injected in the run, on any node.
-        fault: Option<OneOf<FaultKind>>,
+        fault: Option<Keyword<FaultKind>>,
     }
 }
 
-pub(super) fn resolve(name: &str, keys: &Located<KnownKeys>) -> Result<KnownRule, Mistake> {
+pub(super) fn resolve(name: &str, keys: &Located<KnownKeys>) -> Result<KnownFailureRule, Mistake> {
     let KnownKeys { reason, property, message, output, fault } = &keys.value;
     reason.at.require(!reason.trim().is_empty(), "a `reason` that is not empty")?;
     let half = sim::internal::property_of(property);
@@ -56,12 +56,12 @@ pub(super) fn resolve(name: &str, keys: &Located<KnownKeys>) -> Result<KnownRule
             return Err(key.at.unexpected(format_args!("`{any}`"), "a pattern that needs some text"));
         }
     }
-    Ok(KnownRule {
+    Ok(KnownFailureRule {
         name: name.to_owned(),
         reason: reason.value.clone(),
         property: half.to_owned(),
-        message: message.value.clone().map(Pattern::Regex),
-        output: output.value.clone().map(Pattern::Regex),
+        message: message.value.clone().map(LinePattern::Regex),
+        output: output.value.clone().map(LinePattern::Regex),
         fault: fault.value,
         nodes: None,
     })

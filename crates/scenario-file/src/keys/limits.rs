@@ -1,74 +1,75 @@
 //! The keys `user` and `limits`.
 
-use programs::internal::launch::container::Container;
+use programs::internal::launch::container::ContainerSettings;
 
-use super::table::{Kind, Located, Table, tables};
-use super::tree::Node;
-use crate::mistake::{Mistake, Position};
+use super::table::{KeyTable, Located, ValueParser, tables};
+use super::tree::SyntaxNode;
+use crate::mistake::{KeyPosition, Mistake};
 
 tables! {
     struct LimitKeys {
         /// The resident memory of all processes, with the simulated files: 16 MiB to 16 TiB. The default is 4 GiB.
-        memory: Option<Size>,
+        memory: Option<ByteSize>,
         /// The soft and the hard limit for the descriptors of a process: 16 to 1,048,576. The defaults are 65,536 and 524,288.
-        open_files: Option<Amount>,
+        open_files: Option<QuotableInteger>,
         /// The watches of inotify: 1 to 1,048,576. By default there are 65,536.
-        watches: Option<Amount>,
+        watches: Option<QuotableInteger>,
     }
 }
 
 impl LimitKeys {
-    pub(crate) fn container(&self) -> Result<Container, Mistake> {
+    pub(crate) fn container(&self) -> Result<ContainerSettings, Mistake> {
         let LimitKeys { memory, open_files, watches } = self;
-        let container = checked(Container { memory_bytes: memory.value, ..Container::default() }, &memory.at)?;
-        let container = checked(Container { open_files: open_files.value, ..container }, &open_files.at)?;
-        checked(Container { watches: watches.value, ..container }, &watches.at)
+        let container =
+            checked(ContainerSettings { memory_bytes: memory.value, ..ContainerSettings::default() }, &memory.at)?;
+        let container = checked(ContainerSettings { open_files: open_files.value, ..container }, &open_files.at)?;
+        checked(ContainerSettings { watches: watches.value, ..container }, &watches.at)
     }
 }
 
 /// Checks a container that has just got the setting of one key.
-pub(crate) fn checked(container: Container, at: &Position) -> Result<Container, Mistake> {
+pub(crate) fn checked(container: ContainerSettings, at: &KeyPosition) -> Result<ContainerSettings, Mistake> {
     container.check().map_err(|error| at.refuse(error)).and(Ok(container))
 }
 
 pub(crate) struct User;
 
-impl Kind for User {
+impl ValueParser for User {
     type Value = String;
 
-    fn read(node: &Node) -> Result<String, Mistake> {
+    fn read(node: &SyntaxNode) -> Result<String, Mistake> {
         let user =
             text_or_integer(node).ok_or_else(|| node.instead_of("a user such as \"root\", 999 or \"999:999\""))?;
-        checked(Container { user: Some(user.to_owned()), ..Container::default() }, &node.at)?;
+        checked(ContainerSettings { user: Some(user.to_owned()), ..ContainerSettings::default() }, &node.at)?;
         Ok(user.to_owned())
     }
 }
 
 /// An integer, which may be in quotes.
-pub(crate) struct Amount;
+pub(crate) struct QuotableInteger;
 
-impl Kind for Amount {
+impl ValueParser for QuotableInteger {
     type Value = u64;
 
-    fn read(node: &Node) -> Result<u64, Mistake> {
+    fn read(node: &SyntaxNode) -> Result<u64, Mistake> {
         let amount = text_or_integer(node).and_then(|text| text.parse().ok());
         amount.ok_or_else(|| node.instead_of("a positive integer such as 1024"))
     }
 }
 
 /// A number of bytes.
-pub(crate) struct Size;
+pub(crate) struct ByteSize;
 
-impl Kind for Size {
+impl ValueParser for ByteSize {
     type Value = u64;
 
-    fn read(node: &Node) -> Result<u64, Mistake> {
+    fn read(node: &SyntaxNode) -> Result<u64, Mistake> {
         let bytes = text_or_integer(node).and_then(|text| bytes_of(&text.trim().to_ascii_lowercase()));
         bytes.ok_or_else(|| node.instead_of("a size such as \"512MiB\", \"1.5GB\" or \"2g\""))
     }
 }
 
-fn text_or_integer(node: &Node) -> Option<&str> {
+fn text_or_integer(node: &SyntaxNode) -> Option<&str> {
     node.scalar().filter(|_| node.boolean().is_none())
 }
 
@@ -94,7 +95,7 @@ mod tests {
 
     #[test]
     fn sizes_have_binary_and_decimal_units() {
-        let bytes = |text: &str| Size::read(&Node { value: text.into(), ..Node::default() }).ok();
+        let bytes = |text: &str| ByteSize::read(&SyntaxNode { value: text.into(), ..SyntaxNode::default() }).ok();
         assert_eq!(["512MiB", "512 Mi", "512m", "0.5G", "536870912"].map(bytes), [Some(512 << 20); 5]);
         assert_eq!(["1.5GB", "1500mb"].map(bytes), [Some(1_500_000_000); 2]);
         assert_eq!(["", "g", "-1g", "1,5g", "1.2.3g", "1e9", "2 gigs", "99999999999t"].map(bytes), [None; 8]);

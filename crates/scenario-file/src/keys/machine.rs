@@ -6,18 +6,18 @@ use std::path::Path;
 use campaign::internal::{Origin, map_of, note_arguments, note_variable};
 use os::inputs::{GENERATED_SETTINGS, SCENARIO_FOLDER, SETTINGS_OF_IMAGE};
 use programs::internal::context::made_up_client;
-use programs::internal::launch::container::Container;
-use programs::internal::launch::fingerprints::Copies;
-use programs::internal::launch::keys::Keys;
+use programs::internal::launch::container::ContainerSettings;
+use programs::internal::launch::fingerprints::CopiedFiles;
+use programs::internal::launch::keys::SettingLocations;
 use programs::internal::launch::setup::{self, SetupError};
 
 use super::image;
 use super::limits::{self, LimitKeys, User};
-use super::table::{Kind, Located, Table, tables, values};
-use super::tree::Node;
-use super::values::{Map, Word, executable_of};
-use crate::inputs::Inputs;
-use crate::mistake::{Mistake, Position, Problem};
+use super::table::{KeyTable, Located, ValueParser, tables, values};
+use super::tree::SyntaxNode;
+use super::values::{CommandWord, Map, executable_of};
+use crate::inputs::InputFiles;
+use crate::mistake::{KeyPosition, Mistake, Problem};
 use crate::model::command::{Command, FOLDER};
 use crate::model::template::Template;
 
@@ -40,30 +40,30 @@ tables! {
 
 /// What all commands on one machine find.
 #[derive(Clone, Default)]
-pub(crate) struct Machine {
+pub(crate) struct MachineSettings {
     pub(crate) image: Option<Located<String>>,
-    pub(crate) env: BTreeMap<String, Word>,
-    pub(crate) files: BTreeMap<String, Word>,
-    pub(crate) folders: Vec<Word>,
-    pub(crate) container: Container,
+    pub(crate) env: BTreeMap<String, CommandWord>,
+    pub(crate) files: BTreeMap<String, CommandWord>,
+    pub(crate) folders: Vec<CommandWord>,
+    pub(crate) container: ContainerSettings,
     /// Where the file names its user, groups and working folder. Without a key, they are those of the image.
-    pub(crate) keys: Keys,
+    pub(crate) keys: SettingLocations,
     /// A service has its mounts in place of copies of the files beside the scenario.
     pub(crate) is_service: bool,
 }
 
-impl Machine {
+impl MachineSettings {
     /// Returns the keys of a command with its program at one position. What has no key of its own comes from `origin`.
-    fn keys_with(&self, program: &Position, origin: &Position) -> Keys {
+    fn keys_with(&self, program: &KeyPosition, origin: &KeyPosition) -> SettingLocations {
         let or_origin = |key: &Option<String>| Some(key.clone().unwrap_or_else(|| origin.to_string()));
-        let Keys { user, groups, folder, .. } = &self.keys;
+        let SettingLocations { user, groups, folder, .. } = &self.keys;
         let (user, groups, folder) = (or_origin(user), or_origin(groups), or_origin(folder));
-        Keys { program: Some(program.to_string()), user, groups, folder, ..Keys::default() }
+        SettingLocations { program: Some(program.to_string()), user, groups, folder, ..SettingLocations::default() }
     }
 
     /// Refuses the variables and paths that no set-up can have.
     fn check_setup(&self, command: &Command) -> Result<(), Mistake> {
-        let refuse = |word: &Word, error: SetupError| word.at.refuse(Problem::Refused(error.to_string()));
+        let refuse = |word: &CommandWord, error: SetupError| word.at.refuse(Problem::Refused(error.to_string()));
         for (name, word) in &self.env {
             setup::variable(&(name, "")).map_err(|error| refuse(word, error))?;
         }
@@ -77,34 +77,41 @@ impl Machine {
 }
 
 impl MachineKeys {
-    pub(crate) fn machine(&self, limits: &LimitKeys) -> Result<Machine, Mistake> {
-        Ok(Machine {
+    pub(crate) fn machine(&self, limits: &LimitKeys) -> Result<MachineSettings, Mistake> {
+        Ok(MachineSettings {
             image: self.image.as_ref().map(|name| Located::new(&self.image.at, name.clone())),
             env: self.env.value.clone(),
             files: self.files.value.clone(),
-            container: Container { user: self.user.value.clone(), ..limits.container()? },
-            keys: Keys { user: self.user.is_given.then(|| self.user.at.to_string()), ..Keys::default() },
-            ..Machine::default()
+            container: ContainerSettings { user: self.user.value.clone(), ..limits.container()? },
+            keys: SettingLocations {
+                user: self.user.is_given.then(|| self.user.at.to_string()),
+                ..SettingLocations::default()
+            },
+            ..MachineSettings::default()
         })
     }
 }
 
 /// What the commands of a file can refer to.
-pub(crate) struct Scope<'a> {
+pub(crate) struct PlaceholderScope<'a> {
     pub(super) groups: Vec<&'a str>,
     pub(super) knobs: Vec<&'a str>,
     pub(super) copy: &'a [Located<String>],
-    pub(crate) inputs: &'a mut Inputs,
+    pub(crate) inputs: &'a mut InputFiles,
 }
 
-impl Scope<'_> {
+impl PlaceholderScope<'_> {
     /// Returns a command that runs as with `docker exec`, and so without an entrypoint.
-    pub(crate) fn exec(&mut self, machine: &Machine, words: &[Word]) -> Result<Command, Mistake> {
+    pub(crate) fn exec(&mut self, machine: &MachineSettings, words: &[CommandWord]) -> Result<Command, Mistake> {
         self.main(machine, Some(&[]), Some(words), &words[0].at)
     }
 
     /// Returns such a command with copies of the folders that its words name, as in `pytest tests`.
-    pub(crate) fn exec_with_folders(&mut self, machine: &Machine, words: &[Word]) -> Result<Command, Mistake> {
+    pub(crate) fn exec_with_folders(
+        &mut self,
+        machine: &MachineSettings,
+        words: &[CommandWord],
+    ) -> Result<Command, Mistake> {
         let mut command = self.exec(machine, words)?;
         for (name, at) in words[1..].iter().filter_map(|word| Some((word.plain()?, &word.at))) {
             command.copies.extend(self.inputs.sources(name).map_err(|problem| at.refuse(problem))?);
@@ -113,19 +120,19 @@ impl Scope<'_> {
     }
 
     /// Returns such a command that asks if a node is ready.
-    pub(crate) fn probe(&mut self, machine: &Machine, words: &[Word]) -> Result<Box<Command>, Mistake> {
+    pub(crate) fn probe(&mut self, machine: &MachineSettings, words: &[CommandWord]) -> Result<Box<Command>, Mistake> {
         Ok(Box::new(Command { is_probe: true, ..self.exec(machine, words)? }))
     }
 
     /// Returns a server or a client. Its image supplies a missing entrypoint or command. `at` is the key of the command.
     pub(crate) fn main(
         &mut self,
-        machine: &Machine,
-        entrypoint: Option<&[Word]>,
-        command: Option<&[Word]>,
-        at: &Position,
+        machine: &MachineSettings,
+        entrypoint: Option<&[CommandWord]>,
+        command: Option<&[CommandWord]>,
+        at: &KeyPosition,
     ) -> Result<Command, Mistake> {
-        let Machine { env, files, folders, .. } = machine;
+        let MachineSettings { env, files, folders, .. } = machine;
         let given = [entrypoint.unwrap_or_default(), command.unwrap_or_default()].concat();
         for word in given.iter().chain(env.values()).chain(files.values()).chain(folders) {
             word.check(&self.groups, &self.knobs).map_err(|problem| word.at.refuse(problem))?;
@@ -137,7 +144,7 @@ impl Scope<'_> {
         }
         let words = Vec::from_iter(given.iter().map(|word| word.fill(&place)));
         note_arguments(words.iter().map(String::as_str), Origin::Scenario);
-        let texts = |table: &BTreeMap<String, Word>| {
+        let texts = |table: &BTreeMap<String, CommandWord>| {
             map_of(table.iter().map(|(name, text)| (name.clone(), text.value.clone())))
         };
         let mut resolved = Command {
@@ -147,7 +154,7 @@ impl Scope<'_> {
             container: machine.container.clone(),
             ..Command::default()
         };
-        let mut copies = if machine.is_service { Copies::new() } else { self.listed_copies()? };
+        let mut copies = if machine.is_service { CopiedFiles::new() } else { self.listed_copies()? };
         if let Some(name) = &machine.image {
             self.copy_texts(if machine.is_service { &[] } else { &given }, &mut copies)?;
             let image = self.inputs.image(name).map_err(|problem| name.at.refuse(problem))?;
@@ -188,7 +195,7 @@ impl Scope<'_> {
     }
 
     /// Whether a machine in the project, or one with an image, has the program of a command.
-    pub(super) fn has_program(&mut self, machine: &Machine, words: &[Word]) -> bool {
+    pub(super) fn has_program(&mut self, machine: &MachineSettings, words: &[CommandWord]) -> bool {
         let Some(word) = words[0].plain() else { return false };
         let Some(name) = &machine.image else { return self.inputs.program(word).is_some() };
         let Ok(image) = self.inputs.image(name) else { return false };
@@ -203,9 +210,9 @@ impl Scope<'_> {
     /// Gives a command the folder of the project, and the programs that are installed there.
     fn place_in_project(
         &mut self,
-        machine: &Machine,
-        words: &[Word],
-        at: &Position,
+        machine: &MachineSettings,
+        words: &[CommandWord],
+        at: &KeyPosition,
         resolved: &mut Command,
     ) -> Result<(), Mistake> {
         (resolved.executable, resolved.arguments) = (executable_of(words, at)?, values(&words[1..]));
@@ -222,7 +229,7 @@ impl Scope<'_> {
         Ok(())
     }
 
-    fn warn_of_hidden_settings(&mut self, machine: &Machine) {
+    fn warn_of_hidden_settings(&mut self, machine: &MachineSettings) {
         let own: &[&str] = if machine.image.is_some() { &SETTINGS_OF_IMAGE } else { &["group", "hosts", "passwd"] };
         for (path, word) in &machine.files {
             if path.strip_prefix("/etc/").is_some_and(|it| GENERATED_SETTINGS.contains(&it) && !own.contains(&it)) {
@@ -231,8 +238,8 @@ impl Scope<'_> {
         }
     }
 
-    fn listed_copies(&mut self) -> Result<Copies, Mistake> {
-        let mut copies = Copies::new();
+    fn listed_copies(&mut self) -> Result<CopiedFiles, Mistake> {
+        let mut copies = CopiedFiles::new();
         for name in self.copy {
             let files = self.inputs.tree(name).map_err(|problem| name.at.refuse(problem))?;
             if files.is_empty() {
@@ -244,7 +251,7 @@ impl Scope<'_> {
     }
 
     /// Adds the text files that these words name.
-    fn copy_texts(&mut self, words: &[Word], copies: &mut Copies) -> Result<(), Mistake> {
+    fn copy_texts(&mut self, words: &[CommandWord], copies: &mut CopiedFiles) -> Result<(), Mistake> {
         for (name, at) in words.iter().filter_map(|word| Some((word.plain()?, &word.at))) {
             let content = self.inputs.text(name).map_err(|problem| at.refuse(problem))?;
             copies.extend(content.map(|content| (name.to_owned(), content)));

@@ -37,7 +37,7 @@ use std::time::Duration;
 
 use campaign::internal::IncidentKind;
 use programs::internal::host::choices;
-use programs::internal::launch::layout::Layout;
+use programs::internal::launch::layout::ClusterLayout;
 use programs::internal::supervision::startup::RECOVER_WITHIN;
 use regex_lite::Regex;
 use sim::internal::knobs::{BULK_BYTES, BULK_BYTES_MAX, KEY_SUFFIX, MAP_KEYS, MAP_KEYS_MAX, OPERATION_MIX};
@@ -46,20 +46,22 @@ use sim::{NodeId, PlanStyle, TestCommand};
 use self::clients::ClientKeys;
 use self::faults::FaultKeys;
 use self::known::KnownKeys;
-use self::machine::{Machine, MachineKeys, Scope};
+use self::machine::{MachineKeys, MachineSettings, PlaceholderScope};
 use self::operator::ActionKeys;
 use self::server::ServerKeys;
 use self::suite::SuiteValue;
-use self::table::{Kind, Located, Table, tables};
-use self::tree::Node;
-use self::values::{Between, Date, Exec, Map, Named, OneOf, Within, Words, is_plain, words};
-use super::inputs::Inputs;
-use super::mistake::{Mistake, Position};
+use self::table::{KeyTable, Located, ValueParser, tables};
+use self::tree::SyntaxNode;
+use self::values::{
+    BoundedInteger, CommandLine, Date, Keyword, KeywordEnum, LabelMap, Map, ValueOrRange, is_plain, words,
+};
+use super::inputs::InputFiles;
+use super::mistake::{KeyPosition, Mistake};
 use super::model::clients::OPERATIONS_MAX;
-use super::model::nodes::Nodes;
-use super::model::patterns::Goals;
+use super::model::nodes::NodeGroup;
+use super::model::patterns::GoalPatterns;
 use super::model::template::SCRIPT_INTERVAL_MS;
-use super::model::{Description, Faults, Processor, TurnRules};
+use super::model::{FaultSettings, ProcessorLevel, ScenarioModel, TestCommandRules};
 use super::{INTERVAL_MS, KEY_SET_INTERVALS};
 
 /// A chance of 1, or a millisecond of timer slack.
@@ -69,10 +71,10 @@ const CHOICE_MAX: u64 = 1_000_000;
 const TIMEOUT_MAX: Duration = Duration::from_secs(600);
 
 tables! {
-    struct TopKeys {
+    struct TopLevelKeys {
         // A server needs seconds to start, so the default is longer than that of other scenarios.
         /// The time with faults, before the heal. Without this key, [long faults](plans.md#long-faults) get the time that they need.
-        duration: Between<Duration> = ["5s", "20s"],
+        duration: ValueOrRange<Duration> = ["5s", "20s"],
         /// The server's longest timeout, which most long faults then outlast: at most half of `duration`, or else `"10m"`. By default each
         /// seed makes a guess.
         longest_timeout: Option<Duration>,
@@ -83,20 +85,20 @@ tables! {
         /// clients or faults.
         share_boots: Option<bool>,
         /// The level of [the virtual processor](../guides/servers/executables.md#the-processor). The default is `"x86-64-v3"`.
-        processor: Option<OneOf<Processor>>,
+        processor: Option<Keyword<ProcessorLevel>>,
         /// [The wall clock at the start](scenario-files.md#the-date) of each fresh seed: `2026-03-01`, `2026-03-01T12:00:00Z`, or `"today"`.
         /// The default is an hour after the creation of the newest image, or else 14 November 2023.
         date: Option<Date>,
         /// Further files and directories beside this file, such as the modules that a script imports.
         copy: Vec<String>,
         /// A line of output that a campaign [must see](scenario-files.md#coverage-goals).
-        goals: Named<Regex>,
+        goals: LabelMap<Regex>,
         /// The numbers for `{knob.NAME}`, for a [choice of Linux](linux.md#choices) such as `sim.os.sigterm_ppm`, for
         /// [`sim.writeback`](crash-models.md#writeback), for [the variety of workloads](scenario-files.md#the-variety-of-workloads), or for [`sim.schedule`](../guides/rust/threads.md#policies). In TOML, a name with
         /// dots needs quotes.
-        knobs: Map<Between<Within<u64, 0, { i64::MAX }>>>,
+        knobs: Map<ValueOrRange<BoundedInteger<u64, 0, { i64::MAX }>>>,
         /// The [kinds of incident](../guides/failures/findings.md#incidents) that are failures.
-        fail_on_incidents: Vec<OneOf<IncidentKind>>,
+        fail_on_incidents: Vec<Keyword<IncidentKind>>,
         /// The faults of fresh seeds.
         faults: FaultKeys,
         /// Each client has a machine of its own, which never crashes. `setup` and `check` run there too.
@@ -108,14 +110,14 @@ tables! {
         /// A command that judges the service after the heal.
         check: Option<CheckKeys>,
         /// [What an operator does](../guides/servers/operations.md#actions) at random times, such as a compaction.
-        actions: Named<ActionKeys>,
+        actions: LabelMap<ActionKeys>,
         /// [A failure that a campaign accepts](scenario-files.md#known-failures).
-        known: Named<KnownKeys>,
+        known: LabelMap<KnownKeys>,
     }
 
     struct SetupKeys {
         /// The command, which starts again until it exits with 0.
-        command: Exec,
+        command: CommandLine,
         // Its connection to a node that has crashed would hang for minutes.
         /// The time for one try.
         timeout: Duration = "10s",
@@ -123,7 +125,7 @@ tables! {
 
     struct CheckKeys {
         /// An exit code other than 0 violates the property `check`.
-        command: Exec,
+        command: CommandLine,
         /// A group or a service, to run the check [inside each healed node](scenario-files.md#a-check-inside-the-nodes); or `"clients"`, for
         /// the machine of each client.
         on: String = "clients",
@@ -131,20 +133,20 @@ tables! {
 }
 
 words! {
-    Processor { "host" = Host, "x86-64" = V1, "x86-64-v1" = V1, "x86-64-v2" = V2, "x86-64-v3" = V3, "x86-64-v4" = V4 }
+    ProcessorLevel { "host" = Host, "x86-64" = V1, "x86-64-v1" = V1, "x86-64-v2" = V2, "x86-64-v3" = V3, "x86-64-v4" = V4 }
 }
 
-impl Words for IncidentKind {
+impl KeywordEnum for IncidentKind {
     fn words() -> Vec<(&'static str, IncidentKind)> {
         IncidentKind::ALL.map(|kind| (kind.name(), kind)).into()
     }
 }
 
 /// What a reader has made of its groups or services.
-pub(super) struct Cluster<'a> {
-    pub(super) at: &'a Position,
-    pub(super) layout: Layout,
-    pub(super) groups: Vec<Group<'a>>,
+pub(super) struct ParsedCluster<'a> {
+    pub(super) at: &'a KeyPosition,
+    pub(super) layout: ClusterLayout,
+    pub(super) groups: Vec<ParsedGroup<'a>>,
     /// The default of `faults.at_answers`.
     pub(super) at_answers: bool,
     /// The reason why the faults of each seed must wait for the warm-up, and keep each disk.
@@ -152,22 +154,22 @@ pub(super) struct Cluster<'a> {
     /// The time that its nodes may need to start, beyond the usual recovery.
     pub(super) start_time: Duration,
     pub(super) tests: BTreeMap<String, TestCommand>,
-    pub(super) turn_rules: TurnRules,
+    pub(super) turn_rules: TestCommandRules,
     /// In a Compose file with a suite, the container in which that runs.
-    pub(super) of_suite: Option<suite::Container>,
+    pub(super) of_suite: Option<suite::SuiteContainer>,
 }
 
-pub(super) struct Group<'a> {
-    pub(super) nodes: Nodes,
+pub(super) struct ParsedGroup<'a> {
+    pub(super) nodes: NodeGroup,
     pub(super) keys: &'a ServerKeys,
-    pub(super) machine: Machine,
+    pub(super) machine: MachineSettings,
 }
 
-impl TopKeys {
-    pub(super) fn scope<'a>(&'a self, groups: Vec<&'a str>, inputs: &'a mut Inputs) -> Scope<'a> {
+impl TopLevelKeys {
+    pub(super) fn scope<'a>(&'a self, groups: Vec<&'a str>, inputs: &'a mut InputFiles) -> PlaceholderScope<'a> {
         let own = self.knobs.keys().map(String::as_str).filter(|name| is_plain(name));
         let has_interval = self.clients.as_ref().is_some_and(|(it, _)| it.script.is_given && it.interval.is_given);
-        Scope {
+        PlaceholderScope {
             groups,
             knobs: own.chain(has_interval.then_some(SCRIPT_INTERVAL_MS)).collect(),
             copy: &self.copy,
@@ -182,7 +184,11 @@ impl TopKeys {
         self.clients.as_ref().map_or(needed..=needed, |(clients, _)| clients.count.value.clone())
     }
 
-    pub(super) fn resolve(&self, mut cluster: Cluster<'_>, scope: &mut Scope<'_>) -> Result<Description, Mistake> {
+    pub(super) fn resolve(
+        &self,
+        mut cluster: ParsedCluster<'_>,
+        scope: &mut PlaceholderScope<'_>,
+    ) -> Result<ScenarioModel, Mistake> {
         let clients = self.clients.as_ref();
         // Their writes would fail its tests.
         self.suite.only_if(
@@ -198,9 +204,10 @@ impl TopKeys {
         let machine = match clients {
             Some((clients, keys)) => keys.machine(&clients.limits)?,
             // The image of a server mostly has its client too.
-            None => {
-                Machine { image: cluster.groups.iter().find_map(|it| it.machine.image.clone()), ..Machine::default() }
-            }
+            None => MachineSettings {
+                image: cluster.groups.iter().find_map(|it| it.machine.image.clone()),
+                ..MachineSettings::default()
+            },
         };
         // This leaves room for two timeouts, such as those of a split vote.
         let recovery = RECOVER_WITHIN + 2 * self.longest_timeout.unwrap_or_default() + cluster.start_time;
@@ -209,11 +216,11 @@ impl TopKeys {
         let of_suite =
             |keys| suite::resolve(&self.suite.at, keys, cluster.of_suite.take(), &machine, last_client, scope);
         let (suite, suite_machine) = self.suite.as_ref().map(of_suite).transpose()?.unzip();
-        let setup = |keys: &SetupKeys, scope: &mut Scope<'_>| match &suite_machine {
+        let setup = |keys: &SetupKeys, scope: &mut PlaceholderScope<'_>| match &suite_machine {
             Some(own) => suite::setup(&keys.command, own, &machine, scope),
             None => scope.exec(&machine, &keys.command),
         };
-        let description = Description {
+        let description = ScenarioModel {
             suite,
             notes: Vec::new(),
             date_s: *self.date,
@@ -223,7 +230,7 @@ impl TopKeys {
             recover_within: self.recover_within.unwrap_or(recovery),
             shares_boots: *self.share_boots,
             processor: *self.processor,
-            goals: Goals::new(server::patterns(&self.goals)),
+            goals: GoalPatterns::new(server::patterns(&self.goals)),
             knobs: self.knobs.iter().map(|(name, values)| knob(name, values)).collect::<Result<_, _>>()?,
             known: self.known.iter().map(|(name, keys)| known::resolve(name, keys)).collect::<Result<_, _>>()?,
             fail_on_incidents: table::values(&self.fail_on_incidents),
@@ -244,14 +251,14 @@ impl TopKeys {
         };
         // Only now are the images of the clients open too.
         let of_images = scope.inputs.date_of_images().filter(|_| follows_images);
-        Ok(Description { date_s: description.date_s.or(of_images), ..description })
+        Ok(ScenarioModel { date_s: description.date_s.or(of_images), ..description })
     }
 
     fn check_of_clients(&self) -> Option<&CheckKeys> {
         self.check.as_ref().filter(|check| *check.on == operator::CLIENTS)
     }
 
-    fn check_faults(&self, faults: &Faults, cluster: &Cluster<'_>) -> Result<(), Mistake> {
+    fn check_faults(&self, faults: &FaultSettings, cluster: &ParsedCluster<'_>) -> Result<(), Mistake> {
         let mut spared = cluster.groups.iter().map(|group| &group.keys.faults);
         spared.find(|key| !key.value).map_or(cluster.at, |key| &key.at).require(
             cluster.groups.iter().any(|group| !group.nodes.is_spared),

@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use sim::{NodeId, Site};
 
-use super::machine::{Machine, Scope};
-use super::table::{Kind, Located, Table, tables};
-use super::tree::Node;
-use super::values::Exec;
-use super::{CheckKeys, Cluster, Group};
+use super::machine::{MachineSettings, PlaceholderScope};
+use super::table::{KeyTable, Located, ValueParser, tables};
+use super::tree::SyntaxNode;
+use super::values::CommandLine;
+use super::{CheckKeys, ParsedCluster, ParsedGroup};
 use crate::mistake::Mistake;
-use crate::model::Action;
+use crate::model::OperatorAction;
 use crate::model::command::Command;
-use crate::model::nodes::Life;
+use crate::model::nodes::ExitExpectation;
 
 /// A plan has ids for all runs of this many actions.
 const ACTIONS_MAX: usize = 64;
@@ -23,7 +23,7 @@ pub(super) const CLIENTS: &str = "clients";
 tables! {
     struct ActionKeys {
         /// The command, which runs beside the program of its machine, with the same user, variables and files, as with `docker exec`.
-        command: Exec,
+        command: CommandLine,
         /// A group, for any of its members; a [role](../guides/servers/operations.md#roles); or `"clients"`, for the machine of the first
         /// client. A file with one group can omit this key.
         on: Option<String>,
@@ -33,28 +33,28 @@ tables! {
 }
 
 /// A value of `on`.
-struct Target<'a> {
+struct ActionTarget<'a> {
     name: &'a str,
     group: Option<usize>,
     site: Site,
-    machine: &'a Machine,
+    machine: &'a MachineSettings,
 }
 
 /// `of_clients` is the machine of the table `clients`.
 pub(super) fn actions(
     tables: &Located<BTreeMap<String, Located<ActionKeys>>>,
-    cluster: &Cluster<'_>,
-    of_clients: Option<&Machine>,
-    scope: &mut Scope<'_>,
-) -> Result<Vec<Action>, Mistake> {
+    cluster: &ParsedCluster<'_>,
+    of_clients: Option<&MachineSettings>,
+    scope: &mut PlaceholderScope<'_>,
+) -> Result<Vec<OperatorAction>, Mistake> {
     tables.at.require(tables.len() <= ACTIONS_MAX, format_args!("at most {ACTIONS_MAX} actions"))?;
     let mut targets = targets(cluster)?;
     // On one machine, an action finds the files of an earlier one.
     let site = Site::OneOf(vec![NodeId::client(1)]);
-    targets.extend(of_clients.map(|machine| Target { name: CLIENTS, group: None, site, machine }));
+    targets.extend(of_clients.map(|machine| ActionTarget { name: CLIENTS, group: None, site, machine }));
     let action = |(name, keys): (&String, &Located<ActionKeys>)| {
-        let is_meant = |it: &&Target<'_>| keys.on.as_ref().map_or(cluster.groups.len() == 1, |on| on == it.name);
-        let Some(Target { group, site, machine, .. }) = targets.iter().find(is_meant) else {
+        let is_meant = |it: &&ActionTarget<'_>| keys.on.as_ref().map_or(cluster.groups.len() == 1, |on| on == it.name);
+        let Some(ActionTarget { group, site, machine, .. }) = targets.iter().find(is_meant) else {
             let expected = format!("one of {:?}", Vec::from_iter(targets.iter().map(|target| target.name)));
             return Err(keys
                 .on
@@ -62,7 +62,7 @@ pub(super) fn actions(
                 .map_or(keys.on.at.expected(&expected), |on| keys.on.at.unexpected(on, &expected)));
         };
         let command = scope.exec(machine, &keys.command)?;
-        Ok(Action { name: name.clone(), group: *group, site: site.clone(), command, timeout: *keys.timeout })
+        Ok(OperatorAction { name: name.clone(), group: *group, site: site.clone(), command, timeout: *keys.timeout })
     };
     tables.iter().map(action).collect()
 }
@@ -70,8 +70,8 @@ pub(super) fn actions(
 /// Returns the check and the position of its group, unless it runs on the machines of the clients.
 pub(super) fn node_check(
     CheckKeys { command, on }: &CheckKeys,
-    cluster: &Cluster<'_>,
-    scope: &mut Scope<'_>,
+    cluster: &ParsedCluster<'_>,
+    scope: &mut PlaceholderScope<'_>,
 ) -> Result<Option<(usize, Command)>, Mistake> {
     if **on == CLIENTS {
         return Ok(None);
@@ -80,24 +80,26 @@ pub(super) fn node_check(
     let Some(position) = names.iter().position(|name| *name == on.as_str()) else {
         return Err(on.at.unexpected(&on.value, format_args!("one of {names:?}")));
     };
-    let Group { nodes, machine, .. } = &cluster.groups[position];
-    on.at
-        .require(!matches!(nodes.life(), Life::OneShot | Life::MustComplete), "a service that still runs at the end")?;
+    let ParsedGroup { nodes, machine, .. } = &cluster.groups[position];
+    on.at.require(
+        !matches!(nodes.life(), ExitExpectation::OneShot | ExitExpectation::MustComplete),
+        "a service that still runs at the end",
+    )?;
     Ok(Some((position, scope.exec(machine, command)?)))
 }
 
 /// Returns the groups and their roles.
-fn targets<'a>(cluster: &'a Cluster<'_>) -> Result<Vec<Target<'a>>, Mistake> {
+fn targets<'a>(cluster: &'a ParsedCluster<'_>) -> Result<Vec<ActionTarget<'a>>, Mistake> {
     let mut targets = Vec::new();
-    for (position, Group { nodes, keys, machine }) in cluster.groups.iter().enumerate() {
+    for (position, ParsedGroup { nodes, keys, machine }) in cluster.groups.iter().enumerate() {
         let (group, members) = (Some(position), cluster.layout.members(position).collect());
-        targets.push(Target { name: &nodes.name, group, site: Site::OneOf(members), machine });
+        targets.push(ActionTarget { name: &nodes.name, group, site: Site::OneOf(members), machine });
         for (role, pattern) in keys.roles.iter() {
             let is_taken = role == CLIENTS
                 || cluster.groups.iter().any(|group| group.nodes.name == *role)
                 || targets.iter().any(|target| target.name == role);
             pattern.at.require(!is_taken, "a name that no group and no other role has")?;
-            targets.push(Target { name: role, group, site: Site::Role(role.clone()), machine });
+            targets.push(ActionTarget { name: role, group, site: Site::Role(role.clone()), machine });
         }
     }
     Ok(targets)

@@ -2,7 +2,7 @@
 
 use campaign::internal::map_of;
 
-use super::tree::{Node, Value};
+use super::tree::{SyntaxNode, SyntaxValue};
 
 /// A list can stand for these tables. Each has the fewest values of such a list, and the keys in their order.
 const LISTS: [(&str, usize, &str); 9] = [
@@ -23,20 +23,20 @@ const LISTS: [(&str, usize, &str); 9] = [
 ];
 
 /// For example `check = [["./check"]]`.
-pub(super) fn table_of_list(table: &str, node: &Node) -> Option<Node> {
-    let Value::List(values) = &node.value else { return None };
+pub(super) fn table_of_list(table: &str, node: &SyntaxNode) -> Option<SyntaxNode> {
+    let SyntaxValue::List(values) = &node.value else { return None };
     let (_, fewest, keys) = LISTS.into_iter().find(|(name, ..)| *name == table)?;
     let entries = keys.split(' ').map(String::from).zip(values.iter().cloned());
     let fits = (fewest..=keys.split(' ').count()).contains(&values.len());
-    fits.then(|| Node { at: node.at.clone(), value: Value::Map(map_of(entries)) })
+    fits.then(|| SyntaxNode { at: node.at.clone(), value: SyntaxValue::Map(map_of(entries)) })
 }
 
 /// For example `model.map = {}`.
-pub(super) fn word_of_table(node: &Node) -> Option<&str> {
-    let Value::Map(entries) = &node.value else { return None };
+pub(super) fn word_of_table(node: &SyntaxNode) -> Option<&str> {
+    let SyntaxValue::Map(entries) = &node.value else { return None };
     match entries.first_key_value().filter(|_| entries.len() == 1)? {
-        (word, Node { value: Value::Map(rest), .. }) if rest.is_empty() => Some(word),
-        (word, Node { value: Value::List(rest), .. }) if rest.is_empty() => Some(word),
+        (word, SyntaxNode { value: SyntaxValue::Map(rest), .. }) if rest.is_empty() => Some(word),
+        (word, SyntaxNode { value: SyntaxValue::List(rest), .. }) if rest.is_empty() => Some(word),
         _ => None,
     }
 }

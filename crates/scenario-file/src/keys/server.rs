@@ -3,30 +3,30 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use programs::internal::supervision::pattern::Pattern;
+use programs::internal::supervision::pattern::LinePattern;
 use programs::internal::supervision::sign;
 use regex_lite::Regex;
 use sim::Rollback;
 
 use super::limits::LimitKeys;
-use super::machine::{Machine, Scope};
-use super::table::{Kind, Located, Table, tables, values};
-use super::tree::{Node, Value};
-use super::values::{Exec, Named, Within, Word};
+use super::machine::{MachineSettings, PlaceholderScope};
+use super::table::{KeyTable, Located, ValueParser, tables, values};
+use super::tree::{SyntaxNode, SyntaxValue};
+use super::values::{BoundedInteger, CommandLine, CommandWord, LabelMap};
 use crate::mistake::Mistake;
 use crate::model::command::Command;
-use crate::model::nodes::{Budget, Nodes};
-use crate::model::patterns::Roles;
-use crate::model::readiness::{Pace, Ready};
+use crate::model::nodes::{NodeGroup, SurvivalBudget};
+use crate::model::patterns::RolePatterns;
+use crate::model::readiness::{ProbeTiming, ReadinessCheck};
 
-type ExitCode = Within<u8, 0, 255>;
-use programs::internal::stock::Stock;
+type ExitCode = BoundedInteger<u8, 0, 255>;
+use programs::internal::stock::StockDatabase;
 
 tables! {
     struct ServerKeys {
         /// The node is ready from a line that matches this pattern, until its process ends. By default a node is ready at its boot, and a
         /// service [follows its health check](../guides/servers/compose.md#starts-and-exits).
-        ready: Option<Sign>,
+        ready: Option<ReadyValue>,
         /// With `false`, these nodes [get no faults](scenario-files.md#groups-without-faults).
         /// [Some services](../guides/servers/test-commands.md#settings) have that default.
         faults: bool = true,
@@ -38,24 +38,24 @@ tables! {
         /// Exit codes that are not failures, such as that for a lost lease. The node restarts.
         restart_codes: Vec<ExitCode>,
         /// A matching line gives a node [this role](../guides/servers/operations.md#roles).
-        roles: Named<Regex>,
+        roles: LabelMap<Regex>,
         /// The [limits](scenario-files.md#limits) of each node.
         limits: LimitKeys,
     }
 
-    struct SignKeys {
+    struct ReadyKeys {
         /// Or else the node is ready once it listens on this port with TCP, or binds it with UDP. Loopback does not count.
-        port: Option<Within<u16, 1, 65_535>>,
+        port: Option<BoundedInteger<u16, 1, 65_535>>,
         /// Or else the node is ready once this command exits with 0 inside the node.
-        command: Option<Exec>,
+        command: Option<CommandLine>,
     }
 }
 
 impl ServerKeys {
     /// Returns a group with these keys. Each reader adds what only its format has, and decides on `ready`.
-    pub(crate) fn nodes(&self, name: &str, count: RangeInclusive<u16>, programs: Vec<Command>) -> Nodes {
-        Nodes {
-            stock: programs.first().and_then(|program| Stock::of_program(&program.executable)),
+    pub(crate) fn nodes(&self, name: &str, count: RangeInclusive<u16>, programs: Vec<Command>) -> NodeGroup {
+        NodeGroup {
+            stock: programs.first().and_then(|program| StockDatabase::of_program(&program.executable)),
             name: name.to_owned(),
             count,
             programs,
@@ -63,11 +63,11 @@ impl ServerKeys {
             fail_on: self.fail_on.value.clone(),
             sigterm_code: *self.sigterm_code,
             restart_codes: values(&self.restart_codes),
-            roles: Roles::new(patterns(&self.roles)),
+            roles: RolePatterns::new(patterns(&self.roles)),
             ready: None,
             init: None,
             after: Vec::new(),
-            survival: Budget::AllReturn,
+            survival: SurvivalBudget::AllReturn,
             versions: Vec::new(),
             rollback: Rollback::Never,
             members: None,
@@ -75,12 +75,20 @@ impl ServerKeys {
         }
     }
 
-    pub(crate) fn ready(&self, machine: &Machine, scope: &mut Scope<'_>) -> Result<Option<Ready>, Mistake> {
+    pub(crate) fn ready(
+        &self,
+        machine: &MachineSettings,
+        scope: &mut PlaceholderScope<'_>,
+    ) -> Result<Option<ReadinessCheck>, Mistake> {
         Ok(match &*self.ready {
             None => None,
-            Some(Sign::Line(pattern)) => Some(Ready::Sign(sign::Sign::Line(Pattern::Regex(pattern.clone())))),
-            Some(Sign::Port(port)) => Some(Ready::Sign(sign::Sign::Port(*port))),
-            Some(Sign::Command(words)) => Some(Ready::Command(scope.probe(machine, words)?, Pace::USUAL)),
+            Some(ReadyValue::Line(pattern)) => {
+                Some(ReadinessCheck::Sign(sign::ReadySignal::Line(LinePattern::Regex(pattern.clone()))))
+            }
+            Some(ReadyValue::Port(port)) => Some(ReadinessCheck::Sign(sign::ReadySignal::Port(*port))),
+            Some(ReadyValue::Command(words)) => {
+                Some(ReadinessCheck::Command(scope.probe(machine, words)?, ProbeTiming::USUAL))
+            }
         })
     }
 }
@@ -90,21 +98,21 @@ pub(super) fn patterns(table: &BTreeMap<String, Located<Regex>>) -> impl Iterato
 }
 
 /// The value of `ready`.
-pub(crate) enum Sign {
+pub(crate) enum ReadyValue {
     Line(Regex),
     Port(u16),
-    Command(Vec<Word>),
+    Command(Vec<CommandWord>),
 }
 
-impl Kind for Sign {
-    type Value = Sign;
+impl ValueParser for ReadyValue {
+    type Value = ReadyValue;
 
-    fn read(node: &Node) -> Result<Sign, Mistake> {
-        let keys = matches!(node.value, Value::Map(_)).then(|| SignKeys::read(node)).transpose()?;
+    fn read(node: &SyntaxNode) -> Result<ReadyValue, Mistake> {
+        let keys = matches!(node.value, SyntaxValue::Map(_)).then(|| ReadyKeys::read(node)).transpose()?;
         match keys.map(|keys| (keys.port.value, keys.command.value)) {
-            None if node.string().is_some() => Regex::read(node).map(Sign::Line),
-            Some((Some(port), None)) => Ok(Sign::Port(port)),
-            Some((None, Some(words))) => Ok(Sign::Command(words)),
+            None if node.string().is_some() => Regex::read(node).map(ReadyValue::Line),
+            Some((Some(port), None)) => Ok(ReadyValue::Port(port)),
+            Some((None, Some(words))) => Ok(ReadyValue::Command(words)),
             _ => Err(node.at.expected("a pattern, or else one of `ready.port` and `ready.command`")),
         }
     }

@@ -5,13 +5,13 @@ use std::time::Duration;
 use sim::NodeId;
 
 use super::limits::LimitKeys;
-use super::machine::{Machine, MachineKeys, Scope};
+use super::machine::{MachineKeys, MachineSettings, PlaceholderScope};
 use super::splitting;
-use super::table::{Kind, Located, Table, tables};
-use super::tree::{Node, Value};
-use super::values::{Exec, Word};
-use crate::inputs::Inputs;
-use crate::mistake::{Mistake, Position};
+use super::table::{KeyTable, Located, ValueParser, tables};
+use super::tree::{SyntaxNode, SyntaxValue};
+use super::values::{CommandLine, CommandWord};
+use crate::inputs::InputFiles;
+use crate::mistake::{KeyPosition, Mistake};
 use crate::model::command::Command;
 use crate::model::suite::Suite;
 
@@ -21,7 +21,7 @@ pub const VARIABLE: &str = "SIM_SUITE";
 tables! {
     struct SuiteKeys {
         /// The command that runs the tests, and exits with 0 if they pass. `suite = [...]` is short for this key.
-        command: Option<Exec>,
+        command: Option<CommandLine>,
         /// The Compose service that runs the tests. Beside a `command`, the service only lends its image, variables and mounts. `suite: NAME`
         /// is short for this key.
         service: Option<String>,
@@ -35,15 +35,15 @@ tables! {
 /// A command, or a table.
 pub(crate) struct SuiteValue;
 
-impl Kind for SuiteValue {
+impl ValueParser for SuiteValue {
     type Value = (SuiteKeys, MachineKeys);
 
-    fn read(node: &Node) -> Result<Self::Value, Mistake> {
+    fn read(node: &SyntaxNode) -> Result<Self::Value, Mistake> {
         match node.value {
-            Value::Map(_) => <(SuiteKeys, MachineKeys)>::read(node),
-            Value::List(_) => SuiteValue::read(&Node {
+            SyntaxValue::Map(_) => <(SuiteKeys, MachineKeys)>::read(node),
+            SyntaxValue::List(_) => SuiteValue::read(&SyntaxNode {
                 at: node.at.clone(),
-                value: Value::Map([("command".into(), node.clone())].into()),
+                value: SyntaxValue::Map([("command".into(), node.clone())].into()),
             }),
             _ => Err(node.instead_of("a command such as [\"pytest\", \"tests\"], or a table")),
         }
@@ -51,10 +51,10 @@ impl Kind for SuiteValue {
 }
 
 /// Puts the text of `--suite` in place of the key `suite` and of the clients. Returns its node, if the option is given.
-pub(crate) fn apply_option<'a>(settings: &'a mut Node, inputs: &mut Inputs) -> Option<&'a mut Node> {
-    let Value::Map(entries) = &mut settings.value else { return None };
-    let value = Value::Quoted(inputs.variable(VARIABLE)?);
-    entries.insert("suite".into(), Node { at: Position::of_option("--suite"), value });
+pub(crate) fn apply_option<'a>(settings: &'a mut SyntaxNode, inputs: &mut InputFiles) -> Option<&'a mut SyntaxNode> {
+    let SyntaxValue::Map(entries) = &mut settings.value else { return None };
+    let value = SyntaxValue::Quoted(inputs.variable(VARIABLE)?);
+    entries.insert("suite".into(), SyntaxNode { at: KeyPosition::of_option("--suite"), value });
     if entries.remove("clients").is_some() {
         inputs.warn("--suite replaces the clients of the file".into());
     }
@@ -62,31 +62,33 @@ pub(crate) fn apply_option<'a>(settings: &'a mut Node, inputs: &mut Inputs) -> O
 }
 
 /// Splits the text of a suite into the words of its command.
-pub(crate) fn split(suite: &Node, text: &str) -> Result<Value, Mistake> {
+pub(crate) fn split(suite: &SyntaxNode, text: &str) -> Result<SyntaxValue, Mistake> {
     let words = splitting::split(text).ok_or_else(|| suite.instead_of("quotes and parentheses in pairs"))?;
-    Ok(Value::List(words.into_iter().map(|word| Node { at: suite.at.clone(), value: Value::Quoted(word) }).collect()))
+    Ok(SyntaxValue::List(
+        words.into_iter().map(|word| SyntaxNode { at: suite.at.clone(), value: SyntaxValue::Quoted(word) }).collect(),
+    ))
 }
 
 /// The container of a Compose service, as `docker compose run` would start it.
-pub(crate) struct Container {
+pub(crate) struct SuiteContainer {
     pub(crate) service: String,
     /// Whether the service is a stock database, whose image has no test runner.
     pub(crate) is_stock: bool,
-    pub(crate) machine: Machine,
-    pub(crate) entrypoint: Option<Vec<Word>>,
-    pub(crate) command: Option<Vec<Word>>,
+    pub(crate) machine: MachineSettings,
+    pub(crate) entrypoint: Option<Vec<CommandWord>>,
+    pub(crate) command: Option<Vec<CommandWord>>,
 }
 
 /// Returns the suite on the machine of this client, and what it finds there. Without an image of its own it runs in the `container`, or
 /// else on the `usual` machine.
 pub(super) fn resolve(
-    at: &Position,
+    at: &KeyPosition,
     (keys, own): &(SuiteKeys, MachineKeys),
-    container: Option<Container>,
-    usual: &Machine,
+    container: Option<SuiteContainer>,
+    usual: &MachineSettings,
     client: NodeId,
-    scope: &mut Scope<'_>,
-) -> Result<(Suite, Machine), Mistake> {
+    scope: &mut PlaceholderScope<'_>,
+) -> Result<(Suite, MachineSettings), Mistake> {
     at.require(keys.command.is_given || keys.service.is_given, "a `command`, or in a Compose file a `service`")?;
     keys.service.only_if(container.is_some(), "a `command`, because only a Compose file has services")?;
     own.image.only_if(!keys.service.is_given, "an `image` or a `service`, but not both")?;
@@ -95,9 +97,10 @@ pub(super) fn resolve(
     let mut in_project = plain.clone();
     in_project.container.is_in_project = true;
     let machine = match &container {
-        None => Machine { image: plain.image.clone().or(usual.image.clone()), ..plain },
-        Some(Container { machine, .. }) => {
-            let mut machine = Machine { files: plain.files, is_service: !keys.command.is_given, ..machine.clone() };
+        None => MachineSettings { image: plain.image.clone().or(usual.image.clone()), ..plain },
+        Some(SuiteContainer { machine, .. }) => {
+            let mut machine =
+                MachineSettings { files: plain.files, is_service: !keys.command.is_given, ..machine.clone() };
             machine.env.extend(plain.env);
             machine.container.user = plain.container.user.or(machine.container.user);
             machine.container.memory_bytes = plain.container.memory_bytes.or(machine.container.memory_bytes);
@@ -106,7 +109,7 @@ pub(super) fn resolve(
     };
     let chosen = container.as_ref().filter(|_| !keys.service.is_given);
     // The image of a database keeps a program that it has, such as `redis-cli`, or the `sh` that calls it.
-    let leaves_image = |words: &[Word], scope: &mut Scope<'_>| {
+    let leaves_image = |words: &[CommandWord], scope: &mut PlaceholderScope<'_>| {
         chosen.is_some_and(|it| it.is_stock)
             && !scope.has_program(&machine, words)
             && scope.has_program(&in_project, words)
@@ -121,14 +124,14 @@ pub(super) fn resolve(
             (Command { earlier, ..scope.exec(&in_project, words)? }, in_project)
         }
         Some(words) => {
-            if let Some(Container { service, .. }) = chosen {
+            if let Some(SuiteContainer { service, .. }) = chosen {
                 let choice = format!("the suite gets the image, variables and mounts of the service {service}");
                 scope.inputs.warn(format!("{choice}; the key `suite.service` chooses another one"));
             }
             (scope.exec_with_folders(&machine, words)?, machine)
         }
         None => {
-            let Container { entrypoint, command, .. } = container.expect("the suite has a service");
+            let SuiteContainer { entrypoint, command, .. } = container.expect("the suite has a service");
             (scope.main(&machine, entrypoint.as_deref(), command.as_deref(), at)?, machine)
         }
     };
@@ -139,15 +142,15 @@ pub(super) fn resolve(
 
 /// Returns the `setup` beside a suite. A migration needs what the tests need, but a program such as `psql` may be only on the `usual` machine.
 pub(super) fn setup(
-    words: &[Word],
-    of_suite: &Machine,
-    usual: &Machine,
-    scope: &mut Scope<'_>,
+    words: &[CommandWord],
+    of_suite: &MachineSettings,
+    usual: &MachineSettings,
+    scope: &mut PlaceholderScope<'_>,
 ) -> Result<Command, Mistake> {
     let earlier = scope.exec(usual, words).ok().map(Box::new);
     let command = match scope.has_program(of_suite, words) {
         true => scope.exec(of_suite, words)?,
-        false => scope.exec(&Machine { env: of_suite.env.clone(), ..usual.clone() }, words)?,
+        false => scope.exec(&MachineSettings { env: of_suite.env.clone(), ..usual.clone() }, words)?,
     };
     Ok(Command { earlier, ..command })
 }

@@ -7,40 +7,40 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 
 use super::released;
-use super::tree::{Node, Value};
-use crate::mistake::{Mistake, Position, Problem};
+use super::tree::{SyntaxNode, SyntaxValue};
+use crate::mistake::{KeyPosition, Mistake, Problem};
 
-/// Declares tables. A key is its description for the manual, its name, its [`Kind`], and optionally its default as users write it.
+/// Declares tables. A key is its description for the manual, its name, its [`ValueParser`], and optionally its default as users write it.
 macro_rules! tables {
     ($($(#[$about:meta])* struct $table:ident {
         $($(#[doc = $meaning:literal])+ $key:ident: $kind:ty $(= $default:tt)?,)+
     })+) => {$(
         $(#[$about])*
         pub(crate) struct $table {
-            $(pub(crate) $key: Located<<$kind as Kind>::Value>,)+
+            $(pub(crate) $key: Located<<$kind as ValueParser>::Value>,)+
         }
 
-        impl Table for $table {
+        impl KeyTable for $table {
             const NAME: &str = stringify!($table);
 
             fn keys() -> Vec<&'static str> {
                 vec![$(stringify!($key)),+]
             }
 
-            fn take(node: &Node) -> Result<$table, Mistake> {
+            fn take(node: &SyntaxNode) -> Result<$table, Mistake> {
                 Ok($table { $($key: Located::of_key::<$kind>(node, stringify!($key), None$(.or(Some($default.into())))?)?,)+ })
             }
         }
 
         #[cfg(test)]
-        impl $crate::keys::shape::Described for $table {
-            fn shape() -> $crate::keys::shape::Shape {
-                use $crate::keys::shape::Shape;
-                Shape::table()$(.key::<$kind>(
+        impl $crate::keys::shape::HasSchema for $table {
+            fn shape() -> $crate::keys::shape::ValueSchema {
+                use $crate::keys::shape::ValueSchema;
+                ValueSchema::table()$(.key::<$kind>(
                     stringify!($key),
                     concat!($($meaning),+),
                     stringify!($($default)?),
-                    <$kind as Kind>::absent(&Default::default()).is_ok(),
+                    <$kind as ValueParser>::absent(&Default::default()).is_ok(),
                 ))+
             }
         }
@@ -49,55 +49,55 @@ macro_rules! tables {
 pub(crate) use tables;
 
 /// What a key accepts, and the value that it then has.
-pub(crate) trait Kind {
+pub(crate) trait ValueParser {
     type Value;
 
-    fn read(node: &Node) -> Result<Self::Value, Mistake>;
+    fn read(node: &SyntaxNode) -> Result<Self::Value, Mistake>;
 
     /// The value of a missing key without a default.
-    fn absent(at: &Position) -> Result<Self::Value, Mistake> {
+    fn absent(at: &KeyPosition) -> Result<Self::Value, Mistake> {
         Err(at.refuse(Problem::MissingKey))
     }
 }
 
 /// [`tables`] implements it. A pair is one table with the keys of both.
-pub(crate) trait Table: Sized {
+pub(crate) trait KeyTable: Sized {
     const NAME: &str;
 
     fn keys() -> Vec<&'static str>;
 
     /// Reads its own keys, and ignores all others.
-    fn take(node: &Node) -> Result<Self, Mistake>;
+    fn take(node: &SyntaxNode) -> Result<Self, Mistake>;
 }
 
 /// A value with its position, for the mistakes that show only beside other keys or files.
 #[derive(Clone)]
 pub(crate) struct Located<T> {
-    pub(crate) at: Position,
+    pub(crate) at: KeyPosition,
     pub(crate) value: T,
     /// False for a default.
     pub(crate) is_given: bool,
 }
 
 impl<T> Located<T> {
-    pub(crate) fn new(at: &Position, value: T) -> Located<T> {
+    pub(crate) fn new(at: &KeyPosition, value: T) -> Located<T> {
         Located { at: at.clone(), value, is_given: true }
     }
 
-    pub(crate) fn read<K: Kind<Value = T>>(node: &Node) -> Result<Located<T>, Mistake> {
+    pub(crate) fn read<K: ValueParser<Value = T>>(node: &SyntaxNode) -> Result<Located<T>, Mistake> {
         Ok(Located::new(&node.at, K::read(node)?))
     }
 
-    pub(crate) fn of_key<K: Kind<Value = T>>(
-        table: &Node,
+    pub(crate) fn of_key<K: ValueParser<Value = T>>(
+        table: &SyntaxNode,
         key: &str,
-        default: Option<Value>,
+        default: Option<SyntaxValue>,
     ) -> Result<Located<T>, Mistake> {
         if let Some(node) = entries(table)?.get(key) {
             return Located::read::<K>(node);
         }
         let at = table.at.below(key);
-        let value = default.map_or_else(|| K::absent(&at), |value| K::read(&Node { at: at.clone(), value }))?;
+        let value = default.map_or_else(|| K::absent(&at), |value| K::read(&SyntaxNode { at: at.clone(), value }))?;
         Ok(Located { at, value, is_given: false })
     }
 
@@ -120,38 +120,38 @@ pub(crate) fn values<T: Clone>(list: &[Located<T>]) -> Vec<T> {
     list.iter().map(|item| item.value.clone()).collect()
 }
 
-pub(super) fn entries(node: &Node) -> Result<&BTreeMap<String, Node>, Mistake> {
-    if let Value::Map(entries) = &node.value { Ok(entries) } else { Err(node.instead_of("a table")) }
+pub(super) fn entries(node: &SyntaxNode) -> Result<&BTreeMap<String, SyntaxNode>, Mistake> {
+    if let SyntaxValue::Map(entries) = &node.value { Ok(entries) } else { Err(node.instead_of("a table")) }
 }
 
-impl<T: Table> Kind for T {
+impl<T: KeyTable> ValueParser for T {
     type Value = T;
 
-    fn read(node: &Node) -> Result<T, Mistake> {
+    fn read(node: &SyntaxNode) -> Result<T, Mistake> {
         let listed = released::table_of_list(T::NAME, node);
         let node = listed.as_ref().unwrap_or(node);
         refuse_unknown_keys(node, T::keys())?;
         T::take(node)
     }
 
-    fn absent(at: &Position) -> Result<T, Mistake> {
-        T::take(&Node { at: at.clone(), value: Value::Map(BTreeMap::new()) })
+    fn absent(at: &KeyPosition) -> Result<T, Mistake> {
+        T::take(&SyntaxNode { at: at.clone(), value: SyntaxValue::Map(BTreeMap::new()) })
     }
 }
 
-impl<A: Table, B: Table> Table for (A, B) {
+impl<A: KeyTable, B: KeyTable> KeyTable for (A, B) {
     const NAME: &str = A::NAME;
 
     fn keys() -> Vec<&'static str> {
         [A::keys(), B::keys()].concat()
     }
 
-    fn take(node: &Node) -> Result<(A, B), Mistake> {
+    fn take(node: &SyntaxNode) -> Result<(A, B), Mistake> {
         Ok((A::take(node)?, B::take(node)?))
     }
 }
 
-fn refuse_unknown_keys(table: &Node, known: Vec<&'static str>) -> Result<(), Mistake> {
+fn refuse_unknown_keys(table: &SyntaxNode, known: Vec<&'static str>) -> Result<(), Mistake> {
     let unknown = entries(table)?.iter().filter(|(key, _)| !known.contains(&key.as_str()));
     match unknown.min_by_key(|(_, node)| node.at.line) {
         Some((key, node)) => Err(node.at.refuse(Problem::UnknownKey { key: key.clone(), known })),

@@ -3,16 +3,16 @@
 use std::collections::BTreeMap;
 use std::fmt::Display;
 
-use crate::mistake::{Mistake, Position};
+use crate::mistake::{KeyPosition, Mistake};
 
 #[derive(Clone, Default)]
-pub(crate) struct Node {
-    pub(crate) at: Position,
-    pub(crate) value: Value,
+pub(crate) struct SyntaxNode {
+    pub(crate) at: KeyPosition,
+    pub(crate) value: SyntaxValue,
 }
 
 #[derive(Clone, Default)]
-pub(crate) enum Value {
+pub(crate) enum SyntaxValue {
     #[default]
     Null,
     /// A scalar without quotes: an integer, a boolean, or in YAML any other text.
@@ -22,21 +22,21 @@ pub(crate) enum Value {
     Float(f64),
     /// A date or a time of TOML. In YAML it is a plain text.
     Date(String),
-    List(Vec<Node>),
-    Map(BTreeMap<String, Node>),
+    List(Vec<SyntaxNode>),
+    Map(BTreeMap<String, SyntaxNode>),
     /// The tags `!reset` and `!override` of Compose. Its reader removes them when it merges the files.
     Reset,
-    Override(Box<Node>),
+    Override(Box<SyntaxNode>),
 }
 
-impl Node {
+impl SyntaxNode {
     pub(crate) fn integer(&self) -> Option<i64> {
-        let Value::Plain(text) = &self.value else { return None };
+        let SyntaxValue::Plain(text) = &self.value else { return None };
         text.parse().ok().filter(|integer: &i64| integer.to_string() == *text)
     }
 
     pub(crate) fn boolean(&self) -> Option<bool> {
-        if let Value::Plain(text) = &self.value { text.parse().ok() } else { None }
+        if let SyntaxValue::Plain(text) = &self.value { text.parse().ok() } else { None }
     }
 
     /// A text that is neither an integer nor a boolean.
@@ -45,19 +45,19 @@ impl Node {
     }
 
     pub(crate) fn scalar(&self) -> Option<&str> {
-        if let Value::Plain(text) | Value::Quoted(text) = &self.value { Some(text) } else { None }
+        if let SyntaxValue::Plain(text) | SyntaxValue::Quoted(text) = &self.value { Some(text) } else { None }
     }
 
     /// Refuses this value.
     pub(crate) fn instead_of(&self, expected: impl Display) -> Mistake {
         let received = match &self.value {
-            Value::Null => "no value".into(),
-            Value::Plain(text) | Value::Date(text) => text.clone(),
-            Value::Quoted(text) => format!("{text:?}"),
-            Value::Float(number) => format!("{number:?}"),
-            Value::List(_) => "a list".into(),
-            Value::Map(_) => "a table".into(),
-            Value::Reset | Value::Override(_) => "a tag".into(),
+            SyntaxValue::Null => "no value".into(),
+            SyntaxValue::Plain(text) | SyntaxValue::Date(text) => text.clone(),
+            SyntaxValue::Quoted(text) => format!("{text:?}"),
+            SyntaxValue::Float(number) => format!("{number:?}"),
+            SyntaxValue::List(_) => "a list".into(),
+            SyntaxValue::Map(_) => "a table".into(),
+            SyntaxValue::Reset | SyntaxValue::Override(_) => "a tag".into(),
         };
         self.at.unexpected(format_args!("{received}"), expected)
     }
@@ -65,26 +65,26 @@ impl Node {
 
 // The default of a key is one of these literals.
 
-impl From<&str> for Value {
-    fn from(text: &str) -> Value {
-        Value::Quoted(text.to_owned())
+impl From<&str> for SyntaxValue {
+    fn from(text: &str) -> SyntaxValue {
+        SyntaxValue::Quoted(text.to_owned())
     }
 }
 
-impl From<i64> for Value {
-    fn from(integer: i64) -> Value {
-        Value::Plain(integer.to_string())
+impl From<i64> for SyntaxValue {
+    fn from(integer: i64) -> SyntaxValue {
+        SyntaxValue::Plain(integer.to_string())
     }
 }
 
-impl From<bool> for Value {
-    fn from(boolean: bool) -> Value {
-        Value::Plain(boolean.to_string())
+impl From<bool> for SyntaxValue {
+    fn from(boolean: bool) -> SyntaxValue {
+        SyntaxValue::Plain(boolean.to_string())
     }
 }
 
-impl<T: Into<Value>> From<[T; 2]> for Value {
-    fn from(ends: [T; 2]) -> Value {
-        Value::List(ends.map(|end| Node { value: end.into(), ..Node::default() }).into())
+impl<T: Into<SyntaxValue>> From<[T; 2]> for SyntaxValue {
+    fn from(ends: [T; 2]) -> SyntaxValue {
+        SyntaxValue::List(ends.map(|end| SyntaxNode { value: end.into(), ..SyntaxNode::default() }).into())
     }
 }

@@ -8,10 +8,10 @@ use std::{env, fs};
 use serde_json::{Value, json};
 
 use super::compose::extension::{ProjectKeys, ServiceKeys};
-use super::keys::TopKeys;
+use super::keys::TopLevelKeys;
 use super::keys::machine::MachineKeys;
 use super::keys::server::ServerKeys;
-use super::keys::shape::{Described, Key};
+use super::keys::shape::{HasSchema, KeySchema};
 use super::toml::{FileKeys, GroupKeys};
 
 const WIDTH: usize = 140;
@@ -27,7 +27,7 @@ These are all keys of a [TOML file](scenario-files.md), and of [`x-squall`](../g
 
 #[test]
 fn schema_is_current() {
-    let mut schema = <(TopKeys, FileKeys)>::shape().schema;
+    let mut schema = <(TopLevelKeys, FileKeys)>::shape().schema;
     schema["$schema"] = "https://json-schema.org/draft/2020-12/schema".into();
     schema["title"] = "Scenario file".into();
     schema["description"] = "A TOML file for the program `squall`.".into();
@@ -40,16 +40,16 @@ fn schema_is_current() {
 #[test]
 fn reference_is_current() {
     let (tables, others): (Vec<_>, Vec<_>) =
-        TopKeys::shape().keys.into_iter().partition(|key| !key.shape.keys.is_empty());
+        TopLevelKeys::shape().keys.into_iter().partition(|key| !key.shape.keys.is_empty());
     let mut page = INTRODUCTION.to_owned();
-    let mut section = |title: &str, text: &str, prefix: &str, keys: &[Key]| {
+    let mut section = |title: &str, text: &str, prefix: &str, keys: &[KeySchema]| {
         _ = write!(page, "\n## {title}\n\n{text}\n\n| key | value | default | meaning |\n|---|---|---|---|\n");
         add_rows(&mut page, prefix, keys);
     };
     let text = "These keys and the next tables stand at the top of a TOML file, or under the top-level `x-squall`.";
     section("The top level", text, "", &others);
     let of_machines = MachineKeys::shape().keys;
-    for Key { name, meaning, mut shape, .. } in tables {
+    for KeySchema { name, meaning, mut shape, .. } in tables {
         let mut text = meaning.to_owned();
         if of_machines.iter().all(|it| shape.keys.iter().any(|key| key.name == it.name)) {
             shape.keys.retain(|key| of_machines.iter().all(|it| it.name != key.name) && key.name != "limits");
@@ -67,8 +67,8 @@ fn reference_is_current() {
     assert_current("docs/reference/keys.md", &page);
 }
 
-fn add_rows(page: &mut String, prefix: &str, keys: &[Key]) {
-    for Key { name, meaning, default, is_required, shape } in keys {
+fn add_rows(page: &mut String, prefix: &str, keys: &[KeySchema]) {
+    for KeySchema { name, meaning, default, is_required, shape } in keys {
         let key = format!("{prefix}{name}{}", shape.suffix);
         let missing = if *is_required { " required" } else { "" };
         let default = default.as_ref().map_or(missing.into(), |default| format!(" `{}`", on_one_line(default)));

@@ -30,10 +30,10 @@ pub(crate) struct Clients {
 
 pub(crate) enum ClientProgram {
     Command(Box<Command>),
-    BuiltIn(BuiltIn),
+    BuiltIn(BuiltInClient),
 }
 
-pub(crate) struct BuiltIn {
+pub(crate) struct BuiltInClient {
     /// The position of the URL, for a mistake that only a run shows.
     pub(crate) key: String,
     pub(crate) protocol: Protocol,

@@ -11,9 +11,9 @@ use std::time::Duration;
 use os::inputs::SCENARIO_FOLDER;
 use programs::internal::context::ProgramContext;
 use programs::internal::host::real_files::has_fixed_folder;
-use programs::internal::launch::container::Container;
-use programs::internal::launch::fingerprints::{Copies, interpreter};
-use programs::internal::launch::keys::{JobKey, Keys};
+use programs::internal::launch::container::ContainerSettings;
+use programs::internal::launch::fingerprints::{CopiedFiles, interpreter};
+use programs::internal::launch::keys::{JobLocation, SettingLocations};
 use programs::internal::launch::setup::{BootSettings, Setup, absolute};
 use programs::internal::vocabulary::Vocabulary;
 use sim::Io;
@@ -40,12 +40,12 @@ pub(crate) struct Command {
     pub(crate) env: BTreeMap<String, Template>,
     pub(crate) working_folder: String,
     pub(crate) image: Option<Image>,
-    pub(crate) container: Container,
+    pub(crate) container: ContainerSettings,
     pub(crate) files: BTreeMap<String, Template>,
     pub(crate) folders: Vec<Template>,
-    pub(crate) copies: Copies,
+    pub(crate) copies: CopiedFiles,
     /// Where the file names its parts. It has no jobs.
-    pub(crate) keys: Keys,
+    pub(crate) keys: SettingLocations,
     /// Whether it asks if a node is ready.
     pub(crate) is_probe: bool,
     /// What the stored cases of earlier releases run in its place.
@@ -99,7 +99,7 @@ impl Command {
         let boot = BootSettings::of(&mut setup);
         boot.executable = Some(self.path_in_node(io).to_owned());
         boot.container = container.clone();
-        boot.keys = Keys { jobs: mem::take(&mut boot.keys.jobs), ..self.keys.clone() };
+        boot.keys = SettingLocations { jobs: mem::take(&mut boot.keys.jobs), ..self.keys.clone() };
         let variables = env.iter().map(|(name, value)| (name, value.fill(place)));
         setup.args(self.arguments.iter().map(|word| word.fill(place))).envs(variables)
     }
@@ -111,7 +111,7 @@ impl Command {
     }
 
     /// Adds its key to those of the jobs. The first command of a machine also stands for that machine while it waits.
-    fn add_keys(&self, keys: &mut Keys) {
+    fn add_keys(&self, keys: &mut SettingLocations) {
         if keys.program.is_none() {
             *keys = self.keys.clone();
         }
@@ -124,7 +124,7 @@ impl Command {
         let fixed = self.local_file.as_ref().map(|(fixed, _)| fixed);
         for word in fixed.into_iter().chain([&self.path]).map(|path| path.display().to_string()) {
             if self.is_probe || !keys.jobs.contains_key(&word) {
-                keys.jobs.insert(word, JobKey::new(key.clone(), patience));
+                keys.jobs.insert(word, JobLocation::new(key.clone(), patience));
             }
         }
     }

@@ -25,18 +25,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::internal::IncidentKind;
-use programs::internal::launch::layout::Layout;
-use programs::internal::supervision::known::KnownRule;
+use programs::internal::launch::layout::ClusterLayout;
+use programs::internal::supervision::known::KnownFailureRule;
 use sim::internal::Revision;
 use sim::internal::knobs::{DEFAULT_GRACE_NS, GRACE_NS, SIGTERM_PPM};
 use sim::{Case, CrashModel, NodeId, PlanStyle, Plans, Site, TestCommand, interned};
 
-use self::clients::{BuiltIn, ClientProgram, Clients, Workload};
+use self::clients::{BuiltInClient, ClientProgram, Clients, Workload};
 use self::command::Command;
-use self::nodes::{Life, Nodes};
-use self::patterns::Goals;
+use self::nodes::{ExitExpectation, NodeGroup};
+use self::patterns::GoalPatterns;
 use self::suite::{Pace, Suite};
-use self::traffic::Traffic;
+use self::traffic::DefaultTraffic;
 
 /// The limit for the nodes of a group, and that for the clients. Each one is a process.
 pub(crate) const COUNT_MAX: u16 = 100;
@@ -44,7 +44,7 @@ pub(crate) const COUNT_MAX: u16 = 100;
 /// The folder of a container with its test templates.
 pub(crate) const TEMPLATES: &str = "/opt/antithesis/test/v1";
 
-pub(crate) struct Description {
+pub(crate) struct ScenarioModel {
     /// The time with faults.
     pub(crate) duration: RangeInclusive<Duration>,
     /// Whether long faults may exceed the duration.
@@ -54,22 +54,22 @@ pub(crate) struct Description {
     /// None leaves it to the faults of a run, which `squall run` turns off.
     pub(crate) shares_boots: Option<bool>,
     /// None leaves it to the host, like each knob that the file does not name.
-    pub(crate) processor: Option<Processor>,
+    pub(crate) processor: Option<ProcessorLevel>,
     /// The wall clock at the start, in seconds since 1970, unless it is the default one.
     pub(crate) date_s: Option<u64>,
     pub(crate) knobs: BTreeMap<String, RangeInclusive<u64>>,
-    pub(crate) goals: Goals,
+    pub(crate) goals: GoalPatterns,
     /// In the order of their names.
-    pub(crate) known: Arc<[KnownRule]>,
+    pub(crate) known: Arc<[KnownFailureRule]>,
     pub(crate) fail_on_incidents: Vec<IncidentKind>,
-    pub(crate) faults: Faults,
-    pub(crate) layout: Layout,
+    pub(crate) faults: FaultSettings,
+    pub(crate) layout: ClusterLayout,
     /// The groups, in the order of the layout.
-    pub(crate) nodes: Vec<Nodes>,
+    pub(crate) nodes: Vec<NodeGroup>,
     /// `setup` and `check` need a machine even without clients.
     pub(crate) client_machines: RangeInclusive<u16>,
     pub(crate) clients: Option<Clients>,
-    pub(crate) traffic: Option<Traffic>,
+    pub(crate) traffic: Option<DefaultTraffic>,
     pub(crate) suite: Option<Suite>,
     /// The command, and the time for one try.
     pub(crate) setup: Option<(Command, Duration)>,
@@ -77,17 +77,17 @@ pub(crate) struct Description {
     pub(crate) check: Option<Command>,
     /// Or else the check inside each node of the group at this position.
     pub(crate) node_check: Option<(usize, Command)>,
-    pub(crate) actions: Vec<Action>,
+    pub(crate) actions: Vec<OperatorAction>,
     /// The test commands of a Compose file, by their names.
     pub(crate) tests: BTreeMap<String, TestCommand>,
-    pub(crate) turn_rules: TurnRules,
+    pub(crate) turn_rules: TestCommandRules,
     /// What each summary says about the settings that the scenario has got by default.
     pub(crate) notes: Vec<String>,
 }
 
 /// Each has its value of the knob.
 #[derive(Clone, Copy)]
-pub(crate) enum Processor {
+pub(crate) enum ProcessorLevel {
     Host,
     V1,
     V2,
@@ -95,7 +95,7 @@ pub(crate) enum Processor {
     V4,
 }
 
-pub(crate) struct Faults {
+pub(crate) struct FaultSettings {
     pub(crate) kinds: sim::Faults,
     /// The knobs that remove faults from the sweep.
     pub(crate) switches: Vec<&'static str>,
@@ -109,7 +109,7 @@ pub(crate) struct Faults {
     pub(crate) crash_model: Option<CrashModel>,
 }
 
-pub(crate) struct Action {
+pub(crate) struct OperatorAction {
     pub(crate) name: String,
     /// None for the machine of a client.
     pub(crate) group: Option<usize>,
@@ -119,14 +119,14 @@ pub(crate) struct Action {
 }
 
 #[derive(Clone, Copy, Default)]
-pub(crate) struct TurnRules {
+pub(crate) struct TestCommandRules {
     /// Whether the commands and the faults wait for `setup_complete`.
     pub(crate) awaits_setup: bool,
     /// Whether each command gets its turn and its time, as `squall run` promises.
     pub(crate) is_rehearsal: bool,
 }
 
-impl Description {
+impl ScenarioModel {
     pub(crate) fn workload(&self) -> Option<&Workload> {
         self.clients.as_ref()?.workload.as_ref()
     }
@@ -135,7 +135,7 @@ impl Description {
         self.check.is_some() || self.node_check.is_some()
     }
 
-    pub(crate) fn built_in(&self) -> Option<&BuiltIn> {
+    pub(crate) fn built_in(&self) -> Option<&BuiltInClient> {
         if let ClientProgram::BuiltIn(client) = &self.clients.as_ref()?.program { Some(client) } else { None }
     }
 
@@ -198,21 +198,21 @@ impl Description {
     }
 
     pub(crate) fn has_any_own_code(&self) -> bool {
-        self.nodes.iter().any(Nodes::has_own_code)
+        self.nodes.iter().any(NodeGroup::has_own_code)
     }
 
     /// Whether the scenario sends requests of its own, in place of the default traffic.
     pub(crate) fn has_requests(&self) -> bool {
-        let completes = |nodes: &Nodes| nodes.life() == Life::MustComplete;
+        let completes = |nodes: &NodeGroup| nodes.life() == ExitExpectation::MustComplete;
         self.clients.is_some() || self.suite.is_some() || !self.tests.is_empty() || self.nodes.iter().any(completes)
     }
 
     /// Gives these sites the default traffic, from a further client's machine.
-    pub(crate) fn add_traffic(&mut self, sites: Vec<traffic::Site>) {
+    pub(crate) fn add_traffic(&mut self, sites: Vec<traffic::PublishedPort>) {
         if !sites.is_empty() {
             let count = self.client_machines.end() + 1;
             (self.client_machines, self.traffic) =
-                (count..=count, Some(Traffic { machine: NodeId::client(count), sites }));
+                (count..=count, Some(DefaultTraffic { machine: NodeId::client(count), sites }));
         }
     }
 
@@ -221,7 +221,7 @@ impl Description {
         let shortest = *self.duration.start();
         (self.duration, self.is_open_ended) = (shortest..=shortest, false);
         self.turn_rules.is_rehearsal = true;
-        self.faults = Faults {
+        self.faults = FaultSettings {
             kinds: sim::Faults::none(),
             switches: Vec::new(),
             are_off: true,
@@ -234,13 +234,13 @@ impl Description {
     }
 }
 
-impl Action {
+impl OperatorAction {
     pub(crate) fn goal(&self) -> &'static str {
         interned(&format!("action:{}", self.name))
     }
 }
 
-impl Faults {
+impl FaultSettings {
     /// Whether some seeds have one of these styles.
     pub(crate) fn has_any(&self, styles: &[PlanStyle]) -> bool {
         styles.iter().any(|style| self.styles.weight(*style) > 0)

@@ -6,17 +6,17 @@ use std::time::Duration;
 
 use os::disk::Owner;
 use os::message::Port;
-use programs::internal::stock::{DiskNeed, Durability, Stock};
+use programs::internal::stock::{DiskAssumption, Durability, StockDatabase};
 use programs::internal::supervision::policy::NodePolicy;
 use programs::internal::supervision::restarts::RestartLimits;
 use regex_lite::Regex;
 use sim::Rollback;
 
 use super::command::Command;
-use super::patterns::Roles;
-use super::readiness::Ready;
+use super::patterns::RolePatterns;
+use super::readiness::ReadinessCheck;
 
-pub(crate) struct Nodes {
+pub(crate) struct NodeGroup {
     pub(crate) name: String,
     /// It includes the spare nodes.
     pub(crate) count: RangeInclusive<u16>,
@@ -28,22 +28,22 @@ pub(crate) struct Nodes {
     /// Whether no fault strikes it.
     pub(crate) is_spared: bool,
     /// None if it is ready at its boot.
-    pub(crate) ready: Option<Ready>,
+    pub(crate) ready: Option<ReadinessCheck>,
     pub(crate) fail_on: Option<Regex>,
     pub(crate) sigterm_code: u8,
     pub(crate) restart_codes: Vec<u8>,
-    pub(crate) survival: Budget,
+    pub(crate) survival: SurvivalBudget,
     pub(crate) versions: Vec<String>,
     pub(crate) rollback: Rollback,
-    pub(crate) roles: Roles,
-    pub(crate) members: Option<Members>,
-    pub(crate) service: Option<Service>,
+    pub(crate) roles: RolePatterns,
+    pub(crate) members: Option<MembershipCommands>,
+    pub(crate) service: Option<ComposeService>,
     /// The database that it runs as its makers ship it. Any other group has code of the project.
-    pub(crate) stock: Option<&'static Stock>,
+    pub(crate) stock: Option<&'static StockDatabase>,
 }
 
 #[derive(Clone, Copy)]
-pub(crate) enum Budget {
+pub(crate) enum SurvivalBudget {
     Majority,
     DurableMajority,
     MajorityReturns,
@@ -51,7 +51,7 @@ pub(crate) enum Budget {
 }
 
 /// How nodes join and leave a group.
-pub(crate) struct Members {
+pub(crate) struct MembershipCommands {
     pub(crate) spares: u16,
     /// A node that joins runs these and `init`, in place of those of its group.
     pub(crate) programs: Vec<Command>,
@@ -62,8 +62,8 @@ pub(crate) struct Members {
 }
 
 /// What only a service has.
-pub(crate) struct Service {
-    pub(crate) life: Life,
+pub(crate) struct ComposeService {
+    pub(crate) life: ExitExpectation,
     /// The groups that must have started before it. They need not be ready.
     pub(crate) started: Vec<String>,
     /// Whether its stdin stays open.
@@ -81,14 +81,14 @@ pub(crate) struct Service {
     pub(crate) may_fail: bool,
     /// Whether it runs test commands, and serves nobody.
     pub(crate) only_drives: bool,
-    pub(crate) volumes: Vec<Volume>,
+    pub(crate) volumes: Vec<SharedMount>,
     /// What its disk promises beyond those of the other nodes, if it runs a stock database.
-    pub(crate) disk: Option<DiskNeed>,
+    pub(crate) disk: Option<DiskAssumption>,
 }
 
 /// What it means if the program exits with 0, without a fault.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Life {
+pub(crate) enum ExitExpectation {
     /// It is a failure, unless the program may restart.
     Server,
     /// It has done its work, and stays down.
@@ -100,7 +100,7 @@ pub(crate) enum Life {
 }
 
 /// A mount that other services can have too.
-pub(crate) struct Volume {
+pub(crate) struct SharedMount {
     /// The real path of a bind mount, or the name of a volume.
     pub(crate) source: String,
     pub(crate) target: String,
@@ -110,13 +110,13 @@ pub(crate) struct Volume {
     pub(crate) owner: Option<Owner>,
 }
 
-impl Nodes {
+impl NodeGroup {
     pub(crate) fn has_own_code(&self) -> bool {
-        self.stock.is_none() && self.life() != Life::MustComplete
+        self.stock.is_none() && self.life() != ExitExpectation::MustComplete
     }
 
     /// Reads the settings of a stock database from its arguments and its files.
-    pub(crate) fn durability(&self, stock: &Stock) -> Durability {
+    pub(crate) fn durability(&self, stock: &StockDatabase) -> Durability {
         let texts = self.programs.iter().flat_map(|program| {
             let templates = program.arguments.iter().chain(program.files.values()).filter_map(|it| it.plain());
             templates.chain(program.copies.values().filter_map(|content| str::from_utf8(content.as_slice()).ok()))
@@ -128,7 +128,7 @@ impl Nodes {
 
     pub(crate) fn policy(&self, recover_within: Duration) -> NodePolicy {
         NodePolicy {
-            ready: self.ready.as_ref().map(Ready::readiness),
+            ready: self.ready.as_ref().map(ReadinessCheck::readiness),
             ports: self.ports().cloned(),
             has_ports: self.service.as_ref().is_some_and(|service| service.has_ports),
             restart_codes: self.restart_codes.clone(),
@@ -144,10 +144,10 @@ impl Nodes {
 
     /// Whether its first readiness waits for its ports.
     pub(crate) fn awaits_ports(&self) -> bool {
-        matches!(self.ready, Some(Ready::Uptime)) && self.ports().is_some_and(|ports| !ports.is_empty())
+        matches!(self.ready, Some(ReadinessCheck::Uptime)) && self.ports().is_some_and(|ports| !ports.is_empty())
     }
 
-    pub(crate) fn life(&self) -> Life {
-        self.service.as_ref().map_or(Life::Server, |service| service.life)
+    pub(crate) fn life(&self) -> ExitExpectation {
+        self.service.as_ref().map_or(ExitExpectation::Server, |service| service.life)
     }
 }

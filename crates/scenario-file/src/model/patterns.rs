@@ -6,15 +6,15 @@ use regex_lite::Regex;
 use sim::{Io, interned};
 
 /// The label and the pattern of each goal.
-pub(crate) struct Goals(Vec<(&'static str, Regex)>);
+pub(crate) struct GoalPatterns(Vec<(&'static str, Regex)>);
 
 /// The name and the pattern of each role of a group.
-pub(crate) struct Roles(Vec<(&'static str, Regex)>);
+pub(crate) struct RolePatterns(Vec<(&'static str, Regex)>);
 
-impl Goals {
+impl GoalPatterns {
     /// Without the prefix, a fact of the harness would reach a goal such as `ready`.
-    pub(crate) fn new<'a>(goals: impl Iterator<Item = (&'a str, Regex)>) -> Goals {
-        Goals(goals.map(|(name, pattern)| (interned(&format!("output:{name}")), pattern)).collect())
+    pub(crate) fn new<'a>(goals: impl Iterator<Item = (&'a str, Regex)>) -> GoalPatterns {
+        GoalPatterns(goals.map(|(name, pattern)| (interned(&format!("output:{name}")), pattern)).collect())
     }
 
     pub(crate) fn labels(&self) -> impl Iterator<Item = &'static str> {
@@ -30,9 +30,9 @@ impl Goals {
     }
 }
 
-impl Roles {
-    pub(crate) fn new<'a>(roles: impl Iterator<Item = (&'a str, Regex)>) -> Roles {
-        Roles(roles.map(|(name, pattern)| (interned(name), pattern)).collect())
+impl RolePatterns {
+    pub(crate) fn new<'a>(roles: impl Iterator<Item = (&'a str, Regex)>) -> RolePatterns {
+        RolePatterns(roles.map(|(name, pattern)| (interned(name), pattern)).collect())
     }
 
     pub(crate) fn names(&self) -> impl Iterator<Item = &'static str> {

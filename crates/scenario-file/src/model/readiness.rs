@@ -4,13 +4,13 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use programs::internal::supervision::policy::Readiness;
-use programs::internal::supervision::sign::Sign;
+use programs::internal::supervision::sign::ReadySignal;
 
 use super::command::Command;
 
 /// The times of a probe.
 #[derive(Clone)]
-pub(crate) struct Pace {
+pub(crate) struct ProbeTiming {
     key: &'static str,
     /// The pause between two tries is a quarter of the uptime, within these bounds. Each try costs a process.
     pub(crate) pause: RangeInclusive<Duration>,
@@ -18,38 +18,38 @@ pub(crate) struct Pace {
     pub(crate) timeout: Duration,
 }
 
-impl Pace {
-    pub(crate) const USUAL: Pace = Pace {
+impl ProbeTiming {
+    pub(crate) const USUAL: ProbeTiming = ProbeTiming {
         key: "ready.command",
         pause: Duration::from_millis(100)..=Duration::from_secs(2),
         timeout: Duration::from_secs(10),
     };
 
-    pub(crate) fn of_health_check(interval: Duration, timeout: Duration) -> Pace {
-        let pause = interval.max(*Pace::USUAL.pause.start());
-        Pace { key: "healthcheck", pause: pause..=pause, timeout }
+    pub(crate) fn of_health_check(interval: Duration, timeout: Duration) -> ProbeTiming {
+        let pause = interval.max(*ProbeTiming::USUAL.pause.start());
+        ProbeTiming { key: "healthcheck", pause: pause..=pause, timeout }
     }
 }
 
 /// The sign that a node is ready.
-pub(crate) enum Ready {
-    Sign(Sign),
-    Command(Box<Command>, Pace),
+pub(crate) enum ReadinessCheck {
+    Sign(ReadySignal),
+    Command(Box<Command>, ProbeTiming),
     Uptime,
     Completion,
 }
 
-impl Ready {
-    pub(crate) fn probe(&self) -> Option<(&Command, &Pace)> {
-        if let Ready::Command(command, pace) = self { Some((command, pace)) } else { None }
+impl ReadinessCheck {
+    pub(crate) fn probe(&self) -> Option<(&Command, &ProbeTiming)> {
+        if let ReadinessCheck::Command(command, pace) = self { Some((command, pace)) } else { None }
     }
 
     pub(super) fn readiness(&self) -> Readiness {
         match self {
-            Ready::Sign(sign) => Readiness::Sign(sign.clone()),
-            Ready::Command(_, pace) => Readiness::Probe(pace.key),
-            Ready::Uptime => Readiness::Uptime,
-            Ready::Completion => Readiness::Completion,
+            ReadinessCheck::Sign(sign) => Readiness::Sign(sign.clone()),
+            ReadinessCheck::Command(_, pace) => Readiness::Probe(pace.key),
+            ReadinessCheck::Uptime => Readiness::Uptime,
+            ReadinessCheck::Completion => Readiness::Completion,
         }
     }
 }

@@ -12,10 +12,10 @@ use crate::mistake::Problem;
 pub(crate) const SCRIPT_INTERVAL_MS: &str = "script.interval_ms";
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Template(Vec<Part>);
+pub(crate) struct Template(Vec<TemplatePart>);
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-enum Part {
+enum TemplatePart {
     Text(String),
     Name,
     Address,
@@ -45,7 +45,7 @@ impl Template {
             let text = match (letter, escaped) {
                 ('}', _) if is_inner && open_braces == 0 => return Ok(Template(parts)),
                 ('{', _) if begins_word(rest) => {
-                    parts.push(Part::parse(rest, is_inner)?);
+                    parts.push(TemplatePart::parse(rest, is_inner)?);
                     continue;
                 }
                 ('{', Some(escaped)) => {
@@ -63,8 +63,8 @@ impl Template {
             };
             open_braces = (open_braces + text.matches('{').count()).saturating_sub(text.matches('}').count());
             match parts.last_mut() {
-                Some(Part::Text(before)) => before.push_str(&text),
-                _ => parts.push(Part::Text(text)),
+                Some(TemplatePart::Text(before)) => before.push_str(&text),
+                _ => parts.push(TemplatePart::Text(text)),
             }
         }
         if is_inner {
@@ -92,32 +92,32 @@ impl Template {
 
     /// A text whose braces mean nothing.
     pub(crate) fn literal(text: &str) -> Template {
-        Template(Vec::from_iter((!text.is_empty()).then(|| Part::Text(text.to_owned()))))
+        Template(Vec::from_iter((!text.is_empty()).then(|| TemplatePart::Text(text.to_owned()))))
     }
 
     /// Returns the text if it has no placeholder.
     pub(crate) fn plain(&self) -> Option<&str> {
-        if let [Part::Text(text)] = &self.0[..] { Some(text) } else { None }
+        if let [TemplatePart::Text(text)] = &self.0[..] { Some(text) } else { None }
     }
 
     pub(crate) fn has_interval(&self) -> bool {
-        self.0.contains(&Part::Interval)
+        self.0.contains(&TemplatePart::Interval)
     }
 
     /// Refuses a group or a knob that does not exist.
     pub(crate) fn check(&self, groups: &[&str], knobs: &[&str]) -> Result<(), Problem> {
         let owned = |names: &[&str]| names.iter().map(ToString::to_string).collect();
         self.0.iter().try_for_each(|part| match part {
-            Part::Knob(name) if !knobs.contains(&name.as_str()) => {
+            TemplatePart::Knob(name) if !knobs.contains(&name.as_str()) => {
                 Err(Problem::UnknownKnob { name: name.clone(), known: owned(knobs) })
             }
-            Part::Interval if !knobs.contains(&SCRIPT_INTERVAL_MS) => {
+            TemplatePart::Interval if !knobs.contains(&SCRIPT_INTERVAL_MS) => {
                 Err(Problem::expected("a `clients.script` with an `interval`, for {interval_ms}"))
             }
-            Part::Each(name, ..) if !groups.contains(&name.as_str()) => {
+            TemplatePart::Each(name, ..) if !groups.contains(&name.as_str()) => {
                 Err(Problem::UnknownGroup { name: name.clone(), known: owned(groups) })
             }
-            Part::Each(_, inner, _) => inner.check(groups, knobs),
+            TemplatePart::Each(_, inner, _) => inner.check(groups, knobs),
             _ => Ok(()),
         })
     }
@@ -131,17 +131,17 @@ impl Template {
     fn write(&self, place: &ProgramContext, host: &Host, out: &mut String) {
         for part in &self.0 {
             match part {
-                Part::Text(text) => out.push_str(text),
-                Part::Name => out.push_str(&host.name),
-                Part::Address => _ = write!(out, "{}", host.address),
-                Part::Number => {
+                TemplatePart::Text(text) => out.push_str(text),
+                TemplatePart::Name => out.push_str(&host.name),
+                TemplatePart::Address => _ = write!(out, "{}", host.address),
+                TemplatePart::Number => {
                     let group = group_of(place, host);
                     out.push_str(&host.name[group.map_or("c".len(), str::len)..]);
                 }
-                Part::Knob(name) => _ = write!(out, "{}", place.knob(name)),
-                Part::Interval => _ = write!(out, "{}", place.knob(SCRIPT_INTERVAL_MS)),
-                Part::ValueSize => _ = write!(out, "{}", place.knob(sim::VALUE_BYTES)),
-                Part::Each(group, inner, separator) => {
+                TemplatePart::Knob(name) => _ = write!(out, "{}", place.knob(name)),
+                TemplatePart::Interval => _ = write!(out, "{}", place.knob(SCRIPT_INTERVAL_MS)),
+                TemplatePart::ValueSize => _ = write!(out, "{}", place.knob(sim::VALUE_BYTES)),
+                TemplatePart::Each(group, inner, separator) => {
                     for (position, member) in place.members(group).iter().enumerate() {
                         out.push_str(if position == 0 { "" } else { separator });
                         inner.write(place, member, out);
@@ -152,31 +152,32 @@ impl Template {
     }
 }
 
-impl Part {
+impl TemplatePart {
     /// Parses a placeholder from behind its opening brace.
-    fn parse(rest: &mut &str, is_inner: bool) -> Result<Part, Problem> {
+    fn parse(rest: &mut &str, is_inner: bool) -> Result<TemplatePart, Problem> {
         let end = rest.find(|letter: char| !letter.is_alphanumeric() && !"._-".contains(letter)).unwrap_or(rest.len());
         let (word, behind) = rest.split_at(end);
         let unknown = || Problem::UnknownPlaceholder(word.to_owned());
         let (separator, behind) = split_separator(behind)?;
-        let each = |group: &str, inner| Part::Each(group.to_owned(), inner, separator.unwrap_or(",").to_owned());
+        let each =
+            |group: &str, inner| TemplatePart::Each(group.to_owned(), inner, separator.unwrap_or(",").to_owned());
         if let Some(inner) = behind.strip_prefix(':').filter(|_| !is_inner) {
             *rest = inner.trim_start();
             return Ok(each(word, Template::parse(rest, true)?));
         }
         *rest = behind.strip_prefix('}').ok_or_else(unknown)?;
         Ok(match (word, word.split_once('.')) {
-            (_, Some((group, "names"))) if group != "knob" => each(group, Template(vec![Part::Name])),
-            (_, Some((group, "addresses"))) if group != "knob" => each(group, Template(vec![Part::Address])),
+            (_, Some((group, "names"))) if group != "knob" => each(group, Template(vec![TemplatePart::Name])),
+            (_, Some((group, "addresses"))) if group != "knob" => each(group, Template(vec![TemplatePart::Address])),
             _ if separator.is_some() => {
                 return Err(Problem::expected(format!("no `sep`, because {{{word}}} is no list")));
             }
-            ("name", _) => Part::Name,
-            ("address", _) => Part::Address,
-            ("number", _) => Part::Number,
-            ("interval_ms", _) => Part::Interval,
-            ("value_size", _) => Part::ValueSize,
-            (_, Some(("knob", name))) => Part::Knob(name.to_owned()),
+            ("name", _) => TemplatePart::Name,
+            ("address", _) => TemplatePart::Address,
+            ("number", _) => TemplatePart::Number,
+            ("interval_ms", _) => TemplatePart::Interval,
+            ("value_size", _) => TemplatePart::ValueSize,
+            (_, Some(("knob", name))) => TemplatePart::Knob(name.to_owned()),
             _ => return Err(unknown()),
         })
     }

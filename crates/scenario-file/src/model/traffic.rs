@@ -5,15 +5,15 @@ use sim::NodeId;
 /// The limit for the paths of a group or a service.
 pub(crate) const PATHS_MAX: usize = 16;
 
-pub(crate) struct Traffic {
+pub(crate) struct DefaultTraffic {
     /// The poller has the last client's machine. A stored case without that machine has no traffic.
     pub(crate) machine: NodeId,
     /// At least one.
-    pub(crate) sites: Vec<Site>,
+    pub(crate) sites: Vec<PublishedPort>,
 }
 
 /// A published port of one container.
-pub(crate) struct Site {
+pub(crate) struct PublishedPort {
     pub(crate) node: NodeId,
     pub(crate) port: u16,
     /// Each host and port at which Compose publishes it. At least one.
@@ -28,10 +28,10 @@ pub(crate) struct Site {
     pub(crate) health_path: Option<String>,
 }
 
-impl Site {
+impl PublishedPort {
     /// Describes the page `/` on a port of a node that Compose has not published.
-    pub(crate) fn plain(node: NodeId, port: u16, program: usize) -> Site {
+    pub(crate) fn plain(node: NodeId, port: u16, program: usize) -> PublishedPort {
         let (addresses, paths) = (vec![("localhost".into(), port)], vec!["/".into()]);
-        Site { node, port, addresses, program, paths, key: None, health_path: None }
+        PublishedPort { node, port, addresses, program, paths, key: None, health_path: None }
     }
 }

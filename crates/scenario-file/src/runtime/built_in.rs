@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use campaign::internal::refuse_mistake;
 use clients::internal::{Failure, Job, Protocol, SHARDED, Server, Task};
-use programs::internal::launch::layout::Layout;
+use programs::internal::launch::layout::ClusterLayout;
 use programs::internal::supervision::reported::state;
 use programs::internal::vocabulary::Vocabulary;
 use sim::internal::knobs::KEY_SUFFIX;
@@ -15,15 +15,15 @@ use sim::{Io, NodeId, Time};
 
 use super::progress::{self, of_client};
 use super::properties::PROTOCOL;
-use crate::model::Description;
-use crate::model::clients::BuiltIn;
+use crate::model::ScenarioModel;
+use crate::model::clients::BuiltInClient;
 use crate::workload::visits;
 
 /// The time for which a server may deny a client or stay silent, before the URL counts as wrong. An application may create its user late.
 const PATIENCE: Duration = Duration::from_secs(15);
 
 /// Returns the time that the warm-up may need to tell a wrong URL, and for its visits. Without it, a server that starts late would be blamed for the password.
-pub(crate) fn time_to_judge(description: &Description) -> Duration {
+pub(crate) fn time_to_judge(description: &ScenarioModel) -> Duration {
     let workload = description.built_in().and(description.workload());
     let servers = description.built_in().map(|client| client.servers.len()).filter(|count| *count > 1);
     let time_to_visit = |timeout| servers.map_or(Duration::ZERO, |count| visits::time_to_learn(count, timeout));
@@ -34,8 +34,8 @@ pub(crate) fn time_to_judge(description: &Description) -> Duration {
 }
 
 /// Returns what the process of a client runs, if the scenario has a built-in one.
-pub(super) fn job(description: &Description, task: Task, io: &Io<'_, Vocabulary>) -> Option<Job> {
-    let (BuiltIn { protocol, model, servers, .. }, workload) = (description.built_in()?, description.workload()?);
+pub(super) fn job(description: &ScenarioModel, task: Task, io: &Io<'_, Vocabulary>) -> Option<Job> {
+    let (BuiltInClient { protocol, model, servers, .. }, workload) = (description.built_in()?, description.workload()?);
     let servers = servers.iter().filter(|(id, _)| io.nodes().contains(id));
     let mut protocol =
         if revision(io).has_revised_clients() { protocol.clone() } else { protocol.clone().into_legacy() };
@@ -56,17 +56,17 @@ pub(super) fn job(description: &Description, task: Task, io: &Io<'_, Vocabulary>
     })
 }
 
-pub(super) fn server(layout: &Layout, id: NodeId, port: u16) -> Server {
+pub(super) fn server(layout: &ClusterLayout, id: NodeId, port: u16) -> Server {
     Server { name: layout.host_name(id), address: SocketAddr::new(layout.addresses.of(id).into(), port) }
 }
 
 /// Tells a wrong URL from a service that is not ready.
 #[derive(Default)]
-pub(super) struct Preparation {
+pub(super) struct FirstContactTracker {
     first_doubt: Option<Time>,
 }
 
-impl Preparation {
+impl FirstContactTracker {
     /// Marks a cold start, so that a failure is repeated without faults. With a silent server, the run can end before the first try times out.
     pub(super) fn begin(io: &mut Io<'_, Vocabulary>) {
         if !io.is_warming_up() {
@@ -75,7 +75,7 @@ impl Preparation {
     }
 
     /// Takes the failure of one try. With `--unbounded`, the warm-up may have ended since [`begin`](Self::begin).
-    pub(super) fn hear(&mut self, description: &Description, line: &str, io: &mut Io<'_, Vocabulary>) {
+    pub(super) fn hear(&mut self, description: &ScenarioModel, line: &str, io: &mut Io<'_, Vocabulary>) {
         progress::with(io, |progress| progress.is_sharded |= line == SHARDED);
         let (Some(client), Some(failure)) = (description.built_in(), Failure::parse(line)) else { return };
         let (key, text) = (&client.key, failure.text());
@@ -104,7 +104,12 @@ impl Preparation {
 }
 
 /// Whether the nodes are ready without faults, and have had all their time to start, but the URL names a closed port or only standbys.
-fn misses_service(failure: &Failure, client: &BuiltIn, description: &Description, io: &Io<'_, Vocabulary>) -> bool {
+fn misses_service(
+    failure: &Failure,
+    client: &BuiltInClient,
+    description: &ScenarioModel,
+    io: &Io<'_, Vocabulary>,
+) -> bool {
     // If the URL names all nodes, the service has failed to choose a primary.
     let leaves_out_nodes = io.nodes().iter().any(|id| client.servers.iter().all(|(server, _)| server != id));
     (failure.is_closed_port() || (failure.is_standby() && leaves_out_nodes))

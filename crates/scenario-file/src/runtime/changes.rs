@@ -6,20 +6,20 @@ use programs::internal::vocabulary::Vocabulary;
 use sim::{Event, Fact, NodeId, OPERATOR_FACT, Observed, ProcessEvent};
 
 #[derive(Clone, Default)]
-pub(crate) struct Changes {
-    leaving: BTreeMap<NodeId, Removal>,
+pub(crate) struct MembershipChanges {
+    leaving: BTreeMap<NodeId, PendingRemoval>,
     left: BTreeSet<NodeId>,
 }
 
 #[derive(Clone, Default)]
-struct Removal {
+struct PendingRemoval {
     /// The node that tries it now. A second try could end late, and remove the replacement.
     by: Option<NodeId>,
     /// The end of the last try, as a sentence without its subject.
     setback: Option<String>,
 }
 
-impl Changes {
+impl MembershipChanges {
     /// Notes that a node must leave. Returns whether it is the turn of `by` to remove it.
     pub(crate) fn claim_removal(&mut self, id: NodeId, by: Option<NodeId>) -> bool {
         if self.has_left(id) {
@@ -32,7 +32,7 @@ impl Changes {
     }
 
     pub(crate) fn fail_removal(&mut self, id: NodeId, ending: &str) {
-        self.leaving.insert(id, Removal { by: None, setback: Some(ending.to_owned()) });
+        self.leaving.insert(id, PendingRemoval { by: None, setback: Some(ending.to_owned()) });
     }
 
     pub(crate) fn has_left(&self, id: NodeId) -> bool {
@@ -45,7 +45,7 @@ impl Changes {
 
     /// Describes a removal that has not succeeded yet.
     pub(crate) fn missing(&self) -> Option<String> {
-        let (id, Removal { setback, .. }) = self.leaving.first_key_value()?;
+        let (id, PendingRemoval { setback, .. }) = self.leaving.first_key_value()?;
         let setback = setback.as_ref().map_or(String::new(), |setback| format!(" (it last {setback})"));
         Some(format!("`members.leave` did not remove {id}{setback}"))
     }

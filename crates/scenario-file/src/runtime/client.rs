@@ -10,8 +10,8 @@ use clients::internal::{Program, Task as ClientTask};
 use os::message::{Exit, JobId, JobOutput, Stream};
 use programs::internal::context::{ProgramContext, call_ordinals};
 use programs::internal::diagnostics::ending::after_line;
-use programs::internal::host::exit::Ending;
-use programs::internal::host::supervisor::{Order, Supervisor};
+use programs::internal::host::exit::ExitVerdict;
+use programs::internal::host::supervisor::{Supervisor, SupervisorAction};
 use programs::internal::launch::setup::{BootSettings, Setup};
 use programs::internal::supervision::known;
 use programs::internal::supervision::reported::state;
@@ -20,13 +20,13 @@ use programs::internal::vocabulary::Vocabulary;
 use sim::internal::{delay_restart, revision};
 use sim::{Io, Task, Time};
 
-use super::built_in::{self, Preparation};
-use super::dialogue::Dialogue;
-use super::operator::Tasks;
-use super::progress::{self, Stage, of_client};
+use super::built_in::{self, FirstContactTracker};
+use super::dialogue::ClientSession;
+use super::operator::OperatorTasks;
+use super::progress::{self, ClientStage, of_client};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
 use super::{localhost, suite, traffic, view, visitor};
-use crate::model::Description;
+use crate::model::ScenarioModel;
 use crate::model::clients::ClientProgram;
 use crate::model::command::Command;
 use crate::workload::SCRIPT_STARTED;
@@ -39,25 +39,25 @@ const QUICK_SETUPS: u32 = 3;
 const SETUP_DOUBLINGS_MAX: u32 = 4;
 
 /// Returns all that runs on the clients' machines.
-pub(crate) fn commands(description: &Description) -> impl Iterator<Item = &Command> {
-    let stages = [Stage::SettingUp, Stage::Working, Stage::Checking].into_iter();
+pub(crate) fn commands(description: &ScenarioModel) -> impl Iterator<Item = &Command> {
+    let stages = [ClientStage::SettingUp, ClientStage::Working, ClientStage::Checking].into_iter();
     stages.filter_map(|stage| command_of(stage, description)).chain(description.actions_on(None))
 }
 
-fn command_of(stage: Stage, description: &Description) -> Option<&Command> {
+fn command_of(stage: ClientStage, description: &ScenarioModel) -> Option<&Command> {
     match stage {
-        Stage::SettingUp => description.setup.as_ref().map(|(command, _)| command),
-        Stage::Working => match &description.clients.as_ref()?.program {
+        ClientStage::SettingUp => description.setup.as_ref().map(|(command, _)| command),
+        ClientStage::Working => match &description.clients.as_ref()?.program {
             ClientProgram::Command(command) => Some(command),
             ClientProgram::BuiltIn(_) => None,
         },
-        Stage::Checking => description.check.as_ref(),
-        Stage::Waiting | Stage::Preparing | Stage::Resting | Stage::Done => None,
+        ClientStage::Checking => description.check.as_ref(),
+        ClientStage::Waiting | ClientStage::Preparing | ClientStage::Resting | ClientStage::Done => None,
     }
 }
 
 pub(crate) fn boot(
-    description: &Arc<Description>,
+    description: &Arc<ScenarioModel>,
     place: &ProgramContext,
     io: &Io<'_, Vocabulary>,
 ) -> (Setup, Option<Box<dyn Supervisor>>) {
@@ -78,25 +78,27 @@ pub(crate) fn boot(
     // Only the first boot installs files.
     let mut setup =
         commands(description).fold(Setup::new(), |setup, command| command.for_case(io).install(setup, &whole));
-    let own = if stage == Stage::Working { whole } else { view::of_operator(place, io) };
+    let own = if stage == ClientStage::Working { whole } else { view::of_operator(place, io) };
     if let Some(command) = command_of(stage, description).map(|command| command.for_case(io)) {
         setup = command.launch(setup, &own, io).current_dir(&command.working_folder);
     }
-    if stage == Stage::SettingUp {
+    if stage == ClientStage::SettingUp {
         BootSettings::of(&mut setup).container.runtime.published = localhost::servers(description, io);
     }
     BootSettings::of(&mut setup).client = match stage {
-        Stage::Preparing => built_in::job(description, ClientTask::Prepare, io).map(Box::new).map(Program::Client),
-        Stage::Working => built_in::job(description, ClientTask::Work, io).map(Box::new).map(Program::Client),
+        ClientStage::Preparing => {
+            built_in::job(description, ClientTask::Prepare, io).map(Box::new).map(Program::Client)
+        }
+        ClientStage::Working => built_in::job(description, ClientTask::Work, io).map(Box::new).map(Program::Client),
         _ => None,
     };
-    let dialogue = |workload| Dialogue::new(workload, description.built_in().is_some());
-    let client = Client {
+    let dialogue = |workload| ClientSession::new(workload, description.built_in().is_some());
+    let client = ClientSupervisor {
         description: Arc::clone(description),
         stage,
-        dialogue: description.workload().filter(|_| stage == Stage::Working).cloned().map(dialogue),
-        preparation: Preparation::default(),
-        tasks: Tasks::new(description, place),
+        dialogue: description.workload().filter(|_| stage == ClientStage::Working).cloned().map(dialogue),
+        preparation: FirstContactTracker::default(),
+        tasks: OperatorTasks::new(description, place),
         has_begun: false,
         last_line: None,
         deadline: None,
@@ -107,7 +109,7 @@ pub(crate) fn boot(
 /// Slows the tries of a set-up that keeps failing without faults. A migration costs a second of CPU time, and would run hundreds of times.
 ///
 /// Beside a suite, the set-up is part of the user's tests, so its lasting failure is a mistake, as that of the suite is.
-fn after_failed_setup(description: &Description, ending: &str, io: &mut Io<'_, Vocabulary>) {
+fn after_failed_setup(description: &ScenarioModel, ending: &str, io: &mut Io<'_, Vocabulary>) {
     if !io.is_warming_up() || !revision(io).runs_suites_as_on_a_laptop() {
         return;
     }
@@ -127,40 +129,40 @@ fn after_failed_setup(description: &Description, ending: &str, io: &mut Io<'_, V
 }
 
 /// The supervisor for one boot.
-struct Client {
-    description: Arc<Description>,
-    stage: Stage,
-    dialogue: Option<Dialogue>,
-    preparation: Preparation,
-    tasks: Tasks,
+struct ClientSupervisor {
+    description: Arc<ScenarioModel>,
+    stage: ClientStage,
+    dialogue: Option<ClientSession>,
+    preparation: FirstContactTracker,
+    tasks: OperatorTasks,
     has_begun: bool,
     last_line: Option<String>,
     deadline: Option<Time>,
 }
 
-impl Client {
-    fn after_work(&self) -> Stage {
-        if self.description.check.is_some() { Stage::Resting } else { Stage::Done }
+impl ClientSupervisor {
+    fn after_work(&self) -> ClientStage {
+        if self.description.check.is_some() { ClientStage::Resting } else { ClientStage::Done }
     }
 
     fn setup_timeout(&self) -> Duration {
         self.description.setup.as_ref().map_or(Duration::ZERO, |(_, timeout)| *timeout)
     }
 
-    fn enter(&mut self, stage: Stage, io: &mut Io<'_, Vocabulary>) {
+    fn enter(&mut self, stage: ClientStage, io: &mut Io<'_, Vocabulary>) {
         self.stage = stage;
         of_client(io, |machine| (machine.stage, machine.setback) = (stage, None));
         match stage {
-            Stage::Preparing => Preparation::begin(io),
-            Stage::Working => visitor::begin(&self.description, io),
-            Stage::Done => state("finished", 0, format_args!("has finished"), io),
+            ClientStage::Preparing => FirstContactTracker::begin(io),
+            ClientStage::Working => visitor::begin(&self.description, io),
+            ClientStage::Done => state("finished", 0, format_args!("has finished"), io),
             _ => {}
         }
     }
 
-    fn start(&mut self, stage: Stage, what: &str, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn start(&mut self, stage: ClientStage, what: &str, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         self.enter(stage, io);
-        Some(Order::Restart(format!("the {what} starts")))
+        Some(SupervisorAction::Restart(format!("the {what} starts")))
     }
 
     fn begin_script(&mut self, io: &mut Io<'_, Vocabulary>) {
@@ -169,7 +171,7 @@ impl Client {
         }
     }
 
-    fn poll(&mut self, io: &Io<'_, Vocabulary>) -> Option<Order> {
+    fn poll(&mut self, io: &Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         self.deadline = Some(io.now() + POLL);
         None
     }
@@ -179,13 +181,14 @@ impl Client {
         format!("{}{}", exit.reason, after_line(self.last_line.clone()))
     }
 
-    fn wait(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn wait(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         match progress::with(io, |progress| (progress.startup.has_started(), progress.is_set_up)) {
             (true, false) if io.id() == io.clients()[0] => {
-                let stage = if self.description.setup.is_some() { Stage::SettingUp } else { Stage::Preparing };
+                let stage =
+                    if self.description.setup.is_some() { ClientStage::SettingUp } else { ClientStage::Preparing };
                 self.start(stage, "set-up", io)
             }
-            (true, true) if self.description.clients.is_some() => self.start(Stage::Working, "client", io),
+            (true, true) if self.description.clients.is_some() => self.start(ClientStage::Working, "client", io),
             (true, true) => {
                 self.enter(self.after_work(), io);
                 self.act(io)
@@ -194,7 +197,7 @@ impl Client {
         }
     }
 
-    fn work(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn work(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         match &mut self.dialogue {
             Some(dialogue) if dialogue.is_over(io) => {
                 self.enter(self.after_work(), io);
@@ -209,7 +212,7 @@ impl Client {
             None if io.is_healed() && self.tasks.is_busy() => None,
             None if io.is_healed() => {
                 self.enter(self.after_work(), io);
-                Some(Order::Restart("the faults have ended".into()))
+                Some(SupervisorAction::Restart("the faults have ended".into()))
             }
             None => {
                 self.begin_script(io);
@@ -220,13 +223,13 @@ impl Client {
     }
 }
 
-impl Supervisor for Client {
+impl Supervisor for ClientSupervisor {
     fn gives_input(&self) -> bool {
         self.dialogue.is_some()
     }
 
     fn counts_contacts(&self) -> bool {
-        self.stage == Stage::Working
+        self.stage == ClientStage::Working
     }
 
     fn on_report(&self, lines: &[String], io: &Io<'_, Vocabulary>) {
@@ -235,7 +238,7 @@ impl Supervisor for Client {
 
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         self.description.goals.hear(line, io);
-        if self.stage == Stage::Preparing {
+        if self.stage == ClientStage::Preparing {
             self.preparation.hear(&self.description, line, io);
         }
         // A client with a model prints the errors of each fault, and these must not excuse a wrong answer.
@@ -250,7 +253,7 @@ impl Supervisor for Client {
     }
 
     fn on_data(&mut self, io: &Io<'_, Vocabulary>) {
-        if self.stage == Stage::Working && self.dialogue.is_none() {
+        if self.stage == ClientStage::Working && self.dialogue.is_none() {
             progress::with(io, |progress| progress.has_answer = true);
         }
     }
@@ -260,45 +263,52 @@ impl Supervisor for Client {
     }
 
     fn on_task(&mut self, task: Task, io: &mut Io<'_, Vocabulary>) {
-        self.tasks.take(task, self.stage == Stage::Working, io);
+        self.tasks.take(task, self.stage == ClientStage::Working, io);
     }
 
-    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> ExitVerdict {
         let ending = self.describe(exit);
         match (self.stage, exit.code) {
             _ if self.dialogue.is_some() && ending.contains(UNFILLED) => {
                 refuse_mistake(&format!("clients.command: expected a client that is filled in, but it {ending}"))
             }
-            _ if self.dialogue.is_some() => return Ending::Failed,
-            (Stage::SettingUp, 0) if self.description.built_in().is_some() => self.enter(Stage::Preparing, io),
-            (Stage::SettingUp | Stage::Preparing, 0) => {
+            _ if self.dialogue.is_some() => return ExitVerdict::Failed,
+            (ClientStage::SettingUp, 0) if self.description.built_in().is_some() => {
+                self.enter(ClientStage::Preparing, io)
+            }
+            (ClientStage::SettingUp | ClientStage::Preparing, 0) => {
                 progress::with(io, |progress| progress.is_set_up = true);
                 state("set_up", 0, format_args!("has set the service up"), io);
-                self.enter(if self.description.clients.is_some() { Stage::Working } else { Stage::Waiting }, io);
+                self.enter(
+                    if self.description.clients.is_some() { ClientStage::Working } else { ClientStage::Waiting },
+                    io,
+                );
             }
             // The service may not serve yet, and after a cold start faults strike too.
-            (Stage::SettingUp, _) => {
+            (ClientStage::SettingUp, _) => {
                 after_failed_setup(&self.description, &ending, io);
                 of_client(io, |machine| machine.setback = Some(ending));
             }
-            (Stage::Working, code) => {
+            (ClientStage::Working, code) => {
                 self.begin_script(io);
                 if code != 0 {
                     state(CLIENT.broken, 0, format_args!("ran its script, which {ending}"), io);
                 }
                 self.enter(self.after_work(), io);
             }
-            (Stage::Checking, code) => {
+            (ClientStage::Checking, code) => {
                 let label = if code == 0 { CHECK_PASSED } else { CHECK.broken };
                 state(label, 0, format_args!("ran the check, which {ending}"), io);
-                self.enter(Stage::Done, io);
+                self.enter(ClientStage::Done, io);
             }
-            (Stage::Waiting | Stage::Preparing | Stage::Resting | Stage::Done, _) => return Ending::Failed,
+            (ClientStage::Waiting | ClientStage::Preparing | ClientStage::Resting | ClientStage::Done, _) => {
+                return ExitVerdict::Failed;
+            }
         }
-        Ending::Planned
+        ExitVerdict::Planned
     }
 
-    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         // The property `recovery` lets the run wait.
         io.set_finished(true);
         if let Some(order) = self.tasks.act(io) {
@@ -306,22 +316,22 @@ impl Supervisor for Client {
         }
         self.deadline = None;
         match self.stage {
-            Stage::Waiting => self.wait(io),
-            Stage::SettingUp if io.now().as_duration() >= self.setup_timeout() => {
+            ClientStage::Waiting => self.wait(io),
+            ClientStage::SettingUp if io.now().as_duration() >= self.setup_timeout() => {
                 let what = format!("ran for its whole `timeout` of {:?}", self.setup_timeout());
                 of_client(io, |machine| machine.setback = Some(what.clone()));
-                Some(Order::Restart(format!("the set-up {what}")))
+                Some(SupervisorAction::Restart(format!("the set-up {what}")))
             }
-            Stage::SettingUp => {
+            ClientStage::SettingUp => {
                 self.deadline = Some(Time::from_duration(self.setup_timeout()));
                 None
             }
-            Stage::Working => self.work(io),
-            Stage::Resting if progress::with(io, |progress| progress.is_at_rest()) => {
-                self.start(Stage::Checking, "check", io)
+            ClientStage::Working => self.work(io),
+            ClientStage::Resting if progress::with(io, |progress| progress.is_at_rest()) => {
+                self.start(ClientStage::Checking, "check", io)
             }
-            Stage::Resting => self.poll(io),
-            Stage::Preparing | Stage::Checking | Stage::Done => None,
+            ClientStage::Resting => self.poll(io),
+            ClientStage::Preparing | ClientStage::Checking | ClientStage::Done => None,
         }
     }
 

@@ -4,18 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use campaign::internal::Gap;
-use programs::internal::checks::activity::{Activity, Effect};
+use programs::internal::checks::activity::{DiskEffect, RunActivity};
 use programs::internal::vocabulary::Vocabulary;
 use sim::internal::Revision;
 use sim::{Case, Checks, Event, Fact, Finding, NodeId, Observed, PlanEvent, ProcessEvent, RunContext, RunState, Time};
 
 use super::properties::CHECK_PASSED;
-use crate::model::Description;
+use crate::model::ScenarioModel;
 use crate::model::suite::Suite;
 use crate::workload::SCRIPT_STARTED;
 
 #[derive(Clone, Default)]
-pub(crate) struct Gaps {
+pub(crate) struct VacuousRunCheck {
     /// Whether commands run inside the nodes. Their requests need no network.
     has_jobs: bool,
     /// Whether the scenario has faults. A seed that draws none must still tell, because it may be the only one.
@@ -38,22 +38,22 @@ pub(crate) struct Gaps {
     /// Whether a check has passed inside a node.
     is_node_checked: bool,
     /// The strongest effect of a check on the disks of the nodes, once one has passed.
-    effect_of_checks: Option<Effect>,
-    activity: RunState<Activity>,
+    effect_of_checks: Option<DiskEffect>,
+    activity: RunState<RunActivity>,
 }
 
-pub(crate) fn of(description: &Description) -> Gaps {
-    Gaps {
+pub(crate) fn of(description: &ScenarioModel) -> VacuousRunCheck {
+    VacuousRunCheck {
         has_jobs: !description.tests.is_empty() || !description.actions.is_empty(),
         has_faults: !description.faults.are_off,
         has_clients: description.clients.is_some(),
         is_suite_alone: description.suite.as_ref().and_then(Suite::norm).map(|norm| !norm.first.has_data),
         heal_delay: description.heal_delay().unwrap_or_default(),
-        ..Gaps::default()
+        ..VacuousRunCheck::default()
     }
 }
 
-impl Gaps {
+impl VacuousRunCheck {
     fn is_script_short(&self, healed_at: Time) -> Option<bool> {
         let origin = healed_at.as_duration().saturating_sub(self.duration + self.heal_delay);
         let overlap = self.last_end.as_duration().saturating_sub(self.first_start?.as_duration().max(origin));
@@ -61,12 +61,12 @@ impl Gaps {
     }
 
     /// A program without a port may test itself on its own disk.
-    fn lacks_traffic(&self, activity: &Activity) -> bool {
+    fn lacks_traffic(&self, activity: &RunActivity) -> bool {
         !self.has_jobs && !activity.has_traffic && (activity.has_open_port || !activity.has_written)
     }
 
     /// A check judges the notes of its client, or the data of the nodes. A service that never syncs may well have its data in memory.
-    fn lacks_data(&self, activity: &Activity) -> Option<bool> {
+    fn lacks_data(&self, activity: &RunActivity) -> Option<bool> {
         let are_nodes_empty = activity.has_synced && !activity.has_stored && !self.has_jobs;
         // Inside a node it sees no notes. Without clients, the nodes make their own data.
         if self.is_node_checked {
@@ -77,7 +77,7 @@ impl Gaps {
     }
 
     /// Only a write shows that the service takes writes again. The clients of a model make one by themselves.
-    fn lacks_final_write(&self, activity: &Activity) -> Option<bool> {
+    fn lacks_final_write(&self, activity: &RunActivity) -> Option<bool> {
         self.first_start.and(self.effect_of_checks).map(|effect| effect < activity.requests.usual_effect())
     }
 
@@ -92,7 +92,7 @@ impl Gaps {
     }
 }
 
-impl Checks<Vocabulary> for Gaps {
+impl Checks<Vocabulary> for VacuousRunCheck {
     fn begin(&mut self, case: &Case) {
         self.duration = case.plan.heal.at_ns.as_duration();
         if !Revision::of(case).keeps_stops_graceful() {

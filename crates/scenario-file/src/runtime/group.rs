@@ -4,25 +4,25 @@ use std::sync::Arc;
 
 use programs::internal::supervision::policy::NodePolicy;
 
-use crate::model::Description;
+use crate::model::ScenarioModel;
 use crate::model::command::Command;
-use crate::model::nodes::Nodes;
+use crate::model::nodes::NodeGroup;
 
 /// One group of a description. Its supervisors share it.
 #[derive(Clone)]
-pub(crate) struct Servers {
-    pub(crate) description: Arc<Description>,
+pub(crate) struct ServerGroup {
+    pub(crate) description: Arc<ScenarioModel>,
     pub(crate) group: usize,
     pub(super) policy: Arc<NodePolicy>,
 }
 
-impl Servers {
-    pub(crate) fn new(description: &Arc<Description>, group: usize) -> Servers {
+impl ServerGroup {
+    pub(crate) fn new(description: &Arc<ScenarioModel>, group: usize) -> ServerGroup {
         let policy = Arc::new(description.nodes[group].policy(description.recover_within));
-        Servers { description: Arc::clone(description), group, policy }
+        ServerGroup { description: Arc::clone(description), group, policy }
     }
 
-    pub(super) fn nodes(&self) -> &Nodes {
+    pub(super) fn nodes(&self) -> &NodeGroup {
         &self.description.nodes[self.group]
     }
 
@@ -33,7 +33,7 @@ impl Servers {
 
     /// Returns all that runs on its machines.
     pub(crate) fn commands(&self) -> impl Iterator<Item = &Command> {
-        let Nodes { programs, init, ready, members, .. } = self.nodes();
+        let NodeGroup { programs, init, ready, members, .. } = self.nodes();
         let probe = ready.iter().filter_map(|ready| Some(ready.probe()?.0));
         let own = programs.iter().chain(init).chain(probe).chain(members.iter().flat_map(|members| &members.init));
         let changes = members.iter().flat_map(|members| members.join.iter().chain([&members.leave]));

@@ -10,11 +10,11 @@ use sim::Io;
 use sim::internal::revision;
 
 use super::properties::OUTPUT;
-use crate::model::Description;
-use crate::model::nodes::Nodes;
+use crate::model::ScenarioModel;
+use crate::model::nodes::NodeGroup;
 
 /// Takes a line of the server or of `init`.
-pub(super) fn judge(nodes: &Nodes, line: &str, io: &mut Io<'_, Vocabulary>) {
+pub(super) fn judge(nodes: &NodeGroup, line: &str, io: &mut Io<'_, Vocabulary>) {
     known::hear(line, io);
     if is_forbidden(nodes, line) {
         state(OUTPUT.broken, 0, format_args!("printed {:?}", shortened(line.to_owned())), io);
@@ -22,7 +22,7 @@ pub(super) fn judge(nodes: &Nodes, line: &str, io: &mut Io<'_, Vocabulary>) {
 }
 
 /// Takes a line of the job with this name. The machine of a client has no `fail_on`.
-pub(super) fn judge_job(description: &Description, name: &str, line: &str, io: &mut Io<'_, Vocabulary>) {
+pub(super) fn judge_job(description: &ScenarioModel, name: &str, line: &str, io: &mut Io<'_, Vocabulary>) {
     known::hear(line, io);
     let group = description.layout.group_of(io.id());
     if revision(io).judges_output_of_jobs() && group.is_some_and(|group| is_forbidden(&description.nodes[group], line))
@@ -31,6 +31,6 @@ pub(super) fn judge_job(description: &Description, name: &str, line: &str, io: &
     }
 }
 
-fn is_forbidden(nodes: &Nodes, line: &str) -> bool {
+fn is_forbidden(nodes: &NodeGroup, line: &str) -> bool {
     nodes.fail_on.as_ref().is_some_and(|pattern| pattern.is_match(line))
 }

@@ -8,31 +8,31 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use campaign::Scenario;
 use campaign::internal::{
-    AwaitedIncident, ErrorLog, INCIDENT_FAILURE, IncidentKind, JudgedRun, RequestId, Reruns, Rhythms, ServerError,
-    judged_by, without_faults,
+    AwaitedIncident, ErrorLog, INCIDENT_FAILURE, IncidentKind, JudgedRun, RequestId, RequestTimings, Reruns,
+    ServerError, judged_by, without_faults,
 };
-use programs::internal::host::periodic::Control;
+use programs::internal::host::periodic::ControlRunSettings;
 use sim::internal::knobs::PERIODIC_REQUEST;
 use sim::internal::sweep::demands_periodic_requests;
 use sim::{Case, CaseError, End, Outcome, Spec, content_hash};
 
-use crate::model::Description;
+use crate::model::ScenarioModel;
 
 /// The shrinker tries many cases with one control run.
 const REMEMBERED_MAX: usize = 16;
 
-struct Judge {
-    description: Arc<Description>,
+struct PeriodicRequestJudge {
+    description: Arc<ScenarioModel>,
     spec: Spec,
-    controls: Mutex<BTreeMap<u64, Arc<Rhythms>>>,
+    controls: Mutex<BTreeMap<u64, Arc<RequestTimings>>>,
 }
 
-pub(crate) fn with_judge(scenario: Scenario, description: Arc<Description>) -> Scenario {
-    let judge = Judge { description, spec: scenario.spec().clone(), controls: Mutex::default() };
+pub(crate) fn with_judge(scenario: Scenario, description: Arc<ScenarioModel>) -> Scenario {
+    let judge = PeriodicRequestJudge { description, spec: scenario.spec().clone(), controls: Mutex::default() };
     judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run))
 }
 
-impl Judge {
+impl PeriodicRequestJudge {
     fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
         let Some(id) = case.knobs.get(PERIODIC_REQUEST).copied().map(RequestId) else { return run(&|_| {}) };
         let log = reruns.constant::<ErrorLog>().unwrap_or_default();
@@ -79,7 +79,7 @@ impl Judge {
         Ok(outcome)
     }
 
-    fn control(&self, case: &Case, reruns: &Reruns<'_>) -> Result<Arc<Rhythms>, CaseError> {
+    fn control(&self, case: &Case, reruns: &Reruns<'_>) -> Result<Arc<RequestTimings>, CaseError> {
         let control = without_faults(&self.spec, case);
         let controls = || self.controls.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = controls().get(&content_hash(&control)) {
@@ -88,7 +88,7 @@ impl Judge {
         let log = Arc::<ErrorLog>::default();
         let outcome = reruns.run(&control, &|context| {
             context.insert(Arc::clone(&log));
-            context.insert(Arc::new(Control));
+            context.insert(Arc::new(ControlRunSettings));
         })?;
         let mut rhythms = log.take().rhythms;
         rhythms.end = outcome.time;

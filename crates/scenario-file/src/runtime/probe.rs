@@ -2,50 +2,50 @@
 
 use os::message::{Job, JobId, JobOutput};
 use programs::internal::diagnostics::ending::after_line;
-use programs::internal::diagnostics::streams::Streams;
-use programs::internal::host::event::Verdict;
-use programs::internal::host::supervisor::Order;
+use programs::internal::diagnostics::streams::LineBuffers;
+use programs::internal::host::event::ReadinessResult;
+use programs::internal::host::supervisor::SupervisorAction;
 use sim::Time;
 
-use crate::model::readiness::Pace;
+use crate::model::readiness::ProbeTiming;
 
 /// Runs a command inside of a node, again and again.
-pub(crate) struct Probe {
+pub(crate) struct ReadinessProbe {
     /// The last try.
     job: Job,
-    pace: Pace,
+    pace: ProbeTiming,
     is_running: bool,
-    begun: Streams,
+    begun: LineBuffers,
     last_line: Option<String>,
     /// The timeout of this try, or else the start of the next one.
     pub(crate) deadline: Time,
 }
 
-impl Probe {
-    pub(crate) fn new(words: Vec<String>, pace: Pace) -> Probe {
+impl ReadinessProbe {
+    pub(crate) fn new(words: Vec<String>, pace: ProbeTiming) -> ReadinessProbe {
         let (job, deadline) = (Job { id: JobId(0), words }, Time::from_duration(*pace.pause.start()));
-        Probe { job, pace, is_running: false, begun: Streams::default(), last_line: None, deadline }
+        ReadinessProbe { job, pace, is_running: false, begun: LineBuffers::default(), last_line: None, deadline }
     }
 
     pub(crate) fn runs(&self, program: &str) -> bool {
         self.job.words.first().is_some_and(|word| word == program)
     }
 
-    pub(crate) fn act(&mut self, now: Time) -> Option<Order> {
+    pub(crate) fn act(&mut self, now: Time) -> Option<SupervisorAction> {
         if now < self.deadline {
             return None;
         }
         self.deadline = now + self.pace.timeout;
         if std::mem::replace(&mut self.is_running, true) {
             self.last_line = Some(format!("sim: killed after {:?}", self.pace.timeout));
-            return Some(Order::KillJob(self.job.id));
+            return Some(SupervisorAction::KillJob(self.job.id));
         }
         self.job.id.0 += 1;
-        Some(Order::StartJob(self.job.clone()))
+        Some(SupervisorAction::StartJob(self.job.clone()))
     }
 
     /// Takes the output of any job.
-    pub(crate) fn hear(&mut self, job: JobId, output: &JobOutput, now: Time) -> Option<Verdict> {
+    pub(crate) fn hear(&mut self, job: JobId, output: &JobOutput, now: Time) -> Option<ReadinessResult> {
         let mut keep = |line: &str| self.last_line = Some(line.to_owned());
         match output {
             _ if job != self.job.id => None,
@@ -55,13 +55,13 @@ impl Probe {
             }
             JobOutput::Exited(0) => {
                 (self.is_running, self.deadline) = (false, now);
-                Some(Verdict::Passed)
+                Some(ReadinessResult::Passed)
             }
             JobOutput::Exited(code) => {
                 self.begun.flush(|_, line| keep(line));
                 self.is_running = false;
                 self.deadline = now + (now.as_duration() / 4).clamp(*self.pace.pause.start(), *self.pace.pause.end());
-                Some(Verdict::Failed(format!("exited with {code}{}", after_line(self.last_line.take()))))
+                Some(ReadinessResult::Failed(format!("exited with {code}{}", after_line(self.last_line.take()))))
             }
         }
     }

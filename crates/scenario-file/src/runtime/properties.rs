@@ -9,22 +9,23 @@ use oracle::linearizability::{Counter, Lock, Map, Queue, Register, Set};
 use oracle::messages::Messages;
 use oracle::replicated::Replicas;
 use programs::internal::checks::linearizability::Linearizable;
-use programs::internal::supervision::reported::{INIT, Reported};
+use programs::internal::supervision::reported::{INIT, SupervisorProperty};
 use programs::internal::vocabulary::Vocabulary;
 use sim::internal::BoxedChecks;
 use sim::{Case, Checker, Checks, Evaluated, Finding, Observed, Property};
 
-use crate::model::Description;
+use crate::model::ScenarioModel;
 use crate::model::clients::Model;
-use crate::model::nodes::Life;
-use crate::workload::convergence::Convergence;
-use crate::workload::{BANK, Ledger};
+use crate::model::nodes::ExitExpectation;
+use crate::workload::convergence::ReplicaConvergence;
+use crate::workload::{BANK, FinalReadTracker};
 
-pub(crate) const OUTPUT: Reported = Reported::new("output", "forbidden_output");
-pub(crate) const CLIENT: Reported = Reported::new("client", "client_failed");
-pub(crate) const PROTOCOL: Reported = Reported::new("protocol", "protocol_broken");
-pub(crate) const COMMAND: Reported = Reported::new("command", "command_failed");
-pub(crate) const CHECK: Reported = Reported { passed: Some(CHECK_PASSED), ..Reported::new("check", "check_failed") };
+pub(crate) const OUTPUT: SupervisorProperty = SupervisorProperty::new("output", "forbidden_output");
+pub(crate) const CLIENT: SupervisorProperty = SupervisorProperty::new("client", "client_failed");
+pub(crate) const PROTOCOL: SupervisorProperty = SupervisorProperty::new("protocol", "protocol_broken");
+pub(crate) const COMMAND: SupervisorProperty = SupervisorProperty::new("command", "command_failed");
+pub(crate) const CHECK: SupervisorProperty =
+    SupervisorProperty { passed: Some(CHECK_PASSED), ..SupervisorProperty::new("check", "check_failed") };
 
 /// The label of the fact that a check has passed.
 pub(crate) const CHECK_PASSED: &str = "check_passed";
@@ -32,14 +33,14 @@ pub(crate) const CHECK_PASSED: &str = "check_passed";
 #[derive(Clone)]
 pub(crate) struct Properties(Vec<BoxedChecks<Vocabulary>>);
 
-pub(crate) fn of(description: &Description) -> Properties {
+pub(crate) fn of(description: &ScenarioModel) -> Properties {
     let has_pattern = description.nodes.iter().any(|nodes| nodes.fail_on.is_some());
-    let stated = |property: Reported| named(property.name, property);
+    let stated = |property: SupervisorProperty| named(property.name, property);
     let of_clients = description.clients.as_ref().map(|_| of_model(description).unwrap_or_else(|| stated(CLIENT)));
     let init = description
         .nodes
         .iter()
-        .any(|nodes| nodes.init.is_some() || nodes.life() == Life::OneShot)
+        .any(|nodes| nodes.init.is_some() || nodes.life() == ExitExpectation::OneShot)
         .then(|| stated(INIT));
     let command = (!description.tests.is_empty()).then(|| stated(COMMAND));
     let all = [
@@ -53,7 +54,7 @@ pub(crate) fn of(description: &Description) -> Properties {
     Properties(all.into_iter().flatten().collect())
 }
 
-fn of_model(description: &Description) -> Option<BoxedChecks<Vocabulary>> {
+fn of_model(description: &ScenarioModel) -> Option<BoxedChecks<Vocabulary>> {
     const NAME: &str = "linearizability";
     let workload = description.workload()?;
     Some(match workload.model {
@@ -67,28 +68,28 @@ fn of_model(description: &Description) -> Option<BoxedChecks<Vocabulary>> {
             named("isolation", Isolation::new(workload.isolation.expect("the file demands a level")))
         }
         Model::Messages | Model::Replicated => match ledger(description).expect("the file demands a delivery") {
-            Ledger::Messages { checker, .. } => named("messages", checker),
-            Ledger::Replicas(convergence) if description.built_in().is_some() => {
+            FinalReadTracker::Messages { checker, .. } => named("messages", checker),
+            FinalReadTracker::Replicas(convergence) if description.built_in().is_some() => {
                 named("replicated", without_retries(convergence.checker))
             }
-            Ledger::Replicas(convergence) => named("replicated", convergence.checker),
+            FinalReadTracker::Replicas(convergence) => named("replicated", convergence.checker),
         },
         Model::Bank => named("bank", Balanced::new(BANK)),
     })
 }
 
 /// The checker of the model `messages` or `replicated`. It decides before the bound of the recovery, whose failure would explain less.
-pub(crate) fn ledger(description: &Description) -> Option<Ledger> {
+pub(crate) fn ledger(description: &ScenarioModel) -> Option<FinalReadTracker> {
     let (workload, patience) = (description.workload()?, description.recover_within * 3 / 4);
     if workload.model == Model::Replicated {
         let checker = Replicas::converge_within(patience + description.time_for_operator());
         // A divergence takes two rounds of reads, and these must fit into the last quarter.
-        let convergence = Convergence::new(checker, workload.replicas.clone(), description.recover_within / 16);
-        return Some(Ledger::Replicas(convergence.into()));
+        let convergence = ReplicaConvergence::new(checker, workload.replicas.clone(), description.recover_within / 16);
+        return Some(FinalReadTracker::Replicas(convergence.into()));
     }
     let messages = Messages::new(workload.delivery?).redelivers_within(patience);
     let is_ordered = workload.is_ordered;
-    Some(Ledger::Messages { checker: if is_ordered { messages.ordered() } else { messages }, is_ordered })
+    Some(FinalReadTracker::Messages { checker: if is_ordered { messages.ordered() } else { messages }, is_ordered })
 }
 
 fn named(name: &'static str, checker: impl Checker<Vocabulary>) -> BoxedChecks<Vocabulary> {

@@ -5,37 +5,37 @@ use std::time::Duration;
 
 use os::message::{Exit, JobId, JobOutput, Stream, Subject};
 use programs::internal::diagnostics::ending::after_line;
-use programs::internal::host::event::Event;
-use programs::internal::host::exit::Ending;
-use programs::internal::host::points::LinePoints;
-use programs::internal::host::supervisor::{Order, Supervisor};
-use programs::internal::supervision::health::Reaction;
+use programs::internal::host::event::ServerEvent;
+use programs::internal::host::exit::ExitVerdict;
+use programs::internal::host::points::LogLinePoints;
+use programs::internal::host::supervisor::{Supervisor, SupervisorAction};
+use programs::internal::supervision::health::HealthReaction;
 use programs::internal::supervision::known;
-use programs::internal::supervision::policy::Rules;
+use programs::internal::supervision::policy::RecoveryRules;
 use programs::internal::supervision::reported::{INIT, state};
-use programs::internal::supervision::server::Server;
-use programs::internal::supervision::startup::{NodeStart, state_ready};
+use programs::internal::supervision::server::ServerMonitor;
+use programs::internal::supervision::startup::{NodeStartState, state_ready};
 use programs::internal::vocabulary::Vocabulary;
 use sim::internal::revision;
 use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
 
-use super::group::Servers;
+use super::group::ServerGroup;
 use super::localhost;
-use super::operator::{NodeCheck, Tasks, TestCommands};
+use super::operator::{NodeCheck, OperatorTasks, TestCommands};
 use super::output::judge;
-use super::probe::Probe;
+use super::probe::ReadinessProbe;
 use super::progress::{NodeStage, is_in_service, next_look, of_node, of_start, with};
-use crate::model::nodes::{Life, Nodes};
+use crate::model::nodes::{ExitExpectation, NodeGroup};
 
 /// A plan prints the template of a line, so it keeps only this many characters.
 const TEMPLATE_CHARACTERS_MAX: usize = 100;
 
 /// Returns the supervisor for one boot of a node.
 pub(super) fn watch(
-    servers: Servers,
+    servers: ServerGroup,
     version: usize,
-    probe: Option<Probe>,
-    tasks: Tasks,
+    probe: Option<ReadinessProbe>,
+    tasks: OperatorTasks,
     check: Option<NodeCheck>,
     io: &Io<'_, Vocabulary>,
 ) -> Box<dyn Supervisor> {
@@ -47,9 +47,9 @@ pub(super) fn watch(
         (is_first_boot, node.started_versions.insert(version))
     });
     with(io, |progress| progress.starts += 1);
-    let rules = Rules::of_file(revision(io));
-    Box::new(Watch {
-        server: Server::boot(Arc::clone(&servers.policy), rules, io),
+    let rules = RecoveryRules::of_file(revision(io));
+    Box::new(ServerSupervisor {
+        server: ServerMonitor::boot(Arc::clone(&servers.policy), rules, io),
         tests: TestCommands::new(&servers.description),
         servers,
         rules,
@@ -60,35 +60,35 @@ pub(super) fn watch(
         check,
         resting: None,
         last_line: None,
-        line_points: LinePoints::default(),
+        line_points: LogLinePoints::default(),
     })
 }
 
-struct Watch {
-    server: Server<Servers>,
-    servers: Servers,
-    rules: Rules,
+struct ServerSupervisor {
+    server: ServerMonitor<ServerGroup>,
+    servers: ServerGroup,
+    rules: RecoveryRules,
     is_first_boot: bool,
     /// Whether this version of the server starts for the first time on its disk.
     is_new_program: bool,
     /// The probe ends once the node is ready.
-    probe: Option<Probe>,
-    tasks: Tasks,
+    probe: Option<ReadinessProbe>,
+    tasks: OperatorTasks,
     tests: TestCommands,
     check: Option<NodeCheck>,
     /// The health check of a service until the heal, and the next look for that.
-    resting: Option<(Probe, Time)>,
+    resting: Option<(ReadinessProbe, Time)>,
     /// Only a service keeps it.
     last_line: Option<String>,
-    line_points: LinePoints,
+    line_points: LogLinePoints,
 }
 
-impl Watch {
-    fn nodes(&self) -> &Nodes {
+impl ServerSupervisor {
+    fn nodes(&self) -> &NodeGroup {
         self.servers.nodes()
     }
 
-    fn react(&mut self, reaction: &Reaction, io: &mut Io<'_, Vocabulary>) {
+    fn react(&mut self, reaction: &HealthReaction, io: &mut Io<'_, Vocabulary>) {
         if let (Some(probe), Some(time)) = (&mut self.probe, reaction.probe_at) {
             probe.deadline = time;
         }
@@ -109,7 +109,7 @@ impl Watch {
             of_node(io, |node| node.stage = NodeStage::Started { life, is_checked_again: false });
         } else {
             of_node(io, |node| node.stage = NodeStage::Completed(life));
-            of_start(io, NodeStart::complete);
+            of_start(io, NodeStartState::complete);
         }
     }
 
@@ -122,7 +122,7 @@ impl Watch {
     }
 }
 
-impl Supervisor for Watch {
+impl Supervisor for ServerSupervisor {
     fn gives_input(&self) -> bool {
         self.nodes().service.as_ref().is_some_and(|service| service.has_input)
     }
@@ -141,10 +141,10 @@ impl Supervisor for Watch {
         }
     }
 
-    fn on_event(&mut self, event: Event<'_>, io: &mut Io<'_, Vocabulary>) {
+    fn on_event(&mut self, event: ServerEvent<'_>, io: &mut Io<'_, Vocabulary>) {
         match &event {
-            Event::Signal => self.tests.disturb(),
-            Event::OpenPorts(open) => localhost::note_ports(open, io),
+            ServerEvent::Signal => self.tests.disturb(),
+            ServerEvent::OpenPorts(open) => localhost::note_ports(open, io),
             _ => {}
         }
         let reaction = self.server.on(event, io);
@@ -160,12 +160,15 @@ impl Supervisor for Watch {
     }
 
     fn is_workload(&self) -> bool {
-        self.nodes().service.as_ref().is_some_and(|service| service.only_drives || service.life == Life::MustComplete)
+        self.nodes()
+            .service
+            .as_ref()
+            .is_some_and(|service| service.only_drives || service.life == ExitExpectation::MustComplete)
     }
 
     fn is_server(&self) -> bool {
         // A worker of a Compose file often has no port and no health check, so it may complete.
-        matches!(self.nodes().life(), Life::Server | Life::MayComplete)
+        matches!(self.nodes().life(), ExitExpectation::Server | ExitExpectation::MayComplete)
     }
 
     fn is_ready(&self) -> bool {
@@ -194,7 +197,7 @@ impl Supervisor for Watch {
             io.printed(|| template(line));
             self.line_points.pass(&self.servers.nodes().name, line, io);
         }
-        self.on_event(Event::Line(line), io);
+        self.on_event(ServerEvent::Line(line), io);
     }
 
     fn on_job(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) {
@@ -204,7 +207,7 @@ impl Supervisor for Watch {
             self.enter_service(io);
         }
         if let Some(verdict) = self.probe.as_mut().and_then(|probe| probe.hear(job, output, io.now())) {
-            self.on_event(Event::Probe(verdict), io);
+            self.on_event(ServerEvent::Probe(verdict), io);
         }
     }
 
@@ -214,31 +217,31 @@ impl Supervisor for Watch {
         }
     }
 
-    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> ExitVerdict {
         let ending = format!("{}{}", exit.reason, after_line(self.last_line.take()));
-        if exit.code == 0 && self.nodes().life() != Life::Server {
+        if exit.code == 0 && self.nodes().life() != ExitExpectation::Server {
             self.complete(io);
-            return Ending::Planned;
+            return ExitVerdict::Planned;
         }
-        let reaction = self.server.on(Event::Exit { code: exit.code, ending: &ending }, io);
+        let reaction = self.server.on(ServerEvent::Exit { code: exit.code, ending: &ending }, io);
         self.react(&reaction, io);
         if reaction.restarts {
-            Ending::Planned
+            ExitVerdict::Planned
         } else if self.nodes().service.as_ref().is_some_and(|service| service.may_fail) {
             state(OPERATOR_FACT, 0, format_args!("{ending}, but no service requires its success"), io);
             self.complete(io);
-            Ending::Planned
-        } else if self.nodes().life() == Life::OneShot {
+            ExitVerdict::Planned
+        } else if self.nodes().life() == ExitExpectation::OneShot {
             state(INIT.broken, 0, format_args!("had to complete, but {ending}"), io);
-            Ending::Planned
+            ExitVerdict::Planned
         } else if exit.code == self.nodes().sigterm_code || exit.is_clean() {
-            Ending::Clean
+            ExitVerdict::Clean
         } else {
-            Ending::Undeclared
+            ExitVerdict::Undeclared
         }
     }
 
-    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         let reaction = self.server.act(io);
         self.react(&reaction, io);
         if let Some((probe, _)) = self.resting.take_if(|_| io.is_healed()) {
@@ -246,7 +249,8 @@ impl Supervisor for Watch {
         }
         self.resting.iter_mut().for_each(|(_, look)| *look = next_look(io));
         // A test command may rely on the server of its own container.
-        let is_intact = self.server.is_ready() && (!self.server.is_signalled() || self.rules == Rules::ReadyOnly);
+        let is_intact =
+            self.server.is_ready() && (!self.server.is_signalled() || self.rules == RecoveryRules::ReadyOnly);
         let of_operator = self.tasks.act(io).or_else(|| self.tests.act(is_intact, io));
         of_operator.or_else(|| self.check.as_mut()?.act(io)).or_else(|| self.probe.as_mut()?.act(io.now()))
     }

@@ -9,7 +9,7 @@ const RUNNING_MAX: usize = 8;
 
 /// One run of a test command.
 #[derive(Clone, Copy)]
-pub(crate) struct Turn {
+pub(crate) struct TestCommandRun {
     pub(crate) number: u32,
     /// `TEMPLATE/FILE`.
     pub(crate) name: &'static str,
@@ -19,7 +19,7 @@ pub(crate) struct Turn {
 
 /// How far the services have come.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Phase {
+pub(crate) enum ServicePhase {
     Starting,
     SetUp,
     /// The faults have ended, and all services are ready.
@@ -27,15 +27,15 @@ pub(crate) enum Phase {
 }
 
 #[derive(Clone, Default)]
-pub(crate) struct Turns {
+pub(crate) struct TestCommandScheduler {
     is_rehearsal: bool,
     /// The item of the last command is lost if its node is down. The heal then asks for it.
-    planned_last: Option<Turn>,
+    planned_last: Option<TestCommandRun>,
     template: String,
     has_drivers: bool,
     count: u32,
-    waiting: Vec<Turn>,
-    running: Vec<Turn>,
+    waiting: Vec<TestCommandRun>,
+    running: Vec<TestCommandRun>,
     /// The prefix of the first driver that the plan has asked for.
     driver: Option<Prefix>,
     /// Whether a driver has started. In a template without one, an `anytime_` command counts.
@@ -46,15 +46,15 @@ pub(crate) struct Turns {
     last: Option<Prefix>,
 }
 
-impl Turns {
+impl TestCommandScheduler {
     /// The first item selects the template. One `first_` command runs even if the shrinker has removed its item.
-    pub(crate) fn new(case: &Case, operator: &Operator, is_rehearsal: bool) -> Turns {
+    pub(crate) fn new(case: &Case, operator: &Operator, is_rehearsal: bool) -> TestCommandScheduler {
         let planned = case.plan.items.iter().filter_map(|item| operator.test_of(item));
-        let Some((_, chosen)) = planned.clone().next() else { return Turns::default() };
+        let Some((_, chosen)) = planned.clone().next() else { return TestCommandScheduler::default() };
         let all =
             operator.commands.iter().enumerate().filter_map(|(position, (_, site))| Some((position, site.test()?)));
         let last = planned.clone().find(|(_, test)| test.prefix.is_last());
-        let planned_last = last.map(|(position, test)| Turn {
+        let planned_last = last.map(|(position, test)| TestCommandRun {
             number: 0,
             name: interned(&operator.commands[position].0),
             prefix: test.prefix,
@@ -62,8 +62,13 @@ impl Turns {
         });
         let mut own = planned.chain(all).filter(|(_, test)| test.template == chosen.template);
         let has_drivers = own.clone().any(|(_, test)| test.prefix.is_driver());
-        let mut turns =
-            Turns { template: chosen.template.clone(), has_drivers, planned_last, is_rehearsal, ..Turns::default() };
+        let mut turns = TestCommandScheduler {
+            template: chosen.template.clone(),
+            has_drivers,
+            planned_last,
+            is_rehearsal,
+            ..TestCommandScheduler::default()
+        };
         if let Some((position, test)) = own.find(|(_, test)| test.prefix == Prefix::First) {
             turns.enqueue(&operator.commands[position].0, Prefix::First, test.nodes[0]);
         }
@@ -95,7 +100,7 @@ impl Turns {
     }
 
     /// Returns a command that a node must start now.
-    pub(crate) fn start(&mut self, node: NodeId, phase: Phase) -> Option<Turn> {
+    pub(crate) fn start(&mut self, node: NodeId, phase: ServicePhase) -> Option<TestCommandRun> {
         let position = (0..self.waiting.len())
             .find(|position| self.waiting[*position].node == node && self.may_start(*position, phase))?;
         let turn = self.waiting.remove(position);
@@ -104,11 +109,11 @@ impl Turns {
         Some(turn)
     }
 
-    fn may_start(&self, position: usize, phase: Phase) -> bool {
+    fn may_start(&self, position: usize, phase: ServicePhase) -> bool {
         let mut drivers = self.running.iter().filter(|turn| turn.prefix.is_driver());
         match self.waiting[position].prefix {
-            _ if phase == Phase::Starting => false,
-            prefix if prefix.is_last() => phase == Phase::Recovered && self.running.is_empty(),
+            _ if phase == ServicePhase::Starting => false,
+            prefix if prefix.is_last() => phase == ServicePhase::Recovered && self.running.is_empty(),
             Prefix::First => true,
             _ if self.first().is_some() => false,
             prefix if self.running.iter().filter(|turn| turn.prefix == prefix).count() == RUNNING_MAX => false,
@@ -132,7 +137,7 @@ impl Turns {
     /// Notes the end of a node's program. A first or last command starts again: without it, the run would pass unchecked.
     pub(crate) fn lose(&mut self, node: NodeId) {
         let (again, killed): (Vec<_>, Vec<_>) =
-            self.running.extract_if(.., |turn| turn.node == node).partition(Turn::is_alone);
+            self.running.extract_if(.., |turn| turn.node == node).partition(TestCommandRun::is_alone);
         self.waiting.retain(|turn| turn.node != node || turn.is_alone());
         self.waiting.extend(again);
         if !killed.is_empty() {
@@ -142,7 +147,7 @@ impl Turns {
 
     pub(crate) fn heal(&mut self) {
         self.drop_waiting();
-        if let Some(Turn { name, prefix, node, .. }) = self.planned_last.take() {
+        if let Some(TestCommandRun { name, prefix, node, .. }) = self.planned_last.take() {
             _ = self.ask(name, prefix, node);
         }
     }
@@ -166,22 +171,22 @@ impl Turns {
     }
 
     /// The `first_` command, until it has ended.
-    pub(crate) fn first(&self) -> Option<&Turn> {
+    pub(crate) fn first(&self) -> Option<&TestCommandRun> {
         self.open().find(|turn| turn.prefix == Prefix::First)
     }
 
     /// The commands that run or wait.
-    pub(crate) fn open(&self) -> impl Iterator<Item = &Turn> {
+    pub(crate) fn open(&self) -> impl Iterator<Item = &TestCommandRun> {
         self.running.iter().chain(&self.waiting)
     }
 
     fn enqueue(&mut self, name: &str, prefix: Prefix, node: NodeId) {
         self.count += 1;
-        self.waiting.push(Turn { number: self.count, name: interned(name), prefix, node });
+        self.waiting.push(TestCommandRun { number: self.count, name: interned(name), prefix, node });
     }
 }
 
-impl Turn {
+impl TestCommandRun {
     /// Whether it runs without faults and other commands.
     pub(crate) fn is_alone(&self) -> bool {
         self.prefix == Prefix::First || self.prefix.is_last()

@@ -15,7 +15,7 @@ use programs::internal::vocabulary::Vocabulary;
 use sim::Io;
 use sim::file_system::{ROOT, Stored};
 
-use crate::model::nodes::Volume;
+use crate::model::nodes::SharedMount;
 
 /// A file loses its holes.
 const FILE_BYTES_MAX: u64 = 1 << 30;
@@ -25,15 +25,15 @@ const FIRST_INODE: u64 = 1 << 20;
 
 /// The changed files, by the names from their source on. The name of a whiteout has a slash, so a path would not do.
 #[derive(Clone, Default)]
-pub(crate) struct Filled(BTreeMap<Vec<String>, (Attributes, Arc<[u8]>)>);
+pub(crate) struct ChangedVolumeFiles(BTreeMap<Vec<String>, (Attributes, Arc<[u8]>)>);
 
-impl Filled {
+impl ChangedVolumeFiles {
     /// Reads the disk of a service that has completed.
-    pub(crate) fn take(&mut self, volumes: &[Volume], io: &mut Io<'_, Vocabulary>) {
+    pub(crate) fn take(&mut self, volumes: &[SharedMount], io: &mut Io<'_, Vocabulary>) {
         let disk = io.file_system();
         let stored = map_of(disk.surviving().into_iter().map(|stored| (stored.file, stored)));
         self.0.retain(|key, _| volumes.iter().all(|volume| !key.starts_with(&names(&volume.source))));
-        for Volume { source, target, inner, owner } in volumes {
+        for SharedMount { source, target, inner, owner } in volumes {
             let top = target.split('/').skip(1).try_fold(ROOT, |folder, name| disk.find(folder, name));
             let mut left = Vec::from_iter(top.map(|top| (top, names(source), target.clone())));
             while let Some((file, key, path)) = left.pop() {
@@ -60,10 +60,10 @@ impl Filled {
     }
 
     /// Writes the disk of a service that has not started yet.
-    pub(crate) fn give(&self, volumes: &[Volume], io: &mut Io<'_, Vocabulary>) {
+    pub(crate) fn give(&self, volumes: &[SharedMount], io: &mut Io<'_, Vocabulary>) {
         let (wall_ns, mut inodes, mut disk) = (io.wall().as_nanos(), FIRST_INODE.., io.file_system());
         let mut next_inode = || inodes.next().expect("the range has no end");
-        for Volume { source, target, inner, owner } in volumes {
+        for SharedMount { source, target, inner, owner } in volumes {
             let top = names(source);
             // Docker creates a missing folder, for root.
             let folder =

@@ -6,26 +6,26 @@ use std::time::Duration;
 use programs::internal::builder::version;
 use sim::Rollback;
 
-use crate::keys::Group;
-use crate::keys::machine::{Machine, MachineKeys, Scope};
+use crate::keys::ParsedGroup;
+use crate::keys::machine::{MachineKeys, MachineSettings, PlaceholderScope};
 use crate::keys::server::ServerKeys;
-use crate::keys::table::{Kind, Located, Table, tables, values};
-use crate::keys::tree::Node;
-use crate::keys::values::{Between, Count, Exec, Line, Map, OneOf, Word, words};
+use crate::keys::table::{KeyTable, Located, ValueParser, tables, values};
+use crate::keys::tree::SyntaxNode;
+use crate::keys::values::{CommandLine, CommandWord, CommandWords, Count, Keyword, Map, ValueOrRange, words};
 use crate::mistake::Mistake;
 use crate::model::COUNT_MAX;
 use crate::model::command::Command;
-use crate::model::nodes::{Budget, Members, Nodes};
+use crate::model::nodes::{MembershipCommands, NodeGroup, SurvivalBudget};
 use crate::model::template::Template;
 
 tables! {
     struct GroupKeys {
         /// The number of nodes in the group.
-        count: Between<Count> = 1,
+        count: ValueOrRange<Count> = 1,
         /// The server, which must stay in the foreground. The default is the image's command.
-        command: Option<Line>,
+        command: Option<CommandWords>,
         /// A command that [prepares a new disk](scenario-files.md#the-start-of-a-node), as `initdb` does.
-        init: Option<Exec>,
+        init: Option<CommandLine>,
         /// Groups that must be ready before this one starts.
         after: Vec<String>,
         /// Empty directories, on another device than `/`. Each one hides a real directory with this path. A rename into one still works.
@@ -33,11 +33,11 @@ tables! {
         // Only the default suits each service: the others can leave the one node down that a client needs.
         /// The [survival budget](faults.md#survival-budget). With `"majority-returns"`, a minority can stay down after the heal. `"majority"`
         /// and `"durable-majority"` also keep a majority up before the heal.
-        survival: OneOf<Budget> = "all-return",
+        survival: Keyword<SurvivalBudget> = "all-return",
         /// A release of the server, for [upgrades](../guides/servers/upgrades.md). The oldest comes first.
         versions: Vec<VersionKeys>,
         /// When a node may return to the version before.
-        rollback: OneOf<Rollback> = "never",
+        rollback: Keyword<Rollback> = "never",
         /// With this table, seeds [add, remove and replace nodes](../guides/servers/operations.md#members).
         members: Option<MemberKeys>,
         /// The pages that get [the default traffic](../guides/servers/compose.md#default-traffic), on the port of `ready.port`.
@@ -50,7 +50,7 @@ tables! {
         /// A replacement for the first word of the group's `command`.
         executable: Option<String>,
         /// Or else a replacement for the whole `command`.
-        command: Option<Line>,
+        command: Option<CommandWords>,
     }
 
     struct MemberKeys {
@@ -58,20 +58,20 @@ tables! {
         spares: Count,
         /// A command that runs on a new node before its server, such as `etcdctl member add` or `pg_basebackup`. That machine gets no faults
         /// meanwhile. The default is the group's `init`.
-        init: Option<Exec>,
+        init: Option<CommandLine>,
         /// A further variable for `init` and the server of a new node, such as `ETCD_INITIAL_CLUSTER_STATE`.
         env: Map<Template>,
         /// A command that runs inside a new node, once its server is `ready`.
-        join: Option<Exec>,
+        join: Option<CommandLine>,
         /// A command that runs inside another member. `{name}`, `{number}` and `{address}` are those of the leaving node, which may be down.
-        leave: Exec,
+        leave: CommandLine,
         /// The time for one try of these commands.
         timeout: Duration = "30s",
     }
 }
 
 words! {
-    Budget {
+    SurvivalBudget {
         "majority" = Majority, "durable-majority" = DurableMajority, "majority-returns" = MajorityReturns,
         "all-return" = AllReturn
     }
@@ -94,18 +94,18 @@ impl GroupKeys {
         name: &str,
         keys: &MachineKeys,
         server: &'a ServerKeys,
-        scope: &mut Scope<'_>,
-    ) -> Result<Group<'a>, Mistake> {
+        scope: &mut PlaceholderScope<'_>,
+    ) -> Result<ParsedGroup<'a>, Mistake> {
         let has_upgrades = self.versions.len() > 1;
         self.rollback.only_if(has_upgrades, "two or more `versions` beside `rollback`")?;
         self.members.only_if(*server.faults, "no `members` beside `faults = false`, because a removal stops a node")?;
         let expected = "no `versions` beside `faults = false`, because an upgrade stops a node";
         self.versions.only_if(*server.faults || !has_upgrades, expected)?;
 
-        let machine = Machine { folders: self.folders.value.clone(), ..keys.machine(&server.limits)? };
+        let machine = MachineSettings { folders: self.folders.value.clone(), ..keys.machine(&server.limits)? };
         let (entrypoint, versions) = (keys.entrypoint.as_deref(), self.version_names()?);
         let programs = self.programs(&machine, entrypoint, scope)?;
-        let nodes = Nodes {
+        let nodes = NodeGroup {
             ready: server.ready(&machine, scope)?,
             init: self.init.as_ref().map(|words| scope.exec(&machine, words)).transpose()?,
             after: values(&self.after),
@@ -119,7 +119,7 @@ impl GroupKeys {
                 .transpose()?,
             ..server.nodes(name, self.machines()?, programs)
         };
-        Ok(Group { nodes, keys: server, machine })
+        Ok(ParsedGroup { nodes, keys: server, machine })
     }
 
     fn version_names(&self) -> Result<Vec<String>, Mistake> {
@@ -135,9 +135,9 @@ impl GroupKeys {
     /// Returns the program of each version, or the only one.
     fn programs(
         &self,
-        machine: &Machine,
-        entrypoint: Option<&[Word]>,
-        scope: &mut Scope<'_>,
+        machine: &MachineSettings,
+        entrypoint: Option<&[CommandWord]>,
+        scope: &mut PlaceholderScope<'_>,
     ) -> Result<Vec<Command>, Mistake> {
         let of_version = |version: &Located<VersionKeys>| match &version.executable {
             Located { at, value: Some(executable), .. } => {
@@ -155,14 +155,14 @@ impl GroupKeys {
     fn resolve_members(
         &self,
         members: &MemberKeys,
-        machine: &Machine,
-        entrypoint: Option<&[Word]>,
-        scope: &mut Scope<'_>,
-    ) -> Result<Members, Mistake> {
+        machine: &MachineSettings,
+        entrypoint: Option<&[CommandWord]>,
+        scope: &mut PlaceholderScope<'_>,
+    ) -> Result<MembershipCommands, Mistake> {
         let mut of_newcomer = machine.clone();
         of_newcomer.env.extend(members.env.value.clone());
         let init = members.init.as_ref().or(self.init.as_ref());
-        Ok(Members {
+        Ok(MembershipCommands {
             spares: *members.spares,
             programs: self.programs(&of_newcomer, entrypoint, scope)?,
             init: init.map(|words| scope.exec(&of_newcomer, words)).transpose()?,

@@ -14,37 +14,37 @@ use std::ops::Deref;
 use std::time::Duration;
 
 use clients::internal::poller::is_path;
-use programs::internal::launch::layout::{Layout, LayoutError};
+use programs::internal::launch::layout::{ClusterLayout, LayoutError};
 use sim::PlanStyle;
 
 pub(super) use self::group::GroupKeys;
-use super::inputs::Inputs;
+use super::inputs::InputFiles;
 use super::keys::machine::MachineKeys;
-use super::keys::server::{ServerKeys, Sign};
-use super::keys::table::{Kind, Located, Table, tables, values};
-use super::keys::tree::Node;
+use super::keys::server::{ReadyValue, ServerKeys};
+use super::keys::table::{KeyTable, Located, ValueParser, tables, values};
+use super::keys::tree::SyntaxNode;
 use super::keys::values::Map;
-use super::keys::{Cluster, TopKeys, order, suite};
+use super::keys::{ParsedCluster, TopLevelKeys, order, suite};
 use super::mistake::Mistake;
-use super::model::traffic::{PATHS_MAX, Site};
-use super::model::{Description, TurnRules};
+use super::model::traffic::{PATHS_MAX, PublishedPort};
+use super::model::{ScenarioModel, TestCommandRules};
 
 /// All keys of a table `[nodes.NAME]`.
-type Group = (GroupKeys, (MachineKeys, ServerKeys));
+type NodeTableKeys = (GroupKeys, (MachineKeys, ServerKeys));
 
 tables! {
     struct FileKeys {
         /// A group of nodes.
-        nodes: Map<Group>,
+        nodes: Map<NodeTableKeys>,
     }
 }
 
-pub(super) fn read(text: &str, inputs: &mut Inputs) -> Result<Description, Mistake> {
+pub(super) fn read(text: &str, inputs: &mut InputFiles) -> Result<ScenarioModel, Mistake> {
     let mut tree = syntax::parse(text)?;
     if let Some(option) = suite::apply_option(&mut tree, inputs) {
         option.value = suite::split(option, option.scalar().unwrap_or_default())?;
     }
-    let (top, FileKeys { nodes }) = <(TopKeys, FileKeys)>::read(&tree)?;
+    let (top, FileKeys { nodes }) = <(TopLevelKeys, FileKeys)>::read(&tree)?;
     nodes.at.require(!nodes.is_empty(), "at least one table [nodes.NAME]")?;
     let (layout, all) = (layout(&nodes)?, || nodes.values().map(|group| &group.value.0));
     check_order(&nodes)?;
@@ -56,7 +56,7 @@ pub(super) fn read(text: &str, inputs: &mut Inputs) -> Result<Description, Mista
     // The crash of a primary would fail the `pg_basebackup` of its replica.
     let calm_start = all().any(|group| group.init.is_given && !group.after.is_empty());
     let calm_start = calm_start.then_some("the `init` of a group with `after` must end before all faults");
-    let cluster = Cluster {
+    let cluster = ParsedCluster {
         at: &nodes.at,
         layout,
         groups: groups.collect::<Result<_, _>>()?,
@@ -64,7 +64,7 @@ pub(super) fn read(text: &str, inputs: &mut Inputs) -> Result<Description, Mista
         calm_start,
         start_time: Duration::ZERO,
         tests: BTreeMap::new(),
-        turn_rules: TurnRules::default(),
+        turn_rules: TestCommandRules::default(),
         of_suite: None,
     };
     let mut description = top.resolve(cluster, &mut scope)?;
@@ -76,16 +76,18 @@ pub(super) fn read(text: &str, inputs: &mut Inputs) -> Result<Description, Mista
 }
 
 fn add_traffic(
-    groups: &BTreeMap<String, Located<Group>>,
-    description: &mut Description,
-    inputs: &mut Inputs,
+    groups: &BTreeMap<String, Located<NodeTableKeys>>,
+    description: &mut ScenarioModel,
+    inputs: &mut InputFiles,
 ) -> Result<(), Mistake> {
     let mut sites = Vec::new();
     for (position, (GroupKeys { paths, .. }, (_, server))) in groups.values().map(Deref::deref).enumerate() {
         if paths.is_empty() {
             continue;
         }
-        let Some(Sign::Port(port)) = *server.ready else { return Err(paths.at.expected("`ready.port` beside it")) };
+        let Some(ReadyValue::Port(port)) = *server.ready else {
+            return Err(paths.at.expected("`ready.port` beside it"));
+        };
         paths.at.require(paths.len() <= PATHS_MAX, format_args!("at most {PATHS_MAX} paths"))?;
         if let Some(path) = paths.iter().find(|path| !is_path(path)) {
             return Err(path.at.unexpected(&path.value, "a path such as /items?limit=5, without spaces"));
@@ -93,23 +95,26 @@ fn add_traffic(
             inputs.warn(format!("{}: nobody requests these, because the file has its own clients or tests", paths.at));
             continue;
         }
-        let site =
-            |node| Site { paths: values(paths), key: Some(paths.at.to_string()), ..Site::plain(node, port, position) };
+        let site = |node| PublishedPort {
+            paths: values(paths),
+            key: Some(paths.at.to_string()),
+            ..PublishedPort::plain(node, port, position)
+        };
         sites.extend(description.layout.members(position).map(site));
     }
     description.add_traffic(sites);
     Ok(())
 }
 
-fn layout(groups: &Located<BTreeMap<String, Located<Group>>>) -> Result<Layout, Mistake> {
+fn layout(groups: &Located<BTreeMap<String, Located<NodeTableKeys>>>) -> Result<ClusterLayout, Mistake> {
     let sizes = groups.iter().map(|(name, group)| Ok((name.clone(), group.value.0.machines()?)));
-    Layout::new(sizes.collect::<Result<_, Mistake>>()?).map_err(|error| match &error {
+    ClusterLayout::new(sizes.collect::<Result<_, Mistake>>()?).map_err(|error| match &error {
         LayoutError::Group { name, .. } => groups[name].at.refuse(error),
         LayoutError::Size(_) => groups.at.refuse(error),
     })
 }
 
-fn check_order(groups: &BTreeMap<String, Located<Group>>) -> Result<(), Mistake> {
+fn check_order(groups: &BTreeMap<String, Located<NodeTableKeys>>) -> Result<(), Mistake> {
     let mut waits = BTreeMap::new();
     for (name, group) in groups {
         let after = &group.value.0.after;

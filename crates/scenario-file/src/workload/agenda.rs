@@ -18,7 +18,7 @@ const BACKOFF_MAX: Duration = Duration::from_secs(2);
 
 /// The operations that a client has left before the heal.
 #[derive(Clone, Default)]
-pub(crate) struct Agenda {
+pub(crate) struct OperationQueue {
     pub(crate) ordinals: VecDeque<u32>,
     /// Their times, in a case with a warm-up. In any other case they follow from the ordinals, and no client backs off.
     starts: Option<BTreeMap<u32, Time>>,
@@ -26,15 +26,19 @@ pub(crate) struct Agenda {
     failures: u32,
 }
 
-pub(crate) enum Next {
+pub(crate) enum NextOperation {
     Due(u32),
     In(Duration),
     Nothing,
 }
 
-impl Agenda {
-    pub(crate) fn new(case: &Case, load: &ClientLoad) -> Agenda {
-        Agenda { ordinals: VecDeque::new(), starts: case.warm_up().map(|_| load.starts_ns.clone()), failures: 0 }
+impl OperationQueue {
+    pub(crate) fn new(case: &Case, load: &ClientLoad) -> OperationQueue {
+        OperationQueue {
+            ordinals: VecDeque::new(),
+            starts: case.warm_up().map(|_| load.starts_ns.clone()),
+            failures: 0,
+        }
     }
 
     /// Takes the next operation of the warm-up.
@@ -44,19 +48,19 @@ impl Agenda {
     }
 
     /// Takes the next operation, if it is due at this time of the plan.
-    pub(crate) fn next(&mut self, now: Duration, io: &Io<'_, Vocabulary>) -> Next {
+    pub(crate) fn next(&mut self, now: Duration, io: &Io<'_, Vocabulary>) -> NextOperation {
         while let Some(&ordinal) = self.ordinals.front() {
             let start = self.start(ordinal, io);
             if let Some(start) = start.filter(|start| *start > now) {
-                return Next::In(start - now);
+                return NextOperation::In(start - now);
             }
             self.ordinals.pop_front();
             // Otherwise the client would spend a whole outage on the operations that were planned for its start.
             if start.is_some_and(|start| self.backoff().is_zero() || now - start <= BACKOFF_MAX) {
-                return Next::Due(ordinal);
+                return NextOperation::Due(ordinal);
             }
         }
-        Next::Nothing
+        NextOperation::Nothing
     }
 
     pub(crate) fn note_result(&mut self, is_returned: bool) {

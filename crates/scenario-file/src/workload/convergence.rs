@@ -17,7 +17,7 @@ const PAUSE_MIN: Duration = Duration::from_millis(250);
 
 /// What the clients know of the replicas of their run.
 #[derive(Clone)]
-pub(crate) struct Convergence {
+pub(crate) struct ReplicaConvergence {
     pub(crate) checker: Replicas,
     /// Each replica that a seed can have, with its name.
     replicas: BTreeMap<NodeId, String>,
@@ -40,7 +40,7 @@ pub(crate) struct Convergence {
 
 /// What a client does next after the heal.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Step {
+pub(crate) enum ConvergenceStep {
     Read(NodeId),
     Write,
     /// Until the next round of reads.
@@ -50,9 +50,13 @@ pub(crate) enum Step {
     End,
 }
 
-impl Convergence {
-    pub(crate) fn new(checker: Replicas, replicas: BTreeMap<NodeId, String>, pause_max: Duration) -> Convergence {
-        Convergence {
+impl ReplicaConvergence {
+    pub(crate) fn new(
+        checker: Replicas,
+        replicas: BTreeMap<NodeId, String>,
+        pause_max: Duration,
+    ) -> ReplicaConvergence {
+        ReplicaConvergence {
             checker,
             replicas,
             pause_max: pause_max.max(PAUSE_MIN),
@@ -81,30 +85,30 @@ impl Convergence {
     }
 
     /// Only the first client reads. All try to write, because each one may be bound to its own node.
-    pub(crate) fn step(&mut self, has_written: bool, io: &Io<'_, Vocabulary>) -> Step {
+    pub(crate) fn step(&mut self, has_written: bool, io: &Io<'_, Vocabulary>) -> ConvergenceStep {
         if self.has_converged && !has_written {
-            return Step::Write;
+            return ConvergenceStep::Write;
         } else if io.id() != io.clients()[0] {
-            return if has_written { Step::End } else { Step::Wait };
+            return if has_written { ConvergenceStep::End } else { ConvergenceStep::Wait };
         }
         // A member that is about to leave would never catch up with its last read.
         let is_changing = |id: &NodeId| matches!(io.membership(*id), Membership::Joining | Membership::Leaving);
         self.changing = io.nodes().iter().copied().find(is_changing);
         if self.changing.is_some() || !self.open.is_empty() {
-            return Step::Wait;
+            return ConvergenceStep::Wait;
         }
         let is_member = |id: &NodeId| io.nodes().contains(id) && io.membership(*id) == Membership::Member;
         let awaited =
             Vec::from_iter(self.replicas.keys().copied().filter(|id| is_member(id) && self.checker.awaits(*id)));
         self.has_ended = has_written && awaited.is_empty();
         match awaited.iter().find(|id| Some(**id) > self.last) {
-            Some(replica) => Step::Read(*replica),
-            None if !awaited.is_empty() => Step::Pause,
-            None if has_written => Step::End,
+            Some(replica) => ConvergenceStep::Read(*replica),
+            None if !awaited.is_empty() => ConvergenceStep::Pause,
+            None if has_written => ConvergenceStep::End,
             None => {
                 (self.has_converged, self.last, self.pause) = (true, None, PAUSE_MIN);
                 self.silent.clear();
-                Step::Write
+                ConvergenceStep::Write
             }
         }
     }

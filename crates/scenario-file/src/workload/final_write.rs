@@ -17,8 +17,8 @@ use serde::de::DeserializeOwned;
 use sim::{Io, OperationId};
 
 use super::{
-    ACCOUNTS, Course, LISTS, Request, VALUES, add_element, key_sets, messages, of_bank, of_counter, of_lock, of_map,
-    of_messages, of_queue, of_register, of_set, of_transaction,
+    ACCOUNTS, LISTS, PendingOperation, SharedWorkloadState, VALUES, add_element, key_sets, messages, of_bank,
+    of_counter, of_lock, of_map, of_messages, of_queue, of_register, of_set, of_transaction,
 };
 use crate::model::clients::{Model, Workload};
 
@@ -37,9 +37,9 @@ pub(crate) fn draw(
     id: OperationId,
     free: OperationId,
     found: Option<(&Recorded, u32)>,
-    course: &Course<'_>,
+    course: &SharedWorkloadState<'_>,
     io: &Io<'_, Vocabulary>,
-) -> Option<Request> {
+) -> Option<PendingOperation> {
     if let Some(request) = found.and_then(|(found, tries)| with_common_value(workload, free, found, tries)) {
         return Some(request);
     }
@@ -47,7 +47,7 @@ pub(crate) fn draw(
         let all = (0..).map(move |round| select(Draw::new(free, sim::mix(io.operation_draw(free, "workload"), round))));
         all.map(|transaction| key_sets::moved(transaction, id, course, io))
     };
-    let candidates: Box<dyn Iterator<Item = Request>> = match workload.model {
+    let candidates: Box<dyn Iterator<Item = PendingOperation>> = match workload.model {
         Model::Register => one(of_register(register::Operation::Write(free.number()))),
         Model::Map => {
             let text = format!("({}.{})", free.client.number(), free.ordinal);
@@ -78,7 +78,7 @@ pub(crate) fn draw(
 }
 
 /// Returns a write of a common value that changes what the client has found, if the model has one.
-fn with_common_value(workload: &Workload, free: OperationId, found: &Recorded, tries: u32) -> Option<Request> {
+fn with_common_value(workload: &Workload, free: OperationId, found: &Recorded, tries: u32) -> Option<PendingOperation> {
     let has = |verb: &str| !workload.skips(verb);
     match workload.model {
         Model::Register => {
@@ -109,11 +109,11 @@ fn value_in<V: DeserializeOwned>(reply: &Recorded) -> Option<V> {
     if let Answer::Returned(Output::Found(value)) = reply.read()? { value } else { None }
 }
 
-fn on_first_key(action: map::Action) -> Request {
+fn on_first_key(action: map::Action) -> PendingOperation {
     of_map(map::Operation { key: KEYS[0].into(), action })
 }
 
-fn one(request: Request) -> Box<dyn Iterator<Item = Request>> {
+fn one(request: PendingOperation) -> Box<dyn Iterator<Item = PendingOperation>> {
     Box::new(std::iter::once(request))
 }
 

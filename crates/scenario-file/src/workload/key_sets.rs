@@ -8,7 +8,7 @@ use oracle::isolation::{Access, Transaction};
 use programs::internal::vocabulary::Vocabulary;
 use sim::{Io, OperationId};
 
-use super::Course;
+use super::SharedWorkloadState;
 use super::load::WARM_UP_OPERATIONS;
 use crate::{INTERVAL_MS, KEY_SET_INTERVALS};
 
@@ -19,13 +19,13 @@ const SETS_MAX: u64 = 128;
 const STRIDE: u64 = 10;
 
 /// Returns the number of sets that each client reads after the heal.
-pub(crate) fn final_reads(course: &Course<'_>, io: &Io<'_, Vocabulary>) -> u32 {
+pub(crate) fn final_reads(course: &SharedWorkloadState<'_>, io: &Io<'_, Vocabulary>) -> u32 {
     (set_at(course.duration, course, io) + 1).min(SETS_MAX).div_ceil(io.clients().len() as u64) as u32
 }
 
 /// A client that has fallen behind must still meet the others, so its own ordinal does not decide. At a steady pace the time does, and
 /// otherwise the client that has come furthest.
-fn set_at(time: Duration, course: &Course<'_>, io: &Io<'_, Vocabulary>) -> u64 {
+fn set_at(time: Duration, course: &SharedWorkloadState<'_>, io: &Io<'_, Vocabulary>) -> u64 {
     let intervals = course.furthest_ordinal.map(|ordinal| ordinal.saturating_sub(WARM_UP_OPERATIONS).into());
     intervals.unwrap_or_else(|| time.as_millis() as u64 / io.knob(INTERVAL_MS)) / io.knob(KEY_SET_INTERVALS)
 }
@@ -34,7 +34,7 @@ fn set_at(time: Duration, course: &Course<'_>, io: &Io<'_, Vocabulary>) -> u64 {
 pub(crate) fn moved(
     mut transaction: Transaction,
     id: OperationId,
-    course: &Course<'_>,
+    course: &SharedWorkloadState<'_>,
     io: &Io<'_, Vocabulary>,
 ) -> Transaction {
     let set = match io.is_healed() {

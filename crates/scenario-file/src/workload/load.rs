@@ -29,7 +29,7 @@ const BURSTS_MAX: u64 = 3;
 
 /// The moment of one operation of each client. Each one starts at `at_ns` or within the gap behind it.
 #[derive(Clone, Copy)]
-struct Slot {
+struct OperationSlot {
     at_ns: u64,
     gap_ns: u64,
 }
@@ -45,7 +45,7 @@ pub(crate) fn plan(case: &mut Case) {
     let slots =
         case.knobs.get(HEAVY_INTERVAL_MS).map_or_else(|| slots(case, interval_ns), |ms| steady(case, ms * 1_000_000));
     for client in &mut case.workload.clients {
-        let start = |(ordinal, slot): (u32, &Slot)| {
+        let start = |(ordinal, slot): (u32, &OperationSlot)| {
             let word = mix(draw(case.seed, "start", ordinal.into()), client.id.number().into());
             (ordinal, Time::from_nanos(slot.at_ns + delay_ns(word, slot.gap_ns)))
         };
@@ -59,11 +59,11 @@ pub(crate) fn delay_ns(word: u64, gap_ns: u64) -> u64 {
     below(word, 2 * gap_ns).saturating_sub(gap_ns)
 }
 
-fn steady(case: &Case, gap_ns: u64) -> Vec<Slot> {
-    (0..case.plan.heal.at_ns.as_nanos() / gap_ns).map(|index| Slot { at_ns: index * gap_ns, gap_ns }).collect()
+fn steady(case: &Case, gap_ns: u64) -> Vec<OperationSlot> {
+    (0..case.plan.heal.at_ns.as_nanos() / gap_ns).map(|index| OperationSlot { at_ns: index * gap_ns, gap_ns }).collect()
 }
 
-fn slots(case: &Case, interval_ns: u64) -> Vec<Slot> {
+fn slots(case: &Case, interval_ns: u64) -> Vec<OperationSlot> {
     let (seed, heal_ns) = (case.seed, case.plan.heal.at_ns.as_nanos());
     let mut edges_ns: Vec<u64> = case.plan.outages().flat_map(|it| [it.start, it.end]).map(Time::as_nanos).collect();
     let mut slots = bursts(case, &edges_ns);
@@ -81,7 +81,7 @@ fn slots(case: &Case, interval_ns: u64) -> Vec<Slot> {
         while !is_idle && at_ns < to_ns {
             let distance_ns = if is_long { (at_ns - from_ns).min(to_ns - at_ns) } else { 0 };
             let gap_ns = interval_ns.max(distance_ns / THINNING);
-            slots.push(Slot { at_ns, gap_ns });
+            slots.push(OperationSlot { at_ns, gap_ns });
             at_ns += gap_ns;
         }
     }
@@ -95,7 +95,7 @@ fn slots(case: &Case, interval_ns: u64) -> Vec<Slot> {
 }
 
 /// Draws a few bursts. A burst has no gaps, and is under way when a fault begins or ends.
-fn bursts(case: &Case, edges_ns: &[u64]) -> Vec<Slot> {
+fn bursts(case: &Case, edges_ns: &[u64]) -> Vec<OperationSlot> {
     let burst = |index| {
         let draw = |label| draw(case.seed, label, index);
         let edge_ns = edges_ns.get(below(draw("edge"), edges_ns.len() as u64) as usize).copied();
@@ -103,7 +103,7 @@ fn bursts(case: &Case, edges_ns: &[u64]) -> Vec<Slot> {
         let count = octaves(draw("size"), &(8..=127));
         // Each operation takes at least one round trip.
         let lead_ns = below(draw("lead"), count * 2 * case.network.latency_max_ns);
-        iter::repeat_n(Slot { at_ns: edge_ns.saturating_sub(lead_ns), gap_ns: 0 }, count as usize)
+        iter::repeat_n(OperationSlot { at_ns: edge_ns.saturating_sub(lead_ns), gap_ns: 0 }, count as usize)
     };
     (0..below(draw(case.seed, "bursts", 0), BURSTS_MAX + 1)).flat_map(burst).collect()
 }

@@ -7,11 +7,11 @@ use programs::internal::record::Recorded;
 use programs::internal::vocabulary::Vocabulary;
 use sim::{Io, OperationId};
 
-use super::{Course, Ledger};
+use super::{FinalReadTracker, SharedWorkloadState};
 
 /// The keys from which this client receives. With an order each key has one receiver, as in a consumer group.
-pub(crate) fn own_keys(course: &Course<'_>, io: &Io<'_, Vocabulary>) -> Vec<u32> {
-    let is_ordered = matches!(course.ledger, Some(Ledger::Messages { is_ordered: true, .. }));
+pub(crate) fn own_keys(course: &SharedWorkloadState<'_>, io: &Io<'_, Vocabulary>) -> Vec<u32> {
+    let is_ordered = matches!(course.ledger, Some(FinalReadTracker::Messages { is_ordered: true, .. }));
     (0..KEYS)
         .zip(io.clients().iter().cycle())
         .filter(|(_, client)| !is_ordered || **client == io.id())
@@ -20,7 +20,7 @@ pub(crate) fn own_keys(course: &Course<'_>, io: &Io<'_, Vocabulary>) -> Vec<u32>
 }
 
 /// A client without a key leaves its receives out.
-pub(crate) fn draw(id: OperationId, course: &Course<'_>, io: &Io<'_, Vocabulary>) -> Option<Operation> {
+pub(crate) fn draw(id: OperationId, course: &SharedWorkloadState<'_>, io: &Io<'_, Vocabulary>) -> Option<Operation> {
     let keys = own_keys(course, io);
     let part = match Operation::drawn(Draw::of(id, io)) {
         _ if io.is_healed() => id.ordinal,
@@ -35,7 +35,7 @@ pub(crate) fn is_empty(reply: &Recorded) -> bool {
 }
 
 /// Whether the key of a final receive must deliver more.
-pub(crate) fn is_awaited(id: OperationId, course: &Course<'_>, io: &Io<'_, Vocabulary>) -> bool {
+pub(crate) fn is_awaited(id: OperationId, course: &SharedWorkloadState<'_>, io: &Io<'_, Vocabulary>) -> bool {
     let Some(Operation::Receive { key }) = draw(id, course, io) else { return false };
-    matches!(course.ledger, Some(Ledger::Messages { checker, .. }) if checker.awaits(key))
+    matches!(course.ledger, Some(FinalReadTracker::Messages { checker, .. }) if checker.awaits(key))
 }

@@ -9,7 +9,7 @@ use sim::internal::knobs::{BULK_BYTES, MAP_KEYS, OPERATION_MIX};
 use sim::sample::below;
 use sim::{Io, OperationId, content_hash, mix};
 
-use super::{Course, Request};
+use super::{PendingOperation, SharedWorkloadState};
 use crate::model::clients::{Model, Workload};
 
 /// A seed keeps this many quarters of the operations of a kind.
@@ -37,12 +37,12 @@ impl Model {
 pub(crate) fn draw(
     workload: &Workload,
     id: OperationId,
-    course: &Course<'_>,
+    course: &SharedWorkloadState<'_>,
     io: &Io<'_, Vocabulary>,
-) -> Option<Request> {
+) -> Option<PendingOperation> {
     let in_round = |round| workload.model.draw_in_round(round, id, course, io);
     let Some(selector) = knob(OPERATION_MIX, io) else { return in_round(0) };
-    let is_kept = |(round, request): &(u64, Request)| {
+    let is_kept = |(round, request): &(u64, PendingOperation)| {
         below(mix(io.operation_draw(id, "mix"), *round), 4) < quarters(workload, selector, request)
     };
     let mut all = (0..ROUNDS_MAX).filter_map(|round| Some((round, in_round(round)?)));
@@ -50,7 +50,7 @@ pub(crate) fn draw(
 }
 
 /// One kind of write always stays, or the seed would test nothing.
-fn quarters(workload: &Workload, selector: u64, request: &Request) -> u64 {
+fn quarters(workload: &Workload, selector: u64, request: &PendingOperation) -> u64 {
     let of = |all: [u64; 4], kind: &str| all[below(mix(selector, content_hash(kind)), 4) as usize];
     // A swap needs a put, and a removal needs an addition.
     let is_lasting = |verb: &&&str| ["write", "put", "append", "add", "add-and-read", "transfer"].contains(*verb);

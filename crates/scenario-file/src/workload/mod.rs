@@ -39,7 +39,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim::{Checker, Io, NodeId, Observed, OperationId, VALUE_BYTES, interned};
 
-use self::convergence::Convergence;
+use self::convergence::ReplicaConvergence;
 use crate::model::clients::{Clients, Model, VALUE_BYTES_MAX, Workload};
 
 /// The accounts 0 to 4 begin with 100 each.
@@ -72,15 +72,15 @@ pub(crate) fn value_bytes(io: &Io<'_, Vocabulary>) -> u64 {
 }
 
 /// What the clients of a run know together.
-pub(crate) struct Course<'a> {
+pub(crate) struct SharedWorkloadState<'a> {
     /// The time from the origin of the plan to the heal.
     pub(crate) duration: Duration,
     /// The highest ordinal that has been due, in a run with a warm-up.
     pub(crate) furthest_ordinal: Option<u32>,
-    pub(crate) ledger: Option<&'a Ledger>,
+    pub(crate) ledger: Option<&'a FinalReadTracker>,
 }
 
-impl Course<'_> {
+impl SharedWorkloadState<'_> {
     /// Returns the time since the origin of the plan, until the heal. The clock of a process begins anew with each boot.
     pub(crate) fn elapsed(&self, io: &Io<'_, Vocabulary>) -> Duration {
         self.duration.saturating_sub(io.until_heal())
@@ -89,23 +89,23 @@ impl Course<'_> {
 
 /// A copy of the checker, for the models whose clients read until it has seen all data.
 #[derive(Clone)]
-pub(crate) enum Ledger {
+pub(crate) enum FinalReadTracker {
     Messages { checker: broker::Messages, is_ordered: bool },
-    Replicas(Box<Convergence>),
+    Replicas(Box<ReplicaConvergence>),
 }
 
-impl Ledger {
+impl FinalReadTracker {
     pub(crate) fn observe(&mut self, observed: &Observed<'_, Vocabulary>) {
         match self {
-            Ledger::Messages { checker, .. } => _ = checker.observe(observed),
-            Ledger::Replicas(convergence) => convergence.observe(observed),
+            FinalReadTracker::Messages { checker, .. } => _ = checker.observe(observed),
+            FinalReadTracker::Replicas(convergence) => convergence.observe(observed),
         }
     }
 }
 
 /// What a final read has left of its part.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Rest {
+pub(crate) enum UnreadData {
     Nothing,
     /// The next read will get more.
     Ready,
@@ -114,20 +114,20 @@ pub(crate) enum Rest {
 }
 
 /// An operation that waits for its answer.
-pub(crate) struct Request {
+pub(crate) struct PendingOperation {
     pub(crate) line: String,
     pub(crate) operation: Recorded,
     /// An example of a good answer.
     pub(crate) example: &'static str,
-    record: Box<Record>,
+    record: Box<ReplyParser>,
 }
 
 /// Turns an answer into a reply for the checker. An output is JSON, and there is no reply if it has another form.
-type Record = dyn Fn(Answer<&str>) -> Option<Recorded> + Send + Sync;
+type ReplyParser = dyn Fn(Answer<&str>) -> Option<Recorded> + Send + Sync;
 
 impl Model {
     /// The number of operations that read all data after the heal. The ordinal of each one, modulo this number, selects its part.
-    pub(crate) fn final_reads(self, course: &Course<'_>, io: &Io<'_, Vocabulary>) -> u32 {
+    pub(crate) fn final_reads(self, course: &SharedWorkloadState<'_>, io: &Io<'_, Vocabulary>) -> u32 {
         match self {
             Model::Map => mix::final_keys(io),
             Model::ListAppend | Model::Registers => key_sets::final_reads(course, io),
@@ -136,17 +136,28 @@ impl Model {
         }
     }
 
-    pub(crate) fn rest(self, id: OperationId, reply: &Recorded, course: &Course<'_>, io: &Io<'_, Vocabulary>) -> Rest {
+    pub(crate) fn rest(
+        self,
+        id: OperationId,
+        reply: &Recorded,
+        course: &SharedWorkloadState<'_>,
+        io: &Io<'_, Vocabulary>,
+    ) -> UnreadData {
         match self {
-            _ if !is_returned(reply) => Rest::Pending,
-            Model::Queue if reply.read() != Some(Answer::Returned(Output::<u64>::Found(None))) => Rest::Ready,
-            Model::Messages if !messages::is_empty(reply) => Rest::Ready,
-            Model::Messages if messages::is_awaited(id, course, io) => Rest::Pending,
-            _ => Rest::Nothing,
+            _ if !is_returned(reply) => UnreadData::Pending,
+            Model::Queue if reply.read() != Some(Answer::Returned(Output::<u64>::Found(None))) => UnreadData::Ready,
+            Model::Messages if !messages::is_empty(reply) => UnreadData::Ready,
+            Model::Messages if messages::is_awaited(id, course, io) => UnreadData::Pending,
+            _ => UnreadData::Nothing,
         }
     }
 
-    pub(crate) fn draw(self, id: OperationId, course: &Course<'_>, io: &Io<'_, Vocabulary>) -> Option<Request> {
+    pub(crate) fn draw(
+        self,
+        id: OperationId,
+        course: &SharedWorkloadState<'_>,
+        io: &Io<'_, Vocabulary>,
+    ) -> Option<PendingOperation> {
         self.draw_in_round(0, id, course, io)
     }
 
@@ -155,9 +166,9 @@ impl Model {
         self,
         round: u64,
         id: OperationId,
-        course: &Course<'_>,
+        course: &SharedWorkloadState<'_>,
         io: &Io<'_, Vocabulary>,
-    ) -> Option<Request> {
+    ) -> Option<PendingOperation> {
         let dice = Dice::new(id, round, io);
         let draw = if round == 0 {
             Draw::of(id, io)
@@ -182,26 +193,28 @@ impl Model {
             }
             Model::Bank => of_bank(BANK.operation(draw)),
             Model::Messages => of_messages(messages::draw(id, course, io)?),
-            Model::Replicated if matches!(course.ledger, Some(Ledger::Replicas(it)) if !it.has_room()) => return None,
+            Model::Replicated if matches!(course.ledger, Some(FinalReadTracker::Replicas(it)) if !it.has_room()) => {
+                return None;
+            }
             Model::Replicated => add_element(id, io),
         })
     }
 }
 
 /// The output that an operation has, with an example for a value.
-enum Form {
+enum OutputForm {
     Done,
     Held,
     Found(&'static str),
 }
 
-fn of_register(operation: register::Operation<u64>) -> Request {
+fn of_register(operation: register::Operation<u64>) -> PendingOperation {
     let (line, form) = match operation {
-        register::Operation::Read => ("read".into(), Form::Found("ok 3")),
-        register::Operation::Write(value) => (format!("write {value}"), Form::Done),
-        register::Operation::Swap { from, to } => (format!("swap {from} {to}"), Form::Held),
+        register::Operation::Read => ("read".into(), OutputForm::Found("ok 3")),
+        register::Operation::Write(value) => (format!("write {value}"), OutputForm::Done),
+        register::Operation::Swap { from, to } => (format!("swap {from} {to}"), OutputForm::Held),
     };
-    Request::of_form::<u64>(&operation, line, form)
+    PendingOperation::of_form::<u64>(&operation, line, form)
 }
 
 /// Repeats the one letter of each value.
@@ -214,70 +227,70 @@ fn enlarged(mut operation: map::Operation, bytes: usize) -> map::Operation {
     operation
 }
 
-fn of_map(operation: map::Operation) -> Request {
+fn of_map(operation: map::Operation) -> PendingOperation {
     let key = &operation.key;
     let (line, form) = match &operation.action {
-        map::Action::Get => (format!("get {key}"), Form::Found("ok \"text\"")),
-        map::Action::Put(text) => (format!("put {key} {text}"), Form::Done),
-        map::Action::Append(text) => (format!("append {key} {text}"), Form::Done),
-        map::Action::Delete => (format!("delete {key}"), Form::Done),
-        map::Action::Swap { from, to } => (format!("swap {key} {from} {to}"), Form::Held),
+        map::Action::Get => (format!("get {key}"), OutputForm::Found("ok \"text\"")),
+        map::Action::Put(text) => (format!("put {key} {text}"), OutputForm::Done),
+        map::Action::Append(text) => (format!("append {key} {text}"), OutputForm::Done),
+        map::Action::Delete => (format!("delete {key}"), OutputForm::Done),
+        map::Action::Swap { from, to } => (format!("swap {key} {from} {to}"), OutputForm::Held),
     };
-    Request::of_form::<String>(&operation, line, form)
+    PendingOperation::of_form::<String>(&operation, line, form)
 }
 
-fn of_counter(operation: counter::Operation) -> Request {
+fn of_counter(operation: counter::Operation) -> PendingOperation {
     let (line, form) = match operation {
-        counter::Operation::Read => ("read".into(), Form::Found("ok 3")),
-        counter::Operation::Add(amount) => (format!("add {amount}"), Form::Done),
-        counter::Operation::AddAndRead(amount) => (format!("add-and-read {amount}"), Form::Found("ok 3")),
+        counter::Operation::Read => ("read".into(), OutputForm::Found("ok 3")),
+        counter::Operation::Add(amount) => (format!("add {amount}"), OutputForm::Done),
+        counter::Operation::AddAndRead(amount) => (format!("add-and-read {amount}"), OutputForm::Found("ok 3")),
     };
-    Request::of_form::<i64>(&operation, line, form)
+    PendingOperation::of_form::<i64>(&operation, line, form)
 }
 
-fn of_set(operation: set::Operation<u64>) -> Request {
+fn of_set(operation: set::Operation<u64>) -> PendingOperation {
     let (line, form) = match operation {
-        set::Operation::Read => ("read".into(), Form::Found("ok [1, 2]")),
-        set::Operation::Has(element) => (format!("has {element}"), Form::Held),
-        set::Operation::Add(element) => (format!("add {element}"), Form::Done),
-        set::Operation::Remove(element) => (format!("remove {element}"), Form::Done),
+        set::Operation::Read => ("read".into(), OutputForm::Found("ok [1, 2]")),
+        set::Operation::Has(element) => (format!("has {element}"), OutputForm::Held),
+        set::Operation::Add(element) => (format!("add {element}"), OutputForm::Done),
+        set::Operation::Remove(element) => (format!("remove {element}"), OutputForm::Done),
     };
-    Request::of_form::<BTreeSet<u64>>(&operation, line, form)
+    PendingOperation::of_form::<BTreeSet<u64>>(&operation, line, form)
 }
 
-fn of_queue(operation: queue::Operation<u64>) -> Request {
+fn of_queue(operation: queue::Operation<u64>) -> PendingOperation {
     let (line, form) = match operation {
-        queue::Operation::Push(element) => (format!("push {element}"), Form::Done),
-        queue::Operation::Pop => ("pop".into(), Form::Found("ok 3")),
+        queue::Operation::Push(element) => (format!("push {element}"), OutputForm::Done),
+        queue::Operation::Pop => ("pop".into(), OutputForm::Found("ok 3")),
     };
-    Request::of_form::<u64>(&operation, line, form)
+    PendingOperation::of_form::<u64>(&operation, line, form)
 }
 
-fn of_lock(operation: lock::Operation<u64>) -> Request {
+fn of_lock(operation: lock::Operation<u64>) -> PendingOperation {
     let line = match operation {
         lock::Operation::Acquire(owner) => format!("acquire {owner}"),
         lock::Operation::Release(owner) => format!("release {owner}"),
     };
-    Request::of_form::<u64>(&operation, line, Form::Held)
+    PendingOperation::of_form::<u64>(&operation, line, OutputForm::Held)
 }
 
-fn of_bank(operation: bank::Operation) -> Request {
+fn of_bank(operation: bank::Operation) -> PendingOperation {
     let (line, form) = match operation {
-        bank::Operation::Transfer { from, to, amount } => (format!("transfer {from} {to} {amount}"), Form::Held),
-        _ => ("read".into(), Form::Found("ok [100, 100, 100, 100, 100]")),
+        bank::Operation::Transfer { from, to, amount } => (format!("transfer {from} {to} {amount}"), OutputForm::Held),
+        _ => ("read".into(), OutputForm::Found("ok [100, 100, 100, 100, 100]")),
     };
-    Request::of_form::<Vec<i64>>(&operation, line, form)
+    PendingOperation::of_form::<Vec<i64>>(&operation, line, form)
 }
 
-fn of_messages(operation: broker::Operation) -> Request {
+fn of_messages(operation: broker::Operation) -> PendingOperation {
     match operation {
         broker::Operation::Send { key, message } => {
-            Request::new(&operation, format!("send {key} {message}"), "ok", |json| {
+            PendingOperation::new(&operation, format!("send {key} {message}"), "ok", |json| {
                 json.is_empty().then_some(broker::Output::Sent)
             })
         }
         broker::Operation::Receive { key } => {
-            Request::new(&operation, format!("receive {key}"), "ok [100001, 200001]", |json| {
+            PendingOperation::new(&operation, format!("receive {key}"), "ok [100001, 200001]", |json| {
                 serde_json::from_str(json).ok().map(broker::Output::Received)
             })
         }
@@ -285,21 +298,24 @@ fn of_messages(operation: broker::Operation) -> Request {
     }
 }
 
-fn add_element(id: OperationId, io: &Io<'_, Vocabulary>) -> Request {
+fn add_element(id: OperationId, io: &Io<'_, Vocabulary>) -> PendingOperation {
     let element = replicated::element(Draw::of(id, io));
-    Request::new(&replicated::Operation::Add(element), format!("add {element}"), "ok", |json| {
+    PendingOperation::new(&replicated::Operation::Add(element), format!("add {element}"), "ok", |json| {
         json.is_empty().then_some(replicated::Output::Added)
     })
 }
 
-pub(crate) fn read_replica(replica: NodeId, name: &str) -> Request {
-    Request::new(&replicated::Operation::Read(replica), format!("read {name}"), "ok [100001, 200001]", |json| {
-        serde_json::from_str(json).ok().map(replicated::Output::Elements)
-    })
+pub(crate) fn read_replica(replica: NodeId, name: &str) -> PendingOperation {
+    PendingOperation::new(
+        &replicated::Operation::Read(replica),
+        format!("read {name}"),
+        "ok [100001, 200001]",
+        |json| serde_json::from_str(json).ok().map(replicated::Output::Elements),
+    )
 }
 
 /// `R` is the result of one read.
-fn of_transaction<R>(transaction: Transaction, example: &'static str) -> Request
+fn of_transaction<R>(transaction: Transaction, example: &'static str) -> PendingOperation
 where
     R: DeserializeOwned + IntoIterator<Item = u64>,
 {
@@ -309,19 +325,19 @@ where
         _ => format!("read {}", access.key()),
     });
     let count = transaction.accesses.iter().filter(|access| matches!(access, Access::Read { .. })).count();
-    Request::new(&transaction, words.collect::<Vec<_>>().join("; "), example, move |json| {
+    PendingOperation::new(&transaction, words.collect::<Vec<_>>().join("; "), example, move |json| {
         let reads: Vec<R> = if json.is_empty() { Vec::new() } else { serde_json::from_str(json).ok()? };
         (reads.len() == count).then(|| reads.into_iter().map(Vec::from_iter).collect::<Reads>())
     })
 }
 
-impl Request {
+impl PendingOperation {
     fn new<O: Serialize + Debug>(
         operation: &(impl Serialize + Debug),
         line: String,
         example: &'static str,
         parse: impl Fn(&str) -> Option<O> + Send + Sync + 'static,
-    ) -> Request {
+    ) -> PendingOperation {
         let record = move |answer: Answer<&str>| {
             Some(recorded(&match answer {
                 Answer::Returned(json) => Answer::Returned(parse(json)?),
@@ -329,22 +345,22 @@ impl Request {
                 Answer::Rejected => Answer::Rejected,
             }))
         };
-        Request { line, operation: recorded(operation), example, record: Box::new(record) }
+        PendingOperation { line, operation: recorded(operation), example, record: Box::new(record) }
     }
 
-    fn of_form<V>(operation: &(impl Serialize + Debug), line: String, form: Form) -> Request
+    fn of_form<V>(operation: &(impl Serialize + Debug), line: String, form: OutputForm) -> PendingOperation
     where
         V: Serialize + DeserializeOwned + Debug,
     {
         let example = match form {
-            Form::Done => "ok",
-            Form::Held => "ok true",
-            Form::Found(example) => example,
+            OutputForm::Done => "ok",
+            OutputForm::Held => "ok true",
+            OutputForm::Found(example) => example,
         };
-        Request::new(operation, line, example, move |json| match form {
-            Form::Done => json.is_empty().then_some(Output::<V>::Done),
-            Form::Held => serde_json::from_str(json).ok().map(Output::Held),
-            Form::Found(_) => serde_json::from_str(json).ok().map(Output::Found),
+        PendingOperation::new(operation, line, example, move |json| match form {
+            OutputForm::Done => json.is_empty().then_some(Output::<V>::Done),
+            OutputForm::Held => serde_json::from_str(json).ok().map(Output::Held),
+            OutputForm::Found(_) => serde_json::from_str(json).ok().map(Output::Found),
         })
     }
 

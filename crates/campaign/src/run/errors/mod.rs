@@ -19,9 +19,9 @@ use sim::internal::{ClaimLog, is_of_engine, property_of};
 use sim::{NodeId, Outcome, Time, Violation};
 
 pub use self::connections::OpenConnection;
-pub use self::rhythms::{Request, RequestId, Rhythms};
+pub use self::rhythms::{DependencyRequest, RequestId, RequestTimings};
 pub use self::tally::{Excuse, TestTally};
-pub(crate) use self::verdict::Usual;
+pub(crate) use self::verdict::BaselineErrors;
 pub use self::verdict::{IncidentRules, first_fault, without_faults};
 use crate::diagnosis::{self, AwaitedIncident, CauseKey, Causes, Claim, Shortfall};
 use crate::sorting::sort_by_key;
@@ -88,7 +88,7 @@ pub struct ServerError {
 
 /// The errors of one run.
 #[derive(Clone, Default, Debug)]
-pub struct Errors {
+pub struct RunErrors {
     /// The service of each watched node.
     services: BTreeMap<NodeId, String>,
     /// The first error with each key.
@@ -107,21 +107,21 @@ pub struct Errors {
     /// The tests of its suite.
     pub tests: TestTally,
     /// Only a run that watches its points has them.
-    pub rhythms: Rhythms,
+    pub rhythms: RequestTimings,
 }
 
 /// The constant in the context of a run that receives its errors.
 #[derive(Default)]
-pub struct ErrorLog(Mutex<Errors>);
+pub struct ErrorLog(Mutex<RunErrors>);
 
 impl ErrorLog {
     /// Locks the errors.
-    pub fn lock(&self) -> MutexGuard<'_, Errors> {
+    pub fn lock(&self) -> MutexGuard<'_, RunErrors> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Takes all errors, in the order of their times.
-    pub fn take(&self) -> Errors {
+    pub fn take(&self) -> RunErrors {
         let mut errors = mem::take(&mut *self.lock());
         mem::take(&mut errors.open).into_values().for_each(|error| errors.keep(error));
         sort_by_key(&mut errors.kept, |error| error.time);
@@ -165,7 +165,7 @@ pub(crate) fn is_incident(signature: &str) -> bool {
     IncidentKind::ALL.iter().any(|kind| kind.signature() == signature)
 }
 
-impl Errors {
+impl RunErrors {
     /// Tells that a node of this service has booted.
     pub fn watch(&mut self, node: NodeId, service: &str) {
         self.services.entry(node).or_insert_with(|| service.to_owned());

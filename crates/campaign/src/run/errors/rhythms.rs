@@ -20,7 +20,7 @@ const LATE_MIN: u32 = 2;
 pub struct RequestId(pub u64);
 
 /// A request of an application to a dependency.
-pub struct Request<'a> {
+pub struct DependencyRequest<'a> {
     /// The [object](sim::internal::sweep::PointKey::object) of its point.
     pub object: &'a str,
     /// For example `request to db:6379 "ZPOPMIN due"`.
@@ -33,8 +33,8 @@ pub struct Request<'a> {
 
 /// The requests of one run.
 #[derive(Clone, Default, Debug)]
-pub struct Rhythms {
-    all: BTreeMap<RequestId, Rhythm>,
+pub struct RequestTimings {
+    all: BTreeMap<RequestId, RequestTiming>,
     /// The time at which the run has ended.
     pub end: Time,
     /// In a run that waits for a request, the time from which only timers cause requests.
@@ -42,11 +42,11 @@ pub struct Rhythms {
     /// Whether such a run has lacked nothing else at its deadline.
     pub has_waited_in_vain: bool,
     /// Those of its control run.
-    pub control: Option<Arc<Rhythms>>,
+    pub control: Option<Arc<RequestTimings>>,
 }
 
 #[derive(Clone, Debug)]
-struct Rhythm {
+struct RequestTiming {
     words: String,
     kind: u64,
     first: Time,
@@ -74,13 +74,13 @@ impl RequestId {
     }
 }
 
-impl Rhythms {
+impl RequestTimings {
     /// Counts a request, and returns the number of the late ones with its id.
-    pub fn add(&mut self, id: RequestId, request: &Request<'_>, now: Time) -> u32 {
+    pub fn add(&mut self, id: RequestId, request: &DependencyRequest<'_>, now: Time) -> u32 {
         if self.all.len() == RHYTHMS_MAX && !self.all.contains_key(&id) {
             return 0;
         }
-        let rhythm = self.all.entry(id).or_insert_with(|| Rhythm {
+        let rhythm = self.all.entry(id).or_insert_with(|| RequestTiming {
             words: request.words.to_owned(),
             kind: content_hash(&request.kind),
             first: now,
@@ -120,9 +120,9 @@ impl Rhythms {
     /// Returns the words of a request that this run has waited for in vain, if its control run goes on making it.
     ///
     /// If the other nodes have made up for half of it, a role has moved. A replica that only goes on at its usual pace has taken none.
-    pub fn stopped<'a>(&self, id: RequestId, control: &'a Rhythms) -> Option<&'a str> {
+    pub fn stopped<'a>(&self, id: RequestId, control: &'a RequestTimings) -> Option<&'a str> {
         let usual = control.all.get(&id).filter(|rhythm| rhythm.late >= LATE_MIN)?;
-        let of_others = |run: &Rhythms| {
+        let of_others = |run: &RequestTimings| {
             let others = run.all.iter().filter(|(other, rhythm)| **other != id && rhythm.kind == usual.kind);
             others.map(|(_, rhythm)| u128::from(rhythm.late)).sum::<u128>()
         };
@@ -146,9 +146,9 @@ mod tests {
     }
 
     /// Each node polls at these seconds.
-    fn run(nodes: &[&[u64]]) -> Rhythms {
-        let mut rhythms = Rhythms { late_from: Some(at(30)), end: at(60), ..Rhythms::default() };
-        let request = Request { object: "poll", words: "poll", kind: (1, "poll"), is_for_caller: false };
+    fn run(nodes: &[&[u64]]) -> RequestTimings {
+        let mut rhythms = RequestTimings { late_from: Some(at(30)), end: at(60), ..RequestTimings::default() };
+        let request = DependencyRequest { object: "poll", words: "poll", kind: (1, "poll"), is_for_caller: false };
         for (node, seconds) in (1..).zip(nodes) {
             for second in *seconds {
                 rhythms.add(id(node), &request, at(*second));

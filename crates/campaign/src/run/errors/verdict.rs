@@ -8,7 +8,7 @@ use sim::internal::knobs::PERIODIC_REQUEST;
 use sim::internal::labels::STARVATIONS;
 use sim::{Case, FaultKind, ItemOutcome, Network, Outcome, RunOptions, Spec, THREAD_SCHEDULE, ThreadSchedule, Time};
 
-use super::{Errors, IncidentKind, ServerError};
+use super::{IncidentKind, RunErrors, ServerError};
 use crate::diagnosis::AwaitedIncident;
 use crate::run::{RunError, Runs};
 use crate::scenario::Scenario;
@@ -31,18 +31,18 @@ impl IncidentRules {
 
 /// The keys of errors that need no fault.
 #[derive(Clone, Default, Debug, Serialize, Deserialize)]
-pub(crate) struct Usual(BTreeSet<u64>);
+pub(crate) struct BaselineErrors(BTreeSet<u64>);
 
-impl Usual {
+impl BaselineErrors {
     /// A server can print a new error for each request.
     const KEYS_MAX: usize = 1_024;
 
-    pub(crate) fn of<'a>(errors: impl Iterator<Item = &'a ServerError>) -> Usual {
-        Usual(errors.flat_map(|error| [error.key].into_iter().chain(error.exit_key)).collect())
+    pub(crate) fn of<'a>(errors: impl Iterator<Item = &'a ServerError>) -> BaselineErrors {
+        BaselineErrors(errors.flat_map(|error| [error.key].into_iter().chain(error.exit_key)).collect())
     }
 
-    pub(crate) fn merge(&mut self, other: &Usual) {
-        self.0.extend(other.0.iter().take(Usual::KEYS_MAX.saturating_sub(self.0.len())));
+    pub(crate) fn merge(&mut self, other: &BaselineErrors) {
+        self.0.extend(other.0.iter().take(BaselineErrors::KEYS_MAX.saturating_sub(self.0.len())));
     }
 
     /// Returns the part of an error that needs a fault. A usual exit is none, whatever line precedes it, but that line can be one.
@@ -53,11 +53,11 @@ impl Usual {
     }
 }
 
-impl Errors {
+impl RunErrors {
     /// Returns the errors of a run without faults.
-    pub(crate) fn to_usual(&self) -> Usual {
+    pub(crate) fn to_usual(&self) -> BaselineErrors {
         let all = self.kept.iter().chain(&self.merged);
-        let mut usual = Usual::of(all.clone());
+        let mut usual = BaselineErrors::of(all.clone());
         usual.0.extend(all.flat_map(|error| &error.heads));
         usual
     }
@@ -66,7 +66,7 @@ impl Errors {
     pub(crate) fn incidents(&self, scenario: &Scenario, case: &Case, outcome: &Outcome) -> Vec<&ServerError> {
         let is_known = |error: &ServerError| IncidentRules::knows(scenario, error, outcome);
         let first_fault = first_fault(scenario.spec(), case, outcome);
-        let usual = Usual::of(self.kept.iter().chain(&self.merged).filter(|error| error.time < first_fault));
+        let usual = BaselineErrors::of(self.kept.iter().chain(&self.merged).filter(|error| error.time < first_fault));
         let unknown = self.kept.iter().filter(|error| error.incident.is_some() && !is_known(error));
         unknown
             .filter_map(|error| usual.news(error))
@@ -77,7 +77,7 @@ impl Errors {
 
 impl Runs<'_> {
     /// Returns the errors of a case without its faults. That run lasts at least until this time of the plan, for the timers of a server.
-    pub(crate) fn usual_errors(&self, case: &Case, until: Time) -> Result<Usual, RunError> {
+    pub(crate) fn usual_errors(&self, case: &Case, until: Time) -> Result<BaselineErrors, RunError> {
         let mut calm = without_faults(self.scenario.spec(), case);
         calm.knobs.remove(PERIODIC_REQUEST);
         calm.plan.heal.at_ns = calm.plan.heal.at_ns.max(until);
@@ -89,8 +89,8 @@ impl Runs<'_> {
     pub(in crate::run) fn failing_on_incidents(
         &self,
         case: &Case,
-        passed: (Outcome, Errors),
-    ) -> Result<(Outcome, Errors), RunError> {
+        passed: (Outcome, RunErrors),
+    ) -> Result<(Outcome, RunErrors), RunError> {
         let (outcome, errors) = &passed;
         let Some(rules) = self.scenario.constant::<IncidentRules>().filter(|_| outcome.violation().is_none()) else {
             return Ok(passed);

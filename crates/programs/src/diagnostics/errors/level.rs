@@ -6,19 +6,19 @@ use serde_json::Value;
 const SEARCHED_BYTES_MAX: usize = 160;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(super) enum Level {
+pub(super) enum LogLevel {
     Routine,
     Warning,
     Error,
     Fatal,
 }
 
-const NAMES: [(Level, &[&str]); 4] = [
-    (Level::Fatal, &["fatal", "critical", "crit", "panic", "emerg", "emergency", "alert", "ftl", "fata", "pani"]),
-    (Level::Error, &["error", "err", "erro", "severe"]),
-    (Level::Warning, &["warn", "warning", "wrn"]),
+const NAMES: [(LogLevel, &[&str]); 4] = [
+    (LogLevel::Fatal, &["fatal", "critical", "crit", "panic", "emerg", "emergency", "alert", "ftl", "fata", "pani"]),
+    (LogLevel::Error, &["error", "err", "erro", "severe"]),
+    (LogLevel::Warning, &["warn", "warning", "wrn"]),
     (
-        Level::Routine,
+        LogLevel::Routine,
         &["info", "inf", "debug", "dbg", "trace", "notice", "note", "log", "detail", "hint", "statement", "context"],
     ),
 ];
@@ -28,7 +28,7 @@ const JSON_KEYS: [&str; 7] =
     ["\"level\"", "\"@level\"", "\"severity\"", "\"levelname\"", "\"lvl\"", "\"log.level\"", "\"s\""];
 
 /// Returns the level of a line, and the position at which its own words begin. The first level counts: `INFO a CRITICAL section` is none.
-pub(super) fn level(line: &str) -> Option<(Level, usize)> {
+pub(super) fn level(line: &str) -> Option<(LogLevel, usize)> {
     if line.starts_with('{') {
         return Some((of_json(line)?, 0));
     }
@@ -47,24 +47,24 @@ pub(super) fn message_of(fields: &Value) -> Option<String> {
     Some(text(&["/error", "/err", "/err/message"]).map_or(message.to_owned(), |error| format!("{message}: {error}")))
 }
 
-pub(super) fn named(word: &str) -> Option<Level> {
+pub(super) fn named(word: &str) -> Option<LogLevel> {
     NAMES.iter().find(|(_, names)| names.iter().any(|name| word.eq_ignore_ascii_case(name))).map(|(level, _)| *level)
 }
 
-fn of_json(line: &str) -> Option<Level> {
+fn of_json(line: &str) -> Option<LogLevel> {
     let value = JSON_KEYS.iter().find_map(|key| line.split_once(key)?.1.trim_start().strip_prefix(':'))?.trim_start();
     // loguru writes an object.
     let value = if value.starts_with('{') { value.split_once("\"name\":")?.1 } else { value };
     // pino and Bunyan write numbers.
     match value.trim_start_matches([' ', '"']).split(|it: char| !it.is_ascii_alphanumeric()).next()? {
-        "60" | "F" => Some(Level::Fatal),
-        "50" | "E" => Some(Level::Error),
-        name => named(name).or(Some(Level::Routine)),
+        "60" | "F" => Some(LogLevel::Fatal),
+        "50" | "E" => Some(LogLevel::Error),
+        name => named(name).or(Some(LogLevel::Routine)),
     }
 }
 
 /// glog writes `F1114 22:13:20.1`, and capnslog `22:13:20.1 C | `.
-fn of_letter(line: &str) -> Option<(Level, usize)> {
+fn of_letter(line: &str) -> Option<(LogLevel, usize)> {
     let (letter, at) = match line.as_bytes() {
         [letter, rest @ ..]
             if rest.get(..4).is_some_and(|day| day.iter().all(u8::is_ascii_digit)) && rest.get(4) == Some(&b' ') =>
@@ -76,15 +76,15 @@ fn of_letter(line: &str) -> Option<(Level, usize)> {
         }
     };
     match letter {
-        b'F' | b'C' => Some((Level::Fatal, at)),
-        b'E' => Some((Level::Error, at)),
-        b'W' => Some((Level::Warning, at)),
-        b'N' | b'I' | b'D' => Some((Level::Routine, at)),
+        b'F' | b'C' => Some((LogLevel::Fatal, at)),
+        b'E' => Some((LogLevel::Error, at)),
+        b'W' => Some((LogLevel::Warning, at)),
+        b'N' | b'I' | b'D' => Some((LogLevel::Routine, at)),
         _ => None,
     }
 }
 
-fn of_words(line: &str) -> Option<(Level, usize)> {
+fn of_words(line: &str) -> Option<(LogLevel, usize)> {
     let mut end = 0;
     line.split_inclusive(|it: char| !it.is_ascii_alphanumeric()).find_map(|piece| {
         let (at, word) = (end, piece.trim_end_matches(|it: char| !it.is_ascii_alphanumeric()));
@@ -144,7 +144,7 @@ mod tests {
             "Fatal Python error: Segmentation fault",
             "fatal error: concurrent map writes",
         ] {
-            assert_eq!(level(line).map(|(level, _)| level), Some(Level::Fatal), "{line}");
+            assert_eq!(level(line).map(|(level, _)| level), Some(LogLevel::Fatal), "{line}");
         }
     }
 
@@ -159,7 +159,7 @@ mod tests {
             "the critical path is fine",
             "ä",
         ] {
-            assert_ne!(level(line).map(|(level, _)| level), Some(Level::Fatal), "{line}");
+            assert_ne!(level(line).map(|(level, _)| level), Some(LogLevel::Fatal), "{line}");
         }
     }
 }

@@ -18,9 +18,9 @@ use std::time::Duration;
 use os::message::Stream;
 use sim::{Time, content_hash};
 
-use self::level::{Level, json_message, level};
+use self::level::{LogLevel, json_message, level};
 use self::outage::{is_outage, tells_of_a_kill, tells_of_a_phase};
-use self::record::Record;
+use self::record::StructuredLogRecord;
 pub(crate) use self::traceback::is_filler;
 use self::traceback::{
     Frame, PYTHON_START, continues_chain, frame, is_exception, precedes_traceback, thread_death, without_group_marks,
@@ -50,7 +50,7 @@ pub(crate) enum Severity {
 
 /// One error, from one line or from many.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct Logged {
+pub(crate) struct LoggedError {
     pub(crate) severity: Severity,
     /// Its first line, as the program has printed it.
     pub(crate) line: String,
@@ -64,9 +64,9 @@ pub(crate) struct Logged {
     source: Option<String>,
 }
 
-/// What a line has done to [`Reader::last`].
+/// What a line has done to [`ErrorLogParser::last`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Heard {
+pub(crate) enum LineOutcome {
     Nothing,
     Begins,
     Continues,
@@ -74,7 +74,7 @@ pub(crate) enum Heard {
 
 /// What the next line of an error can be.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Part {
+enum ExpectedLine {
     /// An exception, a frame, or the start of a traceback.
     Any,
     /// Python has the exception after its frames.
@@ -87,29 +87,29 @@ enum Part {
 
 /// The logs that a reader understands.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Formats {
+pub(crate) enum LogFormats {
     /// A line of JSON has only a level and a message. Stored cases depend on the errors that this gives.
     Plain,
     PlainAndJson,
 }
 
 /// Reads the lines of one boot. It keeps a bounded part of each error.
-pub(crate) struct Reader {
-    formats: Formats,
-    pub(crate) last: Logged,
+pub(crate) struct ErrorLogParser {
+    formats: LogFormats,
+    pub(crate) last: LoggedError,
     /// Unless that error has ended: its stream, the time of its last line, and what comes next.
-    open: Option<(Stream, Time, Part)>,
+    open: Option<(Stream, Time, ExpectedLine)>,
     /// What a logger has put before its first line. Celery puts the like before each line that a library prints.
     prefix: String,
 }
 
-impl Reader {
-    pub(crate) fn new(formats: Formats) -> Reader {
-        Reader { formats, last: Logged::default(), open: None, prefix: String::new() }
+impl ErrorLogParser {
+    pub(crate) fn new(formats: LogFormats) -> ErrorLogParser {
+        ErrorLogParser { formats, last: LoggedError::default(), open: None, prefix: String::new() }
     }
 
-    pub(crate) fn hear(&mut self, stream: Stream, line: &str, now: Time) -> Heard {
-        let record = (self.formats == Formats::PlainAndJson).then(|| Record::of(line)).flatten();
+    pub(crate) fn hear(&mut self, stream: Stream, line: &str, now: Time) -> LineOutcome {
+        let record = (self.formats == LogFormats::PlainAndJson).then(|| StructuredLogRecord::of(line)).flatten();
         let mut line = &line[..line.floor_char_boundary(READ_BYTES_MAX)];
         let without_colours;
         if line.contains('\x1b') {
@@ -131,21 +131,22 @@ impl Reader {
             let awaits = self.awaits_exception();
             self.open.take_if(|_| !awaits);
         }
-        let Some((logged, part, prefix)) = begin(line) else { return Heard::Nothing };
+        let Some((logged, part, prefix)) = begin(line) else { return LineOutcome::Nothing };
         (self.last, self.open, self.prefix) = (logged, Some((stream, now, part)), prefix.to_owned());
-        Heard::Begins
+        LineOutcome::Begins
     }
 
-    fn hear_record(&mut self, stream: Stream, record: &Record, line: &str, now: Time) -> Heard {
+    fn hear_record(&mut self, stream: Stream, record: &StructuredLogRecord, line: &str, now: Time) -> LineOutcome {
         let Some(logged) = of_record(record, line) else {
             let awaits = self.awaits_exception();
             self.open.take_if(|(own, ..)| *own == stream && !awaits);
-            return Heard::Nothing;
+            return LineOutcome::Nothing;
         };
         // A program can log a message as JSON, and then print its traceback.
         let is_open = logged.message.is_some() && logged.exception.is_none();
-        (self.last, self.open, self.prefix) = (logged, is_open.then_some((stream, now, Part::Any)), String::new());
-        Heard::Begins
+        (self.last, self.open, self.prefix) =
+            (logged, is_open.then_some((stream, now, ExpectedLine::Any)), String::new());
+        LineOutcome::Begins
     }
 
     /// Whether further lines can belong to the last error.
@@ -156,7 +157,7 @@ impl Reader {
     /// Whether the last error is a traceback of Python that has not come to its exception yet.
     pub(crate) fn awaits_exception(&self) -> bool {
         let is_head = self.last.message.is_none() && self.last.exception.is_none();
-        self.open.is_some_and(|(_, _, part)| part == Part::Traceback || is_head)
+        self.open.is_some_and(|(_, _, part)| part == ExpectedLine::Traceback || is_head)
     }
 
     /// Only the time in a prefix changes, and its length stays.
@@ -168,24 +169,24 @@ impl Reader {
     }
 
     /// Takes a line if it belongs to the open error.
-    fn go_on(&mut self, line: &str, part: Part) -> Option<(Part, Heard)> {
+    fn go_on(&mut self, line: &str, part: ExpectedLine) -> Option<(ExpectedLine, LineOutcome)> {
         let last = &mut self.last;
         if line.trim().is_empty() || continues_chain(line) {
-            return Some((part, Heard::Nothing));
+            return Some((part, LineOutcome::Nothing));
         }
         if line.trim() == ":" {
             let is_bare = last.exception.as_ref().is_some_and(|name| !name.contains(':'));
-            return Some((if is_bare { Part::Message } else { part }, Heard::Nothing));
+            return Some((if is_bare { ExpectedLine::Message } else { part }, LineOutcome::Nothing));
         }
         let next = match part {
-            Part::Message => {
+            ExpectedLine::Message => {
                 last.exception =
                     Some(quoted(&last.exception.as_ref().map_or(line.into(), |it| format!("{it}: {line}"))));
-                Part::Any
+                ExpectedLine::Any
             }
             _ if line.starts_with(PYTHON_START) => {
                 (last.frames, last.innermost) = (Vec::new(), None);
-                return Some((Part::Traceback, Heard::Nothing));
+                return Some((ExpectedLine::Traceback, LineOutcome::Nothing));
             }
             _ if line.starts_with([' ', '\t']) => {
                 if line.trim_start().starts_with("File \"") {
@@ -193,8 +194,8 @@ impl Reader {
                 } else if let Some(source) = last.source.as_mut().filter(|source| source.is_empty()) {
                     *source = quoted(line.trim());
                 }
-                let Some(frame) = frame(line).filter(|_| part != Part::Cause) else {
-                    return Some((part, Heard::Nothing));
+                let Some(frame) = frame(line).filter(|_| part != ExpectedLine::Cause) else {
+                    return Some((part, LineOutcome::Nothing));
                 };
                 last.add(&frame);
                 part
@@ -203,37 +204,39 @@ impl Reader {
                 let first =
                     last.exception.as_deref().and_then(|it| it.split(", caused by ").next()).unwrap_or_default();
                 last.exception = Some(format!("{first}, caused by {}", quoted(cause)));
-                Part::Cause
+                ExpectedLine::Cause
             }
-            Part::Traceback | Part::Any
-                if is_exception(line, part == Part::Traceback)
-                    && (part == Part::Traceback || last.exception.is_none()) =>
+            ExpectedLine::Traceback | ExpectedLine::Any
+                if is_exception(line, part == ExpectedLine::Traceback)
+                    && (part == ExpectedLine::Traceback || last.exception.is_none()) =>
             {
                 last.exception = Some(quoted(line));
-                Part::Any
+                ExpectedLine::Any
             }
             // The name of the thread, if a logger takes each write for a line.
-            Part::Any if last.message.is_none() && last.exception.is_none() && begin(line).is_none() => {
-                return Some((part, Heard::Nothing));
+            ExpectedLine::Any if last.message.is_none() && last.exception.is_none() && begin(line).is_none() => {
+                return Some((part, LineOutcome::Nothing));
             }
             _ => return None,
         };
-        Some((next, Heard::Continues))
+        Some((next, LineOutcome::Continues))
     }
 }
 
 /// Returns the error that a line begins, what comes next, and the prefix of its logger.
-fn begin(line: &str) -> Option<(Logged, Part, &str)> {
-    let logged = |severity| Logged { severity, line: line.to_owned(), ..Logged::default() };
-    let is_remark = |at: usize| level(&line[..at]).is_some_and(|(level, _)| level == Level::Routine);
+fn begin(line: &str) -> Option<(LoggedError, ExpectedLine, &str)> {
+    let logged = |severity| LoggedError { severity, line: line.to_owned(), ..LoggedError::default() };
+    let is_remark = |at: usize| level(&line[..at]).is_some_and(|(level, _)| level == LogLevel::Routine);
     if let Some(at) = thread_death(line).filter(|at| !is_remark(*at)) {
         let (logged, words) = (logged(Severity::Uncaught), &line[at..]);
         return Some(match words.strip_prefix("Exception in thread \"").and_then(|rest| rest.split_once("\" ")) {
-            Some((_, exception)) => (Logged { exception: Some(quoted(exception)), ..logged }, Part::Any, ""),
+            Some((_, exception)) => {
+                (LoggedError { exception: Some(quoted(exception)), ..logged }, ExpectedLine::Any, "")
+            }
             None if let Some((_, place)) = words.split_once(" panicked at ") => {
-                let part = if place.ends_with(':') { Part::Message } else { Part::Any };
+                let part = if place.ends_with(':') { ExpectedLine::Message } else { ExpectedLine::Any };
                 (
-                    Logged {
+                    LoggedError {
                         exception: Some(format!("panicked at {}", quoted(place.trim_end_matches(':')))),
                         ..logged
                     },
@@ -241,40 +244,44 @@ fn begin(line: &str) -> Option<(Logged, Part, &str)> {
                     "",
                 )
             }
-            None if precedes_traceback(words) => (logged, Part::Any, &line[..at]),
-            None => (Logged { exception: Some(quoted(words.trim())), ..logged }, Part::Any, ""),
+            None if precedes_traceback(words) => (logged, ExpectedLine::Any, &line[..at]),
+            None => (LoggedError { exception: Some(quoted(words.trim())), ..logged }, ExpectedLine::Any, ""),
         });
     }
     if let Some(prefix) = line.strip_suffix(PYTHON_START) {
-        return Some((logged(Severity::Error), Part::Traceback, prefix));
+        return Some((logged(Severity::Error), ExpectedLine::Traceback, prefix));
     }
     if is_exception(line, false) {
-        return Some((Logged { exception: Some(quoted(line)), ..logged(Severity::Error) }, Part::Any, ""));
+        return Some((LoggedError { exception: Some(quoted(line)), ..logged(Severity::Error) }, ExpectedLine::Any, ""));
     }
-    let (level, at) = level(line).filter(|(level, _)| *level > Level::Warning)?;
+    let (level, at) = level(line).filter(|(level, _)| *level > LogLevel::Warning)?;
     let message = json_message(line).unwrap_or_else(|| line[at..].trim().to_owned());
-    let severity = if level == Level::Fatal { Severity::Fatal } else { Severity::Error };
-    Some((Logged { message: Some(quoted(&message)), ..logged(severity) }, Part::Any, ""))
+    let severity = if level == LogLevel::Fatal { Severity::Fatal } else { Severity::Error };
+    Some((LoggedError { message: Some(quoted(&message)), ..logged(severity) }, ExpectedLine::Any, ""))
 }
 
 /// Returns the error that the message and the traceback of a record would give as plain lines.
-fn of_record(record: &Record, line: &str) -> Option<Logged> {
+fn of_record(record: &StructuredLogRecord, line: &str) -> Option<LoggedError> {
     let message = record.message.as_deref().unwrap_or(line);
     let (head, rest) = message.split_once('\n').unwrap_or((message, ""));
     let death =
-        begin(head).filter(|(it, ..)| it.severity == Severity::Uncaught && record.level != Some(Level::Routine));
-    let at_level = |severity| (Logged { severity, message: Some(quoted(head)), ..Logged::default() }, Part::Any);
+        begin(head).filter(|(it, ..)| it.severity == Severity::Uncaught && record.level != Some(LogLevel::Routine));
+    let at_level =
+        |severity| (LoggedError { severity, message: Some(quoted(head)), ..LoggedError::default() }, ExpectedLine::Any);
     let (last, mut part) = match (death, record.level) {
         // The words of the death must leave room for the exception of the traceback.
         (Some((death, ..)), _) if record.traceback.is_some() => {
-            (Logged { message: death.exception, exception: None, ..death }, Part::Any)
+            (LoggedError { message: death.exception, exception: None, ..death }, ExpectedLine::Any)
         }
         (Some((death, part, _)), _) => (death, part),
-        (None, Some(Level::Fatal)) => at_level(Severity::Fatal),
-        (None, Some(Level::Error)) => at_level(Severity::Error),
-        (None, _) => (Logged::default(), Part::Any),
+        (None, Some(LogLevel::Fatal)) => at_level(Severity::Fatal),
+        (None, Some(LogLevel::Error)) => at_level(Severity::Error),
+        (None, _) => (LoggedError::default(), ExpectedLine::Any),
     };
-    let mut reader = Reader { last: Logged { line: line.to_owned(), ..last }, ..Reader::new(Formats::Plain) };
+    let mut reader = ErrorLogParser {
+        last: LoggedError { line: line.to_owned(), ..last },
+        ..ErrorLogParser::new(LogFormats::Plain)
+    };
     // `logger.error(traceback.format_exc())` has no line before its traceback.
     let own = if head == PYTHON_START { message } else { rest };
     for line in record.traceback.as_deref().unwrap_or(own).lines() {
@@ -289,15 +296,15 @@ pub(crate) fn quoted(text: &str) -> String {
     format!("{}{}", &text[..end], if end < text.len() { "…" } else { "" })
 }
 
-impl Logged {
+impl LoggedError {
     /// Whether the thread with this error has only served one connection, and would have ended anyway.
     pub(crate) fn ends_only_a_request(&self) -> bool {
         self.line.contains(traceback::END_OF_REQUEST)
     }
 
     /// Stands for the last line of a program that has exited without an error.
-    pub(crate) fn of_line(line: &str) -> Logged {
-        Logged { message: Some(quoted(line)), ..Logged::default() }
+    pub(crate) fn of_line(line: &str) -> LoggedError {
+        LoggedError { message: Some(quoted(line)), ..LoggedError::default() }
     }
 
     fn add(&mut self, frame: &Frame<'_>) {

@@ -44,13 +44,13 @@ pub(super) fn tells_of_a_kill(text: &str) -> bool {
 }
 
 fn tells_only_of(faults: &str, text: &str) -> bool {
-    let words = Words::of(text);
+    let words = NormalizedText::of(text);
     words.have(faults) && !words.have(DAMAGE)
 }
 
 /// The letters of a text in lower case, so that `ConnectionReset` and `connection reset` are the same.
 #[derive(Default)]
-struct Words {
+struct NormalizedText {
     letters: String,
     /// Where a phrase can begin. Otherwise `file not found` would contain `ENOTFOUND`.
     starts: Vec<usize>,
@@ -58,9 +58,9 @@ struct Words {
     names: Vec<String>,
 }
 
-impl Words {
-    fn of(text: &str) -> Words {
-        let mut words = Words::default();
+impl NormalizedText {
+    fn of(text: &str) -> NormalizedText {
+        let mut words = NormalizedText::default();
         for word in text.split(|it: char| !it.is_ascii_alphanumeric() && it != '_') {
             if word.contains('_') && !word.contains(|it: char| it.is_ascii_uppercase()) {
                 words.names.push(word.replace('_', ""));

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::level::{Level, level, message_of, named};
+use super::level::{LogLevel, level, message_of, named};
 use super::traceback::PYTHON_START;
 
 /// The usual fields with a level. They come before a search of the line, which would also find `"alert":{"level":"fatal"}`.
@@ -24,20 +24,20 @@ const TRACEBACKS: [&str; 12] = [
     "/throwable",
 ];
 
-pub(super) struct Record {
-    pub(super) level: Option<Level>,
+pub(super) struct StructuredLogRecord {
+    pub(super) level: Option<LogLevel>,
     pub(super) message: Option<String>,
     /// In the form that its language prints.
     pub(super) traceback: Option<String>,
 }
 
-impl Record {
-    pub(super) fn of(line: &str) -> Option<Record> {
+impl StructuredLogRecord {
+    pub(super) fn of(line: &str) -> Option<StructuredLogRecord> {
         let fields: Value = line.starts_with('{').then(|| serde_json::from_str(line).ok())??;
         let own_level = LEVELS.iter().find_map(|field| level_of(fields.pointer(field)?));
         // logback has the message before its arguments in `message`.
         let formatted = ["/formattedMessage", "/fields/message"].iter().find_map(|it| fields.pointer(it)?.as_str());
-        Some(Record {
+        Some(StructuredLogRecord {
             level: own_level.or_else(|| Some(level(line)?.0)),
             message: formatted.map(str::to_owned).or_else(|| message_of(&fields)),
             traceback: TRACEBACKS.iter().find_map(|field| traceback(fields.pointer(field)?)),
@@ -45,13 +45,13 @@ impl Record {
     }
 }
 
-fn level_of(value: &Value) -> Option<Level> {
+fn level_of(value: &Value) -> Option<LogLevel> {
     // pino and Bunyan write numbers, and a program can add levels between theirs.
     match value.as_u64() {
-        Some(60..70) => Some(Level::Fatal),
-        Some(50..60) => Some(Level::Error),
-        Some(40..50) => Some(Level::Warning),
-        Some(_) => Some(Level::Routine),
+        Some(60..70) => Some(LogLevel::Fatal),
+        Some(50..60) => Some(LogLevel::Error),
+        Some(40..50) => Some(LogLevel::Warning),
+        Some(_) => Some(LogLevel::Routine),
         None => named(value.as_str()?),
     }
 }

@@ -3,13 +3,13 @@ use serde_json::json;
 use super::*;
 
 /// Returns the errors of an output. Its lines come at one moment.
-fn errors(output: &str) -> Vec<Logged> {
-    let (mut reader, mut all) = (Reader::new(Formats::PlainAndJson), Vec::new());
+fn errors(output: &str) -> Vec<LoggedError> {
+    let (mut reader, mut all) = (ErrorLogParser::new(LogFormats::PlainAndJson), Vec::new());
     for line in output.lines() {
         match reader.hear(Stream::Stderr, line, Time::ZERO) {
-            Heard::Nothing => {}
-            Heard::Begins => all.push(reader.last.clone()),
-            Heard::Continues => *all.last_mut().unwrap() = reader.last.clone(),
+            LineOutcome::Nothing => {}
+            LineOutcome::Begins => all.push(reader.last.clone()),
+            LineOutcome::Continues => *all.last_mut().unwrap() = reader.last.clone(),
         }
     }
     all
@@ -90,7 +90,7 @@ fn traceback_survives_a_logger_with_a_prefix_or_with_a_line_for_each_write() {
 fn later_line_with_a_level_ends_an_error() {
     let all = errors(&format!("CRITICAL no job\nINFO connected\n{PYTHON_START}\nKeyError: 7\nERROR a\nERROR b"));
     let expected = [r#""CRITICAL no job""#, r#""KeyError: 7""#, r#""ERROR a""#, r#""ERROR b""#];
-    assert_eq!(Vec::from_iter(all.iter().map(Logged::describe)), expected);
+    assert_eq!(Vec::from_iter(all.iter().map(LoggedError::describe)), expected);
 }
 
 #[test]
@@ -134,7 +134,7 @@ fn traceback_without_end_is_bounded() {
 
 #[test]
 fn traceback_outlasts_the_starvation_of_its_thread_and_the_lines_of_others() {
-    let mut reader = Reader::new(Formats::PlainAndJson);
+    let mut reader = ErrorLogParser::new(LogFormats::PlainAndJson);
     for (second, line) in (0..).zip(PYTHON.lines()) {
         let now = Time::from_nanos(second * 1_000_000_000);
         reader.hear(Stream::Stderr, line, now);
@@ -234,9 +234,9 @@ fn data_in_a_line_of_json_is_no_error() {
 #[test]
 fn dead_task_in_a_line_of_json_awaits_no_further_line_except_for_stored_cases() {
     let line = json!({"levelname": "ERROR", "message": "Task exception was never retrieved"}).to_string();
-    for (formats, awaits) in [(Formats::PlainAndJson, false), (Formats::Plain, true)] {
-        let mut reader = Reader::new(formats);
-        assert_eq!(reader.hear(Stream::Stderr, &line, Time::ZERO), Heard::Begins);
+    for (formats, awaits) in [(LogFormats::PlainAndJson, false), (LogFormats::Plain, true)] {
+        let mut reader = ErrorLogParser::new(formats);
+        assert_eq!(reader.hear(Stream::Stderr, &line, Time::ZERO), LineOutcome::Begins);
         assert_eq!(reader.awaits_exception(), awaits);
     }
 }

@@ -20,13 +20,13 @@ const NEW_ROLE: Duration = Duration::from_secs(1);
 
 const FOLDERS_MAX: usize = 3;
 
-pub(crate) struct Files {
+pub(crate) struct FilePoints {
     entries: BTreeMap<Entry, FileId>,
     /// The last name that each file has got.
     pub(super) names: BTreeMap<FileId, String>,
     folders: BTreeMap<FileId, FileId>,
     /// The last two syncs, renames and removals, the latest first. A repetition does not count.
-    recent: [Option<Earlier>; 2],
+    recent: [Option<ChangeBeforeSync>; 2],
     /// What has emptied each file since its last write.
     emptied: BTreeMap<FileId, &'static str>,
     /// The files and folders that have changed since their last sync. A database syncs hundreds of others at its start, in vain.
@@ -36,11 +36,11 @@ pub(crate) struct Files {
     has_released_keys: bool,
 }
 
-impl Files {
-    pub(super) fn new(has_released_keys: bool) -> Files {
+impl FilePoints {
+    pub(super) fn new(has_released_keys: bool) -> FilePoints {
         let (entries, names, folders, emptied, dirty, new) = Default::default();
-        let recent = [Some(Earlier::Boot), None];
-        Files { entries, names, folders, recent, emptied, dirty, new, has_released_keys }
+        let recent = [Some(ChangeBeforeSync::Boot), None];
+        FilePoints { entries, names, folders, recent, emptied, dirty, new, has_released_keys }
     }
 
     pub(crate) fn name(&mut self, entry: &Entry, file: FileId) {
@@ -125,9 +125,9 @@ impl Files {
         let operation = format!("sync of {file}");
         pass_point(io, |_| {
             let earlier = match &self.recent {
-                [Some(Earlier::Operation(last)), _] if *last == operation => "another one".to_owned(),
+                [Some(ChangeBeforeSync::Operation(last)), _] if *last == operation => "another one".to_owned(),
                 [Some(last), Some(before)] => format!("{before} and {last}"),
-                [last, _] => last.as_ref().map(Earlier::to_string).unwrap_or_default(),
+                [last, _] => last.as_ref().map(ChangeBeforeSync::to_string).unwrap_or_default(),
             };
             passage_of(group, PointKind::Sync, &format!("{first}{operation} (after {earlier})"), file)
         });
@@ -141,8 +141,8 @@ impl Files {
 
     fn remember(&mut self, operation: &str) {
         let [last, before] = &mut self.recent;
-        if !matches!(last, Some(Earlier::Operation(last)) if last == operation) {
-            *before = last.replace(Earlier::Operation(operation.to_owned()));
+        if !matches!(last, Some(ChangeBeforeSync::Operation(last)) if last == operation) {
+            *before = last.replace(ChangeBeforeSync::Operation(operation.to_owned()));
         }
     }
 
@@ -167,16 +167,16 @@ impl Files {
 }
 
 /// What a program has done before a sync.
-enum Earlier {
+enum ChangeBeforeSync {
     Boot,
     Operation(String),
 }
 
-impl fmt::Display for Earlier {
+impl fmt::Display for ChangeBeforeSync {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Earlier::Boot => f.write_str("its boot"),
-            Earlier::Operation(operation) => write!(f, "the {operation}"),
+            ChangeBeforeSync::Boot => f.write_str("its boot"),
+            ChangeBeforeSync::Operation(operation) => write!(f, "the {operation}"),
         }
     }
 }

@@ -6,8 +6,8 @@
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use campaign::internal::Request;
-use decoders::internal::{Role, Status};
+use campaign::internal::DependencyRequest;
+use decoders::internal::{MessageKind, ResponseStatus};
 use os::message::{Message as Write, Turn};
 use os::packet::{Content, Datagram, Payload, Segment, host_of};
 use sim::internal::model::{DependencyFault, DependencyFaults};
@@ -15,16 +15,16 @@ use sim::internal::sweep::{Passage, PointKey, PointKind, Purpose, Shape, pass_po
 use sim::{Io, NodeId};
 
 use super::words::{gist, is_binary, size_class};
-use super::{CLIENT, Points};
-use crate::host::calls::Caller;
-use crate::host::conversations::{Conversations, Decoded};
+use super::{CLIENT, InjectionPoints};
+use crate::host::calls::CallerKind;
+use crate::host::conversations::{ConnectionTracker, SegmentMessages};
 use crate::vocabulary::Vocabulary;
 
 /// The kernel chooses the ports from here on, so they differ between boots.
 const EPHEMERAL_PORTS: u16 = 32_768;
 
 /// A message on a connection.
-struct Sent<'a> {
+struct SentMessage<'a> {
     peer: NodeId,
     connection: u64,
     port: u16,
@@ -34,9 +34,9 @@ struct Sent<'a> {
     is_of_database: bool,
 }
 
-impl Points {
+impl InjectionPoints {
     /// Takes a write that begins a message.
-    pub(in crate::host) fn on_write(&mut self, write: &Write, all: &Conversations, io: &mut Io<'_, Vocabulary>) {
+    pub(in crate::host) fn on_write(&mut self, write: &Write, all: &ConnectionTracker, io: &mut Io<'_, Vocabulary>) {
         let Some(peer) = self.addresses.owner(write.peer) else { return };
         let (connection, port, turn) = (write.connection.fingerprint(), write.connection.port, write.turn);
         let faults = DependencyFaults::NONE.with_if(DependencyFault::Silence, true);
@@ -75,7 +75,7 @@ impl Points {
                 }
             }
         }
-        let sent = Sent { peer, connection, port, turn, name: &name, is_of_database: false };
+        let sent = SentMessage { peer, connection, port, turn, name: &name, is_of_database: false };
         self.pass(&sent, |passage| Passage { purpose, shape, is_encrypted, faults, ..passage }, io);
     }
 
@@ -84,7 +84,7 @@ impl Points {
         &mut self,
         to: Ipv4Addr,
         segment: &Segment,
-        Decoded { messages, faults, first_segment }: &Decoded,
+        SegmentMessages { messages, faults, first_segment }: &SegmentMessages,
         io: &mut Io<'_, Vocabulary>,
     ) {
         let Some(peer) = self.addresses.owner(to).filter(|_| self.revision.refines_points()) else { return };
@@ -96,11 +96,13 @@ impl Points {
         }
         for message in messages {
             let (turn, name, purpose, is_query, is_of_database) = match &message.role {
-                Role::Request { name, purpose, is_query } => (Turn::Request, name, *purpose, *is_query, *is_query),
-                Role::Response { name, purpose, status } => {
-                    (Turn::Answer, name, *purpose, false, !matches!(status, Status::Http(_)))
+                MessageKind::Request { name, purpose, is_query } => {
+                    (Turn::Request, name, *purpose, *is_query, *is_query)
                 }
-                Role::Data => continue,
+                MessageKind::Response { name, purpose, status } => {
+                    (Turn::Answer, name, *purpose, false, !matches!(status, ResponseStatus::Http(_)))
+                }
+                MessageKind::Data => continue,
             };
             let name = format!("\"{name}\"");
             match turn {
@@ -115,7 +117,7 @@ impl Points {
             }
             let database = self.groups.get(&peer).filter(|_| is_query).cloned();
             let (faults, segment) = (faults.with_if(DependencyFault::Silence, true), *first_segment);
-            let sent = Sent { peer, connection, port, turn, name: &name, is_of_database };
+            let sent = SentMessage { peer, connection, port, turn, name: &name, is_of_database };
             self.pass(&sent, |passage| Passage { database, purpose, faults, segment, ..passage }, io);
         }
     }
@@ -140,17 +142,17 @@ impl Points {
         }
     }
 
-    fn pass(&mut self, sent: &Sent<'_>, describe: impl FnOnce(Passage) -> Passage, io: &mut Io<'_, Vocabulary>) {
-        let Sent { peer, connection, port, turn, name, is_of_database } = *sent;
+    fn pass(&mut self, sent: &SentMessage<'_>, describe: impl FnOnce(Passage) -> Passage, io: &mut Io<'_, Vocabulary>) {
+        let SentMessage { peer, connection, port, turn, name, is_of_database } = *sent;
         let Some(passage) = self.passage(peer, port, turn, name) else { return };
         let caller = self.calls.lock().caller(if turn == Turn::Request { io.id() } else { peer });
-        let is_application = caller == Caller::Application || (caller == Caller::Suite && is_of_database);
+        let is_application = caller == CallerKind::Application || (caller == CallerKind::Suite && is_of_database);
         let is_of_dependency = is_application && !self.is_within_cluster(peer, turn);
         if let Some(periodic) = self.periodic.as_mut().filter(|_| is_of_dependency && turn == Turn::Request) {
             let PointKey { text, object, .. } = &passage.key;
             let words = &text[self.own.len() + "'s ".len()..];
             let is_for_caller = self.calls.lock().is_serving(io.id());
-            periodic.record(&Request { object, words, kind: (port, name), is_for_caller }, io);
+            periodic.record(&DependencyRequest { object, words, kind: (port, name), is_for_caller }, io);
         }
         pass_point(io, |_| describe(Passage { connection: Some(connection), is_of_dependency, ..passage }));
     }

@@ -23,13 +23,13 @@ use sim::internal::sweep::{Passage, PointKey, PointKind, pass_point, watches_poi
 use sim::internal::{Revision, revision};
 use sim::{Io, NodeId};
 
-pub(crate) use self::files::Files;
-use super::calls::{Caller, SharedCalls};
-use super::periodic::Recorder;
-use crate::diagnostics::errors::{Formats, Heard, Reader};
-use crate::launch::layout::Layout;
+pub(crate) use self::files::FilePoints;
+use super::calls::{CallerKind, SharedCallGraph};
+use super::periodic::RequestRecorder;
+use crate::diagnostics::errors::{ErrorLogParser, LineOutcome, LogFormats};
+use crate::launch::layout::ClusterLayout;
 use crate::vocabulary::Vocabulary;
-use crate::vocabulary::addresses::Addresses;
+use crate::vocabulary::addresses::AddressOverrides;
 
 /// The group of all clients in a key.
 const CLIENT: &str = "a client";
@@ -38,22 +38,22 @@ const CLIENT: &str = "a client";
 const LINE_WORDS_MAX: usize = 16;
 
 /// The points of one boot.
-pub(crate) struct Points {
+pub(crate) struct InjectionPoints {
     /// The name of the group of each process.
     groups: BTreeMap<NodeId, String>,
     own: String,
     replicas: Arc<[NodeId]>,
-    addresses: Addresses,
+    addresses: AddressOverrides,
     /// The items of a stored case wait for the keys of its release.
     revision: Revision,
-    calls: Arc<SharedCalls>,
-    periodic: Option<Recorder>,
-    pub(super) files: Files,
+    calls: Arc<SharedCallGraph>,
+    periodic: Option<RequestRecorder>,
+    pub(super) files: FilePoints,
 }
 
-impl Points {
-    /// Returns none in a run that has no use for points. `is_of_harness` says whether a node is a [`Caller::Harness`].
-    pub(super) fn new(layout: &Layout, is_of_harness: bool, io: &Io<'_, Vocabulary>) -> Option<Points> {
+impl InjectionPoints {
+    /// Returns none in a run that has no use for points. `is_of_harness` says whether a node is a [`CallerKind::Harness`].
+    pub(super) fn new(layout: &ClusterLayout, is_of_harness: bool, io: &Io<'_, Vocabulary>) -> Option<InjectionPoints> {
         if !watches_points(io) {
             return None;
         }
@@ -61,22 +61,22 @@ impl Points {
             _ if id.is_client() => CLIENT,
             name => name.unwrap_or("a node"),
         };
-        let (id, calls) = (io.id(), io.context().get::<SharedCalls>().unwrap_or_default());
+        let (id, calls) = (io.id(), io.context().get::<SharedCallGraph>().unwrap_or_default());
         let caller = match id.is_client() {
-            true if io.find_knob(SUITE_MS).is_some() && io.clients().last() == Some(&id) => Caller::Suite,
-            false if !is_of_harness => Caller::Application,
-            _ => Caller::Harness,
+            true if io.find_knob(SUITE_MS).is_some() && io.clients().last() == Some(&id) => CallerKind::Suite,
+            false if !is_of_harness => CallerKind::Application,
+            _ => CallerKind::Harness,
         };
         calls.lock().on_boot(id, caller);
-        Some(Points {
+        Some(InjectionPoints {
             groups: io.nodes().iter().chain(io.clients()).map(|id| (*id, name(id).to_owned())).collect(),
             own: name(&id).to_owned(),
             replicas: io.nodes().iter().copied().filter(|other| name(other) == name(&id)).collect(),
             addresses: layout.addresses.clone(),
             revision: revision(io),
             calls,
-            periodic: Recorder::new(io).filter(|_| caller == Caller::Application),
-            files: Files::new(!revision(io).refines_points()),
+            periodic: RequestRecorder::new(io).filter(|_| caller == CallerKind::Application),
+            files: FilePoints::new(!revision(io).refines_points()),
         })
     }
 
@@ -110,22 +110,23 @@ fn passage_of(group: &str, kind: PointKind, action: &str, object: &str) -> Passa
 }
 
 /// The points in the output of one boot.
-pub struct LinePoints(Reader);
+pub struct LogLinePoints(ErrorLogParser);
 
 /// The items of stored cases count these points, so the reader must group lines as it always has.
-impl Default for LinePoints {
-    fn default() -> LinePoints {
-        LinePoints(Reader::new(Formats::Plain))
+impl Default for LogLinePoints {
+    fn default() -> LogLinePoints {
+        LogLinePoints(ErrorLogParser::new(LogFormats::Plain))
     }
 }
 
-impl LinePoints {
+impl LogLinePoints {
     /// Takes a line that a node of this group has printed. Of a traceback, only the first line is a point.
     pub fn pass(&mut self, group: &str, line: &str, io: &mut Io<'_, Vocabulary>) {
         if !watches_points(io) {
             return;
         }
-        let is_within_error = self.0.hear(Stream::Stderr, line, io.run_time()) != Heard::Begins && self.0.is_open();
+        let is_within_error =
+            self.0.hear(Stream::Stderr, line, io.run_time()) != LineOutcome::Begins && self.0.is_open();
         if line.trim().is_empty() || (is_within_error && revision(io).refines_points()) {
             return;
         }

@@ -8,7 +8,7 @@ use sim::file_system::Kind;
 use sim::internal::sharing::SharedFile;
 use sim::{NodeId, RunContext};
 
-use super::Volumes;
+use super::SharedVolumes;
 use crate::host::disk::kind;
 
 /// A file loses its holes here, so it ends at this length.
@@ -16,7 +16,7 @@ const LEN_MAX: u64 = 1 << 30;
 
 /// One volume, by the numbers of its inodes.
 #[derive(Default)]
-struct Tree {
+struct VolumeTree {
     /// The first name of a volume is in its root.
     root: Option<u64>,
     entries: BTreeMap<Entry, u64>,
@@ -24,12 +24,12 @@ struct Tree {
 }
 
 pub(super) fn files(context: &RunContext, id: NodeId, at_boot: bool) -> Vec<SharedFile> {
-    let (volumes, mut files) = (context.lock::<Volumes>().expect("both are in the context"), Vec::new());
+    let (volumes, mut files) = (context.lock::<SharedVolumes>().expect("both are in the context"), Vec::new());
     let Some(member) = volumes.members.get(&id) else { return files };
     // A machine whose service has completed boots without its mounts.
     let history = if at_boot && member.is_running { &volumes.history[..member.found] } else { &volumes.history };
     for (target, source) in &member.mounts {
-        let mut tree = Tree::default();
+        let mut tree = VolumeTree::default();
         for report in history.iter().filter(|report| report.volume == source.volume) {
             if let Act::Change(change) = &report.act {
                 tree.apply(change);
@@ -46,7 +46,7 @@ pub(super) fn files(context: &RunContext, id: NodeId, at_boot: bool) -> Vec<Shar
     files
 }
 
-impl Tree {
+impl VolumeTree {
     fn find(&self, path: &str) -> Option<u64> {
         path.split('/').try_fold(self.root?, |folder, name| self.entries.get(&(folder, name.to_owned())).copied())
     }

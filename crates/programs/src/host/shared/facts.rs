@@ -8,23 +8,28 @@ use os::shared::{Act, Report, events};
 use sim::internal::labels::{SHARED_FACT, UNFINISHED_FACT};
 use sim::{Io, NodeId};
 
-use super::Member;
+use super::MountingNode;
 use crate::record::{ProgramFact, Recorded};
 use crate::vocabulary::Vocabulary;
 
 /// The files that were written and not closed since, by the number of their inode. A file stays here if its writer is killed.
 #[derive(Clone, Default)]
-pub(super) struct Writers(BTreeMap<u64, Unfinished>);
+pub(super) struct UnclosedFiles(BTreeMap<u64, UnclosedFile>);
 
 #[derive(Clone)]
-struct Unfinished {
+struct UnclosedFile {
     writer: NodeId,
     /// The nodes whose read has had its fact. One may follow a log for the whole run.
     readers: BTreeSet<NodeId>,
 }
 
-impl Writers {
-    pub(super) fn take(&mut self, report: &Report, members: &BTreeMap<NodeId, Member>, io: &mut Io<'_, Vocabulary>) {
+impl UnclosedFiles {
+    pub(super) fn take(
+        &mut self,
+        report: &Report,
+        members: &BTreeMap<NodeId, MountingNode>,
+        io: &mut Io<'_, Vocabulary>,
+    ) {
         let (Report { inode, path, act, .. }, own) = (report, io.id());
         let mut state = |label, text: Arguments<'_>| {
             io.fact(ProgramFact::new(label, *inode, Recorded::of_text(text.to_string())));
@@ -64,6 +69,6 @@ impl Writers {
     }
 
     fn begin(&mut self, inode: u64, writer: NodeId) {
-        self.0.entry(inode).or_insert(Unfinished { writer, readers: BTreeSet::new() }).writer = writer;
+        self.0.entry(inode).or_insert(UnclosedFile { writer, readers: BTreeSet::new() }).writer = writer;
     }
 }

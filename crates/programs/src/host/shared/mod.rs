@@ -23,8 +23,8 @@ use sim::internal::model::Moment;
 use sim::internal::sharing::{SharedFiles, publish, wake};
 use sim::{Io, NodeId, RunContext, RunState};
 
-use self::facts::Writers;
-use self::uses::Uses;
+use self::facts::UnclosedFiles;
+use self::uses::KernelLocalFileUses;
 use crate::diagnostics::ending::give_up;
 use crate::vocabulary::Vocabulary;
 
@@ -37,17 +37,17 @@ const WAKE_DOUBLINGS: u64 = 10;
 
 /// The shared volumes of one run.
 #[derive(Clone, Default)]
-pub struct Volumes {
+pub struct SharedVolumes {
     history: Vec<Arc<Report>>,
     history_bytes: usize,
-    members: BTreeMap<NodeId, Member>,
-    uses: Uses,
-    writers: Writers,
+    members: BTreeMap<NodeId, MountingNode>,
+    uses: KernelLocalFileUses,
+    writers: UnclosedFiles,
 }
 
 /// A node with shared mounts, since the last boot of its service.
 #[derive(Clone, Default)]
-struct Member {
+struct MountingNode {
     name: String,
     /// Each with its path in the node.
     mounts: Vec<(String, Source)>,
@@ -63,14 +63,14 @@ struct Member {
 }
 
 /// The handle by which one boot of a node uses the shared volumes, until its program ends.
-pub(super) struct Share {
+pub(super) struct VolumeHandle {
     own: NodeId,
-    volumes: Arc<Mutex<Volumes>>,
+    volumes: Arc<Mutex<SharedVolumes>>,
 }
 
-impl Volumes {
+impl SharedVolumes {
     /// Gives the processes of a run their volumes.
-    pub fn share(state: &RunState<Volumes>, context: &mut RunContext) {
+    pub fn share(state: &RunState<SharedVolumes>, context: &mut RunContext) {
         context.share(state);
         context.insert(Arc::new(SharedFiles(export::files)));
     }
@@ -109,12 +109,12 @@ impl Volumes {
         }
     }
 
-    fn others(&mut self, own: NodeId, volume: VolumeId) -> impl Iterator<Item = (&NodeId, &mut Member)> {
+    fn others(&mut self, own: NodeId, volume: VolumeId) -> impl Iterator<Item = (&NodeId, &mut MountingNode)> {
         self.members.iter_mut().filter(move |(id, member)| **id != own && member.is_running && member.has(volume))
     }
 }
 
-impl Member {
+impl MountingNode {
     fn has(&self, volume: VolumeId) -> bool {
         self.mounts.iter().any(|(_, source)| source.volume == volume)
     }
@@ -131,19 +131,23 @@ impl Member {
     }
 }
 
-impl Share {
+impl VolumeHandle {
     /// Returns none for a node without shared mounts. Otherwise it also returns the changes that its boot must find.
-    pub(super) fn join(points: &[MountPoint], name: &str, io: &Io<'_, Vocabulary>) -> Option<(Share, Vec<Report>)> {
+    pub(super) fn join(
+        points: &[MountPoint],
+        name: &str,
+        io: &Io<'_, Vocabulary>,
+    ) -> Option<(VolumeHandle, Vec<Report>)> {
         let mounts = Vec::from_iter(points.iter().filter_map(|it| Some((it.path.clone(), it.source.clone()?))));
         if mounts.is_empty() {
             return None;
         }
         // A plain scenario can run the nodes of a file by its name, without its checks.
-        let share = Share { own: io.id(), volumes: io.context().get().unwrap_or_default() };
+        let share = VolumeHandle { own: io.id(), volumes: io.context().get().unwrap_or_default() };
         let mut volumes = share.lock();
         history::compact(&mut volumes.history);
         let (name, found) = (name.to_owned(), volumes.history.len());
-        let member = Member { name, mounts, found, is_running: true, ..Member::default() };
+        let member = MountingNode { name, mounts, found, is_running: true, ..MountingNode::default() };
         let history = volumes.history.iter().filter(|it| member.has(it.volume)).map(|it| (**it).clone()).collect();
         volumes.members.insert(share.own, member);
         drop(volumes);
@@ -192,18 +196,18 @@ impl Share {
         self.lock().uses.end_all(self.own);
     }
 
-    fn with_member<T>(&self, action: impl FnOnce(&mut Member) -> T) -> T {
+    fn with_member<T>(&self, action: impl FnOnce(&mut MountingNode) -> T) -> T {
         action(self.lock().members.get_mut(&self.own).expect("it has joined"))
     }
 
     /// A limit ends the run by a panic.
-    fn lock(&self) -> MutexGuard<'_, Volumes> {
+    fn lock(&self) -> MutexGuard<'_, SharedVolumes> {
         self.volumes.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
 /// A crash only drops the process.
-impl Drop for Share {
+impl Drop for VolumeHandle {
     fn drop(&mut self) {
         self.leave();
     }

@@ -6,15 +6,15 @@ use os::disk::DiskOutput;
 use os::shared::{Act, Report, Use};
 use sim::NodeId;
 
-use super::Member;
+use super::MountingNode;
 use crate::diagnostics::ending::give_up;
 
 /// The present uses by the number of their inode, each with its node and its mount.
 #[derive(Clone, Default)]
-pub(super) struct Uses(BTreeMap<u64, BTreeSet<(NodeId, u8, Use)>>);
+pub(super) struct KernelLocalFileUses(BTreeMap<u64, BTreeSet<(NodeId, u8, Use)>>);
 
-impl Uses {
-    pub(super) fn take(&mut self, own: NodeId, report: &Report, members: &BTreeMap<NodeId, Member>) {
+impl KernelLocalFileUses {
+    pub(super) fn take(&mut self, own: NodeId, report: &Report, members: &BTreeMap<NodeId, MountingNode>) {
         let Report { inode, mount, path, act, .. } = report;
         let others = self.0.get(inode).into_iter().flatten().filter(|(node, other, _)| (*node, other) != (own, mount));
         if let Some((node, kind)) = others.filter_map(|(node, _, held)| Some((node, clash(act, *held)?))).next() {
@@ -39,42 +39,46 @@ impl Uses {
 }
 
 #[derive(Clone, Copy)]
-enum Clash {
+enum UseConflict {
     Lock,
     Map,
     Pipe,
     Socket,
 }
 
-fn clash(act: &Act, held: Use) -> Option<Clash> {
+fn clash(act: &Act, held: Use) -> Option<UseConflict> {
     use Use::*;
     match (act, held) {
-        (Act::Begin(ReadLock | WriteLock), WriteLock) | (Act::Begin(WriteLock), ReadLock) => Some(Clash::Lock),
+        (Act::Begin(ReadLock | WriteLock), WriteLock) | (Act::Begin(WriteLock), ReadLock) => Some(UseConflict::Lock),
         (Act::Begin(ReadMap | ImageMap | WriteMap), WriteMap)
         | (Act::Begin(WriteMap), ReadMap | ImageMap)
         | (Act::Change(DiskOutput::Write(..) | DiskOutput::Resize(..) | DiskOutput::Punch(..)), ImageMap) => {
-            Some(Clash::Map)
+            Some(UseConflict::Map)
         }
-        (Act::Begin(Pipe), Pipe) => Some(Clash::Pipe),
-        (Act::Begin(Connection), Socket) => Some(Clash::Socket),
+        (Act::Begin(Pipe), Pipe) => Some(UseConflict::Pipe),
+        (Act::Begin(Connection), Socket) => Some(UseConflict::Socket),
         _ => None,
     }
 }
 
-impl Clash {
+impl UseConflict {
     fn name(self) -> &'static str {
         match self {
-            Clash::Lock => "a file lock",
-            Clash::Map => "a shared mapping",
-            Clash::Pipe => "a named pipe",
-            Clash::Socket => "a Unix socket",
+            UseConflict::Lock => "a file lock",
+            UseConflict::Map => "a shared mapping",
+            UseConflict::Pipe => "a named pipe",
+            UseConflict::Socket => "a Unix socket",
         }
     }
 
     fn way_out(self) -> &'static str {
         match self {
-            Clash::Lock | Clash::Map => "give each service a file of its own, or run both programs in one service",
-            Clash::Pipe | Clash::Socket => "use TCP between the services, or run both programs in one service",
+            UseConflict::Lock | UseConflict::Map => {
+                "give each service a file of its own, or run both programs in one service"
+            }
+            UseConflict::Pipe | UseConflict::Socket => {
+                "use TCP between the services, or run both programs in one service"
+            }
         }
     }
 }

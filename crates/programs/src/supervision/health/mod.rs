@@ -11,20 +11,20 @@ use campaign::internal::{NodeCondition, RecoveryGap};
 use os::message::{Child, Port};
 use sim::Time;
 
-use super::children::Children;
-use super::moment::{Moment, UPTIME};
-use super::policy::{NodePolicy, Readiness, Rules};
-use super::ports::Ports;
-use super::restarts::Restarts;
-use super::sign::Sign;
-use crate::host::event::{Event, Verdict};
+use super::children::ChildProcesses;
+use super::moment::{EventContext, UPTIME};
+use super::policy::{NodePolicy, Readiness, RecoveryRules};
+use super::ports::ListeningPorts;
+use super::restarts::RestartCount;
+use super::sign::ReadySignal;
+use crate::host::event::{ReadinessResult, ServerEvent};
 
 /// A wrapper script may sleep before it starts its worker again. This share of `recover_within`, 10 s by default, must pass without a crash.
 const RESPAWN_SHARE: u32 = 6;
 
 /// What follows from an event.
 #[derive(Default, Debug, PartialEq)]
-pub struct Reaction {
+pub struct HealthReaction {
     /// Sentences without their subject.
     pub(super) facts: Vec<String>,
     pub became_ready: bool,
@@ -40,13 +40,13 @@ pub struct Reaction {
 
 /// What outlasts the boots of a server. Each text is a sentence without its subject.
 #[derive(Clone, Default)]
-pub(crate) struct History {
+pub(crate) struct HealthHistory {
     has_been_ready: bool,
     /// The ports on which the server has served.
     ports: BTreeSet<Port>,
     /// The next boot gets `last_exit` and `restarts` only if the server has exited by itself.
     last_exit: Option<String>,
-    restarts: Restarts,
+    restarts: RestartCount,
     /// A server that has failed is not ready before this uptime.
     probation: Duration,
     /// The time that a try must last to end a crash loop.
@@ -61,7 +61,7 @@ pub(crate) struct History {
     wrong_port: Option<String>,
     /// The place of a spin loop. The run goes on until the loop has ended, or proves endless.
     pub(super) spins_in: Option<String>,
-    children: Children,
+    children: ChildProcesses,
     /// Whether the heal has left another node down.
     pub(super) lacks_peer: bool,
     /// Whether a periodic job has done its work, and waits for its next run.
@@ -77,7 +77,7 @@ pub(super) enum Instability {
     EndedTry(String),
 }
 
-impl History {
+impl HealthHistory {
     /// Says what the next boot must show to be ready.
     pub(super) fn missing_at_boot(&self, policy: &NodePolicy) -> Option<String> {
         policy.missing(self.last_exit.as_deref())
@@ -115,16 +115,16 @@ impl History {
 }
 
 /// The state of one boot.
-pub(super) struct Health {
+pub(super) struct BootHealth {
     policy: Arc<NodePolicy>,
-    rules: Rules,
+    rules: RecoveryRules,
     pub(super) is_ready: bool,
     /// Whether a fault may be the cause of an exit or a closed port.
     pub(super) is_signalled: bool,
     has_disk_excuse: bool,
-    restarts: Restarts,
+    restarts: RestartCount,
     probation: Duration,
-    ports: Ports,
+    ports: ListeningPorts,
     /// The time from which its ports let a service be ready.
     ready_from: Option<Time>,
     /// The start of the present try.
@@ -136,10 +136,15 @@ pub(super) struct Health {
     early_crash: Option<(Time, String)>,
 }
 
-impl Health {
-    pub(super) fn boot(policy: Arc<NodePolicy>, rules: Rules, history: &mut History, at: Moment) -> Health {
+impl BootHealth {
+    pub(super) fn boot(
+        policy: Arc<NodePolicy>,
+        rules: RecoveryRules,
+        history: &mut HealthHistory,
+        at: EventContext,
+    ) -> BootHealth {
         (history.is_between_runs, history.wrong_port, history.last_exit) = (false, None, None);
-        let mut health = Health {
+        let mut health = BootHealth {
             policy,
             rules,
             is_ready: false,
@@ -147,45 +152,53 @@ impl Health {
             has_disk_excuse: false,
             restarts: std::mem::take(&mut history.restarts),
             probation: history.probation,
-            ports: Ports::default(),
+            ports: ListeningPorts::default(),
             ready_from: Some(Time::ZERO),
             try_since: None,
             stable_at: None,
             early_crash: None,
         };
-        if rules != Rules::ReadyOnly {
+        if rules != RecoveryRules::ReadyOnly {
             health.follow_ports(history, at);
         }
         health
     }
 
-    pub(super) fn on(&mut self, event: Event<'_>, history: &mut History, at: Moment) -> Reaction {
-        let mut reaction = Reaction::default();
+    pub(super) fn on(
+        &mut self,
+        event: ServerEvent<'_>,
+        history: &mut HealthHistory,
+        at: EventContext,
+    ) -> HealthReaction {
+        let mut reaction = HealthReaction::default();
         match event {
-            Event::Line(line) => reaction.became_ready = self.is_sign(line),
-            Event::Port(address) => {
+            ServerEvent::Line(line) => reaction.became_ready = self.is_sign(line),
+            ServerEvent::Port(address) => {
                 if let Some(verdict) = self.sign().and_then(|sign| sign.judge_port(address)) {
                     history.wrong_port = match &verdict {
-                        Verdict::Failed(setback) if self.rules == Rules::Unified => Some(setback.clone()),
+                        ReadinessResult::Failed(setback) if self.rules == RecoveryRules::Unified => {
+                            Some(setback.clone())
+                        }
                         _ => None,
                     };
                     self.take_verdict(verdict, &mut reaction);
                 }
             }
-            Event::Probe(Verdict::Passed) if at.now.as_duration() < self.probation => {
+            ServerEvent::Probe(ReadinessResult::Passed) if at.now.as_duration() < self.probation => {
                 reaction.probe_at = Some(Time::from_duration(self.probation));
             }
-            Event::Probe(verdict) => self.take_verdict(verdict, &mut reaction),
-            Event::OpenPorts(_) | Event::Spin(_) | Event::Signal if self.rules == Rules::OfPrograms => {}
-            Event::OpenPorts(_) if self.rules == Rules::ReadyOnly => {}
-            Event::OpenPorts(open) => self.on_open_ports(open, history, at, &mut reaction),
-            Event::Child(child) if self.rules == Rules::Unified => self.on_child(child, history, at),
-            Event::Child(_) => {}
-            Event::Spin(place) => history.spins_in = place,
-            Event::Signal => self.is_signalled = true,
-            Event::DiskExcuse => self.has_disk_excuse = true,
-            Event::Exit { code, ending } => self.on_exit(code, ending, history, at, &mut reaction),
-            Event::Deadline => self.on_deadline(history, at, &mut reaction),
+            ServerEvent::Probe(verdict) => self.take_verdict(verdict, &mut reaction),
+            ServerEvent::OpenPorts(_) | ServerEvent::Spin(_) | ServerEvent::Signal
+                if self.rules == RecoveryRules::OfPrograms => {}
+            ServerEvent::OpenPorts(_) if self.rules == RecoveryRules::ReadyOnly => {}
+            ServerEvent::OpenPorts(open) => self.on_open_ports(open, history, at, &mut reaction),
+            ServerEvent::Child(child) if self.rules == RecoveryRules::Unified => self.on_child(child, history, at),
+            ServerEvent::Child(_) => {}
+            ServerEvent::Spin(place) => history.spins_in = place,
+            ServerEvent::Signal => self.is_signalled = true,
+            ServerEvent::DiskExcuse => self.has_disk_excuse = true,
+            ServerEvent::Exit { code, ending } => self.on_exit(code, ending, history, at, &mut reaction),
+            ServerEvent::Deadline => self.on_deadline(history, at, &mut reaction),
         }
         if reaction.became_ready {
             self.become_ready(history, &mut reaction);
@@ -198,7 +211,7 @@ impl Health {
     }
 
     /// Returns the line or the port that the server has yet to show.
-    fn sign(&self) -> Option<&Sign> {
+    fn sign(&self) -> Option<&ReadySignal> {
         if let (Some(Readiness::Sign(sign)), false) = (&self.policy.ready, self.is_ready) { Some(sign) } else { None }
     }
 
@@ -216,39 +229,45 @@ impl Health {
         }
     }
 
-    fn take_verdict(&self, verdict: Verdict, reaction: &mut Reaction) {
+    fn take_verdict(&self, verdict: ReadinessResult, reaction: &mut HealthReaction) {
         match verdict {
-            Verdict::Passed => reaction.became_ready = true,
-            Verdict::Failed(setback) => reaction.missing = self.policy.missing(Some(&setback)),
+            ReadinessResult::Passed => reaction.became_ready = true,
+            ReadinessResult::Failed(setback) => reaction.missing = self.policy.missing(Some(&setback)),
         }
     }
 
-    fn become_ready(&mut self, history: &mut History, reaction: &mut Reaction) {
+    fn become_ready(&mut self, history: &mut HealthHistory, reaction: &mut HealthReaction) {
         (self.is_ready, history.probation) = (true, Duration::ZERO);
         history.exited_at.take_if(|_| history.crash_loop.is_none());
         let is_first_time = !std::mem::replace(&mut history.has_been_ready, true);
         if is_first_time
-            && self.rules != Rules::ReadyOnly
+            && self.rules != RecoveryRules::ReadyOnly
             && self.policy.is_ready_by_uptime()
-            && let Some(unused) = Ports::unused(&self.policy, &history.ports)
+            && let Some(unused) = ListeningPorts::unused(&self.policy, &history.ports)
         {
             reaction.facts.push(format!("has not opened {unused}, so the run goes on without it"));
         }
     }
 
-    fn on_deadline(&mut self, history: &mut History, at: Moment, reaction: &mut Reaction) {
+    fn on_deadline(&mut self, history: &mut HealthHistory, at: EventContext, reaction: &mut HealthReaction) {
         if self.stable_at.take_if(|time| *time <= at.now).is_some() {
             (history.crash_loop, history.exited_at) = (None, None);
             // The engine evaluates a liveness property only at an event, so this fact lets the run end.
-            if history.unstable.take().is_some() && (at.is_healed || self.rules == Rules::OfPrograms) {
+            if history.unstable.take().is_some() && (at.is_healed || self.rules == RecoveryRules::OfPrograms) {
                 reaction.facts.push("has recovered".into());
             }
         }
         reaction.became_ready = self.ready_at().is_some_and(|time| time <= at.now);
     }
 
-    fn on_open_ports(&mut self, open: Vec<Port>, history: &mut History, at: Moment, reaction: &mut Reaction) {
-        let open = Ports::of_server(open, at.has_command, &self.policy, &history.ports);
+    fn on_open_ports(
+        &mut self,
+        open: Vec<Port>,
+        history: &mut HealthHistory,
+        at: EventContext,
+        reaction: &mut HealthReaction,
+    ) {
+        let open = ListeningPorts::of_server(open, at.has_command, &self.policy, &history.ports);
         self.ports.update(open, self.is_signalled, &self.policy, &mut history.ports, at.now);
         if let Some(closed) = self.ports.closed(&self.policy, &history.ports).filter(|_| self.try_since.is_some()) {
             reaction.facts.push(format!("no longer listens on {closed}"));
@@ -260,7 +279,7 @@ impl Health {
     }
 
     /// Begins or ends a try, as the ports demand.
-    fn follow_ports(&mut self, history: &mut History, at: Moment) {
+    fn follow_ports(&mut self, history: &mut HealthHistory, at: EventContext) {
         let closed = self.ports.closed(&self.policy, &history.ports);
         self.ready_from = match history.has_been_ready {
             _ if closed.is_some() && self.policy.ports.is_some() => None,
@@ -280,7 +299,14 @@ impl Health {
         }
     }
 
-    fn on_exit(&mut self, code: u8, ending: &str, history: &mut History, at: Moment, reaction: &mut Reaction) {
+    fn on_exit(
+        &mut self,
+        code: u8,
+        ending: &str,
+        history: &mut HealthHistory,
+        at: EventContext,
+        reaction: &mut HealthReaction,
+    ) {
         if !self.policy.restart_codes.contains(&code) {
             return;
         }
@@ -297,7 +323,7 @@ impl Health {
                 history.exited_at = Some(at.run_time);
                 self.end_try(ending, history, at);
             }
-            true if self.rules == Rules::Unified => self.end_periodic_run(history, at, reaction),
+            true if self.rules == RecoveryRules::Unified => self.end_periodic_run(history, at, reaction),
             true => {}
         }
         if self.policy.has_probation {
@@ -311,14 +337,14 @@ impl Health {
     }
 
     /// With `restart: always`, a job that sleeps and exits with 0 is the usual way to repeat it.
-    fn is_periodic_job(&self, history: &History) -> bool {
-        let has_ports = !history.ports.is_empty() || (self.policy.has_ports && self.rules == Rules::Unified);
+    fn is_periodic_job(&self, history: &HealthHistory) -> bool {
+        let has_ports = !history.ports.is_empty() || (self.policy.has_ports && self.rules == RecoveryRules::Unified);
         self.policy.is_ready_by_uptime() && !has_ports
     }
 
     /// One successful run shows that a periodic job works, even if a failed run has lasted as long. A job that exits at once is in
     /// a crash loop, unless its restart policy has the pause.
-    fn end_periodic_run(&self, history: &mut History, at: Moment, reaction: &mut Reaction) {
+    fn end_periodic_run(&self, history: &mut HealthHistory, at: EventContext, reaction: &mut HealthReaction) {
         let pause = self.policy.restart_limits.map_or(Duration::ZERO, |limits| limits.delay);
         if at.now.as_duration().max(pause) >= UPTIME {
             (history.crash_loop, history.unstable, history.is_between_runs) = (None, None, true);
@@ -327,7 +353,7 @@ impl Health {
         }
     }
 
-    fn on_child(&mut self, child: Child, history: &mut History, at: Moment) {
+    fn on_child(&mut self, child: Child, history: &mut HealthHistory, at: EventContext) {
         let Some(ending) = history.children.on(child, !history.lacks_peer, at).filter(|_| !self.is_signalled) else {
             return;
         };
@@ -342,9 +368,9 @@ impl Health {
     }
 
     /// Takes an end of the present try that no fault has caused.
-    fn end_try(&mut self, ending: &str, history: &mut History, at: Moment) {
+    fn end_try(&mut self, ending: &str, history: &mut HealthHistory, at: EventContext) {
         let Some(since) = self.try_since.take() else { return };
-        if self.rules == Rules::OfPrograms {
+        if self.rules == RecoveryRules::OfPrograms {
             history.unstable = None;
             history.minimum_uptime = history.crash_loop.as_ref().map_or(Duration::ZERO, |_| history.minimum_uptime);
         }

@@ -6,8 +6,8 @@ const SIGSEGV: i32 = 11;
 
 /// One node across its boots. The warm-up takes a second, and the heal follows at once.
 struct Node {
-    health: Health,
-    history: History,
+    health: BootHealth,
+    history: HealthHistory,
     now_ms: u64,
     booted_ms: u64,
     facts: Vec<String>,
@@ -29,24 +29,24 @@ fn service() -> NodePolicy {
     NodePolicy { ports: Some(BTreeSet::new()), has_probation: true, ..policy(Some(Readiness::Uptime)) }
 }
 
-fn moment(run_ms: u64, booted_ms: u64) -> Moment {
+fn moment(run_ms: u64, booted_ms: u64) -> EventContext {
     let time = |ms| Time::from_duration(Duration::from_millis(ms));
     let (now, run_time) = (time(run_ms - booted_ms), time(run_ms));
-    Moment { now, run_time, is_warming_up: run_ms < 1_000, is_healed: run_ms >= 1_000, has_command: false }
+    EventContext { now, run_time, is_warming_up: run_ms < 1_000, is_healed: run_ms >= 1_000, has_command: false }
 }
 
 impl Node {
-    fn new(policy: NodePolicy, rules: Rules) -> Node {
-        let mut history = History::default();
-        let health = Health::boot(Arc::new(policy), rules, &mut history, moment(0, 0));
+    fn new(policy: NodePolicy, rules: RecoveryRules) -> Node {
+        let mut history = HealthHistory::default();
+        let health = BootHealth::boot(Arc::new(policy), rules, &mut history, moment(0, 0));
         Node { health, history, now_ms: 0, booted_ms: 0, facts: Vec::new() }
     }
 
-    fn at(&self) -> Moment {
+    fn at(&self) -> EventContext {
         moment(self.now_ms, self.booted_ms)
     }
 
-    fn on(&mut self, event: Event<'_>) -> Reaction {
+    fn on(&mut self, event: ServerEvent<'_>) -> HealthReaction {
         let at = self.at();
         let reaction = self.health.on(event, &mut self.history, at);
         self.facts.extend(reaction.facts.clone());
@@ -57,7 +57,7 @@ impl Node {
         for _ in 0..ms {
             self.now_ms += 1;
             if self.health.deadline().is_some_and(|time| time <= self.at().now) {
-                self.on(Event::Deadline);
+                self.on(ServerEvent::Deadline);
             }
         }
     }
@@ -68,24 +68,24 @@ impl Node {
         let stays_ready = self.history.end_boot(run_time);
         self.booted_ms = self.now_ms;
         let at = self.at();
-        self.health = Health::boot(Arc::clone(&self.health.policy), self.health.rules, &mut self.history, at);
+        self.health = BootHealth::boot(Arc::clone(&self.health.policy), self.health.rules, &mut self.history, at);
         stays_ready
     }
 
     fn exit_after(&mut self, ms: u64, code: u8) -> bool {
         self.wait(ms);
-        assert!(self.on(Event::Exit { code, ending: "exited" }).restarts);
+        assert!(self.on(ServerEvent::Exit { code, ending: "exited" }).restarts);
         self.reboot()
     }
 
     fn start_child(&mut self, id: u32, command: &str) {
-        self.on(Event::Child(Child::Started { id, words: command.split(' ').map(String::from).collect() }));
+        self.on(ServerEvent::Child(Child::Started { id, words: command.split(' ').map(String::from).collect() }));
     }
 
     fn run_child(&mut self, command: &str, ms: u64, code: u8) {
         self.start_child(9, command);
         self.wait(ms);
-        self.on(Event::Child(Child::Exited {
+        self.on(ServerEvent::Child(Child::Exited {
             id: 9,
             name: String::new(),
             lasted_ns: 0,
@@ -110,7 +110,7 @@ fn a_try_must_last_twice_as_long_as_the_longest_short_one() {
     for (tries_ms, expected_ms) in
         [(&[100][..], 1_000), (&[3_000], 6_000), (&[3_000, 100], 6_000), (&[20_000], 30_000), (&[3_000, 30_000], 0)]
     {
-        let mut node = Node::new(policy(None), Rules::Unified);
+        let mut node = Node::new(policy(None), RecoveryRules::Unified);
         tries_ms.iter().for_each(|ms| assert!(!node.exit_after(*ms, 1)));
         assert_eq!(node.recovery_ms(), Some(expected_ms), "{tries_ms:?}");
     }
@@ -118,9 +118,11 @@ fn a_try_must_last_twice_as_long_as_the_longest_short_one() {
 
 #[test]
 fn an_exit_after_a_signal_is_no_crash_loop_except_under_the_rules_of_programs() {
-    for (rules, expected_ms) in [(Rules::Unified, 0), (Rules::OfFiles, 0), (Rules::OfPrograms, 4_000)] {
+    for (rules, expected_ms) in
+        [(RecoveryRules::Unified, 0), (RecoveryRules::OfFiles, 0), (RecoveryRules::OfPrograms, 4_000)]
+    {
         let mut node = Node::new(policy(None), rules);
-        node.on(Event::Signal);
+        node.on(ServerEvent::Signal);
         node.exit_after(2_000, 1);
         assert_eq!(node.recovery_ms(), Some(expected_ms));
     }
@@ -128,30 +130,33 @@ fn an_exit_after_a_signal_is_no_crash_loop_except_under_the_rules_of_programs() 
 
 #[test]
 fn a_closed_port_prevents_the_recovery_only_under_the_rules_that_watch_it() {
-    for (rules, expected_ms) in
-        [(Rules::Unified, None), (Rules::OfFiles, None), (Rules::OfPrograms, Some(0)), (Rules::ReadyOnly, Some(0))]
-    {
-        let mut node = Node::new(policy(Some(Readiness::Sign(Sign::Port(80)))), rules);
-        assert!(!node.on(Event::Port(([127, 0, 0, 1], 80).into())).became_ready);
-        assert!(node.on(Event::Port(([0, 0, 0, 0], 80).into())).became_ready);
-        node.on(Event::OpenPorts(vec![PORT]));
+    for (rules, expected_ms) in [
+        (RecoveryRules::Unified, None),
+        (RecoveryRules::OfFiles, None),
+        (RecoveryRules::OfPrograms, Some(0)),
+        (RecoveryRules::ReadyOnly, Some(0)),
+    ] {
+        let mut node = Node::new(policy(Some(Readiness::Sign(ReadySignal::Port(80)))), rules);
+        assert!(!node.on(ServerEvent::Port(([127, 0, 0, 1], 80).into())).became_ready);
+        assert!(node.on(ServerEvent::Port(([0, 0, 0, 0], 80).into())).became_ready);
+        node.on(ServerEvent::OpenPorts(vec![PORT]));
         node.wait(5_000);
-        node.on(Event::OpenPorts(Vec::new()));
+        node.on(ServerEvent::OpenPorts(Vec::new()));
         assert_eq!(node.recovery_ms(), expected_ms);
     }
 }
 
 #[test]
 fn only_a_service_without_ports_is_a_periodic_job_and_it_stays_ready_between_its_runs() {
-    let mut job = Node::new(service(), Rules::Unified);
+    let mut job = Node::new(service(), RecoveryRules::Unified);
     assert!(job.exit_after(2_000, 0));
     assert_eq!(job.recovery_ms(), Some(0));
     assert!(!job.exit_after(2_000, 1));
     assert!(job.exit_after(2_000, 0));
     assert_eq!(job.recovery_ms(), Some(0));
-    assert!(!Node::new(service(), Rules::Unified).exit_after(10, 0));
+    assert!(!Node::new(service(), RecoveryRules::Unified).exit_after(10, 0));
 
-    let mut server = Node::new(NodePolicy { has_ports: true, ..service() }, Rules::Unified);
+    let mut server = Node::new(NodePolicy { has_ports: true, ..service() }, RecoveryRules::Unified);
     assert!(!server.exit_after(2_000, 0));
     assert_eq!(server.recovery_ms(), Some(4_000));
 }
@@ -159,8 +164,8 @@ fn only_a_service_without_ports_is_a_periodic_job_and_it_stays_ready_between_its
 #[test]
 fn a_short_job_is_periodic_if_its_restart_policy_has_the_pause() {
     let limits = RestartLimits { count: None, delay: Duration::from_secs(5), window: None };
-    let mut job = Node::new(NodePolicy { restart_limits: Some(limits), ..service() }, Rules::Unified);
-    let reaction = job.on(Event::Exit { code: 0, ending: "exited" });
+    let mut job = Node::new(NodePolicy { restart_limits: Some(limits), ..service() }, RecoveryRules::Unified);
+    let reaction = job.on(ServerEvent::Exit { code: 0, ending: "exited" });
     assert!(reaction.became_ready && job.reboot());
     assert_eq!(reaction.restart_delay, Some(limits.delay));
 }
@@ -168,28 +173,34 @@ fn a_short_job_is_periodic_if_its_restart_policy_has_the_pause() {
 #[test]
 fn a_policy_with_a_count_refuses_the_next_restart() {
     let limits = RestartLimits { count: Some(1), delay: Duration::ZERO, window: None };
-    let mut node = Node::new(NodePolicy { restart_limits: Some(limits), ..service() }, Rules::Unified);
+    let mut node = Node::new(NodePolicy { restart_limits: Some(limits), ..service() }, RecoveryRules::Unified);
     node.exit_after(10, 1);
-    assert!(!node.on(Event::Exit { code: 1, ending: "exited" }).restarts);
+    assert!(!node.on(ServerEvent::Exit { code: 1, ending: "exited" }).restarts);
     assert_eq!(node.facts, ["has used up the restarts that its policy allows"]);
 }
 
 #[test]
 fn a_probe_counts_only_after_the_probation() {
-    let mut node = Node::new(NodePolicy { ready: Some(Readiness::Probe("healthcheck")), ..service() }, Rules::Unified);
+    let mut node =
+        Node::new(NodePolicy { ready: Some(Readiness::Probe("healthcheck")), ..service() }, RecoveryRules::Unified);
     node.exit_after(3_000, 1);
-    assert_eq!(node.on(Event::Probe(Verdict::Passed)).probe_at, Some(Time::from_duration(Duration::from_secs(6))));
+    assert_eq!(
+        node.on(ServerEvent::Probe(ReadinessResult::Passed)).probe_at,
+        Some(Time::from_duration(Duration::from_secs(6)))
+    );
     node.wait(6_000);
-    assert!(node.on(Event::Probe(Verdict::Passed)).became_ready);
+    assert!(node.on(ServerEvent::Probe(ReadinessResult::Passed)).became_ready);
 }
 
 #[test]
 fn the_crash_of_a_child_ends_a_try_and_a_kill_does_not() {
-    for (rules, signal, expected_ms) in
-        [(Rules::Unified, SIGSEGV, 10_000), (Rules::Unified, 9, 0), (Rules::OfFiles, SIGSEGV, 0)]
-    {
+    for (rules, signal, expected_ms) in [
+        (RecoveryRules::Unified, SIGSEGV, 10_000),
+        (RecoveryRules::Unified, 9, 0),
+        (RecoveryRules::OfFiles, SIGSEGV, 0),
+    ] {
         let mut node = Node::new(policy(None), rules);
-        node.on(Event::Child(Child::Killed { id: 2, name: "worker".into(), signal }));
+        node.on(ServerEvent::Child(Child::Killed { id: 2, name: "worker".into(), signal }));
         assert_eq!(node.recovery_ms(), Some(expected_ms));
     }
 }
@@ -197,15 +208,15 @@ fn the_crash_of_a_child_ends_a_try_and_a_kill_does_not() {
 #[test]
 fn the_crash_of_a_child_counts_while_the_server_does_not_listen_yet() {
     for (start_ms, expected_ms) in [(2_000, 7_999), (55_000, 0)] {
-        let mut node = Node::new(policy(Some(Readiness::Sign(Sign::Port(80)))), Rules::Unified);
-        node.on(Event::OpenPorts(vec![PORT]));
+        let mut node = Node::new(policy(Some(Readiness::Sign(ReadySignal::Port(80)))), RecoveryRules::Unified);
+        node.on(ServerEvent::OpenPorts(vec![PORT]));
         node.wait(3_000);
         node.reboot();
-        node.on(Event::Child(Child::Killed { id: 2, name: "worker".into(), signal: SIGSEGV }));
+        node.on(ServerEvent::Child(Child::Killed { id: 2, name: "worker".into(), signal: SIGSEGV }));
         node.wait(start_ms);
         let closed = NodeCondition::ClosedPorts { ports: "port 80".into(), wrong_port: None };
         assert_eq!(node.history.condition(), Some(closed));
-        node.on(Event::OpenPorts(vec![PORT]));
+        node.on(ServerEvent::OpenPorts(vec![PORT]));
         node.wait(1);
         assert_eq!(node.recovery_ms(), Some(expected_ms));
     }
@@ -213,14 +224,14 @@ fn the_crash_of_a_child_counts_while_the_server_does_not_listen_yet() {
 
 #[test]
 fn a_temporary_server_does_not_end_the_wait_after_an_early_crash() {
-    let mut node = Node::new(policy(Some(Readiness::Sign(Sign::Port(80)))), Rules::Unified);
-    node.on(Event::OpenPorts(vec![PORT]));
+    let mut node = Node::new(policy(Some(Readiness::Sign(ReadySignal::Port(80)))), RecoveryRules::Unified);
+    node.on(ServerEvent::OpenPorts(vec![PORT]));
     node.wait(3_000);
     node.reboot();
-    node.on(Event::Child(Child::Killed { id: 2, name: "worker".into(), signal: SIGSEGV }));
+    node.on(ServerEvent::Child(Child::Killed { id: 2, name: "worker".into(), signal: SIGSEGV }));
     for open in [vec![PORT], vec![], vec![PORT]] {
         node.wait(500);
-        node.on(Event::OpenPorts(open));
+        node.on(ServerEvent::OpenPorts(open));
     }
     assert_eq!(node.recovery_ms(), Some(8_500));
 }
@@ -228,7 +239,7 @@ fn a_temporary_server_does_not_end_the_wait_after_an_early_crash() {
 #[test]
 fn the_exit_code_of_a_child_counts_only_if_a_worker_is_down() {
     let check = |expected_ms, after_reboot: &dyn Fn(&mut Node)| {
-        let mut node = Node::new(policy(None), Rules::Unified);
+        let mut node = Node::new(policy(None), RecoveryRules::Unified);
         node.start_child(2, "python worker");
         node.wait(3_000);
         node.reboot();
@@ -261,7 +272,7 @@ fn the_exit_code_of_a_child_counts_only_if_a_worker_is_down() {
 #[test]
 fn a_command_is_no_worker_if_it_has_failed_without_faults_or_began_during_them() {
     for has_failed_before in [true, false] {
-        let mut node = Node::new(policy(None), Rules::Unified);
+        let mut node = Node::new(policy(None), RecoveryRules::Unified);
         match has_failed_before {
             true => node.run_child("wget next", 10, 1),
             false => node.wait(1_000),

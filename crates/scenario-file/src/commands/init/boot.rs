@@ -7,15 +7,15 @@ use campaign::plain;
 use programs::internal::host::real_files::WITHOUT_DATA;
 
 use super::InitError;
-use super::draft::Draft;
-use super::survey::{EPHEMERAL, Survey};
+use super::draft::ScenarioDraft;
+use super::survey::{BootObservations, EPHEMERAL};
 use crate::file::Error;
 
 /// A server stops at the first folder or file that it misses, so each one costs a boot or two.
 const BOOTS_MAX: usize = 12;
 
 /// Boots the server, and gives the draft the folders and the files that it needs.
-pub(super) fn boot(draft: &mut Draft) -> Result<Survey, Error> {
+pub(super) fn boot(draft: &mut ScenarioDraft) -> Result<BootObservations, Error> {
     let survey = add_folders(draft)?;
     // The server has started without these files. A binary file, or one that the server writes, is left over from a manual run.
     let is_input =
@@ -28,8 +28,8 @@ pub(super) fn boot(draft: &mut Draft) -> Result<Survey, Error> {
     Ok(survey)
 }
 
-fn add_folders(draft: &mut Draft) -> Result<Survey, Error> {
-    let mut survey = Survey::of(draft)?;
+fn add_folders(draft: &mut ScenarioDraft) -> Result<BootObservations, Error> {
+    let mut survey = BootObservations::of(draft)?;
     let Some(first) = survey.failure.clone() else { return Ok(survey) };
     for _ in 1..BOOTS_MAX {
         if survey.hidden.iter().filter(|name| draft.provide(name)).count() == 0 {
@@ -39,7 +39,7 @@ fn add_folders(draft: &mut Draft) -> Result<Survey, Error> {
             }
             draft.folders.extend(missed);
         }
-        survey = Survey::of(draft)?;
+        survey = BootObservations::of(draft)?;
         if survey.failure.is_none() {
             return Ok(survey);
         }
@@ -54,11 +54,11 @@ fn add_folders(draft: &mut Draft) -> Result<Survey, Error> {
 }
 
 /// The parts of the arguments that can be paths, as in `--dir /data` and `--dir=/data`.
-fn values(draft: &Draft) -> impl Iterator<Item = &Path> {
+fn values(draft: &ScenarioDraft) -> impl Iterator<Item = &Path> {
     draft.words[1..].iter().filter_map(|word| word.rsplit('=').next()).filter(|value| !value.is_empty()).map(Path::new)
 }
 
-fn missed_folders(draft: &Draft, survey: &Survey) -> BTreeSet<String> {
+fn missed_folders(draft: &ScenarioDraft, survey: &BootObservations) -> BTreeSet<String> {
     let filled = |value: &Path| {
         let numbers = (1..=draft.count).map(|number| number.to_string());
         Vec::from_iter(numbers.map(|number| {
@@ -82,9 +82,9 @@ fn missed_folders(draft: &Draft, survey: &Survey) -> BTreeSet<String> {
 }
 
 /// Hides these real folders, if the server boots without their data.
-fn hide(draft: &mut Draft, real: &BTreeSet<String>) -> Result<(), Error> {
+fn hide(draft: &mut ScenarioDraft, real: &BTreeSet<String>) -> Result<(), Error> {
     for folder in outermost(real) {
-        if draft.folders.insert(folder.clone()) && Survey::of(draft)?.failure.is_some() {
+        if draft.folders.insert(folder.clone()) && BootObservations::of(draft)?.failure.is_some() {
             draft.folders.remove(folder);
             draft.keys += &format!(
                 "# The server reads the real data in {}. Add that to `folders`, and create it with `init = [...]`.\n",
@@ -99,7 +99,7 @@ fn hide(draft: &mut Draft, real: &BTreeSet<String>) -> Result<(), Error> {
 }
 
 /// Guesses the port for clients. Those for peers and for metrics are mostly higher.
-pub(super) fn likely_port(draft: &Draft, survey: &Survey) -> u16 {
+pub(super) fn likely_port(draft: &ScenarioDraft, survey: &BootObservations) -> u16 {
     let numbers = || draft.words.iter().flat_map(|word| word.split(|letter: char| !letter.is_ascii_digit()));
     let ranks = survey.sockets.iter().map(|(address, is_tcp)| {
         let (port, is_named) = (address.port(), numbers().any(|number| number.parse() == Ok(address.port())));
@@ -109,7 +109,7 @@ pub(super) fn likely_port(draft: &Draft, survey: &Survey) -> u16 {
 }
 
 /// Returns the first lines of the report.
-pub(super) fn findings(draft: &Draft, survey: &Survey, port: u16) -> Vec<String> {
+pub(super) fn findings(draft: &ScenarioDraft, survey: &BootObservations, port: u16) -> Vec<String> {
     let joined = |texts: BTreeSet<String>| Vec::from_iter(texts).join(", ");
     let sockets =
         survey.sockets.iter().map(|(address, is_tcp)| format!("{address}{}", if *is_tcp { "" } else { " (UDP)" }));

@@ -6,23 +6,23 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use campaign::internal::shell_quoted;
-use programs::internal::stock::{DiskNeed, Refusal, Stock};
+use programs::internal::stock::{DiskAssumption, KnownStartFailure, StockDatabase};
 
 use crate::file::{Error, ScenarioFile};
-use crate::inputs::{self, Inputs};
+use crate::inputs::{self, InputFiles};
 use crate::model::template::Template;
 
 /// The extensions of the modules of an interpreter.
 const SOURCES: [&str; 8] = ["py", "js", "mjs", "cjs", "ts", "rb", "php", "lua"];
 
 #[derive(Clone, Default)]
-pub(super) struct Draft {
+pub(super) struct ScenarioDraft {
     pub(super) path: PathBuf,
     pub(super) group: String,
     pub(super) count: u16,
     /// The user's command.
     pub(super) words: Vec<String>,
-    pub(super) added: Vec<Addition>,
+    pub(super) added: Vec<AddedArguments>,
     pub(super) folders: BTreeSet<String>,
     /// The files that no whole word names.
     pub(super) copies: BTreeSet<String>,
@@ -37,7 +37,7 @@ pub(super) struct Draft {
     /// A line of output takes the place of the port.
     pub(super) ready_line: Option<&'static str>,
     pub(super) ready_port: Option<u16>,
-    pub(super) replicas: Option<Replicas>,
+    pub(super) replicas: Option<ReplicaGroup>,
     pub(super) clients: String,
     pub(super) known: String,
     pub(super) warnings: Vec<String>,
@@ -45,7 +45,7 @@ pub(super) struct Draft {
 
 /// Further arguments of the server.
 #[derive(Clone)]
-pub(super) struct Addition {
+pub(super) struct AddedArguments {
     pub(super) words: Vec<String>,
     /// A sentence.
     pub(super) reason: &'static str,
@@ -53,29 +53,29 @@ pub(super) struct Addition {
 
 /// A second group, with the same command.
 #[derive(Clone)]
-pub(super) struct Replicas {
+pub(super) struct ReplicaGroup {
     pub(super) group: String,
     pub(super) count: u16,
-    pub(super) added: Vec<Addition>,
+    pub(super) added: Vec<AddedArguments>,
     pub(super) init: String,
 }
 
 /// The clients for a protocol.
-pub(super) struct Clients {
+pub(super) struct DraftClients {
     pub(super) table: String,
     /// What a campaign then checks, for the report.
     pub(super) tests: &'static str,
 }
 
-impl Addition {
-    pub(super) fn new(words: &[&str], reason: &'static str) -> Addition {
-        Addition { words: words.iter().map(ToString::to_string).collect(), reason }
+impl AddedArguments {
+    pub(super) fn new(words: &[&str], reason: &'static str) -> AddedArguments {
+        AddedArguments { words: words.iter().map(ToString::to_string).collect(), reason }
     }
 }
 
-impl Draft {
-    pub(super) fn new(path: PathBuf, group: String, words: Vec<String>, count: u16) -> Draft {
-        let mut draft = Draft { path, group, count, words, ..Draft::default() };
+impl ScenarioDraft {
+    pub(super) fn new(path: PathBuf, group: String, words: Vec<String>, count: u16) -> ScenarioDraft {
+        let mut draft = ScenarioDraft { path, group, count, words, ..ScenarioDraft::default() };
         for word in draft.words.clone().iter().skip(1) {
             word.split_once('=').into_iter().for_each(|(_, value)| draft.copy(value));
         }
@@ -83,21 +83,21 @@ impl Draft {
     }
 
     pub(super) fn add(&mut self, words: &[&str], reason: &'static str) {
-        self.added.push(Addition::new(words, reason));
+        self.added.push(AddedArguments::new(words, reason));
     }
 
     /// Adds what a stock database assumes of its disk, and its known failure. The scenario also lacks the faults `without`.
-    pub(super) fn assume(&mut self, stock: &Stock, without: &[&str]) {
+    pub(super) fn assume(&mut self, stock: &StockDatabase, without: &[&str]) {
         let mut without = without.to_vec();
         _ = writeln!(self.settings, "# {}", stock.disk_reason);
         match stock.disk {
-            DiskNeed::Ext4 => self.settings += "faults.crash_model = \"ext4\"\n",
-            DiskNeed::AtomicSectors => without.insert(0, "torn_write"),
+            DiskAssumption::Ext4 => self.settings += "faults.crash_model = \"ext4\"\n",
+            DiskAssumption::AtomicSectors => without.insert(0, "torn_write"),
         }
         if !without.is_empty() {
             _ = writeln!(self.settings, "faults.without = {without:?}");
         }
-        if let Some(Refusal { name, reason, outputs }) = &stock.refusal {
+        if let Some(KnownStartFailure { name, reason, outputs }) = &stock.refusal {
             self.known = format!(
                 "# This happens with all syncs too, and loses no data. Any other failure fails the campaign.\n\
                  [known.{name}]\nreason = \"{reason}\"\nproperty = \"stopped\"\noutput = '{}'\n",
@@ -116,7 +116,8 @@ impl Draft {
     pub(super) fn provide(&mut self, name: &str) -> bool {
         let is_source =
             |name: &String| Path::new(name).extension().is_some_and(|end| SOURCES.iter().any(|it| end == *it));
-        let mut more = Draft { copies: self.copies.iter().cloned().chain([name.to_owned()]).collect(), ..self.clone() };
+        let mut more =
+            ScenarioDraft { copies: self.copies.iter().cloned().chain([name.to_owned()]).collect(), ..self.clone() };
         // A program fails at its first missing module, and each further one would cost a boot.
         let names = fs::read_dir(self.folder())
             .into_iter()
@@ -170,8 +171,8 @@ impl Draft {
         std::path::absolute(&self.path).ok().and_then(|path| path.parent().map(Path::to_owned)).unwrap_or_default()
     }
 
-    fn inputs(&self) -> Inputs {
-        Inputs::in_folder(self.folder())
+    fn inputs(&self) -> InputFiles {
+        InputFiles::in_folder(self.folder())
     }
 
     /// The names of all groups, as the hosts of a URL.
@@ -182,7 +183,7 @@ impl Draft {
 
     /// Returns a line of the report for each addition to the command.
     pub(super) fn changes(&self) -> Vec<String> {
-        let line = |added: &Addition, place: &str| {
+        let line = |added: &AddedArguments, place: &str| {
             let words = added.words.iter().map(|word| shell_quoted(Path::new(word)));
             format!("added:   {}{place}", Vec::from_iter(words).join(" "))
         };
@@ -208,7 +209,7 @@ impl Draft {
         Vec::from_iter(parts.into_iter().filter(|part| !part.is_empty())).join("\n")
     }
 
-    fn nodes(&self, group: &str, count: u16, init: &str, own: &[Addition]) -> String {
+    fn nodes(&self, group: &str, count: u16, init: &str, own: &[AddedArguments]) -> String {
         let mut text = format!("[nodes.{group}]\n");
         if count > 1 {
             _ = writeln!(text, "count = {count}");
@@ -218,7 +219,7 @@ impl Draft {
             _ = writeln!(text, "command = [{}]", self.quoted(&self.words));
         } else {
             _ = writeln!(text, "command = [\n    {},", self.quoted(&self.words));
-            for Addition { words, reason } in self.added.iter().chain(own) {
+            for AddedArguments { words, reason } in self.added.iter().chain(own) {
                 _ = writeln!(text, "    # {reason}\n    {},", self.quoted(words));
             }
             text += "]\n";

@@ -1,12 +1,12 @@
 //! The scenario for a server with an unknown API over HTTP.
 
-use super::draft::{Clients, Draft, string};
+use super::draft::{DraftClients, ScenarioDraft, string};
 use super::trial;
 use crate::file::Error;
 use crate::model::traffic::PATHS_MAX;
 
 /// Gives the server the default traffic, on the pages that work.
-pub(super) fn finish(draft: &mut Draft, port: u16) -> Result<Clients, Error> {
+pub(super) fn finish(draft: &mut ScenarioDraft, port: u16) -> Result<DraftClients, Error> {
     let (mut paths, hidden) = trial::pages(draft, port)?;
     // A server of files opens them only for a request.
     if paths.is_empty() && hidden.iter().filter(|name| draft.provide(name)).count() > 0 {
@@ -43,5 +43,5 @@ pub(super) fn finish(draft: &mut Draft, port: u16) -> Result<Clients, Error> {
 "#,
         draft.hosts(port)
     );
-    Ok(Clients { table, tests })
+    Ok(DraftClients { table, tests })
 }

@@ -26,11 +26,11 @@ use std::path::{Path, PathBuf};
 use campaign::internal::shell_quoted;
 use campaign::plain;
 use clients::internal::Dialect;
-use programs::internal::launch::layout::Layout;
+use programs::internal::launch::layout::ClusterLayout;
 
-use self::draft::Draft;
+use self::draft::ScenarioDraft;
 pub use self::script::Language;
-use crate::file::{Cause, Error, ScenarioFile};
+use crate::file::{Error, ErrorCause, ScenarioFile};
 use crate::mistake::Problem;
 use crate::model::COUNT_MAX;
 
@@ -72,7 +72,7 @@ impl Init {
     /// Writes the files, and returns the report or the error. As with [`ScenarioFile::build`], a copy of this program never returns from this call.
     pub fn run(self) -> Result<String, String> {
         self.write().map_err(|error| match &*error.cause {
-            Cause::Init(InitError::Boot { clues, .. }) => {
+            ErrorCause::Init(InitError::Boot { clues, .. }) => {
                 clues.iter().fold(error.to_string(), |text, clue| format!("{text}\n  {}", plain(clue)))
             }
             _ => error.to_string(),
@@ -84,10 +84,10 @@ impl Init {
         let name = name_of(file.as_deref().unwrap_or(words[0].as_ref()));
         let path = file.unwrap_or_else(|| format!("{name}.toml").into());
         refuse_existing(&path)?;
-        let mut draft = Draft::new(path, group_in(&words).unwrap_or(name), words, nodes);
+        let mut draft = ScenarioDraft::new(path, group_in(&words).unwrap_or(name), words, nodes);
 
         // These servers cannot start, or no client could ask them for their protocol, unless we know them by name.
-        let postgres = postgres::Server::prepare(&mut draft);
+        let postgres = postgres::PostgresServer::prepare(&mut draft);
         redis::prepare(&mut draft);
         let survey = boot::boot(&mut draft)?;
         let (port, dialect) = match trial::probe(&draft, &survey)? {
@@ -156,7 +156,7 @@ fn group_in(words: &[String]) -> Option<String> {
 }
 
 fn is_group(name: &str) -> bool {
-    Layout::new(vec![(name.to_owned(), 1..=1)]).is_ok()
+    ClusterLayout::new(vec![(name.to_owned(), 1..=1)]).is_ok()
 }
 
 fn refuse_existing(path: &Path) -> Result<(), Error> {

@@ -7,7 +7,7 @@ use campaign::internal::map_of;
 use programs::internal::postgres::{INITDB_OPTIONS, newest_with};
 use programs::internal::stock::POSTGRES;
 
-use super::draft::{Clients, Draft, Replicas};
+use super::draft::{DraftClients, ReplicaGroup, ScenarioDraft};
 
 /// The short options with a value, and the setting of those that matter here.
 const WITH_VALUE: &str = "BcCdDfhkNprStW-";
@@ -23,13 +23,13 @@ const ACCESS: &str = r#"files."hba.conf" = "local all all trust\nhost all all al
 "#;
 
 /// A server whose data folder `initdb` creates.
-pub(super) struct Server {
+pub(super) struct PostgresServer {
     data: String,
 }
 
-impl Server {
+impl PostgresServer {
     /// Adds the set-up of the data folder, and what brings the server within reach of the clients.
-    pub(super) fn prepare(draft: &mut Draft) -> Option<Server> {
+    pub(super) fn prepare(draft: &mut ScenarioDraft) -> Option<PostgresServer> {
         if !POSTGRES.programs.contains(&draft.program().rsplit('-').next()?) {
             return None;
         }
@@ -76,10 +76,10 @@ impl Server {
         draft.keys += ACCESS;
         draft.folders.insert(data.clone());
         draft.count = 1;
-        Some(Server { data })
+        Some(PostgresServer { data })
     }
 
-    fn standbys(&self, draft: &Draft, port: u16, count: u16) -> Replicas {
+    fn standbys(&self, draft: &ScenarioDraft, port: u16, count: u16) -> ReplicaGroup {
         // The shell of a node has another `PATH`, and would find another version by a plain name.
         let tool =
             tool(draft, "pg_basebackup").and_then(|word| draft.executable(&word)?.into_os_string().into_string().ok());
@@ -104,12 +104,17 @@ impl Server {
             draft.quoted(source),
             draft.quoted(options),
         );
-        Replicas { group: format!("{}-standby", draft.group), count, added: Vec::new(), init }
+        ReplicaGroup { group: format!("{}-standby", draft.group), count, added: Vec::new(), init }
     }
 }
 
 /// Without a `server`, another database speaks the protocol, and the manual of PostgreSQL excuses nothing.
-pub(super) fn finish(draft: &mut Draft, server: Option<&Server>, port: u16, nodes: u16) -> Clients {
+pub(super) fn finish(
+    draft: &mut ScenarioDraft,
+    server: Option<&PostgresServer>,
+    port: u16,
+    nodes: u16,
+) -> DraftClients {
     if let Some(server) = server {
         draft.replicas = (nodes > 1).then(|| server.standbys(draft, port, nodes - 1));
         draft.settings += if nodes > 1 { REPLICATION } else { "" };
@@ -135,14 +140,14 @@ pub(super) fn finish(draft: &mut Draft, server: Option<&Server>, port: u16, node
     } else {
         "count = [3, 6]\ninterval = [\"20ms\", \"200ms\"]\n"
     };
-    Clients {
+    DraftClients {
         table: format!("[clients]\n{load}url = \"postgres://postgres@{}/postgres\"\n{model}", draft.hosts(port)),
         tests,
     }
 }
 
 /// The defaults are a gigabyte and five minutes, which no short run reaches. Both sizes must hold two segments.
-fn vary_thresholds(draft: &mut Draft) {
+fn vary_thresholds(draft: &mut ScenarioDraft) {
     let settings = settings(draft);
     if !settings.contains_key("max_wal_size") && !settings.contains_key("min_wal_size") {
         let words = ["-c", "max_wal_size={knob.wal_mb}MB", "-c", "min_wal_size=2MB"];
@@ -155,7 +160,7 @@ fn vary_thresholds(draft: &mut Draft) {
 }
 
 /// Returns the word for a program from beside the server. A plain name works on more machines than a path.
-fn tool(draft: &Draft, name: &str) -> Option<String> {
+fn tool(draft: &ScenarioDraft, name: &str) -> Option<String> {
     let server = &draft.words[0];
     let real = draft.executable(server)?.with_file_name(name).canonicalize().ok()?;
     let near = Path::new(server).with_file_name(name).into_os_string().into_string().ok()?;
@@ -167,7 +172,7 @@ fn newest_installed(name: &str) -> Option<String> {
 }
 
 /// Returns the settings of the command line, over those of the file that it names.
-fn settings(draft: &Draft) -> BTreeMap<String, String> {
+fn settings(draft: &ScenarioDraft) -> BTreeMap<String, String> {
     let setting = |name: &str, value: &str| (name.trim().to_lowercase().replace('-', "_"), value.to_owned());
     let (mut given, mut words) = (BTreeMap::new(), draft.words[1..].iter());
     while let Some(word) = words.next() {
@@ -196,7 +201,7 @@ mod tests {
     fn each_spelling_of_a_setting_is_read() {
         let words = "postgres -FD/data -p 1 -c Fsync=off --listen-addresses=a -h * -cssl=on -k";
         let settings =
-            settings(&Draft::new("s.toml".into(), "db".into(), words.split(' ').map(Into::into).collect(), 1));
+            settings(&ScenarioDraft::new("s.toml".into(), "db".into(), words.split(' ').map(Into::into).collect(), 1));
         let pairs = Vec::from_iter(settings.iter().map(|(name, value)| format!("{name}={value}")));
         assert_eq!(pairs, ["fsync=off", "listen_addresses=*", "pgdata=/data", "ssl=on"]);
     }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use programs::internal::stock::REDIS;
 
-use super::draft::{Addition, Clients, Draft, Replicas, percent_encoded};
+use super::draft::{AddedArguments, DraftClients, ReplicaGroup, ScenarioDraft, percent_encoded};
 use crate::model::template::Template;
 
 /// A file can include itself.
@@ -29,7 +29,7 @@ const UNSYNCED: &str =
     "expect a lost write: without `--appendonly yes --appendfsync always`, the server responds before it syncs";
 
 /// Adds what keeps the server in the foreground, within reach of the clients, and away from real data.
-pub(super) fn prepare(draft: &mut Draft) {
+pub(super) fn prepare(draft: &mut ScenarioDraft) {
     if !REDIS.programs.iter().any(|name| draft.program().starts_with(name)) {
         return;
     }
@@ -57,11 +57,11 @@ pub(super) fn prepare(draft: &mut Draft) {
     draft.folders.extend(folder.map(String::from));
 }
 
-pub(super) fn unprotect(draft: &mut Draft) {
+pub(super) fn unprotect(draft: &mut ScenarioDraft) {
     draft.add(&["--protected-mode", "no"], "Without a password, Redis refuses clients on other machines.");
 }
 
-pub(super) fn finish(draft: &mut Draft, port: u16) -> Clients {
+pub(super) fn finish(draft: &mut ScenarioDraft, port: u16) -> DraftClients {
     let config = Config::of(draft);
     let (user, password) = config.login();
     let login = password
@@ -79,15 +79,15 @@ pub(super) fn finish(draft: &mut Draft, port: u16) -> Clients {
     } else if draft.count > 1 {
         let primary = format!("{}1", draft.group);
         let mut added =
-            vec![Addition::new(&["--replicaof", &primary, &port.to_string()], "No replica is ever promoted.")];
+            vec![AddedArguments::new(&["--replicaof", &primary, &port.to_string()], "No replica is ever promoted.")];
         for (option, value, reason) in [
             ("--masteruser", user, "The user at the primary."),
             ("--masterauth", password, "The password of the primary."),
         ] {
-            added.extend(value.map(|value| Addition::new(&[option, &Template::escape_all(value)], reason)));
+            added.extend(value.map(|value| AddedArguments::new(&[option, &Template::escape_all(value)], reason)));
         }
         let group = format!("{}-replica", draft.group);
-        draft.replicas = Some(Replicas { group, count: draft.count - 1, added, init: String::new() });
+        draft.replicas = Some(ReplicaGroup { group, count: draft.count - 1, added, init: String::new() });
         draft.count = 1;
         draft.settings += REPLICATION;
     }
@@ -98,11 +98,11 @@ pub(super) fn finish(draft: &mut Draft, port: u16) -> Clients {
     };
     let url = format!("redis://{}{}", login.unwrap_or_default(), draft.hosts(port));
     let table = format!("[clients]\ncount = [2, 4]\nurl = \"{url}\"\n{model}");
-    Clients { table, tests }
+    DraftClients { table, tests }
 }
 
 /// The defaults are megabytes, which no short run reaches.
-fn vary_thresholds(draft: &mut Draft, config: &Config) {
+fn vary_thresholds(draft: &mut ScenarioDraft, config: &Config) {
     if config.is_on("appendonly") && config.value("auto-aof-rewrite-min-size").is_none() {
         let words = ["--auto-aof-rewrite-min-size", "{knob.rewrite_kb}kb"];
         draft.vary("rewrite_kb", [1, 128], &words, "A small threshold lets short runs rewrite the log.");
@@ -118,7 +118,7 @@ fn vary_thresholds(draft: &mut Draft, config: &Config) {
 struct Config(Vec<(String, Vec<String>)>);
 
 impl Config {
-    fn of(draft: &Draft) -> Config {
+    fn of(draft: &ScenarioDraft) -> Config {
         let (mut config, mut includes) = (Config::default(), 0);
         let mut lines: Vec<Vec<String>> = Vec::new();
         for word in &draft.words[1..] {
@@ -232,7 +232,7 @@ mod tests {
             ("--appendonly yes --appendfsync ALWAYS", false),
         ] {
             let words = format!("valkey-server {options}").split(' ').map(String::from).collect();
-            let mut draft = Draft::new("s.toml".into(), "db".into(), words, 1);
+            let mut draft = ScenarioDraft::new("s.toml".into(), "db".into(), words, 1);
             finish(&mut draft, 6379);
             assert_eq!(draft.warnings == [UNSYNCED], warns, "{options}");
         }
@@ -248,7 +248,11 @@ mod tests {
             ("--requirepass a --user default on nopass +@all", (None, None)),
         ] {
             let words = format!("redis-server {options}").split(' ').map(String::from).collect();
-            assert_eq!(Config::of(&Draft::new("s.toml".into(), "db".into(), words, 1)).login(), login, "{options}");
+            assert_eq!(
+                Config::of(&ScenarioDraft::new("s.toml".into(), "db".into(), words, 1)).login(),
+                login,
+                "{options}"
+            );
         }
     }
 }

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::draft::Draft;
+use super::draft::ScenarioDraft;
 use super::{create, name_of, refuse_existing};
 use crate::file::Error;
 
@@ -20,7 +20,7 @@ pub enum Language {
 }
 
 /// Writes the scenario and its client, and returns the path of the client.
-pub(super) fn write(draft: &mut Draft, language: Language, port: u16) -> Result<PathBuf, Error> {
+pub(super) fn write(draft: &mut ScenarioDraft, language: Language, port: u16) -> Result<PathBuf, Error> {
     let stem = name_of(&draft.path);
     let (name, text) = match language {
         Language::Python => (format!("{stem}-client.py"), include_str!("client.py")),

@@ -9,11 +9,11 @@ use std::time::Duration;
 
 use os::message::Output;
 use programs::internal::diagnostics::ending::{after_line, shortened};
-use programs::internal::diagnostics::streams::Streams;
+use programs::internal::diagnostics::streams::LineBuffers;
 use programs::internal::host::listener::{OutputEvent, OutputListener};
 use sim::{ABSENT_PREFIX, HALTED, Hex, NodeId, Time};
 
-use super::draft::Draft;
+use super::draft::ScenarioDraft;
 use crate::file::Error;
 
 /// The time for the first port.
@@ -29,7 +29,7 @@ const LOG_LINES_MAX: usize = 15;
 pub(super) const EPHEMERAL: RangeInclusive<u16> = 32_768..=60_999;
 
 #[derive(Default)]
-pub(super) struct Survey {
+pub(super) struct BootObservations {
     /// Each address of the first node in the order of time, and whether it is one of TCP.
     pub(super) sockets: Vec<(SocketAddr, bool)>,
     /// The files and folders that the server has created, but not all of them.
@@ -47,15 +47,15 @@ pub(super) struct Survey {
     pub(super) failure: Option<String>,
     /// The calls that the simulated Linux lacks.
     absent: Vec<String>,
-    logs: BTreeMap<NodeId, Log>,
+    logs: BTreeMap<NodeId, RecentLog>,
     /// The node whose program has ended last.
     ended: Option<NodeId>,
     ends_at: Option<Time>,
 }
 
 #[derive(Default)]
-struct Log {
-    begun: Streams,
+struct RecentLog {
+    begun: LineBuffers,
     lines: VecDeque<String>,
 }
 
@@ -73,11 +73,11 @@ fn may_create(call: &str) -> bool {
     call.starts_with("open") && flags.is_some_and(|flags| flags & O_CREAT != 0)
 }
 
-impl Survey {
+impl BootObservations {
     /// Boots the nodes of a draft without clients.
-    pub(super) fn of(draft: &Draft) -> Result<Survey, Error> {
-        let file = Draft { settings: format!("duration = \"{PATIENCE:?}\"\n"), ..draft.clone() }.file()?;
-        let survey = Arc::new(Mutex::new(Survey::default()));
+    pub(super) fn of(draft: &ScenarioDraft) -> Result<BootObservations, Error> {
+        let file = ScenarioDraft { settings: format!("duration = \"{PATIENCE:?}\"\n"), ..draft.clone() }.file()?;
+        let survey = Arc::new(Mutex::new(BootObservations::default()));
         let shared = Arc::clone(&survey);
         let watch = move |id, time, event: OutputEvent<'_>| {
             shared.lock().unwrap_or_else(PoisonError::into_inner).note(id, time, event)
@@ -85,14 +85,17 @@ impl Survey {
         let (_, outcome) =
             file.run_calmly(Hex(1), OutputListener { traces_calls: true, watch: Box::new(watch) }, &mut |_| ());
         let mut survey = mem::take(&mut *survey.lock().unwrap_or_else(PoisonError::into_inner));
-        survey.logs.values_mut().for_each(|Log { begun, lines }| begun.flush(|_, line| remember(lines, line)));
+        survey.logs.values_mut().for_each(|RecentLog { begun, lines }| begun.flush(|_, line| remember(lines, line)));
         survey.absent =
             outcome.reached.keys().filter_map(|label| label.strip_prefix(ABSENT_PREFIX)).map(Into::into).collect();
         let violation = outcome.violation().filter(|violation| violation.signature != HALTED);
         let violation = violation.map(|violation| violation.explanation.trim_start_matches("n1 ").replace('\n', " "));
         let silence = survey.sockets.is_empty().then(|| format!("did not listen on any port within {PATIENCE:?}"));
         let failure = survey.failure.take().or(violation).or(silence);
-        Ok(Survey { failure: failure.map(|failure| failure + &after_line(survey.log().last().cloned())), ..survey })
+        Ok(BootObservations {
+            failure: failure.map(|failure| failure + &after_line(survey.log().last().cloned())),
+            ..survey
+        })
     }
 
     /// Returns the lines that may explain its failure. That quotes the last line of the log already.
@@ -111,15 +114,15 @@ impl Survey {
         match event {
             // The run has started again, or `init` has ended.
             OutputEvent::Boot(_) if is_first && self.logs.contains_key(&id) => {
-                *self = Survey { logs: [(id, Log::default())].into(), ..Survey::default() }
+                *self = BootObservations { logs: [(id, RecentLog::default())].into(), ..BootObservations::default() }
             }
-            OutputEvent::Boot(_) => _ = self.logs.insert(id, Log::default()),
+            OutputEvent::Boot(_) => _ = self.logs.insert(id, RecentLog::default()),
             OutputEvent::Write(path, true) => {
                 self.real_data.extend(path.rsplit_once('/').map(|(folder, _)| folder.to_owned()))
             }
             OutputEvent::Write(path, false) => _ = self.created.insert(path.to_owned()),
             OutputEvent::Output(Output::Print(stream, text)) => {
-                let Log { begun, lines } = self.logs.entry(id).or_default();
+                let RecentLog { begun, lines } = self.logs.entry(id).or_default();
                 begun.split(*stream, text, |line| remember(lines, line));
             }
             // A resolver binds such a port too.

@@ -10,17 +10,17 @@ use programs::internal::host::listener::{OutputEvent, OutputListener};
 use sim::{Hex, NodeId};
 
 use super::boot::likely_port;
-use super::draft::Draft;
-use super::survey::Survey;
+use super::draft::ScenarioDraft;
+use super::survey::BootObservations;
 use crate::file::Error;
 use crate::model::clients::ClientProgram;
-use crate::model::traffic::Site;
+use crate::model::traffic::PublishedPort;
 
 /// Each silent port costs some virtual seconds.
 const PORTS_MAX: usize = 4;
 
 /// Asks the ports of the first node. Returns the one for clients, with its protocol.
-pub(super) fn probe(draft: &Draft, survey: &Survey) -> Result<(u16, Option<Dialect>), Error> {
+pub(super) fn probe(draft: &ScenarioDraft, survey: &BootObservations) -> Result<(u16, Option<Dialect>), Error> {
     let likely = likely_port(draft, survey);
     let reachable = survey.sockets.iter().filter(|(address, is_tcp)| *is_tcp && !address.ip().is_loopback());
     let ports = BTreeSet::from_iter(reachable.map(|(address, _)| (address.port() != likely, address.port())));
@@ -53,9 +53,9 @@ pub(super) fn probe(draft: &Draft, survey: &Survey) -> Result<(u16, Option<Diale
 }
 
 /// Returns the paths that the default traffic finds on a port, and the names beside the scenario that the server has missed meanwhile.
-pub(super) fn pages(draft: &Draft, port: u16) -> Result<(Vec<String>, BTreeSet<String>), Error> {
+pub(super) fn pages(draft: &ScenarioDraft, port: u16) -> Result<(Vec<String>, BTreeSet<String>), Error> {
     let mut file = draft.file()?;
-    let sites = file.description.layout.members(0).map(|node| Site::plain(node, port, 0)).collect();
+    let sites = file.description.layout.members(0).map(|node| PublishedPort::plain(node, port, 0)).collect();
     file.description.add_traffic(sites);
     let found = Arc::new(Mutex::new((Vec::new(), BTreeSet::new())));
     let shared = Arc::clone(&found);
@@ -74,7 +74,7 @@ pub(super) fn pages(draft: &Draft, port: u16) -> Result<(Vec<String>, BTreeSet<S
 }
 
 /// Runs the finished scenario as `squall run` does, and returns its failure.
-pub(super) fn rehearse(draft: &Draft) -> Result<Option<String>, Error> {
+pub(super) fn rehearse(draft: &ScenarioDraft) -> Result<Option<String>, Error> {
     let listener = OutputListener { traces_calls: false, watch: Box::new(|_, _, _| ()) };
     let (_, outcome) = draft.file()?.run_calmly(Hex(1), listener, &mut |_| ());
     Ok(outcome.violation().map(|violation| mistake_of(violation).unwrap_or(&violation.explanation).replace('\n', " ")))

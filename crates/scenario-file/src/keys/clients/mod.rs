@@ -10,39 +10,39 @@ use campaign::internal::map_of;
 use clients::internal::{Scheme, Url};
 use oracle::isolation::Level;
 use oracle::messages::Delivery;
-use programs::internal::launch::layout::Layout;
+use programs::internal::launch::layout::ClusterLayout;
 use sim::{HeavyLoad, NodeId};
 
 use self::built_in::RequestKeys;
-use super::limits::{LimitKeys, Size};
-use super::machine::{Machine, MachineKeys, Scope};
-use super::table::{Kind, Located, Table, tables, values};
-use super::tree::Node;
-use super::values::{Between, Count, Line, Map, OneOf, Within, words};
-use crate::mistake::{Mistake, Position};
+use super::limits::{ByteSize, LimitKeys};
+use super::machine::{MachineKeys, MachineSettings, PlaceholderScope};
+use super::table::{KeyTable, Located, ValueParser, tables, values};
+use super::tree::SyntaxNode;
+use super::values::{BoundedInteger, CommandWords, Count, Keyword, Map, ValueOrRange, words};
+use crate::mistake::{KeyPosition, Mistake};
 use crate::model::COUNT_MAX;
 use crate::model::clients::{ClientProgram, Clients, Model, OPERATIONS_MAX, VALUE_BYTES_MAX, Workload};
 
 tables! {
     struct ClientKeys {
         /// The number of clients.
-        count: Between<Count> = 1,
+        count: ValueOrRange<Count> = 1,
         /// The service for a [built-in client](built-in-clients.md), such as `"redis://db"`, `"postgres://app:secret@db/shop"` or
         /// `"http://web:8080"`.
         url: Option<Url>,
         /// The [request](clients/http.md) for each verb of the model, if the `url` begins with `http://`.
         requests: Map<RequestKeys>,
         /// Or else a client of your own that carries out the operations of a `model`.
-        command: Option<Line>,
+        command: Option<CommandWords>,
         // It has a key of its own: a client that has only lost its `model` would read no operation, exit, and pass.
         /// Or else a client that [runs freely](scenario-files.md#scripts).
-        script: Option<Line>,
+        script: Option<CommandWords>,
         /// The [operations](scenario-files.md#clients-with-a-model) that the harness draws. With a `url`, the default is `"register"`.
-        model: Option<OneOf<Model>>,
+        model: Option<Keyword<Model>>,
         /// The promise for transactions. The models `list-append` and `registers` need this key.
-        isolation: Option<OneOf<Level>>,
+        isolation: Option<Keyword<Level>>,
         /// The promise for [messages](../guides/checking/messages.md). The model `messages` needs this key.
-        delivery: Option<OneOf<Delivery>>,
+        delivery: Option<Keyword<Delivery>>,
         /// Whether the messages of each key arrive in order. Each key then has one receiver.
         ordered: bool = false,
         /// The groups or nodes that the model [`replicated`](../guides/checking/replicated.md) reads. The default is the hosts of `url`, or
@@ -52,26 +52,26 @@ tables! {
         skip: Vec<String>,
         /// The [usual time](plans.md#load) between two operations of a client, which makes at most 100,000 operations. A script gets the time
         /// as `{interval_ms}`, and has no default.
-        interval: Between<Duration> = ["50ms", "1s"],
+        interval: ValueOrRange<Duration> = ["50ms", "1s"],
         // It is long enough for a program that waits a second or two itself, and then reports its error.
         /// The time limit for a response.
         timeout: Duration = "5s",
         /// Whether long faults also pause clients.
         pause: bool = true,
         /// The load of [heavy seeds](plans.md#heavy-seeds).
-        heavy: HeavyKeys,
+        heavy: HeavyLoadKeys,
         /// The [limits](scenario-files.md#limits) of each client.
         limits: LimitKeys,
     }
 
     /// A client may rely on its `count`, or on short values. So only the file can raise them.
-    struct HeavyKeys {
+    struct HeavyLoadKeys {
         /// The number of clients. The default is the highest `count`.
         count: Option<Count>,
         /// The operations of all clients together.
-        operations: Between<Within<u32, 1, { OPERATIONS_MAX as i64 }>> = [2000, 16000],
+        operations: ValueOrRange<BoundedInteger<u32, 1, { OPERATIONS_MAX as i64 }>> = [2000, 16000],
         /// The largest value, at most `"256KiB"`. Each seed draws a size for `{value_size}`, and for `put` and `swap` of the model `map`.
-        value_size: Size = 1,
+        value_size: ByteSize = 1,
     }
 }
 
@@ -107,11 +107,11 @@ impl ClientKeys {
     /// `at` is the table.
     pub(super) fn resolve(
         &self,
-        at: &Position,
+        at: &KeyPosition,
         keys: &MachineKeys,
-        machine: &Machine,
-        layout: &Layout,
-        scope: &mut Scope<'_>,
+        machine: &MachineSettings,
+        layout: &ClusterLayout,
+        scope: &mut PlaceholderScope<'_>,
     ) -> Result<Clients, Mistake> {
         let line = match (self.url.is_given, self.command.is_given, self.model.is_given, self.script.is_given) {
             (true, false, _, false) | (false, true, true, false) => &self.command,
@@ -136,7 +136,7 @@ impl ClientKeys {
         Ok(Clients { program, workload, interval_ms: self.interval_ms(), heavy, are_paused: *self.pause })
     }
 
-    fn workload(&self, layout: &Layout) -> Result<Option<Workload>, Mistake> {
+    fn workload(&self, layout: &ClusterLayout) -> Result<Option<Workload>, Mistake> {
         let (ClientKeys { isolation, delivery, ordered, skip, timeout, .. }, model) = (self, self.model());
         let has_messages = model == Some(Model::Messages);
         delivery
@@ -166,7 +166,7 @@ impl ClientKeys {
         }))
     }
 
-    fn replicas(&self, layout: &Layout) -> Result<BTreeMap<NodeId, String>, Mistake> {
+    fn replicas(&self, layout: &ClusterLayout) -> Result<BTreeMap<NodeId, String>, Mistake> {
         let (groups, nodes_named) = (Vec::from_iter(layout.names()), |name: &str| built_in::nodes_named(name, layout));
         let of_url = self.url.as_ref().map(|url| Vec::from_iter(url.hosts.iter().flat_map(|it| nodes_named(&it.name))));
         let expected = format!("some of the groups {groups:?}, or of their nodes");
@@ -188,7 +188,7 @@ impl ClientKeys {
     }
 }
 
-impl HeavyKeys {
+impl HeavyLoadKeys {
     /// `usual` is the highest number of clients in other seeds.
     fn load(&self, usual: u16) -> Result<HeavyLoad, Mistake> {
         let (count, size) = (self.count.unwrap_or(usual), &self.value_size);

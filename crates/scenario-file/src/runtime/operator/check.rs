@@ -3,15 +3,15 @@
 use os::message::{Job, JobId, JobOutput};
 use programs::internal::checks::activity;
 use programs::internal::context::ProgramContext;
-use programs::internal::host::supervisor::Order;
+use programs::internal::host::supervisor::SupervisorAction;
 use programs::internal::supervision::reported::state;
 use programs::internal::supervision::stages::POLL;
 use programs::internal::vocabulary::Vocabulary;
 use sim::{Io, Time};
 
 use super::tasks::FIRST_JOB;
-use super::transcript::Transcript;
-use crate::runtime::group::Servers;
+use super::transcript::JobOutputLog;
+use crate::runtime::group::ServerGroup;
 use crate::runtime::progress::{self, of_node};
 use crate::runtime::properties::{CHECK, CHECK_PASSED};
 use crate::runtime::view;
@@ -20,23 +20,23 @@ use crate::runtime::view;
 const JOB: JobId = JobId(FIRST_JOB.0 + (1 << 29));
 
 pub(crate) struct NodeCheck {
-    servers: Servers,
+    servers: ServerGroup,
     /// It has the spare nodes too, because the members can change during a boot.
     place: ProgramContext,
-    transcript: Option<Transcript>,
+    transcript: Option<JobOutputLog>,
     /// The next look for its turn, until it has started.
     pub(crate) deadline: Option<Time>,
 }
 
 impl NodeCheck {
     /// Returns none if the check runs elsewhere.
-    pub(crate) fn new(servers: &Servers, place: &ProgramContext, io: &Io<'_, Vocabulary>) -> Option<NodeCheck> {
+    pub(crate) fn new(servers: &ServerGroup, place: &ProgramContext, io: &Io<'_, Vocabulary>) -> Option<NodeCheck> {
         servers.check()?;
         of_node(io, |node| node.has_check = true);
         Some(NodeCheck { servers: servers.clone(), place: place.clone(), transcript: None, deadline: Some(io.now()) })
     }
 
-    pub(crate) fn act(&mut self, io: &Io<'_, Vocabulary>) -> Option<Order> {
+    pub(crate) fn act(&mut self, io: &Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         self.deadline.take()?;
         if !io.is_healed() {
             self.deadline = Some(progress::next_look(io));
@@ -48,10 +48,10 @@ impl NodeCheck {
             self.deadline = (!is_at_rest).then(|| io.now() + POLL);
             return None;
         }
-        self.transcript = Some(Transcript::new("check"));
+        self.transcript = Some(JobOutputLog::new("check"));
         activity::on_check(io);
         let words = self.servers.check()?.words(&view::of_operator(&self.place, io), io);
-        Some(Order::StartJob(Job { id: JOB, words }))
+        Some(SupervisorAction::StartJob(Job { id: JOB, words }))
     }
 
     /// Takes the output of any job.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use os::message::{Job, JobId, JobOutput};
-use programs::internal::host::supervisor::Order;
+use programs::internal::host::supervisor::SupervisorAction;
 use programs::internal::supervision::reported::state;
 use programs::internal::supervision::stages::POLL;
 use programs::internal::vocabulary::Vocabulary;
@@ -12,27 +12,27 @@ use sim::internal::revision;
 use sim::{Io, OPERATOR_FACT, Task, Time};
 
 use super::tasks::FIRST_JOB;
-use super::transcript::Transcript;
+use super::transcript::JobOutputLog;
 use super::{CANCELLED, goal_of_test};
-use crate::model::{Description, TEMPLATES};
+use crate::model::{ScenarioModel, TEMPLATES};
 use crate::runtime::progress::{self, TURN_ENDED};
 use crate::runtime::properties::COMMAND;
-use crate::runtime::turns::Turn;
+use crate::runtime::turns::TestCommandRun;
 
 /// The other jobs of the operator have the numbers before it.
 const FIRST_TEST: u32 = FIRST_JOB.0 + (1 << 30);
 
 pub(crate) struct TestCommands {
-    description: Arc<Description>,
-    jobs: BTreeMap<JobId, Running>,
+    description: Arc<ScenarioModel>,
+    jobs: BTreeMap<JobId, RunningCommand>,
     /// The time at which it kills the commands that have outlasted the heal.
     patient_until: Option<Time>,
     pub(crate) deadline: Option<Time>,
 }
 
-struct Running {
-    turn: Turn,
-    transcript: Transcript,
+struct RunningCommand {
+    turn: TestCommandRun,
+    transcript: JobOutputLog,
     /// Whether a fault may have killed one of its processes.
     is_disturbed: bool,
     is_killed: bool,
@@ -41,7 +41,7 @@ struct Running {
 }
 
 impl TestCommands {
-    pub(crate) fn new(description: &Arc<Description>) -> TestCommands {
+    pub(crate) fn new(description: &Arc<ScenarioModel>) -> TestCommands {
         TestCommands {
             description: Arc::clone(description),
             jobs: BTreeMap::new(),
@@ -70,7 +70,7 @@ impl TestCommands {
     }
 
     /// `is_ready` tells whether the program of this machine is.
-    pub(crate) fn act(&mut self, is_ready: bool, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    pub(crate) fn act(&mut self, is_ready: bool, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         let patience = (!self.description.tests.is_empty()).then_some(self.description.recover_within)?;
         let (is_involved, are_cancelled) =
             progress::with(io, |it| (it.turns.involves(io.id()), it.turns.are_cancelled()));
@@ -87,7 +87,7 @@ impl TestCommands {
         {
             job.is_killed = true;
             io.count(CANCELLED, 1);
-            return Some(Order::KillJob(*id));
+            return Some(SupervisorAction::KillJob(*id));
         }
         let turn = is_ready.then(|| progress::with(io, |progress| progress.start_turn(io.id())))??;
         // Only `squall run` starts a driver after the heal. It may have too little time left, so it gets no blame.
@@ -96,9 +96,15 @@ impl TestCommands {
         state(OPERATOR_FACT, 0, format_args!("starts `{}`", turn.name), io);
         self.jobs.insert(
             id,
-            Running { turn, transcript: Transcript::new(turn.name), is_disturbed: false, is_killed: false, must_end },
+            RunningCommand {
+                turn,
+                transcript: JobOutputLog::new(turn.name),
+                is_disturbed: false,
+                is_killed: false,
+                must_end,
+            },
         );
-        Some(Order::StartJob(Job { id, words: vec![format!("{TEMPLATES}/{}", turn.name)] }))
+        Some(SupervisorAction::StartJob(Job { id, words: vec![format!("{TEMPLATES}/{}", turn.name)] }))
     }
 
     /// Takes the output of any job.
@@ -107,7 +113,7 @@ impl TestCommands {
         else {
             return;
         };
-        let Running { turn: Turn { name, number, .. }, transcript, is_disturbed, is_killed, .. } =
+        let RunningCommand { turn: TestCommandRun { name, number, .. }, transcript, is_disturbed, is_killed, .. } =
             self.jobs.remove(&id).expect("it has just ended");
         // A shell may exit with 0 after the kill of its child.
         if is_killed || is_disturbed {

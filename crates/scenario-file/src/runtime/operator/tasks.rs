@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use os::message::{Job, JobId, JobOutput};
 use programs::internal::context::{ProgramContext, group_position, set_host};
-use programs::internal::host::supervisor::Order;
+use programs::internal::host::supervisor::SupervisorAction;
 use programs::internal::supervision::reported::state;
 use programs::internal::vocabulary::Vocabulary;
 use programs::internal::vocabulary::packet::address_of;
 use sim::{Io, NodeId, OPERATOR_FACT, Task, Time};
 
-use super::transcript::Transcript;
-use crate::model::Description;
-use crate::model::nodes::Members;
+use super::transcript::JobOutputLog;
+use crate::model::ScenarioModel;
+use crate::model::nodes::MembershipCommands;
 use crate::runtime::progress::{self, is_in_service};
 use crate::runtime::view;
 
@@ -23,38 +23,43 @@ pub(crate) const FIRST_JOB: JobId = JobId(1 << 31);
 /// The time between two tries to join.
 const RETRY: Duration = Duration::from_secs(2);
 
-pub(crate) struct Tasks {
-    description: Arc<Description>,
+pub(crate) struct OperatorTasks {
+    description: Arc<ScenarioModel>,
     /// It has the spare nodes too, because the members can change during a boot.
     place: ProgramContext,
-    open: Vec<Open>,
+    open: Vec<OpenTask>,
     next_job: JobId,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Purpose {
+enum TaskKind {
     Action(usize),
     Join,
     Remove(NodeId),
 }
 
-struct Open {
-    purpose: Purpose,
+struct OpenTask {
+    purpose: TaskKind,
     job: JobId,
-    stage: Stage,
-    transcript: Transcript,
+    stage: TaskStage,
+    transcript: JobOutputLog,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Stage {
+enum TaskStage {
     StartsAt(Time),
     RunsUntil(Time),
     Killed,
 }
 
-impl Tasks {
-    pub(crate) fn new(description: &Arc<Description>, place: &ProgramContext) -> Tasks {
-        Tasks { description: Arc::clone(description), place: place.clone(), open: Vec::new(), next_job: FIRST_JOB }
+impl OperatorTasks {
+    pub(crate) fn new(description: &Arc<ScenarioModel>, place: &ProgramContext) -> OperatorTasks {
+        OperatorTasks {
+            description: Arc::clone(description),
+            place: place.clone(),
+            open: Vec::new(),
+            next_job: FIRST_JOB,
+        }
     }
 
     /// Takes a task of the engine. `is_ready` tells whether the program of this machine is.
@@ -62,7 +67,7 @@ impl Tasks {
         match task {
             Task::Run(position) => {
                 // An edited plan can give a test command to a client.
-                let (Some(action), purpose) = (self.description.actions.get(position), Purpose::Action(position))
+                let (Some(action), purpose) = (self.description.actions.get(position), TaskKind::Action(position))
                 else {
                     return;
                 };
@@ -81,7 +86,7 @@ impl Tasks {
             }
             Task::Remove(id) => {
                 if progress::with(io, |progress| progress.changes.claim_removal(id, is_ready.then_some(io.id()))) {
-                    self.plan(Purpose::Remove(id), io.now(), io);
+                    self.plan(TaskKind::Remove(id), io.now(), io);
                 }
             }
             _ => unreachable!("the engine has no other task"),
@@ -93,7 +98,7 @@ impl Tasks {
         let has_command = self.members().is_some_and(|members| members.join.is_some());
         if has_command {
             progress::of_start(io, |node| node.missing = Some("did not finish its `members.join`".into()));
-            self.plan(Purpose::Join, io.now(), io);
+            self.plan(TaskKind::Join, io.now(), io);
         }
         !has_command
     }
@@ -103,51 +108,54 @@ impl Tasks {
     }
 
     pub(crate) fn deadline(&self) -> Option<Time> {
-        self.open.iter().filter_map(Open::deadline).min()
+        self.open.iter().filter_map(OpenTask::deadline).min()
     }
 
-    pub(crate) fn act(&mut self, io: &Io<'_, Vocabulary>) -> Option<Order> {
+    pub(crate) fn act(&mut self, io: &Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         let due = self.open.iter().position(|open| open.deadline().is_some_and(|deadline| deadline <= io.now()))?;
-        let Open { purpose, job: id, stage, .. } = self.open[due];
-        if let Stage::RunsUntil(_) = stage {
-            self.open[due].stage = Stage::Killed;
-            return Some(Order::KillJob(id));
+        let OpenTask { purpose, job: id, stage, .. } = self.open[due];
+        if let TaskStage::RunsUntil(_) = stage {
+            self.open[due].stage = TaskStage::Killed;
+            return Some(SupervisorAction::KillJob(id));
         }
         let (words, timeout) = self.command(purpose, io);
-        self.open[due].stage = Stage::RunsUntil(io.now() + timeout);
-        Some(Order::StartJob(Job { id, words }))
+        self.open[due].stage = TaskStage::RunsUntil(io.now() + timeout);
+        Some(SupervisorAction::StartJob(Job { id, words }))
     }
 
     /// Takes the output of any job. Returns whether this node has just joined.
     pub(crate) fn hear(&mut self, job: JobId, output: &JobOutput, io: &mut Io<'_, Vocabulary>) -> bool {
         let Some(position) = self.open.iter().position(|open| open.job == job) else { return false };
         let Some(code) = self.open[position].transcript.hear(output, &self.description, io) else { return false };
-        let Open { purpose, stage, transcript, .. } = self.open.remove(position);
+        let OpenTask { purpose, stage, transcript, .. } = self.open.remove(position);
         self.publish(io);
-        let ending =
-            if stage == Stage::Killed { "ran for its whole `timeout`".into() } else { format!("exited with {code}") };
+        let ending = if stage == TaskStage::Killed {
+            "ran for its whole `timeout`".into()
+        } else {
+            format!("exited with {code}")
+        };
         match code {
             0 => self.succeed(purpose, io),
             _ => self.fail(purpose, &(ending + &transcript.after_line()), io),
         }
-        code == 0 && purpose == Purpose::Join
+        code == 0 && purpose == TaskKind::Join
     }
 
-    fn members(&self) -> Option<&Members> {
+    fn members(&self) -> Option<&MembershipCommands> {
         self.description.nodes[group_position(&self.place)?].members.as_ref()
     }
 
-    fn plan(&mut self, purpose: Purpose, start: Time, io: &Io<'_, Vocabulary>) {
+    fn plan(&mut self, purpose: TaskKind, start: Time, io: &Io<'_, Vocabulary>) {
         let name = match purpose {
-            Purpose::Action(position) => &self.description.actions[position].name,
-            Purpose::Join => "members.join",
-            Purpose::Remove(_) => "members.leave",
+            TaskKind::Action(position) => &self.description.actions[position].name,
+            TaskKind::Join => "members.join",
+            TaskKind::Remove(_) => "members.leave",
         };
-        self.open.push(Open {
+        self.open.push(OpenTask {
             purpose,
             job: self.next_job,
-            stage: Stage::StartsAt(start),
-            transcript: Transcript::new(name),
+            stage: TaskStage::StartsAt(start),
+            transcript: JobOutputLog::new(name),
         });
         self.next_job.0 += 1;
         self.publish(io);
@@ -162,15 +170,15 @@ impl Tasks {
     }
 
     /// Returns the words of a job, and its timeout.
-    fn command(&self, purpose: Purpose, io: &Io<'_, Vocabulary>) -> (Vec<String>, Duration) {
+    fn command(&self, purpose: TaskKind, io: &Io<'_, Vocabulary>) -> (Vec<String>, Duration) {
         let mut place = view::of_operator(&self.place, io);
         let members = || self.members().expect("only a group with spare nodes changes");
         let (command, timeout) = match purpose {
-            Purpose::Action(position) => {
+            TaskKind::Action(position) => {
                 (&self.description.actions[position].command, self.description.actions[position].timeout)
             }
-            Purpose::Join => (members().join.as_ref().expect("the join has a command"), members().timeout),
-            Purpose::Remove(id) => {
+            TaskKind::Join => (members().join.as_ref().expect("the join has a command"), members().timeout),
+            TaskKind::Remove(id) => {
                 let host = place.nodes().iter().find(|host| host.address == address_of(id));
                 let host = host.expect("the case has this node").clone();
                 set_host(&mut place, host);
@@ -180,15 +188,15 @@ impl Tasks {
         (command.words(&place, io), timeout)
     }
 
-    fn succeed(&self, purpose: Purpose, io: &mut Io<'_, Vocabulary>) {
+    fn succeed(&self, purpose: TaskKind, io: &mut Io<'_, Vocabulary>) {
         match purpose {
-            Purpose::Action(position) => {
+            TaskKind::Action(position) => {
                 let action = &self.description.actions[position];
                 io.count(action.goal(), 1);
                 state(OPERATOR_FACT, 0, format_args!("has run `{}`", action.name), io);
             }
-            Purpose::Join => {}
-            Purpose::Remove(id) => {
+            TaskKind::Join => {}
+            TaskKind::Remove(id) => {
                 state(OPERATOR_FACT, id.number().into(), format_args!("has removed {id} from its group"), io);
                 io.end_change(id);
             }
@@ -196,9 +204,9 @@ impl Tasks {
     }
 
     /// `ending` is a sentence without its subject.
-    fn fail(&mut self, purpose: Purpose, ending: &str, io: &mut Io<'_, Vocabulary>) {
+    fn fail(&mut self, purpose: TaskKind, ending: &str, io: &mut Io<'_, Vocabulary>) {
         match purpose {
-            Purpose::Action(position) => {
+            TaskKind::Action(position) => {
                 state(
                     OPERATOR_FACT,
                     0,
@@ -206,22 +214,22 @@ impl Tasks {
                     io,
                 );
             }
-            Purpose::Join => {
+            TaskKind::Join => {
                 progress::of_start(io, |node| {
                     node.missing = Some(format!("did not finish its `members.join` (it last {ending})"))
                 });
                 self.plan(purpose, io.now() + RETRY, io);
             }
-            Purpose::Remove(id) => progress::with(io, |progress| progress.changes.fail_removal(id, ending)),
+            TaskKind::Remove(id) => progress::with(io, |progress| progress.changes.fail_removal(id, ending)),
         }
     }
 }
 
-impl Open {
+impl OpenTask {
     fn deadline(&self) -> Option<Time> {
         match self.stage {
-            Stage::StartsAt(time) | Stage::RunsUntil(time) => Some(time),
-            Stage::Killed => None,
+            TaskStage::StartsAt(time) | TaskStage::RunsUntil(time) => Some(time),
+            TaskStage::Killed => None,
         }
     }
 }

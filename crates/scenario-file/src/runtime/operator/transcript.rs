@@ -2,30 +2,30 @@
 
 use os::message::JobOutput;
 use programs::internal::diagnostics::ending::after_line;
-use programs::internal::diagnostics::streams::Streams;
+use programs::internal::diagnostics::streams::LineBuffers;
 use programs::internal::vocabulary::Vocabulary;
 use sim::Io;
 
-use crate::model::Description;
+use crate::model::ScenarioModel;
 use crate::runtime::output::judge_job;
 
-pub(super) struct Transcript {
+pub(super) struct JobOutputLog {
     /// The name of the job in a report.
     name: String,
-    begun: Streams,
+    begun: LineBuffers,
     last_line: Option<String>,
 }
 
-impl Transcript {
-    pub(super) fn new(name: &str) -> Transcript {
-        Transcript { name: name.to_owned(), begun: Streams::default(), last_line: None }
+impl JobOutputLog {
+    pub(super) fn new(name: &str) -> JobOutputLog {
+        JobOutputLog { name: name.to_owned(), begun: LineBuffers::default(), last_line: None }
     }
 
     /// Passes each line on to the trace, the goals and the properties. Returns the exit code at the end.
     pub(super) fn hear(
         &mut self,
         output: &JobOutput,
-        description: &Description,
+        description: &ScenarioModel,
         io: &mut Io<'_, Vocabulary>,
     ) -> Option<u8> {
         let mut on_line = |line: &str| {

@@ -3,15 +3,15 @@
 use programs::internal::record::Recorded;
 use sim::{Case, ClientLoad, NodeId};
 
-use super::Progress;
-use crate::workload::agenda::Agenda;
-use crate::workload::visits::Visits;
+use super::RunProgress;
+use crate::workload::agenda::OperationQueue;
+use crate::workload::visits::ServerProbes;
 
 /// What outlasts the programs of a client.
 #[derive(Clone, Default)]
-pub(crate) struct Machine {
-    pub(crate) stage: Stage,
-    pub(crate) agenda: Agenda,
+pub(crate) struct ClientState {
+    pub(crate) stage: ClientStage,
+    pub(crate) agenda: OperationQueue,
     /// Whether it has no operation left for the warm-up.
     pub(super) has_given_up: bool,
     /// The operations after the heal, and those of them that have read their part.
@@ -32,13 +32,13 @@ pub(crate) struct Machine {
     /// The tries of the set-up that have failed in the warm-up.
     pub(crate) failed_setups: u32,
     /// Only the machines of the default traffic and of a suite have it, and the one with the visits.
-    pub(crate) polling: Option<Polling>,
+    pub(crate) polling: Option<PollingStage>,
     /// Only the first built-in client has them, if it has several servers and a warm-up.
-    pub(crate) visits: Option<Visits>,
+    pub(crate) visits: Option<ServerProbes>,
 }
 
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) enum Polling {
+pub(crate) enum PollingStage {
     /// The warm-up waits for it.
     Learning,
     /// The sentence about the page or the server that has not recovered.
@@ -46,7 +46,7 @@ pub(crate) enum Polling {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default)]
-pub(crate) enum Stage {
+pub(crate) enum ClientStage {
     /// For the nodes, or for the set-up on another machine.
     #[default]
     Waiting,
@@ -60,34 +60,36 @@ pub(crate) enum Stage {
     Done,
 }
 
-impl Progress {
+impl RunProgress {
     /// The nodes that must serve again.
     pub(crate) fn healed_nodes(&self) -> Vec<NodeId> {
         self.healed().copied().collect()
     }
 }
 
-impl Machine {
-    pub(super) fn new(case: &Case, load: &ClientLoad) -> Machine {
-        Machine { agenda: Agenda::new(case, load), free_ordinal: load.operations, ..Machine::default() }
+impl ClientState {
+    pub(super) fn new(case: &Case, load: &ClientLoad) -> ClientState {
+        ClientState { agenda: OperationQueue::new(case, load), free_ordinal: load.operations, ..ClientState::default() }
     }
 
     /// Says what the client has failed to do.
     pub(super) fn missing(&self, id: NodeId) -> String {
         let setback = self.setback.as_ref().map_or(String::new(), |setback| format!(" (it last {setback})"));
         match &self.polling {
-            Some(Polling::Learning) => {
+            Some(PollingStage::Learning) => {
                 return format!("{id} had no time to try each server; raise `recover_within`");
             }
-            Some(Polling::Missing(sentence)) => return sentence.clone(),
+            Some(PollingStage::Missing(sentence)) => return sentence.clone(),
             None => {}
         }
         match self.stage {
-            Stage::Waiting | Stage::SettingUp => format!("the set-up on {id}{setback} did not succeed"),
-            Stage::Preparing => format!("{id}{setback} could not use the service of `clients.url`"),
-            Stage::Working if self.must_read_back => format!("{id}{setback} could not read its final write back"),
-            Stage::Working if self.has_read => format!("the service answered reads, but {id}{setback} could not write"),
-            Stage::Working => format!("{id}{setback} got no answers to its final reads"),
+            ClientStage::Waiting | ClientStage::SettingUp => format!("the set-up on {id}{setback} did not succeed"),
+            ClientStage::Preparing => format!("{id}{setback} could not use the service of `clients.url`"),
+            ClientStage::Working if self.must_read_back => format!("{id}{setback} could not read its final write back"),
+            ClientStage::Working if self.has_read => {
+                format!("the service answered reads, but {id}{setback} could not write")
+            }
+            ClientStage::Working => format!("{id}{setback} got no answers to its final reads"),
             _ => format!("the check on {id} did not end"),
         }
     }

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::model::nodes::Life;
+use crate::model::nodes::ExitExpectation;
 
 /// What outlasts the programs of a node.
 #[derive(Clone, Default)]
-pub(crate) struct Node {
+pub(crate) struct NodeState {
     pub(crate) stage: NodeStage,
     /// Whether it has come by a change of members.
     pub(crate) is_newcomer: bool,
@@ -25,15 +25,15 @@ pub(crate) enum NodeStage {
     Preparing,
     /// Its server has run.
     Started {
-        life: Life,
+        life: ExitExpectation,
         /// Whether it must pass its health check again after the heal.
         is_checked_again: bool,
     },
     /// Its server has exited for good.
-    Completed(Life),
+    Completed(ExitExpectation),
 }
 
-impl Node {
+impl NodeState {
     pub(crate) fn has_started(&self) -> bool {
         matches!(self.stage, NodeStage::Started { .. } | NodeStage::Completed(_))
     }

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use campaign::internal::map_of;
 use programs::internal::host::periodic::RESUMED;
-use programs::internal::host::shared::Volumes;
+use programs::internal::host::shared::SharedVolumes;
 use programs::internal::record::is_sentence;
 use programs::internal::supervision::recovery::ShortfallReporter;
-use programs::internal::supervision::startup::Startup;
+use programs::internal::supervision::startup::StartupProgress;
 use programs::internal::vocabulary::Vocabulary;
 use sim::internal::Revision;
 use sim::internal::knobs::PERIODIC_REQUEST;
@@ -17,37 +17,41 @@ use sim::{
     WarmUp,
 };
 
-use super::{Ledger, Machine, Node, NodeStage, Progress, Stage, TURN_ENDED};
-use crate::model::Description;
+use super::{ClientStage, ClientState, FinalReadTracker, NodeStage, NodeState, RunProgress, TURN_ENDED};
+use crate::model::ScenarioModel;
 use crate::runtime::properties::{CHECK, CHECK_PASSED};
-use crate::runtime::turns::Turns;
+use crate::runtime::turns::TestCommandScheduler;
 
 /// The load and the check cause requests too, and so does their backlog for at most this long.
 const BACKLOG_MAX: Duration = Duration::from_secs(30);
 
 /// Demands that the healed nodes are ready, and that each client comes to its end.
 #[derive(Clone)]
-pub(crate) struct Recovered {
-    description: Arc<Description>,
-    ledger: Option<Ledger>,
+pub(crate) struct RecoveryProperty {
+    description: Arc<ScenarioModel>,
+    ledger: Option<FinalReadTracker>,
     operator: Operator,
-    progress: RunState<Progress>,
-    volumes: RunState<Volumes>,
+    progress: RunState<RunProgress>,
+    volumes: RunState<SharedVolumes>,
     reporter: ShortfallReporter,
     /// Only a case that waits for a periodic request has it.
-    wait: Option<Wait>,
+    wait: Option<PeriodicRequestWait>,
 }
 
 #[derive(Clone, Copy, Default)]
-struct Wait {
+struct PeriodicRequestWait {
     /// Whether all else has recovered at some time. What happens during the rest of the wait is no failure of the recovery.
     has_recovered: bool,
     has_request: bool,
 }
 
-impl Recovered {
-    pub(crate) fn new(description: Arc<Description>, ledger: Option<Ledger>, operator: Operator) -> Recovered {
-        Recovered {
+impl RecoveryProperty {
+    pub(crate) fn new(
+        description: Arc<ScenarioModel>,
+        ledger: Option<FinalReadTracker>,
+        operator: Operator,
+    ) -> RecoveryProperty {
+        RecoveryProperty {
             description,
             operator,
             ledger,
@@ -78,21 +82,21 @@ impl Recovered {
     }
 }
 
-impl Liveness<Vocabulary> for Recovered {
+impl Liveness<Vocabulary> for RecoveryProperty {
     fn begin(&mut self, case: &Case) {
-        self.wait = case.knobs.get(PERIODIC_REQUEST).map(|_| Wait::default());
-        let machine = |load| Machine::new(case, load);
-        let Description { nodes, setup, turn_rules, .. } = &*self.description;
-        *self.progress.lock() = Progress {
-            startup: Startup::new(case, nodes.len(), &self.operator.spares(&case.nodes)),
+        self.wait = case.knobs.get(PERIODIC_REQUEST).map(|_| PeriodicRequestWait::default());
+        let machine = |load| ClientState::new(case, load);
+        let ScenarioModel { nodes, setup, turn_rules, .. } = &*self.description;
+        *self.progress.lock() = RunProgress {
+            startup: StartupProgress::new(case, nodes.len(), &self.operator.spares(&case.nodes)),
             has_warm_up: case.warm_up().is_some(),
             time_to_heal: self.description.time_to_heal(case),
             is_set_up: setup.is_none() && self.description.built_in().is_none(),
             awaits_setup: turn_rules.awaits_setup,
-            turns: Turns::new(case, &self.operator, turn_rules.is_rehearsal),
+            turns: TestCommandScheduler::new(case, &self.operator, turn_rules.is_rehearsal),
             ledger: self.ledger.clone(),
             clients: map_of(case.workload.clients.iter().map(|load| (load.id, machine(load)))),
-            ..Progress::default()
+            ..RunProgress::default()
         };
     }
 
@@ -102,7 +106,7 @@ impl Liveness<Vocabulary> for Recovered {
 
     fn share_state(&self, context: &mut RunContext) {
         context.share(&self.progress);
-        Volumes::share(&self.volumes, context);
+        SharedVolumes::share(&self.volumes, context);
         self.reporter.attach(context);
     }
 
@@ -131,9 +135,9 @@ impl Liveness<Vocabulary> for Recovered {
             }
             Event::Plan(PlanEvent::Healed { .. }) => {
                 progress.turns.heal();
-                let Progress { startup, nodes, .. } = &mut *progress;
+                let RunProgress { startup, nodes, .. } = &mut *progress;
                 let is_checked_again =
-                    |node: &Node| matches!(node.stage, NodeStage::Started { is_checked_again: true, .. });
+                    |node: &NodeState| matches!(node.stage, NodeStage::Started { is_checked_again: true, .. });
                 startup.ready.retain(|id| !nodes.get(id).is_some_and(is_checked_again));
             }
             _ => {}
@@ -156,9 +160,12 @@ impl Liveness<Vocabulary> for Recovered {
             return shortfall;
         }
         // Those that wait or rest depend on the others.
-        let is_busy = |stage| [Stage::SettingUp, Stage::Preparing, Stage::Working, Stage::Checking].contains(&stage);
+        let is_busy = |stage| {
+            [ClientStage::SettingUp, ClientStage::Preparing, ClientStage::Working, ClientStage::Checking]
+                .contains(&stage)
+        };
         let busy = progress.clients.iter().filter(|(_, it)| is_busy(it.stage));
-        let busy = busy.min_by_key(|(_, it)| it.stage == Stage::Working && it.has_read);
+        let busy = busy.min_by_key(|(_, it)| it.stage == ClientStage::Working && it.has_read);
         busy.map(|(id, machine)| progress.missing_of_replicas(*id).unwrap_or_else(|| machine.missing(*id)))
             .or_else(|| self.reporter.state(progress.startup.spinning()))
             .or_else(|| progress.missing_of_operator())

@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use os::packet::{Connection, Content, Segment};
-use programs::internal::host::supervisor::Order;
+use programs::internal::host::supervisor::SupervisorAction;
 use sim::Time;
 
 use super::requests::Requests;
@@ -35,7 +35,7 @@ pub(super) struct Meddler {
     pub(super) refusals: usize,
     connections: BTreeMap<Connection, State>,
     /// The orders that are not yet due.
-    orders: BTreeMap<(Time, usize), Order>,
+    orders: BTreeMap<(Time, usize), SupervisorAction>,
     ordered: usize,
 }
 
@@ -57,7 +57,7 @@ impl Meddler {
         match self.connections.get(&segment.connection).copied() {
             Some(State::Broken) => return true,
             Some(State::HeldUntil(time)) if now < time => {
-                self.order(time, Order::Send(peer, segment.clone()));
+                self.order(time, SupervisorAction::Send(peer, segment.clone()));
                 return true;
             }
             _ if !segment.from_opener || !(is_open || requests.begins_turn(segment)) => return false,
@@ -74,7 +74,7 @@ impl Meddler {
             Some(Mishap::HeldUntil(time)) if time <= now.as_duration() => return false,
             Some(Mishap::HeldUntil(time)) => {
                 self.connections.insert(segment.connection, State::HeldUntil(Time::from_duration(time)));
-                self.order(Time::from_duration(time), Order::Send(peer, segment.clone()));
+                self.order(Time::from_duration(time), SupervisorAction::Send(peer, segment.clone()));
             }
         }
         true
@@ -105,16 +105,16 @@ impl Meddler {
         self.connections.insert(connection, State::Broken);
         let reset =
             |from_opener| Segment { connection, from_opener, number: 0, expects: 0, acceptor, content: Content::Reset };
-        self.order(now + LATENCY, Order::Send(peer, reset(true)));
-        self.order(now + LATENCY, Order::Deliver(peer, reset(false)));
+        self.order(now + LATENCY, SupervisorAction::Send(peer, reset(true)));
+        self.order(now + LATENCY, SupervisorAction::Deliver(peer, reset(false)));
     }
 
-    fn order(&mut self, time: Time, order: Order) {
+    fn order(&mut self, time: Time, order: SupervisorAction) {
         self.ordered += 1;
         self.orders.insert((time, self.ordered), order);
     }
 
-    pub(super) fn take_due(&mut self, now: Time) -> Option<Order> {
+    pub(super) fn take_due(&mut self, now: Time) -> Option<SupervisorAction> {
         self.orders.first_entry().filter(|first| first.key().0 <= now).map(|first| first.remove())
     }
 

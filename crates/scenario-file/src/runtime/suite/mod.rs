@@ -33,7 +33,7 @@ use std::time::Duration;
 
 use campaign::internal::refuse_mistake;
 use programs::internal::context::{ProgramContext, call_ordinals};
-use programs::internal::host::supervisor::{Order, Supervisor};
+use programs::internal::host::supervisor::{Supervisor, SupervisorAction};
 use programs::internal::launch::setup::Setup;
 use programs::internal::supervision::reported::state;
 use programs::internal::vocabulary::Vocabulary;
@@ -43,9 +43,9 @@ use sim::internal::revision;
 pub(crate) use self::judge::with_judge;
 pub(crate) use self::logbook::SharedPasses;
 pub(crate) use self::plan::plan;
-use super::progress::{self, Polling, Stage, of_client};
+use super::progress::{self, ClientStage, PollingStage, of_client};
 use super::view;
-use crate::model::Description;
+use crate::model::ScenarioModel;
 use crate::model::suite::{Exchange, SharedTrial, Status, Suite, Trial};
 
 /// The label of the facts about passes.
@@ -58,7 +58,7 @@ const STARTED: &str = "suite_started";
 const RETRY: Duration = Duration::from_secs(1);
 
 pub(super) fn boot(
-    description: &Arc<Description>,
+    description: &Arc<ScenarioModel>,
     suite: &Suite,
     place: &ProgramContext,
     io: &Io<'_, Vocabulary>,
@@ -66,10 +66,10 @@ pub(super) fn boot(
     // Only the first boot has calls.
     of_client(io, |machine| {
         machine.agenda.ordinals.extend(call_ordinals(place));
-        machine.stage = machine.stage.max(Stage::Working);
+        machine.stage = machine.stage.max(ClientStage::Working);
     });
     progress::with(io, |progress| progress.has_answer = true);
-    let waits = || Polling::Missing(format!("the suite on {} did not end", io.id()));
+    let waits = || PollingStage::Missing(format!("the suite on {} did not end", io.id()));
     of_client(io, |machine| _ = machine.polling.get_or_insert_with(waits));
     let names_tests = revision(io).judges_by_controls();
     let (supervisor, is_pass) =
@@ -88,17 +88,17 @@ pub(super) fn boot(
 }
 
 /// Restarts the machine for a pass.
-fn start(io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+fn start(io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
     io.count(STARTED, (!io.is_healed()).into());
     // The usual delay of a restart is longer than most suites, so the pass would miss its fault.
     sim::internal::delay_restart(io, Duration::ZERO);
-    Some(Order::Restart("the suite starts".into()))
+    Some(SupervisorAction::Restart("the suite starts".into()))
 }
 
 /// Lets the run end without a further pass.
 fn finish(reason: &str, io: &mut Io<'_, Vocabulary>) {
     state(SUITE_FACT, 0, format_args!("ran the suite, which {reason}"), io);
-    of_client(io, |machine| machine.stage = Stage::Done);
+    of_client(io, |machine| machine.stage = ClientStage::Done);
 }
 
 /// Describes a result, as the beginning of a sentence.

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use decoders::internal::{Conversation, Message, Role, Side};
+use decoders::internal::{ConnectionDecoder, DecodedMessage, MessageKind, ResponseStatus, Side};
 use os::packet::{Connection, Content, Segment};
 use sim::internal::sweep::Purpose;
 use sim::{Time, content_hash};
@@ -54,7 +54,7 @@ pub(super) struct Requests {
 }
 
 struct Followed {
-    conversation: Conversation,
+    conversation: ConnectionDecoder,
     peer: Ipv4Addr,
     port: u16,
     /// The requests without a result, and their times. The TCP handshake is the first entry, until the server accepts it.
@@ -169,7 +169,7 @@ impl Requests {
 impl Followed {
     fn new(peer: Ipv4Addr, port: u16, turn: Turn, now: Time) -> Followed {
         Followed {
-            conversation: Conversation::new(port),
+            conversation: ConnectionDecoder::new(port),
             peer,
             port,
             open: [(Exchange { port, turn, ..Exchange::new(CONNECTION, CONNECTION) }, now)].into(),
@@ -196,9 +196,9 @@ impl Followed {
     }
 
     fn send(&mut self, bytes: &[u8], begins_turn: bool, has_released_rules: bool, now: Time) {
-        for Message { role, text } in self.conversation.hear(Side::Client, bytes) {
+        for DecodedMessage { role, text } in self.conversation.hear(Side::Client, bytes) {
             match (role, self.open.back_mut()) {
-                (Role::Request { name, purpose, .. }, _) => {
+                (MessageKind::Request { name, purpose, .. }, _) => {
                     // The first segment was too short to tell the protocol.
                     self.open.retain(|(request, _)| request.name != UNDECODED);
                     self.is_undecoded = false;
@@ -221,8 +221,8 @@ impl Followed {
             Content::Accept { .. } => _ = self.open.pop_front(),
             Content::Bytes(bytes) => {
                 self.is_sending = false;
-                for Message { role, text } in self.conversation.hear(Side::Server, bytes) {
-                    if let Role::Response { name, status, .. } = role {
+                for DecodedMessage { role, text } in self.conversation.hear(Side::Server, bytes) {
+                    if let MessageKind::Response { name, status, .. } = role {
                         self.respond(&name, status, &text, now, exchanges);
                     }
                 }
@@ -239,20 +239,13 @@ impl Followed {
         }
     }
 
-    fn respond(
-        &mut self,
-        name: &str,
-        status: decoders::internal::Status,
-        text: &str,
-        now: Time,
-        exchanges: &mut Exchanges,
-    ) {
+    fn respond(&mut self, name: &str, status: ResponseStatus, text: &str, now: Time, exchanges: &mut Exchanges) {
         // A server can answer before the end of a long request.
         let (request, since) = self.open.pop_front().unwrap_or((self.request(name, name), now));
         let status = match status {
-            decoders::internal::Status::Http(code) => Status::Http(code),
-            decoders::internal::Status::Done => Status::Done,
-            decoders::internal::Status::Error => Status::Error,
+            ResponseStatus::Http(code) => Status::Http(code),
+            ResponseStatus::Done => Status::Done,
+            ResponseStatus::Error => Status::Error,
         };
         // The decoder leaves a body without a length, but no unknown request can follow that.
         self.has_data &= !matches!(status, Status::Http(200..));

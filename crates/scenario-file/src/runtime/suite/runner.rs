@@ -9,8 +9,8 @@ use std::time::Duration;
 use os::disk::FileId;
 use os::message::{Exit, Stream};
 use os::packet::{Connection, Content, Segment};
-use programs::internal::host::exit::Ending;
-use programs::internal::host::supervisor::{Order, Supervisor};
+use programs::internal::host::exit::ExitVerdict;
+use programs::internal::host::supervisor::{Supervisor, SupervisorAction};
 use programs::internal::supervision::known;
 use programs::internal::supervision::reported::state;
 use programs::internal::supervision::stages::POLL;
@@ -25,12 +25,12 @@ use super::requests::Requests;
 use super::results::{Results, Timing};
 use super::trial::{self, Step};
 use super::{RETRY, SUITE_FACT, describe, finish, refuse, result_of};
-use crate::model::Description;
+use crate::model::ScenarioModel;
 use crate::model::suite::norm::Norm;
 use crate::model::suite::pass::{Pass, PassEnd, Test, TestResult};
 use crate::model::suite::{Suite, Trial, Turn};
-use crate::runtime::progress::{self, Polling, Stage, of_client, with_course};
-use crate::workload::agenda::Next;
+use crate::runtime::progress::{self, ClientStage, PollingStage, of_client, with_course};
+use crate::workload::agenda::NextOperation;
 
 /// A client that still retries after this many refusals will not tell its test of an outage.
 const REFUSALS_MAX: usize = 200;
@@ -43,7 +43,7 @@ const REASON_WITHIN: Duration = Duration::from_millis(10);
 
 /// The supervisor for one boot.
 struct Runner {
-    description: Arc<Description>,
+    description: Arc<ScenarioModel>,
     logbook: Arc<Logbook>,
     control: Option<Arc<Control>>,
     /// The position of its pass, while that runs.
@@ -61,7 +61,7 @@ struct Runner {
 }
 
 /// Returns the supervisor for one boot, and whether that boot is a pass.
-pub(super) fn boot(description: &Arc<Description>, io: &Io<'_, Vocabulary>) -> (Box<dyn Supervisor>, bool) {
+pub(super) fn boot(description: &Arc<ScenarioModel>, io: &Io<'_, Vocabulary>) -> (Box<dyn Supervisor>, bool) {
     let (logbook, control) = (Logbook::of(io), io.context().get::<Control>());
     let at = {
         let mut log = logbook.lock();
@@ -105,13 +105,13 @@ impl Runner {
         result_of(self.suite(), &self.suite().trial.current)
     }
 
-    fn sleep(&mut self, time: Duration, io: &Io<'_, Vocabulary>) -> Option<Order> {
+    fn sleep(&mut self, time: Duration, io: &Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         self.deadline = Some(io.now() + time);
         None
     }
 
     /// Starts the next pass, once it is due.
-    fn wait(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn wait(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         if io.is_warming_up() {
             return self.sleep(POLL, io);
         } else if self.is_trial() {
@@ -131,19 +131,19 @@ impl Runner {
         let (now, next_phase) = (with_course(io, |course| course.elapsed(io)), progress::until_next_phase(io));
         let is_spent = !self.norm().can_repeat() && !self.logbook.lock().passes.is_empty();
         match of_client(io, |machine| machine.agenda.next(now, io)) {
-            Next::Due(_) if !is_spent => self.start(io),
-            Next::In(time) => self.sleep(time.min(next_phase), io),
-            Next::Due(_) | Next::Nothing => self.sleep(next_phase, io),
+            NextOperation::Due(_) if !is_spent => self.start(io),
+            NextOperation::In(time) => self.sleep(time.min(next_phase), io),
+            NextOperation::Due(_) | NextOperation::Nothing => self.sleep(next_phase, io),
         }
     }
 
-    fn wait_for_final(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn wait_for_final(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         let (norm, log) = (self.norm(), self.logbook.lock());
         // The application of an in-process client is new in each pass.
         let is_needless = !self.description.has_any_own_code() || !log.needs_final_pass();
         if is_needless && !log.passes.is_empty() {
             drop(log);
-            of_client(io, |machine| machine.stage = Stage::Done);
+            of_client(io, |machine| machine.stage = ClientStage::Done);
             return None;
         }
         let pause = log.final_passes().next_back().map_or(Duration::ZERO, |(_, last)| {
@@ -163,7 +163,7 @@ impl Runner {
         }
     }
 
-    fn start(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn start(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         let norm = (!self.is_trial()).then(|| self.norm());
         let mut log = self.logbook.lock();
         let needs_new_disk = match (norm, log.passes.last()) {
@@ -179,7 +179,7 @@ impl Runner {
     }
 
     /// Kills a pass that has had its time.
-    fn watch(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn watch(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         if self.meddler.as_ref().is_some_and(|meddler| meddler.refusals > REFUSALS_MAX) {
             sim::halt();
         } else if self.has_verdict {
@@ -201,7 +201,7 @@ impl Runner {
                         return self.leave("had no time to end after the heal, so it does not judge the recovery", io);
                     };
                     let text = format!("{}the suite on {} did not end", describe(outage), io.id());
-                    of_client(io, |machine| machine.polling = Some(Polling::Missing(text)));
+                    of_client(io, |machine| machine.polling = Some(PollingStage::Missing(text)));
                     self.logbook.lock().is_suite_missing = false;
                 }
                 let silence = (io.now() - self.requests.heard).min(since_heal);
@@ -212,7 +212,7 @@ impl Runner {
             return self.sleep(left.min(RETRY), io);
         }
         self.end(Some(failure.clone()), true, io);
-        Some(Order::Restart(format!("the suite {failure}")))
+        Some(SupervisorAction::Restart(format!("the suite {failure}")))
     }
 
     /// Whether a pass since the heal was killed, or two have failed. A single failure can come from a stale connection pool.
@@ -222,13 +222,13 @@ impl Runner {
         log.final_passes().count() > 1 || log.final_passes().any(|(_, pass)| is_killed(pass))
     }
 
-    fn leave(&mut self, reason: &str, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn leave(&mut self, reason: &str, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         let end = PassEnd { is_cut_short: true, ..self.ending(None, false, io) };
         self.with_pass(|pass| pass.end = Some(end));
         self.logbook.lock().is_suite_missing = false;
         (self.at, self.reason_until) = (None, None);
         finish(reason, io);
-        Some(Order::Restart(format!("the suite {reason}")))
+        Some(SupervisorAction::Restart(format!("the suite {reason}")))
     }
 
     fn with_pass<T>(&self, action: impl FnOnce(&mut Pass) -> T) -> T {
@@ -337,7 +337,7 @@ impl Runner {
                     state(SUITE_FACT, 0, format_args!("{line}"), io);
                 }
                 suite.trial.current.set(Trial::Passed(norm.into()));
-                of_client(io, |machine| machine.stage = Stage::Done);
+                of_client(io, |machine| machine.stage = ClientStage::Done);
             }
         }
     }
@@ -374,7 +374,7 @@ impl Runner {
             Some(problem) => {
                 let text =
                     format!("the suite on {} passed without faults, but failed {tries} times ({problem})", io.id());
-                of_client(io, |machine| machine.polling = Some(Polling::Missing(text)));
+                of_client(io, |machine| machine.polling = Some(PollingStage::Missing(text)));
             }
         }
     }
@@ -439,15 +439,15 @@ impl Supervisor for Runner {
         self.take_tests(io);
     }
 
-    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> ExitVerdict {
         if self.at.is_some() {
             self.end((exit.code != 0).then(|| exit.reason.clone()), false, io);
             self.report_due(io);
         }
-        Ending::Planned
+        ExitVerdict::Planned
     }
 
-    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         // The property `recovery` lets the run wait.
         io.set_finished(true);
         self.deadline = None;
@@ -458,7 +458,7 @@ impl Supervisor for Runner {
             return Some(order);
         }
         match of_client(io, |machine| machine.stage) {
-            Stage::Done => None,
+            ClientStage::Done => None,
             _ if self.at.is_some() => self.watch(io),
             _ => self.wait(io),
         }

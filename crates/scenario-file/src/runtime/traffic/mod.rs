@@ -21,9 +21,9 @@ use campaign::internal::refuse_mistake;
 use clients::internal::Program;
 use clients::internal::poller::{self, Answer};
 use os::message::{Exit, Stream};
-use programs::internal::host::exit::Ending;
+use programs::internal::host::exit::ExitVerdict;
 use programs::internal::host::listener::{OutputEvent, OutputListener};
-use programs::internal::host::supervisor::{Order, Supervisor};
+use programs::internal::host::supervisor::{Supervisor, SupervisorAction};
 use programs::internal::launch::setup::{BootSettings, Setup};
 use programs::internal::supervision::reported::state;
 use programs::internal::supervision::stages::POLL;
@@ -33,12 +33,12 @@ use sim::internal::revision;
 use sim::sample::octaves;
 use sim::{Io, NodeId, Time, interned};
 
-use self::page::{Page, PageState, STREAK, Tally};
-use self::port::Port;
+use self::page::{Page, PageState, RequestCounts, STREAK};
+use self::port::PolledPort;
 use super::built_in;
-use super::progress::{self, Polling, Stage, of_client};
-use crate::model::Description;
-use crate::model::traffic::Site;
+use super::progress::{self, ClientStage, PollingStage, of_client};
+use crate::model::ScenarioModel;
+use crate::model::traffic::PublishedPort;
 use crate::workload::roles;
 
 /// The label of the facts that tell what the warm-up has learned.
@@ -51,7 +51,7 @@ const ANSWERED: &str = "ok_get";
 const PAUSE_MS: RangeInclusive<u64> = 32..=2_047;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Phase {
+enum TrafficPhase {
     /// It waits for the services and the set-up.
     Starting,
     /// Since this time.
@@ -62,15 +62,15 @@ enum Phase {
 }
 
 /// Returns the time that the warm-up may need for the traffic.
-pub(crate) fn time_to_learn(description: &Description) -> Duration {
+pub(crate) fn time_to_learn(description: &ScenarioModel) -> Duration {
     description.traffic.as_ref().map_or(Duration::ZERO, |_| description.recover_within + Duration::from_secs(1))
 }
 
 /// The machine of a client never crashes, so this is its only boot.
-pub(super) fn boot(description: &Arc<Description>, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) {
-    let server = |site: &Site| built_in::server(&description.layout, site.node, site.port);
+pub(super) fn boot(description: &Arc<ScenarioModel>, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) {
+    let server = |site: &PublishedPort| built_in::server(&description.layout, site.node, site.port);
     let is_legacy = !revision(io).judges_whole_pages();
-    let port = |site| Port::new(server(site).to_string(), site, description.recover_within, is_legacy);
+    let port = |site| PolledPort::new(server(site).to_string(), site, description.recover_within, is_legacy);
     let published = sites(description).iter().map(|site| poller::Site {
         server: server(site),
         addresses: site.addresses.clone(),
@@ -79,37 +79,37 @@ pub(super) fn boot(description: &Arc<Description>, io: &Io<'_, Vocabulary>) -> (
     let mut setup = Setup::new();
     BootSettings::of(&mut setup).client =
         Some(Program::Poller(poller::Poller { sites: published.collect(), is_legacy }));
-    of_client(io, |machine| (machine.stage, machine.polling) = (Stage::Working, Some(Polling::Learning)));
+    of_client(io, |machine| (machine.stage, machine.polling) = (ClientStage::Working, Some(PollingStage::Learning)));
     let ports = sites(description).iter().map(port).collect();
-    let poller = Poller {
+    let poller = TrafficSupervisor {
         description: Arc::clone(description),
         ports,
         is_legacy,
-        phase: Phase::Starting,
+        phase: TrafficPhase::Starting,
         starts: 0,
         deadline: None,
     };
     (setup, Some(Box::new(poller)))
 }
 
-fn sites(description: &Description) -> &[Site] {
+fn sites(description: &ScenarioModel) -> &[PublishedPort] {
     description.traffic.as_ref().map_or(&[], |traffic| &traffic.sites)
 }
 
-struct Poller {
-    description: Arc<Description>,
+struct TrafficSupervisor {
+    description: Arc<ScenarioModel>,
     /// One for each site.
-    ports: Vec<Port>,
+    ports: Vec<PolledPort>,
     /// Whether the case lacks the recovery rules.
     is_legacy: bool,
-    phase: Phase,
+    phase: TrafficPhase,
     /// The starts of servers until the last answer.
     starts: u32,
     deadline: Option<Time>,
 }
 
-impl Poller {
-    fn pages(&self) -> impl Iterator<Item = (&Site, &Port, &Page)> {
+impl TrafficSupervisor {
+    fn pages(&self) -> impl Iterator<Item = (&PublishedPort, &PolledPort, &Page)> {
         let ports = sites(&self.description).iter().zip(&self.ports);
         ports.flat_map(|(site, port)| port.pages.iter().map(move |page| (site, port, page)))
     }
@@ -119,19 +119,23 @@ impl Poller {
     }
 
     /// Returns the pages with this path on all ports and replicas of a service.
-    fn of_service<'a>(&'a self, site: &'a Site, path: &'a str) -> impl Iterator<Item = (&'a Port, &'a Page)> {
-        let group = |site: &Site| self.description.layout.group_of(site.node);
+    fn of_service<'a>(
+        &'a self,
+        site: &'a PublishedPort,
+        path: &'a str,
+    ) -> impl Iterator<Item = (&'a PolledPort, &'a Page)> {
+        let group = |site: &PublishedPort| self.description.layout.group_of(site.node);
         let pages = self.pages().filter(move |(other, _, page)| group(other) == group(site) && page.path == path);
         pages.map(|(_, port, page)| (port, page))
     }
 
     /// Whether the file names a page that has not answered well anywhere.
-    fn is_owed(&self, site: &Site, page: &Page) -> bool {
+    fn is_owed(&self, site: &PublishedPort, page: &Page) -> bool {
         site.key.is_some() && !self.of_service(site, &page.path).any(|(_, it)| matches!(it.state, PageState::Judged(_)))
     }
 
     /// Applies the rule to each page. A page keeps its state if the rule returns `None`.
-    fn rank(&mut self, rule: impl Fn(&Poller, &Site, &Page) -> Option<PageState>) {
+    fn rank(&mut self, rule: impl Fn(&TrafficSupervisor, &PublishedPort, &Page) -> Option<PageState>) {
         let states = Vec::from_iter(self.pages().map(|(site, _, page)| rule(self, site, page)));
         for (page, new) in self.ports.iter_mut().flat_map(|port| &mut port.pages).zip(states) {
             page.state = new.unwrap_or(page.state);
@@ -164,7 +168,7 @@ impl Poller {
         self.rank(|poller, site, page| match page.state {
             PageState::Unknown => Some(PageState::Dropped),
             PageState::Judged(status @ ..400) if poller.is_legacy => {
-                let is_peer = |other: &Site| (other.program, other.port) == (site.program, site.port);
+                let is_peer = |other: &PublishedPort| (other.program, other.port) == (site.program, site.port);
                 let declines = |it: &Page| it.path == page.path && it.status() >= Some(400) && !it.takes_load();
                 poller.pages().any(|(other, _, it)| is_peer(other) && declines(it)).then_some(PageState::OfRole(status))
             }
@@ -192,12 +196,12 @@ impl Poller {
             port.pages.extend(heirs);
         }
         progress::with(io, |progress| progress.has_answer = true);
-        of_client(io, |machine| machine.polling = Some(Polling::Missing(String::new())));
-        self.phase = Phase::Faults;
+        of_client(io, |machine| machine.polling = Some(PollingStage::Missing(String::new())));
+        self.phase = TrafficPhase::Faults;
     }
 
     /// Returns the pages that have not recovered, unless their roles have gone to heirs.
-    fn lacking(&self) -> impl Iterator<Item = (&Site, &Page)> {
+    fn lacking(&self) -> impl Iterator<Item = (&PublishedPort, &Page)> {
         let is_open = |page: &Page| matches!(page.state, PageState::Judged(_)) && !page.has_recovered();
         let is_heir = |page: &Page| matches!(page.state, PageState::Heir { .. }) && page.has_recovered();
         let nodes = |path: &str, rule: fn(&Page) -> bool| {
@@ -224,13 +228,13 @@ impl Poller {
         // An answer proves nothing while a service is still down: it may come from a cache.
         let are_ready = progress::with(io, |progress| progress.are_nodes_ready());
         if !are_ready {
-            self.ports.iter_mut().for_each(Port::forget_streaks);
+            self.ports.iter_mut().for_each(PolledPort::forget_streaks);
         }
         if !self.is_legacy {
             self.select_pages(&progress::with(io, |progress| progress.healed_nodes()));
         }
         let Some((site, page)) = self.lacking().max_by_key(|(_, page)| page.tally.failures) else {
-            self.phase = Phase::Done;
+            self.phase = TrafficPhase::Done;
             for (_, port, Page { path, .. }) in self.pages().filter(|(_, _, page)| page.has_escaped) {
                 let text = format!(
                     "`GET {}{path}` still answered 429 after the heal, so its recovery was not judged; if that is a rate limit, raise it for the test",
@@ -238,31 +242,32 @@ impl Poller {
                 );
                 io.count(interned(&format!("{WARNING_PREFIX}{text}")), 1);
             }
-            of_client(io, |machine| machine.stage = Stage::Done);
+            of_client(io, |machine| machine.stage = ClientStage::Done);
             return state("finished", 0, format_args!("has finished"), io);
         };
         let PageState::Judged(status) = page.state else { unreachable!("only judged pages are open") };
-        let (name, Tally { requests, failures, .. }) = (self.description.layout.host_name(site.node), &page.tally);
+        let (name, RequestCounts { requests, failures, .. }) =
+            (self.description.layout.host_name(site.node), &page.tally);
         let now = match failures {
             0 => format!("had time for only {} of {} good answers", page.streak.count, page.streak_to_recover()),
             _ => {
                 format!("failed {failures} of {requests} such requests (it last {})", last_failure(page))
             }
         };
-        let (Site { node, port, .. }, path) = (site, &page.path);
+        let (PublishedPort { node, port, .. }, path) = (site, &page.path);
         let text =
             format!("{name} ({node}) answered `GET {path}` on port {port} with {status} before the faults, but {now}");
-        of_client(io, |machine| machine.polling = Some(Polling::Missing(text)));
+        of_client(io, |machine| machine.polling = Some(PollingStage::Missing(text)));
     }
 
     fn advance(&mut self, io: &mut Io<'_, Vocabulary>) {
-        if self.phase == Phase::Starting && progress::with(io, |progress| progress.is_set_up_for_work()) {
-            self.phase = Phase::Learning(io.now());
+        if self.phase == TrafficPhase::Starting && progress::with(io, |progress| progress.is_set_up_for_work()) {
+            self.phase = TrafficPhase::Learning(io.now());
         }
         match self.phase {
             // A run that demands no recovery does not wait for ever.
-            Phase::Starting | Phase::Learning(_) if !io.is_warming_up() => self.end_learning(io),
-            Phase::Learning(since) => {
+            TrafficPhase::Starting | TrafficPhase::Learning(_) if !io.is_warming_up() => self.end_learning(io),
+            TrafficPhase::Learning(since) => {
                 self.lose_patience(io.now() - since);
                 if !self.has_work() || io.now() - since >= self.description.recover_within {
                     self.refuse_owed_pages();
@@ -271,11 +276,11 @@ impl Poller {
             }
             _ => {}
         }
-        if self.phase == Phase::Faults && io.is_healed() {
+        if self.phase == TrafficPhase::Faults && io.is_healed() {
             self.ports.iter_mut().for_each(|port| port.begin_recovery(io.now()));
-            self.phase = Phase::Healed;
+            self.phase = TrafficPhase::Healed;
         }
-        if self.phase == Phase::Healed {
+        if self.phase == TrafficPhase::Healed {
             self.judge(io);
         }
     }
@@ -295,7 +300,7 @@ fn last_failure(page: &Page) -> String {
     failure.map_or("had no time for enough answers".into(), Answer::to_string)
 }
 
-impl Supervisor for Poller {
+impl Supervisor for TrafficSupervisor {
     fn gives_input(&self) -> bool {
         true
     }
@@ -313,30 +318,30 @@ impl Supervisor for Poller {
         }
         let port = self.ports.iter_mut().find(|port| port.server == server).expect("the poller has only these");
         port.hear(&answer, self.phase, io.now());
-        if self.phase == Phase::Faults && !io.is_warming_up() {
+        if self.phase == TrafficPhase::Faults && !io.is_warming_up() {
             io.count(ANSWERED, answer.status().is_some_and(|status| status < 400).into());
             port.due = io.now() + Duration::from_millis(octaves(io.draw("visit"), &PAUSE_MS));
         }
     }
 
-    fn on_exit(&mut self, _: &Exit, _: &mut Io<'_, Vocabulary>) -> Ending {
-        Ending::Failed
+    fn on_exit(&mut self, _: &Exit, _: &mut Io<'_, Vocabulary>) -> ExitVerdict {
+        ExitVerdict::Failed
     }
 
-    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         // The property `recovery` lets the run wait.
         io.set_finished(true);
         self.advance(io);
         let (phase, now) = (self.phase, io.now());
         let lines = String::from_iter(self.ports.iter_mut().filter_map(|port| port.request(phase, now)));
         let next_phase = match phase {
-            Phase::Starting | Phase::Learning(_) => Some(now + POLL),
-            Phase::Faults => Some(now + progress::until_next_phase(io)),
-            Phase::Healed | Phase::Done => None,
+            TrafficPhase::Starting | TrafficPhase::Learning(_) => Some(now + POLL),
+            TrafficPhase::Faults => Some(now + progress::until_next_phase(io)),
+            TrafficPhase::Healed | TrafficPhase::Done => None,
         };
         let waiting = self.ports.iter().filter(|port| port.is_idle());
         self.deadline = waiting.filter_map(|port| port.next_request(phase)).chain(next_phase).min();
-        (!lines.is_empty()).then_some(Order::Write(lines))
+        (!lines.is_empty()).then_some(SupervisorAction::Write(lines))
     }
 
     fn deadline(&self) -> Option<Time> {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use clients::internal::poller::Answer;
 use sim::Time;
 
-use super::Phase;
+use super::TrafficPhase;
 
 /// The good answers in a row that make a page steady without faults.
 pub(super) const STREAK: u32 = 10;
@@ -20,7 +20,7 @@ const TOO_MANY_REQUESTS: u16 = 429;
 
 /// What all pages of a port have in common.
 #[derive(Clone, Copy)]
-pub(super) struct Rules {
+pub(super) struct PageRules {
     pub(super) recover_within: Duration,
     pub(super) paths: u32,
     /// Whether the case lacks the recovery rules.
@@ -30,21 +30,21 @@ pub(super) struct Rules {
 pub(super) struct Page {
     pub(super) path: String,
     pub(super) state: PageState,
-    rules: Rules,
+    rules: PageRules,
     /// Whether an error such as 404 is no answer from the start. The file has named it, or it is an heir.
     demands_success: bool,
-    habits: Habits,
-    pub(super) streak: Streak,
+    habits: PageBaseline,
+    pub(super) streak: SuccessStreak,
     /// The first of its latest answers with 429, and their number.
     limited: Option<(Time, u32)>,
-    quota: Quota,
+    quota: RateLimitState,
     /// The end of its wait after a 429.
     pub(super) due: Time,
     pub(super) last: Option<Answer>,
     /// Whether a rate limit has outlasted the time after the heal, so that the run cannot judge the page.
     pub(super) has_escaped: bool,
     /// The requests since the start, and later those since the heal.
-    pub(super) tally: Tally,
+    pub(super) tally: RequestCounts,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -62,7 +62,7 @@ pub(super) enum PageState {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Grade {
+pub(super) enum ResponseGrade {
     Good,
     /// A rate limit tells nothing about the page.
     Limited,
@@ -71,7 +71,7 @@ pub(super) enum Grade {
 
 /// Tells a quota that our own requests have used up from a 429 that a fault has left behind.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Quota {
+enum RateLimitState {
     Unknown,
     /// The last answer was good, and no server has started since.
     Open,
@@ -81,7 +81,7 @@ enum Quota {
 
 /// What a page has done without faults, and so may do after the heal.
 #[derive(Clone, Copy, Default)]
-struct Habits {
+struct PageBaseline {
     /// It has failed after it was steady.
     is_flaky: bool,
     /// It is an endless stream, or leads away from the published pages.
@@ -92,7 +92,7 @@ struct Habits {
 
 /// The latest answers without a failure.
 #[derive(Clone, Copy, Default)]
-pub(super) struct Streak {
+pub(super) struct SuccessStreak {
     /// The good ones.
     pub(super) count: u32,
     /// The time that the poller has waited for these.
@@ -106,27 +106,27 @@ pub(super) struct Streak {
 }
 
 #[derive(Default)]
-pub(super) struct Tally {
+pub(super) struct RequestCounts {
     pub(super) requests: u32,
     pub(super) failures: u32,
     pub(super) last_failure: Option<Answer>,
 }
 
 impl Page {
-    pub(super) fn new(path: &str, is_named: bool, rules: Rules) -> Page {
+    pub(super) fn new(path: &str, is_named: bool, rules: PageRules) -> Page {
         Page {
             path: path.to_owned(),
             state: PageState::Unknown,
             rules,
             demands_success: is_named,
-            habits: Habits { is_limited: rules.is_legacy, ..Habits::default() },
-            streak: Streak::default(),
+            habits: PageBaseline { is_limited: rules.is_legacy, ..PageBaseline::default() },
+            streak: SuccessStreak::default(),
             limited: None,
-            quota: Quota::Unknown,
+            quota: RateLimitState::Unknown,
             has_escaped: false,
             due: Time::ZERO,
             last: None,
-            tally: Tally::default(),
+            tally: RequestCounts::default(),
         }
     }
 
@@ -139,37 +139,40 @@ impl Page {
         (leads_away || (has_refused && !self.takes_load())).then(heir)
     }
 
-    pub(super) fn hear(&mut self, answer: Answer, waited: Duration, phase: Phase, now: Time) -> Grade {
-        let is_learning = matches!(phase, Phase::Learning(_));
+    pub(super) fn hear(&mut self, answer: Answer, waited: Duration, phase: TrafficPhase, now: Time) -> ResponseGrade {
+        let is_learning = matches!(phase, TrafficPhase::Learning(_));
         let grade = self.grade(&answer, is_learning, now);
         self.tally.requests += 1;
         self.quota = match (grade, self.quota) {
-            (Grade::Good, _) => Quota::Open,
-            (Grade::Limited, Quota::Open | Quota::Spent) => Quota::Spent,
+            (ResponseGrade::Good, _) => RateLimitState::Open,
+            (ResponseGrade::Limited, RateLimitState::Open | RateLimitState::Spent) => RateLimitState::Spent,
             // A request that gets no answer leaves a spent quota as it is.
-            (Grade::Bad, Quota::Spent) if answer.status().is_none() => Quota::Spent,
-            _ => Quota::Unknown,
+            (ResponseGrade::Bad, RateLimitState::Spent) if answer.status().is_none() => RateLimitState::Spent,
+            _ => RateLimitState::Unknown,
         };
         // After the heal a success needs a whole streak of successes, so it needs one before the faults too.
         let has_declined =
             matches!(self.state, PageState::Unknown | PageState::Judged(400..)) && self.status() >= Some(400);
-        if is_learning && has_declined && grade == Grade::Good && answer.status() < Some(400) {
-            (self.state, self.streak) = (PageState::Unknown, Streak::default());
+        if is_learning && has_declined && grade == ResponseGrade::Good && answer.status() < Some(400) {
+            (self.state, self.streak) = (PageState::Unknown, SuccessStreak::default());
         }
         let (streak, began) = (self.streak, self.streak.began.unwrap_or(now));
         self.streak = match grade {
-            Grade::Good => {
+            ResponseGrade::Good => {
                 let (count, waited) = (streak.count + 1, streak.waited + waited);
-                Streak { count, waited, began: Some(began), lasted: now - began, ..streak }
+                SuccessStreak { count, waited, began: Some(began), lasted: now - began, ..streak }
             }
-            Grade::Limited => Streak { began: Some(began), is_throttled: true, ..streak },
-            Grade::Bad => Streak { follows_relapse: streak.follows_relapse || streak.count > 0, ..Streak::default() },
+            ResponseGrade::Limited => SuccessStreak { began: Some(began), is_throttled: true, ..streak },
+            ResponseGrade::Bad => SuccessStreak {
+                follows_relapse: streak.follows_relapse || streak.count > 0,
+                ..SuccessStreak::default()
+            },
         };
-        if grade != Grade::Good {
+        if grade != ResponseGrade::Good {
             self.tally.failures += 1;
             self.tally.last_failure = Some(answer.clone());
         }
-        self.habits.is_flaky |= is_learning && grade == Grade::Bad && self.state != PageState::Unknown;
+        self.habits.is_flaky |= is_learning && grade == ResponseGrade::Bad && self.state != PageState::Unknown;
         // The answer before a rate limit stays.
         if self.last.is_none() || answer.status() != Some(TOO_MANY_REQUESTS) {
             self.last = Some(answer);
@@ -182,14 +185,14 @@ impl Page {
     }
 
     /// Whether it needs a further request.
-    pub(super) fn is_open(&self, phase: Phase) -> bool {
+    pub(super) fn is_open(&self, phase: TrafficPhase) -> bool {
         match (phase, self.state) {
-            (Phase::Learning(_), PageState::Unknown) => true,
-            (Phase::Learning(_), PageState::Judged(_)) => {
+            (TrafficPhase::Learning(_), PageState::Unknown) => true,
+            (TrafficPhase::Learning(_), PageState::Judged(_)) => {
                 !self.rules.is_legacy && !self.habits.is_flaky && !self.has_streak(LONG_STREAK)
             }
-            (Phase::Faults, _) => self.takes_load(),
-            (Phase::Healed, PageState::Judged(_) | PageState::Heir { is_asked: true }) => !self.has_recovered(),
+            (TrafficPhase::Faults, _) => self.takes_load(),
+            (TrafficPhase::Healed, PageState::Judged(_) | PageState::Heir { is_asked: true }) => !self.has_recovered(),
             _ => false,
         }
     }
@@ -208,19 +211,20 @@ impl Page {
     }
 
     pub(super) fn begin_recovery(&mut self) {
-        (self.streak, self.tally, self.limited, self.due) = (Streak::default(), Tally::default(), None, Time::ZERO);
+        (self.streak, self.tally, self.limited, self.due) =
+            (SuccessStreak::default(), RequestCounts::default(), None, Time::ZERO);
     }
 
     /// Takes the start of any server.
     pub(super) fn on_start(&mut self) {
-        if self.quota == Quota::Open {
-            self.quota = Quota::Unknown;
+        if self.quota == RateLimitState::Open {
+            self.quota = RateLimitState::Unknown;
         }
     }
 
     /// Whether a quota has kept the page at 429 for two thirds of the time to recover.
     pub(super) fn is_out_of_quota(&self, now: Time) -> bool {
-        self.quota == Quota::Spent
+        self.quota == RateLimitState::Spent
             && self.limited.is_some_and(|(since, _)| now - since >= self.rules.recover_within * 2 / 3)
     }
 
@@ -238,13 +242,13 @@ impl Page {
         self.last.as_ref()?.status()
     }
 
-    fn grade(&mut self, answer: &Answer, is_learning: bool, now: Time) -> Grade {
+    fn grade(&mut self, answer: &Answer, is_learning: bool, now: Time) -> ResponseGrade {
         if answer.status() == Some(TOO_MANY_REQUESTS) {
             let (since, count) = self.limited.unwrap_or((now, 0));
             self.limited = Some((since, count + 1));
             let wait = if let Answer::Later(wait) = answer { *wait } else { Duration::ZERO };
             self.habits.is_limited |= is_learning && now - since + wait >= self.rules.recover_within / 4;
-            return if self.habits.is_limited { Grade::Good } else { Grade::Limited };
+            return if self.habits.is_limited { ResponseGrade::Good } else { ResponseGrade::Limited };
         }
         self.limited = None;
         let is_good = match *answer {
@@ -252,12 +256,12 @@ impl Page {
             Answer::Unfinished(..) => self.habits.is_unfinished || self.state == PageState::Unknown,
             _ => false,
         };
-        if is_good { Grade::Good } else { Grade::Bad }
+        if is_good { ResponseGrade::Good } else { ResponseGrade::Bad }
     }
 
     /// A slow page or a rate limit leaves no time for a whole streak, so fewer answers do if they have taken long.
     fn has_streak(&self, length: u32) -> bool {
-        let (Streak { count, waited, lasted, is_throttled, .. }, rules) = (self.streak, self.rules);
+        let (SuccessStreak { count, waited, lasted, is_throttled, .. }, rules) = (self.streak, self.rules);
         let is_slow = count >= 2 && waited >= rules.recover_within / 6 / rules.paths;
         let is_long = count >= if is_throttled { 2 } else { STREAK } && lasted >= rules.recover_within / 3;
         count >= length || is_slow || is_long

@@ -7,9 +7,9 @@ use std::time::Duration;
 use clients::internal::poller::{Answer, DISCOVER, Poll};
 use sim::Time;
 
-use super::Phase;
-use super::page::{Grade, Page, PageState, Rules, Streak};
-use crate::model::traffic::Site;
+use super::TrafficPhase;
+use super::page::{Page, PageRules, PageState, ResponseGrade, SuccessStreak};
+use crate::model::traffic::PublishedPort;
 
 /// The time between two requests for a page, before and after the faults.
 const PAUSE: Duration = Duration::from_millis(250);
@@ -24,11 +24,11 @@ const DOUBLINGS_MAX: u32 = 5;
 /// The status with which nginx limits a rate.
 const UNAVAILABLE: u16 = 503;
 
-pub(super) struct Port {
+pub(super) struct PolledPort {
     /// Such as `web:80`.
     pub(super) server: String,
     pub(super) pages: Vec<Page>,
-    rules: Rules,
+    rules: PageRules,
     /// Whether a probe has reached it.
     is_probed: bool,
     speaks_http: bool,
@@ -40,14 +40,14 @@ pub(super) struct Port {
     sent_at: Option<Time>,
     pub(super) due: Time,
     pause: Duration,
-    throttle: Throttle,
+    throttle: ThrottleVerdict,
     timeout: Duration,
     healed_at: Time,
 }
 
 /// Whether a 503 after a good answer is a rate limit, or a broken worker. Only a rate limit ends when the requests slow down.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Throttle {
+enum ThrottleVerdict {
     Unseen,
     /// It has come without faults.
     Known,
@@ -56,10 +56,10 @@ enum Throttle {
     Refuted,
 }
 
-impl Port {
-    pub(super) fn new(server: String, site: &Site, recover_within: Duration, is_legacy: bool) -> Port {
-        let rules = Rules { recover_within, paths: site.paths.len() as u32, is_legacy };
-        Port {
+impl PolledPort {
+    pub(super) fn new(server: String, site: &PublishedPort, recover_within: Duration, is_legacy: bool) -> PolledPort {
+        let rules = PageRules { recover_within, paths: site.paths.len() as u32, is_legacy };
+        PolledPort {
             server,
             pages: site.paths.iter().map(|path| Page::new(path, site.key.is_some(), rules)).collect(),
             rules,
@@ -70,14 +70,14 @@ impl Port {
             sent_at: None,
             due: Time::ZERO,
             pause: PAUSE.min(recover_within / 80),
-            throttle: if is_legacy { Throttle::Known } else { Throttle::Unseen },
+            throttle: if is_legacy { ThrottleVerdict::Known } else { ThrottleVerdict::Unseen },
             timeout: TIMEOUT,
             healed_at: Time::ZERO,
         }
     }
 
     /// Returns the time of the next request, if a page needs one.
-    pub(super) fn next_request(&self, phase: Phase) -> Option<Time> {
+    pub(super) fn next_request(&self, phase: TrafficPhase) -> Option<Time> {
         self.pages.iter().filter(|page| page.is_open(phase)).map(|page| page.due.max(self.due)).min()
     }
 
@@ -86,12 +86,12 @@ impl Port {
     }
 
     /// Returns the line for the poller, if a request is due.
-    pub(super) fn request(&mut self, phase: Phase, now: Time) -> Option<String> {
+    pub(super) fn request(&mut self, phase: TrafficPhase, now: Time) -> Option<String> {
         if !self.is_idle() || now < self.due {
             return None;
         }
         let is_refused = matches!(self.pages[0].state, PageState::Judged(400..));
-        if self.may_discover && is_refused && matches!(phase, Phase::Learning(_)) {
+        if self.may_discover && is_refused && matches!(phase, TrafficPhase::Learning(_)) {
             (self.may_discover, self.sent_at) = (false, Some(now));
             return Some(format!("{}\n", Poll { server: &self.server, path: Some(DISCOVER), timeout: self.timeout }));
         }
@@ -103,11 +103,11 @@ impl Port {
     }
 
     /// Takes the answer to the open request.
-    pub(super) fn hear(&mut self, answer: &Answer, phase: Phase, now: Time) {
+    pub(super) fn hear(&mut self, answer: &Answer, phase: TrafficPhase, now: Time) {
         let waited = now - self.sent_at.take().expect("the poller answers only requests");
         if let Answer::Pages(paths) = answer {
             self.rules.paths += paths.len() as u32;
-            let paths = paths.iter().filter(|_| matches!(phase, Phase::Learning(_)));
+            let paths = paths.iter().filter(|_| matches!(phase, TrafficPhase::Learning(_)));
             return self.pages.extend(paths.map(|path| Page::new(path, false, self.rules)));
         }
         self.speaks_http |= answer.status().is_some();
@@ -126,20 +126,23 @@ impl Port {
         let was_good = page.streak.count > 0 && (page.refusals() == 0 || self.rules.is_legacy);
         let grade = page.hear(answer.clone(), waited, phase, now);
         let failures = page.tally.failures;
-        if phase != Phase::Faults && was_good && (grade == Grade::Limited || answer.status() == Some(UNAVAILABLE)) {
+        if phase != TrafficPhase::Faults
+            && was_good
+            && (grade == ResponseGrade::Limited || answer.status() == Some(UNAVAILABLE))
+        {
             self.change_pace(grade, phase);
         }
         // The network of a seed can be much slower than that of its warm-up.
-        if phase == Phase::Healed && grade == Grade::Bad && waited >= self.timeout {
+        if phase == TrafficPhase::Healed && grade == ResponseGrade::Bad && waited >= self.timeout {
             self.timeout = (2 * self.timeout).min(4 * TIMEOUT);
         }
-        if grade == Grade::Limited {
+        if grade == ResponseGrade::Limited {
             self.back_off(answer, phase, now);
         }
         let factor = match grade {
-            Grade::Good | Grade::Limited => 1,
-            Grade::Bad if self.speaks_http => 1 + failures / QUICK_RETRIES,
-            Grade::Bad => 1 << failures.min(DOUBLINGS_MAX),
+            ResponseGrade::Good | ResponseGrade::Limited => 1,
+            ResponseGrade::Bad if self.speaks_http => 1 + failures / QUICK_RETRIES,
+            ResponseGrade::Bad => 1 << failures.min(DOUBLINGS_MAX),
         };
         self.due = now + self.pause * factor / self.rules.paths;
     }
@@ -150,30 +153,32 @@ impl Port {
     }
 
     pub(super) fn forget_streaks(&mut self) {
-        self.pages.iter_mut().for_each(|page| page.streak = Streak::default());
+        self.pages.iter_mut().for_each(|page| page.streak = SuccessStreak::default());
     }
 
     /// Takes a 429 or a 503 after a good answer.
-    fn change_pace(&mut self, grade: Grade, phase: Phase) {
+    fn change_pace(&mut self, grade: ResponseGrade, phase: TrafficPhase) {
         let pause_max = self.rules.recover_within / 24;
         let doubled = (2 * self.pause).min(pause_max);
         (self.pause, self.throttle) = match self.throttle {
-            throttle if grade == Grade::Limited => (doubled, throttle),
-            Throttle::Unseen if phase == Phase::Healed => (pause_max, Throttle::Suspected(self.pause)),
-            Throttle::Unseen | Throttle::Known => (doubled, Throttle::Known),
-            Throttle::Suspected(pause) => (pause, Throttle::Refuted),
-            Throttle::Refuted => return,
+            throttle if grade == ResponseGrade::Limited => (doubled, throttle),
+            ThrottleVerdict::Unseen if phase == TrafficPhase::Healed => {
+                (pause_max, ThrottleVerdict::Suspected(self.pause))
+            }
+            ThrottleVerdict::Unseen | ThrottleVerdict::Known => (doubled, ThrottleVerdict::Known),
+            ThrottleVerdict::Suspected(pause) => (pause, ThrottleVerdict::Refuted),
+            ThrottleVerdict::Refuted => return,
         };
     }
 
     /// Lets the page of the last request wait after a 429. The other pages go on.
-    fn back_off(&mut self, answer: &Answer, phase: Phase, now: Time) {
+    fn back_off(&mut self, answer: &Answer, phase: TrafficPhase, now: Time) {
         let (page, bound) = (&mut self.pages[self.turn], self.rules.recover_within);
         let asked = if let Answer::Later(wait) = answer { *wait } else { Duration::ZERO };
         page.due = now + self.pause.saturating_mul(2u32.saturating_pow(page.refusals())).min(bound / 8).max(asked);
         // The run has no time to test this promise. A server that has already broken one gets no such credit.
         let is_too_late = page.refusals() == 1 && !asked.is_zero() && now + asked > self.healed_at + bound * 2 / 3;
-        if phase == Phase::Healed && (is_too_late || (asked.is_zero() && page.is_out_of_quota(now))) {
+        if phase == TrafficPhase::Healed && (is_too_late || (asked.is_zero() && page.is_out_of_quota(now))) {
             (page.state, page.has_escaped) = (PageState::Dropped, true);
         }
     }
@@ -195,7 +200,7 @@ mod tests {
     const LATER: u16 = 1_000;
 
     /// Returns whether the port ends its phase within the bound, if each answer takes this time.
-    fn settles(port: &mut Port, phase: Phase, delay: Duration, server: Server<'_>) -> bool {
+    fn settles(port: &mut PolledPort, phase: TrafficPhase, delay: Duration, server: Server<'_>) -> bool {
         let (start, mut index) = (port.due, 0);
         while let Some(now) = port.next_request(phase).filter(|now| *now - start < BOUND) {
             port.request(phase, now).expect("it is due");
@@ -213,12 +218,12 @@ mod tests {
 
     /// Returns none if the page never gets steady before the faults.
     fn recovers(before: Server<'_>, after: Server<'_>, delay: Duration) -> Option<bool> {
-        let site = Site::plain(NodeId::node(1), 80, 0);
-        let mut port = Port { may_discover: false, ..Port::new("web:80".into(), &site, BOUND, false) };
-        settles(&mut port, Phase::Learning(Time::ZERO), Duration::ZERO, before).then(|| {
+        let site = PublishedPort::plain(NodeId::node(1), 80, 0);
+        let mut port = PolledPort { may_discover: false, ..PolledPort::new("web:80".into(), &site, BOUND, false) };
+        settles(&mut port, TrafficPhase::Learning(Time::ZERO), Duration::ZERO, before).then(|| {
             port.pages.iter_mut().for_each(Page::on_start);
             port.begin_recovery(port.due);
-            settles(&mut port, Phase::Healed, delay, after)
+            settles(&mut port, TrafficPhase::Healed, delay, after)
         })
     }
 

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use clients::internal::http::{Draft, DraftError, Field, Meaning, Settings};
 use clients::internal::{self as built_in, Protocol, Url};
-use programs::internal::launch::layout::Layout;
+use programs::internal::launch::layout::ClusterLayout;
 
 use crate::keys::clients::ClientKeys;
-use crate::keys::table::{Kind, Located, Table, tables};
-use crate::keys::tree::Node;
-use crate::keys::values::{Map, OneOf, words};
+use crate::keys::table::{KeyTable, Located, ValueParser, tables};
+use crate::keys::tree::SyntaxNode;
+use crate::keys::values::{Keyword, Map, words};
 use crate::mistake::{Mistake, Problem};
 use crate::model::clients::{Model, Workload};
 
@@ -34,11 +34,11 @@ tables! {
         /// A JSON Pointer to [the result](clients/http.md#answers), such as `"/value"`. By default the result is the whole body.
         answer: Option<String>,
         /// The encoding of the result.
-        decode: Option<OneOf<Encoding>>,
+        decode: Option<Keyword<Encoding>>,
         /// The header or the JSON Pointer at which a read finds [the version](clients/http.md#versions) of its key.
         version: Option<String>,
         /// The [meaning of a status](clients/http.md#statuses), as in `statuses.503 = "rejected"`.
-        statuses: Map<OneOf<Meaning>>,
+        statuses: Map<Keyword<Meaning>>,
     }
 }
 
@@ -56,7 +56,7 @@ pub(super) fn resolve(
     keys: &ClientKeys,
     url: &Url,
     workload: &mut Workload,
-    layout: &Layout,
+    layout: &ClusterLayout,
 ) -> Result<Protocol, Mistake> {
     let (requests, verbs) = (&keys.requests, workload.model.verbs());
     if let Some((name, request)) = requests.iter().find(|(name, _)| !verbs.contains(&name.as_str())) {

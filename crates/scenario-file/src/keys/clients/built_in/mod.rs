@@ -11,21 +11,21 @@ mod redis;
 
 use campaign::internal::{Origin, note_variable};
 use clients::internal::{self as built_in, Host, Scheme, Url, UrlError};
-use programs::internal::launch::layout::Layout;
+use programs::internal::launch::layout::ClusterLayout;
 use sim::NodeId;
 
 pub(super) use self::http::RequestKeys;
 use super::ClientKeys;
-use crate::keys::table::Kind;
-use crate::keys::tree::Node;
-use crate::keys::values::Words;
+use crate::keys::table::ValueParser;
+use crate::keys::tree::SyntaxNode;
+use crate::keys::values::KeywordEnum;
 use crate::mistake::{Mistake, Problem};
-use crate::model::clients::{BuiltIn, Model, Workload};
+use crate::model::clients::{BuiltInClient, Model, Workload};
 
-impl Kind for Url {
+impl ValueParser for Url {
     type Value = Url;
 
-    fn read(node: &Node) -> Result<Url, Mistake> {
+    fn read(node: &SyntaxNode) -> Result<Url, Mistake> {
         let text = String::read(node)?;
         note_variable("url", &text, Origin::Scenario);
         text.parse().map_err(|error: UrlError| node.at.refuse(error))
@@ -43,8 +43,8 @@ pub(super) fn resolve(
     keys: &ClientKeys,
     url: &Url,
     workload: &mut Workload,
-    layout: &Layout,
-) -> Result<BuiltIn, Mistake> {
+    layout: &ClusterLayout,
+) -> Result<BuiltInClient, Mistake> {
     let at = &keys.url.at;
     let mut servers = Vec::new();
     for Host { name, port } in &url.hosts {
@@ -68,11 +68,11 @@ pub(super) fn resolve(
         Scheme::Postgres => (model(keys, workload, postgres::MODELS)?, postgres::resolve(keys, url, workload)?),
         Scheme::Http => (model(keys, workload, http::MODELS)?, http::resolve(keys, url, workload, layout)?),
     };
-    Ok(BuiltIn { key: at.to_string(), protocol, model, servers })
+    Ok(BuiltInClient { key: at.to_string(), protocol, model, servers })
 }
 
 /// Returns the nodes of a group, or else the one node with this name that each seed has.
-pub(super) fn nodes_named(name: &str, layout: &Layout) -> Vec<NodeId> {
+pub(super) fn nodes_named(name: &str, layout: &ClusterLayout) -> Vec<NodeId> {
     match layout.names().position(|group| group == name) {
         Some(group) => layout.members(group).collect(),
         None => (1..=*layout.nodes().start()).map(NodeId::node).filter(|id| layout.host_name(*id) == name).collect(),

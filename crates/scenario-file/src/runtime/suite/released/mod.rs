@@ -9,8 +9,8 @@ use std::time::Duration;
 use os::message::{Exit, Stream};
 use os::packet::Segment;
 use programs::internal::host::errors::report_hidden_fault;
-use programs::internal::host::exit::Ending;
-use programs::internal::host::supervisor::{Order, Supervisor};
+use programs::internal::host::exit::ExitVerdict;
+use programs::internal::host::supervisor::{Supervisor, SupervisorAction};
 use programs::internal::supervision::known;
 use programs::internal::supervision::reported::state;
 use programs::internal::supervision::stages::POLL;
@@ -21,11 +21,11 @@ use self::trial::Rehearsal;
 use super::requests::Requests;
 use super::results::Output;
 use super::{RETRY, SUITE_FACT, describe, finish, result_of};
-use crate::model::Description;
+use crate::model::ScenarioModel;
 use crate::model::suite::released::{Baseline, Rerun};
 use crate::model::suite::{Exchange, Exchanges, Suite};
-use crate::runtime::progress::{self, Polling, Stage, of_client, with_course};
-use crate::workload::agenda::Next;
+use crate::runtime::progress::{self, ClientStage, PollingStage, of_client, with_course};
+use crate::workload::agenda::NextOperation;
 
 /// What outlasts the boots of the suite's machine.
 #[derive(Clone, Default)]
@@ -60,14 +60,14 @@ struct Pass {
 
 /// The supervisor for one boot.
 struct Runner {
-    description: Arc<Description>,
+    description: Arc<ScenarioModel>,
     requests: Requests,
     output: Output,
     deadline: Option<Time>,
 }
 
 /// Returns the supervisor for one boot, and whether that boot is a pass.
-pub(super) fn boot(description: &Arc<Description>, io: &Io<'_, Vocabulary>) -> (Box<dyn Supervisor>, bool) {
+pub(super) fn boot(description: &Arc<ScenarioModel>, io: &Io<'_, Vocabulary>) -> (Box<dyn Supervisor>, bool) {
     let (description, requests) = (Arc::clone(description), Requests::with_released_rules());
     let runner = Runner { description, requests, output: Output::default(), deadline: None };
     (Box::new(runner), passes(io, |it| it.is_running))
@@ -90,13 +90,13 @@ impl Runner {
         result_of(self.suite(), &self.suite().trial.released)
     }
 
-    fn sleep(&mut self, time: Duration, io: &Io<'_, Vocabulary>) -> Option<Order> {
+    fn sleep(&mut self, time: Duration, io: &Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         self.deadline = Some(io.now() + time);
         None
     }
 
     /// Starts the next pass, once it is due.
-    fn wait(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn wait(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         let (ended, failures) = passes(io, |it| (it.ended, it.final_failures));
         if io.is_warming_up() {
             return self.sleep(POLL, io);
@@ -112,14 +112,14 @@ impl Runner {
         let (now, next_phase) = (with_course(io, |course| course.elapsed(io)), progress::until_next_phase(io));
         let is_spent = self.baseline().rerun == Rerun::Never && ended > 0;
         match of_client(io, |machine| machine.agenda.next(now, io)) {
-            Next::Due(_) if !is_spent => start(io),
-            Next::In(time) => self.sleep(time.min(next_phase), io),
-            Next::Due(_) | Next::Nothing => self.sleep(next_phase, io),
+            NextOperation::Due(_) if !is_spent => start(io),
+            NextOperation::In(time) => self.sleep(time.min(next_phase), io),
+            NextOperation::Due(_) | NextOperation::Nothing => self.sleep(next_phase, io),
         }
     }
 
     /// Kills a pass that has had its time.
-    fn watch(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn watch(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         let (healed_at, interruption) = passes(io, |it| (it.healed_at, it.rehearsal.interruption()));
         let (left, failure) = match healed_at {
             _ if self.is_rehearsal()
@@ -141,7 +141,7 @@ impl Runner {
                         return self.leave("had no time to end after the heal, so it does not judge the recovery", io);
                     };
                     let text = format!("{}the suite on {} did not end", describe(outage), io.id());
-                    of_client(io, |machine| machine.polling = Some(Polling::Missing(text)));
+                    of_client(io, |machine| machine.polling = Some(PollingStage::Missing(text)));
                 }
                 let silence = (io.now() - self.requests.heard).min(since_heal);
                 (baseline.pace.patience().saturating_sub(silence), "got no answer, and was killed".to_owned())
@@ -151,13 +151,13 @@ impl Runner {
             return self.sleep(left.min(RETRY), io);
         }
         self.end(Some(failure.clone()), true, io);
-        Some(Order::Restart(format!("the suite {failure}")))
+        Some(SupervisorAction::Restart(format!("the suite {failure}")))
     }
 
-    fn leave(&mut self, reason: &str, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn leave(&mut self, reason: &str, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         passes(io, |it| it.is_running = false);
         finish(reason, io);
-        Some(Order::Restart(format!("the suite {reason}")))
+        Some(SupervisorAction::Restart(format!("the suite {reason}")))
     }
 
     fn end(&mut self, failure: Option<String>, is_killed: bool, io: &mut Io<'_, Vocabulary>) {
@@ -176,12 +176,12 @@ impl Runner {
         }
         let baseline = passes(io, |it| it.rehearsal.take(pass, self.suite()));
         if baseline.is_some() {
-            of_client(io, |machine| machine.stage = Stage::Done);
+            of_client(io, |machine| machine.stage = ClientStage::Done);
         }
     }
 }
 
-fn start(io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+fn start(io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
     passes(io, |it| (it.is_running, it.is_final) = (true, io.is_healed()));
     super::start(io)
 }
@@ -229,7 +229,7 @@ fn judge(pass: &Pass, baseline: &Baseline, io: &mut Io<'_, Vocabulary>) {
             "the suite on {} passed without faults, but failed {tries} times ({result}it last {failure})",
             io.id()
         );
-        of_client(io, |machine| machine.polling = Some(Polling::Missing(text)));
+        of_client(io, |machine| machine.polling = Some(PollingStage::Missing(text)));
     }
 }
 
@@ -251,13 +251,13 @@ impl Supervisor for Runner {
         self.output.hear(line);
     }
 
-    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> Ending {
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> ExitVerdict {
         let failure = (exit.code != 0).then(|| format!("{}{}", exit.reason, self.output.quote()));
         self.end(failure, false, io);
-        Ending::Planned
+        ExitVerdict::Planned
     }
 
-    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<Order> {
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         // The property `recovery` lets the run wait.
         io.set_finished(true);
         self.deadline = None;
@@ -266,7 +266,7 @@ impl Supervisor for Runner {
             it.is_running
         });
         match of_client(io, |machine| machine.stage) {
-            Stage::Done => None,
+            ClientStage::Done => None,
             _ if is_running => self.watch(io),
             _ => self.wait(io),
         }
