@@ -197,7 +197,7 @@ knobs! {
     FINGERPRINT_PREFIX = "sim.fingerprint." { scope: Scope::Recorded }
     /// Begins a knob with the hash of a real file that the run has read, or 0 if it was missing. It does not change a run.
     INPUT_PREFIX = "sim.input." { scope: Scope::Recorded }
-    /// Begins a knob that a run has learned before it started again, such as the place of a spin loop.
+    /// Begins a knob that a run has learned, such as the place of a spin loop or the cause of its failure.
     LEARNED_PREFIX = "sim.learned." { scope: Scope::Recorded }
 }
 
