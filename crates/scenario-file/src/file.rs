@@ -1,6 +1,5 @@
-//! A scenario file with the files that it names, and its errors.
+//! A scenario file with the files that it names.
 
-use std::fmt;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -8,8 +7,9 @@ use campaign::Scenario;
 use serde::{Deserialize, Serialize};
 
 use crate::compose::{self, Variables};
+use crate::error::{Error, ErrorCause};
 use crate::inputs::{self, InputFiles};
-use crate::mistake::{Mistake, Problem};
+use crate::mistake::Problem;
 use crate::model::ScenarioModel;
 use crate::{runtime, scenario, toml};
 
@@ -27,42 +27,6 @@ pub(crate) struct Source {
     pub(crate) text: String,
     pub(crate) inputs: InputFiles,
 }
-
-/// The reason why a file describes no scenario. It is one line.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Error {
-    /// None where the cause names its own subject.
-    path: Option<PathBuf>,
-    pub(crate) cause: Box<ErrorCause>,
-}
-
-#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub(crate) enum ErrorCause {
-    #[error("{0}")]
-    AtKey(Mistake),
-    /// The file or its `.env` does not open, so no key is to blame.
-    #[error(transparent)]
-    WholeFile(#[from] Problem),
-    #[error("the packed scenario is damaged")]
-    DamagedBundle,
-    #[error(transparent)]
-    Init(#[from] crate::commands::init::InitError),
-}
-
-impl Error {
-    pub(crate) fn new(cause: impl Into<ErrorCause>) -> Error {
-        Error { path: None, cause: Box::new(cause.into()) }
-    }
-}
-
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let path = self.path.as_ref().map_or(String::new(), |path| format!("{}: ", path.display()));
-        f.write_str(&format!("{path}{}", self.cause).replace(char::is_control, " "))
-    }
-}
-
-impl std::error::Error for Error {}
 
 impl ScenarioFile {
     /// Reads a file. Its name, without the ending, is that of the scenario. With `.yaml` or `.yml` it is a Compose file.

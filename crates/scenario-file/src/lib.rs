@@ -8,7 +8,7 @@
 //! |---|---|
 //! | `internal` | the names for other crates |
 //! | `commands` | `squall init` and `squall run` |
-//! | `file` | the file, and its errors |
+//! | `file` | a scenario file with the files that it names |
 //! | `rehearsal` | the runs without faults, for those commands and for a suite |
 //! | `scenario` | the groups, knobs, goals, plans and properties of the model |
 //! | `runtime` | the supervisors of nodes and clients, and the state of a run |
@@ -18,11 +18,13 @@
 //! | `model` | what both readers produce |
 //! | `inputs` | the files, images and variables that a scenario names |
 //! | `image` | finds and unpacks container images |
+//! | `error` | why a file describes no scenario |
 //! | `mistake` | what is wrong with a file, and where |
 //! | `manual` | the test that generates the schema and the reference of keys |
 
 mod commands;
 mod compose;
+mod error;
 mod file;
 mod image;
 mod inputs;
@@ -43,7 +45,8 @@ pub mod internal {
     pub use os::OTHER_MACHINES;
 
     pub use crate::commands::init::{Init, Language, NODES_MAX};
-    pub use crate::file::{Error, ScenarioFile};
+    pub use crate::error::Error;
+    pub use crate::file::ScenarioFile;
     pub use crate::keys::suite::VARIABLE as SUITE;
 }
 

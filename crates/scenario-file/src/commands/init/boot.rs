@@ -6,10 +6,9 @@ use std::path::{Path, PathBuf};
 use campaign::plain;
 use programs::internal::host::real_files::WITHOUT_DATA;
 
-use super::InitError;
 use super::draft::ScenarioDraft;
 use super::survey::{BootObservations, EPHEMERAL};
-use crate::file::Error;
+use crate::error::{Error, InitError};
 
 /// A server stops at the first folder or file that it misses, so each one costs a boot or two.
 const BOOTS_MAX: usize = 12;

@@ -8,7 +8,8 @@ use std::path::{Path, PathBuf};
 use campaign::internal::shell_quoted;
 use programs::internal::stock::{DiskAssumption, KnownStartFailure, StockDatabase};
 
-use crate::file::{Error, ScenarioFile};
+use crate::error::Error;
+use crate::file::ScenarioFile;
 use crate::inputs::{self, InputFiles};
 use crate::model::template::Template;
 

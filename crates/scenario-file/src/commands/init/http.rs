@@ -2,7 +2,7 @@
 
 use super::draft::{DraftClients, ScenarioDraft, string};
 use super::trial;
-use crate::file::Error;
+use crate::error::Error;
 use crate::model::traffic::PATHS_MAX;
 
 /// Gives the server the default traffic, on the pages that work.

@@ -30,8 +30,8 @@ use programs::internal::launch::layout::ClusterLayout;
 
 use self::draft::ScenarioDraft;
 pub use self::script::Language;
-use crate::file::{Error, ErrorCause, ScenarioFile};
-use crate::mistake::Problem;
+use crate::error::{Error, ErrorCause, InitError};
+use crate::file::ScenarioFile;
 use crate::model::COUNT_MAX;
 
 /// The most nodes of a new scenario.
@@ -47,17 +47,6 @@ pub struct Init {
     pub nodes: u16,
     /// It takes the place of a built-in client.
     pub client: Option<Language>,
-}
-
-#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub(crate) enum InitError {
-    #[error("{0:?} exists: remove it, or name another file, as in `squall init other.toml -- …`")]
-    Exists(PathBuf),
-    /// `failure` is a sentence without its subject, and `clues` are further lines.
-    #[error("{program} {failure}")]
-    Boot { program: String, failure: String, clues: Vec<String> },
-    #[error("{path:?}: {problem}")]
-    Write { path: PathBuf, problem: Problem },
 }
 
 impl ScenarioFile {

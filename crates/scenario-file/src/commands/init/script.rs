@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::draft::ScenarioDraft;
 use super::{create, name_of, refuse_existing};
-use crate::file::Error;
+use crate::error::Error;
 
 /// The first `python3` in `PATH` can be the shim of a version manager, which needs the variables of a shell.
 const PYTHON: &str = "/usr/bin/python3";

@@ -14,7 +14,7 @@ use programs::internal::host::listener::{OutputEvent, OutputListener};
 use sim::{ABSENT_PREFIX, HALTED, Hex, NodeId, Time};
 
 use super::draft::ScenarioDraft;
-use crate::file::Error;
+use crate::error::Error;
 
 /// The time for the first port.
 const PATIENCE: Duration = Duration::from_secs(60);

@@ -12,7 +12,7 @@ use sim::{Hex, NodeId};
 use super::boot::likely_port;
 use super::draft::ScenarioDraft;
 use super::survey::BootObservations;
-use crate::file::Error;
+use crate::error::Error;
 use crate::model::clients::ClientProgram;
 use crate::model::traffic::PublishedPort;
 
