@@ -314,8 +314,21 @@ pub struct Call {
     pub text: String,
     /// Its first argument that is a path.
     pub path: Option<String>,
+    /// What it does with that path, if `squall init` needs to know.
+    pub path_use: Option<PathUse>,
     /// Its value, or the name of its error.
     pub result: Option<Result<String, String>>,
+}
+
+/// What a system call does with its path.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum PathUse {
+    /// `chdir`.
+    EnterDirectory,
+    /// `mkdir` or `mkdirat`.
+    MakeDirectory,
+    /// `open` or `openat` with `O_CREAT`.
+    CreateFile,
 }
 
 /// The message of a node to the engine.

@@ -105,7 +105,7 @@ impl Context<'_> {
             }
             // Each further run of a hosted program can take minutes. Scripts expect one line `sim: FAILED`, at the head of the last block.
             if is_hosted(scenario.spec()) {
-                eprintln!("{}\n", plain(&failure.to_string().replacen("sim: ", "sim: verdict: ", 1)));
+                eprintln!("{}\n", plain(&format!("sim: verdict: {}", failure.verdict(&failure.diagnosis()))));
             }
             eprintln!("{}", FailureReport::of(&runs, &failure, original_run(stored, &outcome), &line));
             return Ok(Exit::of_failure(&failure));

@@ -1,7 +1,7 @@
 //! What a run has found, as one value.
 //!
 //! A failure has two texts. Its *message* is the explanation of its violation. That is a released form: users' patterns match it, JSON
-//! reports contain it, and stored keys hash it. Its *sentence* is what a report prints, and nothing else reads that.
+//! reports contain it, and stored keys hash it. Its *sentence* is what a report prints, and no key or verdict depends on that.
 //!
 //! | module | holds |
 //! |---|---|

@@ -1,4 +1,6 @@
 //! The sentence by which a report states a failure. No key, verdict or pattern reads it, so it may change.
+//!
+//! Keep the id of a node a word of its own, so that a report can replace `n1` by the name of its host.
 
 use sim::internal::EngineClaim;
 

@@ -257,14 +257,14 @@ impl Failure {
         (self.diverged(&second, if has_settled { FILE_HINT } else { TWIN_HINT }), Some(rerun))
     }
 
-    /// Returns the line `sim: FAILED`, and below it the sentence of its diagnosis.
+    /// Returns the line that begins with `FAILED`, and below it the sentence of its diagnosis.
     pub(crate) fn verdict(&self, diagnosis: &Diagnosis) -> String {
         let Failure { signature, time, event, digest, stored, .. } = self;
         let Case { scenario, seed, .. } = &stored.case;
         let verdict = if self.is_incident() { "INCIDENT" } else { "FAILED" };
         let facts = format!("{scenario}  {signature}  seed {seed}  at {time}  event {event}  digest {digest}");
         let known = diagnosis.known_as.as_ref().map(|line| format!("\n  known:  {line}")).unwrap_or_default();
-        format!("sim: {verdict} {facts}\n  {}{known}", diagnosis.sentence().replace('\n', "\n  "))
+        format!("{verdict} {facts}\n  {}{known}", diagnosis.sentence().replace('\n', "\n  "))
     }
 
     /// Begins a phase of the work on this failure, such as `explaining`.
@@ -288,7 +288,7 @@ impl Failure {
 /// The facts in one line, and the explanation below it.
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.verdict(&self.diagnosis()))
+        write!(f, "sim: {}", self.verdict(&self.diagnosis()))
     }
 }
 

@@ -75,7 +75,13 @@ impl Block {
         found: Option<String>,
         replay: &ReplayCommand,
     ) -> Block {
-        Block { verdict: failure.verdict(diagnosis), found, facts: None, needs: None, replay: replay.clone() }
+        Block {
+            verdict: format!("sim: {}", failure.verdict(diagnosis)),
+            found,
+            facts: None,
+            needs: None,
+            replay: replay.clone(),
+        }
     }
 
     pub(super) fn set_needs(&mut self, needs: Option<&Needs>) {

@@ -225,9 +225,9 @@ impl FailureReport {
         obstacles.extend(outcome.iter().flat_map(|it| caveats::lines(spec, &failure.stored, it)));
         let starvations = threads.starvations.describe(&wording);
         let settings = outcome.map(|outcome| settings::lines(case, outcome)).unwrap_or_default();
-        let by_chance = settings.iter().filter(|(title, _)| *title != "choices").map(|(_, text)| text);
+        let by_chance = outcome.into_iter().flat_map(|it| settings::random_faults(case, it)).map(|(_, text)| text);
         let starved = if starvations.len() > 1 { vec!["starved threads".to_owned()] } else { starvations.clone() };
-        let other_faults = by_chance.cloned().chain(starved).chain(strikes.of_messages(&failure.struck)).collect();
+        let other_faults = by_chance.chain(starved).chain(strikes.of_messages(&failure.struck)).collect();
         let has_faults = !failure.struck.is_empty() || !starvations.is_empty();
         let has_plan = strikes.scripted.is_empty() || !case.plan.items.is_empty();
         let mut block = Block::new(failure, &diagnosis, found, replay);

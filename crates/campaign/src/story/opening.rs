@@ -23,6 +23,9 @@ use crate::run::Failure;
 use crate::run::errors::{INCIDENT_FAILURE, RunErrors, ServerError};
 use crate::sorting::sort_by_key;
 
+/// The title of a log line that precedes the faults. It stands before one with the same time.
+const BEFORE: &str = "before";
+
 const FAULTS_MAX: usize = 3;
 const ERRORS_MAX: usize = 3;
 const MENTIONS_MAX: usize = 2;
@@ -141,7 +144,7 @@ impl Opening {
             before.filter(|line| line.time > wording.origin && !self.is_routine(line.node, line.time, &line.text));
         let first_strike = strikes.iter().map(|strike| strike.event).min().unwrap_or(u64::MAX);
         for line in before.into_iter().chain(mentions.into_iter().rev().take(MENTIONS_MAX)) {
-            let title = if line.event <= first_strike { "before" } else { "then" };
+            let title = if line.event <= first_strike { BEFORE } else { "then" };
             let line = logged(wording, title, line.time, line.node, &line.text);
             if lines.iter().all(|other| (other.0, &other.2) != (line.0, &line.2)) {
                 lines.insert(0, line);
@@ -151,7 +154,7 @@ impl Opening {
         sort_by_key(&mut strikes, |strike| strike.event);
         lines.splice(..0, strikes.iter().map(|strike| (Some(strike.time), "fault", strike.describe(wording))));
         lines.extend(others.map(|text| (None, "faults", text)));
-        sort_by_key(&mut lines, |(time, title, _)| (*time, *title != "before"));
+        sort_by_key(&mut lines, |(time, title, _)| (*time, *title != BEFORE));
         lines.extend(failure_line(facts.diagnosis, facts.violation.time, wording));
         lines.into_iter().map(format).collect()
     }

@@ -12,6 +12,14 @@ use crate::report::choices::short_name;
 
 /// Returns a title and a text for each line of the block.
 pub(super) fn lines(case: &Case, outcome: &Outcome) -> Vec<(&'static str, String)> {
+    let choices = Vec::from_iter(case.choices().filter_map(|(name, _)| choice(name, outcome)));
+    let mut lines = random_faults(case, outcome);
+    lines.extend((!choices.is_empty()).then(|| ("choices", choices.join(" · "))));
+    lines
+}
+
+/// Returns the lines about the faults that come by chance, and have no item in the plan.
+pub(super) fn random_faults(case: &Case, outcome: &Outcome) -> Vec<(&'static str, String)> {
     let fired = |kind| outcome.faults.get(&kind).map_or(0, |count| count.fired);
     let rate = |(kind, ppm): (FaultKind, u32)| {
         (ppm > 0 && fired(kind) > 0).then(|| format!("{} {}, {}", words(kind), Percent(ppm), times(fired(kind))))
@@ -19,9 +27,7 @@ pub(super) fn lines(case: &Case, outcome: &Outcome) -> Vec<(&'static str, String
     let link = link(&case.network, fired(FaultKind::QueueOverflow));
     let network = case.network.rates().into_iter().filter_map(rate).chain(link).collect();
     let disks = [(FaultKind::TornWrite, case.disks.torn_ppm), (FaultKind::DiskDelay, case.disks.delay_ppm)];
-    let choices = case.choices().filter_map(|(name, _)| choice(name, outcome)).collect();
-    let lines: [(_, Vec<String>); 3] =
-        [("network", network), ("disks", disks.into_iter().filter_map(rate).collect()), ("choices", choices)];
+    let lines: [(_, Vec<String>); 2] = [("network", network), ("disks", disks.into_iter().filter_map(rate).collect())];
     lines.into_iter().filter(|(_, parts)| !parts.is_empty()).map(|(title, parts)| (title, parts.join(" · "))).collect()
 }
 

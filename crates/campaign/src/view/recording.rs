@@ -327,7 +327,7 @@ impl Recording {
         self.change(row, lane, "process", state);
         self.end(SpanKey::Halt(lane), row);
         if let Some(kind) = halt {
-            if kind == "down" {
+            if !matches!(event, ProcessEvent::Paused) {
                 self.end(SpanKey::Epoch(lane), row);
             }
             self.begin(SpanKey::Halt(lane), OpenSpan { lane, from: row, kind, text: state.into() });

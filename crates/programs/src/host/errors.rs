@@ -73,7 +73,7 @@ impl ExitCause<'_> {
     }
 }
 
-/// A sentence without its subject.
+/// A sentence without its subject. It is a released form: the key of an exit hashes it.
 impl fmt::Display for ExitCause<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {

@@ -7,7 +7,7 @@ use super::table::find;
 use crate::linux::kernel::error::Error;
 use crate::linux::kernel::net::address::read_any;
 use crate::linux::node::with;
-use crate::message::{Call, Output};
+use crate::message::{Call, Output, PathUse};
 
 /// A trace shows so many bytes of a buffer.
 const SHOWN_LEN: usize = 64;
@@ -40,7 +40,8 @@ pub fn traced(
 ) -> Result<usize, Error> {
     let path = parameters(number).find('s').and_then(|position| arguments[position].text().ok());
     let thread = with(|kernel| kernel.process.threads.running());
-    let begun = Call { thread, text: describe(number, arguments), path, result: None };
+    let begun =
+        Call { thread, text: describe(number, arguments), path, path_use: path_use(number, arguments), result: None };
     with(|kernel| kernel.output(Output::Call(begun.clone().into())));
 
     let result = make();
@@ -55,6 +56,17 @@ pub fn traced(
         _ => kernel.output(Output::Call(Call { result: shown, ..begun }.into())),
     });
     result
+}
+
+fn path_use(number: c_long, arguments: [Argument; 6]) -> Option<PathUse> {
+    let creates = |flags: Argument| (flags.int() & libc::O_CREAT != 0).then_some(PathUse::CreateFile);
+    match number {
+        libc::SYS_chdir => Some(PathUse::EnterDirectory),
+        libc::SYS_mkdir | libc::SYS_mkdirat => Some(PathUse::MakeDirectory),
+        libc::SYS_open => creates(arguments[1]),
+        libc::SYS_openat => creates(arguments[2]),
+        _ => None,
+    }
 }
 
 fn parameters(number: c_long) -> &'static str {

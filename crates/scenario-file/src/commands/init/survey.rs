@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use os::message::Output;
+use os::message::{Output, PathUse};
 use programs::internal::diagnostics::ending::{after_line, shortened};
 use programs::internal::diagnostics::streams::LineBuffers;
 use programs::internal::host::listener::{OutputEvent, OutputListener};
@@ -64,13 +64,6 @@ fn remember(lines: &mut VecDeque<String>, line: &str) {
         lines.push_back(line.to_owned());
         lines.drain(..lines.len().saturating_sub(LOG_LINES_MAX));
     }
-}
-
-/// Whether a traced call opens a file with `O_CREAT`. Its flags precede its mode, as in `open("a", 0x241, 0x1b6)`.
-fn may_create(call: &str) -> bool {
-    const O_CREAT: u64 = 0x40;
-    let flags = call.rsplit(", 0x").nth(1).and_then(|flags| u64::from_str_radix(flags, 16).ok());
-    call.starts_with("open") && flags.is_some_and(|flags| flags & O_CREAT != 0)
 }
 
 impl BootObservations {
@@ -134,14 +127,17 @@ impl BootObservations {
             }
             OutputEvent::Output(Output::Call(call)) if matches!(&call.result, Some(Err(error)) if error == "ENOENT") => {
                 self.missing.extend(call.path.clone());
-                self.missing_folders.extend(call.path.clone().filter(|_| call.text.starts_with("chdir(")));
+                self.missing_folders
+                    .extend(call.path.clone().filter(|_| call.path_use == Some(PathUse::EnterDirectory)));
             }
             OutputEvent::Output(Output::Call(call))
-                if call.text.starts_with("mkdir") && matches!(call.result, Some(Ok(_))) =>
+                if call.path_use == Some(PathUse::MakeDirectory) && matches!(call.result, Some(Ok(_))) =>
             {
                 self.created.extend(call.path.clone().filter(|path| path.starts_with('/')));
             }
-            OutputEvent::Output(Output::Call(call)) if may_create(&call.text) => self.written.extend(call.path.clone()),
+            OutputEvent::Output(Output::Call(call)) if call.path_use == Some(PathUse::CreateFile) => {
+                self.written.extend(call.path.clone())
+            }
             OutputEvent::Hidden(name) => _ = self.hidden.insert(name.to_owned()),
             OutputEvent::Output(Output::Exited(exit)) => {
                 let rule = if exit.code == 0 { "must stay in the foreground, but " } else { "" };

@@ -216,10 +216,15 @@ pub(super) fn describe(record: &Record) -> String {
         }
         Event::Disk(DiskEvent::Renamed { change, .. }) => change.to_string(),
         Event::Plan(PlanEvent::ItemEnded { id }) => format!("item {id} ends"),
-        Event::Invoked { id, operation } => format!("invokes #{} {}", id.ordinal, abridged(operation)),
+        Event::Invoked { id, operation } => invocation(id.ordinal) + &abridged(operation),
         Event::Process(event) => abridged_error(&event.to_string()),
         other => abridged(&other.to_string()),
     }
+}
+
+/// Begins the text of an invocation.
+pub(super) fn invocation(ordinal: u32) -> String {
+    format!("invokes #{ordinal} ")
 }
 
 fn name(wording: &Wording, node: Option<NodeId>) -> String {

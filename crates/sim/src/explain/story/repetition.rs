@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::changes::Changes;
 use super::events::Events;
 use super::gather::Gathered;
-use super::phrase::{abridged, abridged_message, describe, line, phrase_text};
+use super::phrase::{abridged, abridged_message, describe, invocation, line, phrase_text};
 use super::{Part, Story, StoryLine};
 use crate::case::model::Wording;
 use crate::event::{Event, PlanEvent, Record};
@@ -123,7 +123,7 @@ impl Repetition {
     /// Adds a line for each operation, each client that retries, and each message that repeats.
     pub(super) fn add_lines(&self, story: &mut Story, end: Time) {
         for (id, call) in &self.operations {
-            let words = format!("invokes #{} ", id.ordinal);
+            let words = invocation(id.ordinal);
             if !story.lines.iter().any(|line| line.event == call.event && line.text.contains(&words)) {
                 story.lines.push(call.clone());
             }
