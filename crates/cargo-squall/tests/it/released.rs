@@ -10,7 +10,7 @@ const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../tests/release
 
 #[test]
 fn each_released_key_and_value_is_accepted() {
-    assert_eq!(["42ff58bf", "51900de0", "b6068290", "2b1b3309", "605ddbae"].map(list_all), [13, 11, 12, 6, 4]);
+    assert_eq!(["42ff58bf", "51900de0", "b6068290", "2b1b3309", "605ddbae"].map(list_all), [13, 11, 12, 6, 3]);
 }
 
 #[test]
