@@ -4,14 +4,14 @@ use campaign::internal::map_of;
 
 use super::tree::{SyntaxNode, SyntaxValue};
 
-/// A list can stand for these tables. Each has the fewest values of such a list, and the keys in their order.
+/// A list can stand for these tables. Each has the name of its type, the fewest values of such a list, and the keys in their order.
 const LISTS: [(&str, usize, &str); 9] = [
     ("SetupKeys", 1, "command timeout"),
     ("CheckKeys", 1, "command"),
     ("ActionKeys", 2, "command on timeout"),
     ("KnownKeys", 5, "reason property message output fault"),
     ("FaultKeys", 8, "only with without crash_model styles at_lines at_answers max_restarts"),
-    ("HeavyKeys", 0, "count operations value_size"),
+    ("HeavyLoadKeys", 0, "count operations value_size"),
     ("LimitKeys", 3, "memory open_files watches"),
     ("MemberKeys", 5, "spares init env join leave timeout"),
     (
