@@ -305,18 +305,21 @@ fn only_one_file_knows_the_stored_names_of_a_diagnosis() {
 /// A better sentence must not change a key, a group or a verdict.
 #[test]
 fn only_reports_read_the_sentence_of_a_diagnosis() {
-    const READERS: [&str; 6] = [
-        "diagnosis/sentence.rs",
-        "run/failure.rs",
-        "story/opening.rs",
-        "pipeline/groups.rs",
-        "view/mod.rs",
-        "cli/fuzz/html.rs",
+    let readers = [
+        "campaign/src/cli/fuzz/html.rs",
+        "campaign/src/cli/fuzz/json.rs",
+        "campaign/src/cli/why.rs",
+        "campaign/src/diagnosis/sentence.rs",
+        "campaign/src/pipeline/groups.rs",
+        "campaign/src/run/failure.rs",
+        "campaign/src/story/opening.rs",
+        "campaign/src/view/mod.rs",
+        "scenario-file/src/commands/console.rs",
     ];
-    let mut sources = outside_of_stored(&["crates/campaign"]);
+    let mut sources = outside_of_stored(&["crates/campaign", "crates/programs", "crates/scenario-file"]);
     sources.retain(|source| [".sentence()", ".headline()"].iter().any(|call| source.text.contains(call)));
-    let readers = BTreeSet::from_iter(sources.into_iter().map(|source| source.path));
-    assert_eq!(readers, READERS.map(|path| root().join("crates/campaign/src").join(path)).into());
+    let found = BTreeSet::from_iter(sources.into_iter().map(|source| source.path));
+    assert_eq!(found, readers.map(|path| root().join("crates").join(path)).into());
 }
 
 /// The fields `fault` and `when` of a stored item can be in disguise. The scenarios use them as any user does.

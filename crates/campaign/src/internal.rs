@@ -1,7 +1,9 @@
 //! Names for the other crates of Squall. Any version may change them.
 
 pub use crate::diagnosis::mistake::{mistake_of, refuse_mistake, refuse_test};
-pub use crate::diagnosis::{AwaitedIncident, Diagnosis, NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode};
+pub use crate::diagnosis::{
+    AwaitedIncident, Diagnosis, NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode, messages_to_match,
+};
 pub use crate::environment::date::{parse as parse_date, resolve as resolve_date};
 pub use crate::environment::wall::Stopwatch;
 pub use crate::environment::{halt_if_abandoned, on_this_machine, shell_quoted};
@@ -12,7 +14,7 @@ pub use crate::run::errors::{
     DependencyRequest, ErrorLog, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection, RequestId,
     RequestTimings, RunErrors, ServerError, TestTally, first_fault, without_faults,
 };
-pub use crate::run::{CONTENT_MARK, ForReport, TIMED_BITS};
+pub use crate::run::{CONTENT_MARK, ForReport, TIMED_BITS, run_diagnosed};
 pub use crate::runner::VariantEvents;
 pub use crate::scenario::builder::{BoxedBuilder, boxed, default_arrange, default_seeds};
 pub use crate::scenario::judged::{JudgedRun, Reruns, judged_by};

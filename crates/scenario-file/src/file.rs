@@ -10,13 +10,13 @@ use crate::compose::{self, Variables};
 use crate::error::{Error, ErrorCause};
 use crate::inputs::{self, InputFiles};
 use crate::mistake::Problem;
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::{runtime, scenario, toml};
 
 /// A valid scenario file, with the files that it names.
 pub struct ScenarioFile {
     pub(crate) source: Source,
-    pub(crate) description: ScenarioModel,
+    pub(crate) description: ScenarioDescription,
 }
 
 /// All that a scenario needs from the machine, apart from installed files.

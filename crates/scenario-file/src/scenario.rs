@@ -31,7 +31,7 @@ use super::model::clients::Model;
 use super::model::nodes::{NodeGroup, SurvivalBudget};
 use super::model::suite::Suite;
 use super::model::template::SCRIPT_INTERVAL_MS;
-use super::model::{OperatorAction, ScenarioModel};
+use super::model::{OperatorAction, ScenarioDescription};
 use super::runtime::group::ServerGroup;
 use super::runtime::progress::RecoveryProperty;
 use super::runtime::suite::{self, SharedPasses};
@@ -52,12 +52,12 @@ const KEY_SUFFIXES: u64 = 99;
 /// The usual time of a check suffices for a run of this length, the longest of the default `duration`.
 const USUAL_RUN: Duration = Duration::from_secs(20);
 
-pub(super) fn build(name: &str, description: Arc<ScenarioModel>, inputs: InputFiles) -> Scenario {
+pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: InputFiles) -> Scenario {
     for name in description.layout.names().chain([name]) {
         campaign::internal::note_public(name);
     }
     let operator = operator::of(&description);
-    let ScenarioModel { layout, faults, .. } = &*description;
+    let ScenarioDescription { layout, faults, .. } = &*description;
     let spared = description.nodes.iter().enumerate().filter(|(_, nodes)| nodes.is_spared);
     let spared = spared.flat_map(|(group, _)| layout.members(group)).collect();
     let recovered = RecoveryProperty::new(Arc::clone(&description), properties::ledger(&description), operator.clone());
@@ -168,7 +168,7 @@ pub(super) fn build(name: &str, description: Arc<ScenarioModel>, inputs: InputFi
 
 /// Returns the knobs by which seeds vary their workload, unless the file sets them. A client of the user and a template of HTTP know only
 /// three keys, and get no bulk data.
-fn workload_knobs(description: &ScenarioModel) -> Vec<(&'static str, RangeInclusive<u64>)> {
+fn workload_knobs(description: &ScenarioDescription) -> Vec<(&'static str, RangeInclusive<u64>)> {
     let varies = !description.faults.styles.is_classic() && !description.turn_rules.is_rehearsal;
     let Some(model) = description.workload().filter(|_| varies).map(|workload| workload.model) else {
         return Vec::new();
@@ -214,8 +214,8 @@ fn group(nodes: &NodeGroup) -> Group {
     }
 }
 
-fn plans(description: &ScenarioModel) -> Plans {
-    let ScenarioModel { faults, clients, .. } = description;
+fn plans(description: &ScenarioDescription) -> Plans {
+    let ScenarioDescription { faults, clients, .. } = description;
     let plans = faults.restarts_max.into_iter().fold(faults.styles, Plans::max_restarts);
     let plans = description.longest_timeout.into_iter().fold(plans, Plans::longest_timeout);
     let plans = description.heal_delay().into_iter().fold(plans, sim::internal::with_graceful_stops);
@@ -234,8 +234,8 @@ fn plans(description: &ScenarioModel) -> Plans {
 }
 
 /// Returns each coverage goal, with the seeds within which a campaign must reach it.
-fn goals(description: &ScenarioModel) -> Vec<(&'static str, u64)> {
-    let ScenarioModel { clients, goals, nodes, tests, .. } = description;
+fn goals(description: &ScenarioDescription) -> Vec<(&'static str, u64)> {
+    let ScenarioDescription { clients, goals, nodes, tests, .. } = description;
     let of_operator =
         nodes.iter().flat_map(|nodes| nodes.roles.goals()).chain(description.actions.iter().map(OperatorAction::goal));
     let usual = clients.iter().flat_map(workload::goals).chain(goals.labels()).chain(of_operator);
@@ -247,7 +247,7 @@ fn goals(description: &ScenarioModel) -> Vec<(&'static str, u64)> {
 }
 
 /// Longer runs write more data, so the check gets more time.
-fn time_for_check(description: &ScenarioModel) -> fn(&Case) -> Duration {
+fn time_for_check(description: &ScenarioDescription) -> fn(&Case) -> Duration {
     if !description.has_check() || !description.is_open_ended {
         return |_| Duration::ZERO;
     }

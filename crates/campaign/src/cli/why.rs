@@ -2,11 +2,12 @@
 
 use std::sync::atomic::Ordering;
 
-use sim::{Event, FileNames, Record};
+use sim::{Event, FileNames, Record, RunOptions};
 
 use super::args::Why;
 use super::progress::interruption;
 use super::{CommandResult, Context, Exit, jobs};
+use crate::diagnosis::Diagnosis;
 use crate::logs::plain;
 use crate::run::Runs;
 use crate::run::branches::{Branches, Likelihood, Rate, Search};
@@ -22,10 +23,13 @@ impl Context<'_> {
         let (stored, scenario) = self.case("why", &arguments.which)?;
         let (name, case) = (arguments.which.name(), &stored.case);
         let runs = Runs { scenario, watchdog: &self.watchdog };
-        let (outcome, records) = runs.run_recorded(case).map_err(|error| format!("{name}: {error}"))?;
+        let mut records = Vec::new();
+        let options = RunOptions { trace: Some(&mut |record| records.push(record.clone())), ..RunOptions::default() };
+        let (outcome, errors) = runs.run_with_errors(case, options).map_err(|error| format!("{name}: {error}"))?;
         let Some(violation) = outcome.violation() else { return Err(format!("{name}: this run does not fail").into()) };
         let case = &case.clone().with_learned(&outcome);
-        print_line!("{}  {}", violation.signature, plain(&violation.explanation));
+        let diagnosis = Diagnosis::of_outcome(&outcome).expect("the run has failed").with_claim(errors.claim.as_ref());
+        print_line!("{}  {}", diagnosis.signature, plain(&diagnosis.sentence()));
         let interrupted = interruption();
         let search = Search { branches: arguments.branches.get(), jobs: jobs(arguments.jobs), time: arguments.time };
         let branches = Branches { runs, case, violation, outcome: &outcome, search };

@@ -2,10 +2,10 @@
 //!
 //! **Do not reword them.** Users' patterns match these words, and stored keys hash them. To improve a report, edit `sentence`.
 
-use sim::NodeId;
-use sim::internal::overdue_message;
+use sim::internal::{is_of_engine, overdue_message};
+use sim::{NodeId, Outcome, Violation};
 
-use super::{Claim, Diagnosis, NodeCondition, Shortfall, UnrecoveredNode};
+use super::{Claim, NodeCondition, Shortfall, UnrecoveredNode, stored};
 
 /// Follows the node that keeps exiting. The releases up to 2b1b3309 named only the node behind it.
 const ALSO: &str = "; also, ";
@@ -46,18 +46,21 @@ impl UnrecoveredNode {
     }
 }
 
-impl Diagnosis {
-    /// Returns each form of the message that the pattern of a known failure may match, with the node that it blames.
-    pub fn messages(&self) -> [(String, Option<NodeId>); 2] {
-        [(self.message.clone(), self.failed_node), (earlier_message(&self.message), self.earlier_failed_node)]
-    }
+/// Returns each form of a violation's message that the pattern of a known failure may match, with the process that it blames.
+pub fn messages_to_match(violation: &Violation, outcome: &Outcome) -> [(String, Option<NodeId>); 2] {
+    let (message, earlier) = (violation.explanation.clone(), earlier_message(&violation.explanation));
+    let [blamed, blamed_earlier] = match (violation.node, stored::unrecovered_nodes(outcome)) {
+        // A client that crashes has a bug of its own. One whose response breaks a property has only revealed another's.
+        (Some(node), _) => [Some(node).filter(|_| !node.is_client() || is_of_engine(&violation.signature)); 2],
+        (None, [Some(failed), waiting]) => [Some(failed), waiting.or(Some(failed))],
+        (None, [None, _]) => [server_at_start(&message), server_at_start(&earlier)],
+    };
+    [(message, blamed), (earlier, blamed_earlier)]
 }
 
-/// Returns the server with which each of [these forms](Diagnosis::messages) begins. A user's property returns only text, such as
-/// `n2 has no leader`, and the known failures of the releases rely on its first word.
-pub(super) fn servers_at_start(message: &str) -> [Option<NodeId>; 2] {
-    [message, &earlier_message(message)]
-        .map(|it| it.split(' ').next()?.parse().ok().filter(|id: &NodeId| !id.is_client()))
+/// A user's property returns only text, such as `n2 has no leader`. The known failures of the releases rely on its first word.
+fn server_at_start(message: &str) -> Option<NodeId> {
+    message.split(' ').next()?.parse().ok().filter(|id: &NodeId| !id.is_client())
 }
 
 /// Returns a message as the releases up to 2b1b3309 had it. A failure of a shard or a stored report has only its text.

@@ -26,13 +26,14 @@ mod tests;
 mod trigger;
 pub(crate) mod words;
 
-use sim::internal::{is_of_engine, property_of};
-use sim::{Case, Digest, Item, NodeId, Outcome, content_hash};
+use sim::internal::property_of;
+use sim::{Case, Digest, Item, Outcome, content_hash};
 
 pub(crate) use self::cause::{CauseKey, Causes};
 pub(crate) use self::claim::Claim;
 pub use self::claim::{NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode};
 pub(crate) use self::message::earlier_message;
+pub use self::message::messages_to_match;
 pub use self::stored::AwaitedIncident;
 pub(crate) use self::trigger::{SuspectedFaults, Trigger, TriggerClass};
 
@@ -46,10 +47,6 @@ pub struct Diagnosis {
     pub(crate) message: String,
     /// The value behind the message. A checker returns only text, and no case stores a claim.
     pub(crate) claim: Option<Claim>,
-    /// The process that has failed by itself, or has not recovered. Only an outcome tells it.
-    pub(crate) failed_node: Option<NodeId>,
-    /// The same in the [earlier message](earlier_message), which names a node that may only wait for the failed one.
-    pub(crate) earlier_failed_node: Option<NodeId>,
     pub(crate) causes: Causes,
     pub(crate) suspects: SuspectedFaults,
     /// The fault of the sweep without which the case does not fail.
@@ -64,21 +61,13 @@ pub struct Diagnosis {
 }
 
 impl Diagnosis {
-    /// Returns what an outcome alone tells, if its run has failed. That leaves out the faults.
-    pub fn of_outcome(outcome: &Outcome) -> Option<Diagnosis> {
+    /// Returns what an outcome alone tells, if its run has failed. The faults, and what the scenario says of it, stay empty.
+    pub(crate) fn of_outcome(outcome: &Outcome) -> Option<Diagnosis> {
         let violation = outcome.violation()?;
-        let [failed_node, earlier_failed_node] = match (violation.node, stored::unrecovered_nodes(outcome)) {
-            // A client that crashes has a bug of its own. One whose response breaks a property has only revealed another's.
-            (Some(node), _) => [Some(node).filter(|_| !node.is_client() || is_of_engine(&violation.signature)); 2],
-            (None, [Some(failed), waiting]) => [Some(failed), waiting.or(Some(failed))],
-            (None, [None, _]) => message::servers_at_start(&violation.explanation),
-        };
         Some(Diagnosis {
             signature: violation.signature.clone(),
             identity: violation.identity.clone(),
             message: violation.explanation.clone(),
-            failed_node,
-            earlier_failed_node,
             causes: Causes::of_outcome(outcome),
             digest: Some(outcome.digest),
             ..Diagnosis::default()
@@ -106,7 +95,7 @@ impl Diagnosis {
     }
 
     /// Returns the second half of the signature.
-    pub fn property(&self) -> &str {
+    pub(crate) fn property(&self) -> &str {
         property_of(&self.signature)
     }
 

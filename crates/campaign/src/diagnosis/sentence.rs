@@ -8,7 +8,7 @@ use super::{Claim, Diagnosis, NodeCondition, Shortfall, UnrecoveredNode};
 
 impl Diagnosis {
     /// Says what has gone wrong. Without a claim, that is the message.
-    pub(crate) fn sentence(&self) -> String {
+    pub fn sentence(&self) -> String {
         match &self.claim {
             Some(Claim::OfEngine(claim)) => of_engine(claim),
             Some(Claim::NotRecovered(Shortfall { failed, waiting, .. }, bound)) => {

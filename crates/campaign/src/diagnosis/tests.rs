@@ -1,12 +1,18 @@
+use std::sync::Arc;
 use std::time::Duration;
 
 use sim::internal::EngineClaim;
-use sim::{Expansion, Faults, Hex, Io, NoFact, Payload, Process, Protocol, Refusal, Time};
+use sim::{
+    Expansion, Faults, Hex, Idle, Io, Liveness, NoFact, NodeId, Observed, Payload, Process, Protocol, Refusal,
+    RunContext, RunOptions, RunState, Time,
+};
 
 use super::words::hash_of_claim;
 use super::*;
 use crate::environment::Watchdog;
-use crate::run::{Failure, Runs};
+use crate::run::errors::ErrorLog;
+use crate::run::failure::FirstRun;
+use crate::run::{Failure, Runs, run_diagnosed};
 use crate::story::{FailureReport, ReplayCommand};
 
 const N1: NodeId = NodeId::node(1);
@@ -127,6 +133,48 @@ fn report_gets_the_claim_of_its_run_and_no_claim_of_another_message() {
     assert_eq!(failure.diagnosis().with_claim(Some(&other)).claim, None);
 }
 
+/// Reports a shortfall as the supervisors of servers do.
+#[derive(Clone, Default)]
+struct NeverRecovers(RunState<Option<Arc<ErrorLog>>>);
+
+impl Liveness<Nothing> for NeverRecovers {
+    fn share_state(&self, context: &mut RunContext) {
+        *self.0.lock() = context.get();
+    }
+
+    fn observe(&mut self, _: &Observed<'_, Nothing>) {}
+
+    fn met(&self) -> bool {
+        false
+    }
+
+    fn missing(&self) -> String {
+        let shortfall = shortfall(NodeCondition::NotBooted, None);
+        self.0.lock().iter().for_each(|log| log.lock().shortfall = Some(shortfall.clone()));
+        shortfall.message()
+    }
+}
+
+#[test]
+fn missing_recovery_gets_the_claim_of_its_supervisor_with_the_bound_of_its_property() {
+    let builder = crate::scenario::<Idle<Nothing>>("s").nodes(1..=1).faults(Faults::none());
+    let scenario = builder.liveness("recovery", BOUND, NeverRecovers::default()).build();
+    let case = scenario.spec().expand(Hex(1), &Expansion::default());
+    let (_, diagnosis) = run_diagnosed(&scenario, &case, &mut RunOptions::default()).expect("the case fits");
+    let claim = Claim::NotRecovered(shortfall(NodeCondition::NotBooted, None), BOUND);
+    assert_eq!(diagnosis.expect("the run has failed").claim, Some(claim));
+}
+
+#[test]
+fn report_without_a_run_gets_the_claim_of_the_first_run() {
+    let (_, failure, FailureReport { diagnosis: Diagnosis { claim, .. }, .. }) = refused_run();
+    let scenario = crate::scenario::<Nothing>("s").build();
+    let runs = Runs { scenario: &scenario, watchdog: &Watchdog::new(BOUND) };
+    let mut brief = FailureReport::brief(&runs, &failure, None, &ReplayCommand::Other(String::new()));
+    brief.add_first_run(scenario.spec(), &failure, &FirstRun { exit: None, claim: claim.clone() });
+    assert!(claim.is_some() && brief.diagnosis.claim == claim);
+}
+
 #[test]
 fn blamed_server_comes_from_the_shortfall_and_only_else_from_the_first_word() {
     let (outcome, ..) = refused_run();
@@ -135,7 +183,7 @@ fn blamed_server_comes_from_the_shortfall_and_only_else_from_the_first_word() {
         let sim::End::Failed(violation) = &mut outcome.end else { unreachable!("the run has failed") };
         (violation.signature, violation.node, violation.explanation) = ("s::recovery".into(), node, message.into());
         stored::label(&mut outcome, Causes::default(), shortfall);
-        Diagnosis::of_outcome(&outcome).expect("the run has failed").messages().map(|(_, node)| node)
+        messages_to_match(outcome.violation().expect("the run has failed"), &outcome).map(|(_, node)| node)
     };
     let waits = shortfall(NodeCondition::NotBooted, Some(NodeCondition::NotBooted));
     assert_eq!(blamed(None, "any words about n3", Some(&waits)), [Some(N1), Some(N2)]);

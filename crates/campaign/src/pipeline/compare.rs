@@ -6,24 +6,24 @@ use super::Pipeline;
 use super::history::{Evidence, Fixed, History};
 use crate::environment::unless_interrupted;
 use crate::report::Report;
-use crate::run::errors::ServerError;
+use crate::run::failure::FirstRun;
 use crate::run::{Failure, FailureClass, StoredCase};
 use crate::scenario::Scenario;
-use crate::triage::{Finding, FindingKey, Similarity};
+use crate::triage::{FailedRunKey, Finding, Similarity};
 
 /// A finding before it is shrunk and stored.
 pub(super) struct Pending {
     pub(super) failure: Failure,
-    /// The exit of a server behind it, if its run belongs to this campaign.
-    pub(super) exit: Option<ServerError>,
+    /// It is empty unless the run belongs to this campaign.
+    pub(super) first_run: FirstRun,
     pub(super) seed: Seed,
     pub(super) hits: u64,
     pub(super) found: Option<String>,
     pub(super) history: History,
     /// The [name](Finding::name) of its file.
     pub(super) name: Option<u64>,
-    /// The finding keys of its runs in this campaign.
-    pub(super) run_keys: Vec<FindingKey>,
+    /// The run keys of its runs in this campaign.
+    pub(super) run_keys: Vec<FailedRunKey>,
 }
 
 /// The failures of this campaign and of the last one.
@@ -67,8 +67,8 @@ impl Pipeline<'_> {
             history.add_failing(&evidence, failed.hits);
             let (failure, found) = (again.unwrap_or(fresh), self.printer.origin(&self.campaign, report, &failed));
             let (seed, hits) = (failed.seed, failed.hits);
-            let exit = report.exits.get(&failure.digest.as_u64()).cloned();
-            compared.pending.push(Pending { failure, exit, seed, hits, found, history, name, run_keys });
+            let first_run = report.first_runs.get(&failure.digest.as_u64()).cloned().unwrap_or_default();
+            compared.pending.push(Pending { failure, first_run, seed, hits, found, history, name, run_keys });
         }
         for history in earlier {
             if report.ignored_properties.contains(history.key.signature()) {
@@ -127,7 +127,16 @@ impl Pipeline<'_> {
             let name = history.key.name(history.trigger);
             let found = Some("only by the case of the last campaign".to_owned());
             let (seed, run_keys) = (history.seed, Vec::new());
-            compared.pending.push(Pending { failure, exit: None, seed, hits: 0, found, history, name, run_keys });
+            compared.pending.push(Pending {
+                failure,
+                first_run: FirstRun::default(),
+                seed,
+                hits: 0,
+                found,
+                history,
+                name,
+                run_keys,
+            });
         } else if !ends.is_empty() && ends.iter().all(|end| matches!(end, End::Passed | End::Unrecoverable(_))) {
             history.add_clean(evidence);
             let replay = self.printer.replay_seed(&of_seed.case).to_string();

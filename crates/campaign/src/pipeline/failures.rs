@@ -14,7 +14,7 @@ use super::provisional::{FinalFile, Provisional};
 use super::{Pipeline, ScenarioResult};
 use crate::corpus;
 use crate::corpus::store::{CaseStore, StoreError, StoredFailure, is_numbered};
-use crate::run::errors::ServerError;
+use crate::run::failure::FirstRun;
 use crate::run::needs::Needs;
 use crate::run::shrinking::{ShrinkBudget, ShrinkLimits};
 use crate::run::{Failure, ext4};
@@ -191,7 +191,14 @@ impl Pipeline<'_> {
             };
             if !of_stored.iter().copied().chain(&*failures).any(shows_it) {
                 let time = if self.is_test() { self.shrink_time } else { budget.map(|it| it.share(left)) };
-                let handled = self.store(scenario, *other, None, Some(ext4::FOUND.to_owned()), self.effort(time), None);
+                let handled = self.store(
+                    scenario,
+                    *other,
+                    FirstRun::default(),
+                    Some(ext4::FOUND.to_owned()),
+                    self.effort(time),
+                    None,
+                );
                 HandledFailure { hits: 0, ..handled }.add_to(failures);
             }
         }
@@ -214,12 +221,13 @@ impl Pipeline<'_> {
         of_stored: &[&HandledFailure],
         provisional: &Provisional,
     ) -> HandledFailure {
-        let Pending { failure, exit, seed, hits, found, mut history, name, run_keys } = pending;
+        let Pending { failure, first_run, seed, hits, found, mut history, name, run_keys } = pending;
         let name = name.filter(|_| self.goes_on(scenario));
         let failure = if name.is_some() { failure.keeping_message() } else { failure };
         let earlier = of_stored.iter().find_map(|stored| stored.file_for(&failure, &self.directory));
         let file = provisional.final_file(&failure, name, &run_keys, earlier, &self.directory);
-        let mut handled = HandledFailure { seed, hits, ..self.store(scenario, failure, exit, found, effort, file) };
+        let mut handled =
+            HandledFailure { seed, hits, ..self.store(scenario, failure, first_run, found, effort, file) };
         handled.date_back(&history.first_seen);
         history.keep(&handled.failure);
         // No seed repeats the variant of a guided search, and its hits are no rate.
@@ -232,7 +240,7 @@ impl Pipeline<'_> {
         &self,
         scenario: &Scenario,
         failure: Failure,
-        exit: Option<ServerError>,
+        first_run: FirstRun,
         found: Option<String>,
         effort: Effort,
         file: Option<FinalFile>,
@@ -256,15 +264,13 @@ impl Pipeline<'_> {
         };
         let origin = earlier.as_ref().map(|earlier| corpus::same_failure(found.as_deref(), earlier)).or(found.clone());
         // A better case of an earlier campaign may have taken its place.
-        let (rerun, exit) = if failure.digest == digest { (rerun, exit) } else { (None, None) };
+        let (rerun, first_run) = if failure.digest == digest { (rerun, first_run) } else { Default::default() };
         // A scenario with an expected failure must report it, even if it is known.
         let is_documented = case.is_ok() && failure.finding().is_some() && scenario.expected.must_fail.is_none();
         // Only `SIM_SEED` prints the report of such a failure.
         let effort = if is_documented && !self.is_test() { Effort::NoRun } else { effort };
         let mut explanation = effort.explain(&runs, &failure, rerun, tried.filter(|_| !is_documented), origin, &replay);
-        if let Some(exit) = &exit {
-            explanation.report.add_exit(scenario.spec(), &failure, exit);
-        }
+        explanation.report.add_first_run(scenario.spec(), &failure, &first_run);
         let handled =
             HandledFailure { group_key, key, ..self.handled(failure, case, replay.to_string(), found, explanation) };
         if is_documented {
@@ -321,13 +327,13 @@ impl HandledFailure {
     pub(crate) fn stands_for(&self, other: &Failure) -> bool {
         self.counts()
             && other.shows(&self.failure.signature, &self.failure.identity)
-            && self.failure.finding_key().may_explain(&other.finding_key())
+            && self.failure.run_key().may_explain(&other.run_key())
     }
 
     /// Returns the file of a stored case, if the finding of a fresh failure can have written it in an earlier campaign.
     pub(super) fn file_for(&self, fresh: &Failure, directory: &Path) -> Option<&Path> {
-        let (file, finding_key) = (self.path()?, fresh.finding_key());
-        let mut names = finding_key.name().into_iter().chain(finding_key.names_by_class());
+        let (file, run_key) = (self.path()?, fresh.run_key());
+        let mut names = run_key.name().into_iter().chain(run_key.names_by_class());
         let is_own = names.any(|name| is_numbered(file, &corpus::named_path(directory, fresh, name)))
             && fresh.compare(&self.key) >= Similarity::SameMessage
             && self.failure.diagnosis().suspects.overlap(&fresh.diagnosis().suspects);

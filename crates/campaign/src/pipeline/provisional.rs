@@ -10,7 +10,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use crate::corpus;
 use crate::corpus::store::unused;
 use crate::run::Failure;
-use crate::triage::{ALIKE_MAX, Deduplication, FailureKey, FindingKey, GroupKey, admit};
+use crate::triage::{ALIKE_MAX, FailedRunKey, FailureKey, GroupKey, RunNovelty, admit};
 
 /// The most failures of one signature with such a case. A text with a random word makes each failure unlike all others.
 const SIGNATURE_MAX: usize = 100;
@@ -21,7 +21,7 @@ pub(super) struct Provisional(Mutex<Vec<Entry>>);
 
 struct Entry {
     scenario: String,
-    finding_key: FindingKey,
+    run_key: FailedRunKey,
     group_key: GroupKey,
     /// The name under which it was announced.
     name: Option<u64>,
@@ -40,7 +40,7 @@ pub(super) struct FinalFile {
 
 impl Provisional {
     /// Stores the case of a failure, and returns its file. Returns `None` if earlier cases stand for it. The file gets the
-    /// [name](FindingKey::name_after) of the finding if the campaign `goes_on`.
+    /// [name](FailedRunKey::name_after) of the finding if the campaign `goes_on`.
     pub(super) fn store(
         &self,
         failure: &Failure,
@@ -48,20 +48,19 @@ impl Provisional {
         by: &str,
         goes_on: bool,
     ) -> Option<io::Result<PathBuf>> {
-        let (scenario, finding_key, group_key) =
-            (&failure.stored.case.scenario, failure.finding_key(), failure.group_key());
+        let (scenario, run_key, group_key) = (&failure.stored.case.scenario, failure.run_key(), failure.group_key());
         // The lock is held during the write. So no seed counts as failed before its failure has a file.
         let mut entries = self.entries();
         let earlier = entries
             .iter()
-            .filter(|it| it.scenario == *scenario && it.finding_key.key.signature() == finding_key.key.signature());
-        let known = Vec::from_iter(earlier.clone().map(|it| it.finding_key.clone()));
-        let name = finding_key.name_after(&known);
-        let is_new = match finding_key.name() {
-            Some(_) => name.is_some() && admit(&known, &finding_key) == Deduplication::New,
+            .filter(|it| it.scenario == *scenario && it.run_key.key.signature() == run_key.key.signature());
+        let known = Vec::from_iter(earlier.clone().map(|it| it.run_key.clone()));
+        let name = run_key.name_after(&known);
+        let is_new = match run_key.name() {
+            Some(_) => name.is_some() && admit(&known, &run_key) == RunNovelty::New,
             None => {
                 let alike = earlier.clone().filter(|it| it.group_key == group_key).count();
-                known.len() < SIGNATURE_MAX && alike < ALIKE_MAX && !known.contains(&finding_key)
+                known.len() < SIGNATURE_MAX && alike < ALIKE_MAX && !known.contains(&run_key)
             }
         };
         if !is_new {
@@ -76,25 +75,25 @@ impl Provisional {
             None => write(failure, directory, by),
         };
         let path = written.as_ref().ok().filter(|(_, is_new)| *is_new).map(|(path, _)| path.clone());
-        entries.push(Entry { scenario: scenario.clone(), finding_key, group_key, name, path });
+        entries.push(Entry { scenario: scenario.clone(), run_key, group_key, name, path });
         Some(written.map(|(path, _)| path))
     }
 
-    /// Returns the file for the final case of a finding whose runs have these finding keys, and gives it up if it is provisional. An
+    /// Returns the file for the final case of a finding whose runs have these run keys, and gives it up if it is provisional. An
     /// `earlier` campaign may have stored the finding.
     pub(super) fn final_file(
         &self,
         failure: &Failure,
         name: Option<u64>,
-        runs: &[FindingKey],
+        runs: &[FailedRunKey],
         earlier: Option<&Path>,
         directory: &Path,
     ) -> Option<FinalFile> {
-        let (path, finding_key) =
-            (corpus::named_path(directory, failure, name.unwrap_or(failure.seed().0)), failure.finding_key());
+        let (path, run_key) =
+            (corpus::named_path(directory, failure, name.unwrap_or(failure.seed().0)), failure.run_key());
         let is_own = |entry: &Entry, file: &Path| match name {
-            Some(_) => runs.contains(&entry.finding_key) && file.parent() == path.parent(),
-            None => entry.finding_key == finding_key && file == path,
+            Some(_) => runs.contains(&entry.run_key) && file.parent() == path.parent(),
+            None => entry.run_key == run_key && file == path,
         };
         let mut entries = self.entries();
         let own = entries.iter_mut().find(|entry| entry.path.as_deref().is_some_and(|file| is_own(entry, file)));
@@ -103,9 +102,9 @@ impl Provisional {
         }
         name?;
         // With several jobs, a later seed with another trigger can have been first.
-        let is_taken = entries.iter().any(|it| {
-            it.scenario == failure.stored.case.scenario && it.name == name && !runs.contains(&it.finding_key)
-        });
+        let is_taken = entries
+            .iter()
+            .any(|it| it.scenario == failure.stored.case.scenario && it.name == name && !runs.contains(&it.run_key));
         let path = earlier.map_or_else(|| if is_taken { unused(&path) } else { path }, Path::to_owned);
         Some(FinalFile { path, is_named: true, is_provisional: false })
     }
@@ -114,7 +113,7 @@ impl Provisional {
     pub(super) fn take(&self, scenario: &str) -> Vec<(FailureKey, PathBuf)> {
         let mut entries = self.entries();
         let own = entries.iter_mut().filter(|entry| entry.scenario == scenario);
-        own.filter_map(|entry| Some((entry.finding_key.key.clone(), entry.path.take()?))).collect()
+        own.filter_map(|entry| Some((entry.run_key.key.clone(), entry.path.take()?))).collect()
     }
 
     fn entries(&self) -> MutexGuard<'_, Vec<Entry>> {

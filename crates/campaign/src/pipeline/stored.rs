@@ -16,6 +16,7 @@ use crate::corpus::variations::{Variations, Varied, Verdict};
 use crate::corpus::{self, CaseStatus};
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, within};
+use crate::run::failure::FirstRun;
 use crate::run::{Expect, Failure, StoredCase};
 use crate::scenario::Scenario;
 
@@ -178,7 +179,9 @@ impl Pipeline<'_> {
             is_same.then(|| self.stored_failure(scenario, &path, &stored, today, Effort::Full(None)))
         };
         let earlier = [&self.place.corpus, &self.place.scratch].into_iter().find_map(shrunk_before);
-        earlier.unwrap_or_else(|| self.store(scenario, failure, None, None, self.effort(self.shrink_time), None))
+        earlier.unwrap_or_else(|| {
+            self.store(scenario, failure, FirstRun::default(), None, self.effort(self.shrink_time), None)
+        })
     }
 
     /// Tells of a failure whose report waits for all seeds.
@@ -209,7 +212,7 @@ impl Pipeline<'_> {
             // The case should pass, so no document excuses its failure.
             return HandledFailure {
                 standing: Standing::New,
-                ..self.store(scenario, failure, None, found, self.effort(self.shrink_time), None)
+                ..self.store(scenario, failure, FirstRun::default(), found, self.effort(self.shrink_time), None)
             };
         }
         let runs = self.runs(scenario);

@@ -2,32 +2,32 @@
 
 use super::{Failed, Report};
 use crate::run::Failure;
-use crate::run::errors::ServerError;
-use crate::triage::{Deduplication, DuplicateRuns, Finding, admit, findings};
+use crate::run::failure::FirstRun;
+use crate::triage::{DuplicateRuns, Finding, RunNovelty, admit, findings};
 
 impl Report {
     /// Adds a failure of `hits` seeds. Call this in the order of the indexes.
-    pub(crate) fn take_failure(&mut self, failure: Failure, exit: Option<ServerError>, index: u64, hits: u64) {
-        self.exits.extend(exit.map(|exit| (failure.digest.as_u64(), exit)));
-        let (known, finding_key) =
-            (self.failures.iter().map(|failed| failed.failure.finding_key()), failure.finding_key());
+    pub(crate) fn take_failure(&mut self, failure: Failure, first_run: FirstRun, index: u64, hits: u64) {
+        self.first_runs.insert(failure.digest.as_u64(), first_run);
+        let (known, run_key) = (self.failures.iter().map(|failed| failed.failure.run_key()), failure.run_key());
         let new = Failed { seed: failure.seed(), failure, index, hits };
-        match admit(&Vec::from_iter(known), &finding_key) {
-            Deduplication::New => self.failures.push(new),
-            Deduplication::Same(at)
-                if finding_key.key.symptom().is_some() && new.failure.cost() < self.failures[at].failure.cost() =>
+        match admit(&Vec::from_iter(known), &run_key) {
+            RunNovelty::New => self.failures.push(new),
+            RunNovelty::Same(at)
+                if run_key.key.symptom().is_some() && new.failure.cost() < self.failures[at].failure.cost() =>
             {
                 self.failures[at] = Failed { hits: self.failures[at].hits + hits, ..new };
             }
-            Deduplication::Same(at) | Deduplication::NoRoom(at) => self.failures[at].hits += hits,
+            RunNovelty::Same(at) | RunNovelty::NoRoom(at) => self.failures[at].hits += hits,
         }
-        self.exits.retain(|digest, _| self.failures.iter().any(|failed| failed.failure.digest.as_u64() == *digest));
+        self.first_runs
+            .retain(|digest, _| self.failures.iter().any(|failed| failed.failure.digest.as_u64() == *digest));
     }
 
     /// Returns the findings, each with its simplest failure and the hits of all.
     pub(crate) fn findings(&self) -> Vec<(Failed, Finding)> {
         let member = |Failed { failure, index, hits, .. }: &Failed| DuplicateRuns {
-            finding_key: failure.finding_key(),
+            run_key: failure.run_key(),
             hits: *hits,
             cost: failure.cost(),
             index: *index,

@@ -39,7 +39,7 @@ pub use self::recovery::{Closest, Recoveries};
 use self::swept::Swept;
 use crate::run::Failure;
 use crate::run::archive::Explored;
-use crate::run::errors::ServerError;
+use crate::run::failure::FirstRun;
 use crate::scenario::{HealthCheck, Scenario};
 use crate::sweep::{RunObservations, Variant};
 
@@ -86,8 +86,8 @@ pub struct Report {
     pub divergences: Vec<String>,
     /// The number of seeds that no shard of a merge has.
     pub missing_seeds: u64,
-    /// The exit of a server behind each failure, by the digest of its run. A signal leaves no time to run the case again.
-    pub(crate) exits: BTreeMap<u64, ServerError>,
+    /// The first run of each failure, by its digest.
+    pub(crate) first_runs: BTreeMap<u64, FirstRun>,
     /// The seeds that took too long. They are in no other field.
     pub(crate) abandoned: Option<Undecided>,
     /// A seed that failed while idle cores helped, and not alone.
@@ -187,8 +187,7 @@ pub(crate) struct Run {
     pub(crate) kinds: Vec<FaultKind>,
     pub(crate) outcome: Outcome,
     pub(crate) failure: Option<Failure>,
-    /// The exit of a server that is behind the failure. Only a run without faults could tell whether its other errors matter.
-    pub(crate) exit: Option<ServerError>,
+    pub(crate) first_run: FirstRun,
     pub(crate) incidents: Incidents,
     /// The run for the archive of a guided campaign.
     pub(crate) explored: Option<Explored>,
@@ -218,7 +217,7 @@ impl Report {
             error: None,
             behaviours: Behaviours::default(),
             divergences: Vec::new(),
-            exits: BTreeMap::new(),
+            first_runs: BTreeMap::new(),
             abandoned: None,
             unrepeated: None,
             missing_seeds: 0,
@@ -313,7 +312,7 @@ impl Report {
 
     /// Adds the next run.
     pub(crate) fn take(&mut self, run: Run) {
-        let Run { index, seed, is_fresh, kinds, outcome, failure, exit, incidents, .. } = run;
+        let Run { index, seed, is_fresh, kinds, outcome, failure, first_run, incidents, .. } = run;
         self.incidents.merge(incidents);
         self.seeds += 1;
         self.events += outcome.events;
@@ -358,7 +357,7 @@ impl Report {
             End::Passed | End::Failed(_) => {}
         }
         match failure {
-            Some(failure) => self.take_failure(failure, exit, index, 1),
+            Some(failure) => self.take_failure(failure, first_run, index, 1),
             None if is_fresh && self.first_passed.len() < PASSED_SAMPLES => {
                 let (digest, learned) = (Hex(outcome.digest.as_u64()), outcome.learned_knobs().collect());
                 self.first_passed.push(Sample { index, digest, failure: None, learned, variant: None });
@@ -370,7 +369,7 @@ impl Report {
     /// Adds the next variant of a sweep. It is no sample of the scenario's seeds, so it enters none of their figures.
     pub(crate) fn take_variant(
         &mut self,
-        Run { index, seed, outcome, failure, exit, incidents, .. }: Run,
+        Run { index, seed, outcome, failure, first_run, incidents, .. }: Run,
         variant: &Variant,
     ) {
         self.incidents.merge(incidents);
@@ -380,7 +379,7 @@ impl Report {
             self.undecided.get_or_insert(Undecided { runs: 0, seed, index, reason }).runs += 1;
         }
         if let Some(failure) = failure {
-            self.take_failure(failure, exit, index, 1);
+            self.take_failure(failure, first_run, index, 1);
         }
     }
 }

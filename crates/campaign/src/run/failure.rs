@@ -7,15 +7,15 @@ use sim::internal::labels::is_reserved;
 use sim::internal::{model, property_of};
 use sim::{Case, Class, Digest, End, FaultKind, Item, ItemOutcome, Outcome, Record, RunOptions, Seed, Time};
 
-use super::errors::{INCIDENT_FAILURE, RunErrors, is_incident};
+use super::errors::{INCIDENT_FAILURE, RunErrors, ServerError, is_incident};
 use super::stored::{Expect, StoredCase};
 use super::{RealInputs, RunError, Runs};
-use crate::diagnosis::{self, Diagnosis};
+use crate::diagnosis::{self, Claim, Diagnosis};
 use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::scenario::{DIVERGENCE, Scenario};
 use crate::sorting::sort_by_key;
-use crate::triage::{self, FailureKey, FindingKey, GroupKey, Similarity};
+use crate::triage::{self, FailedRunKey, FailureKey, GroupKey, Similarity};
 
 const TWIN_HINT: &str = "`twin` finds the first difference";
 const FILE_HINT: &str =
@@ -50,6 +50,14 @@ pub struct Failure {
     pub shrink_time: Option<Duration>,
     /// The case with its fired items, reached labels and expected result.
     pub stored: Box<StoredCase>,
+}
+
+/// What the first run of a failure has shown besides. A report without a run of its own has nothing else.
+#[derive(Clone, Default, PartialEq, Eq, Debug)]
+pub(crate) struct FirstRun {
+    /// The exit of a server that is behind the failure. Only a run without faults could tell whether its other errors matter.
+    pub(crate) exit: Option<ServerError>,
+    pub(crate) claim: Option<Claim>,
 }
 
 /// A further run of a failing case.
@@ -174,8 +182,8 @@ impl Failure {
         GroupKey::of(&self.stored.case.scenario, &self.diagnosis())
     }
 
-    pub(crate) fn finding_key(&self) -> FindingKey {
-        FindingKey::of(&self.diagnosis())
+    pub(crate) fn run_key(&self) -> FailedRunKey {
+        FailedRunKey::of(&self.diagnosis())
     }
 
     /// Tells how much it has in common with an earlier failure.

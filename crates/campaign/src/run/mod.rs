@@ -33,7 +33,7 @@ pub use self::inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};
 pub use self::memo::Memo;
 pub use self::shrinking::{SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
 pub use self::stored::{CASE_FORMAT, Expect, Found, StoredCase};
-use crate::diagnosis::{AwaitedIncident, mistake};
+use crate::diagnosis::{AwaitedIncident, Diagnosis, mistake};
 use crate::environment::{Watchdog, debugger, unless_interrupted};
 use crate::scenario::Scenario;
 
@@ -258,6 +258,26 @@ impl Runs<'_> {
         errors.claim = outcome.violation().and_then(|violation| errors.claim_behind(violation, &claims));
         Ok((outcome, errors))
     }
+}
+
+/// Runs a case once, without a watchdog, and also returns the diagnosis of its failure.
+///
+/// # Errors
+/// Returns a [`CaseError`] if the case does not fit the scenario.
+pub fn run_diagnosed(
+    scenario: &Scenario,
+    case: &Case,
+    options: &mut RunOptions<'_>,
+) -> Result<(Outcome, Option<Diagnosis>), CaseError> {
+    let (errors, claims) = (Arc::<ErrorLog>::default(), Arc::<ClaimLog>::default());
+    let add = |context: &mut RunContext| {
+        context.insert(Arc::clone(&errors));
+        context.insert(Arc::clone(&claims));
+    };
+    let outcome = scenario.run_with_constants(add, case, options, None)?;
+    let claim = outcome.violation().and_then(|violation| errors.take().claim_behind(violation, &claims));
+    let diagnosis = Diagnosis::of_outcome(&outcome).map(|diagnosis| diagnosis.with_claim(claim.as_ref()));
+    Ok((outcome, diagnosis))
 }
 
 fn mistake_in(outcome: &Outcome) -> Option<String> {

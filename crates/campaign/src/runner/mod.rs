@@ -41,6 +41,7 @@ use crate::report::incidents::Incidents;
 use crate::report::{Failed, Report, Run};
 use crate::run::archive::{Archive, Explored};
 use crate::run::boots::{self, Boots};
+use crate::run::failure::FirstRun;
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::{HealthCheck, Scenario};
 use crate::secrets;
@@ -260,7 +261,7 @@ impl Campaign {
             kinds,
             outcome,
             failure,
-            exit,
+            first_run: FirstRun { exit, claim: errors.claim.clone() },
             incidents,
             explored,
             survey,

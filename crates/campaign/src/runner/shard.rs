@@ -84,9 +84,11 @@ impl Campaign {
                 continue;
             };
             let again = again.ok().filter(|again| again.outcome.digest.as_u64() == digest.0);
-            match (failure, again.map(|again| (again.failure, again.exit))) {
+            match (failure, again.map(|again| (again.failure, again.first_run))) {
                 (None, Some((None, _))) => {}
-                (Some((_, hits)), Some((Some(failure), exit))) => report.take_failure(failure, exit, *index, *hits),
+                (Some((_, hits)), Some((Some(failure), first_run))) => {
+                    report.take_failure(failure, first_run, *index, *hits)
+                }
                 _ => {
                     // The pipeline looks for the place at which its runs part.
                     report.first_passed.extend(failure.is_none().then(|| sample.clone()));

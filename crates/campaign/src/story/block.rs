@@ -75,13 +75,13 @@ impl Block {
         found: Option<String>,
         replay: &ReplayCommand,
     ) -> Block {
-        Block {
-            verdict: format!("sim: {}", failure.verdict(diagnosis)),
-            found,
-            facts: None,
-            needs: None,
-            replay: replay.clone(),
-        }
+        let mut block = Block { verdict: String::new(), found, facts: None, needs: None, replay: replay.clone() };
+        block.set_verdict(failure, diagnosis);
+        block
+    }
+
+    pub(super) fn set_verdict(&mut self, failure: &Failure, diagnosis: &Diagnosis) {
+        self.verdict = format!("sim: {}", failure.verdict(diagnosis));
     }
 
     pub(super) fn set_needs(&mut self, needs: Option<&Needs>) {

@@ -41,9 +41,9 @@ use self::threads::Threads;
 use crate::diagnosis::Diagnosis;
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::logs::{Kinds, plain};
-use crate::run::errors::{RunErrors, ServerError, first_fault};
+use crate::run::errors::{RunErrors, first_fault};
 use crate::run::ext4::{NotOnExt4, may_lose, needs_loss};
-use crate::run::failure::Rerun;
+use crate::run::failure::{FirstRun, Rerun};
 use crate::run::needs::Needs;
 use crate::run::{Failure, Runs};
 
@@ -147,17 +147,19 @@ impl FailureReport {
     ) -> FailureReport {
         let spec = runs.scenario.spec();
         let wording = runs.scenario.constant::<Wording>().map(Arc::unwrap_or_clone).unwrap_or_default();
-        let opening = if is_hosted(spec) { opening::without_run(spec, failure, None, &wording) } else { Vec::new() };
         let diagnosis = failure.diagnosis();
+        let opening = opening::without_run(spec, failure, &diagnosis, None, &wording);
         let block = Block::new(failure, &diagnosis, found, replay);
         FailureReport { diagnosis, wording, opening, error: None, story: None, backtrace: None, waits: None, block }
     }
 
-    /// Adds the exit of a server in the first run to a [brief](Self::brief) report. A full one has it already.
-    pub(crate) fn add_exit(&mut self, spec: &Spec, failure: &Failure, exit: &ServerError) {
+    /// Adds what the first run has shown to a [brief](Self::brief) report. A full one has it already.
+    pub(crate) fn add_first_run(&mut self, spec: &Spec, failure: &Failure, FirstRun { exit, claim }: &FirstRun) {
         if self.block.facts.is_none() {
-            self.opening = opening::without_run(spec, failure, Some(exit), &self.wording);
-            self.error = Some(opening::sentence(exit, &self.wording));
+            self.diagnosis = failure.diagnosis().with_claim(claim.as_ref());
+            self.block.set_verdict(failure, &self.diagnosis);
+            self.opening = opening::without_run(spec, failure, &self.diagnosis, exit.as_ref(), &self.wording);
+            self.error = exit.as_ref().map(|exit| opening::sentence(exit, &self.wording));
         }
     }
 

@@ -9,7 +9,7 @@ use std::time::Duration;
 use sim::internal::labels::{KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL};
 use sim::internal::model::Wording;
 use sim::internal::sweep::is_swept;
-use sim::internal::{Note, is_disturbance};
+use sim::internal::{Note, is_disturbance, is_hosted};
 use sim::{Death, Event, KILL_CHILD_PPM, NodeId, PlanEvent, ProcessEvent, Record, Spec, Time, Violation};
 
 use super::excerpt::{is_alarm, most_telling};
@@ -248,13 +248,17 @@ impl Opening {
     }
 }
 
-/// Returns the lines that a failure has without a further run: its last faults, the exit of its server, and its broken promise.
+/// Returns the lines that the failure of a server has without a further run: its last faults, the exit of its server, and its broken promise.
 pub(super) fn without_run(
     spec: &Spec,
     failure: &Failure,
+    diagnosis: &Diagnosis,
     exit: Option<&ServerError>,
     wording: &Wording,
 ) -> Vec<String> {
+    if !is_hosted(spec) {
+        return Vec::new();
+    }
     let Failure { time, struck, .. } = failure;
     let all = Vec::from_iter(struck.iter().filter(|item| is_disturbance(spec, item)).enumerate());
     let mut shown = Vec::from_iter(all.iter().rev());
@@ -264,7 +268,7 @@ pub(super) fn without_run(
     let others = (all.len() > shown.len()).then(|| (None, "faults", count_of_faults(all.len())));
     let faults = shown.iter().map(|(_, item)| (None, "fault", action(item, &[], wording)));
     let exit = exit.map(|exit| (Some(exit.time), "then", sentence(exit, wording)));
-    let failure = failure_line(&failure.diagnosis(), *time, wording);
+    let failure = failure_line(diagnosis, *time, wording);
     others.into_iter().chain(faults).chain(exit).chain(failure).map(format).collect()
 }
 

@@ -3,7 +3,7 @@
 use super::{FailureKey, released};
 use crate::diagnosis::Diagnosis;
 
-/// The most that two failures share. Each variant includes those before it, so ask with `>=`.
+/// The most that two failures share. Later variants share more, so ask with `>=`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(crate) enum Similarity {
     Different,
@@ -13,7 +13,7 @@ pub(crate) enum Similarity {
     SameSymptom,
     /// All but the likeliest cause. One run can have a further error by chance.
     SameMessage,
-    /// All but the faults.
+    /// All but the faults. Two failures that one known failure describes are the same too.
     Same,
 }
 

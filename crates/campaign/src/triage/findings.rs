@@ -19,12 +19,12 @@ use crate::sorting::sort_by_key;
 /// random word. Each level has its own room, so a hundred triggers of one bug cannot displace the message of another.
 pub(crate) const FURTHER_MAX: usize = 16;
 
-/// The levels of [`FindingKey::path`].
+/// The levels of [`FailedRunKey::path`].
 const LEVELS: usize = 5;
 
 /// All that tells one failed run from another.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct FindingKey {
+pub(crate) struct FailedRunKey {
     pub(crate) key: FailureKey,
     /// Only the failure of a server has any.
     pub(super) suspects: SuspectedFaults,
@@ -32,17 +32,17 @@ pub(crate) struct FindingKey {
 
 /// The place of a failed run among earlier ones.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Deduplication {
-    /// The run at this position has the same finding key.
+pub(crate) enum RunNovelty {
+    /// The run at this position has the same run key.
     Same(usize),
     New,
     /// Its level is full, so it counts for the closest run, at this position.
     NoRoom(usize),
 }
 
-/// The runs with the same finding key, by their cheapest one.
+/// The runs with the same run key, by their cheapest one.
 pub(crate) struct DuplicateRuns {
-    pub(crate) finding_key: FindingKey,
+    pub(crate) run_key: FailedRunKey,
     pub(crate) hits: u64,
     /// The work of a replay.
     pub(crate) cost: u64,
@@ -58,16 +58,16 @@ pub(crate) struct Finding {
     pub(crate) hits: u64,
     /// None for a state machine, and for a failure that needs no fault.
     pub(crate) trigger: Option<Trigger>,
-    /// The [name](FindingKey::name) of its file.
+    /// The [name](FailedRunKey::name) of its file.
     pub(crate) name: Option<u64>,
-    /// The finding keys of all its runs.
-    pub(crate) run_keys: Vec<FindingKey>,
+    /// The run keys of all its runs.
+    pub(crate) run_keys: Vec<FailedRunKey>,
 }
 
-impl FindingKey {
-    pub(crate) fn of(diagnosis: &Diagnosis) -> FindingKey {
+impl FailedRunKey {
+    pub(crate) fn of(diagnosis: &Diagnosis) -> FailedRunKey {
         let key = FailureKey::of(diagnosis);
-        FindingKey { suspects: key.symptom().map(|_| diagnosis.suspects.clone()).unwrap_or_default(), key }
+        FailedRunKey { suspects: key.symptom().map(|_| diagnosis.suspects.clone()).unwrap_or_default(), key }
     }
 
     /// Returns the name of the finding that a server's failure begins, if it is the first one with its key. It does not depend on the seed.
@@ -76,7 +76,7 @@ impl FindingKey {
     }
 
     /// Returns the name for the file of a server's failure, or none if one that is `announced` can have the same bug.
-    pub(crate) fn name_after(&self, announced: &[FindingKey]) -> Option<u64> {
+    pub(crate) fn name_after(&self, announced: &[FailedRunKey]) -> Option<u64> {
         let mut alike = announced.iter().filter(|it| it.name() == self.name()).peekable();
         if alike.peek().is_none() {
             return self.name();
@@ -92,7 +92,7 @@ impl FindingKey {
 
     /// Whether another failure with the same signature and identity can belong to the finding of this one. A run with only a pause
     /// cannot belong to that of a restart.
-    pub(crate) fn may_explain(&self, other: &FindingKey) -> bool {
+    pub(crate) fn may_explain(&self, other: &FailedRunKey) -> bool {
         other.name().is_none() || (self.name() == other.name() && self.suspects.may_explain(&other.suspects))
     }
 
@@ -111,36 +111,36 @@ impl FailureKey {
 }
 
 /// Decides whether a campaign keeps a failed run beside those that it knows.
-pub(crate) fn admit(known: &[FindingKey], new: &FindingKey) -> Deduplication {
-    if let Some(same) = known.iter().position(|finding_key| finding_key == new) {
-        return Deduplication::Same(same);
+pub(crate) fn admit(known: &[FailedRunKey], new: &FailedRunKey) -> RunNovelty {
+    if let Some(same) = known.iter().position(|run_key| run_key == new) {
+        return RunNovelty::Same(same);
     }
-    let Some(path) = new.path() else { return Deduplication::New };
+    let Some(path) = new.path() else { return RunNovelty::New };
     let paths = Vec::from_iter(known.iter().enumerate().filter_map(|(position, it)| Some((position, it.path()?))));
     let shared = |other: &[u64; LEVELS]| path.iter().zip(other).take_while(|(own, other)| own == other).count();
     let closest = paths.iter().map(|(position, other)| (shared(other), Reverse(*position))).max();
     // Seeds with the whole path in common differ in their classes of fault, which have few combinations.
-    let Some((level @ 1..LEVELS, Reverse(closest))) = closest else { return Deduplication::New };
+    let Some((level @ 1..LEVELS, Reverse(closest))) = closest else { return RunNovelty::New };
     let rivals = paths.iter().map(|(_, other)| other).filter(|other| shared(other) >= level.min(2));
     let count = |len: usize| BTreeSet::from_iter(rivals.clone().map(|other| &other[..len])).len();
-    if count(level + 1) - count(level) < FURTHER_MAX { Deduplication::New } else { Deduplication::NoRoom(closest) }
+    if count(level + 1) - count(level) < FURTHER_MAX { RunNovelty::New } else { RunNovelty::NoRoom(closest) }
 }
 
 /// Returns the findings of members that are in the order of their first runs. Those of one symptom follow each other, the simplest first.
 pub(crate) fn findings(members: &[DuplicateRuns]) -> Vec<Finding> {
     let (mut findings, mut rest) = (Vec::new(), Vec::from_iter(0..members.len()));
-    while let Some(first) = rest.first().map(|first| &members[*first].finding_key) {
+    while let Some(first) = rest.first().map(|first| &members[*first].run_key) {
         let is_alike =
-            |other: &FindingKey| other.key == first.key && other.suspects.proven() == first.suspects.proven();
-        let alike = Vec::from_iter(rest.extract_if(.., |other| is_alike(&members[*other].finding_key)));
+            |other: &FailedRunKey| other.key == first.key && other.suspects.proven() == first.suspects.proven();
+        let alike = Vec::from_iter(rest.extract_if(.., |other| is_alike(&members[*other].run_key)));
         match first.suspects.proven() {
             None if first.key.symptom().is_some() => findings.extend(by_classes(members, alike)),
             trigger => findings.push(joined(members, &alike, trigger, first.name())),
         }
     }
     sort_by_key(&mut findings, |finding| {
-        let symptom = members[finding.best].finding_key.key.symptom();
-        let first = symptom.and_then(|_| members.iter().position(|it| it.finding_key.key.symptom() == symptom));
+        let symptom = members[finding.best].run_key.key.symptom();
+        let first = symptom.and_then(|_| members.iter().position(|it| it.run_key.key.symptom() == symptom));
         (first.unwrap_or(finding.best), members[finding.best].rank())
     });
     findings
@@ -148,8 +148,8 @@ pub(crate) fn findings(members: &[DuplicateRuns]) -> Vec<Finding> {
 
 /// Divides the seeds with one key.
 fn by_classes(members: &[DuplicateRuns], mut rest: Vec<usize>) -> Vec<Finding> {
-    let (first, key) = (rest[0], &members[rest[0]].finding_key.key);
-    let classes = |member: usize| &members[member].finding_key.suspects.classes;
+    let (first, key) = (rest[0], &members[rest[0]].run_key.key);
+    let classes = |member: usize| &members[member].run_key.suspects.classes;
     // A failure without a fault explains all others.
     if rest.iter().any(|member| classes(*member).is_empty()) {
         return vec![joined(members, &rest, None, key.name(None))];
@@ -168,22 +168,22 @@ fn by_classes(members: &[DuplicateRuns], mut rest: Vec<usize>) -> Vec<Finding> {
 /// Returns the class that explains most failures. One that has been enough on its own comes first.
 fn likeliest(members: &[&DuplicateRuns]) -> Option<TriggerClass> {
     let with =
-        |class: TriggerClass| members.iter().filter(move |member| member.finding_key.suspects.classes.contains(&class));
-    let is_enough = |class| with(class).any(|member| member.finding_key.suspects.classes.len() == 1);
+        |class: TriggerClass| members.iter().filter(move |member| member.run_key.suspects.classes.contains(&class));
+    let is_enough = |class| with(class).any(|member| member.run_key.suspects.classes.len() == 1);
     let hits = |class| with(class).map(|member| member.hits).sum::<u64>();
-    let all = members.iter().flat_map(|member| member.finding_key.suspects.classes.iter().copied());
+    let all = members.iter().flat_map(|member| member.run_key.suspects.classes.iter().copied());
     all.max_by_key(|class| (is_enough(*class), hits(*class), Reverse(*class)))
 }
 
 fn joined(members: &[DuplicateRuns], alike: &[usize], trigger: Option<Trigger>, name: Option<u64>) -> Finding {
     let best = alike.iter().copied().min_by_key(|member| members[*member].rank()).expect("a finding has a member");
-    let run_keys = alike.iter().map(|member| members[*member].finding_key.clone()).collect();
+    let run_keys = alike.iter().map(|member| members[*member].run_key.clone()).collect();
     Finding { best, hits: alike.iter().map(|member| members[*member].hits).sum(), trigger, name, run_keys }
 }
 
 impl DuplicateRuns {
     /// A run with further classes of fault may have another trigger, so it is a worse example than a costly one.
     fn rank(&self) -> (usize, u64, u64) {
-        (self.finding_key.suspects.classes.len(), self.cost, self.index)
+        (self.run_key.suspects.classes.len(), self.cost, self.index)
     }
 }

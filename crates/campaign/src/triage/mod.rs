@@ -23,7 +23,7 @@ mod similar;
 mod tests;
 
 pub(crate) use self::compare::{Similarity, compare, may_replace};
-pub(crate) use self::findings::{Deduplication, DuplicateRuns, FURTHER_MAX, Finding, FindingKey, admit, findings};
+pub(crate) use self::findings::{DuplicateRuns, FURTHER_MAX, FailedRunKey, Finding, RunNovelty, admit, findings};
 pub(crate) use self::group::{ALIKE_MAX, GroupKey};
 pub(crate) use self::key::FailureKey;
 pub(crate) use self::released::has_blamed_a_neighbour;

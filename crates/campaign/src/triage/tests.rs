@@ -16,29 +16,29 @@ fn run(
     explanation: &str,
     classes: &[TriggerClass],
     point: Option<u64>,
-) -> FindingKey {
+) -> FailedRunKey {
     let suspects = SuspectedFaults { classes: classes.iter().copied().collect(), point };
-    FindingKey::of(&Diagnosis { suspects, ..diagnosis("s::check", own_error, error, explanation) })
+    FailedRunKey::of(&Diagnosis { suspects, ..diagnosis("s::check", own_error, error, explanation) })
 }
 
-fn seed(message: &str, classes: &[TriggerClass]) -> FindingKey {
+fn seed(message: &str, classes: &[TriggerClass]) -> FailedRunKey {
     run(None, None, &format!("the check printed {message:?}"), classes, None)
 }
 
-fn variant(message: &str, point: u64) -> FindingKey {
+fn variant(message: &str, point: u64) -> FailedRunKey {
     run(None, None, &format!("the check printed {message:?}"), &[TriggerClass::Network], Some(point))
 }
 
 /// Returns the number of symptoms, and the findings of these runs.
-fn triage(runs: impl IntoIterator<Item = FindingKey>) -> (usize, Vec<Finding>) {
+fn triage(runs: impl IntoIterator<Item = FailedRunKey>) -> (usize, Vec<Finding>) {
     let mut members: Vec<DuplicateRuns> = Vec::new();
-    for (index, finding_key) in (0..).zip(runs) {
-        match admit(&Vec::from_iter(members.iter().map(|it| it.finding_key.clone())), &finding_key) {
-            Deduplication::New => members.push(DuplicateRuns { finding_key, hits: 1, cost: 1, index }),
-            Deduplication::Same(at) | Deduplication::NoRoom(at) => members[at].hits += 1,
+    for (index, run_key) in (0..).zip(runs) {
+        match admit(&Vec::from_iter(members.iter().map(|it| it.run_key.clone())), &run_key) {
+            RunNovelty::New => members.push(DuplicateRuns { run_key, hits: 1, cost: 1, index }),
+            RunNovelty::Same(at) | RunNovelty::NoRoom(at) => members[at].hits += 1,
         }
     }
-    (BTreeSet::from_iter(members.iter().map(|it| it.finding_key.key.symptom())).len(), findings(&members))
+    (BTreeSet::from_iter(members.iter().map(|it| it.run_key.key.symptom())).len(), findings(&members))
 }
 
 #[test]

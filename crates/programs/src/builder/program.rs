@@ -41,7 +41,7 @@ use crate::host::first_start::FirstStartTracker;
 use crate::host::{Hosted, choices, real_files};
 use crate::launch::fingerprints::Fingerprints;
 use crate::launch::layout::ClusterLayout;
-use crate::launch::nurseries::{self, RelaunchPath};
+use crate::launch::nurseries::{self, RelaunchCommand};
 use crate::launch::setup::Setup;
 use crate::record;
 use crate::supervision::known::KnownFailure;
@@ -472,7 +472,7 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
             mains.serve();
         }
         let knobs = spec.knobs.iter().map(|knob| knob.name.clone()).filter(|knob| !is_reserved(knob)).collect();
-        let route = RelaunchPath::here(name);
+        let route = RelaunchCommand::here(name);
         let is_outdated = route.is_taken_again() && has_captures;
         let scenario =
             ProcessBlueprint { layout, setups, knobs, has_executables, are_executables, route }.attach(scenario);

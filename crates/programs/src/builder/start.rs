@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::time::Duration;
 
 use crate::supervision::known::KnownFailureRule;
-use crate::supervision::pattern::LinePattern;
+use crate::supervision::pattern::TextPattern;
 use crate::supervision::policy::{NodePolicy, Readiness};
 use crate::supervision::sign::ReadySignal;
 use crate::supervision::startup::RECOVER_WITHIN;
@@ -40,7 +40,7 @@ impl GroupStartup {
     }
 
     pub(super) fn set_ready_line(&mut self, text: &str) {
-        self.ready = Some(ReadySignal::Line(LinePattern::AnyOf(vec![text.to_owned()])));
+        self.ready = Some(ReadySignal::Line(TextPattern::AnyOf(vec![text.to_owned()])));
     }
 }
 

@@ -80,7 +80,7 @@ impl ClusterStartup {
 
     pub(super) fn add_checks(&self, mut builder: BoxedBuilder<Hosted, Hosted>) -> BoxedBuilder<Hosted, Hosted> {
         let has_init = self.executables().next().is_some();
-        let recovered = RecoveryProperty {
+        let recovered = NodeRecoveryProperty {
             groups: self.groups.len(),
             run: RunState::default(),
             reporter: ShortfallReporter::default(),
@@ -112,7 +112,7 @@ impl ClusterStartup {
         let starts = Arc::clone(self);
         let start = move |place: &mut ProgramContext, setups: &Setups, io: &mut Io<'_, Vocabulary>| {
             let group = (!place.is_client).then(|| place.group.unwrap_or(0));
-            GroupMembership { starts: Arc::clone(&starts), group }.boot(place, setups, io)
+            ProgramMachine { starts: Arc::clone(&starts), group }.boot(place, setups, io)
         };
         (self.has_warm_up() || !self.known.is_empty()).then(|| SupervisedProcesses {
             start: Box::new(start),
@@ -130,35 +130,35 @@ impl ClusterStartup {
 
 /// What the supervisors of a run share.
 #[derive(Clone, Default)]
-struct SupervisorState {
+struct SharedStartupState {
     startup: StartupProgress,
     has_warm_up: bool,
     /// The boots in which a machine has waited, or has run `init`.
     preparations: BTreeMap<NodeId, u32>,
 }
 
-fn with_run<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut SupervisorState) -> T) -> T {
+fn with_run<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut SharedStartupState) -> T) -> T {
     match io.context().lock() {
         Some(mut run) => action(&mut run),
         // A program without a warm-up has nothing to wait for.
-        None => action(&mut SupervisorState::default()),
+        None => action(&mut SharedStartupState::default()),
     }
 }
 
 /// A node of the group with this position, or else a client.
-struct GroupMembership {
+struct ProgramMachine {
     starts: Arc<ClusterStartup>,
     group: Option<usize>,
 }
 
-impl GroupMembership {
+impl ProgramMachine {
     fn boot(
         self,
         place: &mut ProgramContext,
         setups: &Setups,
         io: &mut Io<'_, Vocabulary>,
     ) -> (Setup, Option<Box<dyn Supervisor>>) {
-        let (is_initialised, must_wait) = (GroupMembership::is_initialised(io), self.must_wait(io));
+        let (is_initialised, must_wait) = (ProgramMachine::is_initialised(io), self.must_wait(io));
         let init = self.group.filter(|_| !is_initialised).map_or(&[][..], |group| &self.starts.groups[group].init);
         // A program counts only its own starts.
         place.boot -= with_run(io, |run| {
@@ -182,7 +182,7 @@ impl GroupMembership {
     }
 }
 
-impl GroupMember for GroupMembership {
+impl GroupMember for ProgramMachine {
     fn start<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut NodeStartState) -> T) -> T {
         with_run(io, |run| action(run.startup.node(io.id())))
     }
@@ -209,14 +209,14 @@ impl GroupMember for GroupMembership {
 struct NodeSupervisor {
     group: usize,
     /// A program that has only known failures has none, because its runs must have no further events.
-    server: Option<ServerMonitor<GroupMembership>>,
+    server: Option<ServerMonitor<ProgramMachine>>,
 }
 
 impl NodeSupervisor {
     fn drive(
         &mut self,
         io: &mut Io<'_, Vocabulary>,
-        step: impl FnOnce(&mut ServerMonitor<GroupMembership>, &mut Io<'_, Vocabulary>) -> HealthReaction,
+        step: impl FnOnce(&mut ServerMonitor<ProgramMachine>, &mut Io<'_, Vocabulary>) -> HealthReaction,
     ) -> HealthReaction {
         let reaction = self.server.as_mut().map(|server| step(server, io)).unwrap_or_default();
         if reaction.became_ready {
@@ -273,17 +273,17 @@ impl Supervisor for NodeSupervisor {
 
 /// Lets the faults wait for all nodes, and demands that the healed ones recover. A client in Rust has its own part of `recovery`.
 #[derive(Clone)]
-struct RecoveryProperty {
+struct NodeRecoveryProperty {
     groups: usize,
-    run: RunState<SupervisorState>,
+    run: RunState<SharedStartupState>,
     reporter: ShortfallReporter,
 }
 
-impl Liveness<Vocabulary> for RecoveryProperty {
+impl Liveness<Vocabulary> for NodeRecoveryProperty {
     fn begin(&mut self, case: &Case) {
         let startup = StartupProgress::new(case, self.groups, &[]);
         *self.run.lock() =
-            SupervisorState { startup, has_warm_up: case.warm_up().is_some(), ..SupervisorState::default() };
+            SharedStartupState { startup, has_warm_up: case.warm_up().is_some(), ..SharedStartupState::default() };
     }
 
     fn share_state(&self, context: &mut RunContext) {

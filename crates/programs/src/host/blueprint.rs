@@ -26,7 +26,7 @@ use crate::launch::container::ContainerSettings;
 use crate::launch::fingerprints::CopiedFiles;
 use crate::launch::keys::SettingLocations;
 use crate::launch::layout::ClusterLayout;
-use crate::launch::nurseries::RelaunchPath;
+use crate::launch::nurseries::RelaunchCommand;
 use crate::launch::runner::BootRunner;
 use crate::launch::setup::{BootSettings, InitialFile, ProcessLaunch, Setup};
 use crate::vocabulary::Vocabulary;
@@ -78,7 +78,7 @@ pub(crate) struct ProcessBlueprint {
     pub(crate) has_executables: bool,
     /// For each version of each group, whether it is an executable.
     pub(crate) are_executables: Vec<Vec<bool>>,
-    pub(crate) route: RelaunchPath,
+    pub(crate) route: RelaunchCommand,
 }
 
 /// The first blueprint of each name. A scenario of `Hosted` processes that no `Program` has built uses it.

@@ -14,10 +14,10 @@ use crate::inspector::BinaryInspector;
 const PROGRAM: &str = "SQUALL_PROGRAM";
 
 /// A test that builds a scenario again, for example for each seed, uses the same copy.
-static NURSERIES: Mutex<BTreeMap<RelaunchPath, &'static Nursery>> = Mutex::new(BTreeMap::new());
+static NURSERIES: Mutex<BTreeMap<RelaunchCommand, &'static Nursery>> = Mutex::new(BTreeMap::new());
 
 /// The first route to each program.
-static FIRST: Mutex<BTreeMap<String, RelaunchPath>> = Mutex::new(BTreeMap::new());
+static FIRST: Mutex<BTreeMap<String, RelaunchCommand>> = Mutex::new(BTreeMap::new());
 
 /// Returns the name of the hosted program if this process is a copy.
 #[expect(clippy::disallowed_methods, reason = "the variable decides about the process, and not about a simulation")]
@@ -27,16 +27,16 @@ pub fn program_of_copy() -> Option<String> {
 
 /// How a copy reaches a hosted program again.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub struct RelaunchPath {
+pub struct RelaunchCommand {
     program: String,
     arguments: Vec<OsString>,
 }
 
-impl RelaunchPath {
+impl RelaunchCommand {
     /// Returns the route to the current place: by the same test, or by the same arguments.
     ///
     /// A thread whose name cannot be that of a test does not tell the way, so it takes the first route to this program.
-    pub fn here(program: &str) -> RelaunchPath {
+    pub fn here(program: &str) -> RelaunchCommand {
         let thread = thread::current();
         let arguments = match thread.name().filter(|name| *name != "main") {
             Some(test) => {
@@ -44,7 +44,7 @@ impl RelaunchPath {
             }
             None => env::args_os().skip(1).collect(),
         };
-        let here = RelaunchPath { program: program.to_owned(), arguments };
+        let here = RelaunchCommand { program: program.to_owned(), arguments };
         let mut routes = FIRST.lock().unwrap_or_else(PoisonError::into_inner);
         let first = routes.entry(program.to_owned()).or_insert_with(|| here.clone());
         let is_path = |name: &str| name.chars().all(|letter| letter.is_alphanumeric() || "_:#".contains(letter));
@@ -53,7 +53,7 @@ impl RelaunchPath {
 
     /// Notes one more build of the program, and returns whether it has had an earlier one. A copy serves only the first.
     pub fn is_taken_again(&self) -> bool {
-        static TAKEN: Mutex<BTreeSet<RelaunchPath>> = Mutex::new(BTreeSet::new());
+        static TAKEN: Mutex<BTreeSet<RelaunchCommand>> = Mutex::new(BTreeSet::new());
         !TAKEN.lock().unwrap_or_else(PoisonError::into_inner).insert(self.clone())
     }
 

@@ -19,7 +19,7 @@ use crate::record::{self, fact};
 pub(super) const FOLDER: &str = "/data";
 
 /// An open engine of either kind.
-pub(super) trait OpenEngine {
+pub(super) trait OpenedEngine {
     fn commit(&self, batch: Batch) -> Result<()>;
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>>;
     fn scan(&self, scan: &mut Scan) -> Result<()>;
@@ -28,17 +28,17 @@ pub(super) trait OpenEngine {
     fn idle(&self, time: Duration);
 }
 
-pub(super) type OpenFn = fn(&Path) -> Result<Box<dyn OpenEngine>>;
+pub(super) type OpenFn = fn(&Path) -> Result<Box<dyn OpenedEngine>>;
 
 pub(super) struct BlockingEngine<E>(E);
 
 impl<E: KeyValue + 'static> BlockingEngine<E> {
-    pub(super) fn open(folder: &Path) -> Result<Box<dyn OpenEngine>> {
+    pub(super) fn open(folder: &Path) -> Result<Box<dyn OpenedEngine>> {
         Ok(Box::new(BlockingEngine(E::open(folder)?)))
     }
 }
 
-impl<E: KeyValue> OpenEngine for BlockingEngine<E> {
+impl<E: KeyValue> OpenedEngine for BlockingEngine<E> {
     fn commit(&self, batch: Batch) -> Result<()> {
         self.0.commit(batch)
     }
@@ -65,13 +65,13 @@ impl<E: KeyValue> OpenEngine for BlockingEngine<E> {
 pub(super) struct AsyncEngine<E>(E, ManuallyDrop<Runtime>);
 
 impl<E: AsyncKeyValue + 'static> AsyncEngine<E> {
-    pub(super) fn open(folder: &Path) -> Result<Box<dyn OpenEngine>> {
+    pub(super) fn open(folder: &Path) -> Result<Box<dyn OpenedEngine>> {
         let runtime = ManuallyDrop::new(tokio::runtime::Builder::new_current_thread().enable_all().build()?);
         Ok(Box::new(AsyncEngine(runtime.block_on(E::open(folder))?, runtime)))
     }
 }
 
-impl<E: AsyncKeyValue> OpenEngine for AsyncEngine<E> {
+impl<E: AsyncKeyValue> OpenedEngine for AsyncEngine<E> {
     fn commit(&self, batch: Batch) -> Result<()> {
         self.1.block_on(async { self.0.commit(batch).await })
     }
@@ -113,7 +113,7 @@ pub(super) fn drive(open: OpenFn, place: &ProgramContext) -> ! {
 }
 
 struct WorkloadDriver {
-    store: Box<dyn OpenEngine>,
+    store: Box<dyn OpenedEngine>,
     workload: Workload,
     /// The number of the last batch that has begun.
     batches: u64,
@@ -200,7 +200,7 @@ impl WorkloadDriver {
     }
 }
 
-fn close(store: Box<dyn OpenEngine>) -> Result<()> {
+fn close(store: Box<dyn OpenedEngine>) -> Result<()> {
     fact(&Step::Closes);
     store.close()
 }

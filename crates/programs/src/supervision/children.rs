@@ -17,16 +17,16 @@ const COMMANDS_MAX: usize = 256;
 pub(super) struct ChildProcesses {
     running: BTreeMap<u32, RunningChild>,
     /// Tells for each worker whether its last try has lasted a second.
-    workers: BTreeMap<CommandLine, bool>,
+    workers: BTreeMap<ChildArguments, bool>,
     /// The commands that have ended during the warm-up. A partition can make such a poll last as long as a worker.
-    short_lived: BTreeSet<CommandLine>,
+    short_lived: BTreeSet<ChildArguments>,
 }
 
-type CommandLine = Vec<String>;
+type ChildArguments = Vec<String>;
 
 #[derive(Clone)]
 struct RunningChild {
-    words: CommandLine,
+    words: ChildArguments,
     /// The time of the run at which the child started.
     since: Time,
     /// Whether the child started during the warm-up, before any child with the same command had ended.
@@ -73,7 +73,7 @@ impl ChildProcesses {
         self.workers.values_mut().for_each(|has_lasted| *has_lasted = false);
     }
 
-    fn end(&mut self, id: u32, time: Time) -> Option<CommandLine> {
+    fn end(&mut self, id: u32, time: Time) -> Option<ChildArguments> {
         let RunningChild { words, since, may_be_worker } = self.running.remove(&id)?;
         let has_lasted = time - since >= UPTIME;
         if self.workers.contains_key(&words) || (may_be_worker && has_lasted) {
@@ -84,10 +84,10 @@ impl ChildProcesses {
 
     /// Whether this command stands for a worker that is down. A wrapper may pass other arguments after a restart, so each command
     /// with the same program does, until one of them stays up.
-    fn lacks_worker(&self, failed: &CommandLine, time: Time) -> bool {
+    fn lacks_worker(&self, failed: &ChildArguments, time: Time) -> bool {
         let is_successor = |child: &RunningChild| child.words.first() == failed.first() && time - child.since >= UPTIME;
         let has_successor = self.running.values().any(is_successor);
-        let is_running = |words: &CommandLine| self.running.values().any(|child| child.words == *words);
+        let is_running = |words: &ChildArguments| self.running.values().any(|child| child.words == *words);
         let mut down = self.workers.iter().filter(|(words, has_lasted)| !**has_lasted && !is_running(words));
         down.any(|(words, _)| words == failed || (words.first() == failed.first() && !has_successor))
     }

@@ -6,14 +6,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use campaign::Scenario;
-use campaign::internal::{Diagnosis, IncidentKind, IncidentRules, ServerError};
+use campaign::internal::{IncidentKind, IncidentRules, ServerError, messages_to_match};
 use sim::internal::property_of;
 use sim::{
     ASSERTION_PREFIX, Checks, Event, FaultKind, Finding, Io, NodeId, Observed, Outcome, PROCESS_PREFIX, ProcessEvent,
     RunContext, RunState, interned,
 };
 
-use super::pattern::LinePattern;
+use super::pattern::TextPattern;
 use crate::vocabulary::Vocabulary;
 
 /// The property by which a known failure silences an incident.
@@ -52,8 +52,8 @@ pub struct KnownFailureRule {
     pub reason: String,
     /// The second half of a signature. The first one is the name of the scenario, and changes with a copy of its file.
     pub property: String,
-    pub message: Option<LinePattern>,
-    pub output: Option<LinePattern>,
+    pub message: Option<TextPattern>,
+    pub output: Option<TextPattern>,
     pub fault: Option<FaultKind>,
     /// Only the lines of these nodes count, if it has any.
     pub nodes: Option<Vec<NodeId>>,
@@ -101,7 +101,7 @@ impl KnownFailureRule {
     /// The line of any known failure is no news as an incident either. Only its own lines count, or it would silence each later one.
     fn silences(&self, error: &ServerError, outcome: &Outcome) -> bool {
         let message = format!("{} {}", error.host, error.sentence);
-        let is_described = |pattern: &LinePattern| pattern.is_match(&message);
+        let is_described = |pattern: &TextPattern| pattern.is_match(&message);
         let has_output = self.output.as_ref().map(|pattern| error.lines.iter().any(|line| pattern.is_match(line)));
         self.has_fault(outcome)
             && self.concerns(error.node)
@@ -128,10 +128,10 @@ impl KnownFailureRule {
     }
 }
 
-fn or_text(earlier: Option<LinePattern>, text: &str) -> LinePattern {
-    let mut texts = if let Some(LinePattern::AnyOf(texts)) = earlier { texts } else { Vec::new() };
+fn or_text(earlier: Option<TextPattern>, text: &str) -> TextPattern {
+    let mut texts = if let Some(TextPattern::AnyOf(texts)) = earlier { texts } else { Vec::new() };
     texts.push(text.to_owned());
-    LinePattern::AnyOf(texts)
+    TextPattern::AnyOf(texts)
 }
 
 /// `stopped` covers each exit of each server, but an assertion makes one claim.
@@ -187,14 +187,16 @@ pub fn accept(scenario: Scenario, failures: &Arc<[KnownFailureRule]>, fail_on: V
 
 /// Returns the name and the reason of the first known failure that describes the failure of a run, as one line.
 fn find(failures: &[KnownFailureRule], outcome: &Outcome) -> Option<String> {
-    let diagnosis = Diagnosis::of_outcome(outcome)?;
-    let messages = diagnosis.messages();
+    let violation = outcome.violation()?;
+    let messages = messages_to_match(violation, outcome);
     let known = failures.iter().find(|known| {
         let describes = |(message, blamed): &(String, Option<NodeId>)| {
             known.message.as_ref().is_none_or(|pattern| pattern.is_match(message))
                 && (known.output.is_none() || was_printed(&known.name, *blamed, outcome))
         };
-        diagnosis.property() == known.property && known.has_fault(outcome) && messages.iter().any(describes)
+        property_of(&violation.signature) == known.property
+            && known.has_fault(outcome)
+            && messages.iter().any(describes)
     })?;
     let reason = known.reason.replace(char::is_control, " ");
     Some(format!("{}: {}", known.name, reason.split_whitespace().collect::<Vec<_>>().join(" ")))

@@ -2,12 +2,12 @@
 
 use std::net::SocketAddr;
 
-use super::pattern::LinePattern;
+use super::pattern::TextPattern;
 use crate::host::event::ReadinessResult;
 
 #[derive(Clone)]
 pub enum ReadySignal {
-    Line(LinePattern),
+    Line(TextPattern),
     Port(u16),
 }
 

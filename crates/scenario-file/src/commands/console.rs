@@ -17,6 +17,7 @@ use sim::{
     OPERATOR_FACT, Outcome, PROCESS_PREFIX, PlanEvent, ProcessEvent, Record, Seed, Time,
 };
 
+use super::CalmRun;
 use crate::file::ScenarioFile;
 use crate::model::OperatorAction;
 use crate::runtime::operator::{CANCELLED, FIRST_JOB};
@@ -43,7 +44,7 @@ impl ScenarioFile {
             notes: self.description.notes.clone(),
             ..RunSummary::default()
         };
-        let (case, outcome) =
+        let CalmRun { case, outcome, diagnosis } =
             self.run_calmly(seed, OutputListener { traces_calls, watch: Box::new(watch) }, &mut |record| {
                 summary.observe(record)
             });
@@ -58,6 +59,7 @@ impl ScenarioFile {
         }
         summary.answers = std::mem::take(&mut console.answers);
         summary.pages = std::mem::take(&mut console.learned);
+        summary.failure = diagnosis.map(|diagnosis| diagnosis.sentence()).unwrap_or_default();
         summary.print(&case, &outcome, has_model)
     }
 }
@@ -191,6 +193,8 @@ struct RunSummary {
     /// What the suite has done, and what the scenario has got by default.
     suite: Vec<String>,
     notes: Vec<String>,
+    /// The sentence of the diagnosis, if the run has failed.
+    failure: String,
     /// The goal of each action.
     actions: Vec<&'static str>,
     clues: Clues,
@@ -277,7 +281,7 @@ impl RunSummary {
             Some(violation) => {
                 let exit =
                     if matches!(violation.class, Class::Safety | Class::Panic) { Exit::Safety } else { Exit::Liveness };
-                (exit, format!("FAILED {}: {}", violation.signature, violation.explanation))
+                (exit, format!("FAILED {}: {}", violation.signature, self.failure))
             }
             None if tries > 0 && contacts == 0 => (Exit::Missed, "no client has reached a node".into()),
             None if self.actions.iter().any(|goal| reached(goal) == 0) => {

@@ -11,6 +11,7 @@ pub(super) mod init;
 
 use std::sync::Arc;
 
+use campaign::internal::{Diagnosis, run_diagnosed};
 use programs::internal::host::listener::OutputListener;
 use sim::{Case, Outcome, Record, RunOptions, Seed};
 
@@ -18,16 +19,25 @@ use super::file::ScenarioFile;
 use super::rehearsal;
 use super::runtime::operator;
 
+/// A run without faults.
+struct CalmRun {
+    case: Case,
+    outcome: Outcome,
+    /// Only a failed run has one.
+    diagnosis: Option<Diagnosis>,
+}
+
 impl ScenarioFile {
     /// Runs a seed with a warm-up, and without faults, upgrades and optional choices of Linux. The operator does everything once.
-    fn run_calmly(mut self, seed: Seed, listener: OutputListener, trace: &mut dyn FnMut(&Record)) -> (Case, Outcome) {
+    fn run_calmly(mut self, seed: Seed, listener: OutputListener, trace: &mut dyn FnMut(&Record)) -> CalmRun {
         self.description.rehearse();
         let operator = operator::of(&self.description);
         let scenario = self.build().with_constant(Arc::new(listener));
         let mut case = rehearsal::case(&scenario, seed);
         operator.rehearse(&mut case.plan, &case.nodes, seed);
         let mut options = RunOptions { trace: Some(trace), ..RunOptions::default() };
-        let outcome = scenario.run(&case, &mut options).expect("the case of a seed fits its scenario");
-        (case, outcome)
+        let (outcome, diagnosis) =
+            run_diagnosed(&scenario, &case, &mut options).expect("the case of a seed fits its scenario");
+        CalmRun { case, outcome, diagnosis }
     }
 }

@@ -62,13 +62,13 @@ use super::keys::suite::SuiteContainer;
 use super::keys::table::{Located, ValueParser};
 use super::keys::{ParsedCluster, TopLevelKeys};
 use super::mistake::{Mistake, Problem};
-use super::model::{ScenarioModel, TestCommandRules};
+use super::model::{ScenarioDescription, TestCommandRules};
 
 const START_PERIODS_MAX: Duration = Duration::from_secs(3_600);
 /// The default of `stop_grace_period`.
 const GRACE_DEFAULT_NS: u64 = 10_000_000_000;
 
-pub(super) fn read(file_name: &str, text: &str, mut variables: Variables<'_>) -> Result<ScenarioModel, Mistake> {
+pub(super) fn read(file_name: &str, text: &str, mut variables: Variables<'_>) -> Result<ScenarioDescription, Mistake> {
     let project = Project::read(file_name, text, &mut variables)?;
     let (inputs, services) = (variables.inputs, &project.services);
     let (top, own) = <(TopLevelKeys, ProjectKeys)>::read(&project.settings)?;

@@ -9,7 +9,7 @@ use programs::internal::supervision::known::KnownFailureRule;
 use super::definition::ServiceDefinition;
 use crate::image::Image;
 use crate::keys::faults::FaultKeys;
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 
 /// With a restart policy, a refusal to start is a crash loop.
 const PROPERTIES: [&str; 2] = ["stopped", "recovery"];
@@ -43,7 +43,12 @@ fn program(words: &[String]) -> Option<&str> {
 }
 
 /// Adds the assumptions and the known failure of the database in a group, as far as the file has no setting of its own.
-pub(super) fn apply(stock: &'static StockDatabase, group: usize, faults: &FaultKeys, description: &mut ScenarioModel) {
+pub(super) fn apply(
+    stock: &'static StockDatabase,
+    group: usize,
+    faults: &FaultKeys,
+    description: &mut ScenarioDescription,
+) {
     description.nodes[group].stock = Some(stock);
     let mut applied = Vec::new();
     let (is_set, effect) = match stock.disk {

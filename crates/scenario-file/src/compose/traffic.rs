@@ -7,7 +7,7 @@ use super::definition::{DependsOnCondition, ServiceDefinition};
 use super::project::Project;
 use crate::inputs::InputFiles;
 use crate::mistake::Mistake;
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::model::nodes::NodeGroup;
 use crate::model::traffic::PublishedPort;
 
@@ -29,7 +29,11 @@ const NOT_HTTP: [&[u16]; 5] = [
 ];
 
 /// Gives a file its traffic, unless it has requests of its own.
-pub(super) fn add(project: &Project, description: &mut ScenarioModel, inputs: &mut InputFiles) -> Result<(), Mistake> {
+pub(super) fn add(
+    project: &Project,
+    description: &mut ScenarioDescription,
+    inputs: &mut InputFiles,
+) -> Result<(), Mistake> {
     let services = || project.services.values();
     let has_requests = description.has_requests() || services().any(|it| it.completes);
     let mut sites = Vec::new();

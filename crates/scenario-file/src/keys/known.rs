@@ -1,7 +1,7 @@
 //! The tables `known.NAME`.
 
 use programs::internal::supervision::known::{self, KnownFailureRule};
-use programs::internal::supervision::pattern::LinePattern;
+use programs::internal::supervision::pattern::TextPattern;
 use regex_lite::Regex;
 use sim::FaultKind;
 
@@ -60,8 +60,8 @@ pub(super) fn resolve(name: &str, keys: &Located<KnownKeys>) -> Result<KnownFail
         name: name.to_owned(),
         reason: reason.value.clone(),
         property: half.to_owned(),
-        message: message.value.clone().map(LinePattern::Regex),
-        output: output.value.clone().map(LinePattern::Regex),
+        message: message.value.clone().map(TextPattern::Regex),
+        output: output.value.clone().map(TextPattern::Regex),
         fault: fault.value,
         nodes: None,
     })

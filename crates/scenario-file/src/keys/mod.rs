@@ -61,7 +61,7 @@ use super::model::clients::OPERATIONS_MAX;
 use super::model::nodes::NodeGroup;
 use super::model::patterns::GoalPatterns;
 use super::model::template::SCRIPT_INTERVAL_MS;
-use super::model::{FaultSettings, ProcessorLevel, ScenarioModel, TestCommandRules};
+use super::model::{FaultSettings, ProcessorLevel, ScenarioDescription, TestCommandRules};
 use super::{INTERVAL_MS, KEY_SET_INTERVALS};
 
 /// A chance of 1, or a millisecond of timer slack.
@@ -188,7 +188,7 @@ impl TopLevelKeys {
         &self,
         mut cluster: ParsedCluster<'_>,
         scope: &mut PlaceholderScope<'_>,
-    ) -> Result<ScenarioModel, Mistake> {
+    ) -> Result<ScenarioDescription, Mistake> {
         let clients = self.clients.as_ref();
         // Their writes would fail its tests.
         self.suite.only_if(
@@ -220,7 +220,7 @@ impl TopLevelKeys {
             Some(own) => suite::setup(&keys.command, own, &machine, scope),
             None => scope.exec(&machine, &keys.command),
         };
-        let description = ScenarioModel {
+        let description = ScenarioDescription {
             suite,
             notes: Vec::new(),
             date_s: *self.date,
@@ -251,7 +251,7 @@ impl TopLevelKeys {
         };
         // Only now are the images of the clients open too.
         let of_images = scope.inputs.date_of_images().filter(|_| follows_images);
-        Ok(ScenarioModel { date_s: description.date_s.or(of_images), ..description })
+        Ok(ScenarioDescription { date_s: description.date_s.or(of_images), ..description })
     }
 
     fn check_of_clients(&self) -> Option<&CheckKeys> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use programs::internal::supervision::pattern::LinePattern;
+use programs::internal::supervision::pattern::TextPattern;
 use programs::internal::supervision::sign;
 use regex_lite::Regex;
 use sim::Rollback;
@@ -83,7 +83,7 @@ impl ServerKeys {
         Ok(match &*self.ready {
             None => None,
             Some(ReadyValue::Line(pattern)) => {
-                Some(ReadinessCheck::Sign(sign::ReadySignal::Line(LinePattern::Regex(pattern.clone()))))
+                Some(ReadinessCheck::Sign(sign::ReadySignal::Line(TextPattern::Regex(pattern.clone()))))
             }
             Some(ReadyValue::Port(port)) => Some(ReadinessCheck::Sign(sign::ReadySignal::Port(*port))),
             Some(ReadyValue::Command(words)) => {

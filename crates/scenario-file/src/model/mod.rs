@@ -44,7 +44,7 @@ pub(crate) const COUNT_MAX: u16 = 100;
 /// The folder of a container with its test templates.
 pub(crate) const TEMPLATES: &str = "/opt/antithesis/test/v1";
 
-pub(crate) struct ScenarioModel {
+pub(crate) struct ScenarioDescription {
     /// The time with faults.
     pub(crate) duration: RangeInclusive<Duration>,
     /// Whether long faults may exceed the duration.
@@ -126,7 +126,7 @@ pub(crate) struct TestCommandRules {
     pub(crate) is_rehearsal: bool,
 }
 
-impl ScenarioModel {
+impl ScenarioDescription {
     pub(crate) fn workload(&self) -> Option<&Workload> {
         self.clients.as_ref()?.workload.as_ref()
     }

@@ -15,7 +15,7 @@ use sim::{Io, NodeId, Time};
 
 use super::progress::{self, of_client};
 use super::properties::PROTOCOL;
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::model::clients::BuiltInClient;
 use crate::workload::visits;
 
@@ -23,7 +23,7 @@ use crate::workload::visits;
 const PATIENCE: Duration = Duration::from_secs(15);
 
 /// Returns the time that the warm-up may need to tell a wrong URL, and for its visits. Without it, a server that starts late would be blamed for the password.
-pub(crate) fn time_to_judge(description: &ScenarioModel) -> Duration {
+pub(crate) fn time_to_judge(description: &ScenarioDescription) -> Duration {
     let workload = description.built_in().and(description.workload());
     let servers = description.built_in().map(|client| client.servers.len()).filter(|count| *count > 1);
     let time_to_visit = |timeout| servers.map_or(Duration::ZERO, |count| visits::time_to_learn(count, timeout));
@@ -34,7 +34,7 @@ pub(crate) fn time_to_judge(description: &ScenarioModel) -> Duration {
 }
 
 /// Returns what the process of a client runs, if the scenario has a built-in one.
-pub(super) fn job(description: &ScenarioModel, task: Task, io: &Io<'_, Vocabulary>) -> Option<Job> {
+pub(super) fn job(description: &ScenarioDescription, task: Task, io: &Io<'_, Vocabulary>) -> Option<Job> {
     let (BuiltInClient { protocol, model, servers, .. }, workload) = (description.built_in()?, description.workload()?);
     let servers = servers.iter().filter(|(id, _)| io.nodes().contains(id));
     let mut protocol =
@@ -75,7 +75,7 @@ impl FirstContactTracker {
     }
 
     /// Takes the failure of one try. With `--unbounded`, the warm-up may have ended since [`begin`](Self::begin).
-    pub(super) fn hear(&mut self, description: &ScenarioModel, line: &str, io: &mut Io<'_, Vocabulary>) {
+    pub(super) fn hear(&mut self, description: &ScenarioDescription, line: &str, io: &mut Io<'_, Vocabulary>) {
         progress::with(io, |progress| progress.is_sharded |= line == SHARDED);
         let (Some(client), Some(failure)) = (description.built_in(), Failure::parse(line)) else { return };
         let (key, text) = (&client.key, failure.text());
@@ -107,7 +107,7 @@ impl FirstContactTracker {
 fn misses_service(
     failure: &Failure,
     client: &BuiltInClient,
-    description: &ScenarioModel,
+    description: &ScenarioDescription,
     io: &Io<'_, Vocabulary>,
 ) -> bool {
     // If the URL names all nodes, the service has failed to choose a primary.

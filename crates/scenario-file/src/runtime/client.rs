@@ -26,7 +26,7 @@ use super::operator::OperatorTasks;
 use super::progress::{self, ClientStage, of_client};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
 use super::{localhost, suite, traffic, view, visitor};
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::model::clients::ClientProgram;
 use crate::model::command::Command;
 use crate::workload::SCRIPT_STARTED;
@@ -39,12 +39,12 @@ const QUICK_SETUPS: u32 = 3;
 const SETUP_DOUBLINGS_MAX: u32 = 4;
 
 /// Returns all that runs on the clients' machines.
-pub(crate) fn commands(description: &ScenarioModel) -> impl Iterator<Item = &Command> {
+pub(crate) fn commands(description: &ScenarioDescription) -> impl Iterator<Item = &Command> {
     let stages = [ClientStage::SettingUp, ClientStage::Working, ClientStage::Checking].into_iter();
     stages.filter_map(|stage| command_of(stage, description)).chain(description.actions_on(None))
 }
 
-fn command_of(stage: ClientStage, description: &ScenarioModel) -> Option<&Command> {
+fn command_of(stage: ClientStage, description: &ScenarioDescription) -> Option<&Command> {
     match stage {
         ClientStage::SettingUp => description.setup.as_ref().map(|(command, _)| command),
         ClientStage::Working => match &description.clients.as_ref()?.program {
@@ -57,7 +57,7 @@ fn command_of(stage: ClientStage, description: &ScenarioModel) -> Option<&Comman
 }
 
 pub(crate) fn boot(
-    description: &Arc<ScenarioModel>,
+    description: &Arc<ScenarioDescription>,
     place: &ProgramContext,
     io: &Io<'_, Vocabulary>,
 ) -> (Setup, Option<Box<dyn Supervisor>>) {
@@ -109,7 +109,7 @@ pub(crate) fn boot(
 /// Slows the tries of a set-up that keeps failing without faults. A migration costs a second of CPU time, and would run hundreds of times.
 ///
 /// Beside a suite, the set-up is part of the user's tests, so its lasting failure is a mistake, as that of the suite is.
-fn after_failed_setup(description: &ScenarioModel, ending: &str, io: &mut Io<'_, Vocabulary>) {
+fn after_failed_setup(description: &ScenarioDescription, ending: &str, io: &mut Io<'_, Vocabulary>) {
     if !io.is_warming_up() || !revision(io).runs_suites_as_on_a_laptop() {
         return;
     }
@@ -130,7 +130,7 @@ fn after_failed_setup(description: &ScenarioModel, ending: &str, io: &mut Io<'_,
 
 /// The supervisor for one boot.
 struct ClientSupervisor {
-    description: Arc<ScenarioModel>,
+    description: Arc<ScenarioDescription>,
     stage: ClientStage,
     dialogue: Option<ClientSession>,
     preparation: FirstContactTracker,

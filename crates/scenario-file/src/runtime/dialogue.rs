@@ -14,7 +14,7 @@ use sim::{Io, OperationId, Time};
 
 use super::progress::{self, of_client, with_convergence, with_course};
 use super::properties::PROTOCOL;
-use super::visitor::{ProbeStep, ServerProber};
+use super::visitor::{DutyCheckStep, DutyChecker};
 use crate::model::clients::Workload;
 use crate::workload::agenda::NextOperation;
 use crate::workload::convergence::{ConvergenceStep, ReplicaConvergence};
@@ -54,14 +54,14 @@ pub(crate) struct ClientSession {
     workload: Workload,
     is_built_in: bool,
     open: Option<OpenOperation>,
-    visitor: ServerProber,
+    visitor: DutyChecker,
     /// The timeout of the open operation, or else the earliest time of the next one.
     pub(crate) deadline: Time,
 }
 
 impl ClientSession {
     pub(crate) fn new(workload: Workload, is_built_in: bool) -> ClientSession {
-        ClientSession { workload, is_built_in, open: None, visitor: ServerProber::default(), deadline: Time::ZERO }
+        ClientSession { workload, is_built_in, open: None, visitor: DutyChecker::default(), deadline: Time::ZERO }
     }
 
     /// Whether the client has done its work after the heal.
@@ -208,9 +208,9 @@ impl ClientSession {
         let errand = if self.has_ended_operations(io) { self.visitor.judge(io) } else { self.visitor.learn(io) };
         if let Some(errand) = errand {
             let (wait, line) = match &errand {
-                ProbeStep::Ask(line) => (self.workload.timeout, Some(line.as_str())),
-                ProbeStep::Tell(line) => (LATENESS_MAX, Some(*line)),
-                ProbeStep::Wait(time) => (*time, None),
+                DutyCheckStep::Ask(line) => (self.workload.timeout, Some(line.as_str())),
+                DutyCheckStep::Tell(line) => (LATENESS_MAX, Some(*line)),
+                DutyCheckStep::Wait(time) => (*time, None),
             };
             self.deadline = io.now() + wait;
             return line.map(|line| SupervisorAction::Write(format!("{line}\n")));

@@ -10,7 +10,7 @@ use sim::internal::Revision;
 use sim::{Case, Checks, Event, Fact, Finding, NodeId, Observed, PlanEvent, ProcessEvent, RunContext, RunState, Time};
 
 use super::properties::CHECK_PASSED;
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::model::suite::Suite;
 use crate::workload::SCRIPT_STARTED;
 
@@ -42,7 +42,7 @@ pub(crate) struct VacuousRunCheck {
     activity: RunState<RunActivity>,
 }
 
-pub(crate) fn of(description: &ScenarioModel) -> VacuousRunCheck {
+pub(crate) fn of(description: &ScenarioDescription) -> VacuousRunCheck {
     VacuousRunCheck {
         has_jobs: !description.tests.is_empty() || !description.actions.is_empty(),
         has_faults: !description.faults.are_off,

@@ -4,20 +4,20 @@ use std::sync::Arc;
 
 use programs::internal::supervision::policy::NodePolicy;
 
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::model::command::Command;
 use crate::model::nodes::NodeGroup;
 
 /// One group of a description. Its supervisors share it.
 #[derive(Clone)]
 pub(crate) struct ServerGroup {
-    pub(crate) description: Arc<ScenarioModel>,
+    pub(crate) description: Arc<ScenarioDescription>,
     pub(crate) group: usize,
     pub(super) policy: Arc<NodePolicy>,
 }
 
 impl ServerGroup {
-    pub(crate) fn new(description: &Arc<ScenarioModel>, group: usize) -> ServerGroup {
+    pub(crate) fn new(description: &Arc<ScenarioDescription>, group: usize) -> ServerGroup {
         let policy = Arc::new(description.nodes[group].policy(description.recover_within));
         ServerGroup { description: Arc::clone(description), group, policy }
     }

@@ -10,7 +10,7 @@ use sim::Io;
 use sim::internal::revision;
 
 use super::progress;
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 
 /// Notes the open ports of this node. A TOML file declares none, so each of them counts as published.
 pub(super) fn note_ports(open: &[Port], io: &Io<'_, Vocabulary>) {
@@ -19,7 +19,7 @@ pub(super) fn note_ports(open: &[Port], io: &Io<'_, Vocabulary>) {
 }
 
 /// Returns the server behind each port of `localhost`.
-pub(super) fn servers(description: &ScenarioModel, io: &Io<'_, Vocabulary>) -> BTreeMap<u16, SocketAddrV4> {
+pub(super) fn servers(description: &ScenarioDescription, io: &Io<'_, Vocabulary>) -> BTreeMap<u16, SocketAddrV4> {
     let mut servers = BTreeMap::new();
     if description.suite.is_none() || !revision(io).runs_suites_as_on_a_laptop() {
         return servers;

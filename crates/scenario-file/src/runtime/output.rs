@@ -10,7 +10,7 @@ use sim::Io;
 use sim::internal::revision;
 
 use super::properties::OUTPUT;
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::model::nodes::NodeGroup;
 
 /// Takes a line of the server or of `init`.
@@ -22,7 +22,7 @@ pub(super) fn judge(nodes: &NodeGroup, line: &str, io: &mut Io<'_, Vocabulary>) 
 }
 
 /// Takes a line of the job with this name. The machine of a client has no `fail_on`.
-pub(super) fn judge_job(description: &ScenarioModel, name: &str, line: &str, io: &mut Io<'_, Vocabulary>) {
+pub(super) fn judge_job(description: &ScenarioDescription, name: &str, line: &str, io: &mut Io<'_, Vocabulary>) {
     known::hear(line, io);
     let group = description.layout.group_of(io.id());
     if revision(io).judges_output_of_jobs() && group.is_some_and(|group| is_forbidden(&description.nodes[group], line))

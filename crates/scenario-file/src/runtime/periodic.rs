@@ -16,18 +16,18 @@ use sim::internal::knobs::PERIODIC_REQUEST;
 use sim::internal::sweep::demands_periodic_requests;
 use sim::{Case, CaseError, End, Outcome, Spec, content_hash};
 
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 
 /// The shrinker tries many cases with one control run.
 const REMEMBERED_MAX: usize = 16;
 
 struct PeriodicRequestJudge {
-    description: Arc<ScenarioModel>,
+    description: Arc<ScenarioDescription>,
     spec: Spec,
     controls: Mutex<BTreeMap<u64, Arc<RequestTimings>>>,
 }
 
-pub(crate) fn with_judge(scenario: Scenario, description: Arc<ScenarioModel>) -> Scenario {
+pub(crate) fn with_judge(scenario: Scenario, description: Arc<ScenarioDescription>) -> Scenario {
     let judge = PeriodicRequestJudge { description, spec: scenario.spec().clone(), controls: Mutex::default() };
     judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run))
 }

@@ -14,7 +14,7 @@ use programs::internal::vocabulary::Vocabulary;
 use sim::internal::BoxedChecks;
 use sim::{Case, Checker, Checks, Evaluated, Finding, Observed, Property};
 
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::model::clients::Model;
 use crate::model::nodes::ExitExpectation;
 use crate::workload::convergence::ReplicaConvergence;
@@ -33,7 +33,7 @@ pub(crate) const CHECK_PASSED: &str = "check_passed";
 #[derive(Clone)]
 pub(crate) struct Properties(Vec<BoxedChecks<Vocabulary>>);
 
-pub(crate) fn of(description: &ScenarioModel) -> Properties {
+pub(crate) fn of(description: &ScenarioDescription) -> Properties {
     let has_pattern = description.nodes.iter().any(|nodes| nodes.fail_on.is_some());
     let stated = |property: SupervisorProperty| named(property.name, property);
     let of_clients = description.clients.as_ref().map(|_| of_model(description).unwrap_or_else(|| stated(CLIENT)));
@@ -54,7 +54,7 @@ pub(crate) fn of(description: &ScenarioModel) -> Properties {
     Properties(all.into_iter().flatten().collect())
 }
 
-fn of_model(description: &ScenarioModel) -> Option<BoxedChecks<Vocabulary>> {
+fn of_model(description: &ScenarioDescription) -> Option<BoxedChecks<Vocabulary>> {
     const NAME: &str = "linearizability";
     let workload = description.workload()?;
     Some(match workload.model {
@@ -79,7 +79,7 @@ fn of_model(description: &ScenarioModel) -> Option<BoxedChecks<Vocabulary>> {
 }
 
 /// The checker of the model `messages` or `replicated`. It decides before the bound of the recovery, whose failure would explain less.
-pub(crate) fn ledger(description: &ScenarioModel) -> Option<FinalReadTracker> {
+pub(crate) fn ledger(description: &ScenarioDescription) -> Option<FinalReadTracker> {
     let (workload, patience) = (description.workload()?, description.recover_within * 3 / 4);
     if workload.model == Model::Replicated {
         let checker = Replicas::converge_within(patience + description.time_for_operator());

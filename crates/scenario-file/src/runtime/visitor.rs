@@ -1,4 +1,4 @@
-//! The part of a session that carries out the [`ServerProbes`](crate::workload::visits::ServerProbes) of a built-in client.
+//! The part of a session that carries out the [`DutyChecks`](crate::workload::visits::DutyChecks) of a built-in client.
 
 use std::time::Duration;
 
@@ -10,12 +10,12 @@ use sim::{Io, Membership};
 use super::built_in;
 use super::progress::{self, PollingStage, of_client};
 use super::traffic::state_learned;
-use crate::model::ScenarioModel;
-use crate::workload::visits::{NextProbe, ServerProbes};
+use crate::model::ScenarioDescription;
+use crate::workload::visits::{DutyChecks, NextDutyCheck};
 
 /// The state of one boot of a client.
 #[derive(Default)]
-pub(super) struct ServerProber {
+pub(super) struct DutyChecker {
     /// Whether the program owes the answer to a visit.
     pub(super) is_open: bool,
     /// Whether it has closed its connections, so that they hold up no visit of the first client.
@@ -23,7 +23,7 @@ pub(super) struct ServerProber {
 }
 
 /// What the dialogue does in place of an operation.
-pub(super) enum ProbeStep {
+pub(super) enum DutyCheckStep {
     /// It writes the line, and waits for its answer.
     Ask(String),
     Tell(&'static str),
@@ -31,35 +31,32 @@ pub(super) enum ProbeStep {
 }
 
 /// Lets the warm-up wait for the visits of this client, if it needs any. With one server, the final operations show as much.
-pub(super) fn begin(description: &ScenarioModel, io: &Io<'_, Vocabulary>) {
+pub(super) fn begin(description: &ScenarioDescription, io: &Io<'_, Vocabulary>) {
     let servers = description.built_in().into_iter().flat_map(|client| &client.servers);
     let servers = Vec::from_iter(servers.filter(|(id, _)| io.nodes().contains(id)));
     if servers.len() > 1 && io.id() == io.clients()[0] && io.is_warming_up() && revision(io).visits_each_server() {
         let servers = servers.into_iter().map(|(id, port)| (*id, built_in::server(&description.layout, *id, *port)));
-        let visits = ServerProbes::new(servers, description.recover_within / 16);
+        let visits = DutyChecks::new(servers, description.recover_within / 16);
         of_client(io, |machine| (machine.visits, machine.polling) = (Some(visits), Some(PollingStage::Learning)));
     }
 }
 
-impl ServerProber {
+impl DutyChecker {
     /// Returns the next errand before the heal, if one is due.
-    pub(super) fn learn(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<ProbeStep> {
+    pub(super) fn learn(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<DutyCheckStep> {
         let is_learning = of_client(io, |machine| machine.polling == Some(PollingStage::Learning));
         if !is_learning || (io.is_warming_up() && !progress::with(io, |progress| progress.is_set_up_for_work())) {
             return None;
         }
         // A run that demands no recovery does not wait for the visits.
         let is_member = |id| io.membership(id) == Membership::Member;
-        let turn = if io.is_warming_up() { with_visits(io, |it| it.learn(is_member))? } else { NextProbe::End };
+        let turn = if io.is_warming_up() { with_visits(io, |it| it.learn(is_member))? } else { NextDutyCheck::End };
         self.carry_out(turn).or_else(|| {
-            for (server, duties) in with_visits(io, ServerProbes::end_learning)? {
-                if duties.is_empty() {
-                    let advice = "refuses the reads and writes for a primary, which is right only for a replica";
-                    state_learned(&format!("{server} serves nothing"), &format!("{server} {advice}"), None, io);
-                } else {
-                    let fact = format!("{server} serves {}", duties.join(" and "));
-                    state_learned(&fact, &fact, None, io);
-                }
+            for (server, duties) in with_visits(io, DutyChecks::end_learning)? {
+                let replica = "refuses the reads and writes for a primary, which is right only for a replica";
+                let sentence = duties.is_empty().then(|| format!("{server} {replica}"));
+                let duties = if duties.is_empty() { "nothing".to_owned() } else { duties.join(" and ") };
+                state_learned(&format!("{server} serves {duties}"), sentence.as_deref(), None, io);
             }
             of_client(io, |machine| machine.polling = None);
             None
@@ -75,11 +72,11 @@ impl ServerProber {
     }
 
     /// Returns the next errand after the final operations.
-    pub(super) fn judge(&mut self, io: &Io<'_, Vocabulary>) -> Option<ProbeStep> {
+    pub(super) fn judge(&mut self, io: &Io<'_, Vocabulary>) -> Option<DutyCheckStep> {
         let healed = progress::with(io, |progress| progress.healed_nodes());
         let Some(turn) = with_visits(io, |visits| visits.judge(&healed)) else {
             self.has_left = true;
-            return Some(ProbeStep::Tell(LEAVE));
+            return Some(DutyCheckStep::Tell(LEAVE));
         };
         self.carry_out(turn)
     }
@@ -96,16 +93,16 @@ impl ServerProber {
         }
     }
 
-    fn carry_out(&mut self, turn: NextProbe) -> Option<ProbeStep> {
-        self.is_open = matches!(turn, NextProbe::Visit(_));
+    fn carry_out(&mut self, turn: NextDutyCheck) -> Option<DutyCheckStep> {
+        self.is_open = matches!(turn, NextDutyCheck::Visit(_));
         match turn {
-            NextProbe::Visit(line) => Some(ProbeStep::Ask(line)),
-            NextProbe::Pause(time) => Some(ProbeStep::Wait(time)),
-            NextProbe::End => None,
+            NextDutyCheck::Visit(line) => Some(DutyCheckStep::Ask(line)),
+            NextDutyCheck::Pause(time) => Some(DutyCheckStep::Wait(time)),
+            NextDutyCheck::End => None,
         }
     }
 }
 
-fn with_visits<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut ServerProbes) -> T) -> Option<T> {
+fn with_visits<T>(io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut DutyChecks) -> T) -> Option<T> {
     of_client(io, |machine| machine.visits.as_mut().map(action))
 }

@@ -27,7 +27,7 @@ use super::keys::values::Map;
 use super::keys::{ParsedCluster, TopLevelKeys, order, suite};
 use super::mistake::Mistake;
 use super::model::traffic::{PATHS_MAX, PublishedPort};
-use super::model::{ScenarioModel, TestCommandRules};
+use super::model::{ScenarioDescription, TestCommandRules};
 
 /// All keys of a table `[nodes.NAME]`.
 type NodeTableKeys = (GroupKeys, (MachineKeys, ServerKeys));
@@ -39,7 +39,7 @@ tables! {
     }
 }
 
-pub(super) fn read(text: &str, inputs: &mut InputFiles) -> Result<ScenarioModel, Mistake> {
+pub(super) fn read(text: &str, inputs: &mut InputFiles) -> Result<ScenarioDescription, Mistake> {
     let mut tree = syntax::parse(text)?;
     if let Some(option) = suite::apply_option(&mut tree, inputs) {
         option.value = suite::split(option, option.scalar().unwrap_or_default())?;
@@ -77,7 +77,7 @@ pub(super) fn read(text: &str, inputs: &mut InputFiles) -> Result<ScenarioModel,
 
 fn add_traffic(
     groups: &BTreeMap<String, Located<NodeTableKeys>>,
-    description: &mut ScenarioModel,
+    description: &mut ScenarioDescription,
     inputs: &mut InputFiles,
 ) -> Result<(), Mistake> {
     let mut sites = Vec::new();

@@ -19,8 +19,8 @@ const PAUSE: Duration = Duration::from_millis(250);
 const LATE_START: Duration = Duration::from_secs(5);
 
 #[derive(Clone)]
-pub(crate) struct ServerProbes {
-    stops: Vec<ServerDutyProbe>,
+pub(crate) struct DutyChecks {
+    stops: Vec<DutyCheck>,
     /// The stop of the open or the last visit in this round.
     last: Option<usize>,
     /// The finished rounds of the warm-up, and later those since the heal.
@@ -30,7 +30,7 @@ pub(crate) struct ServerProbes {
 
 /// One duty of one server.
 #[derive(Clone)]
-struct ServerDutyProbe {
+struct DutyCheck {
     node: NodeId,
     /// Such as `db2:6379`.
     server: String,
@@ -43,7 +43,7 @@ struct ServerDutyProbe {
     last_failure: String,
 }
 
-pub(crate) enum NextProbe {
+pub(crate) enum NextDutyCheck {
     /// With the line for the client.
     Visit(String),
     Pause(Duration),
@@ -55,50 +55,50 @@ pub(crate) fn time_to_learn(servers: usize, timeout: Duration) -> Duration {
     LATE_START + (2 * ROUNDS - 1) * (PAUSE + timeout * (servers * Duty::ALL.len()) as u32)
 }
 
-impl ServerProbes {
-    pub(crate) fn new(servers: impl Iterator<Item = (NodeId, Server)>, pause_max: Duration) -> ServerProbes {
+impl DutyChecks {
+    pub(crate) fn new(servers: impl Iterator<Item = (NodeId, Server)>, pause_max: Duration) -> DutyChecks {
         let stops = servers.flat_map(|(node, server)| {
             Duty::ALL.map(|duty| {
                 let (server, last_failure) = (server.to_string(), String::new());
-                ServerDutyProbe { node, server, duty, streak: 0, serves: false, failures: 0, last_failure }
+                DutyCheck { node, server, duty, streak: 0, serves: false, failures: 0, last_failure }
             })
         });
-        ServerProbes { stops: stops.collect(), last: None, rounds: 0, pause_max: pause_max.max(PAUSE) }
+        DutyChecks { stops: stops.collect(), last: None, rounds: 0, pause_max: pause_max.max(PAUSE) }
     }
 
     /// Takes the next turn of the warm-up.
-    pub(crate) fn learn(&mut self, is_member: impl Fn(NodeId) -> bool) -> NextProbe {
+    pub(crate) fn learn(&mut self, is_member: impl Fn(NodeId) -> bool) -> NextDutyCheck {
         let line = self.take(|_, stop| is_member(stop.node));
-        let is_idle =
-            |stops: &[ServerDutyProbe]| is_member(stops[0].node) && !stops.iter().any(ServerDutyProbe::has_served);
+        let is_idle = |stops: &[DutyCheck]| is_member(stops[0].node) && !stops.iter().any(DutyCheck::has_served);
         match line {
-            Some(line) => NextProbe::Visit(line),
+            Some(line) => NextDutyCheck::Visit(line),
             None if self.rounds == ROUNDS && self.stops.chunks(Duty::ALL.len()).any(is_idle) => {
-                NextProbe::Pause(LATE_START)
+                NextDutyCheck::Pause(LATE_START)
             }
-            None if self.rounds == ROUNDS || self.rounds == 2 * ROUNDS - 1 => NextProbe::End,
-            None => NextProbe::Pause(PAUSE),
+            None if self.rounds == ROUNDS || self.rounds == 2 * ROUNDS - 1 => NextDutyCheck::End,
+            None => NextDutyCheck::Pause(PAUSE),
         }
     }
 
     /// Returns each server with the duties that it has served.
     pub(crate) fn end_learning(&mut self) -> Vec<(String, Vec<&'static str>)> {
         (self.last, self.rounds) = (None, 0);
-        let duties = |stops: &[ServerDutyProbe]| {
-            stops.iter().filter(|stop| stop.has_served()).map(|stop| stop.duty.name()).collect()
-        };
+        let duties =
+            |stops: &[DutyCheck]| stops.iter().filter(|stop| stop.has_served()).map(|stop| stop.duty.name()).collect();
         self.stops.chunks(Duty::ALL.len()).map(|stops| (stops[0].server.clone(), duties(stops))).collect()
     }
 
     /// Takes the next turn after the heal. It looks for heirs only once a server has failed.
-    pub(crate) fn judge(&mut self, healed: &[NodeId]) -> NextProbe {
-        let is_due = |visits: &ServerProbes, stop: &ServerDutyProbe| {
+    pub(crate) fn judge(&mut self, healed: &[NodeId]) -> NextDutyCheck {
+        let is_due = |visits: &DutyChecks, stop: &DutyCheck| {
             let is_open = healed.contains(&stop.node) && !stop.serves && !visits.is_done(stop.duty, healed);
             is_open && (stop.has_served() || visits.rounds > 0)
         };
         match self.take(is_due) {
-            Some(line) => NextProbe::Visit(line),
-            None => NextProbe::Pause(PAUSE.saturating_mul(2u32.saturating_pow(self.rounds - 1)).min(self.pause_max)),
+            Some(line) => NextDutyCheck::Visit(line),
+            None => {
+                NextDutyCheck::Pause(PAUSE.saturating_mul(2u32.saturating_pow(self.rounds - 1)).min(self.pause_max))
+            }
         }
     }
 
@@ -121,8 +121,7 @@ impl ServerProbes {
     pub(crate) fn missing(&self, healed: &[NodeId]) -> Option<String> {
         let open = Duty::ALL.into_iter().rev().filter(|duty| !self.is_done(*duty, healed));
         let lacking = open.flat_map(|duty| self.lacking(duty, healed)).filter(|stop| stop.failures > 0);
-        let ServerDutyProbe { node, server, duty, failures, last_failure, .. } =
-            lacking.max_by_key(|stop| stop.failures)?;
+        let DutyCheck { node, server, duty, failures, last_failure, .. } = lacking.max_by_key(|stop| stop.failures)?;
         let duty = duty.name();
         Some(format!(
             "{server} ({node}) served {duty} before the faults, but failed all {failures} tries (at last, {last_failure})"
@@ -130,11 +129,11 @@ impl ServerProbes {
     }
 
     /// Returns the line for the next stop of this round, or else ends the round.
-    fn take(&mut self, is_due: impl Fn(&ServerProbes, &ServerDutyProbe) -> bool) -> Option<String> {
+    fn take(&mut self, is_due: impl Fn(&DutyChecks, &DutyCheck) -> bool) -> Option<String> {
         let first = self.last.map_or(0, |last| last + 1);
         self.last = (first..self.stops.len()).find(|index| is_due(self, &self.stops[*index]));
         self.rounds += u32::from(self.last.is_none());
-        let ServerDutyProbe { server, duty, .. } = &self.stops[self.last?];
+        let DutyCheck { server, duty, .. } = &self.stops[self.last?];
         Some(Visit { duty: *duty, server }.to_string())
     }
 
@@ -143,13 +142,13 @@ impl ServerProbes {
         roles::are_filled(self.lacking(duty, healed).map(|stop| stop.node), heirs.map(|stop| stop.node))
     }
 
-    fn lacking(&self, duty: Duty, healed: &[NodeId]) -> impl Iterator<Item = &ServerDutyProbe> {
+    fn lacking(&self, duty: Duty, healed: &[NodeId]) -> impl Iterator<Item = &DutyCheck> {
         let stops = self.stops.iter().filter(move |stop| stop.duty == duty && healed.contains(&stop.node));
         stops.filter(|stop| stop.has_served() && !stop.serves)
     }
 }
 
-impl ServerDutyProbe {
+impl DutyCheck {
     fn has_served(&self) -> bool {
         self.streak >= ROUNDS - 1
     }
@@ -164,14 +163,14 @@ mod tests {
         for (start_s, expected) in [(0, vec!["reads", "writes"]), (2, vec!["reads", "writes"]), (9, vec![])] {
             let server = Server { name: "db".into(), address: ([10, 0, 0, 1], 80).into() };
             let (mut visits, mut now) =
-                (ServerProbes::new([(NodeId::node(1), server)].into_iter(), PAUSE), Duration::ZERO);
+                (DutyChecks::new([(NodeId::node(1), server)].into_iter(), PAUSE), Duration::ZERO);
             loop {
                 match visits.learn(|_| true) {
-                    NextProbe::Visit(_) => {
+                    NextDutyCheck::Visit(_) => {
                         visits.hear(if now.as_secs() < start_s { Err("refused") } else { Ok(()) }, false)
                     }
-                    NextProbe::Pause(pause) => now += pause,
-                    NextProbe::End => break,
+                    NextDutyCheck::Pause(pause) => now += pause,
+                    NextDutyCheck::End => break,
                 }
             }
             assert_eq!(visits.end_learning(), [("db:80".to_owned(), expected)]);

@@ -244,6 +244,9 @@ struct FailureDocument<'a> {
     known_as: Option<&'a str>,
     first_seen: String,
     message: &'a str,
+    /// The words of the report, if they are not the message.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sentence: Option<String>,
     /// The lines with which the report of a server's failure begins.
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     cause: &'a [String],
@@ -424,6 +427,7 @@ impl Fuzzed<'_> {
             known_as: failure.accepted(),
             first_seen: self.pipeline.campaign.base.to_string(),
             message: &failure.explanation,
+            sentence: None,
             cause: &[],
             plan: Vec::new(),
             shrunk: None,
@@ -459,6 +463,7 @@ fn failure_document(handled: &HandledFailure) -> FailureDocument<'_> {
         known_as: None,
         first_seen: first_seen.clone(),
         message: &failure.explanation,
+        sentence: Some(handled.report.diagnosis.sentence()).filter(|sentence| *sentence != failure.explanation),
         cause: handled.report.opening(),
         plan: failure.struck.iter().map(ToString::to_string).collect(),
         shrunk: shrunk(failure),

@@ -48,7 +48,8 @@ impl Failure {
             format!("\nalso:     {line}  {}", other.replay)
         };
         let others: String = self.others().iter().map(also).collect();
-        format!("{}{cause}{}{others}", self.message, plan_line(&lines("plan")))
+        let sentence = self.rest.get("sentence").and_then(Value::as_str).unwrap_or(&self.message);
+        format!("{sentence}{cause}{}{others}", plan_line(&lines("plan")))
     }
 }
 

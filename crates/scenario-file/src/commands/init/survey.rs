@@ -14,6 +14,7 @@ use programs::internal::host::listener::{OutputEvent, OutputListener};
 use sim::{ABSENT_PREFIX, HALTED, Hex, NodeId, Time};
 
 use super::draft::ScenarioDraft;
+use crate::commands::CalmRun;
 use crate::error::Error;
 
 /// The time for the first port.
@@ -75,7 +76,7 @@ impl BootObservations {
         let watch = move |id, time, event: OutputEvent<'_>| {
             shared.lock().unwrap_or_else(PoisonError::into_inner).note(id, time, event)
         };
-        let (_, outcome) =
+        let CalmRun { outcome, .. } =
             file.run_calmly(Hex(1), OutputListener { traces_calls: true, watch: Box::new(watch) }, &mut |_| ());
         let mut survey = mem::take(&mut *survey.lock().unwrap_or_else(PoisonError::into_inner));
         survey.logs.values_mut().for_each(|RecentLog { begun, lines }| begun.flush(|_, line| remember(lines, line)));

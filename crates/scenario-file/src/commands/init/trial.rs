@@ -12,6 +12,7 @@ use sim::{Hex, NodeId};
 use super::boot::likely_port;
 use super::draft::ScenarioDraft;
 use super::survey::BootObservations;
+use crate::commands::CalmRun;
 use crate::error::Error;
 use crate::model::clients::ClientProgram;
 use crate::model::traffic::PublishedPort;
@@ -76,6 +77,6 @@ pub(super) fn pages(draft: &ScenarioDraft, port: u16) -> Result<(Vec<String>, BT
 /// Runs the finished scenario as `squall run` does, and returns its failure.
 pub(super) fn rehearse(draft: &ScenarioDraft) -> Result<Option<String>, Error> {
     let listener = OutputListener { traces_calls: false, watch: Box::new(|_, _, _| ()) };
-    let (_, outcome) = draft.file()?.run_calmly(Hex(1), listener, &mut |_| ());
+    let CalmRun { outcome, .. } = draft.file()?.run_calmly(Hex(1), listener, &mut |_| ());
     Ok(outcome.violation().map(|violation| mistake_of(violation).unwrap_or(&violation.explanation).replace('\n', " ")))
 }

@@ -14,7 +14,7 @@ use sim::{Io, OPERATOR_FACT, Task, Time};
 use super::tasks::FIRST_JOB;
 use super::transcript::JobOutputLog;
 use super::{CANCELLED, goal_of_test};
-use crate::model::{ScenarioModel, TEMPLATES};
+use crate::model::{ScenarioDescription, TEMPLATES};
 use crate::runtime::progress::{self, TURN_ENDED};
 use crate::runtime::properties::COMMAND;
 use crate::runtime::turns::TestCommandRun;
@@ -23,7 +23,7 @@ use crate::runtime::turns::TestCommandRun;
 const FIRST_TEST: u32 = FIRST_JOB.0 + (1 << 30);
 
 pub(crate) struct TestCommands {
-    description: Arc<ScenarioModel>,
+    description: Arc<ScenarioDescription>,
     jobs: BTreeMap<JobId, RunningCommand>,
     /// The time at which it kills the commands that have outlasted the heal.
     patient_until: Option<Time>,
@@ -41,7 +41,7 @@ struct RunningCommand {
 }
 
 impl TestCommands {
-    pub(crate) fn new(description: &Arc<ScenarioModel>) -> TestCommands {
+    pub(crate) fn new(description: &Arc<ScenarioDescription>) -> TestCommands {
         TestCommands {
             description: Arc::clone(description),
             jobs: BTreeMap::new(),

@@ -18,14 +18,14 @@ use sim::{Operator, Pool, Site, interned};
 pub(crate) use self::check::NodeCheck;
 pub(crate) use self::commands::TestCommands;
 pub(crate) use self::tasks::{FIRST_JOB, OperatorTasks};
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 
 /// Counts the test commands that the harness has killed.
 pub(crate) const CANCELLED: &str = "command_cancelled";
 
 /// Returns the roles, the spare nodes and the commands. The actions come before the test commands.
-pub(crate) fn of(description: &ScenarioModel) -> Operator {
-    let ScenarioModel { layout, nodes, actions, tests, .. } = description;
+pub(crate) fn of(description: &ScenarioDescription) -> Operator {
+    let ScenarioDescription { layout, nodes, actions, tests, .. } = description;
     let mut operator = Operator::default();
     for (group, nodes) in nodes.iter().enumerate() {
         let all = || layout.members(group).collect();

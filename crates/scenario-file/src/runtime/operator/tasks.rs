@@ -12,7 +12,7 @@ use programs::internal::vocabulary::packet::address_of;
 use sim::{Io, NodeId, OPERATOR_FACT, Task, Time};
 
 use super::transcript::JobOutputLog;
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::model::nodes::MembershipCommands;
 use crate::runtime::progress::{self, is_in_service};
 use crate::runtime::view;
@@ -24,7 +24,7 @@ pub(crate) const FIRST_JOB: JobId = JobId(1 << 31);
 const RETRY: Duration = Duration::from_secs(2);
 
 pub(crate) struct OperatorTasks {
-    description: Arc<ScenarioModel>,
+    description: Arc<ScenarioDescription>,
     /// It has the spare nodes too, because the members can change during a boot.
     place: ProgramContext,
     open: Vec<OpenTask>,
@@ -53,7 +53,7 @@ enum TaskStage {
 }
 
 impl OperatorTasks {
-    pub(crate) fn new(description: &Arc<ScenarioModel>, place: &ProgramContext) -> OperatorTasks {
+    pub(crate) fn new(description: &Arc<ScenarioDescription>, place: &ProgramContext) -> OperatorTasks {
         OperatorTasks {
             description: Arc::clone(description),
             place: place.clone(),

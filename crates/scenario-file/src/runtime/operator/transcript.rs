@@ -6,7 +6,7 @@ use programs::internal::diagnostics::streams::LineBuffers;
 use programs::internal::vocabulary::Vocabulary;
 use sim::Io;
 
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::runtime::output::judge_job;
 
 pub(super) struct JobOutputLog {
@@ -25,7 +25,7 @@ impl JobOutputLog {
     pub(super) fn hear(
         &mut self,
         output: &JobOutput,
-        description: &ScenarioModel,
+        description: &ScenarioDescription,
         io: &mut Io<'_, Vocabulary>,
     ) -> Option<u8> {
         let mut on_line = |line: &str| {

@@ -5,7 +5,7 @@ use sim::{Case, ClientLoad, NodeId};
 
 use super::RunProgress;
 use crate::workload::agenda::OperationQueue;
-use crate::workload::visits::ServerProbes;
+use crate::workload::visits::DutyChecks;
 
 /// What outlasts the programs of a client.
 #[derive(Clone, Default)]
@@ -34,7 +34,7 @@ pub(crate) struct ClientState {
     /// Only the machines of the default traffic and of a suite have it, and the one with the visits.
     pub(crate) polling: Option<PollingStage>,
     /// Only the first built-in client has them, if it has several servers and a warm-up.
-    pub(crate) visits: Option<ServerProbes>,
+    pub(crate) visits: Option<DutyChecks>,
 }
 
 #[derive(Clone, PartialEq, Eq)]

@@ -18,7 +18,7 @@ use sim::{
 };
 
 use super::{ClientStage, ClientState, FinalReadTracker, NodeStage, NodeState, RunProgress, TURN_ENDED};
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::runtime::properties::{CHECK, CHECK_PASSED};
 use crate::runtime::turns::TestCommandScheduler;
 
@@ -28,7 +28,7 @@ const BACKLOG_MAX: Duration = Duration::from_secs(30);
 /// Demands that the healed nodes are ready, and that each client comes to its end.
 #[derive(Clone)]
 pub(crate) struct RecoveryProperty {
-    description: Arc<ScenarioModel>,
+    description: Arc<ScenarioDescription>,
     ledger: Option<FinalReadTracker>,
     operator: Operator,
     progress: RunState<RunProgress>,
@@ -47,7 +47,7 @@ struct PeriodicRequestWait {
 
 impl RecoveryProperty {
     pub(crate) fn new(
-        description: Arc<ScenarioModel>,
+        description: Arc<ScenarioDescription>,
         ledger: Option<FinalReadTracker>,
         operator: Operator,
     ) -> RecoveryProperty {
@@ -86,7 +86,7 @@ impl Liveness<Vocabulary> for RecoveryProperty {
     fn begin(&mut self, case: &Case) {
         self.wait = case.knobs.get(PERIODIC_REQUEST).map(|_| PeriodicRequestWait::default());
         let machine = |load| ClientState::new(case, load);
-        let ScenarioModel { nodes, setup, turn_rules, .. } = &*self.description;
+        let ScenarioDescription { nodes, setup, turn_rules, .. } = &*self.description;
         *self.progress.lock() = RunProgress {
             startup: StartupProgress::new(case, nodes.len(), &self.operator.spares(&case.nodes)),
             has_warm_up: case.warm_up().is_some(),

@@ -9,7 +9,7 @@ use sim::{Case, Family, Fault, NodeId, Spec, Target, Time};
 
 use super::logbook::Log;
 use super::meddler::Mishap;
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::model::suite::evidence::Suspect;
 use crate::model::suite::norm::Norm;
 use crate::model::suite::pass::Pass;
@@ -152,7 +152,7 @@ impl Original<'_> {
     }
 
     /// Would the suite pass if the project's servers restarted with their data, after the first failed pass since the heal?
-    pub(super) fn restart(&self, description: &ScenarioModel, failed: &Pass) -> Experiment {
+    pub(super) fn restart(&self, description: &ScenarioDescription, failed: &Pass) -> Experiment {
         let first = failed.began + failed.end.as_ref().map_or(Duration::ZERO, |end| end.took) + PROMPT;
         let servers = self.case.nodes.iter().filter(|node| description.has_own_code(**node));
         let time = |node: &NodeId| {

@@ -15,7 +15,7 @@ use super::controls::{Experiment, Original, is_restart};
 use super::incident::{Charge, Incident, may_be_of_suite};
 use super::logbook::{Log, Logbook};
 use super::meddler::Mishap;
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::model::suite::evidence::{self, Suspect};
 use crate::model::suite::norm::{Norm, flaky_note};
 use crate::model::suite::pass::{Pass, Test, TestResult};
@@ -47,7 +47,7 @@ enum Recovery {
 }
 
 struct Judge {
-    description: Arc<ScenarioModel>,
+    description: Arc<ScenarioDescription>,
     spec: Spec,
     /// Runs the trial by the rules of commit 2b1b3309, unless that has happened.
     try_released: Box<dyn Fn() + Send + Sync>,
@@ -56,7 +56,7 @@ struct Judge {
 
 /// The judgement of one run.
 struct Hearing<'a> {
-    description: &'a ScenarioModel,
+    description: &'a ScenarioDescription,
     reruns: &'a Reruns<'a>,
     original: Original<'a>,
     first_fault: Time,
@@ -69,7 +69,7 @@ struct Hearing<'a> {
 /// Lets control runs judge each run of a scenario with a suite.
 pub(crate) fn with_judge(
     scenario: Scenario,
-    description: Arc<ScenarioModel>,
+    description: Arc<ScenarioDescription>,
     try_released: Box<dyn Fn() + Send + Sync>,
 ) -> Scenario {
     let judge = Judge { description, spec: scenario.spec().clone(), try_released, verdicts: Mutex::default() };

@@ -45,7 +45,7 @@ pub(crate) use self::logbook::SharedPasses;
 pub(crate) use self::plan::plan;
 use super::progress::{self, ClientStage, PollingStage, of_client};
 use super::view;
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::model::suite::{Exchange, SharedTrial, Status, Suite, Trial};
 
 /// The label of the facts about passes.
@@ -58,7 +58,7 @@ const STARTED: &str = "suite_started";
 const RETRY: Duration = Duration::from_secs(1);
 
 pub(super) fn boot(
-    description: &Arc<ScenarioModel>,
+    description: &Arc<ScenarioDescription>,
     suite: &Suite,
     place: &ProgramContext,
     io: &Io<'_, Vocabulary>,

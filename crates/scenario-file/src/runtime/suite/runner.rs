@@ -25,7 +25,7 @@ use super::requests::Requests;
 use super::results::{Results, Timing};
 use super::trial::{self, Step};
 use super::{RETRY, SUITE_FACT, describe, finish, refuse, result_of};
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::model::suite::norm::Norm;
 use crate::model::suite::pass::{Pass, PassEnd, Test, TestResult};
 use crate::model::suite::{Suite, Trial, Turn};
@@ -43,7 +43,7 @@ const REASON_WITHIN: Duration = Duration::from_millis(10);
 
 /// The supervisor for one boot.
 struct Runner {
-    description: Arc<ScenarioModel>,
+    description: Arc<ScenarioDescription>,
     logbook: Arc<Logbook>,
     control: Option<Arc<Control>>,
     /// The position of its pass, while that runs.
@@ -61,7 +61,7 @@ struct Runner {
 }
 
 /// Returns the supervisor for one boot, and whether that boot is a pass.
-pub(super) fn boot(description: &Arc<ScenarioModel>, io: &Io<'_, Vocabulary>) -> (Box<dyn Supervisor>, bool) {
+pub(super) fn boot(description: &Arc<ScenarioDescription>, io: &Io<'_, Vocabulary>) -> (Box<dyn Supervisor>, bool) {
     let (logbook, control) = (Logbook::of(io), io.context().get::<Control>());
     let at = {
         let mut log = logbook.lock();

@@ -37,7 +37,7 @@ use self::page::{Page, PageState, RequestCounts, STREAK};
 use self::port::PolledPort;
 use super::built_in;
 use super::progress::{self, ClientStage, PollingStage, of_client};
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::model::traffic::PublishedPort;
 use crate::workload::roles;
 
@@ -62,12 +62,15 @@ enum TrafficPhase {
 }
 
 /// Returns the time that the warm-up may need for the traffic.
-pub(crate) fn time_to_learn(description: &ScenarioModel) -> Duration {
+pub(crate) fn time_to_learn(description: &ScenarioDescription) -> Duration {
     description.traffic.as_ref().map_or(Duration::ZERO, |_| description.recover_within + Duration::from_secs(1))
 }
 
 /// The machine of a client never crashes, so this is its only boot.
-pub(super) fn boot(description: &Arc<ScenarioModel>, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) {
+pub(super) fn boot(
+    description: &Arc<ScenarioDescription>,
+    io: &Io<'_, Vocabulary>,
+) -> (Setup, Option<Box<dyn Supervisor>>) {
     let server = |site: &PublishedPort| built_in::server(&description.layout, site.node, site.port);
     let is_legacy = !revision(io).judges_whole_pages();
     let port = |site| PolledPort::new(server(site).to_string(), site, description.recover_within, is_legacy);
@@ -92,12 +95,12 @@ pub(super) fn boot(description: &Arc<ScenarioModel>, io: &Io<'_, Vocabulary>) ->
     (setup, Some(Box::new(poller)))
 }
 
-fn sites(description: &ScenarioModel) -> &[PublishedPort] {
+fn sites(description: &ScenarioDescription) -> &[PublishedPort] {
     description.traffic.as_ref().map_or(&[], |traffic| &traffic.sites)
 }
 
 struct TrafficSupervisor {
-    description: Arc<ScenarioModel>,
+    description: Arc<ScenarioDescription>,
     /// One for each site.
     ports: Vec<PolledPort>,
     /// Whether the case lacks the recovery rules.
@@ -189,7 +192,7 @@ impl TrafficSupervisor {
             };
             let fact = format!("GET {}{} {verdict}", port.server, page.path);
             let works = matches!(page.state, PageState::Judged(200..400) | PageState::OfRole(200..400));
-            state_learned(&fact, &fact, works.then_some(&*page.path), io);
+            state_learned(&fact, None, works.then_some(&*page.path), io);
         }
         for port in self.ports.iter_mut().filter(|_| !self.is_legacy) {
             let heirs = Vec::from_iter(port.pages.iter().filter_map(Page::heir));
@@ -286,11 +289,16 @@ impl TrafficSupervisor {
     }
 }
 
-/// States what the warm-up has learned. The text of the fact enters digests, so only the `sentence` for users may change.
-pub(crate) fn state_learned(fact: &str, sentence: &str, working_path: Option<&str>, io: &mut Io<'_, Vocabulary>) {
+/// States what the warm-up has learned. The text of the fact enters digests, so a better `sentence` for users stands beside it.
+pub(crate) fn state_learned(
+    fact: &str,
+    sentence: Option<&str>,
+    working_path: Option<&str>,
+    io: &mut Io<'_, Vocabulary>,
+) {
     state(LEARNED, 0, format_args!("{fact}"), io);
     if let Some(listener) = io.context().get::<OutputListener>() {
-        listener.show(OutputEvent::Learned { sentence, working_path }, io);
+        listener.show(OutputEvent::Learned { sentence: sentence.unwrap_or(fact), working_path }, io);
     }
 }
 

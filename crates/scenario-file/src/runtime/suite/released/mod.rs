@@ -21,7 +21,7 @@ use self::trial::Rehearsal;
 use super::requests::Requests;
 use super::results::Output;
 use super::{RETRY, SUITE_FACT, describe, finish, result_of};
-use crate::model::ScenarioModel;
+use crate::model::ScenarioDescription;
 use crate::model::suite::released::{Baseline, Rerun};
 use crate::model::suite::{Exchange, Exchanges, Suite};
 use crate::runtime::progress::{self, ClientStage, PollingStage, of_client, with_course};
@@ -60,14 +60,14 @@ struct Pass {
 
 /// The supervisor for one boot.
 struct Runner {
-    description: Arc<ScenarioModel>,
+    description: Arc<ScenarioDescription>,
     requests: Requests,
     output: Output,
     deadline: Option<Time>,
 }
 
 /// Returns the supervisor for one boot, and whether that boot is a pass.
-pub(super) fn boot(description: &Arc<ScenarioModel>, io: &Io<'_, Vocabulary>) -> (Box<dyn Supervisor>, bool) {
+pub(super) fn boot(description: &Arc<ScenarioDescription>, io: &Io<'_, Vocabulary>) -> (Box<dyn Supervisor>, bool) {
     let (description, requests) = (Arc::clone(description), Requests::with_released_rules());
     let runner = Runner { description, requests, output: Output::default(), deadline: None };
     (Box::new(runner), passes(io, |it| it.is_running))
