@@ -14,6 +14,8 @@ mod routine;
 mod settings;
 mod states;
 mod strike;
+#[cfg(test)]
+mod tests;
 mod threads;
 mod transcript;
 mod work;

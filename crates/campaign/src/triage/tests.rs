@@ -156,3 +156,22 @@ fn edited_case_may_lose_errors_but_gain_none_and_keeps_a_pinned_message() {
     let pinned = Diagnosis { kept_message: original.symptom_and_message(), ..original };
     assert_eq!(["lost", "repeated"].map(|line| may_replace(&pinned, &check(None, line))), [true, false]);
 }
+
+#[test]
+fn released_case_has_the_key_of_its_released_report() {
+    let read = |name: &str| {
+        let path = format!("{}/../../tests/released/605ddbae/suite/{name}", env!("CARGO_MANIFEST_DIR"));
+        serde_json::from_slice::<serde_json::Value>(&std::fs::read(path).expect("a file of the repository"))
+            .expect("JSON")
+    };
+    let (report, stored): (_, crate::StoredCase) =
+        (read("report.json"), serde_json::from_value(read("case.json")).expect("a case"));
+    let history = &report["scenarios"][0]["histories"][0];
+    let message = history["message"].as_str().expect("a text").to_owned();
+    let verdict =
+        Diagnosis { signature: "sim::incident".into(), identity: "suite".into(), message, ..Diagnosis::default() };
+    let diagnosis = verdict.with_case(&stored.case, &stored.case.plan.items);
+    assert_eq!(serde_json::json!(FailureKey::of(&diagnosis)), history["key"]);
+    assert_eq!(serde_json::json!(diagnosis.suspects.proven()), history["trigger"]);
+    assert!(diagnosis.incident.is_some_and(|it| it.key == 1_581_312_283 && !it.has_old_rules));
+}
