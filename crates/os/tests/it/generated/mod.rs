@@ -104,6 +104,7 @@
 //! | a TCP socket that connects over IPv6 after it has tried IPv4 | can get no answer | works | 6.12 |
 //! | `timer_settime` or `timer_delete` while the signal of the timer is pending | it stays | it is dropped | not run |
 //! | a read or write of a named pipe, for a watch of its folder | an event | none | not run |
+//! | `copy_file_range` without an offset at the end of a file, with a length that overflows | `EOVERFLOW` | 0 | not run |
 
 mod addresses;
 mod arguments;

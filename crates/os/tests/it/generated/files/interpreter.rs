@@ -102,6 +102,10 @@ impl Interpreter {
     /// Whether Linux always gives a call the same result. The module `generated` has the reasons.
     fn is_comparable(&self, name: &str, words: &[&str], registers: &[i64]) -> bool {
         let is_folder = || Status::of_descriptor(registers[0]).is_some_and(|status| status.is_folder());
+        let is_at_end = |file| {
+            let position = call(libc::SYS_lseek, &[file, 0, libc::SEEK_CUR.into()]);
+            Status::of_descriptor(file).is_some_and(|status| position.is_ok_and(|at| at as u64 >= status.len))
+        };
         let locks = name == "flock" || (name == "fcntl" && words[1].contains("LK"));
         match name {
             // A map of overlayfs holds the file below, and so keeps no lock.
@@ -129,6 +133,7 @@ impl Interpreter {
             {
                 false
             }
+            "copy_file_range" if registers[4] < 0 && registers[1] == 0 && is_at_end(registers[0]) => false,
             "splice" | "copy_file_range" => !is_direct(registers[0]) && !is_direct(registers[2]),
             "fallocate" => registers[3] <= RESERVED_MAX || words[1].contains("PUNCH_HOLE"),
             "read" | "readv" | "pread64" | "preadv" | "preadv2" if is_direct(registers[0]) => {
