@@ -51,7 +51,7 @@ fn detours(known: &library::AnalysedBinary, wanted: &Breakpoints) -> Vec<os::cod
 }
 
 #[cfg(not(feature = "breakpoints"))]
-impl Inspector for Library {
+impl Inspector for BinaryInspector {
     fn sites(&self, _: &str, _: File, _: &Breakpoints) -> Option<Sites> {
         None
     }

@@ -71,6 +71,6 @@ fn inode(file: &File) -> Option<FileIdentity> {
 }
 
 #[cfg(not(unix))]
-fn inode(_: &File) -> Option<Key> {
+fn inode(_: &File) -> Option<FileIdentity> {
     None
 }
