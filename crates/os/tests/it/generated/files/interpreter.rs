@@ -133,7 +133,9 @@ impl Interpreter {
             {
                 false
             }
-            "copy_file_range" if registers[4] < 0 && registers[1] == 0 && is_at_end(registers[0]) => false,
+            "copy_file_range" if registers[4] < 0 && registers[1] == 0 && !is_folder() && is_at_end(registers[0]) => {
+                false
+            }
             "splice" | "copy_file_range" => !is_direct(registers[0]) && !is_direct(registers[2]),
             "fallocate" => registers[3] <= RESERVED_MAX || words[1].contains("PUNCH_HOLE"),
             "read" | "readv" | "pread64" | "preadv" | "preadv2" if is_direct(registers[0]) => {
