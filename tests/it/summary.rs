@@ -14,7 +14,9 @@ fn green_campaign_of_all_scenarios_fits_into_40_lines() {
         for scenario in scenarios::registry().iter().filter(|scenario| scenario.expected.must_fail.is_none()) {
             assert_eq!(row(&ended, scenario.name())[0], scenario.name());
         }
-        assert!(ended.stdout.contains("\nwarning: few_seeds in all scenarios; "), "{}", ended.stdout);
+        // Within the time, a fast machine runs enough seeds of `raft/requests`.
+        let scenarios = if command.contains("--time") { "" } else { "all scenarios; " };
+        assert!(ended.stdout.contains(&format!("\nwarning: few_seeds in {scenarios}")), "{}", ended.stdout);
         assert!(ended.stdout.contains("\npassed; base 0x0000000000000007; --verbose "), "{}", ended.stdout);
     }
 }
