@@ -117,7 +117,7 @@ impl Seen {
         self.error.control_until(self.plan_time)
     }
 
-    /// Returns the [part of it that needs a fault](Usual::news), with a case that ends there.
+    /// Returns the [part of it that needs a fault](BaselineErrors::news), with a case that ends there.
     pub(crate) fn beyond(mut self, usual: &BaselineErrors) -> Option<Seen> {
         let news = usual.news(&self.error)?;
         if news.key != self.error.key {

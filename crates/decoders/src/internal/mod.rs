@@ -1,6 +1,6 @@
 //! Turns the bytes of a TCP connection into requests and responses. It only observes, and its result does not depend on how TCP splits the bytes.
 //!
-//! A further protocol takes a file, and a line in [`PROTOCOLS`].
+//! A further protocol takes a file, and a line in `PROTOCOLS`.
 //!
 //! | module | holds |
 //! |---|---|

@@ -107,8 +107,8 @@ impl<K: Checks<Vocabulary>> CrashTest<K> {
         self.scenario(|builder| builder.arrange(plan::with_first_start))
     }
 
-    /// Ignores a [property](super#properties), such as `durability` for an engine that does not sync each commit. Its name at a first
-    /// start is ignored too.
+    /// Ignores a property, such as `durability` for an engine that does not sync each commit. Its name at a first start is ignored too.
+    /// The module `storage` lists the properties.
     pub fn ignore_property(self, name: &str) -> Self {
         let twin = PROPERTIES.contains(&name).then(|| at_first_start(name));
         self.scenario(|builder| twin.into_iter().chain([name]).fold(builder, Builder::ignore_property))

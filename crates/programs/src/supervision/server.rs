@@ -1,4 +1,4 @@
-//! The one driver of [`BootHealth`]: it passes on the events of a server, and carries out the reactions.
+//! The one driver of `BootHealth`: it passes on the events of a server, and carries out the reactions.
 
 use std::marker::PhantomData;
 use std::sync::Arc;

@@ -34,7 +34,7 @@ pub(super) fn write(entry: &Path) -> io::Result<()> {
     campaign::file::write(&path_of(entry), &format!("{}\n{}\n", digest(entry)?, stamp(entry)?))
 }
 
-/// Gives a [touched](Condition::Touched) entry its new stamp.
+/// Gives a [touched](CacheIntegrity::Touched) entry its new stamp.
 pub(super) fn renew(entry: &Path) -> io::Result<()> {
     let seal = fs::read_to_string(path_of(entry))?;
     let digest = seal.lines().next().unwrap_or_default();
