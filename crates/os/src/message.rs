@@ -314,7 +314,7 @@ pub struct Call {
     pub text: String,
     /// Its first argument that is a path.
     pub path: Option<String>,
-    /// What it does with that path, if `squall init` needs to know.
+    /// What the call does with that path, if `squall init` needs to know.
     pub path_use: Option<PathUse>,
     /// Its value, or the name of its error.
     pub result: Option<Result<String, String>>,

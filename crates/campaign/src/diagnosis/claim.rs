@@ -16,13 +16,13 @@ pub(crate) enum Claim {
 /// The server that keeps a system from recovering, and the reason.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Shortfall {
-    /// If one server keeps exiting and others wait for it, this is the first.
+    /// The server to blame. If one server keeps exiting and others wait for it, this is the one that exits.
     pub failed: UnrecoveredNode,
-    /// One of those that wait.
+    /// One of the servers that wait for the failed one.
     pub waiting: Option<UnrecoveredNode>,
     /// What the failed server lacks.
     pub gap: RecoveryGap,
-    /// The time at which it has last exited by itself, unless it has stayed up since.
+    /// The time at which the failed server last exited by itself, unless it has stayed up since.
     pub last_exit: Option<Time>,
 }
 
@@ -39,15 +39,15 @@ pub struct UnrecoveredNode {
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[expect(missing_docs, reason = "the variants explain their fields")]
 pub enum NodeCondition {
-    /// It has never started.
+    /// The server has never started.
     NotBooted,
-    /// It is not ready, for this reason.
+    /// The server is not ready, for this reason.
     NotReady(String),
-    /// It has served on these `ports`, and does not now. It may have opened a wrong port.
+    /// The server has served on these `ports`, and does not now. It may have opened a wrong port.
     ClosedPorts { ports: String, wrong_port: Option<String> },
-    /// It ends again and again, most recently with this `ending`.
+    /// The server ends again and again, most recently with this `ending`.
     CrashLoop { ending: String, wrong_port: Option<String> },
-    /// One of its threads is in a spin loop at this place of the code.
+    /// A thread of the server is in a spin loop at this place of the code.
     SpinLoop(String),
 }
 

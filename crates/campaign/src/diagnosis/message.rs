@@ -7,7 +7,7 @@ use sim::{NodeId, Outcome, Violation};
 
 use super::{Claim, NodeCondition, Shortfall, UnrecoveredNode, stored};
 
-/// Follows the node that keeps exiting. The releases up to 2b1b3309 named only the node behind it.
+/// Separates the node that keeps exiting from a node that waits for it. The releases up to 2b1b3309 named only the waiting node.
 const ALSO: &str = "; also, ";
 
 impl Claim {
@@ -71,7 +71,7 @@ pub(crate) fn earlier_message(explanation: &str) -> String {
     })
 }
 
-/// They placed a broken assertion without a location at `:0`.
+/// Adds `at :0` to a broken assertion without a location, as the releases up to 2b1b3309 did.
 pub(super) fn with_location(explanation: &str) -> Option<String> {
     let (assertion, details) =
         explanation.split_at(explanation.find("\"), with ").map_or(explanation.len(), |at| at + 2));

@@ -53,7 +53,7 @@ pub struct Diagnosis {
     pub(crate) needed_fault: Option<Item>,
     /// The incident at which the run was to end.
     pub(crate) incident: Option<AwaitedIncident>,
-    /// The name and the reason of the scenario's known failure that describes it.
+    /// The name and the reason of the scenario's known failure that describes this failure.
     pub(crate) known_as: Option<String>,
     /// The [hash](Self::symptom_and_message) that a smaller case must keep.
     pub(crate) kept_message: Option<u64>,
@@ -94,7 +94,7 @@ impl Diagnosis {
         Diagnosis { claim: claim.filter(|claim| claim.message() == self.message).cloned(), ..self }
     }
 
-    /// Returns the second half of the signature.
+    /// Returns the property, which is the second half of the signature.
     pub(crate) fn property(&self) -> &str {
         property_of(&self.signature)
     }
@@ -106,7 +106,7 @@ impl Diagnosis {
         has_no_error.then(|| stored::shortened(words::hash_of_claim(self.property(), &self.message)))
     }
 
-    /// Returns the hash of both. Only the failure of a server has one.
+    /// Returns one hash of the symptom and the message. Only the failure of a server has one.
     pub(crate) fn symptom_and_message(&self) -> Option<u64> {
         Some(stored::shortened(content_hash(&(self.causes.symptom?, self.message_hash()))))
     }

@@ -1,6 +1,6 @@
 //! A diagnosis in the knobs of a case and in the labels of an outcome. Both are released types, and hold only numbers.
 //!
-//! No other file knows these names or how the numbers are packed. Stored cases and reports contain them, so neither may change.
+//! No other file reads or writes these knobs and labels. Stored cases and reports contain the names and the packed numbers, so neither may change.
 
 use std::hash::{Hash, Hasher};
 
@@ -28,15 +28,15 @@ pub struct AwaitedIncident {
 }
 
 impl AwaitedIncident {
-    /// Those releases stored the key alone.
+    /// The bit that marks today's rules. A release with the old rules stored the key alone.
     const NEW_RULES: u64 = 1 << ERROR_BITS;
 
-    /// Returns that of a case.
+    /// Returns the incident that a case awaits.
     pub fn of_case(case: &Case) -> Option<AwaitedIncident> {
         case.knobs.get(INCIDENT_KNOB).copied().map(AwaitedIncident::unpack)
     }
 
-    /// Returns that of the present run.
+    /// Returns the incident that the present run awaits.
     pub fn of_run<P: Protocol>(io: &Io<'_, P>) -> Option<AwaitedIncident> {
         io.find_knob(INCIDENT_KNOB).map(AwaitedIncident::unpack)
     }
@@ -46,7 +46,7 @@ impl AwaitedIncident {
         case.knobs.insert(INCIDENT_KNOB.to_owned(), key | AwaitedIncident::NEW_RULES);
     }
 
-    /// Lets an outcome teach the same to its case, as a learned knob.
+    /// Adds the incident with this key to an outcome, from which the case gets it as a learned knob.
     pub(crate) fn teach(outcome: &mut Outcome, key: u64) {
         outcome.reached.insert(INCIDENT_KNOB, key | AwaitedIncident::NEW_RULES);
     }

@@ -40,9 +40,9 @@ pub(crate) struct SuspectedFaults {
 pub(super) enum SweptFault {
     /// The case has had no control run, or has no such fault.
     Untested,
-    /// The case also fails without it.
+    /// The case also fails without the fault.
     Needless,
-    /// The case needs it. This is the hash of its request or its file.
+    /// The case needs the fault. The number is the hash of the fault's request or file.
     NeededAt(u64),
 }
 

@@ -17,7 +17,7 @@ pub(crate) enum Similarity {
     Same,
 }
 
-/// Compares a failure with an earlier one. A report stores only the key of that, in the form of its release.
+/// Compares a failure with an earlier one. A report stores only the earlier failure's key, in the form of its release.
 pub(crate) fn compare(earlier: &FailureKey, today: &Diagnosis) -> Similarity {
     let key = FailureKey::of(today);
     if key == *earlier || released::is_earlier_key(earlier, today) {
@@ -45,7 +45,7 @@ pub(crate) fn may_replace(original: &Diagnosis, edited: &Diagnosis) -> bool {
 }
 
 impl Diagnosis {
-    /// Whether it has this signature and identity, which is all that a stored case says of its failure. Numbers in the identity do not matter.
+    /// Whether the failure has this signature and identity, which is all that a stored case says of its failure. Numbers in the identity do not matter.
     pub(crate) fn shows(&self, signature: &str, identity: &str) -> bool {
         self.signature == signature && released::is_same_identity(&self.identity, identity)
     }

@@ -16,7 +16,7 @@ impl ReadySignal {
         matches!(self, ReadySignal::Line(pattern) if pattern.is_match(line))
     }
 
-    /// Judges a port that the node has opened, if this sign is one.
+    /// Judges a port that the node has opened, if this signal is a port.
     pub(crate) fn judge_port(&self, address: SocketAddr) -> Option<ReadinessResult> {
         let ReadySignal::Port(wanted) = *self else { return None };
         Some(match address.port() {
@@ -27,7 +27,7 @@ impl ReadySignal {
         })
     }
 
-    /// Says that it is missing, as a sentence without its subject.
+    /// Says that the signal is missing, as a sentence without its subject. Messages contain these words, so they must not change.
     pub(crate) fn missing(&self) -> String {
         match self {
             ReadySignal::Line(_) => "printed no line that matches `ready`".into(),

@@ -1,6 +1,7 @@
 //! The names under which a case and an outcome hold the diagnosis of a run. One file of `campaign` reads and writes them.
 //!
-//! Only [`INCIDENT_KNOB`] changes a run. The labels are no counts, like all that begin with [`PROCESS_PREFIX`](super::labels::PROCESS_PREFIX).
+//! Only [`INCIDENT_KNOB`] changes a run. The values of the labels are not counts, as for all labels that begin with
+//! [`PROCESS_PREFIX`](super::labels::PROCESS_PREFIX).
 
 /// The hash of a failure's likeliest cause, a set of bits for the other errors of its run, and the hash of its symptom.
 pub const CAUSE_KNOBS: [&str; 3] = ["sim.learned.cause", "sim.learned.errors", "sim.learned.symptom"];
