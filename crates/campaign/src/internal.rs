@@ -5,11 +5,13 @@ pub use crate::diagnosis::{
     AwaitedIncident, Diagnosis, NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode, messages_to_match,
 };
 pub use crate::environment::date::{parse as parse_date, resolve as resolve_date};
+pub use crate::environment::progress::with_progress;
 pub use crate::environment::wall::Stopwatch;
 pub use crate::environment::{halt_if_abandoned, on_this_machine, shell_quoted};
 pub use crate::exit::Exit;
 pub use crate::inert::inert;
 pub use crate::report::gaps::Gap;
+pub use crate::run::boots::SuiteMemo;
 pub use crate::run::errors::{
     DependencyRequest, ErrorLog, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection, RequestId,
     RequestTimings, RunErrors, ServerError, TestTally, first_fault, without_faults,
@@ -22,6 +24,7 @@ pub use crate::scenario::{Notes, refusing_given_seeds, settled_by};
 pub use crate::secrets::{Origin, note_arguments, note_public, note_variable};
 pub use crate::sorting::{map_of, sort_by_key, try_map_of};
 pub use crate::story::Clues;
+pub use crate::sweep::{NEEDS_FINAL_PASS, calm_case};
 
 /// The parts from which a program builds its command line.
 #[cfg(feature = "cli")]

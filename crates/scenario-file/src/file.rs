@@ -115,11 +115,11 @@ impl ScenarioFile {
     ///
     /// A file with a suite first runs that without faults.
     pub fn build(self) -> Scenario {
-        let try_released = self.try_suite();
+        let baselines = self.try_suite();
         let description = Arc::new(self.description);
         let scenario = scenario::build(&self.source.name, Arc::clone(&description), self.source.inputs);
-        let scenario = match try_released {
-            Some(try_released) => runtime::suite::with_judge(scenario, Arc::clone(&description), try_released),
+        let scenario = match baselines {
+            Some(baselines) => runtime::suite::with_judge(scenario, Arc::clone(&description), baselines),
             None => scenario,
         };
         runtime::periodic::with_judge(scenario, description)

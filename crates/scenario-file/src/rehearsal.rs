@@ -1,15 +1,17 @@
 //! The runs without faults.
 
-use std::sync::Once;
+use std::sync::{Arc, Once};
 
-use campaign::internal::mistake_of;
-use campaign::{Scenario, plain};
+use campaign::Scenario;
+use campaign::internal::calm_case;
 use sim::internal::Revision;
 use sim::internal::knobs::RULES;
 use sim::{CHOICE_PREFIX, Case, Expansion, FaultKind, Hex, RunOptions, Seed};
 
 use super::file::ScenarioFile;
-use super::model::suite::{SharedTrial, Trial};
+use super::model::suite::Trials;
+use super::runtime::suite::{self, Baselines};
+use super::scenario;
 
 /// Returns the case of a seed without faults and optional choices of Linux.
 pub(super) fn case(scenario: &Scenario, seed: Seed) -> Case {
@@ -22,43 +24,50 @@ pub(super) fn case(scenario: &Scenario, seed: Seed) -> Case {
 
 impl ScenarioFile {
     /// Finds out what the suite does without faults. The seed is fixed, so the result depends only on the inputs of the scenario.
-    ///
-    /// Returns a function that does the same by the rules of commit 2b1b3309. Only a stored case of that release needs it.
-    pub(super) fn try_suite(&self) -> Option<Box<dyn Fn() + Send + Sync>> {
+    pub(super) fn try_suite(&self) -> Option<Baselines> {
         let suite = self.description.suite.as_ref().filter(|_| !self.description.turn_rules.is_rehearsal)?;
-        let mut copy = ScenarioFile::unpack(&self.pack()).expect("this file has been read");
-        copy.description.rehearse();
-        copy.description.suite.as_mut()?.trial = suite.trial.clone();
-        let scenario = copy.build();
-        let mut case = case(&scenario, Hex(1));
-        case.plan.items.clear();
-        let (is_current, trials, once) = (Revision::of(&case).judges_by_controls(), suite.trial.clone(), Once::new());
-        if is_current {
-            run_trial(&scenario, &case, &trials.current);
+        let copy = || {
+            let mut copy = ScenarioFile::unpack(&self.pack()).expect("this file has been read");
+            copy.description.suite.iter_mut().for_each(|own| own.trial = suite.trial.clone());
+            copy
+        };
+        // The knobs of the real scenario depend on the result.
+        let ScenarioFile { source, description } = copy();
+        let scenario = scenario::build(&source.name, Arc::new(description), source.inputs);
+        let own = Revision::of(&case(&scenario, Hex(1)));
+        let calm = calm_case(scenario.spec(), &Expansion::default(), Hex(1)).filter(|_| own.ends_variants_by_traffic());
+
+        let rehearse = rehearser(copy(), suite.trial.clone());
+        if calm.is_none() {
+            rehearse(own);
         }
-        case.knobs.remove(RULES);
-        let try_released = move || once.call_once(|| run_trial(&scenario, &case, &trials.released));
-        if !is_current {
-            try_released();
+        let mut baselines = Baselines::new(suite, Box::new(rehearse));
+        if let Some(calm) = calm {
+            baselines.try_calm_run(scenario, calm, suite.timeout);
         }
-        Some(Box::new(try_released))
+        Some(baselines)
     }
 }
 
-fn run_trial<T>(scenario: &Scenario, case: &Case, trial: &SharedTrial<T>) {
-    let outcome = scenario.run(case, &mut RunOptions::default()).expect("the case of a seed fits its scenario");
-    match trial.get() {
-        Trial::Passed(_) => {}
-        Trial::Failed(_, output) => {
-            eprintln!("sim: the suite fails without faults, and its output ends with these lines:");
-            for line in output {
-                eprintln!("  | {}", campaign::internal::inert(&plain(&line)));
+/// Returns a function that makes the passes of `squall run` by the rules of a revision, unless that has happened.
+fn rehearser(mut file: ScenarioFile, trials: Trials) -> impl Fn(Revision) + Send + Sync {
+    file.description.rehearse();
+    let (scenario, once) = (file.build(), [Once::new(), Once::new()]);
+    move |revision| {
+        once[usize::from(revision.judges_by_controls())].call_once(|| {
+            let mut case = case(&scenario, Hex(1));
+            case.plan.items.clear();
+            if !revision.judges_by_controls() {
+                case.knobs.remove(RULES);
+            } else if !revision.ends_variants_by_traffic() {
+                case.knobs.insert(RULES.to_owned(), 1);
             }
-        }
-        Trial::Open => {
-            let reason =
-                outcome.violation().map_or("the run has ended", |it| mistake_of(it).unwrap_or(&it.explanation));
-            trial.set(Trial::Failed(format!("did not end (`squall run` shows why): {reason}"), Vec::new()));
-        }
+            let outcome =
+                scenario.run(&case, &mut RunOptions::default()).expect("the case of a seed fits its scenario");
+            match revision.judges_by_controls() {
+                true => suite::conclude_trial(&trials.rehearsed, &outcome),
+                false => suite::conclude_trial(&trials.released, &outcome),
+            }
+        });
     }
 }

@@ -96,7 +96,7 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
             };
         }
         if let Some(suite) = &description.suite {
-            let ms = suite.trial.pace(Revision::Controls).map_or(0, |pace| pace.duration.as_millis() as u64).max(1);
+            let ms = suite.trial.pace(Revision::Traffic).map_or(0, |pace| pace.duration.as_millis() as u64).max(1);
             builder = builder.knob(SUITE_MS, ms..=ms);
         }
         for (goal, seeds) in goals(&description) {
@@ -127,7 +127,7 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
     let from_path =
         commands.iter().filter(|it| !it.executable.contains('/')).filter_map(|it| it.executable()).collect();
     let (known, fail_on) = (Arc::clone(&description.known), description.fail_on_incidents.clone());
-    let limits = description.suite.iter().filter_map(Suite::norm).flat_map(|norm| norm.limits());
+    let limits = description.suite.iter().filter_map(Suite::baseline).flat_map(|baseline| baseline.limits());
     let (notes, links) = (Notes(description.notes.iter().cloned().chain(limits).collect()), inputs.links());
     // The report of an interrupted campaign has no run from which it could learn the names.
     let nodes = (0..description.nodes.len()).flat_map(|group| layout.members(group));

@@ -70,7 +70,7 @@ pub mod sweep {
     };
     pub use crate::engine::point_log::PointLog;
     pub use crate::engine::process::Interference;
-    pub use crate::engine::process::points::{add_work, pass_point, take_interference, watches_points};
+    pub use crate::engine::process::points::{add_work, end_variant, pass_point, take_interference, watches_points};
 }
 
 /// Tells that a process has closed a file that it had truncated to zero.

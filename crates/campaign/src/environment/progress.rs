@@ -2,14 +2,16 @@
 //!
 //! The thread of the watchdog shows it, so a run that takes long cannot keep it silent.
 
-use std::fmt;
 use std::io::{self, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, LazyLock, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
+use std::{fmt, iter, thread};
 
 use sim::Seed;
 
+use super::threads::spawn_in;
 use super::wall::Stopwatch;
 use crate::inert::inert;
 use crate::quantity::Span;
@@ -25,6 +27,24 @@ pub(crate) const SLOW: Duration = Duration::from_secs(10);
 
 /// Whether the process has had Ctrl-C or `SIGTERM`. Only the commands that can report their results then catch these.
 pub(crate) static INTERRUPTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
+
+/// Does work that precedes the display of its command, and prints `text` from time to time unless the work is brief.
+pub fn with_progress<T>(text: impl Fn() -> String + Send, work: impl FnOnce() -> T) -> T {
+    let (started, (working, ended)) = (Stopwatch::start(), mpsc::channel::<()>());
+    thread::scope(|scope| {
+        spawn_in(scope, move || {
+            for wait in [BRIEF, SLOW].into_iter().chain(iter::repeat(LOG_INTERVAL)) {
+                if ended.recv_timeout(wait) != Err(RecvTimeoutError::Timeout) {
+                    return;
+                }
+                let _ = writeln!(io::stderr(), "sim: after {}, {}", Span(started.elapsed()), inert(&text()));
+            }
+        });
+        // A panic of the work must end the other thread too.
+        let _working = working;
+        work()
+    })
+}
 
 /// The reader of the progress.
 #[cfg_attr(not(feature = "cli"), expect(dead_code, reason = "only commands have a log or a terminal"))]

@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use sim::internal::knobs::BRIEF;
+
 use super::Pipeline;
 use crate::corpus;
 use crate::environment::{Place, unless_interrupted, within};
@@ -70,7 +72,8 @@ impl Announcer<'_> {
         let new = self.state().claim(incidents, rules.as_ref().map_or(&[], |rules| &rules.fail_on));
         let Some(latest) = new.iter().max_by_key(|seen| seen.control_until()) else { return };
         let (case, until) = (&latest.case.case, latest.control_until());
-        let calm = self.state().calm.clone().filter(|calm| calm.seed == case.seed && until <= calm.until);
+        let covers = |calm: &Control| until <= calm.until && calm.is_brief == case.knobs.contains_key(BRIEF);
+        let calm = self.state().calm.clone().filter(|calm| calm.seed == case.seed && covers(calm));
         let run = || within(move |age| age >= time, || self.runs.usual_errors(case, until)).ok()?.ok();
         let usual = calm.map(|calm| calm.usual).or_else(run);
         let confirmed = self.state().confirm(new, usual.as_ref());

@@ -8,6 +8,7 @@ use std::time::Duration;
 use sim::Seed;
 use sim::internal::sweep::Sweeps;
 
+use super::forecast::Forecast;
 use super::lines::found_line;
 use super::provisional::Provisional;
 use super::{Findings, Pipeline, Rules, share};
@@ -102,9 +103,12 @@ impl Pipeline<'_> {
                 progress.print(&format!("{name}  seed {seed}: {reason}"));
             }
         };
-        let seed_time = self.seed_time;
+        let (seed_time, forecast) = (self.seed_time, Mutex::<Forecast>::default());
         let control = Control {
-            progress: &|report| show(&phase, report),
+            progress: &|report| {
+                show(&phase, report);
+                forecast.lock().expect("no holder panics").take(report).iter().for_each(|line| progress.print(line));
+            },
             sweeps: self.sweeping.applies(scenario),
             swept_before: self.previous.swept_points(name),
             cores: self.idle_cores,
@@ -159,7 +163,11 @@ fn show(phase: &Phase<'_>, report: &Report) {
             [(variants, "variants"), (failed, "failed"), (known, "known"), (report.abandoned_seeds(), "abandoned")];
         let counts = counts.into_iter().filter(|(count, _)| *count > 0);
         let counts: String = counts.map(|(count, what)| format!(", {count} {what}")).collect();
-        format!("{}: {seeds} seeds, {events} events{counts}", report.scenario)
+        let round = match report.swept.as_ref().map(|swept| swept.first_round_progress) {
+            Some((done, all)) if done < all => format!("; {done} of {all} in the first round"),
+            _ => String::new(),
+        };
+        format!("{}: {seeds} seeds, {events} events{counts}{round}", report.scenario)
     });
 }
 

@@ -4,6 +4,7 @@ use std::mem;
 
 use serde::{Deserialize, Serialize};
 use sim::internal::is_disturbance;
+use sim::internal::knobs::BRIEF;
 use sim::internal::sweep::is_calm;
 use sim::{Case, ItemOutcome, Outcome, Seed, Time};
 
@@ -37,6 +38,8 @@ pub(crate) struct Control {
     pub(crate) seed: Seed,
     /// The time of its heal.
     pub(crate) until: Time,
+    /// Whether it lacks the pass of its suite after the heal. A second pass can have errors of its own, such as a duplicate key.
+    pub(crate) is_brief: bool,
     pub(crate) usual: BaselineErrors,
 }
 
@@ -57,8 +60,8 @@ pub(crate) struct Seen {
 impl Incidents {
     pub(crate) fn of_run(scenario: &Scenario, case: &Case, outcome: &Outcome, errors: &RunErrors) -> Incidents {
         let is_control = is_calm(case) && case.plan.items.is_empty() && outcome.violation().is_none();
-        let control =
-            is_control.then(|| Control { seed: case.seed, until: case.plan.heal.at_ns, usual: errors.to_usual() });
+        let (until, is_brief) = (case.plan.heal.at_ns, case.knobs.contains_key(BRIEF));
+        let control = is_control.then(|| Control { seed: case.seed, until, is_brief, usual: errors.to_usual() });
         if errors.all().iter().all(|error| error.incident.is_none()) {
             return Incidents { tests: errors.tests.clone(), control, ..Incidents::default() };
         }

@@ -27,6 +27,9 @@ pub(crate) struct Swept {
     digest: Hex,
     /// By class, and the rarest first.
     pub(crate) points: Vec<SweptPoint>,
+    /// The variants of a suite's first round that have run, and their whole number.
+    #[serde(skip)]
+    pub(crate) first_round_progress: (usize, usize),
 }
 
 /// The progress in one class of points.

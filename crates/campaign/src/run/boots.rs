@@ -4,9 +4,10 @@
 //! long one each of many shards has several seeds for a boot.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use sim::{Seed, Spec};
+use sim::internal::sweep::is_calm;
+use sim::{Case, Seed, Spec};
 
 use super::Memo;
 use crate::environment::Base;
@@ -41,24 +42,40 @@ pub(crate) struct Boots {
     memos: Mutex<BTreeMap<u64, Memo>>,
     /// The variants of a sweep share more than the warm-up with their seeds, and may start after the first seeds of the next round.
     sweeps: bool,
+    of_suite: Option<Arc<SuiteMemo>>,
+}
+
+/// The constant of a scenario with a suite. It has recorded the calm run before any campaign begins, and has half of the memory.
+pub struct SuiteMemo(pub Memo);
+
+impl Default for SuiteMemo {
+    fn default() -> SuiteMemo {
+        SuiteMemo(Memo::shared_by(2, true))
+    }
 }
 
 impl Boots {
-    pub(crate) fn new(sweeps: bool) -> Boots {
-        Boots { memos: Mutex::default(), sweeps }
+    pub(crate) fn new(sweeps: bool, of_suite: Option<Arc<SuiteMemo>>) -> Boots {
+        Boots { memos: Mutex::default(), sweeps, of_suite }
     }
 
     /// Returns the memo for the seed at an index. Those of earlier rounds end with their last run.
     pub(crate) fn memo(&self, index: u64) -> Memo {
         let (mut memos, behind) = (self.memos(), u64::from(self.sweeps));
         memos.retain(|boot, _| *boot + behind >= index.isqrt());
-        memos.entry(boot_of(index)).or_insert_with(|| Memo::shared_by(KEPT + behind, self.sweeps)).clone()
+        let sharers = (KEPT + behind) * if self.of_suite.is_some() { 2 } else { 1 };
+        memos.entry(boot_of(index)).or_insert_with(|| Memo::shared_by(sharers, self.sweeps)).clone()
     }
 
-    /// Returns the memo that has recorded the seed at an index, or else the latest one.
-    pub(crate) fn memo_of_variant(&self, index: u64) -> Memo {
+    /// Returns the memo for a run of the sweep: the one that has recorded its base, or else the latest one.
+    pub(crate) fn memo_of_variant(&self, case: &Case, index: u64) -> Memo {
+        if let Some(of_suite) = self.of_suite.as_ref().filter(|_| is_calm(case)) {
+            return of_suite.0.clone();
+        }
         let memos = self.memos();
-        memos.get(&boot_of(index)).or(memos.values().next_back()).expect("a variant follows its seed").clone()
+        let known = memos.get(&boot_of(index)).or(memos.values().next_back()).cloned();
+        drop(memos);
+        known.unwrap_or_else(|| self.memo(index))
     }
 
     fn memos(&self) -> MutexGuard<'_, BTreeMap<u64, Memo>> {
@@ -73,7 +90,7 @@ mod tests {
     #[test]
     fn each_boot_runs_a_round_before_its_other_seeds_and_two_are_kept() {
         assert_eq!(Vec::from_iter((0..11).map(boot_of)), [1, 2, 1, 1, 3, 2, 2, 2, 2, 4, 3]);
-        let boots = Boots::new(false);
+        let boots = Boots::new(false, None);
         for index in 0..1_000 {
             boots.memo(index);
             assert!(boots.memos().len() as u64 <= KEPT, "{index}");

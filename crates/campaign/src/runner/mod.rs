@@ -170,7 +170,8 @@ impl Campaign {
         let mut queue = Mutex::new(Queue::new(self, sweep, calm, &ends, self.empty_report(scenario)));
         let runs = Runs { scenario, watchdog };
         let started = Stopwatch::start();
-        let (mut archive, boots, witness) = (Archive::default(), Boots::new(sweeps), OnceLock::new());
+        let boots = Boots::new(sweeps, scenario.constant());
+        let (mut archive, witness) = (Archive::default(), OnceLock::new());
         loop {
             Worker {
                 campaign: self,

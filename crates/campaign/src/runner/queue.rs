@@ -168,6 +168,9 @@ impl<'a> Queue<'a> {
             if !self.is_closed {
                 self.plan_variants();
             }
+            if let Some((swept, sweep)) = self.report.swept.as_mut().zip(self.sweep.as_ref()) {
+                swept.first_round_progress = sweep.first_round_progress();
+            }
             self.folded =
                 if self.folded < self.last_variant { self.folded + 1 } else { (self.folded | (STRIDE - 1)) + 1 };
         }

@@ -26,7 +26,7 @@ impl Campaign {
         let index = variant.index;
         let run = |variant: &Variant| {
             let run = || self.run_case(runs, variant.case.clone(), index, Some(variant.log()));
-            if variant.is_calm() { boots.memo(index) } else { boots.memo_of_variant(index) }.run(run)
+            boots.memo_of_variant(&variant.case, index).run(run)
         };
         let short = run(variant)?;
         let mut run = if variant.lengthen(&short.outcome) { run(variant)? } else { short };
@@ -35,7 +35,8 @@ impl Campaign {
             && let Some((object, control)) = variant.control()
         {
             let fails_anyway = self.keep_going && {
-                let control = boots.memo_of_variant(index).run(|| self.run_case(runs, control.clone(), index, None));
+                let control =
+                    boots.memo_of_variant(&control, index).run(|| self.run_case(runs, control.clone(), index, None));
                 let own = failure.key();
                 control
                     .ok()

@@ -18,9 +18,6 @@ use crate::sorting::sort_by_key;
 const BATCH_MIN: u64 = 8;
 const BATCH_MAX: u64 = 64;
 
-/// The variants of a suite's first round that precede each generation of seeds. One seed costs several passes, and a variant a part of one.
-const SUITE_BATCH: usize = 192;
-
 /// The most variants before the first seed, and for each seed, however little they cost.
 const FIRST_VARIANTS_MAX: u64 = 48;
 const VARIANTS_PER_SEED_MAX: u64 = 16;
@@ -57,32 +54,23 @@ impl Sweep<'_> {
     /// Returns the first variants after the calm run, or after a generation of seeds.
     pub(crate) fn plan(&mut self, base: Seed) -> Vec<Variant> {
         if self.has_suite && self.seeds == 0 {
-            self.round = self.round_of_suite(base).into();
+            self.schedule = self.schedule_of_suite(base);
         }
-        if self.round.is_empty() {
-            return self.plan_more(base);
-        }
-        let mut batch = VariantBatch { base, planned: Vec::new() };
-        while batch.planned.len() < SUITE_BATCH
-            && let Some(aim) = self.round.pop_front()
-        {
-            self.add(aim, Sequel::None, &mut batch);
-        }
-        self.unlimited += batch.planned.len() as u64;
-        batch.planned
+        self.schedule.end_turn_of_seeds();
+        self.plan_more(base)
     }
 
     /// Returns further variants, or none if it is the turn of the seeds. Those of one seed come together, and in the order of their times,
     /// so that each one resumes from a snapshot that the one before has taken.
     pub(crate) fn plan_more(&mut self, base: Seed) -> Vec<Variant> {
         let mut batch = VariantBatch { base, planned: Vec::new() };
-        if !self.round.is_empty() {
+        if !self.schedule.is_empty() {
+            self.plan_for_suite(&mut batch);
             return batch.planned;
         }
         // What an earlier variant has found or suspected comes first.
         while let Some(aim) = self.repeats.pop() {
-            self.add(aim, Sequel::Repeat, &mut batch);
-            self.unlimited += 1;
+            self.add_unlimited(aim, Sequel::Repeat, &mut batch);
         }
         batch.planned.extend(self.periodic.next_wait());
         if !batch.planned.is_empty() {
@@ -107,6 +95,20 @@ impl Sweep<'_> {
         }
         sort_by_key(&mut batch.planned, |it| (it.index, it.struck().map(|it| it.aim.at.time())));
         batch.planned
+    }
+
+    /// Plans cheap variants, and the costly ones that [their share](super::schedule) allows.
+    fn plan_for_suite(&mut self, batch: &mut VariantBatch) {
+        // What an earlier variant has found or suspected comes first.
+        if self.schedule.room() > 0 {
+            match self.repeats.pop() {
+                Some(aim) => self.add_unlimited(aim, Sequel::Repeat, batch),
+                None => batch.planned.extend(self.periodic.next_wait()),
+            }
+        }
+        for aim in self.schedule.next_batch(batch.planned.len()) {
+            self.add_unlimited(aim, Sequel::None, batch);
+        }
     }
 
     /// Returns the offer of each account of some strikes: the point with the fewest doublings, writes first, and then the rarest one
@@ -200,6 +202,11 @@ impl Sweep<'_> {
         others.map(|other| other.aim.at.work().abs_diff(at.work())).fold(alone, u64::min)
     }
 
+    fn add_unlimited(&mut self, aim: TargetedFault, sequel: Sequel, batch: &mut VariantBatch) {
+        self.add(aim, sequel, batch);
+        self.unlimited += 1;
+    }
+
     fn add(&mut self, mut aim: TargetedFault, sequel: Sequel, batch: &mut VariantBatch) {
         aim.is_repeated = self.strikes[aim.strike].sequel(self.spec, sequel) == Sequel::Repeat;
         let TargetedFault { base, index, at, key, strike, .. } = &aim;
@@ -213,11 +220,11 @@ impl Sweep<'_> {
         }
         self.planned += 1;
         let (index, seed) = (*index, Hex(mix(mix(batch.base.0, *index), self.planned)));
-        let variant = |tail| base.variant(self.spec, at, &self.strikes[*strike], seed, sequel, tail);
-        let [(case, item), whole] = [Tail::Short, Tail::Whole].map(variant).map(|(mut case, item)| {
+        let [(case, item), whole] = [Tail::Short, Tail::Whole].map(|tail| {
+            let (mut case, item) = base.variant(self.spec, at, &self.strikes[*strike], seed, sequel, tail);
             // A base can be a variant itself.
             case.knobs.remove(BRIEF);
-            case.knobs.extend(aim.is_brief.then(|| (BRIEF.to_owned(), 1)));
+            case.knobs.extend((aim.is_brief && tail == Tail::Short).then(|| (BRIEF.to_owned(), 1)));
             (case, item)
         });
         let whole = (whole.0 != case).then_some(whole);

@@ -7,8 +7,9 @@
 //! |---|---|
 //! | here | what the sweep knows |
 //! | `choice` | the choice of the next variants |
-//! | `suite` | the first round of a scenario with a suite |
-//! | `order` | the order of that round |
+//! | `suite` | the faults that the calm run of a suite offers |
+//! | `order` | the order of the cheap ones |
+//! | `schedule` | the share of the costly ones |
 //! | `periodic` | the runs that wait for a periodic request |
 //! | `variant` | one run of the sweep, and what it tells |
 //! | `budget` | the rule that divides the work |
@@ -19,20 +20,23 @@ mod choice;
 mod keys;
 mod order;
 mod periodic;
+mod schedule;
 mod suite;
 mod variant;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use sim::internal::knobs::SUITE_MS;
 use sim::internal::sweep::{Base, Occurrence, PointClass, PointKind, Sequel, Sighting, Strike};
-use sim::{Expansion, ItemOutcome, Outcome, Spec, Time, content_hash, mix};
+use sim::{Expansion, ItemOutcome, NodeId, Outcome, Spec, Time, content_hash, mix};
 
 use self::budget::{CostEstimate, WorkBudget};
 use self::keys::{BinaryMessageShapes, PointKeyTrie, begins_with, is_merged};
 use self::periodic::PeriodicRequests;
+use self::schedule::SuiteSchedule;
+pub use self::variant::{NEEDS_FINAL_PASS, calm_case};
 use self::variant::{PlannedInjection, TargetedFault, VariantKind, subject};
 pub(crate) use self::variant::{RunObservations, Variant};
 use crate::run::boots;
@@ -64,6 +68,8 @@ pub(crate) struct Sweep<'a> {
     /// The groups that get queries, and the groups of nodes that send them.
     databases: BTreeSet<String>,
     applications: BTreeSet<String>,
+    /// The nodes that get queries. `BEGIN` is none, but goes to a database too.
+    database_nodes: BTreeSet<NodeId>,
     /// Whether any message has gone from one service to another.
     has_services: bool,
     /// Whether any message has used TLS. A certificate from the start of the run would not be valid an hour before it.
@@ -75,8 +81,8 @@ pub(crate) struct Sweep<'a> {
     incidents: usize,
     repeats: Vec<TargetedFault>,
     periodic: PeriodicRequests,
-    /// The part of a suite's first round that is not planned yet.
-    round: VecDeque<TargetedFault>,
+    /// The faults in the calm run of a suite that are not planned yet.
+    schedule: SuiteSchedule<TargetedFault>,
     /// The numbers of the fresh seeds, and of all runs.
     seeds: u64,
     runs: u64,
@@ -93,8 +99,9 @@ struct InjectionPoint {
     seen: u64,
     /// Whether different requests may hide behind it.
     is_ambiguous: bool,
-    /// Many occurrences in the calm run, in the order of their times. Without a suite, a few of them become `further` places.
+    /// Many occurrences in the calm run, in the order of their times.
     spread: Vec<Occurrence>,
+    /// The places in the calm run that no seed replaces: a few of the `spread`, or with a suite the first one.
     further: Vec<PointOccurrence>,
     /// The latest last.
     of_seeds: Vec<PointOccurrence>,
@@ -171,6 +178,7 @@ impl<'a> Sweep<'a> {
             previous: map_of(previous.iter().map(|point| (point.point.as_str(), point))),
             databases: BTreeSet::new(),
             applications: BTreeSet::new(),
+            database_nodes: BTreeSet::new(),
             has_services: false,
             has_certificates: false,
             outcomes: BTreeSet::new(),
@@ -178,7 +186,7 @@ impl<'a> Sweep<'a> {
             incidents: 0,
             repeats: Vec::new(),
             periodic: PeriodicRequests::default(),
-            round: VecDeque::new(),
+            schedule: SuiteSchedule::default(),
             seeds: 0,
             runs: 0,
             planned: 0,
@@ -193,6 +201,11 @@ impl<'a> Sweep<'a> {
         self.strikes.iter().any(|strike| strike.first_round().is_some() || (self.has_suite && strike.restarts_server()))
     }
 
+    /// Returns how many variants of a suite's first round have run, and their whole number.
+    pub(crate) fn first_round_progress(&self) -> (usize, usize) {
+        self.schedule.progress()
+    }
+
     /// Returns the generation of the seed at an index. Two of them make a [round](crate::run::boots) of seeds with one boot.
     pub(crate) fn generation(index: u64) -> u64 {
         (4 * u128::from(index) + 1).isqrt() as u64
@@ -201,6 +214,7 @@ impl<'a> Sweep<'a> {
     /// Takes the next fresh seed.
     pub(crate) fn take_seed(&mut self, index: u64, survey: RunObservations) {
         self.seeds += 1;
+        self.schedule.charge_costly(survey.work);
         self.periodic.suspect(self.spec, index, &survey, None);
         self.take_base(index, boots::boots(index), survey);
     }
@@ -227,6 +241,7 @@ impl<'a> Sweep<'a> {
             VariantKind::Calm => return self.take_calm(variant, survey),
             VariantKind::Strike(struck) => &**struck,
             VariantKind::Wait(request, aim) => {
+                self.schedule.charge_costly(survey.work);
                 self.periodic.conclude(*request, &survey.rhythms);
                 if let Some(aim) = aim {
                     self.take_outcome(aim, failure, incidents);
@@ -247,8 +262,13 @@ impl<'a> Sweep<'a> {
         if is_repetition {
             *self.repeating.entry(subject(key, at)).or_default() += 1;
         }
+        let work = survey.work.saturating_sub(at.work());
         if quote.is_due() {
-            self.budget.settle(&aim.payer(), *quote, survey.work.saturating_sub(at.work()), is_repetition);
+            self.budget.settle(&aim.payer(), *quote, work, is_repetition);
+        } else if aim.is_brief {
+            self.schedule.charge_cheap(work);
+        } else {
+            self.schedule.charge_costly(work);
         }
         self.take_points(variant.index, survey, |point, place| point.of_variant = Some(place));
     }
@@ -256,7 +276,12 @@ impl<'a> Sweep<'a> {
     fn take_calm(&mut self, calm: &Variant, survey: RunObservations) {
         self.periodic.learn(&survey.rhythms);
         self.take_base(calm.index, true, survey);
-        let strike = self.strikes.iter().position(Strike::loses_response).filter(|_| !self.has_suite);
+        if self.has_suite {
+            // A variant of a seed has several passes and no early end, so the calm run stays the cheaper place.
+            let points = self.points.values_mut().flat_map(BTreeMap::values_mut);
+            return points.for_each(|point| point.further = std::mem::take(&mut point.of_seeds));
+        }
+        let strike = self.strikes.iter().position(Strike::loses_response);
         let responses = self.points.get_mut(&PointKind::Answer).into_iter().flatten();
         for (key, point) in responses.filter(|(_, point)| point.is_ambiguous) {
             let Some((PointOccurrence { base, index, at: first, tail, .. }, strike)) =
@@ -309,6 +334,7 @@ impl<'a> Sweep<'a> {
         for Sighting { name, count, at, spread } in points {
             if let Some(database) = at.database() {
                 self.databases.insert(database.to_owned());
+                self.database_nodes.extend(at.callee());
                 self.applications.extend((!at.concerns_a_client()).then(|| at.group().to_owned()));
             }
             let forget =

@@ -1,50 +1,78 @@
-//! The first round of a scenario with a suite. Its calm run has one pass, so the whole round is known at once.
+//! The faults in the calm run of a suite. That run has one pass, so all of them are known at once.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use sim::internal::sweep::{Occurrence, PointKind, Purpose};
+use sim::internal::sweep::{Occurrence, PointClass, PointKind, Purpose, Strike};
 use sim::{Seed, content_hash, mix};
 
-use super::order::{FaultCategory, FirstRoundFault, TRIES_MAX, order, spread};
+use super::choice::CandidateOccurrence;
+use super::order::{Attempt, RankedFault, Sender, TRIES_MAX, order, spread};
+use super::schedule::SuiteSchedule;
 use super::variant::TargetedFault;
 use super::{AMBIGUOUS_TRIES, PointOccurrence, Sweep};
 use crate::sorting::{map_of, sort_by_key};
 
 impl Sweep<'_> {
-    /// Returns this shard's part of the round, in its order. The faults that earlier campaigns have tried come last.
-    pub(super) fn round_of_suite(&self, base: Seed) -> Vec<TargetedFault> {
-        let mut entries =
-            Vec::from_iter(self.restarts().into_iter().map(|aim| self.entry(FaultCategory::Restart, aim)));
-        for (strike, rank) in self.strikes.iter().enumerate().filter_map(|(at, it)| Some((at, it.first_round()?))) {
-            // Keys with random text count as one point, which then has several places.
-            let candidates = map_of(self.candidates(strike).map(|(key, point, place)| (key, (point, place))));
-            for (key, (point, place)) in candidates {
-                let whole = TargetedFault::new(strike, key, place, &place.at);
-                if point.spread.is_empty() || !self.strikes[strike].loses_response() {
-                    entries.push(self.entry(FaultCategory::Other { rank }, whole));
-                    continue;
-                }
-                let (all, is_write) = (&point.spread, place.at.purpose() == Purpose::Write);
-                let tries = spread(all.len(), mix(base.0, content_hash(key))).into_iter().map(|at| &all[at]);
-                let tries = tries.filter(|at| self.admits(strike, place, at) && (is_write || **at != place.at));
-                for (number, at) in if is_write { 0..TRIES_MAX } else { 1..AMBIGUOUS_TRIES }.zip(tries) {
-                    let brief = TargetedFault { is_brief: true, ..TargetedFault::new(strike, key, place, at) };
-                    entries.push(self.entry(FaultCategory::Write { number: number as u64, of: point.seen }, brief));
-                }
-                if !is_write {
-                    entries.push(self.entry(FaultCategory::Other { rank }, whole));
-                    continue;
-                }
-                // A later variant checks the recovery, unless only the suite and a database have seen the fault.
-                if !place.at.concerns_a_client() || !self.is_at_database(&place.at) {
-                    entries.push(self.entry(FaultCategory::Other { rank: u8::MAX }, whole));
-                }
+    /// Returns this shard's part of the faults. Within each kind, those that earlier campaigns have tried come last.
+    pub(super) fn schedule_of_suite(&self, base: Seed) -> SuiteSchedule<TargetedFault> {
+        let (mut first_round, mut further) = (Vec::new(), Vec::new());
+        for (position, strike) in self.strikes.iter().enumerate() {
+            if strike.kind.class() == PointClass::Messages && !strike.ends_process() && !strike.is_repeated() {
+                let round = if strike.first_round().is_some() { &mut first_round } else { &mut further };
+                round.extend(self.places(position).flat_map(|place| self.tries(position, place, base)));
             }
         }
-        let ((own, shards), mut round) = (self.shard, order(entries));
-        round.retain(|aim| content_hash(&aim.key) % shards == own);
-        sort_by_key(&mut round, |aim| self.points[&aim.at.kind()][&aim.key].tries[&aim.strike].earlier > 0);
-        round
+        let costly = [self.repetitions(), self.restarts(), self.recoveries()].concat();
+        let [first_round, further, costly] = [order(first_round), order(further), costly].map(|mut faults| {
+            faults.retain(|aim| content_hash(&aim.key) % self.shard.1 == self.shard.0);
+            sort_by_key(&mut faults, |aim| self.points[&aim.at.kind()][&aim.key].tries[&aim.strike].earlier > 0);
+            faults
+        });
+        // The servers idle for a minute after the pass.
+        let places = self.points.values().flat_map(BTreeMap::values).flat_map(|point| &point.further);
+        let pass_work = places.filter(|it| it.at.concerns_a_client()).map(|it| it.at.work()).max();
+        SuiteSchedule::new([first_round, further], costly, pass_work.unwrap_or(0))
+    }
+
+    /// Returns one place of each point that admits a strike. Keys with random text count as one point, which then has several.
+    fn places(&self, strike: usize) -> impl Iterator<Item = CandidateOccurrence<'_>> {
+        map_of(self.candidates(strike).map(|candidate @ (key, ..)| (key, candidate))).into_values()
+    }
+
+    /// Returns the cheap variants of one strike at one point. Only some tests check a write, so it loses its response in many.
+    fn tries(
+        &self,
+        strike: usize,
+        (key, point, place): CandidateOccurrence<'_>,
+        base: Seed,
+    ) -> Vec<RankedFault<TargetedFault>> {
+        let loses_response = self.strikes[strike].loses_response();
+        let (first, count) = match place.at.purpose() {
+            _ if !loses_response => (Attempt::First, 1),
+            Purpose::Write => (Attempt::FirstOfWrite, TRIES_MAX),
+            Purpose::Other | Purpose::Handshake => (Attempt::First, AMBIGUOUS_TRIES),
+        };
+        let others = spread(point.spread.len(), mix(base.0, content_hash(key))).into_iter().map(|at| &point.spread[at]);
+        let others = others.filter(|at| **at != place.at && self.admits(strike, place, at)).take(count - 1);
+        let ranked = |(at, attempt)| {
+            let fault = TargetedFault { is_brief: true, ..TargetedFault::new(strike, key, place, at) };
+            RankedFault { sender: self.sender(at), attempt, time: at.time(), fault }
+        };
+        [(&place.at, first)].into_iter().chain(others.map(|at| (at, Attempt::Again))).map(ranked).collect()
+    }
+
+    /// Returns one repeated reset for each dependency of each service, at its most frequent request. A leak empties a pool only so.
+    fn repetitions(&self) -> Vec<TargetedFault> {
+        let Some(strike) = self.strikes.iter().position(Strike::is_repeated) else { return Vec::new() };
+        let mut all = Vec::from_iter(self.places(strike).filter(|(.., place)| place.at.is_between_services()));
+        sort_by_key(&mut all, |(_, point, place)| (place.at.is_setup(), Reverse(point.seen)));
+        let mut first = BTreeMap::new();
+        for (key, _, place) in all {
+            let route = (place.at.group(), place.at.callee());
+            first.entry(route).or_insert_with(|| TargetedFault::new(strike, key, place, &place.at));
+        }
+        first.into_values().collect()
     }
 
     /// Returns one restart of each group that responds to requests, at the response that is nearest to the middle of the pass.
@@ -52,7 +80,7 @@ impl Sweep<'_> {
         let responses = self.points.get(&PointKind::Answer).into_iter().flatten();
         let mut all = Vec::new();
         for (key, point) in responses {
-            for place in &point.of_seeds {
+            for place in &point.further {
                 let occurrences = if point.spread.is_empty() { std::slice::from_ref(&place.at) } else { &point.spread };
                 all.extend(occurrences.iter().map(|at| (key, place, at)));
             }
@@ -61,7 +89,7 @@ impl Sweep<'_> {
         let mut times = Vec::from_iter(all.iter().filter(|(.., at)| at.concerns_a_client()).map(|(.., at)| at.time()));
         sort_by_key(&mut times, |time| *time);
         let middle_ns = times.get(times.len() / 2).map_or(0, |time| time.as_nanos());
-        sort_by_key(&mut all, |(.., at)| at.time().as_nanos().abs_diff(middle_ns));
+        sort_by_key(&mut all, |(.., at)| (at.is_setup(), at.time().as_nanos().abs_diff(middle_ns)));
 
         let (strike, mut restarts) = (self.strikes.iter().position(|it| it.restarts_server()), BTreeMap::new());
         for (key, place, at) in all {
@@ -72,19 +100,33 @@ impl Sweep<'_> {
         restarts.into_values().collect()
     }
 
+    /// Returns a lost response with a pass after the heal, for each write that a service has sent or served.
+    fn recoveries(&self) -> Vec<TargetedFault> {
+        let Some(strike) = self.strikes.iter().position(Strike::loses_response) else { return Vec::new() };
+        let is_of_service = |at: &Occurrence| !at.concerns_a_client() || !self.is_at_database(at);
+        let writes = self.places(strike).filter(|(.., it)| it.at.purpose() == Purpose::Write && is_of_service(&it.at));
+        let ranked = |(key, _, place): CandidateOccurrence<'_>| {
+            let (at, fault) = (&place.at, TargetedFault::new(strike, key, place, &place.at));
+            RankedFault { sender: self.sender(at), attempt: Attempt::Again, time: at.time(), fault }
+        };
+        order(writes.map(ranked).collect())
+    }
+
     /// Whether a strike is possible at another occurrence of a place's point.
     fn admits(&self, strike: usize, place: &PointOccurrence, at: &Occurrence) -> bool {
         place.open.contains(&strike) && place.base.admits(self.spec, at, &self.strikes[strike])
     }
 
     fn is_at_database(&self, at: &Occurrence) -> bool {
-        at.database().is_some() || self.databases.contains(at.group())
+        at.callee().is_some_and(|node| self.database_nodes.contains(&node))
     }
 
-    fn entry(&self, step: FaultCategory, aim: TargetedFault) -> FirstRoundFault<TargetedFault> {
-        let at = &aim.at;
-        // With an in-process client or a library, the suite's own process is the application.
-        let is_of_application = at.is_between_services() || self.is_at_database(at);
-        FirstRoundFault { step, purpose: at.purpose(), is_of_application, time: at.time(), fault: aim }
+    fn sender(&self, at: &Occurrence) -> Sender {
+        match at.is_setup() {
+            true => Sender::Setup,
+            // With an in-process client or a library, the suite's own process is the application.
+            false if at.is_between_services() || self.is_at_database(at) || at.is_opaque() => Sender::Application,
+            false => Sender::Test,
+        }
     }
 }

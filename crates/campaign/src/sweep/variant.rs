@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use sim::internal::knobs::PREEMPTION_PPM;
+use sim::internal::knobs::{BRIEF, PREEMPTION_PPM, SUITE_MS};
 use sim::internal::sweep::{Base, Occurrence, PointLog, Sighting, make_calm};
-use sim::{Case, End, Expansion, Hex, Outcome, PlanStyle, Seed, Spec, Time, content_hash, mix};
+use sim::{CHOICE_PREFIX, Case, End, Expansion, Hex, Outcome, PlanStyle, Seed, Spec, Time, content_hash, mix};
 
 use super::budget::{AccountKey, CostEstimate};
 use crate::run::errors::{RequestId, RequestTimings, without_faults};
@@ -14,6 +14,9 @@ const TAIL_MS: u64 = 6_000;
 
 /// The seeds among which the calm run looks for one that shares its warm-up.
 const CALM_TRIES: u64 = 64;
+
+/// The label of a brief variant after whose fault a service has not worked again.
+pub const NEEDS_FINAL_PASS: &str = "suite_needs_final_pass";
 
 /// A run of the sweep.
 pub(crate) struct Variant {
@@ -42,7 +45,7 @@ pub(super) struct TargetedFault {
     /// The key under which the point counts, and the position of the strike.
     pub(super) key: String,
     pub(super) strike: usize,
-    /// Whether the variant leaves out the pass after the heal, which costs most of its time.
+    /// Whether the variant of a suite ends as soon as its traffic allows, and leaves out the pass after the heal.
     pub(super) is_brief: bool,
     /// Whether the fault also strikes the next occurrences.
     pub(super) is_repeated: bool,
@@ -99,16 +102,34 @@ impl RunObservations {
     }
 }
 
+/// Returns the case of the calm run before a seed. Both have the same boot seed, so they can share a warm-up.
+///
+/// A suite's calm run is also its first pass without faults, which each replay repeats. So it has a fixed seed, and none of the optional
+/// choices of Linux: a suite that fails by one of these is no mistake in the scenario file.
+pub fn calm_case(spec: &Spec, expansion: &Expansion, first: Seed) -> Option<Case> {
+    let is_fixed = spec.knobs.iter().any(|knob| knob.name == SUITE_MS);
+    let first = if is_fixed { Hex(1) } else { first };
+    let expand = |number| spec.expand(spec.share_boot(Hex(mix(first.0, number)), first), expansion);
+    let is_warm = |case: &Case| matches!(case.plan_style(), Some(PlanStyle::Long | PlanStyle::Storm));
+    let mut case = without_faults(spec, &(0..CALM_TRIES).map(expand).find(is_warm)?);
+    make_calm(spec, &mut case);
+    // Preemption holds threads back, which costs time and can change the requests.
+    case.knobs.get_mut(PREEMPTION_PPM).into_iter().for_each(|ppm| *ppm = 0);
+    if is_fixed {
+        let choices = spec.knobs.iter().filter(|knob| knob.name.starts_with(CHOICE_PREFIX));
+        case.knobs.extend(choices.map(|choice| (choice.name.clone(), *choice.values.start())));
+        case.knobs.insert(BRIEF.to_owned(), 1);
+    }
+    Some(case)
+}
+
 impl Variant {
-    /// Returns the calm run before the seed at an index. Both have the same boot seed, so they can share a warm-up.
+    /// Returns the [calm run](calm_case) before the seed at an index.
     pub(crate) fn calm(spec: &Spec, expansion: &Expansion, index: u64, first: Seed) -> Option<Variant> {
-        let expand = |number| spec.expand(spec.share_boot(Hex(mix(first.0, number)), first), expansion);
-        let is_warm = |case: &Case| matches!(case.plan_style(), Some(PlanStyle::Long | PlanStyle::Storm));
-        let mut case = without_faults(spec, &(0..CALM_TRIES).map(expand).find(is_warm)?);
-        make_calm(spec, &mut case);
-        // Preemption holds threads back, which costs time and can change the requests.
-        case.knobs.get_mut(PREEMPTION_PPM).into_iter().for_each(|ppm| *ppm = 0);
-        Some(Variant { seed: case.seed, case, index, role: VariantKind::Calm })
+        let case = calm_case(spec, expansion, first)?;
+        // The seed selects among the occurrences of each point, which should differ between campaigns.
+        let seed = if case.knobs.contains_key(SUITE_MS) { first } else { case.seed };
+        Some(Variant { seed, case, index, role: VariantKind::Calm })
     }
 
     pub(crate) fn is_calm(&self) -> bool {
@@ -131,9 +152,10 @@ impl Variant {
     }
 
     /// Gives it a whole tail if its early heal may be the cause of this outcome, and says whether it must run again. A check can need a
-    /// file that the workload writes after ten seconds.
+    /// file that the workload writes after ten seconds. A [doubt about the recovery](NEEDS_FINAL_PASS) counts too.
     pub(crate) fn lengthen(&mut self, outcome: &Outcome) -> bool {
         let is_doubtful = outcome.end != End::Passed && outcome.plan_time(outcome.time) >= self.case.plan.heal.at_ns;
+        let is_doubtful = is_doubtful || outcome.reached.contains_key(NEEDS_FINAL_PASS);
         let VariantKind::Strike(strike) = &mut self.role else { return false };
         strike.whole.take_if(|_| is_doubtful).map(|whole| (self.case, strike.item) = whole).is_some()
     }

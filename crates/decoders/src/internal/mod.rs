@@ -63,6 +63,8 @@ pub enum MessageKind {
     Request { name: String, purpose: Purpose, is_query: bool },
     /// A response has the name and the purpose of its request.
     Response { name: String, purpose: Purpose, status: ResponseStatus },
+    /// An error after which the server ends the connection. Its client need not wait for that.
+    Fatal,
     /// A body, or a message that nobody has asked for.
     Data,
 }

@@ -238,9 +238,8 @@ impl PostgresDecoder {
             b'W' => return None,
             _ => return Some(()),
         };
-        // The server ends the connection after these.
         if kind == b'E' && matches!(field(b"V").or(field(b"S")), Some(b"FATAL" | b"PANIC")) {
-            messages.push(DecodedMessage::data(result));
+            messages.push(DecodedMessage { role: MessageKind::Fatal, text: result });
         } else if self.results.len() < STATEMENTS_MAX || kind == b'E' {
             self.results.truncate(STATEMENTS_MAX);
             self.results.push(result);

@@ -27,7 +27,7 @@ fn lines(turns: &Turns) -> Vec<String> {
     let line = |DecodedMessage { role, text }| match role {
         MessageKind::Request { name, .. } => format!("> {} | {text}", untagged(&name)),
         MessageKind::Response { name, .. } => format!("< {} | {text}", untagged(&name)),
-        MessageKind::Data => text,
+        MessageKind::Fatal | MessageKind::Data => text,
     };
     decoded(turns, &[]).0.into_iter().map(line).collect()
 }
@@ -96,7 +96,7 @@ fn each_request_and_its_response_have_a_purpose() {
             match role {
                 MessageKind::Request { purpose, .. } => requests.push_str(&format!("{purpose:?}")[..1]),
                 MessageKind::Response { purpose, .. } => responses.push_str(&format!("{purpose:?}")[..1]),
-                MessageKind::Data => {}
+                MessageKind::Fatal | MessageKind::Data => {}
             }
         }
         assert!(requests.starts_with(&responses), "{requests} {responses}");

@@ -90,6 +90,7 @@ use self::remarks::SegmentAnnotator;
 use self::search_path::MissingProgramWatch;
 use self::shared::VolumeHandle;
 use self::supervisor::{LineBufferedSupervisor, SupervisorAction};
+pub use self::transport::SnapshotRequests;
 use self::transport::{ProcessChannel, encode, is_healed, until_heal_ns};
 use crate::checks::{activity, assertions};
 use crate::diagnostics::ending::{frames_of_program, give_up, give_up_on_host};

@@ -1,6 +1,7 @@
 //! The messages between the engine and the process of a node, and the translation between their clocks.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use os::Ended;
@@ -18,10 +19,26 @@ use crate::vocabulary::Vocabulary;
 /// time in each step, two cases with different heals could share no recording.
 const HEAL_HORIZON: Duration = Duration::from_nanos(HEAL_HORIZON_NS);
 
+/// A constant by which a supervisor lets all processes of its run take a snapshot, each before its next step.
+#[derive(Default)]
+pub struct SnapshotRequests(AtomicU64);
+
+impl SnapshotRequests {
+    pub fn request(&self) {
+        self.0.fetch_add(1, Ordering::Relaxed);
+    }
+
+    fn count(&self) -> u64 {
+        self.0.load(Ordering::Relaxed)
+    }
+}
+
 /// The connection to the process of one boot. It does not interpret the actions of the program.
 pub(super) struct ProcessChannel {
     probe: Option<Arc<Probe>>,
     process: BootRunner,
+    /// With the number of those that it has served.
+    snapshot_requests: Option<(Arc<SnapshotRequests>, u64)>,
     /// The time for which the machine had been up when this program started.
     pub(super) started_ns: u64,
     /// The time at which the node continues by itself.
@@ -42,6 +59,7 @@ impl ProcessChannel {
         ProcessChannel {
             probe: io.context().get(),
             process,
+            snapshot_requests: io.context().get::<SnapshotRequests>().map(|it| (Arc::clone(&it), it.count())),
             started_ns,
             wakes_at: None,
             was_suspended: false,
@@ -106,6 +124,10 @@ impl ProcessChannel {
     /// Lets the node run until it waits.
     pub(super) fn exchange(&mut self, message: &[u8], io: &mut Io<'_, Vocabulary>) -> Result<Pause, Ended> {
         self.probe.iter().for_each(|probe| probe.call(io.id(), io.run_time()));
+        if let Some((requests, served)) = self.snapshot_requests.as_mut().filter(|(it, served)| it.count() > *served) {
+            *served = requests.count();
+            self.process.request_snapshot();
+        }
         self.process.exchange(message, &mut self.received)?;
         let Answer { mut pause, monotonic_ns } =
             postcard::from_bytes(&self.received).expect("the process sends an `Answer`");

@@ -29,6 +29,8 @@ pub(crate) struct BootRunner {
     age: Option<Stopwatch>,
     /// Whether the next message is the first one after the warm-up.
     ends_warm_up: bool,
+    /// Whether the process should leave a snapshot before the next message.
+    wants_snapshot: bool,
 }
 
 impl BootRunner {
@@ -36,7 +38,7 @@ impl BootRunner {
         let recordings = Memo::current::<BootRecordings>().filter(|_| is_warming_up || Memo::is_search());
         let position = recordings.map(|recordings| recordings.root());
         let process = position.is_none().then(|| boot(nursery).with_memory_limit(memory_limit));
-        BootRunner { nursery, memory_limit, process, position, age: None, ends_warm_up: false }
+        BootRunner { nursery, memory_limit, process, position, age: None, ends_warm_up: false, wants_snapshot: false }
     }
 
     /// Announces that other runs will part from this one at its next message.
@@ -44,10 +46,15 @@ impl BootRunner {
         self.ends_warm_up = true;
     }
 
+    /// Announces that later runs will resume near its next message.
+    pub(crate) fn request_snapshot(&mut self) {
+        self.wants_snapshot = true;
+    }
+
     /// Returns the answer to a message in a buffer.
     pub(crate) fn exchange(&mut self, message: &[u8], answer: &mut Vec<u8>) -> Result<(), Ended> {
         let ends_warm_up = mem::take(&mut self.ends_warm_up);
-        let mut wants_snapshot = ends_warm_up;
+        let mut wants_snapshot = mem::take(&mut self.wants_snapshot) || ends_warm_up;
         if let (None, Some(position)) = (&self.process, &mut self.position) {
             if position.follow(message, answer) {
                 return Ok(());

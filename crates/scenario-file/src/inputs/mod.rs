@@ -201,6 +201,12 @@ impl InputFiles {
         map_of(PACKAGES.into_iter().filter(exists).map(link))
     }
 
+    /// Whether a word names a file behind one of these links.
+    pub(crate) fn is_in_packages(&self, word: &str) -> bool {
+        let path = Path::new(word.trim_start_matches("./"));
+        PACKAGES.into_iter().any(|name| path.starts_with(name) && self.has_folder(name))
+    }
+
     fn tree_without(&mut self, name: &str, skipped: &[&str]) -> Result<CopiedFiles, Problem> {
         let mut names = vec![name.to_owned()];
         while let Some((path, next)) = names.pop().and_then(|next| Some((self.below(&next)?, next))) {

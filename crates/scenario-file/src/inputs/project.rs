@@ -1,5 +1,6 @@
 //! The programs that a suite finds in its project, as in a shell with the project's environment activated.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
@@ -12,6 +13,9 @@ use super::{InputFiles, read_text};
 
 const VIRTUAL_ENV: &str = "VIRTUAL_ENV";
 const NODE_PROGRAMS: &str = "node_modules/.bin";
+
+/// The variables of rustup and cargo, each with its default below the user's home.
+const RUSTUP_FOLDERS: [(&str, &str); 2] = [("RUSTUP_HOME", ".rustup"), ("CARGO_HOME", ".cargo")];
 
 impl InputFiles {
     /// Returns the path of a command's first word. That of a file in the project is relative.
@@ -26,7 +30,7 @@ impl InputFiles {
     }
 
     /// Returns the variables by which this program finds the other programs of its project.
-    pub(crate) fn variables_for(&mut self, word: &str) -> Vec<(&'static str, String)> {
+    pub(crate) fn variables_for(&mut self, word: &str) -> BTreeMap<&'static str, String> {
         let mut folders = self.program_folders();
         // The scripts of a package begin with `env node`, and a version manager keeps that program in the home folder.
         let words = [word].into_iter().chain(self.has_folder(NODE_PROGRAMS).then_some("node"));
@@ -38,6 +42,42 @@ impl InputFiles {
         let in_node = |path: &PathBuf| Path::new(SCENARIO_FOLDER).join(path).display().to_string();
         let path = Vec::from_iter(folders.iter().map(in_node).chain([setup::PATH.to_owned()])).join(":");
         [("PATH", path)].into_iter().chain(self.virtual_environment().map(|it| (VIRTUAL_ENV, in_node(&it)))).collect()
+    }
+
+    /// Returns the variables by which a command finds further tools of its user's shell, given the `path` that it has so far.
+    ///
+    /// The tools are those that its words name, as in `sh -c 'cargo test'`, and cargo in a project of Rust. With the whole `PATH` of the
+    /// shell, a case would depend on each of its entries.
+    pub(crate) fn toolchain_variables<'a>(
+        &mut self,
+        words: impl Iterator<Item = &'a str>,
+        path: &str,
+    ) -> BTreeMap<&'static str, String> {
+        let is_rust = self.local_files.folders.iter().any(|folder| Path::new(folder).join("Cargo.toml").is_file());
+        let names = words.flat_map(|word| word.split(|it: char| it.is_whitespace() || ";&|()".contains(it)));
+        let names = names.filter(|name| !name.is_empty() && !name.contains('/')).chain(is_rust.then_some("cargo"));
+        let (mut folders, mut variables) = (Vec::from_iter(env::split_paths(path)), BTreeMap::new());
+        for name in names {
+            let program = self.program(name).filter(|program| program.is_absolute());
+            let Some(folder) = program.as_ref().and_then(|program| program.parent()) else { continue };
+            // At the end of `PATH`, the folder cannot change which program another name stands for.
+            if !folders.iter().any(|known| known == folder || known.join(name).is_file()) {
+                folders.push(folder.to_owned());
+            }
+            // The proxies of rustup look for their toolchain in the home folder, and a suite has another one.
+            if self
+                .program("rustup")
+                .is_some_and(|rustup| rustup.parent() == Some(folder) && is_proxy_of(&rustup, name))
+            {
+                for (variable, default) in RUSTUP_FOLDERS {
+                    let value =
+                        self.variable(variable).or_else(|| Some(format!("{}/{default}", self.variable("HOME")?)));
+                    variables.extend(value.map(|value| (variable, value)));
+                }
+            }
+        }
+        variables.insert("PATH", Vec::from_iter(folders.iter().map(|folder| folder.to_string_lossy())).join(":"));
+        variables
     }
 
     /// Lets reports mask the secrets of the project's `.env`, which the tests read by themselves.
@@ -71,6 +111,12 @@ impl InputFiles {
         let within = self.local_files.folders.last().and_then(|folder| path.strip_prefix(folder).ok());
         within.unwrap_or(&path).to_owned()
     }
+}
+
+/// Whether the program with this name beside rustup is a link to it, or a copy.
+fn is_proxy_of(rustup: &Path, name: &str) -> bool {
+    let [own, other] = [rustup, &rustup.with_file_name(name)].map(|path| fs::metadata(path).map(|it| it.len()).ok());
+    own == other
 }
 
 #[expect(

@@ -178,7 +178,11 @@ impl PlaceholderScope<'_> {
             let word = &resolved.executable;
             let installed = self.inputs.executable(word).map_err(|problem| words[0].at.refuse(problem))?;
             // A script is copied too.
-            self.copy_texts(if installed.is_some() { &words[1..] } else { words }, &mut copies)?;
+            let named = if installed.is_some() { &words[1..] } else { words };
+            let unlisted = named.iter().filter_map(|word| word.plain()).filter(|name| !copies.contains_key(*name));
+            resolved.in_packages =
+                unlisted.filter(|name| self.inputs.is_in_packages(name)).map(str::to_owned).collect();
+            self.copy_texts(named, &mut copies)?;
             resolved.local_file = installed.as_ref().and_then(|_| self.inputs.local_files.find(word));
             resolved.path = match (installed, &resolved.local_file) {
                 // A case without the fixed folder depends on the original path, so a bundle keeps that where it exists.
@@ -220,7 +224,10 @@ impl PlaceholderScope<'_> {
         let path = self.inputs.program(word).ok_or_else(|| words[0].at.refuse(Problem::missing_program(word)))?;
         resolved.local_file = self.inputs.local_files.find(&Path::new(".").join(&path).to_string_lossy());
         resolved.path = Path::new(&self.inputs.origin).join(path);
-        for (name, value) in self.inputs.variables_for(word) {
+        let (own, plain) = (self.inputs.variables_for(word), words.iter().filter_map(|word| word.plain()));
+        resolved.toolchain_env = self.inputs.toolchain_variables(plain, &own["PATH"]);
+        resolved.toolchain_env.retain(|name, _| !resolved.env.contains_key(*name));
+        for (name, value) in own {
             resolved.env.entry(name.to_owned()).or_insert_with(|| Template::literal(&value));
         }
         self.inputs.note_secrets();

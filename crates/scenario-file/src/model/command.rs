@@ -3,11 +3,12 @@
 //! A process works in [`FOLDER`], with copies of the files that it needs. In the real folder of the scenario, its run would depend on that
 //! path, and on each case that a campaign stores there. Only a suite and its set-up work in that folder, at a fixed path and without those cases.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use campaign::internal::map_of;
 use os::inputs::SCENARIO_FOLDER;
 use programs::internal::context::ProgramContext;
 use programs::internal::host::real_files::has_fixed_folder;
@@ -44,6 +45,10 @@ pub(crate) struct Command {
     pub(crate) files: BTreeMap<String, Template>,
     pub(crate) folders: Vec<Template>,
     pub(crate) copies: CopiedFiles,
+    /// Those copies that lie within installed packages. One of them would hide the link to all the others.
+    pub(crate) in_packages: BTreeSet<String>,
+    /// The variables by which it finds the toolchains of its user. They override `env`, which the stored cases of earlier releases keep.
+    pub(crate) toolchain_env: BTreeMap<&'static str, String>,
     /// Where the file names its parts. It has no jobs.
     pub(crate) keys: SettingLocations,
     /// Whether it asks if a node is ready.
@@ -66,7 +71,7 @@ impl Command {
     }
 
     /// Adds the files that the program needs.
-    pub(crate) fn install(&self, mut setup: Setup, place: &ProgramContext) -> Setup {
+    pub(crate) fn install(&self, mut setup: Setup, place: &ProgramContext, io: &Io<'_, Vocabulary>) -> Setup {
         let Command { files, folders, .. } = self;
         let boot = BootSettings::of(&mut setup);
         self.add_keys(&mut boot.keys);
@@ -85,8 +90,9 @@ impl Command {
         let apart = folders.iter().filter_map(|it| absolute(Path::new(it), Some(&self.working_folder)).ok());
         BootSettings::of(&mut setup).data_folders.extend(apart.filter(|it| it != "/etc"));
         let setup = folders.iter().fold(setup, Setup::dir);
-        let setup =
-            self.copies.iter().fold(setup, |setup, (name, content)| setup.file(self.on_disk(name), content.as_slice()));
+        let has_links = revision(io).keeps_links_to_packages() && has_fixed_folder(io);
+        let copies = self.copies.iter().filter(|(name, _)| !(has_links && self.in_packages.contains(*name)));
+        let setup = copies.fold(setup, |setup, (name, content)| setup.file(self.on_disk(name), content.as_slice()));
         files
             .iter()
             .fold(setup, |setup, (name, content)| setup.file(self.on_disk(name), content.fill(place)))
@@ -100,7 +106,8 @@ impl Command {
         boot.executable = Some(self.path_in_node(io).to_owned());
         boot.container = container.clone();
         boot.keys = SettingLocations { jobs: mem::take(&mut boot.keys.jobs), ..self.keys.clone() };
-        let variables = env.iter().map(|(name, value)| (name, value.fill(place)));
+        let mut variables = map_of(env.iter().map(|(name, value)| (name.as_str(), value.fill(place))));
+        variables.extend(self.toolchain_env.clone().into_iter().filter(|_| revision(io).finds_toolchains()));
         setup.args(self.arguments.iter().map(|word| word.fill(place))).envs(variables)
     }
 

@@ -77,7 +77,7 @@ pub(crate) fn boot(
     let whole = view::of_program(place, io);
     // Only the first boot installs files.
     let mut setup =
-        commands(description).fold(Setup::new(), |setup, command| command.for_case(io).install(setup, &whole));
+        commands(description).fold(Setup::new(), |setup, command| command.for_case(io).install(setup, &whole, io));
     let own = if stage == ClientStage::Working { whole } else { view::of_operator(place, io) };
     if let Some(command) = command_of(stage, description).map(|command| command.for_case(io)) {
         setup = command.launch(setup, &own, io).current_dir(&command.working_folder);

@@ -47,7 +47,7 @@ pub(crate) fn of(description: &ScenarioDescription) -> VacuousRunCheck {
         has_jobs: !description.tests.is_empty() || !description.actions.is_empty(),
         has_faults: !description.faults.are_off,
         has_clients: description.clients.is_some(),
-        is_suite_alone: description.suite.as_ref().and_then(Suite::norm).map(|norm| !norm.first.has_data),
+        is_suite_alone: description.suite.as_ref().and_then(Suite::baseline).map(|baseline| !baseline.first.has_data),
         heal_delay: description.heal_delay().unwrap_or_default(),
         ..VacuousRunCheck::default()
     }

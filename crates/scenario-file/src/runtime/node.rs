@@ -26,7 +26,7 @@ impl ServerGroup {
         let (whole, place) = (place, &view::of_program(place, io));
 
         // Only a new disk gets files, so it gets those of all commands.
-        let setup = self.commands().fold(Setup::new(), |setup, command| command.install(setup, place));
+        let setup = self.commands().fold(Setup::new(), |setup, command| command.install(setup, place, io));
         let is_initialised = ServerGroup::is_initialised(io);
         let newcomer = of_node(io, |node| {
             node.started_versions.retain(|_| !io.has_new_disk());

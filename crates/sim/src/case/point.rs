@@ -96,6 +96,8 @@ pub struct Passage {
     pub is_between_services: bool,
     /// A response has the purpose of its request.
     pub purpose: Purpose,
+    /// Whether the message only prepares the tests of a suite, as a migration or a shared fixture does.
+    pub is_setup: bool,
     /// Only a binary message without a decoder has one.
     pub shape: Option<Shape>,
     /// Whether the message begins with a record of TLS.
@@ -176,6 +178,7 @@ impl Passage {
             database: None,
             is_between_services: false,
             purpose: Purpose::Other,
+            is_setup: false,
             shape: None,
             is_encrypted: false,
             is_of_dependency: false,
@@ -244,9 +247,19 @@ impl Occurrence {
         if self.kind() == PointKind::Request { Some(self.subject) } else { self.passage.peer }
     }
 
+    /// The process that has accepted that connection.
+    pub fn callee(&self) -> Option<NodeId> {
+        if self.kind() == PointKind::Request { self.passage.peer } else { Some(self.subject) }
+    }
+
     /// The purpose of its message.
     pub fn purpose(&self) -> Purpose {
         self.passage.purpose
+    }
+
+    /// Whether its message is a handshake, or [only prepares tests](Passage::is_setup).
+    pub fn is_setup(&self) -> bool {
+        self.passage.is_setup || self.passage.purpose == Purpose::Handshake
     }
 
     /// Whether a client sends or receives its message.

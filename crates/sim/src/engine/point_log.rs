@@ -130,7 +130,13 @@ impl PointLog {
         let sample = key.samples.tally(passage.shape.unwrap_or_default());
         sample.count += 1;
         let word = || mix(mix(self.seed.0, content_hash(&passage.key.text)), sample.count);
-        if sample.count == 1 || below(word(), EARLY_BIAS * sample.count) == 0 {
+        // A request that a migration and a test both send should be disturbed in the test.
+        let is_kept = match &sample.kept {
+            None => true,
+            Some(kept) if kept.passage.is_setup != passage.is_setup => kept.passage.is_setup,
+            Some(_) => below(word(), EARLY_BIAS * sample.count) == 0,
+        };
+        if is_kept {
             sample.kept = Some(describe(key.from, key.nth));
         }
         let distance = sample.count.div_ceil(SPREAD_MAX).next_power_of_two();

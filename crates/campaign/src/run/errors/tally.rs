@@ -1,4 +1,4 @@
-//! Counts the tests of a project's own suite that have run under faults.
+//! Counts the tests of a project's own suite that a fault has reached.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,12 +7,14 @@ use serde::{Deserialize, Serialize};
 /// A suite can have any number of flaky tests.
 const NOTES_MAX: usize = 16;
 
-/// Why a failed test shows no bug.
+/// Why a failed test is no incident.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Excuse {
     /// A broken connection, its own timeout or a response has told it of the fault.
     Told,
+    /// The traffic has shown that the program got over the fault, so its variant has ended without the result of the test.
+    Noticed,
     /// It fails alike after an earlier test was interrupted without faults.
     Leftovers,
     /// It fails alike when only the time moves.
@@ -25,6 +27,30 @@ pub enum Excuse {
     Undecoded,
     /// Its run has an incident already, or too many failed tests for control runs.
     Unexamined,
+    /// A control run has ended without a result, or with one that proves nothing.
+    Unproven,
+}
+
+#[cfg(feature = "cli")]
+impl Excuse {
+    /// Whether nothing has shown the test to be right or wrong.
+    fn is_undecided(self) -> bool {
+        matches!(self, Excuse::Undecoded | Excuse::Unexamined | Excuse::Unproven)
+    }
+
+    fn words(self) -> &'static str {
+        match self {
+            Excuse::Told => "told of the fault",
+            Excuse::Noticed => "ended early",
+            Excuse::Leftovers => "failed by leftovers",
+            Excuse::Time => "failed by time alone",
+            Excuse::Loss => "failed by an allowed loss of data",
+            Excuse::Flaky => "flaky",
+            Excuse::Undecoded => "with undecoded responses",
+            Excuse::Unexamined => "behind another failed test",
+            Excuse::Unproven => "without proof",
+        }
+    }
 }
 
 /// The tests of some runs.
@@ -51,7 +77,7 @@ impl TestTally {
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.judged == 0 && self.excused.is_empty()
+        self.judged == 0 && self.excused.is_empty() && self.notes.is_empty()
     }
 
     pub(crate) fn merge(&mut self, other: TestTally) {
@@ -66,23 +92,15 @@ impl TestTally {
 
     #[cfg(feature = "cli")]
     pub(crate) fn lines(&self) -> impl Iterator<Item = String> {
-        let reason = |(excuse, count): (&Excuse, &u64)| {
-            let words = match excuse {
-                Excuse::Told => "told of the fault",
-                Excuse::Leftovers => "failed by leftovers",
-                Excuse::Time => "failed by time alone",
-                Excuse::Loss => "failed by an allowed loss of data",
-                Excuse::Flaky => "flaky",
-                Excuse::Undecoded => "with undecoded responses",
-                Excuse::Unexamined => "behind another failed test",
-            };
-            format!("{count} {words}")
+        let part = |name: &str, is_undecided: bool| {
+            let own = || self.excused.iter().filter(|(excuse, _)| excuse.is_undecided() == is_undecided);
+            let reasons = Vec::from_iter(own().map(|(excuse, count)| format!("{count} {}", excuse.words()))).join(", ");
+            let reasons = if reasons.is_empty() { reasons } else { format!(" ({reasons})") };
+            format!("{} {name}{reasons}", own().map(|(_, count)| count).sum::<u64>())
         };
-        let reasons = Vec::from_iter(self.excused.iter().map(reason)).join(", ");
-        let reasons = if reasons.is_empty() { reasons } else { format!(" ({reasons})") };
-        let (judged, excused) = (self.judged, self.excused.values().sum::<u64>());
-        let counts =
-            (!self.is_empty()).then(|| format!("tests under faults: {judged} judged, {excused} excused{reasons}"));
+        let (judged, excused, undecided) = (self.judged, part("excused", false), part("undecided", true));
+        let has_tests = judged > 0 || !self.excused.is_empty();
+        let counts = has_tests.then(|| format!("tests under faults: {judged} judged, {excused}, {undecided}"));
         counts.into_iter().chain(self.notes.iter().cloned())
     }
 }

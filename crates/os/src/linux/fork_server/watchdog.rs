@@ -4,6 +4,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
@@ -15,6 +16,12 @@ use crate::linux::host::real;
 /// A slow machine has longer distances, or else its programs would run only in single steps.
 const DISTANCE_MIN: Duration = Duration::from_millis(500);
 const DISTANCE_MAX: Duration = Duration::from_secs(3);
+
+/// A password hash or an import computes for a second or two, and a look at it is wasted.
+const FIRST_LOOK: Duration = Duration::from_secs(2);
+
+/// Whether any program has spun. Each of its seeds will then do so again, so the looks begin at once.
+static HAS_SPUN: AtomicBool = AtomicBool::new(false);
 
 /// The loops that have once used up the engine's patience. A loop that counts its rounds looks like a computation until then.
 static ENDLESS: Mutex<BTreeSet<Location>> = Mutex::new(BTreeSet::new());
@@ -32,7 +39,8 @@ pub struct Watchdog {
 impl Watchdog {
     /// Notes that a real process has still not answered, after so much processor time.
     pub fn poll(&mut self, pid: u32, used: Duration, inspector: &dyn Inspector) {
-        if pid != self.pid || used >= self.due {
+        let is_suspected = HAS_SPUN.load(Ordering::Relaxed) || used >= inspector.on_this_machine(FIRST_LOOK);
+        if is_suspected && (pid != self.pid || used >= self.due) {
             let [min, max] = [DISTANCE_MIN, DISTANCE_MAX].map(|distance| inspector.on_this_machine(distance));
             (self.pid, self.due) = (pid, used + (2 * used).clamp(min, max));
             self.suspects = [None, self.suspects[0]];
@@ -46,15 +54,20 @@ impl Watchdog {
         let Some(head) = suspect.head.filter(|_| !suspect.is_alone) else { return Ok(()) };
         let is_known =
             self.suspects[1] == Some(suspect) && ENDLESS.lock().unwrap_or_else(PoisonError::into_inner).contains(&head);
-        if suspect.is_periodic || is_known { Err(Ended::Spins(suspect)) } else { Ok(()) }
+        if suspect.is_periodic || is_known { Err(spins(suspect)) } else { Ok(()) }
     }
 
     /// Names the loop of a process that was busy for too long.
     pub fn explain(&self, ended: Ended) -> Ended {
         let (Ended::Busy(_), Some(suspect)) = (&ended, self.suspects[0].or(self.suspects[1])) else { return ended };
         ENDLESS.lock().unwrap_or_else(PoisonError::into_inner).extend(suspect.head.filter(|_| !suspect.is_alone));
-        Ended::Spins(suspect)
+        spins(suspect)
     }
+}
+
+fn spins(suspect: Suspect) -> Ended {
+    HAS_SPUN.store(true, Ordering::Relaxed);
+    Ended::Spins(suspect)
 }
 
 /// Sends `SIGTRAP` to the thread that runs the guest. A stub has only one, and the first one of a node sleeps.

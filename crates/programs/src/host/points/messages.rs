@@ -23,6 +23,12 @@ use crate::vocabulary::Vocabulary;
 /// The kernel chooses the ports from here on, so they differ between boots.
 const EPHEMERAL_PORTS: u16 = 32_768;
 
+/// A constant that hears each request and response after the warm-up, in a run that watches its points.
+pub struct MessageListener(pub Box<OnMessage>);
+
+/// Receives a message as it is sent, and whether a decoder has named it. Returns [`Passage::is_setup`].
+type OnMessage = dyn Fn(&Passage, bool, &Io<'_, Vocabulary>) -> bool + Send + Sync;
+
 /// A message on a connection.
 struct SentMessage<'a> {
     peer: NodeId,
@@ -30,6 +36,7 @@ struct SentMessage<'a> {
     port: u16,
     turn: Turn,
     name: &'a str,
+    is_decoded: bool,
     /// Whether a decoder has found the protocol of a database.
     is_of_database: bool,
 }
@@ -75,7 +82,7 @@ impl InjectionPoints {
                 }
             }
         }
-        let sent = SentMessage { peer, connection, port, turn, name: &name, is_of_database: false };
+        let sent = SentMessage { peer, connection, port, turn, name: &name, is_decoded: false, is_of_database: false };
         self.pass(&sent, |passage| Passage { purpose, shape, is_encrypted, faults, ..passage }, io);
     }
 
@@ -102,7 +109,7 @@ impl InjectionPoints {
                 MessageKind::Response { name, purpose, status } => {
                     (Turn::Answer, name, *purpose, false, !matches!(status, ResponseStatus::Http(_)))
                 }
-                MessageKind::Data => continue,
+                MessageKind::Fatal | MessageKind::Data => continue,
             };
             let name = format!("\"{name}\"");
             match turn {
@@ -117,7 +124,7 @@ impl InjectionPoints {
             }
             let database = self.groups.get(&peer).filter(|_| is_query).cloned();
             let (faults, segment) = (faults.with_if(DependencyFault::Silence, true), *first_segment);
-            let sent = SentMessage { peer, connection, port, turn, name: &name, is_of_database };
+            let sent = SentMessage { peer, connection, port, turn, name: &name, is_decoded: true, is_of_database };
             self.pass(&sent, |passage| Passage { database, purpose, faults, segment, ..passage }, io);
         }
     }
@@ -143,7 +150,7 @@ impl InjectionPoints {
     }
 
     fn pass(&mut self, sent: &SentMessage<'_>, describe: impl FnOnce(Passage) -> Passage, io: &mut Io<'_, Vocabulary>) {
-        let SentMessage { peer, connection, port, turn, name, is_of_database } = *sent;
+        let SentMessage { peer, connection, port, turn, name, is_decoded, is_of_database } = *sent;
         let Some(passage) = self.passage(peer, port, turn, name) else { return };
         let caller = self.calls.lock().caller(if turn == Turn::Request { io.id() } else { peer });
         let is_application = caller == CallerKind::Application || (caller == CallerKind::Suite && is_of_database);
@@ -154,7 +161,11 @@ impl InjectionPoints {
             let is_for_caller = self.calls.lock().is_serving(io.id());
             periodic.record(&DependencyRequest { object, words, kind: (port, name), is_for_caller }, io);
         }
-        pass_point(io, |_| describe(Passage { connection: Some(connection), is_of_dependency, ..passage }));
+        let mut passage = describe(Passage { connection: Some(connection), is_of_dependency, ..passage });
+        if let Some(listener) = self.listener.as_ref().filter(|_| !io.is_warming_up()) {
+            passage.is_setup = listener.0(&passage, is_decoded, io);
+        }
+        pass_point(io, |_| passage);
     }
 
     fn note_route(&self, peer: NodeId, port: u16, name: &str) {

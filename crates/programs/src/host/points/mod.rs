@@ -24,6 +24,8 @@ use sim::internal::{Revision, revision};
 use sim::{Io, NodeId};
 
 pub(crate) use self::files::FilePoints;
+pub use self::messages::MessageListener;
+pub use self::words::gist;
 use super::calls::{CallerKind, SharedCallGraph};
 use super::periodic::RequestRecorder;
 use crate::diagnostics::errors::{ErrorLogParser, LineOutcome, LogFormats};
@@ -48,6 +50,7 @@ pub(crate) struct InjectionPoints {
     revision: Revision,
     calls: Arc<SharedCallGraph>,
     periodic: Option<RequestRecorder>,
+    listener: Option<Arc<MessageListener>>,
     pub(super) files: FilePoints,
 }
 
@@ -76,6 +79,7 @@ impl InjectionPoints {
             revision: revision(io),
             calls,
             periodic: RequestRecorder::new(io).filter(|_| caller == CallerKind::Application),
+            listener: io.context().get(),
             files: FilePoints::new(!revision(io).refines_points()),
         })
     }

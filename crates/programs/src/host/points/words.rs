@@ -13,7 +13,7 @@ const LETTERS_MIN: usize = 3;
 const WORD_MAX: usize = 40;
 
 /// Describes a message by its first words, such as `"SELECT FROM orders"`. Binary or encrypted data has only its size class.
-pub(super) fn gist(bytes: &[u8], len: usize) -> String {
+pub fn gist(bytes: &[u8], len: usize) -> String {
     let head = &bytes[..bytes.len().min(HEAD_MAX)];
     // Half of all random bytes have the high bit.
     let is_text = head.iter().filter(|byte| !byte.is_ascii()).count() * 8 <= head.len();

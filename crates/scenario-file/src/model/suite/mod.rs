@@ -4,14 +4,18 @@
 //! |---|---|
 //! | here | the suite, and its requests |
 //! | `pass` | one run of the suite, with the result of each test |
-//! | `norm` | what the suite does without faults |
-//! | `evidence` | whether a failed test was told of a fault |
-//! | `released` | the same for the rules of commit 2b1b3309 |
+//! | `baseline` | what the suite does without faults |
+//! | `traffic` | the requests of all programs: which ones only prepare tests, and what a program does after a fault |
+//! | `evidence` | what one run tells about a failed test |
+//! | `verdict` | the verdict on a failed test, from that evidence and from control runs |
+//! | `released` | the baseline for the rules of commit 2b1b3309 |
 
+pub(crate) mod baseline;
 pub(crate) mod evidence;
-pub(crate) mod norm;
 pub(crate) mod pass;
 pub(crate) mod released;
+pub(crate) mod traffic;
+pub(crate) mod verdict;
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -19,8 +23,7 @@ use std::time::Duration;
 use sim::NodeId;
 use sim::internal::Revision;
 
-use self::norm::Norm;
-use self::released::Baseline;
+use self::baseline::Baseline;
 use super::command::Command;
 
 /// The most passes that a seed begins before the heal.
@@ -47,11 +50,17 @@ pub(crate) struct Suite {
     pub(crate) trial: Trials,
 }
 
+/// Each one stays open until a run needs it.
 #[derive(Clone, Default)]
 pub(crate) struct Trials {
-    pub(crate) current: SharedTrial<Norm>,
-    /// It stays open until a stored case of commit 2b1b3309 runs.
-    pub(crate) released: SharedTrial<Baseline>,
+    /// The pass of the calm run. It has further passes only if a test has failed in it.
+    pub(crate) calm: SharedTrial<Baseline>,
+    /// The same pass, and those after it.
+    pub(crate) repeated: SharedTrial<Baseline>,
+    /// The passes of `squall run`, which the cases of commit 605ddbae use.
+    pub(crate) rehearsed: SharedTrial<Baseline>,
+    /// The passes for the cases of commit 2b1b3309.
+    pub(crate) released: SharedTrial<released::Baseline>,
 }
 
 pub(crate) struct SharedTrial<T>(Arc<Mutex<Trial<T>>>);
@@ -76,11 +85,12 @@ pub(crate) struct Pace {
 pub(crate) struct Exchange {
     /// Such as `POST /accounts/#`.
     pub(crate) name: String,
-    /// Such as `POST /accounts/17`.
+    /// Such as `POST /accounts/17`. An undecoded request has its first words or its size.
     pub(crate) text: String,
     /// The hash of the beginning of its body.
     pub(crate) body: u64,
     pub(crate) is_write: bool,
+    pub(crate) is_handshake: bool,
     pub(crate) status: Status,
     /// Whether the response reports an outage in its content, as GraphQL's `errors` and Redis's `LOADING` do.
     pub(crate) reports_outage: bool,
@@ -122,19 +132,18 @@ pub(crate) struct Exchanges {
 }
 
 impl Suite {
-    pub(crate) fn norm(&self) -> Option<Arc<Norm>> {
-        if let Trial::Passed(norm) = self.trial.current.get() { Some(norm) } else { None }
+    /// Returns the baseline that the build of the scenario has found.
+    pub(crate) fn baseline(&self) -> Option<Arc<Baseline>> {
+        self.trial.calm.passed().or_else(|| self.trial.rehearsed.passed())
     }
 }
 
 impl Trials {
-    /// Returns the pace of the suite by these rules, or else by the released ones.
+    /// Returns the pace of the suite by these rules, or else by earlier ones.
     pub(crate) fn pace(&self, revision: Revision) -> Option<Pace> {
-        match (self.current.get(), self.released.get()) {
-            (Trial::Passed(norm), _) if revision.judges_by_controls() => Some(norm.pace),
-            (_, Trial::Passed(baseline)) => Some(baseline.pace),
-            _ => None,
-        }
+        let calm = self.calm.passed().filter(|_| revision.ends_variants_by_traffic());
+        let baseline = calm.or_else(|| self.rehearsed.passed().filter(|_| revision.judges_by_controls()));
+        baseline.map(|it| it.pace).or_else(|| Some(self.released.passed()?.pace))
     }
 }
 
@@ -145,6 +154,14 @@ impl<T> SharedTrial<T> {
             Trial::Failed(failure, output) => Trial::Failed(failure.clone(), output.clone()),
             Trial::Passed(result) => Trial::Passed(Arc::clone(result)),
         }
+    }
+
+    pub(crate) fn passed(&self) -> Option<Arc<T>> {
+        if let Trial::Passed(result) = self.get() { Some(result) } else { None }
+    }
+
+    pub(crate) fn is_open(&self) -> bool {
+        matches!(self.get(), Trial::Open)
     }
 
     pub(crate) fn set(&self, trial: Trial<T>) {
@@ -184,6 +201,7 @@ impl Exchange {
             text: text.to_owned(),
             body: 0,
             is_write: false,
+            is_handshake: false,
             status: Status::Missing,
             reports_outage: false,
             port: 0,
@@ -195,6 +213,12 @@ impl Exchange {
 
     fn is_success(&self) -> bool {
         matches!(self.status, Status::Http(..400) | Status::Done)
+    }
+
+    /// Whether a later request with a response is the same one. Each request of GraphQL is `POST /graphql`, so the body counts.
+    pub(crate) fn is_repeated_by(&self, later: &Exchange) -> bool {
+        let is_same = self.name == CONNECTION || (&later.text, later.body) == (&self.text, self.body);
+        later.port == self.port && is_same && later.has_response()
     }
 
     fn is_read(&self) -> bool {

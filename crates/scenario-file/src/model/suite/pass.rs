@@ -1,6 +1,6 @@
 //! One run of a suite, with the result of each test.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -16,12 +16,16 @@ pub(crate) struct Pass {
     pub(crate) is_final: bool,
     /// In the order of their ends. A runner that names no failed test has one result without a name for the whole pass.
     pub(crate) tests: Vec<Test>,
+    /// The position of each of these tests.
+    pub(crate) positions: BTreeMap<Option<String>, usize>,
     /// The requests up to the end of the last test, in the order of their results.
     pub(crate) exchanges: Vec<Exchange>,
     /// The [marks](TestError::marks) of all lines that it has printed, and of its exit.
     pub(crate) marks: BTreeSet<u64>,
     /// Whether it has exchanged data with a node.
     pub(crate) has_data: bool,
+    /// Why Squall cannot read the file with its results, if the tests have no names for that reason.
+    pub(crate) unreadable: Option<String>,
     /// None while it runs.
     pub(crate) end: Option<PassEnd>,
 }
@@ -43,9 +47,13 @@ pub(crate) struct PassEnd {
 pub(crate) struct Test {
     pub(crate) name: Option<String>,
     pub(crate) result: TestResult,
-    /// The positions of its requests, and its times since the start of the pass. Tests whose results come at once share them.
+    /// The positions of the requests since the last result, and the times of both results since the start of the pass.
     pub(crate) exchanges: Range<usize>,
     pub(crate) time: Range<Duration>,
+    /// The position of the first test that may have overlapped with it, or else its own. See [`Pass::requests_of`].
+    pub(crate) first_overlapping: usize,
+    /// Whether a request since the last result was still open at its end, so that it may belong to a later test.
+    pub(crate) leaves_request_open: bool,
     /// The requests for whose responses it was still waiting at its end.
     pub(crate) abandoned: usize,
     /// Whether no fault was in force at any time of it.
@@ -79,7 +87,24 @@ impl Pass {
     }
 
     pub(crate) fn test_named(&self, name: Option<&str>) -> Option<&Test> {
-        self.tests.iter().find(|test| test.name.as_deref() == name)
+        self.positions.get(&name.map(str::to_owned)).map(|position| &self.tests[*position])
+    }
+
+    pub(crate) fn add(&mut self, test: Test) {
+        self.positions.entry(test.name.clone()).or_insert(self.tests.len());
+        self.tests.push(test);
+    }
+
+    /// Returns the positions of all requests that may belong to a test. Jest prints the results of a whole file at once, and concurrent
+    /// tests take turns, so such tests share their requests.
+    pub(crate) fn requests_of(&self, test: &Test) -> Range<usize> {
+        self.tests[test.first_overlapping].exchanges.start.min(test.exchanges.start)..test.exchanges.end
+    }
+
+    /// Returns the position of the last test that shares requests with the one at this position.
+    pub(crate) fn last_overlapping(&self, position: usize) -> usize {
+        let later = self.tests.iter().skip(position + 1).take_while(|test| test.first_overlapping <= position);
+        position + later.count()
     }
 
     /// Whether this pass has the failure that a test has in another one. Without names, further tests may have failed here first.
@@ -124,6 +149,7 @@ pub(crate) mod tests {
     use super::*;
 
     /// Reads requests such as `GET/a=200` and `PUT/a?body=200`, waits in seconds such as `+5`, and the ends of tests: `ok` and `FAIL`.
+    /// With `&ok` and `&FAIL`, a test overlaps with the one before.
     pub(crate) fn pass(text: &str) -> Pass {
         let (mut pass, mut now, mut start) = (Pass::default(), Duration::ZERO, (0, Duration::ZERO));
         for word in text.split_whitespace() {
@@ -145,6 +171,7 @@ pub(crate) mod tests {
                 let reports_outage = ["errors", "LOADING"].contains(&result);
                 now += took;
                 pass.exchanges.push(Exchange {
+                    is_write: name == "INCR" || name.starts_with('P'),
                     body,
                     status,
                     reports_outage,
@@ -155,9 +182,12 @@ pub(crate) mod tests {
                 });
             } else {
                 let error = TestError { marks: vec![1], ..TestError::default() };
-                pass.tests.push(Test {
+                let earlier = pass.tests.last().filter(|_| word.starts_with('&'));
+                pass.add(Test {
+                    first_overlapping: earlier.map_or(pass.tests.len(), |it| it.first_overlapping),
+                    leaves_request_open: false,
                     name: Some(pass.tests.len().to_string()),
-                    result: if word == "ok" { TestResult::Passed } else { TestResult::Failed(error) },
+                    result: if word.ends_with("ok") { TestResult::Passed } else { TestResult::Failed(error) },
                     exchanges: start.0..pass.exchanges.len(),
                     time: start.1..now,
                     abandoned: 0,

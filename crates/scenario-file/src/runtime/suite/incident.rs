@@ -4,10 +4,11 @@ use campaign::internal::{IncidentKind, ServerError};
 use sim::{NodeId, content_hash};
 
 use super::describe;
-use crate::model::suite::evidence::Suspect;
-use crate::model::suite::norm::Norm;
+use crate::model::suite::baseline::Baseline;
+use crate::model::suite::evidence::Breakage;
 use crate::model::suite::pass::{Pass, Test};
-use crate::model::suite::{CONNECTION, Status, UNDECODED};
+use crate::model::suite::verdict::Proof;
+use crate::model::suite::{CONNECTION, Exchange, Status, UNDECODED};
 
 /// The highest of the 32 bits of each key. The case of a server's incident then needs no judge.
 const KEY_MARK: u64 = 0x5e;
@@ -23,13 +24,14 @@ pub(super) struct Incident {
 
 /// Why a failed test is an incident.
 #[derive(Clone, Copy)]
-pub(super) enum Charge {
-    Hidden(Suspect),
+pub(super) enum Finding {
+    WrongResult(Option<Breakage>, Proof),
     /// The position of the broken request, and the number of later tests that have failed.
-    Stuck(usize, usize),
-    Unexplained {
-        restart_helps: bool,
+    Stuck {
+        broken: usize,
+        tests: usize,
     },
+    NoRecovery,
 }
 
 pub(super) fn may_be_of_suite(key: u64) -> bool {
@@ -38,55 +40,40 @@ pub(super) fn may_be_of_suite(key: u64) -> bool {
 
 impl Incident {
     pub(super) fn new(
-        charge: Charge,
+        finding: Finding,
         (at, position): (usize, usize),
         pass: &Pass,
         node: NodeId,
-        norm: &Norm,
+        baseline: &Baseline,
     ) -> Incident {
         let test = &pass.tests[position];
         let failure = test.error().cloned().unwrap_or_default();
         let of_test =
             || campaign::line_template(failure.lines.first().or(test.name.as_ref()).map_or("", String::as_str));
-        // One request that is unsafe to repeat fails many tests.
-        let (subject, words) = match charge {
-            Charge::Hidden(Suspect { breakage: Some((first, last)), .. }) => {
-                let write = pass.exchanges[first..=last].iter().find(|it| it.is_write && it.status == Status::Missing);
-                let broken = write.unwrap_or(&pass.exchanges[first]);
-                let words = format!(
-                    "failed the suite with a wrong result after `{}` had lost its connection; the code went on without an error, \
-                     and may have repeated that request",
-                    broken.text
-                );
-                (
-                    if [CONNECTION, UNDECODED].contains(&&*broken.name) {
-                        of_test()
-                    } else {
-                        without_keys(&broken.name)
-                    },
-                    words,
-                )
+        let (subject, words) = match finding {
+            Finding::WrongResult(Some(breakage), proof) => {
+                let requests = &pass.exchanges[breakage.first..=breakage.last];
+                let broken = requests.iter().find(|it| it.is_write && !it.has_response()).unwrap_or(&requests[0]);
+                let words = match proof {
+                    Proof::HiddenByClient => hidden_by_client(broken, breakage),
+                    Proof::HiddenByServer => hidden_by_server(pass, test, baseline),
+                };
+                // One request that is unsafe to repeat fails many tests.
+                let has_name = ![CONNECTION, UNDECODED].contains(&&*broken.name);
+                (if has_name { without_keys(&broken.name) } else { of_test() }, words)
             }
-            Charge::Hidden(_) => (of_test(), hidden(pass, test, norm)),
-            Charge::Stuck(broken, count) => {
+            Finding::WrongResult(None, _) => (of_test(), hidden_by_server(pass, test, baseline)),
+            Finding::Stuck { broken, tests } => {
                 let words = format!(
-                    "never reached a server again after `{}` had lost its connection, so {count} later tests failed although the \
-                     fault had ended",
-                    pass.exchanges[broken].text
+                    "never reached a server again after {}, so {tests} later tests failed although the fault had ended",
+                    damage(&pass.exchanges[broken], "")
                 );
                 ("stuck".to_owned(), words)
             }
-            Charge::Unexplained { restart_helps } => {
-                let unusual =
-                    norm.first_unusual(&pass.exchanges[test.exchanges.clone()]).map(describe).unwrap_or_default();
-                let controls = match restart_helps {
-                    true => {
-                        "a restart of the services helps, but it may only clear the leftovers of an interrupted test"
-                    }
-                    false => "neither the leftovers of an interrupted test explain that, nor does a restart help",
-                };
-                let words = format!("kept failing the suite after the heal: {unusual}{controls}");
-                (format!("healed {}", of_test()), words)
+            Finding::NoRecovery => {
+                let unusual = baseline.first_changed(pass, test).map(describe).unwrap_or_default();
+                let controls = "neither the leftovers of an interrupted test explain that, nor does a restart help";
+                (format!("healed {}", of_test()), format!("kept failing the suite after the heal: {unusual}{controls}"))
             }
         };
         let error = ServerError {
@@ -112,9 +99,21 @@ fn without_keys(name: &str) -> String {
     Vec::from_iter(name.split(' ').filter(|word| word.starts_with('/') || !word.contains(':'))).join(" ")
 }
 
+/// Says what has happened to a broken request.
+fn damage(broken: &Exchange, owner: &str) -> String {
+    let is_lost = matches!(broken.status, Status::Missing | Status::Closed);
+    format!("`{}`{owner} had {}", broken.text, if is_lost { "lost its connection" } else { "got an error" })
+}
+
+fn hidden_by_client(broken: &Exchange, breakage: Breakage) -> String {
+    let damage = damage(broken, if breakage.is_own { "" } else { " of an earlier test" });
+    let retry = if breakage.is_retried { ", and may have repeated that request" } else { "" };
+    format!("failed the suite with a wrong result after {damage}; the code went on without an error{retry}")
+}
+
 /// Users' patterns know the end of this sentence, and its first form.
-fn hidden(pass: &Pass, test: &Test, norm: &Norm) -> String {
-    let evidence = match norm.first_unusual(&pass.exchanges[test.exchanges.clone()]) {
+fn hidden_by_server(pass: &Pass, test: &Test, baseline: &Baseline) -> String {
+    let evidence = match baseline.first_changed(pass, test) {
         None => "each request got its usual status".to_owned(),
         Some(unusual) => format!("{}no response reported an outage", describe(unusual)),
     };

@@ -5,23 +5,27 @@
 //! | module | holds |
 //! |---|---|
 //! | `runner` | the supervisor: the order of the passes |
-//! | `logbook` | the record of the passes and faults of a run |
+//! | `early_end` | ends a variant as soon as its fault can show nothing more |
+//! | `log` | the record of the passes, calls and faults of a run |
 //! | `requests` | the requests of a pass, and their results |
 //! | `results` | the results of the tests, from the output of a runner |
 //! | `trial` | the passes without faults |
 //! | `plan` | the times of the passes in a fresh seed |
-//! | `judge` | the verdict on a run, from control runs |
+//! | `judge` | the verdict on the tests of a run |
+//! | `recovery` | the verdict on a suite that keeps failing after the heal |
 //! | `controls` | the one change that each control run makes |
-//! | `meddler` | breaks and delays the suite's requests in a control run |
+//! | `interceptor` | breaks and delays the suite's requests in a control run |
 //! | `incident` | the key and the sentence of a finding |
 //! | `released` | the supervisor for the stored cases of commit 2b1b3309 |
 
 mod controls;
+mod early_end;
 mod incident;
+mod interceptor;
 mod judge;
-mod logbook;
-mod meddler;
+mod log;
 mod plan;
+mod recovery;
 mod released;
 mod requests;
 mod results;
@@ -41,8 +45,9 @@ use sim::Io;
 use sim::internal::revision;
 
 pub(crate) use self::judge::with_judge;
-pub(crate) use self::logbook::SharedPasses;
+pub(crate) use self::log::SharedPasses;
 pub(crate) use self::plan::plan;
+pub(crate) use self::trial::{Baselines, conclude as conclude_trial};
 use super::progress::{self, ClientStage, PollingStage, of_client};
 use super::view;
 use crate::model::ScenarioDescription;
@@ -76,13 +81,13 @@ pub(super) fn boot(
         if names_tests { runner::boot(description, io) } else { released::boot(description, io) };
     let place = view::of_operator(place, io);
     let command = suite.command.for_case(io);
-    let mut setup = command.install(Setup::new(), &place);
+    let mut setup = command.install(Setup::new(), &place, io);
     if is_pass {
         setup = command.launch(setup, &place, io);
     }
     // Only the first boot installs files, and it is no pass.
     if names_tests {
-        setup = results::with_plugin(setup, command, &place);
+        setup = results::with_plugins(setup, command, &place, revision(io));
     }
     (setup, Some(supervisor))
 }

@@ -2,12 +2,13 @@
 //!
 //! `host::conversations` decodes what each side sends, so it would count a response that a reset has destroyed on its way.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use decoders::internal::{ConnectionDecoder, DecodedMessage, MessageKind, ResponseStatus, Side};
 use os::packet::{Connection, Content, Segment};
+use programs::internal::host::points::gist;
 use sim::internal::sweep::Purpose;
 use sim::{Time, content_hash};
 
@@ -20,7 +21,7 @@ const EXCHANGES_MAX: usize = 100_000;
 const WAIT_MIN: Duration = Duration::from_secs(1);
 
 /// A suite that closes a connection or ends a test after this wait for a response has given up. TLS says goodbye without a wait.
-const PATIENCE_MIN: Duration = Duration::from_millis(100);
+pub(super) const PATIENCE_MIN: Duration = Duration::from_millis(100);
 
 /// The beginnings of the errors by which Redis and PostgreSQL report an outage.
 const OUTAGES: [&str; 13] = [
@@ -45,6 +46,8 @@ pub(super) struct Requests {
     /// Whether the case has the rules of commit 2b1b3309, which see neither undecoded requests nor a suite that gives up.
     has_released_rules: bool,
     connections: BTreeMap<Connection, Followed>,
+    /// Those that may have an open request. A long suite has thousands of closed ones.
+    waiting: BTreeSet<Connection>,
     pub(super) exchanges: Exchanges,
     /// The place of the next request.
     pub(super) turn: Turn,
@@ -79,6 +82,10 @@ impl Requests {
         Requests { has_released_rules: true, ..Requests::default() }
     }
 
+    pub(super) fn is_empty(&self) -> bool {
+        self.connections.is_empty()
+    }
+
     /// Whether a segment that the suite is about to send begins a turn.
     pub(super) fn begins_turn(&self, Segment { connection, number, content, .. }: &Segment) -> bool {
         let followed = self.connections.get(connection);
@@ -99,6 +106,7 @@ impl Requests {
             }
             return;
         }
+        self.waiting.insert(*connection);
         if begins_turn {
             (followed.turn, followed.is_sending) = (self.turn, true);
             self.turn.earlier += 1;
@@ -146,10 +154,11 @@ impl Requests {
         }
     }
 
-    /// Returns the number of requests for whose responses the suite has been waiting for a while.
-    pub(super) fn overdue(&self, now: Time) -> usize {
-        let first = self.connections.values().filter_map(|followed| followed.open.front());
-        first.filter(|(_, since)| now - *since >= PATIENCE_MIN).count()
+    /// Returns the time of the oldest open request on each connection.
+    pub(super) fn open_since(&mut self) -> Vec<Time> {
+        let oldest = |connection: &Connection| self.connections[connection].open.front().map(|(_, since)| *since);
+        self.waiting.retain(|connection| oldest(connection).is_some());
+        self.waiting.iter().filter_map(oldest).collect()
     }
 
     /// Returns all results at the end of the pass.
@@ -203,7 +212,8 @@ impl Followed {
                     self.open.retain(|(request, _)| request.name != UNDECODED);
                     self.is_undecoded = false;
                     let is_write = purpose == Purpose::Write && !has_released_rules;
-                    self.open.push_back((Exchange { is_write, ..self.request(&name, &text) }, now));
+                    let is_handshake = purpose == Purpose::Handshake;
+                    self.open.push_back((Exchange { is_write, is_handshake, ..self.request(&name, &text) }, now));
                 }
                 (_, Some((last, _))) => last.body = content_hash(&text),
                 _ => {}
@@ -211,7 +221,8 @@ impl Followed {
         }
         if begins_turn && !has_released_rules && !self.conversation.is_decoded() && self.open.is_empty() {
             self.is_undecoded = true;
-            self.open.push_back((self.request(UNDECODED, UNDECODED), now));
+            let text = format!("{UNDECODED} {}", gist(bytes, bytes.len()));
+            self.open.push_back((self.request(UNDECODED, &text), now));
         }
         self.has_data = true;
     }
@@ -222,8 +233,12 @@ impl Followed {
             Content::Bytes(bytes) => {
                 self.is_sending = false;
                 for DecodedMessage { role, text } in self.conversation.hear(Side::Server, bytes) {
-                    if let MessageKind::Response { name, status, .. } = role {
-                        self.respond(&name, status, &text, now, exchanges);
+                    match role {
+                        MessageKind::Response { name, status, .. } => {
+                            self.respond(&name, status, &text, now, exchanges)
+                        }
+                        MessageKind::Fatal if !has_released_rules => self.refuse(now, exchanges),
+                        _ => {}
                     }
                 }
                 self.look_for_errors(bytes, exchanges);
@@ -252,6 +267,14 @@ impl Followed {
         self.responding = matches!(status, Status::Http(200..300)).then_some(exchanges.all.len());
         let reports_outage = status == Status::Error && OUTAGES.iter().any(|words| text.contains(words));
         exchanges.add(Exchange { reports_outage, ..request }, status, since, now);
+    }
+
+    /// Takes an error that ends the connection. A driver reports it at once, so its test can end before the connection does.
+    fn refuse(&mut self, now: Time, exchanges: &mut Exchanges) {
+        let write = self.open.iter().position(|(request, _)| request.is_write);
+        let (request, since) = self.open.remove(write.unwrap_or(0)).unwrap_or((self.bare(self.turn), now));
+        self.open.clear();
+        exchanges.add(Exchange { reports_outage: true, ..request }, Status::Error, since, now);
     }
 
     /// GraphQL and JSON-RPC report an outage in the body of a 200.

@@ -1,12 +1,46 @@
 //! The passes without faults, which tell what a suite can judge.
 //!
-//! They have a run of their own. In the warm-up, they would spoil a suite that works only on fresh data.
+//! They have a run of their own. In the warm-up, they would spoil a suite that works only on fresh data. The first pass is also the calm
+//! run of the sweep, which replays its recording. Further passes wait until a run needs them.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
 
-use crate::model::suite::Pace;
-use crate::model::suite::norm::{Norm, is_hollow};
+use campaign::internal::{Reruns, SuiteMemo, mistake_of, with_progress};
+use campaign::{Scenario, plain};
+use programs::internal::host::SnapshotRequests;
+use sim::internal::Revision;
+use sim::internal::knobs::BRIEF;
+use sim::internal::sweep::{PointLog, is_calm};
+use sim::{Case, HALTED, Outcome, RunContext, RunOptions, Time};
+
+use super::log::BaselineOfRun;
+use crate::model::suite::baseline::{Baseline, Repetition, skips_most_requests};
 use crate::model::suite::pass::{Pass, TestResult};
+use crate::model::suite::{SharedTrial, Suite, Trial, Trials};
+
+/// A constant that makes a run a trial.
+#[derive(Default)]
+pub(super) struct TrialRun {
+    pub(super) result: SharedTrial<Baseline>,
+    /// Whether it ends after one pass if all tests have passed.
+    pub(super) is_short: bool,
+    /// The tests and the requests so far.
+    pub(super) tests: AtomicUsize,
+    pub(super) requests: AtomicUsize,
+}
+
+/// Makes the trials of a suite as the runs need them.
+pub(crate) struct Baselines {
+    trials: Trials,
+    /// The calm run without its heal. A scenario that has none goes by the passes of `squall run`.
+    calm: Option<Case>,
+    memo: Arc<SuiteMemo>,
+    /// Makes these passes by the rules of a revision, unless that has happened.
+    rehearse: Box<dyn Fn(Revision) + Send + Sync>,
+}
 
 /// What follows a pass of the trial.
 pub(super) enum Step {
@@ -15,17 +49,103 @@ pub(super) enum Step {
     RepeatOnNewDisk,
     /// The first pass shows why.
     Refuse,
-    Accept(Box<Norm>),
+    Accept(Option<Box<Repetition>>),
+}
+
+impl Baselines {
+    pub(crate) fn new(suite: &Suite, rehearse: Box<dyn Fn(Revision) + Send + Sync>) -> Baselines {
+        Baselines { trials: suite.trial.clone(), calm: None, memo: Arc::default(), rehearse }
+    }
+
+    /// Makes the pass of the calm run, which may take the suite's `timeout`.
+    pub(crate) fn try_calm_run(&mut self, scenario: Scenario, mut calm: Case, timeout: Duration) {
+        // Three passes, with their pauses.
+        calm.plan.heal.at_ns = Time::from_duration(4 * timeout + Duration::from_secs(60));
+        let trial = Arc::new(TrialRun { result: self.trials.calm.clone(), is_short: true, ..TrialRun::default() });
+        let scenario = scenario
+            .with_constant(Arc::clone(&trial))
+            .with_constant(Arc::new(PointLog::new(calm.seed, Time::MAX)))
+            .with_constant(Arc::<SnapshotRequests>::default());
+        let progress = || {
+            let [tests, requests] = [&trial.tests, &trial.requests].map(|count| count.load(Ordering::Relaxed));
+            format!("{}: running the suite without faults; {tests} tests and {requests} requests so far", calm.scenario)
+        };
+        let outcome = with_progress(progress, || self.memo.0.run(|| scenario.run(&calm, &mut RunOptions::default())));
+        conclude(&self.trials.calm, &outcome.expect("the calm run fits its scenario"));
+        if self.trials.calm.passed().is_none_or(|baseline| baseline.repetition.is_some()) {
+            self.trials.repeated.set(self.trials.calm.get());
+        }
+        self.calm = Some(calm);
+    }
+
+    pub(super) fn memo(&self) -> Arc<SuiteMemo> {
+        Arc::clone(&self.memo)
+    }
+
+    /// Returns the baseline for a case, or none if the case has the rules of commit 2b1b3309.
+    pub(super) fn of_case(&self, case: &Case, has_own_code: bool, reruns: &Reruns<'_>) -> Option<Arc<BaselineOfRun>> {
+        let revision = Revision::of(case);
+        let has_one_pass = is_calm(case)
+            && case.workload.clients.last().is_some_and(|suite| suite.operations == 1)
+            && (!has_own_code || case.knobs.get(BRIEF) == Some(&1));
+        let trial = match has_one_pass && revision.ends_variants_by_traffic() && self.calm.is_some() {
+            true => self.trials.calm.clone(),
+            false => self.repeated(revision, reruns),
+        };
+        revision.judges_by_controls().then(|| Arc::new(BaselineOfRun(trial)))
+    }
+
+    /// Returns the baseline with further passes.
+    pub(super) fn repeated(&self, revision: Revision, reruns: &Reruns<'_>) -> SharedTrial<Baseline> {
+        let Some(calm) = self.calm.as_ref().filter(|_| revision.ends_variants_by_traffic()) else {
+            (self.rehearse)(revision);
+            return self.trials.rehearsed.clone();
+        };
+        // A job that waited for another one would look like a hang, so each one that comes too early makes the run itself.
+        if self.trials.repeated.is_open() {
+            let add = |context: &mut RunContext| {
+                context.insert(Arc::new(TrialRun { result: self.trials.repeated.clone(), ..TrialRun::default() }));
+                context.insert(Arc::new(PointLog::new(calm.seed, Time::MAX)));
+            };
+            let outcome = self.memo.0.run(|| reruns.run(calm, &add)).expect("the calm run fits its scenario");
+            // The watchdog has abandoned the run that needs it.
+            if self.trials.repeated.is_open() && outcome.violation().is_some_and(|it| it.signature == HALTED) {
+                return self.trials.calm.clone();
+            }
+            conclude(&self.trials.repeated, &outcome);
+        }
+        self.trials.repeated.clone()
+    }
+}
+
+/// Takes the outcome of a trial, and prints the end of the suite's output if it has failed.
+pub(crate) fn conclude<T>(trial: &SharedTrial<T>, outcome: &Outcome) {
+    match trial.get() {
+        Trial::Passed(_) => {}
+        Trial::Failed(_, output) => {
+            eprintln!("sim: the suite fails without faults, and its output ends with these lines:");
+            for line in output {
+                eprintln!("  | {}", campaign::internal::inert(&plain(&line)));
+            }
+        }
+        Trial::Open => {
+            let reason =
+                outcome.violation().map_or("the run has ended", |it| mistake_of(it).unwrap_or(&it.explanation));
+            trial.set(Trial::Failed(format!("did not end (`squall run` shows why): {reason}"), Vec::new()));
+        }
+    }
 }
 
 /// Decides after each pass. A third pass tells a flaky test from one that cannot run twice, and a cache from a first-time set-up.
-pub(super) fn step(passes: &[Pass]) -> Step {
+pub(super) fn step(passes: &[Pass], is_short: bool) -> Step {
     let first = &passes[0];
     if first.failed_tests().any(|(_, test)| test.name.is_none()) {
         return Step::Refuse;
+    } else if is_short && first.failed_tests().next().is_none() {
+        return Step::Accept(None);
     }
     let Some(second) = passes.get(1) else { return Step::Repeat };
-    let has_less = is_hollow(second, first) || (!second.has_failed() && second.variety() < first.variety());
+    let has_less = skips_most_requests(second, first) || (!second.has_failed() && second.variety() < first.variety());
     let differs = passes.iter().any(|pass| pass.failed_tests().next().is_some());
     match passes.get(2) {
         None if has_less => return Step::RepeatOnNewDisk,
@@ -47,21 +167,21 @@ pub(super) fn step(passes: &[Pass]) -> Step {
             flaky.extend((!is_once_only).then(|| name.clone()));
         }
     }
-    let end = first.end.as_ref().expect("the pass has ended");
-    let (pace, second) = (Pace { duration: end.took, silence: end.silence }, &passes[1 + usize::from(is_cached)]);
-    Step::Accept(Box::new(Norm { pace, first: first.clone(), second: second.clone(), flaky, is_cached }))
+    let second = passes[1 + usize::from(is_cached)].clone();
+    Step::Accept(Some(Box::new(Repetition { second, flaky, is_cached })))
 }
 
 /// Describes the passes for `squall run`.
-pub(super) fn describe(norm: &Norm) -> Vec<String> {
+pub(super) fn describe(baseline: &Baseline) -> Vec<String> {
     let counted = |count: usize, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
-    let (ms, requests) = (norm.pace.duration.as_millis(), counted(norm.first.exchanges.len(), "request"));
-    let tests = match norm.first.tests.iter().filter(|test| test.name.is_some()).count() {
+    let (ms, requests) = (baseline.pace.duration.as_millis(), counted(baseline.first.exchanges.len(), "request"));
+    let tests = match baseline.first.tests.iter().filter(|test| test.name.is_some()).count() {
         0 => String::new(),
         count => format!(" of {}", counted(count, "test")),
     };
-    let again = if norm.second.has_failed() { "" } else { ", and can run again" };
-    [format!("passed in {ms} ms with {requests}{tests}{again}")].into_iter().chain(norm.limits()).collect()
+    let again = if baseline.second().has_failed() { "" } else { ", and can run again" };
+    let passed = format!("passed in {ms} ms with {requests}{tests}{again}");
+    [vec![passed], baseline.limits_of_repetition(), baseline.limits()].concat()
 }
 
 #[cfg(test)]
@@ -83,14 +203,21 @@ mod tests {
             ("GET/a=200 ok | ok | GET/a=200 ok", "cached"),
             ("PUT/a=200 GET/a=200 ok | GET/a=200 ok | GET/a=200 ok", "flaky {}"),
         ] {
-            let found = match step(&Vec::from_iter(passes.split('|').map(pass))) {
+            let found = match step(&Vec::from_iter(passes.split('|').map(pass)), false) {
                 Step::Repeat => "repeat".into(),
                 Step::RepeatOnNewDisk => "new disk".into(),
                 Step::Refuse => "refuse".into(),
-                Step::Accept(norm) if norm.is_cached => "cached".into(),
-                Step::Accept(norm) => format!("flaky {:?}", norm.flaky),
+                Step::Accept(None) => "one pass".into(),
+                Step::Accept(Some(repetition)) if repetition.is_cached => "cached".into(),
+                Step::Accept(Some(repetition)) => format!("flaky {:?}", repetition.flaky),
             };
             assert_eq!(found, expected, "{passes}");
         }
+    }
+
+    #[test]
+    fn short_trial_has_further_passes_only_after_a_failed_test() {
+        assert!(matches!(step(&[pass("ok ok")], true), Step::Accept(None)));
+        assert!(matches!(step(&[pass("ok FAIL")], true), Step::Repeat));
     }
 }

@@ -14,6 +14,8 @@ pub enum Revision {
     Recovery,
     /// The rules of commit 605ddbae.
     Controls,
+    /// The rules since then.
+    Traffic,
 }
 
 /// Declares a method for each question, whose answer is yes from the named revision on.
@@ -102,4 +104,13 @@ questions! {
     names_connections: Controls,
     /// Whether a broken assertion without a location has none in its explanation, in place of `:0`.
     omits_unknown_locations: Controls,
+
+    /// Whether a variant of a suite ends as soon as its traffic allows, and whether the calm run is the suite's first pass without faults.
+    ends_variants_by_traffic: Traffic,
+    /// Whether pytest reports the first try of a test, and not its rerun.
+    counts_first_tries: Traffic,
+    /// Whether a suite gets the variables by which a version manager such as rustup finds its tools.
+    finds_toolchains: Traffic,
+    /// Whether a command that names a file within `node_modules` or a virtual environment still gets the link to that directory.
+    keeps_links_to_packages: Traffic,
 }

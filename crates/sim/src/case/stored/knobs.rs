@@ -119,7 +119,7 @@ knobs! {
     KEY_SUFFIX = "sim.key_suffix" { max: Some(u64::MAX), is_of_boot: true }
     /// The time that a test suite took without faults when the case was drawn. Only the cases of a scenario with a suite have it.
     SUITE_MS = "sim.suite_ms" { max: Some(u64::MAX) }
-    /// At 1, a variant of the sweep ends with the pass of its suite, and has no pass after the heal.
+    /// At 1, a run of the sweep has no pass of its suite after the heal, and may end early.
     BRIEF = "sim.brief" { scope: Scope::Free, max: Some(1) }
     /// The node and the hash of a request that the node has made regularly. The run goes on after the heal until it makes that request again.
     PERIODIC_REQUEST = "sim.periodic_request" { scope: Scope::Free }
@@ -160,7 +160,8 @@ knobs! {
     /// At 1, and with `sim.verdict_rules`, the rules of commit 2b1b3309 apply: to recovery, the built-in clients, points, DNS and some limits of Linux.
     RECOVERY_RULES = "sim.recovery_rules" { max: Some(1), is_of_boot: true }
     /// With both knobs above, the revision of the later rules. At 1, control runs judge a suite, the heal aligns the wall clocks, forks take time, and the sweep has the faults of dependencies.
-    RULES = "sim.rules" { max: Some(1), is_of_boot: true }
+    /// At 2, a suite's variants end early, the first try of a test counts, and programs find the toolchains and packages of their user.
+    RULES = "sim.rules" { max: Some(2), is_of_boot: true }
 
     /// The chance that a stop of a running process begins with `SIGTERM`.
     SIGTERM_PPM = "sim.os.sigterm_ppm" {}

@@ -5,8 +5,12 @@ use super::knobs::{RECOVERY_RULES, RULES, VERDICT_RULES};
 use crate::case::model::Revision;
 
 /// Each revision after the first, in order, with a knob and the value that this knob must reach. Neighbours can share a knob.
-const STEPS: &[(Revision, &str, u64)] =
-    &[(Revision::Verdicts, VERDICT_RULES, 1), (Revision::Recovery, RECOVERY_RULES, 1), (Revision::Controls, RULES, 1)];
+const STEPS: &[(Revision, &str, u64)] = &[
+    (Revision::Verdicts, VERDICT_RULES, 1),
+    (Revision::Recovery, RECOVERY_RULES, 1),
+    (Revision::Controls, RULES, 1),
+    (Revision::Traffic, RULES, 2),
+];
 
 impl Revision {
     /// Returns the revision of a case. The first knob that is too low decides, so a scenario that turns off one revision also turns

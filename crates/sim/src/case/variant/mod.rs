@@ -210,11 +210,10 @@ impl Base {
     /// Whether a variant can have this fault at this occurrence.
     pub fn admits(&self, spec: &Spec, at: &Occurrence, strike: &Strike) -> bool {
         let own = || self.before(at).filter(|item| ids::SWEPT.contains(&item.id));
-        let ends_process = strike.blow.kinds().iter().flatten().any(|kind| kind.ends_process());
         strike.kind == at.kind()
             && strike.is_allowed(at)
             && own().count() + 2 <= ids::SWEPT.count()
-            && (!ends_process || self.restarts_left(spec, at) > 0)
+            && (!strike.ends_process() || self.restarts_left(spec, at) > 0)
     }
 
     fn restarts_left(&self, spec: &Spec, at: &Occurrence) -> usize {

@@ -187,7 +187,7 @@ impl Strike {
     /// Estimates the work of a variant, from that of a usual tail and that of a boot of all nodes.
     pub fn estimate(&self, tail: u64, boot: u64) -> u64 {
         match self.length {
-            _ if self.blow.kinds().iter().flatten().any(|kind| kind.ends_process()) => tail + boot / 2,
+            _ if self.ends_process() => tail + boot / 2,
             // Such a step ends all timers at once, or lets a run wait for its whole deadline.
             _ if self.is_repeated || matches!(self.blow, Blow::StepClocks(_)) => 3 * tail,
             _ if self.is_brief() => tail,
@@ -208,7 +208,17 @@ impl Strike {
         }
     }
 
-    /// Whether it restarts a server that has just responded, and so has a connection. The first round of a suite begins with that.
+    /// Whether it crashes or kills a process.
+    pub fn ends_process(&self) -> bool {
+        self.blow.kinds().iter().flatten().any(|kind| kind.ends_process())
+    }
+
+    /// Whether it always strikes many occurrences of its point.
+    pub fn is_repeated(&self) -> bool {
+        self.is_repeated
+    }
+
+    /// Whether it restarts a server that has just responded, and so has a connection.
     pub fn restarts_server(&self) -> bool {
         (self.kind, self.blow) == (PointKind::Answer, Blow::Own(Fault::Crash, AFTER))
     }

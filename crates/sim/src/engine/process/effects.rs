@@ -70,6 +70,8 @@ pub(crate) enum Rare {
     Published(Option<Moment>),
     /// The deadline of this process becomes due after this many nanoseconds.
     Wake(NodeId, u64),
+    /// The run ends after this event, without a heal.
+    EndRun,
 }
 
 /// An action that only a [`FileSystem`](crate::file_system::FileSystem) has.

@@ -25,6 +25,11 @@ pub fn pass_point<P: Protocol>(io: &mut Io<'_, P>, passage: impl FnOnce(Option<(
     }
 }
 
+/// Lets a variant pass after this event, because the rest of it could show nothing new. No property of the recovery is checked.
+pub fn end_variant<P: Protocol>(io: &mut Io<'_, P>) {
+    io.effects.list.push(Effect::Rare(Box::new(Rare::EndRun)));
+}
+
 /// Adds to the work of the run: a count that grows as its CPU time does, but is the same on each machine.
 pub fn add_work<P: Protocol>(io: &mut Io<'_, P>, work: u64) {
     if let Some(log) = &io.cluster.point_log {

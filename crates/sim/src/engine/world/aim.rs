@@ -34,6 +34,7 @@ pub(super) fn request_of<P: Protocol>(effect: &Effect<P>) -> Option<(Request, Op
             | Rare::Published(_)
             | Rare::Invoke(..)
             | Rare::Respond(..)
+            | Rare::EndRun
             | Rare::Wake(..) => None,
         },
         _ => None,

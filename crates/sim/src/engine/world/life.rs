@@ -2,7 +2,7 @@
 
 use std::mem;
 
-use super::{Due, Input, Shell, Slot};
+use super::{Due, Input, Phase, Shell, Slot};
 use crate::case::operator::Membership;
 use crate::case::parts::FaultKind;
 use crate::case::stored::labels::FALSE_FACT_PREFIX;
@@ -100,6 +100,7 @@ impl dyn Shell {
             Rare::Wake(id, after_ns) => {
                 self.slot(id).into_iter().for_each(|slot| self.schedule_after(after_ns, Due::Wake(slot as u16)))
             }
+            Rare::EndRun => (self.phase, self.finish_within) = (Phase::Over, None),
             // A boot or a death must not begin between two effects.
             Rare::Quiet(millis) => self.schedule_after(0, Due::Quiet(millis)),
             Rare::Changed(id) => {

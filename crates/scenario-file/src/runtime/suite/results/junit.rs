@@ -41,16 +41,23 @@ impl Documents {
         self.bytes <= BYTES_MAX
     }
 
-    pub(super) fn tests(&self) -> Vec<Named> {
+    /// Returns the tests of all documents, and the reason if one of them is unreadable.
+    pub(super) fn tests(&self) -> (Vec<Named>, Option<String>) {
         let end = ["</testsuites>", "</testsuite>"].iter().find_map(|tag| Some(self.printed.rfind(tag)? + tag.len()));
-        let files = self.files.values().filter_map(|bytes| str::from_utf8(bytes).ok());
+        let printed = &self.printed.as_bytes()[..end.unwrap_or(self.printed.len())];
         let mut tests = Vec::new();
-        for document in
-            files.chain(end.map(|end| &self.printed[..end])).filter_map(|it| Document::parse(it.trim()).ok())
-        {
-            tests.extend(document.descendants().filter(|node| node.has_tag_name("testcase")).map(test));
+        let mut problem = (self.bytes > BYTES_MAX).then(|| format!("it has more than {} MiB", BYTES_MAX >> 20));
+        for bytes in self.files.values().map(Vec::as_slice).chain([printed]) {
+            // Runners copy the colour codes of a test's output, which XML forbids.
+            let text = String::from_utf8_lossy(bytes).replace(|it: char| it < ' ' && !it.is_ascii_whitespace(), "");
+            match Document::parse(text.trim()) {
+                Ok(document) => tests.extend(document.descendants().filter(|it| it.has_tag_name("testcase")).map(test)),
+                // A report of coverage is XML too.
+                Err(error) if text.contains("<testsuite") => problem = problem.or(Some(error.to_string())),
+                Err(_) => {}
+            }
         }
-        tests
+        (tests, problem)
     }
 }
 
@@ -63,7 +70,8 @@ fn test(case: Node<'_, '_>) -> Named {
     let parts = [case.attribute("classname"), case.attribute("name")].into_iter().flatten();
     let name = Vec::from_iter(parts.filter(|part| !part.is_empty())).join(".");
     let child = |tags: &[&str]| case.children().find(|child| tags.contains(&child.tag_name().name()));
-    let result = match child(&["failure", "error"]) {
+    // Maven and nextest list the failed tries of a test that has passed in the end.
+    let result = match child(&["failure", "error", "flakyFailure", "flakyError"]) {
         Some(failure) => {
             // Go's converters write the message "Failed", and the reason into the body.
             let message = failure.attribute("message").filter(|it| !it.eq_ignore_ascii_case("failed"));
@@ -85,7 +93,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn printed_document_names_its_tests_and_a_broken_one_none() {
+    fn printed_document_names_its_tests_and_a_broken_one_says_why() {
         let text = "starting\n<?xml version=\"1.0\"?>\n<testsuites><testsuite><testcase classname=\"Sums\" name=\"adds\"/>\n\
             <testcase name=\"b\"><skipped/></testcase><testcase name=\"c\"><failure message=\"Failed\">2 &lt; 1</failure></testcase>\n\
             </testsuite></testsuites>\ndone";
@@ -96,7 +104,16 @@ mod tests {
         };
         let failed = error_of("c", &["2 < 1"], vec![mark_of_failure(&["2 < 1"], &[])], false);
         let expected = [("Sums.adds", TestResult::Passed), ("b", TestResult::Skipped), ("c", failed)];
-        assert_eq!(read(text), expected.map(|(name, result)| (name.to_owned(), result)));
-        assert_eq!(read(&text.replace("<skipped/>", "<skipped>")), []);
+        let expected = (Vec::from(expected.map(|(name, result)| (name.to_owned(), result))), None);
+        assert_eq!(read(text), expected);
+        assert_eq!(read(&text.replace("<skipped/>", "<skipped/><![CDATA[\x1b[32mINFO]]>")), expected);
+        assert_eq!(read(&text.replace("failure", "flakyFailure")), expected);
+        assert_eq!(read("<?xml version=\"1.0\"?>\n<!DOCTYPE coverage>\n<coverage/>"), (Vec::new(), None));
+        for (text, reason) in [
+            (text.replace("<skipped/>", "<skipped>"), "expected 'skipped' tag"),
+            (text.replace("<skipped/>", &" ".repeat(BYTES_MAX)), "it has more than 16 MiB"),
+        ] {
+            assert!(read(&text).1.is_some_and(|it| it.contains(reason)), "{reason}");
+        }
     }
 }

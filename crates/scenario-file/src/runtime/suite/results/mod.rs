@@ -16,6 +16,7 @@ use os::disk::FileId;
 use programs::internal::context::ProgramContext;
 use programs::internal::launch::setup::Setup;
 use sim::content_hash;
+use sim::internal::Revision;
 
 use self::junit::Documents;
 pub(super) use self::output::Output;
@@ -41,6 +42,8 @@ pub(super) type Named = (String, TestResult);
 pub(super) struct Results {
     pub(super) output: Output,
     pub(super) marks: BTreeSet<u64>,
+    /// Why a document of JUnit XML has given no results.
+    pub(super) unreadable: Option<String>,
     tap: Tap,
     documents: Documents,
     /// The number of tests with each name.
@@ -92,7 +95,11 @@ impl Results {
         self.flush();
         match self.take() {
             rest if !self.names.is_empty() => (rest, Timing::AtOnce),
-            _ => (self.numbered(self.documents.tests()), Timing::Late),
+            _ => {
+                let tests;
+                (tests, self.unreadable) = self.documents.tests();
+                (self.numbered(tests), Timing::Late)
+            }
         }
     }
 
@@ -116,13 +123,19 @@ impl Results {
 
 /// Gives each Python on the suite's machine the plugin that lets pytest print TAP. pytest finds it by its entry point, so a Python that
 /// ignores the variable only loses the names of its tests.
-pub(super) fn with_plugin(setup: Setup, command: &Command, place: &ProgramContext) -> Setup {
+pub(super) fn with_plugins(mut setup: Setup, command: &Command, place: &ProgramContext, revision: Revision) -> Setup {
+    // Each byte of a plugin is an input of the stored cases, so a new rule takes a new file.
+    let first_try = revision.counts_first_tries().then_some(("squall_first_try", include_str!("first_try.py")));
+    let mut entry_points = "[pytest11]\n".to_owned();
+    for (name, text) in [("squall_tap", include_str!("pytest.py"))].into_iter().chain(first_try) {
+        setup = setup.file(format!("{PLUGINS}/{name}.py"), text);
+        entry_points.extend([name, " = ", name, "\n"]);
+    }
     let metadata = format!("{PLUGINS}/squall_tap-1.dist-info");
     let own = command.env.get("PYTHONPATH").map(|path| path.fill(place)).filter(|path| !path.is_empty());
     setup
-        .file(format!("{PLUGINS}/squall_tap.py"), include_str!("pytest.py"))
         .file(format!("{metadata}/METADATA"), "Metadata-Version: 2.1\nName: squall-tap\nVersion: 1\n")
-        .file(format!("{metadata}/entry_points.txt"), "[pytest11]\nsquall_tap = squall_tap\n")
+        .file(format!("{metadata}/entry_points.txt"), entry_points)
         .env("PYTHONPATH", own.map_or(PLUGINS.to_owned(), |own| format!("{own}:{PLUGINS}")))
 }
 

@@ -108,7 +108,8 @@ fn test_point(line: &str) -> Option<(bool, String, bool)> {
     let description = format!(" {description}");
     let (name, directive) = description.split_once(" # ").unwrap_or((&description, ""));
     let is_skipped = ["skip", "todo"].iter().any(|word| directive.to_lowercase().starts_with(word));
-    let name = name.trim().trim_start_matches("- ").replace("\\#", "#");
+    // A reporter for Jest marks the name of a failed test, which must still be that of the same test in a control run.
+    let name = name.trim().trim_start_matches("- ").trim_start_matches("● ").replace("\\#", "#");
     Some((line.starts_with("ok"), if name.is_empty() { format!("test {number}") } else { name }, is_skipped))
 }
 

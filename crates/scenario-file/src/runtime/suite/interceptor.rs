@@ -16,7 +16,7 @@ const LATENCY: Duration = Duration::from_millis(1);
 
 /// What happens to a request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(super) enum Mishap {
+pub(super) enum Interception {
     /// Its connection is refused.
     Refusal,
     /// Its connection is reset before it arrives, or in place of its response.
@@ -27,9 +27,9 @@ pub(super) enum Mishap {
 }
 
 #[derive(Default)]
-pub(super) struct Meddler {
-    /// The mishaps of this pass, in order.
-    script: VecDeque<(Turn, Mishap)>,
+pub(super) struct Interceptor {
+    /// The interceptions of this pass, in order.
+    script: VecDeque<(Turn, Interception)>,
     /// The time of the pass from which no server is reachable.
     outage: Option<Duration>,
     pub(super) refusals: usize,
@@ -46,9 +46,9 @@ enum State {
     HeldUntil(Time),
 }
 
-impl Meddler {
-    pub(super) fn new(script: Vec<(Turn, Mishap)>, outage: Option<Duration>) -> Meddler {
-        Meddler { script: script.into(), outage, ..Meddler::default() }
+impl Interceptor {
+    pub(super) fn new(script: Vec<(Turn, Interception)>, outage: Option<Duration>) -> Interceptor {
+        Interceptor { script: script.into(), outage, ..Interceptor::default() }
     }
 
     /// Whether it keeps a segment of the suite from the network. `requests` has not seen that segment.
@@ -64,15 +64,15 @@ impl Meddler {
             _ => {}
         }
         let is_out = self.outage.is_some_and(|since| now.as_duration() >= since);
-        match if is_out { Some(Mishap::LostRequest) } else { self.next(requests.turn, is_open) } {
+        match if is_out { Some(Interception::LostRequest) } else { self.next(requests.turn, is_open) } {
             None => return false,
-            Some(Mishap::Refusal | Mishap::LostRequest) => self.reset(peer, segment, now),
-            Some(Mishap::LostResponse) => {
+            Some(Interception::Refusal | Interception::LostRequest) => self.reset(peer, segment, now),
+            Some(Interception::LostResponse) => {
                 self.connections.insert(segment.connection, State::AwaitsResponse);
                 return false;
             }
-            Some(Mishap::HeldUntil(time)) if time <= now.as_duration() => return false,
-            Some(Mishap::HeldUntil(time)) => {
+            Some(Interception::HeldUntil(time)) if time <= now.as_duration() => return false,
+            Some(Interception::HeldUntil(time)) => {
                 self.connections.insert(segment.connection, State::HeldUntil(Time::from_duration(time)));
                 self.order(Time::from_duration(time), SupervisorAction::Send(peer, segment.clone()));
             }
@@ -90,13 +90,13 @@ impl Meddler {
         true
     }
 
-    /// Takes the mishap for this turn. A test that has sent fewer requests leaves some of its own behind.
-    fn next(&mut self, turn: Turn, is_open: bool) -> Option<Mishap> {
+    /// Takes the interception for this turn. A test that has sent fewer requests leaves some of its own behind.
+    fn next(&mut self, turn: Turn, is_open: bool) -> Option<Interception> {
         while self.script.pop_front_if(|(at, _)| at.tests < turn.tests).is_some() {}
         // A pool that has a connection opens none.
-        while self.script.pop_front_if(|(at, it)| *it == Mishap::Refusal && *at < turn).is_some() {}
-        let is_due = |(at, it): &mut (Turn, Mishap)| *at <= turn && (*it == Mishap::Refusal || !is_open);
-        self.script.pop_front_if(is_due).map(|(_, mishap)| mishap)
+        while self.script.pop_front_if(|(at, it)| *it == Interception::Refusal && *at < turn).is_some() {}
+        let is_due = |(at, it): &mut (Turn, Interception)| *at <= turn && (*it == Interception::Refusal || !is_open);
+        self.script.pop_front_if(is_due).map(|(_, interception)| interception)
     }
 
     /// The server gets a reset too, or a transaction would keep its locks.
