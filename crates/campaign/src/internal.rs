@@ -24,7 +24,7 @@ pub use crate::scenario::{Notes, refusing_given_seeds, settled_by};
 pub use crate::secrets::{Origin, note_arguments, note_public, note_variable};
 pub use crate::sorting::{map_of, sort_by_key, try_map_of};
 pub use crate::story::Clues;
-pub use crate::sweep::{NEEDS_FINAL_PASS, calm_case};
+pub use crate::sweep::{NEEDS_WHOLE_RUN, calm_case};
 
 /// The parts from which a program builds its command line.
 #[cfg(feature = "cli")]

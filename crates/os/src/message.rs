@@ -48,6 +48,8 @@ pub struct Boot<'a> {
     pub remains: Option<Vec<u8>>,
     /// Whether stdin is a pipe for [`Input::Text`], and not `/dev/null`.
     pub has_input: bool,
+    /// Whether a step ends after each [`Output::Print`]. Tests that only compute would otherwise run many at a time, and look like a spin loop.
+    pub pauses_after_print: bool,
     /// Whether an executable reports each [`Output::Call`].
     pub traces_calls: bool,
     /// Whether its vDSO also serves `gettimeofday`, `time` and the rarer clocks. Older cases trap there.

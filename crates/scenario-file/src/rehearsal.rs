@@ -1,16 +1,14 @@
 //! The runs without faults.
 
-use std::sync::{Arc, Once};
+use std::sync::Arc;
 
 use campaign::Scenario;
 use campaign::internal::calm_case;
 use sim::internal::Revision;
-use sim::internal::knobs::RULES;
-use sim::{CHOICE_PREFIX, Case, Expansion, FaultKind, Hex, RunOptions, Seed};
+use sim::{CHOICE_PREFIX, Case, Expansion, FaultKind, Hex, Seed};
 
 use super::file::ScenarioFile;
-use super::model::suite::Trials;
-use super::runtime::suite::{self, Baselines};
+use super::runtime::suite::Baselines;
 use super::scenario;
 
 /// Returns the case of a seed without faults and optional choices of Linux.
@@ -31,43 +29,21 @@ impl ScenarioFile {
             copy.description.suite.iter_mut().for_each(|own| own.trial = suite.trial.clone());
             copy
         };
-        // The knobs of the real scenario depend on the result.
+        let mut rehearsal = copy();
+        rehearsal.description.rehearse();
+        let rehearsal = rehearsal.build();
+        let mut case = case(&rehearsal, Hex(1));
+        case.plan.items.clear();
+        let mut baselines = Baselines::new(suite, (rehearsal, case));
+
+        // The knobs of the real scenario depend on the result, so the calm run takes place in a copy.
         let ScenarioFile { source, description } = copy();
         let scenario = scenario::build(&source.name, Arc::new(description), source.inputs);
-        let own = Revision::of(&case(&scenario, Hex(1)));
-        let calm = calm_case(scenario.spec(), &Expansion::default(), Hex(1)).filter(|_| own.ends_variants_by_traffic());
-
-        let rehearse = rehearser(copy(), suite.trial.clone());
-        if calm.is_none() {
-            rehearse(own);
-        }
-        let mut baselines = Baselines::new(suite, Box::new(rehearse));
-        if let Some(calm) = calm {
-            baselines.try_calm_run(scenario, calm, suite.timeout);
+        let calm = calm_case(scenario.spec(), &Expansion::default(), Hex(1));
+        match calm.filter(|calm| Revision::of(calm).ends_variants_by_traffic()) {
+            Some(calm) => baselines.try_calm_run(scenario, calm, suite.timeout),
+            None => baselines.try_rehearsal(),
         }
         Some(baselines)
-    }
-}
-
-/// Returns a function that makes the passes of `squall run` by the rules of a revision, unless that has happened.
-fn rehearser(mut file: ScenarioFile, trials: Trials) -> impl Fn(Revision) + Send + Sync {
-    file.description.rehearse();
-    let (scenario, once) = (file.build(), [Once::new(), Once::new()]);
-    move |revision| {
-        once[usize::from(revision.judges_by_controls())].call_once(|| {
-            let mut case = case(&scenario, Hex(1));
-            case.plan.items.clear();
-            if !revision.judges_by_controls() {
-                case.knobs.remove(RULES);
-            } else if !revision.ends_variants_by_traffic() {
-                case.knobs.insert(RULES.to_owned(), 1);
-            }
-            let outcome =
-                scenario.run(&case, &mut RunOptions::default()).expect("the case of a seed fits its scenario");
-            match revision.judges_by_controls() {
-                true => suite::conclude_trial(&trials.rehearsed, &outcome),
-                false => suite::conclude_trial(&trials.released, &outcome),
-            }
-        });
     }
 }

@@ -45,14 +45,9 @@ pub(crate) struct Boots {
     of_suite: Option<Arc<SuiteMemo>>,
 }
 
-/// The constant of a scenario with a suite. It has recorded the calm run before any campaign begins, and has half of the memory.
+/// The constant of a scenario with a suite. It has recorded the calm run before any campaign begins, and has a budget of its own.
+#[derive(Default)]
 pub struct SuiteMemo(pub Memo);
-
-impl Default for SuiteMemo {
-    fn default() -> SuiteMemo {
-        SuiteMemo(Memo::shared_by(2, true))
-    }
-}
 
 impl Boots {
     pub(crate) fn new(sweeps: bool, of_suite: Option<Arc<SuiteMemo>>) -> Boots {
@@ -63,14 +58,13 @@ impl Boots {
     pub(crate) fn memo(&self, index: u64) -> Memo {
         let (mut memos, behind) = (self.memos(), u64::from(self.sweeps));
         memos.retain(|boot, _| *boot + behind >= index.isqrt());
-        let sharers = (KEPT + behind) * if self.of_suite.is_some() { 2 } else { 1 };
-        memos.entry(boot_of(index)).or_insert_with(|| Memo::shared_by(sharers, self.sweeps)).clone()
+        memos.entry(boot_of(index)).or_insert_with(|| Memo::shared_by(KEPT + behind, self.sweeps)).clone()
     }
 
     /// Returns the memo for a run of the sweep: the one that has recorded its base, or else the latest one.
     pub(crate) fn memo_of_variant(&self, case: &Case, index: u64) -> Memo {
         if let Some(of_suite) = self.of_suite.as_ref().filter(|_| is_calm(case)) {
-            return of_suite.0.clone();
+            return if case.plan.items.is_empty() { of_suite.0.clone() } else { of_suite.0.without_recording() };
         }
         let memos = self.memos();
         let known = memos.get(&boot_of(index)).or(memos.values().next_back()).cloned();

@@ -13,7 +13,11 @@ use crate::environment::show_progress;
 /// A run that confirms a result has none, so it still notices a program that is not deterministic.
 #[doc(hidden)]
 #[derive(Clone)]
-pub struct Memo(Arc<Shared>);
+pub struct Memo {
+    shared: Arc<Shared>,
+    /// Whether a run adds the messages that no earlier one has had.
+    records: bool,
+}
 
 struct Shared {
     bytes_max: u64,
@@ -24,7 +28,7 @@ struct Shared {
 }
 
 thread_local! {
-    static CURRENT: RefCell<Option<Arc<Shared>>> = const { RefCell::new(None) };
+    static CURRENT: RefCell<Option<Memo>> = const { RefCell::new(None) };
 }
 
 impl Default for Memo {
@@ -45,25 +49,27 @@ impl Memo {
     }
 
     fn new(bytes_max: u64, is_search: bool) -> Memo {
-        Memo(Arc::new(Shared {
-            bytes_max,
-            is_search,
-            content: OnceLock::new(),
-            is_spoilt: AtomicBool::new(bytes_max == 0),
-        }))
+        let shared =
+            Shared { bytes_max, is_search, content: OnceLock::new(), is_spoilt: AtomicBool::new(bytes_max == 0) };
+        Memo { shared: Arc::new(shared), records: true }
+    }
+
+    /// Returns the same memo for runs that only resume from it. Thousands of variants would fill it with ends that no run shares.
+    pub(crate) fn without_recording(&self) -> Memo {
+        Memo { records: false, ..self.clone() }
     }
 
     /// Makes a run with this memo. If that is [spoilt](Self::spoil) by the end of the run, makes it again without.
     pub fn run<T>(&self, mut run: impl FnMut() -> T) -> T {
-        struct Restore(Option<Arc<Shared>>);
+        struct Restore(Option<Memo>);
         impl Drop for Restore {
             fn drop(&mut self) {
                 CURRENT.set(self.0.take());
             }
         }
-        let is_spoilt = || self.0.is_spoilt.load(Ordering::Relaxed);
+        let is_spoilt = || self.shared.is_spoilt.load(Ordering::Relaxed);
         let with_memo = (!is_spoilt()).then(|| {
-            let _outer = Restore(CURRENT.replace(Some(Arc::clone(&self.0))));
+            let _outer = Restore(CURRENT.replace(Some(self.clone())));
             run()
         });
         with_memo.filter(|_| !is_spoilt()).unwrap_or_else(run)
@@ -71,23 +77,28 @@ impl Memo {
 
     /// Returns the content of the memo of this thread's run, if it has one. The first caller chooses the type.
     pub fn current<T: Default + Send + Sync + 'static>() -> Option<Arc<T>> {
-        let shared = CURRENT.with_borrow(Clone::clone)?;
+        let Memo { shared, .. } = CURRENT.with_borrow(Clone::clone)?;
         Arc::clone(shared.content.get_or_init(|| Arc::new(T::default()))).downcast().ok()
     }
 
     /// The bytes that this content may have.
     pub fn budget() -> u64 {
-        CURRENT.with_borrow(|shared| shared.as_ref().map_or(0, |shared| shared.bytes_max))
+        CURRENT.with_borrow(|memo| memo.as_ref().map_or(0, |memo| memo.shared.bytes_max))
     }
 
     /// Whether other runs can share more than the warm-up of this thread's run.
     pub fn is_search() -> bool {
-        CURRENT.with_borrow(|shared| shared.as_ref().is_some_and(|shared| shared.is_search))
+        CURRENT.with_borrow(|memo| memo.as_ref().is_some_and(|memo| memo.shared.is_search))
+    }
+
+    /// Whether this thread's run adds its new messages.
+    pub fn records() -> bool {
+        CURRENT.with_borrow(|memo| memo.as_ref().is_some_and(|memo| memo.records))
     }
 
     /// Declares that this content is wrong.
     pub fn spoil() {
-        CURRENT.with_borrow(|shared| shared.iter().for_each(|shared| shared.is_spoilt.store(true, Ordering::Relaxed)));
+        CURRENT.with_borrow(|memo| memo.iter().for_each(|memo| memo.shared.is_spoilt.store(true, Ordering::Relaxed)));
     }
 
     /// Tells the watchdog that a call makes progress. One call can replay all that a program has done in an earlier run.

@@ -36,7 +36,7 @@ use self::budget::{CostEstimate, WorkBudget};
 use self::keys::{BinaryMessageShapes, PointKeyTrie, begins_with, is_merged};
 use self::periodic::PeriodicRequests;
 use self::schedule::SuiteSchedule;
-pub use self::variant::{NEEDS_FINAL_PASS, calm_case};
+pub use self::variant::{NEEDS_WHOLE_RUN, calm_case};
 use self::variant::{PlannedInjection, TargetedFault, VariantKind, subject};
 pub(crate) use self::variant::{RunObservations, Variant};
 use crate::run::boots;
@@ -267,6 +267,9 @@ impl<'a> Sweep<'a> {
             self.budget.settle(&aim.payer(), *quote, work, is_repetition);
         } else if aim.is_brief {
             self.schedule.charge_cheap(work);
+            if outcome.reached.contains_key(NEEDS_WHOLE_RUN) {
+                self.schedule.follow_up(subject(key, at), TargetedFault { is_brief: false, ..aim.clone() });
+            }
         } else {
             self.schedule.charge_costly(work);
         }

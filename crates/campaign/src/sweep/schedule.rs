@@ -2,7 +2,7 @@
 //!
 //! A cheap variant costs about one test. A restart, a pass after the heal or a fresh seed costs whole passes, and must not hold the others up.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 /// The costly runs get one part of the work for this many parts of the cheap ones.
 const CHEAP_PARTS: u64 = 3;
@@ -14,10 +14,14 @@ const CHEAPEST_ONE_IN: u64 = 16;
 const BATCH_MIN: usize = (CHEAP_PARTS * CHEAPEST_ONE_IN) as usize;
 const BATCH_MAX: usize = 192;
 
+/// The requests whose variants run again as whole ones. A framework that keeps one connection for all its tests is stuck after each fault.
+const FOLLOW_UPS_MAX: usize = 16;
+
 /// The faults that are not planned yet, each kind in its order.
 pub(super) struct SuiteSchedule<T> {
     cheap: VecDeque<T>,
     costly: VecDeque<T>,
+    followed_up: BTreeSet<u64>,
     /// The first round has this many of the cheap faults, and this many cheap ones have run.
     first_round: usize,
     ended: usize,
@@ -42,6 +46,7 @@ impl<T> SuiteSchedule<T> {
             first_round: first.len(),
             cheap: first.into_iter().chain(further).collect(),
             costly: costly.into(),
+            followed_up: BTreeSet::new(),
             ended: 0,
             pass_work: pass_work.max(CHEAPEST_ONE_IN),
             cheap_work: 0,
@@ -61,6 +66,13 @@ impl<T> SuiteSchedule<T> {
     pub(super) fn charge_cheap(&mut self, work: u64) {
         self.ended += 1;
         self.cheap_work += work.max(self.pass_work / CHEAPEST_ONE_IN);
+    }
+
+    /// Adds the whole run of a doubtful variant, unless its request has had one. The first of them goes first, and each further one later.
+    pub(super) fn follow_up(&mut self, request: u64, fault: T) {
+        if self.followed_up.len() < FOLLOW_UPS_MAX && self.followed_up.insert(request) {
+            self.costly.insert(self.costly.len().min(self.followed_up.len() - 1), fault);
+        }
     }
 
     pub(super) fn charge_costly(&mut self, work: u64) {

@@ -15,8 +15,8 @@ const TAIL_MS: u64 = 6_000;
 /// The seeds among which the calm run looks for one that shares its warm-up.
 const CALM_TRIES: u64 = 64;
 
-/// The label of a brief variant after whose fault a service has not worked again.
-pub const NEEDS_FINAL_PASS: &str = "suite_needs_final_pass";
+/// The label of a brief variant that has ended before its programs worked again. Only the whole run tells whether they ever do.
+pub const NEEDS_WHOLE_RUN: &str = "suite_needs_whole_run";
 
 /// A run of the sweep.
 pub(crate) struct Variant {
@@ -152,10 +152,9 @@ impl Variant {
     }
 
     /// Gives it a whole tail if its early heal may be the cause of this outcome, and says whether it must run again. A check can need a
-    /// file that the workload writes after ten seconds. A [doubt about the recovery](NEEDS_FINAL_PASS) counts too.
+    /// file that the workload writes after ten seconds.
     pub(crate) fn lengthen(&mut self, outcome: &Outcome) -> bool {
         let is_doubtful = outcome.end != End::Passed && outcome.plan_time(outcome.time) >= self.case.plan.heal.at_ns;
-        let is_doubtful = is_doubtful || outcome.reached.contains_key(NEEDS_FINAL_PASS);
         let VariantKind::Strike(strike) = &mut self.role else { return false };
         strike.whole.take_if(|_| is_doubtful).map(|whole| (self.case, strike.item) = whole).is_some()
     }

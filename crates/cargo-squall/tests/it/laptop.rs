@@ -49,6 +49,33 @@ fn option_finds_the_programs_of_the_project_before_those_of_the_machine() {
 }
 
 #[test]
+fn suite_finds_cargo_and_its_toolchain_also_behind_a_shell() {
+    let folder = with_tests("cargo", "");
+    folder.write("rustup", "#!/bin/sh\necho toolchain in $RUSTUP_HOME, crates in $CARGO_HOME.");
+    folder.run("mkdir ../tools-$$; chmod +x rustup; mv rustup ../tools-$$; ln -s rustup ../tools-$$/cargo; echo ../tools-$$ > tools").shows(0, "");
+    let shell = "export PATH=$(realpath $(cat tools)):$PATH CARGO_HOME=/crates HOME=/home/u; unset RUSTUP_HOME";
+    let found = "toolchain in /home/u/.rustup, crates in /crates.";
+    for suite in ["cargo test", "sh -c \"true;cargo test\""] {
+        folder.run(&format!("{shell}; {RUN} --suite '{suite}'")).shows(0, found);
+    }
+    folder.run(&format!("{shell}; touch Cargo.toml; {RUN}; rm -r $(cat tools)")).shows(0, found);
+}
+
+#[test]
+fn file_within_node_modules_sees_the_other_packages() {
+    let folder = Folder::with("nodes.app = { command = ['sh', 'node_modules/tool/cli'], ready = 'started' }");
+    folder.run("mkdir -p node_modules/tool node_modules/helper; echo started > node_modules/helper/word").shows(0, "");
+    folder.write("node_modules/tool/cli", "cat node_modules/helper/word || exit 1; exec sleep infinity");
+    folder.run(RUN).shows(0, "all properties hold");
+}
+
+#[test]
+fn unreadable_results_get_a_warning() {
+    let folder = with_tests("echo '<testsuite><testcase name=\"a\"></testsuite>' > /tmp/report.xml", "");
+    folder.run(RUN).shows(0, "warning: the suite's JUnit XML is unreadable");
+}
+
+#[test]
 fn suite_may_name_more_files_than_fit_into_copies() {
     let folder = with_tests("", "");
     folder.run("mkdir many; cd many; touch $(seq 1100)").shows(0, "");

@@ -115,6 +115,49 @@ fn retry_within_the_test_process_is_an_incident_that_names_its_test() {
 }
 
 #[test]
+fn variants_end_early_and_alike_without_snapshots_and_on_two_jobs() {
+    let tests = format!("({DEPOSIT}); first=$?; ({DEPOSIT}) && exit $first");
+    let folder = with_suite("db1", &tests, "faults.only = ['session_reset', 'clog']");
+    let sweep = |command: &str| {
+        folder.run(&format!("{command} --seeds 1 --sweep --json out.json")).shows(0, " ended early), 0 undecided");
+        serde_json::from_str::<serde_json::Value>(&folder.run("cat out.json").text).unwrap()["scenarios"][0]["sweep"]
+            .take()
+    };
+    let usual = sweep(FUZZ);
+    assert_eq!(usual["first_round"]["tried"], usual["first_round"]["known"]);
+    assert_eq!(sweep("SIM_SNAPSHOT_MIB=0 squall fuzz s.toml --base 1 --jobs 2"), usual);
+}
+
+/// A test of a protocol that Squall cannot decode.
+const GREETS: &str = r"exec 3<> /dev/tcp/$server; printf 'hello there\r\n\r\n' >&3; read -r _ <&3";
+
+#[test]
+fn runner_that_prints_its_results_at_its_end_blames_no_test_for_a_broken_connection() {
+    let tests = tap(&[("first", GREETS), ("second", GREETS), ("third", GREETS)]);
+    let tests = format!("results=$({tests}); code=$?; echo \"$results\"; exit $code");
+    assert_correct(&tests, "faults.only = ['session_reset']", " told of the fault");
+}
+
+#[test]
+fn tests_that_overlap_share_their_requests() {
+    let tests = format!(
+        "for n in 1 2 3; do ({DEPOSIT}) & ids[n]=$!; done
+        for n in 1 2 3; do wait ${{ids[n]}} && echo ok $n || {{ echo not ok $n; code=1; }}; done; exit $code"
+    );
+    assert_correct(&tests, "faults.only = ['session_reset']", ", 0 undecided");
+}
+
+#[test]
+fn process_that_never_connects_again_gets_a_whole_run_and_an_incident() {
+    let test = format!("[ ! -e /tmp/$$ ] && {{ ({GREETS}) || ! touch /tmp/$$; }}");
+    let tests = tap(&["a", "b", "c", "d", "e"].map(|name| (name, test.as_str())));
+    let folder = with_suite("db1", &format!("rm -f /tmp/$$\n{tests}"), "faults.only = ['session_reset']");
+    folder
+        .run(&format!("{FUZZ} --seeds 1 --sweep"))
+        .shows(0, "never reached a server again after `a request \"hello there\"`");
+}
+
+#[test]
 fn flaky_test_is_named_and_judges_nothing() {
     let flaky = "(ask POST /accounts/n 201); ask PUT /accounts/n 200; ask GET /accounts/n 200; [ $reason != 2 ]";
     assert_correct(&tap(&[("plain", DEPOSIT), ("second time", flaky)]), "", "the test \"second time\" is flaky");

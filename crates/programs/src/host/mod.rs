@@ -371,6 +371,7 @@ impl Hosted {
             is_healed: is_healed(io),
             remains,
             has_input: hosted.supervision.as_ref().is_some_and(|it| it.supervisor.gives_input()),
+            pauses_after_print: hosted.supervision.as_ref().is_some_and(|it| it.supervisor.needs_lines_at_once()),
             traces_calls: hosted.listener.as_ref().is_some_and(|listener| listener.traces_calls),
             has_full_vdso: io.find_knob(sim::FULL_VDSO) == Some(1),
             corrections: choices::corrections(io),

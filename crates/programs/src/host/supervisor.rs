@@ -28,6 +28,11 @@ pub trait Supervisor: Send + Sync {
         false
     }
 
+    /// Whether it must see each line before the program goes on.
+    fn needs_lines_at_once(&self) -> bool {
+        false
+    }
+
     /// Whether its connections show that clients reach the nodes. Those of a set-up would hide a script with the wrong port.
     fn counts_contacts(&self) -> bool {
         true

@@ -61,11 +61,9 @@ impl BootRunner {
             }
             position.find_spin(message).map_or(Ok(()), Err)?;
             self.age = Memo::is_search().then(Stopwatch::start);
-            let (process, replayed) = catch_up(position, self.nursery, answer).inspect_err(|_| Memo::spoil())?;
+            let (process, is_long) = catch_up(position, self.nursery, answer).inspect_err(|_| Memo::spoil())?;
             self.process = Some(process.with_memory_limit(self.memory_limit));
-            wants_snapshot |= self
-                .age
-                .is_some_and(|age| replayed >= REPLAY_MIN || (replayed > 0 && age.elapsed() >= REPLAY_TIME_MIN));
+            wants_snapshot |= self.age.is_some() && is_long;
         }
         let process = self.process.as_mut().expect("only a recorded path needs no process");
         if let Some(position) = self.position.as_ref().filter(|_| wants_snapshot) {
@@ -78,26 +76,28 @@ impl BootRunner {
             // Our snapshots may have called the OOM killer, or raised the measured memory. So the run repeats without them.
             None => Memo::spoil(),
         })?;
-        self.position.take_if(|position| !position.record(message, answer));
+        self.position.take_if(|position| !Memo::records() || !position.record(message, answer));
         Ok(())
     }
 }
 
-/// Returns a process that has had all messages so far, and the number of those that it had to replay.
+/// Returns a process that has had all messages so far, and whether their replay was worth a snapshot.
 fn catch_up(
     position: &mut RecordingCursor,
     nursery: &'static Nursery,
     answer: &mut Vec<u8>,
-) -> Result<(Process, usize), Ended> {
+) -> Result<(Process, bool), Ended> {
     let (process, missed) = position.resume();
     let mut process = process.unwrap_or_else(|| boot(nursery));
+    // A snapshot saves only the replay. The forks of PostgreSQL alone can take as long as the bound.
+    let started = Stopwatch::start();
     for exchange in missed.iter().rev() {
         process.exchange(&exchange.message, answer)?;
         check(answer, &exchange.answer);
         Memo::show_progress();
         campaign::internal::halt_if_abandoned();
     }
-    Ok((process, missed.len()))
+    Ok((process, missed.len() >= REPLAY_MIN || started.elapsed() >= REPLAY_TIME_MIN))
 }
 
 fn boot(nursery: &'static Nursery) -> Process {

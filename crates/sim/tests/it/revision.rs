@@ -1,7 +1,7 @@
 //! The revision of the rules that the knobs of a case select.
 
 use sim::internal::Revision;
-use sim::internal::knobs::{RECOVERY_RULES, VERDICT_RULES};
+use sim::internal::knobs::{RECOVERY_RULES, RULES, VERDICT_RULES};
 
 use super::rig::calm;
 
@@ -21,6 +21,8 @@ fn revision_counts_only_on_top_of_the_earlier_ones() {
         (vec![(VERDICT_RULES, 1)], Revision::Verdicts),
         (vec![(VERDICT_RULES, 1), (RECOVERY_RULES, 0)], Revision::Verdicts),
         (vec![(VERDICT_RULES, 1), (RECOVERY_RULES, 1)], Revision::Recovery),
+        (vec![(VERDICT_RULES, 1), (RECOVERY_RULES, 1), (RULES, 1)], Revision::Controls),
+        (vec![(VERDICT_RULES, 1), (RECOVERY_RULES, 1), (RULES, 2)], Revision::Traffic),
     ] {
         assert_eq!(revision_of(knobs.clone()), expected, "{knobs:?}");
     }

@@ -151,6 +151,9 @@ pub struct Kernel {
     pub scheduler: Option<Scheduler>,
     /// Whether the engine has asked for a description of the threads.
     pub is_asked: bool,
+    /// See [`Boot::pauses_after_print`], and whether this step has printed something.
+    pauses_after_print: bool,
+    has_printed: bool,
     /// Whether no thread may run.
     pub is_suspended: bool,
     /// Whether it waits for its restart after the kill of a child.
@@ -242,6 +245,8 @@ impl Kernel {
             order,
             scheduler: boot.schedule.map(|schedule| Scheduler::new(schedule, boot.seed)),
             is_asked: false,
+            pauses_after_print: boot.pauses_after_print,
+            has_printed: false,
             is_suspended: false,
             may_hang: false,
             holds: Vec::new(),
@@ -346,7 +351,9 @@ impl Kernel {
     /// Lets the timers expire. Returns whether the engine must catch up. After a change of a shared volume, another node may come first.
     pub fn is_ahead(&mut self) -> bool {
         self.expire();
-        self.machine.base.now() - self.stepped_ns > AHEAD_MAX_NS || self.machine.files.replicas.has_changed
+        self.machine.base.now() - self.stepped_ns > AHEAD_MAX_NS
+            || self.machine.files.replicas.has_changed
+            || (self.pauses_after_print && self.has_printed)
     }
 
     pub fn spend(&mut self, time_ns: u64) {
@@ -468,6 +475,7 @@ impl Kernel {
         if let Some((_, copy)) = self.copied.as_mut().filter(|(thread, _)| *thread == self.process.threads.running()) {
             copy.extend_from_slice(&text);
         }
+        self.has_printed = true;
         self.output(match job {
             Some(job) => Output::Job(job, JobOutput::Print(stream, text)),
             None => Output::Print(stream, text),
@@ -480,6 +488,7 @@ impl Kernel {
         let has_ended = matches!(last, Some(Output::Panicked(_) | Output::Exited { .. } | Output::Killed { .. }));
         let end = self.machine.base.outputs.pop_if(|_| has_ended);
         self.end_uses();
+        self.has_printed = false;
         let machine = &mut self.machine;
         machine.files.describe_all(&mut machine.base);
         machine.files.replicas.has_changed = false;

@@ -48,7 +48,8 @@ pub(crate) struct Evidence<'a> {
     passed_on: Vec<usize>,
     /// Whether an earlier pass has such an error or a failed test.
     is_spoiled: bool,
-    first_failure: usize,
+    /// The positions of its failed tests.
+    failures: Vec<usize>,
 }
 
 impl<'a> Evidence<'a> {
@@ -61,9 +62,9 @@ impl<'a> Evidence<'a> {
             (broken, passed_on)
         };
         let is_spoiled = passes[..at].iter().any(|it| it.failed_tests().next().is_some() || !errors(it).1.is_empty());
-        let first_failure = passes[at].failed_tests().next().map_or(usize::MAX, |(position, _)| position);
+        let failures = passes[at].failed_tests().map(|(position, _)| position).collect();
         let (broken, passed_on) = errors(&passes[at]);
-        Evidence { passes, at, baseline, broken, passed_on, is_spoiled, first_failure }
+        Evidence { passes, at, baseline, broken, passed_on, is_spoiled, failures }
     }
 
     /// Whether a request since the result before this test has broken, or the test has waited for a fault to end.
@@ -103,7 +104,7 @@ impl<'a> Evidence<'a> {
             return Err(Excuse::Undecoded);
         }
         let has_leftovers = self.is_spoiled
-            || self.first_failure < test.first_overlapping
+            || self.failures[0] < if broken.is_empty() { position } else { test.first_overlapping }
             || self.passed_on.first().is_some_and(|first| *first < own.start);
         let breakage = match (broken, last) {
             ([], Some(last)) if !has_leftovers => self.breakage(std::slice::from_ref(last), test, false),
@@ -117,15 +118,23 @@ impl<'a> Evidence<'a> {
         let later = pass.exchanges[last + 1..test.exchanges.end].iter();
         let later = later.filter(|it| !it.is_handshake && it.name != CONNECTION);
         // Among shared requests, a later one with the same text probably belongs to the next test.
-        let position = pass.positions[&test.name];
-        let is_shared = test.name.is_none() || test.first_overlapping < pass.last_overlapping(position);
-        let later = later.take(if is_shared { 1 } else { usize::MAX });
+        let group = test.first_overlapping..pass.last_overlapping(pass.positions[&test.name]) + 1;
+        let is_shared = test.name.is_none() || group.len() > 1;
+        let is_sent_twice = self
+            .baseline
+            .first
+            .exchanges
+            .get(last..last + 2)
+            .is_some_and(|usual| usual.iter().all(|it| it.name == pass.exchanges[last].name));
+        // Beside another failed test, the retry may be that test's, and this one may only have met its leftovers.
+        let is_alone = within(&self.failures, &group).len() == 1;
+        let later = later.take(if is_shared { usize::from(is_alone && !is_sent_twice) } else { usize::MAX });
         let mut requests = broken.iter().map(|it| &pass.exchanges[*it]);
         Some(Breakage {
             first,
             last,
             is_own,
-            may_write: requests.clone().any(|it| it.is_write || it.name == UNDECODED),
+            may_write: requests.clone().any(|it| it.may_write()),
             is_retried: requests.any(|one| one.name != CONNECTION && later.clone().any(|it| one.is_repeated_by(it))),
         })
     }
@@ -203,7 +212,10 @@ mod tests {
             (HTTP, "POST/a=200 GET/a=200 ok PUT/b=500 GET/b=200 FAIL", "suspect"),
             (HTTP, "POST/a=reset +2 POST/a=200 GET/a=200 FAIL", "suspect, own write, retried"),
             (HTTP, "POST/a=503 FAIL PUT/b=500 GET/b=404 FAIL", "suspect, leftovers"),
+            (HTTP, "POST/a=200 GET/a=404 FAIL &FAIL", "suspect, leftovers"),
             (REDIS, "INCR=reset FAIL", told),
+            (REDIS, "INCR=reset INCR=done GET=done ok &FAIL", "suspect, own write, retried"),
+            (REDIS, "INCR=reset INCR=done GET=done FAIL &FAIL", "suspect, own write"),
             (REDIS, "INCR=reset INCR=LOADING FAIL", told),
             (REDIS, "INCR=reset +2 INCR=done GET=done FAIL", "suspect, own write, retried"),
             (REDIS, "INCR=reset INCR=error FAIL", "suspect, own write, retried"),

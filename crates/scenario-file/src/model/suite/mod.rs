@@ -22,8 +22,10 @@ use std::time::Duration;
 
 use sim::NodeId;
 use sim::internal::Revision;
+use sim::internal::sweep::Purpose;
 
 use self::baseline::Baseline;
+use self::traffic::CallKind;
 use super::command::Command;
 
 /// The most passes that a seed begins before the heal.
@@ -55,9 +57,9 @@ pub(crate) struct Suite {
 pub(crate) struct Trials {
     /// The pass of the calm run. It has further passes only if a test has failed in it.
     pub(crate) calm: SharedTrial<Baseline>,
-    /// The same pass, and those after it.
+    /// The same pass, and those after it. A scenario without a calm run has the passes of `squall run` in both.
     pub(crate) repeated: SharedTrial<Baseline>,
-    /// The passes of `squall run`, which the cases of commit 605ddbae use.
+    /// The passes for the cases of commit 605ddbae.
     pub(crate) rehearsed: SharedTrial<Baseline>,
     /// The passes for the cases of commit 2b1b3309.
     pub(crate) released: SharedTrial<released::Baseline>,
@@ -139,6 +141,11 @@ impl Suite {
 }
 
 impl Trials {
+    /// Returns the place for the passes of `squall run` by these rules.
+    pub(crate) fn of_rehearsal(&self, revision: Revision) -> &SharedTrial<Baseline> {
+        if revision.ends_variants_by_traffic() { &self.repeated } else { &self.rehearsed }
+    }
+
     /// Returns the pace of the suite by these rules, or else by earlier ones.
     pub(crate) fn pace(&self, revision: Revision) -> Option<Pace> {
         let calm = self.calm.passed().filter(|_| revision.ends_variants_by_traffic());
@@ -219,6 +226,10 @@ impl Exchange {
     pub(crate) fn is_repeated_by(&self, later: &Exchange) -> bool {
         let is_same = self.name == CONNECTION || (&later.text, later.body) == (&self.text, self.body);
         later.port == self.port && is_same && later.has_response()
+    }
+
+    fn may_write(&self) -> bool {
+        self.is_write || (self.name == UNDECODED && CallKind::of(&self.text, Purpose::Other, false) != CallKind::Read)
     }
 
     fn is_read(&self) -> bool {

@@ -1,6 +1,7 @@
 //! The requests of the suite and of the services in a first pass, by the names of their points. So all protocols count, also undecoded ones.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use sim::internal::sweep::Purpose;
 use sim::{NodeId, Time};
@@ -10,12 +11,16 @@ use super::pass::Pass;
 /// A request that the suite sends in nine of ten tests belongs to a shared fixture, if there are at least this many tests.
 const FIXTURE_TESTS_MIN: usize = 5;
 
+/// The commands that read in MongoDB, MySQL and memcached. A wrong guess costs a finding, and never causes one.
+const READS: [&str; 6] = ["find", "select", "get", "count", "aggregate", "distinct"];
+
 /// A request of the suite, or of a service to one of its dependencies.
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
     /// The hash of its name.
     pub(crate) name: u64,
     pub(crate) kind: CallKind,
+    pub(crate) is_decoded: bool,
     pub(crate) caller: NodeId,
     pub(crate) callee: NodeId,
     pub(crate) connection: u64,
@@ -29,13 +34,27 @@ pub(crate) struct Call {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum CallKind {
     Write,
-    Other,
-    Undecoded,
+    Read,
+    /// No decoder or first word tells which of these it is.
+    Unknown,
     /// A handshake or a rollback. Both precede each retry, so they do not tell what a program is doing.
     Routine,
     /// It creates or alters a table or an index, or drops one.
     Create,
     Drop,
+}
+
+/// What a program sends after a disturbed request.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Course {
+    /// The same request.
+    Repeats,
+    /// The request that follows in the calm run, as if nothing had happened.
+    GoesOn,
+    /// Later requests of the calm run, so it has given up.
+    SkipsAhead,
+    /// Earlier ones, as in the retry of a whole transaction, or others.
+    Unknown,
 }
 
 /// What the pass without faults has sent.
@@ -57,8 +76,10 @@ impl CallKind {
             _ if words.starts_with("rollback") => CallKind::Routine,
             Purpose::Handshake => CallKind::Routine,
             Purpose::Write => CallKind::Write,
-            Purpose::Other if is_decoded => CallKind::Other,
-            Purpose::Other => CallKind::Undecoded,
+            Purpose::Other if is_decoded || words.split([' ', '"']).next().is_some_and(|it| READS.contains(&it)) => {
+                CallKind::Read
+            }
+            Purpose::Other => CallKind::Unknown,
         }
     }
 }
@@ -68,17 +89,15 @@ impl CalmTraffic {
         let (handshakes, fixtures) = (handshakes(calls), fixtures(calls, pass));
         // A fixture with the scope of the session runs within the first test.
         let has_first_test = pass.tests.len() >= FIXTURE_TESTS_MIN && pass.last_overlapping(0) == 0;
-        // A migration also reads the schema, and notes its progress in a table.
-        let mut migrating = BTreeSet::new();
-        let mut is_setup = Vec::from_iter(calls.iter().rev().map(|call| {
-            migrating.extend((call.kind == CallKind::Create).then_some((call.connection, call.tests)));
-            migrating.contains(&(call.connection, call.tests))
+        let migrations = migrations(calls);
+        let is_setup = |call: &Call| {
+            migrations.contains(&(call.connection, call.tests, call.name))
                 || call.kind == CallKind::Drop
                 || (has_first_test && call.tests == 0)
                 || handshakes.contains(&call.name)
                 || fixtures.contains(&call.name)
-        }));
-        is_setup.reverse();
+        };
+        let is_setup = calls.iter().map(is_setup).collect();
         CalmTraffic { calls: calls.to_vec(), is_setup, handshakes }
     }
 
@@ -99,36 +118,49 @@ impl CalmTraffic {
         later.any(|it| (it.caller, it.callee) == (struck.caller, struck.callee))
     }
 
-    /// Tells whether the suite has given up after a broken call, and has gone on with later work. Returns none while that is open.
+    /// Tells what the suite has done after a disturbed call. Returns none while that is open.
     ///
     /// `calls` are those of the run, and the first `before` of them have preceded the fault.
-    pub(crate) fn has_skipped_ahead(&self, calls: &[Call], broken: usize, before: usize) -> Option<bool> {
-        let Call { caller, name, .. } = calls[broken];
+    pub(crate) fn course(&self, calls: &[Call], disturbed: usize, before: usize) -> Option<Course> {
+        let Call { caller, name, .. } = calls[disturbed];
         let names = |calls: &[Call]| {
             Vec::from_iter(calls.iter().filter(|it| it.caller == caller && self.counts(it)).map(|it| it.name))
         };
         let (calm, earlier, mut since) = (names(&self.calls), names(&calls[..before]), names(&calls[before..]));
         if !calm.starts_with(&earlier) {
-            return Some(false);
+            return Some(Course::Unknown);
         }
         // The handler of an error can send what no calm run has.
         since.retain(|name| calm.contains(name));
-        skips_ahead(&calm, earlier.len(), name, &since)
+        course(&calm, earlier.len(), name, &since)
     }
 }
 
-/// Compares the requests `since` a broken one with the calm ones, of which the one at the position `next` was due.
-fn skips_ahead(calm: &[u64], next: usize, broken: u64, since: &[u64]) -> Option<bool> {
-    let first = since.first()?;
-    if *first == broken || calm.get(next) == Some(first) {
-        return Some(false);
+/// Compares the requests `since` a disturbed one with the calm ones, of which the one at the position `next` was due.
+fn course(calm: &[u64], next: usize, disturbed: u64, since: &[u64]) -> Option<Course> {
+    match since.first()? {
+        first if *first == disturbed => return Some(Course::Repeats),
+        first if calm.get(next) == Some(first) => return Some(Course::GoesOn),
+        _ => {}
     }
     // Tests begin alike, so the start of the next one looks like a retry of this one until they differ.
-    let matches = |starts: std::ops::Range<usize>| starts.into_iter().any(|start| calm[start..].starts_with(since));
+    let matches = |mut starts: Range<usize>| starts.any(|start| calm[start..].starts_with(since));
     match (matches(0..next), matches(next..calm.len())) {
         (true, true) => None,
-        (_, is_ahead) => Some(is_ahead),
+        (false, true) => Some(Course::SkipsAhead),
+        (_, false) => Some(Course::Unknown),
     }
+}
+
+/// Returns the requests up to the last change of a schema, each with its connection and its test. A migration also reads the schema, and
+/// notes each of its steps in a table.
+fn migrations(calls: &[Call]) -> BTreeSet<(u64, usize, u64)> {
+    let mut migrating = BTreeSet::new();
+    let is_migration = |call: &&Call| {
+        migrating.extend((call.kind == CallKind::Create).then_some((call.connection, call.tests)));
+        migrating.contains(&(call.connection, call.tests))
+    };
+    calls.iter().rev().filter(is_migration).map(|call| (call.connection, call.tests, call.name)).collect()
 }
 
 /// Returns the undecoded requests that always have the same place at the start of a connection, and that further requests follow.
@@ -137,7 +169,7 @@ fn handshakes(calls: &[Call]) -> BTreeSet<u64> {
     calls.iter().for_each(|call| connections.entry(call.connection).or_default().push(call));
     let mut places = BTreeMap::<_, Vec<_>>::new();
     for own in connections.values() {
-        for (place, call) in own.iter().enumerate().filter(|(_, call)| call.kind == CallKind::Undecoded) {
+        for (place, call) in own.iter().enumerate().filter(|(_, call)| !call.is_decoded) {
             places.entry(call.name).or_default().push((place, place + 1 < own.len()));
         }
     }
@@ -175,6 +207,7 @@ mod tests {
                 let call = Call {
                     name: content_hash(name),
                     kind: CallKind::of(&format!("\"{name}\""), Purpose::Other, false),
+                    is_decoded: false,
                     caller: NodeId::client(1),
                     callee: NodeId::node(1),
                     connection: connection.parse().unwrap(),
@@ -194,7 +227,7 @@ mod tests {
             ("hello find insert 2:hello 2:find 2:update", "find insert find update"),
             ("hello login a 2:hello 2:login 2:b 2:a", "a b a"),
             ("1:get 2:get 3:set", "get get set"),
-            ("hello version CREATE note CREATE 2:hello 2:insert 2:DROP", "insert"),
+            ("hello version CREATE note CREATE note a 2:hello 2:insert 2:DROP", "a insert"),
             ("hello seed clear a | a clear b | clear c | clear a | clear d", "a b c a d"),
         ] {
             let (names, calls): (Vec<_>, Vec<_>) = calls(text).into_iter().unzip();
@@ -206,19 +239,19 @@ mod tests {
     }
 
     #[test]
-    fn program_has_noticed_a_fault_only_if_it_skips_to_later_requests() {
+    fn course_after_a_fault_follows_from_the_calm_requests() {
         let names = |text: &str| Vec::from_iter(text.split_whitespace().map(content_hash));
         let calm = names("clear user order stock check clear user cancel check");
         for (since, expected) in [
             ("", None),
-            ("order", Some(false)),
-            ("stock", Some(false)),
+            ("order", Some(Course::Repeats)),
+            ("stock", Some(Course::GoesOn)),
             ("clear user", None),
-            ("clear user order", Some(false)),
-            ("clear user cancel", Some(true)),
-            ("clear check", Some(false)),
+            ("clear user order", Some(Course::Unknown)),
+            ("clear user cancel", Some(Course::SkipsAhead)),
+            ("clear check", Some(Course::Unknown)),
         ] {
-            assert_eq!(skips_ahead(&calm, 3, content_hash("order"), &names(since)), expected, "{since}");
+            assert_eq!(course(&calm, 3, content_hash("order"), &names(since)), expected, "{since}");
         }
     }
 }

@@ -4,7 +4,7 @@
 
 use campaign::internal::Excuse;
 
-use self::ControlResult::{FailedAlike, FailedOtherwise, Missing, Passed};
+use self::ControlResult::{FailedAlike, FailedOtherwise, Missing, Passed, Unrepeated};
 use super::evidence::Breakage;
 
 /// What a broken connection destroys.
@@ -40,6 +40,8 @@ pub(crate) enum ControlResult {
     Passed,
     FailedAlike,
     FailedOtherwise,
+    /// The earlier tests have not failed as they did, so the run has other leftovers.
+    Unrepeated,
     Missing,
 }
 
@@ -49,9 +51,12 @@ pub(crate) struct Circumstances {
     /// Whether an earlier test has failed or has ignored an error, and may have left data behind.
     pub(crate) has_leftovers: bool,
     pub(crate) breakage: Option<Breakage>,
+    /// What its broken request has lost, if that is known.
+    pub(crate) loss: Option<Loss>,
     /// Whether a stock database has restarted whose settings allow it to lose data.
     pub(crate) may_lose_data: bool,
-    /// Whether anything could have hidden a fault from the suite: a service of the project, or a restart.
+    /// Whether anything could have hidden a fault from the suite: a service of the project or a restart, unless the only fault
+    /// has struck the suite's own request.
     pub(crate) may_hide_fault: bool,
     /// Whether the test was slower than usual, or a clock has jumped.
     pub(crate) has_moved_time: bool,
@@ -70,21 +75,21 @@ pub(crate) fn decide(seen: Circumstances, run: &mut dyn FnMut(Control) -> Contro
     if seen.has_leftovers {
         rule_out_leftovers(run)?;
     }
-    let proof = seen.breakage.map_or(Ok(Proof::HiddenByServer), |breakage| trace_breakage(breakage, run))?;
+    let proof = seen.breakage.map_or(Ok(Proof::HiddenByServer), |breakage| trace_breakage(breakage, seen.loss, run))?;
     match if seen.may_lose_data { run(Control::KeptData) } else { FailedAlike } {
         FailedAlike => {}
         Passed | FailedOtherwise => return Err(Excuse::Loss),
-        Missing => return Err(Excuse::Unproven),
+        Unrepeated | Missing => return Err(Excuse::Unproven),
     }
     match run(Control::OnlyTime) {
         Passed if proof == Proof::HiddenByClient || seen.may_hide_fault => {}
-        Passed | Missing => return Err(Excuse::Unproven),
+        Passed | Unrepeated | Missing => return Err(Excuse::Unproven),
         FailedAlike | FailedOtherwise => return Err(if seen.has_moved_time { Excuse::Time } else { Excuse::Flaky }),
     }
     match run(Control::Repetition) {
         Passed => Ok(proof),
         FailedAlike | FailedOtherwise => Err(Excuse::Flaky),
-        Missing => Err(Excuse::Unproven),
+        Unrepeated | Missing => Err(Excuse::Unproven),
     }
 }
 
@@ -93,7 +98,7 @@ fn rule_out_leftovers(run: &mut dyn FnMut(Control) -> ControlResult) -> Result<(
         FailedAlike => Err(Excuse::Leftovers),
         first => match [first, run(Control::EarlierBreaks(Loss::Request))] {
             [_, FailedAlike] => Err(Excuse::Leftovers),
-            [Passed, Passed | Missing] | [Missing, Passed] => Ok(()),
+            [Passed, Passed | Unrepeated] | [Unrepeated, Passed] => Ok(()),
             _ => Err(Excuse::Unproven),
         },
     }
@@ -101,9 +106,20 @@ fn rule_out_leftovers(run: &mut dyn FnMut(Control) -> ControlResult) -> Result<(
 
 /// A test that merely reports its broken connection fails whatever the server has got. If it passes with one loss and fails with the
 /// other, the code has hidden the error, and has repeated or lost a write.
-fn trace_breakage(breakage: Breakage, run: &mut dyn FnMut(Control) -> ControlResult) -> Result<Proof, Excuse> {
+fn trace_breakage(
+    breakage: Breakage,
+    known: Option<Loss>,
+    run: &mut dyn FnMut(Control) -> ControlResult,
+) -> Result<Proof, Excuse> {
     let Breakage { is_own, may_write, is_retried, .. } = breakage;
-    let results = (may_write || !is_own).then(|| LOSSES.map(|loss| run(Control::SameBreaks(loss))));
+    let results = (may_write || !is_own).then(|| {
+        let [first, second] = if known == Some(Loss::Response) { [Loss::Request, Loss::Response] } else { LOSSES };
+        match run(Control::SameBreaks(first)) {
+            // The run itself has failed with the other loss.
+            result if known.is_some() && result != Passed => [result, FailedAlike],
+            result => [result, run(Control::SameBreaks(second))],
+        }
+    });
     match results {
         Some([Passed, FailedAlike] | [FailedAlike, Passed]) if may_write => Ok(Proof::HiddenByClient),
         Some([Missing, _] | [_, Missing]) => Err(Excuse::Unproven),
@@ -114,7 +130,7 @@ fn trace_breakage(breakage: Breakage, run: &mut dyn FnMut(Control) -> ControlRes
         _ => match run(Control::Outage) {
             FailedOtherwise => Ok(Proof::HiddenByClient),
             FailedAlike => Err(Excuse::Told),
-            Passed | Missing => Err(Excuse::Unproven),
+            Passed | Unrepeated | Missing => Err(Excuse::Unproven),
         },
     }
 }
@@ -136,6 +152,7 @@ mod tests {
                 may_write,
                 is_retried,
             }),
+            loss: has("response").then_some(Loss::Response),
             may_lose_data: has("restart"),
             may_hide_fault: has("service") || has("restart"),
             has_moved_time: has("slow"),
@@ -144,10 +161,16 @@ mod tests {
         let verdict = decide(circumstances, &mut |control| {
             let (name, result) = results.next().unwrap_or_else(|| panic!("{seen}: one more run, {control:?}"));
             assert!(format!("{control:?}").starts_with(name), "{seen}: {control:?} in place of {name}");
-            [("ok", Passed), ("alike", FailedAlike), ("other", FailedOtherwise), ("none", Missing)]
-                .into_iter()
-                .find_map(|(word, value)| (word == result).then_some(value))
-                .unwrap()
+            [
+                ("ok", Passed),
+                ("alike", FailedAlike),
+                ("other", FailedOtherwise),
+                ("apart", Unrepeated),
+                ("none", Missing),
+            ]
+            .into_iter()
+            .find_map(|(word, value)| (word == result).then_some(value))
+            .unwrap()
         });
         assert_eq!(results.next(), None, "{seen}");
         verdict
@@ -173,6 +196,8 @@ mod tests {
             ("write retried", "Same=alike Same=ok OnlyTime=ok Repetition=ok", by_client),
             ("write", "Same=ok Same=alike OnlyTime=ok Repetition=ok", by_client),
             ("write", "Same=alike Same=alike", told),
+            ("write response", "SameBreaks(Request)=alike", told),
+            ("write response", "SameBreaks(Request)=ok Same=alike OnlyTime=ok Repetition=ok", by_client),
             ("write", "Same=ok Same=other", told),
             ("write retried", "Same=alike Same=none", unproven),
             // A retry that has lost its session.
@@ -189,8 +214,9 @@ mod tests {
             ("leftovers service", "Earlier=alike", leftovers),
             ("leftovers service", "Earlier=ok Earlier=alike", leftovers),
             ("leftovers service", "Earlier=ok Earlier=other", unproven),
-            ("leftovers service", "Earlier=none Earlier=none", unproven),
-            ("leftovers service", "Earlier=none Earlier=ok OnlyTime=ok Repetition=ok", by_server),
+            ("leftovers service", "Earlier=apart Earlier=apart", unproven),
+            ("leftovers service", "Earlier=none Earlier=ok", unproven),
+            ("leftovers service", "Earlier=apart Earlier=ok OnlyTime=ok Repetition=ok", by_server),
         ] {
             assert_eq!(verdict(seen, results), expected, "{seen}: {results}");
         }

@@ -10,7 +10,11 @@ use crate::model::suite::Exchange;
 use crate::model::suite::baseline::Baseline;
 use crate::model::suite::evidence::succeeds_later;
 use crate::model::suite::pass::{Pass, Test};
-use crate::model::suite::traffic::CallKind;
+use crate::model::suite::traffic::{CallKind, Course};
+use crate::model::suite::verdict::Loss;
+
+/// After this many calls that could be a retry as well as the next test, the variant waits for its results.
+const AMBIGUOUS_MAX: usize = 64;
 
 /// Watches the first pass of a variant after its last fault.
 #[derive(Default)]
@@ -20,6 +24,9 @@ pub(super) struct VariantWatch {
     has_noticed: Option<bool>,
     /// The numbers of requests and of tests with a result at the last look.
     seen: (usize, usize),
+    /// Whether the tests that the fault has reached have their results, and whether any test has failed since the fault.
+    has_results: bool,
+    has_failure: bool,
 }
 
 /// A variant after its last fault.
@@ -37,19 +44,29 @@ impl VariantWatch {
     /// Returns the reason for an end, once there is one.
     pub(super) fn look(&mut self, run: &Aftermath<'_>) -> Option<EarlyEnd> {
         let seen = (run.exchanges.len(), run.pass().tests.len());
-        if std::mem::replace(&mut self.seen, seen) == seen {
+        let before = std::mem::replace(&mut self.seen, seen);
+        if before == seen {
             return None;
-        } else if !run.has_own_code && run.has_lost_fixture() {
-            return Some(EarlyEnd::Judged);
+        } else if before.1 < seen.1 {
+            let is_failure = |test: &Test| test.error().is_some() && !run.baseline.is_flaky(test);
+            self.has_failure |= run.pass().tests[before.1.max(run.strike.tests)..].iter().any(is_failure);
+            self.has_results = self.has_results || run.last_reached_test().is_some_and(|last| seen.1 > last);
+        }
+        match run.idle_failures() {
+            // The runner repeats the error of a shared fixture for each later test.
+            Some(tests) if !run.has_own_code && tests.iter().all(is_of_fixture) => return Some(EarlyEnd::Judged),
+            Some(_) if run.log.is_brief => return Some(EarlyEnd::Doubtful),
+            _ => {}
         }
         self.works_again = self.works_again || run.works_again();
         if !self.works_again {
             return None;
         }
         self.has_noticed = self.has_noticed.or_else(|| run.has_noticed());
-        match (self.has_noticed == Some(true), run.has_results()) {
+        match (self.has_noticed == Some(true), self.has_results) {
             (true, false) => Some(EarlyEnd::Noticed),
-            (false, true) if run.may_show_later() => None,
+            // Until a test has failed, a later one may still miss a write that a service has acknowledged.
+            (false, true) if run.has_own_code && run.may_have_struck_write() && !self.has_failure => None,
             (_, has_results) => has_results.then_some(EarlyEnd::Judged),
         }
     }
@@ -60,7 +77,7 @@ impl VariantWatch {
         let had_chance = run.strike.call.is_none_or(|call| run.baseline.traffic.uses_route_again(call, run.suite));
         let is_killed = run.pass().end.as_ref().is_some_and(|end| end.is_killed);
         match run.has_own_code && (is_killed || (had_chance && !self.works_again && !run.works_again())) {
-            true => EarlyEnd::NeedsFinalPass,
+            true => EarlyEnd::Doubtful,
             false => EarlyEnd::Judged,
         }
     }
@@ -75,10 +92,13 @@ impl Aftermath<'_> {
         self.pass().began + exchange.ended
     }
 
-    /// The runner repeats the error of a shared fixture for each later test.
-    fn has_lost_fixture(&self) -> bool {
-        let is_lost = |test: &Test| test.exchanges.is_empty() && test.error().is_some_and(|it| it.is_of_fixture);
-        self.pass().tests[self.strike.tests..].last_chunk::<2>().is_some_and(|last| last.iter().all(is_lost))
+    /// Returns the last two tests, if both have failed since the fault without sending the requests that they usually send.
+    fn idle_failures(&self) -> Option<&[Test; 2]> {
+        let needs_server = |test| self.baseline.usual(test).is_some_and(|usual| !usual.exchanges.is_empty());
+        let last = self.pass().tests[self.strike.tests..].last_chunk()?;
+        last.iter()
+            .all(|test| test.error().is_some() && test.exchanges.is_empty() && needs_server(test))
+            .then_some(last)
     }
 
     /// Whether a new request of the suite has got its response since the end of the fault, and so has one on the disturbed route.
@@ -94,24 +114,32 @@ impl Aftermath<'_> {
 
     /// Returns none while the traffic does not tell.
     fn has_noticed(&self) -> Option<bool> {
-        let (Some(call), [_]) = (self.strike.call, &self.log.strikes[..]) else { return Some(false) };
-        let (broken, traffic) = (self.baseline.broken_requests(self.exchanges), &self.baseline.traffic);
-        let is_new =
-            |position: &usize| broken[*position] && self.time_of(&self.exchanges[*position]) >= self.strike.time;
-        match (0..broken.len()).find(is_new) {
-            Some(first) if self.baseline.is_http(&self.exchanges[first]) => {
-                Some(!succeeds_later(self.exchanges, first))
-            }
-            // The result costs no more than the rest of one test, and it also shows an error that the code has swallowed.
-            Some(_) if self.last_reached_test() == Some(self.strike.tests) => Some(false),
-            Some(_) => traffic.has_skipped_ahead(&self.log.calls, call, self.strike.calls),
-            // A program that sends nothing during a delay has only waited. A timeout would have let it go on, or try again.
-            None => {
-                let is_delay = self.strike.item.lasts_ns.is_some() && !is_restart(&self.strike.item);
-                let next = self.log.calls[self.strike.calls..].iter().find(|call| traffic.counts(call));
-                Some(is_delay && next.is_some_and(|call| self.log.is_quiet_since(call.time)))
-            }
+        let (Aftermath { log, strike, baseline, exchanges, .. }, traffic) = (self, &self.baseline.traffic);
+        let (Some(call), [_]) = (strike.call, &log.strikes[..]) else { return Some(false) };
+        let broken = baseline.broken_requests(exchanges);
+        let error = (0..broken.len()).find(|at| broken[*at] && self.time_of(&exchanges[*at]) >= strike.time);
+        if let Some(error) = error.filter(|at| baseline.is_http(&exchanges[*at])) {
+            return Some(!exchanges[error].is_write || !succeeds_later(exchanges, error));
         }
+        // A program that sends nothing during a delay has only waited. A timeout would have let it go on, or try again.
+        let is_delay = strike.item.lasts_ns.is_some() && !is_restart(&strike.item);
+        let next = log.calls[strike.calls..].iter().find(|call| traffic.counts(call));
+        if is_delay && error.is_none() && next.is_some_and(|call| log.is_quiet_since(call.time)) {
+            return Some(true);
+        }
+        // A prompt result costs no more than the rest of one test, and it also shows an error that the code has swallowed.
+        if log.strike_at_suite().is_none() || self.last_reached_test() == Some(strike.tests) {
+            return Some(false);
+        }
+        let at_limit = (log.calls.len() > strike.calls + AMBIGUOUS_MAX).then_some(Course::Unknown);
+        Some(match traffic.course(&log.calls, call, strike.calls).or(at_limit)? {
+            // A server that gets a read twice, or a write once, has suffered nothing.
+            Course::Repeats => log.calls[call].kind == CallKind::Read || (!is_delay && strike.loss == Loss::Request),
+            Course::GoesOn => false,
+            Course::SkipsAhead => true,
+            // A test that has timed out still sends its requests, between those of the next one.
+            Course::Unknown => is_delay,
+        })
     }
 
     /// Returns the position of the last test to which the disturbed request may belong, if the runner names its tests as they end.
@@ -120,14 +148,11 @@ impl Aftermath<'_> {
         calm.tests.get(self.strike.tests)?.name.as_ref().map(|_| calm.last_overlapping(self.strike.tests))
     }
 
-    fn has_results(&self) -> bool {
-        self.last_reached_test().is_some_and(|last| self.pass().tests.len() > last)
+    fn may_have_struck_write(&self) -> bool {
+        self.strike.call.is_none_or(|call| self.log.calls[call].kind == CallKind::Write)
     }
+}
 
-    /// Until a test has failed, a later one may still miss a write that a service has acknowledged.
-    fn may_show_later(&self) -> bool {
-        let may_be_write = self.strike.call.is_none_or(|call| self.log.calls[call].kind == CallKind::Write);
-        let is_failure = |test: &Test| test.error().is_some() && !self.baseline.is_flaky(test);
-        self.has_own_code && may_be_write && !self.pass().tests[self.strike.tests..].iter().any(is_failure)
-    }
+fn is_of_fixture(test: &Test) -> bool {
+    test.error().is_some_and(|error| error.is_of_fixture)
 }

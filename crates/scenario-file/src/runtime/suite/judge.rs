@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use campaign::Scenario;
 use campaign::internal::{
-    AwaitedIncident, ErrorLog, Excuse, JudgedRun, NEEDS_FINAL_PASS, Reruns, TestTally, first_fault, judged_by,
+    AwaitedIncident, ErrorLog, Excuse, JudgedRun, NEEDS_WHOLE_RUN, Reruns, TestTally, first_fault, judged_by,
 };
 use sim::internal::labels::RECOVERY;
 use sim::internal::{Revision, property_of};
@@ -67,7 +67,11 @@ pub(crate) fn with_judge(scenario: Scenario, description: Arc<ScenarioDescriptio
 impl Judge {
     fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
         let has_own_code = self.description.has_any_own_code();
-        let Some(baseline) = self.baselines.of_case(case, has_own_code, reruns) else { return run(&|_| {}) };
+        let baseline = match self.baselines.of_case(case, has_own_code, reruns) {
+            Ok(baseline) if Revision::of(case).judges_by_controls() => Arc::new(BaselineOfRun(baseline)),
+            Ok(_) => return run(&|_| {}),
+            Err(abandoned) => return Ok(*abandoned),
+        };
         let awaited = AwaitedIncident::of_case(case).map(|it| it.key).filter(|it| may_be_of_suite(*it));
         let (log, known) = (Arc::<SharedLog>::default(), self.verdicts().get(&content_hash(case)).cloned());
         let add_constants = |context: &mut RunContext| {
@@ -90,7 +94,7 @@ impl Judge {
         } else {
             let mut outcome = run(&add_constants)?;
             let Log { early_end, healed_at, .. } = *log.lock();
-            outcome.reached.extend((early_end == Some(EarlyEnd::NeedsFinalPass)).then_some((NEEDS_FINAL_PASS, 1)));
+            outcome.reached.extend((early_end == Some(EarlyEnd::Doubtful)).then_some((NEEDS_WHOLE_RUN, 1)));
             // A run that its observer has cut short says nothing about its case.
             let has_ended = early_end.is_some() || (healed_at.is_some() && !reruns.ends_at_heal());
             if !has_ended || (outcome.violation().is_some() && !misses_recovery(&outcome)) {
@@ -130,7 +134,7 @@ impl Judge {
         let mut judge = RunJudge {
             original: Original { description: &self.description, spec: &self.spec, case, log, baseline: &baseline },
             controls: ControlRunner::new(reruns, Arc::clone(of_run)),
-            repeated: &|| self.baselines.repeated(revision, reruns).passed(),
+            repeated: &|| self.baselines.repeated(revision, reruns).ok()?.passed(),
             first_fault: first_fault(&self.spec, case, outcome),
             awaited,
             verdict: RunVerdict::default(),
@@ -180,6 +184,13 @@ impl RunJudge<'_> {
             let excuse = match (&test.result, &stuck) {
                 (TestResult::Passed, _) if is_struck || evidence.is_disturbed(test) => None,
                 (TestResult::Passed | TestResult::Skipped, _) => continue,
+                // The whole run of this variant will judge the tests that have not even tried.
+                _ if log.early_end == Some(EarlyEnd::Doubtful)
+                    && stuck.is_none()
+                    && pass.requests_of(test).is_empty() =>
+                {
+                    continue;
+                }
                 (_, Some((broken, later))) if later[0] == position => {
                     let suspect = Suspect { pass: at, test: position, breakage: None, has_leftovers: false };
                     self.examine(&suspect, |_| Finding::Stuck { broken: *broken, tests: later.len() })
@@ -228,16 +239,19 @@ impl RunJudge<'_> {
     /// Makes the control runs for a suspect. Without an excuse, it is the incident of the run.
     fn examine(&mut self, suspect: &Suspect, finding: impl Fn(Proof) -> Finding) -> Option<Excuse> {
         // The key of an incident does not depend on its proof.
-        if self.incident(finding(Proof::HiddenByServer), suspect.pass, suspect.test).is_none() {
+        let is_awaited = || self.incident(finding(Proof::HiddenByServer), suspect.pass, suspect.test).is_some();
+        if self.verdict.incident.is_some() || (self.awaited.is_some() && !is_awaited()) {
             return Some(Excuse::Unexamined);
         }
         let is_stuck = matches!(finding(Proof::HiddenByServer), Finding::Stuck { .. });
         let has_service = self.original.description.has_any_own_code() || self.original.restarts().next().is_some();
+        let at_suite = self.original.log.strike_at_suite();
         let circumstances = Circumstances {
+            loss: at_suite.filter(|(strike, _)| strike.item.lasts_ns.is_none()).map(|(strike, _)| strike.loss),
             has_leftovers: suspect.has_leftovers,
             breakage: suspect.breakage,
             may_lose_data: !is_stuck && !self.original.lossy_databases().is_empty(),
-            may_hide_fault: is_stuck || has_service,
+            may_hide_fault: is_stuck || (has_service && at_suite.is_none()),
             has_moved_time: self.original.has_moved_time(suspect),
         };
         let mut is_over_limit = false;
@@ -278,14 +292,21 @@ impl RunJudge<'_> {
         let copies = self.controls.run(run);
         let Some(copy) = copies.get(suspect.pass) else { return Some(ControlResult::Missing) };
         let passes = Vec::from_iter(0..=suspect.pass);
+        // With a break of its own, the suspect may be the test that has failed first among those that share it.
+        let earlier = if suspect.breakage.is_some() { test.first_overlapping } else { suspect.test };
+        let mut group = pass.tests[test.first_overlapping..=pass.last_overlapping(suspect.test)].iter();
+        let still_fails = |other: &Test| other.error().is_some() && result_in(copy, other) != ControlResult::Passed;
         Some(match (control, result_in(copy, test)) {
+            (_, ControlResult::Missing) => ControlResult::Missing,
             (Control::EarlierBreaks(_), _) if original.baseline.repeats_failure(copy, pass, test) => {
                 ControlResult::FailedAlike
             }
             (Control::EarlierBreaks(_), ControlResult::FailedAlike) => ControlResult::FailedOtherwise,
-            (Control::EarlierBreaks(_), _) if !original.has_same_failures(&passes, test.first_overlapping, &copies) => {
-                ControlResult::Missing
+            (Control::EarlierBreaks(_), _) if !original.has_same_failures(&passes, earlier, &copies) => {
+                ControlResult::Unrepeated
             }
+            // Another test has reported the error, and the suspect has only missed its write or met its leftovers.
+            (Control::SameBreaks(_), ControlResult::Passed) if group.any(still_fails) => ControlResult::FailedOtherwise,
             (_, result) => result,
         })
     }

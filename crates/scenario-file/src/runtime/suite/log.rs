@@ -14,11 +14,13 @@ use sim::{
     content_hash,
 };
 
+use super::controls::is_restart;
 use super::released;
 use crate::model::suite::SharedTrial;
 use crate::model::suite::baseline::Baseline;
 use crate::model::suite::pass::{Pass, Test, TestResult};
 use crate::model::suite::traffic::{Call, CallKind};
+use crate::model::suite::verdict::Loss;
 
 /// The variants of a pass with more calls do not end early after these.
 const CALLS_MAX: usize = 1_000_000;
@@ -49,6 +51,8 @@ pub(super) struct Log {
     is_swept: bool,
     /// Whether that run leaves the check of the recovery to a later one.
     pub(super) is_brief: bool,
+    /// Whether an item waits for a point. Otherwise only a run within a sweep has `calls`, and its replay has none.
+    pub(super) has_point: bool,
     /// The items that have not been due.
     pending: BTreeSet<u32>,
     /// The end of the last fault so far, or none if one lasts until the heal.
@@ -62,6 +66,8 @@ pub(super) struct Strike {
     pub(super) time: Time,
     /// The position of the call at whose request or response it has struck.
     pub(super) call: Option<usize>,
+    /// What it has destroyed of that call, if it is no delay.
+    pub(super) loss: Loss,
     /// The number of calls before it, and that of the tests of its pass with a result.
     pub(super) calls: usize,
     pub(super) tests: usize,
@@ -73,8 +79,8 @@ pub(super) enum EarlyEnd {
     Noticed,
     /// The tests that the fault has reached have their results.
     Judged,
-    /// The pass has ended, and a service has not worked again.
-    NeedsFinalPass,
+    /// A service or the suite's own process has not worked again.
+    Doubtful,
 }
 
 /// Gives each attempt at a run an empty log, and writes the faults into it.
@@ -150,6 +156,13 @@ impl Log {
         !passed.is_empty() && baseline.first.tests.iter().filter(is_proof).all(|test| passed.contains(&test.name))
     }
 
+    /// Returns the only fault of the run with its call, if it has disturbed nothing but a request of the suite itself.
+    pub(super) fn strike_at_suite(&self) -> Option<(&Strike, &Call)> {
+        let [strike] = &self.strikes[..] else { return None };
+        let call = &self.calls[strike.call.filter(|_| self.is_swept && !is_restart(&strike.item))?];
+        call.caller.is_client().then_some((strike, call))
+    }
+
     pub(super) fn final_passes(&self) -> impl DoubleEndedIterator<Item = (usize, &Pass)> {
         self.passes.iter().enumerate().filter(|(_, pass)| pass.is_final && pass.end.is_some())
     }
@@ -167,7 +180,8 @@ impl Log {
         self.quiet_from = self.quiet_from.zip(end).map(|(earlier, end)| earlier.max(end));
         let call = item.point().and_then(|point| self.last_at_point.get(&content_hash(point))).copied();
         let (calls, tests) = (self.calls.len(), self.passes.last().map_or(0, |pass| pass.tests.len()));
-        self.strikes.push(Strike { item: item.clone(), nodes: nodes.to_vec(), time: now, call, calls, tests });
+        let loss = if call.is_some_and(|call| self.calls[call].is_answered) { Loss::Response } else { Loss::Request };
+        self.strikes.push(Strike { item: item.clone(), nodes: nodes.to_vec(), time: now, call, loss, calls, tests });
     }
 
     /// Takes a request or a response of the first pass, and returns the position of its call.
@@ -183,6 +197,7 @@ impl Log {
             self.calls.push(Call {
                 name: content_hash(&passage.key.object),
                 kind: CallKind::of(&passage.key.object, passage.purpose, is_decoded),
+                is_decoded,
                 caller: io.id(),
                 callee: passage.peer?,
                 connection,
@@ -222,6 +237,7 @@ impl Checks<Vocabulary> for SharedPasses {
         *self.log.lock().lock() = Log {
             is_swept: is_calm(case),
             is_brief: case.knobs.get(BRIEF) == Some(&1),
+            has_point: case.plan.items.iter().any(|item| Item::decode(item).point().is_some()),
             pending: case.plan.items.iter().map(|item| item.id).collect(),
             quiet_from: Some(Time::ZERO),
             ..Log::default()

@@ -47,7 +47,7 @@ use sim::internal::revision;
 pub(crate) use self::judge::with_judge;
 pub(crate) use self::log::SharedPasses;
 pub(crate) use self::plan::plan;
-pub(crate) use self::trial::{Baselines, conclude as conclude_trial};
+pub(crate) use self::trial::Baselines;
 use super::progress::{self, ClientStage, PollingStage, of_client};
 use super::view;
 use crate::model::ScenarioDescription;

@@ -237,7 +237,8 @@ impl Followed {
                         MessageKind::Response { name, status, .. } => {
                             self.respond(&name, status, &text, now, exchanges)
                         }
-                        MessageKind::Fatal if !has_released_rules => self.refuse(now, exchanges),
+                        // A driver reports it at once, so its test can end before the connection does.
+                        MessageKind::Fatal if !has_released_rules => return self.reset(self.turn, now, exchanges),
                         _ => {}
                     }
                 }
@@ -267,14 +268,6 @@ impl Followed {
         self.responding = matches!(status, Status::Http(200..300)).then_some(exchanges.all.len());
         let reports_outage = status == Status::Error && OUTAGES.iter().any(|words| text.contains(words));
         exchanges.add(Exchange { reports_outage, ..request }, status, since, now);
-    }
-
-    /// Takes an error that ends the connection. A driver reports it at once, so its test can end before the connection does.
-    fn refuse(&mut self, now: Time, exchanges: &mut Exchanges) {
-        let write = self.open.iter().position(|(request, _)| request.is_write);
-        let (request, since) = self.open.remove(write.unwrap_or(0)).unwrap_or((self.bare(self.turn), now));
-        self.open.clear();
-        exchanges.add(Exchange { reports_outage: true, ..request }, Status::Error, since, now);
     }
 
     /// GraphQL and JSON-RPC report an outage in the body of a 200.
@@ -326,5 +319,24 @@ impl Exchanges {
         let (ended, took) = (now.as_duration(), now - since);
         self.has_unknown |= self.all.len() == EXCHANGES_MAX;
         self.all.extend((self.all.len() < EXCHANGES_MAX).then_some(Exchange { status, ended, took, ..request }));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn fatal_error_counts_before_its_connection_ends() {
+        let (mut followed, mut exchanges) =
+            (Followed::new(Ipv4Addr::LOCALHOST, 5432, Turn::default(), Time::ZERO), Exchanges::default());
+        followed.open.clear();
+        followed.send(b"\0\0\0\x10\0\x03\0\0user\0a\0\0", true, false, Time::ZERO);
+        let fatal = Content::Bytes(b"E\0\0\0\x12SFATAL\0Mwait\0\0".to_vec().into());
+        for content in [fatal, Content::Finish] {
+            followed.receive(&content, false, Time::ZERO, &mut exchanges);
+            let found = exchanges.all.iter().map(|it| (it.name.as_str(), it.has_response()));
+            assert_eq!(Vec::from_iter(found), [("login", false)]);
+        }
     }
 }

@@ -17,8 +17,8 @@ use programs::internal::supervision::known;
 use programs::internal::supervision::reported::state;
 use programs::internal::supervision::stages::POLL;
 use programs::internal::vocabulary::Vocabulary;
-use sim::internal::revision;
 use sim::internal::sweep::end_variant;
+use sim::internal::{Revision, revision};
 use sim::{Io, Time};
 
 use super::controls::ControlSettings;
@@ -54,6 +54,7 @@ struct Runner {
     description: Arc<ScenarioDescription>,
     log: Arc<SharedLog>,
     control: Option<Arc<ControlSettings>>,
+    revision: Revision,
     trial: Option<Arc<TrialRun>>,
     /// A trial has none.
     baseline: SharedTrial<Baseline>,
@@ -86,13 +87,16 @@ pub(super) fn boot(description: &Arc<ScenarioDescription>, io: &Io<'_, Vocabular
         Interceptor::new(control.scripts.get(&at).cloned().unwrap_or_default(), outage)
     });
     let rehearsal = description.suite.as_ref().filter(|_| description.turn_rules.is_rehearsal);
-    let rehearsal =
-        rehearsal.map(|suite| Arc::new(TrialRun { result: suite.trial.rehearsed.clone(), ..TrialRun::default() }));
+    let rehearsal = rehearsal.map(|suite| {
+        Arc::new(TrialRun { result: suite.trial.of_rehearsal(revision(io)).clone(), ..TrialRun::default() })
+    });
     // A `check` runs only after the heal, and the recovery of a stock database is not the user's concern.
     let may_end_early = revision(io).ends_variants_by_traffic()
         && !description.has_check()
+        && log.lock().has_point
         && (log.lock().is_brief || !description.has_any_own_code());
     let runner = Runner {
+        revision: revision(io),
         trial: io.context().get().or(rehearsal),
         baseline: io.context().get::<BaselineOfRun>().map(|it| it.0.clone()).unwrap_or_default(),
         watch: (may_end_early && at == Some(0) && control.is_none()).then(VariantWatch::default),
@@ -101,7 +105,7 @@ pub(super) fn boot(description: &Arc<ScenarioDescription>, io: &Io<'_, Vocabular
         control,
         at,
         requests: Requests::default(),
-        results: Results::default(),
+        results: Results::new(revision(io)),
         interceptor,
         due: None,
         reason_until: None,
@@ -152,7 +156,9 @@ impl Runner {
             return self.sleep(start - io.run_time(), io);
         }
         let (now, next_phase) = (with_course(io, |course| course.elapsed(io)), progress::until_next_phase(io));
-        let is_spent = !self.baseline().can_repeat() && !self.log.lock().passes.is_empty();
+        // A repeated fault plans a pass for each of its strikes, but one pass can take them all.
+        let is_needless = self.revision.ends_variants_by_traffic() && self.log.lock().is_past_faults();
+        let is_spent = (is_needless || !self.baseline().can_repeat()) && !self.log.lock().passes.is_empty();
         match of_client(io, |machine| machine.agenda.next(now, io)) {
             NextOperation::Due(_) if !is_spent => self.start(io),
             NextOperation::In(time) => self.sleep(time.min(next_phase), io),
@@ -259,7 +265,7 @@ impl Runner {
             None => return false,
             Some(EarlyEnd::Noticed) => "has got over the fault, and needs to go no further",
             Some(EarlyEnd::Judged) => "has the results of the tests that the fault has reached",
-            Some(EarlyEnd::NeedsFinalPass) => "has not seen its servers work again",
+            Some(EarlyEnd::Doubtful) => "has not worked again, which only a whole run can judge",
         };
         drop(log);
         finish(reason, io);
@@ -465,6 +471,10 @@ impl Runner {
 }
 
 impl Supervisor for Runner {
+    fn needs_lines_at_once(&self) -> bool {
+        self.revision.ends_variants_by_traffic()
+    }
+
     fn intercepts(&mut self, peer: Ipv4Addr, segment: &Segment, is_own: bool, io: &Io<'_, Vocabulary>) -> bool {
         // This request belongs to the next test.
         if is_own && matches!(segment.content, Content::Open { .. } | Content::Bytes(_)) {

@@ -12,11 +12,10 @@ use campaign::internal::{Reruns, SuiteMemo, mistake_of, with_progress};
 use campaign::{Scenario, plain};
 use programs::internal::host::SnapshotRequests;
 use sim::internal::Revision;
-use sim::internal::knobs::BRIEF;
+use sim::internal::knobs::{BRIEF, RULES};
 use sim::internal::sweep::{PointLog, is_calm};
-use sim::{Case, HALTED, Outcome, RunContext, RunOptions, Time};
+use sim::{Case, HALTED, Outcome, RunOptions, Time};
 
-use super::log::BaselineOfRun;
 use crate::model::suite::baseline::{Baseline, Repetition, skips_most_requests};
 use crate::model::suite::pass::{Pass, TestResult};
 use crate::model::suite::{SharedTrial, Suite, Trial, Trials};
@@ -35,12 +34,15 @@ pub(super) struct TrialRun {
 /// Makes the trials of a suite as the runs need them.
 pub(crate) struct Baselines {
     trials: Trials,
-    /// The calm run without its heal. A scenario that has none goes by the passes of `squall run`.
+    /// The calm run without its heal.
     calm: Option<Case>,
     memo: Arc<SuiteMemo>,
-    /// Makes these passes by the rules of a revision, unless that has happened.
-    rehearse: Box<dyn Fn(Revision) + Send + Sync>,
+    /// The scenario of `squall run`, and its case. Earlier revisions have their trials there, and so has a scenario without a calm run.
+    rehearsal: (Scenario, Case),
 }
+
+/// The outcome of a trial that the watchdog has abandoned, together with the run that needs it.
+type Abandoned = Box<Outcome>;
 
 /// What follows a pass of the trial.
 pub(super) enum Step {
@@ -53,8 +55,16 @@ pub(super) enum Step {
 }
 
 impl Baselines {
-    pub(crate) fn new(suite: &Suite, rehearse: Box<dyn Fn(Revision) + Send + Sync>) -> Baselines {
-        Baselines { trials: suite.trial.clone(), calm: None, memo: Arc::default(), rehearse }
+    pub(crate) fn new(suite: &Suite, rehearsal: (Scenario, Case)) -> Baselines {
+        Baselines { trials: suite.trial.clone(), calm: None, memo: Arc::default(), rehearsal }
+    }
+
+    /// Makes the passes of `squall run`, for a scenario without a calm run or with earlier rules.
+    pub(crate) fn try_rehearsal(&self) {
+        let (scenario, case) = &self.rehearsal;
+        let (revision, outcome) = (Revision::of(case), scenario.run(case, &mut RunOptions::default()));
+        self.conclude(revision, &outcome.expect("the case of a seed fits its scenario"));
+        self.trials.calm.set(self.trials.repeated.get());
     }
 
     /// Makes the pass of the calm run, which may take the suite's `timeout`.
@@ -82,44 +92,67 @@ impl Baselines {
         Arc::clone(&self.memo)
     }
 
-    /// Returns the baseline for a case, or none if the case has the rules of commit 2b1b3309.
-    pub(super) fn of_case(&self, case: &Case, has_own_code: bool, reruns: &Reruns<'_>) -> Option<Arc<BaselineOfRun>> {
+    /// Returns the baseline for a case. That of commit 2b1b3309 has a place of its own, which this fills too.
+    pub(super) fn of_case(
+        &self,
+        case: &Case,
+        has_own_code: bool,
+        reruns: &Reruns<'_>,
+    ) -> Result<SharedTrial<Baseline>, Abandoned> {
         let revision = Revision::of(case);
         let has_one_pass = is_calm(case)
             && case.workload.clients.last().is_some_and(|suite| suite.operations == 1)
             && (!has_own_code || case.knobs.get(BRIEF) == Some(&1));
-        let trial = match has_one_pass && revision.ends_variants_by_traffic() && self.calm.is_some() {
-            true => self.trials.calm.clone(),
+        match has_one_pass && revision.ends_variants_by_traffic() && self.calm.is_some() {
+            true => Ok(self.trials.calm.clone()),
             false => self.repeated(revision, reruns),
-        };
-        revision.judges_by_controls().then(|| Arc::new(BaselineOfRun(trial)))
+        }
     }
 
     /// Returns the baseline with further passes.
-    pub(super) fn repeated(&self, revision: Revision, reruns: &Reruns<'_>) -> SharedTrial<Baseline> {
-        let Some(calm) = self.calm.as_ref().filter(|_| revision.ends_variants_by_traffic()) else {
-            (self.rehearse)(revision);
-            return self.trials.rehearsed.clone();
-        };
+    pub(super) fn repeated(&self, revision: Revision, reruns: &Reruns<'_>) -> Result<SharedTrial<Baseline>, Abandoned> {
+        let result = self.trials.of_rehearsal(revision).clone();
         // A job that waited for another one would look like a hang, so each one that comes too early makes the run itself.
-        if self.trials.repeated.is_open() {
-            let add = |context: &mut RunContext| {
-                context.insert(Arc::new(TrialRun { result: self.trials.repeated.clone(), ..TrialRun::default() }));
-                context.insert(Arc::new(PointLog::new(calm.seed, Time::MAX)));
-            };
-            let outcome = self.memo.0.run(|| reruns.run(calm, &add)).expect("the calm run fits its scenario");
-            // The watchdog has abandoned the run that needs it.
-            if self.trials.repeated.is_open() && outcome.violation().is_some_and(|it| it.signature == HALTED) {
-                return self.trials.calm.clone();
-            }
-            conclude(&self.trials.repeated, &outcome);
+        let is_open = if revision.judges_by_controls() { result.is_open() } else { self.trials.released.is_open() };
+        if !is_open {
+            return Ok(result);
         }
-        self.trials.repeated.clone()
+        let outcome = match self.calm.as_ref().filter(|_| revision.ends_variants_by_traffic()) {
+            Some(calm) => self.memo.0.run(|| {
+                reruns.run(calm, &|context| {
+                    context.insert(Arc::new(TrialRun { result: result.clone(), ..TrialRun::default() }));
+                    context.insert(Arc::new(PointLog::new(calm.seed, Time::MAX)));
+                })
+            }),
+            None => reruns.run_in(&self.rehearsal.0, &with_rules(self.rehearsal.1.clone(), revision)),
+        };
+        let outcome = outcome.expect("the case of a trial fits its scenario");
+        // A trial on the calm run halts by itself, too.
+        if outcome.violation().is_some_and(|it| it.signature == HALTED) && result.is_open() {
+            return Err(Box::new(outcome));
+        }
+        self.conclude(revision, &outcome);
+        Ok(result)
+    }
+
+    fn conclude(&self, revision: Revision, outcome: &Outcome) {
+        match revision.judges_by_controls() {
+            true => conclude(self.trials.of_rehearsal(revision), outcome),
+            false => conclude(&self.trials.released, outcome),
+        }
     }
 }
 
+fn with_rules(mut case: Case, revision: Revision) -> Case {
+    match u64::from(revision.judges_by_controls()) + u64::from(revision.ends_variants_by_traffic()) {
+        0 => case.knobs.remove(RULES),
+        rules => case.knobs.insert(RULES.to_owned(), rules),
+    };
+    case
+}
+
 /// Takes the outcome of a trial, and prints the end of the suite's output if it has failed.
-pub(crate) fn conclude<T>(trial: &SharedTrial<T>, outcome: &Outcome) {
+fn conclude<T>(trial: &SharedTrial<T>, outcome: &Outcome) {
     match trial.get() {
         Trial::Passed(_) => {}
         Trial::Failed(_, output) => {

@@ -18,9 +18,14 @@ pub(super) struct Documents {
     /// From its first line on.
     printed: String,
     bytes: usize,
+    counts_first_tries: bool,
 }
 
 impl Documents {
+    pub(super) fn new(counts_first_tries: bool) -> Documents {
+        Documents { counts_first_tries, ..Documents::default() }
+    }
+
     pub(super) fn hear(&mut self, line: &str) {
         if (!self.printed.is_empty() || is_start(line.as_bytes())) && self.has_room(line.len()) {
             self.printed.extend([line, "\n"]);
@@ -51,7 +56,12 @@ impl Documents {
             // Runners copy the colour codes of a test's output, which XML forbids.
             let text = String::from_utf8_lossy(bytes).replace(|it: char| it < ' ' && !it.is_ascii_whitespace(), "");
             match Document::parse(text.trim()) {
-                Ok(document) => tests.extend(document.descendants().filter(|it| it.has_tag_name("testcase")).map(test)),
+                Ok(document) => tests.extend(
+                    document
+                        .descendants()
+                        .filter(|it| it.has_tag_name("testcase"))
+                        .map(|case| test(case, self.counts_first_tries)),
+                ),
                 // A report of coverage is XML too.
                 Err(error) if text.contains("<testsuite") => problem = problem.or(Some(error.to_string())),
                 Err(_) => {}
@@ -66,12 +76,13 @@ fn is_start(bytes: &[u8]) -> bool {
     bytes.starts_with(b"<?xml") || bytes.starts_with(b"<testsuite")
 }
 
-fn test(case: Node<'_, '_>) -> Named {
+fn test(case: Node<'_, '_>, counts_first_tries: bool) -> Named {
     let parts = [case.attribute("classname"), case.attribute("name")].into_iter().flatten();
     let name = Vec::from_iter(parts.filter(|part| !part.is_empty())).join(".");
     let child = |tags: &[&str]| case.children().find(|child| tags.contains(&child.tag_name().name()));
     // Maven and nextest list the failed tries of a test that has passed in the end.
-    let result = match child(&["failure", "error", "flakyFailure", "flakyError"]) {
+    let first_try = child(&["flakyFailure", "flakyError"]).filter(|_| counts_first_tries);
+    let result = match child(&["failure", "error"]).or(first_try) {
         Some(failure) => {
             // Go's converters write the message "Failed", and the reason into the body.
             let message = failure.attribute("message").filter(|it| !it.eq_ignore_ascii_case("failed"));
@@ -98,7 +109,7 @@ mod tests {
             <testcase name=\"b\"><skipped/></testcase><testcase name=\"c\"><failure message=\"Failed\">2 &lt; 1</failure></testcase>\n\
             </testsuite></testsuites>\ndone";
         let read = |text: &str| {
-            let mut documents = Documents::default();
+            let mut documents = Documents::new(true);
             text.lines().for_each(|line| documents.hear(line));
             documents.tests()
         };

@@ -59,6 +59,10 @@ pub(super) enum Timing {
 }
 
 impl Results {
+    pub(super) fn new(revision: Revision) -> Results {
+        Results { documents: Documents::new(revision.counts_first_tries()), ..Results::default() }
+    }
+
     pub(super) fn hear(&mut self, line: &str) {
         let line = campaign::plain(line);
         self.documents.hear(&line);

@@ -96,7 +96,8 @@ impl Tap {
         }
         let is_of_fixture =
             values("phase").any(|it| it == "setup") || values("failureType").any(|it| it.contains("hook"));
-        self.ended.push((name.clone(), error_of(&name, &message, marks, is_of_fixture)));
+        // A reporter for Jest marks the name of a failed test, which must still be that of the same test in a control run.
+        self.ended.push((name.trim_start_matches("● ").to_owned(), error_of(&name, &message, marks, is_of_fixture)));
     }
 }
 
@@ -108,8 +109,7 @@ fn test_point(line: &str) -> Option<(bool, String, bool)> {
     let description = format!(" {description}");
     let (name, directive) = description.split_once(" # ").unwrap_or((&description, ""));
     let is_skipped = ["skip", "todo"].iter().any(|word| directive.to_lowercase().starts_with(word));
-    // A reporter for Jest marks the name of a failed test, which must still be that of the same test in a control run.
-    let name = name.trim().trim_start_matches("- ").trim_start_matches("● ").replace("\\#", "#");
+    let name = name.trim().trim_start_matches("- ").replace("\\#", "#");
     Some((line.starts_with("ok"), if name.is_empty() { format!("test {number}") } else { name }, is_skipped))
 }
 
@@ -152,6 +152,11 @@ mod tests {
             };
             assert_eq!(Vec::from_iter(read(text).into_iter().map(describe)).join("; "), expected);
         }
+    }
+
+    #[test]
+    fn failed_test_of_jest_keeps_its_name() {
+        assert_eq!(read("not ok 1 ● sums › add")[0].0, read("ok 1 sums › add")[0].0);
     }
 
     #[test]
