@@ -65,8 +65,8 @@ pub mod sweep {
     };
     pub use crate::case::shape::Shape;
     pub use crate::case::variant::{
-        Base, HEAL_HORIZON_NS, Sequel, Strike, Sweeps, Tail, demands_periodic_requests, is_calm, is_swept, is_variant,
-        make_calm, struck_points,
+        Base, HEAL_HORIZON_NS, REPETITIONS, Sequel, Strike, Sweeps, Tail, demands_periodic_requests, is_calm, is_swept,
+        is_variant, make_calm, struck_points,
     };
     pub use crate::engine::point_log::PointLog;
     pub use crate::engine::process::Interference;

@@ -64,6 +64,9 @@ impl Sweep<'_> {
     /// so that each one resumes from a snapshot that the one before has taken.
     pub(crate) fn plan_more(&mut self, base: Seed) -> Vec<Variant> {
         let mut batch = VariantBatch { base, planned: Vec::new() };
+        if !self.schedule.is_empty() && self.schedule.is_past_first_round() {
+            self.schedule.extend_first_round(self.discovered(base));
+        }
         if !self.schedule.is_empty() {
             self.plan_for_suite(&mut batch);
             return batch.planned;
@@ -225,6 +228,10 @@ impl Sweep<'_> {
             // A base can be a variant itself.
             case.knobs.remove(BRIEF);
             case.knobs.extend((aim.is_brief && tail == Tail::Short).then(|| (BRIEF.to_owned(), 1)));
+            if let Some((load, passes)) = case.workload.clients.last_mut().zip(aim.passes_max) {
+                load.operations = load.operations.min(passes);
+                load.starts_ns.split_off(&passes);
+            }
             (case, item)
         });
         let whole = (whole.0 != case).then_some(whole);
@@ -248,6 +255,7 @@ impl TargetedFault {
             strike,
             is_brief: false,
             is_repeated: false,
+            passes_max: None,
             quote: CostEstimate::default(),
         }
     }

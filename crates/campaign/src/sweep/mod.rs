@@ -214,7 +214,7 @@ impl<'a> Sweep<'a> {
     /// Takes the next fresh seed.
     pub(crate) fn take_seed(&mut self, index: u64, survey: RunObservations) {
         self.seeds += 1;
-        self.schedule.charge_costly(survey.work);
+        self.schedule.charge_costly(survey.work + if boots::boots(index) { survey.boot_work } else { 0 });
         self.periodic.suspect(self.spec, index, &survey, None);
         self.take_base(index, boots::boots(index), survey);
     }

@@ -19,11 +19,13 @@ const FOLLOW_UPS_MAX: usize = 16;
 
 /// The faults that are not planned yet, each kind in its order.
 pub(super) struct SuiteSchedule<T> {
-    cheap: VecDeque<T>,
+    /// The cheap faults of the first round, and the other cheap ones.
+    first: VecDeque<T>,
+    further: VecDeque<T>,
     costly: VecDeque<T>,
     followed_up: BTreeSet<u64>,
-    /// The first round has this many of the cheap faults, and this many cheap ones have run.
-    first_round: usize,
+    /// The number of the first round's faults that have been planned, and that of the cheap variants that have run.
+    planned: usize,
     ended: usize,
     /// The work of one pass, and that of the runs so far.
     pass_work: u64,
@@ -43,10 +45,11 @@ impl<T> SuiteSchedule<T> {
     /// Takes the cheap faults of the first round and the further ones, and the costly faults.
     pub(super) fn new([first, further]: [Vec<T>; 2], costly: Vec<T>, pass_work: u64) -> SuiteSchedule<T> {
         SuiteSchedule {
-            first_round: first.len(),
-            cheap: first.into_iter().chain(further).collect(),
+            first: first.into(),
+            further: further.into(),
             costly: costly.into(),
             followed_up: BTreeSet::new(),
+            planned: 0,
             ended: 0,
             pass_work: pass_work.max(CHEAPEST_ONE_IN),
             cheap_work: 0,
@@ -56,11 +59,19 @@ impl<T> SuiteSchedule<T> {
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.cheap.is_empty() && self.costly.is_empty()
+        self.first.is_empty() && self.further.is_empty() && self.costly.is_empty()
     }
 
     pub(super) fn progress(&self) -> (usize, usize) {
-        (self.ended.min(self.first_round), self.first_round)
+        (self.ended.min(self.planned), self.planned + self.first.len())
+    }
+
+    pub(super) fn is_past_first_round(&self) -> bool {
+        self.first.is_empty()
+    }
+
+    pub(super) fn extend_first_round(&mut self, faults: Vec<T>) {
+        self.first.extend(faults);
     }
 
     pub(super) fn charge_cheap(&mut self, work: u64) {
@@ -85,7 +96,7 @@ impl<T> SuiteSchedule<T> {
 
     /// Returns the number of further passes that fit into the share.
     pub(super) fn room(&self) -> usize {
-        match self.cheap.is_empty() {
+        match self.first.is_empty() && self.further.is_empty() {
             true => usize::MAX,
             false => ((self.cheap_work / CHEAP_PARTS).saturating_sub(self.costly_work) / self.pass_work) as usize,
         }
@@ -96,12 +107,14 @@ impl<T> SuiteSchedule<T> {
     /// The caller has `taken` some of the room for runs of its own.
     pub(super) fn next_batch(&mut self, taken: usize) -> Vec<T> {
         let (room, follows_seeds) = (self.room() - taken, std::mem::take(&mut self.follows_seeds));
-        if room > 0 && self.costly.is_empty() && self.ended >= self.first_round && !follows_seeds {
+        if room > 0 && self.costly.is_empty() && self.first.is_empty() && !follows_seeds {
             return Vec::new();
         }
         let size = (self.ended / 2).clamp(BATCH_MIN, BATCH_MAX);
         let costly = self.costly.drain(..self.costly.len().min(room).min(size));
-        costly.chain(self.cheap.drain(..self.cheap.len().min(size))).collect()
+        self.planned += self.first.len().min(size);
+        let cheap = if self.first.is_empty() { &mut self.further } else { &mut self.first };
+        costly.chain(cheap.drain(..cheap.len().min(size))).collect()
     }
 }
 
@@ -131,7 +144,7 @@ mod tests {
         }
         let found = Vec::from_iter(runs.chunk_by(|one, next| one == next).map(|same| (same[0], same.len())));
         let first = [("first", 48), ("restart", 1), ("first", 96), ("restart", 1), ("first", 56)];
-        assert_eq!(found, [&first[..], &[("further", 124), ("seed", 1), ("further", 76)]].concat());
+        assert_eq!(found, [&first[..], &[("further", 100), ("seed", 1), ("further", 100)]].concat());
         assert_eq!(schedule.progress(), (200, 200));
     }
 }

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use sim::internal::sweep::{Occurrence, PointClass, PointKind, Purpose, Strike};
+use sim::internal::sweep::{Occurrence, PointClass, PointKind, Purpose, REPETITIONS, Strike};
 use sim::{Seed, content_hash, mix};
 
 use super::choice::CandidateOccurrence;
@@ -33,6 +33,18 @@ impl Sweep<'_> {
         let places = self.points.values().flat_map(BTreeMap::values).flat_map(|point| &point.further);
         let pass_work = places.filter(|it| it.at.concerns_a_client()).map(|it| it.at.work()).max();
         SuiteSchedule::new([first_round, further], costly, pass_work.unwrap_or(0))
+    }
+
+    /// Returns the first round's faults at the requests that only its variants have sent, such as a login after a reset.
+    pub(super) fn discovered(&self, base: Seed) -> Vec<TargetedFault> {
+        let is_new = |strike, (_, point, place): &CandidateOccurrence<'_>| {
+            let is_of_variant = point.of_variant.as_ref().is_some_and(|own| std::ptr::eq(own, *place));
+            is_of_variant && point.further.is_empty() && point.tries[&strike].planned == 0
+        };
+        let strikes = (0..self.strikes.len()).filter(|strike| self.strikes[*strike].first_round().is_some());
+        let places = strikes
+            .flat_map(|strike| self.places(strike).filter(move |it| is_new(strike, it)).map(move |it| (strike, it)));
+        order(places.flat_map(|(strike, place)| self.tries(strike, place, base)).collect())
     }
 
     /// Returns one place of each point that admits a strike. Keys with random text count as one point, which then has several.
@@ -68,9 +80,13 @@ impl Sweep<'_> {
         let mut all = Vec::from_iter(self.places(strike).filter(|(.., place)| place.at.is_between_services()));
         sort_by_key(&mut all, |(_, point, place)| (place.at.is_setup(), Reverse(point.seen)));
         let mut first = BTreeMap::new();
-        for (key, _, place) in all {
+        for (key, point, place) in all {
+            // The first pass may have few occurrences left.
+            let passes_max = Some(1 + u64::from(REPETITIONS).div_ceil(point.seen) as u32);
             let route = (place.at.group(), place.at.callee());
-            first.entry(route).or_insert_with(|| TargetedFault::new(strike, key, place, &place.at));
+            first
+                .entry(route)
+                .or_insert_with(|| TargetedFault { passes_max, ..TargetedFault::new(strike, key, place, &place.at) });
         }
         first.into_values().collect()
     }

@@ -49,6 +49,8 @@ pub(super) struct TargetedFault {
     pub(super) is_brief: bool,
     /// Whether the fault also strikes the next occurrences.
     pub(super) is_repeated: bool,
+    /// The most passes of a suite before the heal. A repeated fault would otherwise get one for each of its strikes.
+    pub(super) passes_max: Option<u32>,
     pub(super) quote: CostEstimate,
 }
 

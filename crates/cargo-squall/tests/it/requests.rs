@@ -79,7 +79,7 @@ fn case_of_the_release_waits_for_the_words_of_a_write() {
 }
 
 #[test]
-fn first_round_of_a_suite_restarts_its_server_and_tries_a_write_in_each_test() {
+fn first_round_of_a_suite_tries_a_write_in_each_test_before_it_restarts_the_server() {
     let folder = Folder::with(
         "duration = '3s'
         faults = { only = ['session_reset', 'crash'], styles.long = 1 }
@@ -93,7 +93,12 @@ fn first_round_of_a_suite_restarts_its_server_and_tries_a_write_in_each_test() {
     folder.compile("till", &[]);
     folder.run(&format!("{FUZZ} --time 10m --jobs 1 --no-shrink --json r.json")).shows(1, ANSWER);
     let report = read(&folder, "r.json").unwrap();
-    assert!(report["seeds"] == 0 && pairs(&report).iter().any(|pair| pair.ends_with(": crash after it")), "{report}");
+    let has_restart = |report: &serde_json::Value| pairs(report).iter().any(|pair| pair.ends_with(": crash after it"));
+    assert!(report["seeds"] == 0 && !has_restart(&report), "{report}");
+
+    folder.run("rm -r found; sed -i 's/!= 4/!= 9/' tests.sh").shows(0, "");
+    folder.run(&format!("{FUZZ} --seeds 1 --sweep --jobs 1 --json r.json")).shows(0, "passed");
+    assert!(has_restart(&read(&folder, "r.json").unwrap()));
 }
 
 #[test]

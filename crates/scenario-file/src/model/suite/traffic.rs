@@ -20,7 +20,6 @@ pub(crate) struct Call {
     /// The hash of its name.
     pub(crate) name: u64,
     pub(crate) kind: CallKind,
-    pub(crate) is_decoded: bool,
     pub(crate) caller: NodeId,
     pub(crate) callee: NodeId,
     pub(crate) connection: u64,
@@ -169,7 +168,7 @@ fn handshakes(calls: &[Call]) -> BTreeSet<u64> {
     calls.iter().for_each(|call| connections.entry(call.connection).or_default().push(call));
     let mut places = BTreeMap::<_, Vec<_>>::new();
     for own in connections.values() {
-        for (place, call) in own.iter().enumerate().filter(|(_, call)| !call.is_decoded) {
+        for (place, call) in own.iter().enumerate().filter(|(_, call)| call.kind == CallKind::Unknown) {
             places.entry(call.name).or_default().push((place, place + 1 < own.len()));
         }
     }
@@ -207,7 +206,6 @@ mod tests {
                 let call = Call {
                     name: content_hash(name),
                     kind: CallKind::of(&format!("\"{name}\""), Purpose::Other, false),
-                    is_decoded: false,
                     caller: NodeId::client(1),
                     callee: NodeId::node(1),
                     connection: connection.parse().unwrap(),

@@ -115,7 +115,7 @@ impl Aftermath<'_> {
     /// Returns none while the traffic does not tell.
     fn has_noticed(&self) -> Option<bool> {
         let (Aftermath { log, strike, baseline, exchanges, .. }, traffic) = (self, &self.baseline.traffic);
-        let (Some(call), [_]) = (strike.call, &log.strikes[..]) else { return Some(false) };
+        let Some(call) = strike.call else { return Some(false) };
         let broken = baseline.broken_requests(exchanges);
         let error = (0..broken.len()).find(|at| broken[*at] && self.time_of(&exchanges[*at]) >= strike.time);
         if let Some(error) = error.filter(|at| baseline.is_http(&exchanges[*at])) {

@@ -197,7 +197,6 @@ impl Log {
             self.calls.push(Call {
                 name: content_hash(&passage.key.object),
                 kind: CallKind::of(&passage.key.object, passage.purpose, is_decoded),
-                is_decoded,
                 caller: io.id(),
                 callee: passage.peer?,
                 connection,

@@ -44,7 +44,7 @@ const CALM_NS: u64 = 65 * SECOND;
 
 /// A repeated fault strikes each replica this often, within this time. The usual pools have up to 15 connections, and each strike may
 /// cost one. A restart is too costly for that, and empties no pool.
-const REPETITIONS: u32 = 20;
+pub const REPETITIONS: u32 = 20;
 const REPEATED_RESTARTS: u32 = 3;
 const REPETITIONS_NS: u64 = 20 * SECOND;
 const REPLICAS_MAX: usize = 5;
