@@ -273,6 +273,10 @@ impl<'a> Sweep<'a> {
         } else {
             self.schedule.charge_costly(work);
         }
+        // A variant of a run with whole passes would repeat them all, in a round whose variants must be cheap.
+        if !aim.is_brief && !self.schedule.is_empty() {
+            return;
+        }
         self.take_points(variant.index, survey, |point, place| point.of_variant = Some(place));
     }
 

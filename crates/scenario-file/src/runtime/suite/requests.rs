@@ -332,7 +332,7 @@ mod tests {
             (Followed::new(Ipv4Addr::LOCALHOST, 5432, Turn::default(), Time::ZERO), Exchanges::default());
         followed.open.clear();
         followed.send(b"\0\0\0\x10\0\x03\0\0user\0a\0\0", true, false, Time::ZERO);
-        let fatal = Content::Bytes(b"E\0\0\0\x12SFATAL\0Mwait\0\0".to_vec().into());
+        let fatal = Content::Bytes(b"E\0\0\0\x12SFATAL\0Mwait\0\0".to_vec());
         for content in [fatal, Content::Finish] {
             followed.receive(&content, false, Time::ZERO, &mut exchanges);
             let found = exchanges.all.iter().map(|it| (it.name.as_str(), it.has_response()));
