@@ -156,3 +156,68 @@ impl Aftermath<'_> {
 fn is_of_fixture(test: &Test) -> bool {
     test.error().is_some_and(|error| error.is_of_fixture)
 }
+
+#[cfg(test)]
+mod tests {
+    use sim::internal::model::{Item, Onset};
+    use sim::internal::sweep::Purpose;
+    use sim::{Fault, Target, content_hash};
+
+    use super::*;
+    use crate::model::suite::pass::tests::pass;
+    use crate::model::suite::traffic::Call;
+
+    fn calls(pass: &Pass) -> Vec<Call> {
+        let call = |(at, exchange): (usize, &Exchange)| Call {
+            name: content_hash(&exchange.name),
+            kind: CallKind::of("", if exchange.is_write { Purpose::Write } else { Purpose::Other }, true),
+            caller: NodeId::client(1),
+            callee: NodeId::node(1),
+            connection: 1,
+            time: Time::ZERO,
+            tests: pass.tests.iter().filter(|test| test.exchanges.end <= at).count(),
+            is_answered: true,
+        };
+        pass.exchanges.iter().enumerate().map(call).collect()
+    }
+
+    /// The first request with the result `reset` has lost its response.
+    fn end(calm: &str, variant: &str, has_own_code: bool) -> Option<EarlyEnd> {
+        let (calm, variant) = (pass(calm), pass(variant));
+        let (all, struck) = (calls(&variant), variant.exchanges.iter().position(|it| !it.has_response()).unwrap());
+        let reset = Item::inject(Fault::SessionReset, Onset::at(Time::ZERO), Target::All, None);
+        let mut log = Log::of_variant(variant.clone(), &all[..=struck], &reset, Time::ZERO);
+        log.calls = all;
+        let baseline = &Baseline::new(calm.clone(), &calls(&calm), None);
+        let (strike, exchanges, suite) = (&log.strikes[0], &variant.exchanges[..], NodeId::client(1));
+        VariantWatch::default().look(&Aftermath { log: &log, strike, exchanges, baseline, suite, has_own_code })
+    }
+
+    #[test]
+    fn variant_ends_once_its_program_works_again_and_has_hidden_nothing() {
+        const HTTP: &str = "POST/a=200 GET/a=200 ok PUT/b=200 ok";
+        const PROMPT: &str = "INCR=done GET=done ok DEL=done ok GET=done ok";
+        const LATE: &str = "INCR=done GET=done DEL=done TTL=done ok &ok";
+        let [noticed, judged, doubtful] = [EarlyEnd::Noticed, EarlyEnd::Judged, EarlyEnd::Doubtful].map(Some);
+        for (calm, variant, expected) in [
+            (HTTP, "POST/a=reset", None),
+            (HTTP, "POST/a=reset GET/a=503", None),
+            (HTTP, "POST/a=reset GET/a=404", noticed),
+            (HTTP, "POST/a=reset POST/a=200 GET/a=200", None),
+            (HTTP, "POST/a=reset POST/a=200 GET/a=200 ok", None),
+            (HTTP, "POST/a=reset POST/a=200 GET/a=200 FAIL", judged),
+            (PROMPT, "INCR=reset FAIL", None),
+            (PROMPT, "INCR=reset DEL=done", None),
+            (PROMPT, "INCR=reset FAIL DEL=done", judged),
+            (PROMPT, "INCR=reset INCR=done GET=done ok", judged),
+            (PROMPT, "INCR=reset FAIL FAIL FAIL", doubtful),
+            (LATE, "INCR=reset DEL=done", noticed),
+            (LATE, "INCR=reset GET=done DEL=done", None),
+            (LATE, "INCR=reset INCR=done GET=done DEL=done TTL=done FAIL", None),
+            (LATE, "INCR=reset INCR=done GET=done DEL=done TTL=done FAIL &ok", judged),
+            (LATE, "INCR=done GET=reset GET=done", noticed),
+        ] {
+            assert_eq!(end(calm, variant, calm == HTTP), expected, "{variant}");
+        }
+    }
+}

@@ -73,7 +73,7 @@ pub(super) struct Strike {
     pub(super) tests: usize,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum EarlyEnd {
     /// The traffic shows that the program has got over the fault, and the test has no result yet.
     Noticed,
@@ -209,6 +209,20 @@ impl Log {
         self.calls[position].is_answered = passage.kind == PointKind::Answer;
         self.last_at_point.insert(content_hash(passage.key.text.as_str()), position);
         Some(position)
+    }
+}
+
+#[cfg(test)]
+impl Log {
+    /// Returns the log of a brief variant in which an item has struck the last one of these calls.
+    pub(super) fn of_variant(pass: Pass, calls: &[Call], item: &Item, now: Time) -> Log {
+        let (passes, quiet_from) = (vec![pass], Some(Time::ZERO));
+        let mut log =
+            Log { passes, calls: calls.to_vec(), is_swept: true, is_brief: true, quiet_from, ..Log::default() };
+        log.on_due(item, Some(&[]), now);
+        (log.strikes[0].call, log.strikes[0].tests) = (Some(calls.len() - 1), calls[calls.len() - 1].tests);
+        log.strikes[0].loss = Loss::Response;
+        log
     }
 }
 

@@ -11,7 +11,8 @@
 //! | `results` | the results of the tests, from the output of a runner |
 //! | `trial` | the passes without faults |
 //! | `plan` | the times of the passes in a fresh seed |
-//! | `judge` | the verdict on the tests of a run |
+//! | `judge` | makes each run, and applies the verdict to its outcome |
+//! | `examination` | the verdict on the tests of a run |
 //! | `recovery` | the verdict on a suite that keeps failing after the heal |
 //! | `controls` | the one change that each control run makes |
 //! | `interceptor` | breaks and delays the suite's requests in a control run |
@@ -20,6 +21,7 @@
 
 mod controls;
 mod early_end;
+mod examination;
 mod incident;
 mod interceptor;
 mod judge;

@@ -1,0 +1,238 @@
+//! The supervisor of a suite. It starts the passes, and writes their tests into the log.
+//!
+//! A pass may fail during the faults. After the heal, the property `recovery` waits for one that succeeds.
+
+mod recording;
+mod timing;
+
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use os::disk::FileId;
+use os::message::{Exit, Stream};
+use os::packet::{Connection, Content, Segment};
+use programs::internal::host::SnapshotRequests;
+use programs::internal::host::exit::ExitVerdict;
+use programs::internal::host::supervisor::{Supervisor, SupervisorAction};
+use programs::internal::supervision::known;
+use programs::internal::vocabulary::Vocabulary;
+use sim::internal::{Revision, revision};
+use sim::{Io, Time};
+
+use super::controls::ControlSettings;
+use super::early_end::VariantWatch;
+use super::incident::Incident;
+use super::interceptor::Interceptor;
+use super::log::{BaselineOfRun, SharedLog};
+use super::requests::Requests;
+use super::result_of;
+use super::results::Results;
+use super::trial::TrialRun;
+use crate::model::ScenarioDescription;
+use crate::model::suite::baseline::Baseline;
+use crate::model::suite::pass::Pass;
+use crate::model::suite::{SharedTrial, Suite};
+use crate::runtime::progress::{ClientStage, of_client};
+
+/// A trial goes on for this time after its last pass, so that each server takes a step, and leaves its snapshot.
+const AFTER_TRIAL: Duration = Duration::from_secs(2);
+
+/// The supervisor for one boot.
+struct Runner {
+    description: Arc<ScenarioDescription>,
+    log: Arc<SharedLog>,
+    control: Option<Arc<ControlSettings>>,
+    revision: Revision,
+    trial: Option<Arc<TrialRun>>,
+    /// A trial has none.
+    baseline: SharedTrial<Baseline>,
+    /// Only the first pass of a variant that may end early has one.
+    watch: Option<VariantWatch>,
+    /// The position of its pass, while that runs.
+    at: Option<usize>,
+    requests: Requests,
+    results: Results,
+    interceptor: Option<Interceptor>,
+    /// The incident at which the run ends, once its test has failed.
+    due: Option<Arc<Incident>>,
+    /// The end of the wait for further lines about a failed test.
+    reason_until: Option<Time>,
+    /// Whether the rest of the pass can tell nothing new.
+    has_verdict: bool,
+    deadline: Option<Time>,
+}
+
+/// Returns the supervisor for one boot, and whether that boot is a pass.
+pub(super) fn boot(description: &Arc<ScenarioDescription>, io: &Io<'_, Vocabulary>) -> (Box<dyn Supervisor>, bool) {
+    let (log, control) = (SharedLog::of(io), io.context().get::<ControlSettings>());
+    let at = {
+        let mut log = log.lock();
+        let is_pass = log.running().map(|pass| pass.began = io.run_time()).is_some();
+        is_pass.then(|| log.passes.len() - 1)
+    };
+    let interceptor = control.as_ref().zip(at).map(|(control, at)| {
+        let outage = control.outage.filter(|(pass, _)| *pass == at).map(|(_, since)| since);
+        Interceptor::new(control.scripts.get(&at).cloned().unwrap_or_default(), outage)
+    });
+    let rehearsal = description.suite.as_ref().filter(|_| description.turn_rules.is_rehearsal);
+    let rehearsal = rehearsal.map(|suite| {
+        Arc::new(TrialRun { result: suite.trial.of_rehearsal(revision(io)).clone(), ..TrialRun::default() })
+    });
+    // A `check` runs only after the heal, and the recovery of a stock database is not the user's concern.
+    let may_end_early = revision(io).ends_variants_by_traffic()
+        && !description.has_check()
+        && log.lock().has_point
+        && (log.lock().is_brief || !description.has_any_own_code());
+    let runner = Runner {
+        revision: revision(io),
+        trial: io.context().get().or(rehearsal),
+        baseline: io.context().get::<BaselineOfRun>().map(|it| it.0.clone()).unwrap_or_default(),
+        watch: (may_end_early && at == Some(0) && control.is_none()).then(VariantWatch::default),
+        description: Arc::clone(description),
+        log,
+        control,
+        at,
+        requests: Requests::default(),
+        results: Results::new(revision(io)),
+        interceptor,
+        due: None,
+        reason_until: None,
+        has_verdict: false,
+        deadline: None,
+    };
+    (Box::new(runner), at.is_some())
+}
+
+impl Runner {
+    fn suite(&self) -> &Suite {
+        self.description.suite.as_ref().expect("only a suite has this supervisor")
+    }
+
+    fn is_trial(&self) -> bool {
+        self.trial.is_some()
+    }
+
+    fn is_back_to_back(&self) -> bool {
+        self.is_trial() || self.control.as_ref().is_some_and(|control| control.is_back_to_back)
+    }
+
+    fn baseline(&self) -> Arc<Baseline> {
+        result_of(self.suite(), &self.baseline)
+    }
+
+    fn sleep(&mut self, time: Duration, io: &Io<'_, Vocabulary>) -> Option<SupervisorAction> {
+        self.deadline = Some(io.now() + time);
+        None
+    }
+
+    /// Lets each program of the calm run leave a snapshot, from which its variants resume.
+    fn request_snapshots(io: &Io<'_, Vocabulary>) {
+        io.context().get::<SnapshotRequests>().iter().for_each(|requests| requests.request());
+    }
+
+    fn with_pass<T>(&self, action: impl FnOnce(&mut Pass) -> T) -> T {
+        action(&mut self.log.lock().passes[self.at.expect("a pass runs")])
+    }
+}
+
+impl Supervisor for Runner {
+    fn needs_lines_at_once(&self) -> bool {
+        self.revision.ends_variants_by_traffic()
+    }
+
+    fn intercepts(&mut self, peer: Ipv4Addr, segment: &Segment, is_own: bool, io: &Io<'_, Vocabulary>) -> bool {
+        // This request belongs to the next test.
+        if is_own && matches!(segment.content, Content::Open { .. } | Content::Bytes(_)) {
+            self.flush_tests(io);
+        }
+        let Some(interceptor) = &mut self.interceptor else { return false };
+        if !is_own {
+            return interceptor.takes_other(peer, segment, io.now());
+        }
+        let is_taken = interceptor.takes_own(peer, segment, &self.requests, io.now());
+        if is_taken {
+            self.requests.on_send(peer, segment, io.now());
+        }
+        is_taken
+    }
+
+    fn on_segment(&mut self, peer: Ipv4Addr, segment: &Segment, is_own: bool, io: &Io<'_, Vocabulary>) {
+        // The runner has started.
+        if is_own && self.at == Some(0) && self.requests.is_empty() {
+            Runner::request_snapshots(io);
+        }
+        if is_own {
+            self.requests.on_send(peer, segment, io.now())
+        } else {
+            self.requests.on_receive(segment, io.now())
+        }
+        self.trial.iter().for_each(|trial| trial.requests.store(self.requests.exchanges.all.len(), Ordering::Relaxed));
+    }
+
+    fn on_reset(&mut self, peer: Ipv4Addr, fingerprint: Option<u64>, io: &Io<'_, Vocabulary>) {
+        let is_hit = |connection: &Connection| fingerprint.is_none_or(|it| it == connection.fingerprint());
+        self.requests.on_reset(peer, is_hit, io.now());
+    }
+
+    fn on_data(&mut self, _: &Io<'_, Vocabulary>) {
+        if self.at.is_some() {
+            self.with_pass(|pass| pass.has_data = true);
+        }
+    }
+
+    fn on_write(&mut self, file: FileId, at: u64, bytes: &[u8]) {
+        self.results.on_write(file, at, bytes);
+    }
+
+    fn on_report(&self, lines: &[String], io: &Io<'_, Vocabulary>) {
+        for line in lines {
+            known::hear(line, io);
+        }
+    }
+
+    fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
+        self.description.goals.hear(line, io);
+        self.results.hear(line);
+        self.take_tests(io);
+    }
+
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> ExitVerdict {
+        if self.at.is_some() {
+            self.end((exit.code != 0).then(|| exit.reason.clone()), false, io);
+            self.report_due(io);
+        }
+        ExitVerdict::Planned
+    }
+
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
+        // The property `recovery` lets the run wait.
+        io.set_finished(true);
+        self.deadline = None;
+        if self.reason_until.is_some_and(|time| time <= io.now()) {
+            self.flush_tests(io);
+        }
+        if let Some(order) = self.interceptor.as_mut().and_then(|interceptor| interceptor.take_due(io.now())) {
+            return Some(order);
+        }
+        match of_client(io, |machine| machine.stage) {
+            ClientStage::Done if self.is_trial() && !self.description.turn_rules.is_rehearsal => {
+                match AFTER_TRIAL.saturating_sub(io.now().as_duration()) {
+                    Duration::ZERO => sim::halt(),
+                    left => self.sleep(left, io),
+                }
+            }
+            ClientStage::Done => None,
+            _ if self.at.is_some() => self.watch(io),
+            _ => self.wait(io),
+        }
+    }
+
+    fn deadline(&self) -> Option<Time> {
+        [self.deadline, self.reason_until, self.interceptor.as_ref().and_then(Interceptor::deadline)]
+            .into_iter()
+            .flatten()
+            .min()
+    }
+}
