@@ -117,6 +117,16 @@ impl Pass {
         own.is_some_and(|own| own.marks.iter().any(|mark| marks.contains(mark)))
     }
 
+    /// Whether it also has the same message, apart from numbers and ids. One assertion fails with `[]` after a loss of data, and with
+    /// `[job, job]` after a repeated write.
+    pub(crate) fn fails_with_message_of(&self, other: &Test) -> bool {
+        let message = |test: &Test| {
+            test.error().map(|it| Vec::from_iter(it.lines.iter().map(|line| campaign::line_template(line))))
+        };
+        self.fails_like(other)
+            && self.test_named(other.name.as_deref()).is_some_and(|own| message(own) == message(other))
+    }
+
     /// Returns the number of different requests that got a response.
     pub(crate) fn variety(&self) -> usize {
         BTreeSet::from_iter(self.exchanges.iter().filter(|it| it.has_response()).map(|it| &it.name)).len()
@@ -147,6 +157,24 @@ impl TestError {
 pub(crate) mod tests {
     use super::super::Status;
     use super::*;
+
+    #[test]
+    fn one_assertion_can_fail_in_two_ways() {
+        let failed = |line: &str| {
+            let mut pass = pass("FAIL");
+            pass.tests[0].result =
+                TestResult::Failed(TestError { marks: vec![1], lines: vec![line.into()], is_of_fixture: false });
+            pass
+        };
+        let lost = &failed("[] != ['job-17']").tests[0];
+        for (line, is_same) in [("[] != ['job-42']", true), ("['job-17', 'job-17'] != ['job-17']", false)] {
+            assert_eq!(
+                (failed(line).fails_like(lost), failed(line).fails_with_message_of(lost)),
+                (true, is_same),
+                "{line}"
+            );
+        }
+    }
 
     /// Reads requests such as `GET/a=200` and `PUT/a?body=200`, waits in seconds such as `+5`, and the ends of tests: `ok` and `FAIL`.
     /// With `&ok` and `&FAIL`, a test overlaps with the one before.

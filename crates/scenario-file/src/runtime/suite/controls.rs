@@ -13,7 +13,7 @@ use sim::internal::sweep::is_calm;
 use sim::{Case, Family, Fault, NodeId, RunContext, Spec, Target, Time};
 
 use super::interceptor::Interception;
-use super::log::{BaselineOfRun, Log, SharedLog, Strike};
+use super::log::{BaselineOfRun, Log, SharedLog, Strike, is_restart};
 use crate::model::ScenarioDescription;
 use crate::model::suite::baseline::Baseline;
 use crate::model::suite::evidence::Suspect;
@@ -286,8 +286,4 @@ impl Original<'_> {
 
 fn is_of_clock(item: &Item) -> bool {
     item.kind().is_some_and(|kind| kind.family() == Family::Clock)
-}
-
-pub(super) fn is_restart(item: &Item) -> bool {
-    matches!(item.fault(), Some(Fault::Stop | Fault::Crash | Fault::PowerLoss))
 }

@@ -4,8 +4,7 @@
 
 use sim::{NodeId, Time};
 
-use super::controls::is_restart;
-use super::log::{EarlyEnd, Log, Strike};
+use super::log::{EarlyEnd, Log, Strike, is_restart};
 use crate::model::suite::Exchange;
 use crate::model::suite::baseline::Baseline;
 use crate::model::suite::evidence::succeeds_later;

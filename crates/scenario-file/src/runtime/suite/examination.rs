@@ -182,6 +182,10 @@ impl RunJudge<'_> {
             (Control::EarlierBreaks(_), _) if !original.has_same_failures(&passes, earlier, &copies) => {
                 ControlResult::Unrepeated
             }
+            // The resets that stand in for a restart can fail the same assertion in a way of their own.
+            (Control::KeptData, ControlResult::FailedAlike) if !copy.fails_with_message_of(test) => {
+                ControlResult::FailedOtherwise
+            }
             // Another test has reported the error, and the suspect has only missed its write or met its leftovers.
             (Control::SameBreaks(_), ControlResult::Passed) if group.any(still_fails) => ControlResult::FailedOtherwise,
             (_, result) => result,

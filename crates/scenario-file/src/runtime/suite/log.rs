@@ -10,11 +10,10 @@ use sim::internal::knobs::BRIEF;
 use sim::internal::model::{Action, DependencyFault, Item};
 use sim::internal::sweep::{Passage, PointKind, is_calm};
 use sim::{
-    Case, Checks, Event, Family, FaultKind, Finding, Io, NodeId, Observed, PlanEvent, RunContext, RunState, Time,
-    content_hash,
+    Case, Checks, Event, Family, Fault, FaultKind, Finding, Io, NodeId, Observed, PlanEvent, RunContext, RunState,
+    Time, content_hash,
 };
 
-use super::controls::is_restart;
 use super::released;
 use crate::model::suite::SharedTrial;
 use crate::model::suite::baseline::Baseline;
@@ -210,6 +209,10 @@ impl Log {
         self.last_at_point.insert(content_hash(passage.key.text.as_str()), position);
         Some(position)
     }
+}
+
+pub(super) fn is_restart(item: &Item) -> bool {
+    matches!(item.fault(), Some(Fault::Stop | Fault::Crash | Fault::PowerLoss))
 }
 
 #[cfg(test)]
