@@ -117,14 +117,10 @@ impl Pass {
         own.is_some_and(|own| own.marks.iter().any(|mark| marks.contains(mark)))
     }
 
-    /// Whether it also has the same message, apart from numbers and ids. One assertion fails with `[]` after a loss of data, and with
-    /// `[job, job]` after a repeated write.
+    /// Whether it also has the very same message. One assertion fails with `0 != 1` after a loss of data, and with `2 != 1` after a
+    /// repeated write.
     pub(crate) fn fails_with_message_of(&self, other: &Test) -> bool {
-        let message = |test: &Test| {
-            test.error().map(|it| Vec::from_iter(it.lines.iter().map(|line| campaign::line_template(line))))
-        };
-        self.fails_like(other)
-            && self.test_named(other.name.as_deref()).is_some_and(|own| message(own) == message(other))
+        self.test_named(other.name.as_deref()).is_some_and(|own| own.error().is_some() && own.result == other.result)
     }
 
     /// Returns the number of different requests that got a response.
@@ -166,8 +162,8 @@ pub(crate) mod tests {
                 TestResult::Failed(TestError { marks: vec![1], lines: vec![line.into()], is_of_fixture: false });
             pass
         };
-        let lost = &failed("[] != ['job-17']").tests[0];
-        for (line, is_same) in [("[] != ['job-42']", true), ("['job-17', 'job-17'] != ['job-17']", false)] {
+        let lost = &failed("0 != 1").tests[0];
+        for (line, is_same) in [("0 != 1", true), ("2 != 1", false)] {
             assert_eq!(
                 (failed(line).fails_like(lost), failed(line).fails_with_message_of(lost)),
                 (true, is_same),
