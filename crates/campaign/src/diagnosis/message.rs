@@ -67,8 +67,28 @@ fn server_at_start(message: &str) -> Option<NodeId> {
 pub(crate) fn earlier_message(explanation: &str) -> String {
     let text = explanation.rsplit_once(ALSO).map_or(explanation, |(_, rest)| rest);
     with_location(text).unwrap_or_else(|| {
+        let text = earlier_suite_message(text);
         text.replacen(" stopped unexpectedly: ", " stopped, although none of its disk requests had failed: ", 1)
     })
+}
+
+/// Returns the message of an incident `suite` as commit 605ddbae may have had it. That release overlooked some changed statuses, and
+/// called each error a lost connection.
+pub(crate) fn earlier_suite_message(text: &str) -> String {
+    const HIDDEN: [&str; 2] = ["failed the suite although ", ", so the service has hidden a fault"];
+    const WRONG: [&str; 2] = ["failed the suite with a wrong result after `", "; the code went on without an error"];
+    let split = |[start, end]: [&str; 2]| {
+        let from = text.find(start)? + start.len();
+        let to = from + text[from..].find(end)?;
+        Some((&text[..from], &text[from..to], &text[to..]))
+    };
+    if let Some((start, _, end)) = split(HIDDEN) {
+        return format!("{start}each request got its usual status{end}");
+    }
+    let Some((start, damage, end)) = split(WRONG) else { return text.to_owned() };
+    let request = damage.rsplit_once('`').map_or(damage, |(request, _)| request);
+    let quote = end[WRONG[1].len()..].trim_start_matches(", and may have repeated that request");
+    format!("{start}{request}` had lost its connection{}, and may have repeated that request{quote}", WRONG[1])
 }
 
 /// Adds `at :0` to a broken assertion without a location, as the releases up to 2b1b3309 did.

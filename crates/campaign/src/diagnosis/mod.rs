@@ -32,8 +32,8 @@ use sim::{Case, Digest, Item, Outcome, content_hash};
 pub(crate) use self::cause::{CauseKey, Causes};
 pub(crate) use self::claim::Claim;
 pub use self::claim::{NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode};
-pub(crate) use self::message::earlier_message;
 pub use self::message::messages_to_match;
+pub(crate) use self::message::{earlier_message, earlier_suite_message};
 pub use self::stored::AwaitedIncident;
 pub(crate) use self::trigger::{SuspectedFaults, Trigger, TriggerClass};
 

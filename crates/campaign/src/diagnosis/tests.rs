@@ -61,6 +61,22 @@ fn messages_are_those_of_the_releases() {
 }
 
 #[test]
+fn incident_of_a_suite_keeps_its_earlier_message() {
+    let hidden = |seen: &str| format!("c1 failed the suite although {seen}, so the service has hidden a fault: \"0\"");
+    let wrong = |seen: &str, retry: &str| {
+        format!("c1 failed the suite with a wrong result after {seen}; the code went on without an error{retry}: \"2\"")
+    };
+    let lost = wrong("`INCR a` had lost its connection", ", and may have repeated that request");
+    for (today, released) in [
+        (hidden("`GET /a` got 404, and no response reported an outage"), hidden("each request got its usual status")),
+        (wrong("`INCR a` of an earlier test had got an error", ""), lost.clone()),
+        (lost.clone(), lost),
+    ] {
+        assert_eq!(earlier_message(&today), released);
+    }
+}
+
+#[test]
 fn earlier_message_places_only_an_assertion_without_a_location() {
     for (today, released) in [
         (r#"Always("a")"#, r#"Always("a") at :0"#),

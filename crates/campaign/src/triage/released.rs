@@ -2,12 +2,14 @@
 
 use super::FailureKey;
 use crate::diagnosis::words::normalized;
-use crate::diagnosis::{Diagnosis, earlier_message};
+use crate::diagnosis::{Diagnosis, earlier_message, earlier_suite_message};
 
-/// Whether a key without a symptom is the one that its release would give to a failure.
+/// Whether a key is the one that its release would give to a failure.
 pub(super) fn is_earlier_key(key: &FailureKey, today: &Diagnosis) -> bool {
     match (key.symptom, key.cause) {
-        (Some(_), _) => false,
+        (Some(_), _) => {
+            *key == FailureKey::of(&Diagnosis { message: earlier_suite_message(&today.message), ..today.clone() })
+        }
         // Commit 2b1b3309 stored the likeliest cause, and the beginning of the message.
         (None, Some(_)) => key.cause == today.causes.likeliest && begins_alike(key, today),
         (None, None) => *key == FailureKey::worded(today),
