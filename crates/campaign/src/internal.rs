@@ -13,8 +13,9 @@ pub use crate::inert::inert;
 pub use crate::report::gaps::Gap;
 pub use crate::run::boots::SuiteMemo;
 pub use crate::run::errors::{
-    DependencyRequest, ErrorLog, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection, RequestId,
-    RequestTimings, RunErrors, ServerError, TestTally, first_fault, without_faults,
+    DependencyRequest, ErrorLog, Examination, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection,
+    OperationNews, Reaction, RequestId, RequestTimings, Route, RouteEntry, RouteTally, RunErrors, ServerError,
+    TestTally, first_fault, without_faults,
 };
 pub use crate::run::{CONTENT_MARK, ForReport, TIMED_BITS, run_diagnosed};
 pub use crate::runner::VariantEvents;

@@ -283,6 +283,8 @@ pub enum Input {
     Describe,
     /// Ends a warm-up that many cases share. The node behaves as its own case says from here on.
     EndWarmUp(Box<Behaviour>),
+    /// Asks for [`Output::Counts`].
+    Count,
 }
 
 /// A command from outside, as that of `docker exec`. It has the user, the variables and the working folder with which the node has started.
@@ -483,6 +485,13 @@ pub enum Output {
     Remains(Vec<u8>),
     /// The program has asked DNS for this name for the first time, and no machine of the simulation has it.
     OutsideName(String),
+    /// What all processes have had at the start of this step.
+    Counts {
+        /// Their open TCP sockets.
+        sockets: u32,
+        /// Their threads.
+        threads: u32,
+    },
 }
 
 /// Whether a signal is `SIGILL`, `SIGTRAP`, `SIGABRT`, `SIGBUS`, `SIGFPE`, `SIGSEGV` or `SIGSYS`. No parent ends a healthy child by one of these.

@@ -26,8 +26,8 @@ pub mod diagnostics {
 
 pub mod host {
     pub use crate::host::{
-        Hosted, SnapshotRequests, blueprint, choices, disk, errors, event, exit, listener, periodic, points,
-        real_files, restart, shared, supervisor,
+        Hosted, SnapshotRequests, blueprint, choices, disk, errors, event, exit, experiment, listener, periodic,
+        points, real_files, restart, shared, supervisor, transcript,
     };
 }
 

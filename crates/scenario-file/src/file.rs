@@ -122,6 +122,7 @@ impl ScenarioFile {
             Some(baselines) => runtime::suite::with_judge(scenario, Arc::clone(&description), baselines),
             None => scenario,
         };
-        runtime::periodic::with_judge(scenario, description)
+        let scenario = runtime::periodic::with_judge(scenario, Arc::clone(&description));
+        runtime::operations::with_judge(scenario, description)
     }
 }

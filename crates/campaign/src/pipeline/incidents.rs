@@ -14,7 +14,7 @@ use crate::corpus;
 use crate::environment::{Place, unless_interrupted, within};
 use crate::logs::plain;
 use crate::report::Report;
-use crate::report::incidents::{Control, Incidents, Seen};
+use crate::report::incidents::{Control, Incidents, Seen, within_quota};
 use crate::run::Runs;
 use crate::run::errors::{BaselineErrors, IncidentKind, IncidentRules, ServerError};
 use crate::scenario::Scenario;
@@ -70,12 +70,8 @@ impl Announcer<'_> {
         // Such an incident gets the line of a failure.
         let rules = scenario.constant::<IncidentRules>();
         let new = self.state().claim(incidents, rules.as_ref().map_or(&[], |rules| &rules.fail_on));
-        let Some(latest) = new.iter().max_by_key(|seen| seen.control_until()) else { return };
-        let (case, until) = (&latest.case.case, latest.control_until());
-        let covers = |calm: &Control| until <= calm.until && calm.is_brief == case.knobs.contains_key(BRIEF);
-        let calm = self.state().calm.clone().filter(|calm| calm.seed == case.seed && covers(calm));
-        let run = || within(move |age| age >= time, || self.runs.usual_errors(case, until)).ok()?.ok();
-        let usual = calm.map(|calm| calm.usual).or_else(run);
+        let latest = new.iter().filter(|seen| seen.error.quota().is_none()).max_by_key(|seen| seen.control_until());
+        let usual = latest.map_or(Some(BaselineErrors::default()), |latest| self.usual_errors(latest, time));
         let confirmed = self.state().confirm(new, usual.as_ref());
         for seen in confirmed {
             let (Some(kind), Some(path)) = (seen.error.incident, store(self.runs, self.place, self.folder, &seen))
@@ -88,6 +84,14 @@ impl Announcer<'_> {
                 .progress()
                 .print(&format!("INCIDENT {name}  {}  seed {seed}  {path}\n  {sentence}", kind.signature()));
         }
+    }
+
+    fn usual_errors(&self, seen: &Seen, time: Duration) -> Option<BaselineErrors> {
+        let (case, until) = (&seen.case.case, seen.control_until());
+        let covers = |calm: &Control| until <= calm.until && calm.is_brief == case.knobs.contains_key(BRIEF);
+        let calm = self.state().calm.clone().filter(|calm| calm.seed == case.seed && covers(calm));
+        let run = || within(move |age| age >= time, || self.runs.usual_errors(case, until)).ok()?.ok();
+        calm.map(|calm| calm.usual).or_else(run)
     }
 
     fn state(&self) -> MutexGuard<'_, Announced> {
@@ -103,9 +107,9 @@ impl Announced {
         let mut new = Incidents::beyond(of_run.all().iter().cloned(), self.usual.clone()).all().to_vec();
         new.retain(|seen| {
             let is_failure = seen.error.incident.is_some_and(|kind| failures.contains(&kind));
-            self.controls < CONTROLS_MAX && !is_failure && self.add(&seen.error)
+            (self.controls < CONTROLS_MAX || seen.error.quota().is_some()) && !is_failure && self.add(&seen.error)
         });
-        self.controls += usize::from(!new.is_empty());
+        self.controls += usize::from(new.iter().any(|seen| seen.error.quota().is_none()));
         new
     }
 
@@ -120,7 +124,7 @@ impl Announced {
     /// Takes an incident if it is new, and serious enough for the final list so far.
     fn add(&mut self, new: &ServerError) -> bool {
         let is_same = |it: &ServerError| it.key == new.key || it.is_head_of(new) || new.is_head_of(it);
-        let before = self.errors.iter().filter(|it| it.incident <= new.incident).count();
+        let before = self.errors.iter().filter(|it| it.quota() == new.quota() && it.incident <= new.incident).count();
         let is_news = new.is_telling() && before < LISTED_MAX && !self.errors.iter().any(is_same);
         self.errors.extend(is_news.then(|| new.clone()));
         is_news
@@ -138,7 +142,8 @@ impl Pipeline<'_> {
         let is_whole = |seen: &&Seen| report.incidents.all().iter().all(|other| !seen.error.is_head_of(&other.error));
         let all: Vec<&Seen> = report.incidents.all().iter().filter(is_whole).collect();
         // The report of an outage is not worth a run, and a healthy database has no other incident.
-        let serious = all.iter().take(2 * LISTED_MAX).filter(|seen| seen.error.is_telling());
+        let serious = all.iter().filter(|seen| seen.error.quota().is_none()).take(2 * LISTED_MAX);
+        let serious = serious.filter(|seen| seen.error.is_telling());
         let usual = serious.max_by_key(|seen| seen.control_until()).and_then(|latest| {
             let _phase = self.watchdog.progress().phase(format!("{}: running a seed without faults", scenario.name()));
             unless_interrupted(|| self.runs(scenario).usual_errors(&latest.case.case, latest.control_until()))?.ok()
@@ -148,8 +153,10 @@ impl Pipeline<'_> {
         // Such an incident has a report of its own.
         all.retain(|seen| report.failures.iter().all(|it| it.failure.incident_key() != Some(seen.error.key)));
         all.dedup_by(|later, first| later.error.repeats_outage(&first.error));
-        let incidents = all.iter().take(LISTED_MAX).filter_map(|seen| self.store_incident(scenario, seen)).collect();
-        Listed { incidents, more: all.len().saturating_sub(LISTED_MAX) }
+        let (count, mut is_listed) = (all.len(), within_quota(LISTED_MAX));
+        all.retain(|seen| is_listed(seen));
+        let incidents = all.iter().filter_map(|seen| self.store_incident(scenario, seen)).collect();
+        Listed { incidents, more: count - all.len() }
     }
 
     fn store_incident(&self, scenario: &Scenario, seen: &Seen) -> Option<Incident> {
@@ -218,6 +225,7 @@ mod tests {
             unexplained: None,
             exit_key: None,
             stands_for: None,
+            comparison: Vec::new(),
         };
         let mut announced = Announced::default();
         assert!(!announced.add(&error(1, IncidentKind::Outage, &[])));

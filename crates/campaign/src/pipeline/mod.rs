@@ -263,7 +263,8 @@ impl ScenarioResult<'_> {
     /// Returns the lines that each summary prints for the scenario and its suite.
     #[cfg(feature = "cli")]
     pub(crate) fn notes(&self) -> Vec<String> {
-        self.scenario.notes().into_iter().chain(self.report.incidents.tests.lines()).collect()
+        let incidents = &self.report.incidents;
+        self.scenario.notes().into_iter().chain(incidents.tests.lines()).chain(incidents.routes.line()).collect()
     }
 
     /// Returns words such as `tested nothing (no_traffic)`, if they are true. Seeds that have found a failure have tested something.

@@ -1,5 +1,6 @@
 //! The incidents of a campaign, each with its simplest case.
 
+use std::collections::BTreeMap;
 use std::mem;
 
 use serde::{Deserialize, Serialize};
@@ -10,7 +11,7 @@ use sim::{Case, ItemOutcome, Outcome, Seed, Time};
 
 use crate::diagnosis::AwaitedIncident;
 use crate::run::StoredCase;
-use crate::run::errors::{BaselineErrors, IncidentRules, RunErrors, ServerError, TestTally, first_fault};
+use crate::run::errors::{BaselineErrors, IncidentRules, RouteTally, RunErrors, ServerError, TestTally, first_fault};
 use crate::scenario::Scenario;
 use crate::sorting::sort_by_key;
 
@@ -27,6 +28,8 @@ pub(crate) struct Incidents {
     /// The tests of the suite, with those that were no incident.
     #[serde(default, skip_serializing_if = "TestTally::is_empty")]
     pub(crate) tests: TestTally,
+    #[serde(default, skip_serializing_if = "RouteTally::is_empty")]
+    pub(crate) routes: RouteTally,
     /// If they are those of one run that has passed without faults, that run can be the control of its variants.
     #[serde(skip)]
     pub(crate) control: Option<Control>,
@@ -62,8 +65,9 @@ impl Incidents {
         let is_control = is_calm(case) && case.plan.items.is_empty() && outcome.violation().is_none();
         let (until, is_brief) = (case.plan.heal.at_ns, case.knobs.contains_key(BRIEF));
         let control = is_control.then(|| Control { seed: case.seed, until, is_brief, usual: errors.to_usual() });
+        let (tests, routes) = (errors.tests.clone(), errors.operation.routes.clone());
         if errors.all().iter().all(|error| error.incident.is_none()) {
-            return Incidents { tests: errors.tests.clone(), control, ..Incidents::default() };
+            return Incidents { tests, routes, control, ..Incidents::default() };
         }
         let seen = |error: &ServerError| {
             let mut case = case.clone().with_learned(outcome);
@@ -85,7 +89,7 @@ impl Incidents {
         let first_fault = first_fault(scenario.spec(), case, outcome);
         let usual = errors.all().iter().filter(|error| error.incident.is_some() && error.time < first_fault);
         let seen = errors.incidents(scenario, case, outcome).into_iter().map(seen).collect();
-        Incidents { seen, usual: BaselineErrors::of(usual), tests: errors.tests.clone(), control }
+        Incidents { seen, usual: BaselineErrors::of(usual), tests, routes, control }
     }
 
     /// Returns those of some incidents that need a fault.
@@ -98,6 +102,7 @@ impl Incidents {
     pub(crate) fn merge(&mut self, other: Incidents) {
         self.usual.merge(&other.usual);
         self.tests.merge(other.tests);
+        self.routes.merge(other.routes);
         let all = mem::take(&mut self.seen).into_iter().chain(other.seen);
         for new in all.filter_map(|seen| seen.beyond(&self.usual)) {
             match self.seen.iter_mut().find(|known| known.error.key == new.error.key) {
@@ -107,12 +112,18 @@ impl Incidents {
             }
         }
         sort_by_key(&mut self.seen, |seen| (seen.error.incident, std::cmp::Reverse(seen.runs), seen.error.key));
-        self.seen.truncate(KEPT_MAX);
+        self.seen.retain(within_quota(KEPT_MAX));
     }
 
     pub(crate) fn all(&self) -> &[Seen] {
         &self.seen
     }
+}
+
+/// Returns a filter that accepts the first incidents of each [quota](ServerError::quota).
+pub(crate) fn within_quota(most: usize) -> impl FnMut(&Seen) -> bool {
+    let mut counts = BTreeMap::new();
+    move |seen| *counts.entry(seen.error.quota()).and_modify(|count| *count += 1).or_insert(1) <= most
 }
 
 impl Seen {

@@ -248,7 +248,9 @@ impl Campaign {
         let stored = case.into();
         let failure = Failure::of(runs.scenario, &stored, &outcome);
         let (survey, explored) = match log {
-            Some(log) => (Some(RunObservations::new(stored.case, &outcome, &log, errors.rhythms)), None),
+            Some(log) => {
+                (Some(RunObservations::new(stored.case, &outcome, &log, errors.rhythms, errors.operation)), None)
+            }
             // Most variants of a failed run would show the same failure.
             None if self.guided && failure.is_none() => {
                 (None, Some(Explored::new(stored.case.with_learned(&outcome), &outcome)))

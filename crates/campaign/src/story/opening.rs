@@ -156,7 +156,9 @@ impl Opening {
         lines.extend(others.map(|text| (None, "faults", text)));
         sort_by_key(&mut lines, |(time, title, _)| (*time, *title != BEFORE));
         lines.extend(failure_line(facts.diagnosis, facts.violation.time, wording));
-        lines.into_iter().map(format).collect()
+        let awaited =
+            facts.errors.all().iter().find(|it| facts.diagnosis.incident.is_some_and(|own| own.key == it.key));
+        lines.into_iter().map(format).chain(awaited.into_iter().flat_map(|it| it.comparison.clone())).collect()
     }
 
     /// Selects this many log lines of servers that need a fault, such as the one that announces a failover. Errors have lines of their own.

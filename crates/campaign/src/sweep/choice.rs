@@ -63,6 +63,11 @@ impl Sweep<'_> {
     /// Returns further variants, or none if it is the turn of the seeds. Those of one seed come together, and in the order of their times,
     /// so that each one resumes from a snapshot that the one before has taken.
     pub(crate) fn plan_more(&mut self, base: Seed) -> Vec<Variant> {
+        let examinations = self.suspicions.next_runs(self.schedule.is_past_first_round());
+        examinations.into_iter().chain(self.plan_faults(base)).collect()
+    }
+
+    fn plan_faults(&mut self, base: Seed) -> Vec<Variant> {
         let mut batch = VariantBatch { base, planned: Vec::new() };
         if !self.schedule.is_empty() && self.schedule.is_past_first_round() {
             self.schedule.extend_first_round(self.discovered(base));
@@ -124,9 +129,10 @@ impl Sweep<'_> {
                 let cost = self.estimate(strike, place) + self.approach(place, batch) / SHARERS;
                 let price = u128::from(point.seen) * u128::from(cost).pow(2);
                 // All that a first boot does is rare, and cold starts are full of faults anyway.
-                let order =
-                    (self.doublings(strike, candidate), point.tried(strike), place.base.is_cold(), place.at.purpose());
-                let rank = (order, price, mix(batch.base.0, content_hash(&(key, strike))));
+                let order = (self.doublings(strike, candidate), point.tried(strike), place.base.is_cold());
+                let is_judged = self.strikes[strike].disturbs_one_request() && place.is_judged(self.spec);
+                let rank =
+                    (order, place.at.purpose(), !is_judged, price, mix(batch.base.0, content_hash(&(key, strike))));
                 let known =
                     best.entry((strike, place.at.group(), place.at.is_between_services())).or_insert((rank, candidate));
                 if rank < known.0 {

@@ -11,6 +11,7 @@
 //! | `order` | the order of the cheap ones |
 //! | `schedule` | the share of the costly ones |
 //! | `periodic` | the runs that wait for a periodic request |
+//! | `suspicions` | the runs that examine a disturbed operation |
 //! | `variant` | one run of the sweep, and what it tells |
 //! | `budget` | the rule that divides the work |
 //! | `keys` | the defence against random text and random bytes |
@@ -22,6 +23,7 @@ mod order;
 mod periodic;
 mod schedule;
 mod suite;
+mod suspicions;
 mod variant;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -36,6 +38,7 @@ use self::budget::{CostEstimate, WorkBudget};
 use self::keys::{BinaryMessageShapes, PointKeyTrie, begins_with, is_merged};
 use self::periodic::PeriodicRequests;
 use self::schedule::SuiteSchedule;
+use self::suspicions::Suspicions;
 pub use self::variant::{NEEDS_WHOLE_RUN, calm_case};
 use self::variant::{PlannedInjection, TargetedFault, VariantKind, subject};
 pub(crate) use self::variant::{RunObservations, Variant};
@@ -48,6 +51,9 @@ const PLACES_OF_SEEDS: usize = 2;
 
 /// The occurrences that lose their response, of a point whose requests look alike.
 const AMBIGUOUS_TRIES: usize = 4;
+
+/// The further occurrences that lose their response, of a write that needs no test as its judge. Another route may treat it otherwise.
+const TRIES_OF_JUDGED: usize = 2;
 
 /// The incidents whose faults are repeated. A server can have a new one for each request.
 const INCIDENTS_MAX: usize = 16;
@@ -81,6 +87,7 @@ pub(crate) struct Sweep<'a> {
     incidents: usize,
     repeats: Vec<TargetedFault>,
     periodic: PeriodicRequests,
+    suspicions: Suspicions,
     /// The faults in the calm run of a suite that are not planned yet.
     schedule: SuiteSchedule<TargetedFault>,
     /// The numbers of the fresh seeds, and of all runs.
@@ -119,6 +126,7 @@ struct InjectionCounts {
 }
 
 /// An occurrence of a point, in a run that has passed.
+#[derive(Clone)]
 struct PointOccurrence {
     base: Arc<Base>,
     /// The index of the seed of this run.
@@ -145,6 +153,13 @@ pub(crate) struct SweptPoint {
     /// The same for all campaigns before this one, without the faults that never have.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) earlier: BTreeMap<String, u64>,
+}
+
+impl PointOccurrence {
+    /// Whether the operation of a variant at it can be compared with the same one without the fault.
+    fn is_judged(&self, spec: &Spec) -> bool {
+        self.at.is_between_services() && self.base.is_calm_run_of_file(spec)
+    }
 }
 
 impl SweptPoint {
@@ -186,6 +201,7 @@ impl<'a> Sweep<'a> {
             incidents: 0,
             repeats: Vec::new(),
             periodic: PeriodicRequests::default(),
+            suspicions: Suspicions::default(),
             schedule: SuiteSchedule::default(),
             seeds: 0,
             runs: 0,
@@ -240,6 +256,10 @@ impl<'a> Sweep<'a> {
         let PlannedInjection { aim, item, .. } = match &variant.role {
             VariantKind::Calm => return self.take_calm(variant, survey),
             VariantKind::Strike(struck) => &**struck,
+            VariantKind::Examination(aim) => {
+                self.take_outcome(aim, failure, incidents);
+                return self.spare_judged(aim, &survey);
+            }
             VariantKind::Wait(request, aim) => {
                 self.schedule.charge_costly(survey.work);
                 self.periodic.conclude(*request, &survey.rhythms);
@@ -258,6 +278,8 @@ impl<'a> Sweep<'a> {
             }
             is_repetition = self.take_outcome(aim, failure, incidents);
             self.periodic.suspect(self.spec, variant.index, &survey, Some((aim, time)));
+            self.suspicions.take(variant, aim, &survey.operation.suspicions);
+            self.spare_judged(aim, &survey);
         }
         if is_repetition {
             *self.repeating.entry(subject(key, at)).or_default() += 1;
@@ -278,6 +300,12 @@ impl<'a> Sweep<'a> {
             return;
         }
         self.take_points(variant.index, survey, |point, place| point.of_variant = Some(place));
+    }
+
+    fn spare_judged(&mut self, aim: &TargetedFault, survey: &RunObservations) {
+        if survey.operation.is_write_judged {
+            self.schedule.thin_first_round(TRIES_OF_JUDGED, |it| (it.strike, &it.key) == (aim.strike, &aim.key));
+        }
     }
 
     fn take_calm(&mut self, calm: &Variant, survey: RunObservations) {
@@ -308,6 +336,12 @@ impl<'a> Sweep<'a> {
             let admitted = others.filter(|at| base.admits(self.spec, at, &self.strikes[strike]));
             point.further = admitted.take(AMBIGUOUS_TRIES).map(place).collect();
         }
+        // Only a variant of the calm run has its operation judged, so seeds must not replace these places.
+        for point in self.points.values_mut().flat_map(BTreeMap::values_mut) {
+            let Some(place) = point.of_seeds.last().filter(|it| it.is_judged(self.spec)) else { continue };
+            let open = place.open.iter().copied().filter(|it| self.strikes[*it].disturbs_one_request()).collect();
+            point.further.insert(0, PointOccurrence { open, ..place.clone() });
+        }
     }
 
     /// Takes the failure and the incidents after a fault. Returns whether there are any, and all of them are known.
@@ -317,8 +351,8 @@ impl<'a> Sweep<'a> {
         let new = Vec::from_iter(caused.iter().filter(|error| self.outcomes.insert(error.key)));
         let is_new_failure = failure.is_some_and(|key| self.outcomes.insert(key));
         let is_repeatable = self.strikes[aim.strike].sequel(self.spec, Sequel::Repeat) == Sequel::Repeat;
-        // A wrong result of a suite is as clear as it can be, and a repetition would take many passes.
-        let may_grow = new.iter().any(|error| error.incident != Some(IncidentKind::Suite));
+        // A wrong result of a suite or an operation is as clear as it can be, and a repetition would take many passes.
+        let may_grow = new.iter().any(|error| error.incident != Some(IncidentKind::Suite) && error.quota().is_none());
         if may_grow && !aim.is_repeated && failure.is_none() && is_repeatable && self.incidents < INCIDENTS_MAX {
             self.incidents += 1;
             self.repeats.push(TargetedFault { is_brief: false, quote: CostEstimate::default(), ..aim.clone() });

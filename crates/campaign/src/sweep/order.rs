@@ -21,7 +21,7 @@ pub(super) enum Sender {
 /// What a fault is to its point.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Attempt {
-    /// The first loss of the response to a write.
+    /// The first loss of the response to a write, or of a service's write itself.
     FirstOfWrite,
     /// The first try of any other fault.
     First,

@@ -74,6 +74,12 @@ impl<T> SuiteSchedule<T> {
         self.first.extend(faults);
     }
 
+    /// Keeps only this many of some faults.
+    pub(super) fn thin_first_round(&mut self, most: usize, is_meant: impl Fn(&T) -> bool) {
+        let mut kept = 0..most;
+        self.first.retain(|fault| !is_meant(fault) || kept.next().is_some());
+    }
+
     pub(super) fn charge_cheap(&mut self, work: u64) {
         self.ended += 1;
         self.cheap_work += work.max(self.pass_work / CHEAPEST_ONE_IN);

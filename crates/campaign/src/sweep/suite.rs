@@ -61,6 +61,10 @@ impl Sweep<'_> {
     ) -> Vec<RankedFault<TargetedFault>> {
         let loses_response = self.strikes[strike].loses_response();
         let (first, count) = match place.at.purpose() {
+            // Only a service has operations that can lose a write unseen.
+            Purpose::Write if !loses_response && self.strikes[strike].is_reset() && place.at.is_between_services() => {
+                (Attempt::FirstOfWrite, 1)
+            }
             _ if !loses_response => (Attempt::First, 1),
             Purpose::Write => (Attempt::FirstOfWrite, TRIES_MAX),
             Purpose::Other | Purpose::Handshake => (Attempt::First, AMBIGUOUS_TRIES),

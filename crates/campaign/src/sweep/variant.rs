@@ -7,7 +7,7 @@ use sim::internal::sweep::{Base, Occurrence, PointLog, Sighting, make_calm};
 use sim::{CHOICE_PREFIX, Case, End, Expansion, Hex, Outcome, PlanStyle, Seed, Spec, Time, content_hash, mix};
 
 use super::budget::{AccountKey, CostEstimate};
-use crate::run::errors::{RequestId, RequestTimings, without_faults};
+use crate::run::errors::{OperationNews, RequestId, RequestTimings, without_faults};
 
 /// The usual length of a variant after its point.
 const TAIL_MS: u64 = 6_000;
@@ -33,6 +33,8 @@ pub(super) enum VariantKind {
     Strike(Box<PlannedInjection>),
     /// It repeats a seed or the variant with this aim, and then waits for a periodic request.
     Wait(RequestId, Option<Box<TargetedFault>>),
+    /// It repeats the variant with this aim, and further runs examine the operation that its fault has disturbed.
+    Examination(Box<TargetedFault>),
 }
 
 /// One fault at one occurrence of a point.
@@ -85,10 +87,17 @@ pub(crate) struct RunObservations {
     pub(super) base: Option<Base>,
     pub(super) points: Vec<Sighting>,
     pub(super) rhythms: RequestTimings,
+    pub(super) operation: OperationNews,
 }
 
 impl RunObservations {
-    pub(crate) fn new(case: Case, outcome: &Outcome, log: &PointLog, mut rhythms: RequestTimings) -> RunObservations {
+    pub(crate) fn new(
+        case: Case,
+        outcome: &Outcome,
+        log: &PointLog,
+        mut rhythms: RequestTimings,
+        operation: OperationNews,
+    ) -> RunObservations {
         rhythms.end = outcome.time;
         let base = || Base::new(case.with_learned(outcome), &outcome.items, outcome.plan_origin());
         let tail =
@@ -100,6 +109,7 @@ impl RunObservations {
             base: outcome.violation().is_none().then(base),
             points: log.take(),
             rhythms,
+            operation,
         }
     }
 }
@@ -149,7 +159,7 @@ impl Variant {
             VariantKind::Strike(strike) => {
                 PointLog::new(self.seed, Time::from_nanos(strike.aim.at.time().as_nanos() + 1))
             }
-            VariantKind::Wait(..) => PointLog::new(self.seed, Time::MAX),
+            VariantKind::Wait(..) | VariantKind::Examination(_) => PointLog::new(self.seed, Time::MAX),
         }
     }
 
@@ -174,6 +184,7 @@ impl Variant {
             VariantKind::Calm => "in the run without faults before it".to_owned(),
             VariantKind::Strike(strike) => format!("in its variant `{}`", self.case.plan.items[strike.item]),
             VariantKind::Wait(..) => "in its variant that waits for a periodic request".to_owned(),
+            VariantKind::Examination(aim) => format!("in its variant that examines {}", aim.key),
         }
     }
 }

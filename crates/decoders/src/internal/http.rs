@@ -3,10 +3,12 @@
 use httparse::{EMPTY_HEADER, Header, ParserConfig, Status};
 use sim::internal::model::{DependencyFault, DependencyFaults};
 
-use super::framer::ExpectedFrame;
+use super::framer::{ExpectedFrame, KEPT_MAX};
 use super::stand_in::head_len;
-use super::text::{TEXT_MAX, masked, shown};
-use super::{DecodedMessage, DecodedSegment, MessageKind, PendingRequests, ProtocolDecoder, Purpose, Side};
+use super::text::{TEXT_MAX, masked, shown, wording};
+use super::{
+    DecodedMessage, DecodedSegment, Effect, MessageKind, PendingRequests, ProtocolDecoder, Purpose, Side, Write,
+};
 
 const METHODS: [&str; 7] = ["GET", "POST", "PUT", "DELETE", "PATCH", "HEAD", "OPTIONS"];
 
@@ -17,10 +19,19 @@ const HEAD_MAX: usize = 64 << 10;
 #[derive(Default)]
 struct HttpDecoder {
     streams: [ParseState; 2],
-    /// The name and the purpose of each request, and whether its method is `HEAD`.
-    pending: PendingRequests<(String, Purpose, bool)>,
+    pending: PendingRequests<Request>,
     /// The name, the purpose and the text of the request whose body is under way. No server acts before its end.
     unfinished: Option<(String, Purpose, String)>,
+}
+
+struct Request {
+    name: String,
+    purpose: Purpose,
+    text: String,
+    /// The hash of its target, and of the beginning of its body.
+    content: u64,
+    /// Whether a header such as `Idempotency-Key` lets the server recognise a repetition.
+    has_key: bool,
 }
 
 enum ParseState {
@@ -72,8 +83,9 @@ impl ProtocolDecoder for HttpDecoder {
                 head.extend([part, b"\n"].concat());
                 (head.len() <= HEAD_MAX).then_some(ParseState::Head(head))?
             }
-            ParseState::Body(_) => {
-                self.body(side, part, messages);
+            ParseState::Body(len) => {
+                self.end_request(side, messages);
+                messages.extend((len > 0).then(|| self.data(side, part, len)));
                 ParseState::default()
             }
             ParseState::ChunkSize => match httparse::parse_chunk_size(&[part, b"\r\n"].concat()).ok()? {
@@ -81,13 +93,13 @@ impl ProtocolDecoder for HttpDecoder {
                 Status::Complete((_, size)) => ParseState::Chunk(size.try_into().ok()?),
                 Status::Partial => return None,
             },
-            ParseState::Chunk(_) => {
-                messages.push(DecodedMessage::data(shown(part, TEXT_MAX)));
+            ParseState::Chunk(len) => {
+                messages.push(self.data(side, part, len));
                 ParseState::ChunkEnd
             }
             ParseState::ChunkEnd => part.is_empty().then_some(ParseState::ChunkSize)?,
             ParseState::Trailers if part.is_empty() => {
-                self.body(side, &[], messages);
+                self.end_request(side, messages);
                 ParseState::default()
             }
             ParseState::Trailers => ParseState::Trailers,
@@ -121,6 +133,10 @@ impl ProtocolDecoder for HttpDecoder {
         }
     }
 
+    fn is_http(&self) -> bool {
+        true
+    }
+
     fn is_within_response(&self) -> bool {
         !matches!(self.streams[Side::Server as usize], ParseState::Head(_))
     }
@@ -135,8 +151,11 @@ impl HttpDecoder {
         let path = target.split('?').next().unwrap_or(target);
         let name = format!("{} {}", masked(method.as_bytes()), masked(path.as_bytes()));
         let purpose = if READS.contains(&method) { Purpose::Other } else { Purpose::Write };
-        self.pending.push((name.clone(), purpose, method == "HEAD")).filter(|()| method != "CONNECT")?;
-        self.unfinished = Some((name, purpose, shown(format!("{method} {target}").as_bytes(), TEXT_MAX)));
+        let (text, content) = (shown(format!("{method} {target}").as_bytes(), TEXT_MAX), sim::content_hash(target));
+        let has_key = request.headers.iter().any(|header| header.name.to_ascii_lowercase().contains("idempotency"));
+        let pending = Request { name: name.clone(), purpose, text: text.clone(), content, has_key };
+        self.pending.push(pending).filter(|()| method != "CONNECT")?;
+        self.unfinished = Some((name, purpose, text));
         Some(body_of(request.headers)?.unwrap_or(ParseState::Body(0)))
     }
 
@@ -153,8 +172,12 @@ impl HttpDecoder {
             messages.push(DecodedMessage::data(text));
             return Some(ParseState::default());
         }
-        let (name, purpose, is_head) = self.pending.0.pop_front()?;
-        messages.push(DecodedMessage::response(name, purpose, super::ResponseStatus::Http(status), text));
+        let request = self.pending.0.pop_front()?;
+        let (writes, is_head) = (Vec::from_iter(request.to_write(status)), request.name.starts_with("HEAD "));
+        let location = response.headers.iter().find(|header| header.name.eq_ignore_ascii_case("location"));
+        let message =
+            DecodedMessage::response(request.name, request.purpose, super::ResponseStatus::Http(status), text);
+        messages.push(DecodedMessage { writes, wording: location.map_or(0, |it| wording(it.value)), ..message });
         match status {
             101 => None,
             _ if is_head || [204, 304].contains(&status) => Some(ParseState::default()),
@@ -163,11 +186,39 @@ impl HttpDecoder {
         }
     }
 
-    fn body(&mut self, side: Side, bytes: &[u8], messages: &mut Vec<DecodedMessage>) {
+    fn end_request(&mut self, side: Side, messages: &mut Vec<DecodedMessage>) {
         if let Some((name, purpose, text)) = self.unfinished.take_if(|_| side == Side::Client) {
             messages.push(DecodedMessage::request(&name, purpose, false, text));
         }
-        messages.extend((!bytes.is_empty()).then(|| DecodedMessage::data(shown(bytes, TEXT_MAX))));
+    }
+
+    /// Takes the beginning of a body or a chunk with this length.
+    fn data(&mut self, side: Side, bytes: &[u8], len: usize) -> DecodedMessage {
+        let message = DecodedMessage::data(shown(bytes, TEXT_MAX));
+        if side == Side::Server {
+            // Only the length tells about the words beyond these bytes.
+            return DecodedMessage { wording: wording(bytes) ^ len.saturating_sub(KEPT_MAX) as u64, ..message };
+        }
+        if let Some(request) = self.pending.0.back_mut() {
+            request.content = sim::content_hash(&(request.content, bytes));
+        }
+        message
+    }
+}
+
+impl Request {
+    /// Only the status 201 shows that a `POST` has added something. A search is a `POST` too.
+    fn to_write(&self, status: u16) -> Option<Write> {
+        let (verb, path) = self.name.split_once(' ').filter(|_| self.purpose == Purpose::Write)?;
+        let effect = match (verb, status) {
+            _ if !(200..300).contains(&status) => return None,
+            ("POST", 201) if !self.has_key => Effect::Adds,
+            ("POST", 201) | ("PUT" | "PATCH", _) => Effect::Sets,
+            ("DELETE", _) => Effect::Clears,
+            _ => Effect::Unknown,
+        };
+        let (verb, object) = (verb.to_owned(), path.to_owned());
+        Some(Write { verb, object, text: self.text.clone(), content: self.content, effect, rows: 1 })
     }
 }
 

@@ -7,19 +7,23 @@
 //! | here | the conversation on one connection |
 //! | `framer` | cuts a stream into the parts that a protocol asks for |
 //! | `http`, `resp`, `postgres` | one protocol each |
+//! | `write`, `resp_writes`, `commits` | what a request has changed, in general, in Redis and in PostgreSQL |
 //! | `stand_in` | the bytes by which a dependency fails a request |
 //! | `sql` | the name of a statement |
 //! | `text` | bytes for a reader, and names without their data |
 
+mod commits;
 mod framer;
 mod http;
 mod postgres;
 mod resp;
+mod resp_writes;
 mod sql;
 mod stand_in;
 #[cfg(test)]
 mod tests;
 mod text;
+mod write;
 
 use std::collections::VecDeque;
 
@@ -28,6 +32,7 @@ use sim::internal::sweep::Purpose;
 
 use self::framer::{ExpectedFrame, Framer};
 pub use self::stand_in::InjectedBytes;
+pub use self::write::{Effect, Write};
 
 /// Returns its decoder if the first bytes of a client on this port are those of a protocol. More bytes must not change a yes.
 type ProtocolDetector = fn(&[u8], u16) -> Option<Box<dyn ProtocolDecoder>>;
@@ -54,6 +59,11 @@ pub struct DecodedMessage {
     pub role: MessageKind,
     /// One line for a reader, such as `POST /accounts/17` or `201 Created`.
     pub text: String,
+    /// For a response: what its request has committed.
+    pub writes: Vec<Write>,
+    /// For the head and the body of an HTTP response: a hash of their words without numbers and ids. An error page with the status 200
+    /// differs only in that.
+    pub wording: u64,
 }
 
 /// A name is a request in its context, without its data, such as `POST /accounts/#`. It has no quotes.
@@ -95,6 +105,15 @@ trait ProtocolDecoder: Send + Sync {
 
     /// Whether a response has been counted, and its body has not ended.
     fn is_within_response(&self) -> bool {
+        false
+    }
+
+    fn is_http(&self) -> bool {
+        false
+    }
+
+    /// Whether the server has last said that a transaction is open.
+    fn is_in_transaction(&self) -> bool {
         false
     }
 }
@@ -189,22 +208,34 @@ impl ConnectionDecoder {
         matches!(&self.state, DecoderState::Decoding(protocol, _) if protocol.is_within_response())
     }
 
+    pub fn is_http(&self) -> bool {
+        matches!(&self.state, DecoderState::Decoding(protocol, _) if protocol.is_http())
+    }
+
+    pub fn is_in_transaction(&self) -> bool {
+        matches!(&self.state, DecoderState::Decoding(protocol, _) if protocol.is_in_transaction())
+    }
+
     pub fn owes_response(&self) -> bool {
         matches!(&self.state, DecoderState::Decoding(protocol, _) if protocol.owes_response())
     }
 }
 
 impl DecodedMessage {
+    fn new(role: MessageKind, text: String) -> DecodedMessage {
+        DecodedMessage { role, text, writes: Vec::new(), wording: 0 }
+    }
+
     fn request(name: &str, purpose: Purpose, is_query: bool, text: String) -> DecodedMessage {
-        DecodedMessage { role: MessageKind::Request { name: name.to_owned(), purpose, is_query }, text }
+        DecodedMessage::new(MessageKind::Request { name: name.to_owned(), purpose, is_query }, text)
     }
 
     fn response(name: String, purpose: Purpose, status: ResponseStatus, text: String) -> DecodedMessage {
-        DecodedMessage { role: MessageKind::Response { name, purpose, status }, text }
+        DecodedMessage::new(MessageKind::Response { name, purpose, status }, text)
     }
 
     fn data(text: String) -> DecodedMessage {
-        DecodedMessage { role: MessageKind::Data, text }
+        DecodedMessage::new(MessageKind::Data, text)
     }
 }
 

@@ -5,6 +5,7 @@ use std::mem;
 
 use sim::internal::model::{DependencyFault, DependencyFaults};
 
+use super::commits::Commits;
 use super::framer::ExpectedFrame;
 use super::sql::{Statement, TransactionEffect};
 use super::text::{TEXT_MAX, shown};
@@ -50,6 +51,7 @@ struct PostgresDecoder {
     has_error: bool,
     /// Whether the server has said that it is a primary of PostgreSQL 14 or later. Other servers of this protocol may lack `DO`.
     is_primary: bool,
+    commits: Commits,
 }
 
 pub(super) fn recognise(start: &[u8], _port: u16) -> Option<Box<dyn ProtocolDecoder>> {
@@ -92,6 +94,10 @@ impl ProtocolDecoder for PostgresDecoder {
         self.is_started && self.pending.0.is_empty() && self.batch.is_empty() && self.headers == [None; 2]
     }
 
+    fn is_in_transaction(&self) -> bool {
+        self.commits.is_in_transaction
+    }
+
     fn faults(&self, DecodedSegment { side, bytes, messages, is_whole }: &DecodedSegment<'_>) -> DependencyFaults {
         let [DecodedMessage { role: MessageKind::Request { name, .. }, .. }] = messages else {
             return DependencyFaults::NONE;
@@ -120,6 +126,7 @@ impl PostgresDecoder {
             0 => {
                 self.is_started = true;
                 messages.push(DecodedMessage::request(LOGIN, Purpose::Handshake, false, LOGIN.to_owned()));
+                self.commits.on_end_of_request();
                 self.pending.push((LOGIN.to_owned(), Purpose::Handshake))?;
             }
             b'Q' => {
@@ -131,8 +138,18 @@ impl PostgresDecoder {
                 self.prepared = Some(statement.clone());
                 self.name(b'S', first, statement);
             }
-            b'B' => self.name(b'P', first, self.named.get(&(b'S', second.to_vec())).cloned().unwrap_or_default()),
-            b'E' => self.run(&self.named.get(&(b'P', first.to_vec())).cloned().unwrap_or_default()),
+            b'B' => {
+                let mut statement = self.named.get(&(b'S', second.to_vec())).cloned().unwrap_or_default();
+                let values = body.get(first.len() + second.len() + 2..);
+                statement.writes.iter_mut().for_each(|it| it.content = sim::content_hash(&(it.content, values)));
+                self.name(b'P', first, statement);
+            }
+            b'E' => {
+                // A portal writes at its first `Execute`, and later ones only fetch rows.
+                let portal = self.named.get_mut(&(b'P', first.to_vec()));
+                let statement = portal.map(|it| Statement { writes: mem::take(&mut it.writes), ..it.clone() });
+                self.run(&statement.unwrap_or_default());
+            }
             b'C' => _ = first.split_first().map(|(kind, name)| self.named.remove(&(*kind, name.to_vec()))),
             b'c' | b'f' => self.has_copied = true,
             b'S' if self.has_copied && self.batch.is_empty() && self.prepared.is_none() => self.has_copied = false,
@@ -154,7 +171,8 @@ impl PostgresDecoder {
     }
 
     /// The commit of a read and that of a write are different requests.
-    fn run(&mut self, Statement { name, text, effect }: &Statement) {
+    fn run(&mut self, statement @ Statement { name, text, effect, .. }: &Statement) {
+        self.commits.on_statement(statement);
         if self.batch.is_empty() {
             self.had_written = self.writes.as_ref().is_some_and(|writes| !writes.is_empty());
         }
@@ -168,7 +186,9 @@ impl PostgresDecoder {
             TransactionEffect::None
             | TransactionEffect::Begin
             | TransactionEffect::Commit
-            | TransactionEffect::Rollback => Purpose::Other,
+            | TransactionEffect::Rollback
+            | TransactionEffect::Savepoint(_)
+            | TransactionEffect::RollbackTo(_) => Purpose::Other,
         };
         self.purpose = Some(self.purpose.map_or(purpose, |other| other.min(purpose)));
         match (effect, &mut self.writes) {
@@ -195,6 +215,7 @@ impl PostgresDecoder {
         let request = (name.clone(), *purpose);
         (self.batch, self.purpose, self.has_copied) = (Vec::new(), None, false);
         messages.push(message);
+        self.commits.on_end_of_request();
         self.pending.push(request)
     }
 
@@ -216,7 +237,16 @@ impl PostgresDecoder {
         let field = |code: &[u8]| body.split(|byte| *byte == 0).find_map(|field| field.strip_prefix(code));
         self.has_error |= kind == b'E';
         let result = match kind {
-            b'C' => shown(field(b"")?, TEXT_MAX),
+            b'C' => {
+                let tag = shown(field(b"")?, TEXT_MAX);
+                self.commits.on_result(Some(&tag));
+                tag
+            }
+            // A suspended portal, and an empty query.
+            b's' | b'I' => {
+                self.commits.on_result(None);
+                return Some(());
+            }
             b'E' => shown(&[field(b"S")?, b": ", field(b"M")?].concat(), TEXT_MAX),
             b'A' => {
                 messages.push(DecodedMessage::data("a notification".to_owned()));
@@ -227,7 +257,8 @@ impl PostgresDecoder {
                 let status = if mem::take(&mut self.has_error) { ResponseStatus::Error } else { ResponseStatus::Done };
                 let text = if results.is_empty() { "ready".to_owned() } else { results };
                 let (name, purpose) = self.pending.0.pop_front()?;
-                messages.push(DecodedMessage::response(name, purpose, status, text));
+                let writes = self.commits.on_ready(body != b"I", status == ResponseStatus::Error);
+                messages.push(DecodedMessage { writes, ..DecodedMessage::response(name, purpose, status, text) });
                 return Some(());
             }
             b'S' if let Some(value) = body.strip_prefix(b"in_hot_standby\0") => {
@@ -239,7 +270,7 @@ impl PostgresDecoder {
             _ => return Some(()),
         };
         if kind == b'E' && matches!(field(b"V").or(field(b"S")), Some(b"FATAL" | b"PANIC")) {
-            messages.push(DecodedMessage { role: MessageKind::Fatal, text: result });
+            messages.push(DecodedMessage::new(MessageKind::Fatal, result));
         } else if self.results.len() < STATEMENTS_MAX || kind == b'E' {
             self.results.truncate(STATEMENTS_MAX);
             self.results.push(result);

@@ -3,9 +3,13 @@
 use sim::internal::model::{DependencyFault, DependencyFaults};
 
 use super::framer::ExpectedFrame;
+use super::resp_writes::{Reply, effect_of, key_of};
 use super::stand_in::replies_while_loading;
 use super::text::{TEXT_MAX, VALUE_MAX, masked, shown, tag, varies};
-use super::{DecodedMessage, DecodedSegment, PendingRequests, ProtocolDecoder, Purpose, ResponseStatus, Side};
+use super::{
+    DecodedMessage, DecodedSegment, Effect, PENDING_MAX, PendingRequests, ProtocolDecoder, Purpose, ResponseStatus,
+    Side, Write,
+};
 
 /// Any protocol of lines looks like inline commands, so they count only on this port.
 const PORT: u16 = 6379;
@@ -40,14 +44,30 @@ const STREAMS: [&str; 3] = ["PSYNC", "SYNC", "MONITOR"];
 #[derive(Default)]
 struct RespDecoder {
     values: [PartialValue; 2],
-    /// The name and the purpose of each command. Those within a transaction have none.
-    pending: PendingRequests<Option<(String, Purpose)>>,
+    /// The commands within a transaction have none.
+    pending: PendingRequests<Option<Request>>,
     /// The names and the texts of the first different commands after `MULTI`.
     transaction: Option<Vec<(String, String)>>,
+    /// What each command of that transaction may write.
+    queued: Vec<Option<PossibleWrite>>,
     /// Whether any command of that transaction writes.
     has_written: bool,
     has_subscribed: bool,
     is_watching: bool,
+}
+
+struct Request {
+    name: String,
+    purpose: Purpose,
+    /// One for each command, of which only a transaction has several.
+    writes: Vec<Option<PossibleWrite>>,
+    is_transaction: bool,
+}
+
+struct PossibleWrite {
+    write: Write,
+    /// Whether it has happened although the reply is 0.
+    may_reply_zero: bool,
 }
 
 /// The value that is under way.
@@ -61,6 +81,8 @@ struct PartialValue {
     string: Option<usize>,
     words: Vec<Vec<u8>>,
     count: usize,
+    /// What the value itself tells as a reply, and then each of its elements.
+    replies: Vec<Reply>,
 }
 
 pub(super) fn recognise(start: &[u8], port: u16) -> Option<Box<dyn ProtocolDecoder>> {
@@ -114,7 +136,8 @@ impl RespDecoder {
         let is_word = command.iter().all(|byte| byte.is_ascii_alphanumeric() || b"._".contains(byte));
         let command = is_word.then(|| shown(command, VALUE_MAX).to_ascii_uppercase())?;
         let (mut name, mut text) = (name_of(&command, arguments), value.text());
-        let mut purpose = purpose_of(&command);
+        let (mut purpose, mut is_transaction) = (purpose_of(&command), false);
+        let mut writes = vec![(purpose == Purpose::Write).then(|| value.to_write(&command, &text)).flatten()];
         match (command.as_str(), &mut self.transaction) {
             ("MULTI", transaction @ None) => {
                 *transaction = Some(Vec::new());
@@ -124,6 +147,7 @@ impl RespDecoder {
                 let (names, texts): (Vec<String>, Vec<String>) = commands.drain(..).unzip();
                 let whole = |parts: Vec<String>| [vec!["MULTI".to_owned()], parts, vec![command.clone()]].concat();
                 (name, text, self.transaction) = (whole(names).join(" "), whole(texts).join("; "), None);
+                (writes, is_transaction) = (std::mem::take(&mut self.queued), true);
                 if std::mem::take(&mut self.has_written) && command == "EXEC" {
                     purpose = Purpose::Write;
                 }
@@ -132,6 +156,7 @@ impl RespDecoder {
                 let is_new = commands.len() < COMMANDS_MAX && commands.iter().all(|(other, _)| *other != name);
                 commands.extend(is_new.then_some((name, text)));
                 self.has_written |= purpose == Purpose::Write;
+                self.queued.extend(writes.pop().filter(|_| self.queued.len() < PENDING_MAX));
                 return self.pending.push(None);
             }
             (_, None) => {}
@@ -144,7 +169,7 @@ impl RespDecoder {
             _ => self.is_watching,
         };
         self.has_subscribed |= command.ends_with("SUBSCRIBE");
-        self.pending.push(Some((name, purpose))).filter(|()| !is_stream)
+        self.pending.push(Some(Request { name, purpose, writes, is_transaction })).filter(|()| !is_stream)
     }
 
     fn reply(&mut self, value: &PartialValue, messages: &mut Vec<DecodedMessage>) {
@@ -152,14 +177,24 @@ impl RespDecoder {
         let is_push = value.kind == Some(b'>') || (self.has_subscribed && value.kind == Some(b'*'));
         let is_due = match self.pending.0.front() {
             // Each channel of one command has a confirmation of its own.
-            Some(Some((name, _))) if is_push && begins_with(b"subscribe") => name.contains("SUBSCRIBE"),
+            Some(Some(Request { name, .. })) if is_push && begins_with(b"subscribe") => name.contains("SUBSCRIBE"),
             _ => value.kind != Some(b'>') && !(is_push && (begins_with(b"message") || begins_with(b"subscribe"))),
         };
         match self.pending.0.pop_front_if(|_| is_due) {
-            Some(Some((name, purpose))) => {
+            Some(Some(Request { name, purpose, writes, is_transaction })) => {
                 let status =
                     if matches!(value.kind, Some(b'-' | b'!')) { ResponseStatus::Error } else { ResponseStatus::Done };
-                messages.push(DecodedMessage::response(name, purpose, status, value.text()));
+                let done = |(possible, reply): (Option<PossibleWrite>, &Reply)| {
+                    let PossibleWrite { write, may_reply_zero } = possible?;
+                    // A script may write, and then return nothing.
+                    let may_be_silent = write.effect == Effect::Unknown && status == ResponseStatus::Done;
+                    (*reply == Reply::Other || (*reply == Reply::Zero && may_reply_zero) || may_be_silent)
+                        .then_some(write)
+                };
+                let writes =
+                    writes.into_iter().zip(&value.replies[usize::from(is_transaction)..]).filter_map(done).collect();
+                messages
+                    .push(DecodedMessage { writes, ..DecodedMessage::response(name, purpose, status, value.text()) });
             }
             Some(None) if value.kind == Some(b'+') => {}
             Some(None) | None => messages.push(DecodedMessage::data(value.text())),
@@ -175,6 +210,13 @@ impl PartialValue {
         } else {
             let (kind, rest) = part.split_first()?;
             self.kind.get_or_insert(*kind);
+            if self.open.len() <= 1 && self.replies.len() <= PENDING_MAX {
+                self.replies.push(match (kind, rest) {
+                    (b'-' | b'!' | b'_', _) | (b'$' | b'*', b"-1") | (b'*' | b'~', b"0") => Reply::Nothing,
+                    (b':', [b'0'] | [b'-', ..]) => Reply::Zero,
+                    _ => Reply::Other,
+                });
+            }
             let number = || str::from_utf8(rest).ok()?.parse::<usize>().ok();
             match kind {
                 b'$' | b'*' if rest == b"-1" => self.keep(b"nil"),
@@ -204,6 +246,15 @@ impl PartialValue {
     fn keep(&mut self, word: &[u8]) {
         self.words.extend((self.count < WORDS_MAX).then(|| word.to_vec()));
         self.count += 1;
+    }
+
+    /// Returns what it may write as this command.
+    fn to_write(&self, command: &str, text: &str) -> Option<PossibleWrite> {
+        let (effect, may_reply_zero) = effect_of(command, &self.words[1..])?;
+        let object = key_of(command, effect, &self.words[1..]).map(masked).unwrap_or_default();
+        let content = sim::content_hash(&(&self.words, self.count));
+        let write = Write { verb: command.to_owned(), object, text: text.to_owned(), content, effect, rows: 1 };
+        Some(PossibleWrite { write, may_reply_zero })
     }
 
     fn text(&self) -> String {

@@ -1,8 +1,9 @@
-//! The name of a statement of SQL: its verb, its table, and a tag for its other words. Values do not count.
+//! The name of a statement of SQL, and what it writes. A name has the verb, the table, and a tag for the other words. Values do not count.
 
 use std::collections::BTreeSet;
 
 use super::text::{TEXT_MAX, masked, shown, tag, varies};
+use super::write::{Effect, Write};
 
 /// One query can have thousands.
 const STATEMENTS_MAX: usize = 16;
@@ -16,6 +17,8 @@ pub(super) struct Statement {
     pub(super) name: String,
     pub(super) text: String,
     pub(super) effect: TransactionEffect,
+    /// What it writes if it affects any row.
+    pub(super) writes: Vec<Write>,
 }
 
 /// What a statement does to its transaction.
@@ -29,11 +32,15 @@ pub(super) enum TransactionEffect {
     Setting,
     Commit,
     Rollback,
+    /// Both have the name of a savepoint.
+    Savepoint(String),
+    RollbackTo(String),
 }
 
 impl Default for Statement {
     fn default() -> Statement {
-        Statement { name: "a statement".to_owned(), text: "a statement".to_owned(), effect: TransactionEffect::None }
+        let name = "a statement".to_owned();
+        Statement { text: name.clone(), name, effect: TransactionEffect::None, writes: Vec::new() }
     }
 }
 
@@ -67,10 +74,11 @@ impl Statement {
             _ => None,
         });
         let is_setting = ["SET", "SHOW", "RESET", "DISCARD"].contains(&verb.as_str());
+        let (has_write, last) = (write.is_some(), || upper.last().cloned().unwrap_or_default());
         let (name, effect) = match (verb.as_str(), write) {
             ("BEGIN" | "START", _) => (verb, TransactionEffect::Begin),
             ("ROLLBACK", _) if upper.iter().any(|word| word == "TO") => {
-                ("ROLLBACK TO".to_owned(), TransactionEffect::None)
+                ("ROLLBACK TO".to_owned(), TransactionEffect::RollbackTo(last()))
             }
             ("COMMIT" | "END", _) => (verb, TransactionEffect::Commit),
             ("ROLLBACK" | "ABORT", _) => (verb, TransactionEffect::Rollback),
@@ -79,14 +87,76 @@ impl Statement {
                 let subject = write.clone().unwrap_or_else(|| verb + &table(from + 1));
                 // A set, because a list of values can have any length.
                 let others = upper.iter().filter(|word| !varies(word) && !VALUES.contains(&word.as_str()));
-                let effect = write.map_or(
-                    if is_setting { TransactionEffect::Setting } else { TransactionEffect::None },
-                    TransactionEffect::Write,
-                );
+                let effect = match write {
+                    Some(write) => TransactionEffect::Write(write),
+                    None if is_setting => TransactionEffect::Setting,
+                    None if word(0) == "SAVEPOINT" => TransactionEffect::Savepoint(last()),
+                    None => TransactionEffect::None,
+                };
                 (format!("{subject} {}", tag(&BTreeSet::from_iter(others))), effect)
             }
         };
-        Some(Statement { name, text: shown(text, TEXT_MAX), effect })
+        Some(Statement {
+            name,
+            text: shown(text, TEXT_MAX),
+            effect,
+            writes: if has_write { writes(text) } else { Vec::new() },
+        })
+    }
+}
+
+/// Returns the writes of one statement. All but one of them are within its `WITH`.
+fn writes(sql: &[u8]) -> Vec<Write> {
+    let mut rest = sql;
+    let tokens = std::iter::from_fn(|| next_token(&mut rest)).filter(|token| !token[0].is_ascii_whitespace());
+    let tokens =
+        Vec::from_iter(tokens.map(|token| String::from_utf8_lossy(token).replace('"', "").to_ascii_lowercase()));
+    let (mut all, mut depth) = (Vec::new(), 0);
+    for (at, token) in tokens.iter().enumerate() {
+        depth += nesting(token);
+        let word = |offset: usize| tokens.get(at + offset).map_or("", String::as_str);
+        let table = match (word(0), word(1)) {
+            ("insert" | "merge", "into") | ("delete", "from") | ("update", "only") => word(2),
+            ("update", _) if at > 0 && ["for", "key", "do", "on", "then"].contains(&&*tokens[at - 1]) => continue,
+            ("update", table) => table,
+            _ => continue,
+        };
+        let mut level = 0;
+        let own = Vec::from_iter(tokens[at..].iter().map(String::as_str).take_while(|token| {
+            level += nesting(token);
+            level >= 0
+        }));
+        // The server reports only the rows of the main statement, so a conditional write within its `WITH` may have had none.
+        let is_certain = depth == 0 || (own[0] == "insert" && !own.contains(&"conflict") && !own.contains(&"where"));
+        all.push(Write {
+            verb: token.to_ascii_uppercase(),
+            object: masked(table.rsplit('.').next().unwrap_or(table).as_bytes()),
+            text: shown(sql, TEXT_MAX),
+            content: sim::content_hash(sql),
+            effect: if is_certain { effect_of(&own) } else { Effect::Unknown },
+            rows: 1,
+        });
+    }
+    all
+}
+
+fn nesting(token: &str) -> i32 {
+    i32::from(token == "(") - i32::from(token == ")")
+}
+
+/// Takes the tokens of a write, in lower case.
+fn effect_of(tokens: &[&str]) -> Effect {
+    let assignments = tokens.iter().skip_while(|it| **it != "set").take_while(|it| **it != "where");
+    let assignments =
+        Vec::from_iter(assignments.filter(|it| **it != "(").map(|it| it.rsplit('.').next().unwrap_or(it)));
+    let counts = assignments.windows(4).any(|it| matches!(it, [column, "=", same, "+" | "-" | "|"] if column == same));
+    match tokens[0] {
+        "insert" | "update" if counts => Effect::Adds,
+        "insert" if assignments.is_empty() => Effect::Adds,
+        "insert" | "update" => Effect::Sets,
+        "delete" if tokens.contains(&"limit") => Effect::Takes,
+        "delete" => Effect::Clears,
+        _ => Effect::Unknown,
     }
 }
 

@@ -24,7 +24,7 @@ fn decoded(turns: &Turns, lens: &[usize]) -> (Vec<DecodedMessage>, bool) {
 /// Returns a line for each message, without the tags of its name.
 fn lines(turns: &Turns) -> Vec<String> {
     let untagged = |name: &str| Vec::from_iter(name.split(' ').filter(|word| !word.starts_with('['))).join(" ");
-    let line = |DecodedMessage { role, text }| match role {
+    let line = |DecodedMessage { role, text, .. }| match role {
         MessageKind::Request { name, .. } => format!("> {} | {text}", untagged(&name)),
         MessageKind::Response { name, .. } => format!("< {} | {text}", untagged(&name)),
         MessageKind::Fatal | MessageKind::Data => text,
@@ -240,7 +240,7 @@ fn damaged(valid: Turns) -> impl Strategy<Value = Turns> {
 fn has_one_result(turns: &Turns, lens: &[usize]) -> Result<(), TestCaseError> {
     let whole = decoded(turns, &[]);
     prop_assert_eq!(&decoded(turns, lens), &whole);
-    for DecodedMessage { role, text } in whole.0 {
+    for DecodedMessage { role, text, .. } in whole.0 {
         let name = if let MessageKind::Request { name, .. } | MessageKind::Response { name, .. } = role {
             name
         } else {
@@ -346,5 +346,87 @@ fn postgres_deadlocks_only_the_first_write_of_a_batch_on_a_primary() {
         let [before, insert] = [before, "INSERT INTO t VALUES (1)\0"].map(|sql| frames(&[("Q", sql)]));
         let turns = [&login, &ready, &before, &ready, &insert].map(Vec::as_slice);
         assert_eq!(possible(&Vec::from_iter([Client, Server].into_iter().cycle().zip(turns))), expected);
+    }
+}
+
+/// Returns the committed writes of a conversation.
+fn writes(turns: &Turns) -> String {
+    let all = decoded(turns, &[]).0.into_iter().flat_map(|message| message.writes);
+    Vec::from_iter(all.map(|it| format!("{:?} {} {}", it.effect, it.rows, it.object))).join(", ")
+}
+
+#[test]
+fn write_of_redis_counts_only_if_its_reply_shows_a_change() {
+    for (commands, replies, expected) in [
+        ("RPUSH jobs:7 a", ":1", "Adds 1 jobs:#"),
+        ("DECR n;INCRBY n 0;GET n", ":0;:0;$1;0", "Adds 1 n"),
+        ("LPOP q;LPOP q", "$1;0;$-1", "Takes 1 q"),
+        ("SADD s a;SADD s a;HSET h a b", ":1;:0;:0", "Sets 1 s, Sets 1 h"),
+        ("SET a 1 ex 9;SET b EX;SET c 1 NX", "+OK;+OK;$-1", "Expires 1 a, Clears 1 b"),
+        ("DEL a;DEL a b;PUBLISH c m", ":0;:1;:1", "Clears 1 "),
+        ("RPUSH q a;EVAL s 0", "-LOADING;$-1", "Unknown 1 "),
+        ("MULTI;LRANGE q 0 9;LPOP q;INCR n;EXEC", "+OK;+QUEUED;+QUEUED;+QUEUED;*3;*2;:0;:0;$-1;:1", "Adds 1 n"),
+        ("MULTI;INCR n;EXEC", "+OK;+QUEUED;*-1", ""),
+        ("MULTI;INCR n;DISCARD", "+OK;+QUEUED;+OK", ""),
+    ] {
+        let (commands, replies) =
+            (String::from_iter(commands.split(';').map(command)), replies.replace(';', "\r\n") + "\r\n");
+        assert_eq!(writes(&turns(&[&commands, &replies])), expected, "{commands:?}");
+    }
+}
+
+#[test]
+fn write_of_postgres_counts_with_its_commit() {
+    const INSERT: (&str, &str, &str) = ("INSERT INTO public.a VALUES (1), (2)", "INSERT 0 2", "T");
+    const BEGIN: (&str, &str, &str) = ("BEGIN", "BEGIN", "T");
+    const COMMIT: (&str, &str, &str) = ("COMMIT", "COMMIT", "I");
+    let back = [("SAVEPOINT s", "SAVEPOINT", "T"), INSERT, ("ROLLBACK TO SAVEPOINT s", "ROLLBACK", "T")];
+    for (queries, expected) in [
+        (&[BEGIN, INSERT][..], ""),
+        (&[BEGIN, INSERT, COMMIT], "Adds 2 a"),
+        (&[BEGIN, INSERT, ("SELECT 1/0", "", "E"), ("COMMIT", "ROLLBACK", "I")], ""),
+        (&[BEGIN, INSERT, back[0], back[1], back[2], COMMIT], "Adds 2 a"),
+        (&[BEGIN, INSERT, ("COMMIT", "", "I")], ""),
+        (&[("INSERT INTO a VALUES (1) ON CONFLICT DO NOTHING", "INSERT 0 0", "I")], ""),
+        (&[("INSERT INTO a VALUES (1) ON CONFLICT (k) DO UPDATE SET v = 1", "INSERT 0 1", "I")], "Sets 1 a"),
+        (&[("UPDATE \"a\" SET \"n\" = (\"a\".\"n\" + 1) WHERE k = k - 1", "UPDATE 3", "I")], "Adds 3 a"),
+        (&[("UPDATE a SET n = m + 1 WHERE k = k - 1", "UPDATE 1", "I")], "Sets 1 a"),
+        (&[("DELETE FROM a WHERE k IN (SELECT k FROM a LIMIT 1 FOR UPDATE)", "DELETE 1", "I")], "Takes 1 a"),
+        (&[("WITH x AS (INSERT INTO a VALUES (1)) DELETE FROM b WHERE k", "DELETE 4", "I")], "Adds 1 a, Clears 4 b"),
+        (&[("WITH x AS (UPDATE a SET n = n + 1 WHERE k) SELECT 1", "SELECT 1", "I")], "Unknown 1 a"),
+    ] {
+        let mut turns = postgres()[2..4].to_vec();
+        for (sql, tag, status) in queries {
+            let result = if tag.is_empty() { ("E", "SERROR\0Mno\0\0") } else { ("C", &*format!("{tag}\0")) };
+            turns.extend([(Client, frames(&[("Q", &format!("{sql}\0"))])), (Server, frames(&[result, ("Z", status)]))]);
+        }
+        assert_eq!(writes(&turns), expected, "{queries:?}");
+    }
+}
+
+#[test]
+fn suspended_portal_has_written_once() {
+    let mut turns = postgres()[2..4].to_vec();
+    let execute =
+        [("P", "\0INSERT INTO a VALUES ($1) RETURNING k\0"), ("B", "\0\0"), ("E", "\0"), ("E", "\0"), ("S", "")];
+    turns.extend([
+        (Client, frames(&execute)),
+        (Server, frames(&[("D", "7"), ("s", ""), ("C", "INSERT 0 1\0"), ("Z", "I")])),
+    ]);
+    assert_eq!(writes(&turns), "Adds 1 a");
+}
+
+#[test]
+fn only_a_created_resource_without_a_key_shows_that_a_post_adds() {
+    for (head, status, expected) in [
+        ("POST /a HTTP/1.1", 201, "Adds 1 /a"),
+        ("POST /a HTTP/1.1\r\nIdempotency-Key: 1", 201, "Sets 1 /a"),
+        ("POST /a HTTP/1.1", 200, "Unknown 1 /a"),
+        ("POST /a HTTP/1.1", 503, ""),
+        ("DELETE /a/7 HTTP/1.1", 200, "Clears 1 /a/#"),
+        ("GET /a HTTP/1.1", 200, ""),
+    ] {
+        let turns = turns(&[&format!("{head}\r\n\r\n"), &format!("HTTP/1.1 {status} A\r\nContent-Length: 0\r\n\r\n")]);
+        assert_eq!(writes(&turns), expected, "{head} {status}");
     }
 }

@@ -55,6 +55,13 @@ pub(super) fn varies(word: &str) -> bool {
         || (word.len() >= HASH_DIGITS_MIN && word.bytes().all(|byte| byte.is_ascii_hexdigit()))
 }
 
+/// Returns a hash of the words of a text, without its numbers and ids.
+pub(super) fn wording(bytes: &[u8]) -> u64 {
+    let words = bytes.split(|byte| !byte.is_ascii_alphanumeric() && !b"-_".contains(byte));
+    let is_plain = |word: &&[u8]| !word.is_empty() && str::from_utf8(word).is_ok_and(|word| !varies(word));
+    words.filter(is_plain).fold(0, |hash, word| sim::mix(hash, sim::content_hash(word)))
+}
+
 /// Returns four digits that tell two long texts apart.
 pub(super) fn tag(text: &(impl std::hash::Hash + ?Sized)) -> String {
     format!("[{:04x}]", sim::content_hash(text) >> 48)

@@ -15,6 +15,7 @@ use sim::internal::sweep::watches_points;
 use sim::{Checks, Io, RunContext, Time};
 
 use super::calls::SharedCallGraph;
+use super::transcript::SharedTranscript;
 use crate::vocabulary::Vocabulary;
 
 /// The messages that a report shows of one segment.
@@ -31,6 +32,7 @@ impl Checks<Vocabulary> for ConnectionTableReset {
     fn share_state(&self, context: &mut RunContext) {
         context.insert(Arc::<ConnectionTable>::default());
         context.insert(Arc::<SharedCallGraph>::default());
+        context.get::<SharedTranscript>().iter().for_each(|transcript| _ = transcript.take());
     }
 }
 
@@ -62,6 +64,8 @@ pub(super) struct SegmentMessages {
     pub(super) faults: DependencyFaults,
     /// The number of the segment that these faults replace: the first one of a request.
     pub(super) first_segment: u32,
+    pub(super) is_http: bool,
+    pub(super) is_in_transaction: bool,
 }
 
 pub(super) struct ConnectionTracker {
@@ -134,14 +138,14 @@ impl ConnectionTracker {
         if let Some((_, text)) = sent.texts.iter().find(|(other, _)| other == number) {
             io.note(format_args!("{DECODED_NOTE}{}{} {text}", tcp::PREFIX, connection.port));
         }
-        match (side, *start) {
-            (Side::Server, _) => SegmentMessages { messages, faults: conversation.faults, first_segment: *number },
-            (Side::Client, (first_segment, time)) => {
-                // A server may act on the head of a request. It has not seen one that has left in this very step.
-                let faults = if time == io.run_time() { conversation.faults } else { DependencyFaults::NONE };
-                SegmentMessages { messages, faults, first_segment }
-            }
-        }
+        let (faults, first_segment) = match (side, *start) {
+            (Side::Server, _) => (conversation.faults, *number),
+            // A server may act on the head of a request. It has not seen one that has left in this very step.
+            (Side::Client, (first, time)) if time == io.run_time() => (conversation.faults, first),
+            (Side::Client, (first, _)) => (DependencyFaults::NONE, first),
+        };
+        let (is_http, is_in_transaction) = (conversation.is_http(), conversation.is_in_transaction());
+        SegmentMessages { messages, faults, first_segment, is_http, is_in_transaction }
     }
 }
 

@@ -9,6 +9,7 @@ use campaign::internal::{AwaitedIncident, ErrorLog, INCIDENT_FAILURE, IncidentKi
 use os::message::{Child, Exit, ExitKind, Stream, is_crash_signal, signal_text};
 use sim::{Checks, Io, RunContext, Signal, Time, content_hash};
 
+use super::alarm::Alarm;
 use super::exit::ExitVerdict;
 use crate::diagnostics::errors::{ErrorLogParser, LineOutcome, LogFormats, LoggedError, Severity, is_filler, quoted};
 use crate::diagnostics::streams::LineBuffers;
@@ -329,6 +330,7 @@ impl ErrorWatch {
             unexplained: None,
             exit_key: None,
             stands_for: None,
+            comparison: Vec::new(),
         }
     }
 
@@ -366,6 +368,7 @@ pub fn report_hidden_fault(quote: &str, lines: Vec<String>, io: &Io<'_, Vocabula
         unexplained: None,
         exit_key: None,
         stands_for: None,
+        comparison: Vec::new(),
     };
     report_of_suite(error, io);
 }
@@ -380,6 +383,20 @@ pub fn report_of_suite(error: ServerError, io: &Io<'_, Vocabulary>) {
 pub(super) fn due_of_suite(io: &Io<'_, Vocabulary>) -> Option<ServerError> {
     let key = AwaitedIncident::of_run(io).filter(|_| io.id().is_client())?.key;
     io.context().get::<ErrorLog>()?.lock().last_of(io.id()).filter(|error| error.key == key).cloned()
+}
+
+/// A constant that ends the run at an incident, which further runs have proved.
+pub struct JudgedIncident(pub ServerError);
+
+pub(super) fn alarm_of_judged(io: &Io<'_, Vocabulary>) -> Option<Alarm> {
+    let incident = io.context().get::<JudgedIncident>().filter(|it| it.0.node == io.id())?;
+    Some(Alarm::at(incident.0.time, io).unwrap_or_else(|| fail_as_judged(io)))
+}
+
+pub(super) fn fail_as_judged(io: &Io<'_, Vocabulary>) -> ! {
+    let incident = io.context().get::<JudgedIncident>().expect("it has set the alarm");
+    report_of_suite(incident.0.clone(), io);
+    fail(incident.0.clone(), io)
 }
 
 /// Ends the run at an incident.

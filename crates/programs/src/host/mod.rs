@@ -6,7 +6,8 @@
 //! | `outputs` | what the engine does for each output of a step |
 //! | `blueprint` | what the engine needs to boot the processes of a scenario |
 //! | `supervisor` | the engine's side of a program's input and output |
-//! | `restart` | the restart of a control run |
+//! | `restart`, `experiment` | the restart of a control run, and the steps of an experiment after a fault |
+//! | `alarm` | a time of the run at which a process wants a call |
 //! | `visit` | the command of `squall exec` |
 //! | `listener` | shows the programs to a command while they run |
 //! | `exit` | which ends of a program are failures |
@@ -30,9 +31,11 @@
 //! | `points` | the keys of its actions, for the sweep |
 //! | `periodic` | the requests that a node makes regularly |
 //! | `conversations` | decodes its connections, for points and reports |
+//! | `transcript` | the requests of all programs, with their responses and their writes |
 //! | `calls` | who calls whom, and for which request |
 //! | `obstacles` | counts the absent calls and the limits that a program meets |
 
+mod alarm;
 pub mod blueprint;
 mod breakpoints;
 mod calls;
@@ -46,6 +49,7 @@ mod disk_errors;
 pub mod errors;
 pub mod event;
 pub mod exit;
+pub mod experiment;
 pub(crate) mod first_start;
 mod hidden_files;
 pub mod listener;
@@ -61,6 +65,7 @@ mod search_path;
 pub mod shared;
 pub mod supervisor;
 mod threads;
+pub mod transcript;
 mod transport;
 mod visit;
 
@@ -74,6 +79,7 @@ use sim::internal::revision;
 use sim::internal::sweep::{Interference, add_work, take_interference};
 use sim::{Io, NodeId, Process, Refusal, Request, Signal, Stop, Time};
 
+use self::alarm::Alarm;
 use self::blueprint::{PreparedProcess, prepare};
 use self::contacts::ClientContactCounter;
 use self::containers::RunningContainerGuard;
@@ -82,6 +88,7 @@ use self::disk::Disk;
 use self::errors::{ErrorWatch, ServerStatus};
 use self::event::ServerEvent;
 use self::exit::{ExitPolicy, ExitVerdict};
+use self::experiment::Participant;
 use self::hidden_files::HiddenFileWatch;
 use self::listener::{OutputEvent, OutputListener};
 use self::points::InjectionPoints;
@@ -131,7 +138,10 @@ pub struct Hosted {
     assertions: assertions::AssertionReader,
     /// It ends with the program.
     supervision: Option<LineBufferedSupervisor>,
-    restart: Option<restart::PendingRestart>,
+    restart: Option<Alarm>,
+    experiment: Option<Participant>,
+    /// The time at which the run ends, if its case awaits an incident that a judge has found.
+    incident: Option<Alarm>,
     /// Only a scenario with executables counts them.
     contacts: Option<ClientContactCounter>,
     /// Only a run that watches its points has them.
@@ -169,7 +179,13 @@ impl Process for Hosted {
     fn on_message(&mut self, from: NodeId, packet: Packet, io: &mut Io<'_, Vocabulary>) {
         let incoming = wire::incoming(from, self.own, packet.clone(), &self.addresses);
         let (peer, arrival) = match &incoming {
-            os::packet::Packet::Segment(peer, segment) => (*peer, self.proxy.take(segment, is_healed(io))),
+            os::packet::Packet::Segment(peer, segment) => {
+                if let Some(reply) = self.experiment.as_mut().and_then(|it| it.on_receive(segment)) {
+                    return reply.into_iter().for_each(|it| self.transmit(os::packet::Packet::Segment(*peer, it), io));
+                }
+                let is_healed = is_healed(io) || self.experiment.as_ref().is_some_and(|it| it.has_ended_silence(io));
+                (*peer, self.proxy.take(segment, is_healed))
+            }
             os::packet::Packet::Datagram(_) => return self.receive(from, incoming, io),
         };
         match arrival {
@@ -190,6 +206,7 @@ impl Process for Hosted {
 
     fn on_deadline(&mut self, io: &mut Io<'_, Vocabulary>) {
         self.fail_by_due_report(io);
+        self.transport.is_stopped = self.is_stopped(io);
         // The deadline may be that of the supervisor alone.
         if self.supervision.is_none() || self.transport.is_due(io) || self.has_urgent_news() {
             self.run(None, io);
@@ -274,6 +291,7 @@ impl Process for Hosted {
             .chain(supervisor)
             .chain(report)
             .chain(self.restart.filter(|_| supervision.is_some()).map(|it| it.deadline))
+            .chain(self.experiment.iter().filter_map(|it| it.alarm).chain(self.incident).map(|it| it.deadline))
             .chain(self.has_urgent_news().then_some(Time::ZERO))
             .min()
     }
@@ -344,7 +362,9 @@ impl Hosted {
                 .then(|| HiddenFileWatch::new(real_files::folders(io))),
             assertions: assertions::AssertionReader::new(revision(io).checks_assertion_records()),
             supervision: supervisor.map(LineBufferedSupervisor::new),
-            restart: restart::PendingRestart::of(io),
+            restart: restart::pending(io),
+            experiment: Participant::new(is_client, io),
+            incident: errors::alarm_of_judged(io),
             contacts,
             points,
             conversations: ConnectionTracker::new(io),
@@ -396,7 +416,9 @@ impl Hosted {
         let news =
             [self.share.as_ref().and_then(VolumeHandle::news), self.presence.as_mut().and_then(|it| it.news(io))];
         let stand_in = self.proxy.news.take().map(|it| Input::StandIn(Box::new(it)));
-        let answer = self.transport.step(news.into_iter().flatten().chain(stand_in), input, io);
+        let count = self.experiment.as_ref().is_some_and(|it| it.is_counted(io)).then_some(Input::Count);
+        self.transport.is_stopped = self.is_stopped(io);
+        let answer = self.transport.step(news.into_iter().flatten().chain(stand_in).chain(count), input, io);
         self.on_answer(answer, io);
         self.supervise(io);
     }
@@ -421,6 +443,10 @@ impl Hosted {
         }
     }
 
+    fn is_stopped(&self, io: &Io<'_, Vocabulary>) -> bool {
+        self.experiment.as_ref().is_some_and(|it| it.is_stopped(io))
+    }
+
     fn has_urgent_news(&self) -> bool {
         self.share.as_ref().is_some_and(VolumeHandle::is_due)
     }
@@ -438,7 +464,13 @@ impl Hosted {
     }
 
     fn supervise(&mut self, io: &mut Io<'_, Vocabulary>) {
-        if io.is_suspended() {
+        if let Some(alarm) = self.incident {
+            self.incident = Some(alarm.unless_due(io).unwrap_or_else(|| errors::fail_as_judged(io)));
+        }
+        while let Some((peer, segment)) = self.experiment.as_mut().and_then(|it| it.act(&self.addresses, io)) {
+            self.transmit(os::packet::Packet::Segment(peer, segment), io);
+        }
+        if io.is_suspended() || self.is_stopped(io) {
             return;
         }
         let was_pending = self.restart.is_some() && self.supervision.is_some();

@@ -30,7 +30,11 @@ impl Hosted {
         ) {
             self.fail_by_any_report(io);
         }
+        if let (Output::Print(..) | Output::Exited(_) | Output::Killed { .. }, Some(points)) = (&output, &self.points) {
+            points.on_sign_of_life(io);
+        }
         match output {
+            Output::Counts { sockets, threads } => self.points.iter().for_each(|it| it.on_counts(sockets, threads)),
             Output::Packet(packet) => self.send(packet, io),
             Output::Message(write) => {
                 if let Some((points, conversations)) = self.points.as_mut().zip(self.conversations.as_ref()) {
@@ -204,6 +208,7 @@ impl Hosted {
             if let Some(points) = &mut self.points {
                 points.on_segment(*peer, segment, &decoded, io);
             }
+            self.experiment.iter_mut().for_each(|it| it.on_send(segment, decoded.first_segment, io));
         }
         if contacts::is_answer(&packet) {
             io.answers(std::mem::take(&mut self.has_synced));

@@ -45,6 +45,8 @@ pub(super) struct ProcessChannel {
     pub(super) wakes_at: Option<Time>,
     /// Whether only the kernel ran in the last step.
     pub(super) was_suspended: bool,
+    /// Whether an experiment has stopped its program.
+    pub(super) is_stopped: bool,
     /// Whether the node still behaves as the boot seed says.
     is_warming_up: bool,
     patient: Patient,
@@ -63,6 +65,7 @@ impl ProcessChannel {
             started_ns,
             wakes_at: None,
             was_suspended: false,
+            is_stopped: false,
             is_warming_up: io.follows_boot_seed(),
             patient: Patient::default(),
             held: Vec::new(),
@@ -88,7 +91,7 @@ impl ProcessChannel {
 
     /// Whether the node needs a step even without an input.
     pub(super) fn is_due(&self, io: &Io<'_, Vocabulary>) -> bool {
-        let pause_begins_or_ends = self.was_suspended != io.is_suspended();
+        let pause_begins_or_ends = self.was_suspended != (io.is_suspended() || self.is_stopped);
         pause_begins_or_ends || self.wakes_at.is_some_and(|time| time <= io.now())
     }
 
@@ -99,13 +102,13 @@ impl ProcessChannel {
         input: Option<Input>,
         io: &mut Io<'_, Vocabulary>,
     ) -> Result<Pause, Ended> {
-        self.was_suspended = io.is_suspended();
+        self.was_suspended = io.is_suspended() || self.is_stopped;
         let step = Step {
             time: self.clocks(io),
             trouble: disk::trouble(io),
             until_heal_ns: until_heal_ns(io),
             is_healed: is_healed(io),
-            is_suspended: io.is_suspended(),
+            is_suspended: self.was_suspended,
             held: std::mem::take(&mut self.held),
             inputs: self.end_warm_up(io).into_iter().chain(news).chain(input).collect(),
         };

@@ -7,12 +7,14 @@
 //! | `clients` | the clients, and their operations |
 //! | `traffic` | the default requests of HTTP |
 //! | `suite` | the tests of a project, and what they do without faults |
+//! | `operations` | a request to a service, and the verdict on what a fault has done to it |
 //! | `command`, `template` | an executable with its arguments and files, and texts with placeholders |
 //! | `patterns` | the goals and roles that lines of output give |
 
 pub(super) mod clients;
 pub(super) mod command;
 pub(super) mod nodes;
+pub(super) mod operations;
 pub(super) mod patterns;
 pub(super) mod readiness;
 pub(super) mod suite;

@@ -9,6 +9,7 @@
 //! | `traffic` | the default requests of HTTP |
 //! | `suite` | the passes of a project's own tests |
 //! | `periodic` | the verdict on a request that has stopped |
+//! | `operations` | the comparison of a disturbed operation with the same one without the fault |
 //! | `localhost` | the servers that a suite reaches there |
 //! | `group` | the part of the model that the nodes of a group share |
 //! | `node` | the stages of a node |
@@ -32,6 +33,7 @@ pub(super) mod gaps;
 pub(super) mod group;
 mod localhost;
 mod node;
+pub(super) mod operations;
 pub(super) mod operator;
 mod output;
 pub(super) mod periodic;

@@ -67,6 +67,7 @@ impl PeriodicRequestJudge {
             unexplained: None,
             exit_key: None,
             stands_for: None,
+            comparison: Vec::new(),
         };
         if AwaitedIncident::of_case(case).is_some_and(|awaited| awaited.key == error.key) {
             let fails = self.description.fail_on_incidents.contains(&kind);

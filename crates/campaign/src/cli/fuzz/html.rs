@@ -16,6 +16,7 @@ use crate::environment::unless_interrupted;
 use crate::pipeline::groups::Group;
 use crate::pipeline::history::Fixed;
 use crate::pipeline::{Error, HandledFailure, ScenarioResult, Standing};
+use crate::run::errors::RouteCell;
 use crate::scenario::Scenario;
 use crate::secrets::masked;
 use crate::sorting::sort_by_key;
@@ -92,8 +93,21 @@ impl Fuzzed<'_> {
         let again = self
             .command()
             .map(|command| format!("<p>One process runs the same seeds with</p>\n<pre>{}</pre>", escaped(&command)));
-        format!("<pre>{}</pre>\n{}", escaped(&String::from_utf8_lossy(&printed)), again.unwrap_or_default())
+        let routes = routes(&result.report.incidents.routes.cells());
+        format!("{routes}<pre>{}</pre>\n{}", escaped(&String::from_utf8_lossy(&printed)), again.unwrap_or_default())
     }
+}
+
+fn routes(cells: &[RouteCell]) -> String {
+    if cells.is_empty() {
+        return String::new();
+    }
+    let row = |(position, cells): (usize, Vec<String>)| {
+        let tag = if position == 0 { "th" } else { "td" };
+        format!("<tr>{}</tr>\n", String::from_iter(cells.iter().map(|it| format!("<{tag}>{}</{tag}>", escaped(it)))))
+    };
+    let rows: String = RouteCell::table(cells).into_iter().enumerate().map(row).collect();
+    format!("<h2>Requests with a fault of a dependency</h2>\n<table>\n{rows}</table>\n")
 }
 
 /// For example `raft: 3 failures (1 new), 1 fixed`.

@@ -24,7 +24,7 @@ use crate::report::recovery::nanos;
 use crate::report::swept::{ClassTotal, FirstRound, Swept};
 use crate::report::{Closest, Failed, GoalTotal, Recoveries, ShardReport};
 use crate::run::Failure;
-use crate::run::errors::IncidentKind;
+use crate::run::errors::{IncidentKind, RouteCell};
 use crate::secrets::masked_json;
 use crate::sorting::{map_of, sort_by_key};
 
@@ -106,6 +106,8 @@ struct ScenarioDocument<'a> {
     incidents: Vec<IncidentDocument<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     more_incidents: Option<usize>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    routes: Vec<RouteCell>,
     /// Absent without such runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     beyond_help: Option<StuckDocument>,
@@ -274,6 +276,8 @@ struct IncidentDocument<'a> {
     /// The same in each campaign.
     key: String,
     message: String,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    comparison: &'a [String],
     runs: u64,
     /// `new`, or `known` if the last campaign has listed it.
     state: &'static str,
@@ -404,6 +408,7 @@ impl Fuzzed<'_> {
         IncidentDocument {
             kind: *kind,
             message: incident.to_string(),
+            comparison: &seen.error.comparison,
             runs: seen.runs,
             state: if self.pipeline.previous.has_incident(scenario, &key) { "known" } else { "new" },
             key,
@@ -527,6 +532,7 @@ fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<Shard
         failures: Group::entries(failures.iter().collect()).iter().map(group_document).collect(),
         incidents: Vec::new(),
         more_incidents: None,
+        routes: report.incidents.routes.cells(),
         beyond_help: report.unrecoverable.as_ref().map(|stuck| StuckDocument {
             seeds: stuck.runs,
             seed: stuck.seed.to_string(),

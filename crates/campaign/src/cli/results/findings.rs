@@ -13,6 +13,8 @@ const ITEMS_MAX: usize = 10;
 pub(super) struct Incident {
     kind: String,
     message: String,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    comparison: Vec<String>,
     runs: u64,
     /// `new`, or `known` if the last campaign has listed it.
     state: String,
@@ -29,9 +31,10 @@ impl Incident {
         format!("{}, in {} run{}{age}", self.kind, self.runs, if self.runs == 1 { "" } else { "s" })
     }
 
-    /// Returns its message and its plan.
+    /// Returns its message, its plan, and its operation with and without the fault.
     pub(super) fn text(&self) -> String {
-        format!("{}{}", self.message, plan_line(&self.plan))
+        let comparison: String = self.comparison.iter().map(|line| format!("\n{line}")).collect();
+        format!("{}{}{comparison}", self.message, plan_line(&self.plan))
     }
 }
 

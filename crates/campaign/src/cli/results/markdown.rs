@@ -1,4 +1,4 @@
-//! The results as Markdown: a table, the failures with the new ones first, the incidents, the warnings, and the worth of the silence.
+//! The results as Markdown: a table, the failures with the new ones first, the incidents, the warnings, the worth of the silence, and the routes.
 
 use std::fmt::Write;
 
@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::text::{LINE_MAX, line, printable};
 use super::{Results, Simulation};
+use crate::run::errors::RouteCell;
 use crate::sorting::sort_by_key;
 
 /// The limit for all but the last lines. GitHub drops a summary of more than 1 MiB, and a workflow may add to this one.
@@ -61,6 +62,7 @@ impl Results {
         let silence: Vec<String> = simulations.iter().flat_map(silence).collect();
         parts.extend((!silence.is_empty()).then(|| "\n**Further seeds**\n\n".to_owned()));
         parts.extend(silence);
+        parts.extend(simulations.iter().filter(|it| !it.routes.is_empty()).flat_map(routes));
         parts
     }
 
@@ -88,6 +90,14 @@ fn result(Simulation { failures, problems, incidents, fixed, untested, .. }: &Si
     parts.extend((!incidents.is_empty()).then(|| format!("{} incident{plural}", incidents.len())));
     parts.extend((!fixed.is_empty()).then(|| format!("{} fixed", fixed.len())));
     plain(&parts.join("; "))
+}
+
+fn routes(simulation: &Simulation<'_>) -> Vec<String> {
+    let table = RouteCell::table(simulation.routes);
+    let row = |cells: &Vec<String>| format!("| {} |\n", Vec::from_iter(cells.iter().map(|it| plain(it))).join(" | "));
+    let (name, rule) = (code(simulation.name), "|---".repeat(table[0].len()));
+    let heading = format!("\n**Requests with a fault of a dependency** in {name}\n\n{}{rule}|\n", row(&table[0]));
+    [heading].into_iter().chain(table[1..].iter().map(row)).collect()
 }
 
 fn warnings(simulation: &Simulation<'_>) -> Vec<String> {

@@ -18,6 +18,7 @@ use crate::environment::file;
 use crate::inert::{inert_json, without_commands};
 use crate::pipeline::{Warning, untested};
 use crate::report::median_seed::MedianSeed;
+use crate::run::errors::RouteCell;
 
 /// The JSON file of `fuzz`. Unlisted fields stay as they are.
 #[derive(Serialize, Deserialize, Default)]
@@ -58,6 +59,8 @@ struct Scenario {
     failures: Vec<Failure>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     incidents: Vec<Incident>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    routes: Vec<RouteCell>,
     #[serde(default)]
     fixed: Vec<Fixed>,
     #[serde(default)]
@@ -160,6 +163,7 @@ struct Simulation<'a> {
     failures: Vec<&'a Failure>,
     problems: Vec<&'a Problem>,
     incidents: &'a [Incident],
+    routes: &'a [RouteCell],
     fixed: &'a [Fixed],
     silence: &'a [String],
     /// One line for each warning.
@@ -265,6 +269,7 @@ impl Results {
                 failures,
                 problems: Vec::new(),
                 incidents: &scenario.incidents,
+                routes: &scenario.routes,
                 fixed,
                 // Seeds that tested nothing give no bound on the rate of failures.
                 silence: if untested.is_some() { &[] } else { &silence.lines },

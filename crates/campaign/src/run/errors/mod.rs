@@ -4,6 +4,7 @@
 
 mod connections;
 mod rhythms;
+mod routes;
 mod tally;
 #[cfg(test)]
 mod tests;
@@ -20,6 +21,8 @@ use sim::{NodeId, Outcome, Time, Violation};
 
 pub use self::connections::OpenConnection;
 pub use self::rhythms::{DependencyRequest, RequestId, RequestTimings};
+pub(crate) use self::routes::RouteCell;
+pub use self::routes::{Examination, OperationNews, Reaction, Route, RouteEntry, RouteTally};
 pub use self::tally::{Excuse, TestTally};
 pub(crate) use self::verdict::BaselineErrors;
 pub use self::verdict::{IncidentRules, first_fault, without_faults};
@@ -38,6 +41,16 @@ const KEPT_MAX: usize = 16;
 pub enum IncidentKind {
     /// A test of a suite has failed, and no control run excuses it.
     Suite,
+    /// A write that adds, counts or removes has taken effect twice.
+    RepeatedWrite,
+    /// A request has got its usual success, but one of its writes never happens.
+    LostWrite,
+    /// A request has failed after some of its writes, and the same request again does not repair that.
+    HalfDone,
+    /// An operation does not end, long after its fault.
+    Hang,
+    /// Sockets, threads or open transactions grow with the repetitions of a fault.
+    Leak,
     /// A ready program has exited by itself, with an accepted code.
     Exit,
     /// A thread has died of an uncaught error.
@@ -84,6 +97,9 @@ pub struct ServerError {
     /// For an exit: the incident that it quotes, and replaces in reports.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stands_for: Option<Box<ServerError>>,
+    /// The lines that show an operation side by side: without the fault, and with it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub comparison: Vec<String>,
 }
 
 /// The errors of one run.
@@ -106,6 +122,8 @@ pub struct RunErrors {
     pub(crate) claim: Option<Claim>,
     /// The tests of its suite.
     pub tests: TestTally,
+    /// Only a run of the sweep has any.
+    pub operation: OperationNews,
     /// Only a run that watches its points has them.
     pub rhythms: RequestTimings,
 }
@@ -131,8 +149,13 @@ impl ErrorLog {
 
 impl IncidentKind {
     /// All kinds.
-    pub const ALL: [IncidentKind; 7] = [
+    pub const ALL: [IncidentKind; 12] = [
         IncidentKind::Suite,
+        IncidentKind::RepeatedWrite,
+        IncidentKind::LostWrite,
+        IncidentKind::HalfDone,
+        IncidentKind::Hang,
+        IncidentKind::Leak,
         IncidentKind::Exit,
         IncidentKind::Thread,
         IncidentKind::Periodic,
@@ -145,6 +168,11 @@ impl IncidentKind {
     pub const fn signature(self) -> &'static str {
         match self {
             IncidentKind::Suite => "sim::incident::suite",
+            IncidentKind::RepeatedWrite => "sim::incident::repeated_write",
+            IncidentKind::LostWrite => "sim::incident::lost_write",
+            IncidentKind::HalfDone => "sim::incident::half_done",
+            IncidentKind::Hang => "sim::incident::hang",
+            IncidentKind::Leak => "sim::incident::leak",
             IncidentKind::Exit => "sim::incident::exit",
             IncidentKind::Thread => "sim::incident::thread",
             IncidentKind::Periodic => "sim::incident::periodic",
@@ -152,6 +180,11 @@ impl IncidentKind {
             IncidentKind::Fatal => "sim::incident::fatal",
             IncidentKind::Outage => "sim::incident::outage",
         }
+    }
+
+    /// Whether the comparison of one operation with and without its fault shows it.
+    fn is_of_operation(self) -> bool {
+        (IncidentKind::RepeatedWrite..=IncidentKind::Leak).contains(&self)
     }
 
     /// Its name in scenario files and reports.
@@ -322,6 +355,11 @@ impl ServerError {
         (self.incident, self.is_outage)
     }
 
+    /// The incidents with one value share their limits in a campaign. A library that repeats twenty writes must hide no crash.
+    pub(crate) fn quota(&self) -> Option<IncidentKind> {
+        self.incident.filter(|kind| kind.is_of_operation())
+    }
+
     /// All reports of an outage are the same news: a database that restarts refuses its clients in three wordings.
     pub(crate) fn repeats_outage(&self, other: &ServerError) -> bool {
         [self, other].iter().all(|error| error.incident == Some(IncidentKind::Outage))
@@ -334,8 +372,8 @@ impl ServerError {
 
     /// Returns the time of the plan until which a run without faults must last, to tell whether the error needs a fault.
     pub(crate) fn control_until(&self, plan_time: Time) -> Time {
-        // Its verdict has had a control run already, and comes at the end of a long wait.
-        if self.incident == Some(IncidentKind::Periodic) { Time::ZERO } else { plan_time }
+        // These verdicts have had their control runs already.
+        if self.incident == Some(IncidentKind::Periodic) || self.quota().is_some() { Time::ZERO } else { plan_time }
     }
 
     /// Whether it can tell one bug from another.

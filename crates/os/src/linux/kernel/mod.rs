@@ -637,6 +637,10 @@ impl Kernel {
             Input::KillJob(job) => self.kill_job(job),
             Input::EndWarmUp(behaviour) => self.end_warm_up(*behaviour),
             Input::Describe => self.is_asked = true,
+            Input::Count => {
+                let threads = self.processes().map(|it| it.threads.alive.len() as u32).sum();
+                self.output(Output::Counts { sockets: self.machine.tcp.open_count(), threads });
+            }
             Input::HandOver => self.output(Output::Remains(self.machine.remains())),
         }
     }

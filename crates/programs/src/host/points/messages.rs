@@ -18,6 +18,7 @@ use super::words::{gist, is_binary, size_class};
 use super::{CLIENT, InjectionPoints};
 use crate::host::calls::CallerKind;
 use crate::host::conversations::{ConnectionTracker, SegmentMessages};
+use crate::host::transcript::{Envelope, Protocol};
 use crate::vocabulary::Vocabulary;
 
 /// The kernel chooses the ports from here on, so they differ between boots.
@@ -82,6 +83,10 @@ impl InjectionPoints {
                 }
             }
         }
+        let (sender, is_of_client, time) = (io.id(), turn == Turn::Request, io.run_time());
+        let envelope =
+            Envelope { sender, receiver: peer, connection, port, is_of_client, protocol: Protocol::Undecoded, time };
+        self.record(io, |transcript| transcript.on_undecoded(envelope, &name));
         let sent = SentMessage { peer, connection, port, turn, name: &name, is_decoded: false, is_of_database: false };
         self.pass(&sent, |passage| Passage { purpose, shape, is_encrypted, faults, ..passage }, io);
     }
@@ -91,7 +96,7 @@ impl InjectionPoints {
         &mut self,
         to: Ipv4Addr,
         segment: &Segment,
-        SegmentMessages { messages, faults, first_segment }: &SegmentMessages,
+        SegmentMessages { messages, faults, first_segment, is_http, is_in_transaction }: &SegmentMessages,
         io: &mut Io<'_, Vocabulary>,
     ) {
         let Some(peer) = self.addresses.owner(to).filter(|_| self.revision.refines_points()) else { return };
@@ -101,7 +106,16 @@ impl InjectionPoints {
         if segment.content == Content::Reset || (segment.content == Content::Finish && !segment.from_opener) {
             self.calls.lock().on_close(server, connection);
         }
+        let protocol = if *is_http { Protocol::Http } else { Protocol::Database };
+        let (sender, is_of_client, time) = (io.id(), segment.from_opener, io.run_time());
+        let envelope = Envelope { sender, receiver: peer, connection, port, is_of_client, protocol, time };
+        match segment.content {
+            Content::Reset | Content::Finish => self.record(io, |transcript| transcript.on_close(envelope)),
+            _ if is_of_client || messages.is_empty() => {}
+            _ => self.record(io, |transcript| transcript.on_transaction(envelope, *is_in_transaction)),
+        }
         for message in messages {
+            self.record(io, |transcript| transcript.on_message(envelope, message));
             let (turn, name, purpose, is_query, is_of_database) = match &message.role {
                 MessageKind::Request { name, purpose, is_query } => {
                     (Turn::Request, name, *purpose, *is_query, *is_query)
@@ -132,6 +146,7 @@ impl InjectionPoints {
     /// Takes the reset of a fault, which has no segment.
     pub(in crate::host) fn on_reset(&self, connection: u64, io: &Io<'_, Vocabulary>) {
         self.calls.lock().on_close(io.id(), connection);
+        self.record(io, |transcript| transcript.on_reset(connection));
     }
 
     /// A datagram to a port of the kernel's choice goes back to a client.
@@ -165,6 +180,7 @@ impl InjectionPoints {
         if let Some(listener) = self.listener.as_ref().filter(|_| !io.is_warming_up()) {
             passage.is_setup = listener.0(&passage, is_decoded, io);
         }
+        self.record(io, |transcript| transcript.on_point(&passage));
         pass_point(io, |_| passage);
     }
 

@@ -28,6 +28,7 @@ pub use self::messages::MessageListener;
 pub use self::words::gist;
 use super::calls::{CallerKind, SharedCallGraph};
 use super::periodic::RequestRecorder;
+use super::transcript::{SharedTranscript, Transcript};
 use crate::diagnostics::errors::{ErrorLogParser, LineOutcome, LogFormats};
 use crate::launch::layout::ClusterLayout;
 use crate::vocabulary::Vocabulary;
@@ -51,6 +52,7 @@ pub(crate) struct InjectionPoints {
     calls: Arc<SharedCallGraph>,
     periodic: Option<RequestRecorder>,
     listener: Option<Arc<MessageListener>>,
+    transcript: Option<Arc<SharedTranscript>>,
     pub(super) files: FilePoints,
 }
 
@@ -80,8 +82,23 @@ impl InjectionPoints {
             calls,
             periodic: RequestRecorder::new(io).filter(|_| caller == CallerKind::Application),
             listener: io.context().get(),
+            transcript: io.context().get(),
             files: FilePoints::new(!revision(io).refines_points()),
         })
+    }
+
+    fn record(&self, io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Transcript)) {
+        if let Some(transcript) = self.transcript.as_ref().filter(|_| !io.is_warming_up()) {
+            action(&mut transcript.lock());
+        }
+    }
+
+    pub(super) fn on_sign_of_life(&self, io: &Io<'_, Vocabulary>) {
+        self.record(io, |transcript| _ = transcript.last_signs.insert(io.id(), io.run_time()));
+    }
+
+    pub(super) fn on_counts(&self, sockets: u32, threads: u32) {
+        self.transcript.iter().for_each(|transcript| transcript.lock().counts = (sockets, threads));
     }
 
     pub(super) fn on_disk(&mut self, output: &DiskOutput, io: &mut Io<'_, Vocabulary>) {

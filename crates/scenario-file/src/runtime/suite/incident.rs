@@ -89,6 +89,7 @@ impl Incident {
             unexplained: None,
             exit_key: None,
             stands_for: None,
+            comparison: Vec::new(),
         };
         Incident { pass: at, test: position, error }
     }

@@ -205,7 +205,7 @@ impl Followed {
     }
 
     fn send(&mut self, bytes: &[u8], begins_turn: bool, has_released_rules: bool, now: Time) {
-        for DecodedMessage { role, text } in self.conversation.hear(Side::Client, bytes) {
+        for DecodedMessage { role, text, .. } in self.conversation.hear(Side::Client, bytes) {
             match (role, self.open.back_mut()) {
                 (MessageKind::Request { name, purpose, .. }, _) => {
                     // The first segment was too short to tell the protocol.
@@ -232,7 +232,7 @@ impl Followed {
             Content::Accept { .. } => _ = self.open.pop_front(),
             Content::Bytes(bytes) => {
                 self.is_sending = false;
-                for DecodedMessage { role, text } in self.conversation.hear(Side::Server, bytes) {
+                for DecodedMessage { role, text, .. } in self.conversation.hear(Side::Server, bytes) {
                     match role {
                         MessageKind::Response { name, status, .. } => {
                             self.respond(&name, status, &text, now, exchanges)

@@ -107,6 +107,8 @@ questions! {
 
     /// Whether a variant of a suite ends as soon as its traffic allows, and whether the calm run is the suite's first pass without faults.
     ends_variants_by_traffic: Traffic,
+    /// Whether the sweep compares each disturbed operation with the same one without the fault.
+    judges_operations: Traffic,
     /// Whether pytest reports the first try of a test, and not its rerun.
     counts_first_tries: Traffic,
     /// Whether a suite gets the variables by which a version manager such as rustup finds its tools.

@@ -123,6 +123,8 @@ knobs! {
     BRIEF = "sim.brief" { scope: Scope::Free, max: Some(1) }
     /// The node and the hash of a request that the node has made regularly. The run goes on after the heal until it makes that request again.
     PERIODIC_REQUEST = "sim.periodic_request" { scope: Scope::Free }
+    /// At 1, further runs examine the operation that the only fault has disturbed. At 2, they repeat that fault, and look for a leak.
+    EXAMINE = "sim.examine" { scope: Scope::Free, max: Some(2) }
     /// At 1, the sweep injects no error responses.
     WITHOUT_ERROR_RESPONSE = "sim.without.error_response" { max: Some(1), is_of_boot: true }
     /// At 1, the sweep truncates no response.

@@ -202,6 +202,11 @@ impl Base {
         demands_periodic_requests(spec, &case).then_some(case)
     }
 
+    /// Whether it is the calm run of a scenario file. Only a variant of that has an operation with exactly one fault.
+    pub fn is_calm_run_of_file(&self, spec: &Spec) -> bool {
+        is_calm(&self.case) && self.items.is_empty() && plans(spec).moves_heal
+    }
+
     /// Whether its faults begin with the first boot.
     pub fn is_cold(&self) -> bool {
         self.case.warm_up().is_none()

@@ -228,6 +228,16 @@ impl Strike {
         matches!(self.blow, Blow::StepClocks(..0))
     }
 
+    /// Whether it resets a connection, at a request or at its response.
+    pub fn is_reset(&self) -> bool {
+        self.blow == Blow::Reset && !self.is_repeated
+    }
+
+    /// Whether it only fails or delays one request.
+    pub fn disturbs_one_request(&self) -> bool {
+        self.first_round().is_some() || matches!(self.blow, Blow::Dependency(_))
+    }
+
     /// Whether it loses a response.
     pub fn loses_response(&self) -> bool {
         (self.kind, self.blow) == (PointKind::Answer, Blow::Reset)

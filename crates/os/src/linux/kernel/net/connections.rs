@@ -218,6 +218,11 @@ impl Connections {
         Ok(())
     }
 
+    /// The sockets that no program has closed.
+    pub fn open_count(&self) -> u32 {
+        self.sockets.values().filter(|tcp| !tcp.is_orphan).count() as u32
+    }
+
     pub fn served_ports(&self) -> impl Iterator<Item = u16> {
         self.listeners.iter().filter_map(|(_, id)| self.get(*id).endpoint.served_port())
     }

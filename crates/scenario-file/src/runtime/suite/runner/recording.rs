@@ -3,6 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use programs::internal::host::transcript::SharedTranscript;
 use programs::internal::supervision::reported::state;
 use programs::internal::vocabulary::Vocabulary;
 use sim::Io;
@@ -73,6 +74,7 @@ impl Runner {
         };
         log.passes[at].add(test);
         self.trial.iter().for_each(|trial| _ = trial.tests.fetch_add(1, Ordering::Relaxed));
+        io.context().get::<SharedTranscript>().iter().for_each(|transcript| transcript.lock().tests += 1);
         // The migrations are over.
         if (at, position) == (0, 0) {
             Runner::request_snapshots(io);

@@ -1,0 +1,212 @@
+//! What the faults of each dependency have done to each route of a service.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::IncidentKind;
+
+/// A path can have random words. The lowest entries are kept, so that the order of the runs does not matter.
+const ENTRIES_MAX: usize = 16_384;
+
+/// The further runs that a variant can ask for. Each has its value of the knob [`EXAMINE`](sim::internal::knobs::EXAMINE).
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Examination {
+    /// They compare the disturbed operation with the same one without the fault.
+    Operation = 1,
+    /// They repeat the fault, and look for a leak.
+    Leak = 2,
+}
+
+/// What one run tells about the operation that its only fault has disturbed.
+#[derive(Clone, Default, Debug)]
+pub struct OperationNews {
+    /// Its part of the table.
+    pub routes: RouteTally,
+    /// Variants with one key would have the same result, so the sweep examines only the first one.
+    pub suspicions: Vec<(u64, Examination)>,
+    /// Whether the same fault at another occurrence of this write would tell little more.
+    pub is_write_judged: bool,
+}
+
+/// The requests of one route to one dependency.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct Route {
+    /// The group that serves the route.
+    pub service: String,
+    /// Such as `POST /accounts/#`.
+    pub route: String,
+    /// The group that has got the disturbed request.
+    pub dependency: String,
+}
+
+/// What an operation has made of a fault.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Reaction {
+    /// It has its usual status, and its usual writes.
+    Survived,
+    /// It has ended with an error, and with all of its writes, with none, or with some that a retry completes.
+    FailedCleanly,
+    /// Its writes cannot be attributed or understood, or the campaign has ended before their examination.
+    NotJudged,
+    /// It shows an incident of this kind.
+    Finding(IncidentKind),
+}
+
+/// What one run adds to its route.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum RouteEntry {
+    /// The run alone has shown this.
+    Seen(Reaction),
+    /// It has raised the suspicion with this key.
+    Suspected(u64),
+    /// Its further runs have examined that suspicion.
+    Examined(u64, Reaction),
+}
+
+/// The entries of some runs, each with their number.
+#[derive(Clone, Default, Debug, Serialize, Deserialize)]
+#[serde(from = "Vec<((Route, RouteEntry), u64)>", into = "Vec<((Route, RouteEntry), u64)>")]
+pub struct RouteTally(BTreeMap<(Route, RouteEntry), u64>);
+
+/// One cell of the table in a report, with its numbers of faults.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub(crate) struct RouteCell {
+    #[serde(flatten)]
+    pub(crate) route: Route,
+    survived: u64,
+    failed_cleanly: u64,
+    not_judged: u64,
+    /// By the kind of incident.
+    findings: BTreeMap<String, u64>,
+}
+
+impl RouteTally {
+    /// Counts a run.
+    pub fn add(&mut self, route: Route, entry: RouteEntry) {
+        *self.0.entry((route, entry)).or_default() += 1;
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(crate) fn merge(&mut self, other: RouteTally) {
+        for (entry, count) in other.0 {
+            *self.0.entry(entry).or_default() += count;
+        }
+        while self.0.len() > ENTRIES_MAX {
+            self.0.pop_last();
+        }
+    }
+
+    /// A suspect gets the result of the variant that was examined for its key.
+    pub(crate) fn cells(&self) -> Vec<RouteCell> {
+        let mut cells: Vec<RouteCell> = Vec::new();
+        for ((route, entry), count) in &self.0 {
+            let reaction = match *entry {
+                RouteEntry::Seen(reaction) => reaction,
+                RouteEntry::Suspected(key) => self.examined(route, key).unwrap_or(Reaction::NotJudged),
+                RouteEntry::Examined(..) => continue,
+            };
+            if cells.last().is_none_or(|cell| cell.route != *route) {
+                let (route, findings) = (route.clone(), BTreeMap::new());
+                cells.push(RouteCell { route, survived: 0, failed_cleanly: 0, not_judged: 0, findings });
+            }
+            let cell = cells.last_mut().expect("it has been added");
+            *match reaction {
+                Reaction::Survived => &mut cell.survived,
+                Reaction::FailedCleanly => &mut cell.failed_cleanly,
+                Reaction::NotJudged => &mut cell.not_judged,
+                Reaction::Finding(kind) => cell.findings.entry(kind.name().to_owned()).or_default(),
+            } += count;
+        }
+        cells
+    }
+
+    /// Shards examine on their own, and a finding of one of them counts.
+    fn examined(&self, route: &Route, key: u64) -> Option<Reaction> {
+        let later = self.0.range((route.clone(), RouteEntry::Examined(key, Reaction::Survived))..);
+        let results = later.map_while(|((own, entry), _)| match entry {
+            RouteEntry::Examined(other, reaction) if (own, *other) == (route, key) => Some(*reaction),
+            _ => None,
+        });
+        results.last()
+    }
+
+    /// Returns the line of the summary.
+    #[cfg(feature = "cli")]
+    pub(crate) fn line(&self) -> Option<String> {
+        let cells = self.cells();
+        let sum = |count: fn(&RouteCell) -> u64| cells.iter().map(count).sum::<u64>();
+        let (survived, failed, open) = (sum(|it| it.survived), sum(|it| it.failed_cleanly), sum(|it| it.not_judged));
+        let findings = sum(|it| it.findings.values().sum());
+        let counts =
+            format!("{survived} survived, {failed} failed cleanly, {findings} with a finding, {open} not judged");
+        (!cells.is_empty()).then(|| format!("requests with a fault of a dependency: {counts}"))
+    }
+}
+
+#[cfg(feature = "cli")]
+impl RouteCell {
+    /// For example `2 lost_write, 5 failed cleanly`.
+    fn text(&self) -> String {
+        let others =
+            [("survived", self.survived), ("failed cleanly", self.failed_cleanly), ("not judged", self.not_judged)];
+        let all = self.findings.iter().map(|(kind, count)| (kind.as_str(), *count)).chain(others);
+        Vec::from_iter(all.filter(|(_, count)| *count > 0).map(|(words, count)| format!("{count} {words}"))).join(", ")
+    }
+
+    /// Returns a row for each route after that of the headings, and a column for each dependency.
+    pub(crate) fn table(cells: &[RouteCell]) -> Vec<Vec<String>> {
+        let dependencies = std::collections::BTreeSet::from_iter(cells.iter().map(|it| it.route.dependency.as_str()));
+        let heading = ["service", "route"].into_iter().chain(dependencies.iter().copied()).map(str::to_owned).collect();
+        let row = |own: &[RouteCell]| {
+            let text = |name: &&str| own.iter().find(|it| it.route.dependency == *name).map(RouteCell::text);
+            let Route { service, route, .. } = own[0].route.clone();
+            [service, route].into_iter().chain(dependencies.iter().map(|it| text(it).unwrap_or_default())).collect()
+        };
+        let rows = cells
+            .chunk_by(|one, next| (&one.route.service, &one.route.route) == (&next.route.service, &next.route.route));
+        [heading].into_iter().chain(rows.map(row)).collect()
+    }
+}
+
+impl From<Vec<((Route, RouteEntry), u64)>> for RouteTally {
+    fn from(entries: Vec<((Route, RouteEntry), u64)>) -> RouteTally {
+        RouteTally(crate::sorting::map_of(entries))
+    }
+}
+
+impl From<RouteTally> for Vec<((Route, RouteEntry), u64)> {
+    fn from(tally: RouteTally) -> Vec<((Route, RouteEntry), u64)> {
+        tally.0.into_iter().collect()
+    }
+}
+
+#[cfg(all(test, feature = "cli"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn suspects_get_the_result_of_their_key_also_from_another_shard() {
+        let route = |route: &str, to: &str| Route { service: "api".into(), route: route.into(), dependency: to.into() };
+        let (mut one, mut other) = (RouteTally::default(), RouteTally::default());
+        for entry in [1, 1, 2].map(RouteEntry::Suspected) {
+            one.add(route("POST /a", "db"), entry);
+        }
+        other.add(route("POST /a", "db"), RouteEntry::Examined(1, Reaction::Finding(IncidentKind::LostWrite)));
+        other.add(route("GET /b", "cache"), RouteEntry::Seen(Reaction::Survived));
+        one.merge(serde_json::from_str(&serde_json::to_string(&other).unwrap()).unwrap());
+        assert_eq!(
+            RouteCell::table(&one.cells()),
+            [
+                ["service", "route", "cache", "db"],
+                ["api", "GET /b", "1 survived", ""],
+                ["api", "POST /a", "", "2 lost_write, 1 not judged"]
+            ]
+        );
+    }
+}

@@ -1,0 +1,243 @@
+//! The requests of all programs after the warm-up, with their responses and their writes. Only a run that watches its points has one.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use decoders::internal::{DecodedMessage, MessageKind, ResponseStatus, Write};
+use sim::internal::sweep::{Passage, PointKind, Purpose};
+use sim::{NodeId, Time, content_hash, mix};
+
+/// A fault after this many requests is not judged.
+const CALLS_MAX: usize = 100_000;
+
+/// A constant that receives the transcript of its run.
+#[derive(Default)]
+pub struct SharedTranscript(Mutex<Transcript>);
+
+#[derive(Default)]
+pub struct Transcript {
+    /// In the order in which they were sent.
+    pub calls: Vec<Call>,
+    /// The last time at which the program of each client has printed something, or has exited.
+    pub last_signs: BTreeMap<NodeId, Time>,
+    /// The number of tests of a suite that have a result.
+    pub tests: usize,
+    /// What an experiment has counted.
+    pub samples: Vec<Sample>,
+    /// The positions of the requests that it has sent.
+    pub resent: Vec<usize>,
+    /// Whether it has taken all its steps.
+    pub is_complete: bool,
+    connections: BTreeMap<u64, OpenConnection>,
+    /// The last numbers of sockets and threads of the node that it counts.
+    pub(super) counts: (u32, u32),
+}
+
+/// A request.
+#[derive(Clone, Debug)]
+pub struct Call {
+    pub caller: NodeId,
+    pub callee: NodeId,
+    pub connection: u64,
+    pub port: u16,
+    /// Such as `POST /accounts/#`, and `POST /accounts/17`.
+    pub name: String,
+    pub text: String,
+    pub protocol: Protocol,
+    pub purpose: Purpose,
+    pub time: Time,
+    /// [`Transcript::tests`] at that time.
+    pub tests: usize,
+    /// Whether an application has sent it to a service that it depends on.
+    pub is_of_dependency: bool,
+    /// The hashes of the points of the request and of its response.
+    pub points: [u64; 2],
+    /// None while its server has neither responded nor given up.
+    pub end: Option<CallEnd>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Protocol {
+    Http,
+    Database,
+    Undecoded,
+}
+
+/// What a server has sent. A fault may have kept it from the caller.
+#[derive(Clone, Default, Debug)]
+pub struct CallEnd {
+    pub time: Time,
+    /// The number of requests of the run until then.
+    pub calls: usize,
+    /// None if the server has only closed the connection.
+    pub status: Option<ResponseStatus>,
+    pub text: String,
+    /// The beginning of the body, and the [wording](DecodedMessage::wording) of the whole response.
+    pub body: String,
+    pub wording: u64,
+    pub writes: Vec<Write>,
+}
+
+/// What one node holds at one time.
+#[derive(Clone, Copy, Default, Debug)]
+pub struct Sample {
+    pub time: Time,
+    pub sockets: u32,
+    pub threads: u32,
+    pub transactions: u32,
+}
+
+#[derive(Default)]
+struct OpenConnection {
+    /// The positions of its requests without a response, and that of the last one with a response.
+    waiting: VecDeque<usize>,
+    answered: Option<usize>,
+    /// The caller, while it has a transaction open.
+    transaction: Option<NodeId>,
+    /// A server that closes after its client has not given up by itself.
+    has_client_left: bool,
+}
+
+/// Where and when a message is sent.
+#[derive(Clone, Copy)]
+pub(super) struct Envelope {
+    pub(super) sender: NodeId,
+    pub(super) receiver: NodeId,
+    pub(super) connection: u64,
+    pub(super) port: u16,
+    pub(super) is_of_client: bool,
+    pub(super) protocol: Protocol,
+    pub(super) time: Time,
+}
+
+impl SharedTranscript {
+    pub fn lock(&self) -> MutexGuard<'_, Transcript> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub fn take(&self) -> Transcript {
+        std::mem::take(&mut *self.lock())
+    }
+}
+
+impl Transcript {
+    pub(super) fn on_message(&mut self, envelope: Envelope, message: &DecodedMessage) {
+        let DecodedMessage { role, text, writes, wording } = message;
+        let end =
+            |status| CallEnd { status: Some(status), text: text.clone(), wording: *wording, ..CallEnd::default() };
+        match role {
+            MessageKind::Request { name, purpose, .. } => self.on_request(envelope, name, text, *purpose),
+            MessageKind::Response { name, status, .. } => {
+                // A flush of PostgreSQL is a request without a response of its own.
+                while let Some(call) = self.end_oldest(envelope, end(*status)) {
+                    if call.name == *name {
+                        return call.end.iter_mut().for_each(|end| end.writes.clone_from(writes));
+                    }
+                }
+            }
+            MessageKind::Fatal => _ = self.end_oldest(envelope, end(ResponseStatus::Error)),
+            MessageKind::Data if envelope.protocol == Protocol::Http && !envelope.is_of_client => {
+                let answered = self.connections.get(&envelope.connection).and_then(|it| it.answered);
+                if let Some(end) = answered.and_then(|position| self.calls[position].end.as_mut()) {
+                    end.wording = mix(end.wording, *wording);
+                    end.body.extend(end.body.is_empty().then_some(text.as_str()));
+                }
+            }
+            MessageKind::Data => {}
+        }
+    }
+
+    /// Takes the first bytes of a request or a response that no decoder knows.
+    pub(super) fn on_undecoded(&mut self, envelope: Envelope, name: &str) {
+        if envelope.is_of_client {
+            return self.on_request(envelope, name, &format!("a request {name}"), Purpose::Other);
+        }
+        let end = CallEnd { status: Some(ResponseStatus::Done), text: "a response".into(), ..CallEnd::default() };
+        while self.end_oldest(envelope, end.clone()).is_some() {}
+    }
+
+    /// Takes the point of the last message.
+    pub(super) fn on_point(&mut self, passage: &Passage) {
+        let Some(connection) = passage.connection.and_then(|it| self.connections.get(&it)) else { return };
+        let is_response = passage.kind != PointKind::Request;
+        let position = if is_response { connection.answered } else { connection.waiting.back().copied() };
+        // A further message of the server has a point too.
+        if let Some(call) = position.map(|it| &mut self.calls[it]).filter(|it| it.points[usize::from(is_response)] == 0)
+        {
+            call.points[usize::from(is_response)] = content_hash(passage.key.text.as_str());
+            call.is_of_dependency |= passage.is_of_dependency;
+        }
+    }
+
+    pub(super) fn on_transaction(&mut self, envelope: Envelope, is_open: bool) {
+        if let Some(connection) = self.connections.get_mut(&envelope.connection) {
+            connection.transaction = is_open.then_some(envelope.receiver);
+        }
+    }
+
+    /// Takes a FIN or a reset.
+    pub(super) fn on_close(&mut self, envelope: Envelope) {
+        let Some(connection) = self.connections.get_mut(&envelope.connection) else { return };
+        connection.transaction = None;
+        connection.has_client_left |= envelope.is_of_client;
+        if !connection.has_client_left {
+            while self.end_oldest(envelope, CallEnd::default()).is_some() {}
+        }
+    }
+
+    /// Takes the reset of a fault.
+    pub(super) fn on_reset(&mut self, connection: u64) {
+        if let Some(connection) = self.connections.get_mut(&connection) {
+            (connection.transaction, connection.has_client_left) = (None, true);
+        }
+    }
+
+    pub(super) fn take_sample(&mut self, node: NodeId, time: Time) {
+        let transactions = self.connections.values().filter(|it| it.transaction == Some(node)).count() as u32;
+        self.samples.push(Sample { time, sockets: self.counts.0, threads: self.counts.1, transactions });
+    }
+
+    fn on_request(&mut self, envelope: Envelope, name: &str, text: &str, purpose: Purpose) {
+        let Envelope { sender: caller, receiver: callee, connection, port, protocol, time, .. } = envelope;
+        if self.calls.len() == CALLS_MAX {
+            self.connections.remove(&connection);
+            return;
+        }
+        self.connections.entry(connection).or_default().waiting.push_back(self.calls.len());
+        let (name, text, is_of_dependency, points) = (name.to_owned(), text.to_owned(), false, [0; 2]);
+        self.calls.push(Call {
+            caller,
+            callee,
+            connection,
+            port,
+            name,
+            text,
+            protocol,
+            purpose,
+            time,
+            tests: self.tests,
+            is_of_dependency,
+            points,
+            end: None,
+        });
+    }
+
+    fn end_oldest(&mut self, envelope: Envelope, end: CallEnd) -> Option<&mut Call> {
+        let connection = self.connections.get_mut(&envelope.connection)?;
+        let position = connection.waiting.pop_front()?;
+        connection.answered = Some(position);
+        self.calls[position].end = Some(CallEnd { time: envelope.time, calls: self.calls.len(), ..end });
+        Some(&mut self.calls[position])
+    }
+}
+
+impl Call {
+    /// Returns the status of its HTTP response.
+    pub fn status(&self) -> Option<u16> {
+        if let Some(ResponseStatus::Http(status)) = self.end.as_ref()?.status { Some(status) } else { None }
+    }
+
+    pub fn writes(&self) -> &[Write] {
+        self.end.as_ref().map_or(&[], |end| &end.writes)
+    }
+}

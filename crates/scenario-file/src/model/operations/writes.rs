@@ -1,0 +1,189 @@
+//! Compares the writes of a disturbed operation with those that it makes without the fault.
+
+use std::collections::BTreeSet;
+
+use decoders::internal::Effect;
+use programs::internal::host::transcript::{Call, Protocol};
+use sim::internal::sweep::Purpose;
+
+use super::bookkeeping::Bookkeeping;
+use super::{Committed, Damage, Disturbance, Operation, WriteName};
+
+/// What an operation has done until its response.
+#[derive(Debug)]
+pub(crate) enum Comparison<'a> {
+    Survived,
+    FailedCleanly,
+    NotJudged,
+    /// The second time that the write has taken effect.
+    Repeated(Committed<'a>),
+    /// These of the usual writes are missing, after the usual success or after an error.
+    Missing(Vec<Committed<'a>>),
+}
+
+/// What the time after an operation has made of its missing writes.
+#[derive(Debug)]
+pub(crate) enum Sequel<'a> {
+    Completed,
+    NotJudged,
+    StillMissing(Committed<'a>),
+    /// The same request again has made the missing writes, but also this one a second time.
+    Repeated(Committed<'a>),
+}
+
+pub(crate) fn compare<'a>(
+    usual: &Operation<'a>,
+    disturbed: &Operation<'a>,
+    fault: Disturbance,
+    bookkeeping: &Bookkeeping<'_>,
+) -> Comparison<'a> {
+    if usual.is_overlapped || disturbed.is_overlapped || usual.request.status().is_none() {
+        return Comparison::NotJudged;
+    }
+    let has_usual_status = disturbed.request.status() == usual.request.status();
+    let is_too_many = |(first, second): &(Committed<'_>, Committed<'_>)| {
+        let rows = rows(&usual.writes, second);
+        // With other values, only the write whose response was lost is surely the same one. An audit log has a line for each try.
+        let is_same = match first.position == fault.call {
+            true => has_usual_status || first.write.content == second.write.content,
+            false => first.write.content == second.write.content && !bookkeeping.has(second),
+        };
+        is_same && rows > 0 && self::rows(&disturbed.writes, second) > rows
+    };
+    if let Some((_, second)) = repetitions(&disturbed.writes, fault).find(is_too_many) {
+        return Comparison::Repeated(second);
+    }
+    let is_missing = |it: &Committed<'_>| match it.write.effect.is_cumulative() {
+        true => rows(&disturbed.writes, it) < rows(&usual.writes, it),
+        false => rows(&disturbed.writes, it) == 0,
+    };
+    let missing = Vec::from_iter(usual.writes.iter().copied().filter(|it| bookkeeping.demands(it) && is_missing(it)));
+    let done = Vec::from_iter(disturbed.writes.iter().filter(|it| !bookkeeping.has(it)));
+    let (unusual, done): (Vec<&Committed<'_>>, Vec<_>) = done.into_iter().partition(|it| rows(&usual.writes, it) == 0);
+    let is_undone = |it: &&Committed<'_>| unusual.iter().any(|other| other.touches(it));
+    let is_opaque = |it: &Committed<'_>| {
+        it.write.effect == Effect::Unknown && rows(&disturbed.writes, it) != rows(&usual.writes, it)
+    };
+    let has_usual_wording =
+        disturbed.request.end.as_ref().map(|it| it.wording) == usual.request.end.as_ref().map(|it| it.wording);
+    match (has_usual_status, disturbed.has_succeeded()) {
+        _ if disturbed.has_undecoded_calls() || has_uncertain_write(disturbed, fault) => Comparison::NotJudged,
+        (false, false) if done.iter().all(is_undone) => Comparison::FailedCleanly,
+        _ if missing.is_empty() && usual.writes.iter().any(is_opaque) => Comparison::NotJudged,
+        (true, _) if missing.is_empty() || disturbed.is_read() => Comparison::Survived,
+        (false, false) if missing.is_empty() || disturbed.is_read() => Comparison::FailedCleanly,
+        // A further write may leave the work to somebody else, as an outbox does.
+        _ if !unusual.is_empty() || !usual.has_succeeded() => Comparison::NotJudged,
+        // GraphQL and many forms report an error with the status 200.
+        (true, _) if has_usual_wording => Comparison::Missing(missing),
+        (false, false) if disturbed.request.status().is_some() && done.iter().any(|it| bookkeeping.demands(it)) => {
+            Comparison::Missing(missing)
+        }
+        _ => Comparison::NotJudged,
+    }
+}
+
+/// Takes the writes of a run whose load has ended with the disturbed operation.
+///
+/// `retries` are the operations of the same request, if it was sent again. `later` are the other writes after its response, without those
+/// that also occur without the fault.
+pub(crate) fn sequel<'a>(
+    [usual, disturbed]: [&Operation<'a>; 2],
+    missing: &[Committed<'a>],
+    retries: &[Operation<'a>],
+    later: &[Committed<'a>],
+    bookkeeping: &Bookkeeping<'_>,
+) -> Sequel<'a> {
+    let retried = Vec::from_iter(retries.iter().flat_map(|it| &it.writes).copied());
+    let is_made = |it: &Committed<'_>| retried.iter().chain(later).any(|other| other.touches(it));
+    // A token may be valid only once, and a proxy knows nothing about the data.
+    let is_refused = |it: &Operation<'_>| matches!(it.request.status(), None | Some(401 | 403 | 408 | 429 | 502..=504));
+    let is_unknown = |it: &Committed<'_>| !bookkeeping.has(it) && missing.iter().all(|other| !it.touches(other));
+    if retries.last().is_some_and(is_refused) || retries.iter().any(|it| it.is_overlapped) {
+        return Sequel::NotJudged;
+    }
+    let all = [&disturbed.writes[..], &retried].concat();
+    let is_twice = |it: &&Committed<'_>| {
+        it.write.effect.is_cumulative()
+            && bookkeeping.demands(it)
+            && rows(&disturbed.writes, it) > 0
+            && rows(&all, it) > rows(&usual.writes, it)
+            && all.iter().all(|other| !other.may_undo(it))
+    };
+    match (missing.iter().rfind(|it| !is_made(it)), retried.iter().find(is_twice)) {
+        (None, None) => Sequel::Completed,
+        _ if later.iter().any(is_unknown) => Sequel::NotJudged,
+        (Some(write), _) => Sequel::StillMissing(*write),
+        (None, Some(write)) => Sequel::Repeated(*write),
+    }
+}
+
+/// Returns each write that has taken effect until the fault, with one of the same name after it, unless a further write may undo them.
+pub(crate) fn repetitions<'a>(
+    writes: &[Committed<'a>],
+    fault: Disturbance,
+) -> impl Iterator<Item = (Committed<'a>, Committed<'a>)> {
+    let (before, after) = writes.split_at(writes.partition_point(|it| it.position <= fault.call));
+    let firsts = before.iter().rev().filter(|it| it.write.effect.is_cumulative());
+    let pairs = firsts.flat_map(move |first| after.iter().map(move |second| (*first, *second)));
+    pairs.filter(move |(first, second)| {
+        // A server that recognises the repetition of a `POST` responds with the same resource.
+        let bodies = [first, second].map(|it| it.call.end.as_ref().map(|end| &end.body));
+        first.name() == second.name()
+            && (first.call.protocol != Protocol::Http || bodies[0] != bodies[1])
+            && writes.iter().all(|other| other.position < first.position || !other.may_undo(first))
+    })
+}
+
+/// Returns the second time that a write without an operation has taken effect, if its program has sent it again right after the fault.
+///
+/// Without `calm`, the same requests without the fault, that is only a suspicion: a test may push the same element twice.
+pub(crate) fn repetition_in_background<'a>(
+    calls: &'a [Call],
+    fault: Disturbance,
+    calm: Option<&[Call]>,
+) -> Option<Committed<'a>> {
+    let struck = &calls[fault.call];
+    let own = calls
+        .iter()
+        .enumerate()
+        .skip(fault.call)
+        .filter(|(_, it)| (it.caller, it.tests) == (struck.caller, struck.tests));
+    let own = own.filter(|(_, call)| call.protocol == Protocol::Database && !call.writes().is_empty());
+    // A pipeline loses several responses.
+    let (lost, later): (Vec<_>, Vec<_>) =
+        own.partition(|(_, it)| it.connection == struck.connection && it.time <= fault.time);
+    let writes = |(position, call): &(usize, &'a Call)| {
+        let (position, call) = (*position, *call);
+        call.writes().iter().map(move |write| Committed { position, call, write })
+    };
+    let writes = Vec::from_iter(lost.iter().chain(later.iter().take(lost.len())).flat_map(writes));
+    let last = Disturbance { call: lost.last()?.0, ..fault };
+    let is_usual = |it: &Committed<'_>| {
+        let later =
+            calm.map(|calm| super::committed(calm, calm.len().min(last.call + 1)..calm.len())).unwrap_or_default();
+        let mut until_cleared =
+            later.iter().take_while(|other| other.write.effect != Effect::Clears || !other.touches(it));
+        until_cleared.any(|other| other.write.content == it.write.content)
+    };
+    let mut all = repetitions(&writes, last).filter(|(first, second)| first.write.content == second.write.content);
+    all.find(|(first, _)| !is_usual(first)).map(|(_, second)| second)
+}
+
+pub(crate) fn names<'a>(writes: &[Committed<'a>]) -> BTreeSet<WriteName<'a>> {
+    writes.iter().map(Committed::name).collect()
+}
+
+/// Returns the rows of those writes that have the name of this one.
+pub(crate) fn rows(writes: &[Committed<'_>], like: &Committed<'_>) -> u64 {
+    writes.iter().filter(|it| it.name() == like.name()).map(|it| it.write.rows).sum()
+}
+
+/// Whether a write has no response, although its server may have got it.
+pub(crate) fn has_uncertain_write(operation: &Operation<'_>, fault: Disturbance) -> bool {
+    let struck = operation.calls.iter().find(|(position, _)| *position == fault.call).map(|(_, call)| call.connection);
+    let is_refused =
+        |call: &Call| matches!(fault.damage, Damage::LostRequest | Damage::Refusal) && Some(call.connection) == struck;
+    let is_open = |call: &Call| call.end.as_ref().is_none_or(|end| end.status.is_none());
+    operation.calls.iter().any(|(_, call)| call.purpose == Purpose::Write && is_open(call) && !is_refused(call))
+}

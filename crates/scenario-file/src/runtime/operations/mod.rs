@@ -1,0 +1,137 @@
+//! Finds repeated, lost and half-done writes, hangs and leaks, without a written check.
+//!
+//! A variant with one fault at a request to a dependency only *suspects*, from its own traffic. The sweep then repeats one variant for each
+//! suspicion with the knob [`EXAMINE`], and further runs of that case decide. So the verdict depends on the case alone.
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | makes each run, and adds the verdict to its errors |
+//! | `disturbed` | a run with its only fault, and what that run alone tells |
+//! | `experiments` | the further runs |
+//! | `examination` | the verdict, from these runs |
+//! | `incident` | the key and the sentence of a finding |
+//! | `side_by_side` | the operation without the fault, and with it |
+
+mod disturbed;
+mod examination;
+mod experiments;
+mod incident;
+mod side_by_side;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use campaign::Scenario;
+use campaign::internal::{
+    AwaitedIncident, ErrorLog, Examination, IncidentKind, JudgedRun, OperationNews, Reaction, Reruns, RouteEntry,
+    ServerError, TestTally, judged_by,
+};
+use programs::internal::host::errors::JudgedIncident;
+use programs::internal::host::transcript::{SharedTranscript, Transcript};
+use sim::internal::knobs::EXAMINE;
+use sim::internal::sweep::PointLog;
+use sim::{Case, CaseError, Outcome, RunContext, Spec, content_hash};
+
+use self::disturbed::{DisturbedRun, only_fault};
+use self::experiments::Experiments;
+use crate::model::ScenarioDescription;
+
+/// A report runs its case many times.
+const REMEMBERED_MAX: usize = 64;
+
+struct OperationJudge {
+    description: Arc<ScenarioDescription>,
+    spec: Spec,
+    /// The last run without faults, with the hash of its case. All variants of a suite have the same one.
+    calm: Mutex<Option<(u64, Arc<Transcript>)>>,
+    incidents: Mutex<BTreeMap<u64, Option<ServerError>>>,
+}
+
+pub(crate) fn with_judge(scenario: Scenario, description: Arc<ScenarioDescription>) -> Scenario {
+    let (calm, incidents) = Default::default();
+    let judge = OperationJudge { description, spec: scenario.spec().clone(), calm, incidents };
+    judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run))
+}
+
+impl OperationJudge {
+    fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
+        let examination = [Examination::Operation, Examination::Leak];
+        let examination = examination.into_iter().find(|it| case.knobs.get(EXAMINE) == Some(&(*it as u64)));
+        let is_wanted = examination.is_some() || reruns.constant::<PointLog>().is_some();
+        if !is_wanted || only_fault(&self.spec, case).is_none() {
+            return run(&|_| {});
+        }
+        if let (Some(examination), Some(awaited)) = (examination, AwaitedIncident::of_case(case)) {
+            // The run must end at its incident, so the verdict comes first.
+            let incident = self.incident(case, examination, reruns)?.filter(|it| it.key == awaited.key);
+            let incident = incident.map(|it| Arc::new(JudgedIncident(it)));
+            return run(&|context| incident.iter().for_each(|it| context.insert(Arc::clone(it))));
+        }
+        let shared = Arc::<SharedTranscript>::default();
+        let outcome = run(&|context| context.insert(Arc::clone(&shared)))?;
+        let errors = reruns.constant::<ErrorLog>().filter(|_| outcome.violation().is_none() && !reruns.ends_at_heal());
+        let (Some(errors), Some(run)) = (errors, DisturbedRun::new(&self.spec, case, &outcome, shared.take())) else {
+            return Ok(outcome);
+        };
+        let Some(examination) = examination else {
+            errors.lock().operation = run.news(&self.description);
+            return Ok(outcome);
+        };
+        let (reaction, incident) = self.examine(&run, examination, reruns);
+        let mut errors = errors.lock();
+        // The variant itself has counted its tests.
+        (errors.tests, errors.operation) = (TestTally::default(), self.news(&run, examination, reaction));
+        incident.into_iter().for_each(|incident| errors.add(incident));
+        Ok(outcome)
+    }
+
+    fn examine(
+        &self,
+        run: &DisturbedRun,
+        examination: Examination,
+        reruns: &Reruns<'_>,
+    ) -> (Reaction, Option<ServerError>) {
+        let experiments = Experiments { spec: &self.spec, run, reruns, calm: &self.calm };
+        match examination::examine(&experiments, examination, &self.description) {
+            Ok(incident) => (incident.incident.map_or(Reaction::NotJudged, Reaction::Finding), Some(incident)),
+            Err(reaction) => (reaction, None),
+        }
+    }
+
+    fn incident(
+        &self,
+        case: &Case,
+        examination: Examination,
+        reruns: &Reruns<'_>,
+    ) -> Result<Option<ServerError>, CaseError> {
+        let incidents = || self.incidents.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = incidents().get(&content_hash(case)) {
+            return Ok(known.clone());
+        }
+        let (mut whole, shared) = (case.clone(), Arc::<SharedTranscript>::default());
+        AwaitedIncident::clear(&mut whole);
+        let outcome = reruns.run(&whole, &|context: &mut RunContext| context.insert(Arc::clone(&shared)))?;
+        let run = DisturbedRun::new(&self.spec, &whole, &outcome, shared.take());
+        let incident = run.and_then(|run| self.examine(&run, examination, reruns).1);
+        let mut incidents = incidents();
+        if incidents.len() == REMEMBERED_MAX {
+            incidents.clear();
+        }
+        incidents.insert(content_hash(case), incident.clone());
+        Ok(incident)
+    }
+
+    fn news(&self, run: &DisturbedRun, examination: Examination, reaction: Reaction) -> OperationNews {
+        // Only a test that reads the write makes it the incident `suite`, which may be a failure.
+        let is_write_judged = reaction == Reaction::Finding(IncidentKind::RepeatedWrite)
+            && !self.description.fail_on_incidents.contains(&IncidentKind::Suite);
+        let mut news = OperationNews { is_write_judged, ..OperationNews::default() };
+        let entry = match (examination, reaction, run.glance(&self.description)) {
+            (Examination::Leak, Reaction::Finding(_), _) => Some(RouteEntry::Seen(reaction)),
+            (Examination::Operation, _, RouteEntry::Suspected(key)) => Some(RouteEntry::Examined(key, reaction)),
+            _ => None,
+        };
+        run.route(&self.description).zip(entry).into_iter().for_each(|(route, entry)| news.routes.add(route, entry));
+        news
+    }
+}
