@@ -32,6 +32,7 @@ mod mistakes;
 mod needs;
 mod node_check;
 mod opaque;
+mod operations;
 mod operator;
 mod output;
 mod overrides;

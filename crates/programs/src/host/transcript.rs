@@ -52,6 +52,8 @@ pub struct Call {
     pub is_of_dependency: bool,
     /// The hashes of the points of the request and of its response.
     pub points: [u64; 2],
+    /// Whether its caller has closed the connection without a further request, as after a timeout.
+    pub is_last: bool,
     /// None while its server has neither responded nor given up.
     pub end: Option<CallEnd>,
 }
@@ -180,6 +182,9 @@ impl Transcript {
         let Some(connection) = self.connections.get_mut(&envelope.connection) else { return };
         connection.transaction = None;
         connection.has_client_left |= envelope.is_of_client;
+        if let Some(last) = connection.waiting.back().copied().or(connection.answered) {
+            self.calls[last].is_last |= envelope.is_of_client;
+        }
         if !connection.has_client_left {
             while self.end_oldest(envelope, CallEnd::default()).is_some() {}
         }
@@ -218,6 +223,7 @@ impl Transcript {
             tests: self.tests,
             is_of_dependency,
             points,
+            is_last: false,
             end: None,
         });
     }

@@ -79,7 +79,8 @@ fn details(out: &mut dyn Write, base: Base, result: &ScenarioResult<'_>) -> io::
         properties_and_goals(out, report)?;
     }
     failures.iter().try_for_each(|handled| failure(out, report, handled))?;
-    result.incidents.lines().iter().try_for_each(|line| writeln!(out, "  {line}"))?;
+    // As in the summary, these begin their lines.
+    result.incidents.lines().iter().try_for_each(|line| writeln!(out, "{line}"))?;
     for symptom in report.symptoms() {
         writeln!(out, "  health: {symptom}")?;
     }

@@ -148,8 +148,8 @@ impl DisturbedRun {
             && operation.request.end.as_ref().is_some_and(|end| end.time > self.end_of_delay());
         let status = operation.request.status();
         RouteEntry::Seen(match (&operation.request.end, operation.is_read()) {
-            // Nearly each client without keepalive waits for ever on a silent connection, whatever the route is.
-            (None, _) if fault.damage == Damage::Silence => return RouteEntry::Suspected(content_hash(&pair)),
+            // Nearly each client without keepalive does that, whatever the route is.
+            (None, _) if waits_on_silence(calls, fault) => return RouteEntry::Suspected(content_hash(&pair)),
             (None, _) => return RouteEntry::Suspected(content_hash(&(route.as_ref().map(words), fault.damage))),
             (_, true) if !is_repeated && operation.has_reported_outage() => Reaction::FailedCleanly,
             (_, true) if !is_repeated && operation.has_succeeded() => Reaction::Survived,
@@ -166,6 +166,11 @@ impl DisturbedRun {
     fn end_of_delay(&self) -> Time {
         self.fault.time + Duration::from_nanos(Item::decode(&self.case.plan.items[self.item]).lasts_ns.unwrap_or(0))
     }
+}
+
+/// Whether a caller still waits on its silent connection. One that has closed it has got an error, and hangs for another reason.
+pub(super) fn waits_on_silence(calls: &[Call], fault: Disturbance) -> bool {
+    fault.damage == Damage::Silence && !calls[fault.call].is_last
 }
 
 fn words(Route { service, route, dependency }: &Route) -> [&str; 3] {

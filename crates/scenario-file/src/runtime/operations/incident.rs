@@ -6,7 +6,7 @@ use campaign::internal::{IncidentKind, ServerError};
 use programs::internal::host::transcript::{Call, Transcript};
 use sim::{Time, content_hash};
 
-use super::disturbed::{DisturbedRun, group_name};
+use super::disturbed::{DisturbedRun, group_name, waits_on_silence};
 use super::side_by_side::SideBySide;
 use crate::model::ScenarioDescription;
 use crate::model::operations::leaks::Resource;
@@ -52,7 +52,8 @@ impl Report<'_> {
         let end = disturbed.calls[run.request().unwrap_or(last)].end.as_ref().map_or(run.fault.time, |end| end.time);
         ServerError {
             incident: Some(kind),
-            key: KEY_MARK << HASH_BITS | content_hash(&(kind.name(), self.cause(finding))) >> (u64::BITS - HASH_BITS),
+            key: KEY_MARK << HASH_BITS
+                | content_hash(&(kind.name(), self.cause(finding, disturbed))) >> (u64::BITS - HASH_BITS),
             node,
             host: description.layout.host_name(node),
             time: (end + ARRIVAL).min(Time::from_nanos(run.end.as_nanos() - 1)).max(run.fault.time),
@@ -68,7 +69,7 @@ impl Report<'_> {
     }
 
     /// Returns what all routes and tests with the same mistake have in common.
-    fn cause(self, finding: Finding<'_>) -> [String; 3] {
+    fn cause(self, finding: Finding<'_>, disturbed: &Transcript) -> [String; 3] {
         let pair = |call: &Call, detail: String| {
             [group_name(self.description, call.caller), group_name(self.description, call.callee), detail]
         };
@@ -78,7 +79,7 @@ impl Report<'_> {
                 let object = it.write.object.rsplit_once(':').map_or(&*it.write.object, |(prefix, _)| prefix);
                 pair(it.call, format!("{} {object}", it.write.verb))
             }
-            Finding::Hang => pair(self.run.struck(), (self.run.fault.damage == Damage::Silence).to_string()),
+            Finding::Hang => pair(self.run.struck(), waits_on_silence(&disturbed.calls, self.run.fault).to_string()),
             Finding::Leak { resource, .. } => pair(self.run.struck(), resource.name().to_owned()),
         }
     }

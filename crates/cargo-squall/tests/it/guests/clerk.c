@@ -1,0 +1,56 @@
+// An HTTP service on port 8000. `clerk ledger` stores each `POST`. `clerk careless` and `clerk careful` are an API in front of it, whose
+// routes each have one mistake in their handling of errors, or its correct twin.
+#include <netdb.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+static const char *role;
+static _Atomic int last_id;
+
+// Returns whether the ledger has acknowledged a write. A key lets it recognise a repetition.
+static int post(const char *path, int has_key, int leaks) {
+    struct addrinfo *ledger, hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
+    if (getaddrinfo("ledger1", "8000", &hints, &ledger)) return 0;
+    int peer = socket(AF_INET, SOCK_STREAM, 0);
+    setsockopt(peer, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){2}, sizeof(struct timeval));
+    char text[200];
+    int len = sprintf(text, "POST /%s HTTP/1.1\r\n%s\r\n", path, has_key ? "Idempotency-Key: 1\r\n" : "");
+    int is_done = !connect(peer, ledger->ai_addr, ledger->ai_addrlen) && send(peer, text, len, MSG_NOSIGNAL) > 0 &&
+                  read(peer, text, sizeof text) > 10 && text[9] == '2';
+    freeaddrinfo(ledger);
+    if (is_done || !leaks) close(peer);
+    return is_done;
+}
+
+static int succeeds(const char *route) {
+    int careful = !strcmp(role, "careful");
+    if (!strcmp(route, "twice")) return post("orders", careful, 0) || post("orders", careful, 0);
+    if (!strcmp(route, "swallow")) return post("members", 0, 0) || !careful;
+    if (!strcmp(route, "half")) return post("debits", careful, 0) && post("credits", careful, 0);
+    if (!strcmp(route, "hang")) return post("notes", 0, 0) || sleep(careful ? 100 : 9999);
+    return post("likes", 0, !careful);
+}
+
+static void *serve(void *argument) {
+    int client = (long)argument, len = 0, got = 1;
+    char text[256] = "", route[16] = "";
+    while (got > 0 && !strstr(text, "\r\n\r\n")) len += got = read(client, text + len, sizeof text - 1 - len);
+    if (got > 0 && sscanf(text, "POST /%15s", route) == 1) {
+        int status = !strcmp(role, "ledger") ? 201 : succeeds(route) ? 200 : 503;
+        len = sprintf(text, "HTTP/1.1 %d Done\r\nContent-Length: 6\r\n\r\n%06d", status, ++last_id);
+        send(client, text, len, MSG_NOSIGNAL);
+    }
+    close(client);
+    return 0;
+}
+
+int main(int count, char **words) {
+    struct sockaddr_in address = {AF_INET, htons(8000)};
+    int listener = socket(AF_INET, SOCK_STREAM, 0), on = 1;
+    setsockopt(listener, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    if (count < 2 || bind(listener, (struct sockaddr *)&address, sizeof address) || listen(listener, 16)) return 1;
+    role = words[1];
+    for (pthread_t thread;; pthread_detach(thread)) pthread_create(&thread, 0, serve, (void *)(long)accept(listener, 0, 0));
+}

@@ -1,0 +1,93 @@
+//! A campaign finds repeated, lost and half-done writes, hangs and leaks without any check. `.ci/slow operations` has real databases.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use crate::folder::Folder;
+use crate::sweep::{FUZZ, read};
+
+const ROUTES: &str = "twice swallow half hang leak";
+const SUITE: &str = "suite = ['bash', 'load.sh']";
+
+/// The load sends each route once, and looks only at its status.
+fn clerk(keys: &str, role: &str, routes: &str) -> Folder {
+    let folder = Folder::with(format!(
+        "duration = '3s'\nfaults.only = ['session_reset']\nfaults.without = ['repetition']\nfaults.styles.long = 1\n{keys}
+        nodes.ledger = {{ command = ['./clerk', 'ledger'], ready.port = 8000 }}
+        nodes.api = {{ command = ['./clerk', '{role}'], ready.port = 8000, after = ['ledger'] }}"
+    ));
+    let ask = r#"exec 3<>/dev/tcp/api1/8000 && printf "POST /$it HTTP/1.1\r\n\r\n" >&3 && read -t 5 _ status _ <&3"#;
+    folder.write(
+        "load.sh",
+        format!("for it in {routes}; do {ask} && [ $status = 200 ] || failed=1; done; [ -z $failed ]"),
+    );
+    folder.compile("clerk", &["-pthread"]);
+    folder
+}
+
+fn kinds(report: &Value) -> Vec<&str> {
+    report["incidents"].as_array().into_iter().flatten().map(|it| it["kind"].as_str().unwrap()).collect()
+}
+
+#[test]
+fn each_mistake_is_one_incident_with_a_case_and_a_cell() {
+    let folder = clerk(SUITE, "careless", ROUTES);
+    let ended = folder.run(&format!("{FUZZ} --seeds 1 --sweep --json r.json --markdown r.md --html pages"));
+    for sentence in [
+        "api1 repeated a write in `POST /twice`: `POST /orders` took effect twice",
+        "api1 lost a write: `POST /swallow` got its usual 200, but `POST /members` never took effect",
+        "api1 left `POST /half` half done: it got 503 without `POST /credits`",
+        "api1 hung: `POST /hang` got no response within 5 minutes",
+        "api1 leaked sockets",
+    ] {
+        ended.shows(0, sentence);
+    }
+    let report = read(&folder, "r.json").unwrap();
+    assert_eq!(kinds(&report), ["repeated_write", "lost_write", "half_done", "hang", "leak"]);
+    for (incident, route) in report["incidents"].as_array().unwrap().iter().zip(ROUTES.split(' ')) {
+        let kind = incident["kind"].as_str().unwrap();
+        let replayed = folder.run(incident["replay"].as_str().unwrap());
+        replayed.shows(0, &format!("sim: INCIDENT s  sim::incident::{kind}")).shows(0, "| with the fault");
+        let cell = report["routes"].as_array().unwrap().iter().find(|it| it["route"] == format!("POST /{route}"));
+        assert_eq!(Vec::from_iter(cell.unwrap()["findings"].as_object().unwrap().keys()), [kind]);
+    }
+    folder.run("cat r.md").shows(0, "| service | route | ledger |").shows(0, "| the same request again:");
+    folder.run("cat pages/s.html").shows(0, "<td>api</td><td>POST /half</td><td>");
+}
+
+#[test]
+fn correct_twins_have_none() {
+    let folder = clerk(SUITE, "careful", ROUTES);
+    folder.run(&format!("{FUZZ} --seeds 1 --sweep --json r.json")).shows(0, " 0 with a finding, 0 not judged");
+    let report = read(&folder, "r.json").unwrap();
+    let routes = BTreeSet::from_iter(report["routes"].as_array().unwrap().iter().map(|it| it["route"].as_str()));
+    assert_eq!((kinds(&report), routes.len()), (Vec::new(), 5));
+}
+
+#[test]
+fn finding_of_a_script_shrinks_and_can_be_a_failure_or_known() {
+    let folder = clerk(
+        "clients.script = ['bash', '-c', 'while :; do bash load.sh; sleep 1; done']\ncopy = ['load.sh']",
+        "careless",
+        "half",
+    );
+    let fuzz = format!("{FUZZ} --seeds 3 --sweep --no-shrink");
+    let ended = folder.run(&fuzz);
+    let replay = ended.shows(0, "(half_done, in ").after("to see it:");
+    folder.run(&format!("{} --time 2s", replay.replace("replay", "shrink"))).shows(0, "sim::incident::half_done");
+    folder.run(&format!("{} --out page.html; cat page.html", replay.replace("replay", "view"))).shows(0, "half done");
+
+    folder.run("cp s.toml plain; sed -i \"1i fail_on_incidents = ['half_done']\" s.toml");
+    folder.run(&fuzz).shows(1, "FAILED s  sim::incident").shows(1, "| the same request again:");
+    folder.run("rm -r found; sed \"1i known.ok = { reason = 'a', property = 'incident', message = 'half done' }\" plain > s.toml");
+    assert!(!folder.run(&fuzz).shows(0, "passed").text.contains("incident"));
+}
+
+#[test]
+fn stored_case_passes_after_the_fix() {
+    let folder = clerk(SUITE, "careless", "swallow");
+    let ended = folder.run(&format!("{FUZZ} --seeds 1 --sweep --verbose"));
+    let replay = ended.shows(0, "\nincident (lost_write").after("to see it:");
+    folder.run(&format!("sed -i s/careless/careful/ s.toml; {replay}")).shows(0, "this case now passes");
+}
