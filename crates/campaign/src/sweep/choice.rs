@@ -9,6 +9,7 @@ use sim::internal::sweep::{Occurrence, PointClass, Sequel, Tail};
 use sim::{Hex, Seed, content_hash, mix};
 
 use super::budget::{AccountKey, CostEstimate};
+use super::suspicions::LEAK_SHARE;
 use super::variant::{PlannedInjection, TargetedFault, Variant, VariantKind, subject};
 use super::{AMBIGUOUS_TRIES, InjectionPoint, PointOccurrence, Sweep};
 use crate::run::boots;
@@ -57,14 +58,16 @@ impl Sweep<'_> {
             self.schedule = self.schedule_of_suite(base);
         }
         self.schedule.end_turn_of_seeds();
-        self.plan_more(base)
+        let mut runs = self.suspicions.next_runs(LEAK_SHARE);
+        runs.extend(self.plan_faults(base));
+        runs
     }
 
     /// Returns further variants, or none if it is the turn of the seeds. Those of one seed come together, and in the order of their times,
     /// so that each one resumes from a snapshot that the one before has taken.
     pub(crate) fn plan_more(&mut self, base: Seed) -> Vec<Variant> {
-        let examinations = self.suspicions.next_runs(self.schedule.is_past_first_round());
-        examinations.into_iter().chain(self.plan_faults(base)).collect()
+        let faults = self.plan_faults(base);
+        self.suspicions.next_runs(faults.len().div_ceil(LEAK_SHARE)).into_iter().chain(faults).collect()
     }
 
     fn plan_faults(&mut self, base: Seed) -> Vec<Variant> {

@@ -278,7 +278,7 @@ impl<'a> Sweep<'a> {
             }
             is_repetition = self.take_outcome(aim, failure, incidents);
             self.periodic.suspect(self.spec, variant.index, &survey, Some((aim, time)));
-            self.suspicions.take(variant, aim, &survey.operation.suspicions);
+            self.suspicions.take(variant, aim, &survey.operation);
             self.spare_judged(aim, &survey);
         }
         if is_repetition {

@@ -23,6 +23,8 @@ pub(super) enum Sender {
 pub(super) enum Attempt {
     /// The first loss of the response to a write, or of a service's write itself.
     FirstOfWrite,
+    /// The first loss of any other request of a service. So each handler sees one error before any sees a second kind.
+    FirstError,
     /// The first try of any other fault.
     First,
     /// The loss of the response at another occurrence.
@@ -62,6 +64,7 @@ mod tests {
         let expected = [
             ("early write", Sender::Application, Attempt::FirstOfWrite, 4),
             ("late write", Sender::Application, Attempt::FirstOfWrite, 8),
+            ("lost read", Sender::Application, Attempt::FirstError, 9),
             ("read", Sender::Application, Attempt::First, 3),
             ("lost write", Sender::Application, Attempt::First, 4),
             ("write again", Sender::Application, Attempt::Again, 2),

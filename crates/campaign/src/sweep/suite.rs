@@ -60,11 +60,11 @@ impl Sweep<'_> {
         base: Seed,
     ) -> Vec<RankedFault<TargetedFault>> {
         let loses_response = self.strikes[strike].loses_response();
+        // Only a service has operations that can lose a write unseen, or hang while later tests pass.
+        let loses_request = !loses_response && self.strikes[strike].is_reset() && place.at.is_between_services();
         let (first, count) = match place.at.purpose() {
-            // Only a service has operations that can lose a write unseen.
-            Purpose::Write if !loses_response && self.strikes[strike].is_reset() && place.at.is_between_services() => {
-                (Attempt::FirstOfWrite, 1)
-            }
+            Purpose::Write if loses_request => (Attempt::FirstOfWrite, 1),
+            _ if loses_request => (Attempt::FirstError, 1),
             _ if !loses_response => (Attempt::First, 1),
             Purpose::Write => (Attempt::FirstOfWrite, TRIES_MAX),
             Purpose::Other | Purpose::Handshake => (Attempt::First, AMBIGUOUS_TRIES),

@@ -2,38 +2,49 @@
 //!
 //! A proof takes several runs, and minutes of virtual time. So a variant only suspects, and one variant for each suspicion gets these runs.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet};
 
 use sim::internal::knobs::EXAMINE;
 
 use super::variant::{TargetedFault, Variant, VariantKind};
-use crate::run::errors::Examination;
+use crate::run::errors::{Examination, OperationNews, Route};
 
-/// Each route asks for a search for leaks, and few have one. A batch has only this many, until the first round is over.
-const LEAKS_PER_BATCH: usize = 2;
+/// Each request to a dependency asks for a search for leaks, and few have one. There is one such search for this many variants, and this
+/// many follow each generation of seeds.
+pub(super) const LEAK_SHARE: usize = 16;
 
 #[derive(Default)]
 pub(super) struct Suspicions {
     keys: BTreeSet<u64>,
     operations: Vec<Variant>,
-    leaks: VecDeque<Variant>,
+    /// By their number within their route, so that the routes take turns.
+    leaks: BTreeMap<(usize, usize), Variant>,
+    leaks_of_routes: BTreeMap<Option<Route>, usize>,
 }
 
 impl Suspicions {
-    pub(super) fn take(&mut self, variant: &Variant, aim: &TargetedFault, suspicions: &[(u64, Examination)]) {
-        for (_, examination) in suspicions.iter().filter(|(key, _)| self.keys.insert(*key)) {
+    pub(super) fn take(&mut self, variant: &Variant, aim: &TargetedFault, news: &OperationNews) {
+        for (key, examination) in &news.suspicions {
+            if !self.keys.insert(*key) {
+                continue;
+            }
             let (mut case, role) = (variant.case.clone(), VariantKind::Examination(Box::new(aim.clone())));
             case.knobs.insert(EXAMINE.to_owned(), *examination as u64);
             let run = Variant { case, index: variant.index, seed: variant.seed, role };
             match examination {
                 Examination::Operation => self.operations.push(run),
-                Examination::Leak => self.leaks.push_back(run),
+                Examination::Leak => {
+                    let count = self.leaks_of_routes.entry(news.routes.route().cloned()).or_default();
+                    *count += 1;
+                    self.leaks.insert((*count, self.keys.len()), run);
+                }
             }
         }
     }
 
-    pub(super) fn next_runs(&mut self, is_past_first_round: bool) -> Vec<Variant> {
-        let leaks = if is_past_first_round { self.leaks.len() } else { self.leaks.len().min(LEAKS_PER_BATCH) };
-        self.operations.drain(..).chain(self.leaks.drain(..leaks)).collect()
+    /// Returns the next runs, with at most this many searches for leaks.
+    pub(super) fn next_runs(&mut self, leaks: usize) -> Vec<Variant> {
+        let leaks = std::iter::from_fn(|| self.leaks.pop_first()).take(leaks).map(|(_, run)| run);
+        self.operations.drain(..).chain(leaks).collect()
     }
 }

@@ -3,9 +3,9 @@
 use httparse::{EMPTY_HEADER, Header, ParserConfig, Status};
 use sim::internal::model::{DependencyFault, DependencyFaults};
 
-use super::framer::{ExpectedFrame, KEPT_MAX};
+use super::framer::ExpectedFrame;
 use super::stand_in::head_len;
-use super::text::{TEXT_MAX, masked, shown, wording};
+use super::text::{TEXT_MAX, masked, shown};
 use super::{
     DecodedMessage, DecodedSegment, Effect, MessageKind, PendingRequests, ProtocolDecoder, Purpose, Side, Write,
 };
@@ -30,7 +30,7 @@ struct Request {
     text: String,
     /// The hash of its target, and of the beginning of its body.
     content: u64,
-    /// Whether a header such as `Idempotency-Key` lets the server recognise a repetition.
+    /// Whether it names an idempotency key, which lets the server recognise a repetition.
     has_key: bool,
 }
 
@@ -85,7 +85,7 @@ impl ProtocolDecoder for HttpDecoder {
             }
             ParseState::Body(len) => {
                 self.end_request(side, messages);
-                messages.extend((len > 0).then(|| self.data(side, part, len)));
+                messages.extend((len > 0).then(|| self.data(side, part)));
                 ParseState::default()
             }
             ParseState::ChunkSize => match httparse::parse_chunk_size(&[part, b"\r\n"].concat()).ok()? {
@@ -93,8 +93,8 @@ impl ProtocolDecoder for HttpDecoder {
                 Status::Complete((_, size)) => ParseState::Chunk(size.try_into().ok()?),
                 Status::Partial => return None,
             },
-            ParseState::Chunk(len) => {
-                messages.push(self.data(side, part, len));
+            ParseState::Chunk(_) => {
+                messages.push(self.data(side, part));
                 ParseState::ChunkEnd
             }
             ParseState::ChunkEnd => part.is_empty().then_some(ParseState::ChunkSize)?,
@@ -152,7 +152,7 @@ impl HttpDecoder {
         let name = format!("{} {}", masked(method.as_bytes()), masked(path.as_bytes()));
         let purpose = if READS.contains(&method) { Purpose::Other } else { Purpose::Write };
         let (text, content) = (shown(format!("{method} {target}").as_bytes(), TEXT_MAX), sim::content_hash(target));
-        let has_key = request.headers.iter().any(|header| header.name.to_ascii_lowercase().contains("idempotency"));
+        let has_key = names_key(head);
         let pending = Request { name: name.clone(), purpose, text: text.clone(), content, has_key };
         self.pending.push(pending).filter(|()| method != "CONNECT")?;
         self.unfinished = Some((name, purpose, text));
@@ -174,10 +174,9 @@ impl HttpDecoder {
         }
         let request = self.pending.0.pop_front()?;
         let (writes, is_head) = (Vec::from_iter(request.to_write(status)), request.name.starts_with("HEAD "));
-        let location = response.headers.iter().find(|header| header.name.eq_ignore_ascii_case("location"));
         let message =
             DecodedMessage::response(request.name, request.purpose, super::ResponseStatus::Http(status), text);
-        messages.push(DecodedMessage { writes, wording: location.map_or(0, |it| wording(it.value)), ..message });
+        messages.push(DecodedMessage { writes, ..message });
         match status {
             101 => None,
             _ if is_head || [204, 304].contains(&status) => Some(ParseState::default()),
@@ -192,18 +191,18 @@ impl HttpDecoder {
         }
     }
 
-    /// Takes the beginning of a body or a chunk with this length.
-    fn data(&mut self, side: Side, bytes: &[u8], len: usize) -> DecodedMessage {
-        let message = DecodedMessage::data(shown(bytes, TEXT_MAX));
-        if side == Side::Server {
-            // Only the length tells about the words beyond these bytes.
-            return DecodedMessage { wording: wording(bytes) ^ len.saturating_sub(KEPT_MAX) as u64, ..message };
-        }
-        if let Some(request) = self.pending.0.back_mut() {
+    /// Takes the beginning of a body or a chunk.
+    fn data(&mut self, side: Side, bytes: &[u8]) -> DecodedMessage {
+        if let Some(request) = self.pending.0.back_mut().filter(|_| side == Side::Client) {
             request.content = sim::content_hash(&(request.content, bytes));
+            request.has_key |= names_key(bytes);
         }
-        message
+        DecodedMessage::data(shown(bytes, TEXT_MAX))
     }
+}
+
+fn names_key(bytes: &[u8]) -> bool {
+    bytes.windows(b"idempoten".len()).any(|it| it.eq_ignore_ascii_case(b"idempoten"))
 }
 
 impl Request {

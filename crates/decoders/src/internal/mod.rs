@@ -32,6 +32,7 @@ use sim::internal::sweep::Purpose;
 
 use self::framer::{ExpectedFrame, Framer};
 pub use self::stand_in::InjectedBytes;
+pub use self::text::wording;
 pub use self::write::{Effect, Write};
 
 /// Returns its decoder if the first bytes of a client on this port are those of a protocol. More bytes must not change a yes.
@@ -61,9 +62,6 @@ pub struct DecodedMessage {
     pub text: String,
     /// For a response: what its request has committed.
     pub writes: Vec<Write>,
-    /// For the head and the body of an HTTP response: a hash of their words without numbers and ids. An error page with the status 200
-    /// differs only in that.
-    pub wording: u64,
 }
 
 /// A name is a request in its context, without its data, such as `POST /accounts/#`. It has no quotes.
@@ -223,7 +221,7 @@ impl ConnectionDecoder {
 
 impl DecodedMessage {
     fn new(role: MessageKind, text: String) -> DecodedMessage {
-        DecodedMessage { role, text, writes: Vec::new(), wording: 0 }
+        DecodedMessage { role, text, writes: Vec::new() }
     }
 
     fn request(name: &str, purpose: Purpose, is_query: bool, text: String) -> DecodedMessage {

@@ -6,11 +6,12 @@ use std::mem;
 use sim::internal::model::{DependencyFault, DependencyFaults};
 
 use super::commits::Commits;
-use super::framer::ExpectedFrame;
+use super::framer::{ExpectedFrame, KEPT_MAX};
 use super::sql::{Statement, TransactionEffect};
 use super::text::{TEXT_MAX, shown};
 use super::{
-    DecodedMessage, DecodedSegment, MessageKind, PendingRequests, ProtocolDecoder, Purpose, ResponseStatus, Side,
+    DecodedMessage, DecodedSegment, Effect, MessageKind, PendingRequests, ProtocolDecoder, Purpose, ResponseStatus,
+    Side,
 };
 
 /// The codes of `SSLRequest` and `GSSENCRequest`.
@@ -130,11 +131,11 @@ impl PostgresDecoder {
                 self.pending.push((LOGIN.to_owned(), Purpose::Handshake))?;
             }
             b'Q' => {
-                Statement::all(first).iter().for_each(|statement| self.run(statement));
+                statements(first, body).iter().for_each(|statement| self.run(statement));
                 self.request(messages)?;
             }
             b'P' => {
-                let statement = Statement::all(second).into_iter().next().unwrap_or_default();
+                let statement = statements(second, body).into_iter().next().unwrap_or_default();
                 self.prepared = Some(statement.clone());
                 self.name(b'S', first, statement);
             }
@@ -277,4 +278,12 @@ impl PostgresDecoder {
         }
         Some(())
     }
+}
+
+/// Returns the statements in the body of a message. The end of a long one is missing, and may be an `ON CONFLICT`.
+fn statements(sql: &[u8], body: &[u8]) -> Vec<Statement> {
+    let mut all = Statement::all(sql);
+    let cut = all.last_mut().filter(|_| body.len() == KEPT_MAX).into_iter().flat_map(|last| &mut last.writes);
+    cut.filter(|write| write.effect.is_cumulative()).for_each(|write| write.effect = Effect::Sets);
+    all
 }

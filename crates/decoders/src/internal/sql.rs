@@ -108,9 +108,10 @@ impl Statement {
 /// Returns the writes of one statement. All but one of them are within its `WITH`.
 fn writes(sql: &[u8]) -> Vec<Write> {
     let mut rest = sql;
-    let tokens = std::iter::from_fn(|| next_token(&mut rest)).filter(|token| !token[0].is_ascii_whitespace());
-    let tokens =
-        Vec::from_iter(tokens.map(|token| String::from_utf8_lossy(token).replace('"', "").to_ascii_lowercase()));
+    let tokens = std::iter::from_fn(|| Some((rest, next_token(&mut rest)?)));
+    let lowered = |(start, token)| (start, String::from_utf8_lossy(token).replace('"', "").to_ascii_lowercase());
+    let (starts, tokens): (Vec<&[u8]>, Vec<String>) =
+        tokens.filter(|(_, token)| !token[0].is_ascii_whitespace()).map(lowered).unzip();
     let (mut all, mut depth) = (Vec::new(), 0);
     for (at, token) in tokens.iter().enumerate() {
         depth += nesting(token);
@@ -127,11 +128,12 @@ fn writes(sql: &[u8]) -> Vec<Write> {
             level >= 0
         }));
         // The server reports only the rows of the main statement, so a conditional write within its `WITH` may have had none.
-        let is_certain = depth == 0 || (own[0] == "insert" && !own.contains(&"conflict") && !own.contains(&"where"));
+        let is_certain =
+            depth == 0 || (own[0] == "insert" && ["conflict", "select"].iter().all(|it| !own.contains(it)));
         all.push(Write {
             verb: token.to_ascii_uppercase(),
             object: masked(table.rsplit('.').next().unwrap_or(table).as_bytes()),
-            text: shown(sql, TEXT_MAX),
+            text: shown(starts[at], TEXT_MAX),
             content: sim::content_hash(sql),
             effect: if is_certain { effect_of(&own) } else { Effect::Unknown },
             rows: 1,
@@ -149,7 +151,10 @@ fn effect_of(tokens: &[&str]) -> Effect {
     let assignments = tokens.iter().skip_while(|it| **it != "set").take_while(|it| **it != "where");
     let assignments =
         Vec::from_iter(assignments.filter(|it| **it != "(").map(|it| it.rsplit('.').next().unwrap_or(it)));
-    let counts = assignments.windows(4).any(|it| matches!(it, [column, "=", same, "+" | "-" | "|"] if column == same));
+    // `json - 'key'` and `json || '{}'` may be repeated.
+    let counts = assignments
+        .windows(5)
+        .any(|it| matches!(it, [column, "=", same, "+" | "-", by] if column == same && !by.starts_with('\'')));
     match tokens[0] {
         "insert" | "update" if counts => Effect::Adds,
         "insert" if assignments.is_empty() => Effect::Adds,

@@ -381,8 +381,12 @@ fn write_of_postgres_counts_with_its_commit() {
     const BEGIN: (&str, &str, &str) = ("BEGIN", "BEGIN", "T");
     const COMMIT: (&str, &str, &str) = ("COMMIT", "COMMIT", "I");
     let back = [("SAVEPOINT s", "SAVEPOINT", "T"), INSERT, ("ROLLBACK TO SAVEPOINT s", "ROLLBACK", "T")];
+    let long = format!("INSERT INTO a VALUES {}(1) ON CONFLICT (k) DO UPDATE SET v = 1", "(1), ".repeat(999));
     for (queries, expected) in [
         (&[BEGIN, INSERT][..], ""),
+        (&[(&long, "INSERT 0 1", "I")], "Sets 1 a"),
+        (&[("UPDATE a SET j = j || '{}', k = k - 'a'", "UPDATE 1", "I")], "Sets 1 a"),
+        (&[("WITH x AS (INSERT INTO a SELECT * FROM b) SELECT 1", "SELECT 1", "I")], "Unknown 1 a"),
         (&[BEGIN, INSERT, COMMIT], "Adds 2 a"),
         (&[BEGIN, INSERT, ("SELECT 1/0", "", "E"), ("COMMIT", "ROLLBACK", "I")], ""),
         (&[BEGIN, INSERT, back[0], back[1], back[2], COMMIT], "Adds 2 a"),
@@ -421,6 +425,7 @@ fn only_a_created_resource_without_a_key_shows_that_a_post_adds() {
     for (head, status, expected) in [
         ("POST /a HTTP/1.1", 201, "Adds 1 /a"),
         ("POST /a HTTP/1.1\r\nIdempotency-Key: 1", 201, "Sets 1 /a"),
+        ("POST /a?idempotency_key=1 HTTP/1.1", 201, "Sets 1 /a"),
         ("POST /a HTTP/1.1", 200, "Unknown 1 /a"),
         ("POST /a HTTP/1.1", 503, ""),
         ("DELETE /a/7 HTTP/1.1", 200, "Clears 1 /a/#"),
@@ -428,5 +433,16 @@ fn only_a_created_resource_without_a_key_shows_that_a_post_adds() {
     ] {
         let turns = turns(&[&format!("{head}\r\n\r\n"), &format!("HTTP/1.1 {status} A\r\nContent-Length: 0\r\n\r\n")]);
         assert_eq!(writes(&turns), expected, "{head} {status}");
+    }
+}
+
+#[test]
+fn wording_of_a_body_has_its_codes_but_no_ids_or_times() {
+    for (one, other, is_same) in [
+        (r#"{"id":"a81f","at":"2024-01-02T10:30:05"}"#, r#"{"id":"9b2c","at":"2024-01-02T10:31:07"}"#, true),
+        (r#"{"done":1,"failed":0}"#, r#"{"done":0,"failed":1}"#, false),
+        (r#"{"message":"成功"}"#, r#"{"message":"失败"}"#, false),
+    ] {
+        assert_eq!(wording(one.as_bytes()).eq(wording(other.as_bytes())), is_same, "{one}");
     }
 }

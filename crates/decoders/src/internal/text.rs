@@ -5,6 +5,7 @@ pub(super) const TEXT_MAX: usize = 100;
 pub(super) const VALUE_MAX: usize = 40;
 
 const NAME_MAX: usize = 60;
+const CODE_DIGITS_MAX: usize = 3;
 
 /// A shorter word of the letters `a` to `f` may be English.
 const HASH_DIGITS_MIN: usize = 8;
@@ -55,11 +56,17 @@ pub(super) fn varies(word: &str) -> bool {
         || (word.len() >= HASH_DIGITS_MIN && word.bytes().all(|byte| byte.is_ascii_hexdigit()))
 }
 
-/// Returns a hash of the words of a text, without its numbers and ids.
-pub(super) fn wording(bytes: &[u8]) -> u64 {
-    let words = bytes.split(|byte| !byte.is_ascii_alphanumeric() && !b"-_".contains(byte));
-    let is_plain = |word: &&[u8]| !word.is_empty() && str::from_utf8(word).is_ok_and(|word| !varies(word));
-    words.filter(is_plain).fold(0, |hash, word| sim::mix(hash, sim::content_hash(word)))
+/// Returns the words of a body, without its ids and times. A small number stays, because it can be a code or a count of errors.
+pub fn wording(body: &[u8]) -> impl Iterator<Item = String> {
+    let is_in_word = |byte: &u8| byte.is_ascii_alphanumeric() || !byte.is_ascii() || b"-_.".contains(byte);
+    let mut last = String::new();
+    body.split(move |byte| !is_in_word(byte)).filter_map(move |word| {
+        let word = String::from_utf8_lossy(word).into_owned();
+        // The minutes of `2024-01-02T10:30` follow a word with digits.
+        let is_code = word.len() <= CODE_DIGITS_MAX && !varies(&last);
+        last.clone_from(&word);
+        (!word.is_empty() && (is_code || !varies(&word))).then_some(word)
+    })
 }
 
 /// Returns four digits that tell two long texts apart.

@@ -184,6 +184,7 @@ impl ErrorWatch {
         let (incident, sentence) = match logged.severity {
             _ if is_cut || is_status => (None, format!("logged {described}")),
             Severity::Error => (None, format!("logged {described}")),
+            Severity::Uncaught if logged.is_caught_by_tornado() => (None, format!("logged {described}")),
             Severity::Fatal if is_outage => (Some(IncidentKind::Outage), format!("logged {described}")),
             Severity::Fatal => (Some(IncidentKind::Fatal), format!("logged {described}")),
             Severity::Uncaught => {

@@ -40,9 +40,11 @@ pub struct Experiment {
     pub request: Option<usize>,
     /// The node whose sockets, threads and transactions it counts.
     pub counted: NodeId,
-    /// Returns the step with a number, from 0 on. It is asked once for each step.
-    pub script: fn(&Transcript, usize) -> Option<Step>,
+    pub script: Box<Script>,
 }
+
+/// Returns the step with a number, from 0 on. It is asked once for each step.
+pub type Script = dyn Fn(&Transcript, usize) -> Option<Step> + Send + Sync;
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Step {
@@ -157,7 +159,7 @@ impl Participant {
         loop {
             self.step = self.step.or_else(|| script(&transcript, self.number));
             let Some(step) = self.step else {
-                transcript.is_complete = true;
+                transcript.is_complete = !transcript.is_full();
                 drop(transcript);
                 sim::halt();
             };

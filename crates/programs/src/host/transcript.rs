@@ -5,10 +5,12 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use decoders::internal::{DecodedMessage, MessageKind, ResponseStatus, Write};
 use sim::internal::sweep::{Passage, PointKind, Purpose};
-use sim::{NodeId, Time, content_hash, mix};
+use sim::{NodeId, Time, content_hash};
 
 /// A fault after this many requests is not judged.
 const CALLS_MAX: usize = 100_000;
+
+const RESPONSE_MAX: usize = 16 << 10;
 
 /// A constant that receives the transcript of its run.
 #[derive(Default)]
@@ -26,7 +28,7 @@ pub struct Transcript {
     pub samples: Vec<Sample>,
     /// The positions of the requests that it has sent.
     pub resent: Vec<usize>,
-    /// Whether it has taken all its steps.
+    /// Whether it has taken all its steps, and no request is missing.
     pub is_complete: bool,
     connections: BTreeMap<u64, OpenConnection>,
     /// The last numbers of sockets and threads of the node that it counts.
@@ -61,6 +63,7 @@ pub struct Call {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Protocol {
     Http,
+    /// Redis or PostgreSQL.
     Database,
     Undecoded,
 }
@@ -74,9 +77,9 @@ pub struct CallEnd {
     /// None if the server has only closed the connection.
     pub status: Option<ResponseStatus>,
     pub text: String,
-    /// The beginning of the body, and the [wording](DecodedMessage::wording) of the whole response.
-    pub body: String,
-    pub wording: u64,
+    /// The first bytes of an HTTP response from the last segment of its head on, and the number of all.
+    pub bytes: Vec<u8>,
+    pub len: usize,
     pub writes: Vec<Write>,
 }
 
@@ -96,6 +99,8 @@ struct OpenConnection {
     answered: Option<usize>,
     /// The caller, while it has a transaction open.
     transaction: Option<NodeId>,
+    /// The number of the server's last segment.
+    last_segment: u32,
     /// A server that closes after its client has not given up by itself.
     has_client_left: bool,
 }
@@ -124,9 +129,8 @@ impl SharedTranscript {
 
 impl Transcript {
     pub(super) fn on_message(&mut self, envelope: Envelope, message: &DecodedMessage) {
-        let DecodedMessage { role, text, writes, wording } = message;
-        let end =
-            |status| CallEnd { status: Some(status), text: text.clone(), wording: *wording, ..CallEnd::default() };
+        let DecodedMessage { role, text, writes } = message;
+        let end = |status| CallEnd { status: Some(status), text: text.clone(), ..CallEnd::default() };
         match role {
             MessageKind::Request { name, purpose, .. } => self.on_request(envelope, name, text, *purpose),
             MessageKind::Response { name, status, .. } => {
@@ -138,15 +142,27 @@ impl Transcript {
                 }
             }
             MessageKind::Fatal => _ = self.end_oldest(envelope, end(ResponseStatus::Error)),
-            MessageKind::Data if envelope.protocol == Protocol::Http && !envelope.is_of_client => {
-                let answered = self.connections.get(&envelope.connection).and_then(|it| it.answered);
-                if let Some(end) = answered.and_then(|position| self.calls[position].end.as_mut()) {
-                    end.wording = mix(end.wording, *wording);
-                    end.body.extend(end.body.is_empty().then_some(text.as_str()));
-                }
-            }
             MessageKind::Data => {}
         }
+    }
+
+    /// Takes a segment of a server, after its messages. No decoder follows a body without a length.
+    pub(super) fn on_bytes(&mut self, envelope: Envelope, number: u32, bytes: &[u8], is_in_transaction: bool) {
+        let Some(connection) = self.connections.get_mut(&envelope.connection).filter(|it| number > it.last_segment)
+        else {
+            return;
+        };
+        (connection.last_segment, connection.transaction) = (number, is_in_transaction.then_some(envelope.receiver));
+        let answered = connection.answered.filter(|_| connection.waiting.is_empty()).map(|it| &mut self.calls[it]);
+        if let Some(end) = answered.filter(|call| call.protocol == Protocol::Http).and_then(|call| call.end.as_mut()) {
+            end.bytes.extend(bytes.iter().take(RESPONSE_MAX - end.bytes.len()));
+            end.len += bytes.len();
+        }
+    }
+
+    /// Whether later requests are missing.
+    pub(super) fn is_full(&self) -> bool {
+        self.calls.len() == CALLS_MAX
     }
 
     /// Takes the first bytes of a request or a response that no decoder knows.
@@ -171,19 +187,14 @@ impl Transcript {
         }
     }
 
-    pub(super) fn on_transaction(&mut self, envelope: Envelope, is_open: bool) {
-        if let Some(connection) = self.connections.get_mut(&envelope.connection) {
-            connection.transaction = is_open.then_some(envelope.receiver);
-        }
-    }
-
     /// Takes a FIN or a reset.
-    pub(super) fn on_close(&mut self, envelope: Envelope) {
+    pub(super) fn on_close(&mut self, envelope: Envelope, is_reset: bool) {
         let Some(connection) = self.connections.get_mut(&envelope.connection) else { return };
         connection.transaction = None;
         connection.has_client_left |= envelope.is_of_client;
         if let Some(last) = connection.waiting.back().copied().or(connection.answered) {
-            self.calls[last].is_last |= envelope.is_of_client;
+            // A NAT that has forgotten the connection sends a reset in the name of the caller.
+            self.calls[last].is_last |= envelope.is_of_client && !is_reset;
         }
         if !connection.has_client_left {
             while self.end_oldest(envelope, CallEnd::default()).is_some() {}
@@ -204,7 +215,7 @@ impl Transcript {
 
     fn on_request(&mut self, envelope: Envelope, name: &str, text: &str, purpose: Purpose) {
         let Envelope { sender: caller, receiver: callee, connection, port, protocol, time, .. } = envelope;
-        if self.calls.len() == CALLS_MAX {
+        if self.is_full() {
             self.connections.remove(&connection);
             return;
         }
@@ -234,6 +245,14 @@ impl Transcript {
         connection.answered = Some(position);
         self.calls[position].end = Some(CallEnd { time: envelope.time, calls: self.calls.len(), ..end });
         Some(&mut self.calls[position])
+    }
+}
+
+impl CallEnd {
+    /// Returns the beginning of the body of an HTTP response, and the number of its further bytes.
+    pub fn body(&self) -> (&[u8], usize) {
+        let start = self.bytes.windows(4).position(|it| it == b"\r\n\r\n").map_or(0, |at| at + 4);
+        (&self.bytes[start..], self.len - self.bytes.len())
     }
 }
 

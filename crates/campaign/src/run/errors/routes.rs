@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use sim::Case;
+use sim::internal::knobs::EXAMINE;
 
 use super::IncidentKind;
 
 /// A path can have random words. The lowest entries are kept, so that the order of the runs does not matter.
 const ENTRIES_MAX: usize = 16_384;
 
-/// The further runs that a variant can ask for. Each has its value of the knob [`EXAMINE`](sim::internal::knobs::EXAMINE).
+/// The further runs that a variant can ask for. Each has its value of the knob [`EXAMINE`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Examination {
     /// They compare the disturbed operation with the same one without the fault.
@@ -83,7 +85,21 @@ pub(crate) struct RouteCell {
     findings: BTreeMap<String, u64>,
 }
 
+impl Examination {
+    /// Returns the one that a case asks for.
+    pub fn of_case(case: &Case) -> Option<Examination> {
+        [Examination::Operation, Examination::Leak]
+            .into_iter()
+            .find(|it| case.knobs.get(EXAMINE) == Some(&(*it as u64)))
+    }
+}
+
 impl RouteTally {
+    /// Returns the route of one run.
+    pub(crate) fn route(&self) -> Option<&Route> {
+        self.0.keys().next().map(|(route, _)| route)
+    }
+
     /// Counts a run.
     pub fn add(&mut self, route: Route, entry: RouteEntry) {
         *self.0.entry((route, entry)).or_default() += 1;

@@ -29,8 +29,8 @@ static int succeeds(const char *route) {
     if (!strcmp(route, "twice")) return post("orders", careful, 0) || post("orders", careful, 0);
     if (!strcmp(route, "swallow")) return post("members", 0, 0) || !careful;
     if (!strcmp(route, "half")) return post("debits", careful, 0) && post("credits", careful, 0);
-    if (!strcmp(route, "hang")) return post("notes", 0, 0) || sleep(careful ? 100 : 9999);
-    return post("likes", 0, !careful);
+    if (!strcmp(route, "hang")) return (post("views", 1, 0) || sleep(20)) && (post("notes", 0, 0) || sleep(careful ? 100 : 9999));
+    return post("views", 1, 0) && post("likes", 0, !careful);
 }
 
 static void *serve(void *argument) {

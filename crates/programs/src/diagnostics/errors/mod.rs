@@ -302,6 +302,13 @@ impl LoggedError {
         self.line.contains(traceback::END_OF_REQUEST)
     }
 
+    /// Whether Tornado has caught it, and responds with 500. Its line is `Uncaught exception GET /path (10.0.0.1)`.
+    pub(crate) fn is_caught_by_tornado(&self) -> bool {
+        let request = self.line.split_once("Uncaught exception ").and_then(|(_, rest)| rest.split_once(" /"));
+        request
+            .is_some_and(|(method, _)| ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"].contains(&method))
+    }
+
     /// Stands for the last line of a program that has exited without an error.
     pub(crate) fn of_line(line: &str) -> LoggedError {
         LoggedError { message: Some(quoted(line)), ..LoggedError::default() }

@@ -256,3 +256,13 @@ fn only_a_line_without_other_news_tells_of_a_phase() {
         }
     }
 }
+
+#[test]
+fn error_of_one_request_in_tornado_ends_no_thread() {
+    for (line, expected) in [
+        ("[E 2023-11-14 22:13:20.612 JupyterHub web:1992] Uncaught exception POST /hub/api/users (10.1.0.1)", true),
+        ("Uncaught exception in /srv/worker.js", false),
+    ] {
+        assert_eq!(LoggedError { line: line.to_owned(), ..LoggedError::default() }.is_caught_by_tornado(), expected);
+    }
+}

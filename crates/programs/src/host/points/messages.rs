@@ -109,11 +109,6 @@ impl InjectionPoints {
         let protocol = if *is_http { Protocol::Http } else { Protocol::Database };
         let (sender, is_of_client, time) = (io.id(), segment.from_opener, io.run_time());
         let envelope = Envelope { sender, receiver: peer, connection, port, is_of_client, protocol, time };
-        match segment.content {
-            Content::Reset | Content::Finish => self.record(io, |transcript| transcript.on_close(envelope)),
-            _ if is_of_client || messages.is_empty() => {}
-            _ => self.record(io, |transcript| transcript.on_transaction(envelope, *is_in_transaction)),
-        }
         for message in messages {
             self.record(io, |transcript| transcript.on_message(envelope, message));
             let (turn, name, purpose, is_query, is_of_database) = match &message.role {
@@ -141,6 +136,13 @@ impl InjectionPoints {
             let sent = SentMessage { peer, connection, port, turn, name: &name, is_decoded: true, is_of_database };
             self.pass(&sent, |passage| Passage { database, purpose, faults, segment, ..passage }, io);
         }
+        self.record(io, |transcript| match &segment.content {
+            Content::Reset | Content::Finish => transcript.on_close(envelope, segment.content == Content::Reset),
+            Content::Bytes(bytes) if !is_of_client => {
+                transcript.on_bytes(envelope, segment.number, bytes, *is_in_transaction)
+            }
+            _ => {}
+        });
     }
 
     /// Takes the reset of a fault, which has no segment.

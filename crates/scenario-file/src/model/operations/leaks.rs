@@ -13,7 +13,7 @@ pub(crate) enum Resource {
     Threads,
 }
 
-/// What a node holds after the first repetition of a fault, after a few, after most of them, and a minute after the last one.
+/// What a node holds after the first repetition of a fault, after a few, after most of them, and minutes after the last one.
 pub(crate) type Samples = [Sample; 4];
 
 impl Resource {

@@ -13,11 +13,11 @@ pub(crate) mod leaks;
 mod tests;
 pub(crate) mod writes;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
-use decoders::internal::{Effect, Write};
+use decoders::internal::{Effect, Write, wording};
 use programs::internal::host::transcript::{Call, Protocol};
 use sim::internal::sweep::Purpose;
 use sim::{NodeId, Time};
@@ -61,6 +61,7 @@ pub(crate) struct Operation<'a> {
     /// The requests that were made for it, also by the services that it calls, each with its position.
     pub(crate) calls: Vec<(usize, &'a Call)>,
     pub(crate) writes: Vec<Committed<'a>>,
+    rows: BTreeMap<WriteName<'a>, u64>,
     /// Whether one of these services has begun another operation meanwhile.
     pub(crate) is_overlapped: bool,
     /// The position of the first request after its end.
@@ -111,7 +112,21 @@ impl<'a> Operation<'a> {
         }
         let mut writes = committed(all, position + 1..end);
         writes.retain(|it| calls.binary_search_by_key(&it.position, |(at, _)| *at).is_ok());
-        Operation { request, calls, writes, is_overlapped, end }
+        let mut rows = BTreeMap::new();
+        writes.iter().for_each(|it| *rows.entry(it.name()).or_default() += it.write.rows);
+        Operation { request, calls, writes, rows, is_overlapped, end }
+    }
+
+    /// Returns the rows of its writes that have the name of this one.
+    pub(crate) fn rows(&self, like: &Committed<'_>) -> u64 {
+        self.rows.get(&like.name()).copied().unwrap_or(0)
+    }
+
+    /// Whether both responses have the same words. GraphQL and many forms report an error with the status 200.
+    pub(crate) fn has_wording_of(&self, other: &Operation<'_>) -> bool {
+        let bodies =
+            self.request.end.as_ref().zip(other.request.end.as_ref()).map(|(own, other)| [own.body(), other.body()]);
+        bodies.is_some_and(|[own, other]| own.1 == other.1 && wording(own.0).eq(wording(other.0)))
     }
 
     /// Whether its method promises that it changes nothing.

@@ -7,7 +7,7 @@ use programs::internal::host::transcript::{Call, Protocol};
 use sim::internal::sweep::Purpose;
 
 use super::bookkeeping::Bookkeeping;
-use super::{Committed, Damage, Disturbance, Operation, WriteName};
+use super::{Committed, Damage, Disturbance, Operation, WriteName, committed};
 
 /// What an operation has done until its response.
 #[derive(Debug)]
@@ -42,30 +42,36 @@ pub(crate) fn compare<'a>(
     }
     let has_usual_status = disturbed.request.status() == usual.request.status();
     let is_too_many = |(first, second): &(Committed<'_>, Committed<'_>)| {
-        let rows = rows(&usual.writes, second);
         // With other values, only the write whose response was lost is surely the same one. An audit log has a line for each try.
-        let is_same = match first.position == fault.call {
-            true => has_usual_status || first.write.content == second.write.content,
+        let is_same = || match first.position == fault.call {
+            true => {
+                (has_usual_status || first.write.content == second.write.content)
+                    && !bookkeeping.is_of_background(second)
+            }
             false => first.write.content == second.write.content && !bookkeeping.has(second),
         };
-        is_same && rows > 0 && self::rows(&disturbed.writes, second) > rows
+        (1..disturbed.rows(second)).contains(&usual.rows(second)) && is_same()
     };
     if let Some((_, second)) = repetitions(&disturbed.writes, fault).find(is_too_many) {
         return Comparison::Repeated(second);
     }
     let is_missing = |it: &Committed<'_>| match it.write.effect.is_cumulative() {
-        true => rows(&disturbed.writes, it) < rows(&usual.writes, it),
-        false => rows(&disturbed.writes, it) == 0,
+        true => disturbed.rows(it) < usual.rows(it),
+        false => disturbed.rows(it) == 0,
     };
     let missing = Vec::from_iter(usual.writes.iter().copied().filter(|it| bookkeeping.demands(it) && is_missing(it)));
-    let done = Vec::from_iter(disturbed.writes.iter().filter(|it| !bookkeeping.has(it)));
-    let (unusual, done): (Vec<&Committed<'_>>, Vec<_>) = done.into_iter().partition(|it| rows(&usual.writes, it) == 0);
-    let is_undone = |it: &&Committed<'_>| unusual.iter().any(|other| other.touches(it));
-    let is_opaque = |it: &Committed<'_>| {
-        it.write.effect == Effect::Unknown && rows(&disturbed.writes, it) != rows(&usual.writes, it)
+    // `HINCRBY stock apples 1` takes back `HINCRBY stock apples -1`, and has the same name.
+    let contents = BTreeSet::from_iter(usual.writes.iter().map(|it| it.write.content));
+    let is_unusual = |it: &&Committed<'_>| {
+        usual.rows(it) == 0
+            || (!disturbed.has_succeeded() && it.position > fault.call && !contents.contains(&it.write.content))
     };
-    let has_usual_wording =
-        disturbed.request.end.as_ref().map(|it| it.wording) == usual.request.end.as_ref().map(|it| it.wording);
+    let (unusual, done): (Vec<&Committed<'_>>, Vec<_>) =
+        disturbed.writes.iter().filter(|it| !bookkeeping.has(it)).partition(is_unusual);
+    let is_undone = |it: &&Committed<'_>| unusual.iter().any(|other| other.touches(it));
+    let is_opaque = |it: &Committed<'_>| it.write.effect == Effect::Unknown && disturbed.rows(it) != usual.rows(it);
+    // A redirect can carry an error in a cookie or a session.
+    let has_promised = matches!(disturbed.request.status(), Some(..300)) && disturbed.has_wording_of(usual);
     match (has_usual_status, disturbed.has_succeeded()) {
         _ if disturbed.has_undecoded_calls() || has_uncertain_write(disturbed, fault) => Comparison::NotJudged,
         (false, false) if done.iter().all(is_undone) => Comparison::FailedCleanly,
@@ -74,8 +80,7 @@ pub(crate) fn compare<'a>(
         (false, false) if missing.is_empty() || disturbed.is_read() => Comparison::FailedCleanly,
         // A further write may leave the work to somebody else, as an outbox does.
         _ if !unusual.is_empty() || !usual.has_succeeded() => Comparison::NotJudged,
-        // GraphQL and many forms report an error with the status 200.
-        (true, _) if has_usual_wording => Comparison::Missing(missing),
+        (true, _) if has_promised => Comparison::Missing(missing),
         (false, false) if disturbed.request.status().is_some() && done.iter().any(|it| bookkeeping.demands(it)) => {
             Comparison::Missing(missing)
         }
@@ -106,13 +111,15 @@ pub(crate) fn sequel<'a>(
     let is_twice = |it: &&Committed<'_>| {
         it.write.effect.is_cumulative()
             && bookkeeping.demands(it)
-            && rows(&disturbed.writes, it) > 0
-            && rows(&all, it) > rows(&usual.writes, it)
+            && disturbed.rows(it) > 0
+            && disturbed.rows(it) + retries.iter().map(|retry| retry.rows(it)).sum::<u64>() > usual.rows(it)
             && all.iter().all(|other| !other.may_undo(it))
     };
     match (missing.iter().rfind(|it| !is_made(it)), retried.iter().find(is_twice)) {
         (None, None) => Sequel::Completed,
         _ if later.iter().any(is_unknown) => Sequel::NotJudged,
+        // The same request may have chosen another random key.
+        (Some(_), _) if retried.iter().any(|it| usual.rows(it) == 0 && is_unknown(it)) => Sequel::NotJudged,
         (Some(write), _) => Sequel::StillMissing(*write),
         (None, Some(write)) => Sequel::Repeated(*write),
     }
@@ -124,15 +131,23 @@ pub(crate) fn repetitions<'a>(
     fault: Disturbance,
 ) -> impl Iterator<Item = (Committed<'a>, Committed<'a>)> {
     let (before, after) = writes.split_at(writes.partition_point(|it| it.position <= fault.call));
-    let firsts = before.iter().rev().filter(|it| it.write.effect.is_cumulative());
+    let is_kept =
+        move |it: &&Committed<'a>| writes.iter().all(|other| other.position < it.position || !other.may_undo(it));
+    let firsts = before.iter().rev().filter(|it| it.write.effect.is_cumulative()).filter(is_kept);
     let pairs = firsts.flat_map(move |first| after.iter().map(move |second| (*first, *second)));
-    pairs.filter(move |(first, second)| {
-        // A server that recognises the repetition of a `POST` responds with the same resource.
-        let bodies = [first, second].map(|it| it.call.end.as_ref().map(|end| &end.body));
+    // A server that recognises the repetition of a `POST` responds with the same resource.
+    pairs.filter(|(first, second)| {
         first.name() == second.name()
-            && (first.call.protocol != Protocol::Http || bodies[0] != bodies[1])
-            && writes.iter().all(|other| other.position < first.position || !other.may_undo(first))
+            && (first.call.protocol != Protocol::Http || resource(first.call) != resource(second.call))
     })
+}
+
+/// Returns the value of `"id"` in the body of a response, or else the whole body.
+fn resource(call: &Call) -> &[u8] {
+    const ID: &[u8] = b"\"id\"";
+    let body = call.end.as_ref().map_or(&[][..], |end| end.body().0);
+    let value = body.windows(ID.len()).position(|it| it == ID).map(|at| &body[at + ID.len()..]);
+    value.and_then(|value| value.split(|byte| b",}".contains(byte)).next()).unwrap_or(body)
 }
 
 /// Returns the second time that a write without an operation has taken effect, if its program has sent it again right after the fault.
@@ -159,24 +174,20 @@ pub(crate) fn repetition_in_background<'a>(
     };
     let writes = Vec::from_iter(lost.iter().chain(later.iter().take(lost.len())).flat_map(writes));
     let last = Disturbance { call: lost.last()?.0, ..fault };
+    let usual = calm.map(|calm| committed(calm, calm.len().min(last.call + 1)..calm.len())).unwrap_or_default();
+    // The next test may make the same write after it has cleared the data. A loop that trims its list makes it at about the same time.
     let is_usual = |it: &Committed<'_>| {
-        let later =
-            calm.map(|calm| super::committed(calm, calm.len().min(last.call + 1)..calm.len())).unwrap_or_default();
-        let mut until_cleared =
-            later.iter().take_while(|other| other.write.effect != Effect::Clears || !other.touches(it));
-        until_cleared.any(|other| other.write.content == it.write.content)
+        let cleared = usual.iter().find(|other| other.write.effect == Effect::Clears && other.touches(it));
+        let same = usual.iter().find(|other| other.write.content == it.write.content);
+        let latest = it.call.time + (it.call.time.max(fault.time) - fault.time);
+        same.is_some_and(|same| same.call.time <= latest || cleared.is_none_or(|it| same.position < it.position))
     };
-    let mut all = repetitions(&writes, last).filter(|(first, second)| first.write.content == second.write.content);
-    all.find(|(first, _)| !is_usual(first)).map(|(_, second)| second)
+    let all = repetitions(&writes, last).filter(|(first, second)| first.write.content == second.write.content);
+    all.map(|(_, second)| second).find(|it| !is_usual(it))
 }
 
 pub(crate) fn names<'a>(writes: &[Committed<'a>]) -> BTreeSet<WriteName<'a>> {
     writes.iter().map(Committed::name).collect()
-}
-
-/// Returns the rows of those writes that have the name of this one.
-pub(crate) fn rows(writes: &[Committed<'_>], like: &Committed<'_>) -> u64 {
-    writes.iter().filter(|it| it.name() == like.name()).map(|it| it.write.rows).sum()
 }
 
 /// Whether a write has no response, although its server may have got it.

@@ -119,8 +119,8 @@ impl DisturbedRun {
         }
         if operation.is_some_and(|it| it.request.end.is_some()) && !matches!(damage, Damage::Delay | Damage::Silence) {
             // An error and a broken connection take different paths through a client.
-            news.suspicions
-                .push((content_hash(&(route.as_ref().map(words), damage == Damage::Refusal)), Examination::Leak));
+            let key = content_hash(&(route.as_ref().map(words), &self.struck().name, damage == Damage::Refusal));
+            news.suspicions.push((key, Examination::Leak));
         }
         route.into_iter().for_each(|route| news.routes.add(route, entry));
         news
@@ -150,7 +150,13 @@ impl DisturbedRun {
         RouteEntry::Seen(match (&operation.request.end, operation.is_read()) {
             // Nearly each client without keepalive does that, whatever the route is.
             (None, _) if waits_on_silence(calls, fault) => return RouteEntry::Suspected(content_hash(&pair)),
-            (None, _) => return RouteEntry::Suspected(content_hash(&(route.as_ref().map(words), fault.damage))),
+            (None, _) => {
+                return RouteEntry::Suspected(content_hash(&(
+                    route.as_ref().map(words),
+                    &self.struck().name,
+                    fault.damage,
+                )));
+            }
             (_, true) if !is_repeated && operation.has_reported_outage() => Reaction::FailedCleanly,
             (_, true) if !is_repeated && operation.has_succeeded() => Reaction::Survived,
             _ if is_known && operation.has_reported_outage() && operation.writes.is_empty() => Reaction::FailedCleanly,

@@ -1,10 +1,12 @@
 //! Decides what a fault has done to its operation. A further run without a result proves nothing, so the operation is then not judged.
 
+use std::time::Duration;
+
 use campaign::internal::{Examination, Reaction, ServerError};
 use programs::internal::host::experiment::has_gone_on;
 use programs::internal::host::transcript::Transcript;
 
-use super::experiments::Experiments;
+use super::experiments::{Experiments, HANG, SETTLE};
 use super::incident::{Finding, Report};
 use crate::model::ScenarioDescription;
 use crate::model::operations::bookkeeping::Bookkeeping;
@@ -67,10 +69,12 @@ impl Examiner<'_> {
         // A stream stays open without faults too.
         self.calm.calls[request].status().ok_or(OPEN)?;
         let waited = self.experiments.long_wait().ok_or(OPEN)?;
-        match waited.calls[request].end {
-            None => Ok(self.report.incident(Finding::Hang, self.calm, &waited)),
-            Some(_) => self.writes(request, &waited),
+        if waited.calls[request].end.is_some() {
+            return self.writes(request, &waited);
         }
+        // A long poll may wait for the load, which the experiment has stopped.
+        self.experiments.nudged(Duration::ZERO).and_then(|it| it.calls[request].status()).ok_or(OPEN)?;
+        Ok(self.report.incident(Finding::Hang, self.calm, &waited))
     }
 
     fn writes(&self, request: usize, transcript: &Transcript) -> Verdict {
@@ -81,14 +85,17 @@ impl Examiner<'_> {
             Comparison::FailedCleanly => Err(Reaction::FailedCleanly),
             Comparison::NotJudged => Err(OPEN),
             Comparison::Repeated(again) => Ok(self.report.incident(Finding::Repeated(again), self.calm, transcript)),
-            Comparison::Missing(_) => self.missing(request, disturbed.has_succeeded(), &bookkeeping),
+            Comparison::Missing(_) => {
+                let after = |time| self.missing(request, disturbed.has_succeeded(), &bookkeeping, time);
+                after(SETTLE).and_then(|_| after(HANG))
+            }
         }
     }
 
-    /// Gives the service time for its missing writes, and after an error the same request again.
-    fn missing(&self, request: usize, has_succeeded: bool, bookkeeping: &Bookkeeping<'_>) -> Verdict {
+    /// Gives the service this time for its missing writes, and after an error the same request again.
+    fn missing(&self, request: usize, has_succeeded: bool, bookkeeping: &Bookkeeping<'_>, time: Duration) -> Verdict {
         let Examiner { experiments, calm, .. } = *self;
-        let tried = &(if has_succeeded { experiments.settled() } else { experiments.retried() }).ok_or(OPEN)?;
+        let tried = &(if has_succeeded { experiments.settled(time) } else { experiments.retried(time) }).ok_or(OPEN)?;
         let (usual, disturbed) = (&Operation::at(&calm.calls, request), &Operation::at(&tried.calls, request));
         let Comparison::Missing(missing) = compare(usual, disturbed, experiments.run.fault, bookkeeping) else {
             return Err(OPEN);
@@ -108,7 +115,7 @@ impl Examiner<'_> {
         }
 
         // A write that depends on the time is no part of the operation, and one that also follows without the fault repairs nothing.
-        let nudged = experiments.nudged().ok_or(OPEN)?;
+        let nudged = experiments.nudged(time).ok_or(OPEN)?;
         let again = Operation::at(&nudged.calls, request);
         if again.request.status() != usual.request.status() || names(&again.writes) != names(&usual.writes) {
             return Err(OPEN);

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use campaign::internal::{Reruns, without_faults};
-use programs::internal::host::experiment::{Experiment, Step};
+use programs::internal::host::experiment::{Experiment, Script, Step};
 use programs::internal::host::transcript::{SharedTranscript, Transcript};
 use sim::internal::knobs::{BRIEF, SUITE_MS};
 use sim::internal::model::{Action, Item, Onset, Trigger};
@@ -15,10 +15,10 @@ use super::disturbed::{DisturbedRun, locate};
 use crate::model::operations::Damage;
 use crate::model::operations::leaks::has_grown;
 
-/// An operation hangs after this time. It exceeds the usual timeouts, and Go's keepalive.
+/// An operation hangs after this time, and no later work excuses a finding. It exceeds the usual timeouts, and Go's keepalive.
 pub(super) const HANG: Duration = Duration::from_secs(310);
 
-/// The time for work that is done later. It outlasts a timer of one minute.
+/// The time for later work in a first, cheaper try. It outlasts a timer of one minute.
 pub(super) const SETTLE: Duration = Duration::from_secs(65);
 
 /// The time before a user would try again.
@@ -47,8 +47,6 @@ pub(super) struct Experiments<'a> {
 
 const NOTHING: Step = Step::Wait(Duration::ZERO);
 
-type Script = fn(&Transcript, usize) -> Option<Step>;
-
 impl Experiments<'_> {
     /// What happens without the fault?
     pub(super) fn calm(&self) -> Option<Arc<Transcript>> {
@@ -69,17 +67,17 @@ impl Experiments<'_> {
 
     /// Does the operation end, if its client waits for a long time?
     pub(super) fn long_wait(&self) -> Option<Transcript> {
-        Some(self.with_fault(self.run.case.clone(), |_, step| (step == 0).then_some(Step::AwaitEnd(HANG)))?.1)
+        Some(self.with_fault(self.run.case.clone(), Box::new(|_, step| (step == 0).then_some(Step::AwaitEnd(HANG))))?.1)
     }
 
     /// Does anybody make the missing writes later?
-    pub(super) fn settled(&self) -> Option<Transcript> {
-        Some(self.with_fault(self.run.case.clone(), settle)?.1)
+    pub(super) fn settled(&self, time: Duration) -> Option<Transcript> {
+        Some(self.with_fault(self.run.case.clone(), settle(time))?.1)
     }
 
     /// Does the same request again repair the data? A stale pool or an open circuit breaker can fail the first tries.
-    pub(super) fn retried(&self) -> Option<Transcript> {
-        let script: Script = |transcript, step| {
+    pub(super) fn retried(&self, time: Duration) -> Option<Transcript> {
+        let script = move |transcript: &Transcript, step: usize| {
             let last = transcript.resent.last().and_then(|position| transcript.calls.get(*position));
             let has_failed = last.is_none_or(|call| matches!(call.status(), None | Some(408 | 429 | 500..)));
             let again = if has_failed { Step::Resend } else { NOTHING };
@@ -87,24 +85,24 @@ impl Experiments<'_> {
                 Step::AwaitEnd(SETTLE),
                 Step::Wait(PAUSE),
                 Step::Resend,
-                Step::Wait(SETTLE),
+                Step::Wait(time),
                 again,
                 again,
                 Step::Wait(PAUSE),
             ];
             steps.get(step).copied()
         };
-        Some(self.with_fault(self.run.case.clone(), script)?.1)
+        Some(self.with_fault(self.run.case.clone(), Box::new(script))?.1)
     }
 
     /// Does the operation make the same writes if only the time moves, and what else is written afterwards?
-    pub(super) fn nudged(&self) -> Option<Transcript> {
+    pub(super) fn nudged(&self, time: Duration) -> Option<Transcript> {
         let (mut case, struck) = (self.run.case.clone(), self.run.struck());
         let is_at_request = matches!(self.run.fault.damage, Damage::LostRequest | Damage::Refusal);
         let (from, to) = if is_at_request { (struck.caller, struck.callee) } else { (struck.callee, struck.caller) };
         let (action, target, lasts_ns) = (Action::Inject(Fault::Clog), Target::Link { from, to }, Some(NUDGE_NS));
         case.plan.items[self.run.item] = Item { action, target, lasts_ns, ..self.item() }.encode();
-        Some(self.experiment(case, settle)?.1)
+        Some(self.experiment(case, settle(time))?.1)
     }
 
     /// What does the service hold while the fault strikes the same request again and again? Also returns the times of these faults.
@@ -115,7 +113,7 @@ impl Experiments<'_> {
             let onset = Onset::on(Trigger { nth: trigger.nth + more, ..trigger.clone() }, item.onset.time);
             Item { id: FIRST_ID + more, onset, ..item.clone() }.encode()
         }));
-        let (outcome, transcript) = self.with_fault(case, repeat)?;
+        let (outcome, transcript) = self.with_fault(case, Box::new(repeat))?;
         let times =
             outcome.items.iter().filter_map(|it| if let ItemOutcome::Fired(time) = it { Some(*time) } else { None });
         Some((transcript, times.collect()))
@@ -123,21 +121,21 @@ impl Experiments<'_> {
 
     /// What does it hold after the same requests without faults?
     pub(super) fn repeated_calmly(&self) -> Option<Transcript> {
-        Some(self.experiment(without_faults(self.spec, &self.run.case), repeat)?.1)
+        Some(self.experiment(without_faults(self.spec, &self.run.case), Box::new(repeat))?.1)
     }
 
     fn item(&self) -> Item {
         Item::decode(&self.run.case.plan.items[self.run.item])
     }
 
-    fn with_fault(&self, case: Case, script: Script) -> Option<(Outcome, Transcript)> {
+    fn with_fault(&self, case: Case, script: Box<Script>) -> Option<(Outcome, Transcript)> {
         let (outcome, transcript) = self.experiment(case, script)?;
         let fault = locate(&self.run.case, self.run.item, &outcome, &transcript.calls)?;
         (fault.call == self.run.fault.call).then_some((outcome, transcript))
     }
 
     /// Returns none unless the experiment has taken all its steps. A server that exits meanwhile ends the run.
-    fn experiment(&self, mut case: Case, script: Script) -> Option<(Outcome, Transcript)> {
+    fn experiment(&self, mut case: Case, script: Box<Script>) -> Option<(Outcome, Transcript)> {
         let (run, request) = (self.run, self.run.request());
         case.plan.heal.at_ns = case.plan.heal.at_ns + LONGEST;
         let driver = run.transcript.calls[request.unwrap_or(run.fault.call)].caller;
@@ -166,8 +164,8 @@ impl Experiments<'_> {
     }
 }
 
-fn settle(_: &Transcript, step: usize) -> Option<Step> {
-    [Step::AwaitEnd(SETTLE), Step::Wait(SETTLE)].get(step).copied()
+fn settle(time: Duration) -> Box<Script> {
+    Box::new(move |_, step| [Step::AwaitEnd(SETTLE), Step::Wait(time)].get(step).copied())
 }
 
 fn repeat(transcript: &Transcript, step: usize) -> Option<Step> {
@@ -181,6 +179,6 @@ fn repeat(transcript: &Transcript, step: usize) -> Option<Step> {
     let requests =
         (1..=RESENDS).flat_map(|sent| [resend, if COUNTED_AFTER.contains(&sent) { Step::Count } else { NOTHING }]);
     // A node counts only in a step, and an idle one takes none.
-    let end = [Step::Wait(SETTLE), Step::Resend, Step::Count];
+    let end = [Step::Wait(HANG), Step::Resend, Step::Count];
     [Step::AwaitEnd(SETTLE)].into_iter().chain(requests).chain(end).nth(step)
 }

@@ -85,7 +85,13 @@ impl Report<'_> {
     }
 
     fn sentence(self, finding: Finding<'_>, disturbed: &Transcript) -> String {
-        let (run, fault) = (self.run, self.fault());
+        let run = self.run;
+        let is_struck =
+            |it: Committed<'_>| it.call.name == run.struck().name && it.call.name.starts_with(&it.write.verb);
+        let fault = match finding {
+            Finding::Repeated(it) | Finding::Lost(it) if is_struck(it) => self.fault("it"),
+            _ => self.fault(&format!("`{}`", run.struck().text)),
+        };
         let request = run.request().map(|position| &disturbed.calls[position]);
         let (text, status) = request.map(|it| (it.text.as_str(), it.status().unwrap_or(0))).unwrap_or_default();
         match finding {
@@ -121,15 +127,14 @@ impl Report<'_> {
         }
     }
 
-    fn fault(self) -> String {
-        let struck = self.run.struck();
-        let (text, peer) = (&struck.text, self.description.layout.host_name(struck.callee));
+    fn fault(self, request: &str) -> String {
+        let peer = self.description.layout.host_name(self.run.struck().callee);
         match self.run.fault.damage {
-            Damage::LostRequest => format!("`{text}` to {peer} lost its connection"),
-            Damage::Refusal => format!("`{text}` got an error from {peer}"),
-            Damage::LostResponse => format!("{peer}'s response to `{text}` was lost"),
-            Damage::Delay => format!("{peer}'s response to `{text}` came late"),
-            Damage::Silence => format!("the connection to {peer} fell silent at `{text}`"),
+            Damage::LostRequest => format!("{request} lost its connection to {peer}"),
+            Damage::Refusal => format!("{request} got an error from {peer}"),
+            Damage::LostResponse => format!("{peer}'s response to {request} was lost"),
+            Damage::Delay => format!("{peer}'s response to {request} came late"),
+            Damage::Silence => format!("the connection to {peer} fell silent at {request}"),
         }
     }
 }

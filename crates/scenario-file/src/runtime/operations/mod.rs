@@ -1,7 +1,7 @@
 //! Finds repeated, lost and half-done writes, hangs and leaks, without a written check.
 //!
 //! A variant with one fault at a request to a dependency only *suspects*, from its own traffic. The sweep then repeats one variant for each
-//! suspicion with the knob [`EXAMINE`], and further runs of that case decide. So the verdict depends on the case alone.
+//! suspicion with the knob `sim.examine`, and further runs of that case decide. So the verdict depends on the case alone.
 //!
 //! | module | holds |
 //! |---|---|
@@ -28,7 +28,6 @@ use campaign::internal::{
 };
 use programs::internal::host::errors::JudgedIncident;
 use programs::internal::host::transcript::{SharedTranscript, Transcript};
-use sim::internal::knobs::EXAMINE;
 use sim::internal::sweep::PointLog;
 use sim::{Case, CaseError, Outcome, RunContext, Spec, content_hash};
 
@@ -55,8 +54,7 @@ pub(crate) fn with_judge(scenario: Scenario, description: Arc<ScenarioDescriptio
 
 impl OperationJudge {
     fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
-        let examination = [Examination::Operation, Examination::Leak];
-        let examination = examination.into_iter().find(|it| case.knobs.get(EXAMINE) == Some(&(*it as u64)));
+        let examination = Examination::of_case(case);
         let is_wanted = examination.is_some() || reruns.constant::<PointLog>().is_some();
         if !is_wanted || only_fault(&self.spec, case).is_none() {
             return run(&|_| {});
