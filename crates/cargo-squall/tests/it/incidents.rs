@@ -212,6 +212,7 @@ fn child_that_obeys_its_parent_or_serves_one_peer_is_not_lost() {
     assert!(!signalled("USR1").shows(0, "").text.contains("lost its child"));
     signalled("HUP").shows(1, "lost its child \"sh\", which exited by itself with code 255");
     replay("./forker accepts").shows(0, "lost its child \"forker\"");
+    replay("./forker accepts early").shows(0, "lost its child \"forker\"");
     replay("./forker").shows(1, "lost its child \"forker\"");
 }
 

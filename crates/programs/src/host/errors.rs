@@ -268,7 +268,7 @@ impl ErrorWatch {
                     return;
                 }
                 // A backend of PostgreSQL exits with 1 and without a word if a login times out.
-                is_of_one_peer = is_plain && *serves_a_peer && !is_worker;
+                is_of_one_peer = is_plain && *serves_a_peer;
                 ExitCause::ChildCode(name, *code)
             }
             Child::Killed { name, signal, .. } if is_crash_signal(*signal) => ExitCause::ChildSignal(name, *signal),

@@ -21,6 +21,7 @@ use sim::{NodeId, Outcome, Time, Violation};
 
 pub use self::connections::OpenConnection;
 pub use self::rhythms::{DependencyRequest, RequestId, RequestTimings};
+#[cfg(feature = "cli")]
 pub(crate) use self::routes::RouteCell;
 pub use self::routes::{Examination, OperationNews, Reaction, Route, RouteEntry, RouteTally};
 pub use self::tally::{Excuse, TestTally};

@@ -74,6 +74,7 @@ pub enum RouteEntry {
 pub struct RouteTally(BTreeMap<(Route, RouteEntry), u64>);
 
 /// One cell of the table in a report, with its numbers of faults.
+#[cfg(feature = "cli")]
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct RouteCell {
     #[serde(flatten)]
@@ -119,6 +120,7 @@ impl RouteTally {
     }
 
     /// A suspect gets the result of the variant that was examined for its key.
+    #[cfg(feature = "cli")]
     pub(crate) fn cells(&self) -> Vec<RouteCell> {
         let mut cells: Vec<RouteCell> = Vec::new();
         for ((route, entry), count) in &self.0 {
@@ -143,6 +145,7 @@ impl RouteTally {
     }
 
     /// Shards examine on their own, and a finding of one of them counts.
+    #[cfg(feature = "cli")]
     fn examined(&self, route: &Route, key: u64) -> Option<Reaction> {
         let later = self.0.range((route.clone(), RouteEntry::Examined(key, Reaction::Survived))..);
         let results = later.map_while(|((own, entry), _)| match entry {

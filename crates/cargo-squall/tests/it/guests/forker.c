@@ -1,4 +1,4 @@
-// Forks a late child that exits with 1 and without a word. With an argument, it accepts a connection first.
+// Forks a child that exits with 1 and without a word. With an argument, it accepts a connection first. With two, it forks at once.
 #include <arpa/inet.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -13,7 +13,7 @@ int main(int count, char **words) {
         if (bind(listener, own, sizeof address) || listen(listener, 1) || connect(client, own, sizeof address)) return 2;
         if (accept(listener, 0, 0) < 0) return 2;
     }
-    usleep(1100000);
+    if (count < 3) usleep(1100000);
     if (fork() == 0) {
         usleep(1100000);
         return 1;
