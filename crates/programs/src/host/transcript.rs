@@ -5,7 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use decoders::internal::{DecodedMessage, MessageKind, ResponseStatus, Write};
 use sim::internal::sweep::{Passage, PointKind, Purpose};
-use sim::{NodeId, Time, content_hash};
+use sim::{NodeId, Time};
 
 /// A fault after this many requests is not judged.
 const CALLS_MAX: usize = 100_000;
@@ -52,8 +52,8 @@ pub struct Call {
     pub tests: usize,
     /// Whether an application has sent it to a service that it depends on.
     pub is_of_dependency: bool,
-    /// The hashes of the points of the request and of its response.
-    pub points: [u64; 2],
+    /// The names of the points of the request and of its response.
+    pub points: [Option<String>; 2],
     /// Whether its caller has closed the connection without a further request, as after a timeout.
     pub is_last: bool,
     /// None while its server has neither responded nor given up.
@@ -180,9 +180,10 @@ impl Transcript {
         let is_response = passage.kind != PointKind::Request;
         let position = if is_response { connection.answered } else { connection.waiting.back().copied() };
         // A further message of the server has a point too.
-        if let Some(call) = position.map(|it| &mut self.calls[it]).filter(|it| it.points[usize::from(is_response)] == 0)
+        if let Some(call) =
+            position.map(|it| &mut self.calls[it]).filter(|it| it.points[usize::from(is_response)].is_none())
         {
-            call.points[usize::from(is_response)] = content_hash(passage.key.text.as_str());
+            call.points[usize::from(is_response)] = Some(passage.key.text.clone());
             call.is_of_dependency |= passage.is_of_dependency;
         }
     }
@@ -220,7 +221,7 @@ impl Transcript {
             return;
         }
         self.connections.entry(connection).or_default().waiting.push_back(self.calls.len());
-        let (name, text, is_of_dependency, points) = (name.to_owned(), text.to_owned(), false, [0; 2]);
+        let (name, text, is_of_dependency, points) = (name.to_owned(), text.to_owned(), false, [None, None]);
         self.calls.push(Call {
             caller,
             callee,

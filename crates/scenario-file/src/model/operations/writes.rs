@@ -7,7 +7,7 @@ use programs::internal::host::transcript::{Call, Protocol};
 use sim::internal::sweep::Purpose;
 
 use super::bookkeeping::Bookkeeping;
-use super::{Committed, Damage, Disturbance, Operation, WriteName, committed};
+use super::{Attribution, Committed, Damage, Disturbance, Operation, WriteName, attribute, committed};
 
 /// What an operation has done until its response.
 #[derive(Debug)]
@@ -59,7 +59,10 @@ pub(crate) fn compare<'a>(
         true => disturbed.rows(it) < usual.rows(it),
         false => disturbed.rows(it) == 0,
     };
-    let missing = Vec::from_iter(usual.writes.iter().copied().filter(|it| bookkeeping.demands(it) && is_missing(it)));
+    let (mut missing, excused): (Vec<_>, Vec<_>) =
+        usual.writes.iter().copied().filter(is_missing).partition(|it| bookkeeping.demands(it));
+    // If the fault has struck the `INSERT` of a background job, the operation's `DELETE` finds no row.
+    missing.retain(|it| excused.iter().all(|other| !it.may_undo(other)));
     // `HINCRBY stock apples 1` takes back `HINCRBY stock apples -1`, and has the same name.
     let contents = BTreeSet::from_iter(usual.writes.iter().map(|it| it.write.content));
     let is_unusual = |it: &&Committed<'_>| {
@@ -123,6 +126,21 @@ pub(crate) fn sequel<'a>(
         (Some(write), _) => Sequel::StillMissing(*write),
         (None, Some(write)) => Sequel::Repeated(*write),
     }
+}
+
+/// Whether another route makes a write up, in a run that has lost it within the operation at `request`. Such a write is a lazy
+/// initialisation, as that of an avatar which is drawn at its first use.
+pub(crate) fn is_caught_up(lost: &Committed<'_>, request: usize, calm: &[Call], without: &[Call]) -> bool {
+    let routes = |calls: &[Call]| {
+        let same = committed(calls, 0..calls.len()).into_iter().filter(|it| it.write.text == lost.write.text);
+        let route = |it: Committed<'_>| match attribute(calls, it.position) {
+            Attribution::Operation(position) => Some(calls[position].name.clone()),
+            Attribution::Background | Attribution::Ambiguous(_) => None,
+        };
+        BTreeSet::from_iter(same.filter_map(route))
+    };
+    without.get(request).is_some_and(|it| it.status() == calm[request].status())
+        && !routes(without).is_subset(&routes(calm))
 }
 
 /// Returns each write that has taken effect until the fault, with one of the same name after it, unless a further write may undo them.

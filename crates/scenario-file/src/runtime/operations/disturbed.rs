@@ -40,8 +40,9 @@ pub(super) fn only_fault(spec: &Spec, case: &Case) -> Option<usize> {
 pub(super) fn locate(case: &Case, item: usize, outcome: &Outcome, calls: &[Call]) -> Option<Disturbance> {
     let ItemOutcome::Fired(time) = *outcome.items.get(item)? else { return None };
     let item = Item::decode(&case.plan.items[item]);
-    let point = content_hash(item.point()?);
-    let passage = |(position, call): (usize, &Call)| match call.points.map(|it| it == point) {
+    let point = item.point()?;
+    let passage = |(position, call): (usize, &Call)| match call.points.each_ref().map(|it| it.as_deref() == Some(point))
+    {
         [true, _] => Some((call.time, Reverse(position), false)),
         [_, true] => Some((call.end.as_ref()?.time, Reverse(position), true)),
         _ => None,

@@ -11,7 +11,9 @@ use super::incident::{Finding, Report};
 use crate::model::ScenarioDescription;
 use crate::model::operations::bookkeeping::Bookkeeping;
 use crate::model::operations::leaks::{Samples, grows_anyway, leaked};
-use crate::model::operations::writes::{Comparison, Sequel, compare, names, repetition_in_background, sequel};
+use crate::model::operations::writes::{
+    Comparison, Sequel, compare, is_caught_up, names, repetition_in_background, sequel,
+};
 use crate::model::operations::{Attribution, Committed, Operation, committed};
 
 /// An incident, or else what the operation has done.
@@ -85,21 +87,42 @@ impl Examiner<'_> {
             Comparison::FailedCleanly => Err(Reaction::FailedCleanly),
             Comparison::NotJudged => Err(OPEN),
             Comparison::Repeated(again) => Ok(self.report.incident(Finding::Repeated(again), self.calm, transcript)),
-            Comparison::Missing(_) => {
-                let after = |time| self.missing(request, disturbed.has_succeeded(), &bookkeeping, time);
-                after(SETTLE).and_then(|_| after(HANG))
+            Comparison::Missing(missing) => {
+                let after =
+                    |time, lazy: &[usize]| self.missing(request, disturbed.has_succeeded(), &bookkeeping, time, lazy);
+                after(SETTLE, &[])?;
+                after(HANG, &self.lazy(request, &missing))
             }
         }
     }
 
-    /// Gives the service this time for its missing writes, and after an error the same request again.
-    fn missing(&self, request: usize, has_succeeded: bool, bookkeeping: &Bookkeeping<'_>, time: Duration) -> Verdict {
+    /// Returns the positions of the last missing writes, as far as any later request would make them.
+    fn lazy(&self, request: usize, missing: &[Committed<'_>]) -> Vec<usize> {
+        let is_lazy = |it: &&Committed<'_>| {
+            let without = self.experiments.without_request(self.calm, it.position);
+            without.is_some_and(|without| is_caught_up(it, request, &self.calm.calls, &without.calls))
+        };
+        missing.iter().rev().take_while(is_lazy).map(|it| it.position).collect()
+    }
+
+    /// Gives the service this time for its missing writes, and after an error the same request again. The `lazy` ones may stay missing.
+    fn missing(
+        &self,
+        request: usize,
+        has_succeeded: bool,
+        bookkeeping: &Bookkeeping<'_>,
+        time: Duration,
+        lazy: &[usize],
+    ) -> Verdict {
         let Examiner { experiments, calm, .. } = *self;
         let tried = &(if has_succeeded { experiments.settled(time) } else { experiments.retried(time) }).ok_or(OPEN)?;
         let (usual, disturbed) = (&Operation::at(&calm.calls, request), &Operation::at(&tried.calls, request));
-        let Comparison::Missing(missing) = compare(usual, disturbed, experiments.run.fault, bookkeeping) else {
+        let completed = if has_succeeded { Reaction::Survived } else { Reaction::FailedCleanly };
+        let Comparison::Missing(mut missing) = compare(usual, disturbed, experiments.run.fault, bookkeeping) else {
             return Err(OPEN);
         };
+        missing.retain(|it| !lazy.contains(&it.position));
+        let last_missing = *missing.last().ok_or(completed)?;
         let retries = Vec::from_iter(tried.resent.iter().map(|position| Operation::at(&tried.calls, *position)));
         if disturbed.has_succeeded() != has_succeeded || retries.is_empty() != has_succeeded {
             return Err(OPEN);
@@ -109,7 +132,6 @@ impl Examiner<'_> {
             tried.resent.iter().zip(&retries).any(|(start, retry)| (*start..retry.end).contains(&it.position))
         };
         later.retain(|it| !is_of_retry(it));
-        let completed = if has_succeeded { Reaction::Survived } else { Reaction::FailedCleanly };
         if matches!(sequel([usual, disturbed], &missing, &retries, &later, bookkeeping), Sequel::Completed) {
             return Err(completed);
         }
@@ -122,7 +144,6 @@ impl Examiner<'_> {
         }
         let background = names(&committed(&nudged.calls, again.end..nudged.calls.len()));
         later.retain(|it| !background.contains(&it.name()) || missing.iter().any(|other| it.touches(other)));
-        let last_missing = *missing.last().ok_or(OPEN)?;
         let finding = match sequel([usual, disturbed], &missing, &retries, &later, bookkeeping) {
             Sequel::Completed => return Err(completed),
             Sequel::NotJudged => return Err(OPEN),

@@ -7,9 +7,9 @@ use campaign::internal::{Reruns, without_faults};
 use programs::internal::host::experiment::{Experiment, Script, Step};
 use programs::internal::host::transcript::{SharedTranscript, Transcript};
 use sim::internal::knobs::{BRIEF, SUITE_MS};
-use sim::internal::model::{Action, Item, Onset, Trigger};
+use sim::internal::model::{Action, Cue, Item, Onset, Trigger};
 use sim::internal::sweep::{PointLog, is_calm, make_calm};
-use sim::{Case, Fault, ItemOutcome, Outcome, RunContext, Spec, Target, Time, content_hash};
+use sim::{Case, Fault, ItemOutcome, Outcome, Point, RunContext, Spec, Target, Time, content_hash};
 
 use super::disturbed::{DisturbedRun, locate};
 use crate::model::operations::Damage;
@@ -82,7 +82,7 @@ impl Experiments<'_> {
             let has_failed = last.is_none_or(|call| matches!(call.status(), None | Some(408 | 429 | 500..)));
             let again = if has_failed { Step::Resend } else { NOTHING };
             let steps = [
-                Step::AwaitEnd(SETTLE),
+                Step::AwaitEnd(HANG),
                 Step::Wait(PAUSE),
                 Step::Resend,
                 Step::Wait(time),
@@ -103,6 +103,16 @@ impl Experiments<'_> {
         let (action, target, lasts_ns) = (Action::Inject(Fault::Clog), Target::Link { from, to }, Some(NUDGE_NS));
         case.plan.items[self.run.item] = Item { action, target, lasts_ns, ..self.item() }.encode();
         Some(self.experiment(case, settle(time))?.1)
+    }
+
+    /// What does the rest of the load do if the fault is the loss of another request, at a position of the `calm` run?
+    pub(super) fn without_request(&self, calm: &Transcript, position: usize) -> Option<Transcript> {
+        let (mut case, item, point) = (self.run.case.clone(), self.item(), calm.calls[position].points[0].as_ref()?);
+        let nth = calm.calls[..=position].iter().filter(|it| it.points[0].as_ref() == Some(point)).count() as u32;
+        let trigger = Trigger { cue: Cue::Point(point.clone()), node: None, nth, point: Point::Effects(0) };
+        let reset = Item::inject(Fault::SessionReset, Onset::on(trigger, Time::ZERO), Target::Subject, None);
+        case.plan.items[self.run.item] = Item { id: item.id, ..reset }.encode();
+        Some(self.transcribe(&case, &|_| {})?.1)
     }
 
     /// What does the service hold while the fault strikes the same request again and again? Also returns the times of these faults.
@@ -165,7 +175,7 @@ impl Experiments<'_> {
 }
 
 fn settle(time: Duration) -> Box<Script> {
-    Box::new(move |_, step| [Step::AwaitEnd(SETTLE), Step::Wait(time)].get(step).copied())
+    Box::new(move |_, step| [Step::AwaitEnd(HANG), Step::Wait(time)].get(step).copied())
 }
 
 fn repeat(transcript: &Transcript, step: usize) -> Option<Step> {
@@ -180,5 +190,5 @@ fn repeat(transcript: &Transcript, step: usize) -> Option<Step> {
         (1..=RESENDS).flat_map(|sent| [resend, if COUNTED_AFTER.contains(&sent) { Step::Count } else { NOTHING }]);
     // A node counts only in a step, and an idle one takes none.
     let end = [Step::Wait(HANG), Step::Resend, Step::Count];
-    [Step::AwaitEnd(SETTLE)].into_iter().chain(requests).chain(end).nth(step)
+    [Step::AwaitEnd(HANG)].into_iter().chain(requests).chain(end).nth(step)
 }
