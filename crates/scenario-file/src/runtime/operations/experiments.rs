@@ -112,6 +112,8 @@ impl Experiments<'_> {
         let trigger = Trigger { cue: Cue::Point(point.clone()), node: None, nth, point: Point::Effects(0) };
         let reset = Item::inject(Fault::SessionReset, Onset::on(trigger, Time::ZERO), Target::Subject, None);
         case.plan.items[self.run.item] = Item { id: item.id, ..reset }.encode();
+        // A brief run of a suite ends at the first request that works again.
+        case.knobs.remove(BRIEF);
         Some(self.transcribe(&case, &|_| {})?.1)
     }
 
