@@ -92,6 +92,12 @@ impl Elf {
         })
     }
 
+    /// Converts an offset within an executable segment to its address.
+    pub fn address(&self, offset: u32) -> Option<u64> {
+        let (base, offsets) = self.code.iter().find(|(_, offsets)| offsets.contains(&offset))?;
+        base.checked_add((offset - offsets.start).into())
+    }
+
     /// The address of `.eh_frame_hdr`, which a file without sections also has.
     pub fn unwind_header(&self) -> Option<u64> {
         Some(self.segments.iter().find(|segment| segment.p_type(LE) == elf::PT_GNU_EH_FRAME)?.p_vaddr(LE))

@@ -65,7 +65,7 @@ fn unwound(elf: &Elf) -> Option<Vec<Range<u64>>> {
     Some(functions)
 }
 
-fn unwind_table(elf: &Elf) -> Option<(u64, Vec<u8>)> {
+pub fn unwind_table(elf: &Elf) -> Option<(u64, Vec<u8>)> {
     if let Some(section) = elf.section(".eh_frame") {
         return Some((section.sh_addr.get(object::LittleEndian), elf.data(section)?));
     }

@@ -17,6 +17,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `source_map` | the functions and source lines that blocks belong to |
+//! | `frames` | the frames of a stack, and their source lines |
 //! | `detour` | a copy of the first instructions of a loop that can run elsewhere |
 //! | `cache` | the sites of files that an earlier process has analysed |
 //! | `sites` | the places where a breakpoint is useful and safe |
@@ -31,6 +32,7 @@ mod cache;
 mod detour;
 mod dwarf;
 mod elf;
+mod frames;
 mod functions;
 mod go;
 mod instruction;
@@ -45,6 +47,7 @@ use std::sync::OnceLock;
 
 pub use detour::Detour;
 use elf::{Content, Elf};
+pub use frames::{Frame, Registers};
 pub use instruction::Instruction;
 use names::Names;
 use sites::Sites;
@@ -106,6 +109,20 @@ impl Binary {
     /// The demangled name of the function around an offset, without its parameters.
     pub fn function_at(&self, offset: u32) -> Option<String> {
         self.names().at(offset)
+    }
+
+    /// Returns the registers of the function that has called the one at an offset. `read` returns a word of the stack.
+    pub fn caller(&self, offset: u32, own: Registers, read: &dyn Fn(u64) -> Option<u64>) -> Option<Registers> {
+        frames::caller(&self.elf, offset, own, read)
+    }
+
+    /// Returns the functions that run at each offset, with their lines. Inlined ones come first.
+    pub fn frames_at(&self, offsets: &[u32]) -> Vec<Vec<Frame>> {
+        let mut all = frames::at(&self.elf, offsets);
+        for (frames, offset) in all.iter_mut().zip(offsets).filter(|(frames, _)| frames.is_empty()) {
+            frames.push(Frame { function: self.function_at(*offset), line: None });
+        }
+        all
     }
 
     /// Whether any function has a name or lines, here or in a separate debug file.

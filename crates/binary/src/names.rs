@@ -39,7 +39,7 @@ impl Names {
     }
 }
 
-fn demangled(name: &str) -> String {
+pub fn demangled(name: &str) -> String {
     // Rust's older names are also valid in C++, but would keep their hashes and escapes.
     if let Ok(rust) = rustc_demangle::try_demangle(name) {
         return format!("{rust:#}");

@@ -9,6 +9,10 @@ pub use crate::environment::progress::with_progress;
 pub use crate::environment::wall::Stopwatch;
 pub use crate::environment::{halt_if_abandoned, on_this_machine, shell_quoted};
 pub use crate::exit::Exit;
+pub use crate::flaky::totals::count_tests;
+pub use crate::flaky::{
+    CalmTests, DELAY_NOTE, DELAY_PREFIX, EndsAtResult, ListedDelay, TEST_FAILED, TEST_HUNG, TestId, TestNews,
+};
 pub use crate::inert::inert;
 pub use crate::report::gaps::Gap;
 pub use crate::run::boots::SuiteMemo;
@@ -32,6 +36,7 @@ pub use crate::sweep::{NEEDS_WHOLE_RUN, calm_case};
 pub mod cli {
     pub use crate::cli::args::{
         Command, Corpus, Explain, Fuzz, Ignored, Jobs, List, Merge, Replay, Shrink, Twin, TwinSeeds, View, Why,
+        duration,
     };
     pub use crate::cli::handover::skip_to_marker;
     pub use crate::cli::results::cases_of;

@@ -11,6 +11,7 @@
 //! |---|---|
 //! | `reference` | the test that generates the reference of commands |
 //! | `squall` | the program `squall`, for scenario files |
+//! | `flaky` | the command `test` of both programs |
 //! | `merge_base` | the comparison with the merge base |
 //! | `bundle` | the programs that `campaign` ships to a cluster |
 //! | `coverage` | the lines that a campaign has run |
@@ -30,6 +31,7 @@ mod coverage;
 #[cfg(test)]
 mod fake;
 mod finding;
+mod flaky;
 mod instrument;
 mod line;
 mod merge_base;
@@ -57,6 +59,7 @@ use campaign::cli::{Exit, interruption, writable};
 use campaign::internal::cli::{self, Command};
 
 use self::coverage::{Blocks, Coverage};
+use self::flaky::DelayOptions;
 use self::line::Line;
 use self::options::CargoOptions;
 use self::session::Session;
@@ -96,7 +99,17 @@ pub fn main() -> ExitCode {
     // The build can take minutes, so look for mistakes first.
     let (command, words) = match Line::parse(arguments.clone()) {
         Ok((Line { command: line::Command::History(history), .. }, _)) => return history.run().into(),
-        Ok((Line { command: line::Command::Common(command), instrument }, words)) => {
+        Ok((Line { command: line::Command::Test { mut fuzz, arguments }, delays, .. }, _)) => {
+            let filter = flaky::shell_line(&[fuzz.take_operands(), arguments].concat());
+            return flaky::run_in_project(Command::Fuzz(*fuzz), &filter, delays, &cargo).unwrap_or_else(refuse).into();
+        }
+        Ok((Line { command: line::Command::Common(command), filter: Some(filter), delays, .. }, _)) => {
+            return flaky::run_in_project(*command, &filter, delays, &cargo).unwrap_or_else(refuse).into();
+        }
+        Ok((Line { delays, .. }, _)) if delays != DelayOptions::default() => {
+            return refuse("--max-stall and --rare: expected --filter beside them".into()).into();
+        }
+        Ok((Line { command: line::Command::Common(command), instrument, .. }, words)) => {
             let has_instrumented_input = || command.inputs().iter().any(|file| instrument::is_needed_by(file));
             cargo.instruments = instrument || words.has("coverage") || has_instrumented_input();
             (command, words)
@@ -112,7 +125,7 @@ pub fn main() -> ExitCode {
 }
 
 fn refuse(line: String) -> Exit {
-    eprintln!("squall: {line}");
+    eprintln!("squall: {}", campaign::internal::inert(&line));
     Exit::Usage
 }
 

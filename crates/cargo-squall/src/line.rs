@@ -5,7 +5,12 @@ use std::ffi::OsString;
 use campaign::internal::cli;
 use clap::{Arg, ArgAction, CommandFactory, Parser, Subcommand};
 
+use crate::flaky::DelayOptions;
 use crate::words::Words;
+
+const FILTER: &str = "filter";
+
+const TEST_EXAMPLE: &str = "test server --time 5m";
 
 const CARGO_OPTIONS: &str = "\
 Options before the command go to `cargo test`, such as `-p NAME`, `--release` and `--features F`.
@@ -23,12 +28,25 @@ pub struct Line {
     pub instrument: bool,
     #[command(subcommand)]
     pub command: Command,
+    /// The value of `--filter`.
+    #[arg(skip)]
+    pub filter: Option<String>,
+    #[arg(skip)]
+    pub delays: DelayOptions,
 }
 
 #[derive(Subcommand)]
 pub enum Command {
     #[command(flatten)]
     Common(Box<cli::Command>),
+    /// Find flaky tests: run the project's own tests under the delays of a loaded machine
+    Test {
+        #[command(flatten)]
+        fuzz: Box<cli::Fuzz>,
+        /// Arguments for each test program, such as --exact
+        #[arg(last = true, value_name = "ARGUMENTS")]
+        arguments: Vec<String>,
+    },
     History(history::internal::Arguments),
 }
 
@@ -37,7 +55,9 @@ impl Line {
     pub fn parse(arguments: Vec<OsString>) -> Result<(Line, Words), clap::Error> {
         let tree = tree();
         let (line, matches) = cli::parse(tree.clone(), arguments)?;
-        Ok((line, Words::of(&tree, &matches)))
+        let own = matches.subcommand().map_or(&matches, |(_, own)| own);
+        let filter = own.try_get_one(FILTER).ok().flatten().cloned();
+        Ok((Line { filter, delays: DelayOptions::of(own), ..line }, Words::of(&tree, &matches)))
     }
 }
 
@@ -52,12 +72,25 @@ pub fn tree() -> clap::Command {
     let tree = Line::command()
         .mut_subcommand("fuzz", |fuzz| with_reports(fuzz).arg(against))
         .mut_subcommand("merge", with_reports)
+        .mut_subcommand("test", |test| DelayOptions::add_to(test.mut_arg("scenarios", as_filter)))
+        .mut_subcommands(|it| {
+            if ["replay", "view", "shrink", "merge"].contains(&it.get_name()) { with_filter(it) } else { it }
+        })
         // The bundle of a project has no sources.
         .mut_subcommand("campaign", |campaign| campaign.mut_arg("coverage", |coverage| coverage.hide(true)))
         // It builds nothing, so its help omits the global flag.
         .mut_subcommand("history", |history| history.arg(hidden_flag("instrument", ArgAction::SetTrue)));
-    let examples = [cli::examples(&[]), vec![history::internal::EXAMPLE.to_owned()]].concat();
+    let examples = [cli::examples(&[]), [TEST_EXAMPLE, history::internal::EXAMPLE].map(String::from).into()].concat();
     cli::with_examples(with_version(tree, "cargo-squall"), "cargo squall", &examples)
+}
+
+fn as_filter(operand: Arg) -> Arg {
+    operand.value_name("FILTER").help("Run only the tests whose names contain this text, as `cargo test` does")
+}
+
+fn with_filter(command: clap::Command) -> clap::Command {
+    let filter = Arg::new(FILTER).long(FILTER).value_name("WORDS").allow_hyphen_values(true);
+    DelayOptions::add_to(command.arg(filter.help("For a case of `test`: its filter and its arguments, in quotes")))
 }
 
 /// This program handles these options for all tests together. If one is repeated, the last one counts.

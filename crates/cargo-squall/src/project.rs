@@ -61,18 +61,10 @@ struct Profile {
 impl Project {
     /// Builds the tests of all packages that reach `squall`, or of the selected ones.
     pub fn build(directory: &Path, variables: &Variables, options: &CargoOptions) -> Result<Project, String> {
-        let cargo = || {
-            let mut cargo = Command::new("cargo");
-            cargo.current_dir(directory).envs(variables.iter().map(|(name, value)| (name, value)));
-            cargo
-        };
-        let mut metadata = cargo();
-        metadata.args(["metadata", "--no-deps", "--format-version=1"]);
-        let metadata = output(&mut metadata)?.ok_or("found no project here: see the error of cargo above")?;
-        let Metadata { packages, target_directory, workspace_root } =
-            serde_json::from_slice(metadata.as_bytes()).map_err(|error| format!("cargo metadata: {error}"))?;
+        let cargo = || cargo_in(directory, variables);
+        let Metadata { packages, target_directory, workspace_root } = metadata(cargo())?;
         let version = output(cargo().arg("-vV"))?.unwrap_or_default();
-        let host = version.lines().find_map(|line| line.strip_prefix("host: ")).unwrap_or_default();
+        let host = host_in(&version);
         let packages = users(packages, &options.packages, || all_packages(cargo(), host, options))?;
 
         let scratch = target_directory.join("squall");
@@ -95,7 +87,9 @@ impl Project {
             artifacts.into_iter().filter_map(|artifact| program(artifact, &packages)).collect();
         // Cargo reports them in the order of the compilation.
         programs.sort_by(|one, other| one.path.cmp(&other.path));
-        let started = started(cargo_test()?, host, &packages, &options.others, &scratch)?;
+        let mut test = cargo_test()?;
+        test.args(packages.iter().flat_map(|package| ["--package", &package.name]));
+        let started = started(test, host, &options.others, &scratch)?;
         for program in &mut programs {
             program.variables = started.get(&program.path).cloned().unwrap_or_default();
             program.variables.retain(|name, _| build.is_none() || !instrument::VARIABLES.contains(&name.as_str()));
@@ -104,15 +98,43 @@ impl Project {
     }
 }
 
+/// The variables of each test program, by its path.
+type StartedPrograms = BTreeMap<PathBuf, BTreeMap<String, String>>;
+
+/// Builds the test programs that `cargo test` would run with these options, whether or not they use simulations.
+pub fn test_programs(options: &CargoOptions) -> Result<StartedPrograms, String> {
+    let variables = options.variables()?;
+    let cargo = || cargo_in(options.directory(), &variables);
+    let scratch = metadata(cargo())?.target_directory.join("squall");
+    let test = || {
+        let mut test = cargo();
+        test.arg("test").args(&options.others).args(options.packages.iter().flat_map(|name| ["--package", name]));
+        test
+    };
+    output(test().arg("--no-run"))?.ok_or("the tests do not build: see the errors above")?;
+    started(test(), host_in(&output(cargo().arg("-vV"))?.unwrap_or_default()), &options.others, &scratch)
+}
+
+fn cargo_in(directory: &Path, variables: &Variables) -> Command {
+    let mut cargo = Command::new("cargo");
+    cargo.current_dir(directory).envs(variables.iter().map(|(name, value)| (name, value)));
+    cargo
+}
+
+fn metadata(mut cargo: Command) -> Result<Metadata, String> {
+    let text = output(cargo.args(["metadata", "--no-deps", "--format-version=1"]))?;
+    let text = text.ok_or("found no project here: see the error of cargo above")?;
+    serde_json::from_slice(text.as_bytes()).map_err(|error| format!("cargo metadata: {error}"))
+}
+
+/// Finds the platform in the output of `cargo -vV`.
+fn host_in(version: &str) -> &str {
+    version.lines().find_map(|line| line.strip_prefix("host: ")).unwrap_or_default()
+}
+
 /// Returns the variables of each test program. Only cargo knows all of them, such as those in its configuration and the path of
 /// dynamic libraries. So it starts this program in front of each test program.
-fn started(
-    mut test: Command,
-    host: &str,
-    packages: &[Package],
-    options: &[String],
-    scratch: &Path,
-) -> Result<BTreeMap<PathBuf, BTreeMap<String, String>>, String> {
+fn started(mut test: Command, host: &str, options: &[String], scratch: &Path) -> Result<StartedPrograms, String> {
     let describe = |error: io::Error| format!("the variables of the tests: {error}");
     fs::create_dir_all(scratch).map_err(describe)?;
     let file = scratch.join(format!("variables-{}.txt", process::id()));
@@ -126,7 +148,6 @@ fn started(
     if !selects_targets(options) {
         test.arg("--tests");
     }
-    test.args(packages.iter().flat_map(|package| ["--package", &package.name]));
     test.stdout(Stdio::null()).stderr(Stdio::null()).status().map_err(describe)?;
     let text = fs::read_to_string(&file).map_err(describe)?;
     fs::remove_file(&file).map_err(describe)?;

@@ -57,6 +57,8 @@ pub struct RealSettings {
     /// Whether the node works in [`SCENARIO_FOLDER`], as a suite does. The real path of that folder is then a link to it, and the folder lacks
     /// what campaigns and test runs have left there.
     pub is_in_project: bool,
+    /// The real path of a project in which the node works, as in a shell. That folder lacks the same leftovers.
+    pub project: Option<String>,
     /// The real folders of an [image](crate::image), whose files take the place of all others. The first one that has a number counts.
     pub image: Option<Vec<String>>,
     /// Whether the node reports [`Access::Read`].

@@ -21,12 +21,14 @@
 //! | [`zone`] | the names that a container finds in DNS |
 //! | [`choice`] | the behaviours among which Linux may choose |
 //! | [`schedule`] | the part of the messages that concerns the order of threads |
+//! | [`delay`] | the part that concerns the delays of a machine under load |
 //! | [`code`] | the part that concerns the machine code of executables |
 //! | `linux` | the implementation for Linux on x86-64 with glibc |
 //! | `elsewhere` | the same interface for other platforms, where no process can be started |
 
 pub mod choice;
 pub mod code;
+pub mod delay;
 pub mod disk;
 pub mod image;
 pub mod inputs;

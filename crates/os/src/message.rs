@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::choice::Choice;
 use crate::code::Breakpoints;
+use crate::delay::{DelayPlan, Delayed, ThreadStack};
 use crate::disk::{DiskError, DiskOutput, Mount};
 use crate::inputs::{Access, RealSettings};
 use crate::packet::{Connection, Content, Packet, Segment};
@@ -285,6 +286,10 @@ pub enum Input {
     EndWarmUp(Box<Behaviour>),
     /// Asks for [`Output::Counts`].
     Count,
+    /// Replaces the delays of a node with [`Policy::RoundRobin`](crate::schedule::Policy::RoundRobin).
+    Delay(Box<DelayPlan>),
+    /// Asks such a node for its [`Output::Stacks`]. Each Python then gets `SIGABRT`, at which it prints the lines of its own threads.
+    ShowThreads,
 }
 
 /// A command from outside, as that of `docker exec`. It has the user, the variables and the working folder with which the node has started.
@@ -492,6 +497,15 @@ pub enum Output {
         /// Their threads.
         threads: u32,
     },
+    /// A delay has begun.
+    Delayed(Box<Delayed>),
+    /// Before the first [`Input::Delay`], the program has opened a port, or has started a thread or a process. The step ends soon.
+    Concurrent {
+        /// Whether that can still belong to the start of a runtime or of a test runner.
+        is_early: bool,
+    },
+    /// The threads of an executable.
+    Stacks(Vec<ThreadStack>),
 }
 
 /// Whether a signal is `SIGILL`, `SIGTRAP`, `SIGABRT`, `SIGBUS`, `SIGFPE`, `SIGSEGV` or `SIGSYS`. No parent ends a healthy child by one of these.

@@ -25,6 +25,8 @@ pub enum Policy {
     },
     /// A random walk that also holds a thread back while time passes.
     Starvation,
+    /// The thread that has not run for the longest time comes next. Only a [delay](crate::delay) or the end of a time slice preempts one.
+    RoundRobin,
 }
 
 /// A thread, as reports name it.

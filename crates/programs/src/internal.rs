@@ -10,7 +10,7 @@ pub mod checks {
 
 #[cfg(feature = "breakpoints")]
 pub mod code {
-    pub use crate::code::report;
+    pub use crate::code::{backtrace, report};
 }
 
 pub mod context {
@@ -26,8 +26,8 @@ pub mod diagnostics {
 
 pub mod host {
     pub use crate::host::{
-        Hosted, SnapshotRequests, blueprint, choices, disk, errors, event, exit, experiment, listener, periodic,
-        points, real_files, restart, shared, supervisor, transcript,
+        Hosted, SnapshotRequests, blueprint, choices, delays, disk, errors, event, exit, experiment, listener,
+        periodic, points, real_files, restart, shared, supervisor, transcript,
     };
 }
 

@@ -8,6 +8,7 @@
 //! |---|---|
 //! | `internal` | the names for other crates |
 //! | `commands` | `squall init` and `squall run` |
+//! | `flaky` | the scenario of `squall test` |
 //! | `file` | a scenario file with the files that it names |
 //! | `rehearsal` | the runs without faults, for those commands and for a suite |
 //! | `scenario` | the groups, knobs, goals, plans and properties of the model |
@@ -26,6 +27,7 @@ mod commands;
 mod compose;
 mod error;
 mod file;
+mod flaky;
 mod image;
 mod inputs;
 mod keys;
@@ -48,6 +50,7 @@ pub mod internal {
     pub use crate::error::Error;
     pub use crate::file::ScenarioFile;
     pub use crate::keys::suite::VARIABLE as SUITE;
+    pub use crate::model::test_runner::{MAX_STALL, TestRunner};
 }
 
 /// The knob with the time between two operations of a client.

@@ -35,7 +35,7 @@ use super::model::{OperatorAction, ScenarioDescription};
 use super::runtime::group::ServerGroup;
 use super::runtime::progress::RecoveryProperty;
 use super::runtime::suite::{self, SharedPasses};
-use super::runtime::{built_in, client, gaps, operator, properties, traffic};
+use super::runtime::{built_in, client, flaky, gaps, operator, properties, traffic};
 use super::workload::{self, load};
 use super::{INTERVAL_MS, KEY_SET_INTERVALS};
 
@@ -68,6 +68,11 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
         for (name, values) in &description.knobs {
             builder = builder.knob(name, values.clone());
         }
+        let arrange = match description.nodes.iter().any(NodeGroup::awaits_ports) {
+            _ if description.test_runner.is_some() => flaky::arrange,
+            true => plan_with_ports,
+            false => plan_load,
+        };
         // A stop that kills a child has no SIGTERM, and ends with a kill of the parent.
         if description.heal_delay().is_some() {
             builder = builder.default_knob(sim::KILL_CHILD_PPM, 0..=0);
@@ -108,7 +113,8 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
         builder
             .clients::<Hosted>(description.client_machines.clone())
             .operations(1..=1)
-            .arrange(if description.nodes.iter().any(NodeGroup::awaits_ports) { plan_with_ports } else { plan_load })
+            .keep_going(description.test_runner.is_some())
+            .arrange(arrange)
             .safety(description.duration.clone())
             .faults(faults.kinds.clone().with_spared(spared).with_operator(operator.clone()))
             .checks(properties::of(&description))
@@ -123,7 +129,8 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
     let commands = commands.chain(description.suite.as_ref().map(|suite| &suite.command));
     // A stored case has the hashes of the programs that its release ran.
     let commands = Vec::from_iter(commands.flat_map(|command| [command].into_iter().chain(command.earlier.as_deref())));
-    let executables = commands.iter().filter_map(|command| command.executable()).collect();
+    let of_tests = description.test_runner.iter().map(|(_, runner)| runner.executable.clone());
+    let executables = commands.iter().filter_map(|command| command.executable()).chain(of_tests).collect();
     let from_path =
         commands.iter().filter(|it| !it.executable.contains('/')).filter_map(|it| it.executable()).collect();
     let (known, fail_on) = (Arc::clone(&description.known), description.fail_on_incidents.clone());

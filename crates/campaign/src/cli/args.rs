@@ -123,6 +123,13 @@ pub struct Fuzz {
     pub(super) handling: Handling,
 }
 
+impl Fuzz {
+    /// Removes the operands, for a command that gives them another meaning.
+    pub fn take_operands(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.definition.scenarios)
+    }
+}
+
 /// The arguments of `merge`.
 #[derive(Args, Debug)]
 pub struct Merge {
@@ -480,7 +487,11 @@ pub enum Corpus {
 /// The default number of runs for each moment of `why`.
 pub(super) const BRANCHES: NonZeroU32 = NonZeroU32::new(200).expect("it is more than 0");
 
-fn duration(text: &str) -> Result<Duration, String> {
+/// Parses a time, in seconds if it has no unit.
+///
+/// # Errors
+/// Returns one line with examples.
+pub fn duration(text: &str) -> Result<Duration, String> {
     let seconds = text.parse().ok().map(Duration::from_secs);
     let parsed = seconds.or_else(|| humantime::parse_duration(text).ok()).filter(|time| !time.is_zero());
     parsed.ok_or_else(|| "expected a time such as 90s, 5m, 500ms".to_owned())

@@ -109,7 +109,7 @@ pub fn write(path: &Path, stored: &StoredCase) -> io::Result<()> {
 
 /// Returns the default path for the case of a failure.
 pub fn path(directory: &Path, failure: &Failure) -> PathBuf {
-    named_path(directory, failure, failure.seed().0)
+    named_path(directory, failure, failure.file_number())
 }
 
 /// Returns the path for a case with another number than its seed. The variants of a sweep share their seed.
@@ -152,7 +152,7 @@ pub(crate) fn with_origin(failure: &Failure, by: &str) -> StoredCase {
 pub(crate) fn is_same_run(one: &StoredCase, other: &StoredCase) -> bool {
     let [one, other] = [one, other].map(|stored| {
         let found = stored.found.as_ref().filter(|_| stored.shrunk.is_none())?;
-        Some((stored.case.seed, &stored.case.plan, &found.signature, &found.digest))
+        Some((stored.case.seed, &stored.case.plan, &found.signature, &found.identity, &found.digest))
     });
     one.is_some() && one == other
 }

@@ -3,6 +3,7 @@
 use sim::internal::is_instrumented;
 use sim::{End, INSTRUMENTED, Outcome};
 
+use crate::flaky::CalmTests;
 use crate::run::errors::is_incident;
 use crate::run::failure::fired;
 use crate::run::{Expect, Failure, RunError, Runs, StoredCase};
@@ -26,8 +27,11 @@ pub enum CaseStatus {
     Bug(String),
 }
 
-/// Returns why a case is skipped: it needs an instrumented build, and this is none. Such a case is neither stale nor a failure.
+/// Returns why a case is skipped: it needs another command or an instrumented build. Such a case is neither stale nor a failure.
 pub(crate) fn skipped(scenario: &Scenario, stored: &StoredCase) -> Option<&'static str> {
+    if scenario.constant::<CalmTests>().is_some_and(|calm| calm.lacks_test_of(&stored.case)) {
+        return Some("SKIPPED, because the command does not run its test");
+    }
     let needs = stored.case.choices().any(|(name, _)| name == INSTRUMENTED);
 
     (needs && !is_instrumented(scenario.spec()))

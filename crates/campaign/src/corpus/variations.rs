@@ -18,6 +18,7 @@ use crate::diagnosis;
 use crate::environment::progress::SLOW;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, GRACE, Place, file, within};
+use crate::flaky::{self, TestId};
 use crate::run::{Expect, Failure, Found, Memo, Runs, StoredCase};
 
 /// The number of variations. They miss a race that shows in one run of 100 less often than once in 100 times.
@@ -206,12 +207,15 @@ impl Tally {
 /// All variations have other schedules and latencies. Every second one also has later faults, because an edit can delay the moment that
 /// a crash must hit. Every fourth one has another seed, because no salt changes the warm-up.
 fn variation(mut case: Case, number: u64) -> Case {
+    // It was never recorded, so it needs no warning about other versions of the files.
+    case.knobs.retain(|name, _| !name.starts_with(FINGERPRINT_PREFIX));
+    if TestId::of_case(&case).is_some() {
+        return flaky::variation(case, number);
+    }
     let renew = |salt: &mut Hex| salt.0 = mix(salt.0, number);
     DOMAINS.into_iter().for_each(|domain| renew(case.salts.entry(domain).or_insert(Hex(0))));
     // The shrinker has chosen them for one schedule. In any other they only remove switches that the race needs.
     case.knobs.remove(DROPPED_SWITCHES);
-    // It was never recorded, so it needs no warning about other versions of the files.
-    case.knobs.retain(|name, _| !name.starts_with(FINGERPRINT_PREFIX));
     let random = mix(case.seed.0, number);
     let bits = SHIFT_BITS.start + random % (SHIFT_BITS.end - SHIFT_BITS.start);
     let shift = Duration::from_nanos(if number.is_multiple_of(2) { random >> (64 - bits) } else { 0 });

@@ -118,7 +118,8 @@ impl Pipeline<'_> {
         for (done, (level, (index, pending))) in all.into_iter().enumerate() {
             let ScenarioResult { scenario, failures, .. } = &mut results[index];
             let mut earlier = of_stored.iter().copied().chain(&*failures);
-            if self.is_test() && earlier.any(|earlier| earlier.stands_for(&pending.failure)) {
+            if earlier.any(|it| (self.is_test() && it.stands_for(&pending.failure)) || it.has_test_of(&pending.failure))
+            {
                 continue;
             }
             // One error is one bug, so its document covers each trigger.
@@ -328,6 +329,11 @@ impl HandledFailure {
         self.counts()
             && other.shows(&self.failure.signature, &self.failure.identity)
             && self.failure.run_key().may_explain(&other.run_key())
+    }
+
+    /// Whether both are the same failure of one test of `squall test`. One case is enough for that.
+    pub(super) fn has_test_of(&self, other: &Failure) -> bool {
+        other.test().is_some() && self.failure.test() == other.test() && self.failure.signature == other.signature
     }
 
     /// Returns the file of a stored case, if the finding of a fresh failure can have written it in an earlier campaign.

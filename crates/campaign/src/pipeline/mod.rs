@@ -53,6 +53,7 @@ pub(crate) use self::stored::StoredResult;
 pub(crate) use self::warning::{Warning, untested};
 use crate::environment::cores::Cores;
 use crate::environment::{Place, Watchdog};
+use crate::flaky::CalmTests;
 use crate::report::{Failed, HarnessError, Report};
 use crate::run::Runs;
 use crate::run::shrinking::ShrinkLimits;
@@ -155,7 +156,7 @@ impl Pipeline<'_> {
         let fixed = with_corpus.iter().flat_map(|scenario| self.run_corpus(scenario, &mut findings)).collect();
         let (mut shrink_time, provisional) = (self.shrink_time, Provisional::default());
         for (left, scenario) in (1..=scenarios.len()).rev().zip(scenarios) {
-            let report = match seeds {
+            let mut report = match seeds {
                 Seeds::Merged(shards) => self.merge(scenario, shards, &mut findings),
                 Seeds::All | Seeds::Shard if self.is_over(scenario, &findings) => continue,
                 Seeds::All | Seeds::Shard => self.run_seeds(scenario, left, &findings, &provisional),
@@ -163,6 +164,7 @@ impl Pipeline<'_> {
             let warnings = if matches!(seeds, Seeds::Shard) {
                 Vec::new()
             } else {
+                scenario.constant::<CalmTests>().iter().for_each(|calm| calm.set_apart(&mut report));
                 self.repeat_seeds(scenario, &report).into_iter().chain(self.warnings(scenario, &report)).collect()
             };
             self.add_problems(scenario, &report, &mut findings);
@@ -264,7 +266,14 @@ impl ScenarioResult<'_> {
     #[cfg(feature = "cli")]
     pub(crate) fn notes(&self) -> Vec<String> {
         let incidents = &self.report.incidents;
-        self.scenario.notes().into_iter().chain(incidents.tests.lines()).chain(incidents.routes.line()).collect()
+        let of_tests = self.scenario.constant::<CalmTests>().map(|calm| calm.notes(&self.report)).unwrap_or_default();
+        self.scenario
+            .notes()
+            .into_iter()
+            .chain(of_tests)
+            .chain(incidents.tests.lines())
+            .chain(incidents.routes.line())
+            .collect()
     }
 
     /// Returns words such as `tested nothing (no_traffic)`, if they are true. Seeds that have found a failure have tested something.

@@ -90,7 +90,7 @@ impl Provisional {
         directory: &Path,
     ) -> Option<FinalFile> {
         let (path, run_key) =
-            (corpus::named_path(directory, failure, name.unwrap_or(failure.seed().0)), failure.run_key());
+            (corpus::named_path(directory, failure, name.unwrap_or(failure.file_number())), failure.run_key());
         let is_own = |entry: &Entry, file: &Path| match name {
             Some(_) => runs.contains(&entry.run_key) && file.parent() == path.parent(),
             None => entry.run_key == run_key && file == path,

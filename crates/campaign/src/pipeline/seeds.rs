@@ -14,6 +14,7 @@ use super::provisional::Provisional;
 use super::{Findings, Pipeline, Rules, share};
 use crate::environment::GRACE;
 use crate::environment::progress::{BRIEF, Phase};
+use crate::flaky::CalmTests;
 use crate::quantity::{Quantity, Span};
 use crate::report::Report;
 use crate::run::Failure;
@@ -35,6 +36,7 @@ pub(crate) enum Sweeping {
 impl Sweeping {
     fn applies(self, scenario: &Scenario) -> bool {
         match (Sweeps::of(scenario.spec()), self) {
+            _ if scenario.constant::<CalmTests>().is_some() => false,
             (Sweeps::Never, _) | (_, Sweeping::Off) => false,
             (Sweeps::Always, _) | (_, Sweeping::On) | (Sweeps::WithinTime, Sweeping::ByDefault) => true,
             _ => false,
@@ -76,6 +78,10 @@ impl Pipeline<'_> {
             if failing.iter().any(|stored| stored.file_for(failure, directory).is_some()) {
                 return;
             }
+            // Only the end of the campaign tells whether such a test ever passes.
+            if failure.fails_calmly(scenario) || failing.iter().any(|stored| stored.has_test_of(failure)) {
+                return;
+            }
             // Only its shrunk case tells whether it is known. Until then it must not turn the corpus red, or look like news.
             let may_be_known = known.contains(&failure.signature.as_str());
             let directory = if may_be_known { scratch } else { directory };
@@ -86,7 +92,9 @@ impl Pipeline<'_> {
                 Err(error) => format!("cannot write its case: {error}"),
             };
             let mut line = found_line(failure, case);
-            if !announced.lock().expect("no holder panics").insert(failure.signature.clone()) {
+            if !announced.lock().expect("no holder panics").insert(failure.signature.clone())
+                && failure.test().is_none()
+            {
                 line += "\n  a further message or trigger of this property, perhaps of the same bug";
             }
             if is_asked_to_go_on || keep_going && !may_be_known {

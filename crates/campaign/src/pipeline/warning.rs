@@ -4,6 +4,7 @@ use std::fmt;
 
 use sim::{Hex, UNREAD};
 
+use crate::flaky::CalmTests;
 use crate::report::gaps::{Gap, SEEDS_MIN};
 use crate::report::{GoalState, GoalTotal, HEALTH_SEEDS, Report, Symptom};
 use crate::scenario::{HealthCheck, Scenario};
@@ -35,10 +36,17 @@ pub(crate) enum Warning {
     Nondeterministic(String),
     /// The seeds were too few for the health checks.
     FewSeeds,
+    /// A test of `squall test` has failed without delays and in every seed, with a sentence about it.
+    AlwaysFails(String),
+    /// That holds for all tests.
+    NoTestPassed,
 }
 
 impl Warning {
     pub(super) fn all(scenario: &Scenario, report: &Report) -> Vec<Warning> {
+        if let Some(calm) = scenario.constant::<CalmTests>() {
+            return calm.warnings(report);
+        }
         let seeds = report.seeds;
         let mut all: Vec<Warning> =
             report.misses().map(|goal| Warning::Goal(goal.clone(), report.describe(goal))).collect();
@@ -76,7 +84,10 @@ impl Warning {
     pub(crate) fn means_untested(kind: &str) -> bool {
         let is_vacuous = |check: &HealthCheck| Symptom { check: *check, seen: String::new() }.is_vacuous();
         let checks = HealthCheck::ALL.into_iter().filter(is_vacuous).map(HealthCheck::name);
-        checks.chain(Gap::TOTAL.map(Gap::name)).chain([Warning::NoContact.kind()]).any(|name| name == kind)
+        checks
+            .chain(Gap::TOTAL.map(Gap::name))
+            .chain([Warning::NoContact.kind(), Warning::NoTestPassed.kind()])
+            .any(|name| name == kind)
     }
 
     /// Whether so few seeds of this report show it that they may have been unlucky.
@@ -98,9 +109,14 @@ impl Warning {
         }
     }
 
-    /// Whether no client was served.
+    /// Whether no client was served, or no test has passed.
     pub(super) fn is_unserved(&self) -> bool {
-        matches!(self, Warning::NoContact | Warning::Health(Symptom { check: HealthCheck::AllOperationsFailed, .. }))
+        matches!(
+            self,
+            Warning::NoContact
+                | Warning::NoTestPassed
+                | Warning::Health(Symptom { check: HealthCheck::AllOperationsFailed, .. })
+        )
     }
 
     /// Returns the name that similar warnings share.
@@ -118,6 +134,8 @@ impl Warning {
             Warning::Nondeterministic(_) => "nondeterministic",
             Warning::MostlyKnown { .. } => "mostly_known",
             Warning::FewSeeds => "few_seeds",
+            Warning::AlwaysFails(_) => "always_fails",
+            Warning::NoTestPassed => "no_test_passed",
         }
     }
 
@@ -127,6 +145,7 @@ impl Warning {
             Warning::Goal(_, seen)
             | Warning::Gap(_, seen)
             | Warning::Ignored(seen)
+            | Warning::AlwaysFails(seen)
             | Warning::Nondeterministic(seen)
             | Warning::Unanswered(Symptom { seen, .. })
             | Warning::Health(Symptom { seen, .. }) => seen.clone(),
@@ -138,7 +157,7 @@ impl Warning {
                 format!("{runs} of {seeds} seeds ended with acknowledged writes that were never read again")
             }
             Warning::Unrepeated(seed) => format!("seed {seed} failed beside other runs, and not in the same way alone"),
-            Warning::FewSeeds => String::new(),
+            Warning::FewSeeds | Warning::NoTestPassed => String::new(),
         }
     }
 
@@ -165,6 +184,10 @@ impl Warning {
             Warning::FewSeeds => {
                 "too few seeds ran to tell whether the faults and the clients test enough: raise --time or --seeds"
             }
+            Warning::AlwaysFails(_) => {
+                "it never passed, so it is not flaky; if it passes without Squall, it needs something that the simulation lacks"
+            }
+            Warning::NoTestPassed => "each test has failed in each seed, so the delays have tested nothing",
         }
     }
 }
@@ -186,10 +209,13 @@ impl fmt::Display for Warning {
             | Warning::UnreadWrites { .. }
             | Warning::MostlyKnown { .. }
             | Warning::Unrepeated(_)
+            | Warning::AlwaysFails(_)
             | Warning::Nondeterministic(_) => {
                 write!(f, "{}: {}; {}", self.kind(), self.seen(), self.advice())
             }
-            Warning::Unrecoverable { .. } | Warning::FewSeeds => write!(f, "{}: {}", self.kind(), self.advice()),
+            Warning::Unrecoverable { .. } | Warning::FewSeeds | Warning::NoTestPassed => {
+                write!(f, "{}: {}", self.kind(), self.advice())
+            }
         }
     }
 }

@@ -28,8 +28,11 @@ pub(super) struct SeedFigures {
 }
 
 impl Report {
-    /// Returns `None` for state machines, whose runs report no outage.
+    /// Returns `None` for state machines, whose runs report no outage, and for `squall test`, whose runs have no faults.
     pub(crate) fn median_seed(&self) -> Option<MedianSeed> {
+        if self.is_of_tests() {
+            return None;
+        }
         Some(MedianSeed {
             answered: self.figures.answered.median().filter(|_| self.total("invoked") > 0),
             restarts: self.median(RESTARTS),

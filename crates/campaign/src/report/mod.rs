@@ -187,6 +187,8 @@ pub(crate) struct Run {
     pub(crate) kinds: Vec<FaultKind>,
     pub(crate) outcome: Outcome,
     pub(crate) failure: Option<Failure>,
+    /// The other tests of `squall test` that have failed.
+    pub(crate) further: Vec<Failure>,
     pub(crate) first_run: FirstRun,
     pub(crate) incidents: Incidents,
     /// The run for the archive of a guided campaign.
@@ -312,7 +314,7 @@ impl Report {
 
     /// Adds the next run.
     pub(crate) fn take(&mut self, run: Run) {
-        let Run { index, seed, is_fresh, kinds, outcome, failure, first_run, incidents, .. } = run;
+        let Run { index, seed, is_fresh, kinds, outcome, failure, further, first_run, incidents, .. } = run;
         self.incidents.merge(incidents);
         self.seeds += 1;
         self.events += outcome.events;
@@ -364,6 +366,7 @@ impl Report {
             }
             None => {}
         }
+        further.into_iter().for_each(|failure| self.take_failure(failure, FirstRun::default(), index, 1));
     }
 
     /// Adds the next variant of a sweep. It is no sample of the scenario's seeds, so it enters none of their figures.

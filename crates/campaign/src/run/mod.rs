@@ -250,7 +250,7 @@ impl Runs<'_> {
             watch.iter().for_each(|watch| watch.halted());
         }
         let mut errors = log.map(|log| log.take()).unwrap_or_default();
-        if errors.are_watched() {
+        if errors.are_watched() && !errors.test_news.has_failed {
             let first_fault = first_fault(self.scenario.spec(), case, &outcome);
             errors.forget_routine(first_fault);
             errors.label(&mut outcome, first_fault, AwaitedIncident::of_case(case));

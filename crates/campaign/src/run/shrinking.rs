@@ -19,7 +19,7 @@ use crate::environment::settings::ShrinkVariables;
 use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{GRACE, unless_interrupted, within};
-use crate::triage;
+use crate::{flaky, triage};
 
 /// The limits of a search for a smaller case.
 #[derive(Clone, Copy, Debug)]
@@ -121,6 +121,12 @@ impl ShrinkLimits {
     fn search(&self, runs: &Runs<'_>, failure: Failure, stop: &AtomicBool) -> Failure {
         if failure.class == FailureClass::Divergence {
             return failure;
+        }
+        if failure.test().is_some() {
+            let started = Stopwatch::start();
+            let may_go_on = |count| self.allow(started.elapsed(), count) && !stop.load(Ordering::Relaxed);
+            let small = flaky::shrinking::shrink(runs, failure, &may_go_on);
+            return Failure { shrink_time: Some(started.elapsed()), ..small };
         }
         let Failure { stored, signature, identity, .. } = &failure;
         let spec = runs.scenario.spec();

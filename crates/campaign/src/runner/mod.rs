@@ -247,6 +247,7 @@ impl Campaign {
         let exit = outcome.violation().and_then(|it| errors.exit_behind(it)).filter(|_| secrets::knows_all()).cloned();
         let stored = case.into();
         let failure = Failure::of(runs.scenario, &stored, &outcome);
+        let further = errors.test_news.further_failures(runs.scenario, &stored, &outcome);
         let (survey, explored) = match log {
             Some(log) => {
                 (Some(RunObservations::new(stored.case, &outcome, &log, errors.rhythms, errors.operation)), None)
@@ -264,6 +265,7 @@ impl Campaign {
             kinds,
             outcome,
             failure,
+            further,
             first_run: FirstRun { exit, claim: errors.claim.clone() },
             incidents,
             explored,

@@ -89,7 +89,8 @@ impl<'b> Worker<'_, 'b> {
         let run = match run {
             _ if is_needless() => Err(NoRun::Cancelled),
             Ok(Ok(run)) => {
-                run.failure.iter().filter(|failure| failure.accepted().is_none()).for_each(self.control.on_failure);
+                let failures = run.failure.iter().chain(&run.further);
+                failures.filter(|failure| failure.accepted().is_none()).for_each(self.control.on_failure);
                 Ok(Run { variant, ..run })
             }
             Ok(Err(error)) => {

@@ -35,6 +35,7 @@ pub(crate) struct Block {
 }
 
 /// The lines of a block that take a run.
+#[derive(Default)]
 pub(super) struct RunFacts {
     /// The last lines of the process that has failed.
     pub(super) output: Vec<String>,
@@ -209,7 +210,8 @@ impl fmt::Display for ShrinkSummary<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Shrunk { from, to, runs, minimal, .. } = self.shrunk;
         let counts = [
-            (from.faults, to.faults, "faults"),
+            // The case of a flaky test counts no nodes.
+            (from.faults, to.faults, if from.nodes == 0 { "delays" } else { "faults" }),
             (from.nodes, to.nodes, "nodes"),
             (from.operations, to.operations, "operations"),
         ];

@@ -6,6 +6,7 @@ mod clues;
 mod command;
 mod crash;
 mod excerpt;
+mod flaky;
 mod obstacles;
 mod opening;
 mod output;
@@ -198,6 +199,9 @@ impl FailureReport {
         found: Option<String>,
         replay: &ReplayCommand,
     ) -> FailureReport {
+        if let Some(rerun) = rerun.filter(|rerun| failure.test().is_some() && rerun.errors.test_news.has_failed) {
+            return FailureReport::brief(runs, failure, found, replay).of_test(failure, rerun, replay);
+        }
         let mut strikes = Strikes::of(&failure.stored.case.plan.items);
         let mut seen = Seen::default();
         let outcome = rerun.map(|rerun| &rerun.outcome);

@@ -11,6 +11,7 @@ use clap_complete::Shell;
 use scenario_file::internal::{Language, NODES_MAX, ScenarioFile};
 use sim::Seed;
 
+use crate::flaky::{DelayOptions, shell_line};
 use crate::line::with_version;
 
 /// The id of the scenario file in the tree.
@@ -19,7 +20,11 @@ const FILE: &str = "scenario_file";
 /// The option belongs to the scenario file, so it may stand anywhere too.
 pub const SUITE: &str = "suite";
 
-const EXAMPLES: [&str; 19] = [
+/// The option by which any command gets the tests of `test`.
+pub const COMMAND: &str = "command";
+
+const EXAMPLES: [&str; 20] = [
+    "test --time 5m -- pytest tests/test_server.py",
     "init -- redis-server --appendonly yes",
     "run redis.toml",
     "fuzz redis.toml --time 5m",
@@ -49,6 +54,9 @@ First steps:
   squall init -- redis-server --appendonly yes
   squall run redis.toml
   squall fuzz redis.toml --time 5m
+
+Flaky tests need no file:
+  squall test -- pytest tests
 
 `squall <COMMAND> --help` shows the options of a command, and an example.";
 
@@ -95,6 +103,14 @@ pub enum OnFile {
         #[arg(long, value_name = "X", value_parser = campaign::parse_seed, default_value = "1")]
         seed: Seed,
     },
+    /// Find flaky tests: run a project's own tests under the delays of a loaded machine
+    Test {
+        #[command(flatten)]
+        fuzz: cli::Fuzz,
+        /// Command that runs the tests
+        #[arg(last = true, required = true, value_name = "COMMAND")]
+        words: Vec<String>,
+    },
     Exec(Exec),
     #[command(flatten)]
     Common(cli::Command),
@@ -107,6 +123,9 @@ pub struct Line {
     pub file: Option<PathBuf>,
     /// The value of `--suite`.
     pub suite: Option<OsString>,
+    /// The command of `test`, or the value of `--command`.
+    pub tests: Option<String>,
+    pub delays: DelayOptions,
     /// All other words.
     pub others: Vec<OsString>,
 }
@@ -134,7 +153,17 @@ fn with_file(command: clap::Command) -> clap::Command {
     let suite = Arg::new(SUITE).long(SUITE).value_name("SERVICE|COMMAND");
     let suite =
         suite.help("Use the project's tests as the workload: their command in quotes, or their Compose service");
-    command.arg(file.help("A scenario file (.toml), or a Compose file (.yaml or .yml)").help_heading(None)).arg(suite)
+    let file = file.help("A scenario file (.toml), or a Compose file (.yaml or .yml)").help_heading(None);
+    if command.get_name() == "test" {
+        let file = file
+            .required(false)
+            .allow_hyphen_values(false)
+            .help("A file whose servers run beside the tests, without faults");
+        return DelayOptions::add_to(command.arg(file));
+    }
+    let tests = Arg::new(COMMAND).long(COMMAND).value_name("COMMAND");
+    let tests = tests.help("For a case of `test`: its command in quotes; the scenario file is then optional");
+    DelayOptions::add_to(command.arg(file).arg(suite).arg(tests))
 }
 
 impl Line {
@@ -157,7 +186,13 @@ impl Line {
         if let Some(suite) = suite.as_ref().filter(|_| !needs_file) {
             words.splice(place..place, [format!("--{SUITE}").into(), suite.clone()]);
         }
-        cli::parse(tree, words).map(|(command, _)| Line { command, file, suite, others })
+        let (command, matches) = cli::parse(tree, words)?;
+        let own = std::iter::successors(Some(&matches), |it| Some(it.subcommand()?.1)).last().unwrap_or(&matches);
+        let tests = match &command {
+            Command::OnFile(command) if let OnFile::Test { words, .. } = &**command => Some(shell_line(words)),
+            _ => own.try_get_one(COMMAND).ok().flatten().cloned(),
+        };
+        Ok(Line { command, file, suite, tests, delays: DelayOptions::of(own), others })
     }
 }
 
@@ -196,7 +231,13 @@ fn position_of_file(command: &clap::Command, words: &[OsString], has_file: bool)
         words[index].as_encoded_bytes().starts_with(b"--")
             || words[..index].last().is_some_and(|before| options.iter().any(|option| **option == *before))
     };
-    let files = own.filter(|(_, word)| is_scenario_file(word));
+    // The command of the tests can end with a file of its own, as `pytest -c pyproject.toml` does.
+    let is_command = |index: usize| {
+        let option = format!("--{COMMAND}");
+        words[..index].last().is_some_and(|it| *it == *option)
+            || words[index].to_string_lossy().starts_with(&(option + "="))
+    };
+    let files = own.filter(|(index, word)| is_scenario_file(word) && !is_command(*index));
     let (is_value, is_yaml, index) = files.map(|(index, word)| (is_value(index), !is_toml(word), index)).min()?;
     (!has_file || !(is_value || is_yaml)).then_some(index)
 }

@@ -13,10 +13,16 @@ use campaign::internal::cli;
 use scenario_file::internal::{Init, SUITE, ScenarioFile};
 
 use self::line::{Command, Line, OnFile};
+use crate::flaky::{DelayOptions, Tests, replace_by, shell_line};
 
 /// The variable with the path of the scenario file. `twin` starts this program again with other arguments, and so do the nodes.
 /// The command for a debugger passes on each variable with this prefix.
 const FILE: &str = "SIM_FILE";
+
+/// The variables with the command and the options of `test`, for the same reason.
+const TESTS: &str = "SIM_COMMAND";
+const MAX_STALL: &str = "SIM_MAX_STALL";
+const RARE: &str = "SIM_RARE";
 
 /// The scenario of a bundle, beside its program `sim`.
 const PACKED: &str = "scenario";
@@ -34,17 +40,36 @@ pub fn main() -> ExitCode {
     }
 }
 
-fn run(Line { command, file, suite, others }: Line, inherited: Option<&Path>) -> Result<ExitCode, String> {
+#[expect(clippy::disallowed_methods, reason = "the variables belong to the scenario")]
+fn run(
+    Line { command, file, suite, tests, delays, others }: Line,
+    inherited: Option<&Path>,
+) -> Result<ExitCode, String> {
+    let of_tests = Vec::from_iter(tests.iter().flat_map(|tests| variables_of(tests, delays)));
+    let has_news = of_tests.iter().any(|(name, value)| env::var_os(name).as_ref() != Some(value));
     match (command, file) {
         (Command::Init { file, nodes, client, words }, _) => {
             eprintln!("{}", campaign::internal::inert(&Init { file, words, nodes, client }.run()?));
             Ok(ExitCode::SUCCESS)
         }
-        (Command::OnFile(_), None) if suite.is_some() => {
-            Err("--suite: expected a scenario file or a Compose file beside it".into())
+        (Command::OnFile(_), _) if suite.is_some() && tests.is_some() => {
+            Err("--suite: expected no further command for the tests".into())
         }
-        (Command::OnFile(_), Some(path)) => restart(&path, suite, &others),
-        (Command::OnFile(command), None) => run_on_file(*command, inherited),
+        (Command::OnFile(_), _) if tests.is_none() && delays != DelayOptions::default() => {
+            Err(format!("--max-stall and --rare: expected --{} beside them", line::COMMAND))
+        }
+        (Command::OnFile(_), None) if suite.is_some() => {
+            Err("--suite: expected a scenario file or a Compose file beside it; `squall test` needs none".into())
+        }
+        (Command::OnFile(_), file) if file.is_some() || has_news => {
+            let mut again = process::Command::new(env::current_exe().map_err(|error| error.to_string())?);
+            again.args(others).envs(file.map(|path| (FILE, path))).envs(suite.map(|suite| (SUITE, suite)));
+            Err(replace_by(again.envs(of_tests)))
+        }
+        (Command::OnFile(command), _) => match env::var(TESTS) {
+            Ok(tests) => run_on_tests(*command, &tests, inherited).map(Into::into),
+            Err(_) => run_on_file(*command, inherited),
+        },
         (Command::History(arguments), _) => Ok(arguments.run().into()),
         (Command::Completions { shell }, _) => {
             // The pipe may be closed, such as that of `head`.
@@ -61,6 +86,7 @@ fn run_on_file(command: OnFile, inherited: Option<&Path>) -> Result<ExitCode, St
     let operands = format!("{}{}", shell_quoted(&path), suite.unwrap_or_default());
     match command {
         OnFile::Run { calls, seed } => Ok(file.run_aloud(seed, calls).into()),
+        OnFile::Test { .. } => unreachable!("its command is in a variable"),
         OnFile::Exec(exec) => Ok(exec.main("squall", file.build())),
         OnFile::Common(command) => {
             let bundle = command.bundled_programs().map(|programs| (programs, scenario_file(inherited)));
@@ -76,17 +102,29 @@ fn run_on_file(command: OnFile, inherited: Option<&Path>) -> Result<ExitCode, St
     }
 }
 
-/// Replaces this process by one that has the file and the suite in its variables.
-fn restart(path: &Path, suite: Option<OsString>, arguments: &[OsString]) -> Result<ExitCode, String> {
-    let mut command = process::Command::new(env::current_exe().map_err(|error| error.to_string())?);
-    command.args(arguments).env(FILE, path).envs(suite.map(|suite| (SUITE, suite)));
-    #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
-    return Err(format!("cannot start again: {}", std::os::unix::process::CommandExt::exec(&mut command)));
-    #[cfg(not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]
-    return Err(format!(
-        "only Linux on x86-64 with glibc can run executables; {}",
-        scenario_file::internal::OTHER_MACHINES
-    ));
+fn variables_of(tests: &str, DelayOptions { max_stall, has_rare }: DelayOptions) -> [(&'static str, OsString); 3] {
+    let stall = max_stall.map(|time| format!("{}ns", time.as_nanos())).unwrap_or_default();
+    [(TESTS, tests.into()), (MAX_STALL, stall.into()), (RARE, u8::from(has_rare).to_string().into())]
+}
+
+#[expect(clippy::disallowed_methods, reason = "the variables belong to the scenario")]
+fn run_on_tests(command: OnFile, tests: &str, path: Option<&Path>) -> Result<Exit, String> {
+    let command = match command {
+        OnFile::Common(command) => command,
+        OnFile::Test { mut fuzz, .. } => match &fuzz.take_operands()[..] {
+            [] => cli::Command::Fuzz(fuzz),
+            [word, ..] => return Err(format!("expected a scenario file before `--`; received {word:?}")),
+        },
+        OnFile::Run { .. } | OnFile::Exec(_) => {
+            return Err(format!("--{}: expected another command, such as `replay`", line::COMMAND));
+        }
+    };
+    let max_stall = env::var(MAX_STALL).ok().and_then(|text| cli::duration(&text).ok());
+    let delays = DelayOptions { max_stall, has_rare: env::var(RARE).is_ok_and(|value| value == "1") };
+    let file = path.map(ScenarioFile::read).transpose().map_err(|error| error.to_string())?;
+    let path = path.map(|path| shell_quoted(path) + " ").unwrap_or_default();
+    let operands = format!("{path}--{} {}", line::COMMAND, shell_line(&[tests]));
+    Tests { command: tests, delays, file }.run(command, "squall", &operands)
 }
 
 /// Returns the scenario of this process, and its path for printed commands.

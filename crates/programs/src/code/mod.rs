@@ -1,5 +1,6 @@
 //! What the engine's process knows about the machine code of executables.
 
+pub mod backtrace;
 pub(crate) mod coverage;
 pub(crate) mod library;
 mod origin;

@@ -4,6 +4,7 @@ use std::sync::{LazyLock, Once};
 
 use os::code::{Breakpoints, Location, Suspect};
 use os::message::Behaviour;
+use os::schedule::Policy;
 use sim::{Io, LEARNED_PREFIX, PROCESSOR_LEVEL, Protocol};
 
 use crate::inspector::{self, stored_identity};
@@ -18,7 +19,7 @@ pub(super) fn of_case<P: Protocol>(behaviour: &Behaviour, io: &Io<'_, P>) -> Bre
     Breakpoints {
         level: runnable_level(io.find_knob(PROCESSOR_LEVEL).unwrap_or(0) as u8),
         preemption_ppm: behaviour.preemption_ppm,
-        is_warming_up: io.follows_boot_seed(),
+        is_warming_up: io.follows_boot_seed() || behaviour.schedule.is_some_and(|it| it.policy == Policy::RoundRobin),
         // A client that stalls would blame the nodes for its timeout.
         may_stall: is_node,
         seed: behaviour.seed,

@@ -25,6 +25,7 @@
 //! | `hidden_files` | the hints for a program that misses a file of its project |
 //! | `choices` | the choices of the simulated Linux, as knobs |
 //! | `threads` | the schedule of a program's threads |
+//! | `delays` | the behaviour of Linux for a project's tests, and the sentence about each delay |
 //! | `contacts` | counts whether clients reach the nodes |
 //! | `remarks` | marks the connection of a segment, and a retransmission, in a trace |
 //! | `proxy` | the faults of dependencies |
@@ -44,6 +45,7 @@ mod connections;
 mod contacts;
 pub(crate) mod containers;
 pub(crate) mod conversations;
+pub mod delays;
 pub mod disk;
 mod disk_errors;
 pub mod errors;
@@ -336,7 +338,7 @@ impl Hosted {
         io.set_spared(supervisor.as_ref().is_some_and(|supervisor| supervisor.is_spared()));
         sim::internal::set_grace(io, supervisor.as_ref().and_then(|supervisor| supervisor.grace()));
         let is_watched = sim::takes_notes() || io.context().get::<OutputListener>().is_some();
-        let gets_hints = is_executable && container.image.is_none() && is_watched;
+        let gets_hints = is_executable && container.image.is_none() && container.project.is_none() && is_watched;
         // A machine that only waits must not create the mount points of its service.
         container.runtime.mounts.iter_mut().filter(|_| !is_executable).for_each(|point| point.source = None);
         let (share, shared) = VolumeHandle::join(&container.runtime.mounts, &hosts[0].0, io).unzip();
@@ -376,7 +378,8 @@ impl Hosted {
             has_image: container.image.is_some(),
         };
         hosted.show(OutputEvent::Boot(io.incarnation()), io);
-        let behaviour = choices::behaviour(io);
+        let behaviour = hosted.seed_of_tests().map_or_else(|| choices::behaviour(io), delays::behaviour);
+        let real = real_files::settings(is_executable, &container, io);
         let boot = Boot {
             seed: behaviour.seed,
             breakpoints: if is_executable { breakpoints::of_case(&behaviour, io) } else { Default::default() },
@@ -399,7 +402,7 @@ impl Hosted {
             user: container.user,
             runtime: container.runtime,
             data_folders,
-            real: real_files::settings(is_executable, container.image, container.is_in_project, io),
+            real: real,
             disk: Mount { is_ext4: behaviour.is_ext4, ..Mount::default() },
             shared: shared.unwrap_or_default(),
             argument: encode(&boot_arguments),
@@ -445,6 +448,10 @@ impl Hosted {
 
     fn is_stopped(&self, io: &Io<'_, Vocabulary>) -> bool {
         self.experiment.as_ref().is_some_and(|it| it.is_stopped(io))
+    }
+
+    fn seed_of_tests(&self) -> Option<u64> {
+        self.supervision.as_ref()?.supervisor.seed_of_tests()
     }
 
     fn has_urgent_news(&self) -> bool {
@@ -502,6 +509,11 @@ impl Hosted {
                 self.assertions.on_kill();
                 self.run(Some(Input::KillJob(job)), io);
             }
+            Some(SupervisorAction::Delay(plan)) => {
+                self.transport.end_shared_start();
+                self.run(Some(Input::Delay(plan)), io);
+            }
+            Some(SupervisorAction::ShowThreads) => self.run(Some(Input::ShowThreads), io),
             Some(SupervisorAction::Restart(reason)) => {
                 self.fail_by_any_report(io);
                 self.supervision = None;

@@ -10,7 +10,7 @@ use super::containers::RunningContainerGuard;
 use super::conversations::SegmentMessages;
 use super::event::ServerEvent;
 use super::listener::OutputEvent;
-use super::{Hosted, connections, contacts, first_start, hidden_files, obstacles, visit};
+use super::{Hosted, connections, contacts, delays, first_start, hidden_files, obstacles, visit};
 use crate::checks::activity;
 use crate::checks::assertions::pass_goal;
 use crate::diagnostics::ending::{give_up, shortened};
@@ -24,6 +24,7 @@ const NOT_FOUND: u8 = 127;
 impl Hosted {
     pub(super) fn carry_out(&mut self, output: Output, io: &mut Io<'_, Vocabulary>) {
         self.show(OutputEvent::Output(&output), io);
+        self.supervision.iter_mut().for_each(|it| it.supervisor.on_output(&output, io));
         if matches!(
             output,
             Output::Exited(_) | Output::Killed { .. } | Output::Unsupported { .. } | Output::Deadlocked { .. }
@@ -81,7 +82,8 @@ impl Hosted {
                 self.presence.iter_mut().for_each(RunningContainerGuard::on_port);
                 self.tell(ServerEvent::Port(address), io);
             }
-            Output::Call(_) => {}
+            Output::Delayed(delayed) if sim::takes_notes() => self.printed.note(delays::note(&delayed), io),
+            Output::Call(_) | Output::Delayed(_) | Output::Concurrent { .. } | Output::Stacks(_) => {}
             Output::Asserted(text) => {
                 if self.assertions.hear(&text, io) {
                     self.supervision.iter_mut().for_each(|it| it.supervisor.on_setup(io));
@@ -89,6 +91,10 @@ impl Hosted {
             }
             Output::Tell(message) => self.listen(&message, io),
             Output::Panicked(panic) => self.fail(panic, io),
+            // The crash of a test is a result, which a shell passes on as an exit code.
+            Output::Killed { signal } if self.seed_of_tests().is_some() => {
+                self.exit(Exit::new(format!("was killed by {}", signal_text(signal)), 128 + signal as u8), io);
+            }
             Output::Killed { signal } if self.exit_policy.excuses_death_by(signal) => {
                 self.end_program(io);
                 io.stop("SIGTERM has no handler");

@@ -10,6 +10,7 @@ use os::inputs::{Access, RealSettings};
 use sim::{FIXED_FOLDER, Io};
 
 use super::listener::{OutputEvent, OutputListener};
+use crate::launch::container::ContainerSettings;
 use crate::launch::inputs::RealFileTree;
 use crate::vocabulary::Vocabulary;
 
@@ -47,22 +48,18 @@ pub(super) fn folders(io: &Io<'_, Vocabulary>) -> Vec<String> {
 }
 
 /// A linked program reports nothing: it shares its heap with the kernel, so a list would change its addresses.
-pub(super) fn settings(
-    is_executable: bool,
-    image: Option<Vec<String>>,
-    is_in_project: bool,
-    io: &Io<'_, Vocabulary>,
-) -> RealSettings {
+pub(super) fn settings(is_executable: bool, container: &ContainerSettings, io: &Io<'_, Vocabulary>) -> RealSettings {
     // The digest of an image stands for all its files.
-    if image.is_some() {
-        return RealSettings { image, ..RealSettings::default() };
+    if container.image.is_some() {
+        return RealSettings { image: container.image.clone(), ..RealSettings::default() };
     }
 
     RealSettings {
         folders: folders(io),
-        is_in_project,
+        is_in_project: container.is_in_project,
+        project: container.project.clone(),
         reports_reads: is_executable && RealInputs::are_listed(),
-        reports_writes: is_executable,
+        reports_writes: is_executable && container.project.is_none(),
         image: None,
     }
 }

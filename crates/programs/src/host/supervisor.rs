@@ -6,8 +6,9 @@
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
+use os::delay::DelayPlan;
 use os::disk::FileId;
-use os::message::{Exit, Job, JobId, JobOutput, Stream, Subject};
+use os::message::{Exit, Job, JobId, JobOutput, Output, Stream, Subject};
 use os::packet::Segment;
 use sim::{Io, Task, Time};
 
@@ -31,6 +32,11 @@ pub trait Supervisor: Send + Sync {
     /// Whether it must see each line before the program goes on.
     fn needs_lines_at_once(&self) -> bool {
         false
+    }
+
+    /// The seed of the boot, if the program is a test runner whose threads follow the [plans](SupervisorAction::Delay) of this supervisor.
+    fn seed_of_tests(&self) -> Option<u64> {
+        None
     }
 
     /// Whether its connections show that clients reach the nodes. Those of a set-up would hide a script with the wrong port.
@@ -76,6 +82,9 @@ pub trait Supervisor: Send + Sync {
 
     /// Learns that a process has reported `setup_complete`.
     fn on_setup(&mut self, _: &Io<'_, Vocabulary>) {}
+
+    /// Sees each output of the program, before the engine carries it out.
+    fn on_output(&mut self, _: &Output, _: &Io<'_, Vocabulary>) {}
 
     /// Receives a line that the program has printed, without its end.
     fn on_line(&mut self, stream: Stream, line: &str, io: &mut Io<'_, Vocabulary>);
@@ -127,6 +136,10 @@ pub enum SupervisorAction {
     Send(Ipv4Addr, Segment),
     /// Gives it a segment in the name of a peer.
     Deliver(Ipv4Addr, Segment),
+    /// Replaces its delays. The runs of one boot share all that precedes the first plan.
+    Delay(Box<DelayPlan>),
+    /// Asks for [`Output::Stacks`].
+    ShowThreads,
 }
 
 /// A supervisor with the lines that its program has begun.

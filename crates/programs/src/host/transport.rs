@@ -49,6 +49,8 @@ pub(super) struct ProcessChannel {
     pub(super) is_stopped: bool,
     /// Whether the node still behaves as the boot seed says.
     is_warming_up: bool,
+    /// Whether a test runner has got its first delays.
+    has_parted: bool,
     patient: Patient,
     /// The acknowledgements that wait for the next step.
     held: Vec<(u64, Packet)>,
@@ -67,6 +69,7 @@ impl ProcessChannel {
             was_suspended: false,
             is_stopped: false,
             is_warming_up: io.follows_boot_seed(),
+            has_parted: false,
             patient: Patient::default(),
             held: Vec::new(),
             received: Vec::new(),
@@ -122,6 +125,13 @@ impl ProcessChannel {
             self.process.end_warm_up();
             Input::EndWarmUp(Box::new(choices::behaviour(io)))
         })
+    }
+
+    /// Announces that other runs part from this one at its next step, unless an earlier call has done so.
+    pub(super) fn end_shared_start(&mut self) {
+        if !std::mem::replace(&mut self.has_parted, true) {
+            self.process.end_warm_up();
+        }
     }
 
     /// Lets the node run until it waits.

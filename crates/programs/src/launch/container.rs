@@ -26,6 +26,8 @@ pub struct ContainerSettings {
     pub image: Option<Vec<String>>,
     /// See [`os::inputs::RealSettings::is_in_project`].
     pub is_in_project: bool,
+    /// See [`os::inputs::RealSettings::project`].
+    pub project: Option<String>,
     pub runtime: Runtime,
     pub stop_signal: Option<i32>,
     pub user: Option<String>,

@@ -222,6 +222,7 @@ impl TopLevelKeys {
         };
         let description = ScenarioDescription {
             suite,
+            test_runner: None,
             notes: Vec::new(),
             date_s: *self.date,
             duration: self.duration.value.clone(),

@@ -7,6 +7,7 @@
 //! | `clients` | the clients, and their operations |
 //! | `traffic` | the default requests of HTTP |
 //! | `suite` | the tests of a project, and what they do without faults |
+//! | `test_runner` | the command of `squall test` |
 //! | `operations` | a request to a service, and the verdict on what a fault has done to it |
 //! | `command`, `template` | an executable with its arguments and files, and texts with placeholders |
 //! | `patterns` | the goals and roles that lines of output give |
@@ -19,6 +20,7 @@ pub(super) mod patterns;
 pub(super) mod readiness;
 pub(super) mod suite;
 pub(super) mod template;
+pub(super) mod test_runner;
 pub(super) mod traffic;
 
 use std::collections::BTreeMap;
@@ -38,6 +40,7 @@ use self::command::Command;
 use self::nodes::{ExitExpectation, NodeGroup};
 use self::patterns::GoalPatterns;
 use self::suite::{Pace, Suite};
+use self::test_runner::TestRunner;
 use self::traffic::DefaultTraffic;
 
 /// The limit for the nodes of a group, and that for the clients. Each one is a process.
@@ -73,6 +76,8 @@ pub(crate) struct ScenarioDescription {
     pub(crate) clients: Option<Clients>,
     pub(crate) traffic: Option<DefaultTraffic>,
     pub(crate) suite: Option<Suite>,
+    /// The command of `squall test`, with its machine.
+    pub(crate) test_runner: Option<(NodeId, Arc<TestRunner>)>,
     /// The command, and the time for one try.
     pub(crate) setup: Option<(Command, Duration)>,
     /// The check on the machine of each client.
@@ -223,16 +228,7 @@ impl ScenarioDescription {
         let shortest = *self.duration.start();
         (self.duration, self.is_open_ended) = (shortest..=shortest, false);
         self.turn_rules.is_rehearsal = true;
-        self.faults = FaultSettings {
-            kinds: sim::Faults::none(),
-            switches: Vec::new(),
-            are_off: true,
-            styles: Plans::weighted([(PlanStyle::Storm, 1)]),
-            at_lines: true,
-            at_answers: false,
-            restarts_max: None,
-            crash_model: None,
-        };
+        self.faults = FaultSettings::none();
     }
 }
 
@@ -243,6 +239,20 @@ impl OperatorAction {
 }
 
 impl FaultSettings {
+    /// Each seed has a warm-up, and nothing else.
+    pub(crate) fn none() -> FaultSettings {
+        FaultSettings {
+            kinds: sim::Faults::none(),
+            switches: Vec::new(),
+            are_off: true,
+            styles: Plans::weighted([(PlanStyle::Storm, 1)]),
+            at_lines: true,
+            at_answers: false,
+            restarts_max: None,
+            crash_model: None,
+        }
+    }
+
     /// Whether some seeds have one of these styles.
     pub(crate) fn has_any(&self, styles: &[PlanStyle]) -> bool {
         styles.iter().any(|style| self.styles.weight(*style) > 0)

@@ -25,7 +25,7 @@ use super::dialogue::ClientSession;
 use super::operator::OperatorTasks;
 use super::progress::{self, ClientStage, of_client};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
-use super::{localhost, suite, traffic, view, visitor};
+use super::{flaky, localhost, suite, traffic, view, visitor};
 use crate::model::ScenarioDescription;
 use crate::model::clients::ClientProgram;
 use crate::model::command::Command;
@@ -66,6 +66,13 @@ pub(crate) fn boot(
     }
     if let Some(own) = description.suite.as_ref().filter(|suite| suite.machine == io.id()) {
         let (mut setup, supervisor) = suite::boot(description, own, place, io);
+        BootSettings::of(&mut setup).container.runtime.published = localhost::servers(description, io);
+        return (setup, supervisor);
+    }
+    if let Some((_, runner)) = description.test_runner.as_ref().filter(|(machine, _)| *machine == io.id()) {
+        of_client(io, |machine| machine.stage = ClientStage::Working);
+        progress::with(io, |progress| progress.has_answer = true);
+        let (mut setup, supervisor) = flaky::boot(runner, io);
         BootSettings::of(&mut setup).container.runtime.published = localhost::servers(description, io);
         return (setup, supervisor);
     }

@@ -21,7 +21,8 @@ pub(super) fn note_ports(open: &[Port], io: &Io<'_, Vocabulary>) {
 /// Returns the server behind each port of `localhost`.
 pub(super) fn servers(description: &ScenarioDescription, io: &Io<'_, Vocabulary>) -> BTreeMap<u16, SocketAddrV4> {
     let mut servers = BTreeMap::new();
-    if description.suite.is_none() || !revision(io).runs_suites_as_on_a_laptop() {
+    let has_tests = description.suite.is_some() || description.test_runner.is_some();
+    if !has_tests || !revision(io).runs_suites_as_on_a_laptop() {
         return servers;
     }
     let (layout, opened) = (&description.layout, progress::with(io, |progress| progress.opened_ports.clone()));

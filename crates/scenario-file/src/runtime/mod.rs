@@ -8,6 +8,7 @@
 //! | `visitor` | the visits of a built-in client to each of its servers |
 //! | `traffic` | the default requests of HTTP |
 //! | `suite` | the passes of a project's own tests |
+//! | `flaky` | the one pass of `squall test`, and its delays |
 //! | `periodic` | the verdict on a request that has stopped |
 //! | `operations` | the comparison of a disturbed operation with the same one without the fault |
 //! | `localhost` | the servers that a suite reaches there |
@@ -29,6 +30,7 @@ pub(super) mod built_in;
 mod changes;
 pub(super) mod client;
 mod dialogue;
+pub(super) mod flaky;
 pub(super) mod gaps;
 pub(super) mod group;
 mod localhost;

@@ -16,6 +16,7 @@ use super::{CommandResult, Context, Exit};
 use crate::corpus::variations::{Variations, Varied, Verdict};
 use crate::corpus::{self, CaseStatus};
 use crate::environment::wall::Stopwatch;
+use crate::flaky::TestId;
 use crate::run::{Found, Runs, StoredCase};
 use crate::scenario::Scenario;
 use crate::story::FailureReport;
@@ -50,6 +51,10 @@ impl Context<'_> {
     pub(super) fn unclaimed_by(&self, names: &[String]) -> CommandResult {
         let mut unclaimed: BTreeMap<PathBuf, u64> = BTreeMap::new();
         for path in corpus::list_all(&self.place.corpus).map_err(|error| self.describe_error("", &error))? {
+            // `squall test` runs such a case.
+            if corpus::read(&path).is_ok_and(|stored| TestId::of_case(&stored.case).is_some()) {
+                continue;
+            }
             let directory = path.parent().unwrap_or(&self.place.corpus);
             *unclaimed.entry(directory.to_owned()).or_default() += 1;
         }

@@ -28,6 +28,7 @@ pub use self::tally::{Excuse, TestTally};
 pub(crate) use self::verdict::BaselineErrors;
 pub use self::verdict::{IncidentRules, first_fault, without_faults};
 use crate::diagnosis::{self, AwaitedIncident, CauseKey, Causes, Claim, Shortfall};
+use crate::flaky::TestNews;
 use crate::sorting::sort_by_key;
 
 /// The signature of an incident that its scenario makes a failure.
@@ -123,6 +124,8 @@ pub struct RunErrors {
     pub(crate) claim: Option<Claim>,
     /// The tests of its suite.
     pub tests: TestTally,
+    /// Only a run of `squall test` has any.
+    pub test_news: TestNews,
     /// Only a run of the sweep has any.
     pub operation: OperationNews,
     /// Only a run that watches its points has them.

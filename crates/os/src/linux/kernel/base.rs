@@ -194,6 +194,8 @@ pub struct Base {
     pub written_len: u64,
     /// The packets from this host to itself. They arrive before the call that sends them returns, as on Linux.
     pub looped: VecDeque<Packet>,
+    /// Whether [`Choice::Split`] applies to them too.
+    pub splits_loopback: bool,
     /// The objects that have changed, with the events that concern their waiters.
     pub woken: VecDeque<(Id, u32)>,
     pub last_id: Id,
@@ -212,6 +214,7 @@ impl Base {
             outputs: Vec::new(),
             written_len: 0,
             looped: VecDeque::new(),
+            splits_loopback: false,
             woken: VecDeque::new(),
             last_id: 0,
             absent: BTreeSet::new(),
@@ -260,6 +263,12 @@ impl Base {
             self.outputs.push(Output::Absent(feature.to_owned()));
         }
         error
+    }
+
+    /// Lets the next test report its own absent features and hosts.
+    pub fn forget_absent(&mut self) {
+        self.absent.clear();
+        self.outside_names.clear();
     }
 
     /// Notes that the program has looked up a host that is no part of the simulation.

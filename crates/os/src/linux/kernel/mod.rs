@@ -9,6 +9,7 @@
 //! | `sharing` | the end of the locks, maps, pipes and sockets on shared volumes |
 //! | `suspension` | a kernel whose processes are paused |
 //! | `background` | the start of background work, and its hold |
+//! | `delays` | the delays of a machine under load |
 //! | `scheduler`, `waits` | the choice of the next thread; deadlocks |
 //! | `spins`, `polling` | the threads that wait in a loop: without calls; of calls |
 //! | `robust` | the mutexes that a thread holds at its end |
@@ -43,6 +44,7 @@ pub mod base;
 mod confinement;
 pub mod counters;
 pub mod credentials;
+pub mod delays;
 mod descriptors;
 pub mod device;
 pub mod error;
@@ -81,6 +83,7 @@ use self::aio::Aio;
 use self::background::Hold;
 use self::base::{Choices, Deadline, Id, MILLISECOND_NS, Random};
 use self::credentials::Credentials;
+use self::delays::Delays;
 use self::device::Device;
 use self::family::Zombie;
 use self::files::host::RealFiles;
@@ -100,6 +103,7 @@ use crate::message::{
     Behaviour, Boot, Confinement, Input, JobOutput, Output, Patient, Pause, Port, Quotas, Runtime, Step, Stream,
     Subject, Time,
 };
+use crate::schedule::Policy;
 
 /// The operating system of one node.
 pub struct Kernel {
@@ -149,6 +153,8 @@ pub struct Kernel {
     /// The random numbers for the time of calls, and for the order of threads without a scheduler.
     order: Random,
     pub scheduler: Option<Scheduler>,
+    /// Only a node with [`Policy::RoundRobin`] has them.
+    pub delays: Option<Box<Delays>>,
     /// Whether the engine has asked for a description of the threads.
     pub is_asked: bool,
     /// See [`Boot::pauses_after_print`], and whether this step has printed something.
@@ -212,6 +218,7 @@ impl Kernel {
     /// Starts a process with one thread and the three standard descriptors.
     pub fn boot(boot: &mut Boot<'static>, real: &'static dyn RealFiles, hooks: Hooks) -> Kernel {
         let mut order = Random(boot.seed.rotate_left(32));
+        let has_delays = boot.schedule.is_some_and(|it| it.policy == Policy::RoundRobin);
         let mut kernel = Kernel {
             machine: Machine::boot(boot, real, &mut order),
             process: Process::new(boot.time.monotonic_ns),
@@ -244,9 +251,11 @@ impl Kernel {
             deferred: 0,
             order,
             scheduler: boot.schedule.map(|schedule| Scheduler::new(schedule, boot.seed)),
+            delays: has_delays.then(Box::default),
             is_asked: false,
             pauses_after_print: boot.pauses_after_print,
-            has_printed: false,
+            // A small program could otherwise end before it has got its first plan.
+            has_printed: has_delays,
             is_suspended: false,
             may_hang: false,
             holds: Vec::new(),
@@ -321,7 +330,7 @@ impl Kernel {
             self.machine.release(object);
         }
         while let Some(packet) = self.machine.base.looped.pop_front() {
-            self.machine.take_packet(packet);
+            self.loop_back(packet);
         }
 
         while let Some((object, events)) = self.machine.base.woken.pop_front() {
@@ -342,6 +351,7 @@ impl Kernel {
     /// Lets the time of a call pass. Returns whether the engine must catch up. If `defers`, that and the timers wait for a later call.
     pub fn charge(&mut self, defers: bool) -> bool {
         let time_ns = CALL_NS.start + self.order.draw() % (CALL_NS.end - CALL_NS.start);
+        let time_ns = self.delays.as_mut().map_or(time_ns, |delays| delays.charge());
         self.spend(time_ns);
         self.calls = self.calls.saturating_add(1);
         self.deferred = if defers { (self.deferred + 1) % DEFERRED_MAX } else { 0 };
@@ -366,6 +376,7 @@ impl Kernel {
     /// Handles the timers and timeouts that are due.
     fn expire(&mut self) {
         self.machine.expire();
+        self.deliver_late_packets();
         for process in once(&mut self.process).chain(&mut self.others) {
             if process.expire_timers(self.machine.base.time) {
                 self.machine.announce_signal();
@@ -447,7 +458,8 @@ impl Kernel {
 
     /// The monotonic time at which the next wait of a thread may end.
     fn deadline(&self) -> Option<u64> {
-        self.processes().filter_map(|process| process.threads.deadline(&self.machine.base)).min()
+        let of_packets = self.delays.as_ref().and_then(|delays| delays.deadline());
+        self.processes().filter_map(|process| process.threads.deadline(&self.machine.base)).chain(of_packets).min()
     }
 
     /// Ends the waits for something in all processes.
@@ -636,6 +648,8 @@ impl Kernel {
             Input::StartJob(job) => self.start_job(job),
             Input::KillJob(job) => self.kill_job(job),
             Input::EndWarmUp(behaviour) => self.end_warm_up(*behaviour),
+            Input::Delay(plan) => self.follow(*plan),
+            Input::ShowThreads => self.delays.iter_mut().for_each(|delays| delays.must_show = true),
             Input::Describe => self.is_asked = true,
             Input::Count => {
                 let threads = self.processes().map(|it| it.threads.alive.len() as u32).sum();

@@ -84,10 +84,10 @@ impl Kernel {
     /// Whether a signal from within the node lacks its default action for process 1, as in pid_namespaces(7).
     ///
     /// Linux makes no exception. But `abort` would then end in a misleading `SIGSEGV`, and a server that raises `SIGTERM` again
-    /// after its shutdown would run on.
+    /// after its shutdown would run on. A project's tests expect a shell, in which they are not process 1.
     fn spares_first(&self, number: c_int) -> bool {
         let ends_itself = CRASHES & bit(number) != 0 || self.stop_signal == Some(number);
-        self.process.command.is_some() && !(self.process.ties.id == PROCESS_ID && ends_itself)
+        self.process.command.is_some() && self.delays.is_none() && !(self.process.ties.id == PROCESS_ID && ends_itself)
     }
 
     /// Signals the owner of an object that has changed.

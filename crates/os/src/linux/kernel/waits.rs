@@ -28,7 +28,7 @@ impl Kernel {
             || !self.machine.notices.is_empty()
             || self.aio.is_busy()
             || self.runnable() > 0;
-        if goes_on || self.may_hang || self.scheduler.is_none() || !self.others.is_empty() {
+        if goes_on || self.may_hang || self.scheduler.is_none() || self.delays.is_some() || !self.others.is_empty() {
             return None;
         }
         let needs_mutex = |id| matches!(threads.wait_of(id), Some(Wait { on: Awaited::Futex(it), .. }) if threads.is_mutex(id, it.address));

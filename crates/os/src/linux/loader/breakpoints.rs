@@ -15,8 +15,9 @@ use std::ops::Range;
 use libc::{REG_RIP, REG_RSP};
 
 use super::stepping::{self, Loop};
-use super::{counters, emulation};
+use super::{counters, delays, emulation};
 use crate::code::{Question, SiteList, Sites, Suspect};
+use crate::delay::DelayPlace;
 use crate::linux::entry::traps;
 use crate::linux::kernel::mm::Module;
 use crate::linux::kernel::scheduler::Turn;
@@ -63,7 +64,7 @@ pub fn allow_preemption() {
 fn arm_switches() {
     let space = active();
     let mut code = space.code();
-    if !code.is_preemptible || with(|kernel| kernel.breakpoints.preemption_ppm) == 0 {
+    if !code.is_preemptible || with(|kernel| kernel.site_clock()).is_none() {
         return;
     }
     let armed = code.modules.iter().rposition(|module| module.switches.is_some()).map_or(0, |last| last + 1);
@@ -77,15 +78,11 @@ fn arm_switches() {
 
 /// Arms the sites whose rest is over, and all of them after a warm-up.
 pub fn rearm() {
-    if with(|kernel| kernel.breakpoints.preemption_ppm) == 0 {
-        return;
-    }
+    let Some(now) = with(|kernel| kernel.site_clock()) else { return };
     arm_switches();
     let space = active();
     let resting = &mut space.code().resting;
-    while let Some((_, address, old)) =
-        resting.first().copied().filter(|(due_ns, ..)| *due_ns <= with(|kernel| kernel.machine.base.now()))
-    {
+    while let Some((_, address, old)) = resting.first().copied().filter(|(due, ..)| *due <= now) {
         resting.pop_first();
         patch(&[Patch { address, old, new: HALT }]);
     }
@@ -159,6 +156,15 @@ pub fn give_way() -> bool {
         return false;
     };
     patch(&[Patch { address, old: HALT, new: byte }]);
+    if with(|kernel| kernel.delays.is_some()) {
+        let site = module.location(address);
+        let (due, is_wanted) = with(|kernel| (kernel.rest_site(site), kernel.site_clock().is_some()));
+        active().code().resting.insert((due, address, byte));
+        if is_wanted {
+            delays::pass(DelayPlace::Site(site));
+        }
+        return true;
+    }
     let hits = *active().code().hits.entry(address).and_modify(|hits| *hits += 1).or_insert(0);
     let (turn, armed_at_ns) = with(|kernel| kernel.preempt_at(module.location(address), hits, module.sites.is_go));
     active().code().resting.insert((armed_at_ns, address, byte));

@@ -15,7 +15,7 @@ use libc::{REG_EFL, REG_RAX, REG_RIP, siginfo_t, ucontext_t};
 use super::handlers::Handlers;
 use super::space::{self, END};
 use super::stepping::{self, Loop};
-use super::{breakpoints, counters, frames, rewriting, vdso};
+use super::{breakpoints, counters, delays, frames, rewriting, vdso};
 use crate::linux::calls::simulate_loaded;
 use crate::linux::entry::traps;
 use crate::linux::kernel::error::Error;
@@ -221,7 +221,8 @@ extern "C" fn on_trapped_call() -> ! {
 extern "C" fn on_call() -> ! {
     let (number, arguments) = coroutines::own(|guest| guest.registers.call());
     // SAFETY: the guest allows what its call does on Linux. This is no sandbox: it could write anywhere by itself.
-    let result = counters::around_call(number, || unsafe { simulate_loaded(&Handlers { leave }, number, arguments) });
+    let call = || unsafe { simulate_loaded(&Handlers { leave }, number, arguments) };
+    let result = counters::around_call(number, || delays::around_call(number, call));
     coroutines::own(|guest| match result {
         Err(Error::Restart) => guest.registers[REG_RIP] -= CALL_LEN,
         result => guest.registers[REG_RAX] = result.unwrap_or_else(Error::register),

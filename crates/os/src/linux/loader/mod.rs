@@ -15,6 +15,7 @@
 //! | `threads` | the calls that start and end threads |
 //! | `sharing` | the calls for shared segments |
 //! | `breakpoints` | the sites in the code of a guest, and what a hit does |
+//! | `delays` | the places at which a thread of a project's tests can be delayed |
 //! | `emulation`, `counters` | the instructions of the virtual processor; the rounds of spin loops |
 //! | `stepping` | the look of the watchdog at a busy thread |
 //! | `frames` | the frames of signal handlers |
@@ -25,6 +26,7 @@
 
 mod breakpoints;
 mod counters;
+mod delays;
 pub mod elf;
 mod emulation;
 mod entry;

@@ -3,7 +3,7 @@
 use std::sync::{Mutex, PoisonError};
 
 use super::state::{Role, move_to, place, role, set_role, with};
-use super::{forks, questions};
+use super::{forks, questions, stacks};
 use crate::linux::host::memory::Turn;
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::process::threads::ThreadId;
@@ -29,6 +29,7 @@ pub fn exchange(is_busy: bool) -> bool {
             move_to(forks::serve(place(), kernel));
             place().receive(Turn::Node, step, || None).expect("only the engine ends this process");
             let is_alive = kernel.step(postcard::from_bytes::<Step>(step).expect("the engine sends steps"));
+            stacks::show_threads(kernel);
             if !kernel.is_suspended {
                 break (is_alive, kernel.is_asked);
             }

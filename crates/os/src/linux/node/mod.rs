@@ -11,6 +11,7 @@
 //! | `scheduling` | the points at which another thread can run: calls, probes and waits |
 //! | `failure` | the end of a program by a mistake of its own, or at a limit of the harness |
 //! | `handover` | the exchange with the engine |
+//! | `stacks` | the stacks of an executable's threads, for a report |
 //! | `questions` | the questions about machine code, in the middle of a step |
 //! | `forks` | the copies of the process for snapshots |
 //! | `state` | the kernel, and the role of each thread |
@@ -24,6 +25,7 @@ pub mod panics;
 pub mod questions;
 mod scheduling;
 mod signals;
+mod stacks;
 pub mod startup;
 mod state;
 mod threads;
@@ -34,6 +36,7 @@ pub use self::failure::{cannot_start, end_with_backtrace, fail, give_up, give_up
 pub use self::handover::watched;
 pub use self::scheduling::{Prelude, begin_call, give_way, go_on, next_thread, rest, spin, wait};
 pub use self::signals::{Handler, handle_signals, handle_signals_and_block};
+pub use self::stacks::show_threads;
 pub use self::state::{
     Role, abort, has_disk_error, is_executable, is_healed, is_in_kernel, is_inside, lack, printed_by, role, tell,
     uptime, with,

@@ -172,6 +172,11 @@ pub fn own<R>(act: impl FnOnce(&mut Guest) -> R) -> R {
     COROUTINES.with_borrow_mut(|coroutines| act(&mut coroutines.own().guest))
 }
 
+/// The registers with which a thread has entered the kernel, and its thread pointer.
+pub fn registers_of(thread: ThreadId) -> Option<(Registers, usize)> {
+    COROUTINES.with_borrow(|coroutines| coroutines.all.get(&thread).map(|it| (it.guest.registers, it.guest.fs)))
+}
+
 /// Lets another coroutine run. Returns at the next turn of this one.
 pub fn switch_to(next: ThreadId) {
     let (save, load) = COROUTINES.with_borrow_mut(|coroutines| {

@@ -119,6 +119,12 @@ knobs! {
     KEY_SUFFIX = "sim.key_suffix" { max: Some(u64::MAX), is_of_boot: true }
     /// The time that a test suite took without faults when the case was drawn. Only the cases of a scenario with a suite have it.
     SUITE_MS = "sim.suite_ms" { max: Some(u64::MAX) }
+    /// The limit for the delays that a fresh seed of `squall test` adds between two results of tests.
+    MAX_STALL_NS = "sim.max_stall_ns" { max: Some(u64::MAX) }
+    /// At 1, these delays include what Linux hardly ever does: split writes on loopback, and spurious wake-ups.
+    RARE_DELAYS = "sim.rare_delays" { max: Some(1) }
+    /// At 1, a run of `squall test` has only the delays that its case lists. A higher value selects a variation of these.
+    LISTED_DELAYS = "sim.listed_delays" { scope: Scope::Free }
     /// At 1, a run of the sweep has no pass of its suite after the heal, and may end early.
     BRIEF = "sim.brief" { scope: Scope::Free, max: Some(1) }
     /// The node and the hash of a request that the node has made regularly. The run goes on after the heal until it makes that request again.

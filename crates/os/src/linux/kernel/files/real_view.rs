@@ -67,7 +67,7 @@ impl RealView {
     pub fn list(&self, path: &str) -> Vec<String> {
         self.note_read(path);
         let mut names = self.names(path);
-        if self.settings.is_in_project {
+        if self.settings.is_in_project || self.settings.project.is_some() {
             names.retain(|name| !self.is_leftover(&format!("{path}{name}")));
         }
         names
@@ -121,7 +121,8 @@ impl RealView {
     }
 
     fn is_of_project(&self, path: &str) -> bool {
-        self.settings.is_in_project && from_scenario(path).is_some()
+        (self.settings.is_in_project && from_scenario(path).is_some())
+            || self.settings.project.as_ref().is_some_and(|project| Path::new(path).starts_with(project))
     }
 
     /// A shebang or an editable install has the real path. Without the link, a write by one path would not show by the other.

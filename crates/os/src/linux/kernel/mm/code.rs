@@ -46,7 +46,7 @@ pub struct Code {
     pub is_preemptible: bool,
     /// The number of hits of each such site, by its address.
     pub hits: BTreeMap<usize, u32>,
-    /// Those that are not armed: the monotonic time at which that changes, the address, and the byte there.
+    /// Those that are not armed: the [time](crate::linux::kernel::Kernel::site_clock) at which that changes, the address, and the byte there.
     pub resting: BTreeSet<(u64, usize, u8)>,
 }
 

@@ -224,7 +224,7 @@ impl Transport {
         let room = self.peer_window.wrapping_add(self.peer_consumed).wrapping_sub(self.sent_bytes) as usize;
         let held = if self.corked_until.is_some() && !self.finishes { self.unsent.len() % FRAME } else { 0 };
         let mut len = if self.sent.len() < CONGESTION_WINDOW { room.min(self.unsent.len() - held) } else { 0 };
-        let mut cuts = match len > 1 && !self.is_local() {
+        let mut cuts = match len > 1 && (!self.is_local() || base.splits_loopback) {
             true => base.choices.strikes(Choice::Split).map_or(Vec::new(), |random| cuts(len, random)),
             false => Vec::new(),
         };

@@ -30,6 +30,9 @@ const STARVATION_BITS: std::ops::Range<u64> = 17..31;
 /// The next starvation comes this many times its length after the end of the last one.
 const RECOVERY: u64 = 3;
 
+/// Linux has no more ids of threads.
+const THREAD_BITS: u32 = 22;
+
 /// A pause tells of so many switches.
 const RECORDED_MAX: usize = 16;
 
@@ -151,6 +154,7 @@ impl Scheduler {
         match self.schedule.policy {
             Policy::Pct { .. } if thread.demoted > self.period.demotions_before => u64::MAX / 2 - thread.demoted,
             Policy::Pct { .. } => self.hash(Stream::Rank, [id.into(), self.period.number, 0]) | 1 << 63,
+            Policy::RoundRobin => !(thread.demoted << THREAD_BITS | u64::from(id) % (1 << THREAD_BITS)),
             _ => self.hash(Stream::Rank, [id.into(), thread.points, self.demotions]),
         }
     }
@@ -219,7 +223,12 @@ impl Kernel {
             index = rest;
         }
         self.others.retain(Process::is_alive);
-        Some(self.process.run(index))
+        let next = self.process.run(index);
+        if let Some((delays, scheduler)) = self.delays.as_mut().zip(self.scheduler.as_mut()) {
+            delays.begin_turn();
+            scheduler.demote(self.process.threads.own());
+        }
+        Some(next)
     }
 
     /// Decides whether the running thread goes on at a point. It `may_wait` unless an allocator can be in the middle of its work.
@@ -237,6 +246,10 @@ impl Kernel {
 
     fn switch(&mut self, point: Point, successor: Successor) -> Turn {
         self.record(point, successor);
+        self.yield_to(successor)
+    }
+
+    pub(super) fn yield_to(&mut self, successor: Successor) -> Turn {
         match successor {
             Successor::Thread(next) => self.step_aside(Some(next.id)),
             Successor::Time(time_ns) => {
@@ -281,6 +294,10 @@ impl Kernel {
         }
     }
 
+    pub(super) fn next_in_line(&self) -> Option<ThreadName> {
+        self.favourite().map(|(id, thread)| ThreadName { id, name: thread.comm() })
+    }
+
     fn favourite(&self) -> Option<(ThreadId, &Thread)> {
         Some(self.scheduler.as_ref()?.best(self.processes())?.1)
     }
@@ -308,6 +325,8 @@ impl Kernel {
         let is_demoted = is_forced || matches!(policy, Policy::Pct { depth } if scheduler.is_change_point(depth));
         if is_demoted {
             scheduler.demote(own);
+        } else if policy == Policy::RoundRobin {
+            return None;
         } else if !is_pct {
             let key = scheduler.hash(Stream::Preemption, [key[0], key[1], 0]);
             let is_wanted = key.is_multiple_of(scheduler.distance());

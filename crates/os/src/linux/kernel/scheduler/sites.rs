@@ -46,6 +46,14 @@ impl Stalls {
 }
 
 impl Kernel {
+    /// The time by which the rest of a site ends. None if no site can preempt a thread now.
+    pub fn site_clock(&self) -> Option<u64> {
+        match &self.delays {
+            Some(delays) => delays.site_clock(),
+            None => (self.breakpoints.preemption_ppm > 0).then(|| self.machine.base.now()),
+        }
+    }
+
     /// Decides whether the running thread goes on at a site with so many earlier hits. Also returns when to arm the site again.
     pub fn preempt_at(&mut self, site: Location, hits: u32, is_go: bool) -> (Turn, u64) {
         let next = self.favourite().map(|(id, thread)| ThreadName { id, name: thread.name });

@@ -22,6 +22,7 @@ use self::junit::Documents;
 pub(super) use self::output::Output;
 use self::output::clipped;
 use self::tap::Tap;
+pub(crate) use self::tap::test_point;
 use crate::model::command::Command;
 use crate::model::suite::pass::{TestError, TestResult};
 
@@ -125,18 +126,23 @@ impl Results {
     }
 }
 
-/// Gives each Python on the suite's machine the plugin that lets pytest print TAP. pytest finds it by its entry point, so a Python that
-/// ignores the variable only loses the names of its tests.
-pub(super) fn with_plugins(mut setup: Setup, command: &Command, place: &ProgramContext, revision: Revision) -> Setup {
+/// Gives each Python on the suite's machine the plugins that let pytest print TAP.
+pub(super) fn with_plugins(setup: Setup, command: &Command, place: &ProgramContext, revision: Revision) -> Setup {
     // Each byte of a plugin is an input of the stored cases, so a new rule takes a new file.
     let first_try = revision.counts_first_tries().then_some(("squall_first_try", include_str!("first_try.py")));
+    install_plugins(setup, first_try, command.env.get("PYTHONPATH").map(|path| path.fill(place)))
+}
+
+/// Installs the plugin that prints TAP, and a further one with its name and its text. pytest finds them by their entry points, so a
+/// Python that ignores the variable only loses the names of its tests.
+pub(crate) fn install_plugins(mut setup: Setup, further: Option<(&str, &str)>, python_path: Option<String>) -> Setup {
     let mut entry_points = "[pytest11]\n".to_owned();
-    for (name, text) in [("squall_tap", include_str!("pytest.py"))].into_iter().chain(first_try) {
+    for (name, text) in [("squall_tap", include_str!("pytest.py"))].into_iter().chain(further) {
         setup = setup.file(format!("{PLUGINS}/{name}.py"), text);
         entry_points.extend([name, " = ", name, "\n"]);
     }
     let metadata = format!("{PLUGINS}/squall_tap-1.dist-info");
-    let own = command.env.get("PYTHONPATH").map(|path| path.fill(place)).filter(|path| !path.is_empty());
+    let own = python_path.filter(|path| !path.is_empty());
     setup
         .file(format!("{metadata}/METADATA"), "Metadata-Version: 2.1\nName: squall-tap\nVersion: 1\n")
         .file(format!("{metadata}/entry_points.txt"), entry_points)

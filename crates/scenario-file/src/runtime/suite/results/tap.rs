@@ -102,7 +102,7 @@ impl Tap {
 }
 
 /// Returns whether a test has passed, its name, and whether it does not count. Without a number, `ok` can be the body of a response.
-fn test_point(line: &str) -> Option<(bool, String, bool)> {
+pub(crate) fn test_point(line: &str) -> Option<(bool, String, bool)> {
     let rest = line.strip_prefix("not ").unwrap_or(line).strip_prefix("ok ")?;
     let (number, description) = rest.split_once(' ').unwrap_or((rest, ""));
     number.parse::<u32>().ok()?;

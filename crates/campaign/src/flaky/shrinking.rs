@@ -1,0 +1,179 @@
+//! Finds the few delays that a test needs to fail.
+//!
+//! 1. The case lists the delays that its seed has drawn, which gives the same run.
+//! 2. It loses those of earlier tests, and then halves, quarters and single ones of the rest.
+//! 3. Delays that only add up become one.
+//! 4. Each remaining delay gets as short as it can be, which tells the reader the timeout or the sleep that it outlasts.
+
+use std::sync::Arc;
+
+use sim::internal::knobs::LISTED_DELAYS;
+use sim::{Case, Outcome, RunOptions, Shrunk, Size};
+
+use super::{DELAY_PREFIX, EndsAtResult, ListedDelay};
+use crate::environment::{GRACE, within};
+use crate::run::{Failure, Memo, Runs, StoredCase};
+
+/// The search for the time of a delay ends within this fraction of it.
+const PRECISION: u64 = 8;
+
+/// A system call takes this time.
+const SHORTEST_NS: u64 = 1_000;
+
+/// Returns the failure with the smallest case so far, once the search has ended or `may_go_on` after so many runs is false.
+pub(crate) fn shrink(runs: &Runs<'_>, failure: Failure, may_go_on: &dyn Fn(u64) -> bool) -> Failure {
+    let (memo, phase) = (Memo::default(), failure.phase(runs, "shrinking"));
+    let (mut count, mut events, mut is_cut_short) = (0, 0, false);
+    let mut run = |case: &Case| -> Option<Vec<ListedDelay>> {
+        is_cut_short |= count > 0 && !may_go_on(count);
+        let add = |context: &mut sim::RunContext| context.insert(Arc::new(EndsAtResult));
+        let run = || memo.run(|| runs.run_watched(case, RunOptions::default(), None, &add));
+        let ended = (!is_cut_short).then(|| within(|age| age >= GRACE, run))?;
+        is_cut_short |= ended.is_err();
+        let (outcome, errors) = ended.ok()?.ok()?;
+        (count, events) = (count + 1, events + outcome.events);
+        phase.update(|| format!("{}: shrinking a flaky test, {count} runs", case.scenario));
+        repeats(&failure, &outcome).then_some(errors.test_news.delays)
+    };
+    let original = &failure.stored.case;
+    let Some(all) = run(original) else { return failure };
+    let few = fewest(all.clone(), &mut |delays| run(&with_delays(original, delays)));
+
+    // The search has left out the rest of the command, whose exit code must still confirm the failure.
+    let case = with_delays(original, &few);
+    let Ok(Ok(outcome)) = within(|age| age >= GRACE, || runs.run(&case)) else { return failure };
+    let size = |delays: &[ListedDelay], time: sim::Time| Size {
+        faults: delays.len() as u32,
+        nodes: 0,
+        operations: 0,
+        virtual_ns: time.as_nanos(),
+    };
+    let (from, to) = (size(&all, failure.time), size(&few, outcome.violation().map_or(outcome.time, |it| it.time)));
+    let shrunk = Some(Shrunk { from, to, runs: count, events, minimal: !is_cut_short });
+    let stored = StoredCase { case, shrunk, ..(*failure.stored).clone() };
+    let small = Failure::of(runs.scenario, &stored, &outcome).filter(|_| repeats(&failure, &outcome));
+    small.map_or(failure, |small| small.confirmed(runs))
+}
+
+fn repeats(failure: &Failure, outcome: &Outcome) -> bool {
+    outcome.violation().is_some_and(|it| it.signature == failure.signature && it.identity == failure.identity)
+}
+
+fn with_delays(case: &Case, delays: &[ListedDelay]) -> Case {
+    let mut case = case.clone();
+    case.knobs.retain(|name, _| !name.starts_with(DELAY_PREFIX));
+    case.knobs.extend(delays.iter().map(|it| (it.name.clone(), it.value)));
+    case.knobs.insert(LISTED_DELAYS.to_owned(), 1);
+    case
+}
+
+/// Runs a list of delays. If the test fails, returns those that have taken place.
+type Trial<'a> = dyn FnMut(&[ListedDelay]) -> Option<Vec<ListedDelay>> + 'a;
+
+fn fewest(mut delays: Vec<ListedDelay>, fails: &mut Trial<'_>) -> Vec<ListedDelay> {
+    let last = delays.last().map_or(0, |delay| delay.period);
+    let spans = [0].into_iter().chain((0..usize::BITS).map(|bit| 1 << bit)).take_while(|span| *span <= last);
+    let starts = Vec::from_iter(spans.map(|span| delays.partition_point(|delay| delay.period + span <= last)));
+    if let Some(fewer) = starts.into_iter().filter(|start| *start > 0).find_map(|start| fails(&delays[start..])) {
+        delays = fewer;
+    }
+    loop {
+        delays = merged(without_needless(delays, fails), fails);
+        let count = delays.len();
+        // A shorter delay can make another one needless.
+        for position in 0..count {
+            shorten(&mut delays, position, fails);
+        }
+        delays = without_needless(delays, fails);
+        if delays.len() == count {
+            return delays;
+        }
+    }
+}
+
+fn without_needless(mut delays: Vec<ListedDelay>, fails: &mut Trial<'_>) -> Vec<ListedDelay> {
+    let mut chunk = delays.len();
+    while chunk > 0 {
+        let (before, mut start) = (delays.len(), 0);
+        while start < delays.len() {
+            let rest = [&delays[..start], &delays[delays.len().min(start + chunk)..]].concat();
+            match fails(&rest) {
+                Some(fewer) => delays = fewer,
+                None => start += chunk,
+            }
+        }
+        chunk = if chunk == 1 { usize::from(delays.len() < before) } else { chunk.div_ceil(2) }.min(delays.len());
+    }
+    delays
+}
+
+/// Four delays of 25 ms outlast a sleep of 100 ms, and so does one of their sum.
+fn merged(mut delays: Vec<ListedDelay>, fails: &mut Trial<'_>) -> Vec<ListedDelay> {
+    let mut position = 0;
+    while position < delays.len() {
+        let is_timed = |delay: &ListedDelay| delay.has_time && delay.value > 0;
+        let next = (position + 1..delays.len()).find(|next| is_timed(&delays[position]) && is_timed(&delays[*next]));
+        let mut joined = |[from, to]: [usize; 2]| {
+            let mut fewer = delays.clone();
+            fewer[to].value += fewer[from].value;
+            fewer.remove(from);
+            fails(&fewer)
+        };
+        match next.and_then(|next| joined([position, next]).or_else(|| joined([next, position]))) {
+            Some(fewer) => delays = fewer,
+            None => position += 1,
+        }
+    }
+    delays
+}
+
+/// Bisects the number of digits first, and then the time.
+fn shorten(delays: &mut [ListedDelay], position: usize, fails: &mut Trial<'_>) {
+    let ListedDelay { value: mut enough_ns @ 1.., has_time: true, .. } = delays[position] else { return };
+    let mut suffices = |time_ns: u64| {
+        delays[position].value = time_ns;
+        fails(delays).is_some()
+    };
+    let mut too_short_ns = SHORTEST_NS;
+    if let Some(time_ns) = [0, SHORTEST_NS].into_iter().find(|time_ns| *time_ns < enough_ns && suffices(*time_ns)) {
+        enough_ns = time_ns;
+    }
+    while enough_ns > too_short_ns + too_short_ns / PRECISION {
+        let middle_ns = (u128::from(enough_ns) * u128::from(too_short_ns)).isqrt() as u64;
+        *if suffices(middle_ns) { &mut enough_ns } else { &mut too_short_ns } = middle_ns;
+    }
+    delays[position].value = enough_ns;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_needed_delays_stay_and_get_short() {
+        let delay = |number: usize| ListedDelay {
+            name: number.to_string(),
+            value: 800_000_000,
+            has_time: true,
+            period: number / 10,
+        };
+        let mut runs = 0;
+        let few = fewest((0..1_000).map(delay).collect(), &mut |delays| {
+            runs += 1;
+            let has = |name: &str, time_ns| delays.iter().any(|it| it.name == name && it.value >= time_ns);
+            (has("975", 0) && has("993", 20_000_000)).then(|| delays.to_vec())
+        });
+        let [first, second] = &few[..] else { panic!("{few:?}") };
+        assert_eq!((first.name.as_str(), first.value, second.name.as_str()), ("975", 0, "993"));
+        assert!((20_000_000..=22_500_000).contains(&second.value), "{second:?}");
+        assert!(runs < 50, "{runs}");
+    }
+
+    #[test]
+    fn delays_that_add_up_become_one() {
+        let delay = |number: usize| ListedDelay { name: number.to_string(), value: 30_000, has_time: true, period: 0 };
+        let fails = |delays: &[ListedDelay]| delays.iter().map(|it| it.value).sum::<u64>() >= 100_000;
+        let few = fewest((0..9).map(delay).collect(), &mut |delays| fails(delays).then(|| delays.to_vec()));
+        assert!(matches!(few[..], [ListedDelay { value: 100_000..=112_500, .. }]), "{few:?}");
+    }
+}

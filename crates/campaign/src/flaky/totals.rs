@@ -1,0 +1,60 @@
+//! What the seeds of a campaign have shown of the tests.
+
+use sim::{Outcome, interned};
+
+use super::{CalmTests, TestId};
+use crate::pipeline::Warning;
+use crate::report::Report;
+
+/// The labels that count the passed tests and the delays of a run.
+const PASSED: &str = "sim.tests.passed";
+const DELAYS: &str = "sim.tests.delays";
+
+/// Adds the figures of a run to its outcome. The `recovered` tests have passed, although they fail without delays.
+pub fn count_tests(passed: usize, delays: usize, recovered: impl Iterator<Item = TestId>, outcome: &mut Outcome) {
+    outcome.reached.extend([(PASSED, passed as u64), (DELAYS, delays as u64)]);
+    outcome.reached.extend(recovered.map(|id| (interned(&recovery_of(id)), 1)));
+}
+
+fn recovery_of(id: TestId) -> String {
+    format!("{PASSED}.{:x}", id.number())
+}
+
+impl Report {
+    pub(crate) fn is_of_tests(&self) -> bool {
+        self.counts.contains_key(DELAYS)
+    }
+}
+
+impl CalmTests {
+    /// Such a test is not flaky. It may be broken, or need a feature that the simulated Linux lacks.
+    fn always_fails(&self, id: TestId, report: &Report) -> bool {
+        self.failures.contains_key(&id) && !report.counts.contains_key(recovery_of(id).as_str())
+    }
+
+    /// Removes the failures of the tests that have never passed.
+    pub(crate) fn set_apart(&self, report: &mut Report) {
+        let mut failures = std::mem::take(&mut report.failures);
+        failures.retain(|failed| !failed.failure.test().is_some_and(|id| self.always_fails(id, report)));
+        report.failures = failures;
+    }
+
+    /// No fault strikes such a scenario, so the usual health checks say nothing.
+    pub(crate) fn warnings(&self, report: &Report) -> Vec<Warning> {
+        let failing = self.failures.iter().filter(|(id, _)| self.always_fails(**id, report));
+        let has_none = report.seeds > 0 && report.total(PASSED) == 0 && report.failures.is_empty();
+        let failing = failing.map(|(_, sentence)| Warning::AlwaysFails(sentence.clone()));
+        failing.chain(has_none.then_some(Warning::NoTestPassed)).collect()
+    }
+
+    /// Returns the lines of the summary.
+    #[cfg(feature = "cli")]
+    pub(crate) fn notes(&self, report: &Report) -> Vec<String> {
+        let (tests, delays, seeds) = (report.median(PASSED), report.total(DELAYS), report.all_runs());
+        let tests = if tests == 1 { "1 test".to_owned() } else { format!("{tests} tests") };
+        let totals = format!("{seeds} have added {delays} delays, and {tests} passed in a typical one; {}", self.bound);
+        let flaky = report.unaccepted().filter(|failed| failed.failure.test().is_some());
+        let rates = flaky.map(|failed| format!("{} in {} of {seeds}", failed.failure.explanation, failed.hits));
+        [totals].into_iter().chain(rates).collect()
+    }
+}

@@ -1,0 +1,29 @@
+//! The report of a flaky test. Its judge has the delays and the output, so the events of the engine would add nothing.
+
+use sim::{Event, Record};
+
+use super::block::RunFacts;
+use super::{FailureReport, ReplayCommand};
+use crate::flaky::DELAY_NOTE;
+use crate::logs::plain;
+use crate::run::Failure;
+use crate::run::failure::Rerun;
+
+impl FailureReport {
+    /// Completes a brief report.
+    pub(super) fn of_test(mut self, failure: &Failure, rerun: &Rerun, replay: &ReplayCommand) -> FailureReport {
+        self.opening = rerun.errors.test_news.story.iter().map(|line| plain(line)).collect();
+        let shrunk = failure.stored.shrunk.clone();
+        let is_delay = |record: &&Record| matches!(&record.what, Event::Note { text } if text.starts_with(DELAY_NOTE));
+        let first = rerun.records.iter().flatten().find(is_delay).filter(|_| shrunk.is_some());
+        let option =
+            first.and_then(|it| replay.setting("--break", "SIM_BREAK").map(|name| format!("{name} {}", it.event)));
+        let debug = option.map(|option| ("debug:", format!("replay with {option} to stop before the first delay")));
+        self.block.facts = Some(RunFacts {
+            shrunk: shrunk.map(|shrunk| (shrunk, failure.shrink_time)),
+            clues: debug.into_iter().collect(),
+            ..RunFacts::default()
+        });
+        self
+    }
+}

@@ -1,0 +1,138 @@
+//! The command `test` of both programs, which finds the flaky tests of an unchanged project.
+
+use std::path::Path;
+use std::time::Duration;
+use std::{env, process};
+
+use campaign::cli::{Exit, shell_quoted};
+use campaign::internal::cli;
+use clap::{Arg, ArgAction, ArgMatches};
+use scenario_file::internal::{MAX_STALL, ScenarioFile, TestRunner};
+
+use crate::options::CargoOptions;
+use crate::project;
+
+/// The ids of the options.
+const MAX_STALL_OPTION: &str = "max-stall";
+const RARE_OPTION: &str = "rare";
+
+/// The variable with the script that runs the test programs of a project. Each node starts this program again, and must not build them.
+const SCRIPT: &str = "SIM_TEST_PROGRAMS";
+
+/// The options of `fuzz` that concern faults. `test` has no use for them.
+const OF_FAULTS: [&str; 7] = ["sweep", "no_sweep", "guided", "without", "unbounded", "allow", "properties"];
+
+/// The delays of fresh seeds.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub struct DelayOptions {
+    pub max_stall: Option<Duration>,
+    pub has_rare: bool,
+}
+
+impl DelayOptions {
+    /// Adds them to a command. Another one than `test` needs them only to repeat a seed.
+    pub fn add_to(command: clap::Command) -> clap::Command {
+        let is_test = command.get_name() == "test";
+        let option = |name| Arg::new(name).long(name).hide(!is_test).help_heading("Delays");
+        let max_stall = option(MAX_STALL_OPTION).value_name("DURATION").value_parser(cli::duration);
+        let command = command
+            .arg(max_stall.help(format!("Limit for the sum of the delays in one test [default: {MAX_STALL:?}]")))
+            .arg(
+                option(RARE_OPTION)
+                    .action(ArgAction::SetTrue)
+                    .help("Also do what Linux hardly ever does: split writes, and wake threads spuriously"),
+            );
+        command.mut_args(|it| match it.get_id().as_str() {
+            id if is_test && OF_FAULTS.contains(&id) => it.hide(true),
+            // Clap would give a list of operands some of the words behind `--`.
+            "scenarios" if is_test => it.action(ArgAction::Set).num_args(1),
+            _ => it,
+        })
+    }
+
+    /// Reads them from the matches of a command, which may lack them.
+    pub fn of(matches: &ArgMatches) -> DelayOptions {
+        DelayOptions {
+            max_stall: matches.try_get_one(MAX_STALL_OPTION).ok().flatten().copied(),
+            has_rare: matches!(matches.try_get_one(RARE_OPTION), Ok(Some(true))),
+        }
+    }
+
+    /// Returns them for a printed command, each after a space.
+    fn words(self) -> String {
+        let stall =
+            self.max_stall.map(|time| format!(" --{MAX_STALL_OPTION} {}us", time.as_micros()).replace("000us", "ms"));
+        stall.unwrap_or_default() + &if self.has_rare { format!(" --{RARE_OPTION}") } else { String::new() }
+    }
+}
+
+/// The tests that a command line is about.
+pub struct Tests<'a> {
+    /// The command that runs them.
+    pub command: &'a str,
+    pub delays: DelayOptions,
+    pub file: Option<ScenarioFile>,
+}
+
+impl Tests<'_> {
+    /// Carries out a command. `program` and `operands` begin each printed one.
+    pub fn run(self, command: cli::Command, program: &str, operands: &str) -> Result<Exit, String> {
+        if matches!(command, cli::Command::Campaign(_)) {
+            return Err("`campaign` cannot ship a project's tests; run `test --shard` in each job".into());
+        }
+        let DelayOptions { max_stall, has_rare } = self.delays;
+        let scenario = TestRunner::new(self.command, max_stall.unwrap_or(MAX_STALL), has_rare)?.build(self.file)?;
+        Ok(command.run_with_operands(program, &format!("{operands}{}", self.delays.words()), &[scenario]))
+    }
+}
+
+/// Carries out a command for the test programs of a Rust project. `filter` has their arguments, as a shell takes them.
+#[expect(clippy::disallowed_methods, reason = "the variable selects the scenario")]
+pub fn run_in_project(
+    command: cli::Command,
+    filter: &str,
+    delays: DelayOptions,
+    cargo: &CargoOptions,
+) -> Result<Exit, String> {
+    let Ok(script) = env::var(SCRIPT) else {
+        let mut again = process::Command::new(env::current_exe().map_err(|error| error.to_string())?);
+        return Err(replace_by(again.args(env::args_os().skip(1)).env(SCRIPT, script(filter, cargo)?)));
+    };
+    let tests = Tests { command: &shell_line(&["sh", "-c", &script]), delays, file: None };
+    tests.run(command, &cargo.program(), &format!("--filter={}", shell_line(&[filter])))
+}
+
+/// Builds the tests, and returns a script that runs each program as cargo does.
+#[expect(clippy::disallowed_methods, reason = "the script sets only the variables that cargo adds")]
+fn script(filter: &str, cargo: &CargoOptions) -> Result<String, String> {
+    let mut script = "failed=0\n".to_owned();
+    for (program, mut variables) in project::test_programs(cargo)? {
+        let folder = variables.get("CARGO_MANIFEST_DIR").cloned().unwrap_or_else(|| ".".into());
+        variables.retain(|name, value| env::var(name).ok().as_ref() != Some(value));
+        let words =
+            variables.iter().map(|(name, value)| format!("{name}={value}")).chain([program.display().to_string()]);
+        script += &format!(
+            "(cd {} && exec env {} {filter}) || failed=1\n",
+            shell_line(&[folder]),
+            shell_line(&Vec::from_iter(words))
+        );
+    }
+    Ok(script + "exit $failed")
+}
+
+/// Replaces this process. Returns only the reason why it cannot.
+#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+pub fn replace_by(command: &mut process::Command) -> String {
+    format!("cannot start again: {}", std::os::unix::process::CommandExt::exec(command))
+}
+
+#[cfg(not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]
+pub fn replace_by(_: &mut process::Command) -> String {
+    format!("only Linux on x86-64 with glibc can run executables; {}", scenario_file::internal::OTHER_MACHINES)
+}
+
+/// Joins words for a shell.
+pub fn shell_line(words: &[impl AsRef<str>]) -> String {
+    let quoted = |word: &str| if word.is_empty() { "''".to_owned() } else { shell_quoted(Path::new(word)) };
+    Vec::from_iter(words.iter().map(|word| quoted(word.as_ref()))).join(" ")
+}

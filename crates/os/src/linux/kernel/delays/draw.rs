@@ -1,0 +1,95 @@
+//! Draws the delays of one plan.
+//!
+//! Nobody knows in advance how many places a test passes. So the chance of a place falls with each visit: a loop gets a few delays,
+//! and so does a line that runs once.
+
+use crate::delay::{Delay, DelayKind, DelayPlace};
+use crate::linux::kernel::base::{MILLISECOND_NS, Random};
+
+/// The longest delay of a plan is its budget, halved so many times: from 800 ms down to 0.1 ms by default.
+const HALVINGS: [u32; 7] = [0, 1, 2, 4, 6, 9, 13];
+
+/// The first visit of a place gets a delay in one of so many cases.
+const ODDS_OF_CALLS: [u64; 7] = [2, 4, 8, 16, 32, 64, 128];
+const ODDS_OF_SITES: [u64; 5] = [8, 32, 128, 512, 2_048];
+
+/// Linux often switches to the thread that was just woken. Each plan does so in this many of eight cases.
+const WAKEUP_PREEMPTIONS: [u64; 4] = [0, 1, 4, 7];
+const WAKEUP_VISITS_MAX: u32 = 64;
+
+/// A trap at a site costs as much as ten system calls, so only one of this many plans has sites.
+const PLANS_PER_SITES: u64 = 4;
+
+/// A busy `ksoftirqd` delivers a packet after a few time slices.
+const DELIVERY_MAX_NS: u64 = 20 * MILLISECOND_NS;
+
+/// The times of a system call on a slow machine, and the share of the plans that have one.
+const SLOW_CALLS_NS: [u64; 3] = [10_000, 50_000, 250_000];
+const PLANS_PER_SLOW: u64 = 8;
+
+pub(super) struct Draw {
+    seed: u64,
+    has_rare: bool,
+    budget_ns: u64,
+    /// A position in [`HALVINGS`].
+    longest: usize,
+    odds_of_calls: u64,
+    odds_of_sites: Option<u64>,
+    wakeup_preemptions: u64,
+}
+
+impl Draw {
+    pub(super) fn new(seed: u64, budget_ns: u64, has_rare: bool) -> Draw {
+        let mut random = Random(seed);
+        Draw {
+            seed: random.draw(),
+            has_rare,
+            budget_ns,
+            longest: random.below(HALVINGS.len()),
+            odds_of_calls: pick(ODDS_OF_CALLS, &mut random),
+            odds_of_sites: random.draw().is_multiple_of(PLANS_PER_SITES).then(|| pick(ODDS_OF_SITES, &mut random)),
+            wakeup_preemptions: pick(WAKEUP_PREEMPTIONS, &mut random),
+        }
+    }
+
+    pub(super) fn has_sites(&self) -> bool {
+        self.odds_of_sites.is_some()
+    }
+
+    /// Returns a delay that holds for the whole plan.
+    pub(super) fn lasting(&self, kind: DelayKind) -> Option<Delay> {
+        let mut random = Random(Random(self.seed ^ kind as u64).draw());
+        // JavaScript and `jq` round larger numbers.
+        let seed = random.draw() >> 16;
+        let value = match kind {
+            DelayKind::Slow => random.draw().is_multiple_of(PLANS_PER_SLOW).then(|| pick(SLOW_CALLS_NS, &mut random)),
+            _ => (!kind.is_rare() || (self.has_rare && random.below(2) == 0)).then_some(seed),
+        };
+        Some(Delay { kind, key: 0, value: value? })
+    }
+
+    /// Decides at a place that the running thread has visited so often before.
+    pub(super) fn at(&self, key: u32, place: DelayPlace, visits: u32) -> Option<Delay> {
+        let mut random = Random(Random(self.seed ^ u64::from(key) << 8).draw());
+        let odds = if let DelayPlace::Site(_) = place { self.odds_of_sites? } else { self.odds_of_calls };
+        if !random.draw().is_multiple_of(odds * u64::from(visits + 1)) {
+            let may_preempt = matches!(place, DelayPlace::AfterWaking(_)) && visits < WAKEUP_VISITS_MAX;
+            let preempts = may_preempt && random.draw() % 8 < self.wakeup_preemptions;
+            return preempts.then_some(Delay { kind: DelayKind::Wait, key, value: 0 });
+        }
+        let shorter = self.longest + random.below(HALVINGS.len() - self.longest);
+        let most_ns = self.budget_ns >> HALVINGS[if random.below(2) == 0 { self.longest } else { shorter }];
+        let time_ns = most_ns - random.draw() % (most_ns / 2 + 1);
+        let (kind, value) = match (place, random.below(8)) {
+            (DelayPlace::Packet(_), _) => (DelayKind::Delivery, time_ns.min(DELIVERY_MAX_NS)),
+            (_, 0) => (DelayKind::Throttle, time_ns),
+            (_, 1..4) => (DelayKind::Wait, 0),
+            _ => (DelayKind::Wait, time_ns),
+        };
+        Some(Delay { kind, key, value })
+    }
+}
+
+fn pick<const N: usize>(values: [u64; N], random: &mut Random) -> u64 {
+    values[random.below(N)]
+}

@@ -1,0 +1,201 @@
+//! Makes the run without delays, and gives each other run the verdict on its tests.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use campaign::Scenario;
+use campaign::internal::{
+    CalmTests, EndsAtResult, ErrorLog, ForReport, JudgedRun, Reruns, TEST_FAILED, TEST_HUNG, TestId, TestNews,
+    count_tests, judged_by, mistake_of, with_progress,
+};
+use programs::internal::host::delays::short_time;
+use sim::{Case, CaseError, Class, End, Expansion, Hex, Outcome, RunOptions, Time, Violation};
+
+use super::explanation::{self, Explanation, quoted};
+use super::record::{Ending, Record};
+use super::schedule::Schedule;
+use super::supervisor::Pass;
+use crate::model::test_runner::TestRunner;
+
+/// A test that has failed or hung, or the command itself.
+#[derive(Clone)]
+pub(super) struct Finding {
+    id: TestId,
+    /// Such as "test `adds`".
+    pub(super) subject: String,
+    name: String,
+    /// None if it has failed by itself.
+    pub(super) ending: Option<Ending>,
+    time: Time,
+    pub(super) period: usize,
+    /// The position of the line at which its report begins.
+    pub(super) line: Option<usize>,
+}
+
+struct Judge {
+    runner: Arc<TestRunner>,
+    calm: Arc<Record>,
+    calm_tests: Arc<CalmTests>,
+}
+
+/// # Errors
+/// Returns a message if the run without delays has no test.
+pub(crate) fn with_judge(scenario: Scenario, runner: Arc<TestRunner>) -> Result<Scenario, String> {
+    let case = scenario.spec().expand(Hex(1), &Expansion::default());
+    let first = Pass::new(Schedule::of(&case, None));
+    // Each later run replaces it by its own.
+    let scenario = scenario.with_constant(Arc::clone(&first));
+    let progress =
+        || format!("{}: running without delays; {} tests so far", case.scenario, first.record().periods.len());
+    let outcome = with_progress(progress, || scenario.run(&case, &mut RunOptions::default()));
+    let (outcome, calm) = (outcome.expect("a seed fits its scenario"), Arc::new(std::mem::take(&mut *first.record())));
+    if let Some(reason) = refusal(&calm, &outcome) {
+        let output = String::from_iter(quoted(&calm.lines, true).iter().map(|line| format!("\n{line}")));
+        return Err(reason + &output);
+    }
+
+    let command = TestId::of_command(&runner.text);
+    let failures = findings(&calm, &calm, command, outcome.time);
+    let rare = if runner.has_rare { ", and writes can be split" } else { "" };
+    let stall = short_time(runner.max_stall.as_nanos() as u64);
+    let calm_tests = Arc::new(CalmTests {
+        tests: calm.ended.iter().copied().chain([command]).chain(failures.iter().map(|it| it.id)).collect(),
+        names_all: calm.names_passes && !matches!(calm.ending, Some(Ending::Hung(_))),
+        failures: failures.iter().map(|it| (it.id, explanation::of_calm_failure(it, &calm))).collect(),
+        bound: format!("the delays of a test add up to at most {stall} (--max-stall){rare}"),
+    });
+    let (scenario, judge) = (scenario.with_constant(Arc::clone(&calm_tests)), Judge { runner, calm, calm_tests });
+    Ok(judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run)))
+}
+
+/// Says why no seed could test anything.
+fn refusal(calm: &Record, outcome: &Outcome) -> Option<String> {
+    if let Some(violation) = outcome.violation() {
+        let reason = mistake_of(violation).unwrap_or(&violation.explanation);
+        return Some(format!("the command has not ended, even without delays: {reason}"));
+    }
+    match &calm.ending {
+        _ if calm.passed > 0 || !calm.failed.is_empty() => None,
+        _ if calm.has_said_no_tests => Some("the command runs no test".into()),
+        Some(Ending::Succeeded) if !calm.ended.is_empty() => Some("the command skips all its tests".into()),
+        _ if calm.is_concurrent => None,
+        Some(Ending::Failed(reason)) => Some(format!("the command runs no test: it {reason}")),
+        _ => calm.lines.is_empty().then(|| "the command runs no test: it prints nothing, and starts no thread".into()),
+    }
+}
+
+/// Only the exit code proves that a line such as `not ok` is a failure. A runner may retry the test, or expect the failure.
+fn findings(record: &Record, calm: &Record, command: TestId, end: Time) -> Vec<Finding> {
+    let test = |name: &str, time, period, line| Finding {
+        id: TestId::of_name(name),
+        subject: format!("test `{name}`"),
+        name: name.to_owned(),
+        ending: None,
+        time,
+        period,
+        line,
+    };
+    let named = record.failed.iter().map(|it| test(&it.name, it.time, it.period, Some(it.line)));
+    let unended = || calm.periods.iter().flatten().find(|name| !record.ended.contains(&TestId::of_name(name)));
+    let last = || {
+        let of_test =
+            test(record.running.as_ref().or_else(unended).map_or("", String::as_str), end, record.periods.len(), None);
+        let of_command =
+            Finding { id: command, subject: "the command".into(), name: "the command".into(), ..of_test.clone() };
+        Finding { ending: record.ending.clone(), ..if of_test.name.is_empty() { of_command } else { of_test } }
+    };
+    match record.ending {
+        None | Some(Ending::Succeeded) => Vec::new(),
+        Some(Ending::Hung(_)) => named.chain([last()]).collect(),
+        Some(Ending::Failed(_)) if record.failed.is_empty() => vec![last()],
+        Some(Ending::Failed(_) | Ending::Early) => named.collect(),
+    }
+}
+
+impl Finding {
+    /// Whether another run has the same failure, or any that its runner does not name.
+    pub(super) fn is_in(&self, other: &Record) -> bool {
+        let is_unnamed = self.ending.is_some() && matches!(other.ending, Some(Ending::Failed(_) | Ending::Hung(_)));
+        is_unnamed || other.failed.iter().any(|test| test.name == self.name)
+    }
+
+    pub(super) fn has_hung(&self) -> bool {
+        matches!(self.ending, Some(Ending::Hung(_)))
+    }
+
+    /// The explanation omits the reason, so that all failures of one test are one finding.
+    fn violation(&self, outcome: &Outcome) -> Violation {
+        let (class, signature, verb) = match self.has_hung() {
+            true => (Class::Liveness, TEST_HUNG, "hung"),
+            false => (Class::Safety, TEST_FAILED, "failed"),
+        };
+        Violation {
+            class,
+            signature: signature.into(),
+            identity: self.id.identity(&self.name),
+            node: None,
+            time: self.time,
+            event: outcome.events,
+            explanation: format!("{} {verb}", self.subject),
+            witnesses: Vec::new(),
+        }
+    }
+}
+
+impl Judge {
+    fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
+        let mut schedule = Schedule::of(case, Some(Arc::clone(&self.calm)));
+        schedule.ends_at_failure = reruns.constant::<EndsAtResult>().is_some();
+        let pass = Pass::new(schedule);
+        let mut outcome = run(&|context| context.insert(Arc::clone(&pass)))?;
+        let (schedule, record) = (&pass.schedule, &*pass.record());
+        // A server has failed, or the run was cut short.
+        if outcome.violation().is_some() || record.ending.is_none() {
+            return Ok(outcome);
+        }
+
+        let command = TestId::of_command(&self.runner.text);
+        let mut all = findings(record, &self.calm, command, outcome.time);
+        self.count(record, &all, command, &mut outcome);
+        all.retain(|it| schedule.test.is_none_or(|test| test == it.id));
+        // The seed is known by a test that needs its delays, if it has one.
+        let needs_delays = |it: &Finding| !self.calm_tests.failures.contains_key(&it.id);
+        let Some(first) = (!all.is_empty()).then(|| all.remove(all.iter().position(needs_delays).unwrap_or(0))) else {
+            if self.calm_tests.lacks_test_of(case) {
+                outcome.end = End::Undecided("the command does not run the test of this case".into());
+            }
+            return Ok(outcome);
+        };
+        first.id.fail(first.violation(&outcome), &mut outcome);
+
+        let delays = Vec::from_iter(record.delays.iter().filter(|(period, _)| *period <= first.period).copied());
+        let story = reruns.constant::<ForReport>().map(|_| {
+            let again = |question| {
+                let pass = Pass::new(schedule.asking(question));
+                reruns.run(&case.clone().with_learned(&outcome), &|context| context.insert(Arc::clone(&pass))).ok()?;
+                Some(std::mem::take(&mut *pass.record()))
+            };
+            let (calm, folder) = (&*self.calm, self.runner.folder.as_str());
+            Explanation { finding: &first, record, calm, folder, again: &again }.story(&delays)
+        });
+        if let Some(errors) = reruns.constant::<ErrorLog>() {
+            errors.lock().test_news = TestNews {
+                has_failed: true,
+                further: all.iter().map(|it| (it.id, it.violation(&outcome))).collect(),
+                delays: delays.iter().map(|(period, delayed)| schedule.list(*period, delayed.delay)).collect(),
+                story: story.unwrap_or_default(),
+            };
+        }
+        Ok(outcome)
+    }
+
+    fn count(&self, record: &Record, findings: &[Finding], command: TestId, outcome: &mut Outcome) {
+        let (failed, has_succeeded) =
+            (BTreeSet::from_iter(findings.iter().map(|it| it.id)), record.ending == Some(Ending::Succeeded));
+        // A runner that names only its failures has passed all others, if it has come to its end.
+        let is_complete = !record.names_passes && findings.iter().all(|it| it.ending.is_none());
+        let has_ended = |id: &TestId| has_succeeded || record.ended.contains(id) || (is_complete && *id != command);
+        let recovered = self.calm_tests.failures.keys().copied().filter(|id| has_ended(id) && !failed.contains(id));
+        count_tests(record.passed.max(has_succeeded.into()), record.delays.len(), recovered, outcome);
+    }
+}

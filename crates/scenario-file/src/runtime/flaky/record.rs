@@ -1,0 +1,79 @@
+//! What a run of the command has done.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use campaign::internal::TestId;
+use os::delay::{Delayed, ThreadStack};
+use sim::Time;
+
+/// Of all further lines, only the last one is kept.
+const LINES_MAX: usize = 100_000;
+
+#[derive(Default)]
+pub(super) struct Record {
+    /// For each period that has ended, the name of the test that has ended it.
+    pub(super) periods: Vec<Option<String>>,
+    /// The longest period.
+    pub(super) longest: Duration,
+    /// The number of tests that have passed.
+    pub(super) passed: usize,
+    /// The named tests that have ended.
+    pub(super) ended: BTreeSet<TestId>,
+    pub(super) names_passes: bool,
+    pub(super) failed: Vec<FailedTest>,
+    /// The test that the runner has announced, until it ends.
+    pub(super) running: Option<String>,
+    /// Each with its period.
+    pub(super) delays: Vec<(usize, Delayed)>,
+    /// The features of Linux and the hosts that the program has missed, each with its period.
+    pub(super) absent: Vec<(usize, String)>,
+    pub(super) lines: Vec<String>,
+    /// The positions of the lines that begin or end a test.
+    pub(super) signs: Vec<usize>,
+    pub(super) has_said_no_tests: bool,
+    /// Whether the runner has told of its start.
+    pub(super) has_told_start: bool,
+    /// Whether the start has ended before the command did.
+    pub(super) has_left_start: bool,
+    /// Whether it has opened a port, or has started a thread or a process.
+    pub(super) is_concurrent: bool,
+    /// The threads at a hang, or at the delay that a report has asked for, and the position of the next line.
+    pub(super) stacks: Option<(Vec<ThreadStack>, usize)>,
+    pub(super) ending: Option<Ending>,
+}
+
+#[derive(Clone)]
+pub(super) struct FailedTest {
+    pub(super) name: String,
+    pub(super) time: Time,
+    pub(super) period: usize,
+    /// The position of the line at which its report begins.
+    pub(super) line: usize,
+}
+
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum Ending {
+    Succeeded,
+    /// With a sentence that lacks its subject.
+    Failed(String),
+    /// No test has ended within this time.
+    Hung(Duration),
+    /// The rest could not change the verdict on the test of the case.
+    Early,
+}
+
+impl Record {
+    pub(super) fn print(&mut self, line: String) {
+        if self.lines.len() == LINES_MAX {
+            self.lines.pop();
+        }
+        self.lines.push(line);
+    }
+
+    /// Returns the lines that follow the one at a position, up to the next test.
+    pub(super) fn lines_after(&self, position: usize) -> &[String] {
+        let next = self.signs.iter().copied().find(|sign| *sign > position).unwrap_or(self.lines.len());
+        &self.lines[(position + 1).min(next)..next]
+    }
+}

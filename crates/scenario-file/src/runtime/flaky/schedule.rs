@@ -1,0 +1,111 @@
+//! The delays of each period: those that a seed draws, or those that a case lists as `sim.learned.delay.PERIOD.KIND.KEY`.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use campaign::internal::{DELAY_PREFIX, ListedDelay, TestId};
+use os::delay::{Delay, DelayKind, DelayPlan, DelaySource, Moment};
+use sim::internal::knobs::{LISTED_DELAYS, MAX_STALL_NS, RARE_DELAYS};
+use sim::{Case, content_hash, mix};
+
+use super::record::Record;
+
+/// If the runner does not tell of its start, one of this many seeds has delays from its boot on. Those cannot share a snapshot.
+const SEEDS_PER_COLD_START: u64 = 8;
+
+/// What a further run of a failure finds out for its report.
+#[derive(Clone, Copy)]
+pub(super) enum Question {
+    /// Where are the threads at this moment of this period?
+    Threads(usize, Moment),
+    /// Does the test also fail with the random bytes that this number selects?
+    OtherBytes(u64),
+}
+
+#[derive(Clone)]
+pub(super) struct Schedule {
+    /// The run without delays, unless this is that run.
+    pub(super) calm: Option<Arc<Record>>,
+    pub(super) test: Option<TestId>,
+    pub(super) boot_seed: u64,
+    /// Whether the run ends once that test has failed.
+    pub(super) ends_at_failure: bool,
+    question: Option<Question>,
+    seed: u64,
+    max_stall_ns: u64,
+    has_rare: bool,
+    /// The value of [`LISTED_DELAYS`].
+    listing: u64,
+    /// By the ids of their periods.
+    listed: BTreeMap<u64, Vec<Delay>>,
+}
+
+impl Schedule {
+    pub(super) fn of(case: &Case, calm: Option<Arc<Record>>) -> Schedule {
+        let knob = |name| case.knobs.get(name).copied().unwrap_or(0);
+        let mut listed = BTreeMap::<u64, Vec<Delay>>::new();
+        for (period, delay) in case.knobs.iter().filter_map(|(name, value)| read(name, *value)) {
+            listed.entry(period).or_default().push(delay);
+        }
+        Schedule {
+            listing: if calm.is_some() { knob(LISTED_DELAYS) } else { 1 },
+            calm,
+            test: TestId::of_case(case),
+            boot_seed: case.boot_seed().unwrap_or(case.seed).0,
+            ends_at_failure: false,
+            question: None,
+            seed: case.seed.0,
+            max_stall_ns: knob(MAX_STALL_NS),
+            has_rare: knob(RARE_DELAYS) == 1,
+            listed,
+        }
+    }
+
+    pub(super) fn asking(&self, question: Question) -> Schedule {
+        Schedule { question: Some(question), ..self.clone() }
+    }
+
+    /// Whether the first period begins with the boot.
+    pub(super) fn starts_cold(&self) -> bool {
+        let is_chosen = content_hash(&self.seed).is_multiple_of(SEEDS_PER_COLD_START);
+        self.calm.as_ref().is_some_and(|calm| !calm.has_left_start || (!calm.has_told_start && is_chosen))
+    }
+
+    pub(super) fn plan(&self, period: usize) -> DelayPlan {
+        let id = self.id_of(period);
+        let is_varied = || self.listed.contains_key(&id) || self.test.is_some_and(|test| test.number() == id);
+        let source = if self.listing == 0 || (self.listing > 1 && is_varied()) {
+            let seed = mix(mix(self.seed, self.listing), id);
+            DelaySource::Random { seed, budget_ns: self.max_stall_ns, has_rare: self.has_rare }
+        } else {
+            DelaySource::Listed(self.listed.get(&id).cloned().unwrap_or_default())
+        };
+        let (shown, salt) = match self.question {
+            Some(Question::Threads(own, moment)) if own == period => (Some(moment), 0),
+            Some(Question::OtherBytes(salt)) => (None, salt),
+            _ => (None, 0),
+        };
+        DelayPlan { calm_seed: content_hash(&(period, salt)), site_seed: self.boot_seed, source, shown }
+    }
+
+    /// Returns the knob with which a case repeats a delay.
+    pub(super) fn list(&self, period: usize, Delay { kind, key, value }: Delay) -> ListedDelay {
+        let (_, word) = DelayKind::NAMES.into_iter().find(|(own, _)| *own == kind).expect("each kind has a name");
+        let name = format!("{DELAY_PREFIX}{:x}.{word}.{key:x}", self.id_of(period));
+        ListedDelay { name, value, has_time: kind.has_time(), period }
+    }
+
+    fn id_of(&self, period: usize) -> u64 {
+        let name = self.calm.as_ref().and_then(|calm| calm.periods.get(period)?.as_ref());
+        name.map_or(period as u64, |name| TestId::of_name(name).number())
+    }
+}
+
+/// Returns the id of the period, and the delay. A time in an edited case must not overflow the clock.
+fn read(name: &str, value: u64) -> Option<(u64, Delay)> {
+    const TIME_MAX_NS: u64 = 3_600_000_000_000;
+    let [period, word, key] = Vec::from_iter(name.strip_prefix(DELAY_PREFIX)?.split('.'))[..] else { return None };
+    let (kind, _) = DelayKind::NAMES.into_iter().find(|(_, own)| *own == word)?;
+    let value = if kind.has_time() { value.min(TIME_MAX_NS) } else { value };
+    Some((u64::from_str_radix(period, 16).ok()?, Delay { kind, key: u32::from_str_radix(key, 16).ok()?, value }))
+}
