@@ -15,6 +15,7 @@ mod dates;
 mod dependencies;
 mod dns;
 mod endless;
+mod flaky;
 mod folder;
 mod gaps;
 mod groups;

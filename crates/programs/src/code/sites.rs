@@ -21,8 +21,11 @@ pub(crate) fn detours(known: &AnalysedBinary, heads: impl Iterator<Item = (u32, 
     detours
 }
 
-pub(crate) fn switches(known: &AnalysedBinary, seed: u64, detours: &[Detour]) -> SiteList {
-    let all = known.binary.switches();
+/// Only the delays of tests use these sites without a chance of preemption. They leave out the C library, whose locks spin while a
+/// thread stands between two of their atomic instructions. Each such loop would repeat the run.
+pub(crate) fn switches(known: &AnalysedBinary, wanted: &Breakpoints, detours: &[Detour]) -> SiteList {
+    let is_left_out = wanted.preemption_ppm == 0 && known.name.ends_with("/libc.so.6");
+    let (all, seed) = (if is_left_out { &[] } else { known.binary.switches() }, wanted.seed);
     let highest = u64::MAX / (all.len() / ARMED_SITES + 1).min(SHARE_MAX) as u64;
     let is_armed = |offset: u32| (u64::from(offset) ^ seed).wrapping_mul(0x9e37_79b9_7f4a_7c15) <= highest;
     list(all, |offset| is_armed(offset) && !is_moved(offset, detours))

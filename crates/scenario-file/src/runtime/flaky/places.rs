@@ -8,11 +8,11 @@ use programs::internal::code::backtrace::{self, Frame};
 use super::record::Record;
 
 /// The innermost frames that are shown. The innermost ones of the project follow.
-const INNERMOST: usize = 3;
+const INNERMOST: usize = 4;
 const OF_PROJECT: usize = 2;
 
-/// Parts of the paths of the runtimes of Rust, Go, C and Node.js, and of the threads and the test runners of Python.
-const OF_RUNTIME: [&str; 14] = [
+/// Parts of the paths of the runtimes of Rust, C and Node.js, and of the threads and the test runners of Python.
+const OF_RUNTIME: [&str; 12] = [
     "/deps/uv/",
     "/deps/v8/",
     "/unittest/",
@@ -20,8 +20,6 @@ const OF_RUNTIME: [&str; 14] = [
     "/pluggy/",
     "/rustc/",
     "/rustlib/",
-    "/src/runtime/",
-    "/src/testing/",
     "/sysdeps/",
     "./nptl/",
     "/usr/include/",
@@ -30,8 +28,7 @@ const OF_RUNTIME: [&str; 14] = [
 ];
 
 /// The beginnings of their functions, for a program without lines.
-const RUNTIME_FUNCTIONS: [&str; 9] =
-    ["std::", "core::", "alloc::", "test::", "<std::", "<core::", "<alloc::", "_", "runtime."];
+const RUNTIME_FUNCTIONS: [&str; 8] = ["std::", "core::", "alloc::", "test::", "<std::", "<core::", "<alloc::", "_"];
 
 /// Parts of the paths of installed packages.
 const OF_PACKAGES: [&str; 4] = ["-packages/", "/node_modules/", "/vendor/", "/.cargo/"];
@@ -103,6 +100,8 @@ fn abridged(mut frames: Vec<Frame>, folder: &str) -> (Vec<String>, Option<String
 
 fn is_of_runtime(Frame { function, line }: &Frame) -> bool {
     match (line, function) {
+        // The path of Go's runtime is also that of tokio's.
+        (_, Some(name)) if name.starts_with("runtime.") || name.starts_with("testing.") => true,
         (Some((file, _)), _) => OF_RUNTIME.iter().any(|part| file.contains(part)),
         // A name without a path is one of the C library.
         (None, Some(name)) => {

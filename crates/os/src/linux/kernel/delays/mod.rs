@@ -163,14 +163,14 @@ impl Kernel {
     pub fn delay_at(&mut self, place: DelayPlace) -> (Turn, bool) {
         let (thread, next) = (self.process.threads.running(), self.next_in_line());
         let delay = self.delays.as_mut().and_then(|delays| delays.decide(thread, place));
-        let Some(delay) = delay.filter(|it| it.value > 0 || (it.kind == DelayKind::Wait && next.is_some())) else {
+        let Some(delay) = delay.filter(|it| it.value > 0 || next.is_some()) else {
             return (Turn::Continues, false);
         };
         let is_shown = self.tell_of_delay(delay, place, next);
         let shows_now = self.delays.as_ref().is_some_and(|it| it.shown == Some(Moment::Beginning(delay.key)));
         let turn = match (delay.kind, next) {
             _ if shows_now => Turn::Continues,
-            (DelayKind::Wait, Some(next)) if delay.value == 0 => self.yield_to(Successor::Thread(next)),
+            (_, Some(next)) if delay.value == 0 => self.yield_to(Successor::Thread(next)),
             (DelayKind::Wait, _) => self.yield_to(Successor::Time(delay.value)),
             _ => {
                 let time = &mut self.machine.base.time;

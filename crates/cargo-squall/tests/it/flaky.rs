@@ -1,0 +1,159 @@
+//! `squall test` finds, shrinks and explains the flaky tests of an unchanged program. `.ci/slow suites` has a real pytest.
+
+use std::fs;
+use std::process::Command;
+
+use effort::effort;
+
+use crate::folder::{Ended, Folder};
+
+const TEST: &str = "squall test --base 1 --jobs 1";
+
+fn project() -> Folder {
+    let folder =
+        Folder::with("nodes.db = { command = ['./service', 'serve', 'counter', 'sound'], ready = 'listening' }");
+    folder.compile("flaky", &["-g", "-pthread"]);
+    folder
+}
+
+/// Returns the place of the guest's line with this comment.
+fn line(comment: &str) -> String {
+    let number = include_str!("guests/flaky.c").lines().position(|line| line.ends_with(comment)).unwrap() + 1;
+    format!("flaky.c:{number}")
+}
+
+fn cases(folder: &Folder) -> usize {
+    folder.run("ls sim-seeds/tests").text.lines().filter(|name| name.ends_with(".json")).count()
+}
+
+#[test]
+fn each_flaky_test_gets_a_case_that_replays_until_it_is_fixed() {
+    let (folder, command) = (project(), "-- ./flaky waits_a_second counts_too_late waits_briefly needs_bpf");
+    let found = folder.run(&format!("{TEST} --seeds 100 {command}"));
+    found.shows(1, "test `counts_too_late` failed in ").shows(1, "test `waits_briefly` failed in ");
+    found.shows(1, &format!("had woken or started a thread, at {}", env!("CARGO_MANIFEST_DIR")));
+    found.shows(1, &line("// The line of the race.")).shows(1, "| # it got 0").shows(1, "-> 1 delays");
+    found.shows(1, "always_fails in tests: test `needs_bpf` fails in every seed").shows(1, "has tried: bpf");
+    assert_eq!((cases(&folder), found.text.matches("sim: FAILED").count()), (2, 2), "{}", found.text);
+    for replay in found.text.lines().filter_map(|line| line.strip_prefix("  replay: ")) {
+        let replayed = folder.run(&format!("export OTHER=shell; {replay}"));
+        found.shows(1, replayed.shows(1, "then test `").after("sim: FAILED"));
+        folder.run(&format!("{} --no-open", replay.replace(" replay ", " view "))).shows(0, ".html");
+    }
+
+    let stored = folder.run(&format!("{TEST} --seeds 20 {command}"));
+    assert_eq!((cases(&folder), stored.shows(1, "should pass").text.matches("sim: FAILED").count()), (2, 2));
+    folder.run(&format!("{TEST} --seeds 1 -- ./flaky waits_a_second")).shows(0, "the command does not run its test");
+    folder.compile("flaky", &["-g", "-pthread", "-DFIXED"]);
+    folder.run(&format!("{TEST} --seeds 20 --time 2s {command}")).shows(0, "this case now passes");
+}
+
+#[test]
+fn no_stall_exceeds_the_limit() {
+    let (folder, seeds) = (project(), effort(300, 5_000));
+    let run = |options: &str| folder.run(&format!("{TEST} --seeds {seeds} {options} -- ./flaky waits_a_second"));
+    run("").shows(0, "at most 800 ms");
+    run("--max-stall 4s").shows(1, "replay: squall replay --command './flaky waits_a_second' --max-stall 4000ms ");
+    run("--max-stall 2h").shows(64, "--max-stall: expected at most 60s");
+}
+
+#[test]
+fn small_writes_are_split_only_on_request() {
+    let folder = project();
+    folder.run(&format!("{TEST} --seeds 100 -- ./flaky reads_once")).shows(0, "passed");
+    folder.run(&format!("{TEST} --seeds 100 --rare -- ./flaky reads_once")).shows(1, "which Linux hardly ever does");
+}
+
+#[test]
+fn each_kind_of_failure_is_told_with_its_cause() {
+    let folder = project();
+    let run = |test: &str| folder.run(&format!("{TEST} --seeds 100 -- ./flaky waits_a_second {test}"));
+    run("expects_instant_delivery").shows(1, "data from thread 1 `flaky` arrived ");
+    run("draws_a_number").shows(1, "other random bytes");
+    run("crashes_sometimes").shows(1, "then test `crashes_sometimes` failed (it was killed by signal 6 (SIGABRT))");
+    run("hangs_sometimes").shows(2, "test `hangs_sometimes` hung").shows(2, &line("// The line of the hang."));
+}
+
+#[test]
+fn command_that_tests_nothing_fails() {
+    let folder = project();
+    let run = |command: &str| folder.run(&format!("{TEST} --seeds 3 -- {command}"));
+    run("./flaky").shows(64, "the command runs no test");
+    run("true").shows(64, "it prints nothing, and starts no thread");
+    run("sh -c 'echo no such option; exit 2'").shows(64, "| no such option");
+    run("./missing").shows(64, "\"./missing\": no such file");
+    run("./flaky needs_bpf").shows(4, "tested nothing (no_test_passed)");
+    folder.run("squall test ./flaky").shows(64, "<COMMAND>");
+}
+
+#[test]
+fn command_runs_as_in_the_shell_and_changes_no_file() {
+    let folder = project();
+    let script = r#"[ "$A $B $PWD" = "1 2 $1" ] && echo new > s.toml && rm flaky && echo "ok 1 - shell""#;
+    let ended = folder.run(&format!(r#"export A=1; {TEST} --seeds 3 -- B=2 sh -c '{script}' sh "$PWD""#));
+    ended.shows(0, "1 test passed");
+    folder.run("test -x flaky && cat s.toml").shows(0, "nodes.db");
+}
+
+#[test]
+fn line_that_looks_like_a_failure_needs_an_exit_code() {
+    let ended = project().run(&format!("{TEST} --seeds 40 -- sh -c './flaky waits_briefly || true'"));
+    ended.shows(0, "passed");
+}
+
+#[test]
+fn servers_of_a_file_run_beside_the_tests() {
+    let folder = project();
+    let script =
+        "./service ask 10.0.0.1 read && ./service ask 127.0.0.1 read && getent hosts db1 && ./flaky waits_briefly";
+    let found = folder.run(&format!("{TEST} s.toml --seeds 60 -- sh -c '{script}'"));
+    let replay = found.shows(1, "s-tests: test `waits_briefly` failed in ").after("replay:");
+    folder.run(replay).shows(1, "sim: FAILED s-tests  sim::test_failed");
+}
+
+#[test]
+fn shards_find_what_one_campaign_finds() {
+    let (folder, command) = (project(), "./flaky counts_too_late waits_briefly needs_bpf");
+    for shard in 1..=2 {
+        folder.run(&format!("{TEST} --seeds 60 --shard {shard}/2 --json {shard}.json -- {command}"));
+    }
+    let rates = |ended: Ended| {
+        Vec::from_iter(ended.shows(1, "").text.lines().filter(|it| it.starts_with("tests: test")).map(String::from))
+    };
+    let merged = rates(folder.run(&format!("squall merge 1.json 2.json --out merged --command '{command}'")));
+    assert_eq!((merged.len(), merged), (2, rates(folder.run(&format!("{TEST} --seeds 60 --no-shrink -- {command}")))));
+}
+
+#[test]
+fn cargo_builds_the_tests_natively() {
+    let folder = Folder::with("");
+    folder.write("Cargo.toml", "package = { name = 'app', edition = '2024' }\nlib.path = 'lib.rs'");
+    folder.write(
+        "lib.rs",
+        r#"#[test]
+        fn sleeps() {
+            assert_eq!(std::env::var("CARGO_PKG_NAME").unwrap(), "app");
+            let thread = std::thread::spawn(|| std::fs::read("lib.rs").unwrap());
+            std::thread::sleep(std::time::Duration::from_millis(10));
+            assert!(thread.is_finished());
+        }
+        #[test]
+        fn broken() { panic!() }"#,
+    );
+    let run = |line: &str| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_cargo-squall"));
+        let output = command
+            .args(line.split(' '))
+            .current_dir(&folder.0)
+            .env_remove("CARGO_TARGET_DIR")
+            .env_remove("CARGO_MANIFEST_DIR")
+            .output()
+            .unwrap();
+        Ended { code: output.status.code(), text: String::from_utf8([output.stdout, output.stderr].concat()).unwrap() }
+    };
+    let found = run("squall test sleeps --base 1 --seeds 100");
+    let replay = found.shows(1, "panicked at lib.rs:6").after("replay: cargo");
+    assert!(!found.text.contains("broken") && fs::exists(folder.0.join("sim-seeds/tests")).unwrap());
+    run(replay).shows(1, "then test `sleeps` failed");
+    run("squall test nothing").shows(64, "the command runs no test");
+}

@@ -1,0 +1,115 @@
+// Tests with threads and sockets, which print TAP. The arguments name the tests to run. With -DFIXED, the first two are correct.
+#define _GNU_SOURCE
+#include <arpa/inet.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/random.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#ifndef FIXED
+#define FIXED 0
+#endif
+
+static int client, server;
+static atomic_int served;
+static char bytes[3000];
+
+static void connect_both(void) {
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t size = sizeof address;
+    int listener = socket(AF_INET, SOCK_STREAM, 0);
+    client = socket(AF_INET, SOCK_STREAM, 0);
+    if (bind(listener, (void *)&address, size) || listen(listener, 1) || getsockname(listener, (void *)&address, &size) ||
+        connect(client, (void *)&address, size))
+        abort();
+    server = accept(listener, NULL, NULL);
+}
+
+static void *serve(void *unused) {
+    int has_sent = write(server, bytes, sizeof bytes) > 0; // The line of the race.
+    served = has_sent;
+    return unused;
+}
+
+static pthread_t start(void) {
+    pthread_t thread;
+    served = 0;
+    connect_both();
+    pthread_create(&thread, NULL, serve, NULL);
+    return thread;
+}
+
+static int receive(int flags) { return recv(client, bytes, sizeof bytes, flags) == sizeof bytes; }
+
+static int counts_too_late(void) {
+    pthread_t thread = start();
+    int has_received = receive(MSG_WAITALL);
+    if (FIXED) pthread_join(thread, NULL);
+    int is_counted = served;
+    if (!FIXED) pthread_join(thread, NULL);
+    return has_received && is_counted;
+}
+
+static int waits(int time_ms) {
+    pthread_t thread = start();
+    int is_ready = poll(&(struct pollfd){.fd = client, .events = POLLIN}, 1, time_ms);
+    return !pthread_join(thread, NULL) && is_ready;
+}
+
+static int waits_briefly(void) { return waits(FIXED ? -1 : 50); }
+static int waits_a_second(void) { return waits(1000); }
+
+static int reads_once(void) {
+    pthread_t thread = start();
+    int is_whole = receive(0);
+    return !pthread_join(thread, NULL) && is_whole;
+}
+
+static int expects_instant_delivery(void) {
+    connect_both();
+    serve(NULL);
+    return receive(MSG_DONTWAIT);
+}
+
+static int hangs_sometimes(void) {
+    if (!waits(50)) pause(); // The line of the hang.
+    return 1;
+}
+
+static int crashes_sometimes(void) {
+    if (!waits(50)) abort();
+    return 1;
+}
+
+static int draws_a_number(void) {
+    unsigned char number;
+    return getrandom(&number, 1, 0) == 1 && number % 8;
+}
+
+static int needs_bpf(void) { return syscall(SYS_bpf, 0, 0, 0) >= 0; }
+
+#define TEST(name) {#name, name}
+static const struct {
+    const char *name;
+    int (*passes)(void);
+} tests[] = {TEST(counts_too_late), TEST(waits_briefly),   TEST(waits_a_second),    TEST(reads_once),     TEST(expects_instant_delivery),
+             TEST(hangs_sometimes), TEST(crashes_sometimes), TEST(draws_a_number), TEST(needs_bpf)};
+
+int main(int count, char **names) {
+    int failed = 0;
+    setlinebuf(stdout);
+    printf("1..%d\n", count - 1);
+    for (int number = 1; number < count; number++)
+        for (size_t at = 0; at < sizeof tests / sizeof *tests; at++)
+            if (!strcmp(tests[at].name, names[number])) {
+                int has_passed = tests[at].passes();
+                printf("%sok %d - %s\n%s", has_passed ? "" : "not ", number, names[number], has_passed ? "" : "# it got 0\n");
+                failed |= !has_passed;
+            }
+    return failed;
+}
