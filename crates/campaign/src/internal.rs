@@ -11,7 +11,8 @@ pub use crate::environment::{halt_if_abandoned, on_this_machine, shell_quoted};
 pub use crate::exit::Exit;
 pub use crate::flaky::totals::count_tests;
 pub use crate::flaky::{
-    CalmTests, DELAY_NOTE, DELAY_PREFIX, EndsAtResult, ListedDelay, TEST_FAILED, TEST_HUNG, TestId, TestNews,
+    CalmFailure, CalmTests, DELAY_NOTE, DELAY_PREFIX, EndsAtResult, ListedDelay, TEST_FAILED, TEST_HUNG, TestId,
+    TestNews,
 };
 pub use crate::inert::inert;
 pub use crate::report::gaps::Gap;

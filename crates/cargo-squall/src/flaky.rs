@@ -70,6 +70,8 @@ impl DelayOptions {
 pub struct Tests<'a> {
     /// The command that runs them.
     pub command: &'a str,
+    /// The words that the user has typed for that command.
+    pub name: &'a str,
     pub delays: DelayOptions,
     pub file: Option<ScenarioFile>,
 }
@@ -81,7 +83,8 @@ impl Tests<'_> {
             return Err("`campaign` cannot ship a project's tests; run `test --shard` in each job".into());
         }
         let DelayOptions { max_stall, has_rare } = self.delays;
-        let scenario = TestRunner::new(self.command, max_stall.unwrap_or(MAX_STALL), has_rare)?.build(self.file)?;
+        let runner = TestRunner::new(self.command, max_stall.unwrap_or(MAX_STALL), has_rare)?.named(self.name);
+        let scenario = command.out().into_iter().fold(runner, TestRunner::with_cases_in).build(self.file)?;
         Ok(command.run_with_operands(program, &format!("{operands}{}", self.delays.words()), &[scenario]))
     }
 }
@@ -98,7 +101,8 @@ pub fn run_in_project(
         let mut again = process::Command::new(env::current_exe().map_err(|error| error.to_string())?);
         return Err(replace_by(again.args(env::args_os().skip(1)).env(SCRIPT, script(filter, cargo)?)));
     };
-    let tests = Tests { command: &shell_line(&["sh", "-c", &script]), delays, file: None };
+    let name = &format!("{} {filter}", cargo.program());
+    let tests = Tests { command: &shell_line(&["sh", "-c", &script]), name, delays, file: None };
     tests.run(command, &cargo.program(), &format!("--filter={}", shell_line(&[filter])))
 }
 
@@ -108,16 +112,25 @@ fn script(filter: &str, cargo: &CargoOptions) -> Result<String, String> {
     let mut script = "failed=0\n".to_owned();
     for (program, mut variables) in project::test_programs(cargo)? {
         let folder = variables.get("CARGO_MANIFEST_DIR").cloned().unwrap_or_else(|| ".".into());
+        let name = program_name(&program, variables.get("CARGO_PKG_NAME").map_or("", String::as_str));
+        script += &format!("echo {}\n", shell_line(&[format!("# program {name}")]));
         variables.retain(|name, value| env::var(name).ok().as_ref() != Some(value));
         let words =
             variables.iter().map(|(name, value)| format!("{name}={value}")).chain([program.display().to_string()]);
         script += &format!(
-            "(cd {} && exec env {} {filter}) || failed=1\n",
+            "(cd {} && exec env {} {filter}) || failed=$?\n",
             shell_line(&[folder]),
             shell_line(&Vec::from_iter(words))
         );
     }
     Ok(script + "exit $failed")
+}
+
+/// Names a test program as nextest does: by its package, and by its target unless that is the library.
+fn program_name(path: &Path, package: &str) -> String {
+    let file = path.file_name().unwrap_or_default().to_string_lossy();
+    let target = file.rsplit_once('-').map_or(&*file, |(target, _hash)| target);
+    if target == package.replace('-', "_") { package.to_owned() } else { format!("{package}::{target}") }
 }
 
 /// Replaces this process. Returns only the reason why it cannot.

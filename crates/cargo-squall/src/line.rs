@@ -72,7 +72,7 @@ pub fn tree() -> clap::Command {
     let tree = Line::command()
         .mut_subcommand("fuzz", |fuzz| with_reports(fuzz).arg(against))
         .mut_subcommand("merge", with_reports)
-        .mut_subcommand("test", |test| DelayOptions::add_to(test.mut_arg("scenarios", as_filter)))
+        .mut_subcommand("test", |test| DelayOptions::add_to(test.mut_args(as_filter)))
         .mut_subcommands(|it| {
             if ["replay", "view", "shrink", "merge"].contains(&it.get_name()) { with_filter(it) } else { it }
         })
@@ -85,7 +85,8 @@ pub fn tree() -> clap::Command {
 }
 
 fn as_filter(operand: Arg) -> Arg {
-    operand.value_name("FILTER").help("Run only the tests whose names contain this text, as `cargo test` does")
+    let help = "Run only the tests whose names contain this text, as `cargo test` does";
+    if operand.get_id() == "scenarios" { operand.value_name("FILTER").help(help) } else { operand }
 }
 
 fn with_filter(command: clap::Command) -> clap::Command {

@@ -59,6 +59,8 @@ pub struct RealSettings {
     pub is_in_project: bool,
     /// The real path of a project in which the node works, as in a shell. That folder lacks the same leftovers.
     pub project: Option<String>,
+    /// A further leftover there: the real path of the folder for new cases.
+    pub cases: Option<String>,
     /// The real folders of an [image](crate::image), whose files take the place of all others. The first one that has a number counts.
     pub image: Option<Vec<String>>,
     /// Whether the node reports [`Access::Read`].

@@ -76,6 +76,14 @@ impl Command {
         }
     }
 
+    /// Returns the folder for new cases, if the line has one.
+    pub fn out(&self) -> Option<&std::path::Path> {
+        match self {
+            Command::Fuzz(Fuzz { handling, .. }) | Command::Merge(Merge { handling, .. }) => handling.out.as_deref(),
+            _ => None,
+        }
+    }
+
     /// Returns the folder for the programs of the bundle that the command writes. A workflow for GitHub has none.
     pub fn bundled_programs(&self) -> Option<PathBuf> {
         match self {

@@ -29,8 +29,8 @@ pub enum CaseStatus {
 
 /// Returns why a case is skipped: it needs another command or an instrumented build. Such a case is neither stale nor a failure.
 pub(crate) fn skipped(scenario: &Scenario, stored: &StoredCase) -> Option<&'static str> {
-    if scenario.constant::<CalmTests>().is_some_and(|calm| calm.lacks_test_of(&stored.case)) {
-        return Some("SKIPPED, because the command does not run its test");
+    if let Some(calm) = scenario.constant::<CalmTests>() {
+        return calm.skips(&stored.case);
     }
     let needs = stored.case.choices().any(|(name, _)| name == INSTRUMENTED);
 

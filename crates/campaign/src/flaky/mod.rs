@@ -26,6 +26,9 @@ pub const TEST_HUNG: &str = "sim::test_hung";
 /// The knob with the [`TestId`] of a case. No other test decides its verdict.
 const TEST_KNOB: &str = "sim.learned.test";
 
+/// The knob with a hash of the command that has found a case.
+const COMMAND_KNOB: &str = "sim.learned.command";
+
 /// Begins the name of a knob that lists a delay.
 pub const DELAY_PREFIX: &str = "sim.learned.delay.";
 
@@ -37,14 +40,12 @@ pub const DELAY_NOTE: &str = "sim: delay: ";
 pub struct TestId(u64);
 
 impl TestId {
+    /// Stands for a failure that no test has reported, such as a crash of the runner.
+    pub const COMMAND: TestId = TestId(1);
+
     /// JavaScript and `jq` round numbers of more than 53 bits.
     pub fn of_name(name: &str) -> TestId {
         TestId(sim::content_hash(name) >> 16 & !1)
-    }
-
-    /// Stands for a failure that no test has reported, such as a crash of the runner.
-    pub fn of_command(text: &str) -> TestId {
-        TestId(TestId::of_name(text).0 | 1)
     }
 
     /// Returns the test that a case is about. A fresh seed has none.
@@ -105,16 +106,52 @@ pub struct CalmTests {
     pub tests: BTreeSet<TestId>,
     /// Whether the runner also names the tests that pass.
     pub names_all: bool,
-    /// A sentence for each test that fails.
-    pub failures: BTreeMap<TestId, String>,
+    /// The tests that fail.
+    pub failures: BTreeMap<TestId, CalmFailure>,
+    /// The words that stand for the command.
+    pub command: String,
     /// A sentence about the delays of fresh seeds.
     pub bound: String,
+}
+
+/// The failure of a test in the run without delays.
+pub struct CalmFailure {
+    /// [`TEST_FAILED`] or [`TEST_HUNG`].
+    pub signature: &'static str,
+    /// The warning, in case the test never passes.
+    pub sentence: String,
+    /// Whether it keeps later tests from running.
+    pub ends_command: bool,
 }
 
 impl CalmTests {
     /// Whether the command certainly does not run the test of a case.
     pub fn lacks_test_of(&self, case: &Case) -> bool {
-        TestId::of_case(case).is_some_and(|id| !self.tests.contains(&id) && (self.names_all || id.0 & 1 == 1))
+        self.names_all && TestId::of_case(case).is_some_and(|id| !self.tests.contains(&id))
+    }
+
+    /// Returns why a campaign does not run a stored case. Without names, only the same command gives its delays to the same tests.
+    pub(crate) fn skips(&self, case: &Case) -> Option<&'static str> {
+        let has_names = self.names_all && TestId::of_case(case) != Some(TestId::COMMAND);
+        match case.knobs.get(COMMAND_KNOB) {
+            _ if self.lacks_test_of(case) => Some("SKIPPED, because the command does not run its test"),
+            Some(hash) if !has_names && *hash != self.hash() => Some("SKIPPED, because another command has found it"),
+            _ => None,
+        }
+    }
+
+    /// Lets the case of a failed run remember the command.
+    pub fn sign(&self, outcome: &mut Outcome) {
+        outcome.reached.insert(COMMAND_KNOB, self.hash());
+    }
+
+    /// Whether a test has this failure without delays too.
+    pub fn has_failure(&self, id: TestId, signature: &str) -> bool {
+        self.failures.get(&id).is_some_and(|failure| failure.signature == signature)
+    }
+
+    fn hash(&self) -> u64 {
+        TestId::of_name(&self.command).0
     }
 }
 
@@ -131,7 +168,9 @@ impl Failure {
 
     /// Whether its test also fails without any delay.
     pub(crate) fn fails_calmly(&self, scenario: &Scenario) -> bool {
-        self.test().zip(scenario.constant::<CalmTests>()).is_some_and(|(id, calm)| calm.failures.contains_key(&id))
+        self.test()
+            .zip(scenario.constant::<CalmTests>())
+            .is_some_and(|(id, calm)| calm.has_failure(id, &self.signature))
     }
 }
 

@@ -7,7 +7,7 @@
 
 use std::sync::Arc;
 
-use sim::internal::knobs::LISTED_DELAYS;
+use sim::internal::knobs::{LISTED_DELAYS, MAX_STALL_NS};
 use sim::{Case, Outcome, RunOptions, Shrunk, Size};
 
 use super::{DELAY_PREFIX, EndsAtResult, ListedDelay};
@@ -37,7 +37,9 @@ pub(crate) fn shrink(runs: &Runs<'_>, failure: Failure, may_go_on: &dyn Fn(u64) 
     };
     let original = &failure.stored.case;
     let Some(all) = run(original) else { return failure };
-    let few = fewest(all.clone(), &mut |delays| run(&with_delays(original, delays)));
+    let few = fewest(all.clone(), original.knobs.get(MAX_STALL_NS).copied().unwrap_or(0), &mut |delays| {
+        run(&with_delays(original, delays))
+    });
 
     // The search has left out the rest of the command, whose exit code must still confirm the failure.
     let case = with_delays(original, &few);
@@ -70,7 +72,7 @@ fn with_delays(case: &Case, delays: &[ListedDelay]) -> Case {
 /// Runs a list of delays. If the test fails, returns those that have taken place.
 type Trial<'a> = dyn FnMut(&[ListedDelay]) -> Option<Vec<ListedDelay>> + 'a;
 
-fn fewest(mut delays: Vec<ListedDelay>, fails: &mut Trial<'_>) -> Vec<ListedDelay> {
+fn fewest(mut delays: Vec<ListedDelay>, max_stall_ns: u64, fails: &mut Trial<'_>) -> Vec<ListedDelay> {
     let last = delays.last().map_or(0, |delay| delay.period);
     let spans = [0].into_iter().chain((0..usize::BITS).map(|bit| 1 << bit)).take_while(|span| *span <= last);
     let starts = Vec::from_iter(spans.map(|span| delays.partition_point(|delay| delay.period + span <= last)));
@@ -78,7 +80,7 @@ fn fewest(mut delays: Vec<ListedDelay>, fails: &mut Trial<'_>) -> Vec<ListedDela
         delays = fewer;
     }
     loop {
-        delays = merged(without_needless(delays, fails), fails);
+        delays = merged(without_needless(delays, fails), max_stall_ns, fails);
         let count = delays.len();
         // A shorter delay can make another one needless.
         for position in 0..count {
@@ -108,11 +110,12 @@ fn without_needless(mut delays: Vec<ListedDelay>, fails: &mut Trial<'_>) -> Vec<
 }
 
 /// Four delays of 25 ms outlast a sleep of 100 ms, and so does one of their sum.
-fn merged(mut delays: Vec<ListedDelay>, fails: &mut Trial<'_>) -> Vec<ListedDelay> {
+fn merged(mut delays: Vec<ListedDelay>, max_stall_ns: u64, fails: &mut Trial<'_>) -> Vec<ListedDelay> {
     let mut position = 0;
     while position < delays.len() {
         let is_timed = |delay: &ListedDelay| delay.has_time && delay.value > 0;
         let next = (position + 1..delays.len()).find(|next| is_timed(&delays[position]) && is_timed(&delays[*next]));
+        let next = next.filter(|next| delays[position].value + delays[*next].value <= max_stall_ns);
         let mut joined = |[from, to]: [usize; 2]| {
             let mut fewer = delays.clone();
             fewer[to].value += fewer[from].value;
@@ -158,7 +161,7 @@ mod tests {
             period: number / 10,
         };
         let mut runs = 0;
-        let few = fewest((0..1_000).map(delay).collect(), &mut |delays| {
+        let few = fewest((0..1_000).map(delay).collect(), 800_000_000, &mut |delays| {
             runs += 1;
             let has = |name: &str, time_ns| delays.iter().any(|it| it.name == name && it.value >= time_ns);
             (has("975", 0) && has("993", 20_000_000)).then(|| delays.to_vec())
@@ -173,7 +176,9 @@ mod tests {
     fn delays_that_add_up_become_one() {
         let delay = |number: usize| ListedDelay { name: number.to_string(), value: 30_000, has_time: true, period: 0 };
         let fails = |delays: &[ListedDelay]| delays.iter().map(|it| it.value).sum::<u64>() >= 100_000;
-        let few = fewest((0..9).map(delay).collect(), &mut |delays| fails(delays).then(|| delays.to_vec()));
+        let within = |limit| fewest((0..9).map(delay).collect(), limit, &mut |it| fails(it).then(|| it.to_vec()));
+        let few = within(200_000);
+        assert_eq!(within(60_000).len(), 2);
         assert!(matches!(few[..], [ListedDelay { value: 100_000..=112_500, .. }]), "{few:?}");
     }
 }

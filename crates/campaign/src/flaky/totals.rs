@@ -4,7 +4,7 @@ use sim::{Outcome, interned};
 
 use super::{CalmTests, TestId};
 use crate::pipeline::Warning;
-use crate::report::Report;
+use crate::report::{Failed, Report};
 
 /// The labels that count the passed tests and the delays of a run.
 const PASSED: &str = "sim.tests.passed";
@@ -21,30 +21,34 @@ fn recovery_of(id: TestId) -> String {
 }
 
 impl Report {
+    fn has_recovered(&self, id: TestId) -> bool {
+        self.counts.contains_key(recovery_of(id).as_str())
+    }
+
     pub(crate) fn is_of_tests(&self) -> bool {
         self.counts.contains_key(DELAYS)
     }
 }
 
 impl CalmTests {
-    /// Such a test is not flaky. It may be broken, or need a feature that the simulated Linux lacks.
-    fn always_fails(&self, id: TestId, report: &Report) -> bool {
-        self.failures.contains_key(&id) && !report.counts.contains_key(recovery_of(id).as_str())
-    }
-
-    /// Removes the failures of the tests that have never passed.
+    /// Removes the failures of the tests that have never passed. Such a test may be broken, or need a feature that the simulated Linux lacks.
     pub(crate) fn set_apart(&self, report: &mut Report) {
         let mut failures = std::mem::take(&mut report.failures);
-        failures.retain(|failed| !failed.failure.test().is_some_and(|id| self.always_fails(id, report)));
+        failures.retain(|Failed { failure, .. }| {
+            failure.test().is_none_or(|id| !self.has_failure(id, &failure.signature) || report.has_recovered(id))
+        });
         report.failures = failures;
     }
 
     /// No fault strikes such a scenario, so the usual health checks say nothing.
     pub(crate) fn warnings(&self, report: &Report) -> Vec<Warning> {
-        let failing = self.failures.iter().filter(|(id, _)| self.always_fails(**id, report));
-        let has_none = report.seeds > 0 && report.total(PASSED) == 0 && report.failures.is_empty();
-        let failing = failing.map(|(_, sentence)| Warning::AlwaysFails(sentence.clone()));
-        failing.chain(has_none.then_some(Warning::NoTestPassed)).collect()
+        let failing = self.failures.iter().filter(|(id, _)| !report.has_recovered(**id)).map(|(_, failure)| failure);
+        let gap = match report.total(PASSED) {
+            _ if report.seeds == 0 || !report.failures.is_empty() => None,
+            0 => Some(Warning::NoTestPassed),
+            _ => failing.clone().any(|failure| failure.ends_command).then_some(Warning::TestsNotRun),
+        };
+        failing.map(|failure| Warning::AlwaysFails(failure.sentence.clone())).chain(gap).collect()
     }
 
     /// Returns the lines of the summary.

@@ -40,6 +40,8 @@ pub(crate) enum Warning {
     AlwaysFails(String),
     /// That holds for all tests.
     NoTestPassed,
+    /// Such a test ends the command, before the later ones.
+    TestsNotRun,
 }
 
 impl Warning {
@@ -115,6 +117,7 @@ impl Warning {
             self,
             Warning::NoContact
                 | Warning::NoTestPassed
+                | Warning::TestsNotRun
                 | Warning::Health(Symptom { check: HealthCheck::AllOperationsFailed, .. })
         )
     }
@@ -136,6 +139,7 @@ impl Warning {
             Warning::FewSeeds => "few_seeds",
             Warning::AlwaysFails(_) => "always_fails",
             Warning::NoTestPassed => "no_test_passed",
+            Warning::TestsNotRun => "tests_not_run",
         }
     }
 
@@ -157,7 +161,7 @@ impl Warning {
                 format!("{runs} of {seeds} seeds ended with acknowledged writes that were never read again")
             }
             Warning::Unrepeated(seed) => format!("seed {seed} failed beside other runs, and not in the same way alone"),
-            Warning::FewSeeds | Warning::NoTestPassed => String::new(),
+            Warning::FewSeeds | Warning::NoTestPassed | Warning::TestsNotRun => String::new(),
         }
     }
 
@@ -188,6 +192,9 @@ impl Warning {
                 "it never passed, so it is not flaky; if it passes without Squall, it needs something that the simulation lacks"
             }
             Warning::NoTestPassed => "each test has failed in each seed, so the delays have tested nothing",
+            Warning::TestsNotRun => {
+                "a test that never passes ends the command, so later tests have not run; deselect it"
+            }
         }
     }
 }
@@ -213,7 +220,7 @@ impl fmt::Display for Warning {
             | Warning::Nondeterministic(_) => {
                 write!(f, "{}: {}; {}", self.kind(), self.seen(), self.advice())
             }
-            Warning::Unrecoverable { .. } | Warning::FewSeeds | Warning::NoTestPassed => {
+            Warning::Unrecoverable { .. } | Warning::FewSeeds | Warning::NoTestPassed | Warning::TestsNotRun => {
                 write!(f, "{}: {}", self.kind(), self.advice())
             }
         }

@@ -124,7 +124,7 @@ fn run_on_tests(command: OnFile, tests: &str, path: Option<&Path>) -> Result<Exi
     let file = path.map(ScenarioFile::read).transpose().map_err(|error| error.to_string())?;
     let path = path.map(|path| shell_quoted(path) + " ").unwrap_or_default();
     let operands = format!("{path}--{} {}", line::COMMAND, shell_line(&[tests]));
-    Tests { command: tests, delays, file }.run(command, "squall", &operands)
+    Tests { command: tests, name: tests, delays, file }.run(command, "squall", &operands)
 }
 
 /// Returns the scenario of this process, and its path for printed commands.
@@ -134,7 +134,8 @@ fn scenario_file(inherited: Option<&Path>) -> Result<(ScenarioFile, PathBuf), St
     }
     let bundled = env::current_exe().ok().filter(|program| program.ends_with("bin/sim"));
     let packed = bundled.as_ref().and_then(|program| fs::read(program.with_file_name(PACKED)).ok());
-    let packed = packed.ok_or("expected a scenario file, as in `squall fuzz etcd.toml`")?;
+    let packed =
+        packed.ok_or("expected a scenario file, as in `squall fuzz etcd.toml`, or --command for a case of `test`")?;
     let file = ScenarioFile::unpack_in(&packed, bundled.as_deref().and_then(Path::parent))
         .map_err(|error| error.to_string())?;
     let path = file.file_name().to_owned();

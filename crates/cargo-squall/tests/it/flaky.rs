@@ -75,6 +75,27 @@ fn each_kind_of_failure_is_told_with_its_cause() {
 }
 
 #[test]
+fn broken_test_hides_no_crash_and_an_unknown_culprit_is_not_guessed() {
+    let found = project().run(&format!("{TEST} --seeds 100 -- ./flaky needs_bpf crashes_sometimes waits_a_second"));
+    found.shows(1, "tests: the command failed in ").shows(1, "test `crashes_sometimes` had not ended");
+}
+
+#[test]
+fn test_that_always_hangs_is_no_success() {
+    let ended = project().run(&format!("{TEST} --seeds 3 --max-stall 1ms -- ./flaky waits_a_second hangs_always"));
+    ended.shows(4, "the command hangs in every seed at ").shows(4, "tests_not_run");
+}
+
+#[test]
+fn case_without_names_belongs_to_its_command() {
+    let folder = project();
+    let run = |test: &str| folder.run(&format!("{TEST} --seeds 40 -- sh -c './flaky {test} > /dev/null'"));
+    run("waits_briefly").shows(1, "the command failed in ");
+    run("waits_a_second").shows(0, "SKIPPED, because another command has found it");
+    run("waits_briefly").shows(1, "this case should pass");
+}
+
+#[test]
 fn command_that_tests_nothing_fails() {
     let folder = project();
     let run = |command: &str| folder.run(&format!("{TEST} --seeds 3 -- {command}"));
@@ -89,8 +110,8 @@ fn command_that_tests_nothing_fails() {
 #[test]
 fn command_runs_as_in_the_shell_and_changes_no_file() {
     let folder = project();
-    let script = r#"[ "$A $B $PWD" = "1 2 $1" ] && echo new > s.toml && rm flaky && echo "ok 1 - shell""#;
-    let ended = folder.run(&format!(r#"export A=1; {TEST} --seeds 3 -- B=2 sh -c '{script}' sh "$PWD""#));
+    let script = r#"[ "$A $B $PWD" = "1 2 $1" ] && [ $(nproc) = 2 ] && [ $(ls | grep -c found) = 0 ] && echo new > s.toml && rm flaky && echo "ok 1 - shell""#;
+    let ended = folder.run(&format!(r#"export A=1; {TEST} --seeds 3 --out found -- B=2 sh -c '{script}' sh "$PWD""#));
     ended.shows(0, "1 test passed");
     folder.run("test -x flaky && cat s.toml").shows(0, "nodes.db");
 }
@@ -151,9 +172,9 @@ fn cargo_builds_the_tests_natively() {
             .unwrap();
         Ended { code: output.status.code(), text: String::from_utf8([output.stdout, output.stderr].concat()).unwrap() }
     };
-    let found = run("squall test sleeps --base 1 --seeds 100");
+    let found = run("squall test sleeps --base 1 --seeds 100 -- --exact --test-threads 1");
     let replay = found.shows(1, "panicked at lib.rs:6").after("replay: cargo");
     assert!(!found.text.contains("broken") && fs::exists(folder.0.join("sim-seeds/tests")).unwrap());
-    run(replay).shows(1, "then test `sleeps` failed");
+    run(replay).shows(1, "then test `app sleeps` failed");
     run("squall test nothing").shows(64, "the command runs no test");
 }

@@ -58,6 +58,7 @@ pub(super) fn settings(is_executable: bool, container: &ContainerSettings, io: &
         folders: folders(io),
         is_in_project: container.is_in_project,
         project: container.project.clone(),
+        cases: container.cases.clone(),
         reports_reads: is_executable && RealInputs::are_listed(),
         reports_writes: is_executable && container.project.is_none(),
         image: None,

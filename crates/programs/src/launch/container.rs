@@ -28,6 +28,7 @@ pub struct ContainerSettings {
     pub is_in_project: bool,
     /// See [`os::inputs::RealSettings::project`].
     pub project: Option<String>,
+    pub cases: Option<String>,
     pub runtime: Runtime,
     pub stop_signal: Option<i32>,
     pub user: Option<String>,

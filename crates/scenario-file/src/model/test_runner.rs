@@ -1,9 +1,10 @@
 //! The command of `squall test`, with all that it gets from the user's shell.
 
 use std::collections::BTreeMap;
-use std::env;
-use std::path::PathBuf;
+use std::fs::DirEntry;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
+use std::{env, fs, io};
 
 use programs::internal::launch::fingerprints::find;
 
@@ -18,11 +19,14 @@ const VOLATILE: [&str; 3] = ["_", "OLDPWD", "SHLVL"];
 
 /// A command that runs a project's tests.
 pub struct TestRunner {
-    pub(crate) text: String,
+    /// Stands for the command in its cases, on any machine.
+    pub(crate) name: String,
     pub(crate) executable: PathBuf,
     pub(crate) arguments: Vec<String>,
     pub(crate) variables: BTreeMap<String, String>,
     pub(crate) folder: String,
+    /// The folder for new cases, which the tests must not see.
+    pub(crate) cases: Option<String>,
     pub(crate) is_root: bool,
     pub(crate) max_stall: Duration,
     pub(crate) has_rare: bool,
@@ -55,8 +59,35 @@ impl TestRunner {
             true => format!("{program:?}: no such file"),
             false => format!("{program:?}: no such program in PATH"),
         })?;
-        let (text, arguments) = (text.to_owned(), arguments.to_vec());
-        Ok(TestRunner { text, executable, arguments, variables, folder, is_root: is_root(), max_stall, has_rare })
+        let (name, arguments) = (text.to_owned(), arguments.to_vec());
+        Ok(TestRunner {
+            name,
+            executable,
+            arguments,
+            variables,
+            folder,
+            cases: None,
+            is_root: is_root(),
+            max_stall,
+            has_rare,
+        })
+    }
+
+    /// Replaces the text by which cases know a generated command.
+    #[must_use]
+    pub fn named(self, name: &str) -> TestRunner {
+        TestRunner { name: name.to_owned(), ..self }
+    }
+
+    /// Hides the folder for new cases from the tests, unless it has other content. Otherwise the first case would change what pytest lists.
+    #[must_use]
+    pub fn with_cases_in(self, out: &Path) -> TestRunner {
+        let out = fs::create_dir_all(out).and_then(|()| fs::canonicalize(out)).ok();
+        let is_of_cases =
+            |entry: io::Result<DirEntry>| entry.is_ok_and(|it| it.file_name().to_string_lossy().ends_with("tests"));
+        let has_only_cases = |out: &PathBuf| fs::read_dir(out).is_ok_and(|mut entries| entries.all(is_of_cases));
+        let out = out.filter(|out| !Path::new(&self.folder).starts_with(out) && has_only_cases(out));
+        TestRunner { cases: out.and_then(|out| out.into_os_string().into_string().ok()), ..self }
     }
 }
 
@@ -67,7 +98,7 @@ fn assignment(word: &str) -> Option<(&str, &str)> {
 
 fn is_root() -> bool {
     #[cfg(unix)]
-    return std::fs::metadata("/proc/self").is_ok_and(|it| std::os::unix::fs::MetadataExt::uid(&it) == 0);
+    return fs::metadata("/proc/self").is_ok_and(|it| std::os::unix::fs::MetadataExt::uid(&it) == 0);
     #[cfg(not(unix))]
     return false;
 }

@@ -81,6 +81,8 @@ static int hangs_sometimes(void) {
     return 1;
 }
 
+static int hangs_always(void) { return pause(); }
+
 static int crashes_sometimes(void) {
     if (!waits(50)) abort();
     return 1;
@@ -98,7 +100,7 @@ static const struct {
     const char *name;
     int (*passes)(void);
 } tests[] = {TEST(counts_too_late), TEST(waits_briefly),   TEST(waits_a_second),    TEST(reads_once),     TEST(expects_instant_delivery),
-             TEST(hangs_sometimes), TEST(crashes_sometimes), TEST(draws_a_number), TEST(needs_bpf)};
+             TEST(hangs_sometimes), TEST(crashes_sometimes), TEST(draws_a_number), TEST(needs_bpf), TEST(hangs_always)};
 
 int main(int count, char **names) {
     int failed = 0;

@@ -73,15 +73,14 @@ pub fn times(out: Pointer) -> Result<usize, Error> {
         .and(Ok(((UPTIME_NS + now.monotonic_ns) / TICK_NS) as usize))
 }
 
-/// The machine has one processor.
 pub fn affinity(thread: c_int, len: usize, out: Pointer) -> Result<usize, Error> {
     if len == 0 || !len.is_multiple_of(8) {
         return Err(EINVAL);
     }
-    check_thread(thread).and_then(|()| out.write(1u64)).and(Ok(8))
+    check_thread(thread).and_then(|()| out.write(with(|kernel| kernel.processor_mask()))).and(Ok(8))
 }
 
 pub fn set_affinity(thread: c_int, len: usize, set: Pointer) -> Result<(), Error> {
-    let has_first = len > 0 && set.read::<u8>()? & 1 != 0;
-    check_thread(thread).and(if has_first { Ok(()) } else { Err(EINVAL) })
+    let has_any = len > 0 && u64::from(set.read::<u8>()?) & with(|kernel| kernel.processor_mask()) != 0;
+    check_thread(thread).and(if has_any { Ok(()) } else { Err(EINVAL) })
 }

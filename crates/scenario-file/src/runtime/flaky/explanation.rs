@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use campaign::internal::TestId;
 use os::delay::{DelayPlace, Delayed, Moment};
 use programs::internal::host::delays::describe;
 
@@ -66,6 +67,8 @@ impl Explanation<'_> {
                 if let Some(Ending::Failed(how)) = &finding.ending { format!(" (it {how})") } else { String::new() };
             lines.push(format!("then {subject} failed{how}:"));
             lines.extend(output_of(finding, record));
+            let unended = calm.unended_in(record).filter(|_| finding.id == TestId::COMMAND).take(OTHER_THREADS_MAX);
+            lines.extend(unended.map(|name| format!("test `{name}` had not ended")));
         }
         // The test has passed without what it also lacks in the calm run.
         let is_new = |what: &str| calm.absent.iter().all(|(_, usual)| usual != what);
@@ -105,14 +108,16 @@ fn with_frames(heading: &str, thread: &ThreadPlace) -> Vec<String> {
 }
 
 /// Returns one sentence about a test that fails without delays.
-pub(super) fn of_calm_failure(finding: &Finding, calm: &Record) -> String {
-    let is_reason = |line: &&String| ["rror", "assert", "message:"].iter().any(|word| line.contains(word));
+pub(super) fn of_calm_failure(finding: &Finding, calm: &Record, folder: &str) -> String {
     let output = output_of(finding, calm);
-    let reason = output.iter().rfind(is_reason).or(output.last()).map(|line| line.trim_start_matches([' ', '|']));
-    let what = match (finding.has_hung(), reason) {
-        (true, _) => "hangs in every seed, so later tests may not have run".to_owned(),
-        (false, Some(reason)) => format!("fails in every seed with {reason:?}"),
-        (false, None) => "fails in every seed".to_owned(),
+    let output = Vec::from_iter(output.iter().map(|line| line.trim_start_matches([' ', '|'])));
+    let of_panic = output.iter().skip_while(|line| !line.contains(" panicked at ")).nth(1);
+    let is_reason = |line: &&&str| ["rror", "assert", "message:"].iter().any(|word| line.contains(word));
+    let place = || places::of(calm, folder).into_iter().find_map(|it| it.own_line).map(|line| format!(" at {line}"));
+    let what = match of_panic.or(output.iter().rfind(is_reason)).or(output.last()) {
+        _ if finding.has_hung() => format!("hangs in every seed{}", place().unwrap_or_default()),
+        Some(reason) => format!("fails in every seed with {reason:?}"),
+        None => "fails in every seed".to_owned(),
     };
     let absent = absent(finding, calm, |_| true).map(|absent| format!("; {absent}")).unwrap_or_default();
     format!("{} {what}{absent}", finding.subject)

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use campaign::Scenario;
 use campaign::internal::{
-    CalmTests, EndsAtResult, ErrorLog, ForReport, JudgedRun, Reruns, TEST_FAILED, TEST_HUNG, TestId, TestNews,
-    count_tests, judged_by, mistake_of, with_progress,
+    CalmFailure, CalmTests, EndsAtResult, ErrorLog, ForReport, JudgedRun, Reruns, TEST_FAILED, TEST_HUNG, TestId,
+    TestNews, count_tests, judged_by, mistake_of, with_progress,
 };
 use programs::internal::host::delays::short_time;
 use sim::{Case, CaseError, Class, End, Expansion, Hex, Outcome, RunOptions, Time, Violation};
@@ -20,7 +20,7 @@ use crate::model::test_runner::TestRunner;
 /// A test that has failed or hung, or the command itself.
 #[derive(Clone)]
 pub(super) struct Finding {
-    id: TestId,
+    pub(super) id: TestId,
     /// Such as "test `adds`".
     pub(super) subject: String,
     name: String,
@@ -54,14 +54,21 @@ pub(crate) fn with_judge(scenario: Scenario, runner: Arc<TestRunner>) -> Result<
         return Err(reason + &output);
     }
 
-    let command = TestId::of_command(&runner.text);
-    let failures = findings(&calm, &calm, command, outcome.time);
+    let failures = findings(&calm, &calm, outcome.time);
+    // `pytest -x` says so.
+    let has_stopped = calm.lines.iter().any(|line| line.contains("! stopping after "));
+    let of_calm = |finding: &Finding| CalmFailure {
+        signature: finding.signature(),
+        sentence: explanation::of_calm_failure(finding, &calm, &runner.folder),
+        ends_command: has_stopped || finding.has_hung() || (finding.ending.is_some() && calm.running.is_some()),
+    };
     let rare = if runner.has_rare { ", and writes can be split" } else { "" };
     let stall = short_time(runner.max_stall.as_nanos() as u64);
     let calm_tests = Arc::new(CalmTests {
-        tests: calm.ended.iter().copied().chain([command]).chain(failures.iter().map(|it| it.id)).collect(),
+        tests: calm.ended.iter().copied().chain([TestId::COMMAND]).chain(failures.iter().map(|it| it.id)).collect(),
         names_all: calm.names_passes && !matches!(calm.ending, Some(Ending::Hung(_))),
-        failures: failures.iter().map(|it| (it.id, explanation::of_calm_failure(it, &calm))).collect(),
+        failures: failures.iter().map(|it| (it.id, of_calm(it))).collect(),
+        command: runner.name.clone(),
         bound: format!("the delays of a test add up to at most {stall} (--max-stall){rare}"),
     });
     let (scenario, judge) = (scenario.with_constant(Arc::clone(&calm_tests)), Judge { runner, calm, calm_tests });
@@ -85,7 +92,7 @@ fn refusal(calm: &Record, outcome: &Outcome) -> Option<String> {
 }
 
 /// Only the exit code proves that a line such as `not ok` is a failure. A runner may retry the test, or expect the failure.
-fn findings(record: &Record, calm: &Record, command: TestId, end: Time) -> Vec<Finding> {
+fn findings(record: &Record, calm: &Record, end: Time) -> Vec<Finding> {
     let test = |name: &str, time, period, line| Finding {
         id: TestId::of_name(name),
         subject: format!("test `{name}`"),
@@ -95,21 +102,29 @@ fn findings(record: &Record, calm: &Record, command: TestId, end: Time) -> Vec<F
         period,
         line,
     };
-    let named = record.failed.iter().map(|it| test(&it.name, it.time, it.period, Some(it.line)));
-    let unended = || calm.periods.iter().flatten().find(|name| !record.ended.contains(&TestId::of_name(name)));
-    let last = || {
-        let of_test =
-            test(record.running.as_ref().or_else(unended).map_or("", String::as_str), end, record.periods.len(), None);
-        let of_command =
-            Finding { id: command, subject: "the command".into(), name: "the command".into(), ..of_test.clone() };
-        Finding { ending: record.ending.clone(), ..if of_test.name.is_empty() { of_command } else { of_test } }
+    let has_new_failure = record.failed.iter().any(|test| calm.failed.iter().all(|usual| usual.name != test.name));
+    let unended = Vec::from_iter(calm.unended_in(record));
+    let (culprit, is_news) = match &record.ending {
+        None | Some(Ending::Succeeded) => return Vec::new(),
+        Some(Ending::Early) => (None, false),
+        // A failed test can leave a server open, which keeps the runner alive.
+        Some(Ending::Hung(_)) => {
+            let culprit = record.running.as_ref().or(unended.first().copied());
+            (culprit, culprit.is_some() || !has_new_failure)
+        }
+        // Any of several tests in flight can have crashed the runner. One that always fails does not explain another exit code.
+        Some(Ending::Failed(_)) => {
+            let differs = record.ending != calm.ending || !unended.is_empty();
+            let culprit = record.running.as_ref().or(unended.first().copied().filter(|_| unended.len() == 1));
+            (culprit, record.failed.is_empty() || (differs && !has_new_failure))
+        }
     };
-    match record.ending {
-        None | Some(Ending::Succeeded) => Vec::new(),
-        Some(Ending::Hung(_)) => named.chain([last()]).collect(),
-        Some(Ending::Failed(_)) if record.failed.is_empty() => vec![last()],
-        Some(Ending::Failed(_) | Ending::Early) => named.collect(),
-    }
+    let last = is_news.then(|| {
+        let named = test(culprit.map_or("the command", String::as_str), end, record.periods.len(), None);
+        let named = Finding { ending: record.ending.clone(), ..named };
+        if culprit.is_some() { named } else { Finding { id: TestId::COMMAND, subject: named.name.clone(), ..named } }
+    });
+    record.failed.iter().map(|it| test(&it.name, it.time, it.period, Some(it.line))).chain(last).collect()
 }
 
 impl Finding {
@@ -123,15 +138,16 @@ impl Finding {
         matches!(self.ending, Some(Ending::Hung(_)))
     }
 
+    fn signature(&self) -> &'static str {
+        if self.has_hung() { TEST_HUNG } else { TEST_FAILED }
+    }
+
     /// The explanation omits the reason, so that all failures of one test are one finding.
     fn violation(&self, outcome: &Outcome) -> Violation {
-        let (class, signature, verb) = match self.has_hung() {
-            true => (Class::Liveness, TEST_HUNG, "hung"),
-            false => (Class::Safety, TEST_FAILED, "failed"),
-        };
+        let (class, verb) = if self.has_hung() { (Class::Liveness, "hung") } else { (Class::Safety, "failed") };
         Violation {
             class,
-            signature: signature.into(),
+            signature: self.signature().into(),
             identity: self.id.identity(&self.name),
             node: None,
             time: self.time,
@@ -154,12 +170,11 @@ impl Judge {
             return Ok(outcome);
         }
 
-        let command = TestId::of_command(&self.runner.text);
-        let mut all = findings(record, &self.calm, command, outcome.time);
-        self.count(record, &all, command, &mut outcome);
+        let mut all = findings(record, &self.calm, outcome.time);
+        self.count(record, &all, &mut outcome);
         all.retain(|it| schedule.test.is_none_or(|test| test == it.id));
         // The seed is known by a test that needs its delays, if it has one.
-        let needs_delays = |it: &Finding| !self.calm_tests.failures.contains_key(&it.id);
+        let needs_delays = |it: &Finding| !self.calm_tests.has_failure(it.id, it.signature());
         let Some(first) = (!all.is_empty()).then(|| all.remove(all.iter().position(needs_delays).unwrap_or(0))) else {
             if self.calm_tests.lacks_test_of(case) {
                 outcome.end = End::Undecided("the command does not run the test of this case".into());
@@ -167,6 +182,7 @@ impl Judge {
             return Ok(outcome);
         };
         first.id.fail(first.violation(&outcome), &mut outcome);
+        self.calm_tests.sign(&mut outcome);
 
         let delays = Vec::from_iter(record.delays.iter().filter(|(period, _)| *period <= first.period).copied());
         let story = reruns.constant::<ForReport>().map(|_| {
@@ -189,12 +205,13 @@ impl Judge {
         Ok(outcome)
     }
 
-    fn count(&self, record: &Record, findings: &[Finding], command: TestId, outcome: &mut Outcome) {
+    fn count(&self, record: &Record, findings: &[Finding], outcome: &mut Outcome) {
         let (failed, has_succeeded) =
             (BTreeSet::from_iter(findings.iter().map(|it| it.id)), record.ending == Some(Ending::Succeeded));
         // A runner that names only its failures has passed all others, if it has come to its end.
         let is_complete = !record.names_passes && findings.iter().all(|it| it.ending.is_none());
-        let has_ended = |id: &TestId| has_succeeded || record.ended.contains(id) || (is_complete && *id != command);
+        let has_ended =
+            |id: &TestId| has_succeeded || record.ended.contains(id) || (is_complete && *id != TestId::COMMAND);
         let recovered = self.calm_tests.failures.keys().copied().filter(|id| has_ended(id) && !failed.contains(id));
         count_tests(record.passed.max(has_succeeded.into()), record.delays.len(), recovered, outcome);
     }

@@ -43,6 +43,8 @@ pub(super) enum Verdict {
 pub(super) struct Reader {
     /// The number of tests with each name.
     names: BTreeMap<String, usize>,
+    /// The test program that `cargo squall test` has announced, and a space.
+    program: String,
     /// The test of Rust whose output stands between its name and its result.
     unfinished: Option<String>,
     /// Mocha numbers its failures, and reports them by these numbers after its summary.
@@ -88,14 +90,17 @@ impl Reader {
             "ignored" => Some(Verdict::Other),
             _ => None,
         };
-        if let Some(count) = between(line, "running ", " tests").or(between(line, "running ", " test")) {
+        if let Some(program) = line.strip_prefix("# program ") {
+            (self.program, self.unfinished) = (format!("{program} "), None);
+            return None;
+        } else if let Some(count) = between(line, "running ", " tests").or(between(line, "running ", " test")) {
             return count.parse::<u32>().ok().map(|count| if count > 0 { Sign::Start(None) } else { Sign::NoTests });
         } else if let Some(name) = between(line, "test ", " has been running for over 60 seconds") {
-            return Some(Sign::Start(Some(name.to_owned())));
+            return Some(Sign::Start(Some(self.program.clone() + name)));
         } else if let Some(name) = between(line, "---- ", " stdout ----") {
-            return Some(Sign::Details(name.to_owned()));
+            return Some(Sign::Details(self.program.clone() + name));
         } else if let Some((name, rest)) = line.strip_prefix("test ").and_then(|rest| rest.split_once(" ... ")) {
-            self.unfinished = Some(name.trim_end_matches(" - should panic").to_owned());
+            self.unfinished = Some(self.program.clone() + name.trim_end_matches(" - should panic"));
             return verdict(rest).map(|verdict| Sign::Result(self.unfinished.take(), verdict));
         }
         let verdict = verdict(line).filter(|_| !line.contains(' '))?;
@@ -121,6 +126,8 @@ impl Reader {
 
 fn of_others(text: &str) -> Option<Sign> {
     let after = |starts: &[&str]| starts.iter().find_map(|start| text.strip_prefix(start));
+    let is_of_unittest =
+        |name: &&str| ["test", "setUp", "tearDown"].iter().any(|start| name.starts_with(start)) && name.contains(" (");
     let without_time = |name: &str| match name.rsplit_once(" (") {
         Some((name, time)) if time.starts_with(|first: char| first.is_ascii_digit()) && time.ends_with("s)") => {
             name.to_owned()
@@ -133,7 +140,7 @@ fn of_others(text: &str) -> Option<Sign> {
         Some(Sign::Result(Some(without_time(name)), Verdict::Failed))
     } else if let Some(name) = after(&["=== RUN   "]) {
         Some(Sign::Start(Some(name.to_owned())))
-    } else if let Some(name) = after(&["FAIL: ", "ERROR: "]).filter(|it| it.starts_with("test") && it.contains(" (")) {
+    } else if let Some(name) = after(&["FAIL: ", "ERROR: "]).filter(is_of_unittest) {
         Some(Sign::Details(name.to_owned()))
     } else if let Some(name) = after(&["✖ ", "● "]).or(after(&["FAIL  "]).filter(|it| it.contains(" > "))) {
         (!["failing tests:", "Console"].contains(&name)).then(|| Sign::Details(without_time(name)))
@@ -166,6 +173,8 @@ mod tests {
                 "running 2 tests\ntest a ... ok\ntest b - should panic ... FAILED\n---- b stdout ----",
                 "start; +a; -b; about b",
             ),
+            ("# program app::it\ntest a ... FAILED\n---- a stdout ----", "-app::it a; about app::it a"),
+            ("ERROR: setUpClass (t.T)", "about setUpClass (t.T)"),
             ("running 1 test\ntest a ... own output\nok then\nFAILED\nok", "start; -a"),
             (
                 "test_a (t.T) ... ok\ntest_b (t.T) ... FAIL\nFAIL: test_b (t.T)\nERROR: no route",

@@ -71,6 +71,11 @@ impl Record {
         self.lines.push(line);
     }
 
+    /// Returns those of its tests that have no result in another run, in the order of their ends.
+    pub(super) fn unended_in<'a>(&'a self, other: &'a Record) -> impl Iterator<Item = &'a String> {
+        self.periods.iter().flatten().filter(|name| !other.ended.contains(&TestId::of_name(name)))
+    }
+
     /// Returns the lines that follow the one at a position, up to the next test.
     pub(super) fn lines_after(&self, position: usize) -> &[String] {
         let next = self.signs.iter().copied().find(|sign| *sign > position).unwrap_or(self.lines.len());

@@ -59,7 +59,7 @@ pub(crate) fn boot(runner: &TestRunner, io: &Io<'_, Vocabulary>) -> (Setup, Opti
     let (boot, stage) =
         (BootSettings::of(&mut setup), if io.incarnation() == 1 { Stage::Waiting } else { Stage::Starting });
     boot.executable = (stage == Stage::Starting).then(|| executable.clone());
-    boot.container.project = Some(folder.clone());
+    (boot.container.project, boot.container.cases) = (Some(folder.clone()), runner.cases.clone());
     boot.container.user = runner.is_root.then(|| "root".into());
     boot.container.runtime.has_init = true;
     let supervisor = TestSupervisor {

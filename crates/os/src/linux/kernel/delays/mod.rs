@@ -114,6 +114,11 @@ impl Delays {
 }
 
 impl Kernel {
+    /// The processors that the machine shows. With one, a test runner would start no two tests at once, and tokio only one worker.
+    pub fn processor_mask(&self) -> u64 {
+        if self.delays.is_some() { 0b11 } else { 0b1 }
+    }
+
     pub(super) fn follow(&mut self, DelayPlan { calm_seed, site_seed, source, shown }: DelayPlan) {
         let (old, now_ns) = (self.delays.take().expect("only such a node gets a plan"), self.machine.base.now());
         let Delays { plans, ends_ns, held, held_until_ns, .. } = *old;

@@ -134,6 +134,7 @@ impl RealView {
     fn is_leftover(&self, path: &str) -> bool {
         self.is_of_project(path)
             && match path.rsplit_once('/').unwrap_or_default() {
+                _ if self.settings.cases.as_deref() == Some(path) => true,
                 // Each boot would compile the installed packages for seconds.
                 (_, "__pycache__") => !path.contains("/site-packages/"),
                 (folder, "sim") => folder.ends_with("/target"),

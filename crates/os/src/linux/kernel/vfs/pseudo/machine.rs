@@ -20,6 +20,10 @@ pub fn cpuinfo(view: View<'_>) -> String {
     )
 }
 
+pub fn processors(view: View<'_>) -> String {
+    if view.kernel.processor_mask() == 1 { "0\n" } else { "0-1\n" }.into()
+}
+
 pub fn meminfo(_: View<'_>) -> String {
     let used = MEMORY_BYTES - FREE_BYTES;
     let sizes = [
