@@ -58,6 +58,11 @@ fn no_stall_exceeds_the_limit() {
 }
 
 #[test]
+fn loop_on_the_clock_starves_no_other_thread() {
+    project().run(&format!("{TEST} --seeds 30 --max-stall 10ms -- ./flaky polls_the_clock")).shows(0, "1 test passed");
+}
+
+#[test]
 fn small_writes_are_split_only_on_request() {
     let folder = project();
     folder.run(&format!("{TEST} --seeds 100 -- ./flaky reads_once")).shows(0, "passed");
@@ -89,7 +94,7 @@ fn test_that_always_hangs_is_no_success() {
 #[test]
 fn case_without_names_belongs_to_its_command() {
     let folder = project();
-    let run = |test: &str| folder.run(&format!("{TEST} --seeds 40 -- sh -c './flaky {test} > /dev/null'"));
+    let run = |test: &str| folder.run(&format!("{TEST} --seeds 100 -- sh -c './flaky {test} > /dev/null'"));
     run("waits_briefly").shows(1, "the command failed in ");
     run("waits_a_second").shows(0, "SKIPPED, because another command has found it");
     run("waits_briefly").shows(1, "this case should pass");
@@ -118,7 +123,7 @@ fn command_runs_as_in_the_shell_and_changes_no_file() {
 
 #[test]
 fn line_that_looks_like_a_failure_needs_an_exit_code() {
-    let ended = project().run(&format!("{TEST} --seeds 40 -- sh -c './flaky waits_briefly || true'"));
+    let ended = project().run(&format!("{TEST} --seeds 100 -- sh -c './flaky waits_briefly || true'"));
     ended.shows(0, "passed");
 }
 
@@ -162,14 +167,9 @@ fn cargo_builds_the_tests_natively() {
         fn broken() { panic!() }"#,
     );
     let run = |line: &str| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_cargo-squall"));
-        let output = command
-            .args(line.split(' '))
-            .current_dir(&folder.0)
-            .env_remove("CARGO_TARGET_DIR")
-            .env_remove("CARGO_MANIFEST_DIR")
-            .output()
-            .unwrap();
+        let mut shell = Command::new("sh");
+        shell.args(["-c", &format!("\"$0\" {line}"), env!("CARGO_BIN_EXE_cargo-squall")]).current_dir(&folder.0);
+        let output = shell.env_remove("CARGO_TARGET_DIR").env_remove("CARGO_MANIFEST_DIR").output().unwrap();
         Ended { code: output.status.code(), text: String::from_utf8([output.stdout, output.stderr].concat()).unwrap() }
     };
     let found = run("squall test sleeps --base 1 --seeds 100 -- --exact --test-threads 1");

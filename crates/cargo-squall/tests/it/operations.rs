@@ -66,6 +66,14 @@ fn correct_twins_have_none() {
 }
 
 #[test]
+fn write_that_a_later_route_makes_up_is_not_lost() {
+    let run = |routes| clerk(SUITE, "careless", routes).run(&format!("{FUZZ} --seeds 1 --sweep"));
+    run("join").shows(0, "api1 lost a write: `POST /join`");
+    let ended = run("join show");
+    assert!(!ended.shows(0, "passed").text.contains("lost a write"), "{}", ended.text);
+}
+
+#[test]
 fn finding_of_a_script_shrinks_and_can_be_a_failure_or_known() {
     let folder = clerk(
         "clients.script = ['bash', '-c', 'while :; do bash load.sh; sleep 1; done']\ncopy = ['load.sh']",

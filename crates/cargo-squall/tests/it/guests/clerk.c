@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 static const char *role;
-static _Atomic int last_id;
+static _Atomic int last_id, has_avatar;
 
 // Returns whether the ledger has acknowledged a write. A key lets it recognise a repetition.
 static int post(const char *path, int has_key, int leaks) {
@@ -30,6 +30,8 @@ static int succeeds(const char *route) {
     if (!strcmp(route, "swallow")) return post("members", 0, 0) || !careful;
     if (!strcmp(route, "half")) return post("debits", careful, 0) && post("credits", careful, 0);
     if (!strcmp(route, "hang")) return (post("views", 1, 0) || sleep(20)) && (post("notes", 0, 0) || sleep(careful ? 100 : 9999));
+    if (!strcmp(route, "join")) return (has_avatar = post("avatars", 1, 0)) || 1;
+    if (!strcmp(route, "show")) return post("avatars", 1, 0) && (has_avatar || post("avatars", 1, 0));
     return post("views", 1, 0) && post("likes", 0, !careful);
 }
 

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/random.h>
 #include <sys/syscall.h>
+#include <time.h>
 #include <unistd.h>
 
 #ifndef FIXED
@@ -81,6 +82,26 @@ static int hangs_sometimes(void) {
     return 1;
 }
 
+static void *serve_later(void *unused) {
+    usleep(10000);
+    served = 1;
+    return unused;
+}
+
+static long now_ms(void) {
+    struct timespec now;
+    clock_gettime(CLOCK_MONOTONIC, &now);
+    return now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+static int polls_the_clock(void) {
+    pthread_t thread;
+    served = 0;
+    pthread_create(&thread, NULL, serve_later, NULL);
+    for (long deadline_ms = now_ms() + 100; !served && now_ms() < deadline_ms;) continue;
+    return served;
+}
+
 static int hangs_always(void) { return pause(); }
 
 static int crashes_sometimes(void) {
@@ -100,7 +121,8 @@ static const struct {
     const char *name;
     int (*passes)(void);
 } tests[] = {TEST(counts_too_late), TEST(waits_briefly),   TEST(waits_a_second),    TEST(reads_once),     TEST(expects_instant_delivery),
-             TEST(hangs_sometimes), TEST(crashes_sometimes), TEST(draws_a_number), TEST(needs_bpf), TEST(hangs_always)};
+             TEST(hangs_sometimes), TEST(crashes_sometimes), TEST(draws_a_number), TEST(needs_bpf), TEST(hangs_always),
+             TEST(polls_the_clock)};
 
 int main(int count, char **names) {
     int failed = 0;

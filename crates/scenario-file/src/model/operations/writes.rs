@@ -1,6 +1,6 @@
 //! Compares the writes of a disturbed operation with those that it makes without the fault.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use decoders::internal::Effect;
 use programs::internal::host::transcript::{Call, Protocol};
@@ -131,13 +131,16 @@ pub(crate) fn sequel<'a>(
 /// Whether another route makes a write up, in a run that has lost it within the operation at `request`. Such a write is a lazy
 /// initialisation, as that of an avatar which is drawn at its first use.
 pub(crate) fn is_caught_up(lost: &Committed<'_>, request: usize, calm: &[Call], without: &[Call]) -> bool {
+    // That route may also draw the avatar of another user, with or without the fault.
     let routes = |calls: &[Call]| {
-        let same = committed(calls, 0..calls.len()).into_iter().filter(|it| it.write.text == lost.write.text);
-        let route = |it: Committed<'_>| match attribute(calls, it.position) {
-            Attribution::Operation(position) => Some(calls[position].name.clone()),
-            Attribution::Background | Attribution::Ambiguous(_) => None,
-        };
-        BTreeSet::from_iter(same.filter_map(route))
+        let mut counts = BTreeMap::<usize, usize>::new();
+        for same in committed(calls, 0..calls.len()).into_iter().filter(|it| it.write.text == lost.write.text) {
+            if let Attribution::Operation(position) = attribute(calls, same.position) {
+                *counts.entry(position).or_default() += 1;
+            }
+        }
+        let nths = counts.into_iter().flat_map(|(position, count)| (0..count).map(move |nth| (position, nth)));
+        BTreeSet::from_iter(nths.map(|(position, nth)| (calls[position].name.clone(), nth)))
     };
     without.get(request).is_some_and(|it| it.status() == calm[request].status())
         && !routes(without).is_subset(&routes(calm))

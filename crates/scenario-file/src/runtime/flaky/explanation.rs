@@ -136,8 +136,11 @@ fn absent(finding: &Finding, record: &Record, is_wanted: impl Fn(&str) -> bool) 
 fn output_of(finding: &Finding, record: &Record) -> Vec<String> {
     let own = finding.line.map(|line| record.lines_after(line)).unwrap_or_default();
     let end = own.iter().position(|line| SUMMARIES.iter().any(|start| line.starts_with(start))).unwrap_or(own.len());
+    // The block of TAP ends before the runner's own report.
+    let is_block = own.first().is_some_and(|line| line.trim() == "---");
+    let own = &own[..own.iter().position(|line| is_block && line.trim() == "...").unwrap_or(end)];
     // The reason of Python follows its traceback.
-    let own = quoted(&own[..end], own.iter().any(|line| line.starts_with("Traceback ")));
+    let own = quoted(own, own.iter().any(|line| line.starts_with("Traceback ")));
     if own.is_empty() { quoted(&record.lines[..finding.line.unwrap_or(record.lines.len())], true) } else { own }
 }
 

@@ -12,11 +12,12 @@ const INNERMOST: usize = 4;
 const OF_PROJECT: usize = 2;
 
 /// Parts of the paths of the runtimes of Rust, C and Node.js, and of the threads and the test runners of Python.
-const OF_RUNTIME: [&str; 12] = [
+const OF_RUNTIME: [&str; 13] = [
     "/deps/uv/",
     "/deps/v8/",
     "/unittest/",
     "/_pytest/",
+    "/pytest/",
     "/pluggy/",
     "/rustc/",
     "/rustlib/",

@@ -98,9 +98,11 @@ impl Examiner<'_> {
 
     /// Returns the positions of the last missing writes, as far as any later request would make them.
     fn lazy(&self, request: usize, missing: &[Committed<'_>]) -> Vec<usize> {
+        let whole = self.experiments.whole();
         let is_lazy = |it: &&Committed<'_>| {
-            let without = self.experiments.without_request(self.calm, it.position);
-            without.is_some_and(|without| is_caught_up(it, request, &self.calm.calls, &without.calls))
+            let shows = |without: &Transcript| is_caught_up(it, request, &self.calm.calls, &without.calls);
+            whole.as_ref().is_some_and(shows)
+                || self.experiments.without_request(self.calm, it.position).as_ref().is_some_and(shows)
         };
         missing.iter().rev().take_while(is_lazy).map(|it| it.position).collect()
     }

@@ -112,7 +112,16 @@ impl Experiments<'_> {
         let trigger = Trigger { cue: Cue::Point(point.clone()), node: None, nth, point: Point::Effects(0) };
         let reset = Item::inject(Fault::SessionReset, Onset::on(trigger, Time::ZERO), Target::Subject, None);
         case.plan.items[self.run.item] = Item { id: item.id, ..reset }.encode();
-        // A brief run of a suite ends at the first request that works again.
+        self.with_whole_load(case)
+    }
+
+    /// What does the rest of the load do after the fault?
+    pub(super) fn whole(&self) -> Option<Transcript> {
+        self.with_whole_load(self.run.case.clone())
+    }
+
+    /// A brief run of a suite ends at the first request that works again.
+    fn with_whole_load(&self, mut case: Case) -> Option<Transcript> {
         case.knobs.remove(BRIEF);
         Some(self.transcribe(&case, &|_| {})?.1)
     }

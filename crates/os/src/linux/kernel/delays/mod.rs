@@ -20,6 +20,9 @@ use crate::schedule::{Successor, ThreadName};
 /// The time of a system call. It is constant, so that the removal of one delay moves nothing else.
 const CALL_NS: u64 = 1_000;
 
+/// The time slice of Linux. A count of calls will not do, because a loop on the clock makes one trap in 100 µs.
+const SLICE_NS: u64 = 3 * MILLISECOND_NS;
+
 /// A site traps at most this often within one plan, each time in another turn of a thread.
 const SITE_HITS_MAX: u32 = 3;
 
@@ -37,6 +40,8 @@ pub struct Delays {
     /// The number of plans so far, and of the turns of threads since the last one.
     plans: u32,
     turns: u32,
+    /// The monotonic time since which another thread has waited for the running one.
+    contended_ns: Option<u64>,
     /// Of the late kind, and of the early one.
     has_told_of_concurrency: [bool; 2],
     /// Without it, only the listed delays take place.
@@ -76,7 +81,13 @@ impl Delays {
     }
 
     pub(super) fn begin_turn(&mut self) {
-        self.turns = self.turns.saturating_add(1);
+        (self.turns, self.contended_ns) = (self.turns.saturating_add(1), None);
+    }
+
+    /// Whether the running thread has used up its time slice.
+    pub(super) fn ends_slice(&mut self, is_contended: bool, now_ns: u64) -> bool {
+        self.contended_ns = is_contended.then(|| self.contended_ns.unwrap_or(now_ns));
+        self.contended_ns.is_some_and(|since_ns| now_ns - since_ns >= SLICE_NS)
     }
 
     /// The monotonic time at which the late packets arrive.

@@ -304,6 +304,7 @@ impl Kernel {
 
     fn successor(&mut self, point: Point, may_wait: bool) -> Option<Successor> {
         let is_contended = self.runnable() > 0;
+        let ends_slice = self.delays.as_mut().is_some_and(|it| it.ends_slice(is_contended, self.machine.base.now()));
         let scheduler = self.scheduler.as_mut()?;
         if !scheduler.counts(point) {
             return None;
@@ -319,7 +320,7 @@ impl Kernel {
             return None;
         }
         scheduler.calls += u32::from(matches!(point, Point::Call(_)));
-        let is_forced = point == Point::Loop || scheduler.calls == SLICE_CALLS;
+        let is_forced = point == Point::Loop || scheduler.calls == SLICE_CALLS || ends_slice;
         let policy = scheduler.schedule.policy;
         let is_pct = matches!(policy, Policy::Pct { .. });
         let is_demoted = is_forced || matches!(policy, Policy::Pct { depth } if scheduler.is_change_point(depth));
