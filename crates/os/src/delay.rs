@@ -41,6 +41,8 @@ pub enum DelaySource {
         budget_ns: u64,
         /// Whether they include the [rare](DelayKind::is_rare) kinds.
         has_rare: bool,
+        /// One of so many plans also has delays at sites.
+        plans_per_sites: u64,
     },
     /// Only these take place.
     Listed(Vec<Delay>),

@@ -74,6 +74,7 @@ fn each_kind_of_failure_is_told_with_its_cause() {
     let folder = project();
     let run = |test: &str| folder.run(&format!("{TEST} --seeds 100 -- ./flaky waits_a_second {test}"));
     run("expects_instant_delivery").shows(1, "data from thread 1 `flaky` arrived ");
+    run("loses_an_update").shows(1, " in `count` (flaky+0x");
     run("draws_a_number").shows(1, "other random bytes");
     run("crashes_sometimes").shows(1, "then test `crashes_sometimes` failed (it was killed by signal 6 (SIGABRT))");
     run("hangs_sometimes").shows(2, "test `hangs_sometimes` hung").shows(2, &line("// The line of the hang."));

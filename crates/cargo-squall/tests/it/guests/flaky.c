@@ -82,6 +82,26 @@ static int hangs_sometimes(void) {
     return 1;
 }
 
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+
+static void *count(void *unused) {
+    pthread_mutex_lock(&lock);
+    int next = served + 1;
+    pthread_mutex_unlock(&lock);
+    pthread_mutex_lock(&lock);
+    served = next;
+    pthread_mutex_unlock(&lock);
+    return unused;
+}
+
+static int loses_an_update(void) {
+    pthread_t one, other;
+    served = 0;
+    pthread_create(&one, NULL, count, NULL);
+    pthread_create(&other, NULL, count, NULL);
+    return !pthread_join(one, NULL) && !pthread_join(other, NULL) && served == 2;
+}
+
 static void *serve_later(void *unused) {
     usleep(10000);
     served = 1;
@@ -122,7 +142,7 @@ static const struct {
     int (*passes)(void);
 } tests[] = {TEST(counts_too_late), TEST(waits_briefly),   TEST(waits_a_second),    TEST(reads_once),     TEST(expects_instant_delivery),
              TEST(hangs_sometimes), TEST(crashes_sometimes), TEST(draws_a_number), TEST(needs_bpf), TEST(hangs_always),
-             TEST(polls_the_clock)};
+             TEST(polls_the_clock), TEST(loses_an_update)};
 
 int main(int count, char **names) {
     int failed = 0;

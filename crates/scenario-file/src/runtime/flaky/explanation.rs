@@ -96,7 +96,11 @@ impl Explanation<'_> {
         let line = own.first().and_then(|it| it.own_line.as_ref()).map(|line| format!(", at {line}"));
         let mut lines = vec![describe(delayed) + &line.unwrap_or_default()];
         lines.extend(own.iter().flat_map(|it| &it.frames).map(|frame| format!("    {frame}")));
-        for thread in others.iter().filter(|it| it.has_run && !it.frames.is_empty()).take(OTHER_THREADS_MAX) {
+        // The helpers of Node.js only compile and collect garbage.
+        let is_of_program = |thread: &ThreadPlace| {
+            thread.frames.iter().any(|it| !it.starts_with("in node::") && !it.starts_with("in v8::"))
+        };
+        for thread in others.iter().filter(|it| it.has_run && is_of_program(it)).take(OTHER_THREADS_MAX) {
             lines.extend(with_frames(&format!("meanwhile, {} ran on to:", thread.name), thread));
         }
         lines

@@ -124,7 +124,9 @@ fn line_of(frame: &Frame, folder: &str) -> Option<String> {
 /// Drops the arguments of a function of C++, and cuts a long list of types.
 fn shortened(function: &str) -> String {
     const CHARACTERS_MAX: usize = 100;
-    let name = function.split_once('(').map_or(function, |(name, _)| if name.is_empty() { function } else { name });
+    let function = &function.replace("(anonymous namespace)::", "");
+    let name =
+        function.split_once('(').map_or(function.as_str(), |(name, _)| if name.is_empty() { function } else { name });
     name.char_indices().nth(CHARACTERS_MAX).map_or(name.to_owned(), |(end, _)| format!("{}…", &name[..end]))
 }
 

@@ -13,6 +13,9 @@ use super::record::Record;
 /// If the runner does not tell of its start, one of this many seeds has delays from its boot on. Those cannot share a snapshot.
 const SEEDS_PER_COLD_START: u64 = 8;
 
+/// A trap at a site costs as much as ten system calls. A command with at most so many tests can afford them twice as often.
+const FEW_TESTS: usize = 16;
+
 /// What a further run of a failure finds out for its report.
 #[derive(Clone, Copy)]
 pub(super) enum Question {
@@ -76,7 +79,9 @@ impl Schedule {
         let is_varied = || self.listed.contains_key(&id) || self.test.is_some_and(|test| test.number() == id);
         let source = if self.listing == 0 || (self.listing > 1 && is_varied()) {
             let seed = mix(mix(self.seed, self.listing), id);
-            DelaySource::Random { seed, budget_ns: self.max_stall_ns, has_rare: self.has_rare }
+            let is_short = self.calm.as_ref().is_some_and(|calm| calm.periods.len() <= FEW_TESTS);
+            let plans_per_sites = if is_short { 2 } else { 4 };
+            DelaySource::Random { seed, budget_ns: self.max_stall_ns, has_rare: self.has_rare, plans_per_sites }
         } else {
             DelaySource::Listed(self.listed.get(&id).cloned().unwrap_or_default())
         };

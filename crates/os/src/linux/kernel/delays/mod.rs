@@ -117,7 +117,7 @@ impl Delays {
         let hash = mix(hash_of(place), ordinal.into());
         let visits = self.visit(hash);
         let key = (mix(hash, visits.into()) as u32) << 1 | u32::from(matches!(place, DelayPlace::Site(_)));
-        match &self.draw {
+        match &mut self.draw {
             Some(draw) => draw.at(key, place, visits).filter(|delay| self.takes(delay.value)),
             None => self.listed.get(&key).copied(),
         }
@@ -134,10 +134,10 @@ impl Kernel {
         let (old, now_ns) = (self.delays.take().expect("only such a node gets a plan"), self.machine.base.now());
         let Delays { plans, ends_ns, held, held_until_ns, .. } = *old;
         let (draw, listed, budget_ns) = match source {
-            DelaySource::Random { seed, budget_ns, has_rare } => {
+            DelaySource::Random { seed, budget_ns, has_rare, plans_per_sites } => {
                 // A thread that still waits for the last test can hold this one up too.
                 let left_ns = budget_ns.saturating_sub(ends_ns.saturating_sub(now_ns));
-                (Some(Draw::new(seed, budget_ns, has_rare)), Vec::new(), left_ns)
+                (Some(Draw::new(seed, budget_ns, has_rare, plans_per_sites)), Vec::new(), left_ns)
             }
             DelaySource::Listed(listed) => (None, listed, u64::MAX),
         };
