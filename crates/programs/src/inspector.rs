@@ -19,7 +19,7 @@ impl Inspector for BinaryInspector {
 
     fn switches(&self, file: u64, wanted: &Breakpoints) -> SiteList {
         let known = library::find(file).expect("the library forgets no file");
-        sites::switches(&known, &wanted, &detours(&known, wanted))
+        sites::switches(&known, wanted, &detours(&known, wanted))
     }
 
     fn show_progress(&self) {

@@ -402,7 +402,7 @@ impl Hosted {
             user: container.user,
             runtime: container.runtime,
             data_folders,
-            real: real,
+            real,
             disk: Mount { is_ext4: behaviour.is_ext4, ..Mount::default() },
             shared: shared.unwrap_or_default(),
             argument: encode(&boot_arguments),

@@ -37,7 +37,6 @@ impl TestRunner {
     ///
     /// # Errors
     /// Returns one line if the command has no program, or if `max_stall` is too long.
-    #[expect(clippy::disallowed_methods, reason = "the command runs as it does in the user's shell")]
     pub fn new(text: &str, max_stall: Duration, has_rare: bool) -> Result<TestRunner, String> {
         if max_stall > MAX_STALL_MAX {
             return Err(format!("--max-stall: expected at most {MAX_STALL_MAX:?}"));

@@ -154,7 +154,7 @@ impl Scheduler {
         match self.schedule.policy {
             Policy::Pct { .. } if thread.demoted > self.period.demotions_before => u64::MAX / 2 - thread.demoted,
             Policy::Pct { .. } => self.hash(Stream::Rank, [id.into(), self.period.number, 0]) | 1 << 63,
-            Policy::RoundRobin => !(thread.demoted << THREAD_BITS | u64::from(id) % (1 << THREAD_BITS)),
+            Policy::RoundRobin => !((thread.demoted << THREAD_BITS) | (u64::from(id) % (1 << THREAD_BITS))),
             _ => self.hash(Stream::Rank, [id.into(), thread.points, self.demotions]),
         }
     }
