@@ -22,7 +22,7 @@ pub(super) fn note(delayed: &Delayed) -> String {
 pub fn describe(Delayed { delay, thread, place, next }: &Delayed) -> String {
     let (time, at) = (short_time(delay.value), position(*place));
     match (delay.kind, next) {
-        (_, Some(next)) if delay.value == 0 => format!("{thread} was preempted by {next} {at}"),
+        (_, Some(next)) if delay.value == 0 => format!("{next} preempted {thread} {at}"),
         (DelayKind::Wait, _) => format!("{thread} waited {time} for a processor {at}"),
         (DelayKind::Throttle, _) => format!("all threads stood still for {time}, with {thread} {at}"),
         (DelayKind::Delivery, _) => format!("{at} from {thread} arrived {time} late on loopback"),
