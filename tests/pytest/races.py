@@ -1,12 +1,13 @@
 """A flaky test and a correct one, for `squall test`."""
 
+import os
 import threading
 import time
 
 
 def test_sleeps():
     results = []
-    threading.Thread(target=lambda: results.append(open(__file__).read())).start()
+    threading.Thread(target=lambda: results.append(os.listdir())).start()
     time.sleep(0.02)
     assert results
 
