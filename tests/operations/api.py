@@ -138,7 +138,9 @@ def careless(route: str) -> bool:
         case "members":
             return succeeds(lambda it: it.add("members")) or True
         case "transfers":
-            return all(succeeds(lambda it: it.add(name)) for name in ("debits", "credits"))
+            return succeeds(lambda it: it.add("debits")) and succeeds(
+                lambda it: it.add("credits")
+            )
         case "notes":
             return succeeds(lambda it: it.add("notes")) or threading.Event().wait()
         case _:
@@ -155,7 +157,9 @@ def careful(route: str) -> bool:
     match route:
         case "orders":
             succeeds(lambda it: it.add("cache"))
-            return any(succeeds(lambda it: it.add_once("orders", key)) for _ in range(2))
+            return any(
+                succeeds(lambda it: it.add_once("orders", key)) for _ in range(2)
+            )
         case "members":
             if not succeeds(lambda it: it.add_once("members", key)):
                 threading.Timer(20, later).start()
@@ -189,5 +193,7 @@ class Handler(BaseHTTPRequestHandler):
 
 if sys.argv[1] == "postgres":
     names = ["orders", "members", "debits", "credits", "notes", "likes", "cache"]
-    Postgres().ask(*(f"CREATE TABLE IF NOT EXISTS {it} (key text UNIQUE)" for it in names))
+    Postgres().ask(
+        *(f"CREATE TABLE IF NOT EXISTS {it} (key text UNIQUE)" for it in names)
+    )
 ThreadingHTTPServer(("", 80), Handler).serve_forever(poll_interval=60)
