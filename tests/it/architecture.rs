@@ -65,6 +65,7 @@ const RULES: [Rule; 33] = [
         name: "binary",
         inside: &[],
         outside: Only(&[
+            "addr2line",
             "cpp_demangle",
             "gimli",
             "iced-x86",
@@ -115,6 +116,7 @@ const RULES: [Rule; 33] = [
             "serde",
             "serde_json",
             "sha2",
+            "shlex",
             "tar",
             "thiserror",
             "toml",

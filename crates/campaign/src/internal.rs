@@ -9,18 +9,17 @@ pub use crate::environment::progress::with_progress;
 pub use crate::environment::wall::Stopwatch;
 pub use crate::environment::{halt_if_abandoned, on_this_machine, shell_quoted};
 pub use crate::exit::Exit;
-pub use crate::flaky::totals::count_tests;
-pub use crate::flaky::{
-    CalmFailure, CalmTests, DELAY_NOTE, DELAY_PREFIX, EndsAtResult, ListedDelay, TEST_FAILED, TEST_HUNG, TestId,
-    TestNews,
-};
 pub use crate::inert::inert;
+pub use crate::report::flaky::count_tests;
 pub use crate::report::gaps::Gap;
 pub use crate::run::boots::SuiteMemo;
 pub use crate::run::errors::{
     DependencyRequest, ErrorLog, Examination, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection,
     OperationNews, Reaction, RequestId, RequestTimings, Route, RouteEntry, RouteTally, RunErrors, ServerError,
     TestTally, first_fault, without_faults,
+};
+pub use crate::run::flaky::{
+    CalmFailure, CalmTests, DELAY_NOTE, EndsAtResult, ListedDelay, TEST_FAILED, TEST_HUNG, TestId, TestNews,
 };
 pub use crate::run::{CONTENT_MARK, ForReport, TIMED_BITS, run_diagnosed};
 pub use crate::runner::VariantEvents;

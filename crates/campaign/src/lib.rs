@@ -91,9 +91,8 @@
 //! | `logs` | the lines that the processes of one run print |
 //! | `runner` | many seeds on several threads |
 //! | `report` | the merged results: failures, incidents, coverage, health, recovery times, behaviours |
-//! | `flaky` | the failures of a project's own tests under delays |
 //! | `sweep` | the variants that strike the points of seeds |
-//! | `run` | one run: its case, its inputs, the errors of its servers, its failure, and the shrinker |
+//! | `run` | one run: its case, its inputs, the errors of its servers, its failure, its flaky tests, and the shrinker |
 //! | `triage` | whether two failures are the same |
 //! | `diagnosis` | what a run has found, as one value |
 //! | `scenario` | a system under test with its expectations |
@@ -119,7 +118,6 @@ mod diagnosis;
 mod environment;
 mod exit;
 mod export;
-mod flaky;
 mod halt;
 #[doc(hidden)]
 pub mod internal;

@@ -4,7 +4,7 @@ pub use crate::case::fit::is_refused_for_a_knob;
 pub use crate::case::model::Revision;
 pub use crate::case::spec::{has_crash_models, has_executables, is_hosted, is_instrumented};
 pub use crate::case::stored::ids::FIRST_OF_BRANCH;
-pub use crate::case::stored::{diagnosis_names, knobs, labels};
+pub use crate::case::stored::{diagnosis_names, knobs, labels, test_names};
 pub use crate::case::style::{after_warm_up, with_graceful_stops};
 pub use crate::case::swarm::arranged::order_before_boot;
 pub use crate::case::variant::is_disturbance;

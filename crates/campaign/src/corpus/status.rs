@@ -3,9 +3,9 @@
 use sim::internal::is_instrumented;
 use sim::{End, INSTRUMENTED, Outcome};
 
-use crate::flaky::CalmTests;
 use crate::run::errors::is_incident;
 use crate::run::failure::fired;
+use crate::run::flaky::CalmTests;
 use crate::run::{Expect, Failure, RunError, Runs, StoredCase};
 use crate::scenario::Scenario;
 

@@ -18,7 +18,7 @@ use crate::diagnosis;
 use crate::environment::progress::SLOW;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, GRACE, Place, file, within};
-use crate::flaky::{self, TestId};
+use crate::run::flaky::{self, TestId};
 use crate::run::{Expect, Failure, Found, Memo, Runs, StoredCase};
 
 /// The number of variations. They miss a race that shows in one run of 100 less often than once in 100 times.

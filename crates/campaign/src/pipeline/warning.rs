@@ -2,11 +2,12 @@
 
 use std::fmt;
 
+use sim::internal::test_names::PASSED_LABEL;
 use sim::{Hex, UNREAD};
 
-use crate::flaky::CalmTests;
 use crate::report::gaps::{Gap, SEEDS_MIN};
 use crate::report::{GoalState, GoalTotal, HEALTH_SEEDS, Report, Symptom};
+use crate::run::flaky::CalmTests;
 use crate::scenario::{HealthCheck, Scenario};
 
 /// A sign that a campaign tested less than it seems to.
@@ -47,7 +48,7 @@ pub(crate) enum Warning {
 impl Warning {
     pub(super) fn all(scenario: &Scenario, report: &Report) -> Vec<Warning> {
         if let Some(calm) = scenario.constant::<CalmTests>() {
-            return calm.warnings(report);
+            return Warning::of_tests(&calm, report);
         }
         let seeds = report.seeds;
         let mut all: Vec<Warning> =
@@ -80,6 +81,17 @@ impl Warning {
             all.push(Warning::FewSeeds);
         }
         all
+    }
+
+    /// No fault strikes the scenario of `squall test`, so the usual health checks say nothing.
+    fn of_tests(calm: &CalmTests, report: &Report) -> Vec<Warning> {
+        let failing = calm.lasting_failures(report);
+        let gap = match report.total(PASSED_LABEL) {
+            _ if report.seeds == 0 || !report.failures.is_empty() => None,
+            0 => Some(Warning::NoTestPassed),
+            _ => failing.iter().any(|failure| failure.ends_command).then_some(Warning::TestsNotRun),
+        };
+        failing.iter().map(|failure| Warning::AlwaysFails(failure.sentence.clone())).chain(gap).collect()
     }
 
     /// Whether the seeds tested nothing if they have a warning of this kind. A report has only the name of the kind.

@@ -6,6 +6,7 @@ pub(crate) mod choices;
 pub(crate) mod coverage;
 mod dense;
 mod findings;
+pub(crate) mod flaky;
 pub(crate) mod gaps;
 mod health;
 mod histogram;

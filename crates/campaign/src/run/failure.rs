@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use sim::internal::labels::is_reserved;
 use sim::internal::{model, property_of};
-use sim::{Case, Class, Digest, End, FaultKind, Item, ItemOutcome, Outcome, Record, RunOptions, Seed, Time};
+use sim::{Case, Class, Digest, End, FaultKind, Item, ItemOutcome, Outcome, Record, RunOptions, Seed, Time, Violation};
 
 use super::errors::{INCIDENT_FAILURE, RunErrors, ServerError, is_incident};
+use super::flaky::{CalmTests, TEST_FAILED, TEST_HUNG, TestId, TestNews};
 use super::stored::{Expect, StoredCase};
 use super::{RealInputs, RunError, Runs};
 use crate::diagnosis::{self, Claim, Diagnosis};
@@ -139,6 +140,38 @@ impl Failure {
     /// Returns the seed of the run.
     pub fn seed(&self) -> Seed {
         self.stored.case.seed
+    }
+
+    /// Returns the failures of a run of `squall test` besides that of its outcome.
+    pub(crate) fn further(
+        scenario: &Scenario,
+        stored: &StoredCase,
+        outcome: &Outcome,
+        news: &TestNews,
+    ) -> Vec<Failure> {
+        let failure = |(id, violation): &(TestId, Violation)| {
+            let mut own = outcome.clone();
+            id.fail(violation.clone(), &mut own);
+            Failure::of(scenario, stored, &own)
+        };
+        news.further.iter().filter_map(failure).collect()
+    }
+
+    /// Returns the test that has failed, if the failure is that of such a test.
+    pub(crate) fn test(&self) -> Option<TestId> {
+        TestId::of_case(&self.stored.case).filter(|_| [TEST_FAILED, TEST_HUNG].contains(&self.signature.as_str()))
+    }
+
+    /// Whether its test also fails without any delay.
+    pub(crate) fn fails_calmly(&self, scenario: &Scenario) -> bool {
+        self.test()
+            .zip(scenario.constant::<CalmTests>())
+            .is_some_and(|(id, calm)| calm.has_failure(id, &self.signature))
+    }
+
+    /// Returns the number in the name of its file. Several tests can fail in one seed.
+    pub(crate) fn file_number(&self) -> u64 {
+        self.test().map_or(self.seed().0, TestId::number)
     }
 
     /// Whether this is the expected failure of the scenario.

@@ -6,6 +6,8 @@ pub(crate) mod branches;
 pub(crate) mod errors;
 pub(crate) mod ext4;
 pub(crate) mod failure;
+mod fewest_delays;
+pub(crate) mod flaky;
 mod inputs;
 mod memo;
 pub(crate) mod needs;

@@ -12,14 +12,14 @@ use sim::{Candidate, End, Outcome, Shrinker, Shrunk, Size};
 use super::ext4::{self, NotOnExt4};
 use super::failure::{Failure, FailureClass};
 use super::stored::StoredCase;
-use super::{Memo, RunError, Runs};
+use super::{Memo, RunError, Runs, fewest_delays};
 use crate::diagnosis::Diagnosis;
 use crate::environment::progress::Phase;
 use crate::environment::settings::ShrinkVariables;
 use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{GRACE, unless_interrupted, within};
-use crate::{flaky, triage};
+use crate::triage;
 
 /// The limits of a search for a smaller case.
 #[derive(Clone, Copy, Debug)]
@@ -125,7 +125,7 @@ impl ShrinkLimits {
         if failure.test().is_some() {
             let started = Stopwatch::start();
             let may_go_on = |count| self.allow(started.elapsed(), count) && !stop.load(Ordering::Relaxed);
-            let small = flaky::shrinking::shrink(runs, failure, &may_go_on);
+            let small = fewest_delays::shrink(runs, failure, &may_go_on);
             return Failure { shrink_time: Some(started.elapsed()), ..small };
         }
         let Failure { stored, signature, identity, .. } = &failure;

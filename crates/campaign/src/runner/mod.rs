@@ -247,7 +247,7 @@ impl Campaign {
         let exit = outcome.violation().and_then(|it| errors.exit_behind(it)).filter(|_| secrets::knows_all()).cloned();
         let stored = case.into();
         let failure = Failure::of(runs.scenario, &stored, &outcome);
-        let further = errors.test_news.further_failures(runs.scenario, &stored, &outcome);
+        let further = Failure::further(runs.scenario, &stored, &outcome, &errors.test_news);
         let (survey, explored) = match log {
             Some(log) => {
                 (Some(RunObservations::new(stored.case, &outcome, &log, errors.rhythms, errors.operation)), None)

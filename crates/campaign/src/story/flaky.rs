@@ -4,10 +4,10 @@ use sim::{Event, Record};
 
 use super::block::RunFacts;
 use super::{FailureReport, ReplayCommand};
-use crate::flaky::DELAY_NOTE;
 use crate::logs::plain;
 use crate::run::Failure;
 use crate::run::failure::Rerun;
+use crate::run::flaky::DELAY_NOTE;
 
 impl FailureReport {
     /// Completes a brief report.

@@ -16,7 +16,7 @@ use super::{CommandResult, Context, Exit};
 use crate::corpus::variations::{Variations, Varied, Verdict};
 use crate::corpus::{self, CaseStatus};
 use crate::environment::wall::Stopwatch;
-use crate::flaky::TestId;
+use crate::run::flaky::TestId;
 use crate::run::{Found, Runs, StoredCase};
 use crate::scenario::Scenario;
 use crate::story::FailureReport;

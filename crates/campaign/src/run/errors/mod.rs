@@ -28,7 +28,7 @@ pub use self::tally::{Excuse, TestTally};
 pub(crate) use self::verdict::BaselineErrors;
 pub use self::verdict::{IncidentRules, first_fault, without_faults};
 use crate::diagnosis::{self, AwaitedIncident, CauseKey, Causes, Claim, Shortfall};
-use crate::flaky::TestNews;
+use crate::run::flaky::TestNews;
 use crate::sorting::sort_by_key;
 
 /// The signature of an incident that its scenario makes a failure.

@@ -7,7 +7,7 @@
 //! |---|---|
 //! | here, `plan` | the types of a case and its plan, and their conversion from and to the model |
 //! | `action`, `onset` | the encodings within an item |
-//! | `ids`, `labels`, `knobs`, `diagnosis_names` | the reserved numbers and names |
+//! | `ids`, `labels`, `knobs`, `diagnosis_names`, `test_names` | the reserved numbers and names |
 //! | `settings`, `revision` | what the knobs of a case say |
 //! | `size` | the largest case |
 
@@ -21,6 +21,7 @@ mod plan;
 mod revision;
 mod settings;
 mod size;
+pub mod test_names;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;

@@ -1,36 +1,16 @@
 //! A project's own tests under the delays of a loaded machine, which `squall test` runs. One run can show several failures.
-//!
-//! | module | holds |
-//! |---|---|
-//! | here | what a run tells of its tests, and the knobs of their cases |
-//! | `shrinking` | the search for the few delays that matter |
-//! | `totals` | the rate of each failure, and the tests that fail in every seed |
-
-pub(crate) mod shrinking;
-pub(crate) mod totals;
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use sim::internal::knobs::LISTED_DELAYS;
+use sim::internal::test_names::{COMMAND_KNOB, TEST_KNOB};
 use sim::{Case, End, Outcome, Violation};
-
-use crate::run::{Failure, StoredCase};
-use crate::scenario::Scenario;
 
 /// The signature of a test that has failed.
 pub const TEST_FAILED: &str = "sim::test_failed";
 
 /// The signature of a test that has not ended.
 pub const TEST_HUNG: &str = "sim::test_hung";
-
-/// The knob with the [`TestId`] of a case. No other test decides its verdict.
-const TEST_KNOB: &str = "sim.learned.test";
-
-/// The knob with a hash of the command that has found a case.
-const COMMAND_KNOB: &str = "sim.learned.command";
-
-/// Begins the name of a knob that lists a delay.
-pub const DELAY_PREFIX: &str = "sim.learned.delay.";
 
 /// Begins the note about a delay in a trace.
 pub const DELAY_NOTE: &str = "sim: delay: ";
@@ -152,37 +132,6 @@ impl CalmTests {
 
     fn hash(&self) -> u64 {
         TestId::of_name(&self.command).0
-    }
-}
-
-impl Failure {
-    /// Returns the test that has failed, if the failure is that of a test.
-    pub(crate) fn test(&self) -> Option<TestId> {
-        TestId::of_case(&self.stored.case).filter(|_| [TEST_FAILED, TEST_HUNG].contains(&self.signature.as_str()))
-    }
-
-    /// Returns the number in the name of its file. Several tests can fail in one seed.
-    pub(crate) fn file_number(&self) -> u64 {
-        self.test().map_or(self.seed().0, TestId::number)
-    }
-
-    /// Whether its test also fails without any delay.
-    pub(crate) fn fails_calmly(&self, scenario: &Scenario) -> bool {
-        self.test()
-            .zip(scenario.constant::<CalmTests>())
-            .is_some_and(|(id, calm)| calm.has_failure(id, &self.signature))
-    }
-}
-
-impl TestNews {
-    /// Returns the failures of a run besides that of its outcome.
-    pub(crate) fn further_failures(&self, scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Vec<Failure> {
-        let failure = |(id, violation): &(TestId, Violation)| {
-            let mut own = outcome.clone();
-            id.fail(violation.clone(), &mut own);
-            Failure::of(scenario, stored, &own)
-        };
-        self.further.iter().filter_map(failure).collect()
     }
 }
 

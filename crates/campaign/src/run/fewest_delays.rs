@@ -8,11 +8,12 @@
 use std::sync::Arc;
 
 use sim::internal::knobs::{LISTED_DELAYS, MAX_STALL_NS};
+use sim::internal::test_names::DELAY_PREFIX;
 use sim::{Case, Outcome, RunOptions, Shrunk, Size};
 
-use super::{DELAY_PREFIX, EndsAtResult, ListedDelay};
+use super::flaky::{EndsAtResult, ListedDelay};
+use super::{Failure, Memo, Runs, StoredCase};
 use crate::environment::{GRACE, within};
-use crate::run::{Failure, Memo, Runs, StoredCase};
 
 /// The search for the time of a delay ends within this fraction of it.
 const PRECISION: u64 = 8;

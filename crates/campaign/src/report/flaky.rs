@@ -1,23 +1,19 @@
-//! What the seeds of a campaign have shown of the tests.
+//! What the seeds of a campaign have shown of the tests of `squall test`.
 
+use sim::internal::test_names::{DELAYS_LABEL, PASSED_LABEL};
 use sim::{Outcome, interned};
 
-use super::{CalmTests, TestId};
-use crate::pipeline::Warning;
-use crate::report::{Failed, Report};
-
-/// The labels that count the passed tests and the delays of a run.
-const PASSED: &str = "sim.tests.passed";
-const DELAYS: &str = "sim.tests.delays";
+use super::{Failed, Report};
+use crate::run::flaky::{CalmFailure, CalmTests, TestId};
 
 /// Adds the figures of a run to its outcome. The `recovered` tests have passed, although they fail without delays.
 pub fn count_tests(passed: usize, delays: usize, recovered: impl Iterator<Item = TestId>, outcome: &mut Outcome) {
-    outcome.reached.extend([(PASSED, passed as u64), (DELAYS, delays as u64)]);
+    outcome.reached.extend([(PASSED_LABEL, passed as u64), (DELAYS_LABEL, delays as u64)]);
     outcome.reached.extend(recovered.map(|id| (interned(&recovery_of(id)), 1)));
 }
 
 fn recovery_of(id: TestId) -> String {
-    format!("{PASSED}.{:x}", id.number())
+    format!("{PASSED_LABEL}.{:x}", id.number())
 }
 
 impl Report {
@@ -26,7 +22,7 @@ impl Report {
     }
 
     pub(crate) fn is_of_tests(&self) -> bool {
-        self.counts.contains_key(DELAYS)
+        self.counts.contains_key(DELAYS_LABEL)
     }
 }
 
@@ -40,21 +36,15 @@ impl CalmTests {
         report.failures = failures;
     }
 
-    /// No fault strikes such a scenario, so the usual health checks say nothing.
-    pub(crate) fn warnings(&self, report: &Report) -> Vec<Warning> {
-        let failing = self.failures.iter().filter(|(id, _)| !report.has_recovered(**id)).map(|(_, failure)| failure);
-        let gap = match report.total(PASSED) {
-            _ if report.seeds == 0 || !report.failures.is_empty() => None,
-            0 => Some(Warning::NoTestPassed),
-            _ => failing.clone().any(|failure| failure.ends_command).then_some(Warning::TestsNotRun),
-        };
-        failing.map(|failure| Warning::AlwaysFails(failure.sentence.clone())).chain(gap).collect()
+    /// Returns the failures of those tests.
+    pub(crate) fn lasting_failures(&self, report: &Report) -> Vec<&CalmFailure> {
+        self.failures.iter().filter(|(id, _)| !report.has_recovered(**id)).map(|(_, failure)| failure).collect()
     }
 
     /// Returns the lines of the summary.
     #[cfg(feature = "cli")]
     pub(crate) fn notes(&self, report: &Report) -> Vec<String> {
-        let (tests, delays, seeds) = (report.median(PASSED), report.total(DELAYS), report.all_runs());
+        let (tests, delays, seeds) = (report.median(PASSED_LABEL), report.total(DELAYS_LABEL), report.all_runs());
         let tests = if tests == 1 { "1 test".to_owned() } else { format!("{tests} tests") };
         let totals = format!("{seeds} have added {delays} delays, and {tests} passed in a typical one; {}", self.bound);
         let flaky = report.unaccepted().filter(|failed| failed.failure.test().is_some());
