@@ -14,8 +14,8 @@ pub const MAX_STALL: Duration = Duration::from_millis(800);
 /// A longer stall would look like a hang.
 const MAX_STALL_MAX: Duration = Duration::from_secs(60);
 
-/// A shell changes these with each command, and a case must replay in another one.
-const VOLATILE: [&str; 3] = ["_", "OLDPWD", "SHLVL"];
+/// A shell or gdb changes these with each command, and a case must replay in another one.
+const VOLATILE: [&str; 5] = ["_", "COLUMNS", "LINES", "OLDPWD", "SHLVL"];
 
 /// A command that runs a project's tests.
 pub struct TestRunner {
