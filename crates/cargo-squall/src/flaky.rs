@@ -1,6 +1,7 @@
 //! The command `test` of both programs, which finds the flaky tests of an unchanged project.
 
-use std::path::Path;
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{env, process};
 
@@ -109,21 +110,23 @@ pub fn run_in_project(
 /// Builds the tests, and returns a script that runs each program as cargo does.
 #[expect(clippy::disallowed_methods, reason = "the script sets only the variables that cargo adds")]
 fn script(filter: &str, cargo: &CargoOptions) -> Result<String, String> {
-    let mut script = "failed=0\n".to_owned();
-    for (program, mut variables) in project::test_programs(cargo)? {
-        let folder = variables.get("CARGO_MANIFEST_DIR").cloned().unwrap_or_else(|| ".".into());
-        let name = program_name(&program, variables.get("CARGO_PKG_NAME").map_or("", String::as_str));
-        script += &format!("echo {}\n", shell_line(&[format!("# program {name}")]));
+    let line = |(program, mut variables): (PathBuf, BTreeMap<String, String>)| {
+        let [folder, package] = ["CARGO_MANIFEST_DIR", "CARGO_PKG_NAME"].map(|name| variables.get(name).cloned());
+        let title = format!("# program {}", program_name(&program, &package.unwrap_or_default()));
         variables.retain(|name, value| env::var(name).ok().as_ref() != Some(value));
-        let words =
-            variables.iter().map(|(name, value)| format!("{name}={value}")).chain([program.display().to_string()]);
-        script += &format!(
-            "(cd {} && exec env {} {filter}) || failed=$?\n",
-            shell_line(&[folder]),
-            shell_line(&Vec::from_iter(words))
-        );
-    }
-    Ok(script + "exit $failed")
+        let assignments = variables.iter().map(|(name, value)| format!("{name}={value}"));
+        let words = shell_line(&Vec::from_iter(assignments.chain([program.display().to_string()])));
+        let [title, folder] = [title, folder.unwrap_or_else(|| ".".into())].map(|word| shell_line(&[word]));
+        format!("echo {title} && cd {folder} && exec env {words} {filter}")
+    };
+    Ok(match &Vec::from_iter(project::test_programs(cargo)?.into_iter().map(line))[..] {
+        // A debugger sees only the first process.
+        [only] => only.clone(),
+        all => {
+            all.iter().fold("failed=0\n".to_owned(), |script, line| format!("{script}({line}) || failed=$?\n"))
+                + "exit $failed"
+        }
+    })
 }
 
 /// Names a test program as nextest does: by its package, and by its target unless that is the library.

@@ -510,8 +510,8 @@ impl Hosted {
                 self.run(Some(Input::KillJob(job)), io);
             }
             Some(SupervisorAction::Delay(plan)) => {
-                self.transport.end_shared_start();
-                self.run(Some(Input::Delay(plan)), io);
+                self.transport.plan = Some(plan);
+                self.supervise(io);
             }
             Some(SupervisorAction::ShowThreads) => self.run(Some(Input::ShowThreads), io),
             Some(SupervisorAction::Restart(reason)) => {

@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use os::Ended;
+use os::delay::DelayPlan;
 use os::message::{Answer, Input, Output, Patient, Pause, Step, Time as Clocks};
 use os::packet::Packet;
 use sim::internal::Probe;
@@ -49,7 +50,9 @@ pub(super) struct ProcessChannel {
     pub(super) is_stopped: bool,
     /// Whether the node still behaves as the boot seed says.
     is_warming_up: bool,
-    /// Whether a test runner has got its first delays.
+    /// The delays that a test runner gets with its next step. That is an event of its own, at which a debugger finds the program loaded.
+    pub(super) plan: Option<Box<DelayPlan>>,
+    /// Whether it has got any.
     has_parted: bool,
     patient: Patient,
     /// The acknowledgements that wait for the next step.
@@ -69,6 +72,7 @@ impl ProcessChannel {
             was_suspended: false,
             is_stopped: false,
             is_warming_up: io.follows_boot_seed(),
+            plan: None,
             has_parted: false,
             patient: Patient::default(),
             held: Vec::new(),
@@ -113,7 +117,7 @@ impl ProcessChannel {
             is_healed: is_healed(io),
             is_suspended: self.was_suspended,
             held: std::mem::take(&mut self.held),
-            inputs: self.end_warm_up(io).into_iter().chain(news).chain(input).collect(),
+            inputs: self.end_warm_up(io).into_iter().chain(self.take_plan()).chain(news).chain(input).collect(),
         };
         self.exchange(&encode(&step), io)
     }
@@ -127,11 +131,13 @@ impl ProcessChannel {
         })
     }
 
-    /// Announces that other runs part from this one at its next step, unless an earlier call has done so.
-    pub(super) fn end_shared_start(&mut self) {
+    /// Other runs part from this one at its first plan.
+    fn take_plan(&mut self) -> Option<Input> {
+        let plan = self.plan.take()?;
         if !std::mem::replace(&mut self.has_parted, true) {
             self.process.end_warm_up();
         }
+        Some(Input::Delay(plan))
     }
 
     /// Lets the node run until it waits.

@@ -9,7 +9,7 @@ import gdb
 REGISTERS = [f"r{index}" for index in range(8, 16)]
 REGISTERS += ["rdi", "rsi", "rbp", "rbx", "rdx", "rax", "rcx", "rsp", "rip"]
 # Only a node with an executable has this page.
-VDSO = "effffffe000-"
+VDSO = "10ffffffe000-"
 # The maps above belong to the first start of the node's process, which gdb takes for the only one.
 FIXED_END = 0x5500_0000_0000
 

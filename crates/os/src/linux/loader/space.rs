@@ -379,3 +379,11 @@ pub fn pointer(address: usize) -> Pointer {
     // SAFETY: the guest allows each write to its own memory that a call makes on Linux.
     unsafe { Pointer::new(address) }
 }
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn script_for_gdb_knows_the_place_of_the_vdso() {
+        assert!(include_str!("../host/debugger.py").contains(&format!("VDSO = \"{:x}-\"", super::VDSO)));
+    }
+}
