@@ -6,7 +6,7 @@ use campaign::internal::TestId;
 use os::delay::{DelayPlace, Delayed, Moment};
 use programs::internal::host::delays::describe;
 
-use super::judge::Finding;
+use super::findings::Finding;
 use super::places::{self, ThreadPlace};
 use super::record::{Ending, Record};
 use super::schedule::Question;

@@ -5,32 +5,18 @@ use std::sync::Arc;
 
 use campaign::Scenario;
 use campaign::internal::{
-    CalmFailure, CalmTests, EndsAtResult, ErrorLog, ForReport, JudgedRun, Reruns, TEST_FAILED, TEST_HUNG, TestId,
-    TestNews, count_tests, judged_by, mistake_of, with_progress,
+    CalmFailure, CalmTests, EndsAtResult, ErrorLog, ForReport, JudgedRun, Reruns, TestId, TestNews, count_tests,
+    judged_by, mistake_of, with_progress,
 };
 use programs::internal::host::delays::short_time;
-use sim::{Case, CaseError, Class, End, Expansion, Hex, Outcome, RunOptions, Time, Violation};
+use sim::{Case, CaseError, End, Expansion, Hex, Outcome, RunOptions};
 
 use super::explanation::{self, Explanation, quoted};
+use super::findings::{Finding, findings};
 use super::record::{Ending, Record};
 use super::schedule::Schedule;
 use super::supervisor::Pass;
 use crate::model::test_runner::TestRunner;
-
-/// A test that has failed or hung, or the command itself.
-#[derive(Clone)]
-pub(super) struct Finding {
-    pub(super) id: TestId,
-    /// Such as "test `adds`".
-    pub(super) subject: String,
-    name: String,
-    /// None if it has failed by itself.
-    pub(super) ending: Option<Ending>,
-    time: Time,
-    pub(super) period: usize,
-    /// The position of the line at which its report begins.
-    pub(super) line: Option<usize>,
-}
 
 struct Judge {
     runner: Arc<TestRunner>,
@@ -88,73 +74,6 @@ fn refusal(calm: &Record, outcome: &Outcome) -> Option<String> {
         _ if calm.is_concurrent => None,
         Some(Ending::Failed(reason)) => Some(format!("the command runs no test: it {reason}")),
         _ => calm.lines.is_empty().then(|| "the command runs no test: it prints nothing, and starts no thread".into()),
-    }
-}
-
-/// Only the exit code proves that a line such as `not ok` is a failure. A runner may retry the test, or expect the failure.
-fn findings(record: &Record, calm: &Record, end: Time) -> Vec<Finding> {
-    let test = |name: &str, time, period, line| Finding {
-        id: TestId::of_name(name),
-        subject: format!("test `{name}`"),
-        name: name.to_owned(),
-        ending: None,
-        time,
-        period,
-        line,
-    };
-    let has_new_failure = record.failed.iter().any(|test| calm.failed.iter().all(|usual| usual.name != test.name));
-    let unended = Vec::from_iter(calm.unended_in(record));
-    let (culprit, is_news) = match &record.ending {
-        None | Some(Ending::Succeeded) => return Vec::new(),
-        Some(Ending::Early) => (None, false),
-        // A failed test can leave a server open, which keeps the runner alive.
-        Some(Ending::Hung(_)) => {
-            let culprit = record.running.as_ref().or(unended.first().copied());
-            (culprit, culprit.is_some() || !has_new_failure)
-        }
-        // Any of several tests in flight can have crashed the runner. One that always fails does not explain another exit code.
-        Some(Ending::Failed(_)) => {
-            let differs = record.ending != calm.ending || !unended.is_empty();
-            let culprit = record.running.as_ref().or(unended.first().copied().filter(|_| unended.len() == 1));
-            (culprit, record.failed.is_empty() || (differs && !has_new_failure))
-        }
-    };
-    let last = is_news.then(|| {
-        let named = test(culprit.map_or("the command", String::as_str), end, record.periods.len(), None);
-        let named = Finding { ending: record.ending.clone(), ..named };
-        if culprit.is_some() { named } else { Finding { id: TestId::COMMAND, subject: named.name.clone(), ..named } }
-    });
-    record.failed.iter().map(|it| test(&it.name, it.time, it.period, Some(it.line))).chain(last).collect()
-}
-
-impl Finding {
-    /// Whether another run has the same failure, or any that its runner does not name.
-    pub(super) fn is_in(&self, other: &Record) -> bool {
-        let is_unnamed = self.ending.is_some() && matches!(other.ending, Some(Ending::Failed(_) | Ending::Hung(_)));
-        is_unnamed || other.failed.iter().any(|test| test.name == self.name)
-    }
-
-    pub(super) fn has_hung(&self) -> bool {
-        matches!(self.ending, Some(Ending::Hung(_)))
-    }
-
-    fn signature(&self) -> &'static str {
-        if self.has_hung() { TEST_HUNG } else { TEST_FAILED }
-    }
-
-    /// The explanation omits the reason, so that all failures of one test are one finding.
-    fn violation(&self, outcome: &Outcome) -> Violation {
-        let (class, verb) = if self.has_hung() { (Class::Liveness, "hung") } else { (Class::Safety, "failed") };
-        Violation {
-            class,
-            signature: self.signature().into(),
-            identity: self.id.identity(&self.name),
-            node: None,
-            time: self.time,
-            event: outcome.events,
-            explanation: format!("{} {verb}", self.subject),
-            witnesses: Vec::new(),
-        }
     }
 }
 

@@ -9,11 +9,13 @@
 //! | `reader` | the tests in the output of a runner |
 //! | `schedule` | the delays of each period, from a seed or from the knobs of a case |
 //! | `record` | what a run has done |
+//! | `findings` | the failures that this proves |
 //! | `judge` | the run without delays, and the verdict on each other one |
 //! | `explanation` | the delays of a failure, with the place of each thread |
 //! | `places` | those places, from the stacks of an executable or from the output of Python |
 
 mod explanation;
+mod findings;
 mod judge;
 mod places;
 mod reader;
