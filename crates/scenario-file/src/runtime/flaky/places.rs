@@ -12,12 +12,13 @@ const INNERMOST: usize = 4;
 const OF_PROJECT: usize = 2;
 
 /// Parts of the paths of the runtimes of Rust, C and Node.js, and of the threads and the test runners of Python.
-const OF_RUNTIME: [&str; 13] = [
+const OF_RUNTIME: [&str; 14] = [
     "/deps/uv/",
     "/deps/v8/",
-    "/unittest/",
+    "/unittest/case.py",
+    "/unittest/suite.py",
     "/_pytest/",
-    "/pytest/",
+    "-packages/pytest/",
     "/pluggy/",
     "/rustc/",
     "/rustlib/",
