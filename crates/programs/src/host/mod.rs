@@ -3,6 +3,7 @@
 //! | module | holds |
 //! |---|---|
 //! | here | the process that the engine calls |
+//! | `boot` | the first message to that process |
 //! | `outputs` | what the engine does for each output of a step |
 //! | `blueprint` | what the engine needs to boot the processes of a scenario |
 //! | `supervisor` | the engine's side of a program's input and output |
@@ -38,6 +39,7 @@
 
 mod alarm;
 pub mod blueprint;
+mod boot;
 mod breakpoints;
 mod calls;
 pub mod choices;
@@ -74,15 +76,13 @@ mod visit;
 use std::sync::Arc;
 
 use os::Ended;
-use os::disk::Mount;
 use os::inputs::Access;
-use os::message::{Boot, Exit, Input, Output, Panic, Pause};
+use os::message::{Exit, Input, Output, Panic, Pause};
 use sim::internal::revision;
 use sim::internal::sweep::{Interference, add_work, take_interference};
 use sim::{Io, NodeId, Process, Refusal, Request, Signal, Stop, Time};
 
 use self::alarm::Alarm;
-use self::blueprint::{PreparedProcess, prepare};
 use self::contacts::ClientContactCounter;
 use self::containers::RunningContainerGuard;
 use self::conversations::ConnectionTracker;
@@ -100,7 +100,7 @@ use self::search_path::MissingProgramWatch;
 use self::shared::VolumeHandle;
 use self::supervisor::{LineBufferedSupervisor, SupervisorAction};
 pub use self::transport::SnapshotRequests;
-use self::transport::{ProcessChannel, encode, is_healed, until_heal_ns};
+use self::transport::{ProcessChannel, is_healed};
 use crate::checks::{activity, assertions};
 use crate::diagnostics::ending::{frames_of_program, give_up, give_up_on_host};
 use crate::diagnostics::output::ProcessOutput;
@@ -311,110 +311,6 @@ impl Process for Hosted {
 }
 
 impl Hosted {
-    fn start(
-        started_ns: u64,
-        remains: Option<Vec<u8>>,
-        remarks: SegmentAnnotator,
-        io: &mut Io<'_, Vocabulary>,
-    ) -> Hosted {
-        let PreparedProcess {
-            process,
-            hosts,
-            mut zone,
-            addresses,
-            boot_arguments,
-            mut container,
-            keys,
-            data_folders,
-            is_executable,
-            supervisor,
-            contacts,
-            points,
-            errors,
-        } = prepare(io);
-        add_work(io, BOOT_WORK);
-        choices::decide_failed_pages(io);
-        io.set_finished(false);
-        io.set_spared(supervisor.as_ref().is_some_and(|supervisor| supervisor.is_spared()));
-        sim::internal::set_grace(io, supervisor.as_ref().and_then(|supervisor| supervisor.grace()));
-        let is_watched = sim::takes_notes() || io.context().get::<OutputListener>().is_some();
-        let gets_hints = is_executable && container.image.is_none() && container.project.is_none() && is_watched;
-        // A machine that only waits must not create the mount points of its service.
-        container.runtime.mounts.iter_mut().filter(|_| !is_executable).for_each(|point| point.source = None);
-        let (share, shared) = VolumeHandle::join(&container.runtime.mounts, &hosts[0].0, io).unzip();
-        let is_client = io.id().is_client() || supervisor.as_ref().is_some_and(|it| it.is_workload());
-        let presence = zone
-            .as_mut()
-            .filter(|_| !is_client)
-            .and_then(|zone| RunningContainerGuard::enter(addresses.of(io.id()), is_executable, zone, io));
-        let mut hosted = Hosted {
-            own: io.id(),
-            addresses,
-            transport: ProcessChannel::new(process, started_ns, io),
-            exit_policy: ExitPolicy::new(container.stop_signal, io),
-            keys,
-            disk: Disk::default(),
-            share,
-            presence,
-            printed: ProcessOutput::default(),
-            scanner: is_executable.then(ReportScanner::default),
-            errors,
-            search_path: gets_hints.then(MissingProgramWatch::default),
-            hidden_files: (gets_hints && !container.is_in_project)
-                .then(|| HiddenFileWatch::new(real_files::folders(io))),
-            assertions: assertions::AssertionReader::new(revision(io).checks_assertion_records()),
-            supervision: supervisor.map(LineBufferedSupervisor::new),
-            restart: restart::pending(io),
-            experiment: Participant::new(is_client, io),
-            incident: errors::alarm_of_judged(io),
-            contacts,
-            points,
-            conversations: ConnectionTracker::new(io),
-            proxy: FaultProxy::default(),
-            remarks,
-            listener: io.context().get(),
-            is_visited: false,
-            has_synced: false,
-            has_image: container.image.is_some(),
-        };
-        hosted.show(OutputEvent::Boot(io.incarnation()), io);
-        let behaviour = hosted.seed_of_tests().map_or_else(|| choices::behaviour(io), delays::behaviour);
-        let real = real_files::settings(is_executable, &container, io);
-        let boot = Boot {
-            seed: behaviour.seed,
-            breakpoints: if is_executable { breakpoints::of_case(&behaviour, io) } else { Default::default() },
-            number: io.incarnation(),
-            time: hosted.transport.clocks_at_boot(io),
-            hosts,
-            neighbours: hosted.addresses.0.values().copied().collect(),
-            zone,
-            choices: behaviour.choices,
-            schedule: behaviour.schedule,
-            until_heal_ns: until_heal_ns(io),
-            is_healed: is_healed(io),
-            remains,
-            has_input: hosted.supervision.as_ref().is_some_and(|it| it.supervisor.gives_input()),
-            pauses_after_print: hosted.supervision.as_ref().is_some_and(|it| it.supervisor.needs_lines_at_once()),
-            traces_calls: hosted.listener.as_ref().is_some_and(|listener| listener.traces_calls),
-            has_full_vdso: io.find_knob(sim::FULL_VDSO) == Some(1),
-            corrections: choices::corrections(io),
-            quotas: container.quotas(),
-            user: container.user,
-            runtime: container.runtime,
-            data_folders,
-            real,
-            disk: Mount { is_ext4: behaviour.is_ext4, ..Mount::default() },
-            shared: shared.unwrap_or_default(),
-            argument: encode(&boot_arguments),
-        };
-        let (disk, message) = Disk::boot(boot, hosted.points.as_mut().map(|points| &mut points.files), io);
-        hosted.disk = disk;
-        let answer = hosted.transport.exchange(&message, io);
-        hosted.on_answer(answer, io);
-        hosted.supervise(io);
-        hosted
-    }
-
     fn run(&mut self, input: Option<Input>, io: &mut Io<'_, Vocabulary>) {
         let news =
             [self.share.as_ref().and_then(VolumeHandle::news), self.presence.as_mut().and_then(|it| it.news(io))];
