@@ -1,6 +1,7 @@
-"""Prints what a client sees of the errors of PostgreSQL and Redis, and after them.
+"""Prints what a client sees of the errors of its dependencies, and after them.
 
-`probe.py real PORT PORT` provokes the errors in servers on this machine.
+`probe.py real PORT PORT PORT PORT` provokes the errors in servers on this machine:
+PostgreSQL, two of Redis, and nginx with `nginx.conf`.
 `probe.py simulated` only sends the same requests, and a plan injects the errors.
 """
 
@@ -14,6 +15,7 @@ from collections.abc import Callable
 IS_REAL = sys.argv[1] == "real"
 POSTGRES = ("127.0.0.1", int(sys.argv[2])) if IS_REAL else ("pg1", 5432)
 REDIS = ("127.0.0.1", int(sys.argv[3])) if IS_REAL else ("redis1", 6379)
+WEB = ("127.0.0.1", int(sys.argv[5])) if IS_REAL else ("web1", 8000)
 
 
 def frame(kind: bytes, body: bytes) -> bytes:
@@ -103,6 +105,42 @@ def loading() -> None:
     print("seen redis", ask(peer, "EXISTS alone both"))
 
 
+def loading_replica() -> None:
+    """The sweep injects LOADING only here, and only for reads."""
+    primary = socket.create_connection(REDIS)
+    peer = socket.create_connection(("127.0.0.1", int(sys.argv[4])))
+    ask(primary, "CONFIG SET repl-diskless-sync-delay 0")
+    ask(peer, "CONFIG SET key-load-delay 1000")
+    ask(peer, "CONFIG SET loading-process-events-interval-bytes 1024")
+    ask(peer, f"REPLICAOF 127.0.0.1 {REDIS[1]}")
+    deadline = time.monotonic() + 30
+    while not ask(peer, "EXISTS other")[0].startswith(b"-LOADING"):
+        assert time.monotonic() < deadline, "the replica has never said LOADING"
+        time.sleep(0.05)
+    assert ask(peer, "INCR alone")[0].startswith(b"-READONLY")
+
+
+def fetch(method: str, path: str, version: str) -> None:
+    """Reads to the end of the stream, so a connection that stays open times out."""
+    sent = "x" if method in ("POST", "PUT", "PATCH") else ""
+    headers = f"Host: web\r\nContent-Length: {len(sent)}\r\n"
+    with socket.create_connection(WEB, 5) as peer:
+        peer.sendall(f"{method} {path} HTTP/{version}\r\n{headers}\r\n{sent}".encode())
+        head, _, body = peer.makefile("rb").read().partition(b"\r\n\r\n")
+    first, *lines = head.decode().lower().split("\r\n")
+    fields = dict(line.split(": ", 1) for line in lines)
+    is_whole = len(body) == int(fields["content-length"])
+    extent = "a whole body" if is_whole else "a part" if body else "no body"
+    print("seen", method, path, version, first.split()[:2], fields["connection"], extent)
+
+
+def http() -> None:
+    for version in ("1.1", "1.0"):
+        for method in ("GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS"):
+            for path in ("/down", "/limited", "/slow"):
+                fetch(method, path, version)
+
+
 print("ready", flush=True)
 time.sleep(0.5)
 Session().simple("CREATE TABLE first AS SELECT 0 AS n")
@@ -110,5 +148,10 @@ deadlock("simple", Session.simple)
 deadlock("extended", Session.extended)
 shutdown()
 loading()
+if IS_REAL:
+    loading_replica()
+    # It accepts connections for the proxy, and never responds.
+    upstream = socket.create_server(("127.0.0.1", WEB[1] + 1), backlog=99)
+http()
 sys.stdout.flush()
 time.sleep(0 if IS_REAL else 99)

@@ -52,6 +52,8 @@ pub fn hosts_file(hosts: &[(String, Ipv4Addr)]) -> String {
 /// How a node treats real files.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct RealSettings {
+    /// Whether `/etc/hosts` is an ordinary file of the node's disk, although the node has no image.
+    pub has_own_hosts: bool,
     /// The real folders that show at [`SCENARIO_FOLDER`], without links. The first one that has a file counts.
     pub folders: Vec<String>,
     /// Whether the node works in [`SCENARIO_FOLDER`], as a suite does. The real path of that folder is then a link to it, and the folder lacks

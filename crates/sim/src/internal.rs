@@ -5,7 +5,7 @@ pub use crate::case::model::Revision;
 pub use crate::case::spec::{has_crash_models, has_executables, is_hosted, is_instrumented};
 pub use crate::case::stored::ids::FIRST_OF_BRANCH;
 pub use crate::case::stored::{diagnosis_names, knobs, labels, test_names};
-pub use crate::case::style::{after_warm_up, with_graceful_stops};
+pub use crate::case::style::{after_warm_up, healing_all, with_graceful_stops};
 pub use crate::case::swarm::arranged::order_before_boot;
 pub use crate::case::variant::is_disturbance;
 pub use crate::engine::closures::{EachFact, NodeProperty};
@@ -61,7 +61,8 @@ pub mod sharing {
 /// The points of a run, and the variants that strike them.
 pub mod sweep {
     pub use crate::case::point::{
-        CHILD_WORK, Occurrence, Passage, PointClass, PointKey, PointKind, Purpose, Sighting, THREAD_WORK,
+        CHILD_WORK, FaultPlace, Occurrence, Passage, PointClass, PointKey, PointKind, Purpose, REST, Sighting,
+        THREAD_WORK,
     };
     pub use crate::case::shape::Shape;
     pub use crate::case::variant::{

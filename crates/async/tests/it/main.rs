@@ -14,6 +14,7 @@ mod conformance;
 mod counting;
 mod disks;
 mod endings;
+mod eventually;
 mod executables;
 mod export;
 mod kernel;

@@ -24,6 +24,7 @@ use crate::run::errors::{RunErrors, ServerError};
 use crate::run::failure::with_results;
 use crate::run::{Failure, Found, RunError, Runs, StoredCase};
 use crate::scenario::Scenario;
+use crate::secrets;
 use crate::sorting::sort_by_key;
 use crate::story::{FailureReport, ReplayCommand};
 
@@ -266,6 +267,7 @@ fn warn_of_idle_items(runs: &Runs<'_>, which: &WhichCase, stored: &StoredCase, o
         let reason = match result {
             ItemOutcome::Fired(_) => continue,
             ItemOutcome::Withheld(reason) => reason,
+            ItemOutcome::Never if item.to_string().contains(secrets::MASK) => "write the secret in place of `***`",
             ItemOutcome::Never if outcome.violation().is_some() => "the run failed before its time or its trigger came",
             ItemOutcome::Never => "its time or its trigger did not come before the heal",
         };

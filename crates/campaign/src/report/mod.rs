@@ -272,7 +272,10 @@ impl Report {
 
     /// Returns the undecided runs together with the abandoned ones.
     pub(crate) fn without_verdict(&self) -> Option<Undecided> {
-        Undecided::sum(self.undecided.clone(), self.abandoned.clone())
+        // A spin loop has its incident. But a campaign in which most runs spin has tested little.
+        let spun: u64 = self.incidents.all().iter().filter(|seen| seen.error.is_spin()).map(|seen| seen.runs).sum();
+        let undecided = self.undecided.clone().filter(|it| it.runs > spun || 2 * spun > self.runs());
+        Undecided::sum(undecided, self.abandoned.clone())
     }
 
     /// Returns the failures that the scenario accepts, each with the name and the reason of its known failure.

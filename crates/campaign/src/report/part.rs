@@ -134,7 +134,10 @@ impl Report {
         self.behaviours.merge(&part.behaviours);
         self.figures.merge(&part.figures);
         self.incidents.merge(part.incidents.clone());
-        part.swept.iter().for_each(|swept| self.swept.get_or_insert_default().merge(swept));
+        match (&mut self.swept, &part.swept) {
+            (Some(own), Some(other)) => own.merge(other),
+            (own, other) => *own = own.take().or_else(|| other.clone()),
+        }
         self.error = self.error.take().into_iter().chain(part.error.clone()).min_by_key(|error| error.seed);
         self.add_stuck(part);
     }

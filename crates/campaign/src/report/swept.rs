@@ -12,7 +12,7 @@ use super::Failed;
 use crate::quantity::in_words;
 use crate::run::Failure;
 use crate::sorting::sort_by_key;
-use crate::sweep::SweptPoint;
+use crate::sweep::{SweptPoint, UntestedValues};
 
 /// The results of the variants of a campaign. The other figures of its report are those of the fresh seeds, except for the failures.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -27,6 +27,8 @@ pub(crate) struct Swept {
     digest: Hex,
     /// By class, and the rarest first.
     pub(crate) points: Vec<SweptPoint>,
+    #[serde(default, skip_serializing_if = "UntestedValues::is_empty")]
+    pub(crate) untested: UntestedValues,
     /// The variants of a suite's first round that have run, and their whole number.
     #[serde(skip)]
     pub(crate) first_round_progress: (usize, usize),
@@ -79,6 +81,7 @@ impl Swept {
 
     /// Adds the sweep of a shard.
     pub(super) fn merge(&mut self, other: &Swept) {
+        self.untested.intersect(&other.untested);
         self.variants += other.variants;
         self.failed += other.failed;
         self.known += other.known;
@@ -96,6 +99,15 @@ impl Swept {
             if is_same {
                 first.seen += later.seen;
                 first.ambiguous |= later.ambiguous;
+                // Each shard has its own part of the first round.
+                let done = Vec::from_iter(
+                    [&*first, &*later]
+                        .into_iter()
+                        .flat_map(|it| it.faults.keys().filter(|fault| it.has_had(fault)))
+                        .cloned(),
+                );
+                first.unfinished.extend(later.unfinished.clone());
+                first.unfinished.retain(|fault| !done.contains(fault));
                 later.faults.iter().for_each(|(name, struck)| *first.faults.entry(name.clone()).or_default() += struck);
                 // All shards have had the same earlier campaigns.
                 first.earlier.extend(later.earlier.clone());
@@ -107,9 +119,10 @@ impl Swept {
 
     pub(crate) fn classes(&self) -> BTreeMap<PointClass, ClassTotal> {
         let mut classes = BTreeMap::<PointClass, ClassTotal>::new();
-        for SweptPoint { class, faults, .. } in &self.points {
-            let (total, swept) = (classes.entry(*class).or_default(), faults.values().filter(|it| **it > 0).count());
-            total.swept += u64::from(swept > 0);
+        for point @ SweptPoint { class, faults, .. } in &self.points {
+            let (total, swept) =
+                (classes.entry(*class).or_default(), faults.keys().filter(|it| point.has_had(it)).count());
+            total.swept += u64::from(faults.values().any(|struck| *struck > 0));
             total.known += 1;
             total.swept_pairs += swept as u64;
             total.known_pairs += faults.len() as u64;
@@ -124,15 +137,15 @@ impl Swept {
     }
 
     pub(crate) fn first_round(&self) -> Option<FirstRound> {
-        let pairs = self.points.iter().flat_map(|point| &point.faults);
+        let pairs = self.points.iter().flat_map(|point| point.faults.keys().map(|fault| (fault, point.has_had(fault))));
         let pairs = Vec::from_iter(pairs.filter(|(fault, _)| Strike::is_of_first_round(fault)));
-        let (tried, known) = (pairs.iter().filter(|(_, struck)| **struck > 0).count(), pairs.len());
+        let (tried, known) = (pairs.iter().filter(|(_, is_tried)| *is_tried).count(), pairs.len());
         let has_errors = pairs.iter().any(|(fault, _)| Strike::is_error_response(fault));
         let faults = if has_errors { "resets, delays and errors" } else { "resets and delays" };
         let ambiguous = Vec::from_iter(self.points.iter().filter(|point| point.ambiguous));
         let line = match ambiguous.len() {
             _ if known == 0 => return None,
-            0 if known == tried => {
+            0 if known == tried && self.untested.is_empty() => {
                 format!("the first round is complete, with all {known} {faults} of requests and responses")
             }
             0 => format!("the first round has tried {tried} of {known} {faults} of requests and responses"),
@@ -161,13 +174,20 @@ impl Swept {
             let named = classes.iter().filter(|(_, total)| is_named(total));
             in_words(&Vec::from_iter(named.map(|(class, _)| target(*class))))
         };
-        if known == 0 {
+        let line = if known == 0 {
             "the sweep has found no file operation, message or log line at which to inject a fault".to_owned()
+        } else if tried == known && !self.untested.is_empty() {
+            format!("the sweep has tried the {known} targeted faults that it knows so far")
         } else if tried == known {
             format!("the sweep has tried each of its targeted faults, at {}", targets(|it| it.known_pairs > 0))
         } else {
             let left = targets(|it| it.swept_pairs < it.known_pairs);
             format!("the sweep has tried {tried} of {known} targeted faults; the rest are at {left}")
+        };
+        if self.untested.is_empty() {
+            line
+        } else {
+            format!("{line}; no fault has been tried with {}", self.untested.words())
         }
     }
 
@@ -200,7 +220,8 @@ mod tests {
     fn swept(of_files: [u64; 2], of_messages: [u64; 2]) -> Swept {
         let point = |class, counts: [u64; 2]| {
             let faults = ["crash", "stop"].map(String::from).into_iter().zip(counts).collect();
-            SweptPoint { class, point: "a point".into(), seen: 1, ambiguous: false, faults, earlier: BTreeMap::new() }
+            let (earlier, unfinished) = Default::default();
+            SweptPoint { class, point: "a point".into(), seen: 1, ambiguous: false, faults, earlier, unfinished }
         };
         let points = vec![point(PointClass::Files, of_files), point(PointClass::Messages, of_messages)];
         Swept { variants: 3, points, ..Swept::default() }

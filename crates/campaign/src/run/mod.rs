@@ -251,6 +251,7 @@ impl Runs<'_> {
         if outcome.violation().is_some_and(|violation| violation.signature == HALTED) {
             watch.iter().for_each(|watch| watch.halted());
         }
+        errors::doubt_spin(case, &mut outcome);
         let mut errors = log.map(|log| log.take()).unwrap_or_default();
         if errors.are_watched() && !errors.test_news.has_failed {
             let first_fault = first_fault(self.scenario.spec(), case, &outcome);

@@ -101,6 +101,7 @@ impl Needs {
             Action::Run => Some(Need::Action),
             Action::ChangeMember(_) => Some(Need::Members),
             Action::ChangeVersion(_) => Some(Need::Upgrade),
+            Action::StopGracefully => Some(Need::Sigterm),
             _ => None,
         }));
         all.extend(outcome.reached.contains_key(STARVATIONS).then_some(Need::Starvation));

@@ -165,7 +165,7 @@ impl Campaign {
         let (spec, Shard { first, of }) = (scenario.spec(), self.shard);
         let sweep =
             control.sweeps.then(|| Sweep::new(spec, &self.expansion, (first, of), control.swept_before)).flatten();
-        let calm = sweep.as_ref().and_then(|sweep| self.calm_run(scenario, sweep));
+        let calm = sweep.as_ref().map(|sweep| self.calm_runs(scenario, sweep)).unwrap_or_default();
         let (sweeps, ended) = (sweep.is_some(), Condvar::new());
         let mut queue = Mutex::new(Queue::new(self, sweep, calm, &ends, self.empty_report(scenario)));
         let runs = Runs { scenario, watchdog };

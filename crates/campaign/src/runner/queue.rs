@@ -2,7 +2,7 @@
 //!
 //! Each run has a position. The variants of a sweep follow the last seed of their generation, and cannot start before all earlier runs
 //! have ended. A thread that would have to wait for them takes a later seed instead, but only one: otherwise many jobs would
-//! spend a short campaign on seeds alone. The calm run and its variants come before the first seed.
+//! spend a short campaign on seeds alone. The calm runs and their variants come before the first seed.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use crate::sweep::{Sweep, Variant};
 /// The distance between the positions of two seeds. The variants lie between them.
 const STRIDE: u64 = 1 << 20;
 
-/// The position of the calm run.
+/// The position of the first calm run.
 const CALM: u64 = 1;
 
 /// A position that no run has.
@@ -38,7 +38,8 @@ pub(super) struct Queue<'a> {
     sweep: Option<Sweep<'a>>,
     /// The variants that wait for a thread, with their positions.
     ready: VecDeque<(u64, Variant)>,
-    /// The position of the last variant so far.
+    /// The positions of the last calm run, and of the last variant so far.
+    last_calm: u64,
     last_variant: u64,
     /// The next position to merge into the report.
     folded: u64,
@@ -75,7 +76,7 @@ impl<'a> Queue<'a> {
     pub(super) fn new(
         campaign: &'a Campaign,
         sweep: Option<Sweep<'a>>,
-        calm: Option<Variant>,
+        calm: Vec<Variant>,
         is_enough: &'a (dyn Fn(&Report) -> bool + Sync),
         mut report: Report,
     ) -> Queue<'a> {
@@ -87,9 +88,10 @@ impl<'a> Queue<'a> {
             explored: Vec::new(),
             running: 0,
             sweep,
-            last_variant: 0,
-            folded: if calm.is_some() { CALM } else { position_of(0) },
-            ready: calm.into_iter().map(|calm| (CALM, calm)).collect(),
+            last_calm: calm.len() as u64,
+            last_variant: calm.len() as u64,
+            folded: if calm.is_empty() { position_of(0) } else { CALM },
+            ready: (CALM..).zip(calm).collect(),
             failed_at: Arc::new(AtomicU64::new(NO_FAILURE)),
             waiting: BTreeMap::new(),
             is_closed: false,
@@ -138,7 +140,10 @@ impl<'a> Queue<'a> {
     }
 
     pub(super) fn into_report(mut self) -> Report {
-        self.report.swept.iter_mut().zip(self.sweep).for_each(|(swept, sweep)| swept.add_points(sweep.points()));
+        if let Some((swept, sweep)) = self.report.swept.as_mut().zip(self.sweep) {
+            swept.add_points(sweep.points());
+            swept.untested = sweep.untested;
+        }
         self.report
     }
 
@@ -192,7 +197,7 @@ impl<'a> Queue<'a> {
         self.report.take(run);
     }
 
-    /// Plans the variants after the run that has just been merged, if that is the calm run, or the last one of a generation or a batch.
+    /// Plans the variants after the run that has just been merged, if that is the last calm run, or the last one of a generation or a batch.
     fn plan_variants(&mut self) {
         if self.sweep.is_none() {
             return;
@@ -201,7 +206,7 @@ impl<'a> Queue<'a> {
         let (seeds, base) = (self.folded / STRIDE, self.campaign.base.seed(0));
         let ends_generation = self.folded.is_multiple_of(STRIDE) && generation(seeds - 1) != generation(seeds);
         let variants = match &mut self.sweep {
-            Some(sweep) if self.folded == CALM || ends_generation => sweep.plan(base),
+            Some(sweep) if self.folded == self.last_calm || ends_generation => sweep.plan(base),
             Some(sweep) if self.folded == self.last_variant => sweep.plan_more(base),
             _ => return,
         };

@@ -10,15 +10,15 @@ use crate::sweep::{Sweep, Variant};
 use crate::triage::Similarity;
 
 impl Campaign {
-    /// Returns the run without faults whose points the first round visits, if this shard has such a round.
-    pub(super) fn calm_run(&self, scenario: &Scenario, sweep: &Sweep<'_>) -> Option<Variant> {
+    /// Returns the runs without faults whose points the first round visits, if this shard has such a round.
+    pub(super) fn calm_runs(&self, scenario: &Scenario, sweep: &Sweep<'_>) -> Vec<Variant> {
         let Shard { first, .. } = self.shard;
         if !sweep.has_first_round() || self.seeds.is_some_and(|seeds| first >= seeds) {
-            return None;
+            return Vec::new();
         }
-        let mut calm = Variant::calm(scenario.spec(), &self.expansion, first, self.seed(scenario, first))?;
-        calm.case = self.with_options(calm.case);
-        Some(calm)
+        let mut all = Variant::calm(scenario.spec(), &self.expansion, first, self.seed(scenario, first));
+        all.iter_mut().for_each(|calm| calm.case = self.with_options(calm.case.clone()));
+        all
     }
 
     /// Runs a variant, and once more if its first run was too short for a verdict. A further run tells whether a failure needs its fault.

@@ -22,7 +22,7 @@ pub use self::values::Origin;
 use self::values::Values;
 use crate::sorting::sort_by_key;
 
-const MASK: &str = "***";
+pub(crate) const MASK: &str = "***";
 
 /// The fields of JSON that a later run compares with its own labels and points. A mask would keep a stored fault from striking.
 const EXACT_FIELDS: [&str; 4] = ["fact", "point", "reached", "fault"];
@@ -39,7 +39,7 @@ static VALUES: LazyLock<RwLock<Values>> = LazyLock::new(|| {
 
 /// Notes the secrets in a variable: its value if its name marks it as secret, and the credentials within its value.
 pub fn note_variable(name: &str, value: &str, origin: Origin) {
-    let secrets = secrets_of(name, value);
+    let secrets = secrets_of_variable(name, value);
     if !secrets.is_empty() {
         let mut values = values_mut();
         for secret in secrets {
@@ -130,11 +130,22 @@ fn values_mut() -> RwLockWriteGuard<'static, Values> {
     VALUES.write().unwrap_or_else(PoisonError::into_inner)
 }
 
+/// A variable can hold the options of a command, as `REDIS_ARGS` does.
+fn secrets_of_variable<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
+    let options = if value.contains("--") { secrets_of_command(&[value]) } else { Vec::new() };
+    secrets_of(name, value).into_iter().chain(options.into_iter().map(|(_, secret)| secret)).collect()
+}
+
 fn secrets_of<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
     // `TLS_KEY=/etc/tls/key.pem` names a file, and a report must be able to name that file too.
     let is_path = value.starts_with(['/', '.']) && !value.contains(char::is_uppercase);
     let whole = (names::may_be_secret(name) && !is_path).then_some(value);
-    whole.into_iter().chain(syntax::credentials(value).into_iter().map(|range| &value[range])).collect()
+    let of_webhook = syntax::token_in_path(value).filter(|_| names::is_of_webhook(name));
+    whole
+        .into_iter()
+        .chain(of_webhook)
+        .chain(syntax::credentials(value).into_iter().map(|range| &value[range]))
+        .collect()
 }
 
 /// Returns the secrets of a command, each with its name.

@@ -53,6 +53,11 @@ pub(super) fn may_be_secret(name: &str) -> bool {
     is_credential(name) || words(name).last().is_some_and(|last| DOUBTFUL.contains(&last.as_str()))
 }
 
+/// Whoever knows the URL of a webhook can call it.
+pub(super) fn is_of_webhook(name: &str) -> bool {
+    words(name).iter().any(|word| ["hook", "hooks", "webhook", "webhooks"].contains(&word.as_str()))
+}
+
 /// Splits `DB_PASSWORD2` and `dbPassword` into `db` and `password`.
 fn words(name: &str) -> Vec<String> {
     let (mut spaced, mut before) = (String::new(), ' ');

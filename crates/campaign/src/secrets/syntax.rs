@@ -5,7 +5,7 @@
 
 use std::ops::Range;
 
-use super::names::{is_credential, may_be_secret};
+use super::names::{is_credential, is_of_webhook, may_be_secret};
 
 /// A value of this length is a credential even under a doubtful name. `?key=apple` is the data of a store.
 const TOKEN_LEN_MIN: usize = 16;
@@ -23,7 +23,18 @@ pub(super) fn credentials(text: &str) -> Vec<Range<usize>> {
             continue;
         }
         let word = Word { before: &text[..at], name: &text[at..at + len], after: &text[at + len..] };
-        let values = [Word::url, Word::assignment, Word::field, Word::header, Word::redis, Word::postgres];
+        let values = [
+            Word::url,
+            Word::webhook,
+            Word::dsn,
+            Word::assignment,
+            Word::field,
+            Word::header,
+            Word::logged_header,
+            Word::scheme,
+            Word::redis,
+            Word::postgres,
+        ];
         for value in values.iter().filter_map(|rule| rule(&word)).filter(|value| !value.is_empty()) {
             let start = value.as_ptr().addr() - text.as_ptr().addr();
             found.push(start..start + value.len());
@@ -53,6 +64,22 @@ impl<'a> Word<'a> {
         }
     }
 
+    /// `https://hooks.slack.com/services/T1/B1/secret`.
+    fn webhook(&self) -> Option<&'a str> {
+        let url = word(self.after.strip_prefix("://")?);
+        let token = token_in_path(url)?;
+        // A program's own route `/webhooks/<uuid>` names one of its objects.
+        (self.is("https") && is_of_webhook(&url[..url.rfind(token)?])).then_some(token)
+    }
+
+    /// `app:secret@tcp(db:3306)/shop`, of Go's driver for MySQL. Its password can have any character.
+    fn dsn(&self) -> Option<&'a str> {
+        let rest = until(self.after.strip_prefix(':').filter(|it| !it.starts_with("//"))?, char::is_whitespace);
+        let end = ["@tcp(", "@tcp4(", "@tcp6(", "@unix(", "@/"].iter().find_map(|address| rest.rfind(address))?;
+        // In `"dsn":"app:secret@/shop"`, the first word is no user.
+        Some(&rest[..end]).filter(|password| !password.contains(QUOTES))
+    }
+
     /// `password=secret`, as in a query, a form, an option or a connection string.
     fn assignment(&self) -> Option<&'a str> {
         let rest = self.after.strip_prefix('=')?;
@@ -75,6 +102,19 @@ impl<'a> Word<'a> {
         let is_header = ["Authorization", "Proxy-Authorization", "Cookie", "Set-Cookie"].contains(&self.name)
             || (self.before.ends_with("\\r\\n") && may_be_secret(self.name) && !self.is("idempotency-key"));
         is_header.then(|| line(value))
+    }
+
+    /// `x-api-key: secret` within a line of a log, also as Go prints a map and as Python prints a pair.
+    fn logged_header(&self) -> Option<&'a str> {
+        let rest = self.after.trim_start_matches(['\\', '"', '\'']).strip_prefix([':', ','])?.trim_start_matches(' ');
+        let value = rest.strip_prefix("b'").unwrap_or(rest).trim_start_matches(['[', '\\', '"', '\'']);
+        let is_header = (self.name.contains('-') || self.is("authorization")) && is_credential(self.name);
+        token(value).filter(|_| is_header)
+    }
+
+    /// `Bearer secret` and `Basic secret`, whatever precedes them.
+    fn scheme(&self) -> Option<&'a str> {
+        token(self.after.strip_prefix(' ').filter(|_| self.is("Bearer") || self.name == "Basic")?)
     }
 
     /// The arguments of `AUTH`, also within `HELLO`, and the passwords of `CONFIG SET`.
@@ -120,6 +160,20 @@ impl<'a> Word<'a> {
     fn marks(&self, value: &str) -> bool {
         (has_letter(value) || ends_with(self.name, "password")) && is_credential(self.name)
     }
+}
+
+/// Returns the last part of a URL's path if it looks random.
+pub(super) fn token_in_path(url: &str) -> Option<&str> {
+    let path = until(url.split_once("://").map_or(url, |(_, rest)| rest), |it| "?#".contains(it));
+    let (_, last) = path.trim_end_matches('/').rsplit_once('/')?;
+    token(last).filter(|token| token.len() >= TOKEN_LEN_MIN)
+}
+
+/// Returns the first word of a text, unless it could be one of a sentence, as in `Basic authentication failed`.
+fn token(text: &str) -> Option<&str> {
+    let word = until(text, |it| !it.is_ascii_alphanumeric() && !"-._~+/=".contains(it));
+    let is_mixed = word.chars().skip(1).any(|it| it.is_ascii_digit() || it.is_ascii_uppercase());
+    (word.len() >= TOKEN_LEN_MIN / 2 && is_mixed && has_letter(word)).then_some(word)
 }
 
 /// Whether a text begins with the dots that follow an abridged value.

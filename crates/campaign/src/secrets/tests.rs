@@ -5,7 +5,9 @@ use super::*;
 const TOKEN: &str = "ghpQzXwVuTsRqPoNmLkJiHgFeDcBa";
 
 fn knowing(variables: &[(&str, &str)]) -> Values {
-    knowing_all(variables.iter().flat_map(|(name, value)| secrets_of(name, value).into_iter().map(|it| (*name, it))))
+    knowing_all(
+        variables.iter().flat_map(|(name, value)| secrets_of_variable(name, value).into_iter().map(|it| (*name, it))),
+    )
 }
 
 fn knowing_all<'a>(secrets: impl IntoIterator<Item = (&'a str, &'a str)>) -> Values {
@@ -164,4 +166,32 @@ fn reference_follows_a_changed_variable_and_no_secret_of_a_run_gets_one() {
     let mut values = Values::default();
     values.add("PASSWORD", "FirstWord", Origin::Run);
     assert_eq!([values.with_references("FirstWord"), values.masked("FirstWord")], ["FirstWord", MASK]);
+}
+
+#[test]
+fn secret_within_a_longer_value_is_masked_alone() {
+    let values = knowing(&[
+        ("REDIS_ARGS", "--save 60 --requirepass MadeUp9redis"),
+        ("JAVA_OPTS", "-Xmx1g -Ddb.password=MadeUp9java"),
+        ("MYSQL_DSN", "app:Made@Up/9@tcp(db:3306)/shop"),
+        ("ALERT_WEBHOOK_URL", "http://chat:8065/T1/MadeUp9webhooktoken?wait=true"),
+        ("STRIPE_WEBHOOK_URL", "http://api:8000/webhooks/stripe-payment-events"),
+    ]);
+    let texts = [
+        "--save 60, with «MadeUp9redis», «MadeUp9java» and «Made@Up/9» at db:3306",
+        "POST /T1/«MadeUp9webhooktoken» and POST /webhooks/stripe-payment-events",
+    ];
+    assert_masks(&values, &texts);
+}
+
+#[test]
+fn logged_credentials_are_masked_without_any_variable() {
+    let texts = [
+        r#"dial app:«pw»@tcp(db:3306)/shop, {"dsn":"app:«pw»@unix(/tmp/db)/shop"}"#,
+        "POST https://hooks.slack.com/services/T1/B1/«QzXwVuTsRqPoNm12» failed",
+        "got authorization: bearer «eyJhbGci.OiJI.UzI1» and x-api-key: «sk_9made_up» from 10.0.0.1",
+        "map[X-Auth-Token:[«MadeUp9token»]] [(b'x-api-key', b'«MadeUp9token»')] sent Basic «YXBwOnNlY3JldA==»",
+        "Basic authentication failed, bearer token expired, x-api-key: missing, http://api/webhooks/3fa2b6c8d9e04f11a2",
+    ];
+    assert_masks(&Values::default(), &texts);
 }

@@ -134,8 +134,17 @@ impl Sweep<'_> {
                 // All that a first boot does is rare, and cold starts are full of faults anyway.
                 let order = (self.doublings(strike, candidate), point.tried(strike), place.base.is_cold());
                 let is_judged = self.strikes[strike].disturbs_one_request() && place.is_judged(self.spec);
-                let rank =
-                    (order, place.at.purpose(), !is_judged, price, mix(batch.base.0, content_hash(&(key, strike))));
+                // The first rounds of the settings take turns.
+                let turn =
+                    self.round_of(strike, place).map_or(u64::MAX, |it| self.turns.get(&it).copied().unwrap_or(0));
+                let rank = (
+                    order,
+                    place.at.purpose(),
+                    !is_judged,
+                    turn,
+                    price,
+                    mix(batch.base.0, content_hash(&(key, strike))),
+                );
                 let known =
                     best.entry((strike, place.at.group(), place.at.is_between_services())).or_insert((rank, candidate));
                 if rank < known.0 {
@@ -150,7 +159,7 @@ impl Sweep<'_> {
     fn offer(
         &self,
         strike: usize,
-        candidate @ (key, point, place): CandidateOccurrence<'_>,
+        candidate @ (key, _, place): CandidateOccurrence<'_>,
         batch: &VariantBatch,
     ) -> NextVariant {
         let mut aim = TargetedFault::new(strike, key, place, &place.at);
@@ -163,21 +172,31 @@ impl Sweep<'_> {
             _ => 2,
         };
         let weight = self.strikes[strike].weight * factor;
-        let is_of_first_round = self.strikes[strike].first_round().is_some() && point.tries[&strike].planned == 0;
+        let is_of_first_round = self.strikes[strike].first_round().is_some() && self.planned_at(strike, candidate) == 0;
         NextVariant { aim, weight, is_of_first_round }
     }
 
+    /// Returns the setting in whose first round a strike at this place would be.
+    fn round_of(&self, strike: usize, place: &PointOccurrence) -> Option<u8> {
+        place.setting.filter(|_| self.strikes[strike].first_round().is_some())
+    }
+
+    /// Returns the earlier tries at a point. Those with other settings say nothing about the first round of this one.
+    fn planned_at(&self, strike: usize, (_, point, place): CandidateOccurrence<'_>) -> u64 {
+        if self.round_of(strike, place).is_some() { 0 } else { point.tries[&strike].planned }
+    }
+
     /// Returns how often the price of a variant doubles, for what is known about its point.
-    fn doublings(&self, strike: usize, (key, point, place): CandidateOccurrence<'_>) -> i32 {
-        let (tries, at) = (&point.tries[&strike], &place.at);
+    fn doublings(&self, strike: usize, candidate @ (key, point, place): CandidateOccurrence<'_>) -> i32 {
+        let (tries, planned, at) = (&point.tries[&strike], self.planned_at(strike, candidate), &place.at);
         let own = match point.is_ambiguous && self.strikes[strike].loses_response() {
-            true => tries.planned / AMBIGUOUS_TRIES as u64,
-            false => tries.planned,
+            true => planned / AMBIGUOUS_TRIES as u64,
+            false => planned,
         };
         // Without any other application, a client may be the library under test.
         let is_of_application = at.is_between_services() || (at.concerns_a_client() && !self.has_services);
         // Each shard has its own part of the first round. The program may have changed since the last campaign, so that one does not count.
-        let is_due = tries.planned == 0
+        let is_due = planned == 0
             && is_of_application
             && self.strikes[strike].first_round().is_some()
             && content_hash(key) % self.shard.1 == self.shard.0;
@@ -231,6 +250,9 @@ impl Sweep<'_> {
             point.tries.entry(*strike).or_default().planned += 1;
         }
         self.planned += 1;
+        if let Some(setting) = aim.setting.filter(|_| self.strikes[*strike].first_round().is_some()) {
+            *self.turns.entry(setting).or_default() += 1;
+        }
         let (index, seed) = (*index, Hex(mix(mix(batch.base.0, *index), self.planned)));
         let [(case, item), whole] = [Tail::Short, Tail::Whole].map(|tail| {
             let (mut case, item) = base.variant(self.spec, at, &self.strikes[*strike], seed, sequel, tail);
@@ -265,6 +287,7 @@ impl TargetedFault {
             is_brief: false,
             is_repeated: false,
             passes_max: None,
+            setting: place.setting,
             quote: CostEstimate::default(),
         }
     }

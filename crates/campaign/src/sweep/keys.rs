@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use sim::content_hash;
+use sim::internal::sweep::REST;
 
 /// The different words after one beginning, beyond which they are probably data.
 const BRANCHES_MAX: usize = 32;
@@ -18,9 +19,6 @@ const WORDS_MAX: usize = 4_096;
 
 /// The words that wait for their repetition.
 const STRANGERS_MAX: usize = 4_096;
-
-/// Stands for the rest of a key.
-const REST: &str = "…";
 
 pub(super) struct PointKeyTrie {
     branches_max: usize,

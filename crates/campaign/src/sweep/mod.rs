@@ -13,6 +13,7 @@
 //! | `periodic` | the runs that wait for a periodic request |
 //! | `suspicions` | the runs that examine a disturbed operation |
 //! | `variant` | one run of the sweep, and what it tells |
+//! | `settings` | the values of small knobs, each of which gets a first round |
 //! | `budget` | the rule that divides the work |
 //! | `keys` | the defence against random text and random bytes |
 
@@ -22,6 +23,7 @@ mod keys;
 mod order;
 mod periodic;
 mod schedule;
+mod settings;
 mod suite;
 mod suspicions;
 mod variant;
@@ -38,6 +40,7 @@ use self::budget::{CostEstimate, WorkBudget};
 use self::keys::{BinaryMessageShapes, PointKeyTrie, begins_with, is_merged};
 use self::periodic::PeriodicRequests;
 use self::schedule::SuiteSchedule;
+pub(crate) use self::settings::UntestedValues;
 use self::suspicions::Suspicions;
 pub use self::variant::{NEEDS_WHOLE_RUN, calm_case};
 use self::variant::{PlannedInjection, TargetedFault, VariantKind, subject};
@@ -90,6 +93,9 @@ pub(crate) struct Sweep<'a> {
     suspicions: Suspicions,
     /// The faults in the calm run of a suite that are not planned yet.
     schedule: SuiteSchedule<TargetedFault>,
+    pub(crate) untested: UntestedValues,
+    /// The variants that have been planned for the first round of each setting.
+    turns: BTreeMap<u8, u64>,
     /// The numbers of the fresh seeds, and of all runs.
     seeds: u64,
     runs: u64,
@@ -123,6 +129,8 @@ struct InjectionCounts {
     struck: u64,
     /// The strikes of earlier campaigns.
     earlier: u64,
+    /// The settings whose first round still lacks it.
+    lacking: BTreeSet<u8>,
 }
 
 /// An occurrence of a point, in a run that has passed.
@@ -136,6 +144,8 @@ struct PointOccurrence {
     tail: u64,
     /// The strikes that it admits, and has not had.
     open: Vec<usize>,
+    /// The setting of its calm run, if it is kept for the first round of that.
+    setting: Option<u8>,
 }
 
 /// A point in a report.
@@ -153,6 +163,9 @@ pub(crate) struct SweptPoint {
     /// The same for all campaigns before this one, without the faults that never have.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) earlier: BTreeMap<String, u64>,
+    /// The faults that the first round of some setting of the knobs still lacks.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) unfinished: BTreeSet<String>,
 }
 
 impl PointOccurrence {
@@ -163,6 +176,11 @@ impl PointOccurrence {
 }
 
 impl SweptPoint {
+    /// Whether a fault has struck it, in each setting that needs that.
+    pub(crate) fn has_had(&self, fault: &str) -> bool {
+        self.faults[fault] > 0 && !self.unfinished.contains(fault)
+    }
+
     /// Returns the strikes of a fault in this campaign and in the earlier ones.
     fn all_strikes(&self, fault: &str) -> u64 {
         [&self.faults, &self.earlier]
@@ -203,6 +221,8 @@ impl<'a> Sweep<'a> {
             periodic: PeriodicRequests::default(),
             suspicions: Suspicions::default(),
             schedule: SuiteSchedule::default(),
+            untested: UntestedValues::all(spec),
+            turns: BTreeMap::new(),
             seeds: 0,
             runs: 0,
             planned: 0,
@@ -230,18 +250,19 @@ impl<'a> Sweep<'a> {
     /// Takes the next fresh seed.
     pub(crate) fn take_seed(&mut self, index: u64, survey: RunObservations) {
         self.seeds += 1;
+        survey.tested.iter().for_each(|knobs| self.untested.remove(knobs));
         self.schedule.charge_costly(survey.work + if boots::boots(index) { survey.boot_work } else { 0 });
         self.periodic.suspect(self.spec, index, &survey, None);
         self.take_base(index, boots::boots(index), survey);
     }
 
-    fn take_base(&mut self, index: u64, has_booted: bool, survey: RunObservations) {
+    fn take_base(&mut self, index: u64, has_booted: bool, survey: RunObservations) -> Option<Arc<Base>> {
         self.budget.charge_seed(survey.work + if has_booted { survey.boot_work } else { 0 }, survey.tail);
         (self.latest, self.boot_work) = (index, self.boot_work.max(survey.boot_work));
         self.take_points(index, survey, |point, place| {
             point.of_seeds.drain(..(point.of_seeds.len() + 1).saturating_sub(PLACES_OF_SEEDS));
             point.of_seeds.push(place);
-        });
+        })
     }
 
     /// Takes the next run of the sweep, with the key of its failure, and each serious incident with its time in the plan.
@@ -253,8 +274,9 @@ impl<'a> Sweep<'a> {
         failure: Option<u64>,
         incidents: &[(&ServerError, Time)],
     ) {
+        survey.tested.iter().for_each(|knobs| self.untested.remove(knobs));
         let PlannedInjection { aim, item, .. } = match &variant.role {
-            VariantKind::Calm => return self.take_calm(variant, survey),
+            VariantKind::Calm(setting) => return self.take_calm(variant, *setting, survey),
             VariantKind::Strike(struck) => &**struck,
             VariantKind::Examination(aim) => {
                 self.take_outcome(aim, failure, incidents);
@@ -275,6 +297,7 @@ impl<'a> Sweep<'a> {
             let point = self.points.get_mut(&at.kind()).and_then(|points| points.get_mut(key));
             if let Some(tries) = point.and_then(|point| point.tries.get_mut(strike)) {
                 tries.struck += 1;
+                tries.lacking.retain(|setting| Some(*setting) != aim.setting);
             }
             is_repetition = self.take_outcome(aim, failure, incidents);
             self.periodic.suspect(self.spec, variant.index, &survey, Some((aim, time)));
@@ -308,14 +331,38 @@ impl<'a> Sweep<'a> {
         }
     }
 
-    fn take_calm(&mut self, calm: &Variant, survey: RunObservations) {
-        self.periodic.learn(&survey.rhythms);
-        self.take_base(calm.index, true, survey);
-        if self.has_suite {
-            // A variant of a seed has several passes and no early end, so the calm run stays the cheaper place.
-            let points = self.points.values_mut().flat_map(BTreeMap::values_mut);
-            return points.for_each(|point| point.further = std::mem::take(&mut point.of_seeds));
+    fn take_calm(&mut self, calm: &Variant, setting: Option<u8>, survey: RunObservations) {
+        let is_first = self.runs == 0;
+        if is_first {
+            self.periodic.learn(&survey.rhythms);
         }
+        let Some(base) = self.take_base(calm.index, true, survey) else { return };
+        if is_first && !self.has_suite {
+            self.keep_ambiguous_places(calm);
+        }
+        for point in self.points.values_mut().flat_map(BTreeMap::values_mut) {
+            let is_own = |place: &PointOccurrence| Arc::ptr_eq(&place.base, &base);
+            let Some(place) = point.of_seeds.iter().rfind(|place| is_own(place)) else { continue };
+            let of_round = |strike: &usize| setting.is_some() && self.strikes[*strike].first_round().is_some();
+            for strike in place.open.iter().filter(|strike| of_round(strike)) {
+                point.tries.entry(*strike).or_default().lacking.extend(setting);
+            }
+            if self.has_suite {
+                // A variant of a seed has several passes and no early end, so the calm run stays the cheaper place.
+                point.further.extend(point.of_seeds.drain(..).map(|place| PointOccurrence { setting, ..place }));
+                continue;
+            }
+            // Only a variant of the calm run has its operation judged, so seeds must not replace these places.
+            let is_judged = |strike: &usize| place.is_judged(self.spec) && self.strikes[*strike].disturbs_one_request();
+            let open = Vec::from_iter(place.open.iter().copied().filter(|it| is_judged(it) || of_round(it)));
+            if !open.is_empty() {
+                point.further.insert(0, PointOccurrence { open, setting, ..place.clone() });
+            }
+        }
+    }
+
+    /// Keeps further occurrences of each response whose requests look alike.
+    fn keep_ambiguous_places(&mut self, calm: &Variant) {
         let strike = self.strikes.iter().position(Strike::loses_response);
         let responses = self.points.get_mut(&PointKind::Answer).into_iter().flatten();
         for (key, point) in responses.filter(|(_, point)| point.is_ambiguous) {
@@ -332,15 +379,10 @@ impl<'a> Sweep<'a> {
                 at: at.clone(),
                 tail: *tail,
                 open: vec![strike],
+                setting: None,
             };
             let admitted = others.filter(|at| base.admits(self.spec, at, &self.strikes[strike]));
             point.further = admitted.take(AMBIGUOUS_TRIES).map(place).collect();
-        }
-        // Only a variant of the calm run has its operation judged, so seeds must not replace these places.
-        for point in self.points.values_mut().flat_map(BTreeMap::values_mut) {
-            let Some(place) = point.of_seeds.last().filter(|it| it.is_judged(self.spec)) else { continue };
-            let open = place.open.iter().copied().filter(|it| self.strikes[*it].disturbs_one_request()).collect();
-            point.further.insert(0, PointOccurrence { open, ..place.clone() });
         }
     }
 
@@ -360,12 +402,13 @@ impl<'a> Sweep<'a> {
         (failure.is_some() || !caused.is_empty()) && new.is_empty() && !is_new_failure
     }
 
+    /// Returns the run as a base, unless it has failed.
     fn take_points(
         &mut self,
         index: u64,
         RunObservations { tail, base, mut points, .. }: RunObservations,
         keep: fn(&mut InjectionPoint, PointOccurrence),
-    ) {
+    ) -> Option<Arc<Base>> {
         let (base, is_calm) = (base.map(Arc::new), self.runs == 0 && self.seeds == 0);
         self.runs += 1;
         self.has_services |= points.iter().any(|sighting| sighting.at.is_between_services());
@@ -398,9 +441,10 @@ impl<'a> Sweep<'a> {
                 point.tries.entry(*strike).or_insert(InjectionCounts { earlier, ..InjectionCounts::default() });
             }
             if !open.is_empty() {
-                keep(point, PointOccurrence { base: Arc::clone(base), index, at, tail, open });
+                keep(point, PointOccurrence { base: Arc::clone(base), index, at, tail, open, setting: None });
             }
         }
+        base
     }
 
     /// Returns the points at which some fault can strike.
@@ -411,7 +455,8 @@ impl<'a> Sweep<'a> {
             let faults = map_of(tries().map(|(name, tries)| (name, tries.struck)));
             let earlier = map_of(tries().map(|(name, tries)| (name, tries.earlier)).filter(|(_, count)| *count > 0));
             let (seen, ambiguous) = (point.seen, point.is_ambiguous);
-            SweptPoint { class: kind.class(), point: key.clone(), seen, ambiguous, faults, earlier }
+            let unfinished = tries().filter(|(_, tries)| !tries.lacking.is_empty()).map(|(name, _)| name).collect();
+            SweptPoint { class: kind.class(), point: key.clone(), seen, ambiguous, faults, earlier, unfinished }
         })
     }
 }

@@ -10,8 +10,15 @@ use super::choice::CandidateOccurrence;
 use super::order::{Attempt, RankedFault, Sender, TRIES_MAX, order, spread};
 use super::schedule::SuiteSchedule;
 use super::variant::TargetedFault;
-use super::{AMBIGUOUS_TRIES, PointOccurrence, Sweep};
+use super::{AMBIGUOUS_TRIES, InjectionPoint, PointOccurrence, Sweep};
 use crate::sorting::{map_of, sort_by_key};
+
+impl InjectionPoint {
+    /// Only the first calm run has further occurrences.
+    fn spread_of(&self, place: &PointOccurrence) -> &[Occurrence] {
+        if place.setting.is_some_and(|setting| setting > 0) { &[] } else { &self.spread }
+    }
+}
 
 impl Sweep<'_> {
     /// Returns this shard's part of the faults. Within each kind, those that earlier campaigns have tried come last.
@@ -20,7 +27,11 @@ impl Sweep<'_> {
         for (position, strike) in self.strikes.iter().enumerate() {
             if strike.kind.class() == PointClass::Messages && !strike.ends_process() && !strike.is_repeated() {
                 let round = if strike.first_round().is_some() { &mut first_round } else { &mut further };
-                round.extend(self.places(position).flat_map(|place| self.tries(position, place, base)));
+                let places = match strike.first_round() {
+                    Some(_) => self.places_of_settings(position).collect(),
+                    None => Vec::from_iter(self.places(position)),
+                };
+                round.extend(places.into_iter().flat_map(|place| self.tries(position, place, base)));
             }
         }
         let costly = [self.repetitions(), self.restarts(), self.recoveries()].concat();
@@ -49,7 +60,15 @@ impl Sweep<'_> {
 
     /// Returns one place of each point that admits a strike. Keys with random text count as one point, which then has several.
     fn places(&self, strike: usize) -> impl Iterator<Item = CandidateOccurrence<'_>> {
-        map_of(self.candidates(strike).map(|candidate @ (key, ..)| (key, candidate))).into_values()
+        let mut all = Vec::from_iter(self.places_of_settings(strike));
+        all.dedup_by_key(|(key, ..)| *key);
+        all.into_iter()
+    }
+
+    /// The same, with one place for each setting of the knobs.
+    fn places_of_settings(&self, strike: usize) -> impl Iterator<Item = CandidateOccurrence<'_>> {
+        map_of(self.candidates(strike).map(|candidate @ (key, _, place)| ((key, place.setting), candidate)))
+            .into_values()
     }
 
     /// Returns the cheap variants of one strike at one point. Only some tests check a write, so it loses its response in many.
@@ -69,7 +88,8 @@ impl Sweep<'_> {
             Purpose::Write => (Attempt::FirstOfWrite, TRIES_MAX),
             Purpose::Other | Purpose::Handshake => (Attempt::First, AMBIGUOUS_TRIES),
         };
-        let others = spread(point.spread.len(), mix(base.0, content_hash(key))).into_iter().map(|at| &point.spread[at]);
+        let all = point.spread_of(place);
+        let others = spread(all.len(), mix(base.0, content_hash(key))).into_iter().map(|at| &all[at]);
         let others = others.filter(|at| **at != place.at && self.admits(strike, place, at)).take(count - 1);
         let ranked = |(at, attempt)| {
             let fault = TargetedFault { is_brief: true, ..TargetedFault::new(strike, key, place, at) };
@@ -101,7 +121,8 @@ impl Sweep<'_> {
         let mut all = Vec::new();
         for (key, point) in responses {
             for place in &point.further {
-                let occurrences = if point.spread.is_empty() { std::slice::from_ref(&place.at) } else { &point.spread };
+                let occurrences = Some(point.spread_of(place)).filter(|all| !all.is_empty());
+                let occurrences = occurrences.unwrap_or(std::slice::from_ref(&place.at));
                 all.extend(occurrences.iter().map(|at| (key, place, at)));
             }
         }

@@ -1,5 +1,6 @@
 //! A run of the sweep, and what a run tells the sweep.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use sim::internal::knobs::{BRIEF, PREEMPTION_PPM, SUITE_MS};
@@ -7,6 +8,7 @@ use sim::internal::sweep::{Base, Occurrence, PointLog, Sighting, make_calm};
 use sim::{CHOICE_PREFIX, Case, End, Expansion, Hex, Outcome, PlanStyle, Seed, Spec, Time, content_hash, mix};
 
 use super::budget::{AccountKey, CostEstimate};
+use super::settings;
 use crate::run::errors::{OperationNews, RequestId, RequestTimings, without_faults};
 
 /// The usual length of a variant after its point.
@@ -28,8 +30,8 @@ pub(crate) struct Variant {
 }
 
 pub(super) enum VariantKind {
-    /// It has no faults, and finds the first points.
-    Calm,
+    /// It has no faults, and finds the first points. If there is one for each of several [settings](super::settings), it has its number.
+    Calm(Option<u8>),
     Strike(Box<PlannedInjection>),
     /// It repeats a seed or the variant with this aim, and then waits for a periodic request.
     Wait(RequestId, Option<Box<TargetedFault>>),
@@ -53,6 +55,8 @@ pub(super) struct TargetedFault {
     pub(super) is_repeated: bool,
     /// The most passes of a suite before the heal. A repeated fault would otherwise get one for each of its strikes.
     pub(super) passes_max: Option<u32>,
+    /// The setting whose first round it belongs to.
+    pub(super) setting: Option<u8>,
     pub(super) quote: CostEstimate,
 }
 
@@ -85,6 +89,8 @@ pub(crate) struct RunObservations {
     pub(super) tail: u64,
     /// None after a failure, which most variants would only repeat.
     pub(super) base: Option<Base>,
+    /// Its knobs, if a fault has struck.
+    pub(super) tested: Option<BTreeMap<String, u64>>,
     pub(super) points: Vec<Sighting>,
     pub(super) rhythms: RequestTimings,
     pub(super) operation: OperationNews,
@@ -99,11 +105,13 @@ impl RunObservations {
         operation: OperationNews,
     ) -> RunObservations {
         rhythms.end = outcome.time;
+        let tested = outcome.faults.values().any(|count| count.fired > 0).then(|| case.knobs.clone());
         let base = || Base::new(case.with_learned(outcome), &outcome.items, outcome.plan_origin());
         let tail =
             log.work() * TAIL_MS / (outcome.plan_time(outcome.time).as_duration().as_millis() as u64).max(TAIL_MS);
         RunObservations {
             tail,
+            tested,
             work: log.work(),
             boot_work: log.boot_work(),
             base: outcome.violation().is_none().then(base),
@@ -136,16 +144,20 @@ pub fn calm_case(spec: &Spec, expansion: &Expansion, first: Seed) -> Option<Case
 }
 
 impl Variant {
-    /// Returns the [calm run](calm_case) before the seed at an index.
-    pub(crate) fn calm(spec: &Spec, expansion: &Expansion, index: u64, first: Seed) -> Option<Variant> {
-        let case = calm_case(spec, expansion, first)?;
+    /// Returns the [calm runs](calm_case) before the seed at an index: one for each setting.
+    pub(crate) fn calm(spec: &Spec, expansion: &Expansion, index: u64, first: Seed) -> Vec<Variant> {
+        let Some(case) = calm_case(spec, expansion, first) else { return Vec::new() };
         // The seed selects among the occurrences of each point, which should differ between campaigns.
         let seed = if case.knobs.contains_key(SUITE_MS) { first } else { case.seed };
-        Some(Variant { seed, case, index, role: VariantKind::Calm })
+        let cases = settings::covering(spec, &case);
+        let are_several = cases.len() > 1;
+        let calm =
+            |(setting, case)| Variant { seed, case, index, role: VariantKind::Calm(are_several.then_some(setting)) };
+        (0..).zip(cases).map(calm).collect()
     }
 
     pub(crate) fn is_calm(&self) -> bool {
-        matches!(self.role, VariantKind::Calm)
+        matches!(self.role, VariantKind::Calm(_))
     }
 
     pub(super) fn struck(&self) -> Option<&PlannedInjection> {
@@ -155,7 +167,7 @@ impl Variant {
     /// Returns the log for its points. Its base has reported those before the strike.
     pub(crate) fn log(&self) -> PointLog {
         match &self.role {
-            VariantKind::Calm => PointLog::new(self.seed, Time::ZERO).keeping_spreads(),
+            VariantKind::Calm(_) => PointLog::new(self.seed, Time::ZERO).keeping_spreads(),
             VariantKind::Strike(strike) => {
                 PointLog::new(self.seed, Time::from_nanos(strike.aim.at.time().as_nanos() + 1))
             }
@@ -181,7 +193,7 @@ impl Variant {
     /// Names it in a message about its seed.
     pub(crate) fn describe(&self) -> String {
         match &self.role {
-            VariantKind::Calm => "in the run without faults before it".to_owned(),
+            VariantKind::Calm(_) => "in the run without faults before it".to_owned(),
             VariantKind::Strike(strike) => format!("in its variant `{}`", self.case.plan.items[strike.item]),
             VariantKind::Wait(..) => "in its variant that waits for a periodic request".to_owned(),
             VariantKind::Examination(aim) => format!("in its variant that examines {}", aim.key),

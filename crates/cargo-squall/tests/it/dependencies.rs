@@ -58,6 +58,41 @@ fn server_never_sees_a_refused_request_and_carries_out_one_with_a_timeout() {
 }
 
 #[test]
+fn error_for_head_has_no_body() {
+    let folder = shop(CALM, r#"ask 'HEAD /logo'; echo got ${reply:9:3} with "[${reply#*$'\r\n\r\n'}]""#);
+    let (request, response) = [ORDER, RESPONSE].map(|it| it.replace("POST /orders/#", "HEAD /logo")).into();
+    for (point, action) in
+        [(&request, "respond with 503"), (&request, "respond with 429"), (&response, "replace it with 504")]
+    {
+        replay(&folder, &format!("before {point}, {action}"))
+            .shows(0, &format!("| got {} with []", &action[action.len() - 3..]));
+    }
+}
+
+#[test]
+fn sweep_lets_only_a_replica_of_redis_say_loading_and_only_to_a_read() {
+    let loading = |start: &str| {
+        let folder = Folder::with(
+            "duration = '3s'\nfaults = { only = ['session_reset'], styles.long = 1 }\ncopy = ['tiny_redis']
+            nodes.primary = { command = ['./tiny_redis', 'plain'], ready.port = 6379 }
+            nodes.db = { command = ['bash', 'db.sh'], after = ['primary'], ready.port = 6379 }
+            nodes.app = { command = ['bash', 'app.sh'], after = ['db'], ready = '^ready' }",
+        );
+        folder.write("db.sh", format!("{start}\nexec ./tiny_redis plain"));
+        let commands = [r"*2\r\n$3\r\nGET\r\n$1\r\na\r\n", r"*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n"];
+        let asks = commands.map(|it| format!("(exec 3<>/dev/tcp/db1/6379; printf '{it}' >&3; read <&3)")).join("; ");
+        folder.write("app.sh", format!("echo ready; while sleep 1; do {asks}; done"));
+        folder.compile("tiny_redis", &[]);
+        let report = report(&folder, "--seeds 1 --sweep");
+        let may_load = points(&report).filter(|point| point["faults"].get("LOADING").is_some());
+        Vec::from_iter(may_load.map(|point| point["point"].as_str().unwrap().to_owned()))
+    };
+    assert_eq!(loading(""), [""; 0]);
+    let follow = r"exec 4<>/dev/tcp/primary1/6379; printf '*3\r\n$5\r\nPSYNC\r\n$1\r\n?\r\n$2\r\n-1\r\n' >&4";
+    assert_eq!(loading(follow), ["app's request to db:6379 \"GET a\""]);
+}
+
+#[test]
 fn request_whose_head_has_arrived_is_not_refused() {
     let send = r#"exec 3<>/dev/tcp/db1/8000; printf 'POST /orders/7 HTTP/1.1\r\nContent-Length: 1\r\n\r\n' >&3"#;
     let folder = shop(CALM, &format!("{send}; sleep 0.1; printf x >&3"));

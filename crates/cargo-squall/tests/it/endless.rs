@@ -45,3 +45,15 @@ fn limit_for_a_computation_follows_the_speed_of_the_machine() {
     run(5, ":").shows(1, "FAILED sim::panic");
     run(5_000, "[ $i -lt 200000 ]").shows(0, "all properties hold");
 }
+
+#[test]
+fn loop_in_generated_code_is_an_incident_and_no_failure() {
+    let folder = Folder::with("duration = '2s'\nfaults.only = []\nnodes.db.command = ['./generated_loop']");
+    folder.compile("generated_loop", &["-pthread"]);
+    let squall = |line: &str| folder.run(&format!("SQUALL_TEST_CLOCK_PERCENT=5 \"$0\" {line}"));
+    // Its only run has no verdict.
+    let ended = squall("fuzz s.toml --base 1 --seeds 1 --out found");
+    ended.shows(5, "(spin, in 1 run): db1 cannot go on: a thread spins without end in generated code");
+    assert!(!ended.text.contains("FAILED"), "{}", ended.text);
+    squall(ended.after("to see it: squall")).shows(0, "sim: INCIDENT s  sim::incident::spin");
+}

@@ -22,6 +22,8 @@ struct HttpDecoder {
     pending: PendingRequests<Request>,
     /// The name, the purpose and the text of the request whose body is under way. No server acts before its end.
     unfinished: Option<(String, Purpose, String)>,
+    /// Whether the last head has been that of a `HEAD`, or of the response to one.
+    is_at_head: bool,
 }
 
 struct Request {
@@ -137,6 +139,10 @@ impl ProtocolDecoder for HttpDecoder {
         true
     }
 
+    fn is_at_head(&self) -> bool {
+        self.is_at_head
+    }
+
     fn is_within_response(&self) -> bool {
         !matches!(self.streams[Side::Server as usize], ParseState::Head(_))
     }
@@ -153,6 +159,7 @@ impl HttpDecoder {
         let purpose = if READS.contains(&method) { Purpose::Other } else { Purpose::Write };
         let (text, content) = (shown(format!("{method} {target}").as_bytes(), TEXT_MAX), sim::content_hash(target));
         let has_key = names_key(head);
+        self.is_at_head = method == "HEAD";
         let pending = Request { name: name.clone(), purpose, text: text.clone(), content, has_key };
         self.pending.push(pending).filter(|()| method != "CONNECT")?;
         self.unfinished = Some((name, purpose, text));
@@ -173,13 +180,14 @@ impl HttpDecoder {
             return Some(ParseState::default());
         }
         let request = self.pending.0.pop_front()?;
-        let (writes, is_head) = (Vec::from_iter(request.to_write(status)), request.name.starts_with("HEAD "));
+        let writes = Vec::from_iter(request.to_write(status));
+        self.is_at_head = request.name.starts_with("HEAD ");
         let message =
             DecodedMessage::response(request.name, request.purpose, super::ResponseStatus::Http(status), text);
         messages.push(DecodedMessage { writes, ..message });
         match status {
             101 => None,
-            _ if is_head || [204, 304].contains(&status) => Some(ParseState::default()),
+            _ if self.is_at_head || [204, 304].contains(&status) => Some(ParseState::default()),
             // A body without a length lasts until the connection ends.
             _ => body_of(response.headers)?,
         }

@@ -110,6 +110,11 @@ trait ProtocolDecoder: Send + Sync {
         false
     }
 
+    /// Whether the last message has been HTTP's `HEAD`, or the response to it.
+    fn is_at_head(&self) -> bool {
+        false
+    }
+
     /// Whether the server has last said that a transaction is open.
     fn is_in_transaction(&self) -> bool {
         false
@@ -208,6 +213,10 @@ impl ConnectionDecoder {
 
     pub fn is_http(&self) -> bool {
         matches!(&self.state, DecoderState::Decoding(protocol, _) if protocol.is_http())
+    }
+
+    pub fn is_at_head(&self) -> bool {
+        matches!(&self.state, DecoderState::Decoding(protocol, _) if protocol.is_at_head())
     }
 
     pub fn is_in_transaction(&self) -> bool {

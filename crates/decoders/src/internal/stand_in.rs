@@ -28,7 +28,8 @@ pub struct InjectedBytes {
 
 impl InjectedBytes {
     /// Returns none if the fault replaces no segment, or does not fit this one.
-    pub fn of(fault: DependencyFault, segment: &[u8]) -> Option<InjectedBytes> {
+    pub fn of(fault: DependencyFault, segment: &[u8], is_of_head: bool) -> Option<InjectedBytes> {
+        let response = |status, headers| response(status, headers, is_of_head);
         let reply = |reply, ends| InjectedBytes { forward: Vec::new(), reply, ends };
         let forward = |forward, ends| InjectedBytes { forward, reply: Vec::new(), ends };
         Some(match fault {
@@ -46,11 +47,12 @@ impl InjectedBytes {
     }
 }
 
-/// A proxy does not know the format of its service, so the body is plain text.
-fn response(status: &str, headers: &str) -> Vec<u8> {
-    let len = status.len() + 1;
+/// A proxy does not know the format of its service, so the body is plain text. `HEAD` gets only its length (RFC 9110, 9.3.2).
+fn response(status: &str, headers: &str, is_of_head: bool) -> Vec<u8> {
+    let body = format!("{status}\n");
+    let (len, body) = (body.len(), if is_of_head { "" } else { &body });
     let headers = format!("{headers}Content-Type: text/plain\r\nContent-Length: {len}\r\nConnection: close\r\n");
-    format!("HTTP/1.1 {status}\r\n{headers}\r\n{status}\n").into_bytes()
+    format!("HTTP/1.1 {status}\r\n{headers}\r\n{body}").into_bytes()
 }
 
 /// Returns the length of the head with which a message of HTTP begins.

@@ -21,14 +21,15 @@ use sim::internal::knobs::{DATE_S, DNS};
 use sim::internal::labels::is_reserved;
 use sim::internal::{BoxedChecks, BoxedSurvival};
 use sim::{
-    CRASH_MODEL, Checker, Checks, CrashModel, FaultKind, Liveness, LivenessProperty, Plans, Property, StaticMajority,
-    Survival, THREAD_SCHEDULE, ThreadSchedule,
+    CRASH_MODEL, Checker, Checks, CrashModel, Fact, FaultKind, Liveness, LivenessProperty, Plans, Property,
+    StaticMajority, Survival, THREAD_SCHEDULE, ThreadSchedule,
 };
 
 use super::start::StartupSettings;
 use super::supervised::ClusterStartup;
 use crate::checks::answers::AnswerCounter;
 use crate::checks::assertions::AssertionChecker;
+use crate::checks::eventually::Eventually;
 use crate::checks::linearizability::Linearizable;
 use crate::checks::malformed::{self, MalformedRecordCheck};
 use crate::context::{ProgramContext, version_position};
@@ -347,6 +348,26 @@ where
         self.scenario(|builder| builder.liveness(name, bound, liveness))
     }
 
+    /// Adds a [liveness property](Self::liveness) over what the nodes know. The closure gets the latest [fact](crate::record::fact) of the
+    /// type `F` from each node, in the order of the nodes. It must hold at some moment within `bound` of virtual time after the heal.
+    ///
+    /// The heal of such a scenario repairs all nodes, and not only a majority. A restart forgets the fact of its node, and the closure waits
+    /// until each node has one. In a [`cluster`](crate::builder::group::cluster), a group that never states such a fact does not count.
+    #[must_use]
+    pub fn eventually<F>(
+        mut self,
+        name: &'static str,
+        bound: Duration,
+        holds: impl Fn(&[&F]) -> bool + Send + Sync + 'static,
+    ) -> Program<impl Checks<Vocabulary>, V>
+    where
+        F: Fact + DeserializeOwned + Send + Sync + 'static,
+    {
+        self.start.heals_all = true;
+        let eventually = Eventually::new(self.layout.clone(), holds);
+        self.liveness(name, bound, eventually)
+    }
+
     /// Demands that the recorded operations of the clients are linearizable, by a model such as
     /// [`Map`](oracle::linearizability::Map).
     #[must_use]
@@ -421,6 +442,7 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
     #[track_caller]
     fn build_boxed(self) -> Scenario {
         let Program { builder, layout, mut setups, mains, plans, start } = self;
+        let plans = if start.heals_all { sim::internal::healing_all(plans) } else { plans };
         let starts = ClusterStartup::new(start, &layout);
         let (builder, plans) = (starts.add_checks(builder), starts.plans(plans));
         setups.supervised = setups.supervised.or_else(|| starts.supervised());

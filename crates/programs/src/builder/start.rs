@@ -53,6 +53,7 @@ pub(super) struct StartupSettings {
     pub(super) known: BTreeMap<String, KnownFailureRule>,
     pub(super) recover_within: Duration,
     pub(super) shares_boots: bool,
+    pub(super) heals_all: bool,
 }
 
 impl Default for StartupSettings {
@@ -63,6 +64,7 @@ impl Default for StartupSettings {
             known: BTreeMap::new(),
             recover_within: RECOVER_WITHIN,
             shares_boots: true,
+            heals_all: false,
         }
     }
 }

@@ -51,7 +51,7 @@ pub(super) struct ClusterStartup {
 
 impl ClusterStartup {
     pub(super) fn new(settings: StartupSettings, layout: &ClusterLayout) -> Arc<ClusterStartup> {
-        let StartupSettings { of_groups, of_other_nodes, known, recover_within, shares_boots } = settings;
+        let StartupSettings { of_groups, of_other_nodes, known, recover_within, shares_boots, .. } = settings;
         let complete = |own: GroupStartup| GroupStartup {
             init: if own.init.is_empty() { of_other_nodes.init.clone() } else { own.init },
             ready: own.ready.or_else(|| of_other_nodes.ready.clone()),

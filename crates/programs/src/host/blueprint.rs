@@ -38,6 +38,8 @@ const ORDINALS_PER_BOOT: u32 = 1 << 20;
 /// A client has all its calls in memory.
 const CALLS_MAX: usize = 10_000_000;
 
+const NO_BYTECODE: (&str, &str) = ("PYTHONDONTWRITEBYTECODE", "1");
+
 /// Returns the set-up of a process.
 pub(crate) type SetupFn = Box<dyn Fn(&ProgramContext, &RunContext) -> Setup + Send + Sync>;
 
@@ -138,7 +140,10 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> PreparedProcess {
     let (mut hosts, zone) = blueprint.hosts(&place, io);
     let keys = std::mem::take(&mut boot.keys);
     let data_folders = Vec::from_iter(std::mem::take(&mut boot.data_folders));
-    let setup = setup.split(program, &hosts[0].0, is_executable);
+    // Python renames a `.pyc` without a sync, and fails to import one that a crash has torn.
+    let may_crash = !place.is_client && supervisor.as_ref().is_none_or(|it| !it.is_spared());
+    let defaults = (is_executable && may_crash && revision(io).writes_no_bytecode()).then_some(NO_BYTECODE);
+    let setup = setup.split(program, &hosts[0].0, is_executable, defaults.as_slice());
     let (launch, mut files, container) = setup.unwrap_or_else(|mistake| match &keys.program {
         Some(key) => refuse_mistake(&format!("{key}: its machine has {mistake}")),
         None => sim::not_simulated(&format!("has a set-up with {mistake}"), ""),
@@ -150,6 +155,9 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> PreparedProcess {
         add_hosts(&String::from_utf8_lossy(text), &mut hosts);
     }
     if io.has_new_disk() {
+        if container.has_own_hosts(revision(io)) {
+            files.insert("/etc/hosts".into(), InitialFile::File(hosts_file(&hosts).into()));
+        }
         if container.image.is_some() {
             for (path, text) in
                 [("/etc/hosts", hosts_file(&hosts)), ("/etc/resolv.conf", resolver_file(zone.as_ref()).into())]

@@ -11,7 +11,8 @@ use os::message::{Message as Write, Turn};
 use os::packet::{Connection, Content, Segment};
 use sim::internal::labels::{DECODED_NOTE, tcp};
 use sim::internal::model::DependencyFaults;
-use sim::internal::sweep::watches_points;
+use sim::internal::revision;
+use sim::internal::sweep::{FaultPlace, watches_points};
 use sim::{Checks, Io, RunContext, Time};
 
 use super::calls::SharedCallGraph;
@@ -62,8 +63,8 @@ struct SentSegments {
 pub(super) struct SegmentMessages {
     pub(super) messages: Vec<DecodedMessage>,
     pub(super) faults: DependencyFaults,
-    /// The number of the segment that these faults replace: the first one of a request.
-    pub(super) first_segment: u32,
+    /// They replace the first segment of a request.
+    pub(super) place: FaultPlace,
     pub(super) is_http: bool,
     pub(super) is_in_transaction: bool,
 }
@@ -97,6 +98,13 @@ impl ConnectionTracker {
             Turn::Answer => (!conversation.is_decoded()).then(|| request.clone().unwrap_or(own)),
             Turn::Push => (!conversation.owes_response()).then_some(own),
         }
+    }
+
+    /// Whether the opener has sent no byte before this write.
+    pub(super) fn is_first_request(&self, write: &Write) -> bool {
+        let all = self.shared.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_unused = |it: &TrackedConnection| it.sides[Side::Client as usize].last == 0;
+        write.turn == Turn::Request && all.get(&key(&write.connection)).is_some_and(is_unused)
     }
 
     /// Takes a segment right before it is sent.
@@ -138,14 +146,15 @@ impl ConnectionTracker {
         if let Some((_, text)) = sent.texts.iter().find(|(other, _)| other == number) {
             io.note(format_args!("{DECODED_NOTE}{}{} {text}", tcp::PREFIX, connection.port));
         }
-        let (faults, first_segment) = match (side, *start) {
+        let (faults, segment) = match (side, *start) {
             (Side::Server, _) => (conversation.faults, *number),
             // A server may act on the head of a request. It has not seen one that has left in this very step.
             (Side::Client, (first, time)) if time == io.run_time() => (conversation.faults, first),
             (Side::Client, (first, _)) => (DependencyFaults::NONE, first),
         };
         let (is_http, is_in_transaction) = (conversation.is_http(), conversation.is_in_transaction());
-        SegmentMessages { messages, faults, first_segment, is_http, is_in_transaction }
+        let is_of_head = conversation.is_at_head() && revision(io).injects_only_real_errors();
+        SegmentMessages { messages, faults, place: FaultPlace { segment, is_of_head }, is_http, is_in_transaction }
     }
 }
 

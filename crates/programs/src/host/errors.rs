@@ -353,16 +353,39 @@ impl ErrorWatch {
 
 /// Takes a suite that has failed although each of its requests got the usual status. `lines` tell of its failure, and `quote` shows them.
 pub fn report_hidden_fault(quote: &str, lines: Vec<String>, io: &Io<'_, Vocabulary>) {
-    let hash = content_hash(&(IncidentKind::Suite.name(), lines.first().map(|line| campaign::line_template(line))));
-    let error = ServerError {
-        incident: Some(IncidentKind::Suite),
+    let sentence = format!(
+        "failed the suite although each request got its usual status, so the service has hidden a fault and may have returned wrong data{quote}"
+    );
+    report_of_suite(incident_without_error(IncidentKind::Suite, sentence, lines, io), io);
+}
+
+/// Ends the run at a loop that may only wait for another thread. The campaign gives that run no verdict.
+pub(super) fn end_at_spin(watch: Option<&ErrorWatch>, reason: &str, io: &Io<'_, Vocabulary>) -> ! {
+    let kind = IncidentKind::Spin;
+    let mut incident = incident_without_error(kind, format!("cannot go on: {reason}"), vec![reason.to_owned()], io);
+    watch.iter().for_each(|watch| incident.host.clone_from(&watch.host));
+    report_of_suite(incident.clone(), io);
+    if AwaitedIncident::of_run(io).is_some_and(|awaited| awaited.key == incident.key) {
+        fail(incident, io);
+    }
+    sim::internal::fail_with(kind.signature(), kind.name().into(), incident.sentence)
+}
+
+/// The first line decides its key.
+fn incident_without_error(
+    kind: IncidentKind,
+    sentence: String,
+    lines: Vec<String>,
+    io: &Io<'_, Vocabulary>,
+) -> ServerError {
+    let hash = content_hash(&(kind.name(), lines.first().map(|line| campaign::line_template(line))));
+    ServerError {
+        incident: Some(kind),
         key: (hash >> 32).max(1),
         node: io.id(),
         host: io.id().to_string(),
         time: io.run_time(),
-        sentence: format!(
-            "failed the suite although each request got its usual status, so the service has hidden a fault and may have returned wrong data{quote}"
-        ),
+        sentence,
         lines,
         is_outage: false,
         heads: Vec::new(),
@@ -370,8 +393,7 @@ pub fn report_hidden_fault(quote: &str, lines: Vec<String>, io: &Io<'_, Vocabula
         exit_key: None,
         stands_for: None,
         comparison: Vec::new(),
-    };
-    report_of_suite(error, io);
+    }
 }
 
 pub fn report_of_suite(error: ServerError, io: &Io<'_, Vocabulary>) {

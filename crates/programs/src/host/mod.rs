@@ -251,8 +251,8 @@ impl Process for Hosted {
                     }
                     Input::Reset { peer, connection }
                 }
-                Interference::FailDependency { fault, connection, segment } => {
-                    return self.proxy.expect(fault, connection, segment);
+                Interference::FailDependency { fault, connection, place } => {
+                    return self.proxy.expect(fault, connection, place);
                 }
                 Interference::Hold { work, lasts_ns } => {
                     Input::Hold { work, lasts_ns: lasts_ns.min(io.until_heal().as_nanos() as u64) }
@@ -470,9 +470,14 @@ impl Hosted {
             match ended.limit() {
                 Some((limit, way_out)) if ended.may_be_of_host() => give_up_on_host(&limit, way_out),
                 Some((limit, way_out)) => give_up(&limit, way_out, ""),
-                None => {
-                    sim::panic_from("", 0, ended.suspect().map_or(ended.reason(), |it| breakpoints::learn(it, io)), "")
+                None if let Some(suspect) = ended.suspect() => {
+                    let reason = breakpoints::learn(suspect, io);
+                    if !suspect.is_alone && revision(io).doubts_spin_loops() {
+                        errors::end_at_spin(self.errors.as_ref(), &reason, io);
+                    }
+                    sim::panic_from("", 0, reason, "")
                 }
+                None => sim::panic_from("", 0, ended.reason(), ""),
             }
         });
         add_work(io, STEP_WORK + u64::from(pause.calls));

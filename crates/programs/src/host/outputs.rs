@@ -214,7 +214,7 @@ impl Hosted {
             if let Some(points) = &mut self.points {
                 points.on_segment(*peer, segment, &decoded, io);
             }
-            self.experiment.iter_mut().for_each(|it| it.on_send(segment, decoded.first_segment, io));
+            self.experiment.iter_mut().for_each(|it| it.on_send(segment, decoded.place.segment, io));
         }
         if contacts::is_answer(&packet) {
             io.answers(std::mem::take(&mut self.has_synced));

@@ -6,16 +6,26 @@ use decoders::internal::InjectedBytes;
 use os::message::StandIn;
 use os::packet::{Content, Segment};
 use sim::internal::model::DependencyFault;
+use sim::internal::sweep::FaultPlace;
 
 /// Stands between the network and the kernel.
 #[derive(Default)]
 pub(super) struct FaultProxy {
     /// The faults whose segments are on their way, by the fingerprint of the connection and the number of the segment.
-    due: BTreeMap<(u64, u32), DependencyFault>,
-    /// The silent connections, each with whether one more acknowledgement gets through.
-    silent: BTreeMap<u64, bool>,
+    due: BTreeMap<(u64, u32), (DependencyFault, FaultPlace)>,
+    silent: BTreeMap<u64, Silence>,
     /// What the kernel must learn with the last segment.
     pub(super) news: Option<StandIn>,
+}
+
+/// What still gets through on a silent connection.
+#[derive(Clone, Copy)]
+enum Silence {
+    /// The acknowledgement in the next segment.
+    AfterAcknowledgement,
+    /// The next data, without its last byte.
+    AfterPart,
+    Complete,
 }
 
 /// What happens to a segment.
@@ -31,13 +41,19 @@ pub(super) enum SegmentFate {
 }
 
 impl FaultProxy {
-    /// Only the receiver of the struck message gets the number of its segment.
-    pub(super) fn expect(&mut self, fault: DependencyFault, connection: u64, segment: Option<u32>) {
-        match (fault, segment) {
-            (DependencyFault::Silence, _) => _ = self.silent.insert(connection, segment.is_some()),
-            (_, Some(segment)) => _ = self.due.insert((connection, segment), fault),
-            (_, None) => {}
-        }
+    /// Only the receiver of the struck message gets a place.
+    pub(super) fn expect(&mut self, fault: DependencyFault, connection: u64, place: Option<FaultPlace>) {
+        let silence = match (fault, place) {
+            (DependencyFault::Silence | DependencyFault::Vanishing, Some(_)) => Silence::AfterAcknowledgement,
+            (DependencyFault::LateVanishing, Some(_)) => Silence::AfterPart,
+            (DependencyFault::Silence, None) => Silence::Complete,
+            (_, Some(place)) => {
+                self.due.insert((connection, place.segment), (fault, place));
+                return;
+            }
+            (_, None) => return,
+        };
+        self.silent.insert(connection, silence);
     }
 
     pub(super) fn take(&mut self, segment: &Segment, is_healed: bool) -> SegmentFate {
@@ -47,9 +63,22 @@ impl FaultProxy {
         match (self.silent.get_mut(&connection.fingerprint()), &segment.content) {
             // A server acknowledges a request long before a slow response. The client then has nothing to retransmit, and only a timeout
             // or a keepalive ends its wait.
-            (Some(is_due @ true), _) => {
-                *is_due = false;
+            (Some(silence @ Silence::AfterAcknowledgement), _) => {
+                *silence = Silence::Complete;
                 SegmentFate::Changed(bare(from_opener, segment.expects, Content::Nothing))
+            }
+            (Some(silence @ Silence::AfterPart), content) => {
+                let part = match content {
+                    Content::Bytes(bytes) => &bytes[..bytes.len() - 1],
+                    // The end of the handshake precedes the request.
+                    Content::Nothing => return SegmentFate::Delivered,
+                    _ => &[],
+                };
+                *silence = Silence::Complete;
+                SegmentFate::Changed(match part {
+                    [] => bare(from_opener, segment.expects, Content::Nothing),
+                    _ => Segment { content: Content::Bytes(part.to_vec()), ..*segment },
+                })
             }
             (Some(_), _) if !is_healed => SegmentFate::Dropped,
             (Some(_), Content::Reset) => SegmentFate::Delivered,
@@ -57,7 +86,8 @@ impl FaultProxy {
             (Some(_), _) => SegmentFate::Refused(bare(!from_opener, 0, Content::Reset)),
             (None, Content::Bytes(bytes)) => {
                 let fault = self.due.remove(&(connection.fingerprint(), number));
-                let Some(InjectedBytes { forward, reply, ends }) = fault.and_then(|it| InjectedBytes::of(it, bytes))
+                let Some(InjectedBytes { forward, reply, ends }) =
+                    fault.and_then(|(fault, place)| InjectedBytes::of(fault, bytes, place.is_of_head))
                 else {
                     return SegmentFate::Delivered;
                 };

@@ -55,6 +55,7 @@ pub(super) fn settings(is_executable: bool, container: &ContainerSettings, io: &
     }
 
     RealSettings {
+        has_own_hosts: container.has_own_hosts(sim::internal::revision(io)),
         folders: folders(io),
         is_in_project: container.is_in_project,
         project: container.project.clone(),

@@ -3,6 +3,7 @@
 use std::ops::RangeInclusive;
 
 use os::message::{Quotas, Runtime};
+use sim::internal::Revision;
 
 /// The default for an executable.
 pub const MEMORY_DEFAULT_BYTES: u64 = 4 << 30;
@@ -63,6 +64,12 @@ impl ContainerError {
 }
 
 impl ContainerSettings {
+    /// Whether a machine without an image gets `/etc/hosts` as an initial file. Only root could change that, so the others spare their disk.
+    pub(crate) fn has_own_hosts(&self, revision: Revision) -> bool {
+        let is_root = self.user.as_ref().is_some_and(|user| matches!(user.split(':').next(), Some("root" | "0")));
+        is_root && self.image.is_none() && revision.lets_root_edit_hosts()
+    }
+
     pub fn check(&self) -> Result<(), ContainerError> {
         let outside = |value: Option<u64>, valid: RangeInclusive<u64>| value.filter(|value| !valid.contains(value));
         if let Some(user) = self.user.as_ref().filter(|user| !user.splitn(2, ':').all(is_name_or_id)) {

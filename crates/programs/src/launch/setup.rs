@@ -208,6 +208,7 @@ impl Setup {
         program: &str,
         host: &str,
         is_executable: bool,
+        further_defaults: &[(&str, &str)],
     ) -> Result<(ProcessLaunch, InitialFiles, ContainerSettings), SetupError> {
         let Setup { arguments, variables, current_dir, files, boot } = self;
         let BootSettings { executable, container, links, .. } = boot;
@@ -227,6 +228,7 @@ impl Setup {
             defaults: defaults
                 .iter()
                 .chain(is_executable.then_some(&NO_LEAK_CHECK))
+                .chain(further_defaults)
                 .map(variable)
                 .collect::<Result<_, _>>()?,
             variables: variables.map(|pair| variable(&pair)).collect::<Result<_, _>>()?,

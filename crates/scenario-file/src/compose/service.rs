@@ -77,11 +77,11 @@ impl<'a> ServiceParts<'a> {
                 .chain(restart_codes(service.restart.policy, life))
                 .collect(),
             after,
+            grace: service.grace,
             service: Some(ComposeService {
                 life,
                 started,
                 has_input: service.has_input,
-                grace: service.grace,
                 restart_limits: service.restart.limits,
                 ports: self.ports(life),
                 published: service.published.pairs(),

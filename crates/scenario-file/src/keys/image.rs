@@ -5,16 +5,19 @@ use std::ops::RangeInclusive;
 
 use programs::internal::launch::container::ContainerSettings;
 
+use super::limits::text_or_integer;
+use super::table::ValueParser;
+use super::tree::SyntaxNode;
 use super::values::{CommandWord, literal};
 use crate::image::{Defaults, Image};
-use crate::mistake::KeyPosition;
+use crate::mistake::{KeyPosition, Mistake};
 use crate::model::template::Template;
 
 /// Adds the files, the user and the variables of an image.
 pub(super) fn apply(image: &Image, container: &mut ContainerSettings, variables: &mut BTreeMap<String, Template>) {
     let Defaults { env, user, stop_signal, .. } = &image.defaults;
     container.image = Some(image.folders.clone());
-    container.stop_signal = stop_signal.as_deref().and_then(signal_of);
+    container.stop_signal = container.stop_signal.or(stop_signal.as_deref().and_then(signal_of));
     let user = container.user.get_or_insert_with(|| user.clone().filter(|user| !user.is_empty()).unwrap_or("0".into()));
     // The last value of a variable counts.
     let own = env.iter().flatten().rev().filter_map(|variable| variable.split_once('='));
@@ -39,6 +42,17 @@ pub(super) fn words(
     // The command of an image suits only its own entrypoint.
     words.extend(if command.is_empty() && entrypoint.is_none() { own(&image.defaults.cmd) } else { command.to_vec() });
     words
+}
+
+/// A signal, in the spellings of Docker.
+pub(crate) struct StopSignal;
+
+impl ValueParser for StopSignal {
+    type Value = i32;
+
+    fn read(node: &SyntaxNode) -> Result<i32, Mistake> {
+        text_or_integer(node).and_then(signal_of).ok_or_else(|| node.instead_of("a signal such as \"SIGINT\""))
+    }
 }
 
 /// Returns the number of a signal such as `SIGINT`, `int`, `2` or `SIGRTMIN+3`.

@@ -69,7 +69,7 @@ impl ValueParser for ByteSize {
     }
 }
 
-fn text_or_integer(node: &SyntaxNode) -> Option<&str> {
+pub(super) fn text_or_integer(node: &SyntaxNode) -> Option<&str> {
     node.scalar().filter(|_| node.boolean().is_none())
 }
 

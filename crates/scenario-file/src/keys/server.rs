@@ -64,6 +64,7 @@ impl ServerKeys {
             sigterm_code: *self.sigterm_code,
             restart_codes: values(&self.restart_codes),
             roles: RolePatterns::new(patterns(&self.roles)),
+            grace: None,
             ready: None,
             init: None,
             after: Vec::new(),

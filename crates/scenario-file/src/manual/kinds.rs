@@ -8,6 +8,7 @@ use serde_json::json;
 
 use crate::compose::extension::Lenient;
 use crate::keys::faults::{PlanStyles, WeightKeys};
+use crate::keys::image::StopSignal;
 use crate::keys::limits::{ByteSize, QuotableInteger, User};
 use crate::keys::machine::MachineKeys;
 use crate::keys::server::{ReadyKeys, ReadyValue};
@@ -142,6 +143,7 @@ described! {
     CommandWords: "command" {"type": "array", "minItems": 1, "items": Template::shape().schema},
     CommandLine: "command" (CommandWords::shape().schema),
     User: "text or integer" {"type": ["string", "integer"]},
+    StopSignal: "text or integer" {"type": ["string", "integer"]},
     QuotableInteger: "integer" {"type": ["string", "integer"]},
     ByteSize: "size" {"type": ["string", "integer"]},
 }

@@ -182,7 +182,7 @@ impl ScenarioDescription {
             return None;
         }
         let usual = Duration::from_nanos(least(GRACE_NS).unwrap_or(DEFAULT_GRACE_NS));
-        let periods = self.nodes.iter().map(|nodes| nodes.service.as_ref().and_then(|it| it.grace).unwrap_or(usual));
+        let periods = self.nodes.iter().map(|nodes| nodes.grace.unwrap_or(usual));
         // A grace period of an hour would make each seed that long.
         periods.max().map(|longest| longest.min(Duration::from_secs(60)))
     }

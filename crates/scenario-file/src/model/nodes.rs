@@ -30,6 +30,8 @@ pub(crate) struct NodeGroup {
     /// None if it is ready at its boot.
     pub(crate) ready: Option<ReadinessCheck>,
     pub(crate) fail_on: Option<Regex>,
+    /// The time from its stop signal to the kill, unless it is the default.
+    pub(crate) grace: Option<Duration>,
     pub(crate) sigterm_code: u8,
     pub(crate) restart_codes: Vec<u8>,
     pub(crate) survival: SurvivalBudget,
@@ -68,8 +70,6 @@ pub(crate) struct ComposeService {
     pub(crate) started: Vec<String>,
     /// Whether its stdin stays open.
     pub(crate) has_input: bool,
-    /// The time from its stop signal to the kill, unless it is the default.
-    pub(crate) grace: Option<Duration>,
     pub(crate) restart_limits: Option<RestartLimits>,
     /// The ports that it declares. None if ports tell nothing about it: it has its own sign of readiness, or must complete.
     pub(crate) ports: Option<BTreeSet<Port>>,

@@ -176,7 +176,7 @@ impl Supervisor for ServerSupervisor {
     }
 
     fn grace(&self) -> Option<Duration> {
-        self.nodes().service.as_ref()?.grace
+        self.nodes().grace
     }
 
     fn on_report(&self, lines: &[String], io: &Io<'_, Vocabulary>) {

@@ -7,6 +7,7 @@ use programs::internal::builder::version;
 use sim::Rollback;
 
 use crate::keys::ParsedGroup;
+use crate::keys::image::StopSignal;
 use crate::keys::machine::{MachineKeys, MachineSettings, PlaceholderScope};
 use crate::keys::server::ServerKeys;
 use crate::keys::table::{KeyTable, Located, ValueParser, tables, values};
@@ -30,6 +31,11 @@ tables! {
         after: Vec<String>,
         /// Empty directories, on another device than `/`. Each one hides a real directory with this path. A rename into one still works.
         folders: Vec<Template>,
+        /// The signal of a [graceful stop](faults.md#stops-and-signals), such as `"SIGINT"` for PostgreSQL. The default is that of the image, or else
+        /// SIGTERM.
+        stop_signal: Option<StopSignal>,
+        /// The time from that signal to the kill. The default is 2 s.
+        stop_grace_period: Option<Duration>,
         // Only the default suits each service: the others can leave the one node down that a client needs.
         /// The [survival budget](faults.md#survival-budget). With `"majority-returns"`, a minority can stay down after the heal. `"majority"`
         /// and `"durable-majority"` also keep a majority up before the heal.
@@ -102,13 +108,15 @@ impl GroupKeys {
         let expected = "no `versions` beside `faults = false`, because an upgrade stops a node";
         self.versions.only_if(*server.faults || !has_upgrades, expected)?;
 
-        let machine = MachineSettings { folders: self.folders.value.clone(), ..keys.machine(&server.limits)? };
+        let mut machine = MachineSettings { folders: self.folders.value.clone(), ..keys.machine(&server.limits)? };
+        machine.container.stop_signal = *self.stop_signal;
         let (entrypoint, versions) = (keys.entrypoint.as_deref(), self.version_names()?);
         let programs = self.programs(&machine, entrypoint, scope)?;
         let nodes = NodeGroup {
             ready: server.ready(&machine, scope)?,
             init: self.init.as_ref().map(|words| scope.exec(&machine, words)).transpose()?,
             after: values(&self.after),
+            grace: *self.stop_grace_period,
             survival: *self.survival,
             versions,
             rollback: *self.rollback,

@@ -15,6 +15,15 @@ use crate::vocabulary::{NodeId, Time};
 /// The key with which a plan item waits for any point on a connection.
 pub(crate) const ANY_MESSAGE: &str = "any request or answer";
 
+/// The key with which an item waits for a new connection of a client. The server has granted it no lock and no transaction yet.
+pub(crate) const FIRST_REQUEST: &str = "a client's first request on a connection";
+
+/// The name with which an item waits for any request of a client.
+pub(crate) const REQUEST_OF_CLIENT: &str = "a client's request …";
+
+/// Stands for the rest of a key.
+pub const REST: &str = "…";
+
 /// Begins the name of the background work of a child process.
 pub const CHILD_WORK: &str = "a child process";
 
@@ -106,10 +115,23 @@ pub struct Passage {
     pub is_of_dependency: bool,
     /// The faults of dependencies that are possible at this message.
     pub faults: DependencyFaults,
-    /// The number of the segment that such a fault replaces.
-    pub segment: u32,
+    /// Those of them that this server could not send now. Only a plan of the user injects them.
+    pub unreal_faults: DependencyFaults,
+    /// Where such a fault acts.
+    pub place: FaultPlace,
+    /// The text that its key has had in the last release, if that differs. A user's plan can still have it.
+    pub released_key: Option<String>,
     /// The nodes in the group of the process, if the point is a message.
     pub replicas: Option<Arc<[NodeId]>>,
+}
+
+/// The part of a message that a fault of a dependency replaces.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct FaultPlace {
+    /// The number of the segment.
+    pub segment: u32,
+    /// Whether the request is HTTP's `HEAD`, whose response has no body.
+    pub is_of_head: bool,
 }
 
 /// What one run has shown of a point.
@@ -137,6 +159,8 @@ pub struct Occurrence {
     pub(crate) nth: u32,
     /// The faults that the survival budget would allow there, for the subject and for its peer.
     pub(crate) allowed: [FaultKinds; 2],
+    /// The grace periods of both.
+    pub(crate) grace_ns: [u64; 2],
     pub(crate) work: u64,
     pub(crate) live_work: u64,
 }
@@ -183,7 +207,9 @@ impl Passage {
             is_encrypted: false,
             is_of_dependency: false,
             faults: DependencyFaults::NONE,
-            segment: 0,
+            unreal_faults: DependencyFaults::NONE,
+            place: FaultPlace::default(),
+            released_key: None,
             replicas: None,
         }
     }
@@ -193,11 +219,27 @@ impl Passage {
         Passage::new(PointKind::Request, PointKey { text: ANY_MESSAGE.to_owned(), ..PointKey::default() })
     }
 
-    /// Returns whether this is its key, or its [name](Sighting::name) in the summary of a campaign.
+    /// The same for the first request on a connection of a client.
+    pub fn first_request() -> Passage {
+        Passage::new(PointKind::Request, PointKey { text: FIRST_REQUEST.to_owned(), ..PointKey::default() })
+    }
+
+    /// Whether it comes beside the real point of its message.
+    pub(crate) fn is_generic(&self) -> bool {
+        [ANY_MESSAGE, FIRST_REQUEST].contains(&self.key.text.as_str())
+    }
+
+    /// Returns whether this is its key, or its name in the summary of a campaign. That can have a [shape](Sighting::name), or end with [`REST`].
     pub(crate) fn is_named(&self, name: &str) -> bool {
-        let Some(rest) = name.strip_prefix(&self.key.text) else { return false };
-        let words = rest.strip_prefix(" (").and_then(|rest| rest.strip_suffix(')'));
-        rest.is_empty() || self.shape.zip(words).is_some_and(|(shape, words)| shape.fits(words))
+        let start = name.trim_end_matches('"').strip_suffix(REST).filter(|start| start.ends_with(' '));
+        let is_meant = |key: &String| match (name.strip_prefix(key), start) {
+            (Some(""), _) => true,
+            (Some(rest), _) if let Some((shape, words)) = self.shape.zip(rest.strip_prefix(" (")) => {
+                start.is_some() || words.strip_suffix(')').is_some_and(|words| shape.fits(words))
+            }
+            (_, start) => start.is_some_and(|start| !self.is_generic() && key.starts_with(start)),
+        };
+        is_meant(&self.key.text) || self.released_key.as_ref().is_some_and(is_meant)
     }
 }
 
@@ -232,9 +274,9 @@ impl Occurrence {
         self.passage.is_between_services
     }
 
-    /// Whether its message is binary, so that different requests may look alike.
+    /// Whether its message is binary and leaves its cluster, so that different requests may look alike.
     pub fn is_opaque(&self) -> bool {
-        self.passage.shape.is_some()
+        self.passage.shape.is_some_and(|shape| !shape.is_only_type())
     }
 
     /// Whether its message is one of TLS.

@@ -37,6 +37,15 @@ impl Shape {
         }))
     }
 
+    /// Takes only the first byte. Members of a cluster exchange messages of all lengths, and each further point dilutes the others.
+    pub fn of_type(head: &[u8]) -> Shape {
+        Shape::new(&head[..head.len().min(1)], 0)
+    }
+
+    pub(crate) fn is_only_type(self) -> bool {
+        self.0[0] == 0
+    }
+
     /// Returns whether the message has each field that the words of [`Shapes::finish`] name.
     pub(crate) fn fits(self, words: &str) -> bool {
         words.split(", ").all(|word| (0..FIELDS).any(|field| self.word(field) == word))

@@ -86,6 +86,8 @@ pub struct Plans {
     pub(super) moves_heal: bool,
     /// The time between the end of the faults and the heal, if the scenario has [only graceful stops](with_graceful_stops).
     pub(super) heal_delay: Option<Duration>,
+    /// Whether the heal repairs all nodes, and not only a core.
+    pub(crate) heals_all: bool,
 }
 
 impl Default for Plans {
@@ -111,6 +113,7 @@ impl Plans {
             sweeps: false,
             moves_heal: false,
             heal_delay: None,
+            heals_all: false,
         }
     }
 
@@ -228,4 +231,9 @@ pub fn after_warm_up(plans: Plans, bound: Duration) -> Plans {
 /// The plan does not contain that delay, because the sweep, the shrinker and `why` each move that time close to a fault.
 pub fn with_graceful_stops(plans: Plans, heal_delay: Duration) -> Plans {
     Plans { heal_delay: Some(heal_delay), ..plans }
+}
+
+/// Lets the heal repair all nodes, for a property that cannot tell a node outside of the core from a broken one.
+pub fn healing_all(plans: Plans) -> Plans {
+    Plans { heals_all: true, ..plans }
 }

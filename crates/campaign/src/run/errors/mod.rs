@@ -26,6 +26,7 @@ pub(crate) use self::routes::RouteCell;
 pub use self::routes::{Examination, OperationNews, Reaction, Route, RouteEntry, RouteTally};
 pub use self::tally::{Excuse, TestTally};
 pub(crate) use self::verdict::BaselineErrors;
+pub(super) use self::verdict::doubt_spin;
 pub use self::verdict::{IncidentRules, first_fault, without_faults};
 use crate::diagnosis::{self, AwaitedIncident, CauseKey, Causes, Claim, Shortfall};
 use crate::run::flaky::TestNews;
@@ -63,6 +64,8 @@ pub enum IncidentKind {
     Child,
     /// A line has the level fatal or critical.
     Fatal,
+    /// A thread loops without system calls, and the harness cannot preempt it. It may hang, or only wait for another thread.
+    Spin,
     /// One of these only reports the injected fault.
     Outage,
 }
@@ -153,7 +156,7 @@ impl ErrorLog {
 
 impl IncidentKind {
     /// All kinds.
-    pub const ALL: [IncidentKind; 12] = [
+    pub const ALL: [IncidentKind; 13] = [
         IncidentKind::Suite,
         IncidentKind::RepeatedWrite,
         IncidentKind::LostWrite,
@@ -165,6 +168,7 @@ impl IncidentKind {
         IncidentKind::Periodic,
         IncidentKind::Child,
         IncidentKind::Fatal,
+        IncidentKind::Spin,
         IncidentKind::Outage,
     ];
 
@@ -182,6 +186,7 @@ impl IncidentKind {
             IncidentKind::Periodic => "sim::incident::periodic",
             IncidentKind::Child => "sim::incident::child",
             IncidentKind::Fatal => "sim::incident::fatal",
+            IncidentKind::Spin => "sim::incident::spin",
             IncidentKind::Outage => "sim::incident::outage",
         }
     }
@@ -377,7 +382,13 @@ impl ServerError {
     /// Returns the time of the plan until which a run without faults must last, to tell whether the error needs a fault.
     pub(crate) fn control_until(&self, plan_time: Time) -> Time {
         // These verdicts have had their control runs already.
-        if self.incident == Some(IncidentKind::Periodic) || self.quota().is_some() { Time::ZERO } else { plan_time }
+        let is_judged = self.incident == Some(IncidentKind::Periodic) || self.quota().is_some();
+        if is_judged || self.is_spin() { Time::ZERO } else { plan_time }
+    }
+
+    /// A spin loop ends its run, so it is news also without a fault.
+    pub(crate) fn is_spin(&self) -> bool {
+        self.incident == Some(IncidentKind::Spin)
     }
 
     /// Whether it can tell one bug from another.

@@ -6,7 +6,9 @@ use serde::{Deserialize, Serialize};
 use sim::internal::is_disturbance;
 use sim::internal::knobs::PERIODIC_REQUEST;
 use sim::internal::labels::STARVATIONS;
-use sim::{Case, FaultKind, ItemOutcome, Network, Outcome, RunOptions, Spec, THREAD_SCHEDULE, ThreadSchedule, Time};
+use sim::{
+    Case, End, FaultKind, ItemOutcome, Network, Outcome, RunOptions, Spec, THREAD_SCHEDULE, ThreadSchedule, Time,
+};
 
 use super::{IncidentKind, RunErrors, ServerError};
 use crate::diagnosis::AwaitedIncident;
@@ -38,6 +40,7 @@ impl BaselineErrors {
     const KEYS_MAX: usize = 1_024;
 
     pub(crate) fn of<'a>(errors: impl Iterator<Item = &'a ServerError>) -> BaselineErrors {
+        let errors = errors.filter(|error| !error.is_spin());
         BaselineErrors(errors.flat_map(|error| [error.key].into_iter().chain(error.exit_key)).collect())
     }
 
@@ -70,7 +73,7 @@ impl RunErrors {
         let unknown = self.kept.iter().filter(|error| error.incident.is_some() && !is_known(error));
         unknown
             .filter_map(|error| usual.news(error))
-            .filter(|error| error.time >= first_fault && !is_known(error))
+            .filter(|error| (error.time >= first_fault || error.is_spin()) && !is_known(error))
             .collect()
     }
 }
@@ -112,6 +115,15 @@ impl Runs<'_> {
         failed.reached.extend(learned.map(|(name, value)| (*name, *value)));
         AwaitedIncident::teach(&mut failed, error.key);
         Ok((failed, errors))
+    }
+}
+
+/// Takes the verdict from a run that a spin loop has ended, unless its case is that of this incident.
+pub(in crate::run) fn doubt_spin(case: &Case, outcome: &mut Outcome) {
+    if let Some(violation) = outcome.violation().filter(|it| it.signature == IncidentKind::Spin.signature())
+        && AwaitedIncident::of_case(case).is_none()
+    {
+        outcome.end = End::Undecided(violation.explanation.clone());
     }
 }
 

@@ -27,6 +27,7 @@ const SIOCSPGRP: libc::Ioctl = 0x8902;
 const FIOGETOWN: libc::Ioctl = 0x8903;
 const SIOCGPGRP: libc::Ioctl = 0x8904;
 const SIOCATMARK: libc::Ioctl = 0x8905;
+const SIOCOUTQNSD: libc::Ioctl = 0x894b;
 
 /// Fails unless the flags are among the known ones.
 pub fn check_flags(flags: c_int, known: c_int) -> Result<c_int, Error> {
@@ -204,6 +205,7 @@ pub fn ioctl(descriptor: c_int, request: u32, argument: Pointer) -> Result<(), E
             SIOCATMARK if is_socket => machine.check_urgent_mark(id).and(Ok(0))?,
             libc::FIONREAD if is_socket => machine.queues(id)?[0]?,
             libc::TIOCOUTQ if is_socket => machine.queues(id)?[1]?,
+            SIOCOUTQNSD if is_socket => machine.unsent(id)?,
             libc::FIONREAD if is_folder => return Err(ENOTTY),
             libc::FIONREAD => match machine.parts(id) {
                 (Kind::File(file), files, _) => files.len(file).wrapping_sub(file.position) as usize,

@@ -360,7 +360,8 @@ unsafe extern "C" fn getaddrinfo(
     let address = name.filter(|_| is_inside() && is_plain).and_then(|name| {
         with(|kernel| {
             let mut hosts = kernel.machine.hosts.iter().filter(|(known, _)| known.as_bytes() == name.to_bytes());
-            hosts.next().filter(|_| hosts.next().is_none()).map(|(_, address)| format!("{address}\0"))
+            let is_generated = !kernel.machine.files.real.has_own_hosts();
+            hosts.next().filter(|_| is_generated && hosts.next().is_none()).map(|(_, address)| format!("{address}\0"))
         })
     });
     let node = address.as_ref().map_or(node, |address| address.as_ptr().cast());

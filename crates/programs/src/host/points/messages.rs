@@ -7,14 +7,14 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use campaign::internal::DependencyRequest;
-use decoders::internal::{MessageKind, ResponseStatus};
+use decoders::internal::{DecodedMessage, MessageKind, ResponseStatus};
 use os::message::{Message as Write, Turn};
 use os::packet::{Content, Datagram, Payload, Segment, host_of};
 use sim::internal::model::{DependencyFault, DependencyFaults};
 use sim::internal::sweep::{Passage, PointKey, PointKind, Purpose, Shape, pass_point};
 use sim::{Io, NodeId};
 
-use super::words::{gist, is_binary, size_class};
+use super::words::{gist, gist_of_text, is_binary, size_class};
 use super::{CLIENT, InjectionPoints};
 use crate::host::calls::CallerKind;
 use crate::host::conversations::{ConnectionTracker, SegmentMessages};
@@ -47,13 +47,12 @@ impl InjectionPoints {
     pub(in crate::host) fn on_write(&mut self, write: &Write, all: &ConnectionTracker, io: &mut Io<'_, Vocabulary>) {
         let Some(peer) = self.addresses.owner(write.peer) else { return };
         let (connection, port, turn) = (write.connection.fingerprint(), write.connection.port, write.turn);
-        let faults = DependencyFaults::NONE.with_if(DependencyFault::Silence, true);
-        pass_point(io, |_| Passage {
-            peer: Some(peer),
-            connection: Some(connection),
-            faults,
-            ..Passage::any_message()
-        });
+        let faults = DependencyFaults::of_any_message(turn == Turn::Request);
+        let on_connection = |passage| Passage { peer: Some(peer), connection: Some(connection), faults, ..passage };
+        pass_point(io, |_| on_connection(Passage::any_message()));
+        if self.revision.has_everyday_faults() && io.id().is_client() && all.is_first_request(write) {
+            pass_point(io, |_| on_connection(Passage::first_request()));
+        }
         let undecoded = match self.revision.refines_points() {
             true => all.undecoded(write),
             false => Some((write.head.clone(), write.len)),
@@ -62,7 +61,8 @@ impl InjectionPoints {
         let is_revised = self.revision.knows_dependencies();
         // A short record of TLS can look like text by chance.
         let is_encrypted = is_revised && matches!(head[..], [0x14..=0x17, 3, 1..=4, ..]);
-        let mut name = if is_encrypted { size_class(len as usize) } else { gist(&head, len as usize) };
+        let (mut name, mut released_name) =
+            if is_encrypted { (size_class(len as usize), None) } else { self.names(&head, len as usize) };
         let (mut purpose, mut shape) = (Purpose::Other, None);
         if turn == Turn::Request {
             self.note_route(peer, port, &name);
@@ -80,15 +80,19 @@ impl InjectionPoints {
                 }
                 if let Some(context) = calls.context(connection).filter(|_| turn != Turn::Push) {
                     (name, purpose) = (format!("{} {name}", context.words), context.purpose);
+                    released_name = released_name.map(|name| format!("{} {name}", context.words));
                 }
             }
+        } else {
+            shape = self.type_of(&head);
         }
+        let released_key = released_name.and_then(|name| Some(self.passage(peer, port, turn, &name)?.key.text));
         let (sender, is_of_client, time) = (io.id(), turn == Turn::Request, io.run_time());
         let envelope =
             Envelope { sender, receiver: peer, connection, port, is_of_client, protocol: Protocol::Undecoded, time };
         self.record(io, |transcript| transcript.on_undecoded(envelope, &name));
         let sent = SentMessage { peer, connection, port, turn, name: &name, is_decoded: false, is_of_database: false };
-        self.pass(&sent, |passage| Passage { purpose, shape, is_encrypted, faults, ..passage }, io);
+        self.pass(&sent, |passage| Passage { purpose, shape, is_encrypted, faults, released_key, ..passage }, io);
     }
 
     /// Takes a segment before it is sent.
@@ -96,7 +100,7 @@ impl InjectionPoints {
         &mut self,
         to: Ipv4Addr,
         segment: &Segment,
-        SegmentMessages { messages, faults, first_segment, is_http, is_in_transaction }: &SegmentMessages,
+        SegmentMessages { messages, faults, place, is_http, is_in_transaction }: &SegmentMessages,
         io: &mut Io<'_, Vocabulary>,
     ) {
         let Some(peer) = self.addresses.owner(to).filter(|_| self.revision.refines_points()) else { return };
@@ -105,7 +109,10 @@ impl InjectionPoints {
         // A client can finish its side before the response.
         if segment.content == Content::Reset || (segment.content == Content::Finish && !segment.from_opener) {
             self.calls.lock().on_close(server, connection);
+        } else if segment.content == Content::Finish {
+            self.calls.lock().on_end_of_sending(connection);
         }
+        let unreal_faults = self.unreal_faults(peer, messages);
         let protocol = if *is_http { Protocol::Http } else { Protocol::Database };
         let (sender, is_of_client, time) = (io.id(), segment.from_opener, io.run_time());
         let envelope = Envelope { sender, receiver: peer, connection, port, is_of_client, protocol, time };
@@ -120,6 +127,9 @@ impl InjectionPoints {
                 }
                 MessageKind::Fatal | MessageKind::Data => continue,
             };
+            if turn == Turn::Request && matches!(name.split(' ').next(), Some("PSYNC" | "SYNC")) {
+                self.calls.lock().on_replication(io.id(), connection);
+            }
             let name = format!("\"{name}\"");
             match turn {
                 Turn::Request => self.note_route(peer, port, &name),
@@ -132,9 +142,9 @@ impl InjectionPoints {
                 Turn::Answer | Turn::Push => self.calls.lock().on_response(server, connection),
             }
             let database = self.groups.get(&peer).filter(|_| is_query).cloned();
-            let (faults, segment) = (faults.with_if(DependencyFault::Silence, true), *first_segment);
+            let (faults, place) = (faults.union(DependencyFaults::of_any_message(turn == Turn::Request)), *place);
             let sent = SentMessage { peer, connection, port, turn, name: &name, is_decoded: true, is_of_database };
-            self.pass(&sent, |passage| Passage { database, purpose, faults, segment, ..passage }, io);
+            self.pass(&sent, |passage| Passage { database, purpose, faults, unreal_faults, place, ..passage }, io);
         }
         self.record(io, |transcript| match &segment.content {
             Content::Reset | Content::Finish => transcript.on_close(envelope, segment.content == Content::Reset),
@@ -143,6 +153,27 @@ impl InjectionPoints {
             }
             _ => {}
         });
+    }
+
+    /// A Redis that has served a connection loads data again only as a replica. That one says `READONLY` to a write, also while it loads.
+    fn unreal_faults(&self, server: NodeId, messages: &[DecodedMessage]) -> DependencyFaults {
+        let writes = |it: &DecodedMessage| matches!(it.role, MessageKind::Request { purpose: Purpose::Write, .. });
+        let may_load = || !messages.iter().any(writes) && self.calls.lock().is_replica(server);
+        DependencyFaults::NONE
+            .with_if(DependencyFault::Loading, self.revision.injects_only_real_errors() && !may_load())
+    }
+
+    /// Returns the name of an undecoded message, and the one of the last release if that differs.
+    fn names(&self, head: &[u8], len: usize) -> (String, Option<String>) {
+        let released = gist(head, len);
+        match self.revision.names_only_by_text().then(|| gist_of_text(head, len)) {
+            Some(name) if name != released => (name, Some(released)),
+            _ => (released, None),
+        }
+    }
+
+    fn type_of(&self, head: &[u8]) -> Option<Shape> {
+        (self.revision.names_only_by_text() && is_binary(head)).then(|| Shape::of_type(head))
     }
 
     /// Takes the reset of a fault, which has no segment.
@@ -161,8 +192,10 @@ impl InjectionPoints {
         let (Some(peer), Payload::Bytes(bytes)) = (peer, payload) else { return };
         let (port, turn) =
             if to.port() < EPHEMERAL_PORTS { (to.port(), Turn::Request) } else { (from.port(), Turn::Push) };
-        if let Some(passage) = self.passage(peer, port, turn, &gist(bytes, bytes.len())) {
-            pass_point(io, |_| passage);
+        let (name, released_name) = self.names(bytes, bytes.len());
+        let released_key = released_name.and_then(|name| Some(self.passage(peer, port, turn, &name)?.key.text));
+        if let Some(passage) = self.passage(peer, port, turn, &name) {
+            pass_point(io, |_| Passage { shape: self.type_of(bytes), released_key, ..passage });
         }
     }
 

@@ -12,14 +12,42 @@ const LETTERS_MIN: usize = 3;
 
 const WORD_MAX: usize = 40;
 
+/// A binary header of this length can precede a text, as in MySQL's queries.
+const HEADER_MAX: usize = 8;
+
+/// A shorter text occurs by chance among random bytes, unless it is the whole message after its header.
+const TEXT_MIN: usize = 12;
+const LAST_TEXT_MIN: usize = 5;
+
+/// Describes a message by the text with which it begins. The letters within a number or a checksum make no name.
+pub(super) fn gist_of_text(bytes: &[u8], len: usize) -> String {
+    let head = &bytes[..bytes.len().min(HEAD_MAX)];
+    let is_control = |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
+    let start =
+        head.iter().take(HEADER_MAX).rposition(|byte| is_control(byte) || !byte.is_ascii()).map_or(0, |at| at + 1);
+    let text = head[start..].split(is_control).next().unwrap_or_default();
+    let rest = len - start - text.len();
+    // A text can end with a zero.
+    let is_whole = rest <= 1 && (start == 0 || text.len() >= start.max(LAST_TEXT_MIN));
+    let is_cut = start + text.len() == head.len() && rest > 0;
+    match is_whole || text.len() >= TEXT_MIN {
+        true if let Some(words) = words_of(text, is_cut) => words,
+        _ => size_class(len),
+    }
+}
+
 /// Describes a message by its first words, such as `"SELECT FROM orders"`. Binary or encrypted data has only its size class.
 pub fn gist(bytes: &[u8], len: usize) -> String {
     let head = &bytes[..bytes.len().min(HEAD_MAX)];
+    words_of(head, len > head.len()).unwrap_or_else(|| size_class(len))
+}
+
+fn words_of(head: &[u8], is_cut: bool) -> Option<String> {
     // Half of all random bytes have the high bit.
     let is_text = head.iter().filter(|byte| !byte.is_ascii()).count() * 8 <= head.len();
     // The last word may be cut off.
     let is_in_word = |byte: &u8| byte.is_ascii_alphanumeric() || b"_.-".contains(byte);
-    let end = if len > head.len() { head.iter().rposition(|byte| !is_in_word(byte)).unwrap_or(0) } else { head.len() };
+    let end = if is_cut { head.iter().rposition(|byte| !is_in_word(byte)).unwrap_or(0) } else { head.len() };
     let words = head[..end].split(|byte| !is_in_word(byte)).filter(|word| is_text && is_name(word));
     let mut gist = String::new();
     for word in words.take(WORDS_MAX).filter_map(|word| str::from_utf8(word).ok()) {
@@ -27,7 +55,7 @@ pub fn gist(bytes: &[u8], len: usize) -> String {
             gist.extend([if gist.is_empty() { "" } else { " " }, clipped(word)]);
         }
     }
-    if gist.is_empty() { size_class(len) } else { format!("\"{gist}\"") }
+    (!gist.is_empty()).then(|| format!("\"{gist}\""))
 }
 
 pub(super) fn size_class(len: usize) -> String {
@@ -88,6 +116,25 @@ mod tests {
             ["16", "64", "64"].map(|it| format!("of up to {it} bytes"))
         );
         assert_eq!([encrypted(72), gist_of(b"17 4711\n")], ["of up to 256 bytes", "of up to 16 bytes"]);
+    }
+
+    #[test]
+    fn only_text_makes_a_name() {
+        for (message, name) in [
+            (&b"one two"[..], "\"one two\""),
+            (b"\x07\0\0\0\x03COMMIT", "\"COMMIT\""),
+            (b"Q\0\0\0\x0bCOMMIT\0", "\"COMMIT\""),
+            (b"PUB orders 9\r\n\0\0\0abcd\0\0\r\n", "\"PUB orders\""),
+            (b"\0\0\0\x18\0\0\0\0\0\0\0\0\0\0letter", "of up to 64 bytes"),
+            (b"d\0\0\0\x16k\0\0\0\0\x01abc\0\x02word\0\0", "of up to 64 bytes"),
+        ] {
+            assert_eq!(gist_of_text(message, message.len()), name, "{}", message.escape_ascii());
+        }
+        let named = (0..100_000).filter(|number| {
+            let message = [[0, 0, 0, 24, 0, 0, 0, 0], sim::mix(*number, 0).to_be_bytes(), [0; 8]].concat();
+            gist_of_text(&message, message.len()).starts_with('"')
+        });
+        assert_eq!(named.count(), 0);
     }
 
     #[test]

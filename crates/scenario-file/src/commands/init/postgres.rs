@@ -22,6 +22,11 @@ recover_within = "150s"
 const ACCESS: &str = r#"files."hba.conf" = "local all all trust\nhost all all all trust\nhost replication all all trust\n"
 "#;
 
+const SHUTDOWN: &str = r#"# After SIGTERM, PostgreSQL would wait until all its clients have left.
+stop_signal = "SIGINT"
+stop_grace_period = "10s"
+"#;
+
 /// A server whose data folder `initdb` creates.
 pub(super) struct PostgresServer {
     data: String,
@@ -74,6 +79,7 @@ impl PostgresServer {
         let init = [&*initdb].into_iter().chain(INITDB_OPTIONS.split(' ')).chain([&*data]);
         draft.init = format!("init = [{}]\n", draft.quoted(init));
         draft.keys += ACCESS;
+        draft.keys += SHUTDOWN;
         draft.folders.insert(data.clone());
         draft.count = 1;
         Some(PostgresServer { data })

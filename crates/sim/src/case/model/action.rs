@@ -22,6 +22,8 @@ pub enum Action {
     Hold,
     /// Fails the request or the response at its point.
     FailDependency(DependencyFault),
+    /// Sends a node its stop signal, and kills it only after its grace period. For a plain stop, choices decide on that.
+    StopGracefully,
 }
 
 /// A change of a group's members.
@@ -47,7 +49,7 @@ pub enum VersionStep {
 }
 
 /// The actions that no [`Fault`] names, each with its words in a printed plan.
-const VERBS: [(Action, &str); 7] = [
+const VERBS: [(Action, &str); 8] = [
     (Action::ChangeVersion(VersionStep::Upgrade), VersionStep::Upgrade.verb()),
     (Action::ChangeVersion(VersionStep::Rollback), VersionStep::Rollback.verb()),
     (Action::Run, "run"),
@@ -55,6 +57,7 @@ const VERBS: [(Action, &str); 7] = [
     (Action::ChangeMember(MemberStep::Remove), "remove"),
     (Action::ChangeMember(MemberStep::Replace), "replace"),
     (Action::Hold, "hold"),
+    (Action::StopGracefully, "gracefully stop"),
 ];
 
 impl Action {
@@ -71,7 +74,7 @@ impl Action {
     pub(crate) fn fault(self) -> Option<Fault> {
         match self {
             Action::Inject(fault) => Some(fault),
-            Action::ChangeVersion(_) => Some(Fault::Stop),
+            Action::ChangeVersion(_) | Action::StopGracefully => Some(Fault::Stop),
             Action::Hold => Some(Fault::Pause),
             Action::FailDependency(_) => Some(Fault::SessionReset),
             Action::Reseed(..) | Action::Run | Action::ChangeMember(_) => None,

@@ -1,4 +1,4 @@
-//! What a dependency, or a proxy in front of it, can do to one request.
+//! What a dependency, a proxy in front of it, or a client can do to one request.
 
 /// A fault of one request between an application and what it calls. Each one counts as a `session_reset`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -20,15 +20,19 @@ pub enum DependencyFault {
     Truncation,
     /// A NAT forgets the connection, and drops its segments.
     Silence,
+    /// The sender gives up its connection, and the server hears nothing more, as when a phone changes its network.
+    Vanishing,
+    /// The same, but the server gets the first segment of the request without its last byte.
+    LateVanishing,
 }
 
 /// A set of them.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub struct DependencyFaults(u8);
+pub struct DependencyFaults(u16);
 
 impl DependencyFault {
     /// All faults.
-    pub(crate) const ALL: [DependencyFault; 8] = [
+    pub(crate) const ALL: [DependencyFault; 10] = [
         DependencyFault::Unavailable,
         DependencyFault::TooManyRequests,
         DependencyFault::GatewayTimeout,
@@ -37,11 +41,18 @@ impl DependencyFault {
         DependencyFault::Loading,
         DependencyFault::Truncation,
         DependencyFault::Silence,
+        DependencyFault::Vanishing,
+        DependencyFault::LateVanishing,
     ];
 
     /// Whether the caller gets a whole response with an error.
     pub fn is_error_response(self) -> bool {
-        !matches!(self, DependencyFault::Truncation | DependencyFault::Silence)
+        !matches!(self, DependencyFault::Truncation | DependencyFault::Silence) && !self.is_vanishing()
+    }
+
+    /// Whether the sender of the request gets a reset, while the server goes on waiting.
+    pub fn is_vanishing(self) -> bool {
+        matches!(self, DependencyFault::Vanishing | DependencyFault::LateVanishing)
     }
 
     /// Its words in a printed plan, which follow the point of a request or a response.
@@ -55,6 +66,8 @@ impl DependencyFault {
             DependencyFault::Loading => "respond with LOADING",
             DependencyFault::Truncation => "truncate its body",
             DependencyFault::Silence => "drop its connection silently",
+            DependencyFault::Vanishing => "let the sender vanish",
+            DependencyFault::LateVanishing => "let the sender vanish within it",
         }
     }
 }
@@ -63,10 +76,24 @@ impl DependencyFaults {
     /// The empty set.
     pub const NONE: DependencyFaults = DependencyFaults(0);
 
+    /// Returns those that any message over TCP allows, whatever its protocol is.
+    pub fn of_any_message(is_request: bool) -> DependencyFaults {
+        DependencyFaults::NONE
+            .with_if(DependencyFault::Silence, true)
+            .with_if(DependencyFault::Vanishing, is_request)
+            .with_if(DependencyFault::LateVanishing, is_request)
+    }
+
+    /// Returns the faults of both sets.
+    #[must_use]
+    pub fn union(self, other: DependencyFaults) -> DependencyFaults {
+        DependencyFaults(self.0 | other.0)
+    }
+
     /// Adds a fault if the condition holds.
     #[must_use]
     pub fn with_if(self, fault: DependencyFault, is_added: bool) -> DependencyFaults {
-        DependencyFaults(self.0 | u8::from(is_added) << fault as u8)
+        DependencyFaults(self.0 | u16::from(is_added) << fault as u8)
     }
 
     /// Returns its faults.

@@ -118,7 +118,7 @@ impl Item {
         }
         let fault = match self.action {
             Action::Inject(fault) => fault,
-            Action::ChangeVersion(_) => Fault::Stop,
+            Action::ChangeVersion(_) | Action::StopGracefully => Fault::Stop,
             Action::Reseed(domain, salt) => Fault::Reseed { domain, salt },
             Action::Hold if self.onset.trigger.is_none() && self.command.is_some() => Fault::Pause,
             Action::Hold => return Some(format!("item {id}: expected a time, and the work to hold")),

@@ -115,4 +115,16 @@ questions! {
     finds_toolchains: Traffic,
     /// Whether a command that names a file within `node_modules` or a virtual environment still gets the link to that directory.
     keeps_links_to_packages: Traffic,
+    /// Whether an injected error for `HEAD` has no body, and whether the sweep lets only a replica of Redis say `LOADING`.
+    injects_only_real_errors: Traffic,
+    /// Whether seeds and the sweep have vanishing clients and graceful stops.
+    has_everyday_faults: Traffic,
+    /// Whether only the text of a message names it, and a binary message has a shape within a cluster too.
+    names_only_by_text: Traffic,
+    /// Whether Python writes no bytecode on a machine that can crash.
+    writes_no_bytecode: Traffic,
+    /// Whether `/etc/hosts` is an ordinary file for a node that runs as root.
+    lets_root_edit_hosts: Traffic,
+    /// Whether a spin loop that may be a limit of the harness is an incident, and no failure.
+    doubts_spin_loops: Traffic,
 }

@@ -17,7 +17,7 @@ use crate::case::parts::{Fault, Target};
 use crate::vocabulary::{Domain, Hex};
 
 /// A new action is one more row. Its tag is any word of eight bytes, and never changes.
-static BY_TAG: [(Action, Hex); 16] = [
+static BY_TAG: [(Action, Hex); 19] = [
     // Under the id of an upgrade, its own fault would be one.
     (Action::Inject(Fault::Stop), tag(b"stop    ")),
     (Action::ChangeVersion(VersionStep::Upgrade), tag(b"upgrade ")),
@@ -35,6 +35,9 @@ static BY_TAG: [(Action, Hex); 16] = [
     (Action::FailDependency(DependencyFault::Loading), tag(b"loading ")),
     (Action::FailDependency(DependencyFault::Truncation), tag(b"truncate")),
     (Action::FailDependency(DependencyFault::Silence), tag(b"silence ")),
+    (Action::FailDependency(DependencyFault::Vanishing), tag(b"vanish  ")),
+    (Action::FailDependency(DependencyFault::LateVanishing), tag(b"vanish 2")),
+    (Action::StopGracefully, tag(b"graceful")),
 ];
 
 /// This table gets no new row.

@@ -9,6 +9,9 @@ use crate::case::parts::FaultKind;
 
 /// The faults that a seed draws one by one.
 pub(in crate::case) const SINGLE: RangeInclusive<u32> = 1..=3_200;
+/// A reset of a client's connection, and the clients that vanish after it.
+pub(in crate::case) const VANISHINGS: RangeInclusive<u32> = 3_201..=3_210;
+pub(in crate::case) const GRACEFUL_STOPS: RangeInclusive<u32> = 3_211..=3_212;
 // The ids up to 5,800 are free for further kinds.
 /// The drifts that last for a whole run, one for each process.
 pub(in crate::case) const STEADY_DRIFTS: RangeInclusive<u32> = 5_801..=9_800;

@@ -137,6 +137,8 @@ knobs! {
     WITHOUT_TRUNCATED_RESPONSE = "sim.without.truncated_response" { max: Some(1), is_of_boot: true }
     /// At 1, the sweep drops no connection silently.
     WITHOUT_SILENT_CONNECTION = "sim.without.silent_connection" { max: Some(1), is_of_boot: true }
+    /// At 1, no client vanishes, in seeds or in the sweep.
+    WITHOUT_VANISHING_CLIENT = "sim.without.vanishing_client" { max: Some(1), is_of_boot: true }
     /// At 1, the sweep does not repeat a fault within a run.
     WITHOUT_REPETITION = "sim.without.repetition" { max: Some(1), is_of_boot: true }
     /// At 1, the sweep has no delay or pause of a second.
@@ -168,7 +170,7 @@ knobs! {
     /// At 1, and with `sim.verdict_rules`, the rules of commit 2b1b3309 apply: to recovery, the built-in clients, points, DNS and some limits of Linux.
     RECOVERY_RULES = "sim.recovery_rules" { max: Some(1), is_of_boot: true }
     /// With both knobs above, the revision of the later rules. At 1, control runs judge a suite, the heal aligns the wall clocks, forks take time, and the sweep has the faults of dependencies.
-    /// At 2, a suite's variants end early, the first try of a test counts, and programs find the toolchains and packages of their user.
+    /// At 2, a suite's variants end early, the first try of a test counts, programs find the toolchains and packages of their user, and seeds have vanishing clients and graceful stops.
     RULES = "sim.rules" { max: Some(2), is_of_boot: true }
 
     /// The chance that a stop of a running process begins with `SIGTERM`.

@@ -34,6 +34,10 @@ impl Draw<'_> {
         [resets, holds].concat()
     }
 
+    pub(super) fn has_faults_within_machines(&self) -> bool {
+        self.style.is_some() && (self.plans.is_supervised() || self.plans.sweeps)
+    }
+
     fn some_items(
         &self,
         kind: FaultKind,
@@ -41,8 +45,7 @@ impl Draw<'_> {
         draw: impl Fn(&mut Stream) -> Option<Item>,
     ) -> Vec<Item> {
         let mut stream = self.stream("interference", kind.name());
-        let has_any = self.style.is_some() && (self.plans.is_supervised() || self.plans.sweeps);
-        if !has_any || !stream.chance(SEEDS_PPM) || !self.spec.allows(kind, self.expansion) {
+        if !self.has_faults_within_machines() || !stream.chance(SEEDS_PPM) || !self.spec.allows(kind, self.expansion) {
             return Vec::new();
         }
         let count = stream.octaves(&COUNT) as usize;

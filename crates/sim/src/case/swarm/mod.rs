@@ -18,6 +18,7 @@
 //! | `aimed` | faults that wait for a disk request |
 //! | `signs` | faults that aim at a role, at a line of output, at an answer, or into the work of the operator |
 //! | `interference` | resets of single connections, and holds of background work |
+//! | `everyday` | clients that vanish, and graceful stops |
 //! | `restarts` | the items that stay within a limit for restarts |
 //! | `targets` | the struck nodes, and the shapes of partitions |
 
@@ -26,6 +27,7 @@ pub(crate) mod arranged;
 mod bursts;
 mod clocks;
 pub(crate) mod dense;
+pub(super) mod everyday;
 mod heavy;
 mod interference;
 mod long;
@@ -103,7 +105,7 @@ impl Spec {
             case.plan.items.retain(|item| match item.action() {
                 Action::ChangeVersion(_) if upgrades_first => true,
                 // A server without TCP has no connection, so resets are no kind that a campaign must see.
-                _ if ids::RESETS.contains(&item.id) => true,
+                _ if ids::RESETS.contains(&item.id) || ids::VANISHINGS.contains(&item.id) => true,
                 action => action.kind().is_none_or(|kind| kinds.contains(&kind)),
             });
             case.plan.items.iter().for_each(|item| arranged::order_before_boot(item, &mut case.knobs));
@@ -393,10 +395,12 @@ impl<'a> Draw<'a> {
                     .chain(self.faults_at_answers(nodes, &main)),
             );
         }
+        plan.items.extend(self.graceful_stops(nodes, plan.heal.at_ns));
         if let Some(most) = self.plans.restarts_max {
             limit_restarts(&mut plan.items, most, &mut self.stream("swarm", "restarts"));
         }
         plan.items.extend(self.interference(nodes, plan.heal.at_ns));
+        plan.items.extend(self.vanishing_clients(clients, plan.heal.at_ns));
         self.add_clock_faults(&mut plan, nodes, clients);
         plan
     }

@@ -19,6 +19,7 @@ use super::stored::knobs::{BRIEF, BULK_BYTES, CALM, OPERATION_MIX, PERIODIC_REQU
 use super::stored::{Case, ids};
 use super::stream::Stream;
 use super::style::Plans;
+use super::swarm::everyday::vanishings;
 use super::swarm::restarts::restarts;
 use crate::case::swarm::dense::is_dense;
 use crate::vocabulary::{NodeId, Seed, Time, nanos};
@@ -247,7 +248,10 @@ impl Base {
             item.onset.time.max(at.time).plus_nanos(delay_ns).plus_nanos(item.lasts_ns.unwrap_or(0))
         };
         let fault = at.time..added.iter().map(end).fold(at.time.plus_nanos(effect_ns), Time::max);
-        let later = self.sequel(spec, at, &added, fault.end, sequel);
+        let later = match strike.blow {
+            Blow::Vanish(fault) => Vec::from_iter(vanishings(fault, at.time.plus_nanos(1)).take(REPETITIONS as usize)),
+            _ => self.sequel(spec, at, &added, fault.end, sequel),
+        };
         let repeats_until = at.time.plus_nanos(if sequel == Sequel::Repeat { REPETITIONS_NS } else { HEAL_HORIZON_NS });
         let early = later.iter().map(end).fold(fault.end, Time::max).plus_nanos(RECOVERY_NS).max(repeats_until);
         let heal = match tail {
@@ -374,7 +378,14 @@ impl Base {
         let items = match strike.blow {
             Blow::Own(fault, point) => vec![inject(fault, on(point), Target::Subject)],
             Blow::Peer(fault) => vec![inject(fault, on(BEFORE), Target::Node(at.passage.peer.expect("it is allowed")))],
-            Blow::Reset => vec![Item::inject(Fault::SessionReset, on(BEFORE), Target::Subject, None)],
+            Blow::StopGracefully { is_of_peer } => {
+                let (onset, target) = match at.passage.peer.filter(|_| is_of_peer) {
+                    Some(peer) => (on(BEFORE), Target::Node(peer)),
+                    None => (on(AFTER), Target::Subject),
+                };
+                vec![Item::new(Action::StopGracefully, onset, target, Some(down_ns))]
+            }
+            Blow::Reset | Blow::Vanish(_) => vec![Item::inject(Fault::SessionReset, on(BEFORE), Target::Subject, None)],
             Blow::Dependency(fault) => {
                 vec![Item::new(Action::FailDependency(fault), on(BEFORE), Target::Subject, None)]
             }
@@ -399,7 +410,13 @@ impl Base {
                 vec![Item { onset: on(AFTER), target: if runs_here { Target::Subject } else { item.target }, ..item }]
             }
         };
-        (items, if strike.blow == Blow::Dependency(DependencyFault::Silence) { long_ns } else { 0 })
+        let effect_ns = match strike.blow {
+            Blow::Dependency(DependencyFault::Silence) => long_ns,
+            // The heal would kill a process that still shuts down.
+            Blow::StopGracefully { is_of_peer } => at.grace_ns[usize::from(is_of_peer)].min(*MINUTE_NS.start()),
+            _ => 0,
+        };
+        (items, effect_ns)
     }
 }
 

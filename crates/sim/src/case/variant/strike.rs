@@ -23,6 +23,12 @@ pub(super) enum Blow {
     /// Holds the messages to the receiver.
     Delay,
     Dependency(DependencyFault),
+    /// Resets the connection of a client, and lets the clients vanish on their next connections.
+    Vanish(DependencyFault),
+    /// Sends the stop signal to the process after its message, or to the receiver before that arrives.
+    StopGracefully {
+        is_of_peer: bool,
+    },
     /// Steps all wall clocks together.
     StepClocks(i64),
     Hold,
@@ -87,6 +93,14 @@ const BLOWS: [(PointKind, Blow, &str, u64); 31] = [
     (PointKind::Line, Blow::Own(Fault::Partition, BEFORE), "cut off", 2),
 ];
 
+/// The faults at requests that [a later revision](Revision::has_everyday_faults) has added.
+const EVERYDAY_BLOWS: [(Blow, &str); 4] = [
+    (Blow::Vanish(DependencyFault::Vanishing), "clients vanish"),
+    (Blow::Vanish(DependencyFault::LateVanishing), "clients vanish within requests"),
+    (Blow::StopGracefully { is_of_peer: true }, "gracefully stop the receiver"),
+    (Blow::StopGracefully { is_of_peer: false }, "gracefully stop the sender"),
+];
+
 /// The steps of all clocks. A timer can begin at a line, and a token can expire before any request.
 const STEPS: [(PointKind, i64, &str); 3] = [
     (PointKind::Line, -HOUR_NS, "step the clocks back"),
@@ -132,11 +146,20 @@ impl Strike {
             let at = |kind| Strike::new(kind, Blow::Run(position), &format!("run {command}"), 1);
             all.extend([PointKind::Goal, PointKind::Line].map(at));
         }
+        all.extend(EVERYDAY_BLOWS.map(|(blow, name)| Strike {
+            is_repeated: matches!(blow, Blow::Vanish(_)),
+            ..Strike::new(PointKind::Request, blow, name, 1)
+        }));
         all.retain(|strike| spec.faults.plans.is_some() && strike.suits(spec, expansion));
         all
     }
 
     fn suits(&self, spec: &Spec, expansion: &Expansion) -> bool {
+        match self.blow {
+            Blow::Vanish(_) => return spec.has_vanishing_clients(expansion) && is_on(spec, WITHOUT_REPETITION),
+            Blow::StopGracefully { .. } => return spec.has_graceful_stops(expansion),
+            _ => {}
+        }
         // A stop at a point is SIGKILL, which a scenario with only graceful stops has ruled out.
         let is_graceful = spec.knob(SIGTERM_PPM).is_some_and(|knob| *knob.values.start() >= 1_000_000);
         let allows = |kind| spec.allows(kind, expansion) && !(is_graceful && kind == FaultKind::Stop);
@@ -263,7 +286,10 @@ impl Strike {
         let allowed =
             if matches!(blow, Blow::HoldAndCrash | Blow::ThenCrash(_)) { [at.allowed[0]; 2] } else { at.allowed };
         let fits = match blow {
-            Blow::Dependency(fault) => passage.is_of_dependency && passage.faults.contains(fault),
+            Blow::Dependency(fault) => {
+                passage.is_of_dependency && passage.faults.contains(fault) && !passage.unreal_faults.contains(fault)
+            }
+            Blow::Vanish(_) => at.subject.is_client() && passage.connection.is_some(),
             Blow::StepClocks(_) => self.kind != PointKind::Request || passage.is_of_dependency,
             Blow::Reset if self.is_repeated => passage.is_of_dependency,
             Blow::Reset | Blow::Delay => passage.connection.is_some(),
@@ -275,8 +301,7 @@ impl Strike {
 
 /// Whether the seeds of a scenario have the rules with the faults of dependencies, and lack this knob.
 fn is_on(spec: &Spec, without: &str) -> bool {
-    let least = |name: &str| spec.knob(name).map(|knob| *knob.values.start());
-    Revision::by_knobs(least).knows_dependencies() && least(without).is_none_or(|value| value == 0)
+    Revision::of_seeds(spec).knows_dependencies() && spec.may_be_zero(without)
 }
 
 impl Blow {
@@ -285,7 +310,9 @@ impl Blow {
         match self {
             Blow::Own(fault, _) => [fault.kind(), None],
             Blow::Peer(fault) => [None, fault.kind()],
-            Blow::Reset | Blow::Dependency(_) => [Some(FaultKind::SessionReset); 2],
+            Blow::StopGracefully { is_of_peer: false } => [Some(FaultKind::Stop), None],
+            Blow::StopGracefully { is_of_peer: true } => [None, Some(FaultKind::Stop)],
+            Blow::Reset | Blow::Dependency(_) | Blow::Vanish(_) => [Some(FaultKind::SessionReset); 2],
             Blow::Delay => [Some(FaultKind::Clog), None],
             Blow::StepClocks(_) => [Some(FaultKind::WallJump), None],
             Blow::Hold => [Some(FaultKind::Pause), None],

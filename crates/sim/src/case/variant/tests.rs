@@ -30,6 +30,7 @@ fn with_tail(restarts_max: u32, name: &str, sequel: Sequel, tail: Tail) -> Case 
 
     let strike = Strike::all(&spec, &Expansion::default()).into_iter().find(|it| it.name == name).unwrap();
     let at = Occurrence {
+        grace_ns: [0; 2],
         passage: Passage::new(strike.kind, PointKey { text: "a sync".into(), ..PointKey::default() }),
         subject: NODE,
         time: Time::from_nanos(SECOND),

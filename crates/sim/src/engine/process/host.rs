@@ -9,6 +9,7 @@ use super::journal::Journal;
 use crate::case::model::{DependencyFault, Revision};
 use crate::case::operator::{Membership, Task};
 use crate::case::parts::ClientLoad;
+use crate::case::point::FaultPlace;
 use crate::engine::by_name::ByName;
 use crate::engine::disk::{Disk, File};
 use crate::engine::point_log::PointLog;
@@ -128,8 +129,8 @@ pub enum Interference {
         fault: DependencyFault,
         /// The [number](crate::internal::sweep::Passage::connection) of the connection.
         connection: u64,
-        /// The [number](crate::internal::sweep::Passage::segment) of the segment, for the end that will receive it.
-        segment: Option<u32>,
+        /// Only the end that will receive the message gets this.
+        place: Option<FaultPlace>,
     },
     /// Holds the next child process or thread that begins some work.
     Hold {

@@ -34,9 +34,13 @@ impl dyn Shell {
                 work: item.command.clone().expect("a hold names its work"),
                 lasts_ns: self.clamp_hold(item.lasts_ns.unwrap_or(u64::MAX)),
             },
-            Action::FailDependency(fault) => {
-                let Message { receiver, connection, segment, .. } = state.message.expect("it has struck a message");
-                Interference::FailDependency { fault, connection, segment: (slot == receiver).then_some(segment) }
+            // A sender that vanishes gets the reset below.
+            Action::FailDependency(fault)
+                if let Message { receiver, connection, place, .. } =
+                    state.message.expect("it has struck a message")
+                    && (slot == receiver || !fault.is_vanishing()) =>
+            {
+                Interference::FailDependency { fault, connection, place: (slot == receiver).then_some(place) }
             }
             _ => {
                 let peer = self.targets(index, state.subject).into_iter().find(|end| *end != slot);

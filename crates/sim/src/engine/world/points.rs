@@ -5,7 +5,7 @@ use std::sync::Arc;
 use super::{Shell, Slot};
 use crate::case::model::{Cue, DependencyFaults, Trigger};
 use crate::case::parts::{FaultKind, FaultKinds};
-use crate::case::point::{ANY_MESSAGE, Occurrence, Passage};
+use crate::case::point::{FaultPlace, Occurrence, Passage};
 use crate::judge::survival::Permission;
 use crate::vocabulary::Time;
 
@@ -37,14 +37,14 @@ pub(super) struct Message {
     pub(super) receiver: Slot,
     pub(super) connection: u64,
     pub(super) faults: DependencyFaults,
-    pub(super) segment: u32,
+    pub(super) place: FaultPlace,
 }
 
 impl dyn Shell {
     /// Counts the passage of a process. Adds the items that strike before its next action to `due`.
     #[cold]
     pub(super) fn pass_point(&mut self, slot: Slot, passage: &Passage, due: &mut Vec<usize>) {
-        if passage.key.text != ANY_MESSAGE {
+        if !passage.is_generic() {
             self.record_point(slot, passage);
         }
         if self.awaiting.is_empty() {
@@ -60,10 +60,10 @@ impl dyn Shell {
             let is_its_key = passage.is_named(key);
             awaiting.left -= u32::from(is_its_key && awaiting.from <= now && node.is_none_or(|node| node == id));
             if awaiting.left == 0 {
-                let Passage { peer, connection, faults, segment, .. } = *passage;
+                let Passage { peer, connection, faults, place, .. } = *passage;
                 let ends = peer.and_then(|peer| self.slot(peer)).zip(connection);
                 self.items[awaiting.item].message =
-                    ends.map(|(receiver, connection)| Message { receiver, connection, faults, segment });
+                    ends.map(|(receiver, connection)| Message { receiver, connection, faults, place });
                 let incarnation = self.hosts[slot].state.incarnation;
                 self.set_off_at(*point, awaiting.item, (slot, incarnation), due);
             }
@@ -80,7 +80,9 @@ impl dyn Shell {
             let allowed =
                 [Some(slot), peer].map(|slot| slot.map_or(FaultKinds::NONE, |slot| self.allowed_faults(slot)));
             let (work, live_work) = (log.work(), self.hosts.iter().map(|host| host.state.work.1).sum());
-            Occurrence { passage: passage.clone(), subject: self.id(slot), time, from, nth, allowed, work, live_work }
+            let grace_ns = [slot, peer.unwrap_or(slot)].map(|slot| self.grace_ns(slot));
+            let (passage, subject) = (passage.clone(), self.id(slot));
+            Occurrence { passage, subject, time, from, nth, allowed, grace_ns, work, live_work }
         });
     }
 

@@ -15,6 +15,7 @@
 use std::time::Duration;
 
 use super::{Due, Input, Shell, Slot, State};
+use crate::case::model::Action;
 use crate::case::parts::FaultKind;
 use crate::case::stored::knobs::{SIGCONT_PPM, SIGTERM_PPM};
 use crate::case::stored::labels::{KILLED, KILLED_AT_HEAL};
@@ -58,18 +59,25 @@ impl State {
         self.early_core.is_some()
     }
 
-    /// Whether this fault would stop a paused process, which cannot handle SIGTERM, in a run with only graceful stops.
-    pub(super) fn would_skip_sigterm(&self, kind: FaultKind, slot: Slot) -> bool {
-        kind == FaultKind::Stop && self.hosts[slot].service == Service::Paused && self.heal_delay().is_some()
+    /// Whether this action must stop a process gracefully, although that process is paused and cannot handle SIGTERM.
+    pub(super) fn would_skip_sigterm(&self, action: Action, slot: Slot) -> bool {
+        let must_be_graceful =
+            action == Action::StopGracefully || (action.kind() == Some(FaultKind::Stop) && self.heal_delay().is_some());
+        must_be_graceful && self.hosts[slot].service == Service::Paused
+    }
+
+    /// The time from the stop signal of a process to its kill.
+    pub(super) fn grace_ns(&self, slot: Slot) -> u64 {
+        self.hosts[slot].state.grace_ns.unwrap_or(self.case.settings.grace_ns)
     }
 
     /// Begins a graceful stop. The signal has an event of its own, because the item may strike between two effects.
     pub(super) fn terminate(&mut self, slot: Slot, item: usize) {
         let host = &mut self.hosts[slot];
         host.termination = Some(Termination { item, is_delivered: false, is_restart_due: false });
-        let (incarnation, grace_ns) = (host.state.incarnation, host.state.grace_ns);
+        let incarnation = host.state.incarnation;
         self.schedule_after(0, Due::Terminate(slot as u16));
-        self.schedule_after(grace_ns.unwrap_or(self.case.settings.grace_ns), Due::Kill(slot as u16, incarnation));
+        self.schedule_after(self.grace_ns(slot), Due::Kill(slot as u16, incarnation));
     }
 
     /// Ends a graceful stop by the end of its process. Returns whether there was one.

@@ -213,7 +213,7 @@ impl dyn Shell {
             _ if self.awaits_shutdowns() => return,
             Action::ChangeVersion(step) => Some(step).filter(|_| !self.faults.versions.is_empty()),
             Action::Run | Action::ChangeMember(_) => return self.operate(index, subject),
-            Action::Inject(_) | Action::Hold | Action::FailDependency(_) => None,
+            Action::Inject(_) | Action::Hold | Action::FailDependency(_) | Action::StopGracefully => None,
         };
         let Some((fault, kind)) = item.fault().zip(item.kind()) else { return };
         let mut slots = self.targets(index, subject);
@@ -226,7 +226,8 @@ impl dyn Shell {
             }
             _ => None,
         });
-        let is_spared = slots.iter().any(|slot| self.would_skip_sigterm(kind, *slot));
+        let is_spared = slots.iter().any(|slot| self.would_skip_sigterm(item.action, *slot));
+        slots.retain(|slot| !self.would_skip_sigterm(item.action, *slot));
         slots.retain(|slot| objection.is_none() && (item.steps_all_clocks() || self.can_strike(kind, *slot)));
         slots.sort_unstable();
         slots.dedup();
@@ -346,7 +347,9 @@ impl dyn Shell {
         let is_cold = settings.revision.heals_all_of_cold_start()
             && settings.warm_up.is_none()
             && self.readiness() != WarmUp::Complete;
-        if is_cold || self.inspection.as_ref().is_some_and(|inspection| inspection.demands_progress()) {
+        let has_closure = self.inspection.as_ref().is_some_and(|inspection| inspection.demands_progress())
+            || self.faults.plans.is_some_and(|plans| plans.heals_all);
+        if is_cold || has_closure {
             core.extend(self.damage().nodes.iter().filter(|node| node.is_able()).map(|node| node.id));
             core.sort_unstable();
             core.dedup();

@@ -1,5 +1,6 @@
 // The rarer flags and requests of sockets.
 #include "loopback.h"
+#include <linux/sockios.h>
 #include <net/if.h>
 
 static char byte;
@@ -13,6 +14,10 @@ static void no_urgent_byte_has_arrived(void) {
     FAILS(recv(new_sockets(SOCK_DGRAM).reader, &byte, 1, MSG_OOB), EOPNOTSUPP);
     FAILS(recv(bound(AF_INET, SOCK_DGRAM), &byte, 1, MSG_OOB | MSG_DONTWAIT), EAGAIN);
     WORKS(ioctl(client, SIOCATMARK, &mark));
+    int unsent = -1;
+    WORKS(ioctl(client, SIOCOUTQNSD, &unsent));
+    EQUALS(unsent, 0);
+    FAILS(ioctl(bound(AF_INET, SOCK_DGRAM), SIOCOUTQNSD, &(struct ifreq){0}), ENOTTY);
     EQUALS(mark, 0);
     FAILS(ioctl(bound(AF_INET, SOCK_DGRAM), SIOCATMARK, &(struct ifreq){0}), ENOTTY);
 }

@@ -35,6 +35,10 @@ impl RealView {
     }
 
     /// An image has its own accounts, and each file keeps its owner.
+    pub fn has_own_hosts(&self) -> bool {
+        self.settings.has_own_hosts
+    }
+
     pub fn is_image(&self) -> bool {
         self.settings.image.is_some()
     }

@@ -214,6 +214,15 @@ impl Machine {
         })
     }
 
+    /// Carries out `SIOCOUTQNSD`, which only TCP knows.
+    pub fn unsent(&self, id: Id) -> Result<usize, Error> {
+        match self.family(id)? {
+            Family::Tcp if self.tcp.get(id).state == State::Listen => Err(EINVAL),
+            Family::Tcp => Ok(self.tcp.get(id).unsent()),
+            Family::Netlink | Family::Udp | Family::Unix => Err(ENOTTY),
+        }
+    }
+
     /// Fails unless a socket knows `SIOCATMARK`.
     pub fn check_urgent_mark(&self, id: Id) -> Result<(), Error> {
         matches!(self.family(id)?, Family::Tcp | Family::Unix).then_some(()).ok_or(ENOTTY)

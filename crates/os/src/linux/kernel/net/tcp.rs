@@ -115,6 +115,10 @@ impl Tcp {
         self.transport.as_ref().filter(|_| self.state != State::Closed).map_or(0, Transport::queued)
     }
 
+    pub fn unsent(&self) -> usize {
+        self.transport.as_ref().filter(|_| self.state != State::Closed).map_or(0, |transport| transport.unsent.len())
+    }
+
     /// The bytes that `send` accepts now.
     fn room(&self) -> usize {
         let unsent = self.transport.as_ref().map_or(0, |transport| transport.unsent.len());

@@ -36,7 +36,7 @@ impl dyn Shell {
     pub(super) fn can_strike_process(&self, kind: FaultKind, slot: Slot) -> bool {
         let host = &self.hosts[slot];
         match kind {
-            _ if self.would_skip_sigterm(kind, slot) => false,
+            FaultKind::Stop if self.would_skip_sigterm(Action::Inject(Fault::Stop), slot) => false,
             FaultKind::Pause => host.service == Service::Up,
             FaultKind::Slow => host.slowed_by_ns == 0,
             FaultKind::Stop if host.termination.is_some() => false,
@@ -46,10 +46,11 @@ impl dyn Shell {
 
     pub(super) fn strike_process(&mut self, fault: Fault, slot: Slot, item: usize) {
         let is_running = self.hosts[slot].service == Service::Up;
-        let is_injected = matches!(self.case.plan.items[item].action, Action::Inject(_));
-        let may_spare = is_running && self.hosts[slot].state.has_children && is_injected;
+        let action = self.case.plan.items[item].action;
+        let may_spare = is_running && self.hosts[slot].state.has_children && matches!(action, Action::Inject(_));
         match fault {
             Fault::Crash | Fault::PowerLoss => self.crash(slot),
+            Fault::Stop if is_running && action == Action::StopGracefully => self.terminate(slot, item),
             // A graceful stop would let the process finish what it does at the point.
             Fault::Stop if self.case.plan.items[item].point().is_some() => self.stop(slot),
             Fault::Stop if may_spare && self.chooses(KILL_CHILD_PPM, item, slot) => {

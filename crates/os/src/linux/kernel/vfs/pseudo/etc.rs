@@ -6,7 +6,11 @@ use crate::linux::kernel::accounts;
 use crate::linux::kernel::files::Files;
 
 pub fn names(files: &Files) -> impl Iterator<Item = &'static str> {
-    GENERATED_SETTINGS.into_iter().filter(|name| !files.real.is_image() || !SETTINGS_OF_IMAGE.contains(name))
+    let is_own = |name: &&str| match files.real.is_image() {
+        true => SETTINGS_OF_IMAGE.contains(name),
+        false => *name == "hosts" && files.real.has_own_hosts(),
+    };
+    GENERATED_SETTINGS.into_iter().filter(move |name| !is_own(name))
 }
 
 pub fn find(name: &str, view: View<'_>) -> Option<Entry> {
