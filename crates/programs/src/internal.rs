@@ -27,7 +27,7 @@ pub mod diagnostics {
 pub mod host {
     pub use crate::host::{
         Hosted, SnapshotRequests, blueprint, choices, delays, disk, errors, event, exit, experiment, listener,
-        periodic, points, real_files, restart, shared, supervisor, transcript,
+        periodic, points, real_files, restart, shared, supervisor, transcript, vanished,
     };
 }
 

@@ -30,7 +30,7 @@ pub use crate::vocabulary::{is_of_engine, property_of};
 /// The decoded form of a plan. Code that reads or edits items uses it, because a stored item can be in disguise.
 pub mod model {
     pub use crate::case::model::{
-        Action, Cue, DependencyFault, DependencyFaults, Item, Moment, Onset, Plan, Trigger, Wording,
+        Action, Cue, DependencyFault, DependencyFaults, Item, Moment, Onset, Plan, READ_TIMEOUT_MAX, Trigger, Wording,
     };
     pub use crate::engine::world::fault::NamedMessage;
 }

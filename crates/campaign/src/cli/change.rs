@@ -16,7 +16,7 @@ const REPETITIONS_MAX: u32 = 1_000;
 /// Changes to the faults of a case.
 #[derive(Args, Debug)]
 pub(super) struct Changes {
-    /// Add an item of a printed plan, such as 'at 1.2s crash n2 for 50ms'; can be repeated
+    /// Add a printed plan or one of its items, such as 'at 1.2s crash n2 for 50ms'; can be repeated
     #[arg(long, value_name = "ITEM")]
     with: Vec<String>,
     /// Leave out the fault with this item number; can be repeated
@@ -45,7 +45,12 @@ impl Changes {
 
     /// Returns the number of items that it adds to the end of a plan.
     pub(super) fn added_count(&self) -> usize {
-        self.with.iter().map(|words| repetitions(words.trim()).1 as usize).sum()
+        self.items().map(|words| repetitions(words).1 as usize).sum()
+    }
+
+    /// Returns the words of each item. A printed plan ends with the number of the items that have had no effect.
+    fn items(&self) -> impl Iterator<Item = &str> {
+        self.with.iter().flat_map(|plan| parts(plan)).filter(|words| !words.ends_with(" not injected"))
     }
 
     /// Changes a case. A message that is named by its text takes a run, and so do the names of hosts and run times.
@@ -64,7 +69,10 @@ impl Changes {
             items.remove(position);
         }
         let mut wording = None;
-        for words in self.with.iter().map(|words| words.trim()) {
+        for words in self.items() {
+            if words.ends_with(" more injected") {
+                return Err(format!("--with `{words}`: the printed plan lacks these items, so replay its case"));
+            }
             let (once, count) = repetitions(words);
             let items = resolve(runs, case, once, &mut wording).and_then(|item| repeated(item, count));
             for item in items.map_err(|it| format!("--with `{words}`: {it}"))? {
@@ -88,6 +96,20 @@ impl Changes {
 pub(super) fn fault_kind(text: &str) -> Result<FaultKind, String> {
     let kind = FaultKind::ALL.into_iter().find(|kind| kind.name() == text);
     kind.ok_or_else(|| format!("expected one of {}", FaultKind::ALL.map(FaultKind::name).join(", ")))
+}
+
+/// Splits a printed plan. The text of a message can have the same dots, within its quotes.
+fn parts(plan: &str) -> Vec<&str> {
+    let (mut parts, mut start) = (Vec::new(), 0);
+    for (at, dot) in plan.match_indices(" · ") {
+        let part = &plan[start..at];
+        if (part.matches('"').count() - part.matches("\\\"").count()).is_multiple_of(2) {
+            parts.push(part.trim());
+            start = at + dot.len();
+        }
+    }
+    parts.push(plan[start..].trim());
+    parts
 }
 
 /// Removes an end such as `, 20 times`, and returns its number.
@@ -262,6 +284,12 @@ mod tests {
         for wrong in ["at run time 0.299s crash db1", "at 1s crash db2"] {
             assert!(parse(wrong, &wording).is_none(), "{wrong}");
         }
+    }
+
+    #[test]
+    fn plan_has_its_dots_outside_of_quotes() {
+        let items = ["at 1s crash n1", r#"at 2s lose n1->n2 "a\" · b""#, "3 not injected"];
+        assert_eq!(parts(&items.join(" · ")), items);
     }
 
     #[test]

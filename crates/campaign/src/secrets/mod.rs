@@ -133,7 +133,9 @@ fn values_mut() -> RwLockWriteGuard<'static, Values> {
 /// A variable can hold the options of a command, as `REDIS_ARGS` does.
 fn secrets_of_variable<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
     let options = if value.contains("--") { secrets_of_command(&[value]) } else { Vec::new() };
-    secrets_of(name, value).into_iter().chain(options.into_iter().map(|(_, secret)| secret)).collect()
+    // `POSTGRES_INITDB_ARGS` often has `--auth=scram-sha-256`.
+    let certain = options.into_iter().filter(|(option, _)| names::is_credential(option) || *option == "pass");
+    secrets_of(name, value).into_iter().chain(certain.map(|(_, secret)| secret)).collect()
 }
 
 fn secrets_of<'a>(name: &str, value: &'a str) -> Vec<&'a str> {

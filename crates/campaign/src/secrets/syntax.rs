@@ -10,6 +10,9 @@ use super::names::{is_credential, is_of_webhook, may_be_secret};
 /// A value of this length is a credential even under a doubtful name. `?key=apple` is the data of a store.
 const TOKEN_LEN_MIN: usize = 16;
 
+/// A user and a password are no longer. Without a limit, a long line would take quadratic time.
+const LOGIN_LEN_MAX: usize = 256;
+
 const QUOTES: [char; 3] = ['"', '\'', '`'];
 
 /// Returns the places of the credentials in a text. They can overlap.
@@ -44,7 +47,7 @@ pub(super) fn credentials(text: &str) -> Vec<Range<usize>> {
     found
 }
 
-/// A word in its text. Each rule returns the part of `after` that the word marks as a credential.
+/// A word in its text. Each rule returns the part of that text which the word marks as a credential.
 struct Word<'a> {
     before: &'a str,
     name: &'a str,
@@ -64,20 +67,20 @@ impl<'a> Word<'a> {
         }
     }
 
-    /// `https://hooks.slack.com/services/T1/B1/secret`.
+    /// `https://hooks.slack.com/services/T1/B1/secret`. Without TLS, `/webhooks/<uuid>` is a route of the tested program.
     fn webhook(&self) -> Option<&'a str> {
-        let url = word(self.after.strip_prefix("://")?);
+        let url = word(self.after.strip_prefix("://").filter(|_| self.is("https"))?);
         let token = token_in_path(url)?;
-        // A program's own route `/webhooks/<uuid>` names one of its objects.
-        (self.is("https") && is_of_webhook(&url[..url.rfind(token)?])).then_some(token)
+        is_of_webhook(&url[..url.rfind(token)?]).then_some(token)
     }
 
     /// `app:secret@tcp(db:3306)/shop`, of Go's driver for MySQL. Its password can have any character.
     fn dsn(&self) -> Option<&'a str> {
-        let rest = until(self.after.strip_prefix(':').filter(|it| !it.starts_with("//"))?, char::is_whitespace);
-        let end = ["@tcp(", "@tcp4(", "@tcp6(", "@unix(", "@/"].iter().find_map(|address| rest.rfind(address))?;
-        // In `"dsn":"app:secret@/shop"`, the first word is no user.
-        Some(&rest[..end]).filter(|password| !password.contains(QUOTES))
+        let has_address = ["tcp", "tcp4", "tcp6", "unix"].contains(&self.name) && self.after.starts_with('(');
+        let before = self.before.strip_suffix(if has_address { "@" } else { "@/" })?;
+        let before = &before[before.ceil_char_boundary(before.len().saturating_sub(LOGIN_LEN_MAX))..];
+        let login = before.rsplit(|it: char| it.is_whitespace() || QUOTES.contains(&it)).next()?;
+        login.split_once(':').map(|(_, password)| password).filter(|_| !login.contains("://"))
     }
 
     /// `password=secret`, as in a query, a form, an option or a connection string.
@@ -106,10 +109,15 @@ impl<'a> Word<'a> {
 
     /// `x-api-key: secret` within a line of a log, also as Go prints a map and as Python prints a pair.
     fn logged_header(&self) -> Option<&'a str> {
+        // `token-service: ConnectionRefusedError` and `fencing-token: node1-7` are none.
+        let is_custom = self.name.get(..2).is_some_and(|start| start.eq_ignore_ascii_case("x-"));
+        let is_usual = ["authorization", "api-key", "apikey", "private-token"].iter().any(|name| self.is(name));
+        if !(is_usual || (is_custom && is_credential(self.name))) {
+            return None;
+        }
         let rest = self.after.trim_start_matches(['\\', '"', '\'']).strip_prefix([':', ','])?.trim_start_matches(' ');
         let value = rest.strip_prefix("b'").unwrap_or(rest).trim_start_matches(['[', '\\', '"', '\'']);
-        let is_header = (self.name.contains('-') || self.is("authorization")) && is_credential(self.name);
-        token(value).filter(|_| is_header)
+        token(value)
     }
 
     /// `Bearer secret` and `Basic secret`, whatever precedes them.

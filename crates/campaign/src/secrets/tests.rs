@@ -172,13 +172,14 @@ fn reference_follows_a_changed_variable_and_no_secret_of_a_run_gets_one() {
 fn secret_within_a_longer_value_is_masked_alone() {
     let values = knowing(&[
         ("REDIS_ARGS", "--save 60 --requirepass MadeUp9redis"),
+        ("POSTGRES_INITDB_ARGS", "--auth=scram-sha-256"),
         ("JAVA_OPTS", "-Xmx1g -Ddb.password=MadeUp9java"),
         ("MYSQL_DSN", "app:Made@Up/9@tcp(db:3306)/shop"),
         ("ALERT_WEBHOOK_URL", "http://chat:8065/T1/MadeUp9webhooktoken?wait=true"),
         ("STRIPE_WEBHOOK_URL", "http://api:8000/webhooks/stripe-payment-events"),
     ]);
     let texts = [
-        "--save 60, with «MadeUp9redis», «MadeUp9java» and «Made@Up/9» at db:3306",
+        "--save 60 and scram-sha-256, with «MadeUp9redis», «MadeUp9java» and «Made@Up/9» at db:3306",
         "POST /T1/«MadeUp9webhooktoken» and POST /webhooks/stripe-payment-events",
     ];
     assert_masks(&values, &texts);
@@ -191,6 +192,7 @@ fn logged_credentials_are_masked_without_any_variable() {
         "POST https://hooks.slack.com/services/T1/B1/«QzXwVuTsRqPoNm12» failed",
         "got authorization: bearer «eyJhbGci.OiJI.UzI1» and x-api-key: «sk_9made_up» from 10.0.0.1",
         "map[X-Auth-Token:[«MadeUp9token»]] [(b'x-api-key', b'«MadeUp9token»')] sent Basic «YXBwOnNlY3JldA==»",
+        "http://token-service:8000/v1/issue, secret-store: ConnectionRefusedError, fencing-token: node1-epoch7",
         "Basic authentication failed, bearer token expired, x-api-key: missing, http://api/webhooks/3fa2b6c8d9e04f11a2",
     ];
     assert_masks(&Values::default(), &texts);

@@ -1,8 +1,10 @@
 //! The block with the main facts of a failure. It ends the output and is stored beside the case.
 
+use std::cmp::Reverse;
 use std::fmt;
 use std::time::Duration;
 
+use sim::internal::model;
 use sim::internal::sweep::is_swept;
 use sim::{Item, Shrunk, Story, Time};
 
@@ -190,14 +192,26 @@ pub(super) fn plan(failure: &Failure, strikes: &Strikes<'_>, story: Option<&Stor
         story.into_iter().flat_map(|story| &story.lines).any(|line| Some(line.event) == event)
     };
     let (struck, all) = (&failure.struck, failure.stored.case.plan.items.len());
-    let mut relevant: Vec<(usize, &Item)> = struck.iter().enumerate().rev().collect();
-    sort_by_key(&mut relevant, |(_, item)| (!is_swept(item), !is_in_story(item)));
+    let mut relevant: Vec<(usize, &[Item])> = struck.chunk_by(is_repeated_by).enumerate().collect();
+    sort_by_key(&mut relevant, |(order, same)| (!is_swept(&same[0]), !same.iter().any(is_in_story), Reverse(*order)));
     relevant.truncate(items_shown(failure));
     sort_by_key(&mut relevant, |(order, _)| *order);
-    let mut parts: Vec<String> = relevant.iter().map(|(_, item)| strikes.describe(item)).collect();
-    let rest = [(struck.len() - relevant.len(), "more injected"), (all - struck.len(), "not injected")];
+    let describe = |(_, same): &(usize, &[Item])| match same.len() {
+        1 => strikes.describe(&same[0]),
+        count => format!("{}, {count} times", strikes.describe(&same[0])),
+    };
+    let mut parts: Vec<String> = relevant.iter().map(describe).collect();
+    let listed: usize = relevant.iter().map(|(_, same)| same.len()).sum();
+    let rest = [(struck.len() - listed, "more injected"), (all - struck.len(), "not injected")];
     parts.extend(rest.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}")));
     parts
+}
+
+/// Whether the next item is the same fault, at the next occurrence of the same point.
+pub(super) fn is_repeated_by(item: &Item, next: &Item) -> bool {
+    let mut expected = model::Item { id: next.id, ..model::Item::decode(item) };
+    expected.onset.trigger.iter_mut().for_each(|trigger| trigger.nth += 1);
+    expected.point().is_some() && expected == model::Item::decode(next)
 }
 
 /// For example `214 -> 2 faults, 5 -> 3 nodes, 40 -> 1 operations, 31.2s -> 0.8s   (412 runs, 1.9 s)`.

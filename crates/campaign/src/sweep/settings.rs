@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use sim::internal::labels::is_reserved;
-use sim::{Case, Knob, Spec};
+use sim::{Case, Expansion, Knob, Spec};
 
 use crate::quantity::in_words;
 
@@ -21,19 +21,25 @@ fn small_knobs(spec: &Spec) -> impl Iterator<Item = (&Knob, u64)> {
     counted.filter(|(_, count)| (2..=VALUES_MAX).contains(count))
 }
 
-/// Returns a case, and as few copies with other settings as have each value between them.
-pub(super) fn covering(spec: &Spec, first: &Case) -> Vec<Case> {
-    let with_next_values = |steps| {
-        let mut case = first.clone();
+/// Returns the case of a seed, and as few copies with other settings as have each value between them.
+pub(super) fn covering(spec: &Spec, expansion: &Expansion, first: &Case) -> Vec<Case> {
+    let mut all = vec![first.clone()];
+    for steps in 1..small_knobs(spec).map(|(_, count)| count).max().unwrap_or(1) {
+        let mut drawn = spec.expand(first.seed, expansion);
         for (Knob { name, values, .. }, count) in small_knobs(spec) {
             let next =
                 |value: &mut u64| *value = values.start() + (value.saturating_sub(*values.start()) + steps) % count;
-            case.knobs.get_mut(name).into_iter().for_each(next);
+            drawn.knobs.get_mut(name).into_iter().for_each(next);
         }
-        case
-    };
-    let count = small_knobs(spec).map(|(_, count)| count).max().unwrap_or(1);
-    [first.clone()].into_iter().chain((1..count).map(with_next_values)).collect()
+        // A scenario may derive a knob, such as a quorum from the number of nodes.
+        spec.arrange.iter().for_each(|arrange| arrange(&mut drawn));
+        let mut case = first.clone();
+        case.knobs.extend(drawn.knobs.into_iter().filter(|(name, _)| !is_reserved(name)));
+        if !all.contains(&case) {
+            all.push(case);
+        }
+    }
+    all
 }
 
 impl UntestedValues {
@@ -69,5 +75,32 @@ impl UntestedValues {
         };
         let all = Vec::from_iter(self.0.iter().map(of_knob));
         in_words(&Vec::from_iter(all.iter().map(String::as_str)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sim::{Hex, Scale};
+
+    use super::*;
+
+    fn settings(arrange: Option<fn(&mut Case)>) -> Vec<[u64; 3]> {
+        let knob = |(name, values): (&str, _)| Knob { name: name.into(), values, scale: Scale::Linear };
+        let mut spec = Spec::new("knobs");
+        (spec.knobs, spec.arrange) = ([("a", 0..=1), ("b", 1..=3), ("many", 0..=4)].map(knob).into(), arrange);
+        let first = spec.expand(Hex(1), &Expansion::default());
+        covering(&spec, &Expansion::default(), &first)
+            .iter()
+            .map(|it| ["a", "b", "many"].map(|name| it.knobs[name]))
+            .collect()
+    }
+
+    #[test]
+    fn few_settings_have_each_value_that_the_scenario_allows() {
+        let values = |all: &[[u64; 3]]| [0, 1, 2].map(|knob| BTreeSet::from_iter(all.iter().map(|it| it[knob])).len());
+        let all = settings(None);
+        assert_eq!((all.len(), values(&all)), (3, [2, 3, 1]));
+        let arranged = settings(Some(|case| _ = case.knobs.insert("b".into(), 2)));
+        assert_eq!((arranged.len(), values(&arranged)), (2, [2, 1, 1]));
     }
 }

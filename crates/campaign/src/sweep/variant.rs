@@ -149,7 +149,7 @@ impl Variant {
         let Some(case) = calm_case(spec, expansion, first) else { return Vec::new() };
         // The seed selects among the occurrences of each point, which should differ between campaigns.
         let seed = if case.knobs.contains_key(SUITE_MS) { first } else { case.seed };
-        let cases = settings::covering(spec, &case);
+        let cases = settings::covering(spec, expansion, &case);
         let are_several = cases.len() > 1;
         let calm =
             |(setting, case)| Variant { seed, case, index, role: VariantKind::Calm(are_several.then_some(setting)) };

@@ -59,7 +59,7 @@ fn server_never_sees_a_refused_request_and_carries_out_one_with_a_timeout() {
 
 #[test]
 fn error_for_head_has_no_body() {
-    let folder = shop(CALM, r#"ask 'HEAD /logo'; echo got ${reply:9:3} with "[${reply#*$'\r\n\r\n'}]""#);
+    let folder = shop(CALM, r#"ask 'HEAD /logo'; echo got ${reply:9:3} with "[${reply#*$'\n\r'}]""#);
     let (request, response) = [ORDER, RESPONSE].map(|it| it.replace("POST /orders/#", "HEAD /logo")).into();
     for (point, action) in
         [(&request, "respond with 503"), (&request, "respond with 429"), (&response, "replace it with 504")]
@@ -73,15 +73,16 @@ fn error_for_head_has_no_body() {
 fn sweep_lets_only_a_replica_of_redis_say_loading_and_only_to_a_read() {
     let loading = |start: &str| {
         let folder = Folder::with(
-            "duration = '3s'\nfaults = { only = ['session_reset'], styles.long = 1 }\ncopy = ['tiny_redis']
+            "duration = '3s'\nfaults = { only = ['session_reset'], styles.long = 1 }\ncopy = ['tiny_redis', 'get', 'set']
             nodes.primary = { command = ['./tiny_redis', 'plain'], ready.port = 6379 }
             nodes.db = { command = ['bash', 'db.sh'], after = ['primary'], ready.port = 6379 }
             nodes.app = { command = ['bash', 'app.sh'], after = ['db'], ready = '^ready' }",
         );
         folder.write("db.sh", format!("{start}\nexec ./tiny_redis plain"));
-        let commands = [r"*2\r\n$3\r\nGET\r\n$1\r\na\r\n", r"*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n"];
-        let asks = commands.map(|it| format!("(exec 3<>/dev/tcp/db1/6379; printf '{it}' >&3; read <&3)")).join("; ");
-        folder.write("app.sh", format!("echo ready; while sleep 1; do {asks}; done"));
+        folder.write("get", "*2\r\n$3\r\nGET\r\n$1\r\na\r\n");
+        folder.write("set", "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n");
+        let ask = "for command in get set; do (exec 3<>/dev/tcp/db1/6379; cat $command >&3; read <&3); done";
+        folder.write("app.sh", format!("echo ready; while sleep 1; do {ask}; done"));
         folder.compile("tiny_redis", &[]);
         let report = report(&folder, "--seeds 1 --sweep");
         let may_load = points(&report).filter(|point| point["faults"].get("LOADING").is_some());

@@ -24,6 +24,22 @@ fn sweep_finds_a_server_that_waits_for_a_vanished_client_for_ever() {
 }
 
 #[test]
+fn check_waits_for_a_server_that_gives_up_one_vanished_client_after_another() {
+    let check = |limit: u32| {
+        let folder = doorman("", [limit; 2]);
+        let ask = r"exec 3<>/dev/tcp/web1/8000 && printf 'GET / HTTP/1.1\r\n\r\n' >&3 && read -t $1 <&3";
+        folder.write("ask.sh", ask);
+        let clients = "clients = { count = 5, script = ['bash', '-c', 'sleep 0.5; bash ask.sh 0.1; sleep 1'] }";
+        let keys = format!("copy = ['ask.sh']\n{clients}\ncheck.command = ['bash', 'ask.sh', '2']");
+        folder.write("s.toml", format!("{keys}\n{}", folder.run("sed \"s|, paths = .'/'.||\" s.toml").text));
+        let item = "before a client's first request on a connection, let the sender vanish, 4 times";
+        folder.run(&format!("squall replay s.toml --seed 1 --without session_reset --with \"{item}\""))
+    };
+    check(30).shows(0, "all properties hold");
+    check(0).shows(1, "FAILED s  s::check");
+}
+
+#[test]
 fn seeds_let_clients_vanish_and_the_case_shrinks_to_one() {
     let folder = doorman("", [0, 0]);
     let found = folder.run(&format!("{FUZZ} --seeds 30 --no-sweep"));
@@ -80,9 +96,9 @@ fn action_moves_a_name_and_the_old_connection_stays() {
     let folder = Folder::with(
         r#"duration = '4s'
         faults.only = []
-        actions.failover = { on = 'app', command = ['sed', '-i', 's/.*writer$/10.0.0.2 writer/', '/etc/hosts'] }
+        actions.failover = { on = 'app', command = ['sed', '-i', 's/.*writer$/10.0.0.3 writer/', '/etc/hosts'] }
         nodes.db = { count = 2, command = ['./till'], ready.port = 8000 }
-        nodes.app = { user = 'root', after = ['db'], command = ['bash', 'app.sh'], ready = 'up', files.'/etc/hosts' = '10.0.0.1 writer' }"#,
+        nodes.app = { user = 'root', after = ['db'], command = ['bash', 'app.sh'], ready = 'up', files.'/etc/hosts' = '10.0.0.2 writer' }"#,
     );
     let script = r"exec 3<>/dev/tcp/writer/8000; echo up $(getent hosts writer); sleep 3; echo now $(getent hosts writer db1)
         printf 'GET / HTTP/1.1\r\n\r\n' >&3; read <&3; echo old $REPLY; sleep 99";
@@ -90,8 +106,8 @@ fn action_moves_a_name_and_the_old_connection_stays() {
     folder.compile("till", &[]);
     let ended = folder.run("squall replay s.toml --seed 1 --trace text --with 'at 1s run failover on app1'");
     ended
-        .shows(0, "| up 10.0.0.1 writer")
-        .shows(0, "| now 10.0.0.2 writer 10.0.0.1 db1")
+        .shows(0, "| up 10.0.0.2 writer")
+        .shows(0, "| now 10.0.0.3 writer 10.0.0.2 db1")
         .shows(0, "| old HTTP/1.1 200");
 }
 

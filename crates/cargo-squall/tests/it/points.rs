@@ -6,7 +6,7 @@ use crate::sweep::{FUZZ, keys, points, report};
 
 /// It has points of each class: with random text, with shapes, and with quotes and the words of a plan in their names.
 fn talkative() -> Folder {
-    let script = r#"letters() { printf -v word %x $SRANDOM$SRANDOM; word=x${word//[0-9]/q}z; }
+    let script = r#"letters() { printf -v word %x $SRANDOM $SRANDOM; word=x${word//[0-9]/q}z; }
         for ((round = 0; ; round++)); do
             letters; echo user $word logged in; letters; ask "GET /$word"
             ((round % 20)) && sleep 0.01 && continue
@@ -14,7 +14,7 @@ fn talkative() -> Folder {
             echo $round > new; sync new; mv new state
             for first in @ p; do (exec 3<>/dev/tcp/binary1/7000 && printf $first'\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0' >&3 && cat <&3 > /dev/null); done
         done"#;
-    let keys = "duration = '3s'\nnodes.binary = { command = ['./relay', 'store'], ready.port = 7000, faults = false }";
+    let keys = "duration = '6s'\nnodes.binary = { command = ['./relay', 'store'], ready.port = 7000, faults = false }";
     let folder = shop(&format!("{keys}\nfaults.only = ['session_reset', 'crash', 'pause', 'disk_stall']"), script);
     folder.compile("relay", &[]);
     folder
@@ -25,7 +25,7 @@ fn each_printed_point_fires_when_it_is_pasted() {
     let folder = talkative();
     let report = report(&folder, "--seeds 1 --sweep");
     let all = keys(&report);
-    for part in ["line \"user …\"", "\"GET …\"", "(byte 1 is 0x70)", "sync of", "2nd time"] {
+    for part in ["line \"user …\"", "\"GET …\"", "(byte 1 is 0x70)", "sync of", "# time from"] {
         assert!(all.iter().any(|point| point.contains(part)), "{part} in {all:?}");
     }
     // A rare point may need a fault. A reset changes nothing at most points, so one run can try them all.
@@ -45,16 +45,13 @@ fn each_printed_plan_fires_when_it_is_pasted() {
     let script = "while sleep 0.2; do ask 'GET /menu' || { echo lost it; ((++lost < 3)) || echo BUG; }; done";
     let folder = shop("duration = '6s'\nfaults.only = ['session_reset', 'clog']", script);
     let found = folder.run(&format!("{FUZZ} --seeds 2 --sweep"));
-    let plan = found.shows(1, "").text.rsplit_once("  plan:").unwrap().1;
-    let lines = plan.lines().enumerate().take_while(|(at, line)| *at == 0 || line.starts_with("    "));
-    let items = Vec::from_iter(
-        lines.flat_map(|(_, line)| line.split("; ")).map(str::trim).filter(|it| it.starts_with("before")),
-    );
+    let plan = found.shows(1, "reset its connection, 3 times").after("plan:");
     let mut replay = folder.command(crate::PROGRAM);
     replay.args("replay s.toml --seed 1 --without session_reset,clog".split(' '));
-    let output = replay.args(items.iter().flat_map(|item| ["--with", item])).output().unwrap();
+    let output =
+        replay.args(["--with", &format!("at 0.1s clog db1->app1 for 1ms · {plan} · 2 not injected")]).output().unwrap();
     let text = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.code() == Some(1) && !text.contains("never fired"), "{items:?}\n{text}");
+    assert!(output.status.code() == Some(1) && !text.contains("never fired"), "{plan}\n{text}");
 }
 
 #[test]
@@ -92,7 +89,7 @@ fn each_value_of_a_small_knob_gets_a_first_round() {
         shop(keys, &format!("while sleep 1; do ask 'GET /menu' || [ $OPTION != {value} ] || echo BUG; done"))
     };
     for value in 0..4 {
-        with_bug_at(value).run(&format!("{FUZZ} --seeds 1 --sweep --no-shrink")).shows(1, &format!("option={value}"));
+        with_bug_at(value).run(&format!("{FUZZ} --seeds 1 --sweep --no-shrink")).shows(1, "printed \"BUG\"");
     }
     let ended = with_bug_at(9).run(&format!("{FUZZ} --seeds 2 --sweep --verbose"));
     assert!(!ended.shows(0, "the first round is complete").text.contains("no fault has been tried"), "{}", ended.text);

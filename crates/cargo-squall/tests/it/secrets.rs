@@ -10,6 +10,7 @@ use crate::folder::Folder;
 const SCENARIO: &str = r#"
 duration = '1s'
 faults.only = ['stop']
+knobs.'sim.os.sigterm_ppm' = 0
 [nodes.db]
 env.DB_PASSWORD = 'MadeUpWord'
 command = ['sh', '-c', '''

@@ -73,7 +73,8 @@ fn held_child_is_found() {
 fn correct_server_passes_each_fault_of_the_sweep() {
     let report = report(&with_lines(counter("none", ALL)), "--seeds 40 --sweep --keep-going");
     assert_eq!(report["failures"], Value::Array(Vec::new()));
-    let expected = "crash, crash after it, crash before it, crash the receiver, cut off, delay, delay for a second, hold, \
+    let expected = "clients vanish, clients vanish within requests, crash, crash after it, crash before it, \
+        crash the receiver, cut off, delay, delay for a second, gracefully stop the receiver, hold, \
         hold and crash, kill, pause the sender, pause the sender for a second, reset, stall, stall and crash";
     assert_eq!(Vec::from_iter(struck(&report)).join(", "), expected);
     // Only a restart prints this line after the warm-up.
@@ -83,6 +84,7 @@ fn correct_server_passes_each_fault_of_the_sweep() {
 #[test]
 fn variants_have_only_the_faults_of_their_scenario() {
     let folder = counter("none", "only = ['stop', 'disk_stall']");
+    folder.run("sed -i \"1i knobs.'sim.os.sigterm_ppm' = 0\" s.toml");
     assert_eq!(struck(&report(&folder, "--seeds 6 --sweep")), ["kill", "stall"].into());
     assert_eq!(struck(&report(&folder, "--seeds 6 --sweep --without disk_stall")), ["kill"].into());
     // The budget of a majority lets a single node have no outage.
@@ -229,7 +231,8 @@ fn variant_keeps_to_the_duration_and_to_graceful_stops() {
     assert_eq!((struck(&stalls), &stalls["sweep"]["failed"]), (["stall"].into(), &0.into()));
     let kills = |ppm| {
         let stops = format!("duration = '2s'\nfaults.only = ['stop']\nknobs.'sim.os.sigterm_ppm' = {ppm}");
-        !report(&ticker(&stops, "echo >> up"), "--seeds 1 --sweep")["sweep"].is_null()
+        let report = report(&ticker(&stops, "echo >> up; sync up"), "--seeds 4 --sweep");
+        points(&report).any(|point| point["faults"].get("kill").is_some())
     };
     assert_eq!([999_999, 1_000_000].map(kills), [true, false]);
 }

@@ -11,6 +11,7 @@
 //! | `start` | the settings for `init`, readiness and known failures |
 
 pub mod budgets;
+mod eventually;
 pub mod group;
 mod postgres;
 pub mod program;

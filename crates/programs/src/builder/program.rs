@@ -25,11 +25,11 @@ use sim::{
     StaticMajority, Survival, THREAD_SCHEDULE, ThreadSchedule,
 };
 
+use super::eventually::Eventually;
 use super::start::StartupSettings;
 use super::supervised::ClusterStartup;
 use crate::checks::answers::AnswerCounter;
 use crate::checks::assertions::AssertionChecker;
-use crate::checks::eventually::Eventually;
 use crate::checks::linearizability::Linearizable;
 use crate::checks::malformed::{self, MalformedRecordCheck};
 use crate::context::{ProgramContext, version_position};

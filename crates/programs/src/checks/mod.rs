@@ -6,7 +6,6 @@
 //! | `transactions` | the operations as transactions, or on a bank |
 //! | `messages` | the operations as those on a broker |
 //! | `replicated` | the operations as those on a replicated store |
-//! | `eventually` | the latest facts of all nodes, after the heal |
 //! | `assertions` | the assertions of the Antithesis SDK |
 //! | `records` | the output of that SDK, as valid JSON |
 //! | `malformed` | refuses a run with a malformed record |
@@ -16,7 +15,6 @@
 pub mod activity;
 pub(crate) mod answers;
 pub mod assertions;
-pub(crate) mod eventually;
 pub mod linearizability;
 pub(crate) mod malformed;
 mod messages;

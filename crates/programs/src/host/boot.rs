@@ -33,6 +33,7 @@ impl Hosted {
         remarks: SegmentAnnotator,
         io: &mut Io<'_, Vocabulary>,
     ) -> Hosted {
+        super::vanished::on_boot(io);
         let PreparedProcess {
             process,
             hosts,

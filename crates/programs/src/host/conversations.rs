@@ -17,6 +17,7 @@ use sim::{Checks, Io, RunContext, Time};
 
 use super::calls::SharedCallGraph;
 use super::transcript::SharedTranscript;
+use super::vanished::VanishedClients;
 use crate::vocabulary::Vocabulary;
 
 /// The messages that a report shows of one segment.
@@ -33,6 +34,7 @@ impl Checks<Vocabulary> for ConnectionTableReset {
     fn share_state(&self, context: &mut RunContext) {
         context.insert(Arc::<ConnectionTable>::default());
         context.insert(Arc::<SharedCallGraph>::default());
+        context.insert(Arc::<VanishedClients>::default());
         context.get::<SharedTranscript>().iter().for_each(|transcript| _ = transcript.take());
     }
 }

@@ -30,6 +30,7 @@
 //! | `contacts` | counts whether clients reach the nodes |
 //! | `remarks` | marks the connection of a segment, and a retransmission, in a trace |
 //! | `proxy` | the faults of dependencies |
+//! | `vanished` | the connections on which a server waits for a vanished client |
 //! | `points` | the keys of its actions, for the sweep |
 //! | `periodic` | the requests that a node makes regularly |
 //! | `conversations` | decodes its connections, for points and reports |
@@ -71,6 +72,7 @@ pub mod supervisor;
 mod threads;
 pub mod transcript;
 mod transport;
+pub mod vanished;
 mod visit;
 
 use std::sync::Arc;
@@ -252,6 +254,9 @@ impl Process for Hosted {
                     Input::Reset { peer, connection }
                 }
                 Interference::FailDependency { fault, connection, place } => {
+                    if fault.is_vanishing() {
+                        vanished::on_vanishing(connection, io);
+                    }
                     return self.proxy.expect(fault, connection, place);
                 }
                 Interference::Hold { work, lasts_ns } => {

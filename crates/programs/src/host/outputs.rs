@@ -211,6 +211,9 @@ impl Hosted {
         let mut decoded = SegmentMessages::default();
         if let (os::packet::Packet::Segment(peer, segment), Some(conversations)) = (&packet, &self.conversations) {
             decoded = conversations.on_send(segment, io);
+            if matches!(segment.content, os::packet::Content::Finish | os::packet::Content::Reset) {
+                super::vanished::on_close(segment.connection.fingerprint(), io);
+            }
             if let Some(points) = &mut self.points {
                 points.on_segment(*peer, segment, &decoded, io);
             }

@@ -65,7 +65,7 @@ impl ContainerError {
 
 impl ContainerSettings {
     /// Whether a machine without an image gets `/etc/hosts` as an initial file. Only root could change that, so the others spare their disk.
-    pub(crate) fn has_own_hosts(&self, revision: Revision) -> bool {
+    pub fn has_own_hosts(&self, revision: Revision) -> bool {
         let is_root = self.user.as_ref().is_some_and(|user| matches!(user.split(':').next(), Some("root" | "0")));
         is_root && self.image.is_none() && revision.lets_root_edit_hosts()
     }

@@ -20,7 +20,7 @@ use crate::keys::values::{
 use crate::model::template::Template;
 
 /// The manual refers to another page for a longer list of words.
-const WORDS_MAX: usize = 12;
+const WORDS_MAX: usize = 16;
 
 impl HasSchema for Url {
     fn shape() -> ValueSchema {

@@ -75,7 +75,10 @@ impl Command {
         let Command { files, folders, .. } = self;
         let boot = BootSettings::of(&mut setup);
         self.add_keys(&mut boot.keys);
-        // A machine that only waits has the image too.
+        // A machine that only waits has the image too, and gets the same initial files.
+        if self.container.has_own_hosts(revision(io)) {
+            boot.container.user.clone_from(&self.container.user);
+        }
         match self.image {
             Some(_) => boot.container = self.container.clone(),
             // A scenario may name an initial file by its absolute path.

@@ -12,6 +12,7 @@ use programs::internal::context::{ProgramContext, call_ordinals};
 use programs::internal::diagnostics::ending::after_line;
 use programs::internal::host::exit::ExitVerdict;
 use programs::internal::host::supervisor::{Supervisor, SupervisorAction};
+use programs::internal::host::vanished;
 use programs::internal::launch::setup::{BootSettings, Setup};
 use programs::internal::supervision::known;
 use programs::internal::supervision::reported::state;
@@ -334,7 +335,9 @@ impl Supervisor for ClientSupervisor {
                 None
             }
             ClientStage::Working => self.work(io),
-            ClientStage::Resting if progress::with(io, |progress| progress.is_at_rest()) => {
+            ClientStage::Resting
+                if progress::with(io, |progress| progress.is_at_rest()) && !vanished::may_occupy_a_server(io) =>
+            {
                 self.start(ClientStage::Checking, "check", io)
             }
             ClientStage::Resting => self.poll(io),

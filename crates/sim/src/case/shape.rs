@@ -37,9 +37,9 @@ impl Shape {
         }))
     }
 
-    /// Takes only the first byte. Members of a cluster exchange messages of all lengths, and each further point dilutes the others.
+    /// Leaves out the length. Members of a cluster exchange messages of all lengths, and each further point dilutes the others.
     pub fn of_type(head: &[u8]) -> Shape {
-        Shape::new(&head[..head.len().min(1)], 0)
+        Shape::new(head, 0)
     }
 
     pub(crate) fn is_only_type(self) -> bool {

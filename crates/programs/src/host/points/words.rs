@@ -23,8 +23,9 @@ const LAST_TEXT_MIN: usize = 5;
 pub(super) fn gist_of_text(bytes: &[u8], len: usize) -> String {
     let head = &bytes[..bytes.len().min(HEAD_MAX)];
     let is_control = |byte: &u8| byte.is_ascii_control() && !byte.is_ascii_whitespace();
-    let start =
-        head.iter().take(HEADER_MAX).rposition(|byte| is_control(byte) || !byte.is_ascii()).map_or(0, |at| at + 1);
+    let is_utf8 = str::from_utf8(head).err().is_none_or(|error| error.error_len().is_none());
+    let is_of_header = |byte: &u8| is_control(byte) || !(byte.is_ascii() || is_utf8);
+    let start = head.iter().take(HEADER_MAX).rposition(is_of_header).map_or(0, |at| at + 1);
     let text = head[start..].split(is_control).next().unwrap_or_default();
     let rest = len - start - text.len();
     // A text can end with a zero.
@@ -122,6 +123,7 @@ mod tests {
     fn only_text_makes_a_name() {
         for (message, name) in [
             (&b"one two"[..], "\"one two\""),
+            ("GET äpfel from the shelf".as_bytes(), "\"GET pfel from the shelf\""),
             (b"\x07\0\0\0\x03COMMIT", "\"COMMIT\""),
             (b"Q\0\0\0\x0bCOMMIT\0", "\"COMMIT\""),
             (b"PUB orders 9\r\n\0\0\0abcd\0\0\r\n", "\"PUB orders\""),

@@ -4,6 +4,7 @@ use os::message::{Job, JobId, JobOutput};
 use programs::internal::checks::activity;
 use programs::internal::context::ProgramContext;
 use programs::internal::host::supervisor::SupervisorAction;
+use programs::internal::host::vanished;
 use programs::internal::supervision::reported::state;
 use programs::internal::supervision::stages::POLL;
 use programs::internal::vocabulary::Vocabulary;
@@ -44,6 +45,7 @@ impl NodeCheck {
         }
         let (is_awaited, is_at_rest) =
             progress::with(io, |progress| (progress.unchecked().any(|id| id == io.id()), progress.is_at_rest()));
+        let is_at_rest = is_at_rest && !vanished::may_occupy_a_server(io);
         if !is_awaited || !is_at_rest {
             self.deadline = (!is_at_rest).then(|| io.now() + POLL);
             return None;

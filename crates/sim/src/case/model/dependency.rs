@@ -1,5 +1,10 @@
 //! What a dependency, a proxy in front of it, or a client can do to one request.
 
+use std::time::Duration;
+
+/// The usual servers wait at most this long for the request of a client.
+pub const READ_TIMEOUT_MAX: Duration = Duration::from_secs(60);
+
 /// A fault of one request between an application and what it calls. Each one counts as a `session_reset`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 #[non_exhaustive]

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 pub use self::action::{Action, MemberStep, VersionStep};
-pub use self::dependency::{DependencyFault, DependencyFaults};
+pub use self::dependency::{DependencyFault, DependencyFaults, READ_TIMEOUT_MAX};
 pub(crate) use self::item::Aim;
 pub use self::item::Item;
 pub use self::onset::{Cue, Moment, Onset, Trigger};

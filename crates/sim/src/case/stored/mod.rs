@@ -81,13 +81,11 @@ impl Case {
     /// can stay silent for as long again as the outage has lasted. And a server with one worker waits for each vanished client in turn.
     #[doc(hidden)]
     pub fn backoff_allowance(&self) -> Duration {
-        /// The usual servers wait at most this long for a request.
-        const READ_TIMEOUT: Duration = Duration::from_secs(60);
         let Some(style) = self.plan_style() else { return Duration::ZERO };
         let plan = model::Plan::decode(&self.plan);
         let vanishes =
             |item: &&model::Item| matches!(item.action, model::Action::FailDependency(it) if it.is_vanishing());
-        let for_clients = READ_TIMEOUT * plan.items.iter().filter(vanishes).count() as u32;
+        let for_clients = model::READ_TIMEOUT_MAX * plan.items.iter().filter(vanishes).count() as u32;
         let longest = plan.longest_outage(&mut plan.items.iter().map(|item| Some(item.onset.time)));
         for_clients + Duration::from_millis(if style == PlanStyle::Cold { 0 } else { longest.as_millis() as u64 })
     }

@@ -270,8 +270,14 @@ mod tests {
         let actions: Vec<Action> = Action::verbs().map(|(action, _)| action).chain(plain).collect();
         for (first, second) in actions.iter().flat_map(|first| actions.iter().map(move |second| (*first, *second))) {
             let mut plan = Plan { heal: Heal { at_ns: Time::ZERO, core: None }, items: Vec::new() };
-            // A hold has no reserved ids, so only its node tells it from a reseed.
-            let target = |action| if action == Action::Hold { Target::Node(NodeId::node(1)) } else { Target::All };
+            // These have no reserved ids, so only their node tells them from a reseed.
+            let target = |action| {
+                if matches!(action, Action::Hold | Action::StopGracefully) {
+                    Target::Node(NodeId::node(1))
+                } else {
+                    Target::All
+                }
+            };
             let ids = [first, second].map(|it| plan.add(it.item(When::At { at_ns: Time::ZERO }, target(it), None)));
             assert_ne!(ids[0], ids[1]);
             assert_eq!(plan.items.iter().map(Item::action).collect::<Vec<_>>(), [first, second]);

@@ -3,7 +3,6 @@
 use super::Case;
 use super::knobs::{RECOVERY_RULES, RULES, VERDICT_RULES};
 use crate::case::model::Revision;
-use crate::case::spec::Spec;
 
 /// Each revision after the first, in order, with a knob and the value that this knob must reach. Neighbours can share a knob.
 const STEPS: &[(Revision, &str, u64)] = &[
@@ -18,11 +17,6 @@ impl Revision {
     /// off those of later releases.
     pub fn of(case: &Case) -> Revision {
         Revision::by_knobs(|name| case.knobs.get(name).copied())
-    }
-
-    /// Returns the lowest revision of the fresh seeds of a scenario.
-    pub(crate) fn of_seeds(spec: &Spec) -> Revision {
-        Revision::by_knobs(|name| spec.knob(name).map(|knob| *knob.values.start()))
     }
 
     pub(crate) fn by_knobs(value: impl Fn(&str) -> Option<u64>) -> Revision {

@@ -16,16 +16,21 @@ const SEEDS_PPM: u32 = PPM / 4;
 impl Spec {
     /// The requests of a suite are its tests, and twenty lost ones would only fail twenty tests.
     pub(in crate::case) fn has_vanishing_clients(&self, expansion: &Expansion) -> bool {
-        Revision::of_seeds(self).has_everyday_faults()
+        self.revision().has_everyday_faults()
             && self.allows(FaultKind::SessionReset, expansion)
             && self.may_be_zero(WITHOUT_VANISHING_CLIENT)
             && self.knob(SUITE_MS).is_none()
     }
 
     pub(in crate::case) fn has_graceful_stops(&self, expansion: &Expansion) -> bool {
-        Revision::of_seeds(self).has_everyday_faults()
+        self.revision().has_everyday_faults()
             && self.allows(FaultKind::Stop, expansion)
             && self.knob(SIGTERM_PPM).is_some_and(|knob| *knob.values.end() > 0)
+    }
+
+    /// Returns the lowest revision of its fresh seeds.
+    pub(in crate::case) fn revision(&self) -> Revision {
+        Revision::by_knobs(|name| self.knob(name).map(|knob| *knob.values.start()))
     }
 
     /// A missing knob counts as 0.

@@ -1,7 +1,7 @@
 //! The faults that a variant can have at each kind of point.
 
 use super::{MINUTE_NS, SECOND, Sequel, plans};
-use crate::case::model::{DependencyFault, Revision};
+use crate::case::model::DependencyFault;
 use crate::case::parts::{Fault, FaultKind, Point};
 use crate::case::point::{Occurrence, PointKind};
 use crate::case::spec::{Expansion, Spec};
@@ -93,7 +93,7 @@ const BLOWS: [(PointKind, Blow, &str, u64); 31] = [
     (PointKind::Line, Blow::Own(Fault::Partition, BEFORE), "cut off", 2),
 ];
 
-/// The faults at requests that [a later revision](Revision::has_everyday_faults) has added.
+/// The faults at requests that [a later revision](crate::case::model::Revision::has_everyday_faults) has added.
 const EVERYDAY_BLOWS: [(Blow, &str); 4] = [
     (Blow::Vanish(DependencyFault::Vanishing), "clients vanish"),
     (Blow::Vanish(DependencyFault::LateVanishing), "clients vanish within requests"),
@@ -301,7 +301,7 @@ impl Strike {
 
 /// Whether the seeds of a scenario have the rules with the faults of dependencies, and lack this knob.
 fn is_on(spec: &Spec, without: &str) -> bool {
-    Revision::of_seeds(spec).knows_dependencies() && spec.may_be_zero(without)
+    spec.revision().knows_dependencies() && spec.may_be_zero(without)
 }
 
 impl Blow {

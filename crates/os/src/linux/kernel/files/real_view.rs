@@ -34,11 +34,11 @@ impl RealView {
         RealView { host, settings, accesses: RefCell::default(), missed: RefCell::default() }
     }
 
-    /// An image has its own accounts, and each file keeps its owner.
     pub fn has_own_hosts(&self) -> bool {
         self.settings.has_own_hosts
     }
 
+    /// An image has its own accounts, and each file keeps its owner.
     pub fn is_image(&self) -> bool {
         self.settings.image.is_some()
     }

@@ -16,7 +16,7 @@ const SHOWN_MAX: usize = 400;
 
 type Holds<F> = dyn Fn(&[&F]) -> bool + Send + Sync;
 
-pub(crate) struct Eventually<F> {
+pub(super) struct Eventually<F> {
     holds: Arc<Holds<F>>,
     layout: ClusterLayout,
     nodes: Vec<NodeId>,
@@ -29,7 +29,7 @@ pub(crate) struct Eventually<F> {
 }
 
 impl<F> Eventually<F> {
-    pub(crate) fn new(layout: ClusterLayout, holds: impl Fn(&[&F]) -> bool + Send + Sync + 'static) -> Eventually<F> {
+    pub(super) fn new(layout: ClusterLayout, holds: impl Fn(&[&F]) -> bool + Send + Sync + 'static) -> Eventually<F> {
         let (nodes, groups, latest) = Default::default();
         Eventually { holds: Arc::new(holds), layout, nodes, groups, latest, is_healed: false, has_held: false }
     }
