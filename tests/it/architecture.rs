@@ -211,7 +211,7 @@ fn campaign_without_its_feature_cli_has_no_command_line_dependencies() {
         |features: &str| cargo(&["tree", "--package=squall-campaign", "--edges=normal", "--prefix=none", features]);
     let brings = |tree: &str, package: &str| tree.lines().any(|line| line.starts_with(&format!("{package} ")));
     let (without, with) = (tree("--no-default-features"), tree("--features=cli"));
-    for package in ["clap", "indicatif", "signal-hook", "strsim", "wildmatch"] {
+    for package in ["clap", "console", "indicatif", "signal-hook", "strsim", "wildmatch"] {
         assert!(!brings(&without, package), "{package}: {without}");
         assert!(brings(&with, package), "{package} is no dependency of the feature `cli`: {with}");
     }

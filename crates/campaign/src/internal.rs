@@ -38,6 +38,7 @@ pub mod cli {
         Command, Corpus, Explain, Fuzz, Ignored, Jobs, List, Merge, Replay, Shrink, Twin, TwinSeeds, View, Why,
         duration,
     };
+    pub use crate::cli::color::print;
     pub use crate::cli::handover::skip_to_marker;
     pub use crate::cli::results::cases_of;
     pub use crate::cli::tree::{assert_examples, examples, parse, refuse, with_examples};

@@ -1,6 +1,7 @@
 //! Readable numbers and times, such as `3.1 M`, `41 h` and `0.9 s`. Integer arithmetic gives the same text on all
 //! machines.
 
+use std::borrow::Borrow;
 use std::fmt;
 use std::time::Duration;
 
@@ -67,10 +68,15 @@ fn tenths(count: u64, unit: u64) -> String {
     }
 }
 
+/// Returns a count with its noun, whose plural ends with `s`.
+pub(crate) fn counted(count: u64, noun: &str) -> String {
+    format!("{} {noun}{}", Quantity(count), if count == 1 { "" } else { "s" })
+}
+
 /// Joins words as in `a, b and c`.
-pub(crate) fn in_words(words: &[&str]) -> String {
+pub(crate) fn in_words(words: &[impl Borrow<str>]) -> String {
     match words {
-        [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+        [first @ .., last] if !first.is_empty() => format!("{} and {}", first.join(", "), last.borrow()),
         _ => words.concat(),
     }
 }

@@ -48,7 +48,7 @@ pub fn tests(project: &Project) -> Result<(Vec<Test>, Vec<String>), String> {
         }
         for (scenario, test) in &found.tests {
             if test.is_empty() {
-                eprintln!("squall: scenario `{scenario}` is left out: call its `check()` in the thread of the test");
+                eprintln!("sim: scenario `{scenario}` is left out: call its `check()` in the thread of the test");
                 left_out.push(scenario.clone());
                 continue;
             }
@@ -95,12 +95,12 @@ fn search(program: &Program, built: Option<SystemTime>, scratch: &Path) -> io::R
     let has_died = is_cut_short || !RUNNER_ENDS.contains(&status.code());
     if has_died {
         eprintln!(
-            "squall: {name} ended early with {status}, so simulations can be missing: run `cargo test` to find the reason"
+            "sim: {name} ended early with {status}, so simulations can be missing: run `cargo test` to find the reason"
         );
     }
     let failed: Vec<&str> = failed(&printed).filter(|failed| tests.iter().all(|(_, test)| test != failed)).collect();
     for test in &failed {
-        eprintln!("squall: test `{test}` fails before any `check()`: any simulation in this test is left out");
+        eprintln!("sim: test `{test}` fails before any `check()`: any simulation in this test is left out");
     }
     Ok(Found { built: built.filter(|_| !has_died && failed.is_empty()), tests, has_died })
 }

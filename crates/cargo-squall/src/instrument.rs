@@ -105,7 +105,7 @@ pub fn wrap() -> Option<ExitCode> {
         let has_lines = arguments.iter().any(|argument| argument == "debuginfo=2" || argument == "debuginfo=full");
         rustc.args(flags(&package, has_lines)).arg([OsString::from("-Clink-arg="), runtime].join("".as_ref()));
     }
-    let code = rustc.status().inspect_err(|error| eprintln!("squall: rustc: {error}")).ok().and_then(|it| it.code());
+    let code = rustc.status().inspect_err(|error| eprintln!("sim: rustc: {error}")).ok().and_then(|it| it.code());
     Some(code.and_then(|code| u8::try_from(code).ok()).map_or(ExitCode::FAILURE, ExitCode::from))
 }
 

@@ -125,7 +125,7 @@ pub fn main() -> ExitCode {
 }
 
 fn refuse(line: String) -> Exit {
-    eprintln!("squall: {}", campaign::internal::inert(&line));
+    eprintln!("sim: {}", campaign::internal::inert(&line));
     Exit::Usage
 }
 
@@ -133,7 +133,7 @@ fn refuse(line: String) -> Exit {
 fn bisect(files: &[impl AsRef<Path>], run: impl FnOnce() -> Exit) -> ExitCode {
     if !files.iter().any(|file| file.as_ref().is_file()) {
         eprintln!(
-            "squall: --bisect: expected the file of a case; keep it outside of the repository, because older commits lack it"
+            "sim: --bisect: expected the file of a case; keep it outside of the repository, because older commits lack it"
         );
         return ExitCode::from(ENDS_BISECTION);
     }
@@ -188,7 +188,7 @@ fn run_each(tests: &[&Test], mut run: impl FnMut(&Test) -> Result<Exit, String>)
         }
         // One test can die, for example because its stack overflows. The others still run.
         exit = exit.and(run(test).unwrap_or_else(|line| {
-            eprintln!("squall: {line}");
+            eprintln!("sim: {line}");
             Exit::Bug
         }));
         // The command line is wrong for all tests.
@@ -228,7 +228,7 @@ fn fuzz(session: &Session, command: &Command, typed: &Words, cargo: &CargoOption
     if !is_merge && !["base", "night", "shard"].iter().any(|option| words.has(option)) {
         let base = Base::from_os().to_string();
         // A test that dies does not print it.
-        eprintln!("squall: the seeds have the base {base}");
+        eprintln!("sim: the seeds have the base {base}");
         words = words.with("base", base);
     }
     // An old failure must not hide a new one.
@@ -270,17 +270,22 @@ fn fuzz(session: &Session, command: &Command, typed: &Words, cargo: &CargoOption
     let has_run = report.exit() != Exit::Usage || tests.iter().any(|test| report.has(&test.scenario));
     if !is_verbose && has_run {
         let below_tables = if report.exit() == Exit::Clean { "" } else { "\n" };
-        drop(write!(io::stdout(), "{below_tables}{}", report.summary()));
+        campaign::internal::cli::print(&format!("{below_tables}{}", report.summary()));
     }
+    // The exit code of a failure outranks that of a file.
+    let refuse = |line: String, report: &mut Results| {
+        eprintln!("sim: {line}");
+        report.exit = if report.exit() == Exit::Clean { Exit::Usage as u8 } else { report.exit };
+    };
     if let (Some(coverage), Some(file)) = (coverage.filter(|_| has_run), typed.value("coverage"))
         && let Err(line) =
             write_coverage(coverage, blocks.values(), file, &session.project.root, is_verbose, &mut report)
     {
-        // The results of the campaign are worth more.
-        eprintln!("squall: {line}");
-        report.exit = if report.exit() == Exit::Clean { Exit::Usage as u8 } else { report.exit };
+        refuse(line, &mut report);
     }
-    report.write(typed.value("json"), typed.value("junit"), typed.value("markdown"))?;
+    if let Err(line) = report.write(typed.value("json"), typed.value("junit"), typed.value("markdown")) {
+        refuse(line, &mut report);
+    }
     let is_cut_short = typed.has("shard") && interruption().load(Ordering::Relaxed);
     Ok(if is_cut_short { Exit::Interrupted } else { report.exit() })
 }

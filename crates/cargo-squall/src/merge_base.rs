@@ -37,9 +37,9 @@ pub fn compare(report: &mut Results, session: &Session, commit: &str, options: &
             judge_cases(report, &base, &session.project.root);
             repeat_campaigns(report, &base, campaign);
         }
-        Err(line) => eprintln!("squall: the merge base: {line}"),
+        Err(line) => eprintln!("sim: the merge base: {line}"),
     }
-    differences(report).iter().for_each(|line| eprintln!("squall: {}", campaign::plain(line)));
+    differences(report).iter().for_each(|line| eprintln!("sim: {}", campaign::plain(line)));
 }
 
 fn judge_cases(report: &mut Results, base: &Session, root: &Path) {
@@ -109,7 +109,7 @@ fn place(verdict: Verdict) -> &'static str {
 ///
 /// Its files go to a directory in `target`, with an index of their own. Neither the clone nor its list of worktrees changes.
 fn build(commit: &str, project: &Project, options: &CargoOptions) -> Result<Session, String> {
-    eprintln!("squall: building the tests of the merge base {}", &commit[..commit.len().min(12)]);
+    eprintln!("sim: building the tests of the merge base {}", &commit[..commit.len().min(12)]);
     let repository = git(&project.root, &["rev-parse", "--absolute-git-dir"])?;
     let below_root = git(&project.root, &["rev-parse", "--show-prefix"])?;
     let files = project.scratch.join("merge-base");

@@ -81,7 +81,7 @@ impl Project {
         let artifacts = messages.lines().filter_map(|line| serde_json::from_slice::<Artifact>(line.as_bytes()).ok());
         let artifacts: Vec<Artifact> = artifacts.collect();
         if !selects_targets(&options.others) {
-            unbuilt(&packages, &artifacts).for_each(|line| eprintln!("squall: {line}"));
+            unbuilt(&packages, &artifacts).for_each(|line| eprintln!("sim: {line}"));
         }
         let mut programs: Vec<Program> =
             artifacts.into_iter().filter_map(|artifact| program(artifact, &packages)).collect();

@@ -44,9 +44,9 @@ pub(crate) enum Problem {
     MissingKey,
     #[error("this key appears twice")]
     RepeatedKey,
-    #[error("unknown key `{key:.64}`, expected one of `{}`", known.join("`, `"))]
+    #[error("unknown key `{key:.64}`, {}", advice(key, known))]
     UnknownKey { key: String, known: Vec<&'static str> },
-    #[error("unknown value `{word:.64}`, expected one of `{}`", known.join("`, `"))]
+    #[error("unknown value `{word:.64}`, {}", advice(word, known))]
     UnknownWord { word: String, known: Vec<&'static str> },
     #[error("unknown placeholder {{{0}}}: expected {PLACEHOLDERS}, or double braces for a text")]
     UnknownPlaceholder(String),
@@ -221,5 +221,15 @@ impl fmt::Display for KeyPosition {
         }
         self.file.iter().try_for_each(|file| write!(f, "{file}: "))?;
         write!(f, "line {}{}{}", self.line, if self.key.is_empty() { "" } else { ": " }, self.key)
+    }
+}
+
+/// Names the word that the user has probably meant, or else all of them.
+fn advice(typed: &str, known: &[&str]) -> String {
+    let typed = String::from_iter(typed.chars().take(64)).to_lowercase();
+    let (distance, nearest) = known.iter().map(|it| (strsim::damerau_levenshtein(&typed, it), it)).min().unzip();
+    match nearest.filter(|_| distance <= Some(typed.len().div_ceil(4).min(3))) {
+        Some(word) => format!("did you mean `{word}`?"),
+        None => format!("expected one of `{}`", known.join("`, `")),
     }
 }

@@ -17,12 +17,13 @@ pub use crate::engine::process::{
 };
 pub use crate::engine::relay::LiveTrace;
 pub use crate::engine::state_log::{Describer, NodeState, SMALL_CLUSTER_MAX, StateLog};
+pub use crate::engine::world::step_of_script;
 pub use crate::event::debug_text::abridged_state;
 pub use crate::event::{FileFate, Loss, NameFate, Note, Writes};
 pub use crate::explain::shrink::premise::{Premise, with_random_arrangement};
 pub use crate::explain::shrink::with_patience;
 pub use crate::explain::story::starvation::{STARVATION_MIN, Starvations};
-pub use crate::explain::story::{hear_state, with_inputs, wording};
+pub use crate::explain::story::{hear_state, inferring_changes, with_inputs, wording};
 pub use crate::judge::boxed::{BoxedChecks, BoxedSurvival};
 pub use crate::judge::claim::{ClaimLog, EngineClaim, LoggedClaim, overdue_message};
 pub use crate::vocabulary::{is_of_engine, property_of};

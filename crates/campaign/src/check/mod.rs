@@ -1,4 +1,4 @@
-//! `Scenario::check`: runs the pipeline inside an ordinary `#[test]`, and prints one line or one failure.
+//! `Scenario::check`: runs the pipeline inside an ordinary `#[test]`, and prints its verdict.
 
 mod printer;
 mod seeds;
@@ -18,7 +18,7 @@ pub use self::seeds::{CheckError, SeedRun};
 use crate::diagnosis::AwaitedIncident;
 use crate::environment::cores::Cores;
 use crate::environment::progress::Audience;
-use crate::environment::settings::{ShrinkVariables, export_folder, wants_trace};
+use crate::environment::settings::{ShrinkVariables, export_folder, is_on};
 use crate::environment::{Base, Only, Place, STEP_LIMIT, Settings, Watchdog, has_seed_count};
 use crate::export::{Export, ExportError};
 use crate::inert::inert;
@@ -28,12 +28,14 @@ use crate::pipeline::{
     Cause, Error, Findings, HandledFailure, Pipeline, Printer, Problem, Rules, ScenarioResult, Seeds, Sweeping,
     Warning, catches_panics,
 };
-use crate::quantity::{Quantity, Span};
+use crate::quantity::Span;
+use crate::report::extent::row;
+use crate::report::swept::Swept;
 use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, RunError, StoredCase};
 use crate::runner::Campaign;
 use crate::scenario::{Builder, Scenario, TestBudget};
-use crate::story::{FailureReport, ReplayCommand};
+use crate::story::{FailureReport, ReplayCommand, ShortReport};
 use crate::{corpus, view};
 
 impl Scenario {
@@ -113,13 +115,14 @@ impl From<&Problem> for Red {
     }
 }
 
-/// Returns the line of a passed test.
+/// Returns the last lines of a passed test.
 #[expect(clippy::disallowed_methods, reason = "cargo passes the name of the tested package in a variable")]
 fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
     let settings = &Settings::from_env().map_err(Error::Line)?;
     let place = &Place::find(settings.dir.as_deref()).map_err(Error::Line)?;
     let export = export_folder(&settings.only).map_err(Error::Line)?.map(|folder| place.root.join(folder));
-    let wants_trace = wants_trace().map_err(Error::Line)?;
+    let wants_trace = is_on("SIM_TRACE").map_err(Error::Line)?;
+    let is_verbose = is_on("SIM_VERBOSE").map_err(Error::Line)?;
     catches_panics()?;
     Error::if_oversize(scenario)?;
     let test = &Test { scenario, place, package: env::var("CARGO_PKG_NAME").ok(), name };
@@ -145,9 +148,9 @@ fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
         previous: Previous::default(),
         options: Vec::new(),
     };
-    let check = Check { scenario, settings, export, wants_trace, test, pipeline };
+    let check = Check { scenario, settings, export, wants_trace, is_verbose, test, pipeline };
     let line = match &settings.only {
-        Only::Everything => check.run_everything(),
+        Only::Everything => return check.run_everything(),
         Only::Case(path) => check.run_case(&place.resolve(path)),
         Only::Seed(seed) => check.run_seed(*seed),
     };
@@ -159,6 +162,7 @@ struct Check<'a> {
     settings: &'a Settings,
     export: Option<PathBuf>,
     wants_trace: bool,
+    is_verbose: bool,
     test: &'a Test<'a>,
     pipeline: &'a Pipeline<'a>,
 }
@@ -173,38 +177,31 @@ impl Check<'_> {
         self.print_incidents(&findings);
         self.passed(&findings)?;
         let result @ ScenarioResult { report, failures, warnings, .. } = &findings.scenarios[0];
-        let cases = match findings.stored.len() {
-            0 => String::new(),
-            1 => ", 1 stored case".to_owned(),
-            count => format!(", {count} stored cases"),
-        };
+        let (name, base) = (&report.scenario, self.pipeline.campaign.base);
+        let extent = report.extent(sim::internal::is_hosted(self.scenario.spec()), findings.stored.len());
+        let tested = row("tested", format_args!("{}, in {}", extent.tested(), Span(report.wall_time)));
         if let Some(expected) = self.scenario.expected.must_fail {
-            let (number, base) = (report.failures[0].index + 1, self.pipeline.campaign.base);
-            return Ok(format!("seed {number} of base {base} failed with {expected}, as expected{cases}"));
+            let number = report.failures[0].index + 1;
+            return Ok(format!(
+                "PASS {name}: seed {number} of base {base} failed with {expected}, as expected{tested}"
+            ));
         }
-        let (events, spent, wall) = (Quantity(report.events), Span(report.virtual_time), Span(report.wall_time));
-        let answered = match report.total("invoked") {
-            0 => String::new(),
-            invoked => format!("{} of {} operations answered, ", Quantity(report.answered()), Quantity(invoked)),
-        };
-        let faults = Quantity(report.faults.values().map(|total| total.fired).sum());
-        let mut line =
-            format!("{} seeds, {answered}{faults} faults, {events} events, {spent} virtual, {wall}", report.seeds);
+        let mut line = String::new();
         for HandledFailure { failure, hits, .. } in failures {
-            let _ = write!(line, ", {hits} known failures ({})", failure.finding().unwrap_or_default());
+            let _ = write!(line, "\n  {hits} known failures ({})", failure.finding().unwrap_or_default());
         }
-        line += &cases;
         for (known, failed) in report.accepted() {
             let _ = write!(line, "\n  known in {} of {}: {known}", failed.hits, report.all_runs());
         }
-        report.median_seed().iter().for_each(|median| _ = write!(line, "\n{}: {median}", report.scenario));
-        report
-            .swept
-            .iter()
-            .flat_map(|it| it.lines())
-            .for_each(|swept| _ = write!(line, "\n{}: {swept}", report.scenario));
-        report.dense.line().iter().for_each(|dense| _ = write!(line, "\n{}: {dense}", report.scenario));
-        report.system_lines().iter().for_each(|system| _ = write!(line, "\n  {system}"));
+        let has_known = !line.is_empty();
+        if self.is_verbose {
+            let swept = report.swept.iter().flat_map(Swept::lines);
+            let counts =
+                report.median_seed().map(|it| it.to_string()).into_iter().chain(swept).chain(report.dense.line());
+            counts.for_each(|counts| _ = write!(line, "\n{name}: {counts}"));
+        }
+        let system = if self.is_verbose { report.system_lines() } else { report.obstacle_lines() };
+        system.iter().for_each(|system| _ = write!(line, "\n  {system}"));
         for warning in warnings.iter().filter(|warning| {
             matches!(
                 warning,
@@ -222,14 +219,18 @@ impl Check<'_> {
         for goal in report.coverage.goals().filter(|goal| goal.is_open_label()) {
             let _ = write!(line, "\n  health: {}", report.describe(goal));
         }
-        if let Some(untested) = result.untested() {
-            let _ = write!(line, "\n{}: passed, but {untested}", report.scenario);
-            warnings
-                .iter()
-                .filter(|it| Warning::means_untested(it.kind()))
-                .for_each(|it| self.warn(&format!("tested nothing: {it}")));
-        }
-        Ok(line)
+        let headline = match result.untested() {
+            Some(untested) => {
+                let reasons = warnings.iter().filter(|it| Warning::means_untested(it.kind()));
+                reasons.for_each(|it| self.warn(&format!("tested nothing: {it}")));
+                format!("PASS, but {name} {untested}")
+            }
+            None if has_known => format!("PASS {name}: there was no new failure"),
+            None => format!("PASS {name}: {}", extent.held),
+        };
+        let left = row("left", format_args!("{}: raise SIM_SEEDS", extent.left()));
+        let repeat = row("repeat", self.test.replay(&format!("SIM_BASE={base}")));
+        Ok(format!("{line}\n{headline}{tested}{left}{repeat}").trim_start_matches('\n').to_owned())
     }
 
     fn run_case(&self, path: &Path) -> Result<String, Red> {
@@ -267,7 +268,9 @@ impl Check<'_> {
             self.print_trace(&stored.case);
         }
         match (failure, &outcome.end) {
-            (Some(failure), _) => Err(self.failed(&pipeline.seed_failure(scenario, failure), &[])),
+            (Some(failure), _) => {
+                Err(self.failed(&Group { first: &pipeline.seed_failure(scenario, failure), others: Vec::new() }))
+            }
             (None, End::Undecided(reason)) => {
                 Err(Red(format!("sim: UNDECIDED {}  seed {seed}: {reason}", scenario.name())))
             }
@@ -313,16 +316,24 @@ impl Check<'_> {
         if failures.is_empty() {
             return findings.problems.first().map_or(Ok(()), |problem| Err(problem.into()));
         }
-        let block = |group: &Group<'_>| self.failed(group.first, &group.lines(self.pipeline.place)).0;
-        Err(Red(Vec::from_iter(Group::all(failures).iter().map(block)).join("\n\n")))
+        let groups = Group::all(failures);
+        let blocks = groups.iter().flat_map(Group::by_message).map(|group| self.failed(&group).0);
+        Err(Red(Vec::from_iter(blocks).join("\n\n")))
     }
 
-    /// Prints story and backtrace to stdout, because test runners show the stdout of a failed test. The message is only the block,
-    /// with the lines of the `further` failures of its group.
-    fn failed(&self, handled: &HandledFailure, further: &[(&str, String)]) -> Red {
-        let block = handled.report.block.with_lines(further);
+    /// Prints story and backtrace to stdout, because test runners show the stdout of a failed test. The message is only the block.
+    fn failed(&self, group: &Group<'_>) -> Red {
+        let (handled, place) = (group.first, self.pipeline.place);
+        // Whoever replays one run wants to study it.
+        let ShortReport { context, block } = match self.is_verbose || self.settings.only != Only::Everything {
+            true => ShortReport {
+                context: handled.report.paragraphs(true),
+                block: handled.report.block.with_lines(&group.lines(place)),
+            },
+            false => group.short_report(place),
+        };
         self.print_trace(&handled.failure.stored.case);
-        print!("{}", handled.report.paragraphs(true));
+        print!("{context}");
         let Err(error) = &handled.case else { return Red(block) };
         let (directory, case) = (self.pipeline.directory.display(), handled.case_text(&self.pipeline.finder));
         Red(format!("sim: cannot write a case to {directory}: {error}\n{case}{block}"))

@@ -26,7 +26,7 @@ pub(super) struct Test<'a> {
 
 impl Test<'_> {
     /// Returns a command that runs this test. One that matches no test, or skips an ignored one, would pass.
-    fn replay(&self, variable: &str) -> String {
+    pub(super) fn replay(&self, variable: &str) -> String {
         let Build { target, options, flags } = self.build();
         let mut words: Vec<&str> = self.package.iter().flat_map(|package| ["-p", package]).collect();
         words.extend(target.iter().chain(&options).map(String::as_str));

@@ -238,7 +238,6 @@ impl Definition {
     pub(super) fn words(&self) -> Vec<String> {
         let mut words = self.scenarios.clone();
         words.extend(self.seeds.map(|seeds| format!("--seeds={seeds}")));
-        let compact = |time| humantime::format_duration(time).to_string().replace(' ', "");
         words.extend(self.seed_time.map(|time| format!("--seed-time={}", compact(time))));
         words.extend(self.base.map(|base| format!("--base={}", base.number())));
         words.extend(self.sweep.then(|| "--sweep".into()));
@@ -261,11 +260,16 @@ impl Definition {
     }
 }
 
+/// Returns a duration as one word.
+pub(super) fn compact(time: Duration) -> String {
+    humantime::format_duration(time).to_string().replace(' ', "")
+}
+
 /// The options of `fuzz` and `merge` for the handling of the results.
 #[derive(Args, Debug)]
 pub(super) struct Handling {
     /// Number of threads [default: one for each core]
-    #[arg(long, value_name = "J", value_parser = count::<NonZeroUsize>, help_heading = LIMITS)]
+    #[arg(short, long, value_name = "J", value_parser = count::<NonZeroUsize>, help_heading = LIMITS)]
     pub(super) jobs: Option<NonZeroUsize>,
     /// Time for shrinking all failures together [default: 10s to 60s; servers stop when runs gain nothing]
     #[arg(long, value_name = "DURATION", value_parser = duration, help_heading = FAILURES)]
@@ -276,8 +280,8 @@ pub(super) struct Handling {
     /// File of an earlier --json, to tell new, known and fixed failures apart, and to continue its sweep
     #[arg(long, value_name = "FILE", help_heading = FAILURES)]
     pub(super) previous: Option<PathBuf>,
-    /// Print the tables of faults, facts, recovery times and goals
-    #[arg(long, help_heading = REPORTS)]
+    /// Print the tables of faults, facts, recovery times and goals, and the whole report of each failure
+    #[arg(short, long, help_heading = REPORTS)]
     pub(super) verbose: bool,
     /// Write a report with a page for each failure
     #[arg(long, value_name = "DIR", help_heading = REPORTS)]
@@ -383,7 +387,7 @@ pub struct Why {
     #[arg(long, value_name = "DURATION", value_parser = duration)]
     pub(super) time: Option<Duration>,
     /// Number of threads [default: one for each core]
-    #[arg(long, value_name = "J", value_parser = count::<NonZeroUsize>)]
+    #[arg(short, long, value_name = "J", value_parser = count::<NonZeroUsize>)]
     pub(super) jobs: Option<NonZeroUsize>,
     #[command(flatten)]
     pub(super) which: WhichCase,
@@ -396,7 +400,7 @@ pub struct Shrink {
     #[arg(long, value_name = "DURATION", value_parser = duration, default_value = "60s")]
     pub(super) time: Duration,
     /// Number of threads [default: one for each core]
-    #[arg(long, value_name = "J", value_parser = count::<NonZeroUsize>)]
+    #[arg(short, long, value_name = "J", value_parser = count::<NonZeroUsize>)]
     pub(super) jobs: Option<NonZeroUsize>,
     /// File for the smaller case [default: in sim-seeds]
     #[arg(long, value_name = "FILE")]

@@ -23,6 +23,7 @@ macro_rules! print_line {
 pub(crate) mod args;
 mod bundle;
 mod change;
+pub(crate) mod color;
 mod columns;
 mod corpus;
 mod coverage;

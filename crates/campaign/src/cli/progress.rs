@@ -8,12 +8,13 @@ use indicatif::{ProgressBar, ProgressStyle};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use signal_hook::flag;
 
+use super::color;
 use crate::environment::progress::{Audience, INTERRUPTED};
 
 /// Returns the reader of stderr.
 pub(super) fn audience() -> Audience {
     // A dumb terminal hides the line.
-    if !io::stderr().is_terminal() || ProgressBar::new_spinner().is_hidden() {
+    if !io::stderr().is_terminal() || color::is_ci() || ProgressBar::new_spinner().is_hidden() {
         return Audience::Log;
     }
     let style = ProgressStyle::with_template("{spinner} {msg}").expect("the template is right");

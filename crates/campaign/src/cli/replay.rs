@@ -11,7 +11,7 @@ use sim::internal::sweep::PointLog;
 use sim::{Case, End, FaultKind, ItemOutcome, Outcome, Time};
 
 use super::args::{Replay, TraceForm, WhichCase};
-use super::{CommandResult, Context, Exit, trace};
+use super::{CommandResult, Context, Exit, color, trace};
 use crate::corpus::status::{lost, status_of};
 use crate::corpus::{self, CaseStatus, variations};
 use crate::diagnosis::AwaitedIncident;
@@ -108,7 +108,7 @@ impl Context<'_> {
             if is_hosted(scenario.spec()) {
                 eprintln!("{}\n", plain(&format!("sim: verdict: {}", failure.verdict(&failure.diagnosis()))));
             }
-            eprintln!("{}", FailureReport::of(&runs, &failure, original_run(stored, &outcome), &line));
+            color::eprint(&FailureReport::of(&runs, &failure, original_run(stored, &outcome), &line).to_string());
             return Ok(Exit::of_failure(&failure));
         }
         let exit = print_result(scenario, stored, &outcome, &name, arguments.trace);

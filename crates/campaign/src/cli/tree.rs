@@ -7,7 +7,7 @@ use std::ffi::OsString;
 use clap::error::ErrorKind;
 use clap::{ArgMatches, Command, FromArgMatches};
 
-use super::Exit;
+use super::{Exit, color};
 use crate::scenario::Scenario;
 
 const EXAMPLE: &str = "Example:\n  ";
@@ -37,7 +37,7 @@ pub fn examples(scenarios: &[Scenario]) -> Vec<String> {
 
 /// Names the program, and adds each example to the help of its command. Help lists the commands in the order of their examples.
 pub fn with_examples(tree: Command, program: &str, examples: &[impl AsRef<str>]) -> Command {
-    let tree = tree.bin_name(program);
+    let tree = tree.bin_name(program).arg(color::option());
     // A group such as `corpus` keeps the first example of its commands.
     examples.iter().map(AsRef::as_ref).enumerate().rev().fold(tree, |tree, (order, example)| {
         with_example(tree, example, order, &format!("{EXAMPLE}{program} {example}"))
@@ -63,6 +63,7 @@ pub fn parse<C: FromArgMatches>(
     words: impl IntoIterator<Item = OsString>,
 ) -> Result<(C, ArgMatches), clap::Error> {
     let matches = tree.no_binary_name(true).try_get_matches_from(Vec::from_iter(words))?;
+    color::choose(&matches);
     Ok((C::from_arg_matches(&matches)?, matches))
 }
 

@@ -117,9 +117,9 @@ pub(crate) fn named_path(directory: &Path, failure: &Failure, name: u64) -> Path
     directory.join(&failure.stored.case.scenario).join(format!("{}-{name:016x}.json", failure.property()))
 }
 
-/// Writes the report of a failure beside its case. Errors are ignored, because a replay prints the report again.
-pub(crate) fn write_report(case: &Path, report: &FailureReport) {
-    let _ = fs::write(case.with_extension("txt"), masked(&format!("{report:#}\n")));
+/// Writes the report of a failure beside its case, and returns that file. Errors are ignored, because a replay prints the report again.
+pub(crate) fn write_report(case: &Path, report: &FailureReport) -> Option<PathBuf> {
+    Some(case.with_extension("txt")).filter(|path| fs::write(path, masked(&format!("{report:#}\n"))).is_ok())
 }
 
 /// Returns the case of a failure with its origin. An earlier date and finder of the same signature are kept.

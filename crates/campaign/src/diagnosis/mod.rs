@@ -7,6 +7,7 @@
 //! |---|---|
 //! | here | the [`Diagnosis`] |
 //! | `sentence` | the words that reports print, which may change |
+//! | `promise` | the plain words for each property of Squall |
 //! | `stored` | the conversion from and to the knobs of a case and the labels of an outcome |
 //! | `message` | the words of the releases, which must not change |
 //! | `mistake` | the end of a run at a mistake in its test, which leaves nothing to diagnose |
@@ -19,6 +20,7 @@ mod cause;
 mod claim;
 mod message;
 pub(crate) mod mistake;
+pub(crate) mod promise;
 mod sentence;
 pub(crate) mod stored;
 #[cfg(test)]

@@ -3,6 +3,7 @@
 //! Keep the id of a node a word of its own, so that a report can replace `n1` by the name of its host.
 
 use sim::internal::EngineClaim;
+use sim::internal::model::Wording;
 
 use super::{Claim, Diagnosis, NodeCondition, Shortfall, UnrecoveredNode};
 
@@ -17,6 +18,11 @@ impl Diagnosis {
             }
             None => self.message.clone(),
         }
+    }
+
+    /// Returns the sentence with the names of the hosts.
+    pub(crate) fn named_sentence(&self, wording: &Wording) -> String {
+        Vec::from_iter(self.sentence().lines().map(|line| wording.explanation(line))).join("\n")
     }
 
     /// Returns the first line of the sentence. Further lines have the state of a node, or the rest of a panic.

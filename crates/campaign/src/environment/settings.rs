@@ -118,11 +118,11 @@ pub(crate) fn export_folder(only: &Only) -> Result<Option<PathBuf>, String> {
     Ok(folder.map(PathBuf::from))
 }
 
-/// Returns `SIM_TRACE`, for which [`Settings`] has no field.
+/// Returns a switch such as `SIM_TRACE`, for which [`Settings`] has no field.
 #[expect(clippy::disallowed_methods, reason = "a `SIM_*` variable")]
-pub(crate) fn wants_trace() -> Result<bool, String> {
-    let value = std::env::var_os("SIM_TRACE").filter(|value| !value.is_empty());
-    let wanted = parsed(value.map(|value| value.to_string_lossy().into_owned()), "SIM_TRACE", switch)?;
+pub(crate) fn is_on(name: &'static str) -> Result<bool, String> {
+    let value = std::env::var_os(name).filter(|value| !value.is_empty());
+    let wanted = parsed(value.map(|value| value.to_string_lossy().into_owned()), name, switch)?;
     Ok(wanted == Some(true))
 }
 

@@ -34,6 +34,8 @@ pub(crate) struct HandledFailure {
     /// Describes its origin and frequency.
     pub(crate) found: Option<String>,
     pub(crate) report: FailureReport,
+    /// The file into which this campaign has written the whole report.
+    pub(super) report_file: Option<PathBuf>,
     /// Whether it has had no further run, because it is like another failure.
     pub(crate) is_brief: bool,
     /// Those of the failure before its case was shrunk.
@@ -278,8 +280,8 @@ impl Pipeline<'_> {
             return HandledFailure { standing: Standing::Documented, ..handled };
         }
         // An earlier case has its report.
-        handled.path().filter(|_| earlier.is_none()).inspect(|path| corpus::write_report(path, &handled.report));
-        handled
+        let new = handled.path().filter(|_| earlier.is_none());
+        HandledFailure { report_file: new.and_then(|path| corpus::write_report(path, &handled.report)), ..handled }
     }
 
     /// Returns a new failure of one run.
@@ -302,6 +304,7 @@ impl Pipeline<'_> {
             replay,
             found,
             report,
+            report_file: None,
             needs,
             on_ext4,
             seed,

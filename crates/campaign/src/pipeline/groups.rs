@@ -1,4 +1,4 @@
-//! The failures that share a report: the first one gets all of it, and each further one a line.
+//! The failures that share a report: the first one with each message gets a report, and each further one a line.
 
 use std::cmp::Reverse;
 
@@ -11,7 +11,7 @@ use crate::logs::plain;
 use crate::run::Failure;
 use crate::run::needs::Needs;
 use crate::sorting::sort_by_key;
-use crate::story::action;
+use crate::story::{ShortReport, action};
 use crate::triage::FURTHER_MAX;
 
 /// A line lists the faults of a case that has at most this many.
@@ -61,7 +61,47 @@ impl<'a> Group<'a> {
         [self.first].into_iter().chain(self.others.iter().copied())
     }
 
-    /// Returns the report of the first failure, with the others.
+    /// Splits the failures of one symptom by their messages, because two bugs can break one check.
+    pub(crate) fn by_message(&self) -> Vec<Group<'a>> {
+        let mut parts: Vec<Group<'a>> = Vec::new();
+        for member in self.members() {
+            match parts.iter_mut().find(|part| !self.is_symptom() || part.first.key.has_message_of(&member.key)) {
+                Some(part) => part.others.push(member),
+                None => parts.push(Group { first: member, others: Vec::new() }),
+            }
+        }
+        parts
+    }
+
+    /// Returns the broken promise, with as much as tells it from the others among `all` failures of its scenario.
+    pub(crate) fn headline(&self, all: &[HandledFailure]) -> String {
+        let HandledFailure { report, needs, .. } = self.first;
+        let is_rival = |other: &&HandledFailure| {
+            other.counts()
+                && other.report.broken_promise == report.broken_promise
+                && self.members().all(|member| !std::ptr::eq(member, *other))
+        };
+        let rivals = Vec::from_iter(all.iter().filter(is_rival));
+        let mut headline = report.broken_promise.clone();
+        if !rivals.is_empty() {
+            let finding = report.finding();
+            headline += &format!(": {finding}");
+            let is_ambiguous = rivals.iter().any(|other| other.report.finding() == finding);
+            headline.extend(needs.as_ref().filter(|_| is_ambiguous).map(|needs| format!("; it needs {needs}")));
+        }
+        match self.others.len() + 1 {
+            count @ 2.. if self.is_symptom() => format!("{headline} ({count} triggers, which may be different bugs)"),
+            _ => headline,
+        }
+    }
+
+    /// Returns the [short report](crate::story::FailureReport::short) of the first failure, with the others.
+    pub(crate) fn short_report(&self, place: &Place) -> ShortReport {
+        let file = self.first.report_file.as_deref().map(|path| place.shown(path));
+        self.first.report.short(&self.lines(place), file)
+    }
+
+    /// Returns the whole report of the first failure, with the others.
     pub(crate) fn report(&self, place: &Place) -> String {
         self.first.report.with_lines(&self.lines(place))
     }
@@ -77,7 +117,13 @@ impl<'a> Group<'a> {
         };
         let is_full = self.is_symptom() && self.others.len() >= FURTHER_MAX;
         let limit = format!("a symptom lists at most {FURTHER_MAX} further messages, and as many further triggers");
-        self.others.iter().enumerate().map(line).chain(is_full.then_some(("also", limit))).collect()
+        let doubt = "Squall cannot tell whether the following are the same bug, so replay them after your fix";
+        let doubt = (self.is_symptom() && !self.others.is_empty()).then(|| ("note", doubt.to_owned()));
+        doubt
+            .into_iter()
+            .chain(self.others.iter().enumerate().map(line))
+            .chain(is_full.then_some(("also", limit)))
+            .collect()
     }
 
     /// Says in one line what the member at a position adds to those before it.

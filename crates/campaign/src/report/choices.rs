@@ -29,12 +29,19 @@ impl Report {
 
     /// Returns one line each for the choices, the absent calls and the reached limits. Empty ones are left out.
     pub(crate) fn system_lines(&self) -> Vec<String> {
+        line(CHOICES, &list_choices(self.choices())).into_iter().chain(self.obstacle_lines()).collect()
+    }
+
+    /// Returns those of the lines that can explain why a program has done little.
+    pub(crate) fn obstacle_lines(&self) -> Vec<String> {
         let absent = self.absent_calls().collect::<Vec<_>>().join(", ");
         let limits = self.reached_limits().collect::<Vec<_>>().join(", ");
-        let lines =
-            [(CHOICES, list_choices(self.choices())), (ABSENT_CALLS, absent), (REACHED_LIMITS, limits)].into_iter();
-        lines.filter(|(_, list)| !list.is_empty()).map(|(heading, list)| format!("{heading}: {list}")).collect()
+        line(ABSENT_CALLS, &absent).into_iter().chain(line(REACHED_LIMITS, &limits)).collect()
     }
+}
+
+fn line(heading: &str, list: &str) -> Option<String> {
+    (!list.is_empty()).then(|| format!("{heading}: {list}"))
 }
 
 /// For example `sigterm 31, split 12.4 k`.

@@ -5,6 +5,7 @@ mod behaviours;
 pub(crate) mod choices;
 pub(crate) mod coverage;
 mod dense;
+pub(crate) mod extent;
 mod findings;
 pub(crate) mod flaky;
 pub(crate) mod gaps;

@@ -9,7 +9,7 @@ use sim::internal::sweep::{PointClass, Strike, is_calm, struck_points};
 use sim::{End, Hex, Outcome};
 
 use super::Failed;
-use crate::quantity::in_words;
+use crate::quantity::{counted, in_words};
 use crate::run::Failure;
 use crate::sorting::sort_by_key;
 use crate::sweep::{SweptPoint, UntestedValues};
@@ -189,6 +189,19 @@ impl Swept {
         } else {
             format!("{line}; no fault has been tried with {}", self.untested.words())
         }
+    }
+
+    /// Names what it has left, for the verdict of a campaign.
+    pub(super) fn untried(&self) -> impl Iterator<Item = String> {
+        let totals = self.classes().into_values();
+        let (tried, known) = totals.fold((0, 0), |sum, it| (sum.0 + it.swept_pairs, sum.1 + it.known_pairs));
+        let alike = self.points.iter().filter(|point| point.ambiguous).count() as u64;
+        let parts = [
+            (tried < known).then(|| format!("{} of {known} targeted faults", known - tried)),
+            (!self.untested.is_empty()).then(|| format!("any fault with {}", self.untested.words())),
+            (alike > 0).then(|| format!("the requests that Squall cannot tell apart, at {}", counted(alike, "point"))),
+        ];
+        parts.into_iter().flatten()
     }
 
     /// Returns the counts of variants and points, for `--verbose`.

@@ -298,14 +298,18 @@ impl Failure {
         (self.diverged(&second, if has_settled { FILE_HINT } else { TWIN_HINT }), Some(rerun))
     }
 
-    /// Returns the line that begins with `FAILED`, and below it the sentence of its diagnosis.
-    pub(crate) fn verdict(&self, diagnosis: &Diagnosis) -> String {
+    /// Returns the line that begins with `FAILED`. Scripts read it.
+    pub(crate) fn first_line(&self) -> String {
         let Failure { signature, time, event, digest, stored, .. } = self;
         let Case { scenario, seed, .. } = &stored.case;
         let verdict = if self.is_incident() { "INCIDENT" } else { "FAILED" };
-        let facts = format!("{scenario}  {signature}  seed {seed}  at {time}  event {event}  digest {digest}");
+        format!("{verdict} {scenario}  {signature}  seed {seed}  at {time}  event {event}  digest {digest}")
+    }
+
+    /// Returns that line, and below it the sentence of its diagnosis.
+    pub(crate) fn verdict(&self, diagnosis: &Diagnosis) -> String {
         let known = diagnosis.known_as.as_ref().map(|line| format!("\n  known:  {line}")).unwrap_or_default();
-        format!("{verdict} {facts}\n  {}{known}", diagnosis.sentence().replace('\n', "\n  "))
+        format!("{}\n  {}{known}", self.first_line(), diagnosis.sentence().replace('\n', "\n  "))
     }
 
     /// Begins a phase of the work on this failure, such as `explaining`.

@@ -4,10 +4,11 @@ use std::cmp::Reverse;
 use std::fmt;
 use std::time::Duration;
 
-use sim::internal::model;
+use sim::internal::model::Wording;
 use sim::internal::sweep::is_swept;
 use sim::{Item, Shrunk, Story, Time};
 
+use super::strike::is_repeated_by;
 use super::{ReplayCommand, Strikes};
 use crate::diagnosis::Diagnosis;
 use crate::logs::plain;
@@ -19,6 +20,8 @@ use crate::sorting::sort_by_key;
 /// The number of faults shown for a case that is not minimal. Most of its faults have nothing to do with the failure.
 const ITEMS_SHOWN: usize = 10;
 
+const SCRIPT_STEPS_SHOWN: usize = 40;
+
 /// Returns the number of faults that the report of a failure lists at most.
 pub(super) fn items_shown(failure: &Failure) -> usize {
     if failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal) { usize::MAX } else { ITEMS_SHOWN }
@@ -26,14 +29,17 @@ pub(super) fn items_shown(failure: &Failure) -> usize {
 
 /// The verdict of a failure, and the lines below it. The last line is the replay command.
 pub(crate) struct Block {
-    /// The line `sim: FAILED`, and the explanation.
-    verdict: String,
+    /// The line `sim: FAILED`.
+    pub(super) head: String,
+    /// The finding, with the names of the hosts.
+    pub(super) sentence: String,
+    known_as: Option<String>,
     /// The origin, such as "seed 17 of base 0x…".
     found: Option<String>,
     /// What the runs of the failure have shown.
     pub(super) facts: Option<RunFacts>,
-    needs: Option<String>,
-    replay: ReplayCommand,
+    pub(super) needs: Option<String>,
+    pub(super) replay: ReplayCommand,
 }
 
 /// The lines of a block that take a run.
@@ -51,6 +57,8 @@ pub(super) struct RunFacts {
     pub(super) shrunk: Option<(Shrunk, Option<Duration>)>,
     /// The settings that have had an effect, each with its title.
     pub(super) settings: Vec<(&'static str, String)>,
+    /// The values of the scenario's own knobs.
+    pub(super) knobs: Option<String>,
     /// The policy for threads, with its switches.
     pub(super) schedule: Option<String>,
     /// The ids of the hosts, which traces and explanations use.
@@ -59,7 +67,7 @@ pub(super) struct RunFacts {
     pub(super) versions: Option<String>,
     /// The end of the warm-up, if faults follow it.
     pub(super) warm_up: Option<Time>,
-    /// The faults of a script.
+    /// The faults of a script, and the messages that it has dropped, held or delivered.
     pub(super) scripted: Vec<String>,
     /// The threads that have starved. These faults are no items of the plan.
     pub(super) starvations: Vec<String>,
@@ -75,16 +83,19 @@ impl Block {
     pub(super) fn new(
         failure: &Failure,
         diagnosis: &Diagnosis,
+        wording: &Wording,
         found: Option<String>,
         replay: &ReplayCommand,
     ) -> Block {
-        let mut block = Block { verdict: String::new(), found, facts: None, needs: None, replay: replay.clone() };
-        block.set_verdict(failure, diagnosis);
-        block
-    }
-
-    pub(super) fn set_verdict(&mut self, failure: &Failure, diagnosis: &Diagnosis) {
-        self.verdict = format!("sim: {}", failure.verdict(diagnosis));
+        Block {
+            head: format!("sim: {}", failure.first_line()),
+            sentence: diagnosis.named_sentence(wording),
+            known_as: diagnosis.known_as.clone(),
+            found,
+            facts: None,
+            needs: None,
+            replay: replay.clone(),
+        }
     }
 
     pub(super) fn set_needs(&mut self, needs: Option<&Needs>) {
@@ -93,9 +104,11 @@ impl Block {
 
     /// Returns the text, with further lines above the commands. Each of them has a label and a text.
     pub(crate) fn with_lines(&self, further: &[(&str, String)]) -> String {
-        let mut lines = Lines(self.verdict.clone());
+        let mut lines = Lines(vec![self.head.clone()]);
+        lines.0.extend(self.sentence.lines().map(|line| format!("  {line}")));
+        lines.add("known", &self.known_as);
         if let Some(facts) = &self.facts {
-            facts.add_clues(&mut lines);
+            lines.0.extend([facts.output_lines(), facts.state_lines(), facts.clue_lines()].concat());
         }
         lines.add("found", &self.found);
         if let Some(facts) = &self.facts {
@@ -112,7 +125,7 @@ impl Block {
             facts.add_commands(&mut lines, &self.replay);
         }
         lines.add("replay", [&self.replay]);
-        plain(&lines.0)
+        plain(&lines.0.join("\n"))
     }
 }
 
@@ -123,29 +136,38 @@ impl fmt::Display for Block {
 }
 
 impl RunFacts {
-    fn add_clues(&self, lines: &mut Lines) {
-        lines.add("output", joined(&self.output, "\n").map(|text| text.replace('\n', NEXT_LINE)));
-        lines.add("states", joined(&self.states, NEXT_LINE));
-        for line in &self.obstacles {
-            lines.0 += &format!("\n  {line}");
-        }
-        for (title, text) in &self.clues {
-            lines.0 += &format!("\n  {title:7} {text}");
-        }
+    pub(super) fn output_lines(&self) -> Vec<String> {
+        labelled("output", joined(&self.output, "\n"))
+    }
+
+    pub(super) fn state_lines(&self) -> Vec<String> {
+        labelled("states", joined(&self.states, "\n"))
+    }
+
+    pub(super) fn clue_lines(&self) -> Vec<String> {
+        let clues = self.clues.iter().map(|(title, text)| format!("{title:7} {text}"));
+        let all = self.obstacles.iter().cloned().chain(clues).map(|text| format!("  {text}"));
+        all.flat_map(|text| Vec::from_iter(text.lines().map(str::to_owned))).collect()
+    }
+
+    /// A script does little, and each of its steps has a purpose. Only a loop makes more than a screen.
+    pub(super) fn script_lines(&self) -> Vec<String> {
+        let (earlier, last) = self.scripted.split_at(self.scripted.len().saturating_sub(SCRIPT_STEPS_SHOWN));
+        let earlier = if earlier.is_empty() { String::new() } else { format!("{} earlier steps · ", earlier.len()) };
+        labelled("script", joined(last, " · ").map(|last| earlier + &last))
     }
 
     fn add_circumstances(&self, lines: &mut Lines) {
         lines.add("shrunk", self.shrunk.as_ref().map(|(shrunk, time)| ShrinkSummary { shrunk, time: *time }));
         for (title, text) in &self.settings {
-            lines.0 += &format!("\n  {title}: {text}");
+            lines.0.push(format!("  {title}: {text}"));
         }
+        lines.add("knobs", &self.knobs);
         lines.add("threads", &self.schedule);
         lines.add("nodes", joined(&self.nodes, " · "));
         lines.add("versions", &self.versions);
         lines.add("warm-up", self.warm_up.map(|end| format!("until {end}")));
-        let (earlier, last) = self.scripted.split_at(self.scripted.len().saturating_sub(ITEMS_SHOWN));
-        let earlier = if earlier.is_empty() { String::new() } else { format!("{} earlier faults · ", earlier.len()) };
-        lines.add("script", joined(last, " · ").map(|last| earlier + &last));
+        lines.0.extend(self.script_lines());
         lines.add("starved", joined(&self.starvations, " · "));
     }
 
@@ -166,19 +188,23 @@ impl RunFacts {
     }
 }
 
-/// Begins a further line of a text, below its first one.
-const NEXT_LINE: &str = "\n          ";
-
-/// The text of a block so far.
-struct Lines(String);
+/// The lines of a block so far.
+struct Lines(Vec<String>);
 
 impl Lines {
-    /// Adds a line with this label for each text.
     fn add(&mut self, label: &str, texts: impl IntoIterator<Item = impl fmt::Display>) {
-        for text in texts {
-            self.0 += &format!("\n  {:7} {text}", format!("{label}:"));
-        }
+        self.0.extend(labelled(label, texts));
     }
+}
+
+/// Returns the lines of each text. The first one has the label, and the others stand below it.
+pub(super) fn labelled(label: &str, texts: impl IntoIterator<Item = impl fmt::Display>) -> Vec<String> {
+    let mut lines = Vec::new();
+    for text in texts {
+        let mut label = format!("{label}:");
+        lines.extend(text.to_string().lines().map(|line| format!("  {:7} {line}", std::mem::take(&mut label))));
+    }
+    lines
 }
 
 fn joined(parts: &[String], separator: &str) -> Option<String> {
@@ -205,13 +231,6 @@ pub(super) fn plan(failure: &Failure, strikes: &Strikes<'_>, story: Option<&Stor
     let rest = [(struck.len() - listed, "more injected"), (all - struck.len(), "not injected")];
     parts.extend(rest.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}")));
     parts
-}
-
-/// Whether the next item is the same fault, at the next occurrence of the same point.
-pub(super) fn is_repeated_by(item: &Item, next: &Item) -> bool {
-    let mut expected = model::Item { id: next.id, ..model::Item::decode(item) };
-    expected.onset.trigger.iter_mut().for_each(|trigger| trigger.nth += 1);
-    expected.point().is_some() && expected == model::Item::decode(next)
 }
 
 /// For example `214 -> 2 faults, 5 -> 3 nodes, 40 -> 1 operations, 31.2s -> 0.8s   (412 runs, 1.9 s)`.

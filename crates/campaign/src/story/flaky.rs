@@ -13,6 +13,7 @@ impl FailureReport {
     /// Completes a brief report.
     pub(super) fn of_test(mut self, failure: &Failure, rerun: &Rerun, replay: &ReplayCommand) -> FailureReport {
         self.opening = rerun.errors.test_news.story.iter().map(|line| plain(line)).collect();
+        self.cause = self.opening.iter().filter(|line| !line.starts_with("failure:")).cloned().collect();
         let shrunk = failure.stored.shrunk.clone();
         let is_delay = |record: &&Record| matches!(&record.what, Event::Note { text } if text.starts_with(DELAY_NOTE));
         let first = rerun.records.iter().flatten().find(is_delay).filter(|_| shrunk.is_some());

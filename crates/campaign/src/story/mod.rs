@@ -1,4 +1,6 @@
 //! The report of a failure: its cause in a few lines, the story of its events, the log lines that matter, then a block with the main facts.
+//!
+//! A replay and the file beside a case have all of that. A campaign ends with the `short` form.
 
 mod block;
 mod caveats;
@@ -13,6 +15,7 @@ mod output;
 mod restarts;
 mod routine;
 mod settings;
+mod short;
 mod states;
 mod strike;
 #[cfg(test)]
@@ -26,6 +29,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use sim::internal::model::{self, Wording};
+use sim::internal::protocol::protocol_spec;
 use sim::internal::sweep::is_swept;
 use sim::internal::{Describer, StateLog, hear_state, is_disturbance, is_hosted, wording};
 use sim::{
@@ -38,13 +42,14 @@ pub(crate) use self::command::ReplayCommand;
 use self::opening::{Facts, Opening};
 use self::output::LastLines;
 pub(crate) use self::restarts::Restarts;
+pub(crate) use self::short::ShortReport;
 use self::states::States;
 pub(crate) use self::strike::action;
 use self::threads::Threads;
-use crate::diagnosis::Diagnosis;
+use crate::diagnosis::{Diagnosis, promise};
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::logs::{Kinds, plain};
-use crate::run::errors::{RunErrors, first_fault};
+use crate::run::errors::{RunErrors, ServerError, first_fault};
 use crate::run::ext4::{NotOnExt4, may_lose, needs_loss};
 use crate::run::failure::{FirstRun, Rerun};
 use crate::run::needs::Needs;
@@ -59,8 +64,12 @@ pub(crate) struct FailureReport {
     pub(crate) diagnosis: Diagnosis,
     /// The names and the clock of the report.
     pub(crate) wording: Wording,
-    /// The cause in a few lines. Only the failure of a server has them.
+    /// What its property has promised, in plain words.
+    pub(crate) broken_promise: String,
+    /// The cause and the finding in a few lines. Only the failure of a server has them.
     opening: Vec<String>,
+    /// The faults and the evidence in a few lines, without the finding.
+    pub(crate) cause: Vec<String>,
     /// The sentence about the error of a server that best explains the failure.
     pub(crate) error: Option<String>,
     /// The events that led to the violation. `None` if the case does not fail again, because no run of it is reliable
@@ -151,17 +160,28 @@ impl FailureReport {
         let spec = runs.scenario.spec();
         let wording = runs.scenario.constant::<Wording>().map(Arc::unwrap_or_clone).unwrap_or_default();
         let diagnosis = failure.diagnosis();
-        let opening = opening::without_run(spec, failure, &diagnosis, None, &wording);
-        let block = Block::new(failure, &diagnosis, found, replay);
-        FailureReport { diagnosis, wording, opening, error: None, story: None, backtrace: None, waits: None, block }
+        let block = Block::new(failure, &diagnosis, &wording, found, replay);
+        let broken_promise = promise::broken(&failure.signature, is_hosted(spec));
+        let (opening, cause, error, story, backtrace, waits) = Default::default();
+        let mut report =
+            FailureReport { diagnosis, wording, broken_promise, opening, cause, error, story, backtrace, waits, block };
+        report.open_without_run(spec, failure, None);
+        report
+    }
+
+    fn open_without_run(&mut self, spec: &Spec, failure: &Failure, exit: Option<&ServerError>) {
+        let lines = opening::without_run(spec, failure, exit, &self.wording);
+        self.cause = lines.into_iter().map(opening::format).collect();
+        let finding = opening::failure_line(&self.diagnosis, failure.time, &self.wording).map(opening::format);
+        self.opening = self.cause.iter().cloned().chain(finding).filter(|_| is_hosted(spec)).collect();
     }
 
     /// Adds what the first run has shown to a [brief](Self::brief) report. A full one has it already.
     pub(crate) fn add_first_run(&mut self, spec: &Spec, failure: &Failure, FirstRun { exit, claim }: &FirstRun) {
         if self.block.facts.is_none() {
             self.diagnosis = failure.diagnosis().with_claim(claim.as_ref());
-            self.block.set_verdict(failure, &self.diagnosis);
-            self.opening = opening::without_run(spec, failure, &self.diagnosis, exit.as_ref(), &self.wording);
+            self.block.sentence = self.diagnosis.named_sentence(&self.wording);
+            self.open_without_run(spec, failure, exit.as_ref());
             self.error = exit.as_ref().map(|exit| opening::sentence(exit, &self.wording));
         }
     }
@@ -184,6 +204,18 @@ impl FailureReport {
         let backtrace = self.backtrace.clone().filter(|_| has_backtrace);
         let all = [opening, self.story.as_ref().map(Cause::to_string), backtrace, self.waits.clone()];
         all.into_iter().flatten().map(|paragraph| paragraph + "\n\n").collect()
+    }
+
+    /// Says what has gone wrong, with the names of the hosts.
+    pub(crate) fn sentence(&self) -> String {
+        self.block.sentence.clone()
+    }
+
+    /// Returns the line that best tells it from other failures of its property. Each exit has the same sentence, but its own error.
+    pub(crate) fn finding(&self) -> String {
+        let is_own_error = self.diagnosis.causes.symptom.is_some_and(|symptom| symptom.error.is_some());
+        let error = self.error.as_deref().filter(|_| is_own_error);
+        plain(error.or(self.block.sentence.lines().next()).unwrap_or_default())
     }
 
     /// Returns the lines with its cause.
@@ -238,7 +270,7 @@ impl FailureReport {
         let other_faults = by_chance.chain(starved).chain(strikes.of_messages(&failure.struck)).collect();
         let has_faults = !failure.struck.is_empty() || !starvations.is_empty();
         let has_plan = strikes.scripted.is_empty() || !case.plan.items.is_empty();
-        let mut block = Block::new(failure, &diagnosis, found, replay);
+        let mut block = Block::new(failure, &diagnosis, &wording, found, replay);
         block.facts = Some(RunFacts {
             output: output.unwrap_or_default(),
             states,
@@ -246,6 +278,7 @@ impl FailureReport {
             clues: if is_hosted(spec) { clues.lines(case, explanation) } else { Vec::new() },
             shrunk: failure.stored.shrunk.clone().map(|shrunk| (shrunk, failure.shrink_time)),
             settings,
+            knobs: settings::knobs(spec, case),
             schedule: threads.schedule(case),
             nodes: names.labels(),
             versions: restarts.versions(&wording),
@@ -257,27 +290,35 @@ impl FailureReport {
             has_files: restarts.follow_a_crash_with_files(),
         });
 
-        let of_servers = outcome.zip(violation).filter(|_| story.is_some() && errors.are_watched());
-        let (mut error, mut suspect) = (None, None);
-        let opening = of_servers.map(|(outcome, violation)| {
+        let (mut error, mut suspect, mut opening_lines, mut cause) = (None, None, Vec::new(), Vec::new());
+        if let Some(((outcome, violation), story)) = outcome.zip(violation).zip(story.as_ref()) {
             let (first_fault, usual) = (first_fault(spec, case, outcome), usual.to_usual());
             let behind = errors.behind(violation, first_fault).and_then(|error| usual.news(error));
             let behind = errors.exit_behind(violation).or(behind);
             error = behind.map(|error| opening::sentence(error, &wording));
             suspect = behind.map(|error| error.node);
-            let lines = &unusual.in_order();
-            let unusual = errors.since(first_fault).filter_map(|error| usual.news(error)).collect();
-            opening.lines(&Facts {
+            let facts = Facts {
                 diagnosis: &diagnosis,
                 violation,
                 wording: &wording,
                 errors: &errors,
-                unusual,
+                unusual: errors.since(first_fault).filter_map(|error| usual.news(error)).collect(),
                 behind,
-                lines,
+                lines: &unusual.in_order(),
                 other_faults,
-            })
-        });
+            };
+            let mut lines = opening.lines(&facts);
+            if errors.are_watched() {
+                let finding = opening::failure_line(&diagnosis, violation.time, &wording);
+                opening_lines = facts.formatted(lines.iter().cloned().chain(finding));
+            }
+            // A script has a line of its own.
+            lines.retain(|(_, title, _)| strikes.scripted.is_empty() || !title.starts_with("fault"));
+            short::add_evidence(&mut lines, story, &block.sentence);
+            opening::sort(&mut lines);
+            cause =
+                facts.formatted(lines.into_iter().map(|(time, title, text)| (time, title, wording.explanation(&text))));
+        }
         let backtrace = backtrace.map(|frames| format!("sim: backtrace of the panic\n{frames}"));
         let waits = threads.waits(&wording).as_deref().map(plain);
         let story = story.map(|events| {
@@ -292,7 +333,9 @@ impl FailureReport {
         FailureReport {
             diagnosis,
             wording,
-            opening: opening.unwrap_or_default(),
+            broken_promise: promise::broken(&failure.signature, is_hosted(spec)),
+            opening: opening_lines,
+            cause,
             error,
             story,
             backtrace,
@@ -334,6 +377,9 @@ fn story(
     let outcome = &rerun.outcome;
     let violation = outcome.violation().filter(|violation| violation.signature == failure.signature)?;
     let mut teller = sim::internal::with_inputs(StoryTeller::about(violation), runs.scenario.spec());
+    if runs.scenario.constant::<Describer>().is_none() && !protocol_spec(runs.scenario.spec()).client_kinds.is_empty() {
+        teller = sim::internal::inferring_changes(teller);
+    }
     if failure.struck.len() <= block::items_shown(failure) {
         teller = teller.with_each_fault();
     }
@@ -412,6 +458,9 @@ impl<'a> Strikes<'a> {
                 if self.planned.iter().all(|planned| planned.id != item.id) {
                     self.scripted.push(item.to_string());
                 }
+            }
+            (Event::Note { text }, _) if let Some(step) = sim::internal::step_of_script(text) => {
+                self.scripted.push(format!("at {} {step}", record.time));
             }
             (Event::Sent { to, tag, occurrence, message, .. }, Some(from)) => {
                 let address = Target::Message { from, to: *to, tag: *tag, occurrence: *occurrence };

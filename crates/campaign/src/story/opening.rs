@@ -9,7 +9,7 @@ use std::time::Duration;
 use sim::internal::labels::{KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL};
 use sim::internal::model::Wording;
 use sim::internal::sweep::is_swept;
-use sim::internal::{Note, is_disturbance, is_hosted};
+use sim::internal::{Note, is_disturbance};
 use sim::{Death, Event, KILL_CHILD_PPM, NodeId, PlanEvent, ProcessEvent, Record, Spec, Time, Violation};
 
 use super::excerpt::{is_alarm, most_telling};
@@ -71,7 +71,19 @@ pub(super) struct Facts<'a> {
 }
 
 /// A time, a title and a text.
-type Line = (Option<Time>, &'static str, String);
+pub(super) type Line = (Option<Time>, &'static str, String);
+
+impl Facts<'_> {
+    /// Formats lines. If the failure is an incident of one operation, the comparison of its two runs follows.
+    pub(super) fn formatted(&self, lines: impl Iterator<Item = Line>) -> Vec<String> {
+        let awaited = self.errors.all().iter().find(|it| self.diagnosis.incident.is_some_and(|own| own.key == it.key));
+        lines.map(format).chain(awaited.into_iter().flat_map(|it| it.comparison.clone())).collect()
+    }
+}
+
+pub(super) fn sort(lines: &mut [Line]) {
+    sort_by_key(lines, |(time, title, _)| (*time, *title != BEFORE));
+}
 
 impl Opening {
     pub(super) fn observe(&mut self, spec: &Spec, record: &Record) {
@@ -80,6 +92,11 @@ impl Opening {
         self.routine.observe(record);
         self.work.observe(record);
         match (&record.what, record.node) {
+            (Event::Plan(PlanEvent::Struck { item, withheld: None, .. }), _)
+                if let Some(last) = self.strikes.last_mut().filter(|last| last.is_repeated_by(item)) =>
+            {
+                last.repetitions.push(item.clone());
+            }
             (Event::Plan(PlanEvent::Struck { item, nodes, withheld: None }), _) if is_disturbance(spec, item) => {
                 let strike = Strike::new(time, event, item, nodes, nodes.first().and_then(|it| self.inputs.get(it)));
                 if strike.is_restart() {
@@ -127,7 +144,7 @@ impl Opening {
     }
 
     /// Returns the lines, in the order of their times.
-    pub(super) fn lines(&self, facts: &Facts<'_>) -> Vec<String> {
+    pub(super) fn lines(&self, facts: &Facts<'_>) -> Vec<Line> {
         let wording = facts.wording;
         let mut lines = errors(facts);
         lines.extend(self.stale_connection(facts));
@@ -154,11 +171,8 @@ impl Opening {
         sort_by_key(&mut strikes, |strike| strike.event);
         lines.splice(..0, strikes.iter().map(|strike| (Some(strike.time), "fault", strike.describe(wording))));
         lines.extend(others.map(|text| (None, "faults", text)));
-        sort_by_key(&mut lines, |(time, title, _)| (*time, *title != BEFORE));
-        lines.extend(failure_line(facts.diagnosis, facts.violation.time, wording));
-        let awaited =
-            facts.errors.all().iter().find(|it| facts.diagnosis.incident.is_some_and(|own| own.key == it.key));
-        lines.into_iter().map(format).chain(awaited.into_iter().flat_map(|it| it.comparison.clone())).collect()
+        sort(&mut lines);
+        lines
     }
 
     /// Selects this many log lines of servers that need a fault, such as the one that announces a failover. Errors have lines of their own.
@@ -189,7 +203,8 @@ impl Opening {
     /// Returns the strikes that matter most, in this order, and a line about the other faults.
     ///
     /// Those of the sweep matter, then the next restart of a server that has mentioned the thing in the failure, then the last one
-    /// that has damaged files before each `wrong` line, then the most destructive ones before the first such line.
+    /// that has damaged files before each `wrong` line, then the most destructive ones before the first such line. Among equals, the one
+    /// nearest to the evidence matters: the first of five crashes has lost a write from before it.
     fn faults(
         &self,
         facts: &Facts<'_>,
@@ -198,7 +213,14 @@ impl Opening {
         mentions: &[&Printed],
     ) -> (Vec<&Strike>, Option<String>) {
         let interrupter = |line: &&Printed| self.strikes.iter().find(|strike| interrupts(strike, line));
-        let suspect = mentions.iter().rev().find_map(interrupter).map(|strike| strike.event);
+        // The last witness has only noticed the damage.
+        let mut evidence = Vec::from_iter(facts.violation.witnesses.iter().map(|witness| witness.time));
+        evidence.retain(|time| *time < facts.violation.time);
+        let after_evidence = self.strikes.iter().filter(|strike| evidence.iter().any(|time| *time <= strike.time));
+        let nearest = after_evidence.filter(|strike| strike.has_damaged()).min_by_key(|strike| strike.time);
+        let suspect = mentions.iter().rev().find_map(interrupter).or(nearest).map(|strike| strike.event);
+        let distance =
+            |strike: &Strike| evidence.iter().map(|time| time.as_nanos().abs_diff(strike.time.as_nanos())).min();
         // The first wrong line can be harmless, such as the exit code after a SIGTERM, and long before the decisive kill.
         let last_damage = |time: Time| self.strikes.iter().rfind(|strike| strike.time <= time && strike.has_damaged());
         let damaging = Vec::from_iter(wrong.iter().filter_map(|line| Some(last_damage(line.0?)?.event)));
@@ -211,6 +233,7 @@ impl Opening {
                 !is_damaging,
                 strike.time > first_wrong,
                 strike.mildness(),
+                distance(strike),
             )
         });
         let shown = FAULTS_MAX.max(strikes.iter().filter(|strike| is_swept(&strike.item)).count());
@@ -250,17 +273,8 @@ impl Opening {
     }
 }
 
-/// Returns the lines that the failure of a server has without a further run: its last faults, the exit of its server, and its broken promise.
-pub(super) fn without_run(
-    spec: &Spec,
-    failure: &Failure,
-    diagnosis: &Diagnosis,
-    exit: Option<&ServerError>,
-    wording: &Wording,
-) -> Vec<String> {
-    if !is_hosted(spec) {
-        return Vec::new();
-    }
+/// Returns the lines that a failure has without a further run: its last faults, and the exit of its server.
+pub(super) fn without_run(spec: &Spec, failure: &Failure, exit: Option<&ServerError>, wording: &Wording) -> Vec<Line> {
     let Failure { time, struck, .. } = failure;
     let all = Vec::from_iter(struck.iter().filter(|item| is_disturbance(spec, item)).enumerate());
     let mut shown = Vec::from_iter(all.iter().rev());
@@ -270,8 +284,7 @@ pub(super) fn without_run(
     let others = (all.len() > shown.len()).then(|| (None, "faults", count_of_faults(all.len())));
     let faults = shown.iter().map(|(_, item)| (None, "fault", action(item, &[], wording)));
     let exit = exit.map(|exit| (Some(exit.time), "then", sentence(exit, wording)));
-    let failure = failure_line(diagnosis, *time, wording);
-    others.into_iter().chain(faults).chain(exit).chain(failure).map(format).collect()
+    others.into_iter().chain(faults).chain(exit).collect()
 }
 
 /// Returns the sentence about an error, with its host.
@@ -280,7 +293,7 @@ pub(super) fn sentence(error: &ServerError, wording: &Wording) -> String {
 }
 
 /// The case of an incident ends with the line about it, and needs no other.
-fn failure_line(diagnosis: &Diagnosis, time: Time, wording: &Wording) -> Option<Line> {
+pub(super) fn failure_line(diagnosis: &Diagnosis, time: Time, wording: &Wording) -> Option<Line> {
     let line = || (Some(time), "failure", wording.explanation(&diagnosis.headline()));
     (!diagnosis.signature.starts_with(INCIDENT_FAILURE)).then(line)
 }
@@ -289,7 +302,7 @@ fn count_of_faults(count: usize) -> String {
     format!("{count} faults, such as those below")
 }
 
-fn format((time, title, text): Line) -> String {
+pub(super) fn format((time, title, text): Line) -> String {
     let time = time.map(|time| format!("at {time}, ")).unwrap_or_default();
     plain(&format!("{:9} {time}{}", format!("{title}:"), abridged(&text)))
 }

@@ -1,11 +1,13 @@
 //! The settings of a case that have had an effect in its run.
 
+use sim::internal::is_hosted;
 use sim::internal::knobs::{
     DISK_ERROR_PPM, DISK_RECOVERY_PPM, FAILED_PAGES_PPM, INSTRUMENTED, KILL_CHILD_PPM, LISTING_PPM, PREEMPTION_PPM,
     SHORT_WRITE_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, SPLIT_PPM, SPURIOUS_WAKE_PPM, TIMER_SLACK_NS,
     WAKE_ORDER_PPM,
 };
-use sim::{Case, FaultKind, Network, Outcome, SWITCHES};
+use sim::internal::labels::is_reserved;
+use sim::{Case, FaultKind, Network, Outcome, SWITCHES, Spec};
 
 use crate::quantity::{Percent, Quantity};
 use crate::report::choices::short_name;
@@ -16,6 +18,15 @@ pub(super) fn lines(case: &Case, outcome: &Outcome) -> Vec<(&'static str, String
     let mut lines = random_faults(case, outcome);
     lines.extend((!choices.is_empty()).then(|| ("choices", choices.join(" · "))));
     lines
+}
+
+/// Returns the values that a case of a hosted program has drawn for the knobs of its scenario. A bug may need one option of a library.
+pub(super) fn knobs(spec: &Spec, case: &Case) -> Option<String> {
+    let drawn =
+        spec.knobs.iter().filter(|it| is_hosted(spec) && !is_reserved(&it.name) && it.values.start() < it.values.end());
+    let values =
+        Vec::from_iter(drawn.filter_map(|knob| Some(format!("{} = {}", knob.name, case.knobs.get(&knob.name)?))));
+    (!values.is_empty()).then(|| values.join(", "))
 }
 
 /// Returns the lines about the faults that come by chance, and have no item in the plan.

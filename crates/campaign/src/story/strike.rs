@@ -19,6 +19,8 @@ pub(super) struct Strike {
     pub(super) time: Time,
     pub(super) event: u64,
     pub(super) item: sim::Item,
+    /// The items that have followed it at once, with the same fault at the same point.
+    pub(super) repetitions: Vec<sim::Item>,
     pub(super) nodes: Vec<NodeId>,
     pub(super) kills: BTreeMap<NodeId, Kill>,
     losses: Vec<Damage>,
@@ -74,7 +76,13 @@ impl Strike {
     ) -> Strike {
         let request = request.filter(|_| matches!(moment(item), Some(Moment::Answer | Moment::SyncedAnswer))).cloned();
         let (item, nodes) = (item.clone(), nodes.to_vec());
-        Strike { time, event, item, nodes, kills: BTreeMap::new(), losses: Vec::new(), changes: Vec::new(), request }
+        let (repetitions, kills, losses, changes) = Default::default();
+        Strike { time, event, item, repetitions, nodes, kills, losses, changes, request }
+    }
+
+    /// Each restart has its own losses, so it keeps its own line.
+    pub(super) fn is_repeated_by(&self, next: &sim::Item) -> bool {
+        !self.is_restart() && is_repeated_by(self.repetitions.last().unwrap_or(&self.item), next)
     }
 
     pub(super) fn add_loss(&mut self, loss @ Loss { name, fate, .. }: Loss<'_>) {
@@ -122,6 +130,9 @@ impl Strike {
 
     pub(super) fn describe(&self, wording: &Wording) -> String {
         let mut text = action(&self.item, &self.nodes, wording);
+        if !self.repetitions.is_empty() {
+            text += &format!(", {} times", self.repetitions.len() + 1);
+        }
         for (node, kill) in &self.kills {
             text += &format!("; {}", kill.describe(&wording.node(*node)));
         }
@@ -144,6 +155,13 @@ impl Strike {
         }
         text
     }
+}
+
+/// Whether the next item is the same fault, at the next occurrence of the same point.
+pub(super) fn is_repeated_by(item: &sim::Item, next: &sim::Item) -> bool {
+    let mut expected = Item { id: next.id, ..Item::decode(item) };
+    expected.onset.trigger.iter_mut().for_each(|trigger| trigger.nth += 1);
+    expected.point().is_some() && expected == Item::decode(next)
 }
 
 /// Describes an item that has struck these nodes, without the time of the plan.

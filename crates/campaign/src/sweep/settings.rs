@@ -73,8 +73,7 @@ impl UntestedValues {
         let of_knob = |(name, values): (&String, &BTreeSet<u64>)| {
             format!("{name} = {}", Vec::from_iter(values.iter().map(u64::to_string)).join(" or "))
         };
-        let all = Vec::from_iter(self.0.iter().map(of_knob));
-        in_words(&Vec::from_iter(all.iter().map(String::as_str)))
+        in_words(&Vec::from_iter(self.0.iter().map(of_knob)))
     }
 }
 

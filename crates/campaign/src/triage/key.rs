@@ -68,6 +68,11 @@ impl FailureKey {
         self.symptom.map(|symptom| content_hash(&(&self.signature, &self.identity, symptom)))
     }
 
+    /// Whether two failures of one symptom say the same, whatever other errors have come with them.
+    pub(crate) fn has_message_of(&self, other: &FailureKey) -> bool {
+        self.message == other.message
+    }
+
     /// Returns the hashes of the levels below the symptom: the message, and the error of any service.
     pub(super) fn details(&self) -> [u64; 2] {
         [self.message.unwrap_or(0), content_hash(&self.cause)]

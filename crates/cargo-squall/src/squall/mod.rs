@@ -33,7 +33,7 @@ pub fn main() -> ExitCode {
     let inherited = env::var_os(FILE).map(PathBuf::from);
     match Line::parse(env::args_os().skip(1).collect(), inherited.is_some()) {
         Ok(line) => run(line, inherited.as_deref()).unwrap_or_else(|line| {
-            eprintln!("squall: {}", campaign::internal::inert(&line));
+            eprintln!("sim: {}", campaign::internal::inert(&line));
             Exit::Usage.into()
         }),
         Err(error) => cli::refuse(&error).into(),

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
+use std::time::Duration;
 
 use serde::{Serialize, Serializer};
 use sim::{Hex, Shrunk, Size};
 
-use super::super::args::Handling;
+use super::super::args::{Handling, compact};
 use super::super::results::{self, Results};
 use super::super::{Exit, shell_line};
 use super::Fuzzed;
@@ -19,6 +20,7 @@ use crate::pipeline::groups::Group;
 use crate::pipeline::history::{Fixed, History};
 use crate::pipeline::incidents::{Incident, Listed};
 use crate::pipeline::{Error, Findings, HandledFailure, Problem, ScenarioResult, Standing, StoredResult};
+use crate::report::extent::Extent;
 use crate::report::median_seed::MedianSeed;
 use crate::report::recovery::nanos;
 use crate::report::swept::{ClassTotal, FirstRound, Swept};
@@ -41,6 +43,8 @@ struct Document<'a> {
     /// The command that runs the same seeds in one process. Absent without `--seeds`, and for shards with different dates.
     #[serde(skip_serializing_if = "Option::is_none")]
     command: Option<String>,
+    /// The command that begins with the same runs, whatever has limited them.
+    repeat: String,
     jobs: usize,
     shard: String,
     exit: u8,
@@ -81,6 +85,7 @@ struct ScenarioDocument<'a> {
     /// Absent for state machines.
     #[serde(skip_serializing_if = "Option::is_none")]
     median_seed: Option<MedianSeed>,
+    extent: Extent,
     /// Absent without a sweep.
     #[serde(skip_serializing_if = "Option::is_none")]
     sweep: Option<SweepDocument<'a>>,
@@ -246,6 +251,9 @@ struct FailureDocument<'a> {
     known_as: Option<&'a str>,
     first_seen: String,
     message: &'a str,
+    /// The broken promise in plain words. A further trigger of a failure has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    headline: Option<String>,
     /// The words of the report, if they are not the message.
     #[serde(skip_serializing_if = "Option::is_none")]
     sentence: Option<String>,
@@ -342,18 +350,19 @@ impl Fuzzed<'_> {
 
     /// Returns the command that runs the same seeds in one process, if the campaign has a number of seeds and one date.
     pub(super) fn command(&self) -> Option<String> {
-        self.definition.seeds.filter(|_| self.days.len() <= 1)?;
+        self.definition.seeds.filter(|_| self.days.len() <= 1).map(|_| self.line_with(None))
+    }
+
+    /// Returns the command of this campaign, with a limit of time.
+    fn line_with(&self, time: Option<Duration>) -> String {
         let today = self.days.first().map(|today_s| format!("env {} ", date::fixing(*today_s))).unwrap_or_default();
         let (mut words, night) = (self.definition.words(), self.pipeline.campaign.base.night());
+        words.extend(time.map(|time| format!("--time={}", compact(time))));
         words.extend((night > 0).then(|| format!("--night={night}")));
         words.extend(self.pipeline.campaign.events.map(|events| format!("--events={events}")));
         words.extend(self.pipeline.campaign.guided.then(|| "--guided".into()));
         words.extend(self.pipeline.campaign.keep_going.then(|| "--keep-going".into()));
-        Some(format!(
-            "{today}{} fuzz {}",
-            self.context.program.name,
-            self.context.program.arguments(&shell_line(&words))
-        ))
+        format!("{today}{} fuzz {}", self.context.program.name, self.context.program.arguments(&shell_line(&words)))
     }
 
     fn document(&self, exit: Exit) -> Document<'_> {
@@ -368,6 +377,7 @@ impl Fuzzed<'_> {
             night: self.pipeline.campaign.base.night(),
             arguments: self.definition.words(),
             command: self.command(),
+            repeat: self.line_with(self.time),
             jobs: self.pipeline.campaign.jobs.get(),
             shard: self.pipeline.campaign.shard.to_string(),
             exit: exit as u8,
@@ -432,6 +442,7 @@ impl Fuzzed<'_> {
             known_as: failure.accepted(),
             first_seen: self.pipeline.campaign.base.to_string(),
             message: &failure.explanation,
+            headline: None,
             sentence: None,
             cause: &[],
             plan: Vec::new(),
@@ -468,7 +479,8 @@ fn failure_document(handled: &HandledFailure) -> FailureDocument<'_> {
         known_as: None,
         first_seen: first_seen.clone(),
         message: &failure.explanation,
-        sentence: Some(handled.report.diagnosis.sentence()).filter(|sentence| *sentence != failure.explanation),
+        headline: Some(handled.report.broken_promise.clone()),
+        sentence: Some(handled.report.sentence()).filter(|sentence| *sentence != failure.explanation),
         cause: handled.report.opening(),
         plan: failure.struck.iter().map(ToString::to_string).collect(),
         shrunk: shrunk(failure),
@@ -476,11 +488,16 @@ fn failure_document(handled: &HandledFailure) -> FailureDocument<'_> {
     }
 }
 
-fn group_document<'a>(group: &Group<'a>) -> FailureDocument<'a> {
-    let trigger =
-        |(position, member)| TriggerDocument { line: group.describe(position), failure: failure_document(member) };
+/// `all` are the failures of its scenario.
+fn group_document<'a>(group: &Group<'a>, all: &[HandledFailure]) -> FailureDocument<'a> {
+    let parts = group.by_message();
+    let document = |member: &'a HandledFailure| {
+        let part = parts.iter().find(|part| std::ptr::eq(part.first, member));
+        FailureDocument { headline: part.map(|part| part.headline(all)), ..failure_document(member) }
+    };
+    let trigger = |(position, member)| TriggerDocument { line: group.describe(position), failure: document(member) };
     let triggers = group.members().enumerate().filter(|_| group.is_symptom()).map(trigger).collect();
-    FailureDocument { hits: group.members().map(|it| it.hits).sum(), triggers, ..failure_document(group.first) }
+    FailureDocument { hits: group.members().map(|it| it.hits).sum(), triggers, ..document(group.first) }
 }
 
 fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<ShardReport>) -> ScenarioDocument<'a> {
@@ -517,6 +534,7 @@ fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<Shard
         wall_ns: nanos(report.wall_time),
         digest: report.digest.to_string(),
         median_seed: report.median_seed(),
+        extent: report.extent(sim::internal::is_hosted(result.scenario.spec()), cases),
         sweep: report.swept.as_ref().map(SweepDocument::of),
         notes: result.notes(),
         counts: Object::of(counts.collect()),
@@ -529,7 +547,7 @@ fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<Shard
         health: health.collect(),
         warnings: warnings.collect(),
         properties: &report.properties,
-        failures: Group::entries(failures.iter().collect()).iter().map(group_document).collect(),
+        failures: Group::entries(failures.iter().collect()).iter().map(|it| group_document(it, failures)).collect(),
         incidents: Vec::new(),
         more_incidents: None,
         routes: report.incidents.routes.cells(),

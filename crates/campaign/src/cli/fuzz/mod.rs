@@ -42,9 +42,8 @@ impl Context<'_> {
         let selected = self.select_for_campaign(definition)?;
         let is_limited = definition.seeds.or(arguments.events).is_some();
         let time = arguments.time.or(if is_limited { None } else { Some(DEFAULT_TIME) });
-        let sharing = self.program.host.map_or(1, |host| host.request.sharing.max(1));
         let campaign = Campaign {
-            time: time.map(|time| time / sharing),
+            time: time.map(|time| time / self.sharing()),
             events: arguments.events.map(NonZeroU64::get),
             guided: arguments.guided,
             shard: shard.unwrap_or(Shard::WHOLE),
@@ -58,6 +57,11 @@ impl Context<'_> {
         }
         let seeds = if shard.is_some() { Seeds::Shard } else { Seeds::All };
         self.run_pipeline(&selected, campaign, seeds, definition, handling, &[])
+    }
+
+    /// The number of tests among which `cargo squall` divides the time.
+    fn sharing(&self) -> u32 {
+        self.program.host.map_or(1, |host| host.request.sharing.max(1))
     }
 
     /// Returns the scenarios of a campaign.
@@ -121,6 +125,7 @@ impl Context<'_> {
         let previous = previous.map(|read| read.map(|all| if is_shard { all.without_findings() } else { all }));
         let definition = Definition { base: Some(campaign.base), ..definition.clone() };
         let terminal = Terminal::new(self, &campaign);
+        let time = campaign.time.map(|share| share * self.sharing()).filter(|time| *time != DEFAULT_TIME);
         check_budgets().map_err(Error::Line)?;
         let shrink_time = ShrinkLimits::of(campaign.jobs, handling.shrink_time);
         let pipeline = Pipeline {
@@ -153,7 +158,7 @@ impl Context<'_> {
             Seeds::All | Seeds::Shard => date::as_knob(scenario.spec()).into_iter().map(|(_, date_s)| date_s).collect(),
         });
         let days = days.collect();
-        Ok(Fuzzed { context: self, selected, definition, handling, is_shard, days, pipeline, findings, coverage }
+        Ok(Fuzzed { context: self, selected, definition, time, handling, is_shard, days, pipeline, findings, coverage }
             .conclude())
     }
 }
@@ -199,6 +204,8 @@ struct Fuzzed<'a> {
     selected: &'a [&'a Scenario],
     /// The options, with the actual base.
     definition: Definition,
+    /// The value of `--time`, unless it is the default.
+    time: Option<Duration>,
     handling: &'a Handling,
     /// Whether a merge will follow.
     is_shard: bool,
@@ -210,7 +217,7 @@ struct Fuzzed<'a> {
 }
 
 impl Fuzzed<'_> {
-    /// Prints the results, writes the files, and prints the failures last.
+    /// Writes the files, and prints the results. The failures come last, and their exit code outranks that of a file.
     fn conclude(&self) -> Exit {
         let counting = self.findings.failures().filter(|handled| handled.counts());
         let mut exit = counting.fold(self.exit_otherwise(), |exit, handled| exit.and(handled.failure.class.into()));
@@ -223,17 +230,17 @@ impl Fuzzed<'_> {
         let html = self.handling.html.as_ref().map(|html| self.write_html(&self.context.program.path(html)));
         if let Some(Err(error)) = html {
             eprintln!("sim: {}", error.of("--html"));
-            exit = exit.and(Exit::Usage);
+            exit = if exit == Exit::Clean { Exit::Usage } else { exit };
         }
-        self.print_results(exit);
         let measured = self.coverage.as_ref().zip(self.handling.coverage.as_ref());
         let reported =
             measured.map_or(Ok(()), |(measured, path)| coverage::report(measured, path, self.handling.verbose));
         if let Err(error) = self.write_files(exit).and(reported) {
-            // The exit code of a failure is more important than that of the file.
             eprintln!("sim: {error}");
             exit = if exit == Exit::Clean { Exit::Usage } else { exit };
         }
+        self.print_known();
+        self.print_results(exit);
         self.print_failures();
         exit
     }

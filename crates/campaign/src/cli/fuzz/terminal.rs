@@ -2,18 +2,16 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
-use std::io::{self, Write};
 use std::path::Path;
 
 use sim::internal::sweep::is_variant;
 use sim::{Case, FaultKind};
 
 use super::super::replay::ignoring;
-use super::super::{Context, Exit};
+use super::super::{Context, Exit, color};
 use super::{Fuzzed, table};
 use crate::corpus::Unreadable;
 use crate::environment::Place;
-use crate::inert::inert;
 use crate::pipeline::groups::Group;
 use crate::pipeline::{Cause, HandledFailure, Printer, Problem, ScenarioResult, Standing, Warning};
 use crate::report::{Failed, Report};
@@ -92,19 +90,20 @@ pub(super) fn message(problem: &Problem, place: &Place) -> String {
 }
 
 impl Fuzzed<'_> {
-    /// Prints the summary. `--verbose` prints the tables instead.
+    /// Prints the summary. With `--verbose`, the tables precede its verdict.
     pub(super) fn print_results(&self, exit: Exit) {
-        let mut out = Vec::new();
-        match self.results(exit).ok().filter(|_| !self.handling.verbose) {
-            Some(_) if self.context.program.has_summary_elsewhere() => {}
-            Some(results) => out.extend(results.summary().bytes()),
-            None => table::print(&mut out, self.pipeline.campaign.base, &self.findings.scenarios)
-                .expect("memory has no errors"),
+        let (results, mut tables) = (self.results(exit).ok(), Vec::new());
+        if self.handling.verbose || results.is_none() {
+            table::print(&mut tables, self.pipeline.campaign.base, &self.findings.scenarios)
+                .expect("memory has no errors");
+            tables.push(b'\n');
         }
-        // A closed pipe, such as that of `head`, does not fail the campaign.
-        let _ = io::stdout()
-            .write_all(inert(&String::from_utf8_lossy(&out)).as_bytes())
-            .and_then(|()| io::stdout().flush());
+        let summary = match results {
+            Some(results) if self.handling.verbose => results.verdict(),
+            Some(results) if !self.context.program.has_summary_elsewhere() => results.summary(),
+            _ => String::new(),
+        };
+        color::print(&(String::from_utf8_lossy(&tables).into_owned() + &summary));
     }
 
     /// Prints the cases that could not be written.
@@ -119,31 +118,35 @@ impl Fuzzed<'_> {
         }
     }
 
-    /// Prints the known failures, and then the new ones.
-    pub(super) fn print_failures(&self) {
+    /// Prints the failures that do not count.
+    pub(super) fn print_known(&self) {
         for ScenarioResult { report, .. } in &self.findings.scenarios {
             for (known, Failed { failure, hits, .. }) in report.accepted() {
                 let (scenario, runs) = (&report.scenario, report.all_runs());
-                eprintln!("sim: KNOWN {scenario}  {}  {hits} of {runs}  {known}", failure.signature);
+                color::eprint(&format!("sim: KNOWN {scenario}  {}  {hits} of {runs}  {known}", failure.signature));
                 self.replay_accepted(failure).iter().for_each(|replay| eprintln!("  replay: {replay}"));
             }
         }
+        let documented = self.findings.failures().filter(|handled| !handled.counts());
+        documented.for_each(|handled| color::eprint(&self.known_text(handled)));
+    }
+
+    /// Prints the failures of earlier campaigns, and then the new ones.
+    pub(super) fn print_failures(&self) {
         let is_grouped = |it: &&HandledFailure| it.standing == Standing::New || it.has_symptom();
-        let (grouped, mut single): (Vec<_>, Vec<_>) = self.findings.failures().partition(is_grouped);
-        sort_by_key(&mut single, |handled| handled.standing);
-        for handled in single {
-            eprintln!("{}", self.known_text(handled));
-        }
-        let mut groups = Group::all(grouped);
+        let (grouped, single): (Vec<_>, Vec<_>) =
+            self.findings.failures().filter(|it| it.counts()).partition(is_grouped);
+        single.into_iter().for_each(|handled| color::eprint(&self.known_text(handled)));
+        let (mut groups, place) = (Group::all(grouped), &self.context.place);
         sort_by_key(&mut groups, |group| group.first.standing);
-        for group in groups {
-            if group.first.standing == Standing::New {
-                eprintln!("\n{}", group.report(&self.context.place));
-                continue;
-            }
-            eprintln!("{}", self.known_text(group.first));
-            for (label, line) in group.lines(&self.context.place) {
-                eprintln!("  {label}:   {line}");
+        for group in groups.iter().flat_map(Group::by_message) {
+            match group.first.standing {
+                Standing::New if self.handling.verbose => color::eprint(&format!("\n{}", group.report(place))),
+                Standing::New => color::eprint(&format!("\n{}", group.short_report(place))),
+                Standing::Old | Standing::Documented => {
+                    color::eprint(&self.known_text(group.first));
+                    group.lines(place).iter().for_each(|(label, line)| eprintln!("  {label}:   {line}"));
+                }
             }
         }
     }

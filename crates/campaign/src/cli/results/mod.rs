@@ -5,6 +5,7 @@ mod junit;
 mod markdown;
 mod summary;
 pub(super) mod text;
+mod verdict;
 
 use std::fs;
 use std::path::Path;
@@ -17,6 +18,7 @@ use super::Exit;
 use crate::environment::file;
 use crate::inert::{inert_json, without_commands};
 use crate::pipeline::{Warning, untested};
+use crate::report::extent::Extent;
 use crate::report::median_seed::MedianSeed;
 use crate::run::errors::RouteCell;
 
@@ -56,6 +58,8 @@ struct Scenario {
     wall_ns: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     median_seed: Option<MedianSeed>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    extent: Option<Extent>,
     failures: Vec<Failure>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     incidents: Vec<Incident>,

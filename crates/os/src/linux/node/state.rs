@@ -95,7 +95,7 @@ pub fn with<R>(act: impl FnOnce(&mut Kernel) -> R) -> R {
 
 /// Ends the process with a message on the real stderr.
 pub fn abort(message: &str) -> ! {
-    let line = format!("squall: {message}\n");
+    let line = format!("sim: {message}\n");
     // SAFETY: the line lives during the call, and the process ends.
     unsafe {
         real::call(libc::SYS_write, [2, line.as_ptr() as usize, line.len(), 0, 0, 0]);

@@ -45,6 +45,16 @@ impl Handling {
     }
 }
 
+/// Begins the note about such a step.
+const OF_SCRIPT: &str = "the script ";
+
+/// Returns a step such as `drop n1 -> n2 Vote(3)`, if a note tells that a script has handled a message.
+pub fn step_of_script(note: &str) -> Option<String> {
+    let (verb, message) = note.strip_prefix(OF_SCRIPT)?.split_once("s ")?;
+    let is_known = [Handling::Hold, Handling::Drop, Handling::Deliver].iter().any(|it| it.verb() == verb);
+    is_known.then(|| format!("{verb} {message}"))
+}
+
 impl<S: Types> World<S> {
     /// Returns the messages in the order of their arrival. Clogged and held ones come last.
     pub(crate) fn in_flight(&self) -> impl Iterator<Item = (Envelope, &MessageOf<S>)> {
@@ -105,7 +115,7 @@ impl dyn Shell {
         let transit = self.intercept(envelope.flight);
         let slot = self.slot(envelope.from).expect("a message in flight has a sender");
         self.begin_step();
-        self.note(slot, &Event::Note { text: format!("the script {}s {text}", handling.verb()) });
+        self.note(slot, &Event::Note { text: format!("{OF_SCRIPT}{}s {text}", handling.verb()) });
         match handling {
             Handling::Hold => self.held.push((envelope, transit)),
             Handling::Drop => self.lose(transit.flight),

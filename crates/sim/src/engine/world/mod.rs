@@ -100,6 +100,7 @@ use crate::vocabulary::{
 use self::aim::Aims;
 use self::disk::DiskChances;
 use self::in_flight::Transit;
+pub use self::in_flight::step_of_script;
 pub(crate) use self::in_flight::{Envelope, Handling};
 use self::lines::Lines;
 use self::points::Awaiting;

@@ -2,10 +2,13 @@
 //!
 //! A state can go wrong long before a property notices. Most changes since then are routine, such as a log that grows. So a change
 //! counts more if its kind is rare, if it is the last of its kind, and if it has a value that the violation names.
+//!
+//! Without states, the messages between nodes stand for them: a heartbeat with a new epoch differs from the one before it.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::messages::Message;
 use crate::engine::state_log::NodeState;
 use crate::event::debug_text::{Difference, Kind, differences};
 use crate::event::{Event, Record};
@@ -30,6 +33,8 @@ const MENTIONS_MAX: usize = 4;
 pub(super) struct Changes {
     /// They outlast a crash, so a boot shows what the node has forgotten.
     states: BTreeMap<NodeId, String>,
+    /// The last message of each sender, receiver and variant, if messages stand for the states.
+    messages: Option<BTreeMap<(NodeId, NodeId, String), String>>,
     /// The changed fields, by event and node.
     steps: BTreeMap<(u64, NodeId), Vec<Difference>>,
     /// The number of changes of each kind, at all nodes.
@@ -37,21 +42,39 @@ pub(super) struct Changes {
 }
 
 impl Changes {
+    pub(super) fn of_messages() -> Changes {
+        Changes { messages: Some(BTreeMap::new()), ..Changes::default() }
+    }
+
     pub(super) fn add(&mut self, NodeState { node, event, text }: &NodeState) {
-        let Some(old) = self.states.insert(*node, text.clone()) else { return };
-        for field in differences(&old, text) {
-            *self.counts.entry(field.kind.clone()).or_default() += 1;
-            self.steps.entry((*event, *node)).or_default().push(field);
-        }
-        if self.steps.len() > STEPS_MAX {
-            self.steps.pop_first();
+        if let Some(old) = self.states.insert(*node, text.clone()) {
+            self.compare(&old, text, (*event, *node));
         }
     }
 
-    /// A node with a status has a state only at its boots, and the difference between these is not that of one step.
     pub(super) fn observe(&mut self, record: &Record) {
-        if let (Event::Status(_), Some(node)) = (&record.what, record.node) {
-            self.states.remove(&node);
+        let Some(node) = record.node else { return };
+        match (&record.what, &mut self.messages, Message::of(record)) {
+            // A node with a status has a state only at its boots, and the difference between these is not that of one step.
+            (Event::Status(_), ..) => _ = self.states.remove(&node),
+            (_, Some(last), Some(Message { peer, is_sent: false, text })) if !peer.is_client() && !node.is_client() => {
+                let variant = text.split(|it: char| !it.is_alphanumeric()).next().unwrap_or_default();
+                self.states.entry(node).or_default();
+                if let Some(old) = last.insert((peer, node, variant.to_owned()), text.to_owned()) {
+                    self.compare(&old, text, (record.event, node));
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn compare(&mut self, old: &str, new: &str, step: (u64, NodeId)) {
+        for field in differences(old, new) {
+            *self.counts.entry(field.kind.clone()).or_default() += 1;
+            self.steps.entry(step).or_default().push(field);
+        }
+        if self.steps.len() > STEPS_MAX {
+            self.steps.pop_first();
         }
     }
 
@@ -76,7 +99,8 @@ impl Changes {
         };
         let mut texts: Vec<String> = fields.iter().copied().take(FIELDS_MAX).map(text).collect();
         texts.extend((fields.len() > FIELDS_MAX).then(|| format!("{} more", fields.len() - FIELDS_MAX)));
-        Some(format!("changes {}", texts.join("; ")))
+        let verb = if self.messages.is_some() { "learns of a change:" } else { "changes" };
+        Some(format!("{verb} {}", texts.join("; ")))
     }
 
     /// Returns the steps by their event and node, the most telling first.

@@ -257,6 +257,11 @@ pub fn with_inputs(teller: StoryTeller, spec: &Spec) -> StoryTeller {
     StoryTeller { system, has_inputs: true, repetition: is_stuck.then(Repetition::default), ..teller }
 }
 
+/// Lets a story [with inputs](with_inputs) find the changes of state in the messages between nodes, whose own states have no `Debug` text.
+pub fn inferring_changes(teller: StoryTeller) -> StoryTeller {
+    StoryTeller { changes: Changes::of_messages(), ..teller }
+}
+
 /// Tells a story [with inputs](with_inputs) the state of a node, so that it can show what each input has changed.
 pub fn hear_state(teller: &mut StoryTeller, state: &NodeState) {
     teller.changes.add(state);

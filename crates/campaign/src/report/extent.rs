@@ -1,0 +1,115 @@
+//! What a campaign has shown, how much it has tested, and what it has left: the lines of its verdict.
+
+use serde::{Deserialize, Serialize};
+use sim::internal::test_names::DELAYS_LABEL;
+
+use super::Report;
+use super::silence::RULE_OF_THREE;
+use crate::diagnosis::promise;
+use crate::quantity::{Quantity, counted, in_words};
+
+/// The kinds of fault that a line names.
+const KINDS_MAX: usize = 3;
+
+/// The extent of one scenario's campaign, or the sum of several.
+#[derive(Clone, Default, Debug, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct Extent {
+    /// What has held, if no run has failed.
+    pub(crate) held: String,
+    pub(crate) properties: u64,
+    pub(crate) stored_cases: u64,
+    pub(crate) random_runs: u64,
+    /// Those of the random runs.
+    faults: u64,
+    delays: u64,
+    operations: u64,
+    targeted_runs: u64,
+    dense_runs: u64,
+    /// What a longer campaign would try, most important first.
+    pub(crate) untried: Vec<String>,
+    /// A bug that shows in one of so many runs would have shown, with 95 % confidence.
+    pub(crate) rules_out_one_in: u64,
+}
+
+impl Report {
+    pub(crate) fn extent(&self, is_hosted: bool, stored_cases: usize) -> Extent {
+        let is_ignored = |name: &str| self.ignored_properties.iter().any(|it| sim::internal::property_of(it) == name);
+        let evaluated = self.properties.iter().filter(|(name, times)| **times > 0 && !is_ignored(name));
+        let evaluated = Vec::from_iter(evaluated.map(|(name, _)| *name));
+        let held =
+            if self.is_of_tests() { "no test was flaky".to_owned() } else { promise::kept(&evaluated, is_hosted) };
+        let of_sweep = self.swept.iter().flat_map(|swept| swept.untried());
+        Extent {
+            held,
+            properties: evaluated.len() as u64,
+            stored_cases: stored_cases as u64,
+            random_runs: self.seeds,
+            faults: self.faults.values().map(|total| total.fired).sum(),
+            delays: self.total(DELAYS_LABEL),
+            operations: self.answered(),
+            targeted_runs: self.swept.as_ref().map_or(0, |swept| swept.variants),
+            dense_runs: self.dense.variants,
+            untried: of_sweep.chain(self.untried_kinds()).collect(),
+            rules_out_one_in: self.clean_seeds() / RULE_OF_THREE,
+        }
+    }
+
+    fn untried_kinds(&self) -> Option<String> {
+        let missed = self.goals().filter(|goal| goal.exempt.is_none() && goal.hits == 0);
+        let names = Vec::from_iter(missed.filter_map(|goal| goal.sought.fault()).map(sim::FaultKind::name));
+        match names.len() {
+            0 => None,
+            1 => Some(format!("the fault {}", names[0])),
+            2..=KINDS_MAX => Some(format!("the faults {}", in_words(&names))),
+            count => Some(format!("{count} kinds of fault, such as {}", in_words(&names[..KINDS_MAX - 1]))),
+        }
+    }
+}
+
+impl Extent {
+    /// Adds the figures of another scenario. The weakest bound counts.
+    #[cfg(feature = "cli")]
+    pub(crate) fn plus(mut self, other: Extent) -> Extent {
+        self.properties += other.properties;
+        self.stored_cases += other.stored_cases;
+        self.random_runs += other.random_runs;
+        self.faults += other.faults;
+        self.delays += other.delays;
+        self.operations += other.operations;
+        self.targeted_runs += other.targeted_runs;
+        self.dense_runs += other.dense_runs;
+        self.rules_out_one_in = self.rules_out_one_in.min(other.rules_out_one_in);
+        self
+    }
+
+    /// For example `20 random runs with 1140 faults and 3879 operations, 123 runs with targeted faults`.
+    pub(crate) fn tested(&self) -> String {
+        let some = |(count, noun)| (count > 0).then(|| counted(count, noun));
+        let load = [(self.faults, "fault"), (self.delays, "delay"), (self.operations, "operation")];
+        let load = Vec::from_iter(load.into_iter().filter_map(some));
+        let with = if load.is_empty() { String::new() } else { format!(" with {}", in_words(&load)) };
+        let parts = [
+            some((self.random_runs, "random run")).map(|runs| runs + &with),
+            some((self.targeted_runs, "run")).map(|runs| runs + " with targeted faults"),
+            some((self.dense_runs, "run")).map(|runs| runs + " with denser faults"),
+            some((self.stored_cases, "stored case")),
+        ];
+        let parts = Vec::from_iter(parts.into_iter().flatten());
+        if parts.is_empty() { "nothing".to_owned() } else { parts.join(", ") }
+    }
+
+    /// Says what a longer campaign could still find.
+    pub(crate) fn left(&self) -> String {
+        match self.rules_out_one_in {
+            _ if !self.untried.is_empty() => self.untried.join("; "),
+            0 | 1 => "even frequent bugs, after so few runs".to_owned(),
+            one_in => format!("bugs that show in fewer than 1 of {} runs", Quantity(one_in)),
+        }
+    }
+}
+
+/// Returns a line below the headline of a verdict.
+pub(crate) fn row(label: &str, text: impl std::fmt::Display) -> String {
+    format!("\n  {label:8} {text}")
+}
