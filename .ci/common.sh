@@ -34,6 +34,14 @@ must_exit() {
     [ "$code" = "$expected" ] || fail "expected exit $expected, received $code"
 }
 
+# Compares the last 15 lines of a campaign with a file in `tests/outputs`, which `UPDATE_OUTPUTS=1` writes. Numbers depend on the machine's programs.
+ends_as() {
+    local snapshot=tests/outputs/$1.txt output=$2
+    ending() { grep -v '^sim: after ' "$output" | tail -n 15 | sed -E 's/\b(0x)?[0-9a-f-]{16,}\b/#/g; s/\b[0-9][0-9.]*( k)?/#/g'; }
+    [ -z "${UPDATE_OUTPUTS:-}" ] || ending > "$snapshot"
+    diff "$snapshot" <(ending) || fail "$output does not end as $snapshot"
+}
+
 # The results of a campaign that do not depend on the machine: digest, events and counts, without jobs and time.
 came_to() { grep -v -e '"wall_ns"' -e '"jobs"' "$1"; }
 

@@ -117,6 +117,7 @@ const RULES: [Rule; 33] = [
             "serde_json",
             "sha2",
             "shlex",
+            "strsim",
             "tar",
             "thiserror",
             "toml",
@@ -310,12 +311,12 @@ fn only_reports_read_the_sentence_of_a_diagnosis() {
     let readers = [
         "campaign/src/cli/fuzz/html.rs",
         "campaign/src/cli/fuzz/json.rs",
+        "campaign/src/cli/results/verdict.rs",
         "campaign/src/cli/why.rs",
         "campaign/src/diagnosis/sentence.rs",
         "campaign/src/pipeline/groups.rs",
         "campaign/src/run/failure.rs",
         "campaign/src/story/opening.rs",
-        "campaign/src/view/mod.rs",
         "scenario-file/src/commands/console.rs",
     ];
     let mut sources = outside_of_stored(&["crates/campaign", "crates/programs", "crates/scenario-file"]);

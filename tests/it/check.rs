@@ -15,7 +15,7 @@ fn older_case_says_that_the_scenario_now_excludes_its_fault() {
 #[test]
 fn one_variable_prints_the_trace_of_the_reported_run_and_the_report_names_it() {
     let desk = Desk::new("sim-trace");
-    let check = |value: &str| desk.paste(&format!("SIM_BASE=1 SIM_TRACE={value} checks"));
+    let check = |value: &str| desk.paste(&format!("SIM_BASE=1 SIM_VERBOSE=1 SIM_TRACE={value} checks"));
     let [plain, traced, wrong] = ["0", "1", "yes"].map(check);
     assert!(plain.stderr.contains("replay with SIM_TRACE=1") && !plain.stdout.contains("the trace of"), "{plain:?}");
     let event = traced.stderr.split("  event ").nth(1).and_then(|rest| rest.split(' ').next()).expect("a heading");

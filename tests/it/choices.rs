@@ -23,9 +23,9 @@ fn every_report_has_the_same_counts() {
     assert!(!whole["reach"].to_string().contains("sim."), "a count is no goal");
 
     let counts = format!("sigcont {sigcont}, sigterm {sigterm}, split {split}\n");
-    assert!(summary.contains(&format!("\nabsent calls in choices: {ABSENT}")), "{summary}");
+    assert!(summary.contains(&format!("absent calls in choices: {ABSENT}")), "{summary}");
     assert!(!summary.contains(&counts), "{summary}");
-    for line in [&format!("{campaign} --verbose"), "SIM_BASE=1 SIM_SEEDS=200 choices"] {
+    for line in [&format!("{campaign} --verbose"), "SIM_BASE=1 SIM_SEEDS=200 SIM_VERBOSE=1 choices"] {
         let text = desk.paste(line).stdout;
         assert!(text.contains(&format!("\n  choices: {counts}  absent calls: {ABSENT}")), "{text}");
         assert!(!text.contains("sim.os") && !text.contains("sim.absent") && !text.contains("health"), "{text}");

@@ -48,8 +48,8 @@ fn bisection_judges_only_the_sought_failure_of_an_unchanged_case() {
 fn canary_without_crashes_does_not_fail() {
     let ended = Desk::new("calm_canary").sim(&["fuzz", "canary", "--seeds", "200", "--without", "crash"]);
     assert_eq!((ended.exit, ended.stderr.as_str()), (Some(0), ""));
-    let line = ended.stdout.lines().nth(1).unwrap_or_default();
-    assert_eq!(line.split_whitespace().take(3).collect::<Vec<_>>(), ["canary", "0", "200"], "{line}");
+    let verdict = "PASS canary: `election_safety` held\n  tested   200 random runs ";
+    assert!(ended.stdout.starts_with(verdict), "{}", ended.stdout);
 }
 
 #[test]
@@ -88,6 +88,7 @@ fn report_does_not_depend_on_the_number_of_threads() {
             report["scenarios"][0]["wall_ns"] = Value::Null;
             // The first campaign can store a case.
             report["scenarios"][0]["cases"] = Value::Null;
+            report["scenarios"][0]["extent"]["stored_cases"] = Value::Null;
             if let Some(shrunk) = report.pointer_mut("/scenarios/0/failures/0/shrunk") {
                 shrunk["wall_ns"] = Value::Null;
             }
@@ -131,7 +132,7 @@ fn replay_to_an_event_prints_a_command_for_a_debugger() {
 /// the test can interrupt it.
 #[test]
 #[cfg(target_os = "linux")]
-fn interrupted_campaign_prints_its_table() {
+fn interrupted_campaign_prints_its_verdict() {
     let desk = Desk::new("interrupted");
     let saved = desk.sim(&["replay", "--scenario", "canary", "--seed", "0x1", "--save", "case.json"]);
     assert_eq!(saved.exit, Some(0), "{saved:?}");
@@ -149,7 +150,7 @@ fn interrupted_campaign_prints_its_table() {
     let ended = Ended::from(campaign.wait_with_output().expect("the campaign ends"));
     assert_eq!((ended.exit, ended.stderr.lines().count()), (Some(130), 1));
     assert!(ended.stderr.starts_with("sim: interrupted: "), "{}", ended.stderr);
-    assert!(ended.stdout.starts_with("scenario "), "{}", ended.stdout);
+    assert!(ended.stdout.starts_with("INTERRUPTED: "), "{}", ended.stdout);
 }
 
 /// Returns the JSON report of `fuzz canary` for 200 fixed seeds.

@@ -113,14 +113,14 @@ fn check_fails_or_warns_after_a_failed_health_check() {
     for (scenario, check, _, is_vacuous) in DEFECTIVE {
         let ended = check_of(&desk, scenario, 100);
         let (vacuous, green) =
-            (format!("sim: VACUOUS {scenario}, 100 seeds of base "), format!("{scenario}: 100 seeds, "));
+            (format!("sim: VACUOUS {scenario}, 100 seeds of base "), "\n  tested   100 random runs".to_owned());
         if is_vacuous {
             let verdict = ended.stderr.lines().find(|line| !line.starts_with("sim: warning: "));
             assert!(ended.exit != Some(0) && verdict.is_some_and(|line| line.starts_with(&vacuous)), "{ended:?}");
             assert!(ended.stderr.contains(&format!(": {check}: ")), "{ended:?}");
         } else {
-            assert!(ended.exit == Some(0) && ended.stdout.starts_with(&green), "{ended:?}");
-            assert!(ended.stdout.contains(&format!("\n  health: {check}: ")), "{ended:?}");
+            assert!(ended.exit == Some(0) && ended.stdout.contains(&green), "{ended:?}");
+            assert!(ended.stdout.contains(&format!("  health: {check}: ")), "{ended:?}");
         }
         assert_eq!(check_of(&desk, scenario, too_few(check)).exit, Some(0), "{scenario}: too few seeds");
     }
@@ -155,8 +155,8 @@ fn ten_seeds_without_an_answer_fail() {
 #[test]
 fn test_with_one_seed_without_an_answer_passes_with_a_visible_warning() {
     let ended = check_of(&Desk::new("one_unanswered"), "unanswered", 1);
-    let last_line = "\nunanswered: passed, but tested nothing (all_operations_failed)\n";
-    assert!(ended.exit == Some(0) && ended.stdout.ends_with(last_line), "{ended:?}");
+    let verdict = "\nPASS, but unanswered tested nothing (all_operations_failed)\n";
+    assert!(ended.exit == Some(0) && ended.stdout.contains(verdict), "{ended:?}");
     assert!(ended.stderr.contains("sim: warning: unanswered: tested nothing: all_operations_failed: "), "{ended:?}");
 }
 
@@ -177,7 +177,8 @@ fn check_runs_more_seeds_for_a_label_and_fails_at_1000() {
     let seeds = |base, jobs| {
         let ended = check("seldom", base, jobs);
         assert_eq!(ended.exit, Some(0), "{ended:?}");
-        ended.stdout.split(' ').nth(1).and_then(|seeds| seeds.parse::<u64>().ok()).expect("a green line")
+        let tested = ended.stdout.split_whitespace().skip_while(|word| *word != "tested").nth(1);
+        tested.and_then(|seeds| seeds.parse::<u64>().ok()).expect("a verdict")
     };
     let all = [1, 2, 3, 4].map(|base| seeds(base, "1"));
     assert!(all.contains(&200) && all.iter().any(|seeds| *seeds > 201), "{all:?}");
@@ -185,15 +186,15 @@ fn check_runs_more_seeds_for_a_label_and_fails_at_1000() {
 }
 
 #[test]
-fn green_line_counts_answers_and_faults() {
+fn verdict_counts_answers_and_faults() {
     let desk = Desk::new("green_line");
     assert_eq!(fuzz(&desk, "sound", 5, "").exit, Some(0));
     let report = report(&desk);
     let fired = report["faults"].as_object().expect("an object").values().filter_map(|kind| kind["fired"].as_u64());
     let (answered, faults) = (&report["answered"], fired.sum::<u64>());
-    let line = format!("sound: 5 seeds, {answered} of {answered} operations answered, {faults} faults, ");
+    let line = format!("  tested   5 random runs with {faults} faults and {answered} operations, ");
     let ended = check_of(&desk, "sound", 5);
-    assert!(ended.stdout.starts_with(&line) && faults > 0 && answered.as_u64() >= Some(200), "{line}: {ended:?}");
+    assert!(ended.stdout.contains(&line) && faults > 0 && answered.as_u64() >= Some(200), "{line}: {ended:?}");
 }
 
 #[test]

@@ -25,9 +25,10 @@ fn exported(desk: &Desk) -> Vec<String> {
 
 #[test]
 fn printed_hint_leads_to_the_files_of_the_failure() {
-    for (command, hint) in
-        [("ledger fuzz --seeds 200 --base 1", "--export-disk DIR"), ("SIM_BASE=1 ledger", "SIM_EXPORT_DISK=DIR")]
-    {
+    for (command, hint) in [
+        ("ledger fuzz --seeds 200 --base 1 -v", "--export-disk DIR"),
+        ("SIM_BASE=1 SIM_VERBOSE=1 ledger", "SIM_EXPORT_DISK=DIR"),
+    ] {
         let desk = Desk::new("export/hint");
         let found = desk.paste(&format!("BUGS=name {command}")).stderr;
         assert!(

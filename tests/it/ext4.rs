@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::program::{Block, Desk, Ended};
 
-const FUZZ: &str = "ledger fuzz --seeds 200 --base 1";
+const FUZZ: &str = "ledger fuzz --seeds 200 --base 1 -v";
 const ALSO: &str = "also on ext4; this case has the ext4 model";
 const ONLY_POSIX: &str = "not on ext4 in 64 variations; this case has the POSIX model";
 const OTHER: &str = "on ext4 it fails in another way, with sim::panic; this case has the POSIX model";
@@ -24,7 +24,7 @@ fn stored(desk: &Desk) -> Value {
 #[test]
 fn failure_that_ext4_allows_is_stored_and_shown_with_its_model() {
     for model in ["posix", "default", "ext4"] {
-        for command in [FUZZ, "SIM_BASE=1 ledger"] {
+        for command in [FUZZ, "SIM_BASE=1 SIM_VERBOSE=1 ledger"] {
             let desk = Desk::new("ext4/also");
             let variables = format!("MODEL={model} BUGS=data");
             let found = desk.paste(&format!("{variables} {command}"));

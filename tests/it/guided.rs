@@ -113,7 +113,7 @@ fn variants_have_no_excluded_faults() {
 #[test]
 fn failure_of_a_guided_run_is_stored_and_replays() {
     let desk = Desk::new("guided");
-    let arguments = ["fuzz", "canary", "--guided", "--base", "1", "--seeds", "1000"];
+    let arguments = ["fuzz", "canary", "--guided", "--base", "1", "--seeds", "1000", "-v"];
     let ended = desk.sim(&arguments);
     let block = Block::at_the_end_of(&ended.stderr);
     assert!(ended.stderr.contains("  found:  guided run "), "{}", ended.stderr);

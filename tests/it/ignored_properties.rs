@@ -90,5 +90,5 @@ fn scenario_can_ignore_properties_in_its_test() {
     let desk = Desk::new("ignored_in_test");
     let ended = desk.run("variants", &["ignore"]);
     assert_eq!((ended.exit, ended.stderr.as_str()), (Some(0), ""));
-    assert!(ended.stdout.starts_with("canary: 200 seeds, "), "{}", ended.stdout);
+    assert!(ended.stdout.contains("\n  tested   200 random runs"), "{}", ended.stdout);
 }

@@ -62,7 +62,7 @@ fn known_failures_are_counted_and_new_failures_fail_the_campaign() {
     let green = green(&desk);
     assert!(!green.is_empty(), "expected a campaign with only known failures");
     for (base, elsewhere) in &green {
-        assert!(elsewhere.stdout.contains("\npassed, with 1 known failure; "), "{}", elsewhere.stdout);
+        assert!(elsewhere.stdout.contains("  note     see 1 known failure"), "{}", elsewhere.stdout);
         let files = cases(&desk);
         let ended = theirs(&desk, &["--seeds", "400", "--base", base, "--verbose"]);
         assert_eq!(
@@ -101,8 +101,12 @@ fn known_failures_do_not_fail_a_test() {
     let green: Vec<&Ended> = checked.iter().filter(|ended| ended.exit == Some(0)).collect();
     assert!(!green.is_empty(), "{checked:?}");
     for ended in green {
-        let counted = ended.stdout.contains(&format!(" known failures ({FINDING}), 1 stored case"));
-        assert!(counted && ended.stdout.starts_with("canary: 400 seeds, "), "{ended:?}");
+        let counted =
+            ended.stdout.contains(&format!(" known failures ({FINDING})\nPASS canary: there was no new failure"));
+        assert!(
+            counted && ended.stdout.contains("  400 random runs") && ended.stdout.contains("1 stored case"),
+            "{ended:?}"
+        );
     }
 }
 

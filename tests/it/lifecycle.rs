@@ -333,7 +333,7 @@ fn interrupted_shrinking_leaves_a_failing_case() {
 fn sigterm_ends_a_campaign_with_its_results() {
     let desk = Desk::new("terminated");
     let ended = desk.paste("SIGNALS='TERM TERM' interrupts 3 fuzz canary --base 1 --jobs 1 --json all.json");
-    assert!(ended.exit == Some(130) && ended.stdout.contains("\ninterrupted; base "), "{ended:?}");
+    assert!(ended.exit == Some(130) && ended.stdout.starts_with("INTERRUPTED: "), "{ended:?}");
     assert!(desk.read("all.json").contains("\"exit\": 130"));
 }
 

@@ -19,7 +19,7 @@ fn detailed_output_has_one_line_for_hosted_programs_and_none_for_state_machines(
         ("OPERATIONS=9", None),
     ] {
         let expected = words.map(|words| format!("figures: the median seed had {words}"));
-        for command in [&format!("{FUZZ} --verbose"), "figures"] {
+        for command in [&format!("{FUZZ} --verbose"), "SIM_VERBOSE=1 figures"] {
             let ended = desk.paste(&format!("{figures} {command}"));
             assert_eq!(ended.exit, Some(0), "{ended:?}");
             assert_eq!(median_lines(&ended.stdout), expected.as_slice(), "{figures} {command}");

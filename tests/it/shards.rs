@@ -25,7 +25,8 @@ fn merge_in_any_order_equals_one_process() {
             assert_eq!(merged.exit, expected.exit, "{campaign}: {merged:?}");
             assert_eq!(timeless(&sharded), timeless(&whole), "{campaign}");
             assert_eq!(sharded.read("report.md"), whole.read("report.md"), "{campaign}");
-            let details = |ended: &Ended| ended.stdout.split_once("\n\n").map(|(_, details)| details.to_owned());
+            // The first table and the verdict have real times.
+            let details = |ended: &Ended| Some(ended.stdout.split_once("\n\n")?.1.rsplit_once("\n\n")?.0.to_owned());
             assert_eq!(details(&merged), details(&expected), "{campaign}");
             assert_eq!(sharded.cases(), whole.cases(), "{campaign}");
         }

@@ -12,35 +12,58 @@ fn green_campaign_of_all_scenarios_fits_into_40_lines() {
         let ended = desk.paste(&format!("sim-tests {command}"));
         assert!(ended.exit == Some(0) && line_count(&ended) <= 40, "{ended:?}");
         for scenario in scenarios::registry().iter().filter(|scenario| scenario.expected.must_fail.is_none()) {
-            assert_eq!(row(&ended, scenario.name())[0], scenario.name());
+            assert!(ended.stdout.contains(&format!("  ok     {}: ", scenario.name())), "{}", ended.stdout);
         }
-        // Within the time, a fast machine runs enough seeds of `raft/requests`.
-        let scenarios = if command.contains("--time") { "" } else { "all scenarios; " };
-        assert!(ended.stdout.contains(&format!("\nwarning: few_seeds in {scenarios}")), "{}", ended.stdout);
-        assert!(ended.stdout.contains("\npassed; base 0x0000000000000007; --verbose "), "{}", ended.stdout);
+        assert!(ended.stdout.contains(" properties held\n  tested   "), "{}", ended.stdout);
+        assert!(ended.stdout.contains("--base=0x0000000000000007"), "{}", ended.stdout);
     }
 }
 
 #[test]
-fn rows_and_total_have_the_figures_of_the_report() {
+fn verdict_has_the_figures_of_the_report() {
     let desk = Desk::new("summary/figures");
     let ended = desk.paste("shams fuzz sound goals --seeds 5 --base 1 --json report.json");
     let report: Value = serde_json::from_str(&desk.read("report.json")).expect("a report is JSON");
-    let mut events = 0;
-    for scenario in report["scenarios"].as_array().expect("a list") {
-        let [faults, goals] = ["faults", "reach"].map(|name| scenario[name].as_object().expect("an object"));
-        let fired: u64 = faults.values().filter_map(|kind| kind["fired"].as_u64()).sum();
-        let count = |state: &str| goals.values().filter(|goal| goal["state"] == state).count();
-        let (hit, sought) = (count("hit"), goals.len() - count("exempt"));
-        let row = row(&ended, scenario["name"].as_str().expect("a name"));
-        assert_eq!(
-            row[1..8].join(" "),
-            format!("0 5 {} {} {fired} {hit}/{sought} 0", scenario["events"], scenario["answered"])
-        );
-        assert_eq!(row.last().copied(), scenario["digest"].as_str());
-        events += scenario["events"].as_u64().expect("a number");
+    let scenarios = report["scenarios"].as_array().expect("a list");
+    let kinds = scenarios.iter().flat_map(|it| it["faults"].as_object().expect("an object").values());
+    let fired: u64 = kinds.filter_map(|kind| kind["fired"].as_u64()).sum();
+    let answered: u64 = scenarios.iter().filter_map(|it| it["answered"].as_u64()).sum();
+    let tested = format!("\n  tested   10 random runs with {fired} faults and {answered} operations, ");
+    assert!(ended.stdout.contains(&tested), "{tested}: {}", ended.stdout);
+}
+
+#[test]
+fn verdict_has_a_command_that_repeats_the_campaign() {
+    let desk = Desk::new("summary/repeat");
+    let digest = |line: &str| {
+        let ended = desk.paste(&format!("{line} --json report.json"));
+        let report: Value = serde_json::from_str(&desk.read("report.json")).expect("a report is JSON");
+        (ended, report["scenarios"][0]["digest"].as_str().expect("a digest").to_owned())
+    };
+    let (first, expected) = digest("sim-tests fuzz wal --seeds 5 --without crash");
+    assert!(first.stdout.lines().count() <= 6, "{first:?}");
+    assert_eq!(digest(first.stdout.split("  repeat   ").nth(1).expect("a command").trim()).1, expected);
+}
+
+#[test]
+fn only_a_request_colors_a_log_and_never_a_file() {
+    let desk = Desk::new("summary/color");
+    let fuzz = |option: &str| desk.paste(&format!("sim-tests fuzz canary --seeds 200 --base 1 -j 1 {option}"));
+    let colored = fuzz("--color always --markdown report.md");
+    assert!(colored.stdout.starts_with('\x1b') && colored.stderr.contains("sim: FAILED\x1b[0m canary"), "{colored:?}");
+    assert!(desk.files().iter().all(|file| !desk.read(file).contains('\x1b')));
+    for plain in ["", "--color never"].map(fuzz) {
+        assert!(!plain.stdout.contains('\x1b') && !plain.stderr.contains('\x1b'), "{plain:?}");
     }
-    assert_eq!(row(&ended, "total")[2..4].join(" "), format!("10 {events}"));
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn failure_keeps_its_exit_code_on_a_full_disk() {
+    let desk = Desk::new("summary/full");
+    desk.write("file", "");
+    let ended = desk.paste("sim-tests fuzz canary --seeds 200 --base 1 --out file/below --json /dev/full");
+    assert!(ended.exit == Some(1) && ended.stderr.contains("sim: FAILED canary"), "{ended:?}");
 }
 
 #[test]
@@ -76,29 +99,25 @@ fn shard_leaves_the_warnings_to_the_merge() {
     let desk = Desk::new("summary/shard");
     let shard = desk.paste("shams fuzz goals --seeds 300 --base 1 --shard 1/2 --json 1.json");
     assert!(shard.exit == Some(0) && !shard.stdout.contains("warning"), "{shard:?}");
-    assert!(desk.paste("shams merge 1.json").stdout.contains("\nwarning: missed_goal in goals: "));
+    assert!(desk.paste("shams merge 1.json").stdout.contains("warning: missed_goal in goals: "));
 }
 
 #[test]
 fn red_campaign_has_its_reason_and_no_tables() {
     let desk = Desk::new("summary/red");
     let missed = desk.paste("shams fuzz sound goals --seeds 150 --base 1 --deny-miss").stdout;
-    assert!(missed.contains("\nfailed with exit code 4; ") && missed.contains("goal `never` was missed"), "{missed}");
+    assert!(missed.contains("\nFAIL goals: ") && missed.contains("goal `never` was missed"), "{missed}");
     assert!(!missed.contains(", base "), "{missed}");
 
     let failed = desk.paste("sim-tests fuzz canary --seeds 200 --base 1");
     assert!(!failed.stdout.contains("withheld"), "{failed:?}");
     assert!(Block::at_the_end_of(&failed.stderr).heading.contains("canary::election_safety"));
-    assert_eq!(row(&failed, "canary")[1], "0");
+    assert!(!failed.stdout.contains("stored case"), "{failed:?}");
     let again = desk.paste("sim-tests fuzz canary --seeds 1 --base 1");
-    assert_eq!(row(&again, "canary")[1], "1", "the stored case ran");
+    assert!(again.stdout.starts_with("FAIL canary: ") && again.stdout.contains("1 stored case"), "{again:?}");
+    assert!(again.stderr.contains("  found:  this case should pass"), "{again:?}");
 }
 
 fn line_count(ended: &Ended) -> usize {
     ended.stdout.lines().count() + ended.stderr.lines().count()
-}
-
-fn row<'a>(ended: &'a Ended, name: &str) -> Vec<&'a str> {
-    let line = ended.stdout.lines().find(|line| line.starts_with(&format!("{name} ")));
-    line.unwrap_or_else(|| panic!("no row for {name}: {}", ended.stdout)).split_whitespace().collect()
 }

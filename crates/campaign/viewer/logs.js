@@ -1,4 +1,4 @@
-// The lines that the processes have printed, beside the diagram.
+// The lines that the processes have printed.
 
 /** The most lines in the document. A longer log shows those around the selected moment. */
 const LOG_LINES_MAX = 1000;

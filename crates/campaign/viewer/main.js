@@ -37,13 +37,14 @@ const PLAN_MAX = 5;
 function showHeading() {
   element("explanation").textContent = failure ? failure.explanation : `${view.scenario}: all properties hold`;
   element("opening").textContent = failure?.opening.join("\n") ?? "";
-  const isLarge = view.plan.length > PLAN_MAX;
-  const plan = isLarge ? [] : view.plan.length > 0 ? view.plan : ["no faults"];
+  // An opening has the faults already.
+  const isFolded = view.plan.length > (failure?.opening.length > 0 ? 0 : PLAN_MAX);
+  const plan = isFolded ? [] : view.plan.length > 0 ? view.plan : ["no faults"];
   element("facts").textContent = [failure?.signature, `seed ${view.seed}`, ...plan].filter(Boolean).join(" · ");
   element("nodes").textContent = run.labels.filter((label, lane) => label !== run.lanes[lane]).join(" · ");
   element("replay").textContent = view.replay;
-  element("plan").hidden = !isLarge;
-  element("plan").firstElementChild.textContent = `${view.plan.length} faults`;
+  element("plan").hidden = !isFolded;
+  element("plan").firstElementChild.textContent = `${view.plan.length} ${view.plan.length === 1 ? "fault" : "faults"}`;
   element("faults").append(...view.plan.map(item));
 }
 

@@ -36,6 +36,8 @@ function showMoment() {
 
 /** The properties that the engine knows of each process. All others are facts. */
 const OWN_PROPERTIES = ["process", "status", "disk", "clock", "operation"];
+/** Those that a process keeps while it is down. */
+const OF_MACHINE = ["process", "disk", "clock"];
 const USUAL = { process: "up", disk: "all synced", clock: "right again" };
 
 function stateRows(name, lane, event) {
@@ -43,10 +45,15 @@ function stateRows(name, lane, event) {
   const last = lowerBound(rows.event, event + 1) - 1;
   const state = stateOf(lane, last);
   const hasStatus = state.some(({ name }) => name === "status");
+  const isDown = state.some(({ name, value }) => name === "process" && value === "down");
+  const life = histories[lane].get("process");
+  const death = life?.rows.findLast((row, index) => row <= last && life.values[index] === "down") ?? -1;
   const isTold = ({ name, value, since }) => {
     if (USUAL[name] === value) return false;
-    // A status says more than the facts before it.
-    return !hasStatus || OWN_PROPERTIES.includes(name) || rows.event[since] === event;
+    if (isDown) return OF_MACHINE.includes(name);
+    if (OWN_PROPERTIES.includes(name)) return true;
+    // A server that was ready before its crash is not ready yet. A status says more than the facts before it.
+    return since > death && (!hasStatus || rows.event[since] === event);
   };
   return state.filter(isTold).map(({ name: property, value, since }, index) => {
     const line = document.createElement("tr");

@@ -25,7 +25,7 @@ fn fuzz_prints_a_command_that_replays_the_failure() {
     let (story, beside) = beside.split_once("\n\n").expect("a story and a block");
     // A report adds the inputs: at most 60 lines, between a heading and a last line.
     assert!(story.lines().count() <= 62 && story.contains("elected in term"), "{story}");
-    assert!(ended.stderr.trim_end().ends_with(beside.trim_end()));
+    assert_eq!(Block::at_the_end_of(beside), block);
     assert!(replayed.stderr.starts_with(story), "{}", replayed.stderr);
     assert_eq!(files.len(), 3, "expected the lock file, the case and its report: {files:?}");
     let checked = desk.run(PROGRAM, &["corpus", "check"]);

@@ -34,7 +34,7 @@ pub fn check_again(scenario: &Scenario) -> Output {
 pub fn second_process(scenario: &Scenario) -> Command {
     let mut test = Command::new(env::current_exe().unwrap());
     test.args([thread::current().name().unwrap(), "--exact"]).env(CHECKED, scenario.name());
-    test.env("SIM_DIR", corpus(scenario)).env("SIM_PERSIST", "1").env("SIM_BASE", "1");
+    test.env("SIM_DIR", corpus(scenario)).env("SIM_PERSIST", "1").env("SIM_BASE", "1").env("SIM_VERBOSE", "1");
     test
 }
 

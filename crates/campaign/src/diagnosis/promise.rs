@@ -10,7 +10,7 @@ const NAMED_MAX: usize = 3;
 
 /// The properties of hosted programs, the most telling first. Each has its words if it holds, and if it is violated.
 const OF_PROGRAMS: [(&str, &str, &str); 8] = [
-    ("replicated", "no acknowledged write was lost", "a replica lost a write, or has a wrong one"),
+    ("replicated", "no acknowledged write was lost", "an acknowledged write was lost, or the replicas differ"),
     ("messages", "each message was delivered as promised", "a message was not delivered as promised"),
     ("linearizability", "no client saw stale, lost or repeated data", "a client saw stale, lost or repeated data"),
     ("isolation", "transactions stayed isolated", "transactions were not isolated"),

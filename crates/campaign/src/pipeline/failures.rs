@@ -36,6 +36,8 @@ pub(crate) struct HandledFailure {
     pub(crate) report: FailureReport,
     /// The file into which this campaign has written the whole report.
     pub(super) report_file: Option<PathBuf>,
+    /// Whether a stored case or one of its variations has shown it.
+    pub(super) was_stored: bool,
     /// Whether it has had no further run, because it is like another failure.
     pub(crate) is_brief: bool,
     /// Those of the failure before its case was shrunk.
@@ -305,6 +307,7 @@ impl Pipeline<'_> {
             found,
             report,
             report_file: None,
+            was_stored: false,
             needs,
             on_ext4,
             seed,

@@ -98,7 +98,9 @@ impl<'a> Group<'a> {
     /// Returns the [short report](crate::story::FailureReport::short) of the first failure, with the others.
     pub(crate) fn short_report(&self, place: &Place) -> ShortReport {
         let file = self.first.report_file.as_deref().map(|path| place.shown(path));
-        self.first.report.short(&self.lines(place), file)
+        // The verdict has the base of a fresh run.
+        let found = self.first.found.clone().filter(|_| self.first.was_stored).map(|found| ("found", found));
+        self.first.report.short(&Vec::from_iter(found.into_iter().chain(self.lines(place))), file)
     }
 
     /// Returns the whole report of the first failure, with the others.

@@ -196,7 +196,7 @@ impl Pipeline<'_> {
         let replay = self.printer.replay_case(case.as_deref().unwrap_or(Path::new("case.json")), &BTreeSet::new());
         let explanation =
             Effort::Full(None).explain(&self.runs(scenario), &failure, None, None, Some(found.clone()), &replay);
-        self.handled(failure, case, replay.to_string(), Some(found), explanation)
+        HandledFailure { was_stored: true, ..self.handled(failure, case, replay.to_string(), Some(found), explanation) }
     }
 
     fn stored_failure(
@@ -212,6 +212,7 @@ impl Pipeline<'_> {
             // The case should pass, so no document excuses its failure.
             return HandledFailure {
                 standing: Standing::New,
+                was_stored: true,
                 ..self.store(scenario, failure, FirstRun::default(), found, self.effort(self.shrink_time), None)
             };
         }
@@ -223,6 +224,6 @@ impl Pipeline<'_> {
         if let Some(first_seen) = self.previous.first_seen(scenario.name(), path) {
             handled.date_back(first_seen);
         }
-        handled
+        HandledFailure { was_stored: true, ..handled }
     }
 }

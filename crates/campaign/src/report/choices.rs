@@ -6,7 +6,7 @@ use super::Report;
 use crate::quantity::Quantity;
 
 /// The headings of the lines.
-const CHOICES: &str = "choices";
+pub(crate) const CHOICES: &str = "choices";
 pub(crate) const ABSENT_CALLS: &str = "absent calls";
 pub(crate) const REACHED_LIMITS: &str = "reached limits";
 

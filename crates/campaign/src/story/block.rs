@@ -1,8 +1,8 @@
 //! The block with the main facts of a failure. It ends the output and is stored beside the case.
 
 use std::cmp::Reverse;
-use std::fmt;
 use std::time::Duration;
+use std::{fmt, mem};
 
 use sim::internal::model::Wording;
 use sim::internal::sweep::is_swept;
@@ -13,6 +13,7 @@ use super::{ReplayCommand, Strikes};
 use crate::diagnosis::Diagnosis;
 use crate::logs::plain;
 use crate::quantity::Span;
+use crate::report::choices::CHOICES;
 use crate::run::Failure;
 use crate::run::needs::Needs;
 use crate::sorting::sort_by_key;
@@ -137,11 +138,11 @@ impl fmt::Display for Block {
 
 impl RunFacts {
     pub(super) fn output_lines(&self) -> Vec<String> {
-        labelled("output", joined(&self.output, "\n"))
+        column("output", &self.output)
     }
 
     pub(super) fn state_lines(&self) -> Vec<String> {
-        labelled("states", joined(&self.states, "\n"))
+        column("states", &self.states)
     }
 
     pub(super) fn clue_lines(&self) -> Vec<String> {
@@ -155,6 +156,15 @@ impl RunFacts {
         let (earlier, last) = self.scripted.split_at(self.scripted.len().saturating_sub(SCRIPT_STEPS_SHOWN));
         let earlier = if earlier.is_empty() { String::new() } else { format!("{} earlier steps · ", earlier.len()) };
         labelled("script", joined(last, " · ").map(|last| earlier + &last))
+    }
+
+    /// The shrinker has turned off all that the failure does not need, so the rest is a part of its cause.
+    pub(super) fn needed_choices(&self) -> Vec<String> {
+        if !self.shrunk.as_ref().is_some_and(|(shrunk, _)| shrunk.minimal) {
+            return Vec::new();
+        }
+        let choices = self.settings.iter().filter(|(title, _)| *title == CHOICES).map(|(_, text)| text);
+        [labelled(CHOICES, choices), labelled("threads", &self.schedule)].concat()
     }
 
     fn add_circumstances(&self, lines: &mut Lines) {
@@ -197,14 +207,15 @@ impl Lines {
     }
 }
 
-/// Returns the lines of each text. The first one has the label, and the others stand below it.
+/// Returns each text with the label. A line break stays as it is, because a command can have one within quotes.
 pub(super) fn labelled(label: &str, texts: impl IntoIterator<Item = impl fmt::Display>) -> Vec<String> {
-    let mut lines = Vec::new();
-    for text in texts {
-        let mut label = format!("{label}:");
-        lines.extend(text.to_string().lines().map(|line| format!("  {:7} {line}", std::mem::take(&mut label))));
-    }
-    lines
+    Vec::from_iter(texts.into_iter().map(|text| format!("  {:7} {text}", format!("{label}:"))))
+}
+
+/// Returns the lines of the texts. The first one has the label, and the others stand below it.
+fn column(label: &str, texts: &[String]) -> Vec<String> {
+    let mut label = format!("{label}:");
+    texts.iter().flat_map(|text| text.lines()).map(|line| format!("  {:7} {line}", mem::take(&mut label))).collect()
 }
 
 fn joined(parts: &[String], separator: &str) -> Option<String> {

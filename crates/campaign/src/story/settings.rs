@@ -10,13 +10,13 @@ use sim::internal::labels::is_reserved;
 use sim::{Case, FaultKind, Network, Outcome, SWITCHES, Spec};
 
 use crate::quantity::{Percent, Quantity};
-use crate::report::choices::short_name;
+use crate::report::choices::{CHOICES, short_name};
 
 /// Returns a title and a text for each line of the block.
 pub(super) fn lines(case: &Case, outcome: &Outcome) -> Vec<(&'static str, String)> {
     let choices = Vec::from_iter(case.choices().filter_map(|(name, _)| choice(name, outcome)));
     let mut lines = random_faults(case, outcome);
-    lines.extend((!choices.is_empty()).then(|| ("choices", choices.join(" · "))));
+    lines.extend((!choices.is_empty()).then(|| (CHOICES, choices.join(" · "))));
     lines
 }
 

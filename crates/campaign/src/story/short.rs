@@ -43,6 +43,7 @@ enum Urgency {
     Clue,
     Script,
     Others,
+    Shrinking,
     States,
 }
 
@@ -54,6 +55,7 @@ impl FailureReport {
         let mut sentence = block.sentence.lines().map(|line| format!("  {}", without_heal(line)));
         let head = [block.head.clone()].into_iter().chain(sentence.next()).collect();
         let is_cut_short = facts.shrunk.as_ref().is_some_and(|(shrunk, _)| !shrunk.minimal);
+        let cause = self.cause.iter().map(|line| aligned(&without_heal(line)));
         let commands = [
             labelled("shrink", block.replay.shrink().filter(|_| is_cut_short)),
             labelled("report", file.map(Path::display)),
@@ -63,16 +65,15 @@ impl FailureReport {
             (Urgency::Essential, head),
             (Urgency::Sentence, sentence.collect()),
             (Urgency::Essential, labelled("known", &self.diagnosis.known_as)),
-            (Urgency::Essential, self.cause.iter().map(|line| format!("  {}", without_heal(line))).collect()),
+            (Urgency::Essential, cause.filter(|line| block.needs.is_none() || line != "  faults: none").collect()),
             (Urgency::Script, facts.script_lines()),
             (Urgency::Clue, facts.output_lines()),
             (Urgency::States, facts.state_lines()),
             (Urgency::Doubt, facts.clue_lines()),
-            (Urgency::Clue, labelled("knobs", &facts.knobs)),
-            (
-                Urgency::Essential,
-                labelled("needs", needs(block.needs.as_deref(), facts.shrunk.as_ref().map(|it| &it.0))),
-            ),
+            (Urgency::Clue, [labelled("knobs", &facts.knobs), labelled("versions", &facts.versions)].concat()),
+            (Urgency::Clue, facts.needed_choices()),
+            (Urgency::Essential, labelled("needs", block.needs.as_ref().map(|needs| needs.replace(" · ", " and ")))),
+            (Urgency::Shrinking, labelled("shrunk", facts.shrunk.as_ref().and_then(|(shrunk, _)| reduction(shrunk)))),
             (Urgency::Others, further.iter().flat_map(|(label, text)| labelled(label, [text])).collect()),
             (Urgency::Essential, commands.concat()),
         ];
@@ -100,23 +101,24 @@ fn without_heal(text: &str) -> String {
     text.replace(" of the heal", " after the faults ended").replace(" after the heal", " after the faults ended")
 }
 
-/// Says which faults the failure needs, and how many the shrinker has removed.
-fn needs(kinds: Option<&str>, shrunk: Option<&Shrunk>) -> Option<String> {
-    let count = shrunk.filter(|it| it.minimal && it.to.faults < it.from.faults).map(|Shrunk { from, to, .. }| {
-        // The case of a flaky test counts no nodes.
-        let all = format!(
-            "the {} {} of the first failing run",
-            from.faults,
-            if from.nodes == 0 { "delays" } else { "faults" }
-        );
-        match to.faults {
-            0 => format!("none of {all}"),
-            1 => format!("1 of {all} is enough"),
-            count => format!("{count} of {all} are enough"),
-        }
-    });
-    let parts = Vec::from_iter(kinds.map(|it| it.replace(" · ", " and ")).into_iter().chain(count));
-    (!parts.is_empty()).then(|| parts.join("; "))
+/// An opening leaves room for the label `failure`, and the lines of a block do not.
+fn aligned(line: &str) -> String {
+    match line.split_once(": ").filter(|(label, _)| !label.contains(' ')) {
+        Some((label, text)) => labelled(label, [text.trim_start()]).concat(),
+        None => format!("  {line}"),
+    }
+}
+
+/// Says how many faults the shrinker has removed.
+fn reduction(Shrunk { from, to, minimal, .. }: &Shrunk) -> Option<String> {
+    // The case of a flaky test counts no nodes.
+    let all =
+        format!("the {} {} of the first failing run", from.faults, if from.nodes == 0 { "delays" } else { "faults" });
+    match to.faults {
+        count if !minimal || count == 0 || count >= from.faults => None,
+        1 => Some(format!("1 of {all} is enough")),
+        count => Some(format!("{count} of {all} are enough")),
+    }
 }
 
 /// Adds the events on which the violation rests to the lines about its cause, as far as there is room. The first and the last ones count most.
@@ -126,7 +128,10 @@ pub(super) fn add_evidence(lines: &mut Vec<Line>, story: &Story, sentence: &str)
         let is_of_harness = line.text.starts_with('*');
         let is_fault = lines.iter().any(|(time, title, _)| (*time, *title) == (Some(line.time), "fault"))
             && what.contains("(item ");
-        let restates = sentence.contains(what) || sentence.lines().any(|own| what.contains(own));
+        // For example `stops: called exit(1)`. That a timer was due says nothing.
+        let detail = what.rsplit(": ").next().unwrap_or(what);
+        let restates =
+            what == "deadline" || sentence.contains(detail) || sentence.lines().any(|own| what.contains(own));
         line.part == Part::Evidence && !is_of_harness && !is_fault && !restates
     };
     let mut evidence = Vec::from_iter(story.lines.iter().filter(is_news));

@@ -143,8 +143,10 @@ impl<'a> View<'a> {
         };
         let story = lines.filter_map(line).collect();
         let Violation { signature, explanation, event, .. } = violation;
-        let explanation = plain(&report.map_or_else(|| explanation.clone(), |report| report.diagnosis.sentence()));
-        let (opening, fault) = (report.map_or(&[][..], FailureReport::opening), cause.and_then(|cause| cause.fault));
+        let explanation = plain(&report.map_or_else(|| explanation.clone(), FailureReport::sentence));
+        // The story of state machines is their cause.
+        let opening = report.filter(|it| !it.opening().is_empty()).map_or(&[][..], |report| &report.cause);
+        let fault = cause.and_then(|cause| cause.fault);
         self.failure = Some(Broken { signature, explanation, opening, fault, event: *event, story });
         self
     }

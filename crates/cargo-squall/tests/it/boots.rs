@@ -7,7 +7,7 @@ use std::{fs, thread};
 
 use crate::folder::{Ended, Folder, SQUALL, service};
 
-const FUZZ: &str = "squall fuzz s.toml --base 1 --seeds 9 --no-shrink";
+const FUZZ: &str = "squall fuzz s.toml --base 1 --seeds 9 --no-shrink -v";
 
 /// The server is the child of a script, on a disk from `init`.
 fn wrapped() -> String {
@@ -41,7 +41,7 @@ fn snapshots_jobs_and_shards_change_no_digest() {
     let cold = digest(&folder.run(&format!("export SIM_SNAPSHOT_MIB=0; {FUZZ} --jobs 1")));
     assert_eq!(digest(&folder.run(&format!("{FUZZ} --jobs 2"))), cold);
     let shards = format!(
-        "for i in 1 2; do {FUZZ} --jobs 1 --shard $i/2 --json $i.json; done; squall merge s.toml 1.json 2.json"
+        "for i in 1 2; do {FUZZ} --jobs 1 --shard $i/2 --json $i.json; done; squall merge s.toml 1.json 2.json -v"
     );
     assert_eq!(digest(&folder.run(&shards)), cold);
     assert_eq!(processes(&folder), 0);
@@ -103,7 +103,7 @@ fn many_jobs_resume_nodes_with_busy_children() {
         "duration = '1s'\nshare_boots = true\nfaults = {{ only = [], styles.storm = 1 }}\n{node}"
     ));
     let campaign = folder.run("squall fuzz s.toml --base 1 --seeds 49 --jobs 6");
-    assert!(!campaign.shows(0, "passed").text.contains("panicked"), "{}", campaign.text);
+    assert!(!campaign.shows(0, "PASS").text.contains("panicked"), "{}", campaign.text);
 }
 
 #[test]

@@ -104,7 +104,8 @@ fn preemption_finds_a_lost_update_between_two_calls_and_shrinks_it() {
     let folder = machine();
     describe(&folder, "", "'race'");
     let ended = folder.run("squall fuzz s.toml --base 1 --seeds 300 --jobs 1");
-    ended.shows(1, "printed \"lost\"").shows(1, "switch between system calls").shows(1, "+0x");
+    ended.shows(1, "printed \"lost\"").shows(1, "switch between system calls");
+    folder.run(ended.after("replay:")).shows(1, "+0x");
     assert!([" 1 switch", " 2 switches"].iter().any(|end| ended.after("threads:").ends_with(end)), "{}", ended.text);
 }
 
@@ -120,7 +121,7 @@ fn preemption_begins_in_a_process_that_has_had_threads_before_its_snapshot() {
     let folder = machine();
     describe(&folder, "share_boots = true\nfaults.styles.storm = 1", "'exclude', 'get_ready', 'race'");
     folder
-        .run("squall fuzz s.toml --base 1 --seeds 300 --jobs 1 --no-shrink")
+        .run("squall fuzz s.toml --base 1 --seeds 300 --jobs 1 --no-shrink -v")
         .shows(1, "printed \"lost\"")
         .shows(1, "switch between system calls");
 }

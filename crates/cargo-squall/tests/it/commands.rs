@@ -12,7 +12,7 @@ fn a_run_does_not_depend_on_the_folder_of_its_scenario() {
     let folder = Folder::with(service("counter", "sound"));
     folder.run("mkdir -p a/much/longer/path && cp s.toml service a/much/longer/path").shows(0, "");
     let digest = |path: &str| {
-        let ended = folder.run(&format!("squall fuzz {path} --seeds 3 --base 1"));
+        let ended = folder.run(&format!("squall fuzz {path} --seeds 3 --base 1 -v"));
         ended.shows(0, "").after("s  ").split(' ').next_back().map(str::to_owned)
     };
     assert_eq!(digest("s.toml"), digest("a/much/longer/path/s.toml"));

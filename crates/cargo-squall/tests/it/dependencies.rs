@@ -166,7 +166,7 @@ fn sweep_finds_an_application_that_gives_up_after_an_error_response() {
     let found = folder.run(&format!("{FUZZ} --seeds 2 --sweep"));
     found.shows(1, "\"GET /menu\", respond with 429").shows(1, "needs:  an error response");
     assert_eq!(folder.run(found.after("replay:")).shows(1, "").after("sim: FAILED"), found.after("sim: FAILED"));
-    shop(keys, &script("sleep 1")).run(&format!("{FUZZ} --seeds 2 --sweep")).shows(0, "the first round is complete");
+    shop(keys, &script("sleep 1")).run(&format!("{FUZZ} --seeds 2 --sweep -v")).shows(0, "the first round is complete");
 }
 
 #[test]

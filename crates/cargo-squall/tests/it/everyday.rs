@@ -42,7 +42,7 @@ fn check_waits_for_a_server_that_gives_up_one_vanished_client_after_another() {
 #[test]
 fn seeds_let_clients_vanish_and_the_case_shrinks_to_one() {
     let folder = doorman("", [0, 0]);
-    let found = folder.run(&format!("{FUZZ} --seeds 30 --no-sweep"));
+    let found = folder.run(&format!("{FUZZ} --seeds 30 --no-sweep -v"));
     let plan = found.shows(2, "before a client's first request on a connection").text.split_once("plan:").unwrap().1;
     assert!(!plan.contains(" times"), "{plan}");
     folder.run(found.after("replay:")).shows(2, "recovery");

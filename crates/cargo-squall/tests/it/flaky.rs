@@ -32,7 +32,10 @@ fn each_flaky_test_gets_a_case_that_replays_until_it_is_fixed() {
     let found = folder.run(&format!("{TEST} --seeds 100 {command}"));
     found.shows(1, "test `counts_too_late` failed in ").shows(1, "test `waits_briefly` failed in ");
     found.shows(1, &format!("had woken or started a thread, at {}", env!("CARGO_MANIFEST_DIR")));
-    found.shows(1, &line("// The line of the race.")).shows(1, "| # it got 0").shows(1, "-> 1 delays");
+    found
+        .shows(1, &line("// The line of the race."))
+        .shows(1, "| # it got 0")
+        .shows(1, "delays of the first failing run is enough");
     found.shows(1, "always_fails in tests: test `needs_bpf` fails in every seed").shows(1, "has tried: bpf");
     assert_eq!((cases(&folder), found.text.matches("sim: FAILED").count()), (2, 2), "{}", found.text);
     for replay in found.text.lines().filter_map(|line| line.strip_prefix("  replay: ")) {
@@ -65,7 +68,7 @@ fn loop_on_the_clock_starves_no_other_thread() {
 #[test]
 fn small_writes_are_split_only_on_request() {
     let folder = project();
-    folder.run(&format!("{TEST} --seeds 100 -- ./flaky reads_once")).shows(0, "passed");
+    folder.run(&format!("{TEST} --seeds 100 -- ./flaky reads_once")).shows(0, "PASS");
     folder.run(&format!("{TEST} --seeds 100 --rare -- ./flaky reads_once")).shows(1, "which Linux hardly ever does");
 }
 
@@ -109,7 +112,7 @@ fn command_that_tests_nothing_fails() {
     run("true").shows(64, "it prints nothing, and starts no thread");
     run("sh -c 'echo no such option; exit 2'").shows(64, "| no such option");
     run("./missing").shows(64, "\"./missing\": no such file");
-    run("./flaky needs_bpf").shows(4, "tested nothing (no_test_passed)");
+    run("./flaky needs_bpf").shows(4, "FAIL tests: health check `no_test_passed` failed");
     folder.run("squall test ./flaky").shows(64, "<COMMAND>");
 }
 
@@ -125,7 +128,7 @@ fn command_runs_as_in_the_shell_and_changes_no_file() {
 #[test]
 fn line_that_looks_like_a_failure_needs_an_exit_code() {
     let ended = project().run(&format!("{TEST} --seeds 100 -- sh -c './flaky waits_briefly || true'"));
-    ended.shows(0, "passed");
+    ended.shows(0, "PASS");
 }
 
 #[test]

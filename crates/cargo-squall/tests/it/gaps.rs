@@ -114,20 +114,21 @@ fn crashes_that_can_lose_nothing_get_a_warning() {
 fn one_seed_that_tests_nothing_says_so_in_each_report_and_fails_on_request() {
     const UNTESTED: &str = "tested nothing (no_traffic)";
     let (folder, one) = (Folder::with(COUNTER), "squall fuzz s.toml --base 1 --seeds 1");
-    let last_line = |options: &str, code| {
+    let verdict = |options: &str, code| {
         let ended = folder.run(&format!("{one} {options}"));
-        ended.shows(code, "").text.lines().last().unwrap().to_owned()
+        let is_verdict = |line: &&str| line.starts_with("PASS") || line.starts_with("FAIL");
+        ended.shows(code, "").text.lines().find(is_verdict).unwrap().to_owned()
     };
-    assert!(last_line("--junit a.xml --markdown a.md", 0).starts_with(&format!("passed, but s {UNTESTED}; base ")));
+    assert_eq!(verdict("--junit a.xml --markdown a.md", 0), format!("PASS, but s {UNTESTED}"));
     folder
         .run("cat a.xml")
         .shows(0, &format!("<skipped message=\"{UNTESTED}\"/>"))
         .shows(0, "warning: no_traffic: in 1 of 1");
     folder.run("cat a.md").shows(0, &format!("| passed, but {UNTESTED} |")).shows(0, "- `s`: no_traffic: in 1 of 1");
-    assert_eq!(last_line("--deny-miss --verbose", 4), format!("s: {UNTESTED}"));
-    assert!(last_line("--deny-miss --allow nothing_happened", 0).starts_with("passed; "));
-    assert!(last_line("--deny-miss --shard 1/1 --json 1.json", 0).starts_with("passed; "));
-    folder.run("squall merge s.toml 1.json").shows(4, &format!("failed with exit code 4; s {UNTESTED}; "));
+    assert!(verdict("--deny-miss --verbose", 4).starts_with("FAIL s: "));
+    assert!(verdict("--deny-miss --allow nothing_happened", 0).starts_with("PASS s: "));
+    assert!(verdict("--deny-miss --shard 1/1 --json 1.json", 0).starts_with("PASS s: "));
+    folder.run("squall merge s.toml 1.json").shows(4, "FAIL s: ");
 }
 
 #[test]
@@ -146,7 +147,7 @@ fn unlucky_seed_does_not_blame_a_sound_test() {
     };
     (1..=20).find(is_unlucky).expect("the client sleeps in more than a third of the seeds");
     let merged = folder.run("squall merge s.toml 1.json --junit a.xml");
-    assert!(kinds(merged.shows(0, "\npassed; ")).is_empty() && !folder.run("cat a.xml").text.contains("warning"));
+    assert!(kinds(merged.shows(0, "PASS s: ")).is_empty() && !folder.run("cat a.xml").text.contains("warning"));
 }
 
 #[test]
@@ -156,8 +157,8 @@ fn few_seeds_without_an_answer_say_so() {
         Folder::with(format!("faults.only = []\nrecover_within = '1s'\n{file}"))
             .run("squall fuzz s.toml --base 1 --seeds 2 --deny-miss --ignore-property recovery")
     };
-    fuzz(r#""answer", "rejected""#).shows(4, "s tested nothing (all_operations_failed); ");
-    fuzz(r#""forward", "{db.addresses}""#).shows(0, "\npassed; ");
+    fuzz(r#""answer", "rejected""#).shows(4, "FAIL s: health check `all_operations_failed` failed");
+    fuzz(r#""forward", "{db.addresses}""#).shows(0, "PASS s: ");
 }
 
 #[test]

@@ -123,7 +123,7 @@ fn crash_loops_with_a_closed_port_keep_their_own_errors() {
 }
 
 #[test]
-fn one_symptom_has_one_report_and_each_announced_file_keeps_its_message() {
+fn each_message_has_one_report_and_each_announced_file_keeps_its_message() {
     let folder = Folder::with(
         "duration = '3s'\nfaults.only = ['session_reset']\ncopy = ['ask.sh']
         check = { command = ['sh', '-c', '! cat broken'], on = 'app' }
@@ -137,7 +137,10 @@ fn one_symptom_has_one_report_and_each_announced_file_keeps_its_message() {
         try apples lost; try pears lost; try plums repeated; exec sleep 999";
     folder.write("app.sh", app);
     let ended = folder.run("squall fuzz s.toml --base 1 --seeds 1 --sweep --keep-going --json r.json");
-    assert_eq!(ended.shows(1, "  also:   trigger: ").text.matches("sim: FAILED").count(), 1, "{ended:?}");
+    assert_eq!(ended.shows(1, "  also:   trigger: ").text.matches("sim: FAILED").count(), 2, "{ended:?}");
+    let headlines = Vec::from_iter(ended.text.lines().filter(|line| line.starts_with("FAIL s: the check failed: ")));
+    let [lost, repeated] = ["lost", "repeated"].map(|word| headlines.iter().find(|it| it.contains(word)).expect(word));
+    assert!(lost.ends_with("triggers, which may be different bugs)") && lost != repeated, "{ended:?}");
 
     let [symptom] = &failures(&folder, "r.json")[..] else { panic!("{ended:?}") };
     let triggers = symptom["triggers"].as_array().unwrap();
@@ -201,7 +204,7 @@ fn interrupted_campaign_names_the_hosts() {
     let campaign = r#""$0" fuzz s.toml --base 1 --time 2m --keep-going > log 2>&1"#;
     let interrupt = "for _ in $(seq 1200); do grep -qs FOUND log && break; sleep 0.1; done; kill $!; wait $!";
     let ended = server(1).run(&format!("{campaign} & {interrupt}; cat log"));
-    let failure = ended.shows(0, "interrupted").after("failure:");
+    let failure = ended.shows(0, "interrupted").text.rsplit_once("sim: FAILED").unwrap().1;
     assert!(failure.contains("db1 stopped") && !failure.contains("n1"), "{ended:?}");
 }
 

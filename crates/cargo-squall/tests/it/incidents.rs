@@ -32,7 +32,7 @@ fn listed(ended: &Ended) -> Vec<&str> {
 fn incident_has_a_case_that_replays_and_shrinks_outside_of_the_corpus() {
     let folder = server("", DEAD_THREAD);
     let ended = folder.run(FUZZ);
-    ended.shows(0, "passed, with 1 incident").shows(0, "db1 lost a thread to the uncaught error \"KeyError: ");
+    ended.shows(0, "see 1 incident").shows(0, "db1 lost a thread to the uncaught error \"KeyError: ");
     assert!(listed(&ended)[0].starts_with("thread, in ") && !folder.0.join("sim-seeds").exists(), "{ended:?}");
 
     let replay = ended.after("to see it:");
@@ -67,7 +67,7 @@ fn what_a_run_without_faults_shows_is_no_incident() {
     for script in ["echo FATAL: no licence", "sleep 1.5; echo CRITICAL: low on ink", "echo ERROR: an ordinary one"] {
         folder.write("db.sh", format!("echo started; {script}; exec sleep 99"));
         let ended = folder.run(FUZZ);
-        assert!(!ended.shows(0, "passed").text.contains("incident"), "{ended:?}");
+        assert!(!ended.shows(0, "PASS").text.contains("incident"), "{ended:?}");
     }
 }
 
@@ -79,7 +79,7 @@ fn report_of_a_failure_omits_an_exit_that_needs_no_fault() {
     folder.write("db.sh", script);
     folder.run("sed -i -e s/2s/6s/ -e \"s/restart_codes/fail_on = 'gives up', &/\" s.toml").shows(0, "");
     let ended = folder.run(FUZZ);
-    assert!(!ended.shows(1, "sim: what happened").text.contains("lost its child"), "{ended:?}");
+    assert!(!ended.shows(1, "sim: FAILED").text.contains("lost its child"), "{ended:?}");
 }
 
 #[test]
@@ -95,7 +95,7 @@ fn exit_that_needs_no_fault_is_no_incident_whatever_line_precedes_it() {
     };
     for keys in ["", "fail_on_incidents = ['child']"] {
         let ended = with_line(keys, "serving again");
-        assert!(!ended.shows(0, "passed").text.contains("incident"), "{ended:?}");
+        assert!(!ended.shows(0, "PASS").text.contains("incident"), "{ended:?}");
     }
     let ended = with_line("", "FATAL: no index");
     assert!(matches!(listed(&ended)[..], [only] if only.starts_with("fatal")), "{ended:?}");
@@ -107,7 +107,7 @@ fn database_that_says_that_it_starts_is_no_incident_but_its_released_case_still_
     let failing = "fail_on_incidents = ['outage']";
     let folder = server(failing, starting);
     let ended = folder.run(FUZZ);
-    assert!(!ended.shows(0, "passed").text.contains("incident"), "{ended:?}");
+    assert!(!ended.shows(0, "PASS").text.contains("incident"), "{ended:?}");
     folder.run(&format!("{STOP} --save c.json")).shows(0, "");
     folder.run(r#"sed -i '0,/"knobs": {/s//&"sim.learned.incident": 1544937472,/' c.json"#);
     folder.run("squall replay s.toml c.json").shows(1, "starting up");
@@ -133,8 +133,8 @@ fn incident_in_a_json_log_is_announced_at_once_and_outlasts_a_kill() {
 
 #[test]
 fn key_makes_a_kind_a_failure_and_known_silences_one() {
-    server("fail_on_incidents = ['exit', 'fatal']", DEAD_THREAD).run(FUZZ).shows(0, "with 1 incident");
-    server("fail_on_incidents = ['threads']", "true").run(FUZZ).shows(64, "`threads`, expected");
+    server("fail_on_incidents = ['exit', 'fatal']", DEAD_THREAD).run(FUZZ).shows(0, "see 1 incident");
+    server("fail_on_incidents = ['threads']", "true").run(FUZZ).shows(64, "`threads`, did you mean `thread`?");
 
     let failing = "fail_on_incidents = ['thread']\n";
     let folder = server(failing, DEAD_THREAD);
@@ -194,7 +194,7 @@ fn key_also_takes_the_error_that_an_exit_quotes() {
 #[test]
 fn only_a_child_with_an_error_of_its_own_is_an_incident() {
     let ended = server("", "sh -c 'sleep 1.1; echo ERROR: no peer yet'; grep -q x /dev/null").run(FUZZ);
-    assert!(listed(ended.shows(0, "passed")).is_empty(), "{ended:?}");
+    assert!(listed(ended.shows(0, "PASS")).is_empty(), "{ended:?}");
     let traceback = r#"printf "Traceback (most recent call last):\n  File \"w.py\", line 3, in run\nKeyError: 7\n""#;
     server("", &format!("sh -c '{traceback}; exit 1'")).run(FUZZ).shows(0, "incident in s (child, ");
 }

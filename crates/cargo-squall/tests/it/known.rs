@@ -20,7 +20,7 @@ fn campaign_counts_a_known_fault_and_goes_on_also_in_shards() {
     let folder = Folder::with(scenario("echo old bug; exit 1", KNOWN));
     let line = "sim: KNOWN s  sim::stopped  8 of 8 seeds  old: see bug 7\n";
     let whole = folder.run(&format!("{FUZZ} --jobs 2 --json all.json"));
-    whole.shows(0, line).shows(0, "passed, with 1 known failure").shows(0, "mostly_known");
+    whole.shows(0, line).shows(0, "see 1 known failure").shows(0, "mostly_known");
     folder.run("cat all.json").shows(0, r#""known_as": "old: see bug 7""#);
     folder.run(whole.after("replay:")).shows(1, "\n  known:  old: see bug 7\n");
     for shard in 1..=2 {
@@ -77,7 +77,7 @@ fn new_failure_with_the_same_explanation_is_not_counted_as_known() {
 fn new_failure_does_not_shrink_to_a_known_one() {
     let folder = Folder::with(scenario("test -e booted && exit 1; : > booted; sleep 0.9; echo old bug; exit 1", KNOWN));
     let found = folder.run(FUZZ);
-    assert!(found.shows(1, "FAILED").after("plan:").contains("stop") && !found.text.contains("known:  "), "{found:?}");
+    assert!(found.shows(1, "FAILED").after("fault:").contains("stop") && !found.text.contains("known:  "), "{found:?}");
 }
 
 #[test]

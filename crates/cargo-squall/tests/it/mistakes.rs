@@ -96,7 +96,7 @@ fn a_mistake_gets_one_line() {
         (node(&"#".repeat(1 << 20)), "expected at most 1 MiB"),
     ] {
         let ended = Folder::with(scenario).fuzz(1);
-        ended.shows(64, cause).shows(64, "squall: s.toml: ");
+        ended.shows(64, cause).shows(64, "sim: s.toml: ");
         assert_eq!(ended.text.lines().count(), 1, "{}", ended.text);
     }
 }

@@ -35,7 +35,7 @@ fn two_bugs_keep_their_reports_and_the_more_ordinary_one_comes_first() {
 
 #[test]
 fn first_boot_is_named_only_if_a_later_crash_is_harmless() {
-    for (end, expected) in [("; : > done", "a kill · a crash in the first boot"), ("", "a kill")] {
+    for (end, expected) in [("; : > done", "a kill and a crash in the first boot"), ("", "a kill")] {
         let script = format!("[ -e begun -a ! -e done ] && echo BUG; : > begun; sleep 2{end}");
         assert_eq!(needs(&running(&script, "'crash'", "").run(FUZZ)), [expected]);
     }
@@ -47,7 +47,7 @@ fn bug_that_breaks_another_property_on_ext4_is_reported_there_too() {
     let script = "if [ -e b/done ]; then [ -e a/data ] || echo BUG; [ -s a/data ] || exit 1; else
         mkdir -p a b; sync; echo value > a/data; : > b/done; sync b; fi";
     let folder = running(script, "'crash', 'unsynced_loss'", "faults.crash_model = 'posix'");
-    let found = folder.run(FUZZ);
+    let found = folder.run(&format!("{FUZZ} -v"));
     found.shows(1, "on ext4 it fails in another way, with sim::stopped").shows(1, "FAILED s  sim::stopped");
     assert_eq!(needs(&found), ["a power loss on ext4", "a power loss"]);
 }
@@ -57,7 +57,7 @@ fn lost_writes_share_one_report_and_one_case() {
     let forgetful = service("register", "sound")
         .replace(r#""./service", "serve", "register", "sound""#, r#""./service", "forget", "register""#);
     let folder = Folder::with(format!("faults.only = ['stop']\nfaults.max_restarts = 2\n{forgetful}skip = ['swap']"));
-    let found = folder.run(&format!("{FUZZ} --keep-going --no-shrink --json all.json"));
+    let found = folder.run(&format!("{FUZZ} --keep-going --no-shrink -v --json all.json"));
     assert_eq!(needs(found.shows(1, "seen in 5 of 12 seeds")), ["a kill"], "{}", found.text);
     let failures = &folder.report("all.json").unwrap()["scenarios"][0]["failures"];
     let counts = [failures, &failures[0]["triggers"]].map(|list| list.as_array().unwrap().len());

@@ -70,7 +70,7 @@ fn write_that_a_later_route_makes_up_is_not_lost() {
     let run = |routes| clerk(SUITE, "careless", routes).run(&format!("{FUZZ} --seeds 1 --sweep"));
     run("join").shows(0, "api1 lost a write: `POST /join`");
     let ended = run("join show");
-    assert!(!ended.shows(0, "passed").text.contains("lost a write"), "{}", ended.text);
+    assert!(!ended.shows(0, "PASS").text.contains("lost a write"), "{}", ended.text);
 }
 
 #[test]
@@ -89,7 +89,7 @@ fn finding_of_a_script_shrinks_and_can_be_a_failure_or_known() {
     folder.run("cp s.toml plain; sed -i \"1i fail_on_incidents = ['half_done']\" s.toml");
     folder.run(&fuzz).shows(1, "FAILED s  sim::incident").shows(1, "| the same request again:");
     folder.run("rm -r found; sed \"1i known.ok = { reason = 'a', property = 'incident', message = 'half done' }\" plain > s.toml");
-    assert!(!folder.run(&fuzz).shows(0, "passed").text.contains("incident"));
+    assert!(!folder.run(&fuzz).shows(0, "PASS").text.contains("incident"));
 }
 
 #[test]

@@ -72,7 +72,7 @@ actions.compact.command = ['sh', '-c', ': > half; sync half; rm half']
 actions.other.command = ['true']
 nodes.db.command = ['sh', '-c', 'test ! -e half && exec sleep 9999']"#,
     );
-    let found = folder.run("squall fuzz s.toml --base 1 --jobs 1 --seeds 300");
+    let found = folder.run("squall fuzz s.toml --base 1 --jobs 1 --seeds 300 -v");
     found.shows(1, "-> 2 faults").shows(1, "needs:  an action · a kill").shows(1, "db1        item 110");
     assert!(found.after("plan:").contains("run compact on db1"));
     folder.run(found.after("replay:")).shows(1, "sim::stopped");

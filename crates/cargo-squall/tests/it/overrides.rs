@@ -68,7 +68,7 @@ fn mistake_in_an_override_names_that_file_and_its_line() {
         let line = text.lines().position(|line| line.ends_with("#!")).unwrap() + 1 + usize::from(rest.contains("[ #"));
         folder.write("compose.override.yaml", text);
         let ended = folder.run(&format!("{SQUALL} list compose.yaml"));
-        ended.shows(64, &format!("squall: compose.override.yaml: line {line}: {start}"));
+        ended.shows(64, &format!("sim: compose.override.yaml: line {line}: {start}"));
     }
 }
 

@@ -12,7 +12,7 @@ const SENTENCE: &str =
 fn task_that_ends_at_its_first_error_is_an_incident_that_replays_and_shrinks() {
     let folder = shop(KEYS, "while ask 'GET /due'; do sleep 10; done");
     let ended = folder.run(&format!("{FUZZ} --seeds 1 --sweep"));
-    ended.shows(0, "passed, with 1 incident").shows(0, SENTENCE);
+    ended.shows(0, "see 1 incident").shows(0, SENTENCE);
     let replay = ended.after("to see it:");
     folder.run(replay).shows(0, "sim: INCIDENT s  sim::incident::periodic").shows(0, "stopped its periodic request");
     folder.run(&replay.replace("replay", "shrink")).shows(0, "\"GET /due\"");
@@ -24,7 +24,7 @@ fn task_that_ends_at_its_first_error_is_an_incident_that_replays_and_shrinks() {
 #[test]
 fn task_that_goes_on_is_none() {
     let ended = shop(KEYS, "while :; do ask 'GET /due'; sleep 10; done").run(&format!("{FUZZ} --seeds 1 --sweep"));
-    assert!(!ended.shows(0, "passed").text.contains("incident"), "{ended:?}");
+    assert!(!ended.shows(0, "PASS").text.contains("incident"), "{ended:?}");
 }
 
 #[test]

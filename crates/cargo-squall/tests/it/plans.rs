@@ -72,7 +72,7 @@ fn a_cluster_that_never_gets_ready_is_reported_as_just_that() {
         "faults.styles.long = 1\nduration = '1s'\nrecover_within = '2s'\nnodes.db.command = ['./service', 'hello']";
     let never = "the cluster did not get ready within 3s, without any fault: ";
     let ended = Folder::with(format!("{idle}\nnodes.db.ready = 'never'")).fuzz(1);
-    ended.shows(2, "sim::not_ready").shows(2, &format!("{never}n1 printed no line")).shows(2, "hello");
+    ended.shows(2, "sim::not_ready").shows(2, &format!("{never}db1 printed no line")).shows(2, "hello");
     for option in ["--unbounded", "--ignore-property recovery"] {
         trace(&Folder::with(format!("{idle}\nnodes.db.ready = 'never'")), 1, option).shows(0, "struck by");
     }
@@ -134,7 +134,7 @@ fn a_failure_that_needs_a_long_outage_is_found_and_shrinks_to_it() {
     let scenario =
         format!("faults.only = ['pause', 'partition']\n{node}nodes.db.ready = '^up'\nnodes.db.fail_on = '^late'");
     let folder = Folder::with(scenario);
-    let ended = folder.run("squall fuzz s.toml --base 1 --seeds 30 --jobs 1 --out found");
+    let ended = folder.run("squall fuzz s.toml --base 1 --seeds 30 --jobs 1 --out found -v");
     let plan = ended.shows(1, "warm-up: until 3.100s").after("plan:");
     let (time, fault) = plan.strip_prefix("at run time ").and_then(|it| it.split_once(' ')).expect(plan);
     ended.shows(1, "the warm-up ends").shows(1, &format!(": {fault}")).shows(1, &format!("at {time}, {fault}"));

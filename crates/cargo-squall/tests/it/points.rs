@@ -44,7 +44,7 @@ fn each_printed_point_fires_when_it_is_pasted() {
 fn each_printed_plan_fires_when_it_is_pasted() {
     let script = "while sleep 0.2; do ask 'GET /menu' || { echo lost it; ((++lost < 3)) || echo BUG; }; done";
     let folder = shop("duration = '6s'\nfaults.only = ['session_reset', 'clog']", script);
-    let found = folder.run(&format!("{FUZZ} --seeds 2 --sweep"));
+    let found = folder.run(&format!("{FUZZ} --seeds 2 --sweep -v"));
     let plan = found.shows(1, "reset its connection, 3 times").after("plan:");
     let mut replay = folder.command(crate::PROGRAM);
     replay.args("replay s.toml --seed 1 --without session_reset,clog".split(' '));
@@ -101,5 +101,5 @@ fn summary_names_the_values_that_no_fault_has_met() {
     let folder =
         shop("duration = '3s'\nfaults.only = ['pause']\nknobs.option = [0, 3]", "while sleep 1; do ask 'GET /'; done");
     let ended = folder.run(&format!("{FUZZ} --seeds 1 --sweep"));
-    assert!(!ended.shows(0, "; no fault has been tried with option = ").text.contains("each of its"), "{}", ended.text);
+    assert!(ended.shows(0, "PASS").after("left").contains("any fault with option = "), "{}", ended.text);
 }

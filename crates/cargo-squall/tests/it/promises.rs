@@ -22,7 +22,7 @@ fn a_bug_of_an_upgrade_shrinks_to_one_upgrade() {
     let folder = with_versions("test -e format && exit 3");
     folder.run("squall fuzz s.toml --base 1 --seeds 20 --without stop").shows(0, "");
     for base in 1..=effort(1, 4) {
-        let found = folder.run(&format!("squall fuzz s.toml --base {base} --seeds 20 --jobs 1 --out {base}"));
+        let found = folder.run(&format!("squall fuzz s.toml --base {base} --seeds 20 --jobs 1 --out {base} -v"));
         found.shows(1, "boots again in version 2.0").shows(1, " 1.0 -> 2.0");
         assert!(found.after("plan:").contains(" upgrade db") && !found.after("plan:").contains('·'), "{}", found.text);
         folder.run(found.after("replay:")).shows(1, "called exit(3)");
@@ -32,7 +32,7 @@ fn a_bug_of_an_upgrade_shrinks_to_one_upgrade() {
 #[test]
 fn a_bug_of_the_new_version_alone_needs_no_upgrade() {
     let found = with_versions("exit 3").run("squall fuzz s.toml --base 1 --seeds 20 --jobs 1");
-    assert_eq!(found.shows(1, "versions: db1 2.0").after("plan:"), "no faults");
+    assert_eq!(found.shows(1, "versions: db1 2.0").after("needs:"), "no fault");
 }
 
 #[test]

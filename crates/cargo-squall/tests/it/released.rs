@@ -19,7 +19,7 @@ fn a_released_report_opens_as_the_previous_one() {
     for scenario in ["42ff58bf/counter", "51900de0/counter", "b6068290/redis", "2b1b3309/suite", "605ddbae/suite"] {
         let report = fs::read(format!("{RELEASED}/{scenario}/report.json"));
         folder.write("old.json", report.expect("a file of the repository"));
-        folder.run("squall fuzz s.toml --base 1 --seeds 1 --previous old.json").shows(0, "passed");
+        folder.run("squall fuzz s.toml --base 1 --seeds 1 --previous old.json").shows(0, "PASS");
     }
 }
 

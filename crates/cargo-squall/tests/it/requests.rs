@@ -38,7 +38,7 @@ fn pairs(report: &Value) -> BTreeSet<String> {
 #[test]
 fn first_round_strikes_each_request_however_tcp_splits_it() {
     let folder = till("'session_reset', 'clog'", "true");
-    let ended = folder.run(&format!("{FUZZ} --seeds 1 --sweep --json r.json"));
+    let ended = folder.run(&format!("{FUZZ} --seeds 1 --sweep -v --json r.json"));
     ended.shows(0, "s: the first round is complete, with all 6 resets and delays");
     let expected = [
         "a client's request to db:8000 \"GET /total\"",
@@ -97,7 +97,7 @@ fn first_round_of_a_suite_tries_a_write_in_each_test_before_it_restarts_the_serv
     assert!(report["seeds"] == 0 && !has_restart(&report), "{report}");
 
     folder.run("rm -r found; sed -i 's/!= 4/!= 9/' tests.sh").shows(0, "");
-    folder.run(&format!("{FUZZ} --seeds 1 --sweep --jobs 1 --json r.json")).shows(0, "passed");
+    folder.run(&format!("{FUZZ} --seeds 1 --sweep --jobs 1 --json r.json")).shows(0, "PASS");
     assert!(has_restart(&read(&folder, "r.json").unwrap()));
 }
 
@@ -152,6 +152,6 @@ fn fault_that_has_caused_an_incident_is_repeated() {
     let worker =
         "nodes.worker = { command = ['bash', 'client.sh'], after = ['db'], ready = 'ready', fail_on = 'no thread' }";
     folder.run(&format!(r#"sed -i "s/^ *clients.script.*/{worker}/" s.toml"#));
-    let found = folder.run(&format!("{FUZZ} --seeds 2 --sweep --no-shrink"));
+    let found = folder.run(&format!("{FUZZ} --seeds 2 --sweep --no-shrink -v"));
     found.shows(1, "no thread is left").shows(1, "by the sweep of the run without faults");
 }

@@ -215,7 +215,7 @@ x-squall: {{ duration: 2s, faults: {{ only: [] }}, knobs: {{ sim.os.sigterm_ppm:
 #[test]
 fn shrunk_case_keeps_the_grace_period() {
     let folder = project("services: { a: { image: db, command: [exit 1] } }");
-    folder.run(&format!("SIM_DIR=found {SQUALL} fuzz c.yaml --seeds 1")).shows(1, "shrunk:");
+    folder.run(&format!("SIM_DIR=found {SQUALL} fuzz c.yaml --seeds 1 -v")).shows(1, "shrunk:");
     folder.run("cat found/c/*.json").shows(0, "\"sim.grace_ns\": 10000000000");
 }
 

@@ -58,9 +58,9 @@ fn each_kind_of_failure_names_its_cause() {
     let idle = format!("faults.styles.cold = 1\n{idle}");
     let client = |words: &str| format!("{idle}clients = {{ model = 'counter', command = ['./service', {words}] }}");
     for (scenario, code, cause) in [
-        ("nodes.db.command = ['./service', 'exit', '0']".into(), 1, "n1 stopped unexpectedly"),
-        (format!("{idle}nodes.db.fail_on = 'l+o$'"), 1, "n1 printed \"hello\""),
-        (format!("{idle}nodes.db.ready = 'never'"), 2, "n1 printed no line that matches `ready` within 15s"),
+        ("nodes.db.command = ['./service', 'exit', '0']".into(), 1, "db1 stopped unexpectedly"),
+        (format!("{idle}nodes.db.fail_on = 'l+o$'"), 1, "db1 printed \"hello\""),
+        (format!("{idle}nodes.db.ready = 'never'"), 2, "db1 printed no line that matches `ready` within 15s"),
         (
             format!("setup.command = ['./service', 'exit', '3']\n{idle}"),
             2,

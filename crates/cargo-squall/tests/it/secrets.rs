@@ -69,7 +69,8 @@ fn rust_test_masks_its_story() {
         return cluster("s", [db]).check();
     }
     let (program, test) = (env::current_exe().unwrap(), thread::current().name().unwrap().to_owned());
-    let line = format!("CHECKS=1 SIM_SEEDS=1 SIM_SHRINK=0 '{}' {test} --exact --nocapture", program.display());
+    let line =
+        format!("CHECKS=1 SIM_VERBOSE=1 SIM_SEEDS=1 SIM_SHRINK=0 '{}' {test} --exact --nocapture", program.display());
     let ended = Folder::with("").run(&line);
     assert!(!ended.shows(101, "what happened").shows(101, "*** is wrong").text.contains("MadeUp"), "{ended:?}");
 }

@@ -74,7 +74,7 @@ fn known_line_of_one_node_excuses_no_other_process() {
     Folder::with(known("recovery") + odd + "ready = 'never'").fuzz(1).shows(0, "sim: KNOWN");
     Folder::with(known("recovery") + odd + "[nodes.b]\nready = 'never'\n" + SLEEP)
         .fuzz(1)
-        .shows(2, "n2 printed no line");
+        .shows(2, "b1 printed no line");
     Folder::with(known("stopped") + odd + "[clients]\ncommand = ['false']\nmodel = 'set'")
         .fuzz(1)
         .shows(1, "c1 stopped");

@@ -47,7 +47,7 @@ fn hidden_retry_is_an_incident_that_replays_and_can_be_a_failure() {
     folder.run(found.after("to see it:")).shows(0, "sim: INCIDENT").shows(0, "PUT /accounts/#");
 
     folder.run("sed -i '1i fail_on_incidents = [\"suite\"]' s.toml").shows(0, "");
-    let failed = folder.run(&format!("{FUZZ} --time 1m"));
+    let failed = folder.run(&format!("{FUZZ} --time 1m -v"));
     failed.shows(1, "sim::incident").shows(1, "got 409, and no response reported an outage");
     assert!(!failed.after("plan:").contains(" · "), "{failed:?}");
     folder.run(failed.after("replay:")).shows(1, "received '409' in place of 201");
@@ -179,7 +179,7 @@ fn service_that_only_a_restart_cures_fails_its_recovery() {
     let keys =
         keys.replace("['./ledger', ", "['bash', '-c', 'sleep 0.1; : <> /dev/tcp/db1/8000 && exec ./ledger $0', ");
     let folder = with_suite("api1", &format!("ask POST /work 200; {DEPOSIT}"), &format!("copy = ['ledger']\n{keys}"));
-    let failed = folder.run(&format!("{FUZZ} --time 1m --no-shrink"));
+    let failed = folder.run(&format!("{FUZZ} --time 1m --no-shrink -v"));
     failed.shows(2, "works again only after a restart").shows(2, "by the sweep");
 }
 
@@ -247,7 +247,7 @@ fn request_on_a_connection_that_the_server_has_closed_hides_no_fault() {
     let tests = r"trap '' PIPE; ask GET /work 200; exec 4<> /dev/tcp/$server; sleep 1.5
         printf 'GET /work HTTP/1.1\r\n\r\n' >&4; read -r _ <&4";
     let folder = with_suite("db1", tests, &format!("fail_on_incidents = ['suite']\n{RESTARTS}"));
-    folder.run(&format!("{FUZZ} --seeds 8")).shows(0, "passed");
+    folder.run(&format!("{FUZZ} --seeds 8")).shows(0, "PASS");
 }
 
 #[test]

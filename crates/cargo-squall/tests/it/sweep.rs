@@ -124,7 +124,7 @@ fn merge_has_the_union_of_the_points_and_the_failure_of_a_variant() {
     let folder = counter("order", CRASHES);
     folder.run(&format!("for i in 1 2; do {FUZZ}-$i --seeds 12 --sweep --shard $i/2 --no-shrink --json $i.json; done"));
     folder
-        .run("squall merge s.toml 1.json 2.json --shrink-time 1ms --json all.json")
+        .run("squall merge s.toml 1.json 2.json --shrink-time 1ms -v --json all.json")
         .shows(1, "found:  by the sweep of seed ");
     let [one, other, all] = ["1.json", "2.json", "all.json"].map(|name| read(&folder, name).unwrap());
     assert_eq!(keys(&all), &keys(&one) | &keys(&other));
@@ -252,7 +252,7 @@ fn action_of_the_operator_starts_at_a_rare_line_and_its_case_replays() {
     folder.write("s.toml", format!("{backup}\n{}", fs::read_to_string(folder.0.join("s.toml")).unwrap()));
     let found = with_lines(folder);
     let failed = found.run(&format!("{FUZZ} --seeds 6 --sweep --no-shrink"));
-    failed.shows(1, "db's line \"compacted up to #\", run backup on it");
+    failed.shows(1, "db's line \"compacted up to #\", run backup on db1");
     assert_eq!(found.run(failed.after("replay:")).shows(1, "").after("sim: FAILED"), failed.after("sim: FAILED"));
 }
 

@@ -72,7 +72,7 @@ fn fixed_race_passes_and_its_variations_run_once_and_end_with_the_time() {
     build(&folder, 0, true);
     let is_cut_short = || {
         let ended = folder.run("squall fuzz s.toml --base 1 --time 1ms");
-        ended.shows(0, "passed").text.contains("variations have run within --time")
+        ended.shows(0, "PASS").text.contains("variations have run within --time")
     };
     assert!(is_cut_short());
     assert_eq!(folder.run(CHECK).shows(0, "as expected").text.matches("other versions").count(), 1);

@@ -413,6 +413,6 @@ volumes: { v: }
 x-squall: { duration: 6s, faults: { only: [] } }"#,
     );
     let run = |delay| folder.run(&format!("DELAY={delay} {SQUALL} fuzz c.yaml --base 1 --seeds 1 --no-shrink"));
-    run(4).shows(0, "passed");
+    run(4).shows(0, "PASS");
     run(2).shows(1, "creates /v/upload").shows(1, "opens /v/upload, which web has not finished writing");
 }

@@ -16,13 +16,13 @@ fn fuzz(age_s: u32, settings: &str) -> Ended {
         "main.sh",
         format!("if [ -e aged ]; then [ -s config ] || echo LOST; else {write}; fi; exec sleep 9999"),
     );
-    folder.run("SIM_SHRINK=1 squall fuzz s.toml --seeds 6 --base 1 --jobs 1")
+    folder.run("SIM_SHRINK=1 squall fuzz s.toml --seeds 6 --base 1 --jobs 1 -v")
 }
 
 #[test]
 fn old_file_survives_on_ext4_and_by_default() {
     for settings in ["faults.crash_model = 'ext4'", ""] {
-        fuzz(40, settings).shows(0, "passed");
+        fuzz(40, settings).shows(0, "PASS");
     }
 }
 

@@ -33,5 +33,5 @@ fn service_that_stays_read_only_is_found_and_replayed_and_its_fix_passes() {
 
     folder.write("c.yaml", PROJECT.replace("read-only", "works"));
     run(replay).shows(0, "all properties hold");
-    run(fuzz).shows(0, "passed");
+    run(fuzz).shows(0, "PASS");
 }

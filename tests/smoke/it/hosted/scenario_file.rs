@@ -8,7 +8,7 @@ use super::folder::{Folder, service};
 fn a_lost_write_shrinks_to_one_crash_and_its_printed_commands_work() {
     let folder = Folder::with(service("counter", "flawed"));
     let found = folder.run("squall fuzz s.toml --base 1 --jobs 1 --seeds 200");
-    found.shows(1, "-> 1 faults").shows(1, "crash");
+    found.shows(1, "faults of the first failing run is enough").shows(1, "crash");
     let replay = found.after("replay:");
     let replayed = folder.run(replay);
     assert_eq!(replayed.shows(1, "").after("sim: FAILED"), found.after("sim: FAILED"));

@@ -14,8 +14,8 @@ nodes.db = { command = ["./phases", "serve", "order"], folders = ["/data"], read
 fn crash_within_a_compaction_is_found_named_and_replayed() {
     let folder = Folder::with(SCENARIO);
     folder.compile("phases", &[]);
-    folder.run(&format!("{FUZZ} --seeds 6")).shows(0, "passed");
-    let found = folder.run(&format!("{FUZZ} --seeds 6 --sweep --no-shrink"));
+    folder.run(&format!("{FUZZ} --seeds 6")).shows(0, "PASS");
+    let found = folder.run(&format!("{FUZZ} --seeds 6 --sweep --no-shrink -v"));
     found.shows(1, "after the line \"lost\"").shows(1, "found:  by the sweep of seed ");
     let plan = found.after("plan:");
     assert!(plan.contains("db's ") && plan.contains("`snapshot"), "{plan}");
@@ -28,5 +28,5 @@ fn crash_within_a_compaction_is_found_named_and_replayed() {
     assert!(matches!(pasted.code, Some(0 | 1)), "{pasted:?}");
 
     folder.write("s.toml", SCENARIO.replace("order", "none"));
-    folder.run(&format!("{FUZZ} --seeds 6 --sweep")).shows(0, "passed");
+    folder.run(&format!("{FUZZ} --seeds 6 --sweep")).shows(0, "PASS");
 }

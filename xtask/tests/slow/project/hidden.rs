@@ -32,7 +32,7 @@ fn ignored_test_behind_a_feature_and_a_helper_crate_is_found_and_replayed() {
     }
 
     let without = project.must_run("cargo squall list");
-    assert!(without.stderr.contains("squall: left out `app`, which needs --features slow\n"), "{without:?}");
+    assert!(without.stderr.contains("sim: left out `app`, which needs --features slow\n"), "{without:?}");
 
     let all = "cargo squall --features hidden-app/slow";
     let shard = project.run(&format!("{all} fuzz --seeds 50 --base 1 --shard 1/1 --json 1.json"));

@@ -166,9 +166,9 @@ fn only_failures_that_the_merge_base_lacks_count() {
     let failed = project.run(compare);
     let judged = |line: &str| failed.stderr.lines().filter(|printed| printed.starts_with(line)).count();
     assert_eq!(failed.exit, Some(1), "{failed:?}");
-    assert_eq!(judged("squall: new here: sim-seeds/new/never_twice-"), 1, "{failed:?}");
-    assert_eq!(judged("squall: fixed here: sim-seeds/fixed/never_twice-"), 1, "{failed:?}");
-    assert!(judged("squall: already on the merge base: sim-seeds/old/never_twice-") > 0, "{failed:?}");
+    assert_eq!(judged("sim: new here: sim-seeds/new/never_twice-"), 1, "{failed:?}");
+    assert_eq!(judged("sim: fixed here: sim-seeds/fixed/never_twice-"), 1, "{failed:?}");
+    assert!(judged("sim: already on the merge base: sim-seeds/old/never_twice-") > 0, "{failed:?}");
     assert!(project.0.read("summary.md").contains("\nFixed: `sim-seeds/fixed/never_twice-"));
     assert!(project.0.read("junit.xml").contains("tests=\"3\" failures=\"1\""));
     let report: Value = serde_json::from_str(&project.0.read("report.json")).expect("the report is JSON");
@@ -178,14 +178,14 @@ fn only_failures_that_the_merge_base_lacks_count() {
     // A relative path starts in the directory of the user, for the merge base too.
     let moved = project.run_in("src", &[], "cargo squall fuzz old --seeds 50 --base 1 --against main --out found");
     assert_eq!(moved.exit, Some(0), "{moved:?}");
-    assert!(moved.stderr.contains("squall: already on the merge base: src/found/old/never_twice-"), "{moved:?}");
+    assert!(moved.stderr.contains("sim: already on the merge base: src/found/old/never_twice-"), "{moved:?}");
     let replay = Block::within(&moved.stderr).replay;
     assert_eq!(project.run_in("src", &[], &replay).exit, Some(1), "{replay}");
 
     write(&counter("fixed"), &counter("new"));
     let excused = project.must_run(compare);
-    assert!(excused.stderr.contains("squall: already on the merge base: "), "{excused:?}");
-    assert!(!excused.stderr.contains("squall: new here"), "{excused:?}");
+    assert!(excused.stderr.contains("sim: already on the merge base: "), "{excused:?}");
+    assert!(!excused.stderr.contains("sim: new here"), "{excused:?}");
     assert_eq!(project.must_run("git worktree list").stdout.lines().count(), 1, "the clone has no other worktree");
 
     assert_refused(&project.run("cargo squall fuzz --against main --sed 5"), "unexpected argument '--sed' found");
@@ -258,8 +258,7 @@ fn refusals_say_what_to_do() {
 
 /// Checks for one line of this program, which contains the text.
 fn assert_refused(ended: &Ended, text: &str) {
-    let lines: Vec<&str> =
-        ended.stderr.lines().filter(|line| line.starts_with("squall: ") || line.starts_with("sim: ")).collect();
+    let lines: Vec<&str> = ended.stderr.lines().filter(|line| line.starts_with("sim: ")).collect();
     assert_eq!((ended.exit, lines.len()), (Some(64), 1), "{ended:?}");
     assert!(lines[0].contains(text), "expected `{text}`: {ended:?}");
 }

@@ -103,7 +103,7 @@ impl Results {
         let parts = Vec::from_iter(
             counts.into_iter().filter(|(count, _)| *count > 0).map(|(count, noun)| counted(count, noun)),
         );
-        (!parts.is_empty()).then(|| format!("see the {} above", in_words(&parts)))
+        (!parts.is_empty()).then(|| format!("see {} above", in_words(&parts)))
     }
 }
 
