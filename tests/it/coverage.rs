@@ -126,7 +126,7 @@ fn check_fails_or_warns_after_a_failed_health_check() {
     }
     for scenario in ["sound", "allowed", "unlucky"] {
         let ended = check_of(&desk, scenario, 100);
-        assert_eq!((ended.exit, ended.stdout.lines().count()), (Some(0), 1), "{ended:?}");
+        assert_eq!((ended.exit, ended.stdout.lines().count()), (Some(0), 4), "{ended:?}");
     }
 }
 

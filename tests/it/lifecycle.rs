@@ -7,7 +7,7 @@ use crate::program::{Block, Desk, Ended};
 #[test]
 fn fuzz_stores_the_shrunk_case_with_its_original_size() {
     let desk = Desk::new("shrunk_by_fuzz");
-    let ended = desk.sim(&["fuzz", "canary", "--seeds", "200", "--base", "1", "--json", "report.json"]);
+    let ended = desk.sim(&["fuzz", "canary", "--seeds", "200", "--base", "1", "-v", "--json", "report.json"]);
     let line = line_of(&ended, "  shrunk: ");
     assert!(line.starts_with("70 -> 1 faults, 3 -> ") && line.ends_with(" s)"), "{line}");
     let case = only_case(&desk);
@@ -73,11 +73,11 @@ fn shrunk_case_and_its_runs_do_not_depend_on_the_number_of_threads() {
 fn replay_of_a_test_does_not_shrink_again() {
     let desk = Desk::new("shrunk_once");
     let has_searched = |ended: &Ended| line_of(ended, "  shrunk: ").contains(" runs, ");
-    let found = desk.paste("SIM_BASE=1 SIM_SEEDS=2000 checks");
+    let found = desk.paste("SIM_BASE=1 SIM_SEEDS=2000 SIM_VERBOSE=1 checks");
     assert!(has_searched(&found), "{found:?}");
     let (block, case) = (Block::within(&found.stderr), only_case(&desk));
     let by_seed = format!("SIM_SEED={} checks", block.seed());
-    for line in [&format!("SIM_CASE={} checks", desk.cases()[0]), &by_seed, "checks"] {
+    for line in [&format!("SIM_CASE={} checks", desk.cases()[0]), &by_seed, "SIM_VERBOSE=1 checks"] {
         let replayed = desk.paste(line);
         assert!(!has_searched(&replayed), "{line}: {replayed:?}");
         assert_eq!((&Block::within(&replayed.stderr), &only_case(&desk)), (&block, &case), "{line}");
@@ -122,7 +122,7 @@ fn similar_cases_are_stored_once() {
     let mut shapes = Vec::new();
     let mut known_before = 0;
     for base in 1..=12 {
-        let ended = desk.sim(&["fuzz", "canary", "--seeds", "400", "--jobs", "1", "--base", &base.to_string()]);
+        let ended = desk.sim(&["fuzz", "canary", "--seeds", "400", "-j1", "-v", "--base", &base.to_string()]);
         assert_eq!(ended.exit, Some(1), "{ended:?}");
         known_before +=
             usize::from(line_of(&ended, "  found:  ").contains("same failure as this stored case, found on "));
@@ -311,7 +311,7 @@ fn known_failure_stays_known_in_a_smaller_case() {
 #[cfg(unix)]
 fn interrupted_shrinking_leaves_a_failing_case() {
     for arguments in [
-        &["190", "fuzz", "canary", "--base", "1", "--seeds", "200"][..],
+        &["190", "fuzz", "canary", "--base", "1", "--seeds", "200", "-v"][..],
         &["60", "shrink", "--scenario", "canary", "--seed", "0xec8bc2cb7a951517"],
     ] {
         let desk = Desk::new(&format!("interrupted_{}", arguments[1]));

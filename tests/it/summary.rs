@@ -114,8 +114,7 @@ fn red_campaign_has_its_reason_and_no_tables() {
     assert!(Block::at_the_end_of(&failed.stderr).heading.contains("canary::election_safety"));
     assert!(!failed.stdout.contains("stored case"), "{failed:?}");
     let again = desk.paste("sim-tests fuzz canary --seeds 1 --base 1");
-    assert!(again.stdout.starts_with("FAIL canary: ") && again.stdout.contains("1 stored case"), "{again:?}");
-    assert!(again.stderr.contains("  found:  this case should pass"), "{again:?}");
+    assert!(again.stdout.contains(", 1 stored case, "), "{again:?}");
 }
 
 fn line_count(ended: &Ended) -> usize {

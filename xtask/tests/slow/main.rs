@@ -2,11 +2,13 @@
 //!
 //! | module | subject |
 //! |---|---|
+//! | `guides` | the guides for servers, followed in empty directories |
 //! | `outside` | the async tutorial outside of the checkout, from packages and from git |
 //! | `project` | `cargo squall` in made-up projects |
 //! | `tutorial` | the tutorials, followed in empty directories |
 //! | `viewer` | the page of `view`, in a browser |
 
+mod guides;
 mod outside;
 mod project;
 #[path = "../it/schema.rs"]

@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use sim::internal::model::Wording;
 
 use super::{HandledFailure, Standing};
+use crate::corpus::SHOULD_PASS;
 use crate::diagnosis::{Diagnosis, TriggerClass};
 use crate::environment::Place;
 use crate::logs::plain;
@@ -99,7 +100,9 @@ impl<'a> Group<'a> {
     pub(crate) fn short_report(&self, place: &Place) -> ShortReport {
         let file = self.first.report_file.as_deref().map(|path| place.shown(path));
         // The verdict has the base of a fresh run.
-        let found = self.first.found.clone().filter(|_| self.first.was_stored).map(|found| ("found", found));
+        let found = self.first.found.clone().filter(|_| self.first.was_stored);
+        let found =
+            found.map(|it| ("found", it.replace(SHOULD_PASS, "a stored case, which passes once its bug is fixed")));
         self.first.report.short(&Vec::from_iter(found.into_iter().chain(self.lines(place))), file)
     }
 

@@ -201,7 +201,7 @@ impl Need {
             Need::PowerLossOnExt4 => "a power loss on ext4",
             Need::PowerLoss => "a power loss",
             Need::DiskError => "a full or failing disk",
-            Need::WeakerDisk => "a power loss, so far only on a weaker disk than ext4",
+            Need::WeakerDisk => "a power loss on a disk that keeps less than ext4 does; ext4 has not shown it",
             Need::Damage => "damage to synced data",
             Need::FirstBoot => "a crash in the first boot",
         }

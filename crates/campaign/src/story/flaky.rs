@@ -19,7 +19,8 @@ impl FailureReport {
         let first = rerun.records.iter().flatten().find(is_delay).filter(|_| shrunk.is_some());
         let option =
             first.and_then(|it| replay.setting("--break", "SIM_BREAK").map(|name| format!("{name} {}", it.event)));
-        let debug = option.map(|option| ("debug:", format!("replay with {option} to stop before the first delay")));
+        let debug =
+            option.map(|option| ("debug:", format!("replay with {option} to stop a debugger before the first delay")));
         self.block.facts = Some(RunFacts {
             shrunk: shrunk.map(|shrunk| (shrunk, failure.shrink_time)),
             clues: debug.into_iter().collect(),

@@ -265,7 +265,10 @@ impl FailureReport {
         obstacles.extend(outcome.iter().flat_map(|it| caveats::lines(spec, &failure.stored, it)));
         let starvations = threads.starvations.describe(&wording);
         let settings = outcome.map(|outcome| settings::lines(case, outcome)).unwrap_or_default();
-        let by_chance = outcome.into_iter().flat_map(|it| settings::random_faults(case, it)).map(|(_, text)| text);
+        let by_chance = outcome
+            .into_iter()
+            .flat_map(|it| settings::random_faults(case, it))
+            .map(|(title, text)| format!("{title}: {text}"));
         let starved = if starvations.len() > 1 { vec!["starved threads".to_owned()] } else { starvations.clone() };
         let other_faults = by_chance.chain(starved).chain(strikes.of_messages(&failure.struck)).collect();
         let has_faults = !failure.struck.is_empty() || !starvations.is_empty();
@@ -319,6 +322,9 @@ impl FailureReport {
             cause =
                 facts.formatted(lines.into_iter().map(|(time, title, text)| (time, title, wording.explanation(&text))));
         }
+        let awaited = errors.all().iter().find(|it| diagnosis.incident.is_some_and(|own| own.key == it.key));
+        let of_incident = awaited.and_then(|error| error.incident).map(|kind| kind.broken_promise().to_owned());
+        let broken_promise = of_incident.unwrap_or_else(|| promise::broken(&failure.signature, is_hosted(spec)));
         let backtrace = backtrace.map(|frames| format!("sim: backtrace of the panic\n{frames}"));
         let waits = threads.waits(&wording).as_deref().map(plain);
         let story = story.map(|events| {
@@ -333,7 +339,7 @@ impl FailureReport {
         FailureReport {
             diagnosis,
             wording,
-            broken_promise: promise::broken(&failure.signature, is_hosted(spec)),
+            broken_promise,
             opening: opening_lines,
             cause,
             error,

@@ -20,6 +20,19 @@ const STORY_LINES_MAX: usize = 6;
 
 const EVIDENCE_CHARACTERS_MAX: usize = 200;
 
+/// The last events that stand for the cause of a failure without a fault.
+const LAST_EVENTS_MAX: usize = 3;
+
+/// Messages, plans and traces keep the words of the releases. A reader who has not read the manual gets others.
+const PLAIN_WORDS: [(&str, &str); 6] = [
+    (" of the heal", " after the faults ended"),
+    (" after the heal", " after the faults ended"),
+    ("`: has this name again", "`: its rename was undone"),
+    (", let the sender vanish within it", ", the client disappears midway without closing the connection"),
+    (", let the sender vanish", ", the client disappears without closing the connection"),
+    ("s, silence ", "s, a one-way partition drops all messages that leave "),
+];
+
 /// A failure in the last lines of a campaign or a test.
 pub(crate) struct ShortReport {
     /// What comes before these lines, such as the events of state machines. An empty line ends each paragraph.
@@ -52,10 +65,12 @@ impl FailureReport {
     pub(crate) fn short(&self, further: &[(&str, String)], file: Option<&Path>) -> ShortReport {
         let (block, no_facts) = (&self.block, RunFacts::default());
         let facts = block.facts.as_ref().unwrap_or(&no_facts);
-        let mut sentence = block.sentence.lines().map(|line| format!("  {}", without_heal(line)));
+        let mut sentence = block.sentence.lines().map(|line| format!("  {}", explained(line)));
         let head = [block.head.clone()].into_iter().chain(sentence.next()).collect();
         let is_cut_short = facts.shrunk.as_ref().is_some_and(|(shrunk, _)| !shrunk.minimal);
-        let cause = self.cause.iter().map(|line| aligned(&without_heal(line)));
+        // The line about an incident is the finding.
+        let is_news = |line: &&String| !(line.starts_with("incident:") && self.diagnosis.incident.is_some());
+        let cause = self.cause.iter().filter(is_news).map(|line| aligned(&explained(line)));
         let commands = [
             labelled("shrink", block.replay.shrink().filter(|_| is_cut_short)),
             labelled("report", file.map(Path::display)),
@@ -72,7 +87,7 @@ impl FailureReport {
             (Urgency::Doubt, facts.clue_lines()),
             (Urgency::Clue, [labelled("knobs", &facts.knobs), labelled("versions", &facts.versions)].concat()),
             (Urgency::Clue, facts.needed_choices()),
-            (Urgency::Essential, labelled("needs", block.needs.as_ref().map(|needs| needs.replace(" · ", " and ")))),
+            (Urgency::Essential, labelled("needs", block.needs.as_deref().map(needs))),
             (Urgency::Shrinking, labelled("shrunk", facts.shrunk.as_ref().and_then(|(shrunk, _)| reduction(shrunk)))),
             (Urgency::Others, further.iter().flat_map(|(label, text)| labelled(label, [text])).collect()),
             (Urgency::Essential, commands.concat()),
@@ -96,9 +111,16 @@ impl FailureReport {
     }
 }
 
-/// A reader who has not read the manual does not know the heal.
-fn without_heal(text: &str) -> String {
-    text.replace(" of the heal", " after the faults ended").replace(" after the heal", " after the faults ended")
+fn explained(line: &str) -> String {
+    PLAIN_WORDS.iter().fold(line.to_owned(), |line, (released, plain)| line.replace(released, plain))
+}
+
+fn needs(kinds: &str) -> String {
+    let kinds = kinds.replace(" · ", " and ");
+    kinds
+        .strip_prefix("at most ")
+        .map(|kinds| format!("{kinds}, or less: the case is not fully shrunk"))
+        .unwrap_or(kinds)
 }
 
 /// An opening leaves room for the label `failure`, and the lines of a block do not.
@@ -112,8 +134,7 @@ fn aligned(line: &str) -> String {
 /// Says how many faults the shrinker has removed.
 fn reduction(Shrunk { from, to, minimal, .. }: &Shrunk) -> Option<String> {
     // The case of a flaky test counts no nodes.
-    let all =
-        format!("the {} {} of the first failing run", from.faults, if from.nodes == 0 { "delays" } else { "faults" });
+    let all = format!("the {} {}", from.faults, if from.nodes == 0 { "delays" } else { "planned faults" });
     match to.faults {
         count if !minimal || count == 0 || count >= from.faults => None,
         1 => Some(format!("1 of {all} is enough")),
@@ -122,31 +143,66 @@ fn reduction(Shrunk { from, to, minimal, .. }: &Shrunk) -> Option<String> {
 }
 
 /// Adds the events on which the violation rests to the lines about its cause, as far as there is room. The first and the last ones count most.
+///
+/// If there is neither a fault nor evidence, the order of the last events is the cause, as when a program reads a half-written file.
 pub(super) fn add_evidence(lines: &mut Vec<Line>, story: &Story, sentence: &str) {
     let is_news = |line: &&StoryLine| {
         let what = line.text.split_once("  ").map_or("", |(_, what)| what.trim());
         let is_of_harness = line.text.starts_with('*');
         let is_fault = lines.iter().any(|(time, title, _)| (*time, *title) == (Some(line.time), "fault"))
             && what.contains("(item ");
-        // For example `stops: called exit(1)`. That a timer was due says nothing.
+        // For example `stops: called exit(1)`.
         let detail = what.rsplit(": ").next().unwrap_or(what);
-        let restates =
-            what == "deadline" || sentence.contains(detail) || sentence.lines().any(|own| what.contains(own));
-        line.part == Part::Evidence && !is_of_harness && !is_fault && !restates
+        let restates = sentence.contains(detail) || sentence.lines().any(|own| what.contains(own));
+        !is_of_harness && !is_fault && !restates && what != TIMER
     };
-    let mut evidence = Vec::from_iter(story.lines.iter().filter(is_news));
+    let first_fault = lines.iter().filter(|line| line.1 == "fault").filter_map(|line| line.0).min();
+    let (mut evidence, context): (Vec<_>, Vec<_>) =
+        story.lines.iter().filter(is_news).partition(|it| it.part == Part::Evidence);
+    if evidence.is_empty() && first_fault.is_none() {
+        evidence = context[context.len().saturating_sub(LAST_EVENTS_MAX)..].to_vec();
+    }
     let room = STORY_LINES_MAX.saturating_sub(lines.len());
     if evidence.len() > room {
         evidence.drain(room / 2..evidence.len() - room.div_ceil(2));
     }
-    let first_fault = lines.iter().filter(|line| line.1 == "fault").filter_map(|line| line.0).min();
     for StoryLine { time, text, .. } in evidence {
-        let words = Vec::from_iter(text.split_whitespace().filter(|word| !is_number_of_operation(word)));
-        let text = String::from_iter(words.join(" ").chars().take(EVIDENCE_CHARACTERS_MAX));
-        lines.push((Some(*time), if first_fault.is_some_and(|fault| *time < fault) { "before" } else { "then" }, text));
+        let title = match first_fault {
+            Some(fault) if *time < fault => "before",
+            Some(_) => "then",
+            None => "event",
+        };
+        lines.push((Some(*time), title, event_in_words(text)));
     }
 }
 
-fn is_number_of_operation(word: &str) -> bool {
-    word.strip_prefix('#').is_some_and(|number| number.parse::<u32>().is_ok())
+/// That a timer was due says nothing.
+const TIMER: &str = "deadline";
+
+/// For example, `c1   #4 read is answered 2; invokes #5 add 1` becomes `c1 gets 2 for read; calls add 1`.
+fn event_in_words(text: &str) -> String {
+    let (who, what) = text.split_once("  ").unwrap_or((text, ""));
+    let operation = |text: &str| Some(text.strip_prefix('#')?.split_once(' ')?.1.to_owned());
+    let step = |step: &str| {
+        let call = || Some(format!("calls {}", operation(step.strip_prefix("invokes ")?)?));
+        let answer = step.split_once(" is answered ").and_then(|(call, answer)| Some((operation(call)?, answer)));
+        answer
+            .map(|(call, answer)| format!("gets {answer} for {call}"))
+            .or_else(call)
+            .unwrap_or_else(|| step.to_owned())
+    };
+    let steps = Vec::from_iter(what.trim().split("; ").filter(|it| *it != TIMER).map(step));
+    format!("{who} {}", steps.join("; ")).chars().take(EVIDENCE_CHARACTERS_MAX).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_the_operations_of_an_event_get_other_words() {
+        assert_eq!(event_in_words("c1    #4 read is answered 2; invokes #5 add 1"), "c1 gets 2 for read; calls add 1");
+        assert_eq!(event_in_words("c1    deadline; invokes #5 get #b"), "c1 calls get #b");
+        assert_eq!(event_in_words("n1 -> n2  a ping is answered late"), "n1 -> n2 a ping is answered late");
+    }
 }

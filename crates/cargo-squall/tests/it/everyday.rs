@@ -29,7 +29,8 @@ fn check_waits_for_a_server_that_gives_up_one_vanished_client_after_another() {
         let folder = doorman("", [limit; 2]);
         let ask = r"exec 3<>/dev/tcp/web1/8000 && printf 'GET / HTTP/1.1\r\n\r\n' >&3 && read -t $1 <&3";
         folder.write("ask.sh", ask);
-        let clients = "clients = { count = 5, script = ['bash', '-c', 'sleep 0.5; bash ask.sh 0.1; sleep 1'] }";
+        // The first requests end the warm-up.
+        let clients = "clients = { count = 5, script = ['bash', '-c', 'for i in 1 2; do sleep 0.5; bash ask.sh 0.1; done; sleep 1'] }";
         let keys = format!("copy = ['ask.sh']\n{clients}\ncheck.command = ['bash', 'ask.sh', '2']");
         folder.write("s.toml", format!("{keys}\n{}", folder.run("sed \"s|, paths = .'/'.||\" s.toml").text));
         let item = "before a client's first request on a connection, let the sender vanish, 4 times";

@@ -32,10 +32,7 @@ fn each_flaky_test_gets_a_case_that_replays_until_it_is_fixed() {
     let found = folder.run(&format!("{TEST} --seeds 100 {command}"));
     found.shows(1, "test `counts_too_late` failed in ").shows(1, "test `waits_briefly` failed in ");
     found.shows(1, &format!("had woken or started a thread, at {}", env!("CARGO_MANIFEST_DIR")));
-    found
-        .shows(1, &line("// The line of the race."))
-        .shows(1, "| # it got 0")
-        .shows(1, "delays of the first failing run is enough");
+    found.shows(1, &line("// The line of the race.")).shows(1, "| # it got 0").shows(1, " delays is enough");
     found.shows(1, "always_fails in tests: test `needs_bpf` fails in every seed").shows(1, "has tried: bpf");
     assert_eq!((cases(&folder), found.text.matches("sim: FAILED").count()), (2, 2), "{}", found.text);
     for replay in found.text.lines().filter_map(|line| line.strip_prefix("  replay: ")) {
@@ -101,7 +98,7 @@ fn case_without_names_belongs_to_its_command() {
     let run = |test: &str| folder.run(&format!("{TEST} --seeds 100 -- sh -c './flaky {test} > /dev/null'"));
     run("waits_briefly").shows(1, "the command failed in ");
     run("waits_a_second").shows(0, "SKIPPED, because another command has found it");
-    run("waits_briefly").shows(1, "this case should pass");
+    run("waits_briefly").shows(1, "a stored case, which passes once");
 }
 
 #[test]

@@ -100,7 +100,7 @@ fn initial_folders_follow_links_and_inherit_owners_and_accounts_can_change() {
     (config["WorkingDir"], config["Entrypoint"]) = ("/var/run".into(), json!([""]));
     let keys =
         "image = 'db.tar'\nfolders = ['/var/run/db']\nfiles.'db/new' = ''\n[check]\ncommand = ['stat', '/run/db/old']";
-    run(&with_image(image(config, &[&layer])), keys).shows(0, "| /run app 700 db/new\n").shows(0, "PASS");
+    run(&with_image(image(config, &[&layer])), keys).shows(0, "| /run app 700 db/new\n").shows(0, "passed");
 }
 
 #[test]

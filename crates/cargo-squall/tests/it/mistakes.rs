@@ -13,7 +13,7 @@ fn a_mistake_gets_one_line() {
     for (scenario, cause) in [
         (String::new(), "line 1: nodes: expected at least one table"),
         ("[nodes]".into(), "expected at least one table [nodes.NAME]"),
-        (node("cuont = 3"), "line 3: nodes.db.cuont: unknown key `cuont`, expected one of `count`"),
+        (node("cuont = 3"), "line 3: nodes.db.cuont: unknown key `cuont`, did you mean `count`?"),
         (node("count = [3, 2]"), "line 3: nodes.db.count: expected one value, or [LOWEST, HIGHEST]"),
         (node("count = 0"), "line 3: nodes.db.count: expected 1 to 100; received 0"),
         (

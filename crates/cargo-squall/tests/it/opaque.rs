@@ -30,7 +30,7 @@ fn responses(first_bytes: &str) -> (Vec<String>, String) {
     let ask = format!("(exec 3<>/dev/tcp/db1/7000 && {{ {request}; }} >&3 && cat <&3 > /dev/null)");
     let folder =
         with_client(STORE, &format!("while :; do for first in {first_bytes}; do {ask}; sleep 0.1; done; done"));
-    let ended = folder.run(&format!("{FUZZ} --seeds 2 --sweep --json r.json"));
+    let ended = folder.run(&format!("{FUZZ} --seeds 2 --sweep -v --json r.json"));
     let report = read(&folder, "r.json").unwrap();
     let names = keys(&report).into_iter().filter_map(|key| key.strip_prefix("db:7000's answer to a client's request "));
     (names.map(str::to_owned).collect(), ended.shows(0, "").text.clone())

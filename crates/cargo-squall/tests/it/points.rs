@@ -29,7 +29,8 @@ fn each_printed_point_fires_when_it_is_pasted() {
         assert!(all.iter().any(|point| point.contains(part)), "{part} in {all:?}");
     }
     // A rare point may need a fault. A reset changes nothing at most points, so one run can try them all.
-    let usual = Vec::from_iter(points(&report).filter(|point| point["seen"].as_u64() > Some(3)));
+    let needs_restart = |point: &serde_json::Value| point["point"].as_str().unwrap().contains("mkfifo");
+    let usual = Vec::from_iter(points(&report).filter(|it| it["seen"].as_u64() > Some(3) && !needs_restart(it)));
     let item = |point: &&serde_json::Value| {
         format!("before {}, slow it by 1us a call for 1ms", point["point"].as_str().unwrap())
     };

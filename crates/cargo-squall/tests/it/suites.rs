@@ -84,7 +84,7 @@ fn suite_that_cleans_up_at_its_end_passes() {
 
 #[test]
 fn suite_that_polls_for_a_job_passes() {
-    assert_correct(POLLING, WORKER, "passed");
+    assert_correct(POLLING, WORKER, "PASS");
 }
 
 #[test]
@@ -200,7 +200,7 @@ fn variant_runs_a_later_test_that_reads_the_write_of_an_earlier_one() {
 #[test]
 fn suite_that_creates_its_data_only_once_passes() {
     let creates = "(ask GET /accounts/z 200) || for a in a b c d e f z; do (ask POST /accounts/$a 201); done";
-    assert_correct(&format!("{creates}; ask GET /accounts/z 200"), &format!("{RESTARTS}\n{API}"), "passed");
+    assert_correct(&format!("{creates}; ask GET /accounts/z 200"), &format!("{RESTARTS}\n{API}"), "PASS");
 }
 
 #[test]

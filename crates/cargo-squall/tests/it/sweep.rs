@@ -101,7 +101,7 @@ fn jobs_and_snapshots_change_no_variant_and_the_sweep_no_seed() {
         ["--sweep --jobs 1", "--sweep --jobs 3", ""].map(|it| report(&folder, &format!("--seeds 9 {it}")));
     folder
         .run(&format!("export SIM_SNAPSHOT_MIB=0; {FUZZ} --seeds 9 --sweep --json cold.json"))
-        .shows(0, "s: the sweep has tried ");
+        .shows(0, " with targeted faults");
     assert!(one["sweep"]["variants"].as_u64() >= Some(4), "{}", one["sweep"]);
     assert_eq!([&three["sweep"], &read(&folder, "cold.json").unwrap()["sweep"]], [&one["sweep"]; 2]);
     assert_eq!((&plain["sweep"], &plain["digest"]), (&Value::Null, &one["digest"]));
@@ -230,7 +230,7 @@ fn variant_keeps_to_the_duration_and_to_graceful_stops() {
     let stalls = report(&ticker("duration = '2s'\nfaults.only = ['disk_stall']", slow), "--seeds 8 --sweep");
     assert_eq!((struck(&stalls), &stalls["sweep"]["failed"]), (["stall"].into(), &0.into()));
     let kills = |ppm| {
-        let stops = format!("duration = '2s'\nfaults.only = ['stop']\nknobs.'sim.os.sigterm_ppm' = {ppm}");
+        let stops = format!("duration = '12s'\nfaults.only = ['stop']\nknobs.'sim.os.sigterm_ppm' = {ppm}");
         let report = report(&ticker(&stops, "echo >> up; sync up"), "--seeds 4 --sweep");
         points(&report).any(|point| point["faults"].get("kill").is_some())
     };

@@ -29,7 +29,7 @@ fn old_file_survives_on_ext4_and_by_default() {
 #[test]
 fn loss_of_an_old_file_is_not_blamed_on_ext4() {
     for settings in ["faults.crash_model = 'posix'", "knobs.'sim.writeback' = 0"] {
-        fuzz(40, settings).shows(1, "not on ext4").shows(1, "so far only on a weaker disk than ext4");
+        fuzz(40, settings).shows(1, "not on ext4").shows(1, "ext4 has not shown it");
     }
 }
 

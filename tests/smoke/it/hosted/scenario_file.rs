@@ -8,12 +8,12 @@ use super::folder::{Folder, service};
 fn a_lost_write_shrinks_to_one_crash_and_its_printed_commands_work() {
     let folder = Folder::with(service("counter", "flawed"));
     let found = folder.run("squall fuzz s.toml --base 1 --jobs 1 --seeds 200");
-    found.shows(1, "faults of the first failing run is enough").shows(1, "crash");
+    found.shows(1, "planned faults is enough").shows(1, "crash");
     let replay = found.after("replay:");
     let replayed = folder.run(replay);
     assert_eq!(replayed.shows(1, "").after("sim: FAILED"), found.after("sim: FAILED"));
     assert!(!replayed.text.contains("other versions"), "{}", replayed.text);
-    folder.run(&format!("{} --no-open", found.after("view:"))).shows(0, ".html");
+    folder.run(&format!("{} --no-open", replayed.after("view:"))).shows(0, ".html");
 
     // The next campaign runs the stored case as a regression test.
     let next = folder.run("squall fuzz s.toml --base 2 --seeds 1 --without crash,power_loss --no-shrink");

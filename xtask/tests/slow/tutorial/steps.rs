@@ -3,12 +3,15 @@
 //!
 //! | in the document | step |
 //! |---|---|
-//! | a path in bold code on its own line, then a `rust` or `toml` block | creates this file |
+//! | a path in bold code on its own line, then a block in any language | creates this file |
 //! | a path in bold code on its own line, then a `diff` block | changes this file, which contains the old lines once |
 //! | a `console` block with one line that starts with `$ ` | runs a command |
 //! | a `text` block | the output of the command above; `…` stands for omitted lines |
+//! | a line `<!-- not run: REASON -->`, then any block | nothing, and neither is the `text` block of such a command |
 
 use super::{read, root};
+
+const NOT_RUN: &str = "<!-- not run: ";
 
 /// A step of the reader.
 pub enum Step {
@@ -40,7 +43,7 @@ impl Step {
 fn parse(text: &str) -> Vec<Step> {
     let mut steps: Vec<Step> = Vec::new();
     let mut path: Option<String> = None;
-    let mut is_after_command = false;
+    let (mut is_after_command, mut is_skipped) = (false, false);
     let mut lines = text.lines();
     while let Some(line) = lines.next() {
         let Some(kind) = line.strip_prefix("```") else {
@@ -48,16 +51,19 @@ fn parse(text: &str) -> Vec<Step> {
                 assert!(path.is_none(), "expected a block after {path:?}, received: {line}");
                 path = line.strip_prefix("**`").and_then(|line| line.strip_suffix("`**")).map(str::to_owned);
                 is_after_command = false;
+                is_skipped = line.starts_with(NOT_RUN) || is_skipped && path.is_some();
             }
             continue;
         };
         let block: Vec<&str> = lines.by_ref().take_while(|line| *line != "```").collect();
+        is_skipped &= !is_after_command || kind == "text";
         match (kind, path.take()) {
-            ("rust" | "toml", Some(path)) => steps.push(Step::Write { path, text: joined(&block) }),
+            _ if is_skipped => is_skipped = kind == "console",
             ("diff", Some(path)) => {
                 let (before, after) = (side(&block, '+'), side(&block, '-'));
                 steps.push(Step::Edit { path, before, after });
             }
+            (language, Some(path)) if language != "console" => steps.push(Step::Write { path, text: joined(&block) }),
             ("console", None) => {
                 let command = block.first().and_then(|line| line.strip_prefix("$ ")).filter(|_| block.len() == 1);
                 let command = command.unwrap_or_else(|| panic!("one line behind `$ `, not: {block:?}")).to_owned();
@@ -136,6 +142,9 @@ fn unknown_forms_of_blocks_are_refused() {
     let [Step::Edit { path, before, after }, run] = &steps[..] else { panic!("two steps") };
     assert_eq!((path.as_str(), before.as_str(), after.as_str()), ("a.rs", "one\ntwo\n", "one\nthree\n"));
     assert!(run.fails());
+    let command = "```console\n$ true\n```\n\n";
+    assert_eq!(parse(&format!("{NOT_RUN}slow -->\n{command}```text\nok\n```\n\n{command}")).len(), 1);
+    assert_eq!(parse(&format!("{NOT_RUN}slow -->\n{command}{command}")).len(), 1);
 }
 
 #[test]

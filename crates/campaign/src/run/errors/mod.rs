@@ -172,6 +172,24 @@ impl IncidentKind {
         IncidentKind::Outage,
     ];
 
+    /// The headline of such an incident, if its scenario makes it a failure.
+    pub(crate) fn broken_promise(self) -> &'static str {
+        match self {
+            IncidentKind::Suite => "a service reported success in spite of a fault, and a test got wrong data",
+            IncidentKind::RepeatedWrite => "a write took effect twice",
+            IncidentKind::LostWrite => "a service reported success for a write that never took effect",
+            IncidentKind::HalfDone => "a request was left half done",
+            IncidentKind::Hang => "a request hung",
+            IncidentKind::Leak => "a service leaked sockets, threads or transactions",
+            IncidentKind::Exit | IncidentKind::Outage => "a program exited or reported an error",
+            IncidentKind::Thread => "a thread died of an uncaught error",
+            IncidentKind::Periodic => "a periodic task stopped",
+            IncidentKind::Child => "a child process crashed",
+            IncidentKind::Fatal => "a program logged a fatal error",
+            IncidentKind::Spin => "a thread is in an endless loop",
+        }
+    }
+
     /// The signature with which the case of such an incident ends, unless the scenario makes it a failure.
     pub const fn signature(self) -> &'static str {
         match self {
