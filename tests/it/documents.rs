@@ -27,13 +27,21 @@ fn each_relative_link_leads_to_its_file_and_heading() {
 #[test]
 fn index_lists_each_page_of_the_manual() {
     let docs = root().join("docs");
-    let index = docs.join("README.md");
+    let index = docs.join("SUMMARY.md");
     let listed: Vec<PathBuf> = links(&read(&index)).iter().map(|link| docs.join(link)).collect();
-    // A link to a folder, such as that of the findings, stands for its pages.
-    let is_listed = |page: &PathBuf| listed.iter().any(|entry| entry == page || page.parent() == Some(entry));
     let missing: Vec<PathBuf> =
-        files("docs", "md").into_iter().filter(|page| *page != index && !is_listed(page)).collect();
-    assert!(missing.is_empty(), "add these pages to docs/README.md: {missing:?}");
+        files("docs", "md").into_iter().filter(|page| *page != index && !listed.contains(page)).collect();
+    assert!(missing.is_empty(), "the book lacks these pages; add them to docs/SUMMARY.md: {missing:?}");
+}
+
+#[test]
+fn index_lists_each_finding() {
+    let folder = root().join("docs/results/findings");
+    let index = folder.join("README.md");
+    let listed: Vec<PathBuf> = links(&read(&index)).iter().map(|link| folder.join(link)).collect();
+    let mut missing = files("docs/results/findings", "md");
+    missing.retain(|page| *page != index && !listed.contains(page));
+    assert!(missing.is_empty(), "add these findings to their index: {missing:?}");
 }
 
 #[test]

@@ -161,7 +161,7 @@ fn failure_of_a_passing_case_on_another_commit_is_a_regression() {
         case["found"]["commit"] = commit;
         case["found"]["date"] = json!("2026-01-02");
         desk.write(&file, &case.to_string());
-        for arguments in [&["fuzz", "canary", "--seeds", "1", "--base", "1"][..], &["corpus", "check"]] {
+        for arguments in [&["fuzz", "canary", "--seeds", "1", "--base", "1", "-v"][..], &["corpus", "check"]] {
             let ended = desk.sim(arguments);
             assert_eq!((ended.exit, line_of(&ended, "  found:  ").as_str()), (Some(1), expected), "{ended:?}");
         }

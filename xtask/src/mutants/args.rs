@@ -25,7 +25,7 @@ pub(crate) struct Arguments {
     #[arg(long)]
     pub(super) fresh: bool,
     /// Number of threads [default: one for each core]
-    #[arg(long, value_name = "J")]
+    #[arg(short, long, value_name = "J")]
     pub(super) jobs: Option<NonZeroUsize>,
     /// Write the results to this file as JSON
     #[arg(long, value_name = "FILE")]

@@ -178,7 +178,7 @@ impl Check<'_> {
         self.passed(&findings)?;
         let result @ ScenarioResult { report, failures, warnings, .. } = &findings.scenarios[0];
         let (name, base) = (&report.scenario, self.pipeline.campaign.base);
-        let extent = report.extent(sim::internal::is_hosted(self.scenario.spec()), findings.stored.len());
+        let extent = report.extent(sim::internal::is_hosted(self.scenario.spec()), false, findings.stored.len());
         let tested = row("tested", format_args!("{}, in {}", extent.tested(), Span(report.wall_time)));
         if let Some(expected) = self.scenario.expected.must_fail {
             let number = report.failures[0].index + 1;

@@ -25,7 +25,7 @@ const OF_HELPERS: [(&str, &str); 5] = [
     ("client", "a client failed"),
     ("command", "a test command failed"),
     ("init", "the `init` of a node failed"),
-    ("protocol", "a server sent an invalid response"),
+    ("protocol", "a server responded with an unexpected error or invalid data"),
     ("suite", "the tests failed"),
 ];
 

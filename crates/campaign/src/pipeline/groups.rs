@@ -101,8 +101,7 @@ impl<'a> Group<'a> {
         let file = self.first.report_file.as_deref().map(|path| place.shown(path));
         // The verdict has the base of a fresh run.
         let found = self.first.found.clone().filter(|_| self.first.was_stored);
-        let found =
-            found.map(|it| ("found", it.replace(SHOULD_PASS, "a stored case, which passes once its bug is fixed")));
+        let found = found.map(|it| ("found", explained_origin(it)));
         self.first.report.short(&Vec::from_iter(found.into_iter().chain(self.lines(place))), file)
     }
 
@@ -163,6 +162,12 @@ impl<'a> Group<'a> {
                 }
             }
     }
+}
+
+/// A regression has passed before, so its words are clear.
+fn explained_origin(found: String) -> String {
+    let rest = found.strip_prefix(SHOULD_PASS);
+    rest.map(|rest| format!("a stored case, which passes once its bug is fixed{rest}")).unwrap_or(found)
 }
 
 /// Describes the fault that a failure needs, as far as runs have shown it.

@@ -1,6 +1,7 @@
 //! What a campaign has shown, how much it has tested, and what it has left: the lines of its verdict.
 
 use serde::{Deserialize, Serialize};
+use sim::internal::labels::RECOVERY;
 use sim::internal::test_names::DELAYS_LABEL;
 
 use super::Report;
@@ -33,9 +34,17 @@ pub(crate) struct Extent {
 }
 
 impl Report {
-    pub(crate) fn extent(&self, is_hosted: bool, stored_cases: usize) -> Extent {
+    /// An `unbounded` campaign judges no progress.
+    pub(crate) fn extent(&self, is_hosted: bool, unbounded: bool, stored_cases: usize) -> Extent {
+        let faults = self.faults.values().map(|total| total.fired).sum();
+        let targeted_runs = self.swept.as_ref().map_or(0, |swept| swept.variants);
+        let is_unjudged = |name: &str| match is_hosted && name == RECOVERY {
+            true => unbounded || faults + targeted_runs == 0,
+            false => unbounded && self.recoveries.contains_key(name),
+        };
         let is_ignored = |name: &str| self.ignored_properties.iter().any(|it| sim::internal::property_of(it) == name);
-        let evaluated = self.properties.iter().filter(|(name, times)| **times > 0 && !is_ignored(name));
+        let evaluated =
+            self.properties.iter().filter(|(name, times)| **times > 0 && !is_ignored(name) && !is_unjudged(name));
         let evaluated = Vec::from_iter(evaluated.map(|(name, _)| *name));
         let held =
             if self.is_of_tests() { "no test was flaky".to_owned() } else { promise::kept(&evaluated, is_hosted) };
@@ -45,10 +54,10 @@ impl Report {
             properties: evaluated.len() as u64,
             stored_cases: stored_cases as u64,
             random_runs: self.seeds,
-            faults: self.faults.values().map(|total| total.fired).sum(),
+            faults,
             delays: self.total(DELAYS_LABEL),
             operations: self.answered(),
-            targeted_runs: self.swept.as_ref().map_or(0, |swept| swept.variants),
+            targeted_runs,
             dense_runs: self.dense.variants,
             untried: of_sweep.chain(self.untried_kinds()).collect(),
             rules_out_one_in: self.clean_seeds() / RULE_OF_THREE,
@@ -88,7 +97,11 @@ impl Extent {
         let some = |(count, noun)| (count > 0).then(|| counted(count, noun));
         let load = [(self.faults, "fault"), (self.delays, "delay"), (self.operations, "operation")];
         let load = Vec::from_iter(load.into_iter().filter_map(some));
-        let with = if load.is_empty() { String::new() } else { format!(" with {}", in_words(&load)) };
+        let with = match self.faults + self.delays {
+            _ if load.is_empty() => " without faults".to_owned(),
+            0 => format!(" with {} but no fault", in_words(&load)),
+            _ => format!(" with {}", in_words(&load)),
+        };
         let parts = [
             some((self.random_runs, "random run")).map(|runs| runs + &with),
             some((self.targeted_runs, "run")).map(|runs| runs + " with targeted faults"),

@@ -383,7 +383,9 @@ fn story(
     let outcome = &rerun.outcome;
     let violation = outcome.violation().filter(|violation| violation.signature == failure.signature)?;
     let mut teller = sim::internal::with_inputs(StoryTeller::about(violation), runs.scenario.spec());
-    if runs.scenario.constant::<Describer>().is_none() && !protocol_spec(runs.scenario.spec()).client_kinds.is_empty() {
+    // The messages of hosted programs are segments of TCP.
+    let has_callers = !is_hosted(runs.scenario.spec()) && !protocol_spec(runs.scenario.spec()).client_kinds.is_empty();
+    if has_callers && runs.scenario.constant::<Describer>().is_none() {
         teller = sim::internal::inferring_changes(teller);
     }
     if failure.struck.len() <= block::items_shown(failure) {

@@ -24,9 +24,9 @@ const EVIDENCE_CHARACTERS_MAX: usize = 200;
 const LAST_EVENTS_MAX: usize = 3;
 
 /// Messages, plans and traces keep the words of the releases. A reader who has not read the manual gets others.
-const PLAIN_WORDS: [(&str, &str); 6] = [
-    (" of the heal", " after the faults ended"),
-    (" after the heal", " after the faults ended"),
+const FINDING_WORDS: [(&str, &str); 2] =
+    [("s of the heal", "s after the faults ended"), ("s after the heal", "s after the faults ended")];
+const FAULT_WORDS: [(&str, &str); 4] = [
     ("`: has this name again", "`: its rename was undone"),
     (", let the sender vanish within it", ", the client disappears midway without closing the connection"),
     (", let the sender vanish", ", the client disappears without closing the connection"),
@@ -65,12 +65,16 @@ impl FailureReport {
     pub(crate) fn short(&self, further: &[(&str, String)], file: Option<&Path>) -> ShortReport {
         let (block, no_facts) = (&self.block, RunFacts::default());
         let facts = block.facts.as_ref().unwrap_or(&no_facts);
-        let mut sentence = block.sentence.lines().map(|line| format!("  {}", explained(line)));
+        let mut sentence = block.sentence.lines().map(|line| format!("  {}", explained(line, &FINDING_WORDS)));
         let head = [block.head.clone()].into_iter().chain(sentence.next()).collect();
         let is_cut_short = facts.shrunk.as_ref().is_some_and(|(shrunk, _)| !shrunk.minimal);
         // The line about an incident is the finding.
         let is_news = |line: &&String| !(line.starts_with("incident:") && self.diagnosis.incident.is_some());
-        let cause = self.cause.iter().filter(is_news).map(|line| aligned(&explained(line)));
+        let cause = self
+            .cause
+            .iter()
+            .filter(is_news)
+            .map(|line| aligned(&explained(line, if line.starts_with("fault") { &FAULT_WORDS } else { &[] })));
         let commands = [
             labelled("shrink", block.replay.shrink().filter(|_| is_cut_short)),
             labelled("report", file.map(Path::display)),
@@ -111,8 +115,16 @@ impl FailureReport {
     }
 }
 
-fn explained(line: &str) -> String {
-    PLAIN_WORDS.iter().fold(line.to_owned(), |line, (released, plain)| line.replace(released, plain))
+/// Replaces whole words, so `status of the health check` stays.
+fn explained(line: &str, words: &[(&str, &str)]) -> String {
+    words.iter().fold(line.to_owned(), |line, (released, plain)| match line.split_once(released) {
+        Some((before, after))
+            if !(released.ends_with(char::is_alphabetic) && after.starts_with(char::is_alphabetic)) =>
+        {
+            format!("{before}{plain}{after}")
+        }
+        _ => line,
+    })
 }
 
 fn needs(kinds: &str) -> String {
@@ -198,6 +210,13 @@ fn event_in_words(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn words_of_a_user_stay() {
+        let explained = |line| explained(line, &FINDING_WORDS);
+        assert_eq!(explained("no answer within 5s of the heal"), "no answer within 5s after the faults ended");
+        assert_eq!(explained("status of the health check"), "status of the health check");
+    }
 
     #[test]
     fn only_the_operations_of_an_event_get_other_words() {

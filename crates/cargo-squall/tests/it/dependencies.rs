@@ -126,6 +126,18 @@ fn redis_refuses_commands_on_a_connection_that_goes_on() {
     ended.shows(0, "| 20 -LOADING Redis is loading the dataset in memory").shows(0, "| +0");
 }
 
+/// An application that had to retransmit would get a reset after the heal, and its missing timeout would not show.
+#[test]
+fn silent_connection_acknowledges_each_part_of_its_request() {
+    let send = r#"exec 3<>/dev/tcp/db1/8000; printf 'POST /orders/7 HTTP/1.1\r\nA: 1\r\nB: 2\r\n\r\n' >&3"#;
+    let keys = format!("{CALM}\ncheck.command = ['sleep', '20']\nknobs.'sim.os.split_ppm' = 1000000");
+    let folder = shop(&keys, &format!("{send}; read <&3; echo BUG"));
+    for seed in 1..=8 {
+        let item = format!("before {RESPONSE}, drop its connection silently");
+        folder.run(&format!("squall replay s.toml --seed {seed} --with '{item}'")).shows(0, "all properties hold");
+    }
+}
+
 #[test]
 fn silent_connection_ends_by_retransmissions_or_after_the_heal() {
     let send = r#"exec 3<>/dev/tcp/db1/8000; printf 'POST /orders/7 HTTP/1.1\r\n\r\n' >&3"#;

@@ -42,7 +42,7 @@ fn each_flaky_test_gets_a_case_that_replays_until_it_is_fixed() {
     }
 
     let stored = folder.run(&format!("{TEST} --seeds 20 {command}"));
-    assert_eq!((cases(&folder), stored.shows(1, "should pass").text.matches("sim: FAILED").count()), (2, 2));
+    assert_eq!((cases(&folder), stored.shows(1, "a stored case, ").text.matches("sim: FAILED").count()), (2, 2));
     folder.run(&format!("{TEST} --seeds 1 -- ./flaky waits_a_second")).shows(0, "the command does not run its test");
     folder.compile("flaky", &["-g", "-pthread", "-DFIXED"]);
     folder.run(&format!("{TEST} --seeds 20 --time 2s {command}")).shows(0, "this case now passes");

@@ -182,3 +182,15 @@ fn check_must_write_if_the_script_does() {
         assert_eq!(kinds(&ended), expected, "{server} {place} {request}");
     }
 }
+
+#[test]
+fn verdict_claims_a_recovery_only_if_one_was_judged() {
+    let folder = Folder::with(format!("faults.only = ['pause']\n{}", service("counter", "sound")));
+    let fuzz = |options: &str| folder.run(&format!("squall fuzz s.toml --base 1 --seeds 3 {options}"));
+    fuzz("--time 30s").shows(0, "always recovered").shows(0, "raise --seeds and --time").shows(0, " --time=30s");
+    for (options, tested) in [("--unbounded", " faults"), ("--without pause", " but no fault")] {
+        let ended = fuzz(options);
+        assert!(!ended.shows(0, tested).after("PASS").contains("recovered"), "{}", ended.text);
+    }
+    fuzz("--html s.toml/below").shows(64, "no run has failed");
+}

@@ -42,7 +42,7 @@ fn a_mistake_gets_one_line() {
             "line 1: copy: expected a file beside this one, or a directory with files; received \"../s.toml\"",
         ),
         (node("[faults]\nstyles = 'long'"), "line 4: faults.styles: expected weights such as"),
-        (node("[faults]\nstyles.lung = 1"), "line 4: faults.styles.lung: unknown key `lung`, expected one of `long`"),
+        (node("[faults]\nstyles.lung = 1"), "line 4: faults.styles.lung: unknown key `lung`, did you mean `long`?"),
         (node("[faults]\nstyles = { long = 0 }"), "line 4: faults.styles: expected a weight above 0"),
         (node("[goals]\n'new leader' = 'x'"), "line 4: goals.new leader: expected a name of 1 to 40 letters"),
         (node("[goals]\nleader = '('"), "line 4: goals.leader: expected a regular expression"),

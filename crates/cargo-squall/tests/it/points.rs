@@ -15,7 +15,7 @@ fn talkative() -> Folder {
             for first in @ p; do (exec 3<>/dev/tcp/binary1/7000 && printf $first'\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0' >&3 && cat <&3 > /dev/null); done
         done"#;
     let keys = "duration = '6s'\nnodes.binary = { command = ['./relay', 'store'], ready.port = 7000, faults = false }";
-    let folder = shop(&format!("{keys}\nfaults.only = ['session_reset', 'crash', 'pause', 'disk_stall']"), script);
+    let folder = shop(&format!("{keys}\nfaults.only = ['session_reset', 'partition', 'pause', 'disk_stall']"), script);
     folder.compile("relay", &[]);
     folder
 }
@@ -29,13 +29,12 @@ fn each_printed_point_fires_when_it_is_pasted() {
         assert!(all.iter().any(|point| point.contains(part)), "{part} in {all:?}");
     }
     // A rare point may need a fault. A reset changes nothing at most points, so one run can try them all.
-    let needs_restart = |point: &serde_json::Value| point["point"].as_str().unwrap().contains("mkfifo");
-    let usual = Vec::from_iter(points(&report).filter(|it| it["seen"].as_u64() > Some(3) && !needs_restart(it)));
+    let usual = Vec::from_iter(points(&report).filter(|point| point["seen"].as_u64() > Some(3)));
     let item = |point: &&serde_json::Value| {
         format!("before {}, slow it by 1us a call for 1ms", point["point"].as_str().unwrap())
     };
     let mut replay = folder.command(crate::PROGRAM);
-    replay.args("replay s.toml --seed 1 --without session_reset,crash,pause,disk_stall".split(' '));
+    replay.args("replay s.toml --seed 1 --without session_reset,partition,pause,disk_stall".split(' '));
     let output = replay.args(usual.iter().map(item).flat_map(|item| ["--with".into(), item])).output().unwrap();
     let text = String::from_utf8_lossy(&output.stderr);
     assert!(usual.len() >= 10 && output.status.success() && !text.contains("did not come"), "{text}");

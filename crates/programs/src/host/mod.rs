@@ -257,7 +257,7 @@ impl Process for Hosted {
                     if fault.is_vanishing() {
                         vanished::on_vanishing(connection, io);
                     }
-                    return self.proxy.expect(fault, connection, place);
+                    return self.proxy.expect(fault, connection, place, revision(io));
                 }
                 Interference::Hold { work, lasts_ns } => {
                     Input::Hold { work, lasts_ns: lasts_ns.min(io.until_heal().as_nanos() as u64) }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use decoders::internal::InjectedBytes;
 use os::message::StandIn;
 use os::packet::{Content, Segment};
+use sim::internal::Revision;
 use sim::internal::model::DependencyFault;
 use sim::internal::sweep::FaultPlace;
 
@@ -23,6 +24,8 @@ pub(super) struct FaultProxy {
 enum Silence {
     /// The acknowledgement in the next segment.
     AfterAcknowledgement,
+    /// The acknowledgements up to that in the next data. An older one can be on its way, for only the first half of a request.
+    AfterResponse,
     /// The next data, without its last byte.
     AfterPart,
     Complete,
@@ -42,8 +45,15 @@ pub(super) enum SegmentFate {
 
 impl FaultProxy {
     /// Only the receiver of the struck message gets a place.
-    pub(super) fn expect(&mut self, fault: DependencyFault, connection: u64, place: Option<FaultPlace>) {
+    pub(super) fn expect(
+        &mut self,
+        fault: DependencyFault,
+        connection: u64,
+        place: Option<FaultPlace>,
+        rules: Revision,
+    ) {
         let silence = match (fault, place) {
+            (DependencyFault::Silence, Some(_)) if rules.has_everyday_faults() => Silence::AfterResponse,
             (DependencyFault::Silence | DependencyFault::Vanishing, Some(_)) => Silence::AfterAcknowledgement,
             (DependencyFault::LateVanishing, Some(_)) => Silence::AfterPart,
             (DependencyFault::Silence, None) => Silence::Complete,
@@ -61,9 +71,10 @@ impl FaultProxy {
         let bare =
             |from_opener, expects, content| Segment { connection, from_opener, number: 0, expects, acceptor, content };
         match (self.silent.get_mut(&connection.fingerprint()), &segment.content) {
+            (Some(Silence::AfterResponse), Content::Nothing) => SegmentFate::Delivered,
             // A server acknowledges a request long before a slow response. The client then has nothing to retransmit, and only a timeout
             // or a keepalive ends its wait.
-            (Some(silence @ Silence::AfterAcknowledgement), _) => {
+            (Some(silence @ (Silence::AfterAcknowledgement | Silence::AfterResponse)), _) => {
                 *silence = Silence::Complete;
                 SegmentFate::Changed(bare(from_opener, segment.expects, Content::Nothing))
             }

@@ -15,11 +15,11 @@ tables! {
     }
 
     struct ServiceKeys {
-        /// Whether a run [waits for the service's exit](../guides/servers/compose.md#starts-and-exits).
+        /// Whether a run [waits for the service's exit](compose.md#starts-and-exits).
         completes: Lenient<bool>,
         /// Keys of the service that Squall must not read.
         ignore: Lenient<Vec<String>>,
-        /// The paths for the service's [default traffic](../guides/servers/compose.md#default-traffic), in place of `/`. `[]` turns that
+        /// The paths for the service's [default traffic](../guides/servers/default-traffic.md), in place of `/`. `[]` turns that
         /// traffic off.
         paths: Lenient<Vec<String>>,
     }

@@ -84,7 +84,7 @@ tables! {
         /// With `false`, each seed draws its own counts and knobs, and starts without [a snapshot](snapshots.md). The default is `true` with
         /// clients or faults.
         share_boots: Option<bool>,
-        /// The level of [the virtual processor](../guides/servers/executables.md#the-processor). The default is `"x86-64-v3"`.
+        /// The level of [the virtual processor](executables.md#the-processor). The default is `"x86-64-v3"`.
         processor: Option<Keyword<ProcessorLevel>>,
         /// [The wall clock at the start](scenario-files.md#the-date) of each fresh seed: `2026-03-01`, `2026-03-01T12:00:00Z`, or `"today"`.
         /// The default is an hour after the creation of the newest image, or else 14 November 2023.

@@ -46,7 +46,7 @@ tables! {
         rollback: Keyword<Rollback> = "never",
         /// With this table, seeds [add, remove and replace nodes](../guides/servers/operations.md#members).
         members: Option<MemberKeys>,
-        /// The pages that get [the default traffic](../guides/servers/compose.md#default-traffic), on the port of `ready.port`.
+        /// The pages that get [the default traffic](../guides/servers/default-traffic.md), on the port of `ready.port`.
         paths: Vec<String>,
     }
 

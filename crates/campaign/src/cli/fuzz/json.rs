@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::time::Duration;
 
 use serde::{Serialize, Serializer};
 use sim::{Hex, Shrunk, Size};
@@ -350,14 +349,20 @@ impl Fuzzed<'_> {
 
     /// Returns the command that runs the same seeds in one process, if the campaign has a number of seeds and one date.
     pub(super) fn command(&self) -> Option<String> {
-        self.definition.seeds.filter(|_| self.days.len() <= 1).map(|_| self.line_with(None))
+        self.definition.seeds.filter(|_| self.days.len() <= 1).map(|_| self.line_with(Vec::new()))
     }
 
-    /// Returns the command of this campaign, with a limit of time.
-    fn line_with(&self, time: Option<Duration>) -> String {
+    /// Returns the command that begins with the same runs.
+    fn repeat(&self) -> String {
+        let time = self.time.map(|time| format!("--time={}", compact(time)));
+        let previous = self.handling.previous.as_ref().map(|path| format!("--previous={}", path.display()));
+        self.line_with(time.into_iter().chain(previous).collect())
+    }
+
+    fn line_with(&self, further: Vec<String>) -> String {
         let today = self.days.first().map(|today_s| format!("env {} ", date::fixing(*today_s))).unwrap_or_default();
         let (mut words, night) = (self.definition.words(), self.pipeline.campaign.base.night());
-        words.extend(time.map(|time| format!("--time={}", compact(time))));
+        words.extend(further);
         words.extend((night > 0).then(|| format!("--night={night}")));
         words.extend(self.pipeline.campaign.events.map(|events| format!("--events={events}")));
         words.extend(self.pipeline.campaign.guided.then(|| "--guided".into()));
@@ -377,7 +382,7 @@ impl Fuzzed<'_> {
             night: self.pipeline.campaign.base.night(),
             arguments: self.definition.words(),
             command: self.command(),
-            repeat: self.line_with(self.time),
+            repeat: self.repeat(),
             jobs: self.pipeline.campaign.jobs.get(),
             shard: self.pipeline.campaign.shard.to_string(),
             exit: exit as u8,
@@ -403,8 +408,14 @@ impl Fuzzed<'_> {
 
     fn scenario<'a>(&self, result: &'a ScenarioResult<'_>) -> ScenarioDocument<'a> {
         let cases = self.findings.cases_of(result.scenario).count();
-        let mut document =
-            scenario(result, cases, self.is_shard.then(|| result.report.part().with_today(result.scenario.spec())));
+        let is_hosted = sim::internal::is_hosted(result.scenario.spec());
+        let extent = result.report.extent(is_hosted, self.pipeline.campaign.unbounded, cases);
+        let mut document = scenario(
+            result,
+            cases,
+            extent,
+            self.is_shard.then(|| result.report.part().with_today(result.scenario.spec())),
+        );
         document.failures.extend(result.report.accepted().map(|(_, failed)| self.accepted(failed)));
         let Listed { incidents, more } = &result.incidents;
         document.incidents = incidents.iter().map(|incident| self.incident(result.scenario.name(), incident)).collect();
@@ -500,7 +511,12 @@ fn group_document<'a>(group: &Group<'a>, all: &[HandledFailure]) -> FailureDocum
     FailureDocument { hits: group.members().map(|it| it.hits).sum(), triggers, ..document(group.first) }
 }
 
-fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<ShardReport>) -> ScenarioDocument<'a> {
+fn scenario<'a>(
+    result: &'a ScenarioResult<'_>,
+    cases: usize,
+    extent: Extent,
+    part: Option<ShardReport>,
+) -> ScenarioDocument<'a> {
     let ScenarioResult { report, warnings, failures, fixed, unchecked, .. } = result;
     let counts = report.counts.iter().map(|(name, count)| {
         let document = CountDocument { total: count.total, seeds: count.seeds, median: report.median(name) };
@@ -534,7 +550,7 @@ fn scenario<'a>(result: &'a ScenarioResult<'_>, cases: usize, part: Option<Shard
         wall_ns: nanos(report.wall_time),
         digest: report.digest.to_string(),
         median_seed: report.median_seed(),
-        extent: report.extent(sim::internal::is_hosted(result.scenario.spec()), cases),
+        extent,
         sweep: report.swept.as_ref().map(SweepDocument::of),
         notes: result.notes(),
         counts: Object::of(counts.collect()),

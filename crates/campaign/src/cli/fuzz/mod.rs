@@ -125,7 +125,9 @@ impl Context<'_> {
         let previous = previous.map(|read| read.map(|all| if is_shard { all.without_findings() } else { all }));
         let definition = Definition { base: Some(campaign.base), ..definition.clone() };
         let terminal = Terminal::new(self, &campaign);
-        let time = campaign.time.map(|share| share * self.sharing()).filter(|time| *time != DEFAULT_TIME);
+        let is_default =
+            |time: &Duration| *time == DEFAULT_TIME && definition.seeds.is_none() && campaign.events.is_none();
+        let time = campaign.time.map(|share| share * self.sharing()).filter(|time| !is_default(time));
         check_budgets().map_err(Error::Line)?;
         let shrink_time = ShrinkLimits::of(campaign.jobs, handling.shrink_time);
         let pipeline = Pipeline {

@@ -22,14 +22,17 @@ impl Results {
         };
         let wall = Span(Duration::from_nanos(self.scenarios.iter().map(|scenario| scenario.wall_ns).sum()));
         text += &row("tested", format_args!("{}, in {wall}", self.tested(&extent)));
+        // A test that dies leaves no command.
+        let repeat = self.heading.get("repeat").and_then(Value::as_str);
         // After a find, the user needs a fix, and no more seeds.
         if matches!(self.exit(), Exit::Clean | Exit::Missed | Exit::Interrupted) {
-            let limit = if self.heading.contains_key("command") { "--seeds" } else { "--time" };
-            text += &row("left", format_args!("{}: raise {limit}", extent.left()));
+            let is_given = |limit: &&str| repeat.is_some_and(|command| command.contains(&format!(" {limit}=")));
+            let limits = Vec::from_iter(["--seeds", "--events", "--time"].into_iter().filter(is_given));
+            let limits = if limits.is_empty() { "--time".to_owned() } else { in_words(&limits) };
+            text += &row("left", format_args!("{}: raise {limits}", extent.left()));
         }
         text.extend(self.remarks().map(|remarks| row("note", remarks)));
-        // A test that dies leaves no command.
-        text.extend(self.heading.get("repeat").and_then(Value::as_str).map(|command| row("repeat", command)));
+        text.extend(repeat.map(|command| row("repeat", command)));
         inert(&plain(&text)) + "\n"
     }
 
@@ -83,7 +86,7 @@ impl Results {
         let mut lines = Vec::from_iter(self.simulations().iter().flat_map(of_scenario));
         lines.extend(lines.is_empty().then(|| match self.exit() {
             Exit::Interrupted => "INTERRUPTED: no run has failed so far".to_owned(),
-            exit => format!("FAIL: exit code {}", exit as u8),
+            exit => format!("FAIL: no run has failed, but an error above gives the exit code {}", exit as u8),
         }));
         lines
     }
