@@ -1,19 +1,23 @@
 name: ci
 
 on:
+  # A push to the branch of a pull request would run all checks a second time.
   push:
+    branches: [main]
   pull_request:
+  schedule:
+    - cron: "47 1 * * *"
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 env:
-  # Fresh seeds for each commit, and the same ones when it is run again.
-  SIM_BASE: ${{ github.sha }}
+  # A pull request gets fixed seeds, so that it does not turn red by an older bug. Each other run gets fresh ones, and keeps them when it is run again.
+  SIM_BASE: ${{ github.event_name == 'pull_request' && 1 || github.run_id }}
 
 jobs:
   # Each script lists its own stages, so a new one cannot be forgotten here.
@@ -25,7 +29,9 @@ jobs:
       - uses: actions/checkout@v7
       - id: list
         run: |
-          jobs=$(grep '^stages=' .ci/run .ci/slow | jq -cnR '[inputs | capture("/(?<script>.*):stages=[(](?<all>.*)[)]")
+          scripts=(.ci/run)
+          [ "$GITHUB_EVENT_NAME" = pull_request ] || scripts+=(.ci/slow)
+          jobs=$(grep -H '^stages=' "${scripts[@]}" | jq -cnR '[inputs | capture("/(?<script>.*):stages=[(](?<all>.*)[)]")
             | { script, stage: (.all | split(" ")[]) } | select(.stage != "build")]')
           echo "jobs=$jobs" >> "$GITHUB_OUTPUT"
 

@@ -15,6 +15,7 @@ mod help;
 mod history;
 mod movement;
 mod mutants;
+mod nightly;
 mod released;
 mod schema;
 
