@@ -37,7 +37,7 @@ must_exit() {
 # Compares the last 15 lines of a campaign with a file in `tests/outputs`, which `UPDATE_OUTPUTS=1` writes. Numbers depend on the machine's programs.
 ends_as() {
     local snapshot=tests/outputs/$1.txt output=$2
-    ending() { grep -v '^sim: after ' "$output" | tail -n 15 | sed -E 's/\b(0x)?[0-9a-f-]{16,}\b/#/g; s/\b[0-9][0-9.]*( k)?/#/g'; }
+    ending() { grep -v '^sim: after ' "$output" | tail -n 15 | sed -E "s|$PWD/||g"'; s/(SIM_TODAY=)[^ ]*/\1#/; s/\b(0x)?[0-9a-f-]{16,}\b/#/g; s/\b[0-9][0-9.]*( k)?/#/g'; }
     [ -z "${UPDATE_OUTPUTS:-}" ] || ending > "$snapshot"
     diff "$snapshot" <(ending) || fail "$output does not end as $snapshot"
 }

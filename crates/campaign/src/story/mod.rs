@@ -317,6 +317,8 @@ impl FailureReport {
             }
             // A script has a line of its own.
             lines.retain(|(_, title, _)| strikes.scripted.is_empty() || !title.starts_with("fault"));
+            // The line about an incident is the finding.
+            lines.retain(|(_, title, _)| diagnosis.incident.is_none() || *title != "incident");
             short::add_evidence(&mut lines, story, &block.sentence);
             opening::sort(&mut lines);
             cause =

@@ -68,12 +68,9 @@ impl FailureReport {
         let mut sentence = block.sentence.lines().map(|line| format!("  {}", explained(line, &FINDING_WORDS)));
         let head = [block.head.clone()].into_iter().chain(sentence.next()).collect();
         let is_cut_short = facts.shrunk.as_ref().is_some_and(|(shrunk, _)| !shrunk.minimal);
-        // The line about an incident is the finding.
-        let is_news = |line: &&String| !(line.starts_with("incident:") && self.diagnosis.incident.is_some());
         let cause = self
             .cause
             .iter()
-            .filter(is_news)
             .map(|line| aligned(&explained(line, if line.starts_with("fault") { &FAULT_WORDS } else { &[] })));
         let commands = [
             labelled("shrink", block.replay.shrink().filter(|_| is_cut_short)),

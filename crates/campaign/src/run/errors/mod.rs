@@ -175,7 +175,7 @@ impl IncidentKind {
     /// The headline of such an incident, if its scenario makes it a failure.
     pub(crate) fn broken_promise(self) -> &'static str {
         match self {
-            IncidentKind::Suite => "a service reported success in spite of a fault, and a test got wrong data",
+            IncidentKind::Suite => "after a fault, a test got wrong data and no error",
             IncidentKind::RepeatedWrite => "a write took effect twice",
             IncidentKind::LostWrite => "a service reported success for a write that never took effect",
             IncidentKind::HalfDone => "a request was left half done",
