@@ -69,7 +69,9 @@ impl Changes {
     }
 
     fn compare(&mut self, old: &str, new: &str, step: (u64, NodeId)) {
-        for field in differences(old, new) {
+        // `msg_type: MsgAppend to: 2 from: 1 ter… -> msg_type: MsgAppend to: 2 from: 1 ter…` says less than the message itself.
+        let is_cut = |field: &Difference| field.text.contains(" -> ") && field.text.contains('…');
+        for field in differences(old, new).into_iter().filter(|field| self.messages.is_none() || !is_cut(field)) {
             *self.counts.entry(field.kind.clone()).or_default() += 1;
             self.steps.entry(step).or_default().push(field);
         }
@@ -142,4 +144,20 @@ impl Changes {
 fn values(text: &str) -> impl Iterator<Item = &str> {
     let words = text.split(|it: char| !it.is_alphanumeric() && !matches!(it, '.' | '"'));
     words.filter(|word| word.starts_with(|it: char| it.is_ascii_digit() || it == '"'))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn message_shows_a_change_only_if_the_line_can_name_it() {
+        let (mut changes, node) = (Changes::of_messages(), NodeId::node(1));
+        let opaque =
+            |index| format!("Peer(msg_type: MsgAppendResponse to: 1 from: 2 term: 1 commit: 1 index: {index})");
+        changes.compare(&opaque(1), &opaque(2), (1, node));
+        assert!(changes.is_empty());
+        changes.compare("Heartbeat { epoch: 1 }", "Heartbeat { epoch: 2 }", (2, node));
+        assert_eq!(changes.describe(2, node).as_deref(), Some("learns of a change: epoch: 1 -> 2"));
+    }
 }
