@@ -19,6 +19,7 @@ fn guides() -> Vec<String> {
 }
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "the variable selects guides, and changes no run")]
 fn commands_of_the_guides_print_the_documented_output() {
     let part = env::var("GUIDE").unwrap_or_default();
     let selected = Vec::from_iter(guides().into_iter().filter(|guide| guide.contains(&part)));

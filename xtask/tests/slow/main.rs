@@ -5,7 +5,7 @@
 //! | `guides` | the guides for servers, followed in empty directories |
 //! | `outside` | the async tutorial outside of the checkout, from packages and from git |
 //! | `project` | `cargo squall` in made-up projects |
-//! | `tutorial` | the tutorials, followed in empty directories |
+//! | `tutorial` | the tutorials and the guides for Rust, followed in empty directories |
 //! | `viewer` | the page of `view`, in a browser |
 
 mod guides;

@@ -36,7 +36,7 @@ fn ignored_test_behind_a_feature_and_a_helper_crate_is_found_and_replayed() {
 
     let all = "cargo squall --features hidden-app/slow";
     let shard = project.run(&format!("{all} fuzz --seeds 50 --base 1 --shard 1/1 --json 1.json"));
-    assert!(shard.exit == Some(1) && shard.stdout.contains("\napp "), "{shard:?}");
+    assert!(shard.exit == Some(1) && shard.stdout.contains("\nFAIL app: "), "{shard:?}");
     assert_eq!(project.run(&format!("{all} merge 1.json")).exit, Some(1));
     let partial = project.run("cargo squall -p hidden-direct merge 1.json");
     assert_refused(&partial, "the merge would leave out scenario `app` of the shards; the tests have direct");

@@ -53,7 +53,9 @@ fn new_project_finds_and_replays_a_bug() {
 
     project.0.write("tests/counter.rs", &counter("counter"));
     let passed = project.must_run("cargo squall fuzz --seeds 100 --base 1");
-    assert!(passed.stdout.contains("\ncounter "), "{passed:?}");
+    assert!(passed.stdout.starts_with("PASS counter: `never_twice` held\n  tested   100 random runs "), "{passed:?}");
+    let repeat = |ended: &Ended| Some(ended.stdout.split_once("\n  repeat   ")?.1.to_owned());
+    assert_eq!(repeat(&project.must_run(&repeat(&passed).expect("the verdict has a command"))), repeat(&passed));
 }
 
 #[test]
@@ -105,10 +107,11 @@ fn workspace_with_two_tests_prints_hints_that_work() {
     assert_eq!(report["stored_cases"][0]["failure"]["signature"], "one::never_twice");
     project.must_run("cargo squall --package workspace-two fuzz --seeds 20");
     let green = project.must_run("cargo squall fuzz one two --ignore-property one::never_twice --seeds 20").stdout;
-    let counts = ["\ntotal ", "\npassed; "].map(|part| green.matches(part).count());
-    assert_eq!(counts, [1, 1], "one summary for all tests: {green}");
+    let counts =
+        ["PASS ", "\nPASS 2 scenarios: ", "\n  tested   40 random runs "].map(|part| green.matches(part).count());
+    assert_eq!(counts, [1, 1, 1], "one summary for all tests: {green}");
     let unwritten = project.run("cargo squall fuzz two --seeds 20 --html both.json/page.html");
-    assert!(unwritten.exit == Some(64) && unwritten.stdout.contains("\ntwo "), "the results stay: {unwritten:?}");
+    assert!(unwritten.exit == Some(64) && unwritten.stdout.contains(" two: "), "the results stay: {unwritten:?}");
     assert_refused(&project.run("cargo squall fuzz one three"), "no scenario matches `three`; the tests have one, two");
     let listed = project.must_run("cargo squall list --json").stdout;
     let listed: Value = serde_json::from_str(&listed).expect("one list for all tests");

@@ -1,4 +1,4 @@
-//! The tutorials, followed in empty directories, and the behavior of the test of the lock service.
+//! The tutorials and the guides for Rust, followed in empty directories, and the behavior of the test of the lock service.
 
 pub mod cargo;
 pub mod folder;
@@ -127,9 +127,28 @@ fn commands_of_the_crash_tutorial_print_the_documented_output() {
 }
 
 #[test]
+fn commands_of_the_actor_guides_print_the_documented_output() {
+    follow_guides("election", ELECTION, &["actors", "clients", "scripts"]);
+}
+
+#[test]
+fn commands_of_the_program_guides_print_the_documented_output() {
+    follow_guides("tickets", QUICK_START, &["services", "threads"]);
+}
+
+/// Follows guides for Rust, one after the other, in the project that a tutorial creates before its first test.
+fn follow_guides(name: &str, tutorial: &str, guides: &[&str]) {
+    let folder = Folder::empty(name);
+    steps::steps(tutorial).iter().take_while(|step| !step.fails()).for_each(|step| folder.follow(step));
+    for guide in guides {
+        steps::steps(&format!("docs/guides/rust/{guide}.md")).iter().for_each(|step| folder.follow(step));
+    }
+}
+
+#[test]
 fn printed_command_replays_a_failure() {
     let lock = Folder::flawed();
-    let failed = lock.cargo_test(&[]);
+    let failed = lock.cargo_test(&[("SIM_VERBOSE", "1")]);
     assert_eq!(failed.exit, Some(101), "{failed:?}");
     assert!(failed.stdout.contains("\n  found:  seed "), "expected the base and the position: {}", failed.stdout);
     let block = Block::within(&failed.stdout);
@@ -150,8 +169,8 @@ fn printed_command_replays_a_failure() {
 
     // The heading contains signature, seed, time, event and digest.
     assert_eq!(lock.paste(&block.replay), block);
-    let again = lock.cargo_test(&[]);
-    assert_eq!(Block::within(&again.stdout), block, "the stored case runs first");
+    assert_eq!(Block::within(&lock.cargo_test(&[]).stdout), block, "the stored case runs first");
+    let again = lock.cargo_test(&[("SIM_VERBOSE", "1")]);
     assert!(again.stdout.contains(" by test at_most_one_holder"), "{}", again.stdout);
     let by_seed = lock.cargo_test(&[("SIM_SEED", block.seed())]);
     assert_eq!(Block::within(&by_seed.stdout), block);
@@ -172,7 +191,8 @@ fn test_passes_after_the_fix_and_prints_its_counts() {
     let lock = Folder::repaired();
     let passed = lock.cargo_test(&[]);
     assert_eq!(passed.exit, Some(0), "{passed:?}");
-    assert!(passed.stdout.contains("lock: 200 seeds, "), "expected the number of seeds: {}", passed.stdout);
+    let verdict = "\nPASS lock: `granted` and `one_holder` held\n  tested   200 random runs with ";
+    assert!(passed.stdout.contains(verdict), "expected the number of seeds: {}", passed.stdout);
     assert!(!lock.path.join("sim-seeds").exists(), "expected no stored case");
 
     let refused = lock.cargo_test(&[("SIM_SEED", "abc")]);
