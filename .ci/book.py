@@ -19,7 +19,9 @@ from urllib.parse import unquote, urlsplit
 ROOT = Path(__file__).resolve().parent.parent
 DOCS = ROOT / "docs"
 # Code comes first, so that `a[i](x)` stays as it is.
-CODE_OR_LINK = re.compile(r"```.*?```|`[^`\n]*`|\]\((?P<path>[^)#:\s]+)(?P<anchor>#[^)\s]*)?\)", re.DOTALL)
+CODE_OR_LINK = re.compile(
+    r"```.*?```|`[^`\n]*`|\]\((?P<path>[^)#:\s]+)(?P<anchor>#[^)\s]*)?\)", re.DOTALL
+)
 
 
 def chapters(items: list[Any]) -> Iterator[dict[str, Any]]:
@@ -32,7 +34,9 @@ def chapters(items: list[Any]) -> Iterator[dict[str, Any]]:
 def repository() -> str:
     if "GITHUB_REPOSITORY" not in os.environ:
         return ROOT.as_uri()
-    return "{GITHUB_SERVER_URL}/{GITHUB_REPOSITORY}/blob/{GITHUB_SHA}".format_map(os.environ)
+    return "{GITHUB_SERVER_URL}/{GITHUB_REPOSITORY}/blob/{GITHUB_SHA}".format_map(
+        os.environ
+    )
 
 
 def relinked(text: str, page: Path, pages: set[Path]) -> str:
@@ -43,8 +47,12 @@ def relinked(text: str, page: Path, pages: set[Path]) -> str:
         target = target / "README.md" if target / "README.md" in pages else target
         if target in pages:
             # mdBook renames such a page, but not the links to it.
-            address = os.path.relpath(target, page.parent).replace("README.md", "index.md")
-        elif target.is_relative_to(DOCS) and target.is_file() and target.suffix != ".md":
+            address = os.path.relpath(target, page.parent).replace(
+                "README.md", "index.md"
+            )
+        elif (
+            target.is_relative_to(DOCS) and target.is_file() and target.suffix != ".md"
+        ):
             address = found["path"]
         else:
             address = f"{repository()}/{target.relative_to(ROOT)}"
@@ -55,7 +63,11 @@ def relinked(text: str, page: Path, pages: set[Path]) -> str:
 
 def preprocess() -> None:
     _, book = json.load(sys.stdin)
-    pages = {DOCS / chapter["path"]: chapter for chapter in chapters(book["items"]) if chapter["path"]}
+    pages = {
+        DOCS / chapter["path"]: chapter
+        for chapter in chapters(book["items"])
+        if chapter["path"]
+    }
     for page, chapter in pages.items():
         chapter["content"] = relinked(chapter["content"], page, set(pages))
     json.dump(book, sys.stdout)
@@ -70,7 +82,11 @@ class Page(HTMLParser):
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
         self.anchors.update(value for name, value in attrs if name == "id" and value)
-        self.links.extend(value for name, value in attrs if name in ("href", "src") and value and tag != "base")
+        self.links.extend(
+            value
+            for name, value in attrs
+            if name in ("href", "src") and value and tag != "base"
+        )
 
 
 def broken_links(book: Path) -> Iterator[str]:
@@ -79,7 +95,9 @@ def broken_links(book: Path) -> Iterator[str]:
     for path, page in pages.items():
         for link in filter(lambda link: not link.scheme, map(urlsplit, page.links)):
             target = (path.parent / unquote(link.path)).resolve() if link.path else path
-            if not target.is_file() or (target in pages and unquote(link.fragment) not in pages[target].anchors):
+            if not target.is_file() or (
+                target in pages and unquote(link.fragment) not in pages[target].anchors
+            ):
                 yield f"{path}: {link.geturl()}"
 
 

@@ -131,7 +131,9 @@ def fetch(method: str, path: str, version: str) -> None:
     fields = dict(line.split(": ", 1) for line in lines)
     is_whole = len(body) == int(fields["content-length"])
     extent = "a whole body" if is_whole else "a part" if body else "no body"
-    print("seen", method, path, version, first.split()[:2], fields["connection"], extent)
+    print(
+        "seen", method, path, version, first.split()[:2], fields["connection"], extent
+    )
 
 
 def http() -> None:
