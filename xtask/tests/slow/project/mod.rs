@@ -111,7 +111,7 @@ fn workspace_with_two_tests_prints_hints_that_work() {
         ["PASS ", "\nPASS 2 scenarios: ", "\n  tested   40 random runs "].map(|part| green.matches(part).count());
     assert_eq!(counts, [1, 1, 1], "one summary for all tests: {green}");
     let unwritten = project.run("cargo squall fuzz two --seeds 20 --html both.json/page.html");
-    assert!(unwritten.exit == Some(64) && unwritten.stdout.contains(" two: "), "the results stay: {unwritten:?}");
+    assert!(unwritten.exit == Some(64) && unwritten.stdout.contains("tested   20 random runs"), "{unwritten:?}");
     assert_refused(&project.run("cargo squall fuzz one three"), "no scenario matches `three`; the tests have one, two");
     let listed = project.must_run("cargo squall list --json").stdout;
     let listed: Value = serde_json::from_str(&listed).expect("one list for all tests");
