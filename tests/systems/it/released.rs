@@ -12,11 +12,18 @@ use crate::PROGRAM;
 const RELEASED: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../released");
 
 /// The folder with the cases of each release. A table of the same name has their results.
-const CASES: [&str; 6] =
-    ["cases", "42ff58bf/cases", "51900de0/cases", "b6068290/cases", "2b1b3309/cases", "605ddbae/cases"];
+const CASES: [&str; 7] = [
+    "cases",
+    "42ff58bf/cases",
+    "51900de0/cases",
+    "b6068290/cases",
+    "2b1b3309/cases",
+    "605ddbae/cases",
+    "ff8a4bd4/cases",
+];
 
 /// Their programs need Python, BusyBox or Redis, so `.ci/slow released` runs them.
-const HOSTED_CASES: [&str; 8] = [
+const HOSTED_CASES: [&str; 10] = [
     "42ff58bf/counter/case.json",
     "51900de0/compose/case.json",
     "51900de0/counter/case.json",
@@ -25,6 +32,8 @@ const HOSTED_CASES: [&str; 8] = [
     "b6068290/redis/two-points.json",
     "2b1b3309/suite/case.json",
     "605ddbae/suite/case.json",
+    "ff8a4bd4/flaky/case.json",
+    "ff8a4bd4/writes/case.json",
 ];
 
 /// Its scenario is in the async tutorial, so the test of that tutorial runs it.
@@ -33,7 +42,7 @@ const TUTORIAL_CASE: &str = "votes.json";
 #[test]
 fn cases_run_without_a_migration_and_keep_their_exit_codes_and_digests() {
     let mut changed = Vec::new();
-    assert_eq!(CASES.map(|folder| replay_all(folder, &mut changed)), [10, 8, 5, 4, 4, 4]);
+    assert_eq!(CASES.map(|folder| replay_all(folder, &mut changed)), [10, 8, 5, 4, 4, 4, 4]);
     assert!(changed.is_empty(), "these cases have other digests:\n{}", changed.join("\n"));
 }
 

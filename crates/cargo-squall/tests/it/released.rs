@@ -16,7 +16,15 @@ fn each_released_key_and_value_is_accepted() {
 #[test]
 fn a_released_report_opens_as_the_previous_one() {
     let folder = Folder::with(service("counter", "sound"));
-    for scenario in ["42ff58bf/counter", "51900de0/counter", "b6068290/redis", "2b1b3309/suite", "605ddbae/suite"] {
+    for scenario in [
+        "42ff58bf/counter",
+        "51900de0/counter",
+        "b6068290/redis",
+        "2b1b3309/suite",
+        "605ddbae/suite",
+        "ff8a4bd4/flaky",
+        "ff8a4bd4/writes",
+    ] {
         let report = fs::read(format!("{RELEASED}/{scenario}/report.json"));
         folder.write("old.json", report.expect("a file of the repository"));
         folder.run("squall fuzz s.toml --base 1 --seeds 1 --previous old.json").shows(0, "PASS");
