@@ -147,7 +147,7 @@ prop_compose! {
         fired in vec(any::<u32>(), 0..4),
         (reached, note) in (vec(label(), 0..3), label()),
     ) -> StoredCase {
-        StoredCase { case, expect, found, shrunk, fired, reached, note }
+        StoredCase { case, command: None, expect, found, shrunk, fired, reached, note }
     }
 }
 

@@ -13,6 +13,7 @@ pub use crate::inert::inert;
 pub use crate::report::flaky::count_tests;
 pub use crate::report::gaps::Gap;
 pub use crate::run::boots::SuiteMemo;
+pub use crate::run::command::{with_command, with_other_commands};
 pub use crate::run::errors::{
     DependencyRequest, ErrorLog, Examination, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection,
     OperationNews, Reaction, RequestId, RequestTimings, Route, RouteEntry, RouteTally, RunErrors, ServerError,
@@ -26,7 +27,7 @@ pub use crate::runner::VariantEvents;
 pub use crate::scenario::builder::{BoxedBuilder, boxed, default_arrange, default_seeds};
 pub use crate::scenario::judged::{JudgedRun, Reruns, judged_by};
 pub use crate::scenario::{Notes, refusing_given_seeds, settled_by};
-pub use crate::secrets::{Origin, note_arguments, note_public, note_variable};
+pub use crate::secrets::{Origin, note_arguments, note_dotenv, note_public, note_variable};
 pub use crate::sorting::{map_of, sort_by_key, try_map_of};
 pub use crate::story::Clues;
 pub use crate::sweep::{NEEDS_WHOLE_RUN, calm_case};
@@ -42,4 +43,5 @@ pub mod cli {
     pub use crate::cli::handover::skip_to_marker;
     pub use crate::cli::results::cases_of;
     pub use crate::cli::tree::{assert_examples, examples, parse, refuse, with_examples};
+    pub use crate::corpus::{command_of, list as cases_of_scenario, list_all as all_cases};
 }

@@ -145,7 +145,7 @@ pub use logs::template as line_template;
 pub use quantity::Span;
 pub use report::{Behaviours, Report, ShardReport, Sought, Symptom, Undecided, Unrecoverable};
 pub use report::{Closest, Count, Failed, FaultTotal, GoalState, GoalTotal, HEALTH_SEEDS, HarnessError, Recoveries};
-pub use run::{CASE_FORMAT, Expect, Failure, FailureClass, Found, RunError, StoredCase};
+pub use run::{CASE_FORMAT, Expect, Failure, FailureClass, Found, RunError, StoredCase, TestCommand};
 pub use run::{Memo, RealInputs, SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
 pub use runner::{Campaign, Shard};
 pub use scenario::{Builder, CoverageGoal, DIVERGENCE, Exemption, Expectations, HealthCheck, Scenario, scenario};

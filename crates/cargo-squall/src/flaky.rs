@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{env, process};
 
-use campaign::cli::{Exit, shell_quoted};
+use campaign::cli::shell_quoted;
 use campaign::internal::cli;
 use clap::{Arg, ArgAction, ArgMatches};
-use scenario_file::internal::{MAX_STALL, ScenarioFile, TestRunner};
+use scenario_file::internal::MAX_STALL;
 
 use crate::options::CargoOptions;
 use crate::project;
@@ -60,56 +60,25 @@ impl DelayOptions {
     }
 
     /// Returns them for a printed command, each after a space.
-    fn words(self) -> String {
+    pub fn words(self) -> String {
         let stall =
             self.max_stall.map(|time| format!(" --{MAX_STALL_OPTION} {}us", time.as_micros()).replace("000us", "ms"));
         stall.unwrap_or_default() + &if self.has_rare { format!(" --{RARE_OPTION}") } else { String::new() }
     }
 }
 
-/// The tests that a command line is about.
-pub struct Tests<'a> {
-    /// The command that runs them.
-    pub command: &'a str,
-    /// The words that the user has typed for that command.
-    pub name: &'a str,
-    pub delays: DelayOptions,
-    pub file: Option<ScenarioFile>,
-}
-
-impl Tests<'_> {
-    /// Carries out a command. `program` and `operands` begin each printed one.
-    pub fn run(self, command: cli::Command, program: &str, operands: &str) -> Result<Exit, String> {
-        if matches!(command, cli::Command::Campaign(_)) {
-            return Err("`campaign` cannot ship a project's tests; run `test --shard` in each job".into());
-        }
-        let DelayOptions { max_stall, has_rare } = self.delays;
-        let runner = TestRunner::new(self.command, max_stall.unwrap_or(MAX_STALL), has_rare)?.named(self.name);
-        let scenario = command.out().into_iter().fold(runner, TestRunner::with_cases_in).build(self.file)?;
-        Ok(command.run_with_operands(program, &format!("{operands}{}", self.delays.words()), &[scenario]))
-    }
-}
-
-/// Carries out a command for the test programs of a Rust project. `filter` has their arguments, as a shell takes them.
+/// Returns the [`script`] for the tests of the command line. The process starts again with it, so that no node builds the tests.
 #[expect(clippy::disallowed_methods, reason = "the variable selects the scenario")]
-pub fn run_in_project(
-    command: cli::Command,
-    filter: &str,
-    delays: DelayOptions,
-    cargo: &CargoOptions,
-) -> Result<Exit, String> {
-    let Ok(script) = env::var(SCRIPT) else {
+pub fn own_script(filter: &str, cargo: &CargoOptions) -> Result<String, String> {
+    env::var(SCRIPT).or_else(|_| {
         let mut again = process::Command::new(env::current_exe().map_err(|error| error.to_string())?);
-        return Err(replace_by(again.args(env::args_os().skip(1)).env(SCRIPT, script(filter, cargo)?)));
-    };
-    let name = &format!("{} {filter}", cargo.program());
-    let tests = Tests { command: &shell_line(&["sh", "-c", &script]), name, delays, file: None };
-    tests.run(command, &cargo.program(), &format!("--filter={}", shell_line(&[filter])))
+        Err(replace_by(again.args(env::args_os().skip(1)).env(SCRIPT, script(filter, cargo)?)))
+    })
 }
 
 /// Builds the tests, and returns a script that runs each program as cargo does.
 #[expect(clippy::disallowed_methods, reason = "the script sets only the variables that cargo adds")]
-fn script(filter: &str, cargo: &CargoOptions) -> Result<String, String> {
+pub fn script(filter: &str, cargo: &CargoOptions) -> Result<String, String> {
     let line = |(program, mut variables): (PathBuf, BTreeMap<String, String>)| {
         let [folder, package] = ["CARGO_MANIFEST_DIR", "CARGO_PKG_NAME"].map(|name| variables.get(name).cloned());
         let title = format!("# program {}", program_name(&program, &package.unwrap_or_default()));

@@ -11,6 +11,7 @@
 //! |---|---|
 //! | `reference` | the test that generates the reference of commands |
 //! | `squall` | the program `squall`, for scenario files |
+//! | `workload` | the scenario for the command of a project's tests |
 //! | `flaky` | the command `test` of both programs |
 //! | `merge_base` | the comparison with the merge base |
 //! | `bundle` | the programs that `campaign` ships to a cluster |
@@ -44,6 +45,7 @@ mod squall;
 mod test;
 mod users;
 mod words;
+mod workload;
 
 use std::collections::btree_map::{BTreeMap, Entry};
 use std::ffi::OsString;
@@ -53,10 +55,10 @@ use std::process::ExitCode;
 use std::sync::atomic::Ordering;
 use std::{env, fs};
 
-use campaign::Base;
 use campaign::cli::results::Results;
 use campaign::cli::{Exit, interruption, writable};
 use campaign::internal::cli::{self, Command};
+use campaign::{Base, TestCommand};
 
 use self::coverage::{Blocks, Coverage};
 use self::flaky::DelayOptions;
@@ -65,6 +67,7 @@ use self::options::CargoOptions;
 use self::session::Session;
 use self::test::{Output, Test};
 use self::words::Words;
+use self::workload::Workload;
 
 /// Names for the programs of this package. Any version may change them.
 #[doc(hidden)]
@@ -101,17 +104,21 @@ pub fn main() -> ExitCode {
         Ok((Line { command: line::Command::History(history), .. }, _)) => return history.run().into(),
         Ok((Line { command: line::Command::Test { mut fuzz, arguments }, delays, .. }, _)) => {
             let filter = flaky::shell_line(&[fuzz.take_operands(), arguments].concat());
-            return flaky::run_in_project(Command::Fuzz(*fuzz), &filter, delays, &cargo).unwrap_or_else(refuse).into();
+            return run_tests(Command::Fuzz(*fuzz), filter, delays, &cargo).unwrap_or_else(refuse).into();
         }
         Ok((Line { command: line::Command::Common(command), filter: Some(filter), delays, .. }, _)) => {
-            return flaky::run_in_project(*command, &filter, delays, &cargo).unwrap_or_else(refuse).into();
+            return run_tests(*command, filter, delays, &cargo).unwrap_or_else(refuse).into();
         }
         Ok((Line { delays, .. }, _)) if delays != DelayOptions::default() => {
             return refuse("--max-stall and --rare: expected --filter beside them".into()).into();
         }
         Ok((Line { command: line::Command::Common(command), instrument, .. }, words)) => {
             let has_instrumented_input = || command.inputs().iter().any(|file| instrument::is_needed_by(file));
-            cargo.instruments = instrument || words.has("coverage") || has_instrumented_input();
+            let runs_corpus = matches!(*command, Command::Fuzz(_) | Command::Corpus(_)) && !words.has("shard");
+            let has_instrumented_case =
+                || runs_corpus && stored_cases().iter().any(|file| instrument::is_needed_by(file));
+            cargo.instruments =
+                instrument || words.has("coverage") || has_instrumented_input() || has_instrumented_case();
             (command, words)
         }
         // Even a line that clap refuses must not mark a commit as bad.
@@ -120,6 +127,20 @@ pub fn main() -> ExitCode {
         }
         Err(error) => return cli::refuse(&error).into(),
     };
+    let of_case = |case: &PathBuf| Some((case.clone(), workload::command_of(case)?));
+    if let Some((case, tests @ (TestCommand::Test { .. } | TestCommand::Cargo { .. }))) =
+        command.inputs().first().and_then(of_case)
+    {
+        let workload = Workload::default();
+        let run = || match workload.scenario_of_case(&case, &tests) {
+            Ok((scenario, shown)) => workload.run(*command, &cargo.program(), &shown, &[scenario]),
+            Err(exit) => exit,
+        };
+        return if words.has("bisect") { bisect(&[&case], run) } else { run().into() };
+    }
+    if matches!(*command, Command::Corpus(_)) {
+        return corpus(&command, &words, &cargo, arguments).unwrap_or_else(refuse).into();
+    }
     let run = || run(&command, &words, &cargo).unwrap_or_else(refuse);
     if words.has("bisect") { bisect(command.inputs(), run) } else { run().into() }
 }
@@ -127,6 +148,31 @@ pub fn main() -> ExitCode {
 fn refuse(line: String) -> Exit {
     eprintln!("sim: {}", campaign::internal::inert(&line));
     Exit::Usage
+}
+
+/// Carries out a command for the test programs of the project. `filter` has their arguments, as a shell takes them.
+fn run_tests(command: Command, filter: String, delays: DelayOptions, cargo: &CargoOptions) -> Result<Exit, String> {
+    workload::shippable(&command)?;
+    let workload = Workload { file: None, delays, out: command.out().map(Path::to_owned) };
+    let (scenario, shown) = workload.scenario(&TestCommand::Cargo { options: cargo.typed.clone(), filter })?;
+    Ok(workload.run(command, &cargo.program(), &shown, &[scenario]))
+}
+
+/// Carries out `corpus` for the cases of `test`, and then for those of the scenarios. A project may have only the former.
+fn corpus(command: &Command, words: &Words, cargo: &CargoOptions, arguments: Vec<OsString>) -> Result<Exit, String> {
+    let workload = Workload::default();
+    let Some(tests) = workload.scenario_of_corpus()? else { return run(command, words, cargo) };
+    let Ok((Line { command: line::Command::Common(again), .. }, _)) = Line::parse(arguments) else {
+        unreachable!("the line has been parsed before");
+    };
+    let has_others = stored_cases().iter().any(|case| !case.parent().is_some_and(|it| it.ends_with(tests.name())));
+    let exit = workload.run(*again, &cargo.program(), &TestCommand::File, &[tests]);
+    Ok(if has_others { exit.and(run(command, words, cargo)?) } else { exit })
+}
+
+/// Returns all stored cases. The command itself reports a corpus that it cannot read.
+fn stored_cases() -> Vec<PathBuf> {
+    workload::place().ok().and_then(|place| cli::all_cases(&place.corpus).ok()).unwrap_or_default()
 }
 
 /// Runs a case for `git bisect`, which would take most exit codes for a failure.

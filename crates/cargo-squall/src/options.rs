@@ -27,7 +27,7 @@ pub struct CargoOptions {
     /// Whether the tests get probes.
     pub instruments: bool,
     /// All of these options, as the user typed them.
-    typed: Vec<String>,
+    pub typed: Vec<String>,
 }
 
 /// The options of this program that may stand among those of cargo. `--bisect` is misplaced there, but must still not mark a commit as bad.

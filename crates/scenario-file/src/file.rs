@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::compose::{self, Variables};
 use crate::error::{Error, ErrorCause};
 use crate::inputs::{self, InputFiles};
+use crate::keys::suite;
 use crate::mistake::Problem;
 use crate::model::ScenarioDescription;
 use crate::{runtime, scenario, toml};
@@ -37,7 +38,24 @@ impl ScenarioFile {
         ScenarioFile::of_text(path.as_ref(), inputs::read_text(path.as_ref()))
     }
 
+    /// The same with this value of `--suite`, in place of its variable.
+    #[doc(hidden)]
+    pub fn read_with_suite(path: &Path, suite: Option<String>) -> Result<ScenarioFile, Error> {
+        ScenarioFile::of_parts(path, inputs::read_text(path), suite)
+    }
+
+    /// The value of `--suite` with which it was read.
+    #[doc(hidden)]
+    pub fn suite_option(&self) -> Option<&str> {
+        self.source.inputs.suite.as_deref()
+    }
+
+    #[expect(clippy::disallowed_methods, reason = "the variable belongs to the scenario")]
     pub(crate) fn of_text(path: &Path, text: Result<String, Problem>) -> Result<ScenarioFile, Error> {
+        ScenarioFile::of_parts(path, text, std::env::var(suite::VARIABLE).ok())
+    }
+
+    fn of_parts(path: &Path, text: Result<String, Problem>, suite: Option<String>) -> Result<ScenarioFile, Error> {
         let read = || {
             let text = text?;
             let path = std::path::absolute(path).map_err(Problem::from)?;
@@ -48,7 +66,8 @@ impl ScenarioFile {
                     Problem::expected("a file name of letters, digits, and inner `-`, `_`, `.` and spaces").into()
                 );
             }
-            let inputs = InputFiles::in_folder(path.parent().map(PathBuf::from).unwrap_or_default());
+            let mut inputs = InputFiles::in_folder(path.parent().map(PathBuf::from).unwrap_or_default());
+            inputs.suite = suite;
             let file_name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
             ScenarioFile::parse(Source { name, file_name, text, inputs })
         };

@@ -30,13 +30,21 @@ impl TestRunner {
     /// # Errors
     /// Returns a message if the command runs no test.
     pub fn build(self, file: Option<ScenarioFile>) -> Result<Scenario, String> {
-        // A certificate among the fixtures is valid today, and perhaps not at the default date.
-        let (runner, today_s) = (Arc::new(self), resolve_date("today")?);
-        let scenario = match file {
-            Some(file) => beside_servers(&runner, file, today_s),
-            None => alone(&runner, today_s),
-        };
-        flaky::with_judge(scenario, runner)
+        let runner = Arc::new(self);
+        flaky::with_judge(unjudged(&runner, file)?, runner)
+    }
+
+    /// Returns the scenario without that run. It cannot run a case, but it has the name, and a copy of this program serves it.
+    ///
+    /// # Errors
+    /// Returns a message if `SIM_TODAY` is no date.
+    pub fn build_without_run(self, file: Option<ScenarioFile>) -> Result<Scenario, String> {
+        unjudged(&Arc::new(self), file)
+    }
+
+    /// Returns the name of the scenario, beside the servers of the scenario with this name.
+    pub fn scenario_name(servers: Option<&str>) -> String {
+        servers.map_or_else(|| NAME.to_owned(), |servers| format!("{servers}-{NAME}"))
     }
 
     /// Each choice of Linux is off, because a case lists all that departs from the calm run.
@@ -48,6 +56,15 @@ impl TestRunner {
         ];
         choices::knobs().map(|(name, _)| (name, 0)).chain(own).map(|(name, value)| (name, value..=value))
     }
+}
+
+fn unjudged(runner: &Arc<TestRunner>, file: Option<ScenarioFile>) -> Result<Scenario, String> {
+    // A certificate among the fixtures is valid today, and perhaps not at the default date.
+    let today_s = resolve_date("today")?;
+    Ok(match file {
+        Some(file) => beside_servers(runner, file, today_s),
+        None => alone(runner, today_s),
+    })
 }
 
 fn alone(runner: &Arc<TestRunner>, today_s: u64) -> Scenario {
@@ -83,5 +100,5 @@ fn beside_servers(runner: &Arc<TestRunner>, file: ScenarioFile, today_s: u64) ->
     description.date_s = description.date_s.or(Some(today_s));
     description.knobs.extend(runner.knobs().map(|(name, values)| (name.to_owned(), values)));
     description.notes.clear();
-    scenario::build(&format!("{}-{NAME}", source.name), Arc::new(description), source.inputs)
+    scenario::build(&TestRunner::scenario_name(Some(&source.name)), Arc::new(description), source.inputs)
 }

@@ -35,9 +35,14 @@ pub struct Exec {
 }
 
 impl Exec {
+    /// Returns the file of the case, unless the line has a seed.
+    pub fn case(&self) -> Option<&std::path::Path> {
+        self.which.case.as_deref()
+    }
+
     /// Returns the exit code of the command. The scenario must have executables.
     pub fn main(self, program: &str, scenario: Scenario) -> ExitCode {
-        self.run(Program { name: program, operands: "", host: None }, &[scenario]).unwrap_or_else(|error| {
+        self.run(Program { name: program, operands: "", tests: "", host: None }, &[scenario]).unwrap_or_else(|error| {
             eprintln!("sim: {error}");
             Exit::Usage.into()
         })

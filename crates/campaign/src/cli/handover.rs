@@ -95,7 +95,7 @@ pub(crate) fn take_over(scenario: &Scenario, test: Option<&str>) -> bool {
     println!("\n{MARKER}");
     let host = Host { name, request };
     let arguments = host.request.arguments.iter().map(Into::into);
-    let program = Program { name: &host.request.program, operands: "", host: Some(&host) };
+    let program = Program { name: &host.request.program, operands: "", tests: "", host: Some(&host) };
     let scenarios = slice::from_ref(scenario);
     let exit = match (parse(program.name, scenarios, arguments), asks) {
         (Ok(command), false) => command.run_in(program, scenarios),

@@ -81,6 +81,8 @@ struct Program<'a> {
     name: &'a str,
     /// The words that follow each subcommand, such as a scenario file.
     operands: &'a str,
+    /// The options behind them that choose the tests, such as `--suite`. A case that holds its command needs none.
+    tests: &'a str,
     /// The running test, if the program is a test runner.
     host: Option<&'a Host>,
 }
@@ -88,12 +90,12 @@ struct Program<'a> {
 impl Program<'_> {
     /// Returns the words to which a script appends a subcommand. The operands may stand there too.
     fn start(self) -> String {
-        format!("{} {}", self.name, self.operands).trim_end().to_owned()
+        format!("{} {}", self.name, self.arguments("")).trim_end().to_owned()
     }
 
     /// Returns all words that follow a subcommand with these arguments.
     fn arguments(self, own: &str) -> String {
-        format!("{} {own}", self.operands).trim_start().to_owned()
+        Vec::from_iter([self.operands, self.tests, own].into_iter().filter(|words| !words.is_empty())).join(" ")
     }
 }
 
@@ -134,13 +136,15 @@ fn parse(
 impl Command {
     /// Runs the command with these scenarios. `program` is the command that starts this program.
     pub fn run(self, program: &str, scenarios: &[Scenario]) -> Exit {
-        self.run_with_operands(program, "", scenarios)
+        self.run_with_operands(program, "", "", scenarios)
     }
 
     /// [Runs](Self::run) the command in a program whose subcommands take these words first, as in `squall replay db.toml`.
-    pub fn run_with_operands(self, program: &str, operands: &str, scenarios: &[Scenario]) -> Exit {
-        crate::secrets::note_operands(operands);
-        self.run_in(Program { name: program, operands, host: None }, scenarios)
+    /// `tests` has the options that choose the tests, with placeholders for their secrets.
+    pub fn run_with_operands(self, program: &str, operands: &str, tests: &str, scenarios: &[Scenario]) -> Exit {
+        crate::secrets::note_public(operands);
+        crate::secrets::note_operands(tests);
+        self.run_in(Program { name: program, operands, tests, host: None }, scenarios)
     }
 
     fn run_in(self, program: Program<'_>, scenarios: &[Scenario]) -> Exit {

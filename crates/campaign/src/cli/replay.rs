@@ -11,9 +11,9 @@ use sim::internal::sweep::PointLog;
 use sim::{Case, End, FaultKind, ItemOutcome, Outcome, Time};
 
 use super::args::{Replay, TraceForm, WhichCase};
-use super::{CommandResult, Context, Exit, color, trace};
+use super::{CommandResult, Context, Exit, Program, color, trace};
 use crate::corpus::status::{lost, status_of};
-use crate::corpus::{self, CaseStatus, variations};
+use crate::corpus::{self, CaseStatus, command_of, variations};
 use crate::diagnosis::AwaitedIncident;
 use crate::environment::{date, shell_quoted};
 use crate::export::{Export, ExportError};
@@ -135,7 +135,8 @@ impl Context<'_> {
         let line = match &which.case {
             Some(path) => {
                 let unbounded = if which.changes.unbounded { " --unbounded" } else { "" };
-                self.replay_line(&self.resolve(path))
+                let (path, own) = (self.resolve(path), self.only_scenario().and_then(Scenario::command));
+                self.replay_line_with(&path, command_of(&path) != own)
                     .with_options(unbounded)
                     .with_options(&ignoring(&which.ignored.properties))
             }
@@ -146,10 +147,15 @@ impl Context<'_> {
 
     /// Returns the replay command of a stored case.
     pub(super) fn replay_line(&self, case: &Path) -> ReplayCommand {
+        self.replay_line_with(case, !self.program.tests.is_empty() && command_of(case).is_none())
+    }
+
+    fn replay_line_with(&self, case: &Path, names_tests: bool) -> ReplayCommand {
+        let program = Program { tests: if names_tests { self.program.tests } else { "" }, ..self.program };
         let case = self.place.shown(case);
         // Otherwise it would be an option.
         let folder = if case.as_os_str().as_encoded_bytes().starts_with(b"-") { "./" } else { "" };
-        let arguments = self.program.arguments(&format!("{folder}{}", shell_quoted(case)));
+        let arguments = program.arguments(&format!("{folder}{}", shell_quoted(case)));
         ReplayCommand::Program { program: self.program.name.to_owned(), arguments }
     }
 
@@ -192,7 +198,7 @@ fn save(path: &Path, scenario: &Scenario, stored: &StoredCase, outcome: &Outcome
         Some(failure) => corpus::with_origin(&failure, "replay"),
         None => {
             let mut passed = with_results(scenario, stored, outcome);
-            variations::accept(scenario, &mut passed, outcome);
+            variations::accept(&mut passed, outcome);
             passed
         }
     };

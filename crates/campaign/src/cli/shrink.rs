@@ -31,6 +31,10 @@ impl Context<'_> {
             }
         };
         let Some(failure) = Failure::of(scenario, &stored, &outcome) else {
+            if let Some(reason) = corpus::status::objection(scenario, &stored, &outcome) {
+                eprintln!("sim: STALE {name}: {reason}");
+                return Ok(Exit::Corpus);
+            }
             print_line!("{}  seed {}: the case does not fail, so there is nothing to shrink", case.scenario, case.seed);
             return Ok(Exit::Clean);
         };

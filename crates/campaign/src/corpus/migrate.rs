@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use sim::internal::knobs::SUITE_MS;
 use sim::internal::labels::is_reserved;
 use sim::{Expansion, INPUT_PREFIX, LEARNED_PREFIX, Outcome, free_knobs};
 
@@ -30,6 +31,10 @@ pub(crate) enum Migration {
 pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase) -> Migration {
     let mut updated = stored.clone();
     let today = runs.scenario.spec().expand(stored.case.seed, &Expansion::default()).knobs;
+    // Without this knob, the case would pass and test something else.
+    if stored.case.knobs.contains_key(SUITE_MS) && !today.contains_key(SUITE_MS) {
+        return Migration::Unchanged(CaseStatus::Stale("the case needs its suite: pass that with --suite".into()));
+    }
     let changes = adopt_knobs(&mut updated.case.knobs, &today);
     let outcome = match runs.run(&updated.case) {
         Ok(outcome) => outcome,
@@ -43,6 +48,7 @@ pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase) -> Migration {
         status => return Migration::Unchanged(status),
     }
     updated.case.knobs.extend(outcome.learned_knobs());
+    updated.command = updated.command.or_else(|| runs.scenario.command());
     updated.fired = fired(&updated.case, &outcome);
     updated.reached = reached_labels(&outcome);
     let fails = failure.is_some();

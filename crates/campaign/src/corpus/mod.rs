@@ -28,10 +28,10 @@ use serde::Deserialize;
 
 pub(crate) use self::known::is_known;
 pub use self::status::CaseStatus;
-pub(crate) use self::status::{judge, skipped};
+pub(crate) use self::status::judge;
 use crate::environment::{file, wall};
-use crate::run::{CASE_FORMAT, Expect, Failure, Found, StoredCase};
-use crate::secrets::{masked, masked_json, restored_json};
+use crate::run::{CASE_FORMAT, Expect, Failure, Found, StoredCase, TestCommand};
+use crate::secrets::{home, masked, masked_json, restored_json};
 use crate::sorting::sort_by_key;
 use crate::story::FailureReport;
 
@@ -70,6 +70,12 @@ pub fn read(path: &Path) -> Result<StoredCase, Unreadable> {
     stored.case.oversize().map_or(Ok(stored), |reason| Err(unreadable(None, reason)))
 }
 
+/// Returns the command that the case in a file holds. A pipe has none, because a second reader would find it empty.
+#[cfg(feature = "cli")]
+pub fn command_of(path: &Path) -> Option<TestCommand> {
+    read(Some(path).filter(|path| path.is_file())?).ok()?.command
+}
+
 fn parse(text: &str) -> Result<StoredCase, (Option<usize>, String)> {
     #[derive(Deserialize)]
     struct Header {
@@ -90,10 +96,10 @@ fn parse(text: &str) -> Result<StoredCase, (Option<usize>, String)> {
     serde_json::from_slice(text.as_bytes()).map_err(broken)
 }
 
-/// Formats a case as the text of its file, without its secrets.
+/// Formats a case as the text of its file, without its secrets and the user's home directory.
 pub fn render(stored: &StoredCase) -> String {
     let json = serde_json::to_string_pretty(stored).expect("a case is plain data");
-    crate::inert::inert_json(&masked_json(&json)) + "\n"
+    crate::inert::inert_json(&home::hidden_in_json(&masked_json(&json))) + "\n"
 }
 
 /// Writes a case atomically.
@@ -119,7 +125,8 @@ pub(crate) fn named_path(directory: &Path, failure: &Failure, name: u64) -> Path
 
 /// Writes the report of a failure beside its case, and returns that file. Errors are ignored, because a replay prints the report again.
 pub(crate) fn write_report(case: &Path, report: &FailureReport) -> Option<PathBuf> {
-    Some(case.with_extension("txt")).filter(|path| fs::write(path, masked(&format!("{report:#}\n"))).is_ok())
+    let text = home::abbreviated(&masked(&format!("{report:#}\n")));
+    Some(case.with_extension("txt")).filter(|path| fs::write(path, text).is_ok())
 }
 
 /// Returns the case of a failure with its origin. An earlier date and finder of the same signature are kept.
@@ -234,7 +241,7 @@ pub fn list(directory: &Path, scenario: &str) -> io::Result<Vec<PathBuf>> {
 /// # Errors
 /// Returns the error of the file system.
 #[cfg(feature = "cli")]
-pub(crate) fn list_all(directory: &Path) -> io::Result<Vec<PathBuf>> {
+pub fn list_all(directory: &Path) -> io::Result<Vec<PathBuf>> {
     let mut paths = list(directory, "")?;
     if directory.is_dir() {
         for entry in fs::read_dir(directory)? {

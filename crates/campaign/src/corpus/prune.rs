@@ -1,15 +1,22 @@
-//! Finds useless stored cases: copies of better cases, and stale cases beyond repair.
+//! Finds useless stored cases: copies of better cases, and stale cases beyond repair. A case that may still fail stays.
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicBool;
+use std::time::Duration;
+
+use sim::Outcome;
 
 use super::migrate::{Migration, migrate};
 use super::similar::similarity;
 use super::store::rank;
-use super::{CaseStatus, judge, list, read, skipped};
+use super::variations::{Variations, Verdict};
+use super::{CaseStatus, judge, list, read};
+use crate::environment::Place;
+use crate::environment::wall::Stopwatch;
 use crate::run::{Expect, Failure, Runs, StoredCase};
 use crate::sorting::sort_by_key;
-use crate::triage::{FailureKey, SimilarityKey};
+use crate::triage::FailureKey;
 
 /// The decision about a stored case.
 pub(crate) enum Decision {
@@ -21,63 +28,109 @@ pub(crate) enum Decision {
     Review(String),
 }
 
+/// A stored case that has run.
+struct Ran<'a> {
+    runs: Runs<'a>,
+    path: PathBuf,
+    stored: StoredCase,
+    outcome: Outcome,
+    took: Duration,
+}
+
 /// Decides about the stored cases of one scenario, in the order of their names.
 ///
 /// # Errors
 /// Returns the error of the file system.
-pub(crate) fn decisions(runs: &Runs<'_>, directory: &Path, scenario: &str) -> io::Result<Vec<(PathBuf, Decision)>> {
-    let mut decisions = Vec::new();
-    let mut usable = Vec::new();
-    for path in list(directory, scenario)? {
-        let stored = match read(&path) {
-            Ok(stored) => stored,
-            // Another version may be able to read it.
-            Err(unreadable) => {
-                decisions.push((path, Decision::Review(unreadable.reason)));
+pub(crate) fn decisions(runs: &Runs<'_>, place: &Place) -> io::Result<Vec<(PathBuf, Decision)>> {
+    let (mut decisions, mut usable, mut all) = (Vec::new(), Vec::new(), Vec::new());
+    for path in list(&place.corpus, runs.scenario.name())? {
+        let (status, ran) = match run(runs, &path) {
+            Ok(judged) => judged,
+            Err(reason) => {
+                decisions.push((path, Decision::Review(reason)));
                 continue;
             }
         };
-        if skipped(runs.scenario, &stored).is_some() {
-            decisions.push((path, Decision::Keep));
-            continue;
-        }
-        match judge(runs, &stored).0 {
-            CaseStatus::Stale(reason) => decisions.push((path, stale(runs, &stored, reason))),
-            CaseStatus::Bug(message) => decisions.push((path, Decision::Review(message))),
-            CaseStatus::Failed(failure) => usable.push((path, stored, Some(failure.key()))),
-            CaseStatus::AsExpected { .. } | CaseStatus::Undecided(_) => {
-                // For an expected failure `judge` does not return the failure, so run the case again.
-                let failure = runs.today(&stored).as_ref().map(Failure::key);
-                usable.push((path, stored, failure));
+        match status {
+            CaseStatus::Stale(reason) => decisions.push((path, stale(&ran.runs, &ran.stored, reason))),
+            CaseStatus::Bug(_) | CaseStatus::Undecided(_) => decisions.push((path, Decision::Keep)),
+            CaseStatus::Failed(_) | CaseStatus::AsExpected { .. } => {
+                let failure = Failure::of(ran.runs.scenario, &ran.stored, &ran.outcome);
+                usable.push((path, ran.stored.clone(), failure.as_ref().map(Failure::key)));
             }
         }
+        all.push(ran);
     }
     decisions.extend(decide_copies(usable));
+    for (path, decision) in decisions.iter_mut().filter(|(_, decision)| matches!(decision, Decision::Remove(_))) {
+        if let Some(doubt) = all.iter().find(|ran| ran.path == *path).and_then(|ran| ran.doubt(place)) {
+            *decision = Decision::Review(doubt);
+        }
+    }
     sort_by_key(&mut decisions, |(path, _)| path.clone());
     Ok(decisions)
 }
 
-/// Decides about a stale case.
-fn stale(runs: &Runs<'_>, stored: &StoredCase, reason: String) -> Decision {
-    match (migrate(runs, stored), &stored.expect) {
-        (Migration::Updated { .. }, _) => Decision::Review(format!("{reason}; run `corpus migrate`")),
-        (Migration::Unchanged(CaseStatus::Failed(failure)), _) => {
-            Decision::Review(format!("{reason}; with the current knobs it fails with {}", failure.signature))
+/// Runs a case, or returns why it cannot run. Another version, machine or option may be able to run it.
+fn run<'a>(runs: &Runs<'a>, path: &Path) -> Result<(CaseStatus, Ran<'a>), String> {
+    let stored = read(path).map_err(|unreadable| unreadable.reason)?;
+    let runs = Runs { scenario: runs.scenario.for_case(&stored)?, ..*runs };
+    let started = Stopwatch::start();
+    match judge(&runs, &stored) {
+        (status, Some(outcome)) => {
+            Ok((status, Ran { runs, path: path.to_owned(), stored, outcome, took: started.elapsed() }))
         }
+        (CaseStatus::Stale(reason), None) => Err(repair(&migrate(&runs, &stored), &reason).unwrap_or(reason)),
+        (CaseStatus::Bug(reason), None) => Err(reason),
+        (status, None) => unreachable!("a case without an outcome is not {status:?}"),
+    }
+}
+
+impl Ran<'_> {
+    /// Returns why the case may have passed by chance.
+    fn doubt(&self, place: &Place) -> Option<String> {
+        let Ran { runs, path, stored, outcome, took } = self;
+        let stop = &AtomicBool::new(false);
+        let variations = Variations { runs: *runs, stored, outcome, took: *took, seed_time: None, time: None, stop };
+        match variations.search(path, place) {
+            Verdict::Clean => None,
+            Verdict::Failed(_) => Some("it passes, but one of its variations fails; run `corpus check`".into()),
+            Verdict::Undecided(reason) => Some(reason),
+        }
+    }
+}
+
+/// Decides about a stale case that has run.
+fn stale(runs: &Runs<'_>, stored: &StoredCase, reason: String) -> Decision {
+    match (repair(&migrate(runs, stored), &reason), &stored.expect) {
+        (Some(advice), _) => Decision::Review(advice),
         // If a third-party bug is gone, its finding needs an update first. The case may also guard against its return.
         (_, Expect::Known { finding, .. }) => Decision::Review(format!("{reason}; update {finding} first")),
         _ if !stored.note.is_empty() => Decision::Review(format!("{reason}; it has a note")),
+        _ if runs.today(stored).is_some() => Decision::Review(format!("{reason}; it still fails")),
         _ => Decision::Remove(reason),
     }
 }
 
-/// Keeps the best of several similar cases with the same failure today, and every case with a note.
+/// Adds to the reason why a case is stale what the current knobs make of it, unless that is stale too.
+fn repair(migration: &Migration, reason: &str) -> Option<String> {
+    match migration {
+        Migration::Updated { .. } => Some(format!("{reason}; run `corpus migrate`")),
+        Migration::Unchanged(CaseStatus::Failed(failure)) => {
+            Some(format!("{reason}; with the current knobs it fails with {}", failure.signature))
+        }
+        Migration::Unchanged(CaseStatus::Undecided(more) | CaseStatus::Bug(more)) => Some(format!("{reason}; {more}")),
+        Migration::Unchanged(CaseStatus::Stale(_) | CaseStatus::AsExpected { .. }) => None,
+    }
+}
+
+/// Keeps the best of several similar cases with the same command and the same failure today, and every case with a note.
 fn decide_copies(mut usable: Vec<(PathBuf, StoredCase, Option<FailureKey>)>) -> Vec<(PathBuf, Decision)> {
     sort_by_key(&mut usable, |(path, stored, _)| (rank(stored), stored.note.is_empty(), path.clone()));
-    let mut kept: Vec<(SimilarityKey, Option<FailureKey>, PathBuf)> = Vec::new();
+    let mut kept: Vec<(_, Option<FailureKey>, PathBuf)> = Vec::new();
     let mut decisions = Vec::new();
     for (path, stored, failure) in usable {
-        let Some(key) = similarity(&stored) else {
+        let Some(key) = similarity(&stored).map(|key| (key, stored.command.clone())) else {
             decisions.push((path, Decision::Keep));
             continue;
         };

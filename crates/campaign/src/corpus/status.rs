@@ -1,8 +1,8 @@
 //! Compares the run of a stored case with its expected result.
 
-use sim::internal::is_instrumented;
-use sim::{End, INSTRUMENTED, Outcome};
+use sim::{End, Outcome};
 
+use crate::diagnosis::mistake::is_mistake;
 use crate::run::errors::is_incident;
 use crate::run::failure::fired;
 use crate::run::flaky::CalmTests;
@@ -27,30 +27,32 @@ pub enum CaseStatus {
     Bug(String),
 }
 
-/// Returns why a case is skipped: it needs another command or an instrumented build. Such a case is neither stale nor a failure.
-pub(crate) fn skipped(scenario: &Scenario, stored: &StoredCase) -> Option<&'static str> {
-    if let Some(calm) = scenario.constant::<CalmTests>() {
-        return calm.skips(&stored.case);
-    }
-    let needs = stored.case.choices().any(|(name, _)| name == INSTRUMENTED);
-
-    (needs && !is_instrumented(scenario.spec()))
-        .then_some("SKIPPED, because only `cargo squall --instrument` can run it")
-}
-
-/// Runs a stored case and returns its status, with the outcome if it has one.
+/// Runs a stored case in [its scenario](Scenario::for_case), and returns its status. It has no outcome if the case could not run, and so
+/// may still fail.
 pub(crate) fn judge(runs: &Runs<'_>, stored: &StoredCase) -> (CaseStatus, Option<Outcome>) {
     let outcome = match runs.run(&stored.case) {
         Ok(outcome) => outcome,
+        Err(RunError::Bug(message)) if is_mistake(&message) && runs.scenario.is_of_a_case() => {
+            return (CaseStatus::Stale(message), None);
+        }
         Err(RunError::Bug(message)) => return (CaseStatus::Bug(message), None),
         Err(RunError::Case(error)) => return (CaseStatus::Stale(error.to_string()), None),
     };
     runs.warn_of_inputs(stored, &outcome);
-    (status_of(runs.scenario, stored, &outcome), Some(outcome))
+    let status = status_of(runs.scenario, stored, &outcome);
+    (status, objection(runs.scenario, stored, &outcome).is_none().then_some(outcome))
+}
+
+/// Returns why a run without a violation may have lacked the test of its case.
+pub(crate) fn objection(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Option<&'static str> {
+    scenario.constant::<CalmTests>().filter(|_| outcome.violation().is_none())?.objection(stored)
 }
 
 /// Returns the status of a case after a run with this outcome.
 pub fn status_of(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> CaseStatus {
+    if let Some(reason) = objection(scenario, stored, outcome) {
+        return CaseStatus::Stale(reason.into());
+    }
     let shown = outcome.violation().map(|violation| violation.signature.as_str());
     if shown.is_some_and(is_incident) {
         return CaseStatus::AsExpected { known: false };

@@ -167,7 +167,9 @@ impl CaseStore<'_> {
         for path in list(self.directory, &stored.case.scenario)? {
             // `corpus check` reports unreadable files.
             let Ok(other) = read(&path) else { continue };
-            if path == first || path != own && similarity(&other) != key {
+            // The case of another command may show another bug with that command.
+            let has_other_command = other.command.is_some() && other.command != stored.command;
+            if path == first || path != own && (has_other_command || similarity(&other) != key) {
                 continue;
             }
             // Similar cases can still have different failures: one log lost an entry, another has it twice.

@@ -1,16 +1,17 @@
 //! Looks for a stored failure in variations of its case.
 //!
 //! One more system call shifts all later decisions of the simulated Linux. So the case of a race usually passes after an edit that has
-//! fixed nothing. Its variations keep the nodes, the workload, the faults and the knobs, which still make the race likely.
+//! fixed nothing. A state machine keeps its decisions, but another timeout moves its work away from the faults. The variations of a case
+//! keep the nodes, the workload, the faults and the knobs, which still make the failure likely.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use std::{fs, io};
 
-use sim::internal::is_hosted;
 use sim::internal::model::{Action, Plan};
-use sim::{Case, DROPPED_SWITCHES, Domain, FINGERPRINT_PREFIX, Hex, Outcome, RunOptions, mix};
+use sim::internal::{Premise, is_hosted};
+use sim::{Case, DROPPED_SWITCHES, Domain, FINGERPRINT_PREFIX, Hex, Outcome, RunOptions, Spec, Time, mix};
 
 use super::known::is_known;
 use super::{CaseStatus, render, with_origin, write};
@@ -68,8 +69,8 @@ pub(crate) struct Varied {
 
 /// Notes in a case that this run of it passes because of a fix. It needs no variations while its digest stays the same.
 #[cfg(feature = "cli")]
-pub(crate) fn accept(scenario: &crate::scenario::Scenario, stored: &mut StoredCase, outcome: &Outcome) {
-    if stored.found.is_some() && is_hosted(scenario.spec()) {
+pub(crate) fn accept(stored: &mut StoredCase, outcome: &Outcome) {
+    if stored.found.is_some() {
         diagnosis::stored::record_fix(&mut stored.case, outcome);
     }
 }
@@ -140,7 +141,7 @@ impl Variations<'_> {
                 break;
             }
             let number = *clean + 1;
-            let case = variation(stored.case.clone().with_learned(outcome), number);
+            let case = variation(runs.scenario.spec(), stored.case.clone().with_learned(outcome), number);
             let run = || memo.run(|| runs.run_variant(&case, RunOptions::default()));
             let outcome = match within(move |age| age >= run_time, run) {
                 Ok(outcome) => outcome.ok(),
@@ -170,11 +171,9 @@ impl Variations<'_> {
         Verdict::Clean
     }
 
-    /// The decisions about a state machine have keys, so an edit leaves its run as it was.
     fn are_needed(&self, signature: &str) -> bool {
         let Variations { runs, stored, outcome, .. } = self;
-        is_hosted(runs.scenario.spec())
-            && stored.expect == Expect::Pass
+        stored.expect == Expect::Pass
             && outcome.violation().is_none()
             && !runs.scenario.ignored(&stored.case).contains(signature)
             && !diagnosis::stored::is_accepted_fix(&stored.case, outcome)
@@ -204,34 +203,71 @@ impl Tally {
     }
 }
 
-/// All variations have other schedules and latencies. Every second one also has later faults, because an edit can delay the moment that
-/// a crash must hit. Every fourth one has another seed, because no salt changes the warm-up.
-fn variation(mut case: Case, number: u64) -> Case {
+fn variation(spec: &Spec, mut case: Case, number: u64) -> Case {
     // It was never recorded, so it needs no warning about other versions of the files.
     case.knobs.retain(|name, _| !name.starts_with(FINGERPRINT_PREFIX));
-    if TestId::of_case(&case).is_some() {
-        return flaky::variation(case, number);
+    match TestId::of_case(&case) {
+        Some(_) => flaky::variation(case, number),
+        None if is_hosted(spec) => of_hosted_program(case, number),
+        None => of_state_machine(spec, case, number),
     }
+}
+
+/// Replaces the decisions that depend on the timing of a program.
+fn with_other_timing(mut case: Case, number: u64) -> Case {
     let renew = |salt: &mut Hex| salt.0 = mix(salt.0, number);
     DOMAINS.into_iter().for_each(|domain| renew(case.salts.entry(domain).or_insert(Hex(0))));
+    let mut plan = Plan::decode(&case.plan);
+    for item in &mut plan.items {
+        if let Action::Reseed(domain, salt) = &mut item.action
+            && DOMAINS.contains(domain)
+        {
+            renew(salt);
+        }
+    }
+    Case { plan: plan.encode(), ..case }
+}
+
+/// Moves the faults and their end. A trigger follows the program by itself.
+fn with_moved_faults(case: Case, moved: impl Fn(Time) -> Time) -> Case {
+    let mut plan = Plan::decode(&case.plan);
+    plan.heal.at_ns = moved(plan.heal.at_ns);
+    for item in &mut plan.items {
+        let renews_timing = matches!(&item.action, Action::Reseed(domain, _) if DOMAINS.contains(domain));
+        if item.onset.trigger.is_none() && !renews_timing {
+            item.onset.time = moved(item.onset.time);
+        }
+    }
+    Case { plan: plan.encode(), ..case }
+}
+
+/// An edit moves the whole run and leaves its decisions alone. So most variations only move the faults, by up to the time of the last
+/// one. Every fourth one has another timing instead, and so do all if a property may rely on the times that the scenario has arranged.
+fn of_state_machine(spec: &Spec, case: Case, number: u64) -> Case {
+    let premise = Premise::of(spec, &case);
+    if number.is_multiple_of(4) || premise.is_scripted() || case.plan.items.iter().any(|it| premise.has_item(it.id)) {
+        return with_other_timing(case, number);
+    }
+    let last = Plan::decode(&case.plan).items.iter().map(|item| item.onset.time).max();
+    let span_ns = last.filter(|time| *time > Time::ZERO).unwrap_or(case.plan.heal.at_ns).as_nanos().max(1);
+    let random = mix(case.seed.0, number);
+    // Small shifts are as likely as large ones. More edits delay a run than speed it up.
+    let (shift_ns, is_earlier) = (((random >> 8) % span_ns) >> (2 * (random % 3)), number % 4 == 3);
+    with_moved_faults(case, |time| match is_earlier {
+        true => Time::from_nanos(time.as_nanos().saturating_sub(shift_ns)),
+        false => time + Duration::from_nanos(shift_ns),
+    })
+}
+
+/// All variations have other schedules and latencies. Every second one also has later faults, because an edit can delay the moment that
+/// a crash must hit. Every fourth one has another seed, because no salt changes the warm-up.
+fn of_hosted_program(case: Case, number: u64) -> Case {
+    let mut case = with_other_timing(case, number);
     // The shrinker has chosen them for one schedule. In any other they only remove switches that the race needs.
     case.knobs.remove(DROPPED_SWITCHES);
     let random = mix(case.seed.0, number);
     let bits = SHIFT_BITS.start + random % (SHIFT_BITS.end - SHIFT_BITS.start);
     let shift = Duration::from_nanos(if number.is_multiple_of(2) { random >> (64 - bits) } else { 0 });
-    let mut plan = Plan::decode(&case.plan);
-    plan.heal.at_ns = plan.heal.at_ns + shift;
-    for item in &mut plan.items {
-        match &mut item.action {
-            Action::Reseed(domain, salt) if DOMAINS.contains(domain) => renew(salt),
-            // A trigger follows the program by itself.
-            _ if item.onset.trigger.is_some() => {}
-            _ => item.onset.time = item.onset.time + shift,
-        }
-    }
-    case.plan = plan.encode();
-    if number % 4 == 3 {
-        case.seed = Hex(random);
-    }
-    case
+    let seed = if number % 4 == 3 { Hex(random) } else { case.seed };
+    Case { seed, ..with_moved_faults(case, |time| time + shift) }
 }

@@ -23,7 +23,11 @@ pub(crate) fn command(spec: &Spec) -> String {
     } else {
         "rust-lldb -o 'breakpoint set --name sim_break' -o run -o finish --"
     };
-    let quoted = |text: &std::ffi::OsStr| shell_quoted(Path::new(text));
+    // The command of the tests can have secrets. The next process fills the placeholders in.
+    let quoted = |text: &std::ffi::OsStr| match text.to_str() {
+        Some(text) => shell_quoted(Path::new(&crate::secrets::with_placeholders(text))),
+        None => shell_quoted(Path::new(text)),
+    };
     let variables = env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with("SIM_"));
     let variables = variables.map(|(name, value)| format!("{}={}", name.display(), quoted(&value)));
     let program = env::current_exe().unwrap_or_default().into_os_string();

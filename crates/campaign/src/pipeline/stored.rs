@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use sim::Outcome;
-use sim::internal::is_refused_for_a_knob;
+use sim::internal::{is_hosted, is_instrumented, is_refused_for_a_knob};
+use sim::{INSTRUMENTED, Outcome};
 
 use super::effort::Effort;
 use super::lines::found_line;
@@ -31,7 +31,7 @@ pub(crate) struct StoredResult {
     pub(crate) failure: Option<HandledFailure>,
 }
 
-/// The case of a hosted program's failure that now passes, perhaps by chance.
+/// The case of a failure that now passes, perhaps by chance.
 pub(super) struct Passing<'a> {
     scenario: &'a Scenario,
     path: PathBuf,
@@ -55,10 +55,13 @@ impl Pipeline<'_> {
         for (done, path) in paths.into_iter().enumerate().take_while(|_| !self.stop.load(Ordering::Relaxed)) {
             phase.update(|| text(done));
             match corpus::read(&path) {
-                Ok(stored) => match corpus::skipped(scenario, &stored) {
-                    Some(reason) => progress.print(&format!("{}: {reason}", self.place.shown(&path).display())),
-                    None => passing.extend(self.judge_stored(scenario, &path, stored, findings)),
-                },
+                Ok(stored) if self.is_test() && needs_probes(scenario, &stored) => {
+                    let case = self.place.shown(&path).display();
+                    progress.print(&format!(
+                        "{case}: `cargo test` builds no probes, so `cargo squall fuzz` runs this case"
+                    ));
+                }
+                Ok(stored) => passing.extend(self.judge_stored(scenario, &path, stored, findings)),
                 Err(unreadable) => self.add(Problem::of(scenario, Cause::Unreadable(unreadable)), findings),
             }
             if self.is_test() && self.is_over(scenario, findings) {
@@ -114,6 +117,13 @@ impl Pipeline<'_> {
     ) -> Option<Passing<'a>> {
         stored.case.ignored_properties.extend(scenario.own(&self.campaign.ignored_properties));
         let (case, should_pass) = (self.place.shown(path).to_owned(), stored.expect == Expect::Pass);
+        let scenario = match scenario.for_case(&stored) {
+            Ok(scenario) => scenario,
+            Err(reason) => {
+                self.add(Problem::of(scenario, Cause::Stale { case, reason, is_for_a_knob: false }), findings);
+                return None;
+            }
+        };
         let (runs, run_time) = (self.runs(scenario), run_time(self.seed_time, self.campaign.time));
         let started = Stopwatch::start();
         let (status, outcome) = match within(move |age| age >= run_time, || corpus::judge(&runs, &stored)) {
@@ -130,7 +140,8 @@ impl Pipeline<'_> {
         let is_urgent = |_: &mut Passing<'_>| !matches!(status, CaseStatus::AsExpected { .. });
         let vary = |passing| self.variations(&passing, self.campaign.time).search(path, self.place);
         let verdict = passing.take_if(is_urgent).map_or(Verdict::Clean, vary);
-        if passing.is_some() {
+        // Those of a state machine take no time to speak of.
+        if passing.is_some() && is_hosted(scenario.spec()) {
             let line = format!("{}: this case now passes; its variations follow the fresh seeds", case.display());
             self.watchdog.progress().print(&line);
         }
@@ -226,4 +237,9 @@ impl Pipeline<'_> {
         }
         HandledFailure { was_stored: true, ..handled }
     }
+}
+
+/// Whether a case needs another build. As a stale case it would keep `cargo test` red for ever, even after the fix of its bug.
+fn needs_probes(scenario: &Scenario, stored: &StoredCase) -> bool {
+    stored.case.choices().any(|(name, _)| name == INSTRUMENTED) && !is_instrumented(scenario.spec())
 }

@@ -84,7 +84,7 @@ impl Incidents {
             // A known failure can silence the quoted incident alone.
             let mut error = error.clone();
             error.stands_for.take_if(|quoted| IncidentRules::knows(scenario, quoted, outcome));
-            Seen { error, runs: 1, plan_time, plan, case: case.into() }
+            Seen { error, runs: 1, plan_time, plan, case: StoredCase { command: scenario.command(), ..case.into() } }
         };
         let first_fault = first_fault(scenario.spec(), case, outcome);
         let usual = errors.all().iter().filter(|error| error.incident.is_some() && error.time < first_fault);

@@ -340,6 +340,7 @@ impl fmt::Display for Failure {
 /// Returns the case with the results of its run: the learned knobs, the healed core, the lines behind faults, the fired items and the reached labels.
 pub(crate) fn with_results(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> StoredCase {
     let mut with_results = stored.clone();
+    with_results.command = scenario.command().or(with_results.command);
     with_results.expect = expected(scenario, stored, outcome);
     with_results.case.plan.heal.core = with_results.case.plan.heal.core.or_else(|| outcome.core.clone());
     with_results.case.knobs.extend(outcome.learned_knobs());

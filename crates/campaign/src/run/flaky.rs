@@ -6,6 +6,8 @@ use sim::internal::knobs::LISTED_DELAYS;
 use sim::internal::test_names::{COMMAND_KNOB, TEST_KNOB};
 use sim::{Case, End, Outcome, Violation};
 
+use super::StoredCase;
+
 /// The signature of a test that has failed.
 pub const TEST_FAILED: &str = "sim::test_failed";
 
@@ -110,28 +112,24 @@ impl CalmTests {
         self.names_all && TestId::of_case(case).is_some_and(|id| !self.tests.contains(&id))
     }
 
-    /// Returns why a campaign does not run a stored case. Without names, only the same command gives its delays to the same tests.
-    pub(crate) fn skips(&self, case: &Case) -> Option<&'static str> {
+    /// Returns why it proves nothing if a stored case passes. Without names, only the same command gives its delays to the same tests,
+    /// and an older case has only a hash of that.
+    pub(crate) fn objection(&self, StoredCase { case, command, .. }: &StoredCase) -> Option<&'static str> {
         let has_names = self.names_all && TestId::of_case(case) != Some(TestId::COMMAND);
-        match case.knobs.get(COMMAND_KNOB) {
-            _ if self.lacks_test_of(case) => Some("SKIPPED, because the command does not run its test"),
-            Some(hash) if !has_names && *hash != self.hash() => Some("SKIPPED, because another command has found it"),
+        match case.knobs.get(COMMAND_KNOB).filter(|_| command.is_none() && !has_names) {
+            _ if self.lacks_test_of(case) => {
+                Some("the command does not run its test; if that was renamed or removed, delete the case")
+            }
+            Some(hash) if *hash != TestId::of_name(&self.command).0 => {
+                Some("another command has found it; store that with `replay CASE --command COMMAND --save CASE`")
+            }
             _ => None,
         }
-    }
-
-    /// Lets the case of a failed run remember the command.
-    pub fn sign(&self, outcome: &mut Outcome) {
-        outcome.reached.insert(COMMAND_KNOB, self.hash());
     }
 
     /// Whether a test has this failure without delays too.
     pub fn has_failure(&self, id: TestId, signature: &str) -> bool {
         self.failures.get(&id).is_some_and(|failure| failure.signature == signature)
-    }
-
-    fn hash(&self) -> u64 {
-        TestId::of_name(&self.command).0
     }
 }
 

@@ -3,6 +3,7 @@
 pub(crate) mod archive;
 pub(crate) mod boots;
 pub(crate) mod branches;
+pub(crate) mod command;
 pub(crate) mod errors;
 pub(crate) mod ext4;
 pub(crate) mod failure;
@@ -29,6 +30,7 @@ use sim::internal::sweep::PointLog;
 use sim::internal::{ClaimLog, StateLog, is_hosted};
 use sim::{Case, CaseError, HALTED, NOT_SIMULATED, Outcome, Record, RunContext, RunOptions, Time};
 
+pub use self::command::TestCommand;
 use self::errors::{ErrorLog, RunErrors, first_fault};
 pub use self::failure::{Failure, FailureClass};
 pub use self::inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};

@@ -6,6 +6,8 @@ use serde::de::{self, Deserializer};
 use serde::{Deserialize, Serialize, Serializer};
 use sim::{Case, Disks, Network, NodeId, Plan, Salts, Seed, Shrunk, Workload};
 
+use super::TestCommand;
+
 /// The format number of new cases, and the newest readable one.
 pub const CASE_FORMAT: u32 = 1;
 
@@ -15,6 +17,8 @@ pub const CASE_FORMAT: u32 = 1;
 pub struct StoredCase {
     /// The run as data.
     pub case: Case,
+    /// The tests that have found it; `None` for a scenario in Rust, and for an older case.
+    pub command: Option<TestCommand>,
     /// The expected result.
     pub expect: Expect,
     /// The origin; `None` for a case that was only expanded from a seed.
@@ -33,7 +37,7 @@ pub struct StoredCase {
 impl From<Case> for StoredCase {
     fn from(case: Case) -> StoredCase {
         let (expect, fired, reached, note) = (Expect::Pass, Vec::new(), Vec::new(), String::new());
-        StoredCase { case, expect, found: None, shrunk: None, fired, reached, note }
+        StoredCase { case, command: None, expect, found: None, shrunk: None, fired, reached, note }
     }
 }
 
@@ -124,6 +128,8 @@ pub struct Found {
 struct Document {
     format: u32,
     scenario: String,
+    #[serde(default, skip_serializing_if = "is_default")]
+    command: Option<TestCommand>,
     seed: Seed,
     salts: Salts,
     expect: Expect,
@@ -168,19 +174,20 @@ impl From<Document> for StoredCase {
         let Document { unbounded, ignored_properties, expect, found, shrunk, fired, reached, note, .. } = document;
         let case =
             Case { scenario, seed, salts, knobs, nodes, network, disks, workload, plan, unbounded, ignored_properties };
-        StoredCase { case, expect, found, shrunk, fired, reached, note }
+        StoredCase { case, command: document.command, expect, found, shrunk, fired, reached, note }
     }
 }
 
 impl From<StoredCase> for Document {
     fn from(stored: StoredCase) -> Document {
-        let StoredCase { case, expect, found, shrunk, fired, reached, note } = stored;
+        let StoredCase { case, command, expect, found, shrunk, fired, reached, note } = stored;
         let Case { scenario, seed, salts, knobs, nodes, network, disks, workload, plan, .. } = case;
         let Case { unbounded, ignored_properties, .. } = case;
         let format = CASE_FORMAT;
         Document {
             format,
             scenario,
+            command,
             seed,
             salts,
             expect,

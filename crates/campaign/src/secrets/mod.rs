@@ -3,21 +3,29 @@
 //! | module | holds |
 //! |---|---|
 //! | here | the secrets of this process, and their masks in text and in JSON |
+//! | `home` | the user's home directory in a case |
 //! | `names` | the names that mark a value as secret |
+//! | `placeholders` | the secrets in the command of a project's tests |
+//! | `shell` | the variables of the user's shell and of `.env` |
 //! | `syntax` | the credentials that their place reveals, such as the password of a URL |
 //! | `values` | the values of secret variables, also escaped or cut off |
 //!
 //! Only text that leaves the program is masked. A run, its digest and the patterns of known failures see the real text.
 
+pub(crate) mod home;
 mod names;
+mod placeholders;
+mod shell;
 mod syntax;
 #[cfg(test)]
 mod tests;
 mod values;
 
 use std::ops::Range;
-use std::sync::{LazyLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::path::Path;
+use std::sync::{LazyLock, Once, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
+pub(crate) use self::placeholders::unnamed;
 pub use self::values::Origin;
 use self::values::Values;
 use crate::sorting::sort_by_key;
@@ -31,8 +39,9 @@ const EXACT_FIELDS: [&str; 4] = ["fact", "point", "reached", "fault"];
 static VALUES: LazyLock<RwLock<Values>> = LazyLock::new(|| {
     let mut values = Values::default();
     // Commands and paths repeat these words. With `DB_PASSWORD=order-service`, a mask would break `replay order-service.toml`.
-    for word in std::env::args_os().chain(std::env::current_dir().map(Into::into)) {
-        values.add_public(&word.to_string_lossy());
+    let words = shell::own_words(std::env::args_os().map(|word| word.to_string_lossy().into_owned()));
+    for word in words.into_iter().chain(std::env::current_dir().map(|path| path.display().to_string())) {
+        values.add_public(&word);
     }
     RwLock::new(values)
 });
@@ -55,12 +64,38 @@ pub fn note_arguments<'a>(words: impl IntoIterator<Item = &'a str>, origin: Orig
     }
 }
 
+/// Notes the secrets in the files such as `.env` that the tests in a directory may read by themselves.
+pub fn note_dotenv(directory: &Path) {
+    note_shell();
+    shell::dotenv(directory).iter().for_each(|(name, value)| note_variable(name, value, Origin::Scenario));
+}
+
+/// Notes the secrets of the user's shell. It waits for the first output, because a linked program shares its heap with [`VALUES`].
+fn note_shell() {
+    static NOTED: Once = Once::new();
+    NOTED.call_once(|| {
+        let of_files = std::env::current_dir().map(|directory| shell::dotenv(&directory)).unwrap_or_default();
+        shell::variables().chain(of_files).for_each(|(name, value)| note_variable(&name, &value, Origin::Scenario));
+    });
+}
+
+/// Returns a command with a placeholder for each secret, and notes these secrets. A second call changes nothing.
+pub(crate) fn with_placeholders(command: &str) -> String {
+    note_shell();
+    values_mut().with_placeholders(command)
+}
+
+/// Returns a command with the secret for each placeholder, or one line about a missing one.
+pub(crate) fn filled(command: &str) -> Result<String, String> {
+    values().filled(command)
+}
+
 /// Notes a name that reports must show, such as that of a service, even if a password is the same word.
 pub fn note_public(name: &str) {
     values_mut().add_public(name);
 }
 
-/// Notes the words that each printed command repeats. With a mask in them, the command would run something else.
+/// Notes the options that each printed command repeats. They have placeholders for their secrets.
 #[cfg(feature = "cli")]
 pub(crate) fn note_operands(operands: &str) {
     operands.clone_into(&mut values_mut().operands);
@@ -83,7 +118,7 @@ pub(crate) fn masked_json(json: &str) -> String {
 
 /// Puts the values of today's variables back into the fields that a replay needs.
 pub(crate) fn restored_json(json: &str) -> String {
-    values().restored_json(json)
+    values().restored_json(&home::restored_in_json(json))
 }
 
 impl Values {
@@ -92,6 +127,9 @@ impl Values {
         ranges.extend(self.find(text).into_iter().map(|found| found.range));
         for (at, operands) in text.match_indices(&self.operands).take_while(|(_, it)| !it.is_empty()) {
             ranges.retain(|range| range.start <= at || range.start >= at + operands.len());
+        }
+        for placeholder in placeholders::places(text) {
+            ranges.retain(|range| !placeholder.contains(&range.start));
         }
         sort_by_key(&mut ranges, |range| range.start);
         let (mut shown, mut end) = (String::with_capacity(text.len()), 0);
@@ -107,6 +145,7 @@ impl Values {
     fn masked_json(&self, json: &str) -> String {
         edit_strings(json, |place, text| match place {
             JsonStringKind::Exact => self.with_references(text),
+            JsonStringKind::Input => home::hidden_in_json(&self.with_references(text)),
             JsonStringKind::Other => self.masked(text),
         })
     }
@@ -116,13 +155,14 @@ impl Values {
             return json.to_owned();
         }
         edit_strings(json, |place, text| match place {
-            JsonStringKind::Exact => self.restored(text),
+            JsonStringKind::Exact | JsonStringKind::Input => self.restored(text),
             JsonStringKind::Other => text.to_owned(),
         })
     }
 }
 
 fn values() -> RwLockReadGuard<'static, Values> {
+    note_shell();
     VALUES.read().unwrap_or_else(PoisonError::into_inner)
 }
 
@@ -162,10 +202,10 @@ fn secrets_of_command<'a>(arguments: &[&'a str]) -> Vec<(&'a str, &'a str)> {
     secrets.filter(|(_, secret)| !secret.starts_with('$')).collect()
 }
 
-/// Returns the names and values of the options that may be secret, as in `--pass a` and `--pass=a`.
+/// Returns the names and values of the options that may be secret, as in `--pass a`, `--pass=a` and Go's `-pass a`.
 fn options<'a>(words: &[&'a str]) -> impl Iterator<Item = (&'a str, &'a str)> {
     let all = words.iter().enumerate().filter_map(|(at, word)| {
-        let option = word.strip_prefix("--")?;
+        let option = word.strip_prefix("--").or(word.strip_prefix('-'))?;
         let next = words.get(at + 1).filter(|next| !next.starts_with('-')).map(|next| (option, *next));
         option.split_once('=').map(|(name, value)| (name, unquoted(value))).or(next)
     });
@@ -193,6 +233,8 @@ fn unquoted(word: &str) -> &str {
 enum JsonStringKind {
     /// One of [`EXACT_FIELDS`], or a label that is the key of an object.
     Exact,
+    /// The knob of a real file, in a case that a report embeds.
+    Input,
     Other,
 }
 
@@ -202,6 +244,7 @@ fn edit_strings(json: &str, edit: impl Fn(JsonStringKind, &str) -> String) -> St
     while let Some(range) = next_string(json, end) {
         let (literal, is_key) = (&json[range.clone()], json[range.end..].trim_start().starts_with(':'));
         let place = match is_key {
+            true if literal[1..].starts_with(sim::INPUT_PREFIX) => Some(JsonStringKind::Input),
             true => literal.contains(' ').then_some(JsonStringKind::Exact),
             false if EXACT_FIELDS.contains(&field) => Some(JsonStringKind::Exact),
             false => Some(JsonStringKind::Other),

@@ -18,7 +18,7 @@ const ENDINGS: [&str; 13] = [
 ];
 
 /// These last words also name plain data, as in `partition_key`.
-const DOUBTFUL: [&str; 8] = ["key", "pass", "pwd", "auth", "salt", "cookie", "sig", "signature"];
+const DOUBTFUL: [&str; 11] = ["key", "pass", "pwd", "pw", "pat", "jwt", "auth", "salt", "cookie", "sig", "signature"];
 
 /// After such a last word, the value only describes a secret, as in `PASSWORD_FILE`.
 const DESCRIPTIONS: [&str; 17] = [

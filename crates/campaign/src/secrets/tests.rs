@@ -135,15 +135,51 @@ fn secrets_of_runs_are_masked_for_as_long_as_the_list_has_room() {
     assert!(!is_masked(&mut values));
 }
 
+/// Each secret is between `«` and `»`, behind the name of its placeholder.
 #[test]
-fn operands_of_a_printed_command_stay() {
-    let mut values = knowing(&[("TOKEN", "MadeUpWord")]);
-    values.operands = "s.toml --suite 'test --token=MadeUpWord'".to_owned();
-    let texts = [
-        "replay: squall replay s.toml --suite 'test --token=MadeUpWord' case.json, after «MadeUpWord»",
-        "c1 runs test --token=«MadeUpWord»",
-    ];
-    assert_masks(&values, &texts);
+fn command_has_placeholders_that_no_mask_breaks_and_gets_its_secrets_back() {
+    for marked in [
+        "API_TOKEN=«API_TOKEN:abc» STRIPE_KEY=«STRIPE_KEY:sk_Made_Up» sh t.sh --password «PASSWORD:MadeUp1» -v",
+        "'DB_PASS=«DB_PASS:made up 1»' go test -token «TOKEN:MadeUp2» --api-key=«API_KEY:MadeUp3» ./...",
+        "pytest --db postgres://app:«PASSWORD:pw»@db/shop --password '«PASSWORD_2:made up 2»' «GH_TOKEN:MadeUp0»",
+        "curl -u app:«PASSWORD:pw» -H 'Authorization: «AUTHORIZATION:Bearer MadeUp4»' http://api/orders",
+        "sh -c 'DB_PASS=«DB_PASS:MadeUp5» ./t.sh && redis-cli -a «PASSWORD:MadeUp6» ping'",
+        "python -u t.py::a --key apple --no-auth /etc/passwd -k token && sh -c 't --password $PASSWORD'",
+    ] {
+        let text = |secret: &dyn Fn(&str, &str) -> String| {
+            let parts = marked.split(['«', '»']).enumerate();
+            String::from_iter(parts.map(|(index, part)| match part.split_once(':') {
+                Some((name, value)) if index % 2 == 1 => secret(name, value),
+                _ => part.to_owned(),
+            }))
+        };
+        let (typed, stored) = (text(&|_, value| value.into()), text(&|name, _| format!("[secret:{name}]")));
+        let mut values = knowing(&[("GH_TOKEN", "MadeUp0")]);
+        assert_eq!(values.with_placeholders(&typed), stored);
+        assert_eq!([values.with_placeholders(&stored), values.masked(&stored)], [&*stored; 2]);
+        assert_eq!(values.filled(&stored).as_ref(), Ok(&typed));
+        assert_eq!(Values::default().filled(&stored).is_ok(), typed == stored);
+    }
+}
+
+#[test]
+fn dotenv_has_quotes_comments_and_values_of_several_lines() {
+    let found = shell::assignments("# a note\nexport A=1 # one\nB = \"x=\\\"\ny\" # two\r\nC='#3'\r\nD=\nE=\"open");
+    let expected = [("A", "1"), ("B", "x=\"\ny"), ("C", "#3"), ("D", ""), ("E", "\"open")];
+    assert_eq!(found, expected.map(|(name, value)| (name.to_owned(), value.to_owned())));
+}
+
+#[test]
+fn words_of_another_command_are_not_public() {
+    let words = "fuzz --suite a s.toml --command=b --out c -- d".split(' ').map(String::from);
+    assert_eq!(shell::own_words(words), ["fuzz", "s.toml", "--out", "c"]);
+}
+
+#[test]
+fn home_directory_is_replaced_only_as_a_whole() {
+    let text = "sim.input./home/ann/a, (/home/ann). /home/anna /home/ann.b /mnt/home/ann -I/home/ann";
+    let expected = "sim.input.~/a, (~). /home/anna /home/ann.b /mnt/home/ann -I~";
+    assert_eq!(home::replaced(text, "/home/ann", "~"), expected);
 }
 
 #[test]

@@ -41,7 +41,9 @@ pub(super) struct Values {
     /// For some bytes, the forms that have them, and where.
     anchors: BTreeMap<[u8; ANCHOR_LEN], Vec<(usize, usize)>>,
     public: BTreeSet<String>,
-    /// The words after the subcommand in each printed command.
+    /// The secret for each name that a placeholder can have, even if it is too common for a mask.
+    pub(super) named: BTreeMap<String, String>,
+    /// The options in each printed command that choose the tests. They have placeholders, which a mask would break.
     pub(super) operands: String,
 }
 
@@ -63,6 +65,9 @@ pub(super) struct Found {
 impl Values {
     pub(super) fn add(&mut self, name: &str, value: &str, origin: Origin) {
         let (name, value) = (name.replace(|it: char| !it.is_ascii_alphanumeric(), "_"), value.trim());
+        if origin == Origin::Scenario && !value.is_empty() {
+            self.named.entry(name.clone()).or_insert_with(|| value.to_owned());
+        }
         let is_full = origin == Origin::Run && !self.has_room() && !sim::takes_notes();
         if is_common(value) || is_full || !self.known.insert((name.clone(), value.to_owned(), origin)) {
             return;
@@ -157,13 +162,13 @@ impl Form {
     }
 }
 
-fn is_common(value: &str) -> bool {
+pub(super) fn is_common(value: &str) -> bool {
     let is_word = value.bytes().all(|byte| byte.is_ascii_lowercase() || b"_-".contains(&byte));
     let is_number = value.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
     value.len() < LEN_MIN || (value.len() <= COMMON_LEN_MAX && (is_word || is_number))
 }
 
-/// Returns a value as it is, as a URL has or means it, as the key of a log line has it, and as Rust, JSON and a packet escape it, also twice.
+/// Returns a value as it is, as a URL has or means it, as the key of a log line or a shell has it, and as Rust, JSON and a packet escape it, also twice.
 fn spellings(value: &str) -> Vec<String> {
     let inner = |quoted: String| quoted[1..quoted.len() - 1].to_owned();
     let mut all = vec![value.to_owned(), percent_decoded(value)];
@@ -173,6 +178,7 @@ fn spellings(value: &str) -> Vec<String> {
             all.extend([inner(format!("{text:?}")), inner(json), text.as_bytes().escape_ascii().to_string()]);
         }
     }
+    all.push(value.replace('\'', r"'\''"));
     all.extend([percent_encoded(value, ""), percent_encoded(value, "/")]);
     all.push(percent_encoded(value, " ").replace(' ', "+"));
     all.extend([template::of_plain(value), template::of_plain(&percent_decoded(value))]);

@@ -162,7 +162,8 @@ fn with_file(command: clap::Command) -> clap::Command {
         return DelayOptions::add_to(command.arg(file));
     }
     let tests = Arg::new(COMMAND).long(COMMAND).value_name("COMMAND");
-    let tests = tests.help("For a case of `test`: its command in quotes; the scenario file is then optional");
+    let tests =
+        tests.help("The command of `test`, in quotes [default: that of the case]; the scenario file is then optional");
     DelayOptions::add_to(command.arg(file).arg(suite).arg(tests))
 }
 

@@ -8,12 +8,15 @@ use std::path::{Path, PathBuf};
 use std::process::{self, ExitCode};
 use std::{env, fs};
 
-use campaign::cli::{Exit, shell_quoted};
-use campaign::internal::cli;
+use campaign::TestCommand;
+use campaign::cli::Exit;
+use campaign::internal::{cli, with_command, with_other_commands};
 use scenario_file::internal::{Init, SUITE, ScenarioFile};
 
 use self::line::{Command, Line, OnFile};
-use crate::flaky::{DelayOptions, Tests, replace_by, shell_line};
+use crate::flaky::{DelayOptions, replace_by};
+use crate::project;
+use crate::workload::{Workload, command_of, shippable, test_here};
 
 /// The variable with the path of the scenario file. `twin` starts this program again with other arguments, and so do the nodes.
 /// The command for a debugger passes on each variable with this prefix.
@@ -27,11 +30,18 @@ const RARE: &str = "SIM_RARE";
 /// The scenario of a bundle, beside its program `sim`.
 const PACKED: &str = "scenario";
 
+const NO_FILE: &str = "expected a scenario file, as in `squall fuzz etcd.toml`, or --command for the tests of `test`";
+
 /// Runs the program with the arguments of the process.
 #[expect(clippy::disallowed_methods, reason = "the variable selects the scenario")]
 pub fn main() -> ExitCode {
     let inherited = env::var_os(FILE).map(PathBuf::from);
-    match Line::parse(env::args_os().skip(1).collect(), inherited.is_some()) {
+    let arguments = Vec::from_iter(env::args_os().skip(1));
+    // Cargo starts this program for a case of `cargo squall test`.
+    if let Some(exit) = project::record(&arguments) {
+        return exit;
+    }
+    match Line::parse(arguments, inherited.is_some()) {
         Ok(line) => run(line, inherited.as_deref()).unwrap_or_else(|line| {
             eprintln!("sim: {}", campaign::internal::inert(&line));
             Exit::Usage.into()
@@ -66,10 +76,7 @@ fn run(
             again.args(others).envs(file.map(|path| (FILE, path))).envs(suite.map(|suite| (SUITE, suite)));
             Err(replace_by(again.envs(of_tests)))
         }
-        (Command::OnFile(command), _) => match env::var(TESTS) {
-            Ok(tests) => run_on_tests(*command, &tests, inherited).map(Into::into),
-            Err(_) => run_on_file(*command, inherited),
-        },
+        (Command::OnFile(command), _) => run_on_scenario(*command, inherited),
         (Command::History(arguments), _) => Ok(arguments.run().into()),
         (Command::Completions { shell }, _) => {
             // The pipe may be closed, such as that of `head`.
@@ -79,25 +86,93 @@ fn run(
     }
 }
 
-#[expect(clippy::disallowed_methods, reason = "the variable belongs to the scenario")]
-fn run_on_file(command: OnFile, inherited: Option<&Path>) -> Result<ExitCode, String> {
-    let (file, path) = scenario_file(inherited)?;
-    let suite = env::var_os(SUITE).map(|suite| format!(" --{} {}", line::SUITE, shell_quoted(suite.as_ref())));
-    let operands = format!("{}{}", shell_quoted(&path), suite.unwrap_or_default());
+/// Carries out a command with the tests that its line names. Without any, it takes those of its case, or else of its file.
+#[expect(clippy::disallowed_methods, reason = "the variables belong to the scenario")]
+fn run_on_scenario(command: OnFile, file: Option<&Path>) -> Result<ExitCode, String> {
+    let max_stall = env::var(MAX_STALL).ok().and_then(|text| cli::duration(&text).ok());
+    let delays = DelayOptions { max_stall, has_rare: env::var(RARE).is_ok_and(|value| value == "1") };
+    let workload = Workload { file: file.map(Path::to_owned), delays, out: None };
+    if let Ok(line) = env::var(TESTS) {
+        return run_on_tests(command, workload, &test_here(line)?).map(Into::into);
+    }
+    if file.is_none()
+        && let Some(bundle) = bundled_file()?
+    {
+        return Ok(run_in_bundle(command, bundle));
+    }
+    let suite = env::var(SUITE).ok();
+    let case = match &command {
+        OnFile::Common(command) => command.inputs().first().cloned(),
+        OnFile::Exec(exec) => exec.case().map(Path::to_owned),
+        OnFile::Run { .. } | OnFile::Test { .. } => None,
+    };
+    let stored = case.as_deref().filter(|_| suite.is_none()).and_then(command_of).filter(|tests| match tests {
+        TestCommand::Test { .. } | TestCommand::Cargo { .. } => matches!(command, OnFile::Common(_)),
+        tests => file.is_some() && *tests != TestCommand::File,
+    });
+    if let Some((case, tests)) = case.zip(stored) {
+        return Ok(match (workload.scenario_of_case(&case, &tests), command) {
+            (Err(exit), _) => exit.into(),
+            (Ok((scenario, _)), OnFile::Exec(exec)) => exec.main("squall", scenario),
+            (Ok((scenario, tests)), OnFile::Common(command)) => {
+                workload.run(command, "squall", &tests, &[scenario]).into()
+            }
+            (Ok(_), OnFile::Run { .. } | OnFile::Test { .. }) => unreachable!("these take no case"),
+        });
+    }
+    run_on_file(command, &workload, suite)
+}
+
+fn run_on_file(command: OnFile, workload: &Workload, suite: Option<String>) -> Result<ExitCode, String> {
+    let of_tests = match &command {
+        OnFile::Common(cli::Command::Corpus(_)) => workload.scenario_of_corpus()?,
+        _ => None,
+    };
+    let tests = workload.with_secrets(&suite.map_or(TestCommand::File, TestCommand::Suite))?;
+    let read = || {
+        workload
+            .read(if let TestCommand::Suite(suite) = &tests { Some(suite.clone()) } else { None })?
+            .ok_or(NO_FILE.to_owned())
+    };
     match command {
-        OnFile::Run { calls, seed } => Ok(file.run_aloud(seed, calls).into()),
+        OnFile::Common(command) if workload.file.is_none() => {
+            Ok(workload.run(command, "squall", &tests, &[of_tests.ok_or(NO_FILE)?]).into())
+        }
+        OnFile::Run { calls, seed } => Ok(read()?.run_aloud(seed, calls).into()),
         OnFile::Test { .. } => unreachable!("its command is in a variable"),
-        OnFile::Exec(exec) => Ok(exec.main("squall", file.build())),
+        OnFile::Exec(exec) => Ok(exec.main("squall", read()?.build())),
         OnFile::Common(command) => {
-            let bundle = command.bundled_programs().map(|programs| (programs, scenario_file(inherited)));
-            let exit = command.run_with_operands("squall", &operands, &[file.build()]);
-            if let Some((programs, read)) = bundle.filter(|_| exit == Exit::Clean) {
-                let (file, _) = read?;
-                fs::write(programs.join(PACKED), file.pack())
-                    .and_then(|()| file.copy_executables(&programs))
-                    .map_err(|error| format!("{}: {error}", programs.display()))?;
+            let bundle = command.bundled_programs().map(|programs| (programs, read()));
+            let (scenario, shown) = workload.scenario(&tests)?;
+            let scenarios = Vec::from_iter([scenario].into_iter().chain(of_tests));
+            let exit = workload.run(command, "squall", &shown, &scenarios);
+            if let Some((programs, file)) = bundle.filter(|_| exit == Exit::Clean) {
+                pack(&file?, &programs)?;
             }
             Ok(exit.into())
+        }
+    }
+}
+
+fn pack(file: &ScenarioFile, programs: &Path) -> Result<(), String> {
+    fs::write(programs.join(PACKED), file.pack())
+        .and_then(|()| file.copy_executables(programs))
+        .map_err(|error| format!("{}: {error}", programs.display()))
+}
+
+/// A bundle has the files for one suite only.
+fn run_in_bundle(command: OnFile, file: ScenarioFile) -> ExitCode {
+    let tests = file.suite_option().map_or(TestCommand::File, |suite| TestCommand::Suite(suite.to_owned()));
+    let workload = Workload { file: Some(file.file_name().into()), ..Workload::default() };
+    let shown = tests.with_placeholders();
+    match command {
+        OnFile::Run { calls, seed } => file.run_aloud(seed, calls).into(),
+        OnFile::Test { .. } => unreachable!("its command is in a variable"),
+        OnFile::Exec(exec) => exec.main("squall", file.build()),
+        OnFile::Common(command) => {
+            let refuse = |_: &TestCommand| Err("it needs another --suite than that of this bundle".to_owned());
+            let scenario = with_other_commands(with_command(file.build(), &tests), refuse);
+            workload.run(command, "squall", &shown, &[scenario]).into()
         }
     }
 }
@@ -107,8 +182,7 @@ fn variables_of(tests: &str, DelayOptions { max_stall, has_rare }: DelayOptions)
     [(TESTS, tests.into()), (MAX_STALL, stall.into()), (RARE, u8::from(has_rare).to_string().into())]
 }
 
-#[expect(clippy::disallowed_methods, reason = "the variables belong to the scenario")]
-fn run_on_tests(command: OnFile, tests: &str, path: Option<&Path>) -> Result<Exit, String> {
+fn run_on_tests(command: OnFile, workload: Workload, tests: &TestCommand) -> Result<Exit, String> {
     let command = match command {
         OnFile::Common(command) => command,
         OnFile::Test { mut fuzz, .. } => match &fuzz.take_operands()[..] {
@@ -119,25 +193,16 @@ fn run_on_tests(command: OnFile, tests: &str, path: Option<&Path>) -> Result<Exi
             return Err(format!("--{}: expected another command, such as `replay`", line::COMMAND));
         }
     };
-    let max_stall = env::var(MAX_STALL).ok().and_then(|text| cli::duration(&text).ok());
-    let delays = DelayOptions { max_stall, has_rare: env::var(RARE).is_ok_and(|value| value == "1") };
-    let file = path.map(ScenarioFile::read).transpose().map_err(|error| error.to_string())?;
-    let path = path.map(|path| shell_quoted(path) + " ").unwrap_or_default();
-    let operands = format!("{path}--{} {}", line::COMMAND, shell_line(&[tests]));
-    Tests { command: tests, name: tests, delays, file }.run(command, "squall", &operands)
+    shippable(&command)?;
+    let workload = Workload { out: command.out().map(Path::to_owned), ..workload };
+    let (scenario, shown) = workload.scenario(tests)?;
+    Ok(workload.run(command, "squall", &shown, &[scenario]))
 }
 
-/// Returns the scenario of this process, and its path for printed commands.
-fn scenario_file(inherited: Option<&Path>) -> Result<(ScenarioFile, PathBuf), String> {
-    if let Some(path) = inherited {
-        return Ok((ScenarioFile::read(path).map_err(|error| error.to_string())?, path.into()));
-    }
-    let bundled = env::current_exe().ok().filter(|program| program.ends_with("bin/sim"));
-    let packed = bundled.as_ref().and_then(|program| fs::read(program.with_file_name(PACKED)).ok());
-    let packed =
-        packed.ok_or("expected a scenario file, as in `squall fuzz etcd.toml`, or --command for a case of `test`")?;
-    let file = ScenarioFile::unpack_in(&packed, bundled.as_deref().and_then(Path::parent))
-        .map_err(|error| error.to_string())?;
-    let path = file.file_name().to_owned();
-    Ok((file, path.into()))
+/// Returns the scenario beside this program, if that is part of a bundle.
+fn bundled_file() -> Result<Option<ScenarioFile>, String> {
+    let Some(program) = env::current_exe().ok().filter(|program| program.ends_with("bin/sim")) else { return Ok(None) };
+    let unpack =
+        |packed: Vec<u8>| ScenarioFile::unpack_in(&packed, program.parent()).map_err(|error| error.to_string());
+    fs::read(program.with_file_name(PACKED)).ok().map(unpack).transpose()
 }

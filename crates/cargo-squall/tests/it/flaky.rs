@@ -43,7 +43,6 @@ fn each_flaky_test_gets_a_case_that_replays_until_it_is_fixed() {
 
     let stored = folder.run(&format!("{TEST} --seeds 20 {command}"));
     assert_eq!((cases(&folder), stored.shows(1, "a stored case, ").text.matches("sim: FAILED").count()), (2, 2));
-    folder.run(&format!("{TEST} --seeds 1 -- ./flaky waits_a_second")).shows(0, "the command does not run its test");
     folder.compile("flaky", &["-g", "-pthread", "-DFIXED"]);
     folder.run(&format!("{TEST} --seeds 20 --time 2s {command}")).shows(0, "this case now passes");
 }
@@ -53,7 +52,9 @@ fn no_stall_exceeds_the_limit() {
     let (folder, seeds) = (project(), effort(300, 5_000));
     let run = |options: &str| folder.run(&format!("{TEST} --seeds {seeds} {options} -- ./flaky waits_a_second"));
     run("").shows(0, "at most 800 ms");
-    run("--max-stall 4s").shows(1, "replay: squall replay --command './flaky waits_a_second' --max-stall 4000ms ");
+    let found = run("--max-stall 4s");
+    found.shows(1, "squall fuzz --command './flaky waits_a_second' --max-stall 4000ms ");
+    folder.run(found.after("replay:")).shows(1, found.after("sim: FAILED"));
     run("--max-stall 2h").shows(64, "--max-stall: expected at most 60s");
 }
 
@@ -90,15 +91,6 @@ fn broken_test_hides_no_crash_and_an_unknown_culprit_is_not_guessed() {
 fn test_that_always_hangs_is_no_success() {
     let ended = project().run(&format!("{TEST} --seeds 3 --max-stall 1ms -- ./flaky waits_a_second hangs_always"));
     ended.shows(4, "the command hangs in every seed at ").shows(4, "tests_not_run");
-}
-
-#[test]
-fn case_without_names_belongs_to_its_command() {
-    let folder = project();
-    let run = |test: &str| folder.run(&format!("{TEST} --seeds 100 -- sh -c './flaky {test} > /dev/null'"));
-    run("waits_briefly").shows(1, "the command failed in ");
-    run("waits_a_second").shows(0, "SKIPPED, because another command has found it");
-    run("waits_briefly").shows(1, "a stored case, which passes once");
 }
 
 #[test]
@@ -177,5 +169,6 @@ fn cargo_builds_the_tests_natively() {
     let replay = found.shows(1, "panicked at lib.rs:6").after("replay: cargo");
     assert!(!found.text.contains("broken") && fs::exists(folder.0.join("sim-seeds/tests")).unwrap());
     run(replay).shows(1, "then test `app sleeps` failed");
+    run("squall corpus check").shows(1, "then test `app sleeps` failed");
     run("squall test nothing").shows(64, "the command runs no test");
 }

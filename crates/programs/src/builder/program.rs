@@ -549,6 +549,9 @@ impl EntryPoints {
                 Some(place) => of_node(place),
                 None => Some(&EntryPoint::Idle),
             };
+            // A scenario file can have further groups with the suite of a stored case. Each of its groups is idle.
+            let is_idle = || self.nodes.iter().flatten().all(|main| matches!(main, EntryPoint::Idle));
+            let main = main.or_else(|| is_idle().then_some(&EntryPoint::Idle));
             let main = main.expect("two different scenarios of one test need different names");
             let replaced = launch.executable.take().map(|path| EntryPoint::Executable(path.into()));
             #[cfg(feature = "scenario-file")]

@@ -50,6 +50,8 @@ pub(crate) struct InputFiles {
     pub(crate) images: BTreeMap<String, Image>,
     /// The absolute path of the folder on the machine that has read the scenario.
     pub(crate) origin: String,
+    /// The value of `--suite`.
+    pub(crate) suite: Option<String>,
     /// The variables of that machine that a Compose file uses, and its files with further ones.
     variables: BTreeMap<String, String>,
     settings: BTreeMap<String, String>,
@@ -63,6 +65,7 @@ impl InputFiles {
         InputFiles {
             local_files: LocalFiles::of(&folder),
             origin: folder.display().to_string(),
+            suite: None,
             variables: BTreeMap::new(),
             settings: BTreeMap::new(),
             links: BTreeMap::new(),

@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
-use campaign::internal::{Origin, note_variable};
+use campaign::internal::note_dotenv;
 use os::inputs::SCENARIO_FOLDER;
 use programs::internal::launch::fingerprints::find;
 use programs::internal::launch::setup;
 
-use super::{InputFiles, read_text};
+use super::InputFiles;
 
 const VIRTUAL_ENV: &str = "VIRTUAL_ENV";
 const NODE_PROGRAMS: &str = "node_modules/.bin";
@@ -82,13 +82,7 @@ impl InputFiles {
 
     /// Lets reports mask the secrets of the project's `.env`, which the tests read by themselves.
     pub(crate) fn note_secrets(&self) {
-        let Some(Ok(text)) = self.local_files.folders.last().map(|it| read_text(&Path::new(it).join(".env"))) else {
-            return;
-        };
-        for (name, value) in text.lines().filter_map(|line| line.split_once('=')) {
-            let (name, value) = (name.split_whitespace().last(), value.split(" #").next().unwrap_or_default());
-            note_variable(name.unwrap_or_default(), value.trim().trim_matches(['"', '\'']), Origin::Scenario);
-        }
+        self.local_files.folders.last().into_iter().for_each(|folder| note_dotenv(folder.as_ref()));
     }
 
     fn program_folders(&mut self) -> Vec<PathBuf> {

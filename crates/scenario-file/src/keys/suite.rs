@@ -53,7 +53,7 @@ impl ValueParser for SuiteValue {
 /// Puts the text of `--suite` in place of the key `suite` and of the clients. Returns its node, if the option is given.
 pub(crate) fn apply_option<'a>(settings: &'a mut SyntaxNode, inputs: &mut InputFiles) -> Option<&'a mut SyntaxNode> {
     let SyntaxValue::Map(entries) = &mut settings.value else { return None };
-    let value = SyntaxValue::Quoted(inputs.variable(VARIABLE)?);
+    let value = SyntaxValue::Quoted(inputs.suite.clone()?);
     entries.insert("suite".into(), SyntaxNode { at: KeyPosition::of_option("--suite"), value });
     if entries.remove("clients").is_some() {
         inputs.warn("--suite replaces the clients of the file".into());

@@ -33,11 +33,11 @@ pub struct TestRunner {
 }
 
 impl TestRunner {
-    /// Splits a command as a shell does. Words such as `NAME=value` at its beginning set variables.
+    /// Splits a command as a shell does. Words such as `NAME=value` at its beginning set variables. It runs in `folder`.
     ///
     /// # Errors
     /// Returns one line if the command has no program, or if `max_stall` is too long.
-    pub fn new(text: &str, max_stall: Duration, has_rare: bool) -> Result<TestRunner, String> {
+    pub fn new(text: &str, folder: &Path, max_stall: Duration, has_rare: bool) -> Result<TestRunner, String> {
         if max_stall > MAX_STALL_MAX {
             return Err(format!("--max-stall: expected at most {MAX_STALL_MAX:?}"));
         }
@@ -50,10 +50,12 @@ impl TestRunner {
         let [program, arguments @ ..] = &words[assignments.len()..] else {
             return Err("expected the command of the tests, as in `squall test -- pytest tests`".into());
         };
-        let folder = env::current_dir().ok().and_then(|folder| folder.into_os_string().into_string().ok());
-        let folder = folder.ok_or("expected a current directory whose path is UTF-8")?;
+        let file = if program.contains('/') { folder.join(program) } else { program.into() };
+        let is_current = env::current_dir().is_ok_and(|current| current == folder);
+        let folder = folder.to_str().ok_or("expected a current directory whose path is UTF-8")?.to_owned();
+        variables.extend((!is_current).then(|| ("PWD".to_owned(), folder.clone())));
         let path = variables.get("PATH").map_or("", String::as_str);
-        let executable = find(program.as_ref(), path.as_ref()).and_then(|found| std::path::absolute(found).ok());
+        let executable = find(&file, path.as_ref()).and_then(|found| std::path::absolute(found).ok());
         let executable = executable.ok_or_else(|| match program.contains('/') {
             true => format!("{program:?}: no such file"),
             false => format!("{program:?}: no such program in PATH"),

@@ -30,11 +30,11 @@ impl Context<'_> {
                 return Ok(Exit::Corpus);
             }
         };
-        if let Some(reason) = corpus::skipped(scenario, &stored) {
-            print_line!("{shown}: {reason}");
-            return Ok(Exit::Clean);
-        }
-        match migrate(&Runs { scenario, watchdog: &self.watchdog }, &stored) {
+        let migration = match scenario.for_case(&stored) {
+            Ok(scenario) => migrate(&Runs { scenario, watchdog: &self.watchdog }, &stored),
+            Err(reason) => Migration::Unchanged(CaseStatus::Stale(reason)),
+        };
+        match migration {
             Migration::Updated { stored, mut changes, fails } => {
                 let still = if fails && stored.expect == Expect::Pass { "; it still fails" } else { "" };
                 if fs::read_to_string(path).is_ok_and(|text| text == corpus::render(&stored)) {

@@ -86,10 +86,14 @@ impl Context<'_> {
                 return Exit::Corpus;
             }
         };
-        if let Some(reason) = corpus::skipped(scenario, &stored) {
-            print_line!("{shown}: {reason}");
-            return Exit::Clean;
-        }
+        let stale = |reason: String| {
+            eprintln!("sim: STALE {shown}: {reason}");
+            Exit::Corpus
+        };
+        let scenario = match scenario.for_case(&stored) {
+            Ok(scenario) => scenario,
+            Err(reason) => return stale(reason),
+        };
         stored.case.ignored_properties.extend(ignored.iter().cloned());
         let runs = Runs { scenario, watchdog: &self.watchdog };
         let phase = self.watchdog.progress().main_phase(format!("running {shown}"));
@@ -121,10 +125,7 @@ impl Context<'_> {
                 eprintln!("{}", FailureReport::of(&runs, &failure, found, &replay));
                 failure.class.into()
             }
-            CaseStatus::Stale(reason) => {
-                eprintln!("sim: STALE {shown}: {reason}");
-                Exit::Corpus
-            }
+            CaseStatus::Stale(reason) => stale(reason),
             CaseStatus::Undecided(reason) => {
                 eprintln!("sim: UNDECIDED {shown}: {reason}");
                 Exit::Undecided

@@ -13,8 +13,7 @@ impl Context<'_> {
         for scenario in self.scenarios {
             let name = scenario.name();
             let runs = Runs { scenario, watchdog: &self.watchdog };
-            let decisions =
-                decisions(&runs, &self.place.corpus, name).map_err(|error| self.describe_error(name, &error))?;
+            let decisions = decisions(&runs, &self.place).map_err(|error| self.describe_error(name, &error))?;
             for (path, decision) in decisions {
                 let shown = self.place.shown(&path).display();
                 match decision {

@@ -101,7 +101,6 @@ impl Judge {
             return Ok(outcome);
         };
         first.id.fail(first.violation(&outcome), &mut outcome);
-        self.calm_tests.sign(&mut outcome);
 
         let delays = Vec::from_iter(record.delays.iter().filter(|(period, _)| *period <= first.period).copied());
         let story = reruns.constant::<ForReport>().map(|_| {

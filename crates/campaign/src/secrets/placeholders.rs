@@ -1,0 +1,130 @@
+//! The secrets in the command of a project's tests, and the placeholders by which a stored or printed command names them.
+
+use std::ops::Range;
+use std::path::Path;
+
+use super::values::{Origin, REFERENCE, Values, is_common};
+use super::{names, secrets_of, secrets_of_command, shell_words, syntax, unquoted};
+use crate::sorting::sort_by_key;
+
+/// The name of a secret whose place has none.
+const UNNAMED: &str = "PASSWORD";
+
+/// The programs that take a password after a short option, which means something else to others.
+const SHORT_OPTIONS: [(&str, &str); 5] =
+    [("curl", "-u"), ("curl", "--user"), ("mysql", "-p"), ("redis-cli", "-a"), ("valkey-cli", "-a")];
+
+impl Values {
+    /// Notes the secrets of a command, and replaces each by `[secret:NAME]`.
+    pub(super) fn with_placeholders(&mut self, command: &str) -> String {
+        let place = |secret: &str| {
+            let start = secret.as_ptr().addr() - command.as_ptr().addr();
+            start..start + secret.len()
+        };
+        let mut all = Vec::from_iter(secrets_in(command).into_iter().map(|(name, it)| (place(it), name.to_owned())));
+        all.extend(self.find(command).into_iter().map(|found| (found.range, UNNAMED.to_owned())));
+        let present = Vec::from_iter(places(command));
+        all.retain(|(range, _)| !present.iter().any(|it| it.start < range.end && range.start < it.end));
+        sort_by_key(&mut all, |(range, _)| range.start);
+        all.dedup_by(|(later, _), (first, _)| {
+            let overlaps = later.start < first.end;
+            first.end = if overlaps { first.end.max(later.end) } else { first.end };
+            overlaps
+        });
+        let (mut edited, mut end) = (String::new(), 0);
+        for (range, name) in all {
+            let secret = &command[range.clone()];
+            let name = self.name_of(secret, &name);
+            // The program gets the word without the quotes of a shell.
+            self.add(&name, &secret.replace(r"'\''", "'"), Origin::Scenario);
+            edited.extend([&command[end..range.start], REFERENCE, &name, "]"]);
+            end = range.end;
+        }
+        edited + &command[end..]
+    }
+
+    /// Replaces each placeholder by its secret.
+    pub(super) fn filled(&self, command: &str) -> Result<String, String> {
+        let (mut filled, mut end) = (String::new(), 0);
+        for range in places(command) {
+            let name = &command[range.start + REFERENCE.len()..range.end - 1];
+            let missing = || format!("its command needs a secret: set the variable {name}, or pass the command itself");
+            filled.extend([&command[end..range.start], self.named.get(name).ok_or_else(missing)?]);
+            end = range.end;
+        }
+        Ok(filled + &command[end..])
+    }
+
+    /// Returns the variable with this secret. Without one, it gets a name after its place.
+    fn name_of(&mut self, secret: &str, place: &str) -> String {
+        let place = place.trim_start_matches('-').replace(|it: char| !it.is_ascii_alphanumeric(), "_").to_uppercase();
+        let place = if names::may_be_secret(&place) { place } else { UNNAMED.to_owned() };
+        let mut known = self.named.get_key_value(&place).into_iter().chain(&self.named);
+        if let Some((name, _)) = known.find(|(_, value)| *value == secret) {
+            return name.clone();
+        }
+        let mut free = [place.clone()].into_iter().chain((2..).map(|number: u32| format!("{place}_{number}")));
+        let name = free.find(|name| !self.named.contains_key(name)).expect("there are more numbers than secrets");
+        self.named.insert(name.clone(), secret.to_owned());
+        name
+    }
+}
+
+/// Returns the places of the placeholders in a text.
+pub(super) fn places(text: &str) -> impl Iterator<Item = Range<usize>> {
+    text.match_indices(REFERENCE).filter_map(|(start, _)| {
+        let rest =
+            text[start + REFERENCE.len()..].trim_start_matches(|it: char| it.is_ascii_alphanumeric() || it == '_');
+        rest.starts_with(']').then(|| start..text.len() - rest.len() + 1)
+    })
+}
+
+/// Returns a command whose placeholders have no names.
+pub(crate) fn unnamed(command: &str) -> String {
+    places(command).fold(command.to_owned(), |text, place| text.replace(&command[place], REFERENCE))
+}
+
+/// Returns the secrets in a line for a shell, each with the name of its place.
+fn secrets_in(line: &str) -> Vec<(&str, &str)> {
+    let words = Vec::from_iter(shell_words(line).map(unquoted));
+    let mut all = Vec::new();
+    for (at, word) in words.iter().copied().enumerate() {
+        let before = words[..at].last().copied().unwrap_or_default();
+        if word.len() < line.len() && before.starts_with('-') && before.ends_with('c') && word.contains(' ') {
+            all.extend(secrets_in(word));
+            continue;
+        }
+        let is_name = |name: &str| name.chars().all(|it| it.is_ascii_alphanumeric() || it == '_');
+        if let Some((name, value)) = word.split_once('=').filter(|(name, _)| is_name(name)) {
+            all.extend(secrets_of(name, unquoted(value)).into_iter().map(|secret| (name, secret)));
+        }
+        let header = word.split_once(':').map_or("", |(name, _)| name);
+        all.extend(syntax::credentials(word).into_iter().map(|range| (header, &word[range])));
+        all.extend(after_short_option(&words[..at], word).map(|secret| (UNNAMED, secret)));
+    }
+    all.extend(secrets_of_command(&words));
+    // `--key apple` is plain data, `--no-auth tests/api` is no option with a value, and `$TOKEN` is the name of a variable.
+    let is_plain = |name: &str, secret: &str| {
+        (names::may_be_secret(name) && !names::is_credential(name) && is_common(secret)) || Path::new(secret).exists()
+    };
+    all.retain(|(name, secret)| {
+        !secret.is_empty() && !secret.contains("${") && !is_variable(secret) && !is_plain(name, secret)
+    });
+    all
+}
+
+/// Whether a value ends with a variable of the shell, as `Bearer $TOKEN` does.
+fn is_variable(value: &str) -> bool {
+    value.rsplit(' ').next().is_some_and(|word| word.starts_with('$'))
+}
+
+fn after_short_option<'a>(before: &[&str], word: &'a str) -> Option<&'a str> {
+    let mut options =
+        SHORT_OPTIONS.iter().filter(|(program, _)| before.iter().any(|it| it.rsplit('/').next() == Some(program)));
+    options.find_map(|(program, option)| match *program {
+        "mysql" => word.strip_prefix(option),
+        _ if before.last() != Some(option) => None,
+        "curl" => word.split_once(':').map(|(_, password)| password),
+        _ => Some(word),
+    })
+}

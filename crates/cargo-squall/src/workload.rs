@@ -1,0 +1,166 @@
+//! Builds the scenario for the command of a project's tests, whether the command line or a stored case names it.
+
+use std::env;
+use std::ffi::OsString;
+use std::path::{Path, PathBuf};
+
+use campaign::cli::{Exit, shell_quoted};
+use campaign::internal::{cli, inert, note_dotenv, with_command, with_other_commands};
+use campaign::{Place, Scenario, Settings, TestCommand};
+use scenario_file::internal::{MAX_STALL, ScenarioFile, TestRunner};
+
+use crate::flaky::{DelayOptions, own_script, script, shell_line};
+use crate::options::CargoOptions;
+
+/// The options with which cargo runs any program natively. No file gets to choose them.
+const UNTRUSTED: [&str; 2] = ["--config", "-Z"];
+
+/// All that a scenario needs besides the command of its tests.
+#[derive(Clone, Default)]
+pub struct Workload {
+    pub file: Option<PathBuf>,
+    pub delays: DelayOptions,
+    /// The folder for new cases.
+    pub out: Option<PathBuf>,
+}
+
+/// Who has named a command.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Chooser {
+    /// The command line, or the case that it names.
+    Line,
+    /// Another case of the corpus.
+    Corpus,
+}
+
+impl Workload {
+    /// Returns the scenario of the command line, and its command with placeholders. It runs each stored case with the command of that.
+    pub fn scenario(&self, command: &TestCommand) -> Result<(Scenario, TestCommand), String> {
+        Ok((self.with_other_commands(self.build(command, Chooser::Line)?), command.with_placeholders()))
+    }
+
+    /// The same for the command of a case, which is stale if that cannot run.
+    pub fn scenario_of_case(&self, case: &Path, command: &TestCommand) -> Result<(Scenario, TestCommand), Exit> {
+        trusted(command).and_then(|()| self.scenario(command)).map_err(|reason| {
+            eprintln!("sim: {}", inert(&format!("STALE {}: {reason}", case.display())));
+            Exit::Corpus
+        })
+    }
+
+    /// Returns a scenario for the stored cases of `test`, if there are any. Each runs with its own command.
+    pub fn scenario_of_corpus(&self) -> Result<Option<Scenario>, String> {
+        let servers = self.file.as_ref().and_then(|file| file.file_stem()?.to_str());
+        if cli::cases_of_scenario(&place()?.corpus, &TestRunner::scenario_name(servers))
+            .is_ok_and(|cases| cases.is_empty())
+        {
+            return Ok(None);
+        }
+        let idle = self.runner("/bin/sh", &root()?.0)?.build_without_run(self.read(None)?)?;
+        Ok(Some(self.with_other_commands(idle)))
+    }
+
+    /// Carries out a command for a scenario. Printed commands begin with `program`.
+    pub fn run(&self, command: cli::Command, program: &str, tests: &TestCommand, scenarios: &[Scenario]) -> Exit {
+        let options = match tests {
+            TestCommand::Suite(suite) => format!("--suite {}", shell_line(&[suite])),
+            TestCommand::Test { line, .. } => format!("--command {}{}", shell_line(&[line]), self.delays.words()),
+            TestCommand::Cargo { filter, .. } => format!("--filter={}{}", shell_line(&[filter]), self.delays.words()),
+            _ => String::new(),
+        };
+        let file = self.file.as_deref().map(shell_quoted).unwrap_or_default();
+        command.run_with_operands(program, &file, &options, scenarios)
+    }
+
+    /// Returns the scenario file, if there is one.
+    pub fn read(&self, suite: Option<String>) -> Result<Option<ScenarioFile>, String> {
+        let read = |path| ScenarioFile::read_with_suite(path, suite).map_err(|error| error.to_string());
+        self.file.as_deref().map(read).transpose()
+    }
+
+    fn with_other_commands(&self, scenario: Scenario) -> Scenario {
+        let workload = self.clone();
+        with_other_commands(scenario, move |command| {
+            trusted(command).and_then(|()| workload.build(command, Chooser::Corpus))
+        })
+    }
+
+    fn build(&self, command: &TestCommand, chooser: Chooser) -> Result<Scenario, String> {
+        let command = self.with_secrets(command)?;
+        let of_file = |suite| Ok::<_, String>(self.read(suite)?.ok_or("expected its scenario file")?.build());
+        let scenario = match &command {
+            TestCommand::Suite(suite) => of_file(Some(suite.clone()))?,
+            TestCommand::Test { line, directory } => {
+                let folder = PathBuf::from_iter(root()?.0.join(directory).components());
+                self.runner(line, &folder)?.build(self.read(None)?)?
+            }
+            TestCommand::Cargo { options, filter } => {
+                let (cargo, _) = CargoOptions::split(options.iter().map(OsString::from).collect())?;
+                let script = if chooser == Chooser::Line { own_script(filter, &cargo) } else { script(filter, &cargo) };
+                let runner = self.runner(&shell_line(&["sh", "-c", &script?]), &current_directory()?)?;
+                runner.named(&format!("{} {filter}", cargo.program())).build(None)?
+            }
+            _ => of_file(None)?,
+        };
+        Ok(with_command(scenario, &command))
+    }
+
+    /// Fills the placeholders of a command in. No message about the result shows one of its secrets.
+    pub fn with_secrets(&self, command: &TestCommand) -> Result<TestCommand, String> {
+        let folder = self.file.as_deref().and_then(|file| std::path::absolute(file).ok());
+        folder.as_deref().and_then(Path::parent).into_iter().for_each(note_dotenv);
+        // The scenario file may have the variable.
+        let command = command.with_secrets().or_else(|_| self.read(None).and_then(|_| command.with_secrets()))?;
+        drop(command.with_placeholders());
+        Ok(command)
+    }
+
+    fn runner(&self, line: &str, folder: &Path) -> Result<TestRunner, String> {
+        note_dotenv(folder);
+        let DelayOptions { max_stall, has_rare } = self.delays;
+        let runner = TestRunner::new(line, folder, max_stall.unwrap_or(MAX_STALL), has_rare)?;
+        Ok(self.out.iter().fold(runner, |runner, out| runner.with_cases_in(out)))
+    }
+}
+
+/// Returns the command of `squall test` for a line that runs in the current directory.
+pub fn test_here(line: String) -> Result<TestCommand, String> {
+    Ok(TestCommand::Test { line, directory: root()?.1 })
+}
+
+/// Returns the command that the case on a command line holds.
+pub fn command_of(case: &Path) -> Option<TestCommand> {
+    cli::command_of(&place().ok()?.resolve(case))
+}
+
+/// Refuses `campaign` for the tests of `test`.
+pub fn shippable(command: &cli::Command) -> Result<(), String> {
+    match command {
+        cli::Command::Campaign(_) => {
+            Err("`campaign` cannot ship a project's tests; run `test --shard` in each job".into())
+        }
+        _ => Ok(()),
+    }
+}
+
+pub fn place() -> Result<Place, String> {
+    Place::find(Settings::from_env()?.dir.as_deref())
+}
+
+fn trusted(command: &TestCommand) -> Result<(), String> {
+    let TestCommand::Cargo { options, .. } = command else { return Ok(()) };
+    let refused = UNTRUSTED.iter().find(|name| options.iter().any(|option| option.starts_with(*name)));
+    refused.map_or(Ok(()), |name| Err(format!("its command has {name}: pass the options of cargo, and --filter")))
+}
+
+/// Returns the root of the project, and the way from there to the current directory.
+fn root() -> Result<(PathBuf, String), String> {
+    let (root, current) = (place()?.root, current_directory()?);
+    Ok(match current.strip_prefix(&root).ok().and_then(Path::to_str) {
+        Some(way) => (root, way.to_owned()),
+        None => (current, String::new()),
+    })
+}
+
+fn current_directory() -> Result<PathBuf, String> {
+    env::current_dir().map_err(|error| format!("the current directory: {error}"))
+}
