@@ -32,7 +32,8 @@ pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase) -> Migration {
     let mut updated = stored.clone();
     let today = runs.scenario.spec().expand(stored.case.seed, &Expansion::default()).knobs;
     // Without this knob, the case would pass and test something else.
-    if stored.case.knobs.contains_key(SUITE_MS) && !today.contains_key(SUITE_MS) {
+    let [had_suite, has_suite] = [&stored.case.knobs, &today].map(|knobs| knobs.contains_key(SUITE_MS));
+    if had_suite && !has_suite {
         return Migration::Unchanged(CaseStatus::Stale("the case needs its suite: pass that with --suite".into()));
     }
     let changes = adopt_knobs(&mut updated.case.knobs, &today);
@@ -48,7 +49,7 @@ pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase) -> Migration {
         status => return Migration::Unchanged(status),
     }
     updated.case.knobs.extend(outcome.learned_knobs());
-    updated.command = updated.command.or_else(|| runs.scenario.command());
+    updated.command = updated.command.or_else(|| runs.scenario.command().filter(|_| had_suite == has_suite));
     updated.fired = fired(&updated.case, &outcome);
     updated.reached = reached_labels(&outcome);
     let fails = failure.is_some();

@@ -38,6 +38,9 @@ const DOMAINS: [Domain; 5] = [Domain::Draw, Domain::Latency, Domain::Disk, Domai
 /// The plan moves by less than 2^24 ns, about 17 ms.
 const SHIFT_BITS: std::ops::Range<u64> = 12..25;
 
+/// That of a state machine moves by less than this multiple of its length.
+const SPAN_FACTOR: u64 = 4;
+
 /// What the variations of a case have shown.
 pub(crate) enum Verdict {
     /// None of those that ran has the recorded failure.
@@ -241,18 +244,20 @@ fn with_moved_faults(case: Case, moved: impl Fn(Time) -> Time) -> Case {
     Case { plan: plan.encode(), ..case }
 }
 
-/// An edit moves the whole run and leaves its decisions alone. So most variations only move the faults, by up to the time of the last
-/// one. Every fourth one has another timing instead, and so do all if a property may rely on the times that the scenario has arranged.
+/// Another timeout moves the work and leaves the decisions alone. So all variations move the faults, and only every second one has
+/// another timing too. If a property may rely on the times that the scenario has arranged, all keep them, and have another timing.
 fn of_state_machine(spec: &Spec, case: Case, number: u64) -> Case {
     let premise = Premise::of(spec, &case);
-    if number.is_multiple_of(4) || premise.is_scripted() || case.plan.items.iter().any(|it| premise.has_item(it.id)) {
+    if premise.is_scripted() || case.plan.items.iter().any(|item| premise.has_item(item.id)) {
         return with_other_timing(case, number);
     }
-    let last = Plan::decode(&case.plan).items.iter().map(|item| item.onset.time).max();
-    let span_ns = last.filter(|time| *time > Time::ZERO).unwrap_or(case.plan.heal.at_ns).as_nanos().max(1);
     let random = mix(case.seed.0, number);
+    let span_ns = case.plan.heal.at_ns.as_nanos().saturating_mul(SPAN_FACTOR).max(1);
     // Small shifts are as likely as large ones. More edits delay a run than speed it up.
-    let (shift_ns, is_earlier) = (((random >> 8) % span_ns) >> (2 * (random % 3)), number % 4 == 3);
+    let (shift_ns, is_earlier) = (((random >> 8) % span_ns) >> (random % 8), number.is_multiple_of(5));
+    let mut case = if number.is_multiple_of(2) { with_other_timing(case, number) } else { case };
+    // The shrinker has ended the run right after its failure, which may now come later.
+    case.plan.heal.at_ns = case.plan.heal.at_ns + Duration::from_nanos(shift_ns);
     with_moved_faults(case, |time| match is_earlier {
         true => Time::from_nanos(time.as_nanos().saturating_sub(shift_ns)),
         false => time + Duration::from_nanos(shift_ns),
