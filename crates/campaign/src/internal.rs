@@ -5,10 +5,10 @@ pub use crate::diagnosis::{
     AwaitedIncident, Diagnosis, NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode, messages_to_match,
 };
 pub use crate::environment::date::{parse as parse_date, resolve as resolve_date};
-pub use crate::environment::progress::with_progress;
 pub use crate::environment::wall::Stopwatch;
 pub use crate::environment::{halt_if_abandoned, on_this_machine, shell_quoted};
 pub use crate::exit::Exit;
+pub use crate::first_run::{LastLines, first_run};
 pub use crate::inert::inert;
 pub use crate::report::flaky::count_tests;
 pub use crate::report::gaps::Gap;

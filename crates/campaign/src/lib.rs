@@ -81,6 +81,7 @@
 //! | `internal` | names for the other crates of Squall, which any version may change |
 //! | `check` | `check()` for tests, to which `cargo squall` can hand a command; given seeds for other test tools |
 //! | `cli` | feature `cli`: the commands |
+//! | `first_run` | the run that a scenario makes before its command begins |
 //! | `exit` | the exit codes of the commands |
 //! | `pipeline` | the way of `check()`, `fuzz` and `merge` through stored cases, fresh seeds and their failures |
 //! | `corpus` | the stored cases |
@@ -118,6 +119,7 @@ mod diagnosis;
 mod environment;
 mod exit;
 mod export;
+mod first_run;
 mod halt;
 #[doc(hidden)]
 pub mod internal;

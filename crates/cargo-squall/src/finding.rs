@@ -10,6 +10,7 @@ use std::time::SystemTime;
 use campaign::cli::{Handover, MARKER};
 use serde::{Deserialize, Serialize};
 
+use crate::child;
 use crate::project::{Program, Project};
 use crate::test::{Test, command};
 
@@ -79,7 +80,7 @@ fn search(program: &Program, built: Option<SystemTime>, scratch: &Path) -> io::R
     fs::write(&list, "")?;
     let mut command = command(program, None, &Handover::Find(list.clone()));
     // A pipe would stay open as long as any process that a test has left behind.
-    let status = command.stdin(Stdio::null()).stdout(File::create(&log)?).stderr(Stdio::null()).status()?;
+    let status = child::run(command.stdin(Stdio::null()).stdout(File::create(&log)?).stderr(Stdio::null()))?.status;
     let (text, printed) = (fs::read_to_string(&list)?, fs::read(&log)?);
     [list, log].iter().try_for_each(fs::remove_file)?;
     let mut tests: Vec<(String, String)> = text

@@ -71,7 +71,8 @@ impl Build {
         let mut rustc = Command::new(env::var_os("RUSTC").unwrap_or("rustc".into()));
         rustc.args(["--edition=2024", "--crate-type=lib", "--emit=obj", "--cap-lints=allow", "-Ccodegen-units=1"]);
         rustc.args(["-Copt-level=3", "-Cpanic=abort", "-Cforce-frame-pointers", "-o"]).args([build.runtime(), source]);
-        if !rustc.current_dir(directory).status().map_err(|error| format!("rustc: {error}"))?.success() {
+        if !crate::child::run(rustc.current_dir(directory)).map_err(|error| format!("rustc: {error}"))?.status.success()
+        {
             return Err(format!("{OPTION}: the runtime does not build: see the errors above"));
         }
         fs::write(&stamp, version).map_err(describe)?;

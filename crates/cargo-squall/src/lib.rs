@@ -25,9 +25,11 @@
 //! | `words` | a parsed command as words, for a test |
 //! | `options` | the options for cargo |
 //! | `instrument` | the build with probes |
+//! | `child` | child processes that a signal ends |
 //! | `fake` | shell scripts in place of test programs, for this crate's tests |
 
 mod bundle;
+mod child;
 mod coverage;
 #[cfg(test)]
 mod fake;
@@ -52,14 +54,14 @@ use std::ffi::OsString;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::atomic::Ordering;
 use std::{env, fs};
 
 use campaign::cli::results::Results;
-use campaign::cli::{Exit, interruption, writable};
+use campaign::cli::{Exit, writable};
 use campaign::internal::cli::{self, Command};
 use campaign::{Base, TestCommand};
 
+use self::child::is_interrupted;
 use self::coverage::{Blocks, Coverage};
 use self::flaky::DelayOptions;
 use self::line::Line;
@@ -146,6 +148,10 @@ pub fn main() -> ExitCode {
 }
 
 fn refuse(line: String) -> Exit {
+    // The signal has ended a tool, and the line would blame the project.
+    if is_interrupted() {
+        return Exit::Interrupted;
+    }
     eprintln!("sim: {}", campaign::internal::inert(&line));
     Exit::Usage
 }
@@ -184,7 +190,7 @@ fn bisect(files: &[impl AsRef<Path>], run: impl FnOnce() -> Exit) -> ExitCode {
         return ExitCode::from(ENDS_BISECTION);
     }
     match run() {
-        exit @ (Exit::Clean | Exit::Safety) => exit.into(),
+        exit @ (Exit::Clean | Exit::Safety | Exit::Interrupted) => exit.into(),
         _ => Exit::Untestable.into(),
     }
 }
@@ -221,15 +227,18 @@ fn run(command: &Command, words: &Words, cargo: &CargoOptions) -> Result<Exit, S
 /// Runs a command in all tests that it concerns, and combines the results.
 fn run_all(session: &Session, arguments: &[String]) -> Result<Exit, String> {
     let tests = session.concerned(arguments)?;
-    Ok(run_each(&tests, |test| session.run(test, arguments, tests.len(), Output::Shown)))
+    Ok(run_each(&tests, is_interrupted, |test| session.run(test, arguments, tests.len(), Output::Shown)))
 }
 
-fn run_each(tests: &[&Test], mut run: impl FnMut(&Test) -> Result<Exit, String>) -> Exit {
+fn run_each(
+    tests: &[&Test],
+    is_interrupted: impl Fn() -> bool,
+    mut run: impl FnMut(&Test) -> Result<Exit, String>,
+) -> Exit {
     // After Ctrl-C, the running test still prints its results.
-    let interrupted = interruption();
     let mut exit = Exit::Clean;
     for test in tests {
-        if interrupted.load(Ordering::Relaxed) {
+        if is_interrupted() {
             return exit.and(Exit::Interrupted);
         }
         // One test can die, for example because its stack overflows. The others still run.
@@ -290,7 +299,7 @@ fn fuzz(session: &Session, command: &Command, typed: &Words, cargo: &CargoOption
             entry.insert(Blocks::create(&test.program.path, scratch)?);
         }
     }
-    run_each(&tests, |test| {
+    run_each(&tests, is_interrupted, |test| {
         let mut test = test.clone();
         test.program.variables.extend(blocks.get(test.program.path.as_path()).map(Blocks::variable));
         session.fuzz(&test, &words, tests.len(), Output::Shown, &mut report)
@@ -309,7 +318,7 @@ fn fuzz(session: &Session, command: &Command, typed: &Words, cargo: &CargoOption
         report.excuse();
     }
     // Ctrl-C between two tests is in no file of theirs.
-    if interruption().load(Ordering::Relaxed) {
+    if is_interrupted() {
         report.exit = report.exit().and(Exit::Interrupted) as u8;
     }
     // A wrong command line has its one line already.
@@ -332,7 +341,7 @@ fn fuzz(session: &Session, command: &Command, typed: &Words, cargo: &CargoOption
     if let Err(line) = report.write(typed.value("json"), typed.value("junit"), typed.value("markdown")) {
         refuse(line, &mut report);
     }
-    let is_cut_short = typed.has("shard") && interruption().load(Ordering::Relaxed);
+    let is_cut_short = typed.has("shard") && is_interrupted();
     Ok(if is_cut_short { Exit::Interrupted } else { report.exit() })
 }
 
@@ -379,10 +388,15 @@ mod tests {
     fn interruption_between_two_tests_is_no_success() {
         let fake = Fake::new("interruption", "");
         let test = Test { scenario: "lock".to_owned(), name: "holds".to_owned(), program: fake.program.clone() };
-        let exit = run_each(&[&test, &test], |_| {
-            assert!(!interruption().swap(true, Ordering::Relaxed), "the second test must not start");
-            Ok(Exit::Clean)
-        });
+        let has_run = std::cell::Cell::new(false);
+        let exit = run_each(
+            &[&test, &test],
+            || has_run.get(),
+            |_| {
+                assert!(!has_run.replace(true), "the second test must not start");
+                Ok(Exit::Clean)
+            },
+        );
         assert_eq!(exit, Exit::Interrupted);
     }
 }

@@ -10,6 +10,7 @@ use std::{env, fs, io, process};
 
 use serde::Deserialize;
 
+use crate::child;
 use crate::instrument::{self, Build};
 use crate::options::{CargoOptions, Variables, selects_targets};
 use crate::users::{Package, Target, users};
@@ -148,7 +149,7 @@ fn started(mut test: Command, host: &str, options: &[String], scratch: &Path) ->
     if !selects_targets(options) {
         test.arg("--tests");
     }
-    test.stdout(Stdio::null()).stderr(Stdio::null()).status().map_err(describe)?;
+    child::run(test.stdout(Stdio::null()).stderr(Stdio::null())).map_err(describe)?;
     let text = fs::read_to_string(&file).map_err(describe)?;
     fs::remove_file(&file).map_err(describe)?;
     Ok(text.lines().filter_map(|line| serde_json::from_slice(line.as_bytes()).ok()).collect())
@@ -170,7 +171,7 @@ pub fn record(arguments: &[OsString]) -> Option<ExitCode> {
 /// Returns the members with all their dependencies, if cargo can list them. The build reports a real mistake.
 fn all_packages(mut metadata: Command, host: &str, options: &CargoOptions) -> Option<Vec<Package>> {
     metadata.args(["metadata", "--format-version=1", "--filter-platform", host]).args(&options.resolving);
-    let printed = metadata.stderr(Stdio::null()).output().ok()?.stdout;
+    let printed = child::run(metadata.stdout(Stdio::piped()).stderr(Stdio::null())).ok()?.stdout;
     serde_json::from_slice::<Metadata>(&printed).ok().map(|metadata| metadata.packages)
 }
 
@@ -196,7 +197,8 @@ fn program(artifact: Artifact, packages: &[Package]) -> Option<Program> {
 
 /// Returns the standard output of a command, or `None` if the command fails. Its errors go to the terminal.
 fn output(command: &mut Command) -> Result<Option<String>, String> {
-    let ended = command.stderr(Stdio::inherit()).output().map_err(|error| format!("cargo: {error}"))?;
+    let ended =
+        child::run(command.stdin(Stdio::null()).stdout(Stdio::piped())).map_err(|error| format!("cargo: {error}"))?;
     let text = String::from_utf8(ended.stdout).map_err(|error| format!("cargo: {error}"))?;
     Ok(ended.status.success().then_some(text))
 }

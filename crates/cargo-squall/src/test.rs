@@ -1,15 +1,12 @@
 //! Runs a test with a command for its `check()`.
 
 use std::io::{self, BufReader, Write};
-use std::process::{Child, Command, Stdio};
-use std::sync::atomic::Ordering;
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::thread;
-use std::time::Duration;
+use std::process::{Command, Stdio};
 
-use campaign::cli::{Exit, Handover, SUMMARY_VARIABLE, interruption};
+use campaign::cli::{Exit, Handover, SUMMARY_VARIABLE};
 use campaign::internal::cli::skip_to_marker;
 
+use crate::child::{is_interrupted, passing_on_signals};
 use crate::project::Program;
 
 /// A test that calls `check()`.
@@ -49,6 +46,9 @@ impl Test {
     /// # Errors
     /// Returns one line if the test has no result, for example because its stack overflowed.
     pub fn run(&self, handover: &Handover, output: Output<'_>) -> Result<Exit, String> {
+        if is_interrupted() {
+            return Ok(Exit::Interrupted);
+        }
         let describe = |error: io::Error| format!("{}: {error}", self.name);
         let mut command = command(&self.program, Some(&self.name), handover);
         if let Output::Hidden = output {
@@ -56,21 +56,24 @@ impl Test {
         }
         let mut child = command.stdout(Stdio::piped()).spawn().map_err(describe)?;
         let mut printed = BufReader::new(child.stdout.take().expect("it was piped"));
-        let has_begun = skip_to_marker(&mut printed).map_err(describe)?;
-        // A closed output, such as that of `head`, is no error.
-        let _ = match output {
-            Output::Shown => passing_on_signals(&child, || {
-                io::copy(&mut printed, &mut io::stdout()).and_then(|_| io::stdout().flush())
-            }),
-            Output::Hidden => io::copy(&mut printed, &mut io::sink()).map(drop),
-            Output::Kept(buffer) => io::copy(&mut printed, buffer).map(drop),
-        };
+        let has_begun = passing_on_signals(&child, || {
+            let has_begun = skip_to_marker(&mut printed)?;
+            // A closed output, such as that of `head`, is no error.
+            let _ = match output {
+                Output::Shown => io::copy(&mut printed, &mut io::stdout()).and_then(|_| io::stdout().flush()),
+                Output::Hidden => io::copy(&mut printed, &mut io::sink()).map(drop),
+                Output::Kept(buffer) => io::copy(&mut printed, buffer).map(drop),
+            };
+            Ok(has_begun)
+        });
+        let has_begun = has_begun.map_err(describe)?;
         // The command must not wait for a reader.
         drop(printed);
         let status = child.wait().map_err(describe)?;
         let exit = status.code().and_then(|code| u8::try_from(code).ok()).and_then(Exit::of_code);
         match exit {
             Some(exit) if has_begun => Ok(exit),
+            _ if is_interrupted() => Ok(Exit::Interrupted),
             _ if has_begun => Err(format!("test `{}` ended with {status}, and has no results", self.name)),
             _ => Err(format!(
                 "test `{}` did not reach its `check()`: fix the test, or install the `cargo-squall` of the project's `squall`",
@@ -78,22 +81,4 @@ impl Test {
             )),
         }
     }
-}
-
-/// Interrupts the test if this process is interrupted during the work. A terminal signals both, but `kill` and `docker stop` do not.
-fn passing_on_signals<T>(test: &Child, work: impl FnOnce() -> T) -> T {
-    let (interrupted, pid) = (interruption(), test.id().cast_signed());
-    thread::scope(|scope| {
-        let (_working, ended) = mpsc::channel::<()>();
-        scope.spawn(move || {
-            while ended.recv_timeout(Duration::from_millis(100)) == Err(RecvTimeoutError::Timeout) {
-                if interrupted.load(Ordering::Relaxed) {
-                    #[cfg(unix)]
-                    let _ = nix::sys::signal::kill(nix::unistd::Pid::from_raw(pid), nix::sys::signal::SIGTERM);
-                    break;
-                }
-            }
-        });
-        work()
-    })
 }

@@ -194,7 +194,7 @@ pub(super) struct Definition {
     /// Number of seeds for each scenario
     #[arg(long, value_name = "N", value_parser = count::<NonZeroU64>, help_heading = LIMITS)]
     pub(super) seeds: Option<NonZeroU64>,
-    /// Abandon a seed after this real time, as undecided [default: 5m after the end of --time]
+    /// Abandon any run after this real time; a seed is then undecided [default: 5m after the end of --time]
     #[arg(long, value_name = "DURATION", value_parser = duration, help_heading = LIMITS)]
     pub(super) seed_time: Option<Duration>,
     /// A number or a commit hash that selects the seeds [default: random; 0 in a nightly series]

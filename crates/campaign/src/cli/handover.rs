@@ -12,6 +12,7 @@ use std::{env, io, slice};
 use serde::{Deserialize, Serialize};
 
 use super::{Exit, Program, context, parse, refuse};
+use crate::environment::threads::end_with_parent;
 use crate::scenario::Scenario;
 
 /// The variable with the [`Handover`], as JSON.
@@ -92,6 +93,7 @@ pub(crate) fn take_over(scenario: &Scenario, test: Option<&str>) -> bool {
     if request.scenario != scenario.name() {
         return true;
     }
+    end_with_parent();
     println!("\n{MARKER}");
     let host = Host { name, request };
     let arguments = host.request.arguments.iter().map(Into::into);

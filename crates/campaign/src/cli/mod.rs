@@ -50,6 +50,7 @@ use std::process::ExitCode;
 use std::thread;
 
 use clap::{CommandFactory, Parser};
+use sim::Case;
 
 pub use self::args::BUNDLE;
 use self::args::Command;
@@ -61,9 +62,9 @@ pub use self::handover::{Handover, MARKER, Request, SUMMARY_VARIABLE};
 pub use self::progress::interruption;
 use self::tree::refuse;
 pub use crate::environment::shell_quoted;
-use crate::environment::{Place, STEP_LIMIT, Settings, Watchdog};
+use crate::environment::{Place, STEP_LIMIT, Settings, Watchdog, limit_runs, within};
 pub use crate::exit::Exit;
-use crate::pipeline::{Error, catches_panics};
+use crate::pipeline::{Error, catches_panics, run_time};
 use crate::scenario::Scenario;
 
 /// The inputs of all commands.
@@ -134,6 +135,17 @@ fn parse(
 }
 
 impl Command {
+    /// Puts the limit for each run into force. A program calls it before it builds a scenario, which can take a first run.
+    pub fn limit_runs(&self) {
+        limit_runs(match self {
+            Command::Fuzz(fuzz) => run_time(fuzz.definition.seed_time, fuzz.time()),
+            Command::Campaign(jobs) => run_time(jobs.definition.seed_time, None),
+            Command::Shrink(shrink) => run_time(None, Some(shrink.time)),
+            Command::Why(why) => run_time(None, why.time),
+            _ => return,
+        });
+    }
+
     /// Runs the command with these scenarios. `program` is the command that starts this program.
     pub fn run(self, program: &str, scenarios: &[Scenario]) -> Exit {
         self.run_with_operands(program, "", "", scenarios)
@@ -148,6 +160,7 @@ impl Command {
     }
 
     fn run_in(self, program: Program<'_>, scenarios: &[Scenario]) -> Exit {
+        self.limit_runs();
         let ended = catches_panics().and_then(|()| context(program, scenarios)?.carry_out(self));
         ended.unwrap_or_else(|error| {
             eprintln!("sim: {error}");
@@ -213,6 +226,12 @@ impl Context<'_> {
             Command::Corpus(args::Corpus::Unclaimed { scenarios }) => self.unclaimed_by(&scenarios),
         }
     }
+}
+
+/// Makes the run with which a search begins. Prints the reason if a limit ends it.
+fn in_time<T>(case: &Case, run: impl FnOnce() -> T) -> Option<T> {
+    let ended = within(|_| false, run);
+    ended.map_err(|it| eprintln!("sim: UNDECIDED {}  seed {}: {}", case.scenario, case.seed, it.reason)).ok()
 }
 
 /// Returns the requested number of threads, or one for each core.

@@ -2,11 +2,14 @@
 
 use std::path::{Path, PathBuf};
 
+use sim::End;
+
 use super::args::Shrink;
 use super::progress::interruption;
-use super::{CommandResult, Context, Exit, jobs};
+use super::{CommandResult, Context, Exit, in_time, jobs};
 use crate::corpus;
 use crate::corpus::store::CaseStore;
+use crate::environment::unless_slow;
 use crate::run::ext4::{self, NotOnExt4};
 use crate::run::needs::Needs;
 use crate::run::shrinking::ShrinkLimits;
@@ -22,7 +25,8 @@ impl Context<'_> {
         let name = arguments.which.name();
         let case = &stored.case;
         let runs = Runs { scenario, watchdog: &self.watchdog };
-        let outcome = match runs.run(case) {
+        let Some(ran) = in_time(case, || runs.run(case)) else { return Ok(Exit::Undecided) };
+        let outcome = match ran {
             Ok(outcome) => outcome,
             Err(RunError::Case(error)) => return Err(format!("{name}: {error}").into()),
             Err(RunError::Bug(message)) => {
@@ -34,6 +38,10 @@ impl Context<'_> {
             if let Some(reason) = corpus::status::objection(scenario, &stored, &outcome) {
                 eprintln!("sim: STALE {name}: {reason}");
                 return Ok(Exit::Corpus);
+            }
+            if let End::Undecided(reason) = &outcome.end {
+                eprintln!("sim: UNDECIDED {name}: {reason}");
+                return Ok(Exit::Undecided);
             }
             print_line!("{}  seed {}: the case does not fail, so there is nothing to shrink", case.scenario, case.seed);
             return Ok(Exit::Clean);
@@ -92,7 +100,7 @@ impl Context<'_> {
             return;
         }
         let replay = self.replay_line(path);
-        let needs = Needs::of(runs, failure, tried.as_ref());
+        let needs = unless_slow(|| Needs::of(runs, failure, tried.as_ref())).flatten();
         let report = FailureReport::after_shrinking(runs, failure, tried, found, &replay).with_needs(needs.as_ref());
         corpus::write_report(path, &report);
         eprintln!("{report}");

@@ -6,7 +6,7 @@ use sim::{Event, FileNames, Record, RunOptions};
 
 use super::args::Why;
 use super::progress::interruption;
-use super::{CommandResult, Context, Exit, jobs};
+use super::{CommandResult, Context, Exit, in_time, jobs};
 use crate::diagnosis::Diagnosis;
 use crate::logs::plain;
 use crate::run::Runs;
@@ -25,7 +25,8 @@ impl Context<'_> {
         let runs = Runs { scenario, watchdog: &self.watchdog };
         let mut records = Vec::new();
         let options = RunOptions { trace: Some(&mut |record| records.push(record.clone())), ..RunOptions::default() };
-        let (outcome, errors) = runs.run_with_errors(case, options).map_err(|error| format!("{name}: {error}"))?;
+        let Some(ran) = in_time(case, || runs.run_with_errors(case, options)) else { return Ok(Exit::Undecided) };
+        let (outcome, errors) = ran.map_err(|error| format!("{name}: {error}"))?;
         let Some(violation) = outcome.violation() else { return Err(format!("{name}: this run does not fail").into()) };
         let case = &case.clone().with_learned(&outcome);
         let diagnosis = Diagnosis::of_outcome(&outcome).expect("the run has failed").with_claim(errors.claim.as_ref());

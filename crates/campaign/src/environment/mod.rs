@@ -35,5 +35,7 @@ pub use self::seed::{Base, parse_seed};
 pub use self::settings::{DEFAULT_SEEDS, Only, Settings};
 pub(crate) use self::settings::{has_seed_count, wants_backtraces};
 pub use self::speed::on_this_machine;
-pub(crate) use self::watchdog::{Abandoned, GRACE, show_progress, unless_interrupted, within};
+#[cfg(feature = "cli")]
+pub(crate) use self::watchdog::limit_runs;
+pub(crate) use self::watchdog::{Abandoned, GRACE, show_progress, unless_interrupted, unless_slow, within};
 pub use self::watchdog::{STEP_LIMIT, Watchdog, halt_if_abandoned};

@@ -29,7 +29,7 @@ pub(crate) const SLOW: Duration = Duration::from_secs(10);
 pub(crate) static INTERRUPTED: LazyLock<Arc<AtomicBool>> = LazyLock::new(Arc::default);
 
 /// Does work that precedes the display of its command, and prints `text` from time to time unless the work is brief.
-pub fn with_progress<T>(text: impl Fn() -> String + Send, work: impl FnOnce() -> T) -> T {
+pub(crate) fn with_progress<T>(text: impl Fn() -> String + Send, work: impl FnOnce() -> T) -> T {
     let (started, (working, ended)) = (Stopwatch::start(), mpsc::channel::<()>());
     thread::scope(|scope| {
         spawn_in(scope, move || {

@@ -9,6 +9,9 @@ use std::{fs, io, process};
 /// The exit code at a limit of the harness, such as a hanging call.
 pub(super) const EXIT_CODE: i32 = 70;
 
+/// The exit code after a signal.
+pub(super) const INTERRUPTED_CODE: i32 = 130;
+
 /// What the scheduler of Linux knows about one thread.
 #[derive(Clone)]
 pub(super) struct Statistics(Arc<PathBuf>);
@@ -32,6 +35,23 @@ impl Statistics {
 /// Starts a thread that nobody waits for.
 pub(crate) fn spawn(work: impl FnOnce() + Send + 'static) {
     drop(Builder::new().spawn(work).unwrap_or_else(|error| give_up(&error)));
+}
+
+/// Ends this process soon after its parent. A parent that is killed cannot end its children.
+#[cfg(feature = "cli")]
+#[expect(clippy::disallowed_methods, reason = "this thread takes no part in a run")]
+pub(crate) fn end_with_parent() {
+    #[cfg(unix)]
+    {
+        use std::os::unix::process::parent_id;
+        let parent = parent_id();
+        spawn(move || {
+            while parent_id() == parent {
+                std::thread::sleep(Duration::from_millis(100));
+            }
+            process::exit(INTERRUPTED_CODE);
+        });
+    }
 }
 
 /// Starts a thread within a scope.

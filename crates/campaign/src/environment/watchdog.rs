@@ -3,6 +3,14 @@
 //! Limits on virtual time and events end every run, but that can take hours. The engine abandons a run between two events, and a hosted
 //! program within one. A thread cannot be stopped from outside, so after a call of a state machine that hangs, the watchdog prints the
 //! scenario and the seed, and ends the process. It rests while a debugger is attached.
+//!
+//! Limits nest, and the first one that a run exceeds ends it:
+//!
+//! | limit | holds for |
+//! |---|---|
+//! | [`limit_runs`], and a signal | each run within one of the functions below |
+//! | [`within`] | the runs of one piece of work, such as a seed or a candidate of the shrinker |
+//! | [`unless_slow`] | changed cases that only improve a report |
 
 use std::cell::RefCell;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -39,7 +47,19 @@ const SIGNAL_GRACE: Duration = Duration::from_secs(2);
 /// The time that all such runs together get after a signal.
 const SIGNAL_LIMIT: Duration = Duration::from_secs(4);
 
-/// Whether that time is over.
+/// The time after a signal at which a run that cannot be abandoned ends the process.
+const SIGNAL_END: Duration = Duration::from_secs(6);
+
+/// A changed case is slow after this time, plus a multiple of the longest finished run.
+const CHANGED_CASE_TIME: Duration = Duration::from_secs(10);
+const SLOWDOWN_MAX: u32 = 10;
+
+/// The limit of [`limit_runs`], and the age of the longest finished run. They belong to the process, because a scenario can make its
+/// first run before its command has a watchdog.
+static RUN_TIME: Mutex<Duration> = Mutex::new(Duration::MAX);
+static LONGEST: Mutex<Duration> = Mutex::new(Duration::ZERO);
+
+/// Whether [`SIGNAL_LIMIT`] is over.
 static IS_LATE: AtomicBool = AtomicBool::new(false);
 
 /// A pulse has the number of the event below this bit, and from it on the progress within a call.
@@ -55,6 +75,7 @@ pub struct Watchdog {
 }
 
 /// A run that has exceeded the limit of [`within`].
+#[derive(Clone)]
 pub(crate) struct Abandoned {
     /// Whether a signal was the reason.
     pub(crate) is_interrupted: bool,
@@ -116,23 +137,41 @@ pub fn halt_if_abandoned() {
     }
 }
 
-/// Does some work with runs on this thread. The watchdog abandons each run at an age at which it `is_overdue`, or soon after a signal.
+/// Limits each further run of this process, in all phases of its command.
+#[cfg(feature = "cli")]
+pub(crate) fn limit_runs(time: Duration) {
+    *lock(&RUN_TIME) = time;
+}
+
+/// Does some work with runs on this thread. The watchdog abandons each run at an age at which it `is_overdue`, at an outer limit, or
+/// soon after a signal.
 ///
 /// # Errors
-/// Returns the first abandoned run. Real time has then decided the result of the work, so nobody gets it.
+/// Returns the first abandoned run. Real time has then decided the result of this work and of the work around it, so nobody gets those.
 pub(crate) fn within<T>(
     is_overdue: impl Fn(Duration) -> bool + Send + Sync + 'static,
     work: impl FnOnce() -> T,
 ) -> Result<T, Abandoned> {
-    let (outer, earlier) = (LIMIT.replace(Some(Arc::new(is_overdue))), ABANDONED.take());
+    let outer = LIMIT.take();
+    let around = outer.clone();
+    LIMIT.set(Some(Arc::new(move |age| is_overdue(age) || around.as_ref().is_some_and(|around| around(age)))));
     let result = work();
+    let abandoned = if outer.is_some() { ABANDONED.with_borrow(Clone::clone) } else { ABANDONED.take() };
     LIMIT.set(outer);
-    ABANDONED.replace(earlier).map_or(Ok(result), Err)
+    abandoned.map_or(Ok(result), Err)
 }
 
-/// Does some work with runs that only a signal limits. Returns `None` if the results cannot wait for it.
+/// Does some work with runs that have no limit of their own. Returns `None` if the results cannot wait for it.
 pub(crate) fn unless_interrupted<T>(work: impl FnOnce() -> T) -> Option<T> {
     if IS_LATE.load(Ordering::Relaxed) { None } else { within(|_| false, work).ok() }
+}
+
+/// The same for runs that change a failing case. Without one of its faults, a case can take for ever.
+pub(crate) fn unless_slow<T>(work: impl FnOnce() -> T) -> Option<T> {
+    // The first comparison spares most commands the measurement.
+    let is_slow =
+        |age| age >= CHANGED_CASE_TIME && age >= on_this_machine(CHANGED_CASE_TIME) + *lock(&LONGEST) * SLOWDOWN_MAX;
+    unless_interrupted(|| within(is_slow, work).ok())?
 }
 
 impl Watchdog {
@@ -172,6 +211,10 @@ impl Watchdog {
     pub(crate) fn watch(&self, scenario: &str, seed: Seed) -> Watch<'_> {
         let signs = Arc::new(Signs::default());
         SIGNS.set(Arc::downgrade(&signs));
+        // The work has lost its result already.
+        if ABANDONED.with_borrow(Option::is_some) {
+            signs.probe.abandon();
+        }
         lock(&self.watched).push(Watched {
             scenario: scenario.to_owned(),
             seed,
@@ -202,7 +245,12 @@ impl Watch<'_> {
 
 impl Drop for Watch<'_> {
     fn drop(&mut self) {
-        lock(&self.watchdog.watched).retain(|watched| !Arc::ptr_eq(&watched.signs, &self.signs));
+        let own =
+            lock(&self.watchdog.watched).extract_if(.., |watched| Arc::ptr_eq(&watched.signs, &self.signs)).next();
+        if let Some(age) = own.and_then(|own| own.age).filter(|_| !self.signs.probe.is_abandoned()) {
+            let mut longest = lock(&LONGEST);
+            *longest = age.max(*longest);
+        }
     }
 }
 
@@ -226,8 +274,9 @@ impl Watched {
             return;
         }
         let age = *self.age.insert(self.age.map_or(Duration::ZERO, |age| age + round));
+        let is_too_old = age >= *lock(&RUN_TIME);
         match &self.limit {
-            Some(is_overdue) if is_overdue(age) || self.is_interrupted() => self.signs.probe.abandon(),
+            Some(is_overdue) if is_too_old || is_overdue(age) || self.is_interrupted() => self.signs.probe.abandon(),
             _ => self.signs.probe.sample(),
         }
     }
@@ -263,6 +312,13 @@ impl fmt::Debug for Watched {
 fn make_round(all: &mut [Watched], round: Duration, limit: Duration) -> Option<(Seed, String)> {
     for watched in all.iter_mut() {
         watched.grow_older(round);
+        if watched.interrupted >= SIGNAL_END {
+            eprintln!(
+                "sim: {}  seed {}: its run does not end, so there are no results",
+                watched.scenario, watched.seed
+            );
+            process::exit(super::threads::INTERRUPTED_CODE);
+        }
         // The first round may have begun before the call.
         if watched.hangs(limit.saturating_add(round)) {
             let Watched { scenario, seed, last_event, .. } = watched;
@@ -279,8 +335,8 @@ fn make_round(all: &mut [Watched], round: Duration, limit: Duration) -> Option<(
     Some((oldest.seed, format!("seed {} has run for {oldest}{more}", oldest.seed)))
 }
 
-fn lock(watched: &Mutex<Vec<Watched>>) -> MutexGuard<'_, Vec<Watched>> {
-    watched.lock().unwrap_or_else(PoisonError::into_inner)
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]
@@ -311,5 +367,18 @@ mod tests {
         let (seed, sentence) = make_round(&mut watched, SLOW, STEP_LIMIT).unwrap();
         assert!(seed == sim::Hex(1) && sentence.ends_with("of virtual time (1 of 2 slow runs)"), "{sentence}");
         assert_eq!([&free, &limited].map(|watch| watch.signs.probe.is_abandoned()), [false, true]);
+    }
+
+    #[test]
+    fn outer_limit_ends_an_inner_run_and_all_later_ones_and_neither_work_has_a_result() {
+        let watchdog = Watchdog::new(STEP_LIMIT);
+        let run = || {
+            let watch = watchdog.watch("inner", sim::Hex(1));
+            make_round(&mut lock(&watchdog.watched), ROUND, STEP_LIMIT);
+            watch.halted();
+        };
+        let is_abandoned_at_once = || watchdog.watch("later", sim::Hex(2)).signs.probe.is_abandoned();
+        assert!(within(|_| true, || assert!(unless_interrupted(run).is_none() && is_abandoned_at_once())).is_err());
+        assert!(unless_interrupted(run).is_some() && !is_abandoned_at_once());
     }
 }

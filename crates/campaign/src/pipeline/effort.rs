@@ -1,6 +1,6 @@
 //! The runs that a failure gets for its report. One run of a real cluster can take minutes.
 
-use crate::environment::unless_interrupted;
+use crate::environment::unless_slow;
 use crate::run::ext4::NotOnExt4;
 use crate::run::failure::Rerun;
 use crate::run::needs::Needs;
@@ -43,7 +43,7 @@ impl Effort {
         }
     }
 
-    /// Creates the report, with as many of its runs as a signal leaves time for. `tried` is what the shrinking has tried on ext4.
+    /// Creates the report, with as many of its runs as the limits leave time for. `tried` is what the shrinking has tried on ext4.
     pub(super) fn explain(
         self,
         runs: &Runs<'_>,
@@ -61,7 +61,7 @@ impl Effort {
             ),
             (_, None) => (
                 FailureReport::after_shrinking(runs, failure, tried.clone(), found, replay),
-                unless_interrupted(|| Needs::of(runs, failure, tried.as_ref())).flatten(),
+                unless_slow(|| Needs::of(runs, failure, tried.as_ref())).flatten(),
             ),
         };
         let report = report.with_needs(needs.as_ref());

@@ -48,6 +48,8 @@ use self::previous::Previous;
 pub(crate) use self::problem::{Cause, Problem};
 use self::provisional::Provisional;
 pub(crate) use self::seeds::Sweeping;
+#[cfg(feature = "cli")]
+pub(crate) use self::seeds::run_time;
 use self::shards::Shards;
 pub(crate) use self::stored::StoredResult;
 pub(crate) use self::warning::{Warning, untested};

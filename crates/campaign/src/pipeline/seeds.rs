@@ -157,7 +157,7 @@ impl Pipeline<'_> {
 }
 
 /// Returns the real time for a run that begins when the campaign has this time `left`.
-pub(super) fn run_time(seed_time: Option<Duration>, left: Option<Duration>) -> Duration {
+pub(crate) fn run_time(seed_time: Option<Duration>, left: Option<Duration>) -> Duration {
     seed_time.or(left.map(|left| left.saturating_add(GRACE))).unwrap_or(Duration::MAX)
 }
 

@@ -18,8 +18,8 @@ use super::{Memo, RunError, Runs};
 use crate::diagnosis::words::normalized;
 use crate::environment::progress::{INTERRUPTED, Phase};
 use crate::environment::threads::spawn_in;
-use crate::environment::unless_interrupted;
 use crate::environment::wall::Stopwatch;
+use crate::environment::within;
 
 /// The moments of the first overview, equally spaced in events.
 const MOMENTS: usize = 12;
@@ -138,12 +138,13 @@ impl Survey<'_> {
         let (moments, next) = (Vec::from_iter(moments), AtomicU64::new(0));
         let Search { branches, jobs, time } = self.branches.search;
         let (count, all) = (moments.len() as u64, moments.len() as u64 * u64::from(branches));
-        let is_over = || INTERRUPTED.load(Ordering::Relaxed) || time.is_some_and(|time| self.started.elapsed() >= time);
+        let started = self.started;
+        let is_over = move || INTERRUPTED.load(Ordering::Relaxed) || time.is_some_and(|time| started.elapsed() >= time);
         let work = || {
             while let Some(task) = Some(next.fetch_add(1, Ordering::Relaxed)).filter(|task| *task < all) {
                 let moment = moments[(task % count) as usize];
                 let branch = self.branches.branch(moment, (task / count) as u32);
-                let run = || unless_interrupted(|| self.memo.run(|| self.branches.fails(&branch)));
+                let run = || within(move |_| is_over(), || self.memo.run(|| self.branches.fails(&branch))).ok();
                 let Some(fails) = (!is_over()).then(run).flatten().transpose()? else { return Ok(false) };
                 let mut rates = self.rates();
                 let rate = rates.entry(moment).or_default();

@@ -6,6 +6,7 @@
 //! 4. Each remaining delay gets as short as it can be, which tells the reader the timeout or the sleep that it outlasts.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use sim::internal::knobs::{LISTED_DELAYS, MAX_STALL_NS};
 use sim::internal::test_names::DELAY_PREFIX;
@@ -13,7 +14,7 @@ use sim::{Case, Outcome, RunOptions, Shrunk, Size};
 
 use super::flaky::{EndsAtResult, ListedDelay};
 use super::{Failure, Memo, Runs, StoredCase};
-use crate::environment::{GRACE, within};
+use crate::environment::{unless_slow, within};
 
 /// The search for the time of a delay ends within this fraction of it.
 const PRECISION: u64 = 8;
@@ -21,17 +22,18 @@ const PRECISION: u64 = 8;
 /// A system call takes this time.
 const SHORTEST_NS: u64 = 1_000;
 
-/// Returns the failure with the smallest case so far, once the search has ended or `may_go_on` after so many runs is false.
-pub(crate) fn shrink(runs: &Runs<'_>, failure: Failure, may_go_on: &dyn Fn(u64) -> bool) -> Failure {
+/// Returns the failure with the smallest case so far, once the search has ended or has no `time_left` after so many runs.
+pub(crate) fn shrink(runs: &Runs<'_>, failure: Failure, time_left: &dyn Fn(u64) -> Option<Duration>) -> Failure {
     let (memo, phase) = (Memo::default(), failure.phase(runs, "shrinking"));
     let (mut count, mut events, mut is_cut_short) = (0, 0, false);
     let mut run = |case: &Case| -> Option<Vec<ListedDelay>> {
-        is_cut_short |= count > 0 && !may_go_on(count);
+        // The first run only repeats the failure, and no case could list its delays without it.
+        let time = if count == 0 { Some(Duration::MAX) } else { time_left(count) };
         let add = |context: &mut sim::RunContext| context.insert(Arc::new(EndsAtResult));
         let run = || memo.run(|| runs.run_watched(case, RunOptions::default(), None, &add));
-        let ended = (!is_cut_short).then(|| within(|age| age >= GRACE, run))?;
-        is_cut_short |= ended.is_err();
-        let (outcome, errors) = ended.ok()?.ok()?;
+        let ended = time.filter(|_| !is_cut_short).and_then(|time| within(move |age| age >= time, run).ok());
+        is_cut_short |= ended.is_none();
+        let (outcome, errors) = ended?.ok()?;
         (count, events) = (count + 1, events + outcome.events);
         phase.update(|| format!("{}: shrinking a flaky test, {count} runs", case.scenario));
         repeats(&failure, &outcome).then_some(errors.test_news.delays)
@@ -44,7 +46,7 @@ pub(crate) fn shrink(runs: &Runs<'_>, failure: Failure, may_go_on: &dyn Fn(u64) 
 
     // The search has left out the rest of the command, whose exit code must still confirm the failure.
     let case = with_delays(original, &few);
-    let Ok(Ok(outcome)) = within(|age| age >= GRACE, || runs.run(&case)) else { return failure };
+    let Some(Ok(outcome)) = unless_slow(|| runs.run(&case)) else { return failure };
     let size = |delays: &[ListedDelay], time: sim::Time| Size {
         faults: delays.len() as u32,
         nodes: 0,

@@ -18,7 +18,7 @@ use crate::environment::progress::Phase;
 use crate::environment::settings::ShrinkVariables;
 use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
-use crate::environment::{GRACE, unless_interrupted, within};
+use crate::environment::{unless_slow, within};
 use crate::triage;
 
 /// The limits of a search for a smaller case.
@@ -26,7 +26,7 @@ use crate::triage;
 pub struct Shrinking {
     /// The number of threads. The result does not depend on it, unless the time runs out.
     pub jobs: NonZeroUsize,
-    /// The time after which no new candidate starts.
+    /// The time after which the search ends, even within a run.
     pub time: Duration,
     /// The maximum number of events of all runs together.
     pub events_max: u64,
@@ -98,14 +98,13 @@ impl ShrinkLimits {
         let is_stopped = || stop.load(Ordering::Relaxed);
         if small.class == FailureClass::Divergence
             || is_stopped()
-            || unless_interrupted(|| ext4::is_open(runs, &small)) != Some(true)
+            || unless_slow(|| ext4::is_open(runs, &small)) != Some(true)
         {
             return (small, None);
         }
         // A slow program has used up the time, and deserves an answer too.
         let started = Stopwatch::start();
-        match unless_interrupted(|| ext4::find(runs, &small, &|| !is_stopped() && started.elapsed() < self.usual.time))
-        {
+        match unless_slow(|| ext4::find(runs, &small, &|| !is_stopped() && started.elapsed() < self.usual.time)) {
             Some(Ok(mut found)) => {
                 let before = found.stored.shrunk.take();
                 (continued(budget.left().search(runs, found.confirmed(runs), stop), before, small.shrink_time), None)
@@ -124,8 +123,8 @@ impl ShrinkLimits {
         }
         if failure.test().is_some() {
             let started = Stopwatch::start();
-            let may_go_on = |count| self.allow(started.elapsed(), count) && !stop.load(Ordering::Relaxed);
-            let small = fewest_delays::shrink(runs, failure, &may_go_on);
+            let time_left = |count| self.time_left(started.elapsed(), count).filter(|_| !stop.load(Ordering::Relaxed));
+            let small = fewest_delays::shrink(runs, failure, &time_left);
             return Failure { shrink_time: Some(started.elapsed()), ..small };
         }
         let Failure { stored, signature, identity, .. } = &failure;
@@ -171,9 +170,10 @@ impl ShrinkLimits {
         }
     }
 
-    /// Whether a candidate may start after this time and this number of runs.
-    fn allow(&self, elapsed: Duration, runs: u64) -> bool {
-        elapsed < if runs < FIRST_RUNS { self.first_runs_time } else { self.usual.time }
+    /// Returns the time for a candidate after this time and this number of runs, if it may start.
+    fn time_left(&self, elapsed: Duration, runs: u64) -> Option<Duration> {
+        let time = if runs < FIRST_RUNS { self.first_runs_time } else { self.usual.time };
+        time.checked_sub(elapsed).filter(|left| !left.is_zero())
     }
 
     fn with_times(self, change: impl Fn(Duration) -> Duration) -> ShrinkLimits {
@@ -238,11 +238,10 @@ struct Search<'a> {
 
 impl Search<'_> {
     fn work(&self) {
-        while let Some(candidate) = self.next() {
+        while let Some((candidate, time)) = self.next() {
             // Without one of its faults, a case can take for ever.
-            let time = self.limits.usual.time.max(self.limits.first_runs_time).saturating_sub(self.started.elapsed());
             let run = || self.memo.run(|| self.runs.run_variant(&candidate.case, candidate.options()));
-            let run = within(move |age| age >= time.saturating_add(GRACE), run);
+            let run = within(move |age| age >= time, run);
             let mut shrinker = self.shrinker();
             match run {
                 Ok(Ok(outcome)) => shrinker.report(&candidate, Ok(self.without_other_failure(outcome))),
@@ -270,17 +269,17 @@ impl Search<'_> {
         if is_other { Outcome { end: End::Passed, ..outcome } } else { outcome }
     }
 
-    /// Returns the next candidate, or `None` if the search is over.
-    fn next(&self) -> Option<Candidate> {
+    /// Returns the next candidate with its time, or `None` if the search is over.
+    fn next(&self) -> Option<(Candidate, Duration)> {
         let mut shrinker = self.shrinker();
         loop {
             let runs = shrinker.shrunk().map_or(0, |shrunk| shrunk.runs);
-            let out_of_time = !self.limits.allow(self.started.elapsed(), runs);
-            if out_of_time || self.stop.load(Ordering::Relaxed) || self.failed.load(Ordering::Relaxed) {
+            let time = self.limits.time_left(self.started.elapsed(), runs)?;
+            if self.stop.load(Ordering::Relaxed) || self.failed.load(Ordering::Relaxed) {
                 return None;
             }
             if let Some(candidate) = shrinker.next_candidate() {
-                return Some(candidate);
+                return Some((candidate, time));
             }
             if shrinker.is_finished() {
                 return None;
@@ -307,7 +306,7 @@ mod tests {
         let usual = Shrinking::new(NonZeroUsize::MIN);
         let allowed = |limits: ShrinkLimits| {
             [(9, 9_000), (10, 499), (10, 500), (60, 499)]
-                .map(|(time, runs)| limits.allow(Duration::from_secs(time), runs))
+                .map(|(time, runs)| limits.time_left(Duration::from_secs(time), runs).is_some())
         };
         assert_eq!(allowed(ShrinkLimits::by_default(usual)), [true, true, false, false]);
         assert_eq!(allowed(usual.into()), [true, false, false, false]);

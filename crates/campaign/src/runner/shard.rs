@@ -5,8 +5,8 @@ use std::sync::atomic::Ordering;
 
 use super::Campaign;
 use crate::environment::progress::INTERRUPTED;
-use crate::environment::{Watchdog, unless_interrupted};
-use crate::report::{Report, Sample, ShardReport};
+use crate::environment::{Abandoned, Watchdog, within};
+use crate::report::{Report, Sample, ShardReport, Undecided};
 use crate::run::Runs;
 use crate::scenario::Scenario;
 use crate::sorting::sort_by_key;
@@ -74,14 +74,20 @@ impl Campaign {
                 Some(stored) => self.run_case(Runs { scenario, watchdog }, stored.case.clone(), *index, None),
                 None => self.run_fresh(Runs { scenario, watchdog }, *index, learned, None),
             };
-            let Some(again) = unless_interrupted(again) else {
-                if let Some((signature, _)) = failure {
-                    let (name, seed) = (scenario.name(), self.seed(scenario, *index));
-                    watchdog.progress().print(&format!(
-                        "{name}  seed {seed}: showed {signature} in its shard, and the interrupted merge lacks it"
-                    ));
+            let (name, seed) = (scenario.name(), self.seed(scenario, *index));
+            let again = match within(|_| false, again) {
+                Ok(again) => again,
+                Err(Abandoned { is_interrupted, reason }) => {
+                    if let Some((signature, _)) = failure {
+                        let merge = if is_interrupted { "the interrupted merge" } else { "the merge" };
+                        watchdog.progress().print(&format!(
+                            "{name}  seed {seed}: showed {signature} in its shard, and {merge} lacks it"
+                        ));
+                    }
+                    let abandoned = (!is_interrupted).then_some(Undecided { runs: 1, seed, index: *index, reason });
+                    report.abandoned = Undecided::sum(report.abandoned.take(), abandoned);
+                    continue;
                 }
-                continue;
             };
             let again = again.ok().filter(|again| again.outcome.digest.as_u64() == digest.0);
             match (failure, again.map(|again| (again.failure, again.first_run))) {

@@ -47,7 +47,7 @@ use self::states::States;
 pub(crate) use self::strike::action;
 use self::threads::Threads;
 use crate::diagnosis::{Diagnosis, promise};
-use crate::environment::{unless_interrupted, wants_backtraces};
+use crate::environment::{unless_interrupted, unless_slow, wants_backtraces};
 use crate::logs::{Kinds, plain};
 use crate::run::errors::{RunErrors, ServerError, first_fault};
 use crate::run::ext4::{NotOnExt4, may_lose, needs_loss};
@@ -249,7 +249,7 @@ impl FailureReport {
         let wording = wording(&names, outcome.map_or(Time::ZERO, Outcome::plan_origin));
         strikes.wording = wording.clone();
         let compare = || printed.unusual(runs, case, !errors.all().is_empty());
-        let (unusual, usual) = story.as_ref().and_then(|_| unless_interrupted(compare)).unwrap_or_default();
+        let (unusual, usual) = story.as_ref().and_then(|_| unless_slow(compare)).unwrap_or_default();
 
         let diagnosis = failure.diagnosis().with_claim(errors.claim.as_ref());
         let violation = outcome.and_then(Outcome::violation);
@@ -289,7 +289,7 @@ impl FailureReport {
             scripted: strikes.scripted.clone(),
             starvations: starvations.clone(),
             plan: has_plan.then(|| block::plan(failure, &strikes, story.as_ref())),
-            model: story.as_ref().and_then(|_| unless_interrupted(model)?),
+            model: story.as_ref().and_then(|_| unless_slow(model)?),
             has_files: restarts.follow_a_crash_with_files(),
         });
 

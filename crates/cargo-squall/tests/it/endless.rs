@@ -57,3 +57,38 @@ fn loop_in_generated_code_is_an_incident_and_no_failure() {
     assert!(!ended.text.contains("FAILED"), "{}", ended.text);
     squall(ended.after("to see it: squall")).shows(0, "sim: INCIDENT s  sim::incident::spin");
 }
+
+/// Prints a line, and never ends, although it lets virtual time pass.
+const ENDLESS: &str =
+    "echo waiting for nothing; while :; do i=0; while [ $i -lt 50000 ]; do i=$((i+1)); done; sleep 0.001; done";
+
+#[test]
+fn limit_ends_the_first_run_and_shows_its_last_output() {
+    let folder = Folder::with("nodes.db.command = ['sleep', '9999']\nsuite = ['sh', 'tests.sh']");
+    folder.write("tests.sh", ENDLESS);
+    for line in ["fuzz s.toml --seed-time 3s", "test --seed-time 3s -- sh tests.sh"] {
+        let ended = folder.run(&format!("squall {line}"));
+        ended.shows(5, "the first run, without faults or delays, was abandoned").shows(5, "  | waiting for nothing");
+    }
+}
+
+#[test]
+fn time_for_shrinking_ends_a_candidate_that_never_would() {
+    // The tests fail if several naps are late, and never end if only one is.
+    let folder = Folder::with("");
+    folder.compile("late_naps", &[]);
+    let ended = folder.run("squall test --jobs 1 --base 1 --seeds 2 --shrink-time 2s --verbose -- ./late_naps");
+    ended.shows(1, "sim::test_failed").shows(1, "cut short");
+}
+
+#[test]
+fn processes_of_twin_end_with_it() {
+    let folder = busy("while :; do echo > /dev/null; done");
+    let ended = folder.run(
+        "count() { for p in /proc/[0-9]*; do [ $p/cwd -ef . ] && [ $p/exe -ef \"$0\" ] && echo; done | wc -l; }
+        \"$0\" twin s.toml --seed 1 > out 2>&1 &
+        until [ $(count) -gt 4 ]; do sleep 0.1; done; kill -KILL $!
+        for _ in $(seq 100); do [ $(count) = 0 ] && break; sleep 0.1; done; echo $(count) left",
+    );
+    assert_eq!(ended.text, "0 left\n");
+}

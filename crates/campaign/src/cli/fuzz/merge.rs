@@ -32,6 +32,7 @@ struct Scenario {
 impl Context<'_> {
     pub(in crate::cli) fn merge(&self, arguments: &Merge) -> CommandResult {
         let (definition, base, shards) = self.shards(arguments)?;
+        definition.seed_time.into_iter().for_each(crate::environment::limit_runs);
         let selected = self.select_for_campaign(&definition)?;
         // A test has only one of the scenarios. `cargo squall` has asked all tests for their complaints.
         if let (None, Some(complaint)) = (self.program.host, self.left_out(&definition, &shards).pop_first()) {

@@ -36,14 +36,20 @@ use crate::scenario::Scenario;
 /// The default time limit.
 const DEFAULT_TIME: Duration = Duration::from_secs(30);
 
+impl Fuzz {
+    /// Returns the time for the search, if it has a limit.
+    pub(super) fn time(&self) -> Option<Duration> {
+        let is_limited = self.definition.seeds.or(self.events).is_some();
+        self.time.or(if is_limited { None } else { Some(DEFAULT_TIME) })
+    }
+}
+
 impl Context<'_> {
     pub(super) fn fuzz(&self, arguments: &Fuzz) -> CommandResult {
         let Fuzz { definition, night, shard, handling, .. } = arguments;
         let selected = self.select_for_campaign(definition)?;
-        let is_limited = definition.seeds.or(arguments.events).is_some();
-        let time = arguments.time.or(if is_limited { None } else { Some(DEFAULT_TIME) });
         let campaign = Campaign {
-            time: time.map(|time| time / self.sharing()),
+            time: arguments.time().map(|time| time / self.sharing()),
             events: arguments.events.map(NonZeroU64::get),
             guided: arguments.guided,
             shard: shard.unwrap_or(Shard::WHOLE),

@@ -17,6 +17,7 @@ use sim::{ContentHasher, Expansion, Outcome, Record, Seed, Time};
 use super::BLOCK;
 use crate::cli::args::{TwinSeeds, WhichSeeds};
 use crate::cli::{CommandResult, Context, Exit};
+use crate::environment::threads::end_with_parent;
 use crate::run::{Runs, boots};
 
 /// One record, as sent to the parent.
@@ -39,6 +40,7 @@ impl RecordLine {
 
 impl Context<'_> {
     pub(in crate::cli) fn twin_side(&self, arguments: &TwinSeeds) -> CommandResult {
+        end_with_parent();
         let scenario = self.scenario(&arguments.scenario)?;
         let runs = Runs { scenario, watchdog: &self.watchdog };
         let learns = scenario.spec().has_executables();

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use campaign::Scenario;
 use campaign::internal::{
     CalmFailure, CalmTests, EndsAtResult, ErrorLog, ForReport, JudgedRun, Reruns, TestId, TestNews, count_tests,
-    judged_by, mistake_of, with_progress,
+    first_run, judged_by, mistake_of,
 };
 use programs::internal::host::delays::short_time;
-use sim::{Case, CaseError, End, Expansion, Hex, Outcome, RunOptions};
+use sim::{Case, CaseError, End, Expansion, Hex, Outcome};
 
 use super::explanation::{self, Explanation, quoted};
 use super::findings::{Finding, findings};
@@ -33,8 +33,8 @@ pub(crate) fn with_judge(scenario: Scenario, runner: Arc<TestRunner>) -> Result<
     let scenario = scenario.with_constant(Arc::clone(&first));
     let progress =
         || format!("{}: running without delays; {} tests so far", case.scenario, first.record().periods.len());
-    let outcome = with_progress(progress, || scenario.run(&case, &mut RunOptions::default()));
-    let (outcome, calm) = (outcome.expect("a seed fits its scenario"), Arc::new(std::mem::take(&mut *first.record())));
+    let outcome = first_run(&scenario, &case, progress);
+    let calm = Arc::new(std::mem::take(&mut *first.record()));
     if let Some(reason) = refusal(&calm, &outcome) {
         let output = String::from_iter(quoted(&calm.lines, true).iter().map(|line| format!("\n{line}")));
         return Err(reason + &output);

@@ -224,6 +224,7 @@ impl Supervisor for TestSupervisor {
     }
 
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
+        io.context().get::<campaign::internal::LastLines>().iter().for_each(|last| last.push(line));
         let (pass, line) = (Arc::clone(&self.pass), campaign::plain(line));
         let record = &mut *pass.record();
         let sign = self.reader.read(&line).filter(|_| matches!(self.stage, Stage::Starting | Stage::Testing));

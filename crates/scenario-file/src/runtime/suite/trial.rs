@@ -8,13 +8,13 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use campaign::internal::{Reruns, SuiteMemo, mistake_of, with_progress};
+use campaign::internal::{Reruns, SuiteMemo, first_run, mistake_of};
 use campaign::{Scenario, plain};
 use programs::internal::host::SnapshotRequests;
 use sim::internal::Revision;
 use sim::internal::knobs::{BRIEF, RULES};
 use sim::internal::sweep::{PointLog, is_calm};
-use sim::{Case, HALTED, Outcome, RunOptions, Time};
+use sim::{Case, HALTED, Outcome, Time};
 
 use crate::model::suite::baseline::{Baseline, Repetition, skips_most_requests};
 use crate::model::suite::pass::{Pass, TestResult};
@@ -62,8 +62,8 @@ impl Baselines {
     /// Makes the passes of `squall run`, for a scenario without a calm run or with earlier rules.
     pub(crate) fn try_rehearsal(&self) {
         let (scenario, case) = &self.rehearsal;
-        let (revision, outcome) = (Revision::of(case), scenario.run(case, &mut RunOptions::default()));
-        self.conclude(revision, &outcome.expect("the case of a seed fits its scenario"));
+        let outcome = first_run(scenario, case, || format!("{}: running the suite without faults", case.scenario));
+        self.conclude(Revision::of(case), &outcome);
         self.trials.calm.set(self.trials.repeated.get());
     }
 
@@ -80,8 +80,7 @@ impl Baselines {
             let [tests, requests] = [&trial.tests, &trial.requests].map(|count| count.load(Ordering::Relaxed));
             format!("{}: running the suite without faults; {tests} tests and {requests} requests so far", calm.scenario)
         };
-        let outcome = with_progress(progress, || self.memo.0.run(|| scenario.run(&calm, &mut RunOptions::default())));
-        conclude(&self.trials.calm, &outcome.expect("the calm run fits its scenario"));
+        conclude(&self.trials.calm, &self.memo.0.run(|| first_run(&scenario, &calm, progress)));
         if self.trials.calm.passed().is_none_or(|baseline| baseline.repetition.is_some()) {
             self.trials.repeated.set(self.trials.calm.get());
         }

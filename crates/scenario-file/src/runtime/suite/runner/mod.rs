@@ -194,6 +194,7 @@ impl Supervisor for Runner {
 
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         self.description.goals.hear(line, io);
+        io.context().get::<campaign::internal::LastLines>().iter().for_each(|last| last.push(line));
         self.results.hear(line);
         self.take_tests(io);
     }
