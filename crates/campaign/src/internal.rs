@@ -5,6 +5,7 @@ pub use crate::diagnosis::{
     AwaitedIncident, Diagnosis, NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode, messages_to_match,
 };
 pub use crate::environment::date::{parse as parse_date, resolve as resolve_date};
+pub use crate::environment::outputs;
 pub use crate::environment::wall::Stopwatch;
 pub use crate::environment::{halt_if_abandoned, on_this_machine, shell_quoted};
 pub use crate::exit::Exit;

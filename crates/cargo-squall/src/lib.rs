@@ -50,15 +50,16 @@ mod words;
 mod workload;
 
 use std::collections::btree_map::{BTreeMap, Entry};
+use std::env;
 use std::ffi::OsString;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::{env, fs};
 
+use campaign::cli::Exit;
 use campaign::cli::results::Results;
-use campaign::cli::{Exit, writable};
 use campaign::internal::cli::{self, Command};
+use campaign::internal::outputs;
 use campaign::{Base, TestCommand};
 
 use self::child::is_interrupted;
@@ -199,9 +200,10 @@ fn run(command: &Command, words: &Words, cargo: &CargoOptions) -> Result<Exit, S
     if !words.is_utf8() {
         return Err("expected arguments in UTF-8".into());
     }
-    for option in REPORTS {
-        words.value(option).map_or(Ok(()), |file| writable(&format!("--{option}"), file))?;
-    }
+    let place = Place::find(Settings::from_env()?.dir.as_deref())?;
+    // The build reads the project, and so do the tests.
+    outputs::note_input(&place.root);
+    command.check_outputs(Path::new(""), &place, &[])?;
     if matches!(command, Command::Campaign(_)) && words.has("coverage") {
         return Err("--coverage: the bundle of a project has no sources; use `fuzz --shard` and `merge`".into());
     }
@@ -357,7 +359,7 @@ fn write_coverage<'a>(
     blocks.try_for_each(|blocks| blocks.read(root).map(|read| coverage.add(read)))?;
     drop(write!(io::stdout(), "\n{}", coverage.summary(root, is_verbose)));
     report.insert(coverage::FIELD, serde_json::to_value(&coverage).expect("coverage is plain data"));
-    fs::write(file, coverage.lcov()).map_err(|error| format!("--coverage {}: {error}", file.display()))
+    outputs::write(file, &coverage.lcov()).map_err(|error| format!("--coverage {}: {error}", file.display()))
 }
 
 /// Adds up the coverage in the files of `merge`. That of `fuzz` begins empty.

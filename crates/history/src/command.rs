@@ -1,11 +1,11 @@
 //! The files, the verdicts and the exit code.
 
 use std::ffi::OsString;
-use std::fs;
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use campaign::cli::{Exit, parse_or_refuse};
+use campaign::internal::outputs::{self, Form, Output};
 use clap::Parser;
 
 use crate::event::Error;
@@ -21,7 +21,7 @@ pub const PURPOSE: &str = "Judge recorded operations of clients for linearizabil
 ///
 /// A file is a history of Jepsen, Maelstrom or Porcupine in EDN, JSON or text, a whole jepsen.log,
 /// or JSON lines of your own. The exit code is 0 if all histories are valid, 1 if one is not,
-/// 5 if one cannot be decided, and 64 if one cannot be read.
+/// 4 if no read of one has a response, 5 if one cannot be decided, and 64 if one cannot be read.
 #[derive(Parser, Debug)]
 #[command(verbatim_doc_comment)]
 pub struct Arguments {
@@ -68,15 +68,17 @@ fn report(file: &Path, arguments: &Arguments) -> Result<Exit, Error> {
     let Finding::Violated { explanation, html } = &report.finding else {
         print(io::stdout(), &heading);
         if !report.has_read {
-            print(
-                io::stderr(),
-                &format!("sim: {}: warning: no read has a response, so this proves nothing", file.display()),
-            );
+            let line = format!("sim: UNTESTED {}: no read has a response; record the reads too", file.display());
+            print(io::stderr(), &line);
         }
         if arguments.options.view {
             print(io::stderr(), "sim: there is no violation to draw");
         }
-        return Ok(if matches!(report.finding, Finding::Holds(_)) { Exit::Clean } else { Exit::Undecided });
+        return Ok(match report.finding {
+            Finding::Holds(_) if report.has_read => Exit::Clean,
+            Finding::Holds(_) => Exit::Missed,
+            _ => Exit::Undecided,
+        });
     };
     print(io::stdout(), &format!("{heading}:"));
     explanation.iter().for_each(|line| print(io::stdout(), &format!("  {line}")));
@@ -90,10 +92,9 @@ fn report(file: &Path, arguments: &Arguments) -> Result<Exit, Error> {
 fn show(page: &str, file: &Path, arguments: &Arguments) -> Result<(), String> {
     let beside = || if file == Path::new("-") { "history.html".into() } else { file.with_added_extension("html") };
     let path = arguments.out.clone().unwrap_or_else(beside);
-    if fs::canonicalize(&path).is_ok_and(|path| fs::canonicalize(file).is_ok_and(|file| file == path)) {
-        return Err("--out: expected another file than the history".into());
-    }
-    fs::write(&path, page).map_err(|error| format!("{}: {error}; --out names another file", path.display()))?;
+    arguments.files.iter().for_each(|file| outputs::note_input(file));
+    outputs::check(&[Output { option: "--out", path: path.clone(), form: Form::Page, is_named: true }])?;
+    outputs::write(&path, page).map_err(|error| format!("{}: {error}; --out names another file", path.display()))?;
     print(io::stdout(), &format!("  view: {}", path.display()));
     if !arguments.no_open && open::that_detached(&path).is_err() {
         print(io::stderr(), "sim: no browser can be started here: open the file yourself");

@@ -17,6 +17,7 @@ use self::seeds::trace_of;
 pub use self::seeds::{CheckError, SeedRun};
 use crate::diagnosis::AwaitedIncident;
 use crate::environment::cores::Cores;
+use crate::environment::outputs::{self, Form, Output, note_input};
 use crate::environment::progress::Audience;
 use crate::environment::settings::{ShrinkVariables, export_folder, is_on};
 use crate::environment::{Base, Only, Place, STEP_LIMIT, Settings, Watchdog, has_seed_count};
@@ -297,6 +298,10 @@ impl Check<'_> {
         }
         if let Some(path) = &self.settings.view {
             let path = self.pipeline.place.root.join(path);
+            let Place { root, corpus, .. } = self.pipeline.place;
+            [root, corpus].into_iter().for_each(|folder| note_input(folder));
+            let output = Output { option: "SIM_VIEW", path: path.clone(), form: Form::Page, is_named: true };
+            outputs::check(&[output]).map_err(Error::Line)?;
             let (page, _) =
                 view::page(&runs, stored, &replay.to_string(), None).map_err(|error| self.bug(seed, &error))?;
             view::write(&path, &page).map_err(|error| Error::io(&path, error).of("SIM_VIEW"))?;

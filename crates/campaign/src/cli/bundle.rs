@@ -34,6 +34,9 @@ const KUBERNETES: &[Template] = &[
 ];
 const WORKFLOW: Template = (".github/workflows/campaign.yml", include_str!("../../jobs/github/campaign.yml"));
 
+/// A part of the workflow's first line.
+const WORKFLOW_MARK: &str = "campaign github` wrote this file";
+
 /// The step of the workflow that installs `cargo squall`.
 const INSTALL: &str = include_str!("../../jobs/github/install.yml");
 
@@ -52,6 +55,10 @@ impl Context<'_> {
         let (directory, shown) = (self.program.path(&jobs.dir), shell_quoted(&jobs.dir));
         let (own, next): (&[Template], String) = match jobs.engine {
             Engine::Github => {
+                let text = fs::read_to_string(self.place.root.join(WORKFLOW.0));
+                if text.is_ok_and(|text| !text.contains(WORKFLOW_MARK)) {
+                    return Err(format!("{}: Squall has not written this workflow; rename it", WORKFLOW.0).into());
+                }
                 self.write_template(&self.place.root, WORKFLOW, jobs)?;
                 print_line!("wrote {}: commit it, and it runs each night", WORKFLOW.0);
                 return Ok(Exit::Clean);
@@ -73,6 +80,10 @@ impl Context<'_> {
         let is_bundle = directory.join("common.sh").is_file() && directory.join("shard").is_file();
         if !is_empty && !is_bundle {
             return Err(format!("--dir {shown}: expected a new directory, or that of an earlier `campaign`").into());
+        }
+        let real = |path: &Path| fs::canonicalize(path).ok();
+        if real(&self.place.corpus).zip(real(&directory)).is_some_and(|(corpus, bundle)| corpus.starts_with(bundle)) {
+            return Err(format!("--dir {shown}: this would replace the stored cases; name another directory").into());
         }
         SCRIPTS.iter().chain(own).try_for_each(|template| self.write_template(&directory, *template, jobs))?;
         self.copy_inputs(&directory).map_err(|error| format!("--dir {shown}: {error}"))?;

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use crate::code_coverage::{CodeCoverage, Measure};
-use crate::environment::file;
+use crate::environment::{file, outputs};
 use crate::pipeline::Error;
 use crate::scenario::Scenario;
 
@@ -47,7 +47,7 @@ pub(super) fn report(coverage: &CodeCoverage, path: &Path, is_verbose: bool) -> 
     }
     coverage.summary(is_verbose).iter().for_each(|line| print_line!("{line}"));
     let lcov: String = coverage.sources.iter().map(|(path, file)| file.lcov(path)).collect();
-    file::write(path, &lcov).map_err(|error| Error::io(path, error).of(OPTION))
+    outputs::write(path, &lcov).map_err(|error| Error::io(path, error).of(OPTION))
 }
 
 fn of_shard(path: &Path) -> Result<CodeCoverage, Error> {

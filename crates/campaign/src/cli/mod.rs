@@ -33,6 +33,7 @@ mod explain;
 mod fuzz;
 pub(crate) mod handover;
 mod list;
+mod outputs;
 mod progress;
 mod replay;
 pub mod results;
@@ -55,7 +56,6 @@ use sim::Case;
 pub use self::args::BUNDLE;
 use self::args::Command;
 pub use self::exec::Exec;
-pub use self::fuzz::writable;
 use self::handover::Host;
 pub(crate) use self::handover::take_over;
 pub use self::handover::{Handover, MARKER, Request, SUMMARY_VARIABLE};
@@ -207,6 +207,7 @@ impl Context<'_> {
 
     fn carry_out(&self, command: Command) -> CommandResult {
         self.scenarios.iter().try_for_each(Error::if_oversize)?;
+        command.check_outputs(&self.program.path("".as_ref()), &self.place, self.scenarios)?;
         match command {
             Command::Fuzz(arguments) => self.fuzz(&arguments),
             Command::Merge(arguments) => self.merge(&arguments),

@@ -29,7 +29,6 @@ impl Context<'_> {
 
     /// The default file for the page of a case.
     fn page_path(&self, stored: &StoredCase) -> PathBuf {
-        let name = format!("{}-{}.html", stored.case.scenario.replace('/', "-"), stored.case.seed);
-        self.place.scratch.with_file_name("pages").join(name)
+        self.place.scratch.with_file_name("pages").join(view::file_name(&stored.case))
     }
 }

@@ -29,6 +29,7 @@ use serde::Deserialize;
 pub(crate) use self::known::is_known;
 pub use self::status::CaseStatus;
 pub(crate) use self::status::judge;
+use crate::environment::outputs::Form;
 use crate::environment::{file, wall};
 use crate::run::{CASE_FORMAT, Expect, Failure, Found, StoredCase, TestCommand};
 use crate::secrets::{home, masked, masked_json, restored_json};
@@ -126,7 +127,7 @@ pub(crate) fn named_path(directory: &Path, failure: &Failure, name: u64) -> Path
 /// Writes the report of a failure beside its case, and returns that file. Errors are ignored, because a replay prints the report again.
 pub(crate) fn write_report(case: &Path, report: &FailureReport) -> Option<PathBuf> {
     let text = home::abbreviated(&masked(&format!("{report:#}\n")));
-    Some(case.with_extension("txt")).filter(|path| fs::write(path, text).is_ok())
+    Some(case.with_extension("txt")).filter(|path| !Form::Story.would_destroy(path) && fs::write(path, text).is_ok())
 }
 
 /// Returns the case of a failure with its origin. An earlier date and finder of the same signature are kept.

@@ -6,6 +6,7 @@
 //! | `settings` | the `SIM_*` variables, and `RUST_BACKTRACE` |
 //! | `hint`, `cargo` | the command that replays a case, and the options of cargo for it |
 //! | `place`, `file` | the folder of the corpus, and atomic writes |
+//! | `outputs` | the files that a user asks for, and the inputs that they must not replace |
 //! | `wall`, `watchdog` | wall time, and the runs and calls that take too long; neither changes the result of a finished run |
 //! | `speed`, `test_clock` | the slowness of this machine, and the clock of the watchdogs in our own tests |
 //! | `progress` | the display of phases, slow runs and signals |
@@ -19,6 +20,7 @@ pub(crate) mod date;
 pub(crate) mod debugger;
 pub mod file;
 mod hint;
+pub mod outputs;
 mod place;
 pub(crate) mod progress;
 mod seed;

@@ -9,6 +9,7 @@ use std::path::PathBuf;
 use sim::{Event, NodeId, NodeNames, ProcessEvent, Record};
 
 use super::text::plain;
+use crate::environment::outputs::Form;
 
 /// Writes the output of each process over all its boots, as the run goes.
 pub(crate) struct LogFiles {
@@ -65,7 +66,7 @@ impl LogFiles {
         let name = self.name(node);
         let path = self.folder.join(&name);
         match self.files.insert(node, name) {
-            None => fs::write(path, text),
+            None => fs::write(replaceable(path)?, text),
             Some(_) => File::options().append(true).open(path)?.write_all(text.as_bytes()),
         }
     }
@@ -74,10 +75,20 @@ impl LogFiles {
     fn rename(&mut self, node: NodeId) -> io::Result<()> {
         let name = self.name(node);
         let Some(file) = self.files.get_mut(&node).filter(|file| **file != name) else { return Ok(()) };
-        fs::rename(self.folder.join(mem::replace(file, name.clone())), self.folder.join(name))
+        fs::rename(self.folder.join(mem::replace(file, name.clone())), replaceable(self.folder.join(name))?)
     }
 
     fn name(&self, node: NodeId) -> String {
         format!("{}.log", self.names.of(node).unwrap_or(&node.to_string()))
+    }
+}
+
+/// Only the run tells the names of the files, so no earlier check can protect a log of the user.
+fn replaceable(path: PathBuf) -> io::Result<PathBuf> {
+    match path.file_name().filter(|_| Form::Log.would_destroy(&path)) {
+        Some(name) => {
+            Err(io::Error::other(format!("Squall has not written {name:?}; choose another place for --logs")))
+        }
+        None => Ok(path),
     }
 }

@@ -19,6 +19,7 @@ use sim::internal::StateLog;
 use sim::{Outcome, Part, Record, RunOptions, Seed, StoryLine, Time, Violation};
 
 use self::recording::Recording;
+use crate::environment::outputs;
 use crate::logs::plain;
 use crate::run::branches::{Branches, Likelihood, Search};
 use crate::run::{Failure, RunError, Runs, StoredCase};
@@ -80,7 +81,18 @@ pub(crate) fn page(
 /// Writes a page, and creates its folder.
 pub(crate) fn write(path: &Path, page: &str) -> io::Result<()> {
     path.parent().map_or(Ok(()), fs::create_dir_all)?;
-    fs::write(path, page)
+    outputs::write(path, page)
+}
+
+/// Returns a name for the page of a case. Many findings share a seed, and even a run, so the name has a hash of the whole case.
+#[cfg(feature = "cli")]
+pub(crate) fn file_name(case: &sim::Case) -> String {
+    use std::hash::Hasher;
+    let mut hasher = sim::ContentHasher::default();
+    hasher.write(
+        masked_json(&serde_json::to_string(&StoredCase::from(case.clone())).expect("a case is plain data")).as_bytes(),
+    );
+    format!("{}-{}-{:016x}.html", case.scenario.replace('/', "-"), case.seed, hasher.finish())
 }
 
 /// The content of a page.

@@ -38,6 +38,7 @@ mod opaque;
 mod operations;
 mod operator;
 mod output;
+mod output_files;
 mod overrides;
 mod pauses;
 mod periodic;

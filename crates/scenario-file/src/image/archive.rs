@@ -21,6 +21,7 @@ pub(super) struct Archive {
 
 impl Archive {
     pub(super) fn at(path: &Path) -> io::Result<Archive> {
+        campaign::internal::outputs::note_input(path);
         let path = match path.metadata()? {
             status if status.is_dir() => return Ok(Archive { path: path.into(), members: None }),
             status if !status.is_file() => return Err(io::Error::other("expected a file or a directory")),

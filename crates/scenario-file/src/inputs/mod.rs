@@ -9,6 +9,7 @@ use std::path::{Component, Path, PathBuf};
 use std::{env, fs, io};
 
 use campaign::internal::map_of;
+use campaign::internal::outputs::note_input;
 use os::inputs::{SCENARIO_FOLDER, WORKING_FOLDER};
 use programs::internal::launch::fingerprints::{CopiedFiles, find, start_of};
 use programs::internal::launch::{nurseries, setup};
@@ -129,6 +130,7 @@ impl InputFiles {
         let resolve =
             |start: &Path| Some(fs::canonicalize(start).ok()?.join(Path::new(&path).strip_prefix(start).ok()?));
         if let Some(real) = self.folder.as_ref().and_then(|_| Path::new(&path).ancestors().find_map(resolve)) {
+            note_input(&real);
             self.links.insert(path.clone(), real.components().as_path().display().to_string());
         }
         self.links.get(&path).cloned().unwrap_or(path)
@@ -192,6 +194,7 @@ impl InputFiles {
         if is_missing {
             return Ok(CopiedFiles::new());
         }
+        self.below(name).iter().for_each(|path| note_input(path));
         // A suite that works in its project needs no copies, so its excess must not count against other commands.
         let before = self.copies.clone();
         self.tree_without(name, &skipped).inspect_err(|_| self.copies = before)
@@ -251,6 +254,7 @@ impl InputFiles {
         if start_of(&path).starts_with(b"#!") && word.contains('/') && self.text(word)?.is_some() {
             return Ok(None);
         }
+        note_input(&path);
         self.executables.insert(word.to_owned(), path.clone());
         Ok(Some(path))
     }
@@ -266,6 +270,7 @@ fn of_image(name: &str, error: io::Error) -> Problem {
 
 /// Reads a file that is no longer than `bytes_max`.
 fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Problem> {
+    note_input(path);
     let mut content = Vec::new();
     let read = fs::File::open(path).and_then(|file| file.take(bytes_max + 1).read_to_end(&mut content));
     match read? as u64 > bytes_max {

@@ -7,8 +7,6 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io, slice};
 
-use sim::internal::sweep::is_variant;
-
 use super::super::results::text::{self, printable};
 use super::terminal::message;
 use super::{Fuzzed, table};
@@ -66,11 +64,7 @@ impl Fuzzed<'_> {
     /// Writes the page of a failure, and returns an item with a link to it. A signal can leave no time for the page.
     fn write_failure(&self, directory: &Path, scenario: &Scenario, group: &Group<'_>) -> Result<String, Error> {
         let handled @ HandledFailure { failure, replay, .. } = group.first;
-        // Two scenarios can fail with the same signature at the same seed.
-        let name = format!("{}-{}-{}", scenario.name(), failure.signature.replace("::", "-"), failure.seed());
-        // The variants of a sweep share their seed.
-        let name =
-            file_name(&if is_variant(&failure.stored.case) { format!("{name}-{}", failure.digest) } else { name });
+        let name = view::file_name(&failure.stored.case);
         let (mut signature, explanation) = (escaped(&failure.signature), lines(&handled.report.diagnosis.sentence()));
         if let Some(page) =
             unless_interrupted(|| view::page(&self.pipeline.runs(scenario), &failure.stored, replay, None))
@@ -173,6 +167,13 @@ fn page(title: &str, content: &str) -> String {
     before.replace("{{TITLE}}", &escaped(title)) + content + after
 }
 
-fn file_name(name: &str) -> String {
-    format!("{}.html", name.replace('/', "-"))
+/// Returns the names of the index and of the reports in the folder.
+pub(in crate::cli) fn report_pages(scenarios: &[Scenario]) -> impl Iterator<Item = String> {
+    [INDEX.to_owned()].into_iter().chain(scenarios.iter().map(|scenario| file_name(scenario.name())))
+}
+
+/// Keeps the report of `kv/a` apart from that of `kv-a`, and that of `index` from the index.
+fn file_name(scenario: &str) -> String {
+    let name = format!("{}.html", scenario.replace('/', "+"));
+    if name == INDEX { format!("+{name}") } else { name }
 }

@@ -13,7 +13,7 @@ use super::Fuzzed;
 use super::terminal::message;
 use crate::code_coverage::CodeCoverage;
 use crate::diagnosis::words::normalized;
-use crate::environment::{date, file};
+use crate::environment::{date, outputs};
 use crate::inert::inert_json;
 use crate::pipeline::groups::Group;
 use crate::pipeline::history::{Fixed, History};
@@ -327,7 +327,7 @@ impl Fuzzed<'_> {
         let Handling { json, junit, markdown, .. } = self.handling;
         if let Some(path) = json {
             let text = inert_json(&self.json(exit, self.coverage.as_ref())?) + "\n";
-            file::write(path, &text).map_err(|error| Error::io(path, error).of("--json"))?;
+            outputs::write(path, &text).map_err(|error| Error::io(path, error).of("--json"))?;
         }
         if junit.is_some() || markdown.is_some() {
             self.results(exit)?.write(None, junit.as_deref(), markdown.as_deref())?;

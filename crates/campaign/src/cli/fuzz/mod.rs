@@ -14,19 +14,20 @@ mod terminal;
 
 use std::collections::BTreeSet;
 use std::num::NonZeroU64;
-use std::path::{self, Path, PathBuf};
+use std::path::{self, PathBuf};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use sim::Expansion;
 
+pub(super) use self::html::report_pages;
 use self::terminal::Terminal;
 use super::args::{Definition, Fuzz, Handling};
 use super::progress::interruption;
 use super::{CommandResult, Context, Exit, coverage, jobs};
 use crate::code_coverage::CodeCoverage;
 use crate::environment::settings::check_budgets;
-use crate::environment::{Base, date, file};
+use crate::environment::{Base, date};
 use crate::pipeline::previous::Previous;
 use crate::pipeline::{Error, Findings, Pipeline, Rules, Seeds, Sweeping};
 use crate::run::shrinking::ShrinkLimits;
@@ -103,7 +104,7 @@ impl Context<'_> {
         })
     }
 
-    /// Checks the files of the options, runs the campaign, and reports it.
+    /// Runs the campaign, and reports it.
     fn run_pipeline(
         &self,
         selected: &[&Scenario],
@@ -114,14 +115,6 @@ impl Context<'_> {
         shard_files: &[PathBuf],
     ) -> CommandResult {
         let Context { program, place, watchdog, .. } = self;
-        for (option, path) in [
-            ("--json", &handling.json),
-            ("--junit", &handling.junit),
-            ("--markdown", &handling.markdown),
-            (coverage::OPTION, &handling.coverage),
-        ] {
-            path.as_ref().map_or(Ok(()), |path| writable(option, path))?;
-        }
         // The merge base is tested in another directory, and needs the same cases.
         let out = handling.out.as_ref().map(|out| path::absolute(program.path(out)));
         let out = out.transpose().map_err(|error| Error::Argument { option: "--out", problem: error.to_string() })?;
@@ -192,18 +185,6 @@ fn base(Fuzz { definition, night, shard, .. }: &Fuzz) -> Result<Base, Error> {
         (None, None, None) => Ok(Base::from_os()),
         (None, None, Some(_)) => refuse("expected --base or --night, so that all shards have the same seeds"),
     }
-}
-
-/// Checks before a campaign whether the file of an option can be written.
-///
-/// # Errors
-/// Returns one line with the option.
-pub fn writable(option: &str, path: &Path) -> Result<(), String> {
-    let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
-    if path.is_dir() || !directory.is_dir() {
-        return Err(format!("{option} {}: expected a file in an existing directory", path.display()));
-    }
-    file::probe(path).map_err(|error| format!("{option} {}: {error}", path.display()))
 }
 
 /// A finished campaign.

@@ -15,7 +15,7 @@ use serde_json::{Map, Value};
 
 use self::findings::Incident;
 use super::Exit;
-use crate::environment::file;
+use crate::environment::outputs;
 use crate::inert::{inert_json, without_commands};
 use crate::pipeline::{Warning, untested};
 use crate::report::extent::Extent;
@@ -382,10 +382,7 @@ fn is_false(value: &bool) -> bool {
 
 fn write(path: Option<&Path>, text: impl FnOnce() -> String) -> Result<(), String> {
     let Some(path) = path else { return Ok(()) };
-    // A rename would replace a link, or a device such as `/dev/stdout`.
-    let is_plain = fs::symlink_metadata(path).map_or(true, |metadata| metadata.is_file());
-    let written = if is_plain { file::write(path, &text()) } else { fs::write(path, text()) };
-    written.map_err(|error| format!("{}: {error}", path.display()))
+    outputs::write(path, &text()).map_err(|error| format!("{}: {error}", path.display()))
 }
 
 #[cfg(test)]
