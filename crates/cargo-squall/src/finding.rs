@@ -27,6 +27,9 @@ struct Found {
     /// Whether the program ended before all its tests had run.
     #[serde(skip)]
     has_died: bool,
+    /// The tests that have failed before any `check()`, and are not ignored.
+    #[serde(skip)]
+    broken: Vec<String>,
 }
 
 /// The exit codes of a test runner: all tests pass, or some fail.
@@ -47,6 +50,7 @@ pub fn tests(project: &Project) -> Result<(Vec<Test>, Vec<String>), String> {
         if found.has_died {
             left_out.push(format!("tests of {}", program.package));
         }
+        left_out.extend(found.broken.iter().map(|test| format!("test {test}")));
         for (scenario, test) in &found.tests {
             if test.is_empty() {
                 eprintln!("sim: scenario `{scenario}` is left out: call its `check()` in the thread of the test");
@@ -103,7 +107,19 @@ fn search(program: &Program, built: Option<SystemTime>, scratch: &Path) -> io::R
     for test in &failed {
         eprintln!("sim: test `{test}` fails before any `check()`: any simulation in this test is left out");
     }
-    Ok(Found { built: built.filter(|_| !has_died && failed.is_empty()), tests, has_died })
+    // An ignored test may need a database, for example. Any other one fails `cargo test` too.
+    let ignored = if failed.is_empty() { Vec::new() } else { ignored(program)? };
+    let broken = failed.iter().map(|test| (*test).to_owned()).filter(|test| !ignored.contains(test)).collect();
+    Ok(Found { built: built.filter(|_| !has_died && failed.is_empty()), tests, has_died, broken })
+}
+
+fn ignored(program: &Program) -> io::Result<Vec<String>> {
+    let listed = child::run(program.command().args(["--list", "--ignored"]).stdout(Stdio::piped()))?.stdout;
+    Ok(String::from_utf8_lossy(&listed)
+        .lines()
+        .filter_map(|line| line.strip_suffix(": test"))
+        .map(str::to_owned)
+        .collect())
 }
 
 /// Returns the failed tests in the output of the test runner.
@@ -125,7 +141,7 @@ mod tests {
         );
         let found = search(&fake.program, Some(SystemTime::UNIX_EPOCH), &fake.directory).expect("the program starts");
         let [lock, queue] = [("lock", "holds"), ("queue", "")].map(|(one, other)| (one.to_owned(), other.to_owned()));
-        assert_eq!(found, Found { built: None, tests: vec![lock, queue], has_died: true });
+        assert_eq!(found, Found { built: None, tests: vec![lock, queue], has_died: true, broken: Vec::new() });
         let (tests, left_out) = tests(&fake.project()).expect("there is a test");
         let names: Vec<String> = tests.into_iter().map(|test| test.name).collect();
         assert_eq!(names, ["holds"], "a `check()` without a test cannot run");
@@ -136,9 +152,23 @@ mod tests {
     fn search_is_repeated_after_a_test_has_failed_before_its_check() {
         let built = |name: &str, failed: &str| {
             let found = "printf 'lock\\tholds\\n' >> \"$(order | cut -d '\"' -f 4)\"";
-            let fake = Fake::new(name, &format!("{found}; printf 'failures:\\n    {failed}\\n\\n'; exit 101"));
+            let fake = Fake::new(
+                name,
+                &format!("[ $1 = --list ] && exit; {found}; printf 'failures:\\n    {failed}\\n\\n'; exit 101"),
+            );
             search(&fake.program, Some(SystemTime::UNIX_EPOCH), &fake.directory).expect("the program starts").built
         };
         assert_eq!((built("before", "other"), built("after", "holds")), (None, Some(SystemTime::UNIX_EPOCH)));
+    }
+
+    #[test]
+    fn test_that_fails_before_its_check_is_left_out_unless_it_is_ignored() {
+        let fake = Fake::new(
+            "broken",
+            "[ $1 = --list ] && echo 'needs_db: test' && exit
+            printf 'lock\\tholds\\n' >> \"$(order | cut -d '\"' -f 4)\"
+            printf 'failures:\\n    needs_db\\n    other\\n\\n'; exit 101",
+        );
+        assert_eq!(tests(&fake.project()).expect("there is a test").1, ["test other"]);
     }
 }

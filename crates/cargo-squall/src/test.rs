@@ -27,15 +27,23 @@ pub enum Output<'a> {
     Kept(&'a mut Vec<u8>),
 }
 
-/// Returns a command for one test of a program, or for all of them, started as by cargo.
+impl Program {
+    /// Returns a command that starts it as cargo does.
+    pub fn command(&self) -> Command {
+        let mut command = Command::new(&self.path);
+        command
+            .current_dir(&self.directory)
+            .env("CARGO_MANIFEST_DIR", &self.directory)
+            .env("CARGO_PKG_NAME", &self.package)
+            .envs(&self.variables);
+        command
+    }
+}
+
+/// Returns a command that gives an order to one test of a program, or to all of them.
 pub fn command(program: &Program, test: Option<&str>, handover: &Handover) -> Command {
-    let mut command = Command::new(&program.path);
-    command
-        .current_dir(&program.directory)
-        .env("CARGO_MANIFEST_DIR", &program.directory)
-        .env("CARGO_PKG_NAME", &program.package)
-        .envs(&program.variables)
-        .env(SUMMARY_VARIABLE, "1");
+    let mut command = program.command();
+    command.env(SUMMARY_VARIABLE, "1");
     handover.give(&mut command, test);
     command
 }

@@ -62,6 +62,7 @@ fn campaign_that_cannot_run_a_simulation_does_not_pass() {
     other("if std::env::var(\"QUIT\").is_ok() { std::process::exit(0) }\nstd::env::var(\"DATA\").unwrap();\n", "");
     let quit = project.run("QUIT=1 cargo squall fuzz --seeds 2");
     assert!(quit.exit == Some(7) && quit.stderr.contains("so simulations can be missing"), "{quit:?}");
+    assert_eq!(project.run("cargo squall fuzz --seeds 2").exit, Some(7));
     let failed = project.must_run("cargo squall list");
     assert!(failed.stderr.contains("test `counts_no_number_twice` fails before any `check()`"), "{failed:?}");
     assert!(project.must_run("DATA=1 cargo squall list").stdout.contains("\nother\n"), "the search must be repeated");

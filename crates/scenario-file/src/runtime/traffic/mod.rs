@@ -44,6 +44,9 @@ use crate::workload::roles;
 /// The label of the facts that tell what the warm-up has learned.
 const LEARNED: &str = "page_learned";
 
+/// A stored case records this label. So it is stale if a later `setup` or `check` takes the machine of its traffic.
+const HAS_BEGUN: &str = "default_traffic";
+
 /// Counts the good answers during the faults.
 const ANSWERED: &str = "ok_get";
 
@@ -266,6 +269,7 @@ impl TrafficSupervisor {
     fn advance(&mut self, io: &mut Io<'_, Vocabulary>) {
         if self.phase == TrafficPhase::Starting && progress::with(io, |progress| progress.is_set_up_for_work()) {
             self.phase = TrafficPhase::Learning(io.now());
+            io.count(HAS_BEGUN, 1);
         }
         match self.phase {
             // A run that demands no recovery does not wait for ever.
