@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use sim::{Case, HALTED, Outcome, RunContext, RunOptions};
 
 use crate::environment::progress::with_progress;
-use crate::environment::{Abandoned, STEP_LIMIT, Watchdog, within};
+use crate::environment::{STEP_LIMIT, Watchdog, is_within_limit, within};
 use crate::exit::Exit;
 use crate::logs::plain;
 use crate::scenario::Scenario;
@@ -29,6 +29,17 @@ impl LastLines {
         lines.push_back(line.to_owned());
     }
 
+    fn print(&self, scenario: &str, reason: &str) {
+        eprintln!("sim: UNDECIDED {scenario}: the first run, without faults or delays, was {reason}");
+        let lines = self.lines();
+        match lines.is_empty() {
+            true => eprintln!("  the tests have printed no line"),
+            false => eprintln!("  the output of the tests ends with:"),
+        }
+        lines.iter().for_each(|line| eprintln!("  | {}", plain(line)));
+        eprintln!("  if the run is only slow, give it more time with --seed-time");
+    }
+
     fn lines(&self) -> MutexGuard<'_, VecDeque<String>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -36,9 +47,11 @@ impl LastLines {
 
 /// Runs a case of this scenario within the limits of the command, and prints its `progress` from time to time.
 ///
-/// At a limit, it prints the last lines and ends the process as undecided, because no other run can be judged without this one.
+/// At a limit, it prints the last lines. No other run can be judged without this one, so the process ends as undecided, unless only a
+/// stored case has asked for the scenario.
 pub fn first_run(scenario: &Scenario, case: &Case, progress: impl Fn() -> String + Send) -> Outcome {
     let (watchdog, last) = (Watchdog::new(STEP_LIMIT), Arc::<LastLines>::default());
+    let mut ended = None;
     let run = || {
         let watch = watchdog.watch(&case.scenario, case.seed);
         let add = |context: &mut RunContext| {
@@ -51,17 +64,13 @@ pub fn first_run(scenario: &Scenario, case: &Case, progress: impl Fn() -> String
         if outcome.violation().is_some_and(|violation| violation.signature == HALTED) {
             watch.halted();
         }
-        outcome
+        ended = Some(outcome);
     };
-    with_progress(progress, || within(|_| false, run)).unwrap_or_else(|Abandoned { reason, .. }| {
-        eprintln!("sim: UNDECIDED {}: the first run, without faults or delays, was {reason}", case.scenario);
-        let lines = last.lines();
-        match lines.is_empty() {
-            true => eprintln!("  the tests have printed no line"),
-            false => eprintln!("  the output of the tests ends with:"),
+    if let Some(abandoned) = with_progress(progress, || within(|_| false, run)).err().filter(|it| !it.is_interrupted) {
+        last.print(&case.scenario, &abandoned.reason);
+        if !is_within_limit() {
+            process::exit(Exit::Undecided as i32);
         }
-        lines.iter().for_each(|line| eprintln!("  | {}", plain(line)));
-        eprintln!("  if the run is only slow, give it more time with --seed-time");
-        process::exit(Exit::Undecided as i32)
-    })
+    }
+    ended.expect("an abandoned run has an outcome too")
 }

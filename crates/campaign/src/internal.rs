@@ -42,6 +42,7 @@ pub mod cli {
     };
     pub use crate::cli::color::print;
     pub use crate::cli::handover::skip_to_marker;
+    pub use crate::cli::progress::{deferring_signals, is_interrupted};
     pub use crate::cli::results::cases_of;
     pub use crate::cli::tree::{assert_examples, examples, parse, refuse, with_examples};
     pub use crate::corpus::{command_of, list as cases_of_scenario, list_all as all_cases};

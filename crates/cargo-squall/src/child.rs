@@ -2,25 +2,21 @@
 
 use std::io;
 use std::process::{Child, Command, Output};
-use std::sync::atomic::Ordering;
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 use std::{fs, thread};
 
-use campaign::cli::interruption;
-
-/// Whether this process has had Ctrl-C or `SIGTERM`.
-pub fn is_interrupted() -> bool {
-    interruption().load(Ordering::Relaxed)
-}
+use campaign::internal::cli::{deferring_signals, is_interrupted};
 
 /// Runs a tool, such as cargo, and returns the streams that are piped. A signal ends it together with its own children.
 pub fn run(command: &mut Command) -> io::Result<Output> {
     let check = || if is_interrupted() { Err(io::ErrorKind::Interrupted) } else { Ok(()) };
     check()?;
-    let child = command.spawn()?;
-    let id = child.id();
-    let output = on_signal(|| family(id).into_iter().for_each(terminate), || child.wait_with_output());
+    let output = deferring_signals(|| {
+        let child = command.spawn()?;
+        let id = child.id();
+        on_signal(|| family(id).into_iter().for_each(terminate), || child.wait_with_output())
+    });
     check()?;
     output
 }

@@ -58,11 +58,10 @@ use std::process::ExitCode;
 
 use campaign::cli::Exit;
 use campaign::cli::results::Results;
-use campaign::internal::cli::{self, Command};
+use campaign::internal::cli::{self, Command, is_interrupted};
 use campaign::internal::outputs;
 use campaign::{Base, TestCommand};
 
-use self::child::is_interrupted;
 use self::coverage::{Blocks, Coverage};
 use self::flaky::DelayOptions;
 use self::line::Line;
@@ -149,10 +148,6 @@ pub fn main() -> ExitCode {
 }
 
 fn refuse(line: String) -> Exit {
-    // The signal has ended a tool, and the line would blame the project.
-    if is_interrupted() {
-        return Exit::Interrupted;
-    }
     eprintln!("sim: {}", campaign::internal::inert(&line));
     Exit::Usage
 }
@@ -160,6 +155,7 @@ fn refuse(line: String) -> Exit {
 /// Carries out a command for the test programs of the project. `filter` has their arguments, as a shell takes them.
 fn run_tests(command: Command, filter: String, delays: DelayOptions, cargo: &CargoOptions) -> Result<Exit, String> {
     workload::shippable(&command)?;
+    command.limit_runs();
     let workload = Workload { file: None, delays, out: command.out().map(Path::to_owned) };
     let (scenario, shown) = workload.scenario(&TestCommand::Cargo { options: cargo.typed.clone(), filter })?;
     Ok(workload.run(command, &cargo.program(), &shown, &[scenario]))
@@ -200,7 +196,7 @@ fn run(command: &Command, words: &Words, cargo: &CargoOptions) -> Result<Exit, S
     if !words.is_utf8() {
         return Err("expected arguments in UTF-8".into());
     }
-    let place = Place::find(Settings::from_env()?.dir.as_deref())?;
+    let place = workload::place()?;
     // The build reads the project, and so do the tests.
     outputs::note_input(&place.root);
     command.check_outputs(Path::new(""), &place, &[])?;
@@ -238,6 +234,7 @@ fn run_each(
     mut run: impl FnMut(&Test) -> Result<Exit, String>,
 ) -> Exit {
     // After Ctrl-C, the running test still prints its results.
+    campaign::cli::interruption();
     let mut exit = Exit::Clean;
     for test in tests {
         if is_interrupted() {

@@ -4,9 +4,9 @@ use std::io::{self, BufReader, Write};
 use std::process::{Command, Stdio};
 
 use campaign::cli::{Exit, Handover, SUMMARY_VARIABLE};
-use campaign::internal::cli::skip_to_marker;
+use campaign::internal::cli::{is_interrupted, skip_to_marker};
 
-use crate::child::{is_interrupted, passing_on_signals};
+use crate::child::passing_on_signals;
 use crate::project::Program;
 
 /// A test that calls `check()`.

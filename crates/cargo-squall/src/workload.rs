@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use campaign::cli::{Exit, shell_quoted};
-use campaign::internal::{cli, inert, note_dotenv, with_command, with_other_commands};
+use campaign::internal::{cli, inert, note_dotenv, outputs, with_command, with_other_commands};
 use campaign::{Place, Scenario, Settings, TestCommand};
 use scenario_file::internal::{MAX_STALL, ScenarioFile, TestRunner};
 
@@ -116,6 +116,8 @@ impl Workload {
 
     fn runner(&self, line: &str, folder: &Path) -> Result<TestRunner, String> {
         note_dotenv(folder);
+        // Nothing tells which files of their project the tests read.
+        outputs::note_input(folder);
         let DelayOptions { max_stall, has_rare } = self.delays;
         let runner = TestRunner::new(line, folder, max_stall.unwrap_or(MAX_STALL), has_rare)?;
         Ok(self.out.iter().fold(runner, |runner, out| runner.with_cases_in(out)))

@@ -34,7 +34,7 @@ mod fuzz;
 pub(crate) mod handover;
 mod list;
 mod outputs;
-mod progress;
+pub(crate) mod progress;
 mod replay;
 pub mod results;
 mod select;

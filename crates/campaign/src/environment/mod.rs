@@ -39,5 +39,7 @@ pub(crate) use self::settings::{has_seed_count, wants_backtraces};
 pub use self::speed::on_this_machine;
 #[cfg(feature = "cli")]
 pub(crate) use self::watchdog::limit_runs;
-pub(crate) use self::watchdog::{Abandoned, GRACE, show_progress, unless_interrupted, unless_slow, within};
+pub(crate) use self::watchdog::{
+    Abandoned, GRACE, is_within_limit, show_progress, unless_interrupted, unless_slow, within,
+};
 pub use self::watchdog::{STEP_LIMIT, Watchdog, halt_if_abandoned};

@@ -161,6 +161,11 @@ pub(crate) fn within<T>(
     abandoned.map_or(Ok(result), Err)
 }
 
+/// Whether this thread is [`within`] some work, whose caller hears of an abandoned run.
+pub(crate) fn is_within_limit() -> bool {
+    LIMIT.with_borrow(Option::is_some)
+}
+
 /// Does some work with runs that have no limit of their own. Returns `None` if the results cannot wait for it.
 pub(crate) fn unless_interrupted<T>(work: impl FnOnce() -> T) -> Option<T> {
     if IS_LATE.load(Ordering::Relaxed) { None } else { within(|_| false, work).ok() }

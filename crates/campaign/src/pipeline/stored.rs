@@ -119,6 +119,7 @@ impl Pipeline<'_> {
         let (case, should_pass) = (self.place.shown(path).to_owned(), stored.expect == Expect::Pass);
         let scenario = match scenario.for_case(&stored) {
             Ok(scenario) => scenario,
+            Err(_) if self.stop.load(Ordering::Relaxed) => return None,
             Err(reason) => {
                 self.add(Problem::of(scenario, Cause::Stale { case, reason, is_for_a_knob: false }), findings);
                 return None;

@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use serde::{Deserialize, Serialize};
 
 use super::StoredCase;
+use crate::environment::within;
 use crate::scenario::Scenario;
 use crate::secrets;
 
@@ -120,7 +121,12 @@ impl Scenario {
             (Some(command), Some(own)) if command.is_like(&own) => return Ok(self),
             (Some(command), _) => command,
         };
-        let build = || (others.build)(command).map(|scenario| &*Box::leak(Box::new(scenario)));
+        let build = || {
+            let built = within(|_| false, || (others.build)(command));
+            let scenario =
+                built.map_err(|abandoned| format!("the first run of its command was {}", abandoned.reason))??;
+            Ok(&*Box::leak(Box::new(scenario)))
+        };
         let mut built = others.built.lock().unwrap_or_else(PoisonError::into_inner);
         built.entry(command.clone()).or_insert_with(build).clone()
     }

@@ -89,6 +89,9 @@ fn run(
 /// Carries out a command with the tests that its line names. Without any, it takes those of its case, or else of its file.
 #[expect(clippy::disallowed_methods, reason = "the variables belong to the scenario")]
 fn run_on_scenario(command: OnFile, file: Option<&Path>) -> Result<ExitCode, String> {
+    if let OnFile::Common(command) = &command {
+        command.limit_runs();
+    }
     let max_stall = env::var(MAX_STALL).ok().and_then(|text| cli::duration(&text).ok());
     let delays = DelayOptions { max_stall, has_rare: env::var(RARE).is_ok_and(|value| value == "1") };
     let workload = Workload { file: file.map(Path::to_owned), delays, out: None };
@@ -194,6 +197,7 @@ fn run_on_tests(command: OnFile, workload: Workload, tests: &TestCommand) -> Res
         }
     };
     shippable(&command)?;
+    command.limit_runs();
     let workload = Workload { out: command.out().map(Path::to_owned), ..workload };
     let (scenario, shown) = workload.scenario(tests)?;
     Ok(workload.run(command, "squall", &shown, &[scenario]))
