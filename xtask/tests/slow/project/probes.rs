@@ -42,9 +42,9 @@ fn races_between_calls_are_found_shrunk_and_replayed() {
             assert_eq!((replayed.exit, Block::within(&replayed.stderr).replay), (Some(1), block.replay.clone()));
         }
     }
-    // Another build neither fails by these cases, nor removes them.
+    // `cargo test` names the cases that it cannot run, and `prune` makes their build.
     let plain = project.must_run("cargo test --test threads && cargo squall corpus prune && ls sim-seeds/*/*.json");
-    assert_eq!(plain.stderr.matches("SKIPPED, because only `cargo squall --instrument`").count(), 3, "{plain:?}");
+    assert_eq!(plain.stderr.matches("`cargo test` builds no probes").count(), 3, "{plain:?}");
     assert_eq!(plain.stdout.lines().filter(|line| line.ends_with(".json")).count(), 3, "{plain:?}");
 
     project.must_run("cargo squall fuzz --instrument 'right/*' spins --seeds 30 --base 1");

@@ -8,7 +8,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use sim::{Size, Time};
+use sim::{FIXED_FOLDER, Size, Time};
 
 use super::args::Ignored;
 use super::replay::ignoring;
@@ -46,20 +46,23 @@ impl Context<'_> {
         self.unclaimed_by(&self.scenarios.iter().map(|scenario| scenario.name().to_owned()).collect::<Vec<String>>())
     }
 
-    /// Lists the cases of other scenarios, so a renamed scenario does not silently lose its cases. Cases of an unknown suite may
-    /// belong to another program with the same corpus, so they do not change the exit code.
+    /// Lists the cases of other scenarios, so a renamed scenario does not silently lose its cases. `cargo squall` knows all scenarios in
+    /// Rust. For any other program, the cases of an unknown suite may belong to a neighbour, so they do not change the exit code.
     pub(super) fn unclaimed_by(&self, names: &[String]) -> CommandResult {
-        let mut unclaimed: BTreeMap<PathBuf, u64> = BTreeMap::new();
+        let mut unclaimed: BTreeMap<PathBuf, (u64, bool)> = BTreeMap::new();
         for path in corpus::list_all(&self.place.corpus).map_err(|error| self.describe_error("", &error))? {
-            // `squall test` runs such a case.
-            if corpus::read(&path).is_ok_and(|stored| TestId::of_case(&stored.case).is_some()) {
+            let case = corpus::read(&path).ok().map(|stored| stored.case);
+            // `corpus check` without a scenario file runs such a case.
+            if case.as_ref().is_some_and(|case| case.scenario == "tests" && TestId::of_case(case).is_some()) {
                 continue;
             }
             let directory = path.parent().unwrap_or(&self.place.corpus);
-            *unclaimed.entry(directory.to_owned()).or_default() += 1;
+            let (cases, is_of_rust) = unclaimed.entry(directory.to_owned()).or_default();
+            *cases += 1;
+            *is_of_rust |= case.is_some_and(|case| !case.knobs.contains_key(FIXED_FOLDER));
         }
         let mut exit = Exit::Clean;
-        for (directory, cases) in unclaimed {
+        for (directory, (cases, is_of_rust)) in unclaimed {
             let name = directory.strip_prefix(&self.place.corpus).unwrap_or(Path::new("")).to_string_lossy();
             if names.iter().any(|known| *known == name) {
                 continue;
@@ -70,7 +73,7 @@ impl Context<'_> {
                 self.place.shown(&directory).display()
             );
             let suite = |name: &str| name.split('/').next().unwrap_or_default().to_owned();
-            if names.iter().any(|known| suite(known) == suite(&name)) {
+            if (is_of_rust && self.program.host.is_some()) || names.iter().any(|known| suite(known) == suite(&name)) {
                 exit = Exit::Corpus;
             }
         }
