@@ -98,6 +98,7 @@ fn command_that_tests_nothing_fails() {
     let folder = project();
     let run = |command: &str| folder.run(&format!("{TEST} --seeds 3 -- {command}"));
     run("./flaky").shows(64, "the command runs no test");
+    run("sh -c 'sleep 1; echo 1 runs, 0 assertions, 0 failures, 0 errors, 1 skips'").shows(64, "or skips all");
     run("true").shows(64, "it prints nothing, and starts no thread");
     run("sh -c 'echo no such option; exit 2'").shows(64, "| no such option");
     run("./missing").shows(64, "\"./missing\": no such file");
@@ -115,9 +116,27 @@ fn command_runs_as_in_the_shell_and_changes_no_file() {
 }
 
 #[test]
-fn line_that_looks_like_a_failure_needs_an_exit_code() {
-    let ended = project().run(&format!("{TEST} --seeds 100 -- sh -c './flaky waits_briefly || true'"));
-    ended.shows(0, "PASS");
+fn first_try_of_a_test_counts() {
+    let folder = project();
+    let found = folder.run(&format!("{TEST} --seeds 60 -- sh -c './flaky waits_briefly || echo ok 2 - waits_briefly'"));
+    folder.run(found.shows(1, "test `waits_briefly` failed in ").after("replay:")).shows(1, "| # it got 0");
+}
+
+#[test]
+fn expected_failures_and_those_of_a_nested_runner_do_not_count() {
+    let script = "./flaky needs_bpf; ./flaky waits_briefly | sed 's/^/  /'; echo 'not ok 1 - known # TODO'; ./flaky waits_a_second";
+    let ended = project().run(&format!(r#"{TEST} --seeds 60 -- sh -c "{script}""#));
+    assert!(!ended.shows(0, "PASS").text.contains("always_fails"), "{}", ended.text);
+}
+
+#[test]
+fn go_caches_no_result_and_keeps_the_flags_of_its_user() {
+    let folder = Folder::with("");
+    folder.write("env", "GOFLAGS=-tags=stored");
+    let run = |variables: &str| folder.run(&format!("{TEST} -- {variables} sh -c 'echo $GOFLAGS $GODEBUG.; exit 2'"));
+    run("").shows(64, "| -count=1 -test.v ").shows(64, " goindex=0.");
+    run("GOENV=env").shows(64, " -tags=stored goindex=0.");
+    run("GOENV=env GOFLAGS=-count=3 GODEBUG=panicnil=1").shows(64, " -count=3 goindex=0,panicnil=1.");
 }
 
 #[test]

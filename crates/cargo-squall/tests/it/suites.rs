@@ -66,6 +66,19 @@ fn suite_that_fails_without_faults_is_a_mistake_with_its_output() {
     folder.run("squall run s.toml").shows(64, "ran for its whole `timeout` of 2s");
 }
 
+#[test]
+fn suite_that_runs_no_test_is_a_mistake() {
+    let folder = with_suite("db1", "echo $GOFLAGS; cat tests/summary", "");
+    for summary in
+        ["ok 1 - a # SKIP", "0 examples, 0 failures", "<testsuite><testcase><skipped/></testcase></testsuite>"]
+    {
+        folder.write("tests/summary", format!("{summary}\n"));
+        folder.fuzz(1).shows(64, "but it ran no test").shows(64, "| -count=1\n");
+    }
+    folder.write("tests/run.sh", ". tests/images/ask.sh; server=db1/8000; echo running 0 tests; ask GET /work 200");
+    folder.run("squall run s.toml").shows(0, "with 1 request");
+}
+
 #[track_caller]
 fn assert_correct(tests: &str, keys: &str, note: &str) {
     let folder = with_suite("db1", tests, &format!("fail_on_incidents = ['suite']\n{keys}"));

@@ -124,9 +124,18 @@ impl Image {
         self.listing(number).keys().map(|name| String::from_utf8_lossy(name).into_owned()).collect()
     }
 
+    /// Returns the content of a regular file.
+    pub(crate) fn text(&self, path: &str) -> Option<String> {
+        let Content::File(number, _) = self.find(path)?.content else { return None };
+        String::from_utf8(self.bytes(number)?).ok()
+    }
+
     fn listing(&self, number: u32) -> Listing {
-        let bytes = self.folders.iter().find_map(|folder| fs::read(format!("{folder}/{number}")).ok());
-        bytes.and_then(|bytes| postcard::from_bytes(&bytes).ok()).unwrap_or_default()
+        self.bytes(number).and_then(|bytes| postcard::from_bytes(&bytes).ok()).unwrap_or_default()
+    }
+
+    fn bytes(&self, number: u32) -> Option<Vec<u8>> {
+        self.folders.iter().find_map(|folder| fs::read(format!("{folder}/{number}")).ok())
     }
 
     /// Returns an absolute path without links. Its end need not exist.

@@ -13,6 +13,7 @@ use super::values::{CommandLine, CommandWord};
 use crate::inputs::InputFiles;
 use crate::mistake::{KeyPosition, Mistake};
 use crate::model::command::Command;
+use crate::model::go;
 use crate::model::suite::Suite;
 
 /// This variable replaces the key `suite`. The option `--suite` of `squall` sets it.
@@ -114,7 +115,7 @@ pub(super) fn resolve(
             && !scope.has_program(&machine, words)
             && scope.has_program(&in_project, words)
     };
-    let (command, machine) = match &*keys.command {
+    let (mut command, machine) = match &*keys.command {
         Some(words) if machine.image.is_none() || leaves_image(words, scope) => {
             if chosen.is_some() {
                 let reason = "all services are databases, so the suite runs with the programs of this machine";
@@ -135,9 +136,17 @@ pub(super) fn resolve(
             (scope.main(&machine, entrypoint.as_deref(), command.as_deref(), at)?, machine)
         }
     };
+    command.toolchain_env.extend(variables_for_go(&command));
     let suite =
         Suite { key: at.to_string(), machine: client, command, timeout: *keys.timeout, trial: Default::default() };
     Ok((suite, machine))
+}
+
+/// A value with a placeholder stays as it is.
+fn variables_for_go(command: &Command) -> Vec<(&'static str, String)> {
+    let variable = |name: &str| command.env.get(name)?.plain().map(str::to_owned);
+    let all = go::variables(go::UNCACHED, variable, |path| command.image.as_ref()?.text(path));
+    all.into_iter().filter(|(name, _)| command.env.get(*name).is_none_or(|own| own.plain().is_some())).collect()
 }
 
 /// Returns the `setup` beside a suite. A migration needs what the tests need, but a program such as `psql` may be only on the `usual` machine.

@@ -8,12 +8,14 @@
 //! | `traffic` | the default requests of HTTP |
 //! | `suite` | the tests of a project, and what they do without faults |
 //! | `test_runner` | the command of `squall test` |
+//! | `go` | the variables for `go test` |
 //! | `operations` | a request to a service, and the verdict on what a fault has done to it |
 //! | `command`, `template` | an executable with its arguments and files, and texts with placeholders |
 //! | `patterns` | the goals and roles that lines of output give |
 
 pub(super) mod clients;
 pub(super) mod command;
+pub(super) mod go;
 pub(super) mod nodes;
 pub(super) mod operations;
 pub(super) mod patterns;

@@ -8,6 +8,8 @@ use std::{env, fs, io};
 
 use programs::internal::launch::fingerprints::find;
 
+use super::go;
+
 /// Four periods of a CPU quota and a few time slices. Tests often wait for one second, and must pass with that.
 pub const MAX_STALL: Duration = Duration::from_millis(800);
 
@@ -47,6 +49,9 @@ impl TestRunner {
         let mut variables = BTreeMap::from_iter(of_shell.filter(|(name, _)| is_kept(name)));
         let assignments = Vec::from_iter(words.iter().map_while(|word| assignment(word)));
         variables.extend(assignments.iter().map(|(name, value)| ((*name).to_owned(), (*value).to_owned())));
+        let read = |path: &str| fs::read_to_string(path).ok();
+        let of_go = go::variables(&go::flags_for_delays(), |name| variables.get(name).cloned(), read);
+        variables.extend(of_go.map(|(name, value)| (name.to_owned(), value)));
         let [program, arguments @ ..] = &words[assignments.len()..] else {
             return Err("expected the command of the tests, as in `squall test -- pytest tests`".into());
         };

@@ -20,7 +20,10 @@ const LINES_MAX: usize = 16;
 const CHARACTERS_MAX: usize = 200;
 
 /// The beginnings of the lines that say nothing of a failure.
-const NOISE: [&str; 11] = [
+const NOISE: [&str; 14] = [
+    "# started ",
+    "# retried ",
+    "# go test starts",
     "at /rustc/",
     "note: Some details",
     "---",
@@ -139,6 +142,11 @@ fn absent(finding: &Finding, record: &Record, is_wanted: impl Fn(&str) -> bool) 
 
 fn output_of(finding: &Finding, record: &Record) -> Vec<String> {
     let own = finding.line.map(|line| record.lines_after(line)).unwrap_or_default();
+    if let Some(log) = finding.line.and_then(|line| log_of_go(&record.lines[..=line])) {
+        // A panic follows the result.
+        let panic = own.iter().take_while(|line| !line.starts_with("FAIL")).cloned();
+        return quoted(&[&log[log.len().saturating_sub(LINES_MAX)..], &Vec::from_iter(panic)].concat(), false);
+    }
     let end = own.iter().position(|line| SUMMARIES.iter().any(|start| line.starts_with(start))).unwrap_or(own.len());
     // The block of TAP ends before the runner's own report.
     let is_block = own.first().is_some_and(|line| line.trim() == "---");
@@ -146,6 +154,21 @@ fn output_of(finding: &Finding, record: &Record) -> Vec<String> {
     // The reason of Python follows its traceback.
     let own = quoted(own, own.iter().any(|line| line.starts_with("Traceback ")));
     if own.is_empty() { quoted(&record.lines[..finding.line.unwrap_or(record.lines.len())], true) } else { own }
+}
+
+/// Returns the log of the test whose result is the last line. Go prints it before that, and names the test at each change.
+fn log_of_go(lines: &[String]) -> Option<Vec<String>> {
+    let (result, earlier) = lines.split_last()?;
+    let (name, _) = result.trim_start().strip_prefix("--- FAIL: ")?.split_once(' ')?;
+    let start = earlier.iter().rposition(|line| line.strip_prefix("=== RUN   ") == Some(name))?;
+    let mut is_own = true;
+    let log = earlier[start..].iter().filter(|line| {
+        if let Some(test) = line.strip_prefix("=== ").and_then(|rest| rest.split_whitespace().nth(1)) {
+            is_own = test.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
+        }
+        is_own && line.starts_with("    ")
+    });
+    Some(log.cloned().collect())
 }
 
 /// Returns the first or the last lines that say something, for a report.

@@ -17,6 +17,7 @@ use super::record::{Ending, Record};
 use super::schedule::Schedule;
 use super::supervisor::Pass;
 use crate::model::test_runner::TestRunner;
+use crate::runtime::suite::TestCount;
 
 struct Judge {
     runner: Arc<TestRunner>,
@@ -51,7 +52,13 @@ pub(crate) fn with_judge(scenario: Scenario, runner: Arc<TestRunner>) -> Result<
     let rare = if runner.has_rare { ", and writes can be split" } else { "" };
     let stall = short_time(runner.max_stall.as_nanos() as u64);
     let calm_tests = Arc::new(CalmTests {
-        tests: calm.ended.iter().copied().chain([TestId::COMMAND]).chain(failures.iter().map(|it| it.id)).collect(),
+        tests: calm
+            .ended
+            .difference(&calm.skipped)
+            .copied()
+            .chain([TestId::COMMAND])
+            .chain(failures.iter().map(|it| it.id))
+            .collect(),
         names_all: calm.names_passes && !matches!(calm.ending, Some(Ending::Hung(_))),
         failures: failures.iter().map(|it| (it.id, of_calm(it))).collect(),
         command: runner.name.clone(),
@@ -67,11 +74,12 @@ fn refusal(calm: &Record, outcome: &Outcome) -> Option<String> {
         let reason = mistake_of(violation).unwrap_or(&violation.explanation);
         return Some(format!("the command has not ended, even without delays: {reason}"));
     }
+    let mut count = TestCount::default();
+    calm.lines.iter().for_each(|line| count.hear(line));
     match &calm.ending {
-        _ if calm.passed > 0 || !calm.failed.is_empty() => None,
-        _ if calm.has_said_no_tests => Some("the command runs no test".into()),
-        Some(Ending::Succeeded) if !calm.ended.is_empty() => Some("the command skips all its tests".into()),
-        _ if calm.is_concurrent => None,
+        _ if !calm.failed.is_empty() => None,
+        _ if count.is_zero() => Some("the command runs no test: it finds none, or skips all".into()),
+        _ if calm.passed > 0 || calm.is_concurrent => None,
         Some(Ending::Failed(reason)) => Some(format!("the command runs no test: it {reason}")),
         _ => calm.lines.is_empty().then(|| "the command runs no test: it prints nothing, and starts no thread".into()),
     }
@@ -128,8 +136,7 @@ impl Judge {
             (BTreeSet::from_iter(findings.iter().map(|it| it.id)), record.ending == Some(Ending::Succeeded));
         // A runner that names only its failures has passed all others, if it has come to its end.
         let is_complete = !record.names_passes && findings.iter().all(|it| it.ending.is_none());
-        let has_ended =
-            |id: &TestId| has_succeeded || record.ended.contains(id) || (is_complete && *id != TestId::COMMAND);
+        let has_ended = |id: &TestId| has_succeeded || record.has_run(*id) || (is_complete && *id != TestId::COMMAND);
         let recovered = self.calm_tests.failures.keys().copied().filter(|id| has_ended(id) && !failed.contains(id));
         count_tests(record.passed.max(has_succeeded.into()), record.delays.len(), recovered, outcome);
     }

@@ -20,6 +20,8 @@ pub(super) struct Record {
     pub(super) passed: usize,
     /// The named tests that have ended.
     pub(super) ended: BTreeSet<TestId>,
+    /// Those of them that the runner has skipped.
+    pub(super) skipped: BTreeSet<TestId>,
     pub(super) names_passes: bool,
     pub(super) failed: Vec<FailedTest>,
     /// The test that the runner has announced, until it ends.
@@ -31,7 +33,6 @@ pub(super) struct Record {
     pub(super) lines: Vec<String>,
     /// The positions of the lines that begin or end a test.
     pub(super) signs: Vec<usize>,
-    pub(super) has_said_no_tests: bool,
     /// Whether the runner has told of its start.
     pub(super) has_told_start: bool,
     /// Whether the start has ended before the command did.
@@ -50,6 +51,8 @@ pub(super) struct FailedTest {
     pub(super) period: usize,
     /// The position of the line at which its report begins.
     pub(super) line: usize,
+    /// Whether the runner has tried it again.
+    pub(super) is_retried: bool,
 }
 
 #[derive(Clone, PartialEq, Eq)]
@@ -69,6 +72,20 @@ impl Record {
             self.lines.pop();
         }
         self.lines.push(line);
+    }
+
+    /// Notes that a test has had a further try, in case it has failed.
+    pub(super) fn note_retry(&mut self, name: &str) {
+        self.failed.iter_mut().filter(|test| test.name == name).for_each(|test| test.is_retried = true);
+    }
+
+    pub(super) fn has_failed(&self, name: &str) -> bool {
+        self.failed.iter().any(|test| test.name == name)
+    }
+
+    /// Whether a test has a result other than a skip.
+    pub(super) fn has_run(&self, id: TestId) -> bool {
+        self.ended.contains(&id) && !self.skipped.contains(&id)
     }
 
     /// Returns those of its tests that have no result in another run, in the order of their ends.

@@ -15,11 +15,12 @@ use programs::internal::vocabulary::Vocabulary;
 use sim::internal::sweep::end_variant;
 use sim::{Io, Time};
 
-use super::reader::{Reader, Sign, Verdict};
+use super::reader::{Reader, Sign, Verdict, first_name};
 use super::record::{Ending, FailedTest, Record};
 use super::schedule::Schedule;
+use crate::model::go;
 use crate::model::test_runner::TestRunner;
-use crate::runtime::suite::install_plugins;
+use crate::runtime::suite::{FIRST_TRY, STARTS, install_plugins};
 
 /// A period hangs after this time, plus four times the longest one without delays. Most timeouts of tests and of TCP are shorter.
 const HANG: Duration = Duration::from_secs(300);
@@ -54,8 +55,8 @@ pub(crate) fn boot(runner: &TestRunner, io: &Io<'_, Vocabulary>) -> (Setup, Opti
     *pass.record() = Record::default();
     let TestRunner { executable, arguments, variables, folder, .. } = runner;
     let setup = Setup::new().env("PYTHONFAULTHANDLER", "1").envs(variables).current_dir(folder);
-    let plugin = ("squall_starts", include_str!("../suite/results/starts.py"));
-    let mut setup = install_plugins(setup, Some(plugin), variables.get("PYTHONPATH").cloned()).args(arguments);
+    let setup = setup.file(go::STARTER, include_str!("go-exec.sh"));
+    let mut setup = install_plugins(setup, &[STARTS, FIRST_TRY], variables.get("PYTHONPATH").cloned()).args(arguments);
     let (boot, stage) =
         (BootSettings::of(&mut setup), if io.incarnation() == 1 { Stage::Waiting } else { Stage::Starting });
     boot.executable = (stage == Stage::Starting).then(|| executable.clone());
@@ -132,7 +133,7 @@ impl TestSupervisor {
                 }
             }
             Sign::Details(name) => {
-                let is_own = |test: &&mut FailedTest| test.name.strip_prefix(&name).is_some_and(is_number_or_empty);
+                let is_own = |test: &&mut FailedTest| test.name == name || first_name(&test.name) == name;
                 match record.failed.iter_mut().rfind(is_own) {
                     Some(test) => test.line = record.lines.len() - 1,
                     // Rust also reports the tests that have passed, on request.
@@ -141,17 +142,31 @@ impl TestSupervisor {
                 }
             }
             Sign::Group => _ = record.failed.pop_if(|test| Some(&test.line) == record.signs.last()),
-            Sign::NoTests => record.has_said_no_tests = true,
+            Sign::Retry(name) => {
+                if !record.has_failed(&name) {
+                    self.take_result(&name, Verdict::Failed, record, io);
+                }
+                record.note_retry(&name);
+            }
         }
+        let excused = self.reader.take_excused();
+        record.failed.retain(|test| !excused.contains(&test.name));
     }
 
     fn take_result(&mut self, name: &str, verdict: Verdict, record: &mut Record, io: &mut Io<'_, Vocabulary>) {
         let (id, Schedule { test, ends_at_failure, .. }) = (TestId::of_name(name), &self.pass.schedule);
         record.ended.insert(id);
         record.names_passes |= verdict == Verdict::Passed;
-        if verdict == Verdict::Failed {
-            let line = record.lines.len() - 1;
-            record.failed.push(FailedTest { name: name.to_owned(), time: io.run_time(), period: self.period, line });
+        match verdict {
+            Verdict::Passed => record.note_retry(first_name(name)),
+            Verdict::Failed => record.failed.push(FailedTest {
+                name: name.to_owned(),
+                time: io.run_time(),
+                period: self.period,
+                line: record.lines.len() - 1,
+                is_retried: false,
+            }),
+            Verdict::Other => _ = record.skipped.insert(id),
         }
         let word = ["passed", "failed", "skipped"][verdict as usize];
         state(TEST_FACT, id.number(), format_args!("has {word} the test `{name}`"), io);
@@ -171,12 +186,6 @@ impl TestSupervisor {
     fn time_for_period(&self) -> Duration {
         self.pass.schedule.calm.as_ref().map_or(HANG_WITHOUT_DELAYS, |calm| HANG + 4 * calm.longest)
     }
-}
-
-/// Whether the rest of a name only tells it from an equal one, as in `adds (2)`.
-fn is_number_or_empty(rest: &str) -> bool {
-    rest.trim_start_matches([' ', '(']).trim_end_matches(')').chars().all(|it| it.is_ascii_digit())
-        && !rest.starts_with(char::is_numeric)
 }
 
 impl Supervisor for TestSupervisor {

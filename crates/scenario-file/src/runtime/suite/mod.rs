@@ -49,7 +49,7 @@ use sim::internal::revision;
 pub(crate) use self::judge::with_judge;
 pub(crate) use self::log::SharedPasses;
 pub(crate) use self::plan::plan;
-pub(super) use self::results::{install_plugins, test_point};
+pub(super) use self::results::{FIRST_TRY, STARTS, TestCount, ctest_result, install_plugins, test_point};
 pub(crate) use self::trial::Baselines;
 use super::progress::{self, ClientStage, PollingStage, of_client};
 use super::view;

@@ -33,7 +33,8 @@ impl Documents {
     }
 
     pub(super) fn on_write(&mut self, file: FileId, at: u64, bytes: &[u8]) {
-        if at == 0 && is_start(bytes) {
+        // nextest writes without a buffer.
+        if at == 0 && (is_start(bytes) || bytes == b"<?") {
             self.files.insert(file, Vec::new());
         }
         if self.files.get(&file).is_some_and(|text| text.len() as u64 == at) && self.has_room(bytes.len()) {
@@ -102,6 +103,16 @@ fn test(case: Node<'_, '_>, counts_first_tries: bool) -> Named {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn file_can_come_in_pieces() {
+        let (mut documents, mut at) = (Documents::new(true), 0);
+        for piece in ["<?", "xml version=\"1.0\"", "?>", "<testsuite><testcase name=\"a\"/></testsuite>"] {
+            documents.on_write(os::disk::ROOT, at, piece.as_bytes());
+            at += piece.len() as u64;
+        }
+        assert_eq!(documents.tests(), (vec![("a".to_owned(), TestResult::Passed)], None));
+    }
 
     #[test]
     fn printed_document_names_its_tests_and_a_broken_one_says_why() {

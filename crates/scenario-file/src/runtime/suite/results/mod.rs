@@ -5,7 +5,9 @@
 //! | `tap` | the Test Anything Protocol, which `pytest.py` also gives to pytest |
 //! | `junit` | JUnit XML, in a file or on a stream |
 //! | `output` | the failure in the output of any other runner |
+//! | `count` | whether a runner has run any test |
 
+mod count;
 mod junit;
 mod output;
 mod tap;
@@ -18,16 +20,24 @@ use programs::internal::launch::setup::Setup;
 use sim::content_hash;
 use sim::internal::Revision;
 
+pub(crate) use self::count::{TestCount, ctest_result};
 use self::junit::Documents;
 pub(super) use self::output::Output;
 use self::output::clipped;
 use self::tap::Tap;
 pub(crate) use self::tap::test_point;
 use crate::model::command::Command;
-use crate::model::suite::pass::{TestError, TestResult};
+use crate::model::suite::pass::{Pass, TestError, TestResult};
 
 /// The directory of the plugin for pytest.
 const PLUGINS: &str = "/squall-plugins";
+
+/// The name of a plugin, and its text.
+type Plugin = (&'static str, &'static str);
+
+const TAP: Plugin = ("squall_tap", include_str!("pytest.py"));
+pub(crate) const FIRST_TRY: Plugin = ("squall_first_try", include_str!("first_try.py"));
+pub(crate) const STARTS: Plugin = ("squall_starts", include_str!("starts.py"));
 
 /// The different lines of a pass that are remembered.
 const MARKS_MAX: usize = 20_000;
@@ -45,6 +55,7 @@ pub(super) struct Results {
     pub(super) marks: BTreeSet<u64>,
     /// Why a document of JUnit XML has given no results.
     pub(super) unreadable: Option<String>,
+    count: TestCount,
     tap: Tap,
     documents: Documents,
     /// The number of tests with each name.
@@ -67,6 +78,7 @@ impl Results {
     pub(super) fn hear(&mut self, line: &str) {
         let line = campaign::plain(line);
         self.documents.hear(&line);
+        self.count.hear(&line);
         if !self.tap.hear(&line) {
             self.output.hear(&line);
         }
@@ -118,6 +130,13 @@ impl Results {
         tests
     }
 
+    /// Whether a pass has succeeded without a test.
+    pub(super) fn has_run_no_test(&self, pass: &Pass) -> bool {
+        // Requests prove that a runner has tests which it does not count, as cargo has with `harness = false`.
+        let is_idle = self.count.is_zero() && pass.exchanges.is_empty();
+        !pass.has_failed() && (is_idle || pass.tests.iter().all(|it| it.result == TestResult::Skipped))
+    }
+
     /// Returns the error of a pass whose runner has named no failed test. `ending` is its exit.
     pub(super) fn error_of_pass(&mut self, ending: &str) -> TestError {
         self.marks.insert(content_hash(ending));
@@ -128,16 +147,15 @@ impl Results {
 
 /// Gives each Python on the suite's machine the plugins that let pytest print TAP.
 pub(super) fn with_plugins(setup: Setup, command: &Command, place: &ProgramContext, revision: Revision) -> Setup {
-    // Each byte of a plugin is an input of the stored cases, so a new rule takes a new file.
-    let first_try = revision.counts_first_tries().then_some(("squall_first_try", include_str!("first_try.py")));
-    install_plugins(setup, first_try, command.env.get("PYTHONPATH").map(|path| path.fill(place)))
+    let further: &[Plugin] = if revision.counts_first_tries() { &[FIRST_TRY] } else { &[] };
+    install_plugins(setup, further, command.env.get("PYTHONPATH").map(|path| path.fill(place)))
 }
 
-/// Installs the plugin that prints TAP, and a further one with its name and its text. pytest finds them by their entry points, so a
+/// Installs the plugin that prints TAP, and further ones. pytest finds them by their entry points, so a
 /// Python that ignores the variable only loses the names of its tests.
-pub(crate) fn install_plugins(mut setup: Setup, further: Option<(&str, &str)>, python_path: Option<String>) -> Setup {
+pub(crate) fn install_plugins(mut setup: Setup, further: &[Plugin], python_path: Option<String>) -> Setup {
     let mut entry_points = "[pytest11]\n".to_owned();
-    for (name, text) in [("squall_tap", include_str!("pytest.py"))].into_iter().chain(further) {
+    for (name, text) in [TAP].iter().chain(further).copied() {
         setup = setup.file(format!("{PLUGINS}/{name}.py"), text);
         entry_points.extend([name, " = ", name, "\n"]);
     }

@@ -135,6 +135,13 @@ impl Runner {
     fn conclude_trial(&self, trial: &TrialRun, io: &mut Io<'_, Vocabulary>) {
         Runner::request_snapshots(io);
         let log = self.log.lock();
+        if let [first] = &log.passes[..]
+            && self.results.has_run_no_test(first)
+        {
+            let output = first.end.clone().expect("the pass has ended").last_lines;
+            drop(log);
+            refuse(self.suite(), &trial.result, "ran no test", output)
+        }
         let baseline = match trial::step(&log.passes, trial.is_short) {
             Step::Repeat | Step::RepeatOnNewDisk => return,
             Step::Accept(repetition) => Baseline::new(log.passes[0].clone(), &log.calls, repetition.map(|it| *it)),

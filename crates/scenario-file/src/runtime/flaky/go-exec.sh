@@ -1,0 +1,5 @@
+#!/bin/sh
+# Go starts each test program through this script, which tells Squall to begin the delays.
+# Go relays the program's own output through a pipe, so quick tests would be over before their first line came.
+case $1 in *.test) echo '# go test starts' 2>/dev/null >/proc/1/fd/2 ;; esac
+exec "$@"
