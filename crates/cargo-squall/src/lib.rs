@@ -275,7 +275,7 @@ fn list_json(session: &Session, arguments: &[String]) -> Result<Exit, String> {
 fn fuzz(session: &Session, command: &Command, typed: &Words, cargo: &CargoOptions) -> Result<Exit, String> {
     let mut words = typed.clone().without(&REPORTS).without(&["against"]);
     let tests = session.concerned(&words.to_vec())?;
-    print_unclaimed(session, cargo)?;
+    let has_lost_cases = print_unclaimed(session, cargo)? == Exit::Corpus && !words.has("shard");
     let against = typed.value("against").map(Path::to_string_lossy);
     let commit = against.map(|revision| merge_base::find(&revision, &session.project)).transpose()?;
     let is_merge = matches!(command, Command::Merge(_));
@@ -315,6 +315,9 @@ fn fuzz(session: &Session, command: &Command, typed: &Words, cargo: &CargoOption
         let words = words.without(&["verbose"]).with_flag("no-shrink");
         merge_base::compare(&mut report, session, commit, cargo, &words);
         report.excuse();
+    }
+    if has_lost_cases {
+        report.add("the stored cases without a scenario", &Ok(Exit::Corpus), Path::new(""), &session.project.root);
     }
     // Ctrl-C between two tests is in no file of theirs.
     if is_interrupted() {

@@ -45,7 +45,7 @@ pub(crate) fn judge(runs: &Runs<'_>, stored: &StoredCase) -> (CaseStatus, Option
 
 /// Returns why a run without a violation may have lacked the test of its case.
 pub(crate) fn objection(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Option<&'static str> {
-    scenario.constant::<CalmTests>().filter(|_| outcome.violation().is_none())?.objection(stored)
+    scenario.constant::<CalmTests>().filter(|_| outcome.violation().is_none())?.objection(stored, &outcome.end)
 }
 
 /// Returns the status of a case after a run with this outcome.

@@ -11,7 +11,7 @@ use std::{fs, io};
 
 use sim::internal::model::{Action, Plan};
 use sim::internal::{Premise, is_hosted};
-use sim::{Case, DROPPED_SWITCHES, Domain, FINGERPRINT_PREFIX, Hex, Outcome, RunOptions, Spec, Time, mix};
+use sim::{Case, DROPPED_SWITCHES, Domain, Expansion, FINGERPRINT_PREFIX, Hex, Outcome, RunOptions, Spec, Time, mix};
 
 use super::known::is_known;
 use super::{CaseStatus, render, with_origin, write};
@@ -246,7 +246,9 @@ fn with_moved_faults(case: Case, moved: impl Fn(Time) -> Time) -> Case {
 
 /// Another timeout moves the work and leaves the decisions alone. So all variations move the faults, and only every second one has
 /// another timing too. If a property may rely on the times that the scenario has arranged, all keep them, and have another timing.
-fn of_state_machine(spec: &Spec, case: Case, number: u64) -> Case {
+fn of_state_machine(spec: &Spec, mut case: Case, number: u64) -> Case {
+    // The recorded core sufficed in the recorded run. In another one, the group can have other members by then.
+    case.plan.heal.core = spec.expand(case.seed, &Expansion::default()).plan.heal.core.and(case.plan.heal.core);
     let premise = Premise::of(spec, &case);
     if premise.is_scripted() || case.plan.items.iter().any(|item| premise.has_item(item.id)) {
         return with_other_timing(case, number);

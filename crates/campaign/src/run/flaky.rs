@@ -107,6 +107,9 @@ pub struct CalmFailure {
 }
 
 impl CalmTests {
+    /// The only sign of a renamed test if the runner does not name the tests that pass.
+    pub const REPLACED: &str = "another test fails in place of its own; if that was renamed, delete the case";
+
     /// Whether the command certainly does not run the test of a case.
     pub fn lacks_test_of(&self, case: &Case) -> bool {
         self.names_all && TestId::of_case(case).is_some_and(|id| !self.tests.contains(&id))
@@ -114,12 +117,13 @@ impl CalmTests {
 
     /// Returns why it proves nothing if a stored case passes. Without names, only the same command gives its delays to the same tests,
     /// and an older case has only a hash of that.
-    pub(crate) fn objection(&self, StoredCase { case, command, .. }: &StoredCase) -> Option<&'static str> {
+    pub(crate) fn objection(&self, StoredCase { case, command, .. }: &StoredCase, end: &End) -> Option<&'static str> {
         let has_names = self.names_all && TestId::of_case(case) != Some(TestId::COMMAND);
         match case.knobs.get(COMMAND_KNOB).filter(|_| command.is_none() && !has_names) {
             _ if self.lacks_test_of(case) => {
                 Some("the command does not run its test; if that was renamed or removed, delete the case")
             }
+            _ if matches!(end, End::Undecided(reason) if reason == CalmTests::REPLACED) => Some(CalmTests::REPLACED),
             Some(hash) if *hash != TestId::of_name(&self.command).0 => {
                 Some("another command has found it; store that with `replay CASE --command COMMAND --save CASE`")
             }

@@ -41,12 +41,19 @@ pub fn main() -> ExitCode {
     if let Some(exit) = project::record(&arguments) {
         return exit;
     }
-    match Line::parse(arguments, inherited.is_some()) {
+    let bisects = arguments.iter().take_while(|word| *word != "--").any(|word| word == "--bisect");
+    let exit = match Line::parse(arguments, inherited.is_some()) {
         Ok(line) => run(line, inherited.as_deref()).unwrap_or_else(|line| {
             eprintln!("sim: {}", campaign::internal::inert(&line));
             Exit::Usage.into()
         }),
-        Err(error) => cli::refuse(&error).into(),
+        Err(error) => return cli::refuse(&error).into(),
+    };
+    // `git bisect` would take a commit for bad if its scenario file or its tests cannot run.
+    if bisects && [Exit::Usage, Exit::Corpus].map(ExitCode::from).contains(&exit) {
+        Exit::Untestable.into()
+    } else {
+        exit
     }
 }
 

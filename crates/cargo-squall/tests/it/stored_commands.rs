@@ -78,8 +78,20 @@ fn case_that_cannot_run_is_stale_in_each_command_and_is_not_pruned() {
         for verb in ["check", "migrate", "prune"] {
             folder.run(&format!("squall corpus {verb}")).shows(6, reason);
         }
+        folder.run(&format!("squall replay {CASE} --bisect")).shows(125, "");
         folder.run(&format!("ls {CASE}")).shows(0, ".json");
     }
+}
+
+#[test]
+fn renamed_test_is_noticed_even_if_the_runner_names_only_failures() {
+    let folder = with_flaky_test();
+    folder
+        .write("tests.sh", TESTS.replace("echo \"ok", ": \"ok").replace("date +%s%N); b", "date +%s%N); echo runs; b"));
+    folder.run(&format!("{TEST} --seeds 20 -- sh tests.sh")).shows(1, "test `is_quick` failed");
+    folder
+        .run("sed -i s/is_quick/is_brisk/ tests.sh; squall corpus check")
+        .shows(6, "another test fails in place of its own");
 }
 
 #[test]

@@ -99,12 +99,15 @@ impl Judge {
 
         let mut all = findings(record, &self.calm, outcome.time);
         self.count(record, &all, &mut outcome);
+        let needs_delays = |it: &Finding| !self.calm_tests.has_failure(it.id, it.signature());
+        let has_flaky_test = all.iter().any(needs_delays);
         all.retain(|it| schedule.test.is_none_or(|test| test == it.id));
         // The seed is known by a test that needs its delays, if it has one.
-        let needs_delays = |it: &Finding| !self.calm_tests.has_failure(it.id, it.signature());
         let Some(first) = (!all.is_empty()).then(|| all.remove(all.iter().position(needs_delays).unwrap_or(0))) else {
             if self.calm_tests.lacks_test_of(case) {
                 outcome.end = End::Undecided("the command does not run the test of this case".into());
+            } else if has_flaky_test && !self.calm_tests.names_all {
+                outcome.end = End::Undecided(CalmTests::REPLACED.into());
             }
             return Ok(outcome);
         };
