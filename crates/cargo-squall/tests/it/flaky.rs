@@ -73,7 +73,8 @@ fn small_writes_are_split_only_on_request() {
 #[test]
 fn each_kind_of_failure_is_told_with_its_cause() {
     let folder = project();
-    let run = |test: &str| folder.run(&format!("{TEST} --seeds 100 -- ./flaky waits_a_second {test}"));
+    let run =
+        |test: &str| folder.run(&format!("rm -rf sim-seeds; {TEST} --seeds 100 -- ./flaky waits_a_second {test}"));
     run("expects_instant_delivery").shows(1, "data from thread 1 `flaky` arrived ");
     run("loses_an_update").shows(1, " in `count` (flaky+0x");
     run("draws_a_number").shows(1, "other random bytes");
