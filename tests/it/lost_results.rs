@@ -123,6 +123,12 @@ fn grace_is_stated_and_a_signal_ends_it() {
 }
 
 #[test]
+fn signal_ends_a_call_that_hangs() {
+    let ended = Desk::new("lost_results/hangs").paste("HANGS=1 interrupts 0 fuzz canary --jobs 1");
+    assert!(ended.exit == Some(130) && ended.stderr.contains("its run does not end"), "{ended:?}");
+}
+
+#[test]
 fn case_of_a_seed_beyond_the_end_of_the_report_is_kept() {
     let desk = Desk::new("lost_results/beyond");
     let first = desk.paste(&format!("SOUND=1 {FUZZ} --seeds 1"));

@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 
 use super::Campaign;
 use crate::environment::progress::INTERRUPTED;
-use crate::environment::{Abandoned, Watchdog, within};
+use crate::environment::{Watchdog, unless_interrupted};
 use crate::report::{Report, Sample, ShardReport, Undecided};
 use crate::run::Runs;
 use crate::scenario::Scenario;
@@ -74,20 +74,18 @@ impl Campaign {
                 Some(stored) => self.run_case(Runs { scenario, watchdog }, stored.case.clone(), *index, None),
                 None => self.run_fresh(Runs { scenario, watchdog }, *index, learned, None),
             };
-            let (name, seed) = (scenario.name(), self.seed(scenario, *index));
-            let again = match within(|_| false, again) {
-                Ok(again) => again,
-                Err(Abandoned { is_interrupted, reason }) => {
-                    if let Some((signature, _)) = failure {
-                        let merge = if is_interrupted { "the interrupted merge" } else { "the merge" };
-                        watchdog.progress().print(&format!(
-                            "{name}  seed {seed}: showed {signature} in its shard, and {merge} lacks it"
-                        ));
-                    }
-                    let abandoned = (!is_interrupted).then_some(Undecided { runs: 1, seed, index: *index, reason });
-                    report.abandoned = Undecided::sum(report.abandoned.take(), abandoned);
-                    continue;
+            let Some(again) = unless_interrupted(again) else {
+                let (name, seed) = (scenario.name(), self.seed(scenario, *index));
+                if !INTERRUPTED.load(Ordering::Relaxed) {
+                    let reason = "abandoned in the merge, at the limit of --seed-time".to_owned();
+                    let abandoned = Undecided { runs: 1, seed, index: *index, reason };
+                    report.abandoned = Undecided::sum(report.abandoned.take(), Some(abandoned));
+                } else if let Some((signature, _)) = failure {
+                    watchdog.progress().print(&format!(
+                        "{name}  seed {seed}: showed {signature} in its shard, and the interrupted merge lacks it"
+                    ));
                 }
+                continue;
             };
             let again = again.ok().filter(|again| again.outcome.digest.as_u64() == digest.0);
             match (failure, again.map(|again| (again.failure, again.first_run))) {

@@ -92,3 +92,15 @@ fn processes_of_twin_end_with_it() {
     );
     assert_eq!(ended.text, "0 left\n");
 }
+
+#[test]
+fn signal_ends_cargo_and_its_children() {
+    let folder = Folder::with("");
+    // The pipe stays open while one of them lives.
+    folder.write("cargo", "#!/bin/sh\n{ echo begun; sleep 30; echo survived; } > pipe & wait");
+    let ended = folder.run(&format!(
+        "chmod +x cargo; mkfifo pipe; PATH=.:$PATH '{}' fuzz & {{ read -r _; kill $!; cat; }} < pipe; wait $!",
+        env!("CARGO_BIN_EXE_cargo-squall")
+    ));
+    assert_eq!((ended.code, ended.text.as_str()), (Some(130), ""));
+}

@@ -1,5 +1,5 @@
 //! The command line with a canary that interrupts its own process in a given run, like Ctrl-C: `interrupts RUN …`.
-//! `SIGNALS` lists other signals to send.
+//! `SIGNALS` lists other signals to send. With `HANGS`, the call that sends them never returns.
 
 use std::env;
 use std::process::{self, Command, ExitCode};
@@ -38,6 +38,9 @@ impl Survival<Election> for Interrupting {
             let script = format!("for signal in ${{SIGNALS:-INT}}; do kill -$signal {}; done", process::id());
             let killed = Command::new("sh").args(["-c", &script]).status();
             assert!(killed.is_ok_and(|status| status.success()), "`kill` failed");
+            while env::vars().any(|(name, _)| name == "HANGS") {
+                delay();
+            }
         }
         if run > self.at {
             delay();
