@@ -16,8 +16,8 @@ pub enum Exit {
     Liveness = 2,
     /// Two runs of one seed differ.
     Divergence = 3,
-    /// No operation had an answer, or no client reached a node. With `--deny-miss` also a missed goal, an outdated exemption,
-    /// another failed health check, or seeds that tested nothing.
+    /// The campaign has a gap, such as clients that reached no node. With `--deny-miss` also a missed goal, an outdated exemption, or
+    /// any failed health check.
     Missed = 4,
     /// It is unknown whether progress was possible.
     Undecided = 5,

@@ -30,7 +30,7 @@ use crate::pipeline::{
     Warning, catches_panics,
 };
 use crate::quantity::Span;
-use crate::report::extent::row;
+use crate::report::extent::{despite, row};
 use crate::report::swept::Swept;
 use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, RunError, StoredCase};
@@ -108,9 +108,12 @@ impl From<&Problem> for Red {
     fn from(problem: &Problem) -> Red {
         let advice = match &problem.cause {
             Cause::Stale { is_for_a_knob: true, .. } => {
-                "\n  if this test varies its scenario, as in `proptest!`, delete the case and call `try_check`"
+                "\n  if this test varies its scenario, as in `proptest!`, delete the case and call `try_check`".into()
             }
-            _ => "",
+            Cause::Untested { warning, .. } if let Some(check) = warning.allowed_by() => {
+                format!("\n  if this is intended, add `.allow(HealthCheck::{check:?})` to the scenario")
+            }
+            _ => String::new(),
         };
         Red(format!("sim: {problem}{advice}"))
     }
@@ -207,7 +210,6 @@ impl Check<'_> {
             matches!(
                 warning,
                 Warning::Health(_)
-                    | Warning::Unanswered(_)
                     | Warning::Gap(..)
                     | Warning::UnreadWrites { .. }
                     | Warning::MostlyKnown { .. }
@@ -220,15 +222,9 @@ impl Check<'_> {
         for goal in report.coverage.goals().filter(|goal| goal.is_open_label()) {
             let _ = write!(line, "\n  health: {}", report.describe(goal));
         }
-        let headline = match result.untested() {
-            Some(untested) => {
-                let reasons = warnings.iter().filter(|it| Warning::means_untested(it.kind()));
-                reasons.for_each(|it| self.warn(&format!("tested nothing: {it}")));
-                format!("PASS, but {name} {untested}")
-            }
-            None if has_known => format!("PASS {name}: there was no new failure"),
-            None => format!("PASS {name}: {}", extent.held),
-        };
+        let accepted = findings.accepted_in(result);
+        let held = if has_known || accepted > 0 { "there was no new failure" } else { &extent.held };
+        let headline = format!("PASS {name}: {held}{}", despite(accepted, result.incidents.count()));
         let left = row("left", format_args!("{}: raise SIM_SEEDS", extent.left()));
         let repeat = row("repeat", self.test.replay(&format!("SIM_BASE={base}")));
         Ok(format!("{line}\n{headline}{tested}{left}{repeat}").trim_start_matches('\n').to_owned())
@@ -344,11 +340,15 @@ impl Check<'_> {
         Red(format!("sim: cannot write a case to {directory}: {error}\n{case}{block}"))
     }
 
-    /// Warns of the parts of the test without effect. They can explain a failure as well as a pass.
+    /// Warns of the parts of the test without effect. They can explain a failure as well as a pass. Also tells which accepted findings are gone.
     fn print_ignored(&self, findings: &Findings<'_>) {
         let warnings = findings.scenarios.iter().flat_map(|result| &result.warnings);
-        for warning in warnings.filter(|warning| matches!(warning, Warning::Ignored(_))) {
-            self.warn(&warning.seen());
+        for warning in warnings {
+            match warning {
+                Warning::Ignored(sentence) => self.warn(sentence),
+                Warning::FindingGone(_) | Warning::GapGone(_) => self.warn(&warning.to_string()),
+                _ => {}
+            }
         }
     }
 

@@ -12,6 +12,7 @@ use sim::{FaultKind, Seed, Time};
 use super::change::{Changes, fault_kind};
 use crate::environment::settings::count;
 use crate::environment::{Base, parse_seed};
+use crate::pipeline::Warning;
 use crate::runner::Shard;
 use crate::scenario::HealthCheck;
 
@@ -33,6 +34,8 @@ pub enum Command {
     Replay(Replay),
     /// Show one run as a page in the browser
     View(View),
+    /// Accept findings or gaps as known, so that only new ones fail a campaign
+    Accept(Accept),
     /// Find the moment at which a failure became likely
     Why(Why),
     /// Search for a smaller case with the same failure
@@ -63,7 +66,9 @@ impl Command {
                 &definition.scenarios
             }
             Command::Twin(twin) => &twin.scenarios,
-            Command::Explain(explain) => explain.scenario.as_slice(),
+            Command::Explain(Explain { scenario, .. }) | Command::Accept(Accept { scenario, .. }) => {
+                scenario.as_slice()
+            }
             _ => self.which_case().map_or(&[], |which| which.scenario.as_slice()),
         }
     }
@@ -72,6 +77,7 @@ impl Command {
     pub fn inputs(&self) -> &[PathBuf] {
         match self {
             Command::Merge(merge) => &merge.files,
+            Command::Accept(accept) => &accept.cases,
             _ => self.which_case().map_or(&[], |which| which.case.as_slice()),
         }
     }
@@ -200,7 +206,7 @@ pub(super) struct Definition {
     /// A number or a commit hash that selects the seeds [default: random; 0 in a nightly series]
     #[arg(long, value_name = "S", value_parser = Base::parse, help_heading = SEEDS)]
     pub(super) base: Option<Base>,
-    /// Also aim faults at each distinct request, file operation and log line [default: for a file, without --seeds or --events]
+    /// Also aim faults at each distinct request, file operation and log line [default: for a file, unless it has no suite and --seeds or --events is given]
     #[arg(long, overrides_with = "no_sweep", help_heading = SEEDS)]
     pub(super) sweep: bool,
     /// Run only fresh seeds
@@ -215,7 +221,7 @@ pub(super) struct Definition {
     pub(super) unbounded: bool,
     #[command(flatten, next_help_heading = CHECKS)]
     pub(super) ignored: Ignored,
-    /// Exit with 4 if nothing was tested, a goal was missed, a goal marked as unreachable was reached, or a health check failed
+    /// Also exit with 4 if a goal was missed, a goal marked as unreachable was reached, or a health check failed
     #[arg(long, help_heading = CHECKS)]
     pub(super) deny_miss: bool,
     /// Accept these failed health checks, such as no_fault_fired
@@ -375,6 +381,33 @@ pub struct View {
     pub(super) no_open: bool,
     #[command(flatten)]
     pub(super) which: WhichCase,
+}
+
+/// The arguments of `accept`.
+#[derive(Args, Debug)]
+pub struct Accept {
+    /// Files of failing cases [default without --gap: each stored case that fails]
+    #[arg(value_name = "CASE")]
+    pub(super) cases: Vec<PathBuf>,
+    /// Why it may stay, such as a link to the bug
+    #[arg(long, value_name = "WHY", value_parser = reason)]
+    pub(super) reason: String,
+    /// Accept what a campaign has left untested, such as no_traffic
+    #[arg(long = "gap", value_name = "NAME", value_parser = gap)]
+    pub(super) gaps: Vec<String>,
+    /// Name of the scenario with the gap
+    #[arg(long, value_name = "S", requires = "gaps")]
+    pub(super) scenario: Option<String>,
+}
+
+fn reason(text: &str) -> Result<String, &'static str> {
+    Some(text.trim().to_owned()).filter(|text| !text.is_empty()).ok_or("expected a reason that is not empty")
+}
+
+fn gap(name: &str) -> Result<String, String> {
+    let kinds = Warning::kinds_of_gap();
+    let is_known = kinds.contains(&name) || Warning::test_in(name).is_some();
+    is_known.then(|| name.to_owned()).ok_or_else(|| format!("expected one of {}", kinds.join(", ")))
 }
 
 /// The arguments of `why`.

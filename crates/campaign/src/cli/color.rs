@@ -49,10 +49,10 @@ fn painted(text: &str, plain: &Style) -> String {
     let bold = || plain.clone().bold();
     let styles = [
         (&["PASS", "  ok "][..], bold().green()),
-        (&["FAIL", "sim: FAILED", "  failed "], bold().red()),
-        (&["INTERRUPTED", "sim: INCIDENT", "sim: KNOWN", "warning:", "incident", "  empty "], bold().yellow()),
+        (&["FAIL", "UNTESTED", "sim: FAILED", "  failed ", "  untested "], bold().red()),
+        (&["INTERRUPTED", "sim: INCIDENT", "sim: KNOWN", "warning:", "incident"], bold().yellow()),
         (&["  fault:", "  faults:"], plain.clone().yellow()),
-        (&["  replay:", "  repeat", "  tested", "  left", "  note"], bold()),
+        (&["  replay:", "  repeat", "  tested", "  left", "  note", "  remedy", "  accept"], bold()),
     ];
     let paint = |line: &str| {
         let mut words = styles.iter().flat_map(|(words, style)| words.iter().map(move |word| (word, style)));

@@ -20,6 +20,7 @@ macro_rules! print_line {
     }};
 }
 
+mod accept;
 pub(crate) mod args;
 mod bundle;
 mod change;
@@ -194,6 +195,7 @@ impl Context<'_> {
             Command::Fuzz(args::Fuzz { definition, .. }) | Command::Campaign(args::Jobs { definition, .. }) => {
                 self.select(&definition.scenarios).is_ok()
             }
+            Command::Accept(accept) => self.accept_concerns(accept),
             Command::Merge(merge) => self.merge_concerns(merge),
             Command::Twin(twin) => self.select(&twin.scenarios).is_ok(),
             Command::Replay(replay) => is_here(&replay.which),
@@ -215,6 +217,7 @@ impl Context<'_> {
             Command::Replay(arguments) => self.replay(arguments),
             Command::Shrink(arguments) => self.shrink(&arguments),
             Command::View(arguments) => self.view(&arguments),
+            Command::Accept(arguments) => self.accept(&arguments),
             Command::Why(arguments) => self.why(&arguments),
             Command::Explain(arguments) => self.explain(&arguments),
             Command::Twin(arguments) => self.twin(&arguments),

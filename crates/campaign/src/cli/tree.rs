@@ -21,6 +21,7 @@ pub fn examples(scenarios: &[Scenario]) -> Vec<String> {
         format!("fuzz {name} --time 5m"),
         format!("replay {case} --trace text"),
         format!("view {case}"),
+        format!("accept {case} --reason https://example.com/bugs/7"),
         format!("why {case}"),
         format!("shrink {case} --time 5m"),
         format!("explain --scenario {name} --seed 7"),

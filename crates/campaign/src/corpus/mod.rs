@@ -7,7 +7,7 @@
 //! | `similar` | the similarity of stored cases |
 //! | `store` | storage of new failures |
 //! | `variations` | the search for a failure whose case passes by chance |
-//! | `known` | the search for a known failure |
+//! | `known` | the findings and gaps that the user has accepted |
 //! | `migrate`, `prune` | feature `cli`: updates of old cases, and removal of useless ones |
 
 mod known;
@@ -26,7 +26,7 @@ use std::{fmt, fs, io};
 
 use serde::Deserialize;
 
-pub(crate) use self::known::is_known;
+pub(crate) use self::known::{KnownGaps, gaps_path, is_known, read_gaps, read_known_findings};
 pub use self::status::CaseStatus;
 pub(crate) use self::status::judge;
 use crate::environment::outputs::Form;
@@ -38,6 +38,9 @@ use crate::story::FailureReport;
 
 /// The folder for the cases of a scenario's incidents. They are no stored cases, even within a corpus.
 pub(crate) const INCIDENTS: &str = "incidents";
+
+/// The file beside a scenario's cases with its accepted gaps.
+const GAPS: &str = "gaps.json";
 
 /// The reason why a file cannot be used as a case.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -179,7 +182,7 @@ pub(crate) fn history(stored: &StoredCase) -> String {
 /// Describes a new failure equal to that of a stored case. `found` is the origin of the new one.
 pub(crate) fn same_failure(found: Option<&str>, earlier: &Earlier) -> String {
     let found = found.map_or(String::new(), |found| format!("{found}; "));
-    let known = earlier.finding.as_ref().map_or(String::new(), |finding| format!(", documented in {finding}"));
+    let known = earlier.finding.as_ref().map_or(String::new(), |finding| format!(", which is known: {finding}"));
     format!("{found}same failure as this stored case, {}{known}", origin(&earlier.found))
 }
 
@@ -229,7 +232,7 @@ pub fn list(directory: &Path, scenario: &str) -> io::Result<Vec<PathBuf>> {
     let mut paths = Vec::new();
     for entry in entries {
         let path = entry?.path();
-        if path.extension().is_some_and(|extension| extension == "json") {
+        if path.extension().is_some_and(|extension| extension == "json") && !path.ends_with(GAPS) {
             paths.push(path);
         }
     }

@@ -4,7 +4,7 @@ use sim::{End, Outcome};
 
 use crate::diagnosis::mistake::is_mistake;
 use crate::run::errors::is_incident;
-use crate::run::failure::fired;
+use crate::run::failure::{accepted, fired};
 use crate::run::flaky::CalmTests;
 use crate::run::{Expect, Failure, RunError, Runs, StoredCase};
 use crate::scenario::Scenario;
@@ -61,7 +61,7 @@ pub fn status_of(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) ->
     match (&stored.expect, shown) {
         (Expect::Signature(expected), Some(shown)) if expected == shown => as_expected(false),
         (Expect::Known { known, .. }, Some(shown)) if known == shown => as_expected(true),
-        (_, Some(_)) if scenario.accepted(outcome).is_some() => as_expected(true),
+        (_, Some(_)) if accepted(scenario, &stored.case, outcome).is_some() => as_expected(true),
         (_, Some(_)) => {
             let failure = Failure::of(scenario, stored, outcome).expect("a violation is a failure");
             CaseStatus::Failed(Box::new(failure))

@@ -39,6 +39,9 @@ pub(crate) use self::message::{earlier_message, earlier_suite_message};
 pub use self::stored::AwaitedIncident;
 pub(crate) use self::trigger::{SuspectedFaults, Trigger, TriggerClass};
 
+/// The signature of an incident that fails its run. Its identity is the kind of the incident.
+pub(crate) const INCIDENT_FAILURE: &str = "sim::incident";
+
 /// What a failed run has found. `Failure` and `Violation` are released and cannot grow, so their parts are decoded into this.
 #[derive(Clone, Default, Debug)]
 pub struct Diagnosis {
@@ -91,6 +94,11 @@ impl Diagnosis {
         }
     }
 
+    /// Adds the faults of a run. `struck` are its injected items, in order.
+    pub(crate) fn with_faults(self, case: &Case, struck: &[Item]) -> Diagnosis {
+        Diagnosis { suspects: SuspectedFaults::of(case, struck, stored::swept_fault(case)), ..self }
+    }
+
     /// Adds the claim that a run of the case has logged, if it is the one behind the message.
     pub(crate) fn with_claim(self, claim: Option<&Claim>) -> Diagnosis {
         Diagnosis { claim: claim.filter(|claim| claim.message() == self.message).cloned(), ..self }
@@ -99,6 +107,11 @@ impl Diagnosis {
     /// Returns the property, which is the second half of the signature.
     pub(crate) fn property(&self) -> &str {
         property_of(&self.signature)
+    }
+
+    /// Returns the key of the incident that is the failure.
+    pub(crate) fn incident_key(&self) -> Option<u64> {
+        self.causes.symptom?.error.filter(|_| self.signature == INCIDENT_FAILURE)
     }
 
     /// Returns the hash of the message, if the symptom of a server has no error. The wording of a failure with an error says little:

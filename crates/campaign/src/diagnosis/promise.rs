@@ -29,10 +29,9 @@ const OF_HELPERS: [(&str, &str); 5] = [
     ("suite", "the tests failed"),
 ];
 
-const OF_ENGINE: [(&str, &str); 12] = [
+const OF_ENGINE: [(&str, &str); 11] = [
     ("deadlock", "a program has a deadlock"),
     ("divergence", "two runs of one case differ"),
-    ("incident", "a fault did damage that `fail_on_incidents` forbids"),
     ("message_storm", "the nodes sent ever more messages"),
     ("no_progress", "time stopped advancing"),
     ("not_ready", "the system did not start"),
@@ -75,6 +74,11 @@ pub(crate) fn broken(signature: &str, is_hosted: bool) -> String {
         (None, Some(assertion)) => format!("the assertion `{assertion}` failed"),
         (None, None) => format!("the property `{name}` was violated"),
     }
+}
+
+/// Whether a property of hosted programs looks at their data.
+pub(crate) fn judges_data(name: &str) -> bool {
+    ["replicated", "messages", "linearizability", "isolation", "bank", "check", "command"].contains(&name)
 }
 
 fn words_of_program(name: &str) -> Option<&'static str> {

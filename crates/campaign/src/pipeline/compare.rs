@@ -6,6 +6,7 @@ use super::Pipeline;
 use super::history::{Evidence, Fixed, History};
 use crate::environment::unless_interrupted;
 use crate::report::Report;
+use crate::run::errors::INCIDENT_FAILURE;
 use crate::run::failure::FirstRun;
 use crate::run::{Failure, FailureClass, StoredCase};
 use crate::scenario::Scenario;
@@ -83,10 +84,19 @@ impl Pipeline<'_> {
     /// Gives the history of a release the key of the bug that its case shows today. A release can have one history for all failures
     /// with one wording.
     fn with_symptom(&self, scenario: &Scenario, report: &Report, mut old: History) -> History {
+        // The key of an incident has gained its route or test.
+        let is_repeated = report.failures.iter().any(|failed| failed.failure.compare(&old.key) == Similarity::Same);
+        if old.key.signature() == INCIDENT_FAILURE && (!is_repeated || old.trigger.is_some()) {
+            let today = self.runs(scenario).today(&old.case);
+            if let Some(today) = today.filter(|today| old.persists_in(today)) {
+                (old.key, old.trigger) = (today.key(), None);
+                old.keep(&today);
+            }
+            return old;
+        }
         let mut keys = report.failures.iter().map(|failed| failed.failure.key());
         let has_rivals = keys.any(|key| key.symptom().is_some() && key.signature() == old.key.signature());
-        let is_clear = old.key.has_cause()
-            && report.failures.iter().any(|failed| failed.failure.compare(&old.key) == Similarity::Same);
+        let is_clear = old.key.has_cause() && is_repeated;
         if has_rivals
             && !is_clear
             && old.key.symptom().is_none()

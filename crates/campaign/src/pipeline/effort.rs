@@ -57,7 +57,7 @@ impl Effort {
             (Effort::NoRun, _) => (FailureReport::brief(runs, failure, found, replay), None),
             (_, Some(rerun)) => (
                 FailureReport::after_confirming(runs, failure, rerun, found, replay),
-                Needs::at_most(failure, &rerun.outcome),
+                Needs::at_most(failure, &rerun.outcome).filter(|_| !failure.is_proven_with_one_fault()),
             ),
             (_, None) => (
                 FailureReport::after_shrinking(runs, failure, tried.clone(), found, replay),

@@ -154,6 +154,7 @@ impl Pipeline<'_> {
                     effort
                 }
                 (Level::Trigger, _) => Effort::NoRun,
+                _ if pending.failure.is_proven_with_one_fault() => Effort::TwoRuns,
                 _ if !group_key.is_of_servers() && alike.len() >= ALIKE_MAX => {
                     alike[0].count_in(pending, self.campaign.guided);
                     continue;
@@ -162,7 +163,7 @@ impl Pipeline<'_> {
                 (_, effort) => effort.after_alike(!group_key.is_of_servers() && !alike.is_empty()),
             };
             let handled = self.handle_failure(scenario, pending, effort, of_stored, provisional);
-            let is_last = self.is_test() && handled.counts() && !scenario.keeps_going();
+            let is_last = self.is_test() && handled.counts() && !self.goes_on_after(scenario, &handled.failure);
             handled.add_to(failures);
             if is_last {
                 break;
@@ -227,7 +228,7 @@ impl Pipeline<'_> {
         provisional: &Provisional,
     ) -> HandledFailure {
         let Pending { failure, first_run, seed, hits, found, mut history, name, run_keys } = pending;
-        let name = name.filter(|_| self.goes_on(scenario));
+        let name = name.filter(|_| self.goes_on_after(scenario, &failure));
         let failure = if name.is_some() { failure.keeping_message() } else { failure };
         let earlier = of_stored.iter().find_map(|stored| stored.file_for(&failure, &self.directory));
         let file = provisional.final_file(&failure, name, &run_keys, earlier, &self.directory);

@@ -69,7 +69,7 @@ impl Announcer<'_> {
         let Runs { scenario, watchdog } = self.runs;
         // Such an incident gets the line of a failure.
         let rules = scenario.constant::<IncidentRules>();
-        let new = self.state().claim(incidents, rules.as_ref().map_or(&[], |rules| &rules.fail_on));
+        let new = self.state().claim(incidents, rules.as_deref());
         let latest = new.iter().filter(|seen| seen.error.quota().is_none()).max_by_key(|seen| seen.control_until());
         let usual = latest.map_or(Some(BaselineErrors::default()), |latest| self.usual_errors(latest, time));
         let confirmed = self.state().confirm(new, usual.as_ref());
@@ -101,12 +101,12 @@ impl Announcer<'_> {
 
 impl Announced {
     /// Returns the incidents of a run that deserve a run without faults.
-    fn claim(&mut self, of_run: &Incidents, failures: &[IncidentKind]) -> Vec<Seen> {
+    fn claim(&mut self, of_run: &Incidents, rules: Option<&IncidentRules>) -> Vec<Seen> {
         self.usual.merge(&of_run.usual);
         self.calm = self.calm.take().or_else(|| of_run.control.clone());
         let mut new = Incidents::beyond(of_run.all().iter().cloned(), self.usual.clone()).all().to_vec();
         new.retain(|seen| {
-            let is_failure = seen.error.incident.is_some_and(|kind| failures.contains(&kind));
+            let is_failure = IncidentRules::fails(rules, &seen.error);
             (self.controls < CONTROLS_MAX || seen.error.quota().is_some()) && !is_failure && self.add(&seen.error)
         });
         self.controls += usize::from(new.iter().any(|seen| seen.error.quota().is_none()));
@@ -151,7 +151,9 @@ impl Pipeline<'_> {
         let unusual = Incidents::beyond(all.into_iter().cloned(), usual.unwrap_or_default());
         let mut all = Vec::from_iter(unusual.all());
         // Such an incident has a report of its own.
-        all.retain(|seen| report.failures.iter().all(|it| it.failure.incident_key() != Some(seen.error.key)));
+        all.retain(|seen| {
+            report.failures.iter().all(|it| it.failure.diagnosis().incident_key() != Some(seen.error.key))
+        });
         all.dedup_by(|later, first| later.error.repeats_outage(&first.error));
         let (count, mut is_listed) = (all.len(), within_quota(LISTED_MAX));
         all.retain(|seen| is_listed(seen));
@@ -185,6 +187,10 @@ fn store(runs: Runs<'_>, place: &Place, folder: &Path, seen: &Seen) -> Option<Pa
 }
 
 impl Listed {
+    pub(crate) fn count(&self) -> u64 {
+        (self.incidents.len() + self.more) as u64
+    }
+
     /// Returns the lines for a test, and for `--verbose`.
     pub(crate) fn lines(&self) -> Vec<String> {
         let lines = |incident: &Incident| {

@@ -4,7 +4,7 @@
 //! |---|---|---|
 //! | 1 | `stored` | runs the stored cases; their variations wait for the fresh seeds |
 //! | 2 | `seeds`, `forecast`, `provisional`, `shards` | runs the fresh seeds and stores each failure at once, or merges the shards that ran them |
-//! | 3 | `warning`, `luck`, `repeats`, `incidents` | judges whether the seeds tested enough, runs a few of them twice, and lists their incidents |
+//! | 3 | `warning`, `luck`, `repeats`, `accepted`, `incidents` | judges whether the seeds tested enough, runs a few of them twice, and lists their incidents |
 //! | 4 | `compare`, `history`, `previous`, `failures`, `effort`, `lines`, `leftovers` | compares each failure with the last campaign, then shrinks and stores it |
 //!
 //! The pipeline prints only its progress. A test and the command line each bring a [`Printer`], and put the findings into words, in the order of `groups`.
@@ -12,6 +12,7 @@
 
 #![cfg_attr(not(feature = "cli"), expect(dead_code, reason = "tests have no shards and no last campaign"))]
 
+mod accepted;
 mod compare;
 mod effort;
 mod error;
@@ -52,7 +53,8 @@ pub(crate) use self::seeds::Sweeping;
 pub(crate) use self::seeds::run_time;
 use self::shards::Shards;
 pub(crate) use self::stored::StoredResult;
-pub(crate) use self::warning::{Warning, untested};
+pub(crate) use self::warning::Warning;
+use crate::corpus::{self, KnownGaps};
 use crate::environment::cores::Cores;
 use crate::environment::{Place, Watchdog};
 use crate::report::{Failed, HarnessError, Report};
@@ -94,11 +96,11 @@ pub(crate) struct Pipeline<'a> {
 #[derive(Clone, Copy)]
 pub(crate) enum Rules {
     /// The first failure or problem ends the campaign. A scenario that keeps going has one failure for each signature. So each failure
-    /// gets the whole time for shrinking. An expected failure is a success. Seeds that tested nothing are a problem.
+    /// gets the whole time for shrinking. An expected failure is a success. A missed goal is a problem.
     /// With `seeks_goals`, more seeds run while a label of a goal is missing.
     Test { shrinks_stored: bool, seeks_goals: bool },
-    /// All stored cases run, and all failures share the time for shrinking. Warnings are problems only on request,
-    /// except for a campaign without any answer or contact.
+    /// All stored cases run, and all failures share the time for shrinking. Missed goals and the lesser health checks are problems only
+    /// on request.
     Command { deny_miss: bool },
 }
 
@@ -143,6 +145,8 @@ pub(crate) struct ScenarioResult<'a> {
     pub(crate) scenario: &'a Scenario,
     pub(crate) report: Report,
     pub(crate) warnings: Vec<Warning>,
+    /// The gaps that it has, and that the user has accepted.
+    pub(crate) accepted_gaps: KnownGaps,
     pub(crate) failures: Vec<HandledFailure>,
     pub(crate) incidents: Listed,
     pub(crate) fixed: Vec<Fixed>,
@@ -154,6 +158,7 @@ impl Pipeline<'_> {
     /// Runs all stages.
     pub(crate) fn run<'a>(&self, scenarios: &[&'a Scenario], seeds: Seeds<'_>) -> Findings<'a> {
         let mut findings = Findings::default();
+        scenarios.iter().for_each(|scenario| corpus::read_known_findings(&self.place.corpus, scenario));
         let with_corpus = if matches!(seeds, Seeds::Shard) { &[] } else { scenarios };
         let fixed = with_corpus.iter().flat_map(|scenario| self.run_corpus(scenario, &mut findings)).collect();
         let (mut shrink_time, provisional) = (self.shrink_time, Provisional::default());
@@ -163,17 +168,20 @@ impl Pipeline<'_> {
                 Seeds::All | Seeds::Shard if self.is_over(scenario, &findings) => continue,
                 Seeds::All | Seeds::Shard => self.run_seeds(scenario, left, &findings, &provisional),
             };
-            let warnings = if matches!(seeds, Seeds::Shard) {
-                Vec::new()
-            } else {
+            let (mut warnings, mut accepted_gaps) = (Vec::new(), KnownGaps::new());
+            if !matches!(seeds, Seeds::Shard) {
                 scenario.constant::<CalmTests>().iter().for_each(|calm| calm.set_apart(&mut report));
-                self.repeat_seeds(scenario, &report).into_iter().chain(self.warnings(scenario, &report)).collect()
-            };
+                warnings.extend(self.repeat_seeds(scenario, &report));
+                warnings.extend(self.warnings(scenario, &report));
+                warnings.extend(self.unstarted_checks(scenario));
+                accepted_gaps = self.apply_acceptances(scenario, &report, &mut warnings, &mut findings);
+            }
             self.add_problems(scenario, &report, &mut findings);
             let (failures, fixed, unchecked) = (Vec::new(), Vec::new(), Vec::new());
             let incidents =
                 if matches!(seeds, Seeds::Shard) { Listed::default() } else { self.list_incidents(scenario, &report) };
-            let mut result = ScenarioResult { scenario, report, warnings, failures, incidents, fixed, unchecked };
+            let mut result =
+                ScenarioResult { scenario, report, warnings, accepted_gaps, failures, incidents, fixed, unchecked };
             // Only a new failure ends the campaign, so find out now whether it is known.
             if !self.campaign.keep_going {
                 let of_stored = failures_of(&findings.stored);
@@ -277,17 +285,19 @@ impl ScenarioResult<'_> {
             .chain(incidents.routes.line())
             .collect()
     }
-
-    /// Returns words such as `tested nothing (no_traffic)`, if they are true. Seeds that have found a failure have tested something.
-    pub(crate) fn untested(&self) -> Option<String> {
-        untested(self.warnings.iter().map(Warning::kind)).filter(|_| !self.failures.iter().any(HandledFailure::counts))
-    }
 }
 
 impl Findings<'_> {
     /// Returns the failures of the stored cases, then those of the seeds.
     pub(crate) fn failures(&self) -> impl Iterator<Item = &HandledFailure> {
         failures_of(&self.stored).into_iter().chain(self.scenarios.iter().flat_map(|result| &result.failures))
+    }
+
+    /// Returns the number of accepted findings and gaps that a scenario still has.
+    pub(crate) fn accepted_in(&self, result: &ScenarioResult<'_>) -> u64 {
+        let cases = self.cases_of(result.scenario).filter(|stored| stored.accepted.is_some()).count();
+        let gone = result.warnings.iter().filter(|it| matches!(it, Warning::FindingGone(_))).count();
+        (cases - gone + result.accepted_gaps.len()) as u64
     }
 
     pub(crate) fn cases_of(&self, scenario: &Scenario) -> impl Iterator<Item = &StoredResult> {

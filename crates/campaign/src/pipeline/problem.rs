@@ -67,32 +67,29 @@ impl Pipeline<'_> {
         &self,
         ScenarioResult { scenario, report, warnings, failures, .. }: &ScenarioResult<'_>,
     ) -> Vec<Problem> {
-        let denied: Vec<&Warning> = match self.rules {
+        let has_failed = failures.iter().any(HandledFailure::counts);
+        // A failure ends runs early, and explains missing answers better. A broken test is broken in any case.
+        let is_gap = |it: &&Warning| it.is_gap() && (!has_failed || matches!(it, Warning::AlwaysFails { .. }));
+        let mut denied = Vec::from_iter(warnings.iter().filter(is_gap));
+        match self.rules {
             // The expected failure ends the seeds early.
-            Rules::Test { .. } if self.awaited(scenario).is_some() => Vec::new(),
-            // A campaign that tested nothing misses goals too, so its symptom is the better explanation.
+            Rules::Test { .. } if self.awaited(scenario).is_some() => denied.clear(),
+            // A campaign that tested nothing misses goals too, so its gap is the better explanation.
             Rules::Test { .. } => {
-                let vacuous = warnings.iter().find(|it| it.is_vacuous());
                 // The further seeds for a label do not make other goals due.
                 let is_due = |goal: &GoalTotal| {
                     goal.is_open_label()
                         || goal.state == GoalState::ExemptHit
                         || self.campaign.seeds.is_none_or(|planned| planned >= goal.needs_seeds)
                 };
-                let missed = || warnings.iter().find(|it| matches!(it, Warning::Goal(goal, _) if is_due(goal)));
-                vacuous.or_else(missed).into_iter().collect()
+                denied.extend(warnings.iter().find(|it| matches!(it, Warning::Goal(goal, _) if is_due(goal))));
             }
             Rules::Command { deny_miss: true } => {
-                let is_denied = |warning: &&Warning| match warning {
-                    Warning::Goal(..) | Warning::NoContact | Warning::Health(_) => true,
-                    _ => Warning::means_untested(warning.kind()) && !failures.iter().any(HandledFailure::counts),
-                };
-                warnings.iter().filter(is_denied).collect()
+                let is_miss = |it: &&Warning| matches!(it, Warning::Goal(..) | Warning::Health(_)) && !it.is_gap();
+                denied.extend(warnings.iter().filter(is_miss));
             }
-            // A failure explains the missing answers better.
-            Rules::Command { deny_miss: false } if failures.iter().any(HandledFailure::counts) => Vec::new(),
-            Rules::Command { deny_miss: false } => warnings.iter().filter(|it| it.is_unserved()).collect(),
-        };
+            Rules::Command { deny_miss: false } => {}
+        }
         let (seeds, base) = (report.seeds, self.campaign.base);
         let problem =
             |warning: &Warning| Problem::of(scenario, Cause::Untested { warning: warning.clone(), seeds, base });
@@ -118,7 +115,7 @@ impl fmt::Display for Problem {
                 write!(f, "{scenario}: expected {expected}; received {seeds} seeds of base {base} without it")
             }
             Cause::Untested { warning, seeds, base } => {
-                write!(f, "VACUOUS {scenario}, {seeds} seeds of base {base}: {warning}")
+                write!(f, "UNTESTED {scenario}, {seeds} seeds of base {base}: {warning}")
             }
             Cause::Shards(fault) => fault.fmt(f),
             Cause::Divergence { first, more } => {

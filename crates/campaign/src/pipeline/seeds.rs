@@ -11,22 +11,24 @@ use sim::internal::sweep::Sweeps;
 use super::forecast::Forecast;
 use super::lines::found_line;
 use super::provisional::Provisional;
-use super::{Findings, Pipeline, Rules, share};
+use super::{Findings, Pipeline, Rules, Warning, share};
 use crate::environment::GRACE;
 use crate::environment::progress::{BRIEF, Phase};
 use crate::quantity::{Quantity, Span};
 use crate::report::Report;
 use crate::run::Failure;
+use crate::run::errors::IncidentRules;
 use crate::run::flaky::CalmTests;
 use crate::runner::{Campaign, Control};
 use crate::scenario::{CoverageGoal, Scenario};
+use crate::sweep::has_suite;
 use crate::triage::ALIKE_MAX;
 
 /// What the user has said about the sweep.
 #[derive(Clone, Copy)]
 pub(crate) enum Sweeping {
     Off,
-    /// The campaign has a number of seeds or events, which a sweep would double. So its scenario must ask for one.
+    /// The campaign has a number of seeds or events, which a sweep would double. So its scenario must ask for one, or need one.
     IfAsked,
     /// The campaign has only a time limit, so scenario files and Compose files get a sweep, and state machines dense variants.
     ByDefault,
@@ -39,7 +41,11 @@ impl Sweeping {
             _ if scenario.constant::<CalmTests>().is_some() => false,
             (Sweeps::Never, _) | (_, Sweeping::Off) => false,
             (Sweeps::Always, _) | (_, Sweeping::On) | (Sweeps::WithinTime, Sweeping::ByDefault) => true,
-            _ => false,
+            // Random faults seldom hit the few requests of a test.
+            (Sweeps::WithinTime, Sweeping::IfAsked) => {
+                has_suite(scenario.spec()) || !IncidentRules::needing_sweep(scenario).is_empty()
+            }
+            (Sweeps::OnRequest, _) => false,
         }
     }
 }
@@ -69,8 +75,8 @@ impl Pipeline<'_> {
             phase.notice(time.saturating_add(BRIEF), line + ", or the limit of --seed-time");
         }
         let (directory, scratch, by) = (&self.directory, &self.place.scratch, &self.finder);
-        let (place, is_asked_to_go_on) = (self.place, self.goes_on(scenario));
-        let stores = self.awaited(scenario).is_none() && (is_asked_to_go_on || !self.is_test());
+        let (place, keeps_going) = (self.place, self.goes_on(scenario));
+        let stores = self.awaited(scenario).is_none() && (keeps_going || !self.is_test());
         let failing = Vec::from_iter(findings.cases_of(scenario).filter_map(|it| it.failure.as_ref()));
         let announced = Mutex::new(BTreeSet::new());
         let on_failure = |failure: &Failure| {
@@ -85,6 +91,7 @@ impl Pipeline<'_> {
             // Only its shrunk case tells whether it is known. Until then it must not turn the corpus red, or look like news.
             let may_be_known = known.contains(&failure.signature.as_str());
             let directory = if may_be_known { scratch } else { directory };
+            let is_asked_to_go_on = keeps_going || failure.is_of_automatic_checks();
             let written = stores.then(|| provisional.store(failure, directory, by, is_asked_to_go_on));
             let Some(written) = written.flatten() else { return };
             let case = match written {
@@ -94,6 +101,7 @@ impl Pipeline<'_> {
             let mut line = found_line(failure, case);
             if !announced.lock().expect("no holder panics").insert(failure.signature.clone())
                 && failure.test().is_none()
+                && !failure.is_of_automatic_checks()
             {
                 line += "\n  a further message or trigger of this property, perhaps of the same bug";
             }
@@ -150,9 +158,31 @@ impl Pipeline<'_> {
         }
     }
 
+    /// Returns the warning about the checks that a scenario asks for, and that a campaign without a sweep never starts.
+    pub(super) fn unstarted_checks(&self, scenario: &Scenario) -> Option<Warning> {
+        let kinds = IncidentRules::needing_sweep(scenario);
+        let is_unstarted = !kinds.is_empty() && self.has_faults(scenario) && !self.sweeping.applies(scenario);
+        is_unstarted.then_some(Warning::CheckNotStarted(kinds))
+    }
+
+    /// Whether a scenario would have had a sweep, but for the number of seeds or events.
+    pub(crate) fn omits_sweep(&self, scenario: &Scenario) -> bool {
+        let is_omitted = matches!(self.sweeping, Sweeping::IfAsked) && !self.sweeping.applies(scenario);
+        is_omitted && Sweeping::ByDefault.applies(scenario) && self.has_faults(scenario)
+    }
+
+    fn has_faults(&self, scenario: &Scenario) -> bool {
+        !scenario.spec().fault_kinds(&self.campaign.expansion).is_empty()
+    }
+
     /// Whether the user has asked to go on after a failure.
     pub(super) fn goes_on(&self, scenario: &Scenario) -> bool {
         self.campaign.keep_going || scenario.keeps_going()
+    }
+
+    /// Whether the seeds go on after this failure. Its file then has the name of its finding, because one seed can have several.
+    pub(super) fn goes_on_after(&self, scenario: &Scenario, failure: &Failure) -> bool {
+        self.goes_on(scenario) || failure.is_of_automatic_checks()
     }
 }
 

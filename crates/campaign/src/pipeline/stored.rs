@@ -16,7 +16,7 @@ use crate::corpus::variations::{Variations, Varied, Verdict};
 use crate::corpus::{self, CaseStatus};
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, within};
-use crate::run::failure::FirstRun;
+use crate::run::failure::{FirstRun, accepted};
 use crate::run::{Expect, Failure, StoredCase};
 use crate::scenario::Scenario;
 
@@ -25,10 +25,19 @@ pub(crate) struct StoredResult {
     pub(crate) scenario: String,
     pub(crate) path: PathBuf,
     pub(crate) should_pass: bool,
-    /// The signature of its known failure, if it shows that.
+    /// The signature of its known failure, if it shows that, and only a shrunk case can be compared with it.
     pub(crate) known: Option<String>,
+    /// Its accepted finding, if it has one.
+    pub(crate) accepted: Option<Accepted>,
     /// An unexpected failure.
     pub(crate) failure: Option<HandledFailure>,
+}
+
+/// The finding of a stored case that the user has accepted.
+pub(crate) struct Accepted {
+    pub(crate) reason: String,
+    /// Whether the case has run to its end without the failure.
+    pub(crate) has_passed: bool,
 }
 
 /// The case of a failure that now passes, perhaps by chance.
@@ -133,6 +142,9 @@ impl Pipeline<'_> {
             Err(Abandoned { reason, .. }) => (CaseStatus::Undecided(reason), None),
         };
         let violation = outcome.as_ref().and_then(Outcome::violation).map(|violation| violation.signature.clone());
+        let is_covered = outcome.as_ref().is_some_and(|outcome| accepted(scenario, &stored.case, outcome).is_some());
+        let has_passed = matches!(status, CaseStatus::Stale(_)) && outcome.is_some() && violation.is_none();
+        let accepted = stored.expect.finding().map(|reason| Accepted { reason: reason.to_owned(), has_passed });
         let took = started.elapsed();
         let passing =
             outcome.map(|outcome| Passing { scenario, path: path.to_owned(), stored: stored.clone(), outcome, took });
@@ -162,6 +174,8 @@ impl Pipeline<'_> {
                 };
                 Ok((false, Some(self.stored_failure(scenario, path, &stored, *failure, effort))))
             }
+            // The fix of an accepted bug must not turn a campaign red.
+            CaseStatus::Stale(_) if has_passed && accepted.is_some() => Ok((false, None)),
             CaseStatus::Stale(reason) => {
                 Err(Cause::Stale { case, reason, is_for_a_knob: is_refused_for_a_knob(scenario.spec(), &stored.case) })
             }
@@ -172,9 +186,9 @@ impl Pipeline<'_> {
             Ok((is_known, failure)) => {
                 // A case with an accepted failure neither passes nor documents anything.
                 let (should_pass, is_known) = (should_pass && !is_known, is_known && !should_pass);
-                let known = violation.filter(|_| is_known);
+                let known = violation.filter(|_| is_known && !is_covered);
                 let (scenario, path) = (scenario.name().to_owned(), path.to_owned());
-                findings.stored.push(StoredResult { scenario, path, should_pass, known, failure });
+                findings.stored.push(StoredResult { scenario, path, should_pass, known, accepted, failure });
             }
             Err(cause) => self.add(Problem::of(scenario, cause), findings),
         }

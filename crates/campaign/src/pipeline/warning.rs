@@ -5,12 +5,20 @@ use std::fmt;
 use sim::internal::test_names::PASSED_LABEL;
 use sim::{Hex, UNREAD};
 
+use crate::diagnosis::promise::judges_data;
+use crate::quantity::{counted, in_words};
 use crate::report::gaps::{Gap, SEEDS_MIN};
 use crate::report::{GoalState, GoalTotal, HEALTH_SEEDS, Report, Symptom};
-use crate::run::flaky::CalmTests;
+use crate::run::errors::{IncidentKind, JudgedWrites};
+use crate::run::flaky::{CalmFailure, CalmTests};
 use crate::scenario::{HealthCheck, Scenario};
+use crate::secrets::masked;
+use crate::sorting::sort_by_key;
 
-/// A sign that a campaign tested less than it seems to.
+/// In a short campaign, the first few writes may overlap others by chance.
+const UNJUDGED_WRITES_MIN: u64 = 16;
+
+/// A sign that a campaign tested less than it seems to, or that an acceptance is out of date.
 #[derive(Clone)]
 pub(crate) enum Warning {
     /// A missed goal or an outdated exemption, with a sentence about it.
@@ -38,14 +46,25 @@ pub(crate) enum Warning {
     /// The seeds were too few for the health checks.
     FewSeeds,
     /// A test of `squall test` has failed without delays and in every seed, with a sentence about it.
-    AlwaysFails(String),
+    AlwaysFails { test: String, sentence: String },
     /// That holds for all tests.
     NoTestPassed,
     /// Such a test ends the command, before the later ones.
     TestsNotRun,
+    /// This many faults have disturbed requests that write, and the automatic checks could judge none of them.
+    WritesNotJudged(u64),
+    /// The scenario fails on these kinds of incident, and the campaign has not looked for them.
+    CheckNotStarted(Vec<IncidentKind>),
+    /// No run has shown the accepted finding of this file.
+    FindingGone(String),
+    /// The campaign lacks this accepted gap.
+    GapGone(String),
 }
 
 impl Warning {
+    pub(crate) const ALWAYS_FAILS: &str = "always_fails";
+    pub(super) const WRITES_NOT_JUDGED: &str = "writes_not_judged";
+
     pub(super) fn all(scenario: &Scenario, report: &Report) -> Vec<Warning> {
         if let Some(calm) = scenario.constant::<CalmTests>() {
             return Warning::of_tests(&calm, report);
@@ -61,6 +80,7 @@ impl Warning {
             all.extend(report.unanswered_so_far().map(Warning::Unanswered));
             all.extend(report.gaps().map(|(gap, seen)| Warning::Gap(gap, seen)));
         }
+        all.extend(Warning::of_writes(report));
         let ignored = &report.health_data.ignored;
         let never_used = ignored.never_used(&scenario.spec().triggers).filter(|_| seeds >= HEALTH_SEEDS);
         all.extend(scenario.ignored_settings().chain(ignored.certain()).chain(never_used).map(Warning::Ignored));
@@ -85,23 +105,81 @@ impl Warning {
 
     /// No fault strikes the scenario of `squall test`, so the usual health checks say nothing.
     fn of_tests(calm: &CalmTests, report: &Report) -> Vec<Warning> {
-        let failing = calm.lasting_failures(report);
+        let mut failing = calm.lasting_failures(report);
+        sort_by_key(&mut failing, |it| it.name.clone());
         let gap = match report.total(PASSED_LABEL) {
-            _ if report.seeds == 0 || !report.failures.is_empty() => None,
-            0 => Some(Warning::NoTestPassed),
+            _ if report.seeds == 0 || report.unaccepted().next().is_some() => None,
+            0 if report.failures.is_empty() => Some(Warning::NoTestPassed),
             _ => failing.iter().any(|failure| failure.ends_command).then_some(Warning::TestsNotRun),
         };
-        failing.iter().map(|failure| Warning::AlwaysFails(failure.sentence.clone())).chain(gap).collect()
+        let always = |it: &&CalmFailure| Warning::AlwaysFails { test: it.name.clone(), sentence: it.sentence.clone() };
+        failing.iter().map(always).chain(gap).collect()
     }
 
-    /// Whether the seeds tested nothing if they have a warning of this kind. A report has only the name of the kind.
-    pub(crate) fn means_untested(kind: &str) -> bool {
-        let is_vacuous = |check: &HealthCheck| Symptom { check: *check, seen: String::new() }.is_vacuous();
-        let checks = HealthCheck::ALL.into_iter().filter(is_vacuous).map(HealthCheck::name);
-        checks
-            .chain(Gap::TOTAL.map(Gap::name))
-            .chain([Warning::NoContact.kind(), Warning::NoTestPassed.kind()])
-            .any(|name| name == kind)
+    /// A model or a `check` judges the writes in place of the automatic checks.
+    fn of_writes(report: &Report) -> Option<Warning> {
+        let JudgedWrites { judged, pending, not_judged } = report.incidents.routes.writes();
+        let has_checker = report.properties.iter().any(|(name, times)| *times > 0 && judges_data(name));
+        let least = if report.swept.as_ref()?.has_finished_first_round() { 1 } else { UNJUDGED_WRITES_MIN };
+        (judged + pending == 0 && not_judged >= least && !has_checker).then_some(Warning::WritesNotJudged(not_judged))
+    }
+
+    /// Whether the campaign has left untested what the user takes as tested, so that it must not pass.
+    pub(crate) fn is_gap(&self) -> bool {
+        match self {
+            Warning::Health(symptom) | Warning::Unanswered(symptom) => symptom.is_vacuous(),
+            Warning::Gap(gap, _) => Gap::TOTAL.contains(gap),
+            Warning::NoContact
+            | Warning::AlwaysFails { .. }
+            | Warning::NoTestPassed
+            | Warning::TestsNotRun
+            | Warning::WritesNotJudged(_)
+            | Warning::CheckNotStarted(_) => true,
+            _ => false,
+        }
+    }
+
+    /// Returns the kinds that can be [gaps](Self::is_gap).
+    pub(crate) fn kinds_of_gap() -> Vec<&'static str> {
+        let health = HealthCheck::ALL.map(|check| Warning::Health(Symptom { check, seen: String::new() }));
+        let of_runs = Gap::TOTAL.map(|gap| Warning::Gap(gap, String::new()));
+        let others = [
+            Warning::NoContact,
+            Warning::AlwaysFails { test: String::new(), sentence: String::new() },
+            Warning::NoTestPassed,
+            Warning::TestsNotRun,
+            Warning::WritesNotJudged(0),
+            Warning::CheckNotStarted(Vec::new()),
+        ];
+        health.iter().chain(&of_runs).chain(&others).filter(|it| it.is_gap()).map(Warning::kind).collect()
+    }
+
+    /// Returns the health check that a scenario in Rust can allow in its place.
+    pub(crate) fn allowed_by(&self) -> Option<HealthCheck> {
+        match self {
+            Warning::Health(symptom) | Warning::Unanswered(symptom) => Some(symptom.check),
+            Warning::Gap(gap, _) => Some(gap.relative()),
+            Warning::NoContact => Some(HealthCheck::AllOperationsFailed),
+            _ => None,
+        }
+    }
+
+    /// Returns the name by which the user accepts it. Each test has its own, so that the next broken one is news.
+    pub(crate) fn name(&self) -> String {
+        match self {
+            Warning::AlwaysFails { test, .. } => Warning::name_for_test(test),
+            _ => self.kind().to_owned(),
+        }
+    }
+
+    /// Returns the [name](Self::name) of the gap that a test leaves if it always fails.
+    pub(crate) fn name_for_test(test: &str) -> String {
+        masked(&format!("{}: {test}", Warning::ALWAYS_FAILS)).into()
+    }
+
+    /// Returns the test in the [name](Self::name) of a gap.
+    pub(crate) fn test_in(name: &str) -> Option<&str> {
+        name.strip_prefix(Warning::ALWAYS_FAILS)?.strip_prefix(": ")
     }
 
     /// Whether so few seeds of this report show it that they may have been unlucky.
@@ -112,26 +190,6 @@ impl Warning {
             _ => None,
         };
         report.has_passed() && seeds.is_some_and(|seeds| seeds < SEEDS_MIN)
-    }
-
-    /// Whether `check()` fails, because the seeds tested nothing.
-    pub(super) fn is_vacuous(&self) -> bool {
-        match self {
-            Warning::NoContact => true,
-            Warning::Health(symptom) => symptom.is_vacuous(),
-            _ => false,
-        }
-    }
-
-    /// Whether no client was served, or no test has passed.
-    pub(super) fn is_unserved(&self) -> bool {
-        matches!(
-            self,
-            Warning::NoContact
-                | Warning::NoTestPassed
-                | Warning::TestsNotRun
-                | Warning::Health(Symptom { check: HealthCheck::AllOperationsFailed, .. })
-        )
     }
 
     /// Returns the name that similar warnings share.
@@ -149,9 +207,13 @@ impl Warning {
             Warning::Nondeterministic(_) => "nondeterministic",
             Warning::MostlyKnown { .. } => "mostly_known",
             Warning::FewSeeds => "few_seeds",
-            Warning::AlwaysFails(_) => "always_fails",
+            Warning::AlwaysFails { .. } => Warning::ALWAYS_FAILS,
             Warning::NoTestPassed => "no_test_passed",
             Warning::TestsNotRun => "tests_not_run",
+            Warning::WritesNotJudged(_) => Warning::WRITES_NOT_JUDGED,
+            Warning::CheckNotStarted(_) => "check_not_started",
+            Warning::FindingGone(_) => "finding_gone",
+            Warning::GapGone(_) => "gap_gone",
         }
     }
 
@@ -161,7 +223,7 @@ impl Warning {
             Warning::Goal(_, seen)
             | Warning::Gap(_, seen)
             | Warning::Ignored(seen)
-            | Warning::AlwaysFails(seen)
+            | Warning::AlwaysFails { sentence: seen, .. }
             | Warning::Nondeterministic(seen)
             | Warning::Unanswered(Symptom { seen, .. })
             | Warning::Health(Symptom { seen, .. }) => seen.clone(),
@@ -173,7 +235,21 @@ impl Warning {
                 format!("{runs} of {seeds} seeds ended with acknowledged writes that were never read again")
             }
             Warning::Unrepeated(seed) => format!("seed {seed} failed beside other runs, and not in the same way alone"),
-            Warning::FewSeeds | Warning::NoTestPassed | Warning::TestsNotRun => String::new(),
+            Warning::NoTestPassed => "no test has passed in any seed".to_owned(),
+            Warning::TestsNotRun => "a test that never passes ends the command, so later tests have not run".to_owned(),
+            Warning::WritesNotJudged(faults) => {
+                format!(
+                    "Squall could judge no write, although it has disturbed {}",
+                    counted(*faults, "writing request")
+                )
+            }
+            Warning::CheckNotStarted(kinds) => {
+                let kinds = in_words(&Vec::from_iter(kinds.iter().map(|kind| format!("`{}`", kind.name()))));
+                format!("`fail_on_incidents` has {kinds}, and no run has looked for that")
+            }
+            Warning::FindingGone(file) => format!("no run has shown the accepted finding of {file}"),
+            Warning::GapGone(gap) => format!("the campaign no longer has the accepted gap {gap}"),
+            Warning::FewSeeds => String::new(),
         }
     }
 
@@ -200,21 +276,20 @@ impl Warning {
             Warning::FewSeeds => {
                 "too few seeds ran to tell whether the faults and the clients test enough: raise --time or --seeds"
             }
-            Warning::AlwaysFails(_) => {
-                "it never passed, so it is not flaky; if it passes without Squall, it needs something that the simulation lacks"
+            Warning::AlwaysFails { .. } | Warning::NoTestPassed => {
+                "fix or deselect a test that never passes; if it passes without Squall, it needs something that the simulation lacks"
             }
-            Warning::NoTestPassed => "each test has failed in each seed, so the delays have tested nothing",
-            Warning::TestsNotRun => {
-                "a test that never passes ends the command, so later tests have not run; deselect it"
+            Warning::TestsNotRun => "deselect that test, or let the runner go on after a failure",
+            Warning::WritesNotJudged(_) => {
+                "Squall needs one request at a time, and HTTP, PostgreSQL or Redis without TLS or scripts; take long polls and parallel requests out of the load, or add a `check`"
             }
+            Warning::CheckNotStarted(_) => "only the sweep finds these incidents, so leave it on",
+            Warning::FindingGone(_) => {
+                "if the bug is fixed, `replay CASE --save CASE` makes its case a regression test"
+            }
+            Warning::GapGone(_) => "delete it there, so that its return fails a campaign",
         }
     }
-}
-
-/// Returns words such as `tested nothing (no_traffic)`, if one of these kinds of warning means that.
-pub(crate) fn untested<'a>(kinds: impl IntoIterator<Item = &'a str>) -> Option<String> {
-    let kinds: Vec<&str> = kinds.into_iter().filter(|kind| Warning::means_untested(kind)).collect();
-    (!kinds.is_empty()).then(|| format!("tested nothing ({})", kinds.join(", ")))
 }
 
 impl fmt::Display for Warning {
@@ -223,18 +298,8 @@ impl fmt::Display for Warning {
             Warning::Goal(_, sentence) => f.write_str(sentence),
             Warning::Health(symptom) | Warning::Unanswered(symptom) => symptom.fmt(f),
             Warning::Ignored(sentence) => write!(f, "{}: {sentence}", self.kind()),
-            Warning::NoContact
-            | Warning::Gap(..)
-            | Warning::UnreadWrites { .. }
-            | Warning::MostlyKnown { .. }
-            | Warning::Unrepeated(_)
-            | Warning::AlwaysFails(_)
-            | Warning::Nondeterministic(_) => {
-                write!(f, "{}: {}; {}", self.kind(), self.seen(), self.advice())
-            }
-            Warning::Unrecoverable { .. } | Warning::FewSeeds | Warning::NoTestPassed | Warning::TestsNotRun => {
-                write!(f, "{}: {}", self.kind(), self.advice())
-            }
+            Warning::Unrecoverable { .. } | Warning::FewSeeds => write!(f, "{}: {}", self.kind(), self.advice()),
+            _ => write!(f, "{}: {}; {}", self.kind(), self.seen(), self.advice()),
         }
     }
 }

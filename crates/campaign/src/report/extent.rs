@@ -20,6 +20,8 @@ pub(crate) struct Extent {
     pub(crate) held: String,
     pub(crate) properties: u64,
     pub(crate) stored_cases: u64,
+    /// The accepted findings and gaps that it still has.
+    pub(crate) accepted: u64,
     pub(crate) random_runs: u64,
     /// Those of the random runs.
     faults: u64,
@@ -29,6 +31,8 @@ pub(crate) struct Extent {
     dense_runs: u64,
     /// What a longer campaign would try, most important first.
     pub(crate) untried: Vec<String>,
+    /// Whether no number of seeds would bring the targeted faults, because the sweep is off by default.
+    pub(crate) lacks_sweep: bool,
     /// A bug that shows in one of so many runs would have shown, with 95 % confidence.
     pub(crate) rules_out_one_in: u64,
 }
@@ -53,6 +57,7 @@ impl Report {
             held,
             properties: evaluated.len() as u64,
             stored_cases: stored_cases as u64,
+            accepted: 0,
             random_runs: self.seeds,
             faults,
             delays: self.total(DELAYS_LABEL),
@@ -60,6 +65,7 @@ impl Report {
             targeted_runs,
             dense_runs: self.dense.variants,
             untried: of_sweep.chain(self.untried_kinds()).collect(),
+            lacks_sweep: false,
             rules_out_one_in: self.clean_seeds() / RULE_OF_THREE,
         }
     }
@@ -82,6 +88,7 @@ impl Extent {
     pub(crate) fn plus(mut self, other: Extent) -> Extent {
         self.properties += other.properties;
         self.stored_cases += other.stored_cases;
+        self.accepted += other.accepted;
         self.random_runs += other.random_runs;
         self.faults += other.faults;
         self.delays += other.delays;
@@ -120,6 +127,14 @@ impl Extent {
             one_in => format!("bugs that show in fewer than 1 of {} runs", Quantity(one_in)),
         }
     }
+}
+
+/// Returns the end of a verdict's first line, so that nobody takes a pass for a clean one.
+pub(crate) fn despite(accepted: u64, incidents: u64) -> String {
+    let counts = [(accepted, "accepted finding"), (incidents, "incident")];
+    let parts =
+        Vec::from_iter(counts.into_iter().filter(|(count, _)| *count > 0).map(|(count, it)| counted(count, it)));
+    if parts.is_empty() { String::new() } else { format!(" ({})", parts.join(", ")) }
 }
 
 /// Returns a line below the headline of a verdict.

@@ -74,7 +74,7 @@ impl Gap {
     }
 
     /// Whoever allows this health check accepts the gap too.
-    pub(super) fn relative(self) -> HealthCheck {
+    pub(crate) fn relative(self) -> HealthCheck {
         match self {
             Gap::ShortScript | Gap::NoTraffic | Gap::SuiteWithoutRequests => HealthCheck::NothingHappened,
             Gap::CheckWithoutData | Gap::NoDataRead | Gap::CheckWithoutWrite => HealthCheck::PropertyNeverEvaluated,
@@ -97,12 +97,7 @@ impl Gap {
         }
     }
 
-    /// No user could guess the name of the [relative](Self::relative), so the advice has it.
     pub(crate) fn advice(self) -> &'static str {
-        interned(&format!("{}; if this is intended, allow `{}`", self.remedy(), self.relative()))
-    }
-
-    fn remedy(self) -> &'static str {
         match self {
             Gap::ShortScript => "let it repeat its requests until the heal kills it",
             Gap::NoTraffic => {

@@ -144,8 +144,10 @@ impl Report {
 
     /// Returns the gaps that nobody has accepted, each with its finding.
     pub(crate) fn gaps(&self) -> impl Iterator<Item = (Gap, String)> {
-        let HealthData { signs, gap_of_faults, allowed, .. } = &self.health_data;
-        signs.gaps.findings(*gap_of_faults, self.has_passed()).filter(|(gap, _)| !allowed.contains(&gap.relative()))
+        let HealthData { signs, gap_of_faults, allowed, kinds, .. } = &self.health_data;
+        // Whoever turns all faults off expects no traffic during them.
+        let is_news = |gap: Gap| !allowed.contains(&gap.relative()) && (!kinds.is_empty() || gap == Gap::NoCrash);
+        signs.gaps.findings(*gap_of_faults, self.has_passed()).filter(move |(gap, _)| is_news(*gap))
     }
 
     /// Returns the number of seeds with a gap, unless the settings alone show it.
@@ -181,7 +183,7 @@ impl Report {
                 (*processes_max > 1 && *messages == 0).then(|| format!("no message was sent in {seeds} runs"))
             }
             HealthCheck::NoFaultFired => {
-                let none = self.faults.values().all(|total| total.fired == 0);
+                let none = self.faults.values().all(|total| total.fired == 0) && self.runs() == seeds;
                 let on = kinds.len();
                 (none && on > 0)
                     .then(|| format!("no fault was injected in {seeds} runs, although {on} kinds were possible"))
@@ -243,15 +245,15 @@ impl Report {
 }
 
 impl Symptom {
-    /// Whether the campaign tested nothing, so `check()` must fail.
+    /// Whether the campaign tested nothing, so it must not pass.
     pub fn is_vacuous(&self) -> bool {
         match self.check {
             HealthCheck::NothingHappened
             | HealthCheck::AllOperationsFailed
             | HealthCheck::PropertyNeverEvaluated
-            | HealthCheck::AllStuck => true,
-            HealthCheck::NoFaultFired
-            | HealthCheck::NoOperationOverlapped
+            | HealthCheck::AllStuck
+            | HealthCheck::NoFaultFired => true,
+            HealthCheck::NoOperationOverlapped
             | HealthCheck::TooMuchWithheld
             | HealthCheck::BeyondHelp
             | HealthCheck::Unjudged => false,

@@ -1,6 +1,6 @@
 //! The incidents of a campaign, each with its simplest case.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
 use serde::{Deserialize, Serialize};
@@ -25,6 +25,9 @@ pub(crate) struct Incidents {
     seen: Vec<Seen>,
     /// The incidents that have come before the first fault of a run.
     pub(crate) usual: BaselineErrors,
+    /// The names of the stored cases that have accepted one.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) accepted: BTreeSet<String>,
     /// The tests of the suite, with those that were no incident.
     #[serde(default, skip_serializing_if = "TestTally::is_empty")]
     pub(crate) tests: TestTally,
@@ -89,7 +92,8 @@ impl Incidents {
         let first_fault = first_fault(scenario.spec(), case, outcome);
         let usual = errors.all().iter().filter(|error| error.incident.is_some() && error.time < first_fault);
         let seen = errors.incidents(scenario, case, outcome).into_iter().map(seen).collect();
-        Incidents { seen, usual: BaselineErrors::of(usual), tests, routes, control }
+        let accepted = errors.all().iter().filter_map(|error| scenario.case_accepting(error.key)).collect();
+        Incidents { seen, usual: BaselineErrors::of(usual), accepted, tests, routes, control }
     }
 
     /// Returns those of some incidents that need a fault.
@@ -101,6 +105,7 @@ impl Incidents {
 
     pub(crate) fn merge(&mut self, other: Incidents) {
         self.usual.merge(&other.usual);
+        self.accepted.extend(other.accepted);
         self.tests.merge(other.tests);
         self.routes.merge(other.routes);
         let all = mem::take(&mut self.seen).into_iter().chain(other.seen);

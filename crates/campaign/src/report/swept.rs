@@ -136,6 +136,10 @@ impl Swept {
         [self.line()].into_iter().chain(self.first_round().map(|round| round.line)).chain(counts)
     }
 
+    pub(crate) fn has_finished_first_round(&self) -> bool {
+        self.first_round().is_some_and(|round| round.tried == round.known)
+    }
+
     pub(crate) fn first_round(&self) -> Option<FirstRound> {
         let pairs = self.points.iter().flat_map(|point| point.faults.keys().map(|fault| (fault, point.has_had(fault))));
         let pairs = Vec::from_iter(pairs.filter(|(fault, _)| Strike::is_of_first_round(fault)));

@@ -4,14 +4,14 @@ use std::fmt;
 use std::time::Duration;
 
 use sim::internal::labels::is_reserved;
-use sim::internal::{model, property_of};
+use sim::internal::{is_hosted, model, property_of};
 use sim::{Case, Class, Digest, End, FaultKind, Item, ItemOutcome, Outcome, Record, RunOptions, Seed, Time, Violation};
 
-use super::errors::{INCIDENT_FAILURE, RunErrors, ServerError, is_incident};
+use super::errors::{INCIDENT_FAILURE, IncidentKind, RunErrors, ServerError, is_incident};
 use super::flaky::{CalmTests, TEST_FAILED, TEST_HUNG, TestId, TestNews};
 use super::stored::{Expect, StoredCase};
 use super::{RealInputs, RunError, Runs};
-use crate::diagnosis::{self, Claim, Diagnosis};
+use crate::diagnosis::{self, Claim, Diagnosis, promise};
 use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::scenario::{DIVERGENCE, Scenario};
@@ -120,7 +120,7 @@ impl Failure {
     pub fn of(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Option<Failure> {
         let End::Failed(violation) = &outcome.end else { return None };
         let mut results = with_results(scenario, stored, outcome);
-        if let Some(line) = scenario.accepted(outcome) {
+        if let Some(line) = accepted(scenario, &stored.case, outcome) {
             results.expect = Expect::Known { known: violation.signature.clone(), finding: format!("{ACCEPTED}{line}") };
         }
         Some(Failure {
@@ -234,9 +234,31 @@ impl Failure {
         is_incident(&self.signature)
     }
 
-    /// Returns the key of its incident, if the scenario makes that a failure.
-    pub(crate) fn incident_key(&self) -> Option<u64> {
-        self.diagnosis().incident.filter(|_| self.signature == INCIDENT_FAILURE).map(|incident| incident.key)
+    /// Returns the kind of the incident at which its case has ended.
+    fn incident_kind(&self) -> Option<IncidentKind> {
+        IncidentKind::named(&self.identity).filter(|_| self.signature.starts_with(INCIDENT_FAILURE))
+    }
+
+    /// Whether it is a finding of the automatic checks. A service often has several, and each concerns one request. So a campaign
+    /// goes on, and the user sees them all at once.
+    pub(crate) fn is_of_automatic_checks(&self) -> bool {
+        self.incident_kind().is_some_and(IncidentKind::is_proven)
+    }
+
+    /// Whether control runs have shown that it needs its only fault. The shrinker would repeat them for each candidate, in vain.
+    pub(crate) fn is_proven_with_one_fault(&self) -> bool {
+        self.is_of_automatic_checks() && self.struck.len() == 1
+    }
+
+    /// Whether it ends a campaign that does not keep going.
+    pub(crate) fn ends_campaign(&self) -> bool {
+        self.accepted().is_none() && !self.is_of_automatic_checks()
+    }
+
+    /// Says in plain words which promise it has broken.
+    pub(crate) fn broken_promise(&self, spec: &sim::Spec) -> String {
+        let of_incident = self.incident_kind().map(|kind| kind.broken_promise().to_owned());
+        of_incident.unwrap_or_else(|| promise::broken(&self.signature, is_hosted(spec)))
     }
 
     /// Whether the failure has this signature and identity.
@@ -335,6 +357,11 @@ impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "sim: {}", self.verdict(&self.diagnosis()))
     }
+}
+
+/// Returns the name and the reason of the known failure that covers the failure of a run.
+pub(crate) fn accepted(scenario: &Scenario, case: &Case, outcome: &Outcome) -> Option<String> {
+    scenario.accepted(outcome, || Some(Diagnosis::of_outcome(outcome)?.with_faults(case, &struck(case, outcome))))
 }
 
 /// Returns the case with the results of its run: the learned knobs, the healed core, the lines behind faults, the fired items and the reached labels.

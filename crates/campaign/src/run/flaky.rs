@@ -100,6 +100,8 @@ pub struct CalmTests {
 pub struct CalmFailure {
     /// [`TEST_FAILED`] or [`TEST_HUNG`].
     pub signature: &'static str,
+    /// The name of the test.
+    pub name: String,
     /// The warning, in case the test never passes.
     pub sentence: String,
     /// Whether it keeps later tests from running.
@@ -129,6 +131,11 @@ impl CalmTests {
             }
             _ => None,
         }
+    }
+
+    /// Whether the command certainly runs the test with this name.
+    pub(crate) fn runs_test(&self, name: &str) -> bool {
+        self.tests.contains(&TestId::of_name(name))
     }
 
     /// Whether a test has this failure without delays too.

@@ -244,7 +244,9 @@ impl Search<'_> {
             let run = within(move |age| age >= time, run);
             let mut shrinker = self.shrinker();
             match run {
-                Ok(Ok(outcome)) => shrinker.report(&candidate, Ok(self.without_other_failure(outcome))),
+                Ok(Ok(outcome)) => {
+                    shrinker.report(&candidate, Ok(self.without_other_failure(&candidate.case, outcome)))
+                }
                 Ok(Err(RunError::Case(error))) => shrinker.report(&candidate, Err(error)),
                 Ok(Err(RunError::Bug(_))) | Err(_) => self.failed.store(true, Ordering::Relaxed),
             }
@@ -262,9 +264,10 @@ impl Search<'_> {
     }
 
     /// The shrinker compares only signatures and identities. So a run that [cannot replace](triage::may_replace) the original passes for it.
-    fn without_other_failure(&self, outcome: Outcome) -> Outcome {
+    fn without_other_failure(&self, case: &sim::Case, outcome: Outcome) -> Outcome {
         let found = Diagnosis::of_outcome(&outcome);
-        let found = found.map(|found| Diagnosis { known_as: self.runs.scenario.accepted(&outcome), ..found });
+        let found = found
+            .map(|found| Diagnosis { known_as: super::failure::accepted(self.runs.scenario, case, &outcome), ..found });
         let is_other = found.is_some_and(|found| !triage::may_replace(&self.original, &found));
         if is_other { Outcome { end: End::Passed, ..outcome } } else { outcome }
     }

@@ -12,6 +12,7 @@ use sim::content_hash;
 
 use super::Campaign;
 use crate::report::{HarnessError, Report, Run, Undecided};
+use crate::run::Failure;
 use crate::run::archive::{Explored, GENERATION};
 use crate::sweep::{Sweep, Variant};
 
@@ -127,7 +128,7 @@ impl<'a> Queue<'a> {
 
     pub(super) fn finish(&mut self, position: u64, run: Result<Run, NoRun>) {
         let ends = match &run {
-            Ok(run) => run.failure.as_ref().is_some_and(|it| it.accepted().is_none()) && !self.campaign.keep_going,
+            Ok(run) => run.failure.as_ref().is_some_and(Failure::ends_campaign) && !self.campaign.keep_going,
             // Runs after a harness error prove nothing.
             Err(NoRun::Error(_)) => true,
             Err(NoRun::Abandoned(_) | NoRun::Cancelled) => false,

@@ -31,7 +31,7 @@ impl Campaign {
         let short = run(variant)?;
         let mut run = if variant.lengthen(&short.outcome) { run(variant)? } else { short };
         // A base can pass only because a later restart has cured it. Then each variant fails, whatever its own fault is.
-        if let Some(failure) = run.failure.as_mut().filter(|failure| failure.accepted().is_none())
+        if let Some(failure) = run.failure.as_mut().filter(|failure| failure.ends_campaign())
             && let Some((object, control)) = variant.control()
         {
             let fails_anyway = self.keep_going && {

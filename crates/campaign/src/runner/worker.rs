@@ -104,7 +104,7 @@ impl<'b> Worker<'_, 'b> {
                 Err(if is_interrupted { NoRun::Cancelled } else { NoRun::Abandoned(undecided) })
             }
         };
-        let goes_on = |run: &&Run| self.campaign.keep_going || run.failure.iter().all(|it| it.accepted().is_some());
+        let goes_on = |run: &&Run| self.campaign.keep_going || run.failure.iter().all(|it| !it.ends_campaign());
         let incidents = run.as_ref().ok().filter(goes_on).map(|run| run.incidents.clone());
         let mut queue = self.queue();
         queue.finish(position, run);

@@ -14,7 +14,7 @@ pub(crate) mod judged;
 pub(crate) mod silence;
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
+use std::sync::{Arc, RwLock};
 use std::time::Duration;
 
 use sim::file_system::ShowDisk;
@@ -25,6 +25,8 @@ use sim::{ASSERTION_PREFIX, Case, CaseError, Outcome, RunContext, RunOptions, Sp
 pub use self::builder::{Builder, scenario};
 pub use self::expectations::{CoverageGoal, DIVERGENCE, Exemption, Expectations, HealthCheck};
 use crate::code_coverage::Measure;
+use crate::diagnosis::Diagnosis;
+use crate::triage::KnownFinding;
 
 /// A named system under test with its expectations. [`scenario`](crate::scenario()) builds one.
 pub struct Scenario {
@@ -41,6 +43,8 @@ pub struct Scenario {
     run: Box<Run>,
     pub(crate) measure: Option<Measure>,
     accept: Option<Box<Accept>>,
+    /// Those of its stored cases. A command reads them before its first run.
+    known_findings: RwLock<Vec<KnownFinding>>,
     /// Why the given seeds of another test tool would not test this value.
     pub(crate) refusal: Option<&'static str>,
 }
@@ -123,9 +127,24 @@ impl Scenario {
         self
     }
 
-    /// Returns the known failure by which it [accepts](Self::accepting) the failure of a run.
-    pub(crate) fn accepted(&self, outcome: &Outcome) -> Option<String> {
-        self.accept.as_ref()?(outcome)
+    /// Also accepts these findings from now on.
+    pub(crate) fn set_known_findings(&self, findings: Vec<KnownFinding>) {
+        *self.known_findings.write().expect("no holder panics") = findings;
+    }
+
+    /// Returns the known failure by which it accepts the failure of a run: a [pattern](Self::accepting), or a stored case.
+    pub(crate) fn accepted(&self, outcome: &Outcome, diagnose: impl FnOnce() -> Option<Diagnosis>) -> Option<String> {
+        self.accept.as_ref().and_then(|accept| accept(outcome)).or_else(|| {
+            let known = self.known_findings.read().expect("no holder panics");
+            let today = known.first().and_then(|_| diagnose())?;
+            known.iter().find(|it| it.covers(&today)).map(KnownFinding::line)
+        })
+    }
+
+    /// Returns the name of the stored case that accepts the incident with this key.
+    pub(crate) fn case_accepting(&self, key: u64) -> Option<String> {
+        let known = self.known_findings.read().expect("no holder panics");
+        known.iter().find(|it| it.recorded.incident_key() == Some(key)).map(|it| it.name.clone())
     }
 
     /// Whether its stored cases and seeds [go on](Builder::keep_going) after a failure.

@@ -46,7 +46,7 @@ pub(crate) use self::short::ShortReport;
 use self::states::States;
 pub(crate) use self::strike::action;
 use self::threads::Threads;
-use crate::diagnosis::{Diagnosis, promise};
+use crate::diagnosis::Diagnosis;
 use crate::environment::{unless_interrupted, unless_slow, wants_backtraces};
 use crate::logs::{Kinds, plain};
 use crate::run::errors::{RunErrors, ServerError, first_fault};
@@ -161,7 +161,7 @@ impl FailureReport {
         let wording = runs.scenario.constant::<Wording>().map(Arc::unwrap_or_clone).unwrap_or_default();
         let diagnosis = failure.diagnosis();
         let block = Block::new(failure, &diagnosis, &wording, found, replay);
-        let broken_promise = promise::broken(&failure.signature, is_hosted(spec));
+        let broken_promise = failure.broken_promise(spec);
         let (opening, cause, error, story, backtrace, waits) = Default::default();
         let mut report =
             FailureReport { diagnosis, wording, broken_promise, opening, cause, error, story, backtrace, waits, block };
@@ -324,9 +324,7 @@ impl FailureReport {
             cause =
                 facts.formatted(lines.into_iter().map(|(time, title, text)| (time, title, wording.explanation(&text))));
         }
-        let awaited = errors.all().iter().find(|it| diagnosis.incident.is_some_and(|own| own.key == it.key));
-        let of_incident = awaited.and_then(|error| error.incident).map(|kind| kind.broken_promise().to_owned());
-        let broken_promise = of_incident.unwrap_or_else(|| promise::broken(&failure.signature, is_hosted(spec)));
+        let broken_promise = failure.broken_promise(spec);
         let backtrace = backtrace.map(|frames| format!("sim: backtrace of the panic\n{frames}"));
         let waits = threads.waits(&wording).as_deref().map(plain);
         let story = story.map(|events| {

@@ -76,7 +76,7 @@ pub(super) type Line = (Option<Time>, &'static str, String);
 impl Facts<'_> {
     /// Formats lines. If the failure is an incident of one operation, the comparison of its two runs follows.
     pub(super) fn formatted(&self, lines: impl Iterator<Item = Line>) -> Vec<String> {
-        let awaited = self.errors.all().iter().find(|it| self.diagnosis.incident.is_some_and(|own| own.key == it.key));
+        let awaited = self.diagnosis.incident.and_then(|own| self.errors.awaited(own.key));
         lines.map(format).chain(awaited.into_iter().flat_map(|it| it.comparison.clone())).collect()
     }
 }

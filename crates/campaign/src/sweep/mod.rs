@@ -168,6 +168,11 @@ pub(crate) struct SweptPoint {
     pub(crate) unfinished: BTreeSet<String>,
 }
 
+/// Whether a project's own tests are the workload.
+pub(crate) fn has_suite(spec: &Spec) -> bool {
+    spec.knobs.iter().any(|knob| knob.name == SUITE_MS)
+}
+
 impl PointOccurrence {
     /// Whether the operation of a variant at it can be compared with the same one without the fault.
     fn is_judged(&self, spec: &Spec) -> bool {
@@ -201,7 +206,7 @@ impl<'a> Sweep<'a> {
         let strikes = Some(Strike::all(spec, expansion)).filter(|strikes| !strikes.is_empty())?;
         Some(Sweep {
             spec,
-            has_suite: spec.knobs.iter().any(|knob| knob.name == SUITE_MS),
+            has_suite: has_suite(spec),
             shard,
             strikes,
             budget: WorkBudget::default(),

@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use sim::content_hash;
 
 use super::FailureKey;
-use crate::diagnosis::{Diagnosis, SuspectedFaults, Trigger, TriggerClass};
+use crate::diagnosis::{Diagnosis, INCIDENT_FAILURE, SuspectedFaults, Trigger, TriggerClass};
 use crate::sorting::sort_by_key;
 
 /// The most further symptoms of one property, and the most further messages, errors and triggers of one symptom. An error can have a
@@ -67,7 +67,12 @@ pub(crate) struct Finding {
 impl FailedRunKey {
     pub(crate) fn of(diagnosis: &Diagnosis) -> FailedRunKey {
         let key = FailureKey::of(diagnosis);
-        FailedRunKey { suspects: key.symptom().map(|_| diagnosis.suspects.clone()).unwrap_or_default(), key }
+        // The key of an incident has its place, so a further trigger is no news.
+        let has_triggers = key.symptom().is_some() && diagnosis.incident_key().is_none();
+        FailedRunKey {
+            suspects: if has_triggers { diagnosis.suspects.clone() } else { SuspectedFaults::default() },
+            key,
+        }
     }
 
     /// Returns the name of the finding that a server's failure begins, if it is the first one with its key. It does not depend on the seed.
@@ -99,7 +104,9 @@ impl FailedRunKey {
     /// Returns the hashes of the property, the symptom, the message, the error and the trigger.
     fn path(&self) -> Option<[u64; LEVELS]> {
         let ([message, error], trigger) = (self.key.details(), content_hash(&self.suspects.proven()));
-        Some([content_hash(self.key.signature()), self.key.symptom()?, message, error, trigger])
+        // Twenty repeated writes must hide no hang.
+        let kind = (self.key.signature == INCIDENT_FAILURE).then_some(&self.key.identity);
+        Some([content_hash(&(self.key.signature(), kind)), self.key.symptom()?, message, error, trigger])
     }
 }
 

@@ -23,7 +23,7 @@ pub const SUITE: &str = "suite";
 /// The option by which any command gets the tests of `test`.
 pub const COMMAND: &str = "command";
 
-const EXAMPLES: [&str; 20] = [
+const EXAMPLES: [&str; 21] = [
     "test --time 5m -- pytest tests/test_server.py",
     "init -- redis-server --appendonly yes",
     "run redis.toml",
@@ -31,6 +31,7 @@ const EXAMPLES: [&str; 20] = [
     "replay redis.toml sim-seeds/redis/check-3a7f.json --logs logs",
     "view redis.toml sim-seeds/redis/check-3a7f.json",
     "exec redis.toml sim-seeds/redis/check-3a7f.json --at 3.4s --node redis1 -- redis-cli role",
+    "accept redis.toml sim-seeds/redis/check-3a7f.json --reason https://example.com/bugs/7",
     "why redis.toml sim-seeds/redis/check-3a7f.json",
     "shrink redis.toml sim-seeds/redis/check-3a7f.json --time 5m",
     "explain redis.toml --seed 7",

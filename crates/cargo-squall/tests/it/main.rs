@@ -1,6 +1,8 @@
 //! The program `squall`, as its users run it.
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 
+mod accept;
+mod agreement;
 mod aio;
 mod archives;
 mod boots;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use crate::agreement::{REPORTS, assert_agree};
 use crate::folder::Folder;
 use crate::sweep::{FUZZ, read};
 
@@ -26,14 +27,14 @@ fn clerk(keys: &str, role: &str, routes: &str) -> Folder {
     folder
 }
 
-fn kinds(report: &Value) -> Vec<&str> {
-    report["incidents"].as_array().into_iter().flatten().map(|it| it["kind"].as_str().unwrap()).collect()
+fn kinds(report: &Value) -> BTreeSet<&str> {
+    report["failures"].as_array().unwrap().iter().map(|it| it["identity"].as_str().unwrap()).collect()
 }
 
 #[test]
-fn each_mistake_is_one_incident_with_a_case_and_a_cell() {
+fn each_mistake_is_one_failure_with_a_case_and_a_cell() {
     let folder = clerk(SUITE, "careless", ROUTES);
-    let ended = folder.run(&format!("{FUZZ} --seeds 1 --sweep --json r.json --markdown r.md --html pages"));
+    let ended = folder.run(&format!("{FUZZ} --seeds 1 {REPORTS}"));
     for sentence in [
         "api1 repeated a write in `POST /twice`: `POST /orders` took effect twice",
         "api1 lost a write: `POST /swallow` got its usual 200, but `POST /members` never took effect",
@@ -41,14 +42,16 @@ fn each_mistake_is_one_incident_with_a_case_and_a_cell() {
         "api1 hung: `POST /hang` got no response within 5 minutes",
         "api1 leaked sockets",
     ] {
-        ended.shows(0, sentence);
+        ended.shows(1, sentence);
     }
+    assert_agree(&folder, &ended, 1);
     let report = read(&folder, "r.json").unwrap();
-    assert_eq!(kinds(&report), ["repeated_write", "lost_write", "half_done", "hang", "leak"]);
-    for (incident, route) in report["incidents"].as_array().unwrap().iter().zip(ROUTES.split(' ')) {
-        let kind = incident["kind"].as_str().unwrap();
-        let replayed = folder.run(incident["replay"].as_str().unwrap());
-        replayed.shows(0, &format!("sim: INCIDENT s  sim::incident::{kind}")).shows(0, "| with the fault");
+    let failures = report["failures"].as_array().unwrap();
+    assert_eq!(failures.len(), 5, "{}", ended.text);
+    for (kind, route) in ["repeated_write", "lost_write", "half_done", "hang", "leak"].iter().zip(ROUTES.split(' ')) {
+        let failure = failures.iter().find(|it| it["identity"] == *kind).unwrap();
+        let replayed = folder.run(failure["replay"].as_str().unwrap());
+        replayed.shows(1, "sim: FAILED s  sim::incident").shows(1, "| with the fault");
         let cell = report["routes"].as_array().unwrap().iter().find(|it| it["route"] == format!("POST /{route}"));
         assert_eq!(Vec::from_iter(cell.unwrap()["findings"].as_object().unwrap().keys()), [kind]);
     }
@@ -57,24 +60,48 @@ fn each_mistake_is_one_incident_with_a_case_and_a_cell() {
 }
 
 #[test]
+fn same_mistake_in_a_new_route_is_new() {
+    let folder = clerk(SUITE, "careless", "twice half");
+    let found = folder.run(&format!("{FUZZ} --seeds 1"));
+    folder.run(found.shows(1, "FAIL s: a write took effect twice").after("accept")).shows(0, "half done");
+    let fuzz = format!("squall fuzz s.toml --base 2 --seeds 1 --jobs 1 {REPORTS}");
+    let passed = folder.run(&fuzz);
+    assert_agree(&folder, passed.shows(0, "there was no new failure (2 accepted findings)"), 0);
+    folder.run("sed -i 's/twice half/twice half twice_more/' load.sh");
+    let failed = folder.run(&fuzz);
+    failed.shows(1, "api1 repeated a write in `POST /twice_more`");
+    assert_eq!(failed.text.matches("sim: FAILED").count(), 1, "{}", failed.text);
+}
+
+#[test]
+fn checks_that_cannot_judge_or_never_start_leave_a_gap() {
+    let folder = clerk(&format!("{SUITE}\nfail_on_incidents = ['lost_write']"), "careful", "twice");
+    folder.run(&format!("{FUZZ} --seeds 1 --no-sweep")).shows(4, "UNTESTED s: `fail_on_incidents` has `lost_write`");
+    folder.run(&format!("{FUZZ} --seeds 1 --without session_reset")).shows(0, "PASS s: ");
+    let load = std::fs::read_to_string(folder.0.join("load.sh")).unwrap();
+    folder.write("load.sh", format!("exec 4<>/dev/tcp/api1/8000; printf 'GET /poll HTTP/1.1\\r\\n\\r\\n' >&4; {load}"));
+    folder.run(&format!("{FUZZ} --seeds 1")).shows(4, "UNTESTED s: Squall could judge no write");
+}
+
+#[test]
 fn correct_twins_have_none() {
     let folder = clerk(SUITE, "careful", ROUTES);
     folder.run(&format!("{FUZZ} --seeds 1 --sweep --json r.json")).shows(0, " 0 with a finding, 0 not judged");
     let report = read(&folder, "r.json").unwrap();
     let routes = BTreeSet::from_iter(report["routes"].as_array().unwrap().iter().map(|it| it["route"].as_str()));
-    assert_eq!((kinds(&report), routes.len()), (Vec::new(), 5));
+    assert_eq!((kinds(&report), routes.len()), (BTreeSet::new(), 5));
 }
 
 #[test]
 fn write_that_a_later_route_makes_up_is_not_lost() {
     let run = |routes| clerk(SUITE, "careless", routes).run(&format!("{FUZZ} --seeds 1 --sweep"));
-    run("join").shows(0, "api1 lost a write: `POST /join`");
+    run("join").shows(1, "api1 lost a write: `POST /join`");
     let ended = run("join show");
     assert!(!ended.shows(0, "PASS").text.contains("lost a write"), "{}", ended.text);
 }
 
 #[test]
-fn finding_of_a_script_shrinks_and_can_be_a_failure_or_known() {
+fn finding_of_a_script_shrinks_and_a_pattern_can_accept_it() {
     let folder = clerk(
         "clients.script = ['bash', '-c', 'while :; do bash load.sh; sleep 1; done']\ncopy = ['load.sh']",
         "careless",
@@ -82,20 +109,20 @@ fn finding_of_a_script_shrinks_and_can_be_a_failure_or_known() {
     );
     let fuzz = format!("{FUZZ} --seeds 3 --sweep --no-shrink");
     let ended = folder.run(&fuzz);
-    let replay = ended.shows(0, "(half_done, in ").after("to see it:");
-    folder.run(&format!("{} --time 2s", replay.replace("replay", "shrink"))).shows(0, "sim::incident::half_done");
+    let replay = ended.shows(1, "FAIL s: a request was left half done").after("replay:");
+    folder.run(&format!("{} --time 2s --save small.json", replay.replace("replay", "shrink"))).shows(1, "half done");
     folder.run(&format!("{} --out page.html; cat page.html", replay.replace("replay", "view"))).shows(0, "half done");
 
-    folder.run("cp s.toml plain; sed -i \"1i fail_on_incidents = ['half_done']\" s.toml");
-    folder.run(&fuzz).shows(1, "FAILED s  sim::incident").shows(1, "| the same request again:");
-    folder.run("rm -r found; sed \"1i known.ok = { reason = 'a', property = 'incident', message = 'half done' }\" plain > s.toml");
+    folder.run(
+        "rm -r found; sed -i \"1i known.ok = { reason = 'a', property = 'incident', message = 'half done' }\" s.toml",
+    );
     assert!(!folder.run(&fuzz).shows(0, "PASS").text.contains("incident"));
 }
 
 #[test]
 fn stored_case_passes_after_the_fix() {
     let folder = clerk(SUITE, "careless", "swallow");
-    let ended = folder.run(&format!("{FUZZ} --seeds 1 --sweep --verbose"));
-    let replay = ended.shows(0, "\nincident (lost_write").after("to see it:");
+    let ended = folder.run(&format!("{FUZZ} --seeds 1"));
+    let replay = ended.shows(1, "api1 lost a write").after("replay:");
     folder.run(&format!("sed -i s/careless/careful/ s.toml; {replay}")).shows(0, "this case now passes");
 }

@@ -405,7 +405,7 @@ pub fn report_of_suite(error: ServerError, io: &Io<'_, Vocabulary>) {
 /// Returns the incident that a suite has just reported, if the case ends there.
 pub(super) fn due_of_suite(io: &Io<'_, Vocabulary>) -> Option<ServerError> {
     let key = AwaitedIncident::of_run(io).filter(|_| io.id().is_client())?.key;
-    io.context().get::<ErrorLog>()?.lock().last_of(io.id()).filter(|error| error.key == key).cloned()
+    io.context().get::<ErrorLog>()?.lock().last_of(io.id()).filter(|error| error.has_key(key)).cloned()
 }
 
 /// A constant that ends the run at an incident, which further runs have proved.
@@ -423,8 +423,12 @@ pub(super) fn fail_as_judged(io: &Io<'_, Vocabulary>) -> ! {
 }
 
 /// Ends the run at an incident.
-pub(super) fn fail(ServerError { incident, sentence, .. }: ServerError, io: &Io<'_, Vocabulary>) -> ! {
-    let kind = incident.expect("only an incident is awaited");
-    let fails = io.context().get::<IncidentRules>().is_some_and(|rules| rules.fail_on.contains(&kind));
-    sim::internal::fail_with(if fails { INCIDENT_FAILURE } else { kind.signature() }, kind.name().into(), sentence)
+pub(super) fn fail(error: ServerError, io: &Io<'_, Vocabulary>) -> ! {
+    let kind = error.incident.expect("only an incident is awaited");
+    let fails = IncidentRules::fails(io.context().get::<IncidentRules>().as_deref(), &error);
+    sim::internal::fail_with(
+        if fails { INCIDENT_FAILURE } else { kind.signature() },
+        kind.name().into(),
+        error.sentence,
+    )
 }

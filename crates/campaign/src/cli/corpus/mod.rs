@@ -28,6 +28,7 @@ impl Context<'_> {
         let mut exit = Exit::Clean;
         let mut cases = 0;
         for scenario in self.scenarios {
+            corpus::read_known_findings(&self.place.corpus, scenario);
             for path in self.stored(scenario)? {
                 cases += 1;
                 exit = exit.and(self.check_case(scenario, &path, &scenario.own(&ignored)));

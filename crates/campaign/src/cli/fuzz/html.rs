@@ -7,13 +7,13 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io, slice};
 
+use super::super::Exit;
 use super::super::results::text::{self, printable};
-use super::terminal::message;
 use super::{Fuzzed, table};
 use crate::environment::unless_interrupted;
 use crate::pipeline::groups::Group;
 use crate::pipeline::history::Fixed;
-use crate::pipeline::{Error, HandledFailure, ScenarioResult, Standing};
+use crate::pipeline::{Error, HandledFailure, ScenarioResult};
 use crate::run::errors::RouteCell;
 use crate::scenario::Scenario;
 use crate::secrets::masked;
@@ -27,23 +27,17 @@ const MESSAGE_MAX: usize = 16_000;
 
 impl Fuzzed<'_> {
     /// Writes the pages of all scenarios.
-    pub(super) fn write_html(&self, directory: &Path) -> Result<(), Error> {
+    pub(super) fn write_html(&self, directory: &Path, exit: Exit) -> Result<(), Error> {
+        let results = self.results(exit)?;
         for scenario in self.selected {
             let result = self.findings.scenarios.iter().find(|result| result.report.scenario == scenario.name());
             let failures = self.distinct_failures(scenario);
-            if result.is_none() && failures.is_empty() {
-                continue;
-            }
+            let Some((summary, problems)) = results.summary_of(scenario.name()) else { continue };
             let fixed = result.map_or(&[][..], |result| &result.fixed);
-            let problems = self.findings.problems.iter().filter(|problem| problem.scenario == scenario.name());
-            let problems: Vec<String> = problems
-                .map(|problem| format!("<li>{}</li>\n", escaped(&message(problem, &self.context.place))))
-                .collect();
-            let groups = Group::entries(failures);
-            let failures = Vec::from_iter(groups.iter().map(|group| group.first));
-            let title = title(scenario.name(), &failures, fixed.len(), problems.len());
+            let problems = problems.iter().map(|problem| format!("<li>{}</li>\n", escaped(problem)));
+            let (groups, title) = (Group::entries(failures), format!("{}: {summary}", scenario.name()));
             let items = groups.iter().map(|group| self.write_failure(directory, scenario, group));
-            let items = items.chain(problems.into_iter().chain(fixed.iter().map(fixed_item)).map(Ok));
+            let items = items.chain(problems.chain(fixed.iter().map(fixed_item)).map(Ok));
             let items = items.collect::<Result<String, Error>>()?;
             let content =
                 format!("<ul>\n{items}</ul>\n{}", result.map(|result| self.details(result)).unwrap_or_default());
@@ -102,22 +96,6 @@ fn routes(cells: &[RouteCell]) -> String {
     };
     let rows: String = RouteCell::table(cells).into_iter().enumerate().map(row).collect();
     format!("<h2>Requests with a fault of a dependency</h2>\n<table>\n{rows}</table>\n")
-}
-
-/// For example `raft: 3 failures (1 new), 1 fixed`.
-fn title(scenario: &str, failures: &[&HandledFailure], fixed: usize, problems: usize) -> String {
-    let counted = |count: usize, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
-    let new = failures.iter().filter(|handled| handled.standing == Standing::New).count();
-    let mut parts = Vec::new();
-    match failures.len() {
-        0 if problems == 0 => parts.push("passed".to_owned()),
-        0 => {}
-        all if all == new => parts.push(counted(all, "failure")),
-        all => parts.push(format!("{} ({new} new)", counted(all, "failure"))),
-    }
-    parts.extend((problems > 0).then(|| counted(problems, "problem")));
-    parts.extend((fixed > 0).then(|| format!("{fixed} fixed")));
-    format!("{scenario}: {}", parts.join(", "))
 }
 
 fn fixed_item(Fixed { history, replay }: &Fixed) -> String {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use serde::{Serialize, Serializer};
+use sim::internal::is_hosted;
 use sim::{Hex, Shrunk, Size};
 
 use super::super::args::{Handling, compact};
@@ -18,7 +19,7 @@ use crate::inert::inert_json;
 use crate::pipeline::groups::Group;
 use crate::pipeline::history::{Fixed, History};
 use crate::pipeline::incidents::{Incident, Listed};
-use crate::pipeline::{Error, Findings, HandledFailure, Problem, ScenarioResult, Standing, StoredResult};
+use crate::pipeline::{Cause, Error, Findings, HandledFailure, Problem, ScenarioResult, Standing, StoredResult};
 use crate::report::extent::Extent;
 use crate::report::median_seed::MedianSeed;
 use crate::report::recovery::nanos;
@@ -44,6 +45,9 @@ struct Document<'a> {
     command: Option<String>,
     /// The command that begins with the same runs, whatever has limited them.
     repeat: String,
+    /// The commands that accept its new findings and gaps, without their reason.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    accept: Vec<String>,
     jobs: usize,
     shard: String,
     exit: u8,
@@ -85,6 +89,8 @@ struct ScenarioDocument<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     median_seed: Option<MedianSeed>,
     extent: Extent,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    accepted: Vec<AcceptedDocument<'a>>,
     /// Absent without a sweep.
     #[serde(skip_serializing_if = "Option::is_none")]
     sweep: Option<SweepDocument<'a>>,
@@ -124,6 +130,14 @@ struct ScenarioDocument<'a> {
     /// The data for `merge`. Only shards have it.
     #[serde(skip_serializing_if = "Option::is_none")]
     part: Option<ShardReport>,
+}
+
+/// An accepted finding or gap.
+#[derive(Serialize)]
+struct AcceptedDocument<'a> {
+    /// The file of its case, or the name of the gap.
+    name: String,
+    reason: &'a str,
 }
 
 #[derive(Serialize)]
@@ -373,8 +387,10 @@ impl Fuzzed<'_> {
     fn document(&self, exit: Exit) -> Document<'_> {
         let Findings { stored, scenarios, problems } = &self.findings;
         let should_pass = stored.iter().filter(|stored| stored.should_pass || stored.failure.is_some());
-        let idle = self.idleness().into_iter().flat_map(|message| {
-            self.selected.iter().map(move |it| results::Problem::new(it.name(), Exit::Incomplete, message.clone()))
+        let interruption = (exit == Exit::Interrupted).then(|| (exit, "interrupted".to_owned()));
+        let of_all = self.idleness().map(|message| (Exit::Incomplete, message)).or(interruption);
+        let of_all = of_all.into_iter().flat_map(|(exit, message)| {
+            self.selected.iter().map(move |it| results::Problem::new(it.name(), exit, message.clone()))
         });
         Document {
             format: FORMAT,
@@ -383,11 +399,12 @@ impl Fuzzed<'_> {
             arguments: self.definition.words(),
             command: self.command(),
             repeat: self.repeat(),
+            accept: self.selected.iter().filter_map(|scenario| self.accept_command(scenario)).collect(),
             jobs: self.pipeline.campaign.jobs.get(),
             shard: self.pipeline.campaign.shard.to_string(),
             exit: exit as u8,
             exit_otherwise: self.exit_otherwise() as u8,
-            problems: problems.iter().map(|problem| self.problem(problem)).chain(idle).collect(),
+            problems: problems.iter().map(|problem| self.problem(problem)).chain(of_all).collect(),
             scenarios: scenarios.iter().map(|result| self.scenario(result)).collect(),
             stored_cases: should_pass.map(|stored| self.stored_case(stored)).collect(),
             coverage: None,
@@ -403,13 +420,20 @@ impl Fuzzed<'_> {
     }
 
     fn problem(&self, problem: &Problem) -> results::Problem {
-        results::Problem::new(&problem.scenario, Exit::of_problem(problem), message(problem, &self.context.place))
+        let message = message(problem, &self.context.place);
+        let document = results::Problem::new(&problem.scenario, Exit::of_problem(problem), message);
+        match &problem.cause {
+            Cause::Untested { warning, .. } => document.explained(warning.seen(), warning.advice()),
+            _ => document,
+        }
     }
 
-    fn scenario<'a>(&self, result: &'a ScenarioResult<'_>) -> ScenarioDocument<'a> {
+    fn scenario<'a>(&'a self, result: &'a ScenarioResult<'_>) -> ScenarioDocument<'a> {
         let cases = self.findings.cases_of(result.scenario).count();
-        let is_hosted = sim::internal::is_hosted(result.scenario.spec());
-        let extent = result.report.extent(is_hosted, self.pipeline.campaign.unbounded, cases);
+        let spec = result.scenario.spec();
+        let mut extent = result.report.extent(is_hosted(spec), self.pipeline.campaign.unbounded, cases);
+        extent.lacks_sweep = self.pipeline.omits_sweep(result.scenario);
+        extent.accepted = self.findings.accepted_in(result);
         let mut document = scenario(
             result,
             cases,
@@ -417,6 +441,11 @@ impl Fuzzed<'_> {
             self.is_shard.then(|| result.report.part().with_today(result.scenario.spec())),
         );
         document.failures.extend(result.report.accepted().map(|(_, failed)| self.accepted(failed)));
+        let of_cases = self.findings.cases_of(result.scenario).filter_map(|stored| {
+            Some((self.context.place.shown(&stored.path).display().to_string(), &stored.accepted.as_ref()?.reason))
+        });
+        let all = of_cases.chain(result.accepted_gaps.iter().map(|(name, reason)| (name.clone(), reason)));
+        document.accepted = all.map(|(name, reason)| AcceptedDocument { name, reason }).collect();
         let Listed { incidents, more } = &result.incidents;
         document.incidents = incidents.iter().map(|incident| self.incident(result.scenario.name(), incident)).collect();
         document.more_incidents = Some(*more).filter(|more| *more > 0);
@@ -485,7 +514,7 @@ fn failure_document(handled: &HandledFailure) -> FailureDocument<'_> {
         case: handled.path(),
         replay: replay.clone(),
         hits: *hits,
-        known: failure.finding().is_some(),
+        known: !handled.counts(),
         state: if *standing == Standing::New { "new" } else { "known" },
         known_as: None,
         first_seen: first_seen.clone(),
@@ -551,6 +580,7 @@ fn scenario<'a>(
         digest: report.digest.to_string(),
         median_seed: report.median_seed(),
         extent,
+        accepted: Vec::new(),
         sweep: report.swept.as_ref().map(SweepDocument::of),
         notes: result.notes(),
         counts: Object::of(counts.collect()),

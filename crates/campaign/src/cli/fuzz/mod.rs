@@ -4,8 +4,10 @@
 //! |---|---|
 //! | `merge` | the command `merge`, and the files that it reads |
 //! | `terminal` | the printer of the command line |
+//! | `accept` | the command that accepts its findings |
 //! | `table`, `json`, `html` | the forms of the report |
 
+mod accept;
 mod html;
 mod json;
 mod merge;
@@ -216,7 +218,7 @@ impl Fuzzed<'_> {
         }
         self.idleness().iter().for_each(|line| eprintln!("sim: {line}"));
         self.print_unstored();
-        let html = self.handling.html.as_ref().map(|html| self.write_html(&self.context.program.path(html)));
+        let html = self.handling.html.as_ref().map(|html| self.write_html(&self.context.program.path(html), exit));
         if let Some(Err(error)) = html {
             eprintln!("sim: {}", error.of("--html"));
             exit = if exit == Exit::Clean { Exit::Usage } else { exit };

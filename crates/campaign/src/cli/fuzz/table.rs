@@ -48,15 +48,15 @@ pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult<'
                     | Warning::Unanswered(_)
                     | Warning::Gap(..)
                     | Warning::Ignored(_)
+                    | Warning::FindingGone(_)
+                    | Warning::GapGone(_)
                     | Warning::Nondeterministic(_)
             )
         }) {
             writeln!(out, "{}: {warning}", report.scenario)?;
         }
     }
-    results.iter().try_for_each(|result| details(out, base, result))?;
-    let mut untested = results.iter().filter_map(|result| Some((&result.report.scenario, result.untested()?)));
-    untested.try_for_each(|(name, untested)| writeln!(out, "{name}: {untested}"))
+    results.iter().try_for_each(|result| details(out, base, result))
 }
 
 /// Prints the tables of one scenario.

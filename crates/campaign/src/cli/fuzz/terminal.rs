@@ -62,7 +62,7 @@ impl Printer for Terminal<'_> {
 
     fn problem(&self, problem: &Problem) {
         let line = match problem.cause {
-            // The results show it as a warning.
+            // The verdict shows it.
             Cause::Untested { .. } => return,
             Cause::Bug { .. } | Cause::Undecided { .. } => problem.to_string(),
             _ => message(problem, &self.context.place),
@@ -84,7 +84,7 @@ pub(super) fn message(problem: &Problem, place: &Place) -> String {
         Cause::Untested { warning: Warning::Goal(goal, _), .. } => {
             format!("goal `{}`: {}", goal.sought, goal.state.name())
         }
-        Cause::Untested { warning, .. } => format!("health check `{}` failed", warning.kind()),
+        Cause::Untested { warning, .. } => warning.name(),
         _ => problem.to_string(),
     }
 }

@@ -57,6 +57,14 @@ impl Failure {
 }
 
 impl Scenario {
+    pub(super) fn incident_count(&self) -> u64 {
+        self.incidents.len() as u64 + self.unlisted_incidents()
+    }
+
+    fn unlisted_incidents(&self) -> u64 {
+        self.rest.get("more_incidents").and_then(Value::as_u64).unwrap_or_default()
+    }
+
     /// Returns the lines about its incidents, for a terminal.
     pub(super) fn incident_lines(&self) -> Vec<String> {
         let mut lines = Vec::new();
@@ -67,7 +75,7 @@ impl Scenario {
             lines.extend(fault.map(|fault| format!("  last fault: {fault}")));
             lines.extend(replay.iter().map(|replay| format!("  to see it: {replay}")));
         }
-        if let more @ 1.. = self.rest.get("more_incidents").and_then(Value::as_u64).unwrap_or_default() {
+        if let more @ 1.. = self.unlisted_incidents() {
             lines.push(format!("{}: {more} less serious incidents are not listed; `known` can silence one", self.name));
         }
         lines

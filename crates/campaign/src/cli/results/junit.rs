@@ -21,26 +21,15 @@ impl Results {
         let message_max = (MESSAGES_MAX / messages.max(1)).min(MESSAGE_MAX);
         let cases: String = simulations.iter().map(|simulation| test_case(simulation, message_max)).collect();
         let tests = simulations.len();
-        let skipped = match simulations.iter().filter_map(skipped).count() {
-            0 => String::new(),
-            count => format!(" skipped=\"{count}\""),
-        };
         format!(
             "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
-             <testsuite name=\"simulations\" tests=\"{tests}\" failures=\"{failed}\" errors=\"{errors}\"{skipped}>\n{cases}</testsuite>\n"
+             <testsuite name=\"simulations\" tests=\"{tests}\" failures=\"{failed}\" errors=\"{errors}\">\n{cases}</testsuite>\n"
         )
     }
 }
 
-/// Returns the reason if a scenario has neither passed a test nor failed. A server shows no output of a test that passes.
-fn skipped<'a>(Simulation { failures, problems, untested, .. }: &'a Simulation<'_>) -> Option<&'a str> {
-    let is_red = failures.iter().any(|failure| failure.counts()) || problems.iter().any(|problem| problem.counts());
-    untested.as_deref().filter(|_| !is_red)
-}
-
 fn test_case(simulation: &Simulation<'_>, message_max: usize) -> String {
-    let Simulation { name, wall_ms, failures, problems, incidents, fixed, silence, warnings, untested, .. } =
-        simulation;
+    let Simulation { name, wall_ms, failures, problems, incidents, fixed, silence, warnings, .. } = simulation;
     let (name, seconds, millis) = (attribute(name), wall_ms / 1_000, wall_ms % 1_000);
     // GitLab shows only the body, and other servers only the attribute.
     let both = |message: &str| (attribute(message), escaped(&printable(message, message_max)));
@@ -55,11 +44,8 @@ fn test_case(simulation: &Simulation<'_>, message_max: usize) -> String {
         let _ = writeln!(text, "    <failure type=\"{signature}\" message=\"{message}\">{body}</failure>");
     }
     for problem in problems.iter().filter(|problem| problem.counts()) {
-        let (message, body) = both(&problem.message);
+        let (message, body) = both(&problem.text());
         let _ = writeln!(text, "    <error message=\"{message}\">{body}</error>");
-    }
-    if let Some(reason) = skipped(simulation) {
-        let _ = writeln!(text, "    <skipped message=\"{}\"/>", attribute(reason));
     }
     let warnings: Vec<String> = warnings.iter().map(|warning| format!("warning: {warning}")).collect();
     let incident = |it: &Incident| {
@@ -68,8 +54,7 @@ fn test_case(simulation: &Simulation<'_>, message_max: usize) -> String {
     };
     let incidents: Vec<String> = incidents.iter().map(incident).collect();
     let fixed = fixed.iter().flat_map(|fixed| [&fixed.evidence, &fixed.replay]);
-    let lines: Vec<&str> =
-        untested.iter().chain(&incidents).chain(&warnings).chain(*silence).chain(fixed).map(String::as_str).collect();
+    let lines: Vec<&str> = incidents.iter().chain(&warnings).chain(*silence).chain(fixed).map(String::as_str).collect();
     if !lines.is_empty() {
         let _ = writeln!(text, "    <system-out>{}</system-out>", escaped(&printable(&lines.join("\n"), MESSAGE_MAX)));
     }

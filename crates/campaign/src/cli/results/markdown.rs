@@ -1,11 +1,11 @@
-//! The results as Markdown: a table, the failures with the new ones first, the incidents, the warnings, the worth of the silence, and the routes.
+//! The results as Markdown: a table, the failures with the new ones first, the incidents, the gaps, the warnings, the worth of the silence, and the routes.
 
 use std::fmt::Write;
 
 use serde_json::Value;
 
 use super::text::{LINE_MAX, line, printable};
-use super::{Results, Simulation};
+use super::{Problem, Results, Simulation};
 use crate::run::errors::RouteCell;
 use crate::sorting::sort_by_key;
 
@@ -34,7 +34,9 @@ impl Results {
     fn parts(&self) -> Vec<String> {
         let simulations = self.simulations();
         let mut parts = vec![String::from("| simulation | seeds | result |\n|---|--:|---|\n")];
-        parts.extend(simulations.iter().map(|it| format!("| {} | {} | {} |\n", plain(it.name), it.seeds, result(it))));
+        parts.extend(
+            simulations.iter().map(|it| format!("| {} | {} | {} |\n", plain(it.name), it.seeds, plain(&it.summary()))),
+        );
         let messages: usize =
             simulations.iter().map(|it| it.failures.len() + it.incidents.len() + it.fixed.len()).sum();
         let message_max = (MESSAGES_MAX / messages.max(1)).clamp(LINE_MAX, MESSAGE_MAX);
@@ -56,6 +58,9 @@ impl Results {
         }
         let fixed = self.stored_cases.iter().filter(|stored| stored.fixed);
         parts.extend(fixed.map(|stored| format!("\nFixed: {}\n", code(&stored.case))));
+        let gaps: Vec<String> = simulations.iter().flat_map(gaps).collect();
+        parts.extend((!gaps.is_empty()).then(|| "\n**Untested**\n\n".to_owned()));
+        parts.extend(gaps);
         let warnings: Vec<String> = simulations.iter().flat_map(warnings).collect();
         parts.extend((!warnings.is_empty()).then(|| "\n**Warnings**\n\n".to_owned()));
         parts.extend(warnings);
@@ -76,28 +81,17 @@ impl Results {
     }
 }
 
-fn result(Simulation { failures, problems, incidents, fixed, untested, .. }: &Simulation<'_>) -> String {
-    let new = failures.iter().filter(|failure| failure.is_new()).count();
-    let mut parts: Vec<String> = Vec::new();
-    parts.extend((!failures.is_empty()).then(|| format!("{} failed, {new} new", failures.len())));
-    parts.extend(problems.iter().map(|it| format!("{}{}", it.message, if it.counts() { "" } else { " (not new)" })));
-    match untested {
-        Some(untested) if parts.is_empty() => parts.push(format!("passed, but {untested}")),
-        Some(untested) => parts.push(untested.clone()),
-        None => parts.extend(parts.is_empty().then(|| "passed".to_owned())),
-    }
-    let plural = if incidents.len() == 1 { "" } else { "s" };
-    parts.extend((!incidents.is_empty()).then(|| format!("{} incident{plural}", incidents.len())));
-    parts.extend((!fixed.is_empty()).then(|| format!("{} fixed", fixed.len())));
-    plain(&parts.join("; "))
-}
-
 fn routes(simulation: &Simulation<'_>) -> Vec<String> {
     let table = RouteCell::table(simulation.routes);
     let row = |cells: &Vec<String>| format!("| {} |\n", Vec::from_iter(cells.iter().map(|it| plain(it))).join(" | "));
     let (name, rule) = (code(simulation.name), "|---".repeat(table[0].len()));
     let heading = format!("\n**Requests with a fault of a dependency** in {name}\n\n{}{rule}|\n", row(&table[0]));
     [heading].into_iter().chain(table[1..].iter().map(row)).collect()
+}
+
+fn gaps(simulation: &Simulation<'_>) -> Vec<String> {
+    let line = |it: &&Problem| Some(plain(&format!("{}; {}", it.cause.as_ref()?, it.remedy.as_ref()?)));
+    simulation.problems.iter().filter_map(line).map(|line| format!("- {}: {line}\n", code(simulation.name))).collect()
 }
 
 fn warnings(simulation: &Simulation<'_>) -> Vec<String> {

@@ -17,10 +17,12 @@ use self::findings::Incident;
 use super::Exit;
 use crate::environment::outputs;
 use crate::inert::{inert_json, without_commands};
-use crate::pipeline::{Warning, untested};
+use crate::pipeline::Warning;
+use crate::quantity::counted;
 use crate::report::extent::Extent;
 use crate::report::median_seed::MedianSeed;
 use crate::run::errors::RouteCell;
+use crate::sorting::sort_by_key;
 
 /// The JSON file of `fuzz`. Unlisted fields stay as they are.
 #[derive(Serialize, Deserialize, Default)]
@@ -31,6 +33,9 @@ pub struct Results {
     pub exit: u8,
     /// The exit code without the failures.
     exit_otherwise: u8,
+    /// The commands that accept its new findings and gaps, without their reason.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    accept: Vec<String>,
     /// The other reasons than failures for the exit code.
     pub problems: Vec<Problem>,
     scenarios: Vec<Scenario>,
@@ -44,8 +49,13 @@ pub struct Problem {
     /// The name of the scenario.
     pub scenario: String,
     exit: u8,
-    /// One line about it.
+    /// One line about it. It is the same in each campaign with this problem.
     pub message: String,
+    /// What the campaign has left untested, and what to do about it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    cause: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    remedy: Option<String>,
     /// Whether the merge base has the same problem, if it was compared.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub on_merge_base: Option<Verdict>,
@@ -172,8 +182,7 @@ struct Simulation<'a> {
     silence: &'a [String],
     /// One line for each warning.
     warnings: Vec<String>,
-    /// Words such as `tested nothing (no_traffic)`.
-    untested: Option<String>,
+    accepted: u64,
 }
 
 impl Results {
@@ -197,6 +206,7 @@ impl Results {
         self.heading.extend(added.heading);
         self.exit = combined(self.exit, added.exit);
         self.exit_otherwise = combined(self.exit_otherwise, added.exit_otherwise);
+        self.accept.extend(added.accept);
         self.problems.extend(added.problems);
         self.scenarios.extend(added.scenarios);
         self.stored_cases.extend(added.stored_cases);
@@ -223,7 +233,7 @@ impl Results {
 
     /// Removes failures and problems of the merge base from the exit code, if this change has no failure of its own.
     pub fn excuse(&mut self) {
-        // Without a known reason, such as after Ctrl-C, the exit code stays.
+        // Without a known reason, such as a report that cannot be written, the exit code stays.
         if !self.problems.is_empty() {
             let own = self.problems.iter().filter(|problem| problem.counts());
             self.exit_otherwise = own.fold(Exit::Clean as u8, |exit, problem| combined(exit, problem.exit));
@@ -262,9 +272,7 @@ impl Results {
     fn simulations(&self) -> Vec<Simulation<'_>> {
         let mut simulations: Vec<Simulation<'_>> = Vec::new();
         for scenario @ Scenario { name, seeds, wall_ns, failures, fixed, silence, .. } in &self.scenarios {
-            // The lines about further seeds say more than the warning about their number.
-            let warnings = scenario.warnings().filter(|[kind, ..]| *kind != Warning::FewSeeds.kind());
-            let untested = scenario.untested();
+            let is_untested = self.problems.iter().any(|it| it.scenario == *name && it.is_gap());
             let (seeds, wall_ms, failures) = (*seeds, wall_ns / 1_000_000, failures.iter().collect());
             simulations.push(Simulation {
                 name,
@@ -276,9 +284,12 @@ impl Results {
                 routes: &scenario.routes,
                 fixed,
                 // Seeds that tested nothing give no bound on the rate of failures.
-                silence: if untested.is_some() { &[] } else { &silence.lines },
-                warnings: warnings.map(|[kind, seen, advice]| format!("{kind}: {seen}; {advice}")).collect(),
-                untested,
+                silence: if is_untested { &[] } else { &silence.lines },
+                warnings: self
+                    .warnings(scenario)
+                    .map(|[kind, seen, advice]| format!("{kind}: {seen}; {advice}"))
+                    .collect(),
+                accepted: scenario.extent.as_ref().map_or(0, |extent| extent.accepted),
             });
         }
         for stored in &self.stored_cases {
@@ -296,24 +307,72 @@ impl Results {
         }
         simulations
     }
-}
 
-impl Scenario {
-    /// Returns the kind, the finding and the advice of each warning.
-    fn warnings(&self) -> impl Iterator<Item = [&str; 3]> {
-        let all = self.rest.get("warnings").and_then(Value::as_array).into_iter().flatten();
-        all.map(|warning| ["kind", "seen", "advice"].map(|field| warning[field].as_str().unwrap_or_default()))
+    /// Returns the kind, the finding and the advice of each warning that the verdict does not have.
+    fn warnings<'a>(&'a self, scenario: &'a Scenario) -> impl Iterator<Item = [&'a str; 3]> {
+        let all = scenario.rest.get("warnings").and_then(Value::as_array).into_iter().flatten();
+        let all =
+            all.map(|warning| ["kind", "seen", "advice"].map(|field| warning[field].as_str().unwrap_or_default()));
+        all.filter(|[kind, seen, _]| {
+            let is_same = |it: &Problem| it.scenario == scenario.name && it.cause.as_deref() == Some(seen);
+            *kind != Warning::FewSeeds.kind() && !self.problems.iter().any(is_same)
+        })
     }
 
-    /// Seeds that have found a failure have tested something.
-    fn untested(&self) -> Option<String> {
-        untested(self.warnings().map(|[kind, ..]| kind)).filter(|_| !self.failures.iter().any(Failure::counts))
+    /// Returns the result of a scenario in a few words, and the text of each of its problems.
+    pub(super) fn summary_of(&self, scenario: &str) -> Option<(String, Vec<String>)> {
+        let simulation = self.simulations().into_iter().find(|it| it.name == scenario)?;
+        Some((simulation.summary(), simulation.problems.iter().map(|it| it.text()).collect()))
+    }
+}
+
+impl Simulation<'_> {
+    /// Returns its result in a few words, such as `2 failed, 1 new; 1 incident`. Only a scenario that leaves the exit code at 0 has passed.
+    fn summary(&self) -> String {
+        let count = |is_counted: fn(&Failure) -> bool| self.failures.iter().filter(|it| is_counted(it)).count() as u64;
+        let (failed, new) = (count(Failure::counts), count(Failure::is_new));
+        let mut parts = Vec::from_iter((failed > 0).then(|| format!("{failed} failed, {new} new")));
+        let mut problems = self.problems.clone();
+        sort_by_key(&mut problems, |it| (!it.counts(), it.is_gap()));
+        let is_red = failed > 0 || problems.iter().any(|it| it.counts());
+        parts.extend((!is_red).then(|| "passed".to_owned()));
+        parts.extend(problems.iter().map(|it| {
+            let (word, age) =
+                (if it.is_gap() { "untested: " } else { "" }, if it.counts() { "" } else { " (not new)" });
+            format!("{word}{}{age}", it.message)
+        }));
+        let counts = [
+            (self.failures.len() as u64 - failed, "known failure"),
+            (self.accepted, "accepted finding"),
+            (self.incidents.len() as u64, "incident"),
+        ];
+        parts.extend(counts.into_iter().filter(|(count, _)| *count > 0).map(|(count, noun)| counted(count, noun)));
+        parts.extend((!self.fixed.is_empty()).then(|| format!("{} fixed", self.fixed.len())));
+        parts.join("; ")
     }
 }
 
 impl Problem {
     pub(super) fn new(scenario: &str, exit: Exit, message: String) -> Problem {
-        Problem { scenario: scenario.to_owned(), exit: exit as u8, message, on_merge_base: None }
+        let scenario = scenario.to_owned();
+        Problem { scenario, exit: exit as u8, message, cause: None, remedy: None, on_merge_base: None }
+    }
+
+    /// Adds what the campaign has left untested, and what to do about it.
+    pub(super) fn explained(self, cause: String, remedy: &str) -> Problem {
+        Problem { cause: Some(cause), remedy: Some(remedy.to_owned()), ..self }
+    }
+
+    /// Returns all that it has to say.
+    fn text(&self) -> String {
+        match (&self.cause, &self.remedy) {
+            (Some(cause), Some(remedy)) => format!("untested: {cause} ({})\nremedy: {remedy}", self.message),
+            _ => self.message.clone(),
+        }
+    }
+
+    fn is_gap(&self) -> bool {
+        self.exit == Exit::Missed as u8
     }
 
     fn counts(&self) -> bool {

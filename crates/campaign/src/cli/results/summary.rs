@@ -8,7 +8,6 @@ use serde_json::Value;
 use super::{Results, Scenario};
 use crate::inert::inert;
 use crate::logs::plain;
-use crate::pipeline::Warning;
 use crate::report::choices::{ABSENT_CALLS, REACHED_LIMITS};
 
 /// The limit for the summary together with the lines about known failures. It leaves two of 40 lines to `cargo squall`.
@@ -69,9 +68,7 @@ impl Results {
             }
         }
         for scenario @ Scenario { name, fixed, .. } in &self.scenarios {
-            // The verdict says what is left.
-            let warnings = scenario.warnings().filter(|[kind, ..]| *kind != Warning::FewSeeds.kind());
-            for [kind, seen, advice] in warnings {
+            for [kind, seen, advice] in self.warnings(scenario) {
                 add(format!("warning: {kind}"), advice, (name.as_str(), seen.into()));
             }
             fixed.iter().for_each(|fixed| add("fixed: failure".to_owned(), "", (name, fixed.evidence.as_str().into())));

@@ -8,30 +8,46 @@ use super::super::Exit;
 use super::{Failure, Results, Scenario, Simulation};
 use crate::inert::inert;
 use crate::logs::plain;
-use crate::pipeline::Warning;
 use crate::quantity::{Span, counted, in_words};
-use crate::report::extent::{Extent, row};
+use crate::report::extent::{Extent, despite, row};
+use crate::sorting::sort_by_key;
+
+/// A suite can have hundreds of tests that never pass.
+const GAPS_MAX: usize = 10;
+
+/// The first word of a line that says why a campaign has not passed. The one that decides the exit code comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Word {
+    Fail,
+    Untested,
+}
 
 impl Results {
     /// Returns the last lines of the [summary](Self::summary).
     pub(in crate::cli) fn verdict(&self) -> String {
         let extent = self.extent();
-        let mut text = match self.exit() {
-            Exit::Clean => self.pass(&extent),
-            _ => self.reasons().join("\n"),
-        };
+        let mut lines = if self.exit() == Exit::Clean { vec![self.pass(&extent)] } else { self.reasons() };
+        lines[0] += &despite(extent.accepted, self.scenarios.iter().map(Scenario::incident_count).sum());
+        let mut text = lines.join("\n");
+        let mut remedies =
+            Vec::from_iter(self.problems.iter().filter(|it| it.counts()).filter_map(|it| it.remedy.as_ref()));
+        remedies.dedup();
+        text.extend(remedies.into_iter().map(|remedy| row("remedy", remedy)));
         let wall = Span(Duration::from_nanos(self.scenarios.iter().map(|scenario| scenario.wall_ns).sum()));
         text += &row("tested", format_args!("{}, in {wall}", self.tested(&extent)));
         // A test that dies leaves no command.
         let repeat = self.heading.get("repeat").and_then(Value::as_str);
-        // After a find, the user needs a fix, and no more seeds.
-        if matches!(self.exit(), Exit::Clean | Exit::Missed | Exit::Interrupted) {
+        // After a failure or a gap, the user needs a fix, and no more seeds.
+        if matches!(self.exit(), Exit::Clean | Exit::Interrupted) {
             let is_given = |limit: &&str| repeat.is_some_and(|command| command.contains(&format!(" {limit}=")));
             let limits = Vec::from_iter(["--seeds", "--events", "--time"].into_iter().filter(is_given));
             let limits = if limits.is_empty() { "--time".to_owned() } else { in_words(&limits) };
-            text += &row("left", format_args!("{}: raise {limits}", extent.left()));
+            let sweep = if extent.lacks_sweep { ", and add --sweep for targeted faults" } else { "" };
+            text += &row("left", format_args!("{}: raise {limits}{sweep}", extent.left()));
         }
         text.extend(self.remarks().map(|remarks| row("note", remarks)));
+        let accept = self.accept.iter().filter(|_| self.exit() != Exit::Clean);
+        text.extend(accept.map(|command| row("accept", format_args!("{command} --reason WHY"))));
         text.extend(repeat.map(|command| row("repeat", command)));
         inert(&plain(&text)) + "\n"
     }
@@ -39,12 +55,13 @@ impl Results {
     /// Returns the line of one scenario among several.
     pub(super) fn line_of(&self, scenario: &Scenario) -> String {
         let (name, extent) = (&scenario.name, scenario.extent());
-        let is_own = |it: &Simulation<'_>| it.name == name && !it.reasons().is_empty();
-        let runs = counted(extent.random_runs, "random run");
-        match scenario.untested() {
-            _ if self.simulations().iter().any(is_own) => format!("  failed {name}"),
-            Some(untested) => format!("  empty  {name}: {untested}"),
-            None => plain(&format!("  ok     {name}: {}, in {runs}", extent.held)),
+        let own = self.simulations().into_iter().find(|it| it.name == name);
+        match own.and_then(|it| it.reasons().into_iter().map(|(word, _)| word).min()) {
+            Some(Word::Fail) => format!("  failed {name}"),
+            Some(Word::Untested) => format!("  untested {name}"),
+            None => {
+                plain(&format!("  ok     {name}: {}, in {}", extent.held, counted(extent.random_runs, "random run")))
+            }
         }
     }
 
@@ -68,11 +85,8 @@ impl Results {
     }
 
     fn pass(&self, extent: &Extent) -> String {
-        let untested = |it: &Scenario| Some(format!("{} {}", it.name, it.untested()?));
-        let untested = Vec::from_iter(self.scenarios.iter().filter_map(untested));
-        let held = if self.known_failures() > 0 { "there was no new failure" } else { &extent.held };
+        let held = if self.known_failures() + extent.accepted > 0 { "there was no new failure" } else { &extent.held };
         match &self.scenarios[..] {
-            _ if !untested.is_empty() => format!("PASS, but {}", in_words(&untested)),
             [only] => format!("PASS {}: {held}", only.name),
             all => format!("PASS {} scenarios: {held}", all.len()),
         }
@@ -80,10 +94,17 @@ impl Results {
 
     /// Returns a line for each reason why the campaign has not passed.
     fn reasons(&self) -> Vec<String> {
-        let of_scenario = |it: &Simulation<'_>| {
-            Vec::from_iter(it.reasons().into_iter().map(|reason| format!("FAIL {}: {reason}", it.name)))
+        let line = |name: &str, (word, reason)| match word {
+            Word::Fail => (word, format!("FAIL {name}: {reason}")),
+            Word::Untested => (word, format!("UNTESTED {name}: {reason}")),
         };
-        let mut lines = Vec::from_iter(self.simulations().iter().flat_map(of_scenario));
+        let simulations = self.simulations();
+        let mut all =
+            Vec::from_iter(simulations.iter().flat_map(|it| it.reasons().into_iter().map(|own| line(it.name, own))));
+        sort_by_key(&mut all, |(word, _)| *word);
+        let shown = all.iter().filter(|(word, _)| *word == Word::Fail).count() + GAPS_MAX;
+        let more = (all.len() > shown).then(|| format!("UNTESTED: {} more, which --json lists", all.len() - shown));
+        let mut lines = Vec::from_iter(all.into_iter().take(shown).map(|(_, line)| line).chain(more));
         lines.extend(lines.is_empty().then(|| match self.exit() {
             Exit::Interrupted => "INTERRUPTED: no run has failed so far".to_owned(),
             exit => format!("FAIL: no run has failed, but an error above gives the exit code {}", exit as u8),
@@ -95,14 +116,10 @@ impl Results {
         self.scenarios.iter().flat_map(|scenario| &scenario.failures).filter(|it| !it.counts()).count() as u64
     }
 
-    /// Counts what stands above the verdict, so that nobody takes a pass for a clean one.
+    /// Counts what else stands above the verdict.
     fn remarks(&self) -> Option<String> {
-        let warnings = self.scenarios.iter().flat_map(Scenario::warnings);
-        let counts = [
-            (self.known_failures(), "known failure"),
-            (self.scenarios.iter().map(|scenario| scenario.incidents.len() as u64).sum(), "incident"),
-            (warnings.filter(|[kind, ..]| *kind != Warning::FewSeeds.kind()).count() as u64, "warning"),
-        ];
+        let warnings = self.scenarios.iter().flat_map(|scenario| self.warnings(scenario));
+        let counts = [(self.known_failures(), "known failure"), (warnings.count() as u64, "warning")];
         let parts = Vec::from_iter(
             counts.into_iter().filter(|(count, _)| *count > 0).map(|(count, noun)| counted(count, noun)),
         );
@@ -112,14 +129,18 @@ impl Results {
 
 impl Simulation<'_> {
     /// Returns the headline of each failure, and the message of each problem.
-    fn reasons(&self) -> Vec<String> {
+    fn reasons(&self) -> Vec<(Word, String)> {
         let counting = self.failures.iter().filter(|failure| failure.counts());
         let headlines = counting.flat_map(|failure| {
             let others = failure.others().iter().filter_map(Failure::headline);
             [failure.headline().unwrap_or(&failure.signature)].into_iter().chain(others)
         });
-        let problems = self.problems.iter().filter(|it| it.counts()).filter_map(|it| it.message.lines().next());
-        let mut reasons = Vec::from_iter(headlines.chain(problems).map(str::to_owned));
+        let problems = self.problems.iter().filter(|it| it.counts() && it.exit != Exit::Interrupted as u8);
+        let problems = problems.map(|it| {
+            let text = it.cause.as_ref().unwrap_or(&it.message).lines().next().unwrap_or_default();
+            (if it.is_gap() { Word::Untested } else { Word::Fail }, text.to_owned())
+        });
+        let mut reasons = Vec::from_iter(headlines.map(|headline| (Word::Fail, headline.to_owned())).chain(problems));
         reasons.dedup();
         reasons
     }

@@ -21,6 +21,7 @@ use sim::{NodeId, Outcome, Time, Violation};
 
 pub use self::connections::OpenConnection;
 pub use self::rhythms::{DependencyRequest, RequestId, RequestTimings};
+pub(crate) use self::routes::JudgedWrites;
 #[cfg(feature = "cli")]
 pub(crate) use self::routes::RouteCell;
 pub use self::routes::{Examination, OperationNews, Reaction, Route, RouteEntry, RouteTally};
@@ -32,8 +33,8 @@ use crate::diagnosis::{self, AwaitedIncident, CauseKey, Causes, Claim, Shortfall
 use crate::run::flaky::TestNews;
 use crate::sorting::sort_by_key;
 
-/// The signature of an incident that its scenario makes a failure.
-pub const INCIDENT_FAILURE: &str = "sim::incident";
+/// The signature of an incident that [fails its run](IncidentRules::fails).
+pub const INCIDENT_FAILURE: &str = diagnosis::INCIDENT_FAILURE;
 
 /// The different errors of one kind that a run keeps. A server can print a new one for each request.
 const KEPT_MAX: usize = 16;
@@ -88,9 +89,10 @@ pub struct ServerError {
     /// The lines that it quotes, for the patterns of known failures.
     #[serde(skip)]
     pub lines: Vec<String>,
-    /// Whether it only tells of a fault, as a refused connection does.
+    /// Whether it only tells of a fault, as a refused connection or the wait on a silent one does.
     pub is_outage: bool,
-    /// The keys of the beginnings of its traceback. In another run, a crash can come between two of its lines.
+    /// The keys of its shorter forms. In another run, a crash can come between two lines of its traceback. And an older case names a
+    /// finding without its route or test.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub heads: Vec<u64>,
     /// For an exit after an error: the key of that error, and the exit without it.
@@ -172,7 +174,7 @@ impl IncidentKind {
         IncidentKind::Outage,
     ];
 
-    /// The headline of such an incident, if its scenario makes it a failure.
+    /// The headline of such an incident, if it is a failure.
     pub(crate) fn broken_promise(self) -> &'static str {
         match self {
             IncidentKind::Suite => "after a fault, a test got wrong data and no error",
@@ -190,7 +192,7 @@ impl IncidentKind {
         }
     }
 
-    /// The signature with which the case of such an incident ends, unless the scenario makes it a failure.
+    /// The signature with which the case of such an incident ends, unless it is a failure.
     pub const fn signature(self) -> &'static str {
         match self {
             IncidentKind::Suite => "sim::incident::suite",
@@ -212,6 +214,21 @@ impl IncidentKind {
     /// Whether the comparison of one operation with and without its fault shows it.
     fn is_of_operation(self) -> bool {
         (IncidentKind::RepeatedWrite..=IncidentKind::Leak).contains(&self)
+    }
+
+    /// Whether control runs prove that it is a bug. A service may well exit or log an error on purpose.
+    pub(crate) fn is_proven(self) -> bool {
+        self == IncidentKind::Suite || self.is_of_operation()
+    }
+
+    /// Whether only a run of the sweep can show it.
+    pub(crate) fn needs_sweep(self) -> bool {
+        self == IncidentKind::Periodic || self.is_of_operation()
+    }
+
+    /// Returns the kind with this name.
+    pub(crate) fn named(name: &str) -> Option<IncidentKind> {
+        IncidentKind::ALL.into_iter().find(|kind| kind.name() == name)
     }
 
     /// Its name in scenario files and reports.
@@ -303,7 +320,13 @@ impl RunErrors {
     }
 
     pub(crate) fn has(&self, key: u64) -> bool {
-        self.kept.iter().chain(&self.merged).any(|error| error.key == key || error.heads.contains(&key))
+        self.kept.iter().chain(&self.merged).any(|error| error.has_key(key))
+    }
+
+    /// Returns the incident at which a case with this key has ended.
+    pub(crate) fn awaited(&self, key: u64) -> Option<&ServerError> {
+        let all = || self.kept.iter().chain(&self.merged);
+        all().find(|error| error.key == key).or_else(|| all().find(|error| error.has_key(key)))
     }
 
     /// Whether an error with this key has come before this time.
@@ -338,7 +361,8 @@ impl RunErrors {
     fn causes(&self, violation: &Violation, first_fault: Time, incident: Option<u64>) -> Causes {
         let service = self.failed_service(violation);
         let behind = self.behind(violation, first_fault);
-        let incident = incident.filter(|_| service.is_some() && violation.signature.starts_with(INCIDENT_FAILURE));
+        let incident = incident.filter(|_| violation.signature.starts_with(INCIDENT_FAILURE));
+        let incident = incident.map(|key| self.awaited(key).map_or(key, |error| error.key));
         let own_error = behind.filter(|error| self.is_of_failed_service(error, violation)).map(|error| error.key);
         let gap = self.shortfall_in(violation).map(|shortfall| shortfall.gap as u64);
         // Shrinking may remove an error that has only come with another fault. It must not turn one exit into another.
@@ -377,6 +401,11 @@ impl RunErrors {
 }
 
 impl ServerError {
+    /// Whether this is its key, or that of a [shorter form](Self::heads).
+    pub fn has_key(&self, key: u64) -> bool {
+        self.key == key || self.heads.contains(&key)
+    }
+
     /// Each class has its own room, so that a flood of errors hides no incident.
     fn class(&self) -> (Option<IncidentKind>, bool) {
         (self.incident, self.is_outage)

@@ -73,6 +73,15 @@ pub enum RouteEntry {
 #[serde(from = "Vec<((Route, RouteEntry), u64)>", into = "Vec<((Route, RouteEntry), u64)>")]
 pub struct RouteTally(BTreeMap<(Route, RouteEntry), u64>);
 
+/// The numbers of faults in requests that write.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub(crate) struct JudgedWrites {
+    pub(crate) judged: u64,
+    /// The campaign has ended before their examination.
+    pub(crate) pending: u64,
+    pub(crate) not_judged: u64,
+}
+
 /// One cell of the table in a report, with its numbers of faults.
 #[cfg(feature = "cli")]
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -119,6 +128,26 @@ impl RouteTally {
         }
     }
 
+    /// Counts the faults in routes whose method does not promise to change nothing. A hang or a leak says nothing about writes.
+    pub(crate) fn writes(&self) -> JudgedWrites {
+        let mut writes = JudgedWrites::default();
+        let is_read = |route: &Route| ["GET ", "HEAD ", "OPTIONS "].iter().any(|it| route.route.starts_with(it));
+        for ((route, entry), count) in self.0.iter().filter(|((route, _), _)| !is_read(route)) {
+            let reaction = match *entry {
+                RouteEntry::Seen(reaction) => Some(reaction),
+                RouteEntry::Suspected(key) => self.examined(route, key),
+                RouteEntry::Examined(..) => continue,
+            };
+            *match reaction {
+                Some(Reaction::Finding(IncidentKind::Hang | IncidentKind::Leak)) => continue,
+                Some(Reaction::NotJudged) => &mut writes.not_judged,
+                Some(_) => &mut writes.judged,
+                None => &mut writes.pending,
+            } += count;
+        }
+        writes
+    }
+
     /// A suspect gets the result of the variant that was examined for its key.
     #[cfg(feature = "cli")]
     pub(crate) fn cells(&self) -> Vec<RouteCell> {
@@ -145,7 +174,6 @@ impl RouteTally {
     }
 
     /// Shards examine on their own, and a finding of one of them counts.
-    #[cfg(feature = "cli")]
     fn examined(&self, route: &Route, key: u64) -> Option<Reaction> {
         let later = self.0.range((route.clone(), RouteEntry::Examined(key, Reaction::Survived))..);
         let results = later.map_while(|((own, entry), _)| match entry {

@@ -12,12 +12,13 @@ use sim::{
 
 use super::{IncidentKind, RunErrors, ServerError};
 use crate::diagnosis::AwaitedIncident;
+use crate::run::failure::accepted;
 use crate::run::{RunError, Runs};
 use crate::scenario::Scenario;
 
 /// The constant of a scenario that says more about incidents than the default.
 pub struct IncidentRules {
-    /// The kinds that are failures.
+    /// The further kinds that are failures.
     pub fail_on: Vec<IncidentKind>,
     /// Whether a known failure describes an incident of this run.
     pub is_known: Box<IsKnown>,
@@ -26,8 +27,22 @@ pub struct IncidentRules {
 type IsKnown = dyn Fn(&ServerError, &Outcome) -> bool + Send + Sync;
 
 impl IncidentRules {
+    /// Whether an incident fails its run. Nearly each program waits on a silent connection, so that hang is only listed.
+    pub fn fails(rules: Option<&IncidentRules>, error: &ServerError) -> bool {
+        let is_requested = |kind| rules.is_some_and(|rules| rules.fail_on.contains(&kind));
+        error.incident.is_some_and(|kind| (kind.is_proven() && !error.is_outage) || is_requested(kind))
+    }
+
+    /// Returns the requested kinds that only the sweep finds.
+    pub(crate) fn needing_sweep(scenario: &Scenario) -> Vec<IncidentKind> {
+        let requested = scenario.constant::<IncidentRules>().map(|rules| rules.fail_on.clone()).unwrap_or_default();
+        requested.into_iter().filter(|kind| kind.needs_sweep()).collect()
+    }
+
+    /// Whether a pattern or a stored case accepts an incident.
     pub(crate) fn knows(scenario: &Scenario, error: &ServerError, outcome: &Outcome) -> bool {
-        scenario.constant::<IncidentRules>().is_some_and(|rules| (rules.is_known)(error, outcome))
+        scenario.case_accepting(error.key).is_some()
+            || scenario.constant::<IncidentRules>().is_some_and(|rules| (rules.is_known)(error, outcome))
     }
 }
 
@@ -88,33 +103,41 @@ impl Runs<'_> {
         Ok(errors.to_usual())
     }
 
-    /// Replaces a passed run by one that ends at its first incident, if the scenario makes that a failure.
+    /// Replaces a passed run by one that ends at its first incident, if that [is a failure](IncidentRules::fails).
     pub(in crate::run) fn failing_on_incidents(
         &self,
         case: &Case,
         passed: (Outcome, RunErrors),
     ) -> Result<(Outcome, RunErrors), RunError> {
         let (outcome, errors) = &passed;
-        let Some(rules) = self.scenario.constant::<IncidentRules>().filter(|_| outcome.violation().is_none()) else {
+        // A known failure must not hide a finding that precedes it.
+        let is_known_failure =
+            || AwaitedIncident::of_case(case).is_none() && accepted(self.scenario, case, outcome).is_some();
+        let rules = self.scenario.constant::<IncidentRules>();
+        let Some(rules) = rules.filter(|_| outcome.violation().is_none() || is_known_failure()) else {
             return Ok(passed);
         };
         let mut due = errors.incidents(self.scenario, case, outcome);
         let first_fault = first_fault(self.scenario.spec(), case, outcome);
-        due.extend(errors.merged.iter().filter(|it| it.time >= first_fault && !(rules.is_known)(it, outcome)));
-        due.retain(|error| error.incident.is_some_and(|kind| rules.fail_on.contains(&kind)));
+        let is_known = |error| IncidentRules::knows(self.scenario, error, outcome);
+        due.extend(errors.merged.iter().filter(|it| it.time >= first_fault && !is_known(it)));
+        due.retain(|error| IncidentRules::fails(Some(&rules), error));
         let until = due.iter().map(|error| error.control_until(outcome.plan_time(error.time))).max();
         let Some(until) = until else { return Ok(passed) };
         let mut case = case.clone().with_learned(outcome);
-        let usual = self.usual_errors(&case, until)?;
+        // The verdict on an operation has had its control runs.
+        let usual = if until == Time::ZERO { BaselineErrors::default() } else { self.usual_errors(&case, until)? };
         // `due` also has the incidents that exits stand for.
         let Some(error) = due.iter().find(|error| usual.news(error) == Some(error)) else { return Ok(passed) };
         AwaitedIncident::set(&mut case, error.key);
-        let (mut failed, errors) = self.run_watched(&case, RunOptions::default(), None, &|_| {})?;
+        let (mut failed, mut until_incident) = self.run_watched(&case, RunOptions::default(), None, &|_| {})?;
+        // Only the whole run has judged the routes and the tests.
+        (until_incident.operation, until_incident.tests) = (errors.operation.clone(), errors.tests.clone());
         // The stored case gets these knobs, so each further run of it ends at the incident by itself.
         let learned = outcome.reached.iter().filter(|(name, _)| name.starts_with(sim::LEARNED_PREFIX));
         failed.reached.extend(learned.map(|(name, value)| (*name, *value)));
         AwaitedIncident::teach(&mut failed, error.key);
-        Ok((failed, errors))
+        Ok((failed, until_incident))
     }
 }
 

@@ -465,6 +465,7 @@ where
             run,
             measure: None,
             accept: None,
+            known_findings: Default::default(),
             refusal: None,
         }
     }

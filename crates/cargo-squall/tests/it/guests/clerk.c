@@ -26,7 +26,7 @@ static int post(const char *path, int has_key, int leaks) {
 
 static int succeeds(const char *route) {
     int careful = !strcmp(role, "careful");
-    if (!strcmp(route, "twice")) return post("orders", careful, 0) || post("orders", careful, 0);
+    if (!strncmp(route, "twice", 5)) return post("orders", careful, 0) || post("orders", careful, 0);
     if (!strcmp(route, "swallow")) return post("members", 0, 0) || !careful;
     if (!strcmp(route, "half")) return post("debits", careful, 0) && post("credits", careful, 0);
     if (!strcmp(route, "hang")) return (post("views", 1, 0) || sleep(20)) && (post("notes", 0, 0) || sleep(careful ? 100 : 9999));
@@ -39,6 +39,7 @@ static void *serve(void *argument) {
     int client = (long)argument, len = 0, got = 1;
     char text[256] = "", route[16] = "";
     while (got > 0 && !strstr(text, "\r\n\r\n")) len += got = read(client, text + len, sizeof text - 1 - len);
+    if (!strncmp(text, "GET /poll", 9)) sleep(9999);
     if (got > 0 && sscanf(text, "POST /%15s", route) == 1) {
         int status = !strcmp(role, "ledger") ? 201 : succeeds(route) ? 200 : 503;
         len = sprintf(text, "HTTP/1.1 %d Done\r\nContent-Length: 6\r\n\r\n%06d", status, ++last_id);

@@ -12,7 +12,7 @@ pub(super) struct Finding {
     pub(super) id: TestId,
     /// Such as "test `adds`".
     pub(super) subject: String,
-    name: String,
+    pub(super) name: String,
     /// None if it has failed by itself.
     pub(super) ending: Option<Ending>,
     time: Time,

@@ -50,17 +50,21 @@ impl Report<'_> {
         let resource = if let Finding::Leak { resource, .. } = finding { Some(resource) } else { None };
         let last = if let Finding::Repeated(again) = finding { again.position } else { run.fault.call };
         let end = disturbed.calls[run.request().unwrap_or(last)].end.as_ref().map_or(run.fault.time, |end| end.time);
+        let is_silent_wait = matches!(finding, Finding::Hang) && waits_on_silence(&disturbed.calls, run.fault);
+        let mistake = content_hash(&(kind.name(), self.cause(finding, disturbed)));
+        // A route with an accepted finding must not hide the same mistake in a new one. But each route waits on a silent connection.
+        let route = run.request().filter(|_| !is_silent_wait).map(|position| &disturbed.calls[position].name);
+        let key = |hash: u64| KEY_MARK << HASH_BITS | hash >> (u64::BITS - HASH_BITS);
         ServerError {
             incident: Some(kind),
-            key: KEY_MARK << HASH_BITS
-                | content_hash(&(kind.name(), self.cause(finding, disturbed))) >> (u64::BITS - HASH_BITS),
+            key: key(route.map_or(mistake, |route| content_hash(&(mistake, route)))),
             node,
             host: description.layout.host_name(node),
             time: (end + ARRIVAL).min(Time::from_nanos(run.end.as_nanos() - 1)).max(run.fault.time),
             sentence: self.sentence(finding, disturbed),
             lines: Vec::new(),
-            is_outage: false,
-            heads: Vec::new(),
+            is_outage: is_silent_wait,
+            heads: Vec::from_iter(route.map(|_| key(mistake))),
             unexplained: None,
             exit_key: None,
             stands_for: None,

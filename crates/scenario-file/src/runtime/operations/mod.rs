@@ -19,7 +19,7 @@ mod incident;
 mod side_by_side;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use campaign::Scenario;
 use campaign::internal::{
@@ -61,7 +61,7 @@ impl OperationJudge {
         }
         if let (Some(examination), Some(awaited)) = (examination, AwaitedIncident::of_case(case)) {
             // The run must end at its incident, so the verdict comes first.
-            let incident = self.incident(case, examination, reruns)?.filter(|it| it.key == awaited.key);
+            let incident = self.incident(case, examination, reruns)?.filter(|it| it.has_key(awaited.key));
             let incident = incident.map(|it| Arc::new(JudgedIncident(it)));
             return run(&|context| incident.iter().for_each(|it| context.insert(Arc::clone(it))));
         }
@@ -76,6 +76,7 @@ impl OperationJudge {
             return Ok(outcome);
         };
         let (reaction, incident) = self.examine(&run, examination, reruns);
+        self.remember(case, incident.clone());
         let mut errors = errors.lock();
         // The variant itself has counted its tests.
         (errors.tests, errors.operation) = (TestTally::default(), self.news(&run, examination, reaction));
@@ -102,8 +103,7 @@ impl OperationJudge {
         examination: Examination,
         reruns: &Reruns<'_>,
     ) -> Result<Option<ServerError>, CaseError> {
-        let incidents = || self.incidents.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = incidents().get(&content_hash(case)) {
+        if let Some(known) = self.incidents().get(&hash_of_examined(case)) {
             return Ok(known.clone());
         }
         let (mut whole, shared) = (case.clone(), Arc::<SharedTranscript>::default());
@@ -111,18 +111,25 @@ impl OperationJudge {
         let outcome = reruns.run(&whole, &|context: &mut RunContext| context.insert(Arc::clone(&shared)))?;
         let run = DisturbedRun::new(&self.spec, &whole, &outcome, shared.take());
         let incident = run.and_then(|run| self.examine(&run, examination, reruns).1);
-        let mut incidents = incidents();
-        if incidents.len() == REMEMBERED_MAX {
-            incidents.clear();
-        }
-        incidents.insert(content_hash(case), incident.clone());
+        self.remember(case, incident.clone());
         Ok(incident)
     }
 
+    fn remember(&self, case: &Case, incident: Option<ServerError>) {
+        let mut incidents = self.incidents();
+        if incidents.len() == REMEMBERED_MAX {
+            incidents.clear();
+        }
+        incidents.insert(hash_of_examined(case), incident);
+    }
+
+    fn incidents(&self) -> MutexGuard<'_, BTreeMap<u64, Option<ServerError>>> {
+        self.incidents.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     fn news(&self, run: &DisturbedRun, examination: Examination, reaction: Reaction) -> OperationNews {
-        // Only a test that reads the write makes it the incident `suite`, which may be a failure.
-        let is_write_judged = reaction == Reaction::Finding(IncidentKind::RepeatedWrite)
-            && !self.description.fail_on_incidents.contains(&IncidentKind::Suite);
+        // A test that reads the write would only show the same bug again.
+        let is_write_judged = reaction == Reaction::Finding(IncidentKind::RepeatedWrite);
         let mut news = OperationNews { is_write_judged, ..OperationNews::default() };
         let entry = match (examination, reaction, run.glance(&self.description)) {
             (Examination::Leak, Reaction::Finding(_), _) => Some(RouteEntry::Seen(reaction)),
@@ -132,4 +139,11 @@ impl OperationJudge {
         run.route(&self.description).zip(entry).into_iter().for_each(|(route, entry)| news.routes.add(route, entry));
         news
     }
+}
+
+/// A finding fails its run, so its case runs again with the knobs that it has learned. That needs no second examination.
+fn hash_of_examined(case: &Case) -> u64 {
+    let mut case = case.clone();
+    case.knobs.retain(|name, _| !name.starts_with(sim::LEARNED_PREFIX));
+    content_hash(&case)
 }

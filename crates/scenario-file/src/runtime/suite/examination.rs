@@ -109,7 +109,7 @@ impl RunJudge<'_> {
         let Original { description, log, baseline, .. } = self.original;
         let node = description.suite.as_ref()?.machine;
         let incident = Incident::new(finding, (at, position), &log.passes[at], node, baseline);
-        (self.verdict.incident.is_none() && self.awaited.is_none_or(|key| key == incident.error.key))
+        (self.verdict.incident.is_none() && self.awaited.is_none_or(|key| incident.error.has_key(key)))
             .then_some(incident)
     }
 

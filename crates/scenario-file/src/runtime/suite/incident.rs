@@ -58,7 +58,6 @@ impl Incident {
                     Proof::HiddenByClient => hidden_by_client(broken, breakage),
                     Proof::HiddenByServer => hidden_by_server(pass, test, baseline),
                 };
-                // One request that is unsafe to repeat fails many tests.
                 let has_name = ![CONNECTION, UNDECODED].contains(&&*broken.name);
                 (if has_name { without_keys(&broken.name) } else { of_test() }, words)
             }
@@ -76,16 +75,26 @@ impl Incident {
                 (format!("healed {}", of_test()), format!("kept failing the suite after the heal: {unusual}{controls}"))
             }
         };
+        // An accepted finding must not hide the same symptom in another test or route. A script has no names of tests.
+        let place = match finding {
+            Finding::WrongResult(Some(_), _) => Some((&test.name, None)),
+            Finding::WrongResult(None, _) | Finding::NoRecovery => {
+                Some((&test.name, baseline.first_changed(pass, test).map(|it| without_keys(&it.name))))
+            }
+            Finding::Stuck { .. } => None,
+        };
+        let key = |hash: u64| KEY_MARK << HASH_BITS | hash >> (u64::BITS - HASH_BITS);
+        let symptom = content_hash(&subject);
         let error = ServerError {
             incident: Some(IncidentKind::Suite),
-            key: KEY_MARK << HASH_BITS | content_hash(&subject) >> (u64::BITS - HASH_BITS),
+            key: key(place.as_ref().map_or(symptom, |place| content_hash(&(symptom, place)))),
             node,
             host: node.to_string(),
             time: pass.began + test.time.end,
             sentence: words + &failure.quote(),
             lines: failure.lines,
             is_outage: false,
-            heads: Vec::new(),
+            heads: Vec::from_iter(place.map(|_| key(symptom))),
             unexplained: None,
             exit_key: None,
             stands_for: None,

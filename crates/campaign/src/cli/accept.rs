@@ -1,0 +1,136 @@
+//! The command `accept` marks failing cases and gaps as known.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use super::args::Accept;
+use super::{CommandResult, Context, Exit};
+use crate::corpus::store::unused;
+use crate::corpus::{self, CaseStatus};
+use crate::environment::file;
+use crate::logs::plain;
+use crate::pipeline::{Error, Warning};
+use crate::run::flaky::CalmTests;
+use crate::run::{Expect, Failure, Runs};
+use crate::scenario::Scenario;
+use crate::secrets::masked;
+
+impl Context<'_> {
+    pub(super) fn accept(&self, arguments: &Accept) -> CommandResult {
+        // Nothing is written before all of the command has proved right.
+        let failing = match (&arguments.cases[..], &arguments.gaps[..]) {
+            ([], []) => self.failing_stored_cases()?,
+            (cases, _) => self.failing_cases(cases)?,
+        };
+        if !arguments.gaps.is_empty() {
+            self.accept_gaps(arguments)?;
+        }
+        for (path, failure) in failing {
+            self.accept_case(&path, failure, &arguments.reason)?;
+        }
+        Ok(Exit::Clean)
+    }
+
+    /// Whether a test has one of the cases, or the gaps.
+    pub(super) fn accept_concerns(&self, Accept { cases, gaps, scenario, .. }: &Accept) -> bool {
+        let has_gaps = !gaps.is_empty() && scenario.as_ref().is_none_or(|name| self.scenario(name).is_ok());
+        has_gaps || cases.iter().any(|case| !self.is_elsewhere(case)) || cases.len() + gaps.len() == 0
+    }
+
+    fn is_elsewhere(&self, case: &Path) -> bool {
+        let is_foreign = corpus::read(&self.resolve(case)).is_ok_and(|it| self.scenario(&it.case.scenario).is_err());
+        is_foreign && self.program.host.is_some()
+    }
+
+    fn failing_stored_cases(&self) -> Result<Vec<(PathBuf, Failure)>, Error> {
+        let mut failing = Vec::new();
+        for scenario in self.scenarios {
+            let paths = corpus::list(&self.place.corpus, scenario.name());
+            for path in paths.map_err(|error| Error::io(&self.place.corpus, error))? {
+                if let CaseStatus::Failed(failure) = self.status(&path)? {
+                    failing.push((path, *failure));
+                }
+            }
+        }
+        // Another test of the project may have one.
+        if failing.is_empty() && self.program.host.is_none() {
+            let corpus = self.place.shown(&self.place.corpus).display();
+            return Err(format!("no case in {corpus} fails: expected the file of a failing case, or --gap").into());
+        }
+        Ok(failing)
+    }
+
+    /// A glob also matches the cases of fixed bugs. To accept one of these would hide the return of its bug.
+    fn failing_cases(&self, cases: &[PathBuf]) -> Result<Vec<(PathBuf, Failure)>, Error> {
+        let failing = |case: &PathBuf| {
+            let path = self.resolve(case);
+            let problem = match self.status(&path)? {
+                CaseStatus::Failed(failure) => return Ok((path, *failure)),
+                CaseStatus::AsExpected { known: true } => "it is known already".to_owned(),
+                CaseStatus::AsExpected { known: false } => "it fails no campaign".to_owned(),
+                CaseStatus::Stale(reason) | CaseStatus::Undecided(reason) | CaseStatus::Bug(reason) => reason,
+            };
+            Err(Error::Content { path: case.clone(), problem: format!("expected a case that fails, but {problem}") })
+        };
+        cases.iter().filter(|case| !self.is_elsewhere(case)).map(failing).collect()
+    }
+
+    fn status(&self, path: &Path) -> Result<CaseStatus, Error> {
+        let stored = corpus::read(path)?;
+        let scenario = self.scenario(&stored.case.scenario)?;
+        let _phase = self.watchdog.progress().main_phase(format!("running {}", self.place.shown(path).display()));
+        Ok(corpus::judge(&Runs { scenario, watchdog: &self.watchdog }, &stored).0)
+    }
+
+    /// Only a case in the corpus counts, so any other one gets a copy there.
+    fn accept_case(&self, path: &Path, failure: Failure, reason: &str) -> Result<(), Error> {
+        let mut stored = corpus::with_origin(&failure.clone().keeping_message(), "accept");
+        stored.expect = Expect::Known { known: failure.signature.clone(), finding: reason.to_owned() };
+        let default = corpus::path(&self.place.corpus, &failure);
+        let folder = |file: &Path| fs::canonicalize(file.with_file_name(".")).ok();
+        let file = match folder(path) {
+            own @ Some(_) if own == folder(&default) => path.to_owned(),
+            _ => unused(&default),
+        };
+        corpus::write(&file, &stored).map_err(|error| Error::io(&file, error))?;
+        let finding = failure.diagnosis().sentence();
+        let finding = finding.lines().next().unwrap_or_default();
+        print_line!("{}", plain(&format!("accepted {}: {finding}", self.place.shown(&file).display())));
+        Ok(())
+    }
+
+    fn accept_gaps(&self, Accept { gaps, scenario, reason, .. }: &Accept) -> Result<(), Error> {
+        let scenario = match scenario {
+            Some(name) if self.program.host.is_some() && self.scenario(name).is_err() => return Ok(()),
+            Some(name) => self.scenario(name)?,
+            None => self
+                .only_scenario()
+                .ok_or(Error::Argument { option: "--gap", problem: "expected --scenario too".into() })?,
+        };
+        let path = corpus::gaps_path(&self.place.corpus, scenario.name());
+        let (mut all, mut names) = (corpus::read_gaps(&path)?, Vec::new());
+        for gap in gaps {
+            names.extend(names_of(gap, scenario)?);
+        }
+        // The tests that were accepted before keep their reasons.
+        names.retain(|name| gaps.contains(name) || !all.contains_key(name));
+        all.extend(names.iter().map(|name| (name.clone(), masked(reason).into())));
+        let text = serde_json::to_string_pretty(&all).expect("a map of texts is plain data") + "\n";
+        let written = fs::create_dir_all(path.with_file_name("")).and_then(|()| file::write(&path, &text));
+        written.map_err(|error| Error::io(&path, error))?;
+        names.iter().for_each(|name| print_line!("accepted `{name}` in {}", self.place.shown(&path).display()));
+        Ok(())
+    }
+}
+
+/// `always_fails` stands for the tests that fail today, and not for those that break later.
+fn names_of(gap: &str, scenario: &Scenario) -> Result<Vec<String>, Error> {
+    if !gap.starts_with(Warning::ALWAYS_FAILS) {
+        return Ok(vec![gap.to_owned()]);
+    }
+    let calm = scenario.constant::<CalmTests>();
+    let failing = calm.iter().flat_map(|calm| calm.failures.values()).map(|it| Warning::name_for_test(&it.name));
+    let names = Vec::from_iter(failing.filter(|name| gap == Warning::ALWAYS_FAILS || name == gap));
+    let problem = format!("expected a test that fails without delays; received `{gap}`");
+    if names.is_empty() { Err(Error::Argument { option: "--gap", problem }) } else { Ok(names) }
+}

@@ -1,0 +1,54 @@
+//! Takes the accepted gaps out of a campaign's warnings, and tells which accepted findings and gaps are gone.
+
+use super::{Cause, Findings, Pipeline, Problem, StoredResult, Warning};
+use crate::corpus::{self, KnownGaps};
+use crate::report::{HEALTH_SEEDS, Report};
+use crate::run::flaky::CalmTests;
+use crate::scenario::{HealthCheck, Scenario};
+
+impl Pipeline<'_> {
+    /// Removes the warnings that the user has accepted, and adds one for each acceptance that this campaign has not needed. Returns the
+    /// gaps that it has needed.
+    pub(super) fn apply_acceptances(
+        &self,
+        scenario: &Scenario,
+        report: &Report,
+        warnings: &mut Vec<Warning>,
+        findings: &mut Findings<'_>,
+    ) -> KnownGaps {
+        let path = corpus::gaps_path(&self.place.corpus, scenario.name());
+        let all = corpus::read_gaps(&path).unwrap_or_else(|unreadable| {
+            self.add(Problem::of(scenario, Cause::Unreadable(unreadable)), findings);
+            KnownGaps::new()
+        });
+        let (needed, others): (KnownGaps, KnownGaps) =
+            all.into_iter().partition(|(name, _)| warnings.iter().any(|it| it.name() == *name));
+        warnings.retain(|warning| !needed.contains_key(&warning.name()));
+        let file = self.place.shown(&path).display();
+        let gone = others.keys().filter(|name| would_show(scenario, report, name));
+        warnings.extend(gone.map(|name| Warning::GapGone(format!("`{name}` in {file}"))));
+        let gone = findings.cases_of(scenario).filter(|stored| is_gone(stored, report));
+        warnings.extend(gone.map(|stored| Warning::FindingGone(self.place.shown(&stored.path).display().to_string())));
+        needed
+    }
+}
+
+/// An edit can shift the timing of one case, so the fresh runs must agree.
+fn is_gone(stored: &StoredResult, report: &Report) -> bool {
+    let name = stored.path.file_stem().unwrap_or_default().to_string_lossy();
+    let is_own = |line: &str| line.split_once(": ").is_some_and(|(own, _)| own == name);
+    stored.accepted.as_ref().is_some_and(|accepted| accepted.has_passed)
+        && !report.accepted().any(|(line, _)| is_own(line))
+        && !report.incidents.accepted.iter().any(|own| *own == name)
+}
+
+/// Whether the campaign has run enough to show the gap with this name.
+fn would_show(scenario: &Scenario, report: &Report, name: &str) -> bool {
+    match Warning::test_in(name) {
+        _ if report.seeds == 0 || report.unaccepted().next().is_some() => false,
+        // Another command has other tests.
+        Some(test) => scenario.constant::<CalmTests>().is_some_and(|calm| calm.runs_test(test)),
+        None if name == Warning::WRITES_NOT_JUDGED => report.incidents.routes.writes().judged > 0,
+        None => report.seeds >= HEALTH_SEEDS || HealthCheck::ALL.iter().all(|check| check.name() != name),
+    }
+}
