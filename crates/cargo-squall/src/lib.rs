@@ -116,7 +116,8 @@ pub fn main() -> ExitCode {
         }
         Ok((Line { command: line::Command::Common(command), instrument, .. }, words)) => {
             let has_instrumented_input = || command.inputs().iter().any(|file| instrument::is_needed_by(file));
-            let runs_corpus = matches!(*command, Command::Fuzz(_) | Command::Corpus(_)) && !words.has("shard");
+            let runs_corpus =
+                (matches!(*command, Command::Fuzz(_)) || command.takes_whole_corpus()) && !words.has("shard");
             let has_instrumented_case =
                 || runs_corpus && stored_cases().iter().any(|file| instrument::is_needed_by(file));
             cargo.instruments =

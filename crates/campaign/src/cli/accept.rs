@@ -77,7 +77,10 @@ impl Context<'_> {
 
     fn status(&self, path: &Path) -> Result<CaseStatus, Error> {
         let stored = corpus::read(path)?;
-        let scenario = self.scenario(&stored.case.scenario)?;
+        let scenario = match self.scenario(&stored.case.scenario)?.for_case(&stored) {
+            Ok(scenario) => scenario,
+            Err(reason) => return Ok(CaseStatus::Stale(reason)),
+        };
         let _phase = self.watchdog.progress().main_phase(format!("running {}", self.place.shown(path).display()));
         Ok(corpus::judge(&Runs { scenario, watchdog: &self.watchdog }, &stored).0)
     }

@@ -82,6 +82,14 @@ impl Command {
         }
     }
 
+    /// Whether the command runs all stored cases, and no seed.
+    pub fn takes_whole_corpus(&self) -> bool {
+        match self {
+            Command::Accept(accept) => accept.cases.is_empty() && accept.gaps.is_empty(),
+            _ => matches!(self, Command::Corpus(_)),
+        }
+    }
+
     /// Returns the folder for new cases, if the line has one.
     pub fn out(&self) -> Option<&std::path::Path> {
         match self {

@@ -111,7 +111,9 @@ impl Context<'_> {
             color::eprint(&FailureReport::of(&runs, &failure, original_run(stored, &outcome), &line).to_string());
             return Ok(Exit::of_failure(&failure));
         }
-        let exit = print_result(scenario, stored, &outcome, &name, arguments.trace);
+        // The saved case records this run, so it is no longer stale.
+        let recorded = arguments.save.as_ref().map(|_| with_results(scenario, stored, &outcome));
+        let exit = print_result(scenario, recorded.as_ref().unwrap_or(stored), &outcome, &name, arguments.trace);
         print_incidents(&runs, &stored.case, &outcome, &errors);
         Ok(exit)
     }

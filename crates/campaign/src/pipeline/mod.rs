@@ -173,7 +173,7 @@ impl Pipeline<'_> {
                 scenario.constant::<CalmTests>().iter().for_each(|calm| calm.set_apart(&mut report));
                 warnings.extend(self.repeat_seeds(scenario, &report));
                 warnings.extend(self.warnings(scenario, &report));
-                warnings.extend(self.unstarted_checks(scenario));
+                warnings.extend(self.unstarted_checks(scenario, &report));
                 accepted_gaps = self.apply_acceptances(scenario, &report, &mut warnings, &mut findings);
             }
             self.add_problems(scenario, &report, &mut findings);

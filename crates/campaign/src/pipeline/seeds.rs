@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use sim::Seed;
+use sim::internal::model::Wording;
 use sim::internal::sweep::Sweeps;
 
 use super::forecast::Forecast;
@@ -14,6 +15,7 @@ use super::provisional::Provisional;
 use super::{Findings, Pipeline, Rules, Warning, share};
 use crate::environment::GRACE;
 use crate::environment::progress::{BRIEF, Phase};
+use crate::logs::plain;
 use crate::quantity::{Quantity, Span};
 use crate::report::Report;
 use crate::run::Failure;
@@ -99,9 +101,12 @@ impl Pipeline<'_> {
                 Err(error) => format!("cannot write its case: {error}"),
             };
             let mut line = found_line(failure, case);
-            if !announced.lock().expect("no holder panics").insert(failure.signature.clone())
+            // Its report waits for the end of the campaign.
+            if failure.is_of_automatic_checks() {
+                let wording = scenario.constant::<Wording>().unwrap_or_default();
+                line += &format!("\n  {}", plain(&wording.explanation(&failure.explanation)));
+            } else if !announced.lock().expect("no holder panics").insert(failure.signature.clone())
                 && failure.test().is_none()
-                && !failure.is_of_automatic_checks()
             {
                 line += "\n  a further message or trigger of this property, perhaps of the same bug";
             }
@@ -159,20 +164,16 @@ impl Pipeline<'_> {
     }
 
     /// Returns the warning about the checks that a scenario asks for, and that a campaign without a sweep never starts.
-    pub(super) fn unstarted_checks(&self, scenario: &Scenario) -> Option<Warning> {
+    pub(super) fn unstarted_checks(&self, scenario: &Scenario, report: &Report) -> Option<Warning> {
         let kinds = IncidentRules::needing_sweep(scenario);
-        let is_unstarted = !kinds.is_empty() && self.has_faults(scenario) && !self.sweeping.applies(scenario);
+        let is_unstarted = !kinds.is_empty() && report.health_data.has_faults && !self.sweeping.applies(scenario);
         is_unstarted.then_some(Warning::CheckNotStarted(kinds))
     }
 
     /// Whether a scenario would have had a sweep, but for the number of seeds or events.
-    pub(crate) fn omits_sweep(&self, scenario: &Scenario) -> bool {
+    pub(crate) fn omits_sweep(&self, scenario: &Scenario, report: &Report) -> bool {
         let is_omitted = matches!(self.sweeping, Sweeping::IfAsked) && !self.sweeping.applies(scenario);
-        is_omitted && Sweeping::ByDefault.applies(scenario) && self.has_faults(scenario)
-    }
-
-    fn has_faults(&self, scenario: &Scenario) -> bool {
-        !scenario.spec().fault_kinds(&self.campaign.expansion).is_empty()
+        is_omitted && Sweeping::ByDefault.applies(scenario) && report.health_data.has_faults
     }
 
     /// Whether the user has asked to go on after a failure.

@@ -7,7 +7,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use sim::internal::protocol::protocol_spec;
-use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Expansion, FaultKind, Outcome};
+use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Expansion, FaultClass, FaultKind, Outcome};
 
 use crate::quantity::Quantity;
 use crate::report::gaps::{Gap, Gaps};
@@ -43,6 +43,8 @@ pub(crate) struct HealthData {
     is_scripted: bool,
     /// The possible fault kinds.
     kinds: Vec<FaultKind>,
+    /// Whether the user has left any kind of fault on.
+    pub(crate) has_faults: bool,
     gap_of_faults: Option<Gap>,
     clients_max: u16,
     processes_max: u16,
@@ -60,6 +62,9 @@ impl HealthData {
             is_scripted,
             gap_of_faults: Gap::of_faults(spec, &kinds, !expansion.without.is_empty() || is_scripted),
             kinds,
+            has_faults: FaultKind::ALL
+                .into_iter()
+                .any(|kind| spec.faults.class(kind) != FaultClass::Excluded && !expansion.without.contains(&kind)),
             clients_max: *spec.clients.end(),
             processes_max: spec.nodes.end().saturating_add(*spec.clients.end()),
             allowed: scenario.expected.allow.iter().chain(allowed).copied().collect(),
@@ -144,9 +149,9 @@ impl Report {
 
     /// Returns the gaps that nobody has accepted, each with its finding.
     pub(crate) fn gaps(&self) -> impl Iterator<Item = (Gap, String)> {
-        let HealthData { signs, gap_of_faults, allowed, kinds, .. } = &self.health_data;
+        let HealthData { signs, gap_of_faults, allowed, has_faults, .. } = &self.health_data;
         // Whoever turns all faults off expects no traffic during them.
-        let is_news = |gap: Gap| !allowed.contains(&gap.relative()) && (!kinds.is_empty() || gap == Gap::NoCrash);
+        let is_news = |gap: Gap| !allowed.contains(&gap.relative()) && *has_faults;
         signs.gaps.findings(*gap_of_faults, self.has_passed()).filter(move |(gap, _)| is_news(*gap))
     }
 

@@ -125,6 +125,7 @@ impl Scenario {
             let built = within(|_| false, || (others.build)(command));
             let scenario =
                 built.map_err(|abandoned| format!("the first run of its command was {}", abandoned.reason))??;
+            scenario.set_known_findings(self.known_findings());
             Ok(&*Box::leak(Box::new(scenario)))
         };
         let mut built = others.built.lock().unwrap_or_else(PoisonError::into_inner);

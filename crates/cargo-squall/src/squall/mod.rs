@@ -135,7 +135,7 @@ fn run_on_scenario(command: OnFile, file: Option<&Path>) -> Result<ExitCode, Str
 
 fn run_on_file(command: OnFile, workload: &Workload, suite: Option<String>) -> Result<ExitCode, String> {
     let of_tests = match &command {
-        OnFile::Common(cli::Command::Corpus(_)) => workload.scenario_of_corpus()?,
+        OnFile::Common(command) if command.takes_whole_corpus() => workload.scenario_of_corpus()?,
         _ => None,
     };
     let tests = workload.with_secrets(&suite.map_or(TestCommand::File, TestCommand::Suite))?;

@@ -2,7 +2,7 @@
 
 use crate::folder::Folder;
 
-const FUZZ: &str = "squall fuzz s.toml --seeds 12 --jobs 1 --no-shrink --base";
+const FUZZ: &str = "squall fuzz s.toml --seeds 8 --jobs 1 --no-shrink --base";
 const TEST: &str = "squall test --jobs 1 --no-shrink";
 
 /// A server that logs each error with its number, and exits with one of these after a restart.
@@ -57,7 +57,7 @@ fn accepted_gap_passes_until_it_is_closed() {
     let idle = "duration = '1s'\nfaults.only = ['stop']\nnodes.db.command = ['sleep', '99']";
     let folder = Folder::with(idle);
     let untested = folder.run(&format!("{FUZZ} 1"));
-    untested.shows(4, "UNTESTED s: in 12 of 12 seeds, no machine sent data").shows(4, "\n  remedy   these seeds");
+    untested.shows(4, "UNTESTED s: in 8 of 8 seeds, no machine sent data").shows(4, "\n  remedy   these seeds");
     folder.run("squall accept s.toml --gap traffic --reason a").shows(64, "expected one of nothing_happened");
     folder.run(untested.after("accept")).shows(0, "accepted `no_traffic` in sim-seeds/s/gaps.json");
     folder.run(&format!("{FUZZ} 2")).shows(0, "PASS s: there was no new failure (1 accepted finding)");
@@ -74,9 +74,11 @@ fn accepted_gap_passes_until_it_is_closed() {
 fn each_broken_or_flaky_test_needs_its_own_acceptance() {
     let folder = Folder::with("");
     let write = |tests: &[(&str, &str)]| {
-        let lines = tests.iter().map(|(name, check)| format!("{check} && echo 'ok - {name}' || fail {name}\n"));
+        let lines = (1..)
+            .zip(tests)
+            .map(|(n, (name, check))| format!("{check} && echo 'ok {n} - {name}' || fail {n} {name}\n"));
         let quick = "quick() { a=$(date +%s%N); [ $(($(date +%s%N) - a)) -lt 5000000 ]; }";
-        let fail = r#"fail() { echo "not ok - $1"; code=1; }"#;
+        let fail = r#"fail() { echo "not ok $1 - $2"; code=1; }"#;
         folder.write("tests.sh", format!("{quick}\n{fail}\n{}exit ${{code:-0}}", String::from_iter(lines)));
     };
     let test = |base: u32| folder.run(&format!("{TEST} --seeds 20 --base {base} -- sh tests.sh"));

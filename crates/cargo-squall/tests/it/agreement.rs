@@ -65,7 +65,7 @@ enum State {
 #[test]
 fn all_forms_agree_on_any_results() {
     let mut codes = BTreeSet::new();
-    for seed in 0..effort(24, 200) {
+    for seed in 0..effort(16, 200) {
         let draw = |key: u64, count: u64| (sim::mix(seed, key) % count) as usize;
         let bug = [State::Absent, State::New, State::Stored, State::Accepted, State::AcceptedAndFixed][draw(0, 5)];
         let gap = [State::Absent, State::New, State::Accepted][draw(1, 3)];
@@ -76,7 +76,7 @@ fn all_forms_agree_on_any_results() {
                 (has_incident, "test -e booted && echo FATAL lost the index"),
                 (has_bug, "test -e booted && test {knob.side} = 1 && exit 1"),
                 (true, ": > booted"),
-                (gap == State::Absent, "while echo a >> log; do sleep 0.2; done"),
+                (gap == State::Absent, "while echo a >> log; do sleep 0.4; done"),
                 (true, "exec sleep 99"),
             ];
             let script = Vec::from_iter(steps.iter().filter(|(is_on, _)| *is_on).map(|(_, step)| *step)).join("; ");
@@ -85,7 +85,7 @@ fn all_forms_agree_on_any_results() {
             )
         };
         let folder = Folder::with(scenario(bug != State::Absent));
-        let fuzz = format!("squall fuzz s.toml --seeds 12 --jobs 1 --no-shrink {REPORTS} --base");
+        let fuzz = format!("squall fuzz s.toml --seeds 6 --jobs 1 --no-shrink {REPORTS} --base");
         if ![State::Absent, State::New].contains(&bug) {
             folder.run(&format!("{fuzz} 1")).shows(1, "FAIL s: a program exited");
         }

@@ -432,7 +432,7 @@ impl Fuzzed<'_> {
         let cases = self.findings.cases_of(result.scenario).count();
         let spec = result.scenario.spec();
         let mut extent = result.report.extent(is_hosted(spec), self.pipeline.campaign.unbounded, cases);
-        extent.lacks_sweep = self.pipeline.omits_sweep(result.scenario);
+        extent.lacks_sweep = self.pipeline.omits_sweep(result.scenario, &result.report);
         extent.accepted = self.findings.accepted_in(result);
         let mut document = scenario(
             result,
