@@ -129,6 +129,7 @@ impl Warning {
         match self {
             Warning::Health(symptom) | Warning::Unanswered(symptom) => symptom.is_vacuous(),
             Warning::Gap(gap, _) => Gap::TOTAL.contains(gap),
+            Warning::MostlyKnown { runs, seeds } => runs >= seeds && *seeds >= SEEDS_MIN,
             Warning::NoContact
             | Warning::AlwaysFails { .. }
             | Warning::NoTestPassed
@@ -146,6 +147,7 @@ impl Warning {
         let others = [
             Warning::NoContact,
             Warning::AlwaysFails { test: String::new(), sentence: String::new() },
+            Warning::MostlyKnown { runs: SEEDS_MIN, seeds: SEEDS_MIN },
             Warning::NoTestPassed,
             Warning::TestsNotRun,
             Warning::WritesNotJudged(0),
@@ -228,9 +230,8 @@ impl Warning {
             | Warning::Unanswered(Symptom { seen, .. })
             | Warning::Health(Symptom { seen, .. }) => seen.clone(),
             Warning::NoContact => "no connection or datagram of a client got through to a node".to_owned(),
-            Warning::MostlyKnown { runs, seeds } | Warning::Unrecoverable { runs, seeds } => {
-                format!("{runs} of {seeds} seeds")
-            }
+            Warning::MostlyKnown { runs, seeds } => format!("{runs} of {seeds} seeds ended at a known failure"),
+            Warning::Unrecoverable { runs, seeds } => format!("{runs} of {seeds} seeds"),
             Warning::UnreadWrites { runs, seeds } => {
                 format!("{runs} of {seeds} seeds ended with acknowledged writes that were never read again")
             }

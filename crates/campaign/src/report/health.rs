@@ -167,9 +167,12 @@ impl Report {
         self.seen(check).filter(|_| is_judged && self.has_passed()).map(|seen| Symptom { check, seen })
     }
 
-    /// Whether each seed has run to its end without a failure.
+    /// Whether each seed has run to its end without a new failure.
     pub(crate) fn has_passed(&self) -> bool {
-        self.failures.is_empty() && self.error.is_none() && self.without_verdict().is_none() && self.missing_seeds == 0
+        self.unaccepted().next().is_none()
+            && self.error.is_none()
+            && self.without_verdict().is_none()
+            && self.missing_seeds == 0
     }
 
     /// Returns the finding of a check, or `None` if it passes.

@@ -20,13 +20,13 @@ fn campaign_counts_a_known_fault_and_goes_on_also_in_shards() {
     let folder = Folder::with(scenario("echo old bug; exit 1", KNOWN));
     let line = "sim: KNOWN s  sim::stopped  8 of 8 seeds  old: see bug 7\n";
     let whole = folder.run(&format!("{FUZZ} --jobs 2 --json all.json"));
-    whole.shows(0, line).shows(0, "see 1 known failure").shows(0, "mostly_known");
+    whole.shows(4, line).shows(4, "see 1 known failure").shows(4, "UNTESTED s: 8 of 8 seeds ended at a known failure");
     folder.run("cat all.json").shows(0, r#""known_as": "old: see bug 7""#);
     folder.run(whole.after("replay:")).shows(1, "\n  known:  old: see bug 7\n");
     for shard in 1..=2 {
         folder.run(&format!("{FUZZ} --shard {shard}/2 --json {shard}.json")).shows(0, "4 of 4 seeds");
     }
-    folder.run("squall merge s.toml 1.json 2.json --previous all.json").shows(0, line);
+    folder.run("squall merge s.toml 1.json 2.json --previous all.json").shows(4, line);
     assert!(!folder.0.join("sim-seeds").exists());
 }
 
