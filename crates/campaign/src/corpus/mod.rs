@@ -31,7 +31,7 @@ pub use self::status::CaseStatus;
 pub(crate) use self::status::judge;
 use crate::environment::outputs::Form;
 use crate::environment::{file, wall};
-use crate::run::{CASE_FORMAT, Expect, Failure, Found, StoredCase, TestCommand};
+use crate::run::{CASE_FORMAT, Expect, Failure, Found, StoredCase};
 use crate::secrets::{home, masked, masked_json, restored_json};
 use crate::sorting::sort_by_key;
 use crate::story::FailureReport;
@@ -76,7 +76,7 @@ pub fn read(path: &Path) -> Result<StoredCase, Unreadable> {
 
 /// Returns the command that the case in a file holds. A pipe has none, because a second reader would find it empty.
 #[cfg(feature = "cli")]
-pub fn command_of(path: &Path) -> Option<TestCommand> {
+pub fn command_of(path: &Path) -> Option<crate::run::TestCommand> {
     read(Some(path).filter(|path| path.is_file())?).ok()?.command
 }
 

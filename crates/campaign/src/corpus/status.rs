@@ -38,9 +38,11 @@ pub(crate) fn judge(runs: &Runs<'_>, stored: &StoredCase) -> (CaseStatus, Option
         Err(RunError::Bug(message)) => return (CaseStatus::Bug(message), None),
         Err(RunError::Case(error)) => return (CaseStatus::Stale(error.to_string()), None),
     };
+    if let Some(reason) = objection(runs.scenario, stored, &outcome) {
+        return (CaseStatus::Stale(reason.into()), None);
+    }
     runs.warn_of_inputs(stored, &outcome);
-    let status = status_of(runs.scenario, stored, &outcome);
-    (status, objection(runs.scenario, stored, &outcome).is_none().then_some(outcome))
+    (status_of(runs.scenario, stored, &outcome), Some(outcome))
 }
 
 /// Returns why a run without a violation may have lacked the test of its case.

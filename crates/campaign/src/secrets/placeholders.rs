@@ -98,8 +98,8 @@ fn secrets_in(line: &str) -> Vec<(&str, &str)> {
         if let Some((name, value)) = word.split_once('=').filter(|(name, _)| is_name(name)) {
             all.extend(secrets_of(name, unquoted(value)).into_iter().map(|secret| (name, secret)));
         }
-        let header = word.split_once(':').map_or("", |(name, _)| name);
-        all.extend(syntax::credentials(word).into_iter().map(|range| (header, &word[range])));
+        let place = word.split_once([':', '=']).map_or("", |(name, _)| name);
+        all.extend(syntax::credentials(word).into_iter().map(|range| (place, &word[range])));
         all.extend(after_short_option(&words[..at], word).map(|secret| (UNNAMED, secret)));
     }
     all.extend(secrets_of_command(&words));
