@@ -124,6 +124,7 @@ impl Workload for Transactions {
 fn database(level: Level, workload: u64) -> Scenario {
     campaign::scenario::<Database>("database")
         .nodes(1..=1)
+        .without_restarts()
         .clients::<Client<Transactions>>(3..=4)
         .operations(150..=150)
         .safety(Duration::from_secs(1)..=Duration::from_secs(2))

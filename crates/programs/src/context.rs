@@ -216,8 +216,8 @@ impl ProgramContext {
     /// Waits until the faults have ended, and returns a new call. A client reads its data with such calls, as often as it needs to.
     /// Without these reads, a crash after its last operation could lose everything unnoticed.
     ///
-    /// The run goes on until the function of each client has returned, [within a bound](campaign::Builder::finish_within). If the heal has
-    /// repaired all nodes, a client that still asks in vain gets another minute, and then violates the property `recovery`.
+    /// The run goes on until the function of each client has returned, [within a bound](campaign::Builder::finish_within). If all nodes
+    /// work again, a client that still asks in vain gets another minute, and then violates the property `recovery`.
     ///
     /// ```no_run
     /// # use squall_async::oracle::linearizability::model::map::{Action, Operation};

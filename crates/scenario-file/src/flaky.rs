@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use campaign::Scenario;
-use campaign::internal::resolve_date;
+use campaign::internal::{default_arrange, resolve_date};
 use programs::internal::builder::group::{cluster_in, idle_group};
 use programs::internal::builder::program::with_supervisors;
 use programs::internal::host::blueprint::SupervisedProcesses;
@@ -73,7 +73,7 @@ fn alone(runner: &Arc<TestRunner>, today_s: u64) -> Scenario {
     let plans = styles.with_boot_seeds(&[]).with_warm_up(RECOVER_WITHIN);
     let program = cluster_in(layout, NAME, vec![idle_group(NAME, 1..=1)]).plans(plans).scenario(|builder| {
         let builder = runner.knobs().fold(builder, |builder, (name, values)| builder.knob(name, values));
-        builder.knob(DATE_S, today_s..=today_s).faults(kinds).arrange(flaky::arrange).keep_going(true)
+        default_arrange(builder, flaky::arrange).knob(DATE_S, today_s..=today_s).faults(kinds).keep_going(true)
     });
     let (executables, runner) = (vec![runner.executable.clone()], Arc::clone(runner));
     let supervised = SupervisedProcesses {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::Scenario;
-use campaign::internal::Notes;
+use campaign::internal::{Notes, default_arrange};
 use clients::internal::Protocol;
 use programs::internal::builder::group::{Group, cluster_in, idle_group};
 use programs::internal::builder::program::with_supervisors;
@@ -110,11 +110,10 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
         if let Some(model) = faults.crash_model {
             builder = builder.crash_model(model);
         }
-        builder
+        default_arrange(builder, arrange)
             .clients::<Hosted>(description.client_machines.clone())
             .operations(1..=1)
             .keep_going(description.test_runner.is_some())
-            .arrange(arrange)
             .safety(description.duration.clone())
             .faults(faults.kinds.clone().with_spared(spared).with_operator(operator.clone()))
             .checks(properties::of(&description))

@@ -2,7 +2,7 @@
 
 pub use crate::case::fit::is_refused_for_a_knob;
 pub use crate::case::model::Revision;
-pub use crate::case::spec::{has_crash_models, has_executables, is_hosted, is_instrumented};
+pub use crate::case::spec::{has_crash_models, has_executables, is_hosted, is_instrumented, prescribes_faults};
 pub use crate::case::stored::ids::FIRST_OF_BRANCH;
 pub use crate::case::stored::{diagnosis_names, knobs, labels, test_names};
 pub use crate::case::style::{after_warm_up, healing_all, with_graceful_stops};
@@ -17,7 +17,7 @@ pub use crate::engine::process::{
 };
 pub use crate::engine::relay::LiveTrace;
 pub use crate::engine::state_log::{Describer, NodeState, SMALL_CLUSTER_MAX, StateLog};
-pub use crate::engine::world::step_of_script;
+pub use crate::engine::world::{AwaitedClients, step_of_script};
 pub use crate::event::debug_text::abridged_state;
 pub use crate::event::{FileFate, Loss, NameFate, Note, Writes};
 pub use crate::explain::shrink::premise::{Premise, with_random_arrangement};
@@ -40,7 +40,6 @@ pub mod model {
 pub mod protocol {
     pub use crate::case::protocol::ProtocolSpec;
     pub use crate::case::spec::{protocol_spec, set_protocol_spec};
-    pub use crate::case::swarm::arranged::removed_kinds;
     pub use crate::engine::process::caller::{Calling, FinalCallCount};
     pub use crate::engine::process::config::Configs;
     pub use crate::engine::process::kinds::{Either, FirstNumbers};

@@ -157,7 +157,7 @@ fn register(flaw: Flaw) -> Builder<Replica, impl Process<Protocol = PlainProtoco
 #[test]
 fn correct_register_passes_and_each_kind_of_caller_has_its_own_ids() {
     let scenario = register(Flaw::None).final_calls(2, BOUND).build();
-    assert_eq!(scenario.signatures(), ["register::linearizability", "register::final_calls"]);
+    assert_eq!(scenario.signatures(), ["register::linearizability", "register::final_calls", "register::recovery"]);
     scenario.try_check(0..50).unwrap();
     let mut writers = BTreeSet::new();
     for run in (0..10).map(|seed| scenario.run_seed(seed)) {
@@ -210,6 +210,23 @@ fn only_a_final_read_shows_a_write_that_is_lost_after_the_last_call() {
     blackout(Flaw::None).final_calls(1, BOUND).build().try_check(0..20).unwrap();
     let error = blackout(Flaw::NoSync).final_calls(1, BOUND).build().try_check(0..20).unwrap_err();
     assert!(error.to_string().contains("register::linearizability"), "{error}");
+}
+
+#[test]
+fn callers_make_final_calls_by_default() {
+    let invoked = |builder: Builder<_, _, _>| {
+        let run = builder.faults(Faults::none()).operations(0..=0).build().run_seed(1);
+        run.outcome.counts["invoked"] / run.case.workload.clients.len() as u64
+    };
+    assert_eq!([register(Flaw::None), register(Flaw::None).final_calls(0, BOUND)].map(invoked), [3, 0]);
+}
+
+#[test]
+fn call_that_never_ends_violates_recovery_unless_that_is_ignored() {
+    let failure = planted::find_and_replay(&register(Flaw::NoRetransmission).build(), "register::recovery");
+    assert!(failure.explanation.contains("did not end"), "{}", failure.explanation);
+    register(Flaw::NoRetransmission).ignore_property("recovery").build().try_check(0..20).unwrap();
+    register(Flaw::None).build().try_check(0..50).unwrap();
 }
 
 #[test]

@@ -7,7 +7,7 @@ use tokio::fs;
 use crate::run;
 
 #[test]
-fn files_survive_a_stop_of_the_process() {
+fn files_work_under_the_faults_that_end_no_process() {
     let run = run::seed(
         program("files", async |place: Place| {
             fs::create_dir_all("/var/lib/service/logs").await.unwrap();
@@ -21,7 +21,8 @@ fn files_survive_a_stop_of_the_process() {
             assert_eq!(place.boot(), 1);
             std::future::pending::<()>().await;
         })
-        .nodes(1..=1),
+        .nodes(1..=1)
+        .without_restarts(),
         1,
     );
     assert_eq!(run.outcome.end, End::Passed, "{:#?}", run.lines);

@@ -5,6 +5,7 @@
 
 mod addresses;
 mod answers;
+mod arranged;
 mod assertions;
 mod builder;
 mod causes;
@@ -17,6 +18,7 @@ mod endings;
 mod eventually;
 mod executables;
 mod export;
+mod hangs;
 mod kernel;
 mod logs;
 mod losses;

@@ -71,9 +71,10 @@ async fn client(client: ProgramContext) {
 }
 
 fn run(name: &str, copies: usize) -> Run {
+    // The lag is longer than the default of `finish_within`, and the run must still wait for it.
     let store = program(name, move |node| serve(node, copies)).nodes(3..=3).clients(2..=2, client).operations(5..=5);
     let store = store.survival(AllReturn).without_choices();
-    calmly(store.checker("replicated", Replicas::converge_within(Duration::from_secs(2))))
+    calmly(store.checker("replicated", Replicas::converge_within(Duration::from_secs(20))))
 }
 
 #[test]

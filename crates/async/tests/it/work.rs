@@ -4,7 +4,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 use std::{fs, io};
 
-use sim::{End, Expansion, FaultKind, Hex, Outcome, RunOptions, StaticMajority, UNANSWERED, UNREAD};
+use sim::{End, Expansion, Hex, Outcome, RunOptions, UNANSWERED, UNREAD};
 use squall_async::oracle::linearizability::model::counter::Operation;
 use squall_async::oracle::linearizability::{Answer, Counter, Output};
 use squall_async::{
@@ -183,27 +183,17 @@ fn server_that_never_answers_fails_also_without_a_checker() {
 }
 
 #[test]
-fn clients_that_never_get_to_an_operation_fail() {
+fn clients_that_never_get_to_an_operation_fail_also_without_recovery() {
     let client = async |client: ProgramContext| {
         while TcpStream::connect(client.nodes()[0].at(80)).await.is_err() {
             sleep(Duration::from_secs(1)).await;
         }
     };
     let program = program("deaf", |_| serve(Server::Late)).nodes(1..=1).clients(1..=1, client);
-    let program = program.linearizable(Counter::default()).scenario(|builder| builder.faults(Faults::none()));
+    let program = program.linearizable(Counter::default());
+    let program = program.scenario(|builder| builder.faults(Faults::none()).ignore_property("recovery"));
     let message = failure_of(|| program.check());
     assert!(message.contains("all_operations_failed: clients invoked no operation"), "{message}");
-}
-
-#[test]
-fn single_node_that_may_not_crash_keeps_the_faults_of_its_links() {
-    let partitioned = |scenario: Scenario| {
-        let cases = (0..100).map(|seed| scenario.spec().expand(Hex(seed), &Expansion::default()));
-        cases.filter(|case| case.fault_kinds().contains(&FaultKind::Partition)).count()
-    };
-    let lone = |name| counter(name, Server::Durable, FinalRead::No);
-    let counts = [partitioned(lone("returns").build()), partitioned(lone("stays").survival(StaticMajority).build())];
-    assert!(counts[0] < 35 && counts[1] > 55, "{counts:?} of 100 seeds");
 }
 
 #[test]

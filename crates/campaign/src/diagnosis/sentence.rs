@@ -32,7 +32,7 @@ impl Diagnosis {
 }
 
 fn of_engine(claim: &EngineClaim) -> String {
-    use EngineClaim::{Endless, Livelock, MessageStorm, NotReady, Panicked, Refused, Stopped, Unserved};
+    use EngineClaim::{Endless, Hung, Livelock, MessageStorm, NotReady, Panicked, Refused, Stopped, Unserved};
     match claim {
         Livelock { events } => format!("{events} events at one moment of virtual time"),
         MessageStorm { messages } => format!("{messages} messages are in flight"),
@@ -57,6 +57,9 @@ fn of_engine(claim: &EngineClaim) -> String {
         }
         Unserved { client, bound } => {
             format!("{client} kept asking, and got no further answer within {bound:?} of the heal")
+        }
+        Hung { client, bound } => {
+            format!("{client} did not end, and got no further answer within {bound:?} of the heal")
         }
     }
 }

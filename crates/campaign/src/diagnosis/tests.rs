@@ -19,7 +19,7 @@ fn shortfall(condition: NodeCondition, waiting: Option<NodeCondition>) -> Shortf
 /// Users' patterns and stored keys depend on these words. If this test fails, reword the sentence instead.
 #[test]
 fn messages_are_those_of_the_releases() {
-    use EngineClaim::{Endless, Livelock, MessageStorm, NotReady, Panicked, Refused, Stopped, Unserved};
+    use EngineClaim::{Endless, Hung, Livelock, MessageStorm, NotReady, Panicked, Refused, Stopped, Unserved};
     use NodeCondition::{ClosedPorts, CrashLoop, NotBooted, SpinLoop};
     let stopped = |process, had_disk_errors| Stopped { process, reason: "called exit(1)".into(), had_disk_errors };
     let panicked = |location| Panicked { process: N1, location, message: "oops".into() };
@@ -40,6 +40,7 @@ fn messages_are_those_of_the_releases() {
             NotReady { bound: BOUND, missing: "n1 did not boot".into() },
             "the cluster did not get ready within 60s, without any fault: n1 did not boot",
         ),
+        (Hung { client: C1, bound: BOUND }, "c1 did not end, and got no further answer within 60s of the heal"),
         (Unserved { client: C1, bound: BOUND }, "c1 kept asking, and got no further answer within 60s of the heal"),
     ] {
         assert_eq!(Claim::OfEngine(claim).message(), message);

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
+use sim::internal::prescribes_faults;
 use sim::internal::protocol::protocol_spec;
 use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Expansion, FaultClass, FaultKind, Outcome};
 
@@ -60,7 +61,7 @@ impl HealthData {
             signs: Signs::default(),
             ignored: Ignored::default(),
             is_scripted,
-            gap_of_faults: Gap::of_faults(spec, &kinds, !expansion.without.is_empty() || is_scripted),
+            gap_of_faults: Gap::of_faults(spec, &kinds, !expansion.without.is_empty() || prescribes_faults(spec)),
             kinds,
             has_faults: FaultKind::ALL
                 .into_iter()
@@ -274,9 +275,7 @@ impl Symptom {
             HealthCheck::NothingHappened => {
                 "let clients invoke operations, or nodes send messages, during the whole safety phase"
             }
-            HealthCheck::NoFaultFired => {
-                "lengthen the safety phase, use more than two nodes, or define a `Survival` that allows more faults"
-            }
+            HealthCheck::NoFaultFired => "lengthen the safety phase, or define a `Survival` that allows more faults",
             HealthCheck::AllOperationsFailed => {
                 "view one seed: the nodes may start too slowly or reject everything, or the client never records an answer"
             }

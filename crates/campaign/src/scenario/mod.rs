@@ -18,8 +18,7 @@ use std::sync::{Arc, RwLock};
 use std::time::Duration;
 
 use sim::file_system::ShowDisk;
-use sim::internal::protocol::removed_kinds;
-use sim::internal::{is_hosted, property_of};
+use sim::internal::property_of;
 use sim::{ASSERTION_PREFIX, Case, CaseError, Outcome, RunContext, RunOptions, Spec};
 
 pub use self::builder::{Builder, scenario};
@@ -85,11 +84,7 @@ impl Scenario {
 
     /// Returns a sentence for each setting that no run can use.
     pub(crate) fn ignored_settings(&self) -> impl Iterator<Item = String> {
-        // The `arrange` of a hosted program is ours, and relies on the removal.
-        let removed = if is_hosted(&self.spec) { BTreeSet::new() } else { removed_kinds(&self.spec) };
-        self.ignored_settings.iter().cloned().chain(removed.into_iter().map(|kind| {
-            format!("each `{kind}` of `arrange` is removed, because seeds cannot have this fault kind; allow it in `faults`, or write a `script`")
-        }))
+        self.ignored_settings.iter().cloned()
     }
 
     /// Adds a constant to the [context](sim::Io::context) of each run.

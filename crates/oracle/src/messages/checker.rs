@@ -235,6 +235,10 @@ fn flaw(explanation: String, moments: &[Moment]) -> Flaw {
 }
 
 impl<P: Messaging> Checker<P> for Messages {
+    fn patience(&self) -> Duration {
+        self.patience
+    }
+
     fn begin(&mut self, case: &Case) {
         self.backoff = if self.patience.is_zero() { Duration::ZERO } else { case.backoff_allowance() };
     }

@@ -267,6 +267,10 @@ impl View {
 }
 
 impl<P: Replicating> Checker<P> for Replicas {
+    fn patience(&self) -> Duration {
+        self.lag
+    }
+
     fn begin(&mut self, case: &Case) {
         self.backoff = case.backoff_allowance();
         self.may_retry |= !Revision::of(case).refuses_repeated_elements();

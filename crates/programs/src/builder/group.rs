@@ -98,7 +98,7 @@ impl Group {
         }
         let has_no_spare = *count.start() < 3;
         let group = Group { mains, versions, ..Group::with_main(name, count, EntryPoint::Idle) };
-        // The budget of a majority would withhold each upgrade.
+        // The default budget would withhold an upgrade while the other node has any fault.
         if has_no_spare { group.survival(AllReturn) } else { group }
     }
 
@@ -167,7 +167,7 @@ impl Group {
 
     /// Sets the faults that this group must survive. The budget sees only the nodes of this group.
     ///
-    /// By default a majority of them stays up, so a group of one or two nodes never crashes. With [`AllReturn`](sim::AllReturn), all
+    /// By default a majority of them stays up; of one or two nodes, one at a time goes down. With [`AllReturn`](sim::AllReturn), all
     /// may crash at once. That suits a proxy without state.
     pub fn survival(self, survival: impl Survival<Vocabulary>) -> Group {
         Group { budget: GroupSurvivalBudget::new(survival), ..self }

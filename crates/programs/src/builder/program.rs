@@ -6,6 +6,7 @@ use std::mem::ManuallyDrop;
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::process::Termination;
+use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
@@ -19,7 +20,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim::internal::knobs::{DATE_S, DNS};
 use sim::internal::labels::is_reserved;
-use sim::internal::{BoxedChecks, BoxedSurvival};
+use sim::internal::{AwaitedClients, BoxedChecks, BoxedSurvival};
 use sim::{
     CRASH_MODEL, Checker, Checks, CrashModel, Fact, FaultKind, Liveness, LivenessProperty, Plans, Property,
     StaticMajority, Survival, THREAD_SCHEDULE, ThreadSchedule,
@@ -39,6 +40,7 @@ use crate::host::containers::ContainerTracker;
 use crate::host::conversations::ConnectionTableReset;
 use crate::host::errors::ErrorLogReset;
 use crate::host::first_start::FirstStartTracker;
+use crate::host::stranded::{ClientConnectionsReset, is_stranded};
 use crate::host::{Hosted, choices, real_files};
 use crate::launch::fingerprints::Fingerprints;
 use crate::launch::layout::ClusterLayout;
@@ -236,7 +238,10 @@ where
         self
     }
 
-    /// Adds clients that run an async function. A client may end by itself. If it returns an error, the run fails.
+    /// Adds clients that run an async function. If it returns an error, the run fails.
+    ///
+    /// After the heal, a client must return, or keep getting responses to its [calls](ProgramContext::calls). Otherwise it violates
+    /// the property `recovery`. So let a loop without such calls run only until [`is_healed`](ProgramContext::is_healed).
     #[must_use]
     pub fn clients<F>(
         mut self,
@@ -392,7 +397,8 @@ where
         self.scenario(|builder| builder.bank(bank))
     }
 
-    /// Sets the faults that the cluster must survive. By default a majority of the nodes stays up.
+    /// Sets the faults that the cluster must survive. By default a majority of the nodes stays up; of one or two nodes, one at a
+    /// time goes down.
     ///
     /// In a [`cluster`](crate::builder::group::cluster), this one budget sees all nodes, and replaces [those of the groups](crate::builder::group::Group::survival).
     #[must_use]
@@ -458,16 +464,20 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         let builder = fingerprints.declare(choices::declare(builder, plans, has_executables));
         let builder = if folders.is_some() { builder.default_knob(sim::FIXED_FOLDER, 1..=1) } else { builder };
         let builder = if layout.hosts.is_some() { builder.default_knob(DNS, 1..=1) } else { builder };
+        let has_linked_clients = matches!(mains.client, EntryPoint::Linked(_));
+        let awaits_clients = has_linked_clients && !plans.is_classic();
         // A warm-up brings its own property `recovery`.
-        let answers = AnswerCounter::new(matches!(mains.client, EntryPoint::Linked(_)) && !starts.has_warm_up());
+        let answers = AnswerCounter::new(has_linked_clients && !starts.has_warm_up());
         let first_starts = (
             FirstStartTracker::new(has_executables && layout.hosts.is_none()),
             ContainerTracker::default(),
-            (ErrorLogReset, ConnectionTableReset),
+            (ErrorLogReset, ConnectionTableReset, ClientConnectionsReset(awaits_clients)),
         );
         let scenario = builder
             .checks((answers, fingerprints, AssertionChecker, (MalformedRecordCheck::default(), first_starts)))
             .build();
+        let awaited = Arc::new(AwaitedClients { is_excused: is_stranded });
+        let scenario = if awaits_clients { scenario.with_constant(awaited) } else { scenario };
         let scenario = match starts.accept(scenario) {
             Ok(scenario) => settled_by(scenario, malformed::settle),
             // Not in a closure: the panic would report its location in place of the caller's.

@@ -34,6 +34,7 @@ impl Hosted {
         io: &mut Io<'_, Vocabulary>,
     ) -> Hosted {
         super::vanished::on_boot(io);
+        super::stranded::on_boot(io);
         let PreparedProcess {
             process,
             hosts,

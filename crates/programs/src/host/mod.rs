@@ -31,6 +31,7 @@
 //! | `remarks` | marks the connection of a segment, and a retransmission, in a trace |
 //! | `proxy` | the faults of dependencies |
 //! | `vanished` | the connections on which a server waits for a vanished client |
+//! | `stranded` | the clients that wait on a connection that a fault has killed silently |
 //! | `points` | the keys of its actions, for the sweep |
 //! | `periodic` | the requests that a node makes regularly |
 //! | `conversations` | decodes its connections, for points and reports |
@@ -68,6 +69,7 @@ mod remarks;
 pub mod restart;
 mod search_path;
 pub mod shared;
+pub(crate) mod stranded;
 pub mod supervisor;
 mod threads;
 pub mod transcript;
@@ -205,6 +207,9 @@ impl Process for Hosted {
             SegmentFate::Refused(reset) => return self.transmit(os::packet::Packet::Segment(peer, reset), io),
         }
         connections::follow(from, &packet, &[], io);
+        if let os::packet::Packet::Segment(_, segment) = &incoming {
+            stranded::on_receive(segment, io);
+        }
         self.receive(from, incoming, io);
     }
 

@@ -222,6 +222,12 @@ impl Hosted {
         if contacts::is_answer(&packet) {
             io.answers(std::mem::take(&mut self.has_synced));
         }
+        if let os::packet::Packet::Segment(peer, segment) = &packet {
+            self.addresses
+                .owner(*peer)
+                .into_iter()
+                .for_each(|receiver| super::stranded::on_send(receiver, segment, io));
+        }
         match wire::outgoing(packet, &self.addresses) {
             Some((PacketDestination::One(receiver), packet)) => {
                 connections::follow(receiver, &packet, &decoded.messages, io);

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use campaign::internal::default_arrange;
 use campaign::{Builder, Scenario};
 use sim::internal::knobs::{DELAYED_APPENDS, FAILED_PAGES_PPM, VERDICT_RULES};
 use sim::{AllReturn, CRASH_MODEL, Checks, CrashModel, FaultKind, Plans, RunContext, SIGTERM_PPM};
@@ -40,6 +41,7 @@ impl CrashTest {
             .survival(AllReturn);
         program.setups.of_other_nodes = Some(Box::new(|_, context| setup(context)));
         CrashTest(program).scale(1).scenario(|builder| {
+            let builder = default_arrange(builder, plan::with_some_first_starts);
             KNOBS
                 .into_iter()
                 .fold(builder, |builder, (name, values)| builder.knob_octaves(name, values))
@@ -57,7 +59,6 @@ impl CrashTest {
                 .safety(Duration::from_secs(1)..=Duration::from_secs(2))
                 .faults(plan::faults())
                 .triggers(&[OPENS, COMMITS, ACKNOWLEDGED])
-                .arrange(plan::with_some_first_starts)
                 .goals(&[ACKNOWLEDGED, CRASH_IN_COMMIT, RECOVERY_CHECKED])
                 // A bug of the first start is quickly found, and must not hide the others.
                 .keep_going(true)
@@ -96,7 +97,7 @@ impl<K: Checks<Vocabulary>> CrashTest<K> {
     /// known bug.
     pub fn without_first_start(self) -> Self {
         self.scenario(|builder| {
-            let builder = builder.arrange(plan::without_first_start);
+            let builder = default_arrange(builder, plan::without_first_start);
             PROPERTIES.into_iter().fold(builder, |builder, name| builder.ignore_property(at_first_start(name)))
         })
     }
@@ -104,7 +105,7 @@ impl<K: Checks<Vocabulary>> CrashTest<K> {
     /// Begins all fresh seeds with an empty folder. With [`must_fail`](Self::must_fail), it tells you when a known bug of the first
     /// start is gone.
     pub fn only_first_start(self) -> Self {
-        self.scenario(|builder| builder.arrange(plan::with_first_start))
+        self.scenario(|builder| default_arrange(builder, plan::with_first_start))
     }
 
     /// Ignores a property, such as `durability` for an engine that does not sync each commit. Its name at a first start is ignored too.

@@ -52,8 +52,10 @@ pub struct Spec {
     /// topology.
     ///
     /// The result must depend on the case alone. Take random values from [`mix`](crate::mix), with the case's seed and
-    /// a constant. New items have ids from [`Plan::ARRANGED_IDS`](crate::Plan::ARRANGED_IDS) on. Items of an excluded
-    /// or disabled kind are removed again, and a campaign warns of the excluded ones.
+    /// a constant. New items have ids from [`Plan::ARRANGED_IDS`](crate::Plan::ARRANGED_IDS) on.
+    ///
+    /// Such an item strikes even if [`faults`](Self::faults) excludes its kind, and the heal waits for its time. The survival budget
+    /// withholds it only while a drawn fault harms a node. A kind that the [`Expansion`] disables stays off.
     pub arrange: Option<fn(&mut Case)>,
 }
 
@@ -141,7 +143,7 @@ impl Spec {
 
     /// Whether a user edits each case, so that properties may rely on these edits.
     pub(crate) fn has_own_arrangement(&self) -> bool {
-        self.arrange.is_some() && !is_hosted(self) && !self.faults.has_random_arrangement
+        self.arrange.is_some() && !self.faults.has_random_arrangement
     }
 
     /// Whether some messages are streams, so that there are sessions.
@@ -174,6 +176,11 @@ pub fn has_executables(spec: &Spec) -> bool {
 /// Whether a scenario comes from an instrumented build.
 pub fn is_instrumented(spec: &Spec) -> bool {
     spec.knob(INSTRUMENTED).is_some()
+}
+
+/// Whether the scenario prescribes faults, by a script or by `arrange`. Its seeds then need not draw any.
+pub fn prescribes_faults(spec: &Spec) -> bool {
+    spec.faults.protocol.is_scripted || spec.has_own_arrangement()
 }
 
 /// Whether the fresh cases of a scenario select a crash model, even if it is the default one.
@@ -247,7 +254,6 @@ pub struct Faults {
     /// Whether the items of `arrange` are random faults like any other, so that the shrinker may change them.
     pub(crate) has_random_arrangement: bool,
     pub(super) has_bursts: bool,
-    pub(super) has_lone_restarts: bool,
     pub(super) has_sequential_nodes: bool,
     pub(crate) versions: Vec<Versions>,
     pub(crate) spared: Vec<NodeId>,
@@ -274,7 +280,6 @@ impl Faults {
             classes: [FaultClass::Excluded; FaultKind::ALL.len()],
             has_random_arrangement: false,
             has_bursts: false,
-            has_lone_restarts: true,
             has_sequential_nodes: false,
             versions: Vec::new(),
             spared: Vec::new(),
@@ -319,13 +324,6 @@ impl Faults {
     #[must_use]
     pub fn with_bursts(self, has_bursts: bool) -> Faults {
         Faults { has_bursts, ..self }
-    }
-
-    /// Sets whether the survival budget lets a single node crash. If it does not, the faults of links and clocks are all it can get.
-    #[doc(hidden)] // The scenario builder sets it.
-    #[must_use]
-    pub fn with_lone_restarts(self, has_lone_restarts: bool) -> Faults {
-        Faults { has_lone_restarts, ..self }
     }
 
     /// Sets whether the nodes are [sequential](crate::Process::IS_SEQUENTIAL), so that aimed crashes may strike within their steps.

@@ -28,6 +28,10 @@ use crate::vocabulary::{Time, map_of};
 /// The further time for a client without an answer. Scenario files allow as much for a recovery.
 const PATIENCE: Duration = Duration::from_secs(60);
 
+/// A client that records no operations may just be slow. Beyond [`PATIENCE`] it gets up to this time, as long as that is cheap.
+const LONGEST_PATIENCE: Duration = Duration::from_secs(600);
+const PATIENT_EVENTS: u64 = 50_000;
+
 /// Options for a run. They do not change its events.
 #[derive(Default)]
 pub struct RunOptions<'a> {
@@ -122,6 +126,7 @@ impl<T: Types> System<T> {
         if let Some(until) = world.state().finish_by().filter(|_| !options.until_heal) {
             drive(&mut world, options, probe.as_deref(), Some(until));
             await_answers(&mut world, options, probe.as_deref(), until);
+            await_ends(&mut world, options, probe.as_deref(), until);
         }
         *disks = world.state_mut().found_disks.take();
         Ok(finish(&mut world, recoveries, options))
@@ -226,6 +231,22 @@ fn await_answers<T: Types>(world: &mut World<T>, options: &mut RunOptions<'_>, p
         drive(world, options, probe, Some(finish_by + Duration::from_secs(second)));
     }
     <dyn Shell>::fail_if_unserved(world, finish_by, PATIENCE);
+    if let Some(trace) = &mut options.trace {
+        pass_records(world.state_mut(), trace);
+    }
+}
+
+/// Gives a client that has neither ended nor had a response some more time, and then fails the run.
+fn await_ends<T: Types>(world: &mut World<T>, options: &mut RunOptions<'_>, probe: Option<&Probe>, finish_by: Time) {
+    let (mut waited, events_max) = (Duration::ZERO, world.events() + PATIENT_EVENTS);
+    while waited < PATIENCE || (waited < LONGEST_PATIENCE && world.events() < events_max) {
+        if world.state().hung_clients(finish_by).next().is_none() {
+            return;
+        }
+        waited += Duration::from_secs(1);
+        drive(world, options, probe, Some(finish_by + waited));
+    }
+    <dyn Shell>::fail_if_hung(world, finish_by, waited);
     if let Some(trace) = &mut options.trace {
         pass_records(world.state_mut(), trace);
     }

@@ -125,6 +125,12 @@ pub trait Checker<P: Protocol>: Clone + Send + Sync + 'static {
     /// property is ignored. These events can contradict each other, and must not cause a panic.
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement;
 
+    /// Returns the time after the heal that the checker grants the system before it calls a response wrong. Clients get this much longer
+    /// to finish, or the run would end before any verdict.
+    fn patience(&self) -> Duration {
+        Duration::ZERO
+    }
+
     /// Returns the extent to which the checker has judged the run.
     fn extent(&self) -> Extent {
         Extent::default()

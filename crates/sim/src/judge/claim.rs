@@ -30,6 +30,8 @@ pub enum EngineClaim {
     NotReady { bound: Duration, missing: String },
     /// A client has asked in vain until this time after the heal.
     Unserved { client: NodeId, bound: Duration },
+    /// A client has neither ended nor had a response until this time after the heal.
+    Hung { client: NodeId, bound: Duration },
 }
 
 impl EngineClaim {
@@ -63,6 +65,9 @@ impl EngineClaim {
             }
             EngineClaim::Unserved { client, bound } => {
                 overdue_message(&format!("{client} kept asking, and got no further answer"), *bound)
+            }
+            EngineClaim::Hung { client, bound } => {
+                overdue_message(&format!("{client} did not end, and got no further answer"), *bound)
             }
         }
     }

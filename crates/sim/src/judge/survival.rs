@@ -54,6 +54,11 @@ impl NodeDamage {
     pub(crate) fn is_able(&self) -> bool {
         self.service != Service::Refused && !self.is_damaged
     }
+
+    /// Whether the node runs, on a disk that works and has never been damaged.
+    pub(crate) fn is_healthy(&self) -> bool {
+        self.service == Service::Up && !self.is_failing && !self.is_damaged
+    }
 }
 
 impl Damage {
@@ -120,23 +125,16 @@ pub trait Survival<P: Protocol>: Clone + Send + Sync + 'static {
 /// It withholds faults that would leave no majority of healthy nodes. A node is not healthy after a crash, a stop, a
 /// pause, a disk failure or disk damage, because its process is down or may refuse to serve. Partitions and stalls
 /// always strike, because they end.
+///
+/// A cluster of one or two nodes has none to spare, and must still come back from a crash. So one node at a time gets each fault
+/// that leaves its durable data alone.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct StaticMajority;
 
 impl<P: Protocol> Survival<P> for StaticMajority {
     fn allows(&self, damage: &Damage, strike: &Strike<'_>) -> Permission {
-        if strike.kind.harm() == Harm::None {
-            return Permission::Fire;
-        }
-        let serves = |node: &NodeDamage| node.service == Service::Up && !node.is_failing && !node.is_damaged;
-        let serving = |node: &&NodeDamage| serves(node) && !strike.nodes.contains(&node.id);
-        let left = damage.nodes.iter().filter(serving).count();
-        let strikes_a_node = damage.nodes.iter().any(|node| strike.nodes.contains(&node.id));
-        if !strikes_a_node || left >= majority(damage.nodes.len()) {
-            Permission::Fire
-        } else {
-            Permission::Withhold("it would leave no majority serving")
-        }
+        let strikes_one = left_healthy(damage, strike) + 1 == damage.nodes.len();
+        if strikes_one && strike.kind.harm() != Harm::Damage { Permission::Fire } else { keep_majority(damage, strike) }
     }
 
     fn core(&self, damage: &Damage, draw: u64) -> Vec<NodeId> {
@@ -161,8 +159,8 @@ impl<P: Protocol> Survival<P> for StaticMajority {
     }
 }
 
-/// The budget of a system that recovers from its own disks: [`StaticMajority`], with crashes, stops and pauses also in clusters
-/// of one and two nodes, and with a crash of all nodes at once.
+/// The budget of a system that recovers from its own disks: a majority stays healthy, except that all nodes may crash at once.
+/// A cluster of one or two nodes gets each crash, stop and pause.
 ///
 /// No majority serves then, so the cluster makes no progress until the fault ends.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -175,11 +173,7 @@ impl<P: Protocol> Survival<P> for DurableMajority {
         let is_struck = |node: &NodeDamage| node.service == Service::Down || strike.nodes.contains(&node.id);
         let is_blackout =
             strike.kind.harm() == Harm::Reboot && strike.nodes.len() > 1 && damage.nodes.iter().all(is_struck);
-        if (needs_all && returns) || is_blackout {
-            Permission::Fire
-        } else {
-            Survival::<P>::allows(&StaticMajority, damage, strike)
-        }
+        if (needs_all && returns) || is_blackout { Permission::Fire } else { keep_majority(damage, strike) }
     }
 
     fn core(&self, damage: &Damage, draw: u64) -> Vec<NodeId> {
@@ -248,6 +242,21 @@ impl<P: Protocol> Survival<P> for AllReturn {
     }
 }
 
+/// Withholds a fault that would leave no majority of healthy nodes.
+fn keep_majority(damage: &Damage, strike: &Strike<'_>) -> Permission {
+    let harms = strike.kind.harm() != Harm::None && damage.nodes.iter().any(|node| strike.nodes.contains(&node.id));
+    if harms && left_healthy(damage, strike) < majority(damage.nodes.len()) {
+        Permission::Withhold("it would leave no majority serving")
+    } else {
+        Permission::Fire
+    }
+}
+
+/// Returns the number of healthy nodes that a fault spares.
+fn left_healthy(damage: &Damage, strike: &Strike<'_>) -> usize {
+    damage.nodes.iter().filter(|node| node.is_healthy() && !strike.nodes.contains(&node.id)).count()
+}
+
 /// Returns the size of the smallest majority.
 fn majority(nodes: usize) -> usize {
     nodes / 2 + 1
@@ -295,6 +304,16 @@ mod tests {
         assert!(!allows(&[Up, Up, Up], FaultKind::Crash, &[1, 2]));
         assert!(allows(&[Up, Up, Down], FaultKind::Partition, &[1]));
         assert!(allows(&[Up, Down, Up], FaultKind::Crash, &[]), "the crash of a client stops no node");
+    }
+
+    #[test]
+    fn one_or_two_nodes_get_each_fault_but_damage_one_at_a_time() {
+        use Service::{Down, Up};
+        for kind in [FaultKind::Crash, FaultKind::Stop, FaultKind::Pause, FaultKind::IoError] {
+            assert!(allows(&[Up], kind, &[1]) && allows(&[Up, Up], kind, &[2]), "{kind}");
+            assert!(!allows(&[Down, Up], kind, &[2]) && !allows(&[Up, Up], kind, &[1, 2]), "{kind}");
+        }
+        assert!(!allows(&[Up], FaultKind::Wipe, &[1]) && !allows(&[Up, Up], FaultKind::BitRot, &[1]));
     }
 
     #[test]

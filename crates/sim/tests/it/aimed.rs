@@ -240,8 +240,6 @@ fn seeds_aim_only_the_allowed_kinds() {
     assert_eq!(percent(&lone, &[FaultKind::Crash, FaultKind::Stop], |_| true), 0);
     let full = Spec { faults: Faults::none().with(FaultKind::NoSpace), ..spec(1..=1) };
     assert!(percent(&full, &[], |item| item.fault == Fault::NoSpace) > 50);
-    let protected = Spec { faults: Faults::swarm().with_lone_restarts(false), ..spec(1..=2) };
-    assert_eq!(percent(&protected, &[], |_| true), 0);
 }
 
 #[test]

@@ -34,7 +34,7 @@ fn shams() -> Vec<Scenario> {
         sound(silent("short", 0)),
         sound(silent("mute", 1)),
         sound(calm("faultless").goals(SERVED).faults(Faults::none().with(FaultKind::DiskDelay))),
-        sound(turned("unanswered", "answers", 0)),
+        sound(turned("unanswered", "answers", 0).ignore_property("recovery")),
         sound(turned("in_turns", "together", 0)),
         watched(calm("blind").goals(SERVED), Sight::Blind, Stuck::Never),
         watched(calm("overwhelmed").goals(SERVED), Sight::Overwhelmed, Stuck::Never),
@@ -43,7 +43,7 @@ fn shams() -> Vec<Scenario> {
         watched(crashing("unlucky").goals(SERVED).survival(Guard::Hopeless), Sight::Clear, Stuck::Seldom),
         watched(crashing("luckless").goals(SERVED).survival(Guard::Hopeless), Sight::Clear, Stuck::Sometimes),
         sound(crashing("strict").goals(SERVED).survival(Guard::Strict)),
-        sound(turned("allowed", "answers", 0).allow(HealthCheck::AllOperationsFailed)),
+        sound(turned("allowed", "answers", 0).ignore_property("recovery").allow(HealthCheck::AllOperationsFailed)),
         sound(calm("goals").goals(SERVED).rare_goal("never", 150).exempt("nowhere", reason)),
         sound(calm("unreached").goals(&["served", "never"])),
         sound(

@@ -7,8 +7,8 @@ use oracle::Calls;
 use oracle::linearizability::Counter;
 use oracle::linearizability::model::counter::Operation;
 use sim::{
-    Actor, ActorIo, Caller, Case, Fact, Fault, FaultKind, Faults, Idle, Item, NodeId, OperationId, Plain,
-    PlainProtocol, Plan, Steady, Target, Time, When,
+    Actor, ActorIo, Caller, Case, Fact, Fault, FaultKind, Faults, Idle, Item, NodeId, OperationId, PlainProtocol, Plan,
+    Point, Steady, Target, Time, When,
 };
 
 const SAFETY: Duration = Duration::from_millis(100);
@@ -70,10 +70,15 @@ pub(super) fn main() {
     with_clients("actors").operations(1..=5).check();
     with_clients("replaced").clients::<Idle<_>>(1..=1).check();
     let callers = ticking("callers").add_callers::<Ticker>(1..=1).finish_within(SAFETY);
-    callers.allow(HealthCheck::AllOperationsFailed).check();
+    callers.ignore_property("recovery").allow(HealthCheck::AllOperationsFailed).check();
     ticking("alone").operations(1..=5).client_clock_faults(true).final_calls(1, SAFETY).check();
-    ticking("calm").faults(Faults::none()).arrange(crash_all).clock_drift_max_ppm(1).check();
-    ticking("withheld").arrange(crash_all).check();
+    ticking("calm").faults(Faults::none()).clock_drift_max_ppm(1).check();
+    let untriggered = ticking("untriggered").arrange(|case| {
+        crash_all(case);
+        let (fact, point) = ("tocked".into(), Point::AfterNs(0));
+        case.plan.items[0].when = When::On { fact, node: None, from_ns: Time::ZERO, nth: 1, point };
+    });
+    untriggered.check();
     // The guided search has drawn such an item, and not `arrange`.
     let branch = ticking("branch").arrange(|case| {
         crash_all(case);
@@ -87,12 +92,4 @@ pub(super) fn main() {
     ticking("script")
         .script(|sim| ["crash n1", "crash n1", "at 1s pause n2"].iter().for_each(|it| sim.inject(it)))
         .check();
-    let hasty = scenario::<Ticker>("hasty").config(NodeId::node(1)).script(|sim| {
-        sim.inject("cut off n1");
-        sim.run(SAFETY);
-        sim.inject("crash n2");
-        sim.inject("cut off n3");
-        sim.send(NodeId::node(1), NodeId::node(1), Plain(()));
-    });
-    hasty.check();
 }

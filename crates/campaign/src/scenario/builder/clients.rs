@@ -10,6 +10,9 @@ use sim::{Caller, Checker, Checks, Evaluated, LivenessProperty, PlainProtocol, P
 
 use super::Builder;
 
+/// Only a read after the faults shows a write that the last crash has lost. The ready workload of a map has three keys.
+const DEFAULT_FINAL_CALLS: u32 = 3;
+
 /// What a test has said about its clients.
 #[derive(Default)]
 pub(super) struct Clients {
@@ -55,8 +58,8 @@ where
         self.with_kind::<Either<C, D>>(type_name::<D>(), count, None)
     }
 
-    /// [Adds](Self::add_clients) actors that are clients with operations. They make calls until the heal, and a
-    /// [`call_checker`](Self::call_checker) judges them.
+    /// [Adds](Self::add_clients) actors that are clients with operations. They make calls until the heal, and three
+    /// [final calls](Self::final_calls) after it. A [`call_checker`](Self::call_checker) judges them.
     #[must_use]
     pub fn add_callers<D: Caller>(
         self,
@@ -71,13 +74,16 @@ where
     /// Adds a safety property over the history of the callers `D`, and of all others with the same [`Calls`](Caller::Calls).
     #[must_use]
     pub fn call_checker<D: Caller>(mut self, name: &'static str, checker: impl Checker<D::Calls>) -> Self {
+        let patience = checker.patience();
         self.test.clients.checks.add_checker(name, checker);
         self.test.clients.judged.push(TypeId::of::<D::Calls>());
-        self
+        self.granting(patience)
     }
 
     /// Lets each [caller](Self::add_callers) make calls after the heal, such as final reads, until it has `count` answers. It must get
     /// them within `bound` of the heal: this is the [liveness property](Self::liveness) `final_calls`.
+    ///
+    /// By default a caller tries to get three answers, without this property. In a [script](Self::script) it makes no final calls.
     #[must_use]
     pub fn final_calls(mut self, count: u32, bound: Duration) -> Self {
         self.test.clients.final_calls = Some((count, bound));
@@ -126,6 +132,8 @@ impl Clients {
             let callers = kinds().filter(|(kind, _)| kind.calls.is_some()).map(|(_, numbers)| numbers);
             self.checks.add(LivenessProperty::new("final_calls", bound, FinalCalls::new(count, callers.collect())));
             context.insert(Arc::new(FinalCallCount(count)));
+        } else if !protocol.is_scripted {
+            context.insert(Arc::new(FinalCallCount(DEFAULT_FINAL_CALLS)));
         }
         let mut properties = Vec::new();
         self.checks.iter().for_each(|checks| checks.properties(&mut properties));

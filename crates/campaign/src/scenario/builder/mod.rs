@@ -3,7 +3,6 @@
 mod clients;
 mod protocol;
 
-use std::any::TypeId;
 use std::fmt::Debug;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -46,10 +45,10 @@ type FactOf<N> = <<N as Process>::Protocol as Protocol>::Fact;
 /// The room for clients to work, and the versions of the nodes. It reaches the `Spec` last, so that the order of the builder's methods does not matter.
 struct Room {
     has_bursts: bool,
-    /// Whether the scenario has replaced the default budget.
-    has_lone_restarts: bool,
     versions: Vec<Versions>,
     finish_within: Duration,
+    /// The longest [patience](Checker::patience) of a checker.
+    patience: Duration,
 }
 
 /// Most clusters elect a leader within a second, and then answer hundreds of operations in each.
@@ -60,7 +59,7 @@ const FINISH_WITHIN: Duration = Duration::from_secs(10);
 pub fn scenario<N: Process>(name: &str) -> Builder<N, Idle<N::Protocol>, ()> {
     let spec = Spec { clients: 0..=0, channels: MessageOf::<N>::CHANNELS, ..Spec::new(name) };
     let system = System { spec, checks: (), survival: StaticMajority };
-    let room = Room { has_bursts: false, has_lone_restarts: false, versions: Vec::new(), finish_within: FINISH_WITHIN };
+    let room = Room { has_bursts: false, versions: Vec::new(), finish_within: FINISH_WITHIN, patience: Duration::ZERO };
     Builder {
         system,
         about: "",
@@ -96,12 +95,14 @@ where
     Builder { budget: TestBudget { seeds: default_seeds, ..builder.budget }, ..builder }
 }
 
-/// Sets an `arrange` that a later call replaces without a warning.
+/// Sets the harness's own `arrange`, whose items are random faults like any other. That of the user replaces it.
 pub fn default_arrange<N, C, K, V>(mut builder: Builder<N, C, K, V>, arrange: fn(&mut Case)) -> Builder<N, C, K, V>
 where
     (N, C, K, V): Types,
 {
-    builder.system.spec.arrange = Some(arrange);
+    if !builder.test.has(Method::Arrange) {
+        builder.system.spec.arrange = Some(arrange);
+    }
     builder
 }
 
@@ -137,9 +138,10 @@ where
         self.specified(|spec| spec.safety = time).called(Method::Safety)
     }
 
-    /// Sets the virtual time after the heal in which clients may finish their work, 10 s by default. The run ends earlier if they
-    /// [have finished](sim::Io::set_finished). Unfinished work is no failure: use a [liveness property](Self::liveness) to demand it.
-    /// But the client of a hosted program violates `recovery` if it then asks in vain for another minute, although all nodes are healed.
+    /// Sets the virtual time after the heal in which clients may finish their work, 10 s by default, beyond the
+    /// [patience](Checker::patience) of the checkers. The run ends earlier if they
+    /// [have finished](sim::Io::set_finished). A client that still gets responses has only more work than time. One that
+    /// neither ends nor gets a response for at least another minute violates `recovery`, unless a node or a link is still down.
     #[must_use]
     pub fn finish_within(self, bound: Duration) -> Self {
         let builder = Builder { room: Room { finish_within: bound, ..self.room }, ..self };
@@ -368,7 +370,7 @@ where
         name: &'static str,
         checker: H,
     ) -> Builder<N, C, (K, Property<H>), V> {
-        self.checks(Property::new(name, checker))
+        self.granting(checker.patience()).checks(Property::new(name, checker))
     }
 
     /// Demands this level of [isolation](oracle::isolation) for the transactions of the clients. The property is `isolation`.
@@ -418,12 +420,11 @@ where
         self.specified(|spec| spec.ignored_properties.extend([name.to_owned()]))
     }
 
-    /// Sets the survival budget: the faults that the system must survive. By default a majority of the nodes must stay
-    /// up, so crashes and pauses never strike in a system of one or two nodes.
+    /// Sets the survival budget: the faults that the system must survive. By default a majority of the nodes stays
+    /// up. In a system of one or two nodes, one at a time goes down.
     #[must_use]
     pub fn survival<W: Survival<N::Protocol>>(self, survival: W) -> Builder<N, C, K, W> {
-        let has_lone_restarts = TypeId::of::<W>() != TypeId::of::<StaticMajority>();
-        Builder { room: Room { has_lone_restarts, ..self.room }, ..self }.with(|checks, _| (checks, survival))
+        self.with(|checks, _| (checks, survival))
     }
 
     /// Returns the finished scenario, for example for a registry.
@@ -435,7 +436,7 @@ where
         let builder =
             if has_crash_models(&self.system.spec) { self.default_knob(DELAYED_APPENDS, 1..=1) } else { self };
         let Builder { mut system, about, expected, keep_going, budget, closures, room, test } = builder;
-        test.apply_script_defaults(&mut system.spec);
+        test.apply_defaults(&mut system.spec);
         room.apply(&mut system.spec);
         system.spec.faults = system.spec.faults.with_sequential_nodes(N::IS_SEQUENTIAL);
         let mut context = RunContext::default();
@@ -475,6 +476,11 @@ where
         self
     }
 
+    fn granting(mut self, patience: Duration) -> Self {
+        self.room.patience = patience.max(self.room.patience);
+        self
+    }
+
     fn expecting(mut self, change: impl FnOnce(&mut Expectations)) -> Self {
         change(&mut self.expected);
         self
@@ -508,15 +514,20 @@ fn signatures(
     further: Vec<&'static str>,
 ) -> Vec<String> {
     let names = checked.iter().map(|checked| checked.property).chain(closures.iter().map(|closure| closure.name));
-    names.chain(further).map(|name| format!("{suite}::{name}")).collect()
+    let mut names: Vec<&str> = names.collect();
+    for name in further {
+        if !names.contains(&name) {
+            names.push(name);
+        }
+    }
+    names.into_iter().map(|name| format!("{suite}::{name}")).collect()
 }
 
 impl Room {
     fn apply(self, spec: &mut Spec) {
-        let faults = spec.faults.clone().with_bursts(self.has_bursts).with_versions(self.versions);
-        spec.faults = faults.with_lone_restarts(self.has_lone_restarts);
+        spec.faults = spec.faults.clone().with_bursts(self.has_bursts).with_versions(self.versions);
         if *spec.clients.end() > 0 {
-            spec.knobs.push(Knob::finish_within(self.finish_within));
+            spec.knobs.push(Knob::finish_within(self.finish_within.saturating_add(self.patience)));
         }
     }
 }

@@ -3,9 +3,9 @@
 use std::fmt::Debug;
 use std::sync::Arc;
 
-use sim::internal::labels::{SCRIPT, is_reserved};
+use sim::internal::labels::{RECOVERY, SCRIPT, is_reserved};
 use sim::internal::protocol::{Configs, Explicit, ProtocolSpec, ScriptFn, set_protocol_spec};
-use sim::internal::{Describer, has_crash_models, is_hosted, knobs};
+use sim::internal::{AwaitedClients, Describer, has_crash_models, is_hosted, knobs, with_random_arrangement};
 use sim::{
     CHOICE_PREFIX, Checks, Expansion, FaultClass, FaultKind, Faults, Process, RunContext, Script, Spec, Survival,
 };
@@ -115,18 +115,22 @@ where
 }
 
 impl ProtocolTest {
-    /// Replaces the defaults that would break the assertions of a script by chance.
-    pub(super) fn apply_script_defaults(&self, spec: &mut Spec) {
-        if self.script.is_none() {
-            return;
-        }
-        if !self.has(Method::Operations) {
+    /// Replaces the defaults that would keep a script or an `arrange` from testing what it says.
+    pub(super) fn apply_defaults(&self, spec: &mut Spec) {
+        // Random faults and idle clients would break the assertions of a script by chance.
+        if self.script.is_some() && !self.has(Method::Operations) {
             spec.operations = SCRIPT_OPERATIONS..=SCRIPT_OPERATIONS;
         }
-        if !self.has(Method::Faults) {
+        if self.script.is_some() && !self.has(Method::Faults) {
             spec.faults = Faults::none();
         }
-        // A scenario without crashes has said nothing about their effects, and a crash of the script must not keep all writes.
+        if spec.arrange.is_some() && !self.has(Method::Arrange) {
+            spec.faults = with_random_arrangement(spec.faults.clone());
+        }
+        if !self.prescribes_faults() {
+            return;
+        }
+        // A scenario without crashes has said nothing about their effects, and a prescribed crash must not keep all writes.
         if [FaultKind::Crash, FaultKind::UnsyncedLoss].map(|kind| spec.faults.class(kind)) == [FaultClass::Excluded; 2]
         {
             let effects = CRASH_EFFECTS.into_iter().filter(|kind| !self.has(Method::Without(*kind)));
@@ -164,7 +168,7 @@ impl ProtocolTest {
                 "`triggers` has no effect: seeds draw no faults that could wait for a fact",
             ),
             (
-                has_crash_models(spec) && !has_kind(FaultKind::UnsyncedLoss) && !is_scripted,
+                has_crash_models(spec) && !has_kind(FaultKind::UnsyncedLoss) && !self.prescribes_faults(),
                 "`crash_model` has no effect: no crash loses unsynced writes",
             ),
             (
@@ -204,12 +208,19 @@ impl ProtocolTest {
         if let Some(script) = self.script {
             context.insert(Arc::new(script));
             names.push(SCRIPT);
+        } else if !is_hosted(spec) && spec.knobs.iter().any(|it| it.name == knobs::FINISH_NS && *it.values.end() > 0) {
+            context.insert(Arc::new(AwaitedClients { is_excused: |_, _| false }));
+            names.push(RECOVERY);
         }
         set_protocol_spec(spec, protocol);
         names
     }
 
-    fn has(&self, method: Method) -> bool {
+    fn prescribes_faults(&self) -> bool {
+        self.script.is_some() || self.has(Method::Arrange)
+    }
+
+    pub(super) fn has(&self, method: Method) -> bool {
         self.calls.contains(&method)
     }
 }

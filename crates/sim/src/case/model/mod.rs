@@ -66,6 +66,8 @@ pub(crate) struct Settings {
     pub(crate) has_lasting_stalls: bool,
     /// Whether the faults at time 0 [precede the boots](Item::precedes_boot).
     pub(crate) has_faults_before_boot: bool,
+    /// The highest id of the items that a user's `arrange` has added, or 0.
+    pub(crate) last_arranged_id: u64,
     pub(crate) revision: Revision,
     /// The time from SIGTERM to the kill.
     pub(crate) grace_ns: u64,

@@ -91,6 +91,9 @@ knobs! {
     DATE_S = "sim.date_s" { scope: Scope::Free, max: Some(DATE_MAX_S), is_of_boot: true }
     /// At 1, the faults of links, clocks and disks at time 0 precede the first boots. A case gets it with such an item of `arrange` or `--with`.
     FAULTS_BEFORE_BOOT = "sim.faults_before_boot" { scope: Scope::Free, max: Some(1) }
+    /// The highest id of the items that the test's `arrange` has added. The survival budget withholds these only while a drawn fault
+    /// harms a node.
+    LAST_ARRANGED_ID = "sim.last_arranged_id" { scope: Scope::Free }
     /// At 1, the heal ends the stalls of disks only in its core. The system must then replace a leader that is alive and cannot write.
     LASTING_STALLS = "sim.lasting_stalls" { is_shrunk: true }
     /// The time from `SIGTERM` to the kill. At 0 it is 2 s.

@@ -5,8 +5,8 @@ use std::time::Duration;
 use super::Case;
 use super::knobs::{
     BOOT_SEED, CRASH_MODEL, DATE_S, DEFAULT_GRACE_NS, DELAYED_APPENDS, FAULTS_BEFORE_BOOT, FINISH_NS, GRACE_NS,
-    LASTING_STALLS, PLAN_STYLE, SERVICE_NS, SYNC_NS, THREAD_SCHEDULE, UNSYNCED_KEPT_PPM, VERSIONS_BEHIND, WARM_UP_NS,
-    WRITEBACK, is_choice,
+    LAST_ARRANGED_ID, LASTING_STALLS, PLAN_STYLE, SERVICE_NS, SYNC_NS, THREAD_SCHEDULE, UNSYNCED_KEPT_PPM,
+    VERSIONS_BEHIND, WARM_UP_NS, WRITEBACK, is_choice,
 };
 use crate::case::model::{Revision, Settings, Speed};
 use crate::case::parts::{CrashModel, ThreadSchedule};
@@ -66,6 +66,7 @@ impl Case {
             date_s: self.if_on(DATE_S),
             has_lasting_stalls: number(LASTING_STALLS) > 0,
             has_faults_before_boot: number(FAULTS_BEFORE_BOOT) > 0,
+            last_arranged_id: number(LAST_ARRANGED_ID),
             revision: Revision::of(self),
             grace_ns: self.if_on(GRACE_NS).unwrap_or(DEFAULT_GRACE_NS),
             versions_behind: number(VERSIONS_BEHIND),

@@ -1,16 +1,14 @@
 //! The items that a user adds to the case of a seed.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use crate::case::model;
-use crate::case::parts::FaultKind;
-use crate::case::spec::{Expansion, Spec};
-use crate::case::stored::Item;
-use crate::case::stored::knobs::{FAULTS_BEFORE_BOOT, WARM_UP_NS};
-use crate::vocabulary::{Hex, Time};
+use crate::case::stored::knobs::{FAULTS_BEFORE_BOOT, LAST_ARRANGED_ID, WARM_UP_NS};
+use crate::case::stored::{Case, Item, Plan, ids};
+use crate::vocabulary::Time;
 
-/// The number of seeds that show what `arrange` adds.
-const SAMPLE_SEEDS: u64 = 32;
+/// The time in which a prescribed fault that has ended, or a scripted message, can show its effect before the heal.
+pub(crate) const EFFECT_NS: u64 = 1_000_000_000;
 
 /// Lets an added item at time 0 precede the first boots. A knob says so, because the shrinker moves drawn faults to time 0, and such
 /// stored cases can depend on the messages of the boots.
@@ -21,15 +19,20 @@ pub fn order_before_boot(item: &Item, knobs: &mut BTreeMap<String, u64>) {
     }
 }
 
-/// Returns the kinds of the items that `arrange` adds, and that the expansion removes again.
-pub fn removed_kinds(spec: &Spec) -> BTreeSet<FaultKind> {
-    let Some(arrange) = spec.arrange else { return BTreeSet::new() };
-    let (plain, expansion) = (Spec { arrange: None, ..spec.clone() }, Expansion::default());
-    let possible = spec.fault_kinds(&expansion);
-    let items = (0..SAMPLE_SEEDS).flat_map(|seed| {
-        let mut case = plain.expand(Hex(seed), &expansion);
-        arrange(&mut case);
-        case.plan.items
-    });
-    items.filter_map(|item| item.action().kind()).filter(|kind| !possible.contains(kind)).collect()
+/// Marks the items that a user's `arrange` has added, and delays a heal that would come before one of them.
+pub(super) fn prescribe(case: &mut Case) {
+    let drawn_heal = case.plan.heal.at_ns;
+    for item in case.plan.items.iter().filter(|item| (Plan::ARRANGED_IDS..ids::FIRST_OF_BRANCH).contains(&item.id)) {
+        let last_id = case.knobs.entry(LAST_ARRANGED_ID.into()).or_default();
+        *last_id = u64::from(item.id).max(*last_id);
+        let item = model::Item::decode(item);
+        if item.onset.time >= drawn_heal {
+            case.plan.heal.at_ns = effect_ends(&item).max(case.plan.heal.at_ns);
+        }
+    }
+}
+
+/// Returns the time at which a prescribed fault has shown its effect. One without a duration lasts until then.
+pub(crate) fn effect_ends(item: &model::Item) -> Time {
+    Time::from_nanos(item.onset.time.as_nanos().saturating_add(item.lasts_ns.unwrap_or(0)).saturating_add(EFFECT_NS))
 }

@@ -101,14 +101,19 @@ impl Spec {
         }
         if let Some(arrange) = self.arrange {
             arrange(&mut case);
+            let is_own = self.has_own_arrangement();
             let kinds = self.fault_kinds(expansion);
+            let is_on = |kind| if is_own { !expansion.without.contains(&kind) } else { kinds.contains(&kind) };
             case.plan.items.retain(|item| match item.action() {
                 Action::ChangeVersion(_) if upgrades_first => true,
                 // A server without TCP has no connection, so resets are no kind that a campaign must see.
                 _ if ids::RESETS.contains(&item.id) || ids::VANISHINGS.contains(&item.id) => true,
-                action => action.kind().is_none_or(|kind| kinds.contains(&kind)),
+                action => action.kind().is_none_or(is_on),
             });
             case.plan.items.iter().for_each(|item| arranged::order_before_boot(item, &mut case.knobs));
+            if is_own {
+                arranged::prescribe(&mut case);
+            }
         }
         if !upgrades_first {
             self.add_upgrades(&mut case, seed, expansion);
@@ -223,7 +228,6 @@ impl<'a> Draw<'a> {
             || FaultKind::PLANNED.into_iter().any(|kind| is_local(kind) && spec.can_strike(kind, 1, expansion));
         let is_local = node_count == 1
             && spec.faults.spared.is_empty()
-            && spec.faults.has_lone_restarts
             && has_local()
             && !Stream::new(seed, "swarm", "lone").chance(LONE_NODE_IN_FULL_SWARM_PPM);
         let has_long = || long::is_possible(spec, node_count);

@@ -65,10 +65,6 @@ impl Draw<'_> {
 
     /// Draws the faults that wait for disk requests. They never strike a system without a disk.
     fn aimed(&self, nodes: &[NodeId], safety_ns: u64) -> Vec<Item> {
-        // The default budget would withhold all of them.
-        if nodes.len() <= 2 && !self.spec.faults.has_lone_restarts {
-            return Vec::new();
-        }
         let setting = self.setting(nodes, safety_ns);
         let share_ppm = if nodes.len() == 1 { AIMED_AT_LONE_NODE_PPM } else { AIMED_AT_CLUSTER_PPM };
         let is_on = |kind: &FaultKind| self.stream_if_on(*kind).is_some();

@@ -217,6 +217,13 @@ impl Network {
         consequences
     }
 
+    /// Whether no link is cut or clogged.
+    pub(crate) fn is_whole(&self) -> bool {
+        let processes = 0..self.ids.len();
+        let mut routes = processes.clone().flat_map(|from| processes.clone().map(move |to| (from, to)));
+        routes.all(|route| !self.is_cut(route) && !self.is_clogged(route))
+    }
+
     /// Cuts each of these links once more.
     pub(crate) fn cut(&mut self, now: Time, routes: &[Route]) -> Consequences {
         routes.iter().for_each(|route| self.link(*route).cuts += 1);

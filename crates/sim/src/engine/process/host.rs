@@ -156,6 +156,8 @@ pub(crate) struct Load {
     pub(super) is_finished: Option<bool>,
     /// The time of the run from which the client has asked in vain, after the heal.
     pub(crate) unserved_since: Option<Time>,
+    /// The time of the run of its last reply.
+    pub(crate) responded_at: Time,
     /// The starts of operations, if they are recorded.
     pub(crate) started: Option<Vec<(u32, Time)>>,
 }
@@ -211,6 +213,12 @@ impl Load {
 
     pub(crate) fn is_finished(&self) -> bool {
         self.is_finished.unwrap_or_else(|| self.open == 0 && self.peek().is_none())
+    }
+
+    /// Whether the client has said that it has work left, or has operations left behind an open one. A client that says nothing may ignore
+    /// its operations, or give one up without a reply.
+    pub(crate) fn is_waiting(&self) -> bool {
+        self.is_finished.map_or_else(|| self.open > 0 && self.peek().is_some(), |is_finished| !is_finished)
     }
 
     /// Returns the time until which the client idles. Between two operations this is the start of the next one.

@@ -209,6 +209,7 @@ impl<P: Protocol> Io<'_, P> {
     /// Records the reply to an operation.
     pub fn respond(&mut self, id: OperationId, reply: P::Reply) {
         self.host.load.open = self.host.load.open.saturating_sub(1);
+        self.host.load.responded_at = self.run_time();
         self.effects.list.push(Effect::Respond(id, reply));
     }
 

@@ -140,7 +140,13 @@ impl<'a, N: Process> Script<'a, N> {
     /// Ends the faults for good, on all nodes. Callers then make only their final calls.
     /// The bounds of liveness properties count from here. A script that returns without this
     /// call heals at its end.
+    ///
+    /// A fault that is still to come, or has just begun, first gets its duration and another second. A message that the script has
+    /// just sent gets a second too.
     pub fn heal(&mut self) {
+        if let Some(end) = self.boot().world().effects_end() {
+            while self.booted().step(end) {}
+        }
         self.booted().act(|world| world.heal_now());
     }
 

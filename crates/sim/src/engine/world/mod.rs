@@ -31,6 +31,7 @@
 //! | | | `halt` | a run that stops at a moment, for a look into it |
 //! | | | `inspection` | the closures over the states of the nodes |
 //! | | | `calls` | the calls of callers, and their checks |
+//! | | | `hangs` | the clients that never end |
 //! | | | `scripted` | the actions of a script |
 //! | | | `in_flight` | the messages that a script holds, drops or delivers |
 //! | | | `warnings` | the parts of a test that a run has ignored |
@@ -43,6 +44,7 @@ mod description;
 mod disk;
 pub(crate) mod fault;
 mod halt;
+mod hangs;
 mod in_flight;
 mod inspection;
 mod interference;
@@ -99,6 +101,7 @@ use crate::vocabulary::{
 
 use self::aim::Aims;
 use self::disk::DiskChances;
+pub use self::hangs::AwaitedClients;
 use self::in_flight::Transit;
 pub use self::in_flight::step_of_script;
 pub(crate) use self::in_flight::{Envelope, Handling};

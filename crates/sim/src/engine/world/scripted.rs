@@ -5,8 +5,9 @@ use std::sync::Arc;
 use super::strike::ItemState;
 use super::{Due, MessageOf, Pending, Phase, Shell, Slot, State, World};
 use crate::case::model::Item;
-use crate::case::parts::{Fault, FaultKind};
+use crate::case::parts::{Fault, FaultKind, ItemOutcome};
 use crate::case::stored::ids;
+use crate::case::swarm::arranged::{EFFECT_NS, effect_ends};
 use crate::engine::disk::Condition;
 use crate::engine::system::Types;
 use crate::event::Event;
@@ -37,6 +38,22 @@ impl State {
     /// Whether a script has added the item at this position.
     pub(super) fn is_of_script(&self, index: usize) -> bool {
         index >= self.planned_count
+    }
+
+    /// Returns the time at which the script's latest faults and messages have had their effect, if some have had no time for it yet.
+    pub(crate) fn effects_end(&self) -> Option<Time> {
+        let items = self.case.plan.items.iter().zip(&self.items).enumerate().skip(self.planned_count);
+        let pending = items.filter(|(index, (item, state))| match state.outcome {
+            ItemOutcome::Never => true,
+            // A crash does its harm in no time.
+            ItemOutcome::Fired(time) => {
+                time == self.now() && self.is_in_force(*index) && !item.kind().is_some_and(FaultKind::ends_process)
+            }
+            ItemOutcome::Withheld(_) => false,
+        });
+        let faults = pending.filter(|_| self.phase == Phase::Safety).map(|(_, (item, _))| effect_ends(item));
+        let message = self.script_sent_at.filter(|time| *time == self.now());
+        faults.chain(message.map(|time| time.plus_nanos(EFFECT_NS))).max()
     }
 
     /// Whether a process gets to its next input without the end of a fault.

@@ -8,7 +8,8 @@ use super::points::Message;
 use super::{Due, Phase, Shell, Slot, State, World};
 use crate::case::model::{Action, Aim, Item, Trigger};
 use crate::case::operator::Membership;
-use crate::case::parts::{Fault, FaultKind, ItemOutcome, Point};
+use crate::case::parts::{Fault, FaultKind, Harm, ItemOutcome, Point};
+use crate::case::stored::Plan;
 use crate::engine::by_name::ByName;
 use crate::engine::disk::Condition;
 use crate::engine::network::Route;
@@ -162,6 +163,26 @@ impl State {
         self.case.plan.items[index].lasts() && !self.items[index].struck.is_empty()
     }
 
+    /// Whether a user's `arrange` has added the item at this position.
+    pub(super) fn is_arranged(&self, index: usize) -> bool {
+        let ids = u64::from(Plan::ARRANGED_IDS)..=self.case.settings.last_arranged_id;
+        !self.is_of_script(index) && ids.contains(&self.case.plan.items[index].id.into())
+    }
+
+    /// Whether an item strikes although the survival budget objects.
+    ///
+    /// A test that arranges more harm than its budget allows has asked for that. But it has not asked for its crash of n1 on top of a
+    /// drawn crash of n2, which a correct system of three nodes need not survive.
+    fn overrides_budget(&self, index: usize) -> bool {
+        let harms_now = |other: usize| match self.case.plan.items[other].kind().map(FaultKind::harm) {
+            None | Some(Harm::None) => false,
+            Some(Harm::Damage) => matches!(self.items[other].outcome, ItemOutcome::Fired(_)),
+            Some(_) => self.is_in_force(other),
+        };
+        let mut drawn = (0..self.planned_count).filter(|other| !self.is_arranged(*other));
+        self.is_of_script(index) || self.is_arranged(index) && !drawn.any(harms_now)
+    }
+
     pub(super) fn targets(&self, index: usize, subject: Option<Slot>) -> Vec<Slot> {
         let (item, nodes) = (&self.case.plan.items[index], 0..self.cluster.nodes.len());
         let resets = item.fault() == Some(Fault::SessionReset) && self.has_connections();
@@ -238,7 +259,7 @@ impl dyn Shell {
         let outcome = match self.permission(kind, &slots) {
             // This is not a decision of the survival budget, so it does not count as withheld.
             _ if slots.is_empty() => ItemOutcome::Withheld(objection.unwrap_or("there was nothing to strike")),
-            Permission::Withhold(reason) if !self.is_of_script(index) => ItemOutcome::Withheld(reason),
+            Permission::Withhold(reason) if !self.overrides_budget(index) => ItemOutcome::Withheld(reason),
             Permission::Withhold(_) | Permission::Fire => ItemOutcome::Fired(self.now()),
         };
         self.items[index].outcome = outcome;

@@ -4,17 +4,15 @@
 
 use std::collections::BTreeMap;
 
-use super::{Phase, State};
+use super::State;
 use crate::case::parts::{FaultKind, ItemOutcome};
 use crate::case::spec::FaultClass;
-use crate::case::stored::Plan;
-use crate::case::stored::ids::FIRST_OF_BRANCH;
 use crate::case::stored::labels::{IF_UNUSED_PREFIX, WARNING_PREFIX};
 use crate::engine::process::config::Configs;
 use crate::judge::steady::CountedLabels;
 use crate::vocabulary::{NodeId, interned};
 
-/// The settings that a test has made explicitly. Only a run with this constant in its context reports warnings.
+/// The settings that a test has made explicitly. Only a run with this constant in its context warns of settings.
 #[derive(Clone, Copy, Default)]
 pub struct Explicit {
     /// The number of operations.
@@ -46,6 +44,12 @@ impl State {
 
     pub(crate) fn add_warnings(&self, labels: &mut BTreeMap<&'static str, u64>) {
         let (context, warnings) = (&self.cluster.context, &mut Warnings(labels));
+        self.warn_of_items(warnings);
+        // Any other client that hangs has failed the run.
+        if self.finish_by().is_some_and(|time| self.hung_clients(time).next().is_some()) {
+            warnings
+                .warn("a client never ended, because a fault had killed its connection silently; give it a timeout");
+        }
         let Some(explicit) = context.get_ref::<Explicit>() else { return };
         if let Some(id) = self.unknown_receiver {
             warnings.warn(&format!(
@@ -59,50 +63,22 @@ impl State {
             let has_occurred = self.observer.tally.facts.entries().iter().any(|(seen, _)| seen == label);
             warnings.if_unused(has_occurred, &format!("`Steady` counts `{label}`, but no fact had this label"));
         }
-        self.warn_of_items(warnings);
-        self.warn_of_early_end(warnings);
         self.warn_of_clients(*explicit, warnings);
     }
 
     fn warn_of_items(&self, warnings: &mut Warnings<'_>) {
         for (index, (item, state)) in self.case.plan.items.iter().zip(&self.items).enumerate() {
-            let Some(kind) = item.kind().filter(|_| (Plan::ARRANGED_IDS..FIRST_OF_BRANCH).contains(&item.id)) else {
-                continue;
-            };
-            match state.outcome {
-                outcome if !self.is_of_script(index) => warnings.if_unused(
-                    matches!(outcome, ItemOutcome::Fired(_)),
-                    &format!("no `{kind}` of `arrange` was injected: the survival budget withheld it, or its moment did not come before the heal"),
-                ),
-                ItemOutcome::Withheld(_) => {
-                    warnings.warn(&format!("a `{kind}` of the script had no effect: its target was down, or already had such a fault"));
-                }
-                ItemOutcome::Never if self.phase != Phase::Safety => {
-                    warnings.warn(&format!("a `{kind}` of the script had no effect: the heal came before its time"));
-                }
-                ItemOutcome::Never | ItemOutcome::Fired(_) => {}
+            let Some(kind) = item.kind() else { continue };
+            if self.is_arranged(index) {
+                warnings.if_unused(
+                    matches!(state.outcome, ItemOutcome::Fired(_)),
+                    &format!("no `{kind}` of `arrange` was injected: its trigger did not come before the heal, or other faults were in its way"),
+                );
+            } else if self.is_of_script(index) && matches!(state.outcome, ItemOutcome::Withheld(_)) {
+                warnings.warn(&format!(
+                    "a `{kind}` of the script had no effect: its target was down, or already had such a fault"
+                ));
             }
-        }
-    }
-
-    /// The heal follows a script at once, and can end the run. Without a last `run`, its properties would hold whatever the nodes do.
-    fn warn_of_early_end(&self, warnings: &mut Warnings<'_>) {
-        if let Some(sent_at) = self.script_sent_at {
-            let text =
-                "the run ended at the moment of the last `send` of the script; call `run` to let the message arrive";
-            warnings.if_unused(sent_at < self.now() || self.observer.violation.is_some(), text);
-        }
-        for (number, (item, state)) in (1..).zip(self.case.plan.items.iter().zip(&self.items).skip(self.planned_count))
-        {
-            // A crash does its harm in no time.
-            let Some(kind) = item.kind().filter(|kind| item.lasts() && !kind.ends_process()) else { continue };
-            let ItemOutcome::Fired(time) = state.outcome else { continue };
-            warnings.if_unused(
-                time < self.cluster.heal_at,
-                &format!(
-                    "the heal ended fault {number} of the script, a `{kind}`, at once; call `run` to let time pass"
-                ),
-            );
         }
     }
 
@@ -122,7 +98,8 @@ impl State {
             warnings.warn("clients read a clock that no fault strikes; add `.client_clock_faults(true)`, or `false` if their clocks may be trusted");
         }
         let has_waited = self.observer.violation.is_none() && self.finish_by().is_some();
-        if has_waited && clients().any(|client| client.actor.open_call.is_some()) {
+        // Without a script, such a call violates `recovery`. A script may have dropped its messages on purpose.
+        if has_waited && self.faults.protocol.is_scripted && clients().any(|client| client.actor.open_call.is_some()) {
             warnings.warn("a call never ended, so its caller made no further ones; let it retransmit or give up, or demand an end with `final_calls`");
         }
     }

@@ -31,7 +31,7 @@ pub fn with_random_arrangement(mut faults: Faults) -> Faults {
 }
 
 impl Premise {
-    /// Finds the premise of a case. The harness arranges the plans of hosted programs itself, so they have none.
+    /// Finds the premise of a case.
     pub fn of(spec: &Spec, case: &Case) -> Premise {
         let mut items = BTreeSet::new();
         if spec.has_own_arrangement() {
