@@ -70,7 +70,9 @@ impl Pipeline<'_> {
         let has_failed = failures.iter().any(HandledFailure::counts);
         // A failure ends runs early, and explains missing answers better. A broken test is broken in any case.
         let is_gap = |it: &&Warning| it.is_gap() && (!has_failed || matches!(it, Warning::AlwaysFails { .. }));
-        let mut denied = Vec::from_iter(warnings.iter().filter(is_gap));
+        // Whoever turns all faults off knows that the runs test little.
+        let is_expected = |it: &&Warning| matches!(it, Warning::Gap(..)) && !report.health_data.has_faults;
+        let mut denied = Vec::from_iter(warnings.iter().filter(|it| is_gap(it) && !is_expected(it)));
         match self.rules {
             // The expected failure ends the seeds early.
             Rules::Test { .. } if self.awaited(scenario).is_some() => denied.clear(),

@@ -15,8 +15,8 @@ use crate::scenario::{HealthCheck, Scenario};
 use crate::secrets::masked;
 use crate::sorting::sort_by_key;
 
-/// In a short campaign, the first few writes may overlap others by chance.
-const UNJUDGED_WRITES_MIN: u64 = 16;
+/// In a short campaign, the first few faults may be beyond judgement by chance.
+const UNJUDGED_MIN: u64 = 16;
 
 /// A sign that a campaign tested less than it seems to, or that an acceptance is out of date.
 #[derive(Clone)]
@@ -53,6 +53,8 @@ pub(crate) enum Warning {
     TestsNotRun,
     /// This many faults have disturbed requests that write, and the automatic checks could judge none of them.
     WritesNotJudged(u64),
+    /// Faults have reached tests of a suite this many times, and each test was flaky or undecided.
+    TestsNotJudged(u64),
     /// The scenario fails on these kinds of incident, and the campaign has not looked for them.
     CheckNotStarted(Vec<IncidentKind>),
     /// No run has shown the accepted finding of this file.
@@ -80,7 +82,7 @@ impl Warning {
             all.extend(report.unanswered_so_far().map(Warning::Unanswered));
             all.extend(report.gaps().map(|(gap, seen)| Warning::Gap(gap, seen)));
         }
-        all.extend(Warning::of_writes(report));
+        all.extend(Warning::of_sweep(report));
         let ignored = &report.health_data.ignored;
         let never_used = ignored.never_used(&scenario.spec().triggers).filter(|_| seeds >= HEALTH_SEEDS);
         all.extend(scenario.ignored_settings().chain(ignored.certain()).chain(never_used).map(Warning::Ignored));
@@ -116,12 +118,16 @@ impl Warning {
         failing.iter().map(always).chain(gap).collect()
     }
 
-    /// A model or a `check` judges the writes in place of the automatic checks.
-    fn of_writes(report: &Report) -> Option<Warning> {
+    /// Tells whether the sweep's faults were in vain. A model or a `check` judges them in place of the automatic checks and the tests.
+    fn of_sweep(report: &Report) -> Option<Warning> {
         let JudgedWrites { judged, pending, not_judged } = report.incidents.routes.writes();
         let has_checker = report.properties.iter().any(|(name, times)| *times > 0 && judges_data(name));
-        let least = if report.swept.as_ref()?.has_finished_first_round() { 1 } else { UNJUDGED_WRITES_MIN };
-        (judged + pending == 0 && not_judged >= least && !has_checker).then_some(Warning::WritesNotJudged(not_judged))
+        let least = if report.swept.as_ref()?.has_finished_first_round() { 1 } else { UNJUDGED_MIN };
+        match report.incidents.tests.all_in_vain() {
+            _ if has_checker || judged + pending > 0 => None,
+            _ if not_judged >= least => Some(Warning::WritesNotJudged(not_judged)),
+            tests => tests.filter(|count| *count >= least).map(Warning::TestsNotJudged),
+        }
     }
 
     /// Whether the campaign has left untested what the user takes as tested, so that it must not pass.
@@ -135,6 +141,7 @@ impl Warning {
             | Warning::NoTestPassed
             | Warning::TestsNotRun
             | Warning::WritesNotJudged(_)
+            | Warning::TestsNotJudged(_)
             | Warning::CheckNotStarted(_) => true,
             _ => false,
         }
@@ -151,6 +158,7 @@ impl Warning {
             Warning::NoTestPassed,
             Warning::TestsNotRun,
             Warning::WritesNotJudged(0),
+            Warning::TestsNotJudged(0),
             Warning::CheckNotStarted(Vec::new()),
         ];
         health.iter().chain(&of_runs).chain(&others).filter(|it| it.is_gap()).map(Warning::kind).collect()
@@ -213,6 +221,7 @@ impl Warning {
             Warning::NoTestPassed => "no_test_passed",
             Warning::TestsNotRun => "tests_not_run",
             Warning::WritesNotJudged(_) => Warning::WRITES_NOT_JUDGED,
+            Warning::TestsNotJudged(_) => "tests_not_judged",
             Warning::CheckNotStarted(_) => "check_not_started",
             Warning::FindingGone(_) => "finding_gone",
             Warning::GapGone(_) => "gap_gone",
@@ -243,6 +252,9 @@ impl Warning {
                     "Squall could judge no write, although it has disturbed {}",
                     counted(*faults, "writing request")
                 )
+            }
+            Warning::TestsNotJudged(times) => {
+                format!("faults have reached a test {}, and it was flaky or undecided each time", counted(*times, "time"))
             }
             Warning::CheckNotStarted(kinds) => {
                 let kinds = in_words(&Vec::from_iter(kinds.iter().map(|kind| format!("`{}`", kind.name()))));
@@ -283,6 +295,9 @@ impl Warning {
             Warning::TestsNotRun => "deselect that test, or let the runner go on after a failure",
             Warning::WritesNotJudged(_) => {
                 "Squall needs one request at a time, and HTTP, PostgreSQL or Redis without TLS or scripts; take long polls and parallel requests out of the load, or add a `check`"
+            }
+            Warning::TestsNotJudged(_) => {
+                "Squall needs tests that always pass without faults, and responses that it can decode; turn TLS off, or add a `check`"
             }
             Warning::CheckNotStarted(_) => "only the sweep finds these incidents, so leave it on",
             Warning::FindingGone(_) => {

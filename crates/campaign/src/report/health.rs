@@ -150,10 +150,8 @@ impl Report {
 
     /// Returns the gaps that nobody has accepted, each with its finding.
     pub(crate) fn gaps(&self) -> impl Iterator<Item = (Gap, String)> {
-        let HealthData { signs, gap_of_faults, allowed, has_faults, .. } = &self.health_data;
-        // Whoever turns all faults off expects no traffic during them.
-        let is_news = |gap: Gap| !allowed.contains(&gap.relative()) && *has_faults;
-        signs.gaps.findings(*gap_of_faults, self.has_passed()).filter(move |(gap, _)| is_news(*gap))
+        let HealthData { signs, gap_of_faults, allowed, .. } = &self.health_data;
+        signs.gaps.findings(*gap_of_faults, self.has_passed()).filter(|(gap, _)| !allowed.contains(&gap.relative()))
     }
 
     /// Returns the number of seeds with a gap, unless the settings alone show it.

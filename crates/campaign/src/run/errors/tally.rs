@@ -31,13 +31,13 @@ pub enum Excuse {
     Unproven,
 }
 
-#[cfg(feature = "cli")]
 impl Excuse {
     /// Whether nothing has shown the test to be right or wrong.
     fn is_undecided(self) -> bool {
         matches!(self, Excuse::Undecoded | Excuse::Unexamined | Excuse::Unproven)
     }
 
+    #[cfg(feature = "cli")]
     fn words(self) -> &'static str {
         match self {
             Excuse::Told => "told of the fault",
@@ -74,6 +74,12 @@ impl TestTally {
         if self.notes.len() > NOTES_MAX {
             self.notes.pop_last();
         }
+    }
+
+    /// Returns the number of tests that faults have reached, if none of them has told anything about its service.
+    pub(crate) fn all_in_vain(&self) -> Option<u64> {
+        let is_in_vain = |excuse: &Excuse| excuse.is_undecided() || *excuse == Excuse::Flaky;
+        (self.judged == 0 && self.excused.keys().all(is_in_vain)).then(|| self.excused.values().sum())
     }
 
     pub(crate) fn is_empty(&self) -> bool {
