@@ -113,7 +113,7 @@ fn check_fails_or_warns_after_a_failed_health_check() {
     for (scenario, check, _, is_vacuous) in DEFECTIVE {
         let ended = check_of(&desk, scenario, 100);
         let (vacuous, green) =
-            (format!("sim: VACUOUS {scenario}, 100 seeds of base "), "\n  tested   100 random runs".to_owned());
+            (format!("sim: UNTESTED {scenario}, 100 seeds of base "), "\n  tested   100 random runs".to_owned());
         if is_vacuous {
             let verdict = ended.stderr.lines().find(|line| !line.starts_with("sim: warning: "));
             assert!(ended.exit != Some(0) && verdict.is_some_and(|line| line.starts_with(&vacuous)), "{ended:?}");
@@ -139,7 +139,7 @@ fn check_fails_after_a_missed_goal() {
         ("withheld", 150, "always withheld: allow it in a `Survival`, or exclude it\n"),
     ] {
         let ended = check_of(&desk, scenario, seeds);
-        assert!(ended.exit != Some(0) && ended.stderr.starts_with("sim: VACUOUS "), "{ended:?}");
+        assert!(ended.exit != Some(0) && ended.stderr.starts_with("sim: UNTESTED "), "{ended:?}");
         assert!(ended.stderr.contains(expected), "{ended:?}");
     }
     assert_eq!(check_of(&desk, "goals", 149).exit, Some(0));
@@ -149,15 +149,14 @@ fn check_fails_after_a_missed_goal() {
 fn ten_seeds_without_an_answer_fail() {
     let desk = Desk::new("unanswered");
     assert_eq!(fuzz(&desk, "unanswered", 10, "").exit, Some(4));
-    assert!(check_of(&desk, "unanswered", 10).stderr.starts_with("sim: VACUOUS unanswered, 10 seeds "));
+    assert!(check_of(&desk, "unanswered", 10).stderr.starts_with("sim: UNTESTED unanswered, 10 seeds "));
 }
 
 #[test]
-fn test_with_one_seed_without_an_answer_passes_with_a_visible_warning() {
+fn test_with_one_seed_without_an_answer_fails_and_names_the_way_out() {
     let ended = check_of(&Desk::new("one_unanswered"), "unanswered", 1);
-    let verdict = "\nPASS, but unanswered tested nothing (all_operations_failed)\n";
-    assert!(ended.exit == Some(0) && ended.stdout.contains(verdict), "{ended:?}");
-    assert!(ended.stderr.contains("sim: warning: unanswered: tested nothing: all_operations_failed: "), "{ended:?}");
+    assert!(ended.exit != Some(0) && ended.stderr.starts_with("sim: UNTESTED unanswered, 1 seeds "), "{ended:?}");
+    assert!(ended.stderr.contains("add `.allow(HealthCheck::AllOperationsFailed)`"), "{ended:?}");
 }
 
 #[test]
@@ -169,7 +168,7 @@ fn check_runs_more_seeds_for_a_label_and_fails_at_1000() {
         output.expect("the program starts").into()
     };
     let ended = check("unreached", 1, "1");
-    assert!(ended.exit != Some(0) && ended.stderr.starts_with("sim: VACUOUS unreached, 1000 seeds "), "{ended:?}");
+    assert!(ended.exit != Some(0) && ended.stderr.starts_with("sim: UNTESTED unreached, 1000 seeds "), "{ended:?}");
     assert!(ended.stderr.contains("goal `never` was missed"), "{ended:?}");
     assert_eq!(check_of(&desk, "unreached", 200).exit, Some(0), "SIM_SEEDS=200 means 200 seeds");
 

@@ -23,7 +23,7 @@ fn report_of_a_failed_night_leads_to_the_one_new_failure() {
         assert!(desk.read("a.xml").contains(command) && desk.read("html/dice.html").contains(command), "{command}");
     }
     assert_eq!((commands.len(), Block::at_the_end_of(&ended.stderr).replay.as_str()), (3, commands[0]));
-    assert!(desk.read("html/index.html").contains("dice: 2 failures (1 new), 1 fixed"));
+    assert!(desk.read("html/index.html").contains("dice: 2 failed, 1 new; 1 fixed"));
 
     let (_, again) = night(&desk, "two three", "--night 2 --seeds 1000");
     assert_eq!(states(&again), states(&report), "the same night ran again");

@@ -179,7 +179,7 @@ fn run_ends_when_the_clients_have_made_their_final_calls() {
 fn server_that_never_answers_fails_also_without_a_checker() {
     let program = counter("late", Server::Late, FinalRead::No).operations(2..=2).scenario(run::briefly);
     let message = failure_of(|| program.check());
-    assert!(message.starts_with("sim: VACUOUS late, ") && message.contains("received no answer"), "{message}");
+    assert!(message.starts_with("sim: UNTESTED late, ") && message.contains("received no answer"), "{message}");
 }
 
 #[test]

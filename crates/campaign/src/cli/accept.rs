@@ -3,6 +3,8 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use sim::internal::model::Wording;
+
 use super::args::Accept;
 use super::{CommandResult, Context, Exit};
 use crate::corpus::store::unused;
@@ -47,8 +49,13 @@ impl Context<'_> {
         for scenario in self.scenarios {
             let paths = corpus::list(&self.place.corpus, scenario.name());
             for path in paths.map_err(|error| Error::io(&self.place.corpus, error))? {
-                if let CaseStatus::Failed(failure) = self.status(&path)? {
-                    failing.push((path, *failure));
+                match self.status(&path)? {
+                    CaseStatus::Failed(failure) => failing.push((path, *failure)),
+                    CaseStatus::AsExpected { .. } => {}
+                    CaseStatus::Stale(reason) | CaseStatus::Undecided(reason) | CaseStatus::Bug(reason) => {
+                        let line = format!("{} is left as it is: {reason}", self.place.shown(&path).display());
+                        self.watchdog.progress().print(&line);
+                    }
                 }
             }
         }
@@ -96,7 +103,8 @@ impl Context<'_> {
             _ => unused(&default),
         };
         corpus::write(&file, &stored).map_err(|error| Error::io(&file, error))?;
-        let finding = failure.diagnosis().sentence();
+        let hosts = self.scenario(&stored.case.scenario)?.constant::<Wording>().unwrap_or_default();
+        let finding = hosts.explanation(&failure.diagnosis().sentence());
         let finding = finding.lines().next().unwrap_or_default();
         print_line!("{}", plain(&format!("accepted {}: {finding}", self.place.shown(&file).display())));
         Ok(())
@@ -128,12 +136,12 @@ impl Context<'_> {
 
 /// `always_fails` stands for the tests that fail today, and not for those that break later.
 fn names_of(gap: &str, scenario: &Scenario) -> Result<Vec<String>, Error> {
-    if !gap.starts_with(Warning::ALWAYS_FAILS) {
+    let calm = scenario.constant::<CalmTests>();
+    let all = calm.iter().flat_map(|calm| Warning::possible_for(calm)).map(|it| (it.kind(), it.name()));
+    let names = Vec::from_iter(all.filter(|(kind, name)| gap == *kind || gap == name).map(|(_, name)| name));
+    if names.is_empty() && !gap.starts_with(Warning::ALWAYS_FAILS) {
         return Ok(vec![gap.to_owned()]);
     }
-    let calm = scenario.constant::<CalmTests>();
-    let failing = calm.iter().flat_map(|calm| calm.failures.values()).map(|it| Warning::name_for_test(&it.name));
-    let names = Vec::from_iter(failing.filter(|name| gap == Warning::ALWAYS_FAILS || name == gap));
     let problem = format!("expected a test that fails without delays; received `{gap}`");
     if names.is_empty() { Err(Error::Argument { option: "--gap", problem }) } else { Ok(names) }
 }

@@ -414,7 +414,7 @@ fn reason(text: &str) -> Result<String, &'static str> {
 
 fn gap(name: &str) -> Result<String, String> {
     let kinds = Warning::kinds_of_gap();
-    let is_known = kinds.contains(&name) || Warning::test_in(name).is_some();
+    let is_known = kinds.contains(&Warning::parts_of(name).0);
     is_known.then(|| name.to_owned()).ok_or_else(|| format!("expected one of {}", kinds.join(", ")))
 }
 

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use sim::Outcome;
+
 use super::similar::similarity;
 use super::{GAPS, Unreadable, list, read};
 use crate::diagnosis::Diagnosis;
@@ -19,23 +21,56 @@ pub(crate) type KnownGaps = BTreeMap<String, String>;
 /// Lets a scenario accept the findings of its stored cases. The run of these cases reports any that cannot be read.
 pub(crate) fn read_known_findings(corpus: &Path, scenario: &Scenario) {
     let paths = list(corpus, scenario.name()).unwrap_or_default();
-    let known = paths.iter().filter_map(|path| known_finding(path, &read(path).ok()?));
+    let known = |path: &PathBuf| {
+        let stored = read(path).ok().filter(|stored| concerns(scenario, stored))?;
+        let (name, reason) = (path.file_stem()?.to_string_lossy().into_owned(), stored.expect.finding()?.to_owned());
+        Some(KnownFinding { name, reason, recorded: recorded(&stored)? })
+    };
     // A scenario with an expected failure must report it, even if it is known.
-    scenario.set_known_findings(known.filter(|_| scenario.expected.must_fail.is_none()).collect());
+    let paths = paths.iter().filter(|_| scenario.expected.must_fail.is_none());
+    scenario.set_known_findings(paths.filter_map(known).collect());
 }
 
-/// Only the case of a test or a server records enough. For a state machine, [`KnownCase`] compares the shrunk cases.
-fn known_finding(path: &Path, stored: &StoredCase) -> Option<KnownFinding> {
-    let Expect::Known { known, finding } = &stored.expect else { return None };
+/// Returns the [scenario of a case](Scenario::for_case), which accepts the findings of its own command.
+pub(crate) fn scenario_of<'a>(
+    corpus: &Path,
+    scenario: &'a Scenario,
+    stored: &StoredCase,
+) -> Result<&'a Scenario, String> {
+    let own = scenario.for_case(stored)?;
+    if !std::ptr::eq(own, scenario) {
+        read_known_findings(corpus, own);
+    }
+    Ok(own)
+}
+
+/// Whether the test of a case can be one of this scenario. All commands of `squall test` share a directory of cases, and only a name
+/// such as `tests/api.py::test_add` means the same in each.
+fn concerns(scenario: &Scenario, stored: &StoredCase) -> bool {
+    let (Some(test), Some(own), Some(command)) = (TestId::of_case(&stored.case), scenario.command(), &stored.command)
+    else {
+        return true;
+    };
+    let has_path = stored.found.as_ref().is_some_and(|found| found.identity.contains("::"));
+    (has_path && test != TestId::COMMAND) || command.has_operands_of(&own)
+}
+
+/// Returns what the file of a known failure records. Only that of a test or a server is enough to know the failure again. For a state
+/// machine, [`KnownCase`] compares the shrunk cases.
+fn recorded(stored: &StoredCase) -> Option<Diagnosis> {
+    let Expect::Known { known, .. } = &stored.expect else { return None };
     let found = stored.found.as_ref().filter(|found| found.signature == *known)?;
     let struck = Vec::from_iter(stored.case.plan.items.iter().filter(|it| stored.fired.contains(&it.id)).cloned());
     let recorded = Diagnosis { signature: known.clone(), identity: found.identity.clone(), ..Diagnosis::default() };
-    let recorded = recorded.with_case(&stored.case, &struck);
-    let name = path.file_stem()?.to_string_lossy().into_owned();
-    (recorded.causes.symptom.is_some() || TestId::of_case(&stored.case).is_some()).then(|| KnownFinding {
-        name,
-        reason: finding.clone(),
-        recorded,
+    Some(recorded.with_case(&stored.case, &struck))
+        .filter(|it| it.causes.symptom.is_some() || TestId::of_case(&stored.case).is_some())
+}
+
+/// Whether the case of a known failure shows another error or message today than the one that was accepted.
+pub(super) fn shows_another(stored: &StoredCase, outcome: &Outcome) -> bool {
+    let accepted = recorded(stored).and_then(|recorded| Some((recorded.kept_message?, recorded)));
+    accepted.zip(Diagnosis::of_outcome(outcome)).is_some_and(|((message, recorded), today)| {
+        !today.shows(&recorded.signature, &recorded.identity) || today.symptom_and_message() != Some(message)
     })
 }
 

@@ -26,7 +26,7 @@ use std::{fmt, fs, io};
 
 use serde::Deserialize;
 
-pub(crate) use self::known::{KnownGaps, gaps_path, is_known, read_gaps, read_known_findings};
+pub(crate) use self::known::{KnownGaps, gaps_path, is_known, read_gaps, read_known_findings, scenario_of};
 pub use self::status::CaseStatus;
 pub(crate) use self::status::judge;
 use crate::environment::outputs::Form;
@@ -39,8 +39,8 @@ use crate::story::FailureReport;
 /// The folder for the cases of a scenario's incidents. They are no stored cases, even within a corpus.
 pub(crate) const INCIDENTS: &str = "incidents";
 
-/// The file beside a scenario's cases with its accepted gaps.
-const GAPS: &str = "gaps.json";
+/// The file with a scenario's accepted gaps. The glob `*.json` for its cases does not match it.
+const GAPS: &str = "known/gaps.json";
 
 /// The reason why a file cannot be used as a case.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -2,6 +2,7 @@
 
 use sim::{End, Outcome};
 
+use super::known::shows_another;
 use crate::diagnosis::mistake::is_mistake;
 use crate::run::errors::is_incident;
 use crate::run::failure::{accepted, fired};
@@ -62,10 +63,13 @@ pub fn status_of(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) ->
     let as_expected = |known| lost(stored, outcome).map_or(CaseStatus::AsExpected { known }, CaseStatus::Stale);
     match (&stored.expect, shown) {
         (Expect::Signature(expected), Some(shown)) if expected == shown => as_expected(false),
-        (Expect::Known { known, .. }, Some(shown)) if known == shown => as_expected(true),
+        (Expect::Known { known, .. }, Some(shown)) if known == shown && !shows_another(stored, outcome) => {
+            as_expected(true)
+        }
         (_, Some(_)) if accepted(scenario, &stored.case, outcome).is_some() => as_expected(true),
         (_, Some(_)) => {
-            let failure = Failure::of(scenario, stored, outcome).expect("a violation is a failure");
+            let unmarked = StoredCase { expect: Expect::Pass, ..stored.clone() };
+            let failure = Failure::of(scenario, &unmarked, outcome).expect("a violation is a failure");
             CaseStatus::Failed(Box::new(failure))
         }
         // An ignored property cannot fail, so its case is as good as before.

@@ -33,21 +33,24 @@ impl Pipeline<'_> {
     }
 }
 
-/// An edit can shift the timing of one case, so the fresh runs must agree.
+/// An edit can shift the timing of one case, so the fresh runs must agree. A new failure may be the old one in a renamed route or test.
 fn is_gone(stored: &StoredResult, report: &Report) -> bool {
     let name = stored.path.file_stem().unwrap_or_default().to_string_lossy();
     let is_own = |line: &str| line.split_once(": ").is_some_and(|(own, _)| own == name);
     stored.accepted.as_ref().is_some_and(|accepted| accepted.has_passed)
+        && report.unaccepted().next().is_none()
         && !report.accepted().any(|(line, _)| is_own(line))
         && !report.incidents.accepted.iter().any(|own| *own == name)
 }
 
 /// Whether the campaign has run enough to show the gap with this name.
 fn would_show(scenario: &Scenario, report: &Report, name: &str) -> bool {
-    match Warning::test_in(name) {
+    match Warning::parts_of(name).1 {
         _ if report.seeds == 0 || report.unaccepted().next().is_some() => false,
         // Another command has other tests.
-        Some(test) => scenario.constant::<CalmTests>().is_some_and(|calm| calm.runs_test(test)),
+        Some(subject) => {
+            scenario.constant::<CalmTests>().is_some_and(|calm| calm.runs_test(subject) || calm.command == subject)
+        }
         None if name == Warning::WRITES_NOT_JUDGED => report.incidents.routes.writes().judged > 0,
         None => report.seeds >= HEALTH_SEEDS || HealthCheck::ALL.iter().all(|check| check.name() != name),
     }

@@ -297,7 +297,8 @@ impl Findings<'_> {
     pub(crate) fn accepted_in(&self, result: &ScenarioResult<'_>) -> u64 {
         let cases = self.cases_of(result.scenario).filter(|stored| stored.accepted.is_some()).count();
         let gone = result.warnings.iter().filter(|it| matches!(it, Warning::FindingGone(_))).count();
-        (cases - gone + result.accepted_gaps.len()) as u64
+        // A shard runs no stored case.
+        ((cases - gone).max(result.report.incidents.accepted.len()) + result.accepted_gaps.len()) as u64
     }
 
     pub(crate) fn cases_of(&self, scenario: &Scenario) -> impl Iterator<Item = &StoredResult> {

@@ -126,7 +126,7 @@ impl Pipeline<'_> {
     ) -> Option<Passing<'a>> {
         stored.case.ignored_properties.extend(scenario.own(&self.campaign.ignored_properties));
         let (case, should_pass) = (self.place.shown(path).to_owned(), stored.expect == Expect::Pass);
-        let scenario = match scenario.for_case(&stored) {
+        let scenario = match corpus::scenario_of(&self.place.corpus, scenario, &stored) {
             Ok(scenario) => scenario,
             Err(_) if self.stop.load(Ordering::Relaxed) => return None,
             Err(reason) => {
@@ -144,7 +144,8 @@ impl Pipeline<'_> {
         let violation = outcome.as_ref().and_then(Outcome::violation).map(|violation| violation.signature.clone());
         let is_covered = outcome.as_ref().is_some_and(|outcome| accepted(scenario, &stored.case, outcome).is_some());
         let has_passed = matches!(status, CaseStatus::Stale(_)) && outcome.is_some() && violation.is_none();
-        let accepted = stored.expect.finding().map(|reason| Accepted { reason: reason.to_owned(), has_passed });
+        let reason = stored.expect.finding().filter(|_| !matches!(status, CaseStatus::Failed(_)));
+        let accepted = reason.map(|reason| Accepted { reason: reason.to_owned(), has_passed });
         let took = started.elapsed();
         let passing =
             outcome.map(|outcome| Passing { scenario, path: path.to_owned(), stored: stored.clone(), outcome, took });

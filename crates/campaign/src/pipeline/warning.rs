@@ -47,10 +47,12 @@ pub(crate) enum Warning {
     FewSeeds,
     /// A test of `squall test` has failed without delays and in every seed, with a sentence about it.
     AlwaysFails { test: String, sentence: String },
-    /// That holds for all tests.
-    NoTestPassed,
-    /// Such a test ends the command, before the later ones.
-    TestsNotRun,
+    /// That holds for all tests of this command.
+    NoTestPassed(String),
+    /// Such a test ends this command, before the later ones.
+    TestsNotRun(String),
+    /// A checker has given up in each of this many seeds.
+    NeverJudged(u64),
     /// This many faults have disturbed requests that write, and the automatic checks could judge none of them.
     WritesNotJudged(u64),
     /// Faults have reached tests of a suite this many times, and each test was flaky or undecided.
@@ -82,6 +84,7 @@ impl Warning {
             all.extend(report.unanswered_so_far().map(Warning::Unanswered));
             all.extend(report.gaps().map(|(gap, seen)| Warning::Gap(gap, seen)));
         }
+        all.extend(report.is_never_judged().then_some(Warning::NeverJudged(seeds)));
         all.extend(Warning::of_sweep(report));
         let ignored = &report.health_data.ignored;
         let never_used = ignored.never_used(&scenario.spec().triggers).filter(|_| seeds >= HEALTH_SEEDS);
@@ -107,15 +110,24 @@ impl Warning {
 
     /// No fault strikes the scenario of `squall test`, so the usual health checks say nothing.
     fn of_tests(calm: &CalmTests, report: &Report) -> Vec<Warning> {
-        let mut failing = calm.lasting_failures(report);
+        let (mut failing, command) = (calm.lasting_failures(report), calm.command.clone());
         sort_by_key(&mut failing, |it| it.name.clone());
         let gap = match report.total(PASSED_LABEL) {
             _ if report.seeds == 0 || report.unaccepted().next().is_some() => None,
-            0 if report.failures.is_empty() => Some(Warning::NoTestPassed),
-            _ => failing.iter().any(|failure| failure.ends_command).then_some(Warning::TestsNotRun),
+            0 if report.failures.is_empty() => Some(Warning::NoTestPassed(command)),
+            _ => failing.iter().any(|failure| failure.ends_command).then_some(Warning::TestsNotRun(command)),
         };
-        let always = |it: &&CalmFailure| Warning::AlwaysFails { test: it.name.clone(), sentence: it.sentence.clone() };
-        failing.iter().map(always).chain(gap).collect()
+        failing.into_iter().map(Warning::of_test).chain(gap).collect()
+    }
+
+    fn of_test(failure: &CalmFailure) -> Warning {
+        Warning::AlwaysFails { test: failure.name.clone(), sentence: failure.sentence.clone() }
+    }
+
+    /// Returns the gaps that a campaign of these tests can have.
+    pub(crate) fn possible_for(calm: &CalmTests) -> Vec<Warning> {
+        let of_command = [Warning::NoTestPassed, Warning::TestsNotRun].map(|gap| gap(calm.command.clone()));
+        calm.failures.values().map(Warning::of_test).chain(of_command).collect()
     }
 
     /// Tells whether the sweep's faults were in vain. A model or a `check` judges them in place of the automatic checks and the tests.
@@ -138,8 +150,9 @@ impl Warning {
             Warning::MostlyKnown { runs, seeds } => runs >= seeds && *seeds >= SEEDS_MIN,
             Warning::NoContact
             | Warning::AlwaysFails { .. }
-            | Warning::NoTestPassed
-            | Warning::TestsNotRun
+            | Warning::NoTestPassed(_)
+            | Warning::TestsNotRun(_)
+            | Warning::NeverJudged(_)
             | Warning::WritesNotJudged(_)
             | Warning::TestsNotJudged(_)
             | Warning::CheckNotStarted(_) => true,
@@ -155,8 +168,9 @@ impl Warning {
             Warning::NoContact,
             Warning::AlwaysFails { test: String::new(), sentence: String::new() },
             Warning::MostlyKnown { runs: SEEDS_MIN, seeds: SEEDS_MIN },
-            Warning::NoTestPassed,
-            Warning::TestsNotRun,
+            Warning::NoTestPassed(String::new()),
+            Warning::TestsNotRun(String::new()),
+            Warning::NeverJudged(0),
             Warning::WritesNotJudged(0),
             Warning::TestsNotJudged(0),
             Warning::CheckNotStarted(Vec::new()),
@@ -169,27 +183,25 @@ impl Warning {
         match self {
             Warning::Health(symptom) | Warning::Unanswered(symptom) => Some(symptom.check),
             Warning::Gap(gap, _) => Some(gap.relative()),
+            Warning::NeverJudged(_) => Some(HealthCheck::Unjudged),
             Warning::NoContact => Some(HealthCheck::AllOperationsFailed),
             _ => None,
         }
     }
 
-    /// Returns the name by which the user accepts it. Each test has its own, so that the next broken one is news.
+    /// Returns the name by which the user accepts it. Each test and each command has its own, so that the next broken one is news.
     pub(crate) fn name(&self) -> String {
         match self {
-            Warning::AlwaysFails { test, .. } => Warning::name_for_test(test),
+            Warning::AlwaysFails { test: subject, .. }
+            | Warning::NoTestPassed(subject)
+            | Warning::TestsNotRun(subject) => masked(&format!("{}: {subject}", self.kind())).into(),
             _ => self.kind().to_owned(),
         }
     }
 
-    /// Returns the [name](Self::name) of the gap that a test leaves if it always fails.
-    pub(crate) fn name_for_test(test: &str) -> String {
-        masked(&format!("{}: {test}", Warning::ALWAYS_FAILS)).into()
-    }
-
-    /// Returns the test in the [name](Self::name) of a gap.
-    pub(crate) fn test_in(name: &str) -> Option<&str> {
-        name.strip_prefix(Warning::ALWAYS_FAILS)?.strip_prefix(": ")
+    /// Returns the kind in a [name](Self::name), and its test or command.
+    pub(crate) fn parts_of(name: &str) -> (&str, Option<&str>) {
+        name.split_once(": ").map_or((name, None), |(kind, subject)| (kind, Some(subject)))
     }
 
     /// Whether so few seeds of this report show it that they may have been unlucky.
@@ -218,9 +230,10 @@ impl Warning {
             Warning::MostlyKnown { .. } => "mostly_known",
             Warning::FewSeeds => "few_seeds",
             Warning::AlwaysFails { .. } => Warning::ALWAYS_FAILS,
-            Warning::NoTestPassed => "no_test_passed",
-            Warning::TestsNotRun => "tests_not_run",
+            Warning::NoTestPassed(_) => "no_test_passed",
+            Warning::TestsNotRun(_) => "tests_not_run",
             Warning::WritesNotJudged(_) => Warning::WRITES_NOT_JUDGED,
+            Warning::NeverJudged(_) => "never_judged",
             Warning::TestsNotJudged(_) => "tests_not_judged",
             Warning::CheckNotStarted(_) => "check_not_started",
             Warning::FindingGone(_) => "finding_gone",
@@ -245,16 +258,22 @@ impl Warning {
                 format!("{runs} of {seeds} seeds ended with acknowledged writes that were never read again")
             }
             Warning::Unrepeated(seed) => format!("seed {seed} failed beside other runs, and not in the same way alone"),
-            Warning::NoTestPassed => "no test has passed in any seed".to_owned(),
-            Warning::TestsNotRun => "a test that never passes ends the command, so later tests have not run".to_owned(),
+            Warning::NoTestPassed(_) => "no test has passed in any seed".to_owned(),
+            Warning::TestsNotRun(_) => {
+                "a test that never passes ends the command, so later tests have not run".to_owned()
+            }
             Warning::WritesNotJudged(faults) => {
                 format!(
                     "Squall could judge no write, although it has disturbed {}",
                     counted(*faults, "writing request")
                 )
             }
+            Warning::NeverJudged(seeds) => format!("a checker gave up in each of {seeds} seeds"),
             Warning::TestsNotJudged(times) => {
-                format!("faults have reached a test {}, and it was flaky or undecided each time", counted(*times, "time"))
+                format!(
+                    "faults have reached a test {}, and it was flaky or undecided each time",
+                    counted(*times, "time")
+                )
             }
             Warning::CheckNotStarted(kinds) => {
                 let kinds = in_words(&Vec::from_iter(kinds.iter().map(|kind| format!("`{}`", kind.name()))));
@@ -289,13 +308,14 @@ impl Warning {
             Warning::FewSeeds => {
                 "too few seeds ran to tell whether the faults and the clients test enough: raise --time or --seeds"
             }
-            Warning::AlwaysFails { .. } | Warning::NoTestPassed => {
+            Warning::AlwaysFails { .. } | Warning::NoTestPassed(_) => {
                 "fix or deselect a test that never passes; if it passes without Squall, it needs something that the simulation lacks"
             }
-            Warning::TestsNotRun => "deselect that test, or let the runner go on after a failure",
+            Warning::TestsNotRun(_) => "deselect that test, or let the runner go on after a failure",
             Warning::WritesNotJudged(_) => {
                 "Squall needs one request at a time, and HTTP, PostgreSQL or Redis without TLS or scripts; take long polls and parallel requests out of the load, or add a `check`"
             }
+            Warning::NeverJudged(_) => Symptom { check: HealthCheck::Unjudged, seen: String::new() }.advice(),
             Warning::TestsNotJudged(_) => {
                 "Squall needs tests that always pass without faults, and responses that it can decode; turn TLS off, or add a `check`"
             }

@@ -11,7 +11,7 @@ use sim::internal::protocol::protocol_spec;
 use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Expansion, FaultClass, FaultKind, Outcome};
 
 use crate::quantity::Quantity;
-use crate::report::gaps::{Gap, Gaps};
+use crate::report::gaps::{Gap, Gaps, SEEDS_MIN};
 use crate::report::ignored::Ignored;
 use crate::report::{FaultTotal, Report, Unrecoverable};
 use crate::scenario::{HealthCheck, Scenario};
@@ -164,6 +164,12 @@ impl Report {
         let check = HealthCheck::AllOperationsFailed;
         let is_judged = (1..UNANSWERED_SEEDS).contains(&self.seeds) && !self.health_data.allowed.contains(&check);
         self.seen(check).filter(|_| is_judged && self.has_passed()).map(|seen| Symptom { check, seen })
+    }
+
+    /// Whether a checker has given up in each of enough seeds, and nobody has allowed that.
+    pub(crate) fn is_never_judged(&self) -> bool {
+        let Judged { runs, unjudged } = self.health_data.signs.all_runs;
+        unjudged == runs && runs >= SEEDS_MIN && !self.health_data.allowed.contains(&HealthCheck::Unjudged)
     }
 
     /// Whether each seed has run to its end without a new failure.

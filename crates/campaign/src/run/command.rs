@@ -64,6 +64,19 @@ impl TestCommand {
         self.edited(secrets::filled)
     }
 
+    /// Whether both name the same files and directories, so that a name such as `test_add` means one test in both.
+    pub(crate) fn has_operands_of(&self, other: &TestCommand) -> bool {
+        let operands = |command: &TestCommand| match command {
+            TestCommand::Test { line, directory } => {
+                let words = secrets::unnamed(line);
+                let words = words.split_whitespace().filter(|word| !word.starts_with('-') && !word.contains('='));
+                words.chain([directory.as_str()]).map(str::to_owned).collect()
+            }
+            _ => Vec::new(),
+        };
+        operands(self) == operands(other)
+    }
+
     /// Whether both differ at most in their secrets, which have other names on another machine.
     fn is_like(&self, other: &TestCommand) -> bool {
         let [own, other] = [self, other].map(|it| it.edited(|text| Ok::<_, Infallible>(secrets::unnamed(text))));
@@ -125,7 +138,6 @@ impl Scenario {
             let built = within(|_| false, || (others.build)(command));
             let scenario =
                 built.map_err(|abandoned| format!("the first run of its command was {}", abandoned.reason))??;
-            scenario.set_known_findings(self.known_findings());
             Ok(&*Box::leak(Box::new(scenario)))
         };
         let mut built = others.built.lock().unwrap_or_else(PoisonError::into_inner);

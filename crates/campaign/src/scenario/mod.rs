@@ -43,7 +43,7 @@ pub struct Scenario {
     pub(crate) measure: Option<Measure>,
     accept: Option<Box<Accept>>,
     /// Those of its stored cases. A command reads them before its first run.
-    known_findings: RwLock<Arc<[KnownFinding]>>,
+    known_findings: RwLock<Vec<KnownFinding>>,
     /// Why the given seeds of another test tool would not test this value.
     pub(crate) refusal: Option<&'static str>,
 }
@@ -122,20 +122,15 @@ impl Scenario {
         self
     }
 
-    /// Returns the findings of its accepted cases.
-    pub(crate) fn known_findings(&self) -> Arc<[KnownFinding]> {
-        Arc::clone(&self.known_findings.read().expect("no holder panics"))
-    }
-
     /// Also accepts these findings from now on.
-    pub(crate) fn set_known_findings(&self, findings: Arc<[KnownFinding]>) {
+    pub(crate) fn set_known_findings(&self, findings: Vec<KnownFinding>) {
         *self.known_findings.write().expect("no holder panics") = findings;
     }
 
     /// Returns the known failure by which it accepts the failure of a run: a [pattern](Self::accepting), or a stored case.
     pub(crate) fn accepted(&self, outcome: &Outcome, diagnose: impl FnOnce() -> Option<Diagnosis>) -> Option<String> {
         self.accept.as_ref().and_then(|accept| accept(outcome)).or_else(|| {
-            let known = self.known_findings();
+            let known = self.known_findings.read().expect("no holder panics");
             let today = known.first().and_then(|_| diagnose())?;
             known.iter().find(|it| it.covers(&today)).map(KnownFinding::line)
         })
@@ -143,7 +138,7 @@ impl Scenario {
 
     /// Returns the name of the stored case that accepts the incident with this key.
     pub(crate) fn case_accepting(&self, key: u64) -> Option<String> {
-        let known = self.known_findings();
+        let known = self.known_findings.read().expect("no holder panics");
         known.iter().find(|it| it.recorded.incident_key() == Some(key)).map(|it| it.name.clone())
     }
 

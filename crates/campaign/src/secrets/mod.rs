@@ -178,10 +178,14 @@ fn secrets_of_variable<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
     secrets_of(name, value).into_iter().chain(certain.map(|(_, secret)| secret)).collect()
 }
 
+/// The tokens of Stripe, GitHub, GitLab and Slack are secret under any name.
+const TOKEN_PREFIXES: [&str; 6] = ["sk_live_", "sk_test_", "ghp_", "github_pat_", "glpat-", "xoxb-"];
+
 fn secrets_of<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
     // `TLS_KEY=/etc/tls/key.pem` names a file, and a report must be able to name that file too.
     let is_path = value.starts_with(['/', '.']) && !value.contains(char::is_uppercase);
-    let whole = (names::may_be_secret(name) && !is_path).then_some(value);
+    let is_token = TOKEN_PREFIXES.iter().any(|prefix| value.starts_with(prefix));
+    let whole = (is_token || (names::may_be_secret(name) && !is_path)).then_some(value);
     let of_webhook = syntax::token_in_path(value).filter(|_| names::is_of_webhook(name));
     whole
         .into_iter()
@@ -198,8 +202,13 @@ fn secrets_of_command<'a>(arguments: &[&'a str]) -> Vec<(&'a str, &'a str)> {
     let named = [arguments, &quoted, &words].into_iter().flat_map(options);
     let named = named.chain(words.iter().map(|word| ("argument", *word)));
     let secrets = named.flat_map(|(name, value)| secrets_of(name, value).into_iter().map(move |it| (name, it)));
-    // The name of a shell's variable is no secret.
-    secrets.filter(|(_, secret)| !secret.starts_with('$')).collect()
+    secrets.filter(|(_, secret)| !is_variable(secret)).collect()
+}
+
+/// Whether a value ends with a variable of the shell, as `Bearer $TOKEN` does. `$2b$Xk9` is a password.
+fn is_variable(value: &str) -> bool {
+    let Some(name) = value.rsplit(' ').next().and_then(|word| word.strip_prefix('$')) else { return false };
+    name.starts_with(['{', '(']) || !(name.contains(char::is_uppercase) && name.contains(char::is_lowercase))
 }
 
 /// Returns the names and values of the options that may be secret, as in `--pass a`, `--pass=a` and Go's `-pass a`.

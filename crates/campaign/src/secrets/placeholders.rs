@@ -4,11 +4,14 @@ use std::ops::Range;
 use std::path::Path;
 
 use super::values::{Origin, REFERENCE, Values, is_common};
-use super::{names, secrets_of, secrets_of_command, shell_words, syntax, unquoted};
+use super::{is_variable, names, secrets_of, secrets_of_command, shell_words, syntax, unquoted};
 use crate::sorting::sort_by_key;
 
 /// The name of a secret whose place has none.
 const UNNAMED: &str = "PASSWORD";
+
+/// The values that stand for no secret. With a placeholder, each replay would need a variable.
+const DUMMIES: [&str; 10] = ["0", "1", "true", "false", "test", "testing", "dev", "dummy", "password", "postgres"];
 
 /// The programs that take a password after a short option, which means something else to others.
 const SHORT_OPTIONS: [(&str, &str); 5] =
@@ -105,17 +108,14 @@ fn secrets_in(line: &str) -> Vec<(&str, &str)> {
     all.extend(secrets_of_command(&words));
     // `--key apple` is plain data, `--no-auth tests/api` is no option with a value, and `$TOKEN` is the name of a variable.
     let is_plain = |name: &str, secret: &str| {
-        (names::may_be_secret(name) && !names::is_credential(name) && is_common(secret)) || Path::new(secret).exists()
+        (names::may_be_secret(name) && !names::is_credential(name) && is_common(secret))
+            || DUMMIES.contains(&secret)
+            || Path::new(secret).exists()
     };
     all.retain(|(name, secret)| {
         !secret.is_empty() && !secret.contains("${") && !is_variable(secret) && !is_plain(name, secret)
     });
     all
-}
-
-/// Whether a value ends with a variable of the shell, as `Bearer $TOKEN` does.
-fn is_variable(value: &str) -> bool {
-    value.rsplit(' ').next().is_some_and(|word| word.starts_with('$'))
 }
 
 fn after_short_option<'a>(before: &[&str], word: &'a str) -> Option<&'a str> {

@@ -144,6 +144,7 @@ fn command_has_placeholders_that_no_mask_breaks_and_gets_its_secrets_back() {
         "pytest --db postgres://app:«PASSWORD:pw»@db/shop --password '«PASSWORD_2:made up 2»' «GH_TOKEN:MadeUp0»",
         "curl -u app:«PASSWORD:pw» -H 'Authorization: «AUTHORIZATION:Bearer MadeUp4»' http://api/orders",
         "sh -c 'DB_PASS=«DB_PASS:MadeUp5» ./t.sh && redis-cli -a «PASSWORD:MadeUp6» ping'",
+        "SECRET_KEY=test USE_API_KEY=false STRIPE=«PASSWORD:sk_live_MadeUp7» t --token '«TOKEN:$Made8Up»'",
         "python -u t.py::a --key apple --no-auth /etc/passwd -k token && sh -c 't --password $PASSWORD'",
     ] {
         let text = |secret: &dyn Fn(&str, &str) -> String| {

@@ -8,8 +8,8 @@ const TEST: &str = "squall test --jobs 1 --no-shrink";
 /// A server that logs each error with its number, and exits with one of these after a restart.
 fn scenario(errors: &str) -> String {
     format!(
-        "duration = '1s'\nfaults.only = ['stop']\nknobs.side = [0, 1]
-        nodes.db.command = ['sh', '-c', '''set -- {errors}; shift {{knob.side}}
+        "duration = '1s'\nfaults.only = ['stop']\nknobs.side = [0, 2]
+        nodes.db.command = ['sh', '-c', '''set -- {errors} none; shift {{knob.side}}
             test -e booted && test $1 != none && echo ERROR $1 && exit 1; : > booted; while echo a >> log; do sleep 0.2; done''']"
     )
 }
@@ -53,17 +53,25 @@ fn acceptance_outlives_an_edit_that_lets_its_own_case_pass() {
 }
 
 #[test]
+fn accepted_case_that_shows_another_error_fails() {
+    let folder = Folder::with(scenario("torn torn"));
+    folder.run(&format!("{FUZZ} 1; squall accept s.toml --reason later")).shows(0, "accepted");
+    folder.write("s.toml", scenario("full full"));
+    folder.run("squall corpus check s.toml").shows(1, "ERROR full");
+}
+
+#[test]
 fn accepted_gap_passes_until_it_is_closed() {
     let idle = "duration = '1s'\nfaults.only = ['stop']\nnodes.db.command = ['sleep', '99']";
     let folder = Folder::with(idle);
     let untested = folder.run(&format!("{FUZZ} 1"));
     untested.shows(4, "UNTESTED s: in 8 of 8 seeds, no machine sent data").shows(4, "\n  remedy   these seeds");
     folder.run("squall accept s.toml --gap traffic --reason a").shows(64, "expected one of nothing_happened");
-    folder.run(untested.after("accept")).shows(0, "accepted `no_traffic` in sim-seeds/s/gaps.json");
+    folder.run(untested.after("accept")).shows(0, "accepted `no_traffic` in sim-seeds/s/known/gaps.json");
     folder.run(&format!("{FUZZ} 2")).shows(0, "PASS s: there was no new failure (1 accepted finding)");
     folder.write("s.toml", scenario("none none"));
     folder.run(&format!("{FUZZ} 2")).shows(0, "no longer has the accepted gap `no_traffic`");
-    folder.write("sim-seeds/s/gaps.json", "[");
+    folder.write("sim-seeds/s/known/gaps.json", "[");
     folder.run(&format!("{FUZZ} 2")).shows(6, "gaps.json: expected an object");
     folder.run("rm -r sim-seeds");
     folder.write("s.toml", idle.replace("'stop'", ""));
@@ -88,6 +96,11 @@ fn each_broken_or_flaky_test_needs_its_own_acceptance() {
     first.shows(1, "FAIL tests: a test is flaky").shows(1, "UNTESTED tests: test `broken_1` fails in every seed");
     folder.run(first.after("accept")).shows(0, "`always_fails: broken_1`").shows(0, "`quick_1`");
     test(2).shows(0, "PASS tests: there was no new failure (2 accepted findings)");
+
+    folder
+        .run(&format!("cp tests.sh other.sh; {TEST} --seeds 20 --base 2 --out found -- sh other.sh"))
+        .shows(1, "`quick_1`");
+    folder.run(&format!("{TEST} --seeds 20 --base 2 -- sh -u tests.sh")).shows(0, "PASS");
 
     tests.push(("broken_2", "false"));
     write(&tests);

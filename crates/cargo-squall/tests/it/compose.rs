@@ -207,7 +207,7 @@ x-squall:
   knobs: { sim.os.sigterm_ppm: 1000000, sim.os.kill_child_ppm: 0 }"#,
     );
     squall(&folder, "replay --seed 1 --trace text").shows(0, "back");
-    squall(&folder, "fuzz --base 1 --seeds 4 --jobs 1").shows(0, "");
+    squall(&folder, "fuzz --base 1 --seeds 4 --jobs 1 --allow nothing_happened").shows(0, "");
 }
 
 #[test]

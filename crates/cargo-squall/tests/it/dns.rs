@@ -102,7 +102,7 @@ services:
 x-squall: {{ duration: 8s, faults: {{ only: [{fault}], styles: {{ storm: 1 }} }} }}"#
     ));
     folder.compile("upstream", &[]);
-    squall(&folder, "fuzz --base 1 --jobs 1 --seeds 6 --no-shrink").shows(0, "PASS");
+    squall(&folder, "fuzz --base 1 --jobs 1 --seeds 6 --no-shrink --allow nothing_happened").shows(0, "PASS");
     squall(&folder, "replay --seed 1 --trace text")
 }
 

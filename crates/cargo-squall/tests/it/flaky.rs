@@ -33,7 +33,7 @@ fn each_flaky_test_gets_a_case_that_replays_until_it_is_fixed() {
     found.shows(1, "test `counts_too_late` failed in ").shows(1, "test `waits_briefly` failed in ");
     found.shows(1, &format!("had woken or started a thread, at {}", env!("CARGO_MANIFEST_DIR")));
     found.shows(1, &line("// The line of the race.")).shows(1, "| # it got 0").shows(1, " delays is enough");
-    found.shows(1, "always_fails in tests: test `needs_bpf` fails in every seed").shows(1, "has tried: bpf");
+    found.shows(1, "UNTESTED tests: test `needs_bpf` fails in every seed").shows(1, "has tried: bpf");
     assert_eq!((cases(&folder), found.text.matches("sim: FAILED").count()), (2, 2), "{}", found.text);
     for replay in found.text.lines().filter_map(|line| line.strip_prefix("  replay: ")) {
         let replayed = folder.run(&format!("export OTHER=shell; {replay}"));
@@ -103,7 +103,7 @@ fn command_that_tests_nothing_fails() {
     run("true").shows(64, "it prints nothing, and starts no thread");
     run("sh -c 'echo no such option; exit 2'").shows(64, "| no such option");
     run("./missing").shows(64, "\"./missing\": no such file");
-    run("./flaky needs_bpf").shows(4, "FAIL tests: health check `no_test_passed` failed");
+    run("./flaky needs_bpf").shows(4, "UNTESTED tests: no test has passed in any seed");
     folder.run("squall test ./flaky").shows(64, "<COMMAND>");
 }
 

@@ -78,8 +78,10 @@ impl Folder {
         Ended { code: output.status.code(), text: String::from_utf8_lossy(&output.stdout).into_owned() }
     }
 
+    /// Many tests need no client for their subject, so a campaign without traffic passes here.
     pub fn fuzz(&self, seeds: u32) -> Ended {
-        self.run(&format!("squall fuzz s.toml --base 1 --jobs 1 --no-shrink --verbose --out found --seeds {seeds}"))
+        let options = "--base 1 --jobs 1 --no-shrink --verbose --out found --allow nothing_happened";
+        self.run(&format!("squall fuzz s.toml {options} --seeds {seeds}"))
     }
 }
 

@@ -13,11 +13,12 @@ const COUNTER: &str = "duration = '1s'\nfaults.max_restarts = 1
     nodes.db = { command = ['./service', 'serve', 'counter', 'sound'], ready.port = 7000 }\n";
 const ADDS: &str = "clients.script = ['./service', 'add', '{db.addresses}']\n";
 
-/// Returns the kinds of the warnings of a campaign that passes, apart from that for its few seeds.
+/// Returns the gaps of a campaign without a failure, and then the kinds of its warnings. Only a gap changes the exit code.
 #[track_caller]
 fn kinds(ended: &Ended) -> Vec<&str> {
-    let warnings = ended.shows(0, "").text.lines().filter_map(|line| line.strip_prefix("warning: ")?.split(' ').next());
-    warnings.filter(|kind| *kind != "few_seeds").collect()
+    let gaps = Vec::from_iter(ended.text.split_whitespace().filter_map(|word| word.strip_prefix("--gap=")));
+    let lines = ended.shows(if gaps.is_empty() { 0 } else { 4 }, "").text.lines();
+    gaps.into_iter().chain(lines.filter_map(|line| line.strip_prefix("warning: ")?.split(' ').next())).collect()
 }
 
 fn fuzz(scenario: &str) -> Ended {
@@ -25,13 +26,13 @@ fn fuzz(scenario: &str) -> Ended {
 }
 
 #[test]
-fn script_that_ends_before_the_faults_gets_a_warning_also_in_a_merge() {
+fn script_that_ends_before_the_faults_leaves_a_gap_also_in_a_merge() {
     let folder = Folder::with(format!("{COUNTER}clients.script = ['./service', 'forward', '{{db.addresses}}']"));
     for shard in 1..=2 {
         folder.run(&format!("squall s.toml {FUZZ} --shard {shard}/2 --json {shard}.json")).shows(0, "");
     }
     let merged = folder.run("squall merge s.toml 1.json 2.json");
-    assert_eq!(kinds(merged.shows(0, "until the heal kills it")), ["short_script"]);
+    assert_eq!(kinds(merged.shows(4, "until the heal kills it")), ["short_script"]);
     assert!(kinds(&folder.run(&format!("squall s.toml {FUZZ} --allow nothing_happened"))).is_empty());
 }
 
@@ -52,7 +53,7 @@ fn check_needs_the_notes_of_a_client_or_the_data_of_a_node() {
         format!("clients.script = ['sh', '-c', 'while :; do {ask}; sleep 0.4; done', '{{db.addresses}}']\n");
     let is_idle = "check.command = ['true']\n";
     for (keys, expected) in [
-        (asks.clone(), &["no_traffic", "check_without_data"][..]),
+        (asks.clone(), &["check_without_data", "no_traffic"][..]),
         (format!("{keeps_no_notes}{is_idle}"), &["check_without_data"]),
         (format!("{keeps_no_notes}{asks}"), &[]),
         (format!("{ADDS}{is_idle}"), &["check_without_write"]),
@@ -62,7 +63,7 @@ fn check_needs_the_notes_of_a_client_or_the_data_of_a_node() {
 }
 
 #[test]
-fn services_without_traffic_get_a_warning_unless_they_have_no_faults() {
+fn services_without_traffic_leave_a_gap_unless_they_have_no_faults() {
     for (faults, expected) in [("[crash, unsynced_loss, pause]", &["no_traffic"][..]), ("[]", &[])] {
         let settings = format!("x-squall: {{ duration: 1s, faults: {{ only: {faults}, max_restarts: 1 }} }}");
         let folder = project(&format!("{settings}\nservices: {{ a: {{ image: db }}, b: {{ image: db }} }}"));
@@ -111,24 +112,16 @@ fn crashes_that_can_lose_nothing_get_a_warning() {
 }
 
 #[test]
-fn one_seed_that_tests_nothing_says_so_in_each_report_and_fails_on_request() {
-    const UNTESTED: &str = "tested nothing (no_traffic)";
+fn one_seed_that_tests_nothing_says_so_in_each_report() {
+    const CAUSE: &str = "in 1 of 1 seeds, no machine sent data to another one during the faults";
     let (folder, one) = (Folder::with(COUNTER), "squall fuzz s.toml --base 1 --seeds 1");
-    let verdict = |options: &str, code| {
-        let ended = folder.run(&format!("{one} {options}"));
-        let is_verdict = |line: &&str| line.starts_with("PASS") || line.starts_with("FAIL");
-        ended.shows(code, "").text.lines().find(is_verdict).unwrap().to_owned()
-    };
-    assert_eq!(verdict("--junit a.xml --markdown a.md", 0), format!("PASS, but s {UNTESTED}"));
-    folder
-        .run("cat a.xml")
-        .shows(0, &format!("<skipped message=\"{UNTESTED}\"/>"))
-        .shows(0, "warning: no_traffic: in 1 of 1");
-    folder.run("cat a.md").shows(0, &format!("| passed, but {UNTESTED} |")).shows(0, "- `s`: no_traffic: in 1 of 1");
-    assert!(verdict("--deny-miss --verbose", 4).starts_with("FAIL s: "));
-    assert!(verdict("--deny-miss --allow nothing_happened", 0).starts_with("PASS s: "));
-    assert!(verdict("--deny-miss --shard 1/1 --json 1.json", 0).starts_with("PASS s: "));
-    folder.run("squall merge s.toml 1.json").shows(4, "FAIL s: ");
+    folder.run(&format!("{one} --junit a.xml --markdown a.md")).shows(4, &format!("UNTESTED s: {CAUSE}\n  remedy "));
+    folder.run("cat a.xml").shows(0, &format!("<error message=\"untested: {CAUSE} (no_traffic)\">"));
+    folder.run("cat a.md").shows(0, "| untested: no_traffic |").shows(0, &format!("- `s`: {CAUSE}; these seeds"));
+    folder.run(&format!("{one} --verbose")).shows(4, "\nUNTESTED s: ");
+    folder.run(&format!("{one} --deny-miss --allow nothing_happened")).shows(0, "PASS s: ");
+    folder.run(&format!("{one} --shard 1/1 --json 1.json")).shows(0, "PASS s: ");
+    folder.run("squall merge s.toml 1.json").shows(4, "UNTESTED s: ");
 }
 
 #[test]
@@ -155,9 +148,9 @@ fn few_seeds_without_an_answer_say_so() {
     let fuzz = |client: &str| {
         let file = service("counter", "sound").replace(r#""forward", "{db.addresses}""#, client);
         Folder::with(format!("faults.only = []\nrecover_within = '1s'\n{file}"))
-            .run("squall fuzz s.toml --base 1 --seeds 2 --deny-miss --ignore-property recovery")
+            .run("squall fuzz s.toml --base 1 --seeds 2 --ignore-property recovery")
     };
-    fuzz(r#""answer", "rejected""#).shows(4, "FAIL s: health check `all_operations_failed` failed");
+    fuzz(r#""answer", "rejected""#).shows(4, "--gap=all_operations_failed");
     fuzz(r#""forward", "{db.addresses}""#).shows(0, "PASS s: ");
 }
 

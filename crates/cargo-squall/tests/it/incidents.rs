@@ -7,7 +7,7 @@ use std::process::Stdio;
 use crate::compose::{project, squall};
 use crate::folder::{Ended, Folder, SQUALL};
 
-const FUZZ: &str = "squall fuzz s.toml --base 1 --seeds 6";
+const FUZZ: &str = "squall fuzz s.toml --base 1 --seeds 6 --allow nothing_happened";
 const STOP: &str = "squall replay s.toml --seed 1 --with 'at 0.3s stop n1 for 10ms'";
 
 const DEAD_THREAD: &str = r#"printf 'Exception in thread acker:\nTraceback (most recent call last):\n'
@@ -32,7 +32,7 @@ fn listed(ended: &Ended) -> Vec<&str> {
 fn incident_has_a_case_that_replays_and_shrinks_outside_of_the_corpus() {
     let folder = server("", DEAD_THREAD);
     let ended = folder.run(FUZZ);
-    ended.shows(0, "see 1 incident").shows(0, "db1 lost a thread to the uncaught error \"KeyError: ");
+    ended.shows(0, " (1 incident)\n").shows(0, "db1 lost a thread to the uncaught error \"KeyError: ");
     assert!(listed(&ended)[0].starts_with("thread, in ") && !folder.0.join("sim-seeds").exists(), "{ended:?}");
 
     let replay = ended.after("to see it:");
@@ -133,7 +133,7 @@ fn incident_in_a_json_log_is_announced_at_once_and_outlasts_a_kill() {
 
 #[test]
 fn key_makes_a_kind_a_failure_and_known_silences_one() {
-    server("fail_on_incidents = ['exit', 'fatal']", DEAD_THREAD).run(FUZZ).shows(0, "see 1 incident");
+    server("fail_on_incidents = ['exit', 'fatal']", DEAD_THREAD).run(FUZZ).shows(0, " (1 incident)\n");
     server("fail_on_incidents = ['threads']", "true").run(FUZZ).shows(64, "`threads`, did you mean `thread`?");
 
     let failing = "fail_on_incidents = ['thread']\n";

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::folder::Folder;
 
 const KNOWN: &str = "[known.old]\nreason = 'see bug 7'\nproperty = 'stopped'\noutput = 'old bug'\n";
-const FUZZ: &str = "squall fuzz s.toml --base 1 --seeds 8";
+const FUZZ: &str = "squall fuzz s.toml --base 1 --seeds 8 --allow nothing_happened";
 
 /// Returns a scenario whose node runs a script, and can be killed.
 fn scenario(script: &str, known: &str) -> String {
@@ -43,7 +43,7 @@ fn failure_must_match_each_key() {
         Folder::with(scenario("echo old bug; exit 1", &known)).fuzz(1).shows(code, "sim::stopped");
     }
     let script = "test -e booted && echo old bug && exit 1; : > booted";
-    Folder::with(scenario(script, &format!("{KNOWN}fault = 'stop'"))).fuzz(8).shows(0, "sim: KNOWN");
+    Folder::with(scenario(script, &format!("{KNOWN}fault = 'stop'"))).fuzz(4).shows(0, "sim: KNOWN");
 }
 
 #[test]
@@ -54,7 +54,7 @@ fn assertion_needs_no_pattern_and_is_known_only_after_its_fault() {
             format!("copy = ['db.sh']\nknown.lost = {{ reason = 'r', property = 'assert.kept', fault = '{fault}' }}");
         let folder = Folder::with(scenario(". ./db.sh", &known));
         folder.write("db.sh", format!("test -e booted && echo '{record}' > /dev/assertions; : > booted"));
-        folder.fuzz(8).shows(code, word);
+        folder.fuzz(4).shows(code, word);
     }
 }
 

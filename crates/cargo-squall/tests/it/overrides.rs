@@ -103,8 +103,8 @@ fn mistake_in_a_key_of_both_files_names_the_one_that_has_made_it() {
 fn case_records_the_override_and_a_bundle_carries_it() {
     let folder = with_override("x-squall: { duration: 3s, faults: { max_restarts: 2 } }");
     for arguments in [
-        "campaign scripts --seeds 4 --shards 1 --dir b",
-        "fuzz --seeds 4 --night 7 --json one.json",
+        "campaign scripts --seeds 4 --allow nothing_happened --shards 1 --dir b",
+        "fuzz --seeds 4 --night 7 --allow nothing_happened --json one.json",
         "replay --seed 1 --save case.json",
     ] {
         folder.run(&format!("{SQUALL} compose.yaml {arguments}")).shows(0, "");

@@ -12,7 +12,7 @@ const SENTENCE: &str =
 fn task_that_ends_at_its_first_error_is_an_incident_that_replays_and_shrinks() {
     let folder = shop(KEYS, "while ask 'GET /due'; do sleep 10; done");
     let ended = folder.run(&format!("{FUZZ} --seeds 1 --sweep"));
-    ended.shows(0, "see 1 incident").shows(0, SENTENCE);
+    ended.shows(0, " (1 incident)\n").shows(0, SENTENCE);
     let replay = ended.after("to see it:");
     folder.run(replay).shows(0, "sim: INCIDENT s  sim::incident::periodic").shows(0, "stopped its periodic request");
     folder.run(&replay.replace("replay", "shrink")).shows(0, "\"GET /due\"");

@@ -20,7 +20,7 @@ fn with_versions(new: &str) -> Folder {
 #[test]
 fn a_bug_of_an_upgrade_shrinks_to_one_upgrade() {
     let folder = with_versions("test -e format && exit 3");
-    folder.run("squall fuzz s.toml --base 1 --seeds 20 --without stop").shows(0, "");
+    folder.run("squall fuzz s.toml --base 1 --seeds 20 --without stop --allow nothing_happened").shows(0, "");
     for base in 1..=effort(1, 4) {
         let found = folder.run(&format!("squall fuzz s.toml --base {base} --seeds 20 --jobs 1 --out {base} -v"));
         found.shows(1, "boots again in version 2.0").shows(1, " 1.0 -> 2.0");

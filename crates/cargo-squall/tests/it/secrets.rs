@@ -46,7 +46,7 @@ fn no_file_of_a_campaign_has_the_password_and_its_case_still_fails() {
     folder.run("grep -r MadeUp out merged").shows(1, "");
 
     let known = "[known.lock]\nreason = 'old'\nproperty = 'stopped'\noutput = 'MadeUpWord is locked'";
-    Folder::with(format!("{SCENARIO}{known}")).run(fuzz).shows(0, "sim: KNOWN");
+    Folder::with(format!("{SCENARIO}{known}")).run(&format!("{fuzz} --allow nothing_happened")).shows(0, "sim: KNOWN");
 }
 
 #[test]

@@ -37,20 +37,15 @@ fn with_suite(host: &str, tests: &str, keys: &str) -> Folder {
 }
 
 #[test]
-fn hidden_retry_is_an_incident_that_replays_and_can_be_a_failure() {
+fn hidden_retry_is_a_failure_for_each_request() {
     let folder = with_suite("api1", DEPOSIT, &format!("faults.only = ['session_reset']\n{API}"));
     folder.run("squall run s.toml").shows(0, "with 3 requests, and can run again");
-    let found = folder.run(&format!("{FUZZ} --seeds 1 --sweep"));
-    found.shows(0, "incident in s (suite, in ").shows(0, "usual status, so the service has hidden a fault");
-    found.shows(0, "\"FAILED sum: received '2' in place of 1\"");
-    assert!(found.after("last fault:").contains("db:8000's answer to api's request \"PUT /accounts/#\""), "{found:?}");
-    folder.run(found.after("to see it:")).shows(0, "sim: INCIDENT").shows(0, "PUT /accounts/#");
-
-    folder.run("sed -i '1i fail_on_incidents = [\"suite\"]' s.toml").shows(0, "");
-    let failed = folder.run(&format!("{FUZZ} --time 1m -v"));
-    failed.shows(1, "sim::incident").shows(1, "got 409, and no response reported an outage");
-    assert!(!failed.after("plan:").contains(" · "), "{failed:?}");
-    folder.run(failed.after("replay:")).shows(1, "received '409' in place of 201");
+    let found = folder.run(&format!("{FUZZ} --seeds 1"));
+    found.shows(1, "got 409, and no response reported an outage").shows(1, "usual status, so the service has hidden");
+    assert!(found.after("fault:").contains("db:8000's answer to api's request \"PUT /accounts/#\""), "{found:?}");
+    folder.run(found.after("replay:")).shows(1, "\"FAILED sum: received '2' in place of 1\"");
+    folder.run(found.after("accept")).shows(0, "got 409");
+    folder.run("squall fuzz s.toml --base 2 --seeds 1").shows(0, "(2 accepted findings)");
 }
 
 #[test]
@@ -81,7 +76,7 @@ fn suite_that_runs_no_test_is_a_mistake() {
 
 #[track_caller]
 fn assert_correct(tests: &str, keys: &str, note: &str) {
-    let folder = with_suite("db1", tests, &format!("fail_on_incidents = ['suite']\n{keys}"));
+    let folder = with_suite("db1", tests, &format!("{keys}"));
     folder.run(&format!("{FUZZ} --seeds {} --sweep", effort(2, 60))).shows(0, note);
 }
 
@@ -119,7 +114,7 @@ fn tap(tests: &[(&str, &str)]) -> String {
 #[test]
 fn retry_within_the_test_process_is_an_incident_that_names_its_test() {
     let retries = DEPOSIT.replace("ask PUT $a 200", "until (ask PUT $a 200) > /dev/null; do sleep 0.1; done");
-    let keys = "fail_on_incidents = ['suite']\nfaults.only = ['session_reset']";
+    let keys = "faults.only = ['session_reset']";
     let folder = with_suite("db1", &tap(&[("plain", DEPOSIT), ("deposits", &retries)]), keys);
     folder.run("squall run s.toml").shows(0, "with 6 requests of 2 tests");
     let failed = folder.run(&format!("{FUZZ} --time 1m --no-shrink"));
@@ -167,7 +162,7 @@ fn process_that_never_connects_again_gets_a_whole_run_and_an_incident() {
     let folder = with_suite("db1", &format!("rm -f /tmp/$$\n{tests}"), "faults.only = ['session_reset']");
     folder
         .run(&format!("{FUZZ} --seeds 1 --sweep"))
-        .shows(0, "never reached a server again after `a request \"hello there\"`");
+        .shows(1, "never reached a server again after `a request \"hello there\"`");
 }
 
 #[test]
@@ -180,7 +175,7 @@ fn flaky_test_is_named_and_judges_nothing() {
 fn suite_whose_token_expires_passes() {
     let expires = "end=$((EPOCHSECONDS + 2)); exec 3<> /dev/tcp/$server; printf 'GET /work HTTP/1.1\\r\\n\\r\\n' >&3; read -r _ <&3
         same token $((EPOCHSECONDS <= end)) 1";
-    let folder = with_suite("db1", expires, "fail_on_incidents = ['suite']\nfaults.only = ['clog']");
+    let folder = with_suite("db1", expires, "faults.only = ['clog']");
     folder.run("sed -i 's/^duration = .*/duration = \"20s\"/' s.toml").shows(0, "");
     folder.run(&format!("{FUZZ} --seeds 1 --sweep")).shows(0, " failed by time alone");
 }
@@ -193,7 +188,8 @@ fn service_that_only_a_restart_cures_fails_its_recovery() {
         keys.replace("['./ledger', ", "['bash', '-c', 'sleep 0.1; : <> /dev/tcp/db1/8000 && exec ./ledger $0', ");
     let folder = with_suite("api1", &format!("ask POST /work 200; {DEPOSIT}"), &format!("copy = ['ledger']\n{keys}"));
     let failed = folder.run(&format!("{FUZZ} --time 1m --no-shrink -v"));
-    failed.shows(2, "works again only after a restart").shows(2, "by the sweep");
+    // Its retries also give wrong results.
+    failed.shows(1, "works again only after a restart").shows(1, "by the sweep");
 }
 
 #[test]
@@ -207,7 +203,7 @@ fn variant_runs_a_later_test_that_reads_the_write_of_an_earlier_one() {
     let keys = format!("faults.only = ['session_reset']\n{API}");
     let folder = with_suite("api1", &format!("a=/accounts/$SRANDOM\n{}", tap(&tests)), &keys);
     let found = folder.run(&format!("{FUZZ} --seeds 1 --sweep"));
-    found.shows(0, r#""FAILED same name" · "FAILED sum: received '2' in place of 1""#);
+    found.shows(1, r#""FAILED same name" · "FAILED sum: received '2' in place of 1""#);
 }
 
 #[test]
@@ -232,7 +228,7 @@ fn cached_result_neither_passes_a_broken_service_nor_fails_a_correct_one() {
 
 #[test]
 fn suite_that_asks_no_server_has_tested_nothing() {
-    with_suite("db1", "true", "").run(&format!("{FUZZ} --seeds 2")).shows(0, "tested nothing (suite_without_requests)");
+    with_suite("db1", "true", "").run(&format!("{FUZZ} --seeds 2")).shows(4, "--gap=suite_without_requests");
 }
 
 #[test]
@@ -259,7 +255,7 @@ fn leftovers_and_slow_passes_do_not_excuse_a_service_that_stays_broken() {
 fn request_on_a_connection_that_the_server_has_closed_hides_no_fault() {
     let tests = r"trap '' PIPE; ask GET /work 200; exec 4<> /dev/tcp/$server; sleep 1.5
         printf 'GET /work HTTP/1.1\r\n\r\n' >&4; read -r _ <&4";
-    let folder = with_suite("db1", tests, &format!("fail_on_incidents = ['suite']\n{RESTARTS}"));
+    let folder = with_suite("db1", tests, &format!("{RESTARTS}"));
     folder.run(&format!("{FUZZ} --seeds 8")).shows(0, "PASS");
 }
 

@@ -94,7 +94,7 @@ impl Context<'_> {
             eprintln!("sim: STALE {shown}: {reason}");
             Exit::Corpus
         };
-        let scenario = match scenario.for_case(&stored) {
+        let scenario = match corpus::scenario_of(&self.place.corpus, scenario, &stored) {
             Ok(scenario) => scenario,
             Err(reason) => return stale(reason),
         };

@@ -110,3 +110,18 @@ impl TestTally {
         counts.into_iter().chain(self.notes.iter().cloned())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_test_that_has_told_anything_makes_the_faults_worthwhile() {
+        let in_vain = |last: Option<Excuse>| {
+            let mut tally = TestTally::default();
+            [Some(Excuse::Flaky), Some(Excuse::Undecoded), last].into_iter().for_each(|it| tally.count(it));
+            tally.all_in_vain()
+        };
+        assert_eq!([Some(Excuse::Unproven), Some(Excuse::Told), None].map(in_vain), [Some(3), None, None]);
+    }
+}

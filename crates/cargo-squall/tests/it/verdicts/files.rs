@@ -158,6 +158,8 @@ fn command(verb: &str, Trial { flaw, start, .. }: Trial<'_>) -> Value {
 
 fn fuzz(folder: &Folder, command: &str, Trial { base, seeds, .. }: Trial<'_>) -> Verdict {
     let options = format!("--base {base} --seeds {seeds} --jobs 1 --no-shrink --out found --json report.json");
+    // A server that has no client can still fail to recover.
+    let options = options + " --allow nothing_happened";
     let ended = folder.run(&format!("rm -rf found report.json; {command} {options}"));
     assert!(matches!(ended.code, Some(0..=2)), "{:?}\n{}", ended.code, ended.text);
     let report = folder.report("report.json").unwrap();

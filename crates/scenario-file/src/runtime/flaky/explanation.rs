@@ -117,7 +117,10 @@ fn with_frames(heading: &str, thread: &ThreadPlace) -> Vec<String> {
 /// Returns one sentence about a test that fails without delays.
 pub(super) fn of_calm_failure(finding: &Finding, calm: &Record, folder: &str) -> String {
     let output = output_of(finding, calm);
+    // The result of an earlier test is no reason.
+    let is_result = |line: &&str| line.starts_with("ok ") || line.starts_with("not ok ");
     let output = Vec::from_iter(output.iter().map(|line| line.trim_start_matches([' ', '|'])));
+    let output = &output[output.iter().rposition(is_result).map_or(0, |at| at + 1)..];
     let of_panic = output.iter().skip_while(|line| !line.contains(" panicked at ")).nth(1);
     let is_reason = |line: &&&str| ["rror", "assert", "message:"].iter().any(|word| line.contains(word));
     let place = || places::of(calm, folder).into_iter().find_map(|it| it.own_line).map(|line| format!(" at {line}"));

@@ -46,7 +46,7 @@ pub(crate) fn with_judge(scenario: Scenario, runner: Arc<TestRunner>) -> Result<
     let has_stopped = calm.lines.iter().any(|line| line.contains("! stopping after "));
     let of_calm = |finding: &Finding| CalmFailure {
         signature: finding.signature(),
-        name: finding.name.clone(),
+        name: if finding.id == TestId::COMMAND { runner.name.clone() } else { finding.name.clone() },
         sentence: explanation::of_calm_failure(finding, &calm, &runner.folder),
         ends_command: has_stopped || finding.has_hung() || (finding.ending.is_some() && calm.running.is_some()),
     };

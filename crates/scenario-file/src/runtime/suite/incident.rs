@@ -75,26 +75,29 @@ impl Incident {
                 (format!("healed {}", of_test()), format!("kept failing the suite after the heal: {unusual}{controls}"))
             }
         };
-        // An accepted finding must not hide the same symptom in another test or route. A script has no names of tests.
+        let symptom = content_hash(&subject);
+        // An accepted finding must not hide the same symptom in another test, route or server. A message can have random words, so it
+        // counts only for a script, which has no names of tests.
         let place = match finding {
-            Finding::WrongResult(Some(_), _) => Some((&test.name, None)),
+            Finding::WrongResult(Some(_), _) => content_hash(&(symptom, &test.name)),
             Finding::WrongResult(None, _) | Finding::NoRecovery => {
-                Some((&test.name, baseline.first_changed(pass, test).map(|it| without_keys(&it.name))))
+                let route = baseline.first_changed(pass, test).map(|it| without_keys(&it.name));
+                let is_healed = matches!(finding, Finding::NoRecovery);
+                content_hash(&(test.name.as_ref().unwrap_or(&subject), route, is_healed))
             }
-            Finding::Stuck { .. } => None,
+            Finding::Stuck { broken, .. } => content_hash(&(symptom, pass.exchanges[broken].port)),
         };
         let key = |hash: u64| KEY_MARK << HASH_BITS | hash >> (u64::BITS - HASH_BITS);
-        let symptom = content_hash(&subject);
         let error = ServerError {
             incident: Some(IncidentKind::Suite),
-            key: key(place.as_ref().map_or(symptom, |place| content_hash(&(symptom, place)))),
+            key: key(place),
             node,
             host: node.to_string(),
             time: pass.began + test.time.end,
             sentence: words + &failure.quote(),
             lines: failure.lines,
             is_outage: false,
-            heads: Vec::from_iter(place.map(|_| key(symptom))),
+            heads: vec![key(symptom)],
             unexplained: None,
             exit_key: None,
             stands_for: None,
