@@ -309,6 +309,7 @@ fn only_one_file_knows_the_stored_names_of_a_diagnosis() {
 #[test]
 fn only_reports_read_the_sentence_of_a_diagnosis() {
     let readers = [
+        "campaign/src/cli/accept.rs",
         "campaign/src/cli/fuzz/html.rs",
         "campaign/src/cli/fuzz/json.rs",
         "campaign/src/cli/results/verdict.rs",

@@ -7,15 +7,15 @@ use crate::program::{Desk, Ended, command};
 /// The program with the artificial scenarios.
 const SHAMS: &str = "shams";
 
-/// The scenarios with a defect: name, failed health check, part of the finding, and whether `check()` fails.
+/// The scenarios with a defect: name, failed health check, part of the finding, and whether that is a gap.
 const DEFECTIVE: [(&str, &str, &str, bool); 11] = [
     ("short", "nothing_happened", "100 of 100 runs ended within 20 events", true),
     ("mute", "nothing_happened", "no message was sent in 100 runs", true),
-    ("faultless", "no_fault_fired", "no fault was injected in 100 runs, although 1 kinds were possible", false),
+    ("faultless", "no_fault_fired", "no fault was injected in 100 runs, although 1 kinds were possible", true),
     ("unanswered", "all_operations_failed", " operations and received no answer", true),
     ("in_turns", "no_operation_overlapped", "none of 2000 operations overlapped with one of another client", false),
     ("blind", "property_never_evaluated", "`looks` was never evaluated in 100 seeds", true),
-    ("overwhelmed", "unjudged", "a checker gave up in 100 of 100 runs", false),
+    ("overwhelmed", "unjudged", "a checker gave up in 100 of 100 runs", true),
     ("hopeless", "all_stuck", "of 100 runs, 100 were unrecoverable and 0 undecided", true),
     ("torn", "beyond_help", " runs were unrecoverable, although faults were withheld; the first is 0x", false),
     ("luckless", "beyond_help", " of 100 runs were unrecoverable; the first is 0x", false),
@@ -25,7 +25,7 @@ const DEFECTIVE: [(&str, &str, &str, bool); 11] = [
 #[test]
 fn each_defect_fails_exactly_its_health_check() {
     let desk = Desk::new("defective");
-    for (scenario, check, seen, _) in DEFECTIVE {
+    for (scenario, check, seen, is_gap) in DEFECTIVE {
         let ended = fuzz(&desk, scenario, 100, "--deny-miss");
         assert_eq!(ended.exit, Some(4), "{scenario}: {ended:?}");
         let lines: Vec<&str> = ended.stdout.lines().filter(|line| line.starts_with("  health: ")).collect();
@@ -36,10 +36,11 @@ fn each_defect_fails_exactly_its_health_check() {
         let (seen, advice) = (report[0]["seen"].as_str(), report[0]["advice"].as_str());
         assert_eq!(lines[0], format!("  health: {check}: {}; {}", seen.expect("a text"), advice.expect("a text")));
 
-        let exit = if check == "all_operations_failed" { 4 } else { 0 };
+        let exit = if is_gap { 4 } else { 0 };
         assert_eq!(fuzz(&desk, scenario, 100, "").exit, Some(exit), "{scenario} without --deny-miss");
         let few = fuzz(&desk, scenario, too_few(check), "--deny-miss");
-        // Only seeds without any answer have certainly tested nothing.
+        // Only seeds without any answer or verdict have certainly tested nothing.
+        let exit = if ["all_operations_failed", "unjudged"].contains(&check) { 4 } else { 0 };
         assert_eq!((few.exit, few.stdout.contains("health: ")), (Some(exit), false), "{scenario}: too few seeds");
         let allowed = fuzz(&desk, scenario, 100, &format!("--deny-miss --allow {check}"));
         assert_eq!((allowed.exit, allowed.stdout.contains("health: ")), (Some(0), false), "{scenario}: {allowed:?}");
@@ -117,12 +118,14 @@ fn check_fails_or_warns_after_a_failed_health_check() {
         if is_vacuous {
             let verdict = ended.stderr.lines().find(|line| !line.starts_with("sim: warning: "));
             assert!(ended.exit != Some(0) && verdict.is_some_and(|line| line.starts_with(&vacuous)), "{ended:?}");
-            assert!(ended.stderr.contains(&format!(": {check}: ")), "{ended:?}");
+            let gap = if check == "unjudged" { "never_judged" } else { check };
+            assert!(ended.stderr.contains(&format!(": {gap}: ")), "{ended:?}");
         } else {
             assert!(ended.exit == Some(0) && ended.stdout.contains(&green), "{ended:?}");
             assert!(ended.stdout.contains(&format!("  health: {check}: ")), "{ended:?}");
         }
-        assert_eq!(check_of(&desk, scenario, too_few(check)).exit, Some(0), "{scenario}: too few seeds");
+        let is_certain = ["all_operations_failed", "unjudged"].contains(&check);
+        assert_eq!(check_of(&desk, scenario, too_few(check)).exit == Some(0), !is_certain, "{scenario}: too few seeds");
     }
     for scenario in ["sound", "allowed", "unlucky"] {
         let ended = check_of(&desk, scenario, 100);

@@ -57,7 +57,7 @@ fn campaign_writes_a_page_for_each_failure() {
     let desk = Desk::new("inspection/html");
     desk.sim(&["fuzz", "canary", "--base=1", "--seeds=200", "--html=report"]);
     let report = desk.read("report/canary.html");
-    assert!(desk.read("report/index.html").contains("<a href=\"canary.html\">canary: 1 failure</a>"));
+    assert!(desk.read("report/index.html").contains("<a href=\"canary.html\">canary: 1 failed, 1 new</a>"));
     let page = report.split("<a href=\"").nth(1).and_then(|rest| rest.split('"').next()).expect("a link");
     assert!(desk.read(&format!("report/{page}")).contains("both lead term 2"), "{page}");
 }

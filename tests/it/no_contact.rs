@@ -50,6 +50,6 @@ fn failure_keeps_its_exit_code() {
 
 /// Returns the exit code, and the number of lines with the advice.
 fn verdict(ended: &Ended) -> (Option<i32>, usize) {
-    let has_advice = |line: &&str| ["no_contact", "address", "port", "loopback"].iter().all(|word| line.contains(word));
+    let has_advice = |line: &&str| ["address", "port", "loopback"].iter().all(|word| line.contains(word));
     (ended.exit, ended.stdout.lines().chain(ended.stderr.lines()).filter(has_advice).count())
 }

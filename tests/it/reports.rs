@@ -45,7 +45,7 @@ fn name_of_a_scenario_stays_text_in_reports_and_commands() {
     assert!(text.contains(&format!("{NAME}11 failed, 1 new")) && text.contains(&replay), "{text}");
     let index = desk.read("html/index.html");
     assert!(index.contains("href=\"it%27s%20%3Cb%3Ea%7Cb%3C%2Bb%3E%20%60c%60%20%2Ad%2A%20%231%20"), "{index}");
-    assert!(index.contains("&lt;b&gt;a|b&lt;/b&gt; `c` *d* #1 {{CONTENT}}: 1 failure"), "{index}");
+    assert!(index.contains("&lt;b&gt;a|b&lt;/b&gt; `c` *d* #1 {{CONTENT}}: 1 failed"), "{index}");
 }
 
 #[test]

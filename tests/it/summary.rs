@@ -68,14 +68,14 @@ fn failure_keeps_its_exit_code_on_a_full_disk() {
 
 #[test]
 fn green_campaign_shows_each_warning() {
-    let ended = Desk::new("summary/warnings").paste("shams fuzz goals exempt torn overwhelmed --seeds 150 --base 1");
+    let ended = Desk::new("summary/warnings").paste("shams fuzz goals exempt torn strict --seeds 150 --base 1");
     assert!(ended.exit == Some(0) && line_count(&ended) <= 40, "{ended:?}");
     for warning in [
         "missed_goal in goals: goal `never` was missed after 150 or more seeds; ",
         "outdated_exemption in exempt: goal `served` was reached ",
         "beyond_help in torn: ",
         "unrecoverable in torn: ",
-        "unjudged in overwhelmed: a checker gave up in 150 of 150 runs; report the order of effects",
+        "too_much_withheld in strict: ",
     ] {
         assert!(ended.stdout.contains(&format!("\nwarning: {warning}")), "{warning}: {}", ended.stdout);
     }
@@ -106,7 +106,7 @@ fn shard_leaves_the_warnings_to_the_merge() {
 fn red_campaign_has_its_reason_and_no_tables() {
     let desk = Desk::new("summary/red");
     let missed = desk.paste("shams fuzz sound goals --seeds 150 --base 1 --deny-miss").stdout;
-    assert!(missed.contains("\nFAIL goals: ") && missed.contains("goal `never` was missed"), "{missed}");
+    assert!(missed.contains("\nUNTESTED goals: ") && missed.contains("goal `never` was missed"), "{missed}");
     assert!(!missed.contains(", base "), "{missed}");
 
     let failed = desk.paste("sim-tests fuzz canary --seeds 200 --base 1");

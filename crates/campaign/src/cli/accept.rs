@@ -84,7 +84,7 @@ impl Context<'_> {
 
     fn status(&self, path: &Path) -> Result<CaseStatus, Error> {
         let stored = corpus::read(path)?;
-        let scenario = match self.scenario(&stored.case.scenario)?.for_case(&stored) {
+        let scenario = match self.scenario(&stored.case.scenario)?.for_command(stored.command.as_ref()) {
             Ok(scenario) => scenario,
             Err(reason) => return Ok(CaseStatus::Stale(reason)),
         };

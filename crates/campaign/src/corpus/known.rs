@@ -31,13 +31,13 @@ pub(crate) fn read_known_findings(corpus: &Path, scenario: &Scenario) {
     scenario.set_known_findings(paths.filter_map(known).collect());
 }
 
-/// Returns the [scenario of a case](Scenario::for_case), which accepts the findings of its own command.
+/// Returns the [scenario of a case](Scenario::for_command), which accepts the findings of its own command.
 pub(crate) fn scenario_of<'a>(
     corpus: &Path,
     scenario: &'a Scenario,
     stored: &StoredCase,
 ) -> Result<&'a Scenario, String> {
-    let own = scenario.for_case(stored)?;
+    let own = scenario.for_command(stored.command.as_ref())?;
     if !std::ptr::eq(own, scenario) {
         read_known_findings(corpus, own);
     }

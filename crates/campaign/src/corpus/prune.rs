@@ -74,7 +74,7 @@ pub(crate) fn decisions(runs: &Runs<'_>, place: &Place) -> io::Result<Vec<(PathB
 /// Runs a case, or returns why it cannot run. Another version, machine or option may be able to run it.
 fn run<'a>(runs: &Runs<'a>, path: &Path) -> Result<(CaseStatus, Ran<'a>), String> {
     let stored = read(path).map_err(|unreadable| unreadable.reason)?;
-    let runs = Runs { scenario: runs.scenario.for_case(&stored)?, ..*runs };
+    let runs = Runs { scenario: runs.scenario.for_command(stored.command.as_ref())?, ..*runs };
     let started = Stopwatch::start();
     match judge(&runs, &stored) {
         (status, Some(outcome)) => {

@@ -28,7 +28,7 @@ pub enum CaseStatus {
     Bug(String),
 }
 
-/// Runs a stored case in [its scenario](Scenario::for_case), and returns its status. It has no outcome if the case could not run, and so
+/// Runs a stored case in [its scenario](Scenario::for_command), and returns its status. It has no outcome if the case could not run, and so
 /// may still fail.
 pub(crate) fn judge(runs: &Runs<'_>, stored: &StoredCase) -> (CaseStatus, Option<Outcome>) {
     let outcome = match runs.run(&stored.case) {

@@ -10,7 +10,7 @@ use super::{HandledFailure, Pipeline, Rules, ScenarioResult, Warning};
 use crate::corpus::Unreadable;
 use crate::environment::Base;
 use crate::report::{GoalState, GoalTotal, Undecided};
-use crate::scenario::Scenario;
+use crate::scenario::{HealthCheck, Scenario};
 
 /// Another reason than a failure why a scenario has not passed, such as a stale case.
 pub(crate) struct Problem {
@@ -70,8 +70,10 @@ impl Pipeline<'_> {
         let has_failed = failures.iter().any(HandledFailure::counts);
         // A failure ends runs early, and explains missing answers better. A broken test is broken in any case.
         let is_gap = |it: &&Warning| it.is_gap() && (!has_failed || matches!(it, Warning::AlwaysFails { .. }));
-        // Whoever turns all faults off knows that the runs test little.
-        let is_expected = |it: &&Warning| matches!(it, Warning::Gap(..)) && !report.health_data.has_faults;
+        // Whoever turns all faults off knows that the runs test little. A test in which nothing happens is still broken.
+        let is_idle = |it: &Warning| it.allowed_by() == Some(HealthCheck::NothingHappened) && !self.is_test();
+        let is_expected =
+            |it: &Warning| (matches!(it, Warning::Gap(..)) || is_idle(it)) && !report.health_data.has_faults;
         let mut denied = Vec::from_iter(warnings.iter().filter(|it| is_gap(it) && !is_expected(it)));
         match self.rules {
             // The expected failure ends the seeds early.
@@ -87,8 +89,8 @@ impl Pipeline<'_> {
                 denied.extend(warnings.iter().find(|it| matches!(it, Warning::Goal(goal, _) if is_due(goal))));
             }
             Rules::Command { deny_miss: true } => {
-                let is_miss = |it: &&Warning| matches!(it, Warning::Goal(..) | Warning::Health(_)) && !it.is_gap();
-                denied.extend(warnings.iter().filter(is_miss));
+                let is_miss = |it: &&Warning| matches!(it, Warning::Goal(..) | Warning::Health(_)) || is_gap(it);
+                denied = warnings.iter().filter(is_miss).collect();
             }
             Rules::Command { deny_miss: false } => {}
         }

@@ -196,7 +196,8 @@ impl Report {
                 (*processes_max > 1 && *messages == 0).then(|| format!("no message was sent in {seeds} runs"))
             }
             HealthCheck::NoFaultFired => {
-                let none = self.faults.values().all(|total| total.fired == 0) && self.runs() == seeds;
+                let has_swept = self.swept.as_ref().is_some_and(|swept| swept.variants > 0);
+                let none = self.faults.values().all(|total| total.fired == 0) && !has_swept;
                 let on = kinds.len();
                 (none && on > 0)
                     .then(|| format!("no fault was injected in {seeds} runs, although {on} kinds were possible"))

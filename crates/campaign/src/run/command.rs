@@ -6,7 +6,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use serde::{Deserialize, Serialize};
 
-use super::StoredCase;
 use crate::environment::within;
 use crate::scenario::Scenario;
 use crate::secrets;
@@ -126,9 +125,9 @@ impl Scenario {
     ///
     /// # Errors
     /// Returns why the case cannot run.
-    pub(crate) fn for_case(&self, stored: &StoredCase) -> Result<&Scenario, String> {
+    pub(crate) fn for_command(&self, of_case: Option<&TestCommand>) -> Result<&Scenario, String> {
         let Some(others) = self.constant::<OtherCommands>() else { return Ok(self) };
-        let command = match (&stored.command, self.command()) {
+        let command = match (of_case, self.command()) {
             (None, None) => return Err("it is too old to hold its command: pass that with --command".into()),
             (None, Some(_)) => return Ok(self),
             (Some(command), Some(own)) if command.is_like(&own) => return Ok(self),

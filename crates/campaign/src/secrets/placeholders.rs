@@ -10,9 +10,6 @@ use crate::sorting::sort_by_key;
 /// The name of a secret whose place has none.
 const UNNAMED: &str = "PASSWORD";
 
-/// The values that stand for no secret. With a placeholder, each replay would need a variable.
-const DUMMIES: [&str; 10] = ["0", "1", "true", "false", "test", "testing", "dev", "dummy", "password", "postgres"];
-
 /// The programs that take a password after a short option, which means something else to others.
 const SHORT_OPTIONS: [(&str, &str); 5] =
     [("curl", "-u"), ("curl", "--user"), ("mysql", "-p"), ("redis-cli", "-a"), ("valkey-cli", "-a")];
@@ -109,7 +106,7 @@ fn secrets_in(line: &str) -> Vec<(&str, &str)> {
     // `--key apple` is plain data, `--no-auth tests/api` is no option with a value, and `$TOKEN` is the name of a variable.
     let is_plain = |name: &str, secret: &str| {
         (names::may_be_secret(name) && !names::is_credential(name) && is_common(secret))
-            || DUMMIES.contains(&secret)
+            || syntax::is_dummy(secret)
             || Path::new(secret).exists()
     };
     all.retain(|(name, secret)| {

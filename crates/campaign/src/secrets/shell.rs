@@ -3,11 +3,6 @@
 use std::path::Path;
 use std::{env, fs};
 
-use crate::environment::file;
-
-/// The largest file of variables, in MiB.
-const DOTENV_MAX_MIB: u64 = 1;
-
 /// The options whose value is the command of the tests.
 const OF_TESTS: [&str; 3] = ["--suite", "--command", "--filter"];
 
@@ -25,8 +20,8 @@ pub(super) fn dotenv(directory: &Path) -> Vec<(String, String)> {
         let entries = fs::read_dir(directory).into_iter().flatten().flatten();
         let entries = entries.filter(|entry| entry.file_name().to_str().is_some_and(is_dotenv));
         let paths = std::collections::BTreeSet::from_iter(entries.map(|entry| entry.path()));
-        let texts = paths.iter().filter(|path| path.is_file()).filter_map(|path| file::read(path, DOTENV_MAX_MIB).ok());
-        all.extend(texts.flat_map(|text| assignments(&text)));
+        let texts = paths.iter().filter(|path| path.is_file()).filter_map(|path| fs::read(path).ok());
+        all.extend(texts.flat_map(|text| assignments(&String::from_utf8_lossy(&text))));
     }
     all
 }

@@ -38,7 +38,7 @@ pub(super) fn credentials(text: &str) -> Vec<Range<usize>> {
             Word::redis,
             Word::postgres,
         ];
-        for value in values.iter().filter_map(|rule| rule(&word)).filter(|value| !value.is_empty()) {
+        for value in values.iter().filter_map(|rule| rule(&word)).filter(|value| !is_dummy(value)) {
             let start = value.as_ptr().addr() - text.as_ptr().addr();
             found.push(start..start + value.len());
         }
@@ -188,6 +188,11 @@ fn token(text: &str) -> Option<&str> {
 pub(super) fn is_cut(rest: &str) -> bool {
     let rest = rest.trim_start_matches(['\\', '"']);
     ["…", "...", " […"].iter().any(|dots| rest.starts_with(dots))
+}
+
+/// Whether a value stands for no secret, as in `USE_API_KEY=false`. With a placeholder, each replay would need a variable.
+pub(super) fn is_dummy(value: &str) -> bool {
+    ["", "true", "false", "test", "testing", "dummy"].contains(&value)
 }
 
 fn has_letter(text: &str) -> bool {

@@ -53,6 +53,7 @@ fn shams() -> Vec<Scenario> {
                 .knob("luck", 0..=299)
                 .faults(Faults::none().with(FaultKind::Crash))
                 .allow(HealthCheck::TooMuchWithheld)
+                .allow(HealthCheck::NoFaultFired)
                 .survival(Guard::Strict),
         ),
         sound(calm("exempt").goals(SERVED).exempt("served", reason)),

@@ -30,7 +30,7 @@ impl Context<'_> {
                 return Ok(Exit::Corpus);
             }
         };
-        let migration = match scenario.for_case(&stored) {
+        let migration = match scenario.for_command(stored.command.as_ref()) {
             Ok(scenario) => migrate(&Runs { scenario, watchdog: &self.watchdog }, &stored),
             Err(reason) => Migration::Unchanged(CaseStatus::Stale(reason)),
         };
