@@ -125,7 +125,7 @@ impl Context<'_> {
         }
         // The tests that were accepted before keep their reasons.
         names.retain(|name| gaps.contains(name) || !all.contains_key(name));
-        all.extend(names.iter().map(|name| (name.clone(), masked(reason).into())));
+        all.extend(names.iter().map(|name| (name.clone(), masked(reason))));
         let text = serde_json::to_string_pretty(&all).expect("a map of texts is plain data") + "\n";
         let written = fs::create_dir_all(path.with_file_name("")).and_then(|()| file::write(&path, &text));
         written.map_err(|error| Error::io(&path, error))?;

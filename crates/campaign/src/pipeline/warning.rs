@@ -194,7 +194,7 @@ impl Warning {
         match self {
             Warning::AlwaysFails { test: subject, .. }
             | Warning::NoTestPassed(subject)
-            | Warning::TestsNotRun(subject) => masked(&format!("{}: {subject}", self.kind())).into(),
+            | Warning::TestsNotRun(subject) => masked(&format!("{}: {subject}", self.kind())),
             _ => self.kind().to_owned(),
         }
     }

@@ -76,7 +76,7 @@ fn suite_that_runs_no_test_is_a_mistake() {
 
 #[track_caller]
 fn assert_correct(tests: &str, keys: &str, note: &str) {
-    let folder = with_suite("db1", tests, &format!("{keys}"));
+    let folder = with_suite("db1", tests, keys);
     folder.run(&format!("{FUZZ} --seeds {} --sweep", effort(2, 60))).shows(0, note);
 }
 
@@ -255,7 +255,7 @@ fn leftovers_and_slow_passes_do_not_excuse_a_service_that_stays_broken() {
 fn request_on_a_connection_that_the_server_has_closed_hides_no_fault() {
     let tests = r"trap '' PIPE; ask GET /work 200; exec 4<> /dev/tcp/$server; sleep 1.5
         printf 'GET /work HTTP/1.1\r\n\r\n' >&4; read -r _ <&4";
-    let folder = with_suite("db1", tests, &format!("{RESTARTS}"));
+    let folder = with_suite("db1", tests, RESTARTS);
     folder.run(&format!("{FUZZ} --seeds 8")).shows(0, "PASS");
 }
 

@@ -11,6 +11,7 @@ use std::marker::PhantomData;
 use std::ops::RangeInclusive;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
+use std::time::Duration;
 
 use super::boxed::BoxedChecks;
 use super::check::{Checker, Extent, Judgement, Liveness, Observed};
@@ -127,6 +128,10 @@ impl<P: Protocol, C: Checker<P>> Checker<AnyCalls> for Typed<P, C> {
             _ => return Judgement::Irrelevant,
         };
         self.0.observe(&Observed::new(observed.time, observed.event, observed.node, observed.incarnation, &what))
+    }
+
+    fn patience(&self) -> Duration {
+        self.0.patience()
     }
 
     fn extent(&self) -> Extent {
