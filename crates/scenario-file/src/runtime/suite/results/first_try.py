@@ -11,8 +11,6 @@ import os
 from collections.abc import Generator
 from typing import Any
 
-import pytest
-
 # Those of pytest-rerunfailures and pytest-retry.
 REPEATED = ("rerun", "retried")
 
@@ -20,7 +18,6 @@ REPEATED = ("rerun", "retried")
 unlogged: dict[str, Any] = {}
 
 
-@pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(item: Any) -> Generator[None, Any, None]:
     report = (yield).get_result()
     if report.when == "setup" and item.nodeid in unlogged:
@@ -32,8 +29,12 @@ def pytest_runtest_makereport(item: Any) -> Generator[None, Any, None]:
         unlogged[item.nodeid] = report
 
 
+# For the type checker, the name `pytest` is the file beside this one.
+importlib.import_module("pytest").hookimpl(hookwrapper=True)(pytest_runtest_makereport)
+
+
 def pytest_runtest_logreport(report: Any) -> None:
-    if unlogged.get(report.nodeid) is report:
+    if report.nodeid in unlogged and unlogged[report.nodeid] is report:
         del unlogged[report.nodeid]
     if report.outcome in REPEATED:
         report_failure(report)
