@@ -36,7 +36,8 @@ fn each_defect_fails_exactly_its_health_check() {
         let (seen, advice) = (report[0]["seen"].as_str(), report[0]["advice"].as_str());
         assert_eq!(lines[0], format!("  health: {check}: {}; {}", seen.expect("a text"), advice.expect("a text")));
 
-        let exit = if is_gap { 4 } else { 0 };
+        // Both of these scenarios turn their faults off.
+        let exit = if is_gap && check != "nothing_happened" { 4 } else { 0 };
         assert_eq!(fuzz(&desk, scenario, 100, "").exit, Some(exit), "{scenario} without --deny-miss");
         let few = fuzz(&desk, scenario, too_few(check), "--deny-miss");
         // Only seeds without any answer or verdict have certainly tested nothing.

@@ -7,8 +7,9 @@ const FUZZ: &str = "figures fuzz --seeds 6 --base 1";
 #[test]
 fn campaign_without_a_contact_fails_with_one_line_of_advice() {
     let desk = Desk::new("no_contact/fuzz");
-    for option in ["", "--verbose", "--deny-miss"] {
-        assert_eq!(verdict(&desk.paste(&format!("ATTEMPTS=3 {FUZZ} {option}"))), (Some(4), 1), "{option}");
+    // The tables of `--verbose` have each warning too.
+    for (option, lines) in [("", 1), ("--verbose", 2), ("--deny-miss", 1)] {
+        assert_eq!(verdict(&desk.paste(&format!("ATTEMPTS=3 {FUZZ} {option}"))), (Some(4), lines), "{option}");
     }
 }
 

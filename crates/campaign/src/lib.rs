@@ -94,9 +94,9 @@
 //! | `report` | the merged results: failures, incidents, coverage, health, recovery times, behaviours |
 //! | `sweep` | the variants that strike the points of seeds |
 //! | `run` | one run: its case, its inputs, the errors of its servers, its failure, its flaky tests, and the shrinker |
+//! | `scenario` | a system under test with its expectations |
 //! | `triage` | whether two failures are the same |
 //! | `diagnosis` | what a run has found, as one value |
-//! | `scenario` | a system under test with its expectations |
 //! | `code_coverage` | the lines and functions that a campaign has run |
 //! | `environment` | variables, files, wall time |
 //! | `inert` | text that the runner of a CI job does not take for a command |

@@ -19,6 +19,10 @@ pub(super) fn hash_of_claim(property: &str, explanation: &str) -> u64 {
     let claim = match explanation.contains('"') {
         // One lost write has as many forms as there are operations around it.
         _ if property == "linearizability" => "",
+        // The number of further lost writes depends on the moment of the fault.
+        _ if property == "replicated" => {
+            [": ", ", with ", "; "].iter().fold(explanation, |text, rest| before(text, rest))
+        }
         // A check or a client has said what is wrong. The recovery only quotes the last thing that it has heard.
         true if property != RECOVERY => explanation,
         _ => [": ", ", with ", " (it last "].iter().fold(explanation, |text, proof| before(text, proof)),
@@ -165,6 +169,8 @@ mod tests {
         let lost = ["message 7 is lost: c1 sent it", "message 9 is lost: c2 got a later one", "message 9 came twice"];
         let [one, other, repeated] = lost.map(|explanation| hash_of_claim("messages", explanation));
         assert!(one == other && one != repeated);
+        let missing = ["write 3 is missing on n1", "write 4 is missing on n1; n1 lacks 94 more"];
+        assert_eq!(hash_of_claim("replicated", missing[0]), hash_of_claim("replicated", missing[1]));
     }
 
     #[test]

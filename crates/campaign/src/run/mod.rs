@@ -32,6 +32,7 @@ use sim::{Case, CaseError, HALTED, NOT_SIMULATED, Outcome, Record, RunContext, R
 
 pub use self::command::TestCommand;
 use self::errors::{ErrorLog, RunErrors, first_fault};
+use self::failure::accepted;
 pub use self::failure::{Failure, FailureClass};
 pub use self::inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};
 pub use self::memo::Memo;
@@ -177,7 +178,13 @@ impl Runs<'_> {
         add_constants: &dyn Fn(&mut RunContext),
     ) -> Result<(Outcome, RunErrors), RunError> {
         let (outcome, errors) = self.run_watched(case, options, None, add_constants)?;
-        self.failing_on_incidents(case, (self.unless_at_limit(case, outcome)?, errors))
+        let outcome = self.unless_at_limit(case, outcome)?;
+        // A known failure must not hide a finding that precedes it.
+        let is_known = || AwaitedIncident::of_case(case).is_none() && accepted(self.scenario, case, &outcome).is_some();
+        if outcome.violation().is_some() && !is_known() {
+            return Ok((outcome, errors));
+        }
+        self.failing_on_incidents(case, (outcome, errors))
     }
 
     /// Turns the outcome of a call that is not simulated, or of a mistake in the scenario file, into an error.

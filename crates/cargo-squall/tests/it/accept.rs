@@ -2,15 +2,15 @@
 
 use crate::folder::Folder;
 
-const FUZZ: &str = "squall fuzz s.toml --seeds 8 --jobs 1 --no-shrink --base";
+const FUZZ: &str = "squall fuzz s.toml --seeds 20 --jobs 1 --no-shrink --base";
 const TEST: &str = "squall test --jobs 1 --no-shrink";
 
-/// A server that logs each error with its number, and exits with one of these after a restart.
+/// After a restart, half of the seeds let the server log one of two errors, and exit.
 fn scenario(errors: &str) -> String {
     format!(
-        "duration = '1s'\nfaults.only = ['stop']\nknobs.side = [0, 2]
-        nodes.db.command = ['sh', '-c', '''set -- {errors} none; shift {{knob.side}}
-            test -e booted && test $1 != none && echo ERROR $1 && exit 1; : > booted; while echo a >> log; do sleep 0.2; done''']"
+        "duration = '1s'\nfaults.only = ['stop']\nknobs = {{ side = [0, 1], unlucky = [0, 1] }}
+        nodes.db.command = ['sh', '-c', '''set -- {errors}; shift {{knob.side}}
+            test -e booted && test {{knob.unlucky}} = 1 && test $1 != none && echo ERROR $1 && exit 1; : > booted; while echo a >> log; do sleep 0.2; done''']"
     )
 }
 
@@ -65,7 +65,7 @@ fn accepted_gap_passes_until_it_is_closed() {
     let idle = "duration = '1s'\nfaults.only = ['stop']\nnodes.db.command = ['sleep', '99']";
     let folder = Folder::with(idle);
     let untested = folder.run(&format!("{FUZZ} 1"));
-    untested.shows(4, "UNTESTED s: in 8 of 8 seeds, no machine sent data").shows(4, "\n  remedy   these seeds");
+    untested.shows(4, "UNTESTED s: in 20 of 20 seeds, no machine sent data").shows(4, "\n  remedy   these seeds");
     folder.run("squall accept s.toml --gap traffic --reason a").shows(64, "expected one of nothing_happened");
     folder.run(untested.after("accept")).shows(0, "accepted `no_traffic` in sim-seeds/s/known/gaps.json");
     folder.run(&format!("{FUZZ} 2")).shows(0, "PASS s: there was no new failure (1 accepted finding)");

@@ -44,6 +44,10 @@ fn each_flaky_test_gets_a_case_that_replays_until_it_is_fixed() {
     let stored = folder.run(&format!("{TEST} --seeds 20 {command}"));
     assert_eq!((cases(&folder), stored.shows(1, "a stored case, ").text.matches("sim: FAILED").count()), (2, 2));
     folder.compile("flaky", &["-g", "-pthread", "-DFIXED"]);
+    folder.run(&found.after("accept").replace("WHY", "later")).shows(64, "it fails no campaign");
+    folder
+        .run(&format!("squall accept --gap always_fails --reason later --command '{}'", &command[3..]))
+        .shows(0, "bpf");
     folder.run(&format!("{TEST} --seeds 20 --time 2s {command}")).shows(0, "this case now passes");
 }
 

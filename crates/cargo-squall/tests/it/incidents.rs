@@ -178,7 +178,7 @@ fn flood_of_errors_and_a_traceback_without_end_give_a_short_report() {
     let errors = "for a in b c d e f g h i j k; do for b in l m n o p q r s; do echo FATAL: no $a$b; done; done";
     let frames = r#"echo Exception in thread x:; yes '  File "w.py", line 3, in again' | head -n 5000; echo KeyError"#;
     let folder = server("", &format!("{errors}; {frames}"));
-    let ended = folder.run("squall fuzz s.toml --base 1 --seeds 2 --out found");
+    let ended = folder.run("squall fuzz s.toml --base 1 --seeds 2 --out found --allow nothing_happened");
     ended.shows(0, "less serious incidents are not listed").shows(0, "in again > again > again > … > again");
     assert!(listed(&ended).len() == 5 && ended.text.len() < 4_000, "{ended:?}");
     assert_eq!(fs::read_dir(folder.0.join("found/s/incidents")).unwrap().count(), 5);

@@ -87,9 +87,9 @@ fn variants_have_only_the_faults_of_their_scenario() {
     folder.run("sed -i \"1i knobs.'sim.os.sigterm_ppm' = 0\" s.toml");
     assert_eq!(struck(&report(&folder, "--seeds 6 --sweep")), ["kill", "stall"].into());
     assert_eq!(struck(&report(&folder, "--seeds 6 --sweep --without disk_stall")), ["kill"].into());
-    // The budget of a majority lets a single node have no outage.
+    // A single node has no majority to keep.
     folder.run("sed -i 's/stop/crash/; s/ready =/survival = \"majority\", &/' s.toml");
-    assert!(!struck(&report(&folder, "--seeds 6 --sweep")).iter().any(|fault| fault.contains("crash")));
+    assert!(struck(&report(&folder, "--seeds 6 --sweep")).iter().any(|fault| fault.contains("crash")));
     folder.run("sed -i 's/survival = \"majority\", //; s/only =/max_restarts = 0, &/' s.toml");
     assert_eq!(struck(&report(&folder, "--seeds 6 --sweep")), ["stall"].into());
 }

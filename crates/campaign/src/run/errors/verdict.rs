@@ -12,7 +12,6 @@ use sim::{
 
 use super::{IncidentKind, RunErrors, ServerError};
 use crate::diagnosis::AwaitedIncident;
-use crate::run::failure::accepted;
 use crate::run::{RunError, Runs};
 use crate::scenario::Scenario;
 
@@ -103,20 +102,14 @@ impl Runs<'_> {
         Ok(errors.to_usual())
     }
 
-    /// Replaces a passed run by one that ends at its first incident, if that [is a failure](IncidentRules::fails).
+    /// Replaces a run without a new failure by one that ends at its first incident, if that [is a failure](IncidentRules::fails).
     pub(in crate::run) fn failing_on_incidents(
         &self,
         case: &Case,
         passed: (Outcome, RunErrors),
     ) -> Result<(Outcome, RunErrors), RunError> {
         let (outcome, errors) = &passed;
-        // A known failure must not hide a finding that precedes it.
-        let is_known_failure =
-            || AwaitedIncident::of_case(case).is_none() && accepted(self.scenario, case, outcome).is_some();
-        let rules = self.scenario.constant::<IncidentRules>();
-        let Some(rules) = rules.filter(|_| outcome.violation().is_none() || is_known_failure()) else {
-            return Ok(passed);
-        };
+        let Some(rules) = self.scenario.constant::<IncidentRules>() else { return Ok(passed) };
         let mut due = errors.incidents(self.scenario, case, outcome);
         let first_fault = first_fault(self.scenario.spec(), case, outcome);
         let is_known = |error| IncidentRules::knows(self.scenario, error, outcome);
