@@ -5,12 +5,12 @@ use crate::folder::Folder;
 const FUZZ: &str = "squall fuzz s.toml --seeds 20 --jobs 1 --no-shrink --base";
 const TEST: &str = "squall test --jobs 1 --no-shrink";
 
-/// After a restart, half of the seeds let the server log one of two errors, and exit.
+/// After one restart in five, the server logs the error of its seed, and exits.
 fn scenario(errors: &str) -> String {
     format!(
-        "duration = '1s'\nfaults.only = ['stop']\nknobs = {{ side = [0, 1], unlucky = [0, 1] }}
+        "duration = '1s'\nfaults.only = ['stop']\nknobs.side = [0, 1]
         nodes.db.command = ['sh', '-c', '''set -- {errors}; shift {{knob.side}}
-            test -e booted && test {{knob.unlucky}} = 1 && test $1 != none && echo ERROR $1 && exit 1; : > booted; while echo a >> log; do sleep 0.2; done''']"
+            test -e booted && [ $(od -An -N1 -tu1 /dev/urandom) -lt 50 ] && test $1 != none && echo ERROR $1 && exit 1; : > booted; while echo a >> log; do sleep 0.2; done''']"
     )
 }
 
