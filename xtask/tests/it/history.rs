@@ -81,6 +81,19 @@ fn invalid_line_is_reported_with_its_number() {
     assert!(missing.exit == Some(64) && missing.stderr.starts_with("sim: nowhere: "), "{missing:?}");
 }
 
+#[test]
+fn history_is_untested_until_a_read_has_a_response() {
+    let desk = Desk::new("unread");
+    for (response, exit) in [(":fail", 4), (":ok", 0)] {
+        desk.write(
+            "history",
+            &format!("0 :invoke :write 1\n0 :ok :write 1\n0 :invoke :read nil\n0 {response} :read 1\n"),
+        );
+        let ended = xtask(&desk, &["history", "--model", "register", "history"]);
+        assert_eq!((ended.exit, ended.stderr.contains("UNTESTED")), (Some(exit), exit == 4), "{ended:?}");
+    }
+}
+
 /// The files of Jepsen, Knossos and Elle that `jepsen/index.tsv` lists, each with its model and the verdict of its author.
 #[test]
 #[ignore = "needs the files of other projects, in the folder SQUALL_HISTORIES"]
@@ -98,8 +111,10 @@ fn public_histories_have_the_verdicts_of_their_authors() {
         );
         // The author's tool overlooks a read of a value that nobody wrote.
         let is_valid = verdict == "valid" && !line.contains("DISPUTED");
+        // These are valid only because no read of theirs has a response.
+        let is_untested = ["elle-cli/counter.edn", "knossos/mongodb-v0-ack-rollback-9.edn"].contains(&file);
         let ended = xtask(&desk, &arguments);
-        assert_eq!(ended.exit, Some(i32::from(!is_valid)), "{file}: {ended:?}");
+        assert_eq!(ended.exit, Some(if is_untested { 4 } else { i32::from(!is_valid) }), "{file}: {ended:?}");
     }
 }
 
