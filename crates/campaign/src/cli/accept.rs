@@ -19,7 +19,7 @@ use crate::secrets::masked;
 
 impl Context<'_> {
     pub(super) fn accept(&self, arguments: &Accept) -> CommandResult {
-        // Nothing is written before all of the command has proved right.
+        // Run the cases first, so that a wrong argument changes no file.
         let failing = match (&arguments.cases[..], &arguments.gaps[..]) {
             ([], []) => self.failing_stored_cases()?,
             (cases, _) => self.failing_cases(cases)?,
@@ -33,7 +33,7 @@ impl Context<'_> {
         Ok(Exit::Clean)
     }
 
-    /// Whether a test has one of the cases, or the gaps.
+    /// Whether the arguments name a case or a gap of this test program. Without names, each program is meant.
     pub(super) fn accept_concerns(&self, Accept { cases, gaps, scenario, .. }: &Accept) -> bool {
         let has_gaps = !gaps.is_empty() && scenario.as_ref().is_none_or(|name| self.scenario(name).is_ok());
         has_gaps || cases.iter().any(|case| !self.is_elsewhere(case)) || cases.len() + gaps.len() == 0
