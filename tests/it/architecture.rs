@@ -302,7 +302,7 @@ fn only_one_file_knows_the_stored_names_of_a_diagnosis() {
     let mut sources = outside_of_stored(&["crates", "xtask", "tests"]);
     sources.retain(|source| words(&source.text).any(|word| word == "diagnosis_names"));
     let users = BTreeSet::from_iter(sources.into_iter().map(|source| source.path));
-    assert_eq!(users, [DIAGNOSIS_STORED, "crates/sim/src/internal.rs"].map(|path| root().join(path)).into());
+    assert_eq!(users, [DIAGNOSIS_STORED, "crates/sim/src/lib.rs"].map(|path| root().join(path)).into());
 }
 
 /// A better sentence must not change a key, a group or a verdict.

@@ -152,7 +152,7 @@ fn shrinker_keeps_only_the_arranged_items_with_their_nodes_and_their_heal() {
     let (small, _) = shrunk(&scenario, &with_more);
     assert_eq!((&small.plan, &small.nodes), (&case.plan, &case.nodes));
 
-    let (small, _) = shrunk(&arranged(sim::internal::with_random_arrangement(faults)), &case);
+    let (small, _) = shrunk(&arranged(sim::with_random_arrangement(faults)), &case);
     assert_eq!((small.plan.items.len(), small.nodes.len()), (0, 3));
 }
 
@@ -182,7 +182,7 @@ fn coincidence_late_in_a_history_is_found_again_among_four_calls() {
 
 #[test]
 fn dense_variant_shows_arrange_only_explicit_targets_and_keeps_its_items() {
-    use sim::internal::dense::{Attack, Cues, variant};
+    use sim::dense::{Attack, Cues, variant};
     let scenario = cluster().nodes(3..=5).faults(Faults::none().with(FaultKind::Partition)).arrange(|case| {
         assert!(case.plan.items.iter().all(|item| item.target != Target::Subject));
         case.plan.items = vec![cut_off(Plan::ARRANGED_IDS + case.nodes.len() as u32, 3, 123, 4_321)];
@@ -191,6 +191,6 @@ fn dense_variant_shows_arrange_only_explicit_targets_and_keeps_its_items() {
     for (seed, attack) in (0..40).zip([Attack::Faults, Attack::Reordering].into_iter().cycle()) {
         let cues = Cues { facts: vec!["ticked"], has_writes: true, attack };
         let case = variant(scenario.spec(), Hex(seed), &Expansion::default(), &cues);
-        assert!(sim::internal::Premise::of(scenario.spec(), &case).has_item(case.plan.items[0].id));
+        assert!(sim::Premise::of(scenario.spec(), &case).has_item(case.plan.items[0].id));
     }
 }

@@ -2,8 +2,7 @@
 
 use std::sync::atomic::AtomicBool;
 
-use campaign::internal::boxed;
-use campaign::{Base, Campaign, FailureClass, HealthCheck, Report, STEP_LIMIT, Watchdog};
+use campaign::{Base, Campaign, FailureClass, HealthCheck, Report, STEP_LIMIT, Watchdog, boxed};
 use effort::effort;
 use scenarios::raft::{self, Log};
 use sim::{Damage, NodeDamage, NodeId, Permission, Recoverable, Service, StaticMajority, Strike, Survival};

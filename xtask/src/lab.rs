@@ -5,7 +5,7 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::{self, ExitCode};
 
-use campaign::internal::cli::Command;
+use campaign::cli::Command;
 use clap::Args;
 
 /// The program of the lab receives all arguments, also `--help`.

@@ -32,16 +32,15 @@ use std::ffi::OsString;
 use std::io::{self, Write};
 use std::process::ExitCode;
 
-use campaign::Scenario;
 use campaign::cli::Exit;
-use campaign::internal::cli;
+use campaign::{Scenario, cli};
 use clap::{CommandFactory, Parser};
 
 /// The variable with the command that started this program, for printed replay commands. `mutants --run` sets it.
 pub const PROGRAM_NAME: &str = "XTASK_PROGRAM_NAME";
 
 const EXAMPLES: [&str; 9] = [
-    history::internal::EXAMPLE,
+    history::EXAMPLE,
     "mutants P01 control",
     "against main raft",
     "availability --seeds 3",
@@ -57,7 +56,7 @@ const EXAMPLES: [&str; 9] = [
 enum Command {
     #[command(flatten)]
     Common(Box<cli::Command>),
-    History(history::internal::Arguments),
+    History(history::Arguments),
     Mutants(mutants::Arguments),
     Against(against::Arguments),
     Availability(availability::Arguments),

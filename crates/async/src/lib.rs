@@ -84,31 +84,31 @@ pub use campaign::cli;
 pub use campaign::{Builder, CheckError, HealthCheck, Scenario, SeedRun};
 pub use oracle;
 #[doc(inline)]
-pub use programs::internal::builder::budgets::EachGroup;
+pub use programs::builder::budgets::EachGroup;
 #[doc(inline)]
-pub use programs::internal::builder::group::{Group, cluster};
+pub use programs::builder::group::{Group, cluster};
 #[doc(inline)]
-pub use programs::internal::builder::program::{Program, blocking_program, executable, program};
+pub use programs::builder::program::{Program, blocking_program, executable, program};
 #[doc(inline)]
-pub use programs::internal::builder::version::Version;
+pub use programs::builder::version::Version;
 #[doc(inline)]
-pub use programs::internal::checks::linearizability::Linearizable;
+pub use programs::checks::linearizability::Linearizable;
 #[doc(inline)]
-pub use programs::internal::context::{ClientCall, Host, ProgramContext};
+pub use programs::context::{ClientCall, Host, ProgramContext};
 #[doc(inline)]
-pub use programs::internal::host::Hosted;
+pub use programs::host::Hosted;
 #[doc(inline)]
-pub use programs::internal::launch::setup::Setup;
+pub use programs::launch::setup::Setup;
 #[doc(inline)]
-pub use programs::internal::operation::ClientOperation;
+pub use programs::operation::ClientOperation;
 #[doc(inline)]
-pub use programs::internal::record::{ProgramFact, Recorded, fact, reached};
+pub use programs::record::{ProgramFact, Recorded, fact, reached};
 #[doc(inline)]
-pub use programs::internal::supervision::known::KnownFailure;
+pub use programs::supervision::known::KnownFailure;
 #[doc(inline)]
-pub use programs::internal::vocabulary::Vocabulary;
+pub use programs::vocabulary::Vocabulary;
 #[doc(inline)]
-pub use programs::internal::vocabulary::packet::{Bytes, Connection, Content, Packet, Segment};
+pub use programs::vocabulary::packet::{Bytes, Connection, Content, Packet, Segment};
 #[doc(inline)]
 pub use sim::{
     AllReturn, CRASH_MODEL, Case, Checker, Checks, CrashModel, Damage, DurableMajority, Event, Fault, FaultClass,
@@ -127,11 +127,10 @@ pub use campaign::{Failure as RunFailure, Found as CaseOrigin, Place as Workspac
 pub use sim::{Item as PlannedFault, Pending as PendingEvent, Stated as TracedFact, Workload as CaseWorkload};
 
 #[doc(hidden)]
-#[expect(ambiguous_glob_reexports, reason = "both crates have a module `internal`, and users need neither")]
 pub use campaign::*;
 #[doc(hidden)]
-pub use programs::internal::context::{ClientCall as Call, ProgramContext as Place};
+pub use programs::context::{ClientCall as Call, ProgramContext as Place};
 #[doc(hidden)]
-pub use programs::internal::record::ProgramFact as Stated;
+pub use programs::record::ProgramFact as Stated;
 #[doc(hidden)]
 pub use sim::*;

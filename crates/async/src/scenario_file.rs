@@ -11,4 +11,4 @@
 //! The reference `docs/reference/scenario-files.md` has the format, and `docs/reference/keys.md` each key.
 
 #[doc(inline)]
-pub use scenario_file::internal::{Error, ScenarioFile};
+pub use scenario_file::{Error, ScenarioFile};

@@ -59,6 +59,4 @@
 //! Most seeds begin with a durable store. In those that begin with an empty folder, each name begins with `first_start_`.
 
 #[doc(inline)]
-pub use programs::internal::storage::{
-    AsyncKeyValue, Batch, CrashTest, Error, KeyValue, Result, Scan, test, test_async,
-};
+pub use programs::storage::{AsyncKeyValue, Batch, CrashTest, Error, KeyValue, Result, Scan, test, test_async};

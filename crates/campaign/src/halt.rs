@@ -11,7 +11,6 @@ use crate::logs::plain;
 use crate::run::Runs;
 
 /// A command for the node that a [`Halt`] visits. It is a constant of the same run.
-#[doc(hidden)]
 pub struct Visit {
     /// The program, and its arguments.
     pub words: Vec<String>,

@@ -78,7 +78,6 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `internal` | names for the other crates of Squall, which any version may change |
 //! | `check` | `check()` for tests, to which `cargo squall` can hand a command; given seeds for other test tools |
 //! | `cli` | feature `cli`: the commands |
 //! | `first_run` | the run that a scenario makes before its command begins |
@@ -112,7 +111,6 @@ mod inert;
 mod check;
 #[cfg(feature = "cli")]
 pub mod cli;
-#[doc(hidden)]
 pub mod code_coverage;
 mod corpus;
 mod diagnosis;
@@ -121,8 +119,6 @@ mod exit;
 mod export;
 mod first_run;
 mod halt;
-#[doc(hidden)]
-pub mod internal;
 mod logs;
 mod pipeline;
 mod quantity;
@@ -139,15 +135,50 @@ mod triage;
 mod view;
 
 pub use check::{CheckError, SeedRun};
-pub use environment::{Base, DEFAULT_SEEDS, Only, Place, STEP_LIMIT, Settings, Watchdog, file, parse_seed};
+pub use diagnosis::mistake::{mistake_of, refuse_mistake, refuse_test};
+pub use diagnosis::{
+    AwaitedIncident, Diagnosis, NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode, messages_to_match,
+};
+pub use environment::date::{parse as parse_date, resolve as resolve_date};
+pub use environment::wall::Stopwatch;
+pub use environment::{
+    Base, DEFAULT_SEEDS, Only, Place, STEP_LIMIT, Settings, Watchdog, file, halt_if_abandoned, on_this_machine,
+    outputs, parse_seed, shell_quoted,
+};
+pub use exit::Exit;
+pub use first_run::{LastLines, first_run};
 pub use halt::Visit;
-pub use logs::plain;
-#[doc(hidden)]
-pub use logs::template as line_template;
+pub use inert::inert;
+pub use logs::{plain, template as line_template};
 pub use quantity::Span;
-pub use report::{Behaviours, Report, ShardReport, Sought, Symptom, Undecided, Unrecoverable};
-pub use report::{Closest, Count, Failed, FaultTotal, GoalState, GoalTotal, HEALTH_SEEDS, HarnessError, Recoveries};
-pub use run::{CASE_FORMAT, Expect, Failure, FailureClass, Found, RunError, StoredCase, TestCommand};
-pub use run::{Memo, RealInputs, SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
-pub use runner::{Campaign, Shard};
-pub use scenario::{Builder, CoverageGoal, DIVERGENCE, Exemption, Expectations, HealthCheck, Scenario, scenario};
+pub use report::flaky::count_tests;
+pub use report::gaps::Gap;
+pub use report::{
+    Behaviours, Closest, Count, Failed, FaultTotal, GoalState, GoalTotal, HEALTH_SEEDS, HarnessError, Recoveries,
+    Report, ShardReport, Sought, Symptom, Undecided, Unrecoverable,
+};
+pub use run::boots::SuiteMemo;
+pub use run::command::{with_command, with_other_commands};
+pub use run::errors::{
+    DependencyRequest, ErrorLog, Examination, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection,
+    OperationNews, Reaction, RequestId, RequestTimings, Route, RouteEntry, RouteTally, RunErrors, ServerError,
+    TestTally, first_fault, without_faults,
+};
+pub use run::flaky::{
+    CalmFailure, CalmTests, DELAY_NOTE, EndsAtResult, ListedDelay, TEST_FAILED, TEST_HUNG, TestId, TestNews,
+};
+pub use run::{
+    CASE_FORMAT, CONTENT_MARK, Expect, Failure, FailureClass, ForReport, Found, Memo, RealInputs, RunError,
+    SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking, StoredCase, TIMED_BITS, TestCommand, run_diagnosed,
+};
+pub use runner::{Campaign, Shard, VariantEvents};
+pub use scenario::builder::{BoxedBuilder, boxed, default_arrange, default_seeds};
+pub use scenario::judged::{JudgedRun, Reruns, judged_by};
+pub use scenario::{
+    Builder, CoverageGoal, DIVERGENCE, Exemption, Expectations, HealthCheck, Notes, Scenario, refusing_given_seeds,
+    scenario, settled_by,
+};
+pub use secrets::{Origin, note_arguments, note_dotenv, note_public, note_variable};
+pub use sorting::{map_of, sort_by_key, try_map_of};
+pub use story::Clues;
+pub use sweep::{NEEDS_WHOLE_RUN, calm_case};

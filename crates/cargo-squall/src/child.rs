@@ -6,7 +6,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::time::Duration;
 use std::{fs, thread};
 
-use campaign::internal::cli::{deferring_signals, is_interrupted};
+use campaign::cli::{deferring_signals, is_interrupted};
 
 /// Runs a tool, such as cargo, and returns the streams that are piped. A signal ends it together with its own children.
 pub fn run(command: &mut Command) -> io::Result<Output> {

@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{env, process};
 
+use campaign::cli;
 use campaign::cli::shell_quoted;
-use campaign::internal::cli;
 use clap::{Arg, ArgAction, ArgMatches};
-use scenario_file::internal::MAX_STALL;
+use scenario_file::MAX_STALL;
 
 use crate::options::CargoOptions;
 use crate::project;
@@ -113,7 +113,7 @@ pub fn replace_by(command: &mut process::Command) -> String {
 
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]
 pub fn replace_by(_: &mut process::Command) -> String {
-    format!("only Linux on x86-64 with glibc can run executables; {}", scenario_file::internal::OTHER_MACHINES)
+    format!("only Linux on x86-64 with glibc can run executables; {}", scenario_file::OTHER_MACHINES)
 }
 
 /// Joins words for a shell.

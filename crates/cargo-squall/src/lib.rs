@@ -56,11 +56,9 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use campaign::cli::Exit;
 use campaign::cli::results::Results;
-use campaign::internal::cli::{self, Command, is_interrupted};
-use campaign::internal::outputs;
-use campaign::{Base, TestCommand};
+use campaign::cli::{self, Command, Exit, is_interrupted};
+use campaign::{Base, TestCommand, outputs};
 
 use self::coverage::{Blocks, Coverage};
 use self::flaky::DelayOptions;
@@ -71,11 +69,7 @@ use self::test::{Output, Test};
 use self::words::Words;
 use self::workload::Workload;
 
-/// Names for the programs of this package. Any version may change them.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::squall::main as squall;
-}
+pub use self::squall::main as squall;
 
 /// The exit code that ends `git bisect run`.
 const ENDS_BISECTION: u8 = 128;
@@ -149,7 +143,7 @@ pub fn main() -> ExitCode {
 }
 
 fn refuse(line: String) -> Exit {
-    eprintln!("sim: {}", campaign::internal::inert(&line));
+    eprintln!("sim: {}", campaign::inert(&line));
     Exit::Usage
 }
 
@@ -328,7 +322,7 @@ fn fuzz(session: &Session, command: &Command, typed: &Words, cargo: &CargoOption
     let has_run = report.exit() != Exit::Usage || tests.iter().any(|test| report.has(&test.scenario));
     if !is_verbose && has_run {
         let below_tables = if report.exit() == Exit::Clean { "" } else { "\n" };
-        campaign::internal::cli::print(&format!("{below_tables}{}", report.summary()));
+        campaign::cli::print(&format!("{below_tables}{}", report.summary()));
     }
     // The exit code of a failure outranks that of a file.
     let refuse = |line: String, report: &mut Results| {

@@ -2,7 +2,7 @@
 
 use std::ffi::OsString;
 
-use campaign::internal::cli;
+use campaign::cli;
 use clap::{Arg, ArgAction, CommandFactory, Parser, Subcommand};
 
 use crate::flaky::DelayOptions;
@@ -47,7 +47,7 @@ pub enum Command {
         #[arg(last = true, value_name = "ARGUMENTS")]
         arguments: Vec<String>,
     },
-    History(history::internal::Arguments),
+    History(history::Arguments),
 }
 
 impl Line {
@@ -80,7 +80,7 @@ pub fn tree() -> clap::Command {
         .mut_subcommand("campaign", |campaign| campaign.mut_arg("coverage", |coverage| coverage.hide(true)))
         // It builds nothing, so its help omits the global flag.
         .mut_subcommand("history", |history| history.arg(hidden_flag("instrument", ArgAction::SetTrue)));
-    let examples = [cli::examples(&[]), [TEST_EXAMPLE, history::internal::EXAMPLE].map(String::from).into()].concat();
+    let examples = [cli::examples(&[]), [TEST_EXAMPLE, history::EXAMPLE].map(String::from).into()].concat();
     cli::with_examples(with_version(tree, "cargo-squall"), "cargo squall", &examples)
 }
 

@@ -10,8 +10,8 @@ use crate::project::Project;
 use crate::session::Session;
 use crate::test::Output;
 use crate::words::Words;
+use campaign::cli::cases_of;
 use campaign::cli::results::{Problem, Results, Verdict};
-use campaign::internal::cli::cases_of;
 
 /// Returns the merge base of `HEAD` and a revision.
 pub fn find(revision: &str, project: &Project) -> Result<String, String> {

@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{env, fs, process};
 
-use campaign::cli::{Exit, Handover, Request};
-use campaign::internal::cli::Command;
+use campaign::cli::{Command, Exit, Handover, Request};
 
 use crate::finding;
 use crate::options::{CargoOptions, Variables};

@@ -3,8 +3,7 @@
 use std::io::{self, BufReader, Write};
 use std::process::{Command, Stdio};
 
-use campaign::cli::{Exit, Handover, SUMMARY_VARIABLE};
-use campaign::internal::cli::{is_interrupted, skip_to_marker};
+use campaign::cli::{Exit, Handover, SUMMARY_VARIABLE, is_interrupted, skip_to_marker};
 
 use crate::child::passing_on_signals;
 use crate::project::Program;

@@ -5,9 +5,10 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use campaign::cli::{Exit, shell_quoted};
-use campaign::internal::{cli, inert, note_dotenv, outputs, with_command, with_other_commands};
-use campaign::{Place, Scenario, Settings, TestCommand};
-use scenario_file::internal::{MAX_STALL, ScenarioFile, TestRunner};
+use campaign::{
+    Place, Scenario, Settings, TestCommand, cli, inert, note_dotenv, outputs, with_command, with_other_commands,
+};
+use scenario_file::{MAX_STALL, ScenarioFile, TestRunner};
 
 use crate::flaky::{DelayOptions, own_script, script, shell_line};
 use crate::options::CargoOptions;

@@ -1,10 +1,266 @@
-//! Finds the requests and responses of HTTP, Redis and PostgreSQL in the bytes of a connection.
+//! Turns the bytes of a TCP connection into requests and responses. It only observes, and its result does not depend on how TCP splits the bytes.
 //!
 //! **Use `squall-async`, not this crate.** It has no stable interface.
 //!
+//! A further protocol takes a file, and a line in `PROTOCOLS`.
+//!
 //! # Map
 //!
-//! The module `internal` holds everything.
+//! | module | holds |
+//! |---|---|
+//! | here | the conversation on one connection |
+//! | `framer` | cuts a stream into the parts that a protocol asks for |
+//! | `http`, `resp`, `postgres` | one protocol each |
+//! | `write`, `resp_writes`, `commits` | what a request has changed, in general, in Redis and in PostgreSQL |
+//! | `stand_in` | the bytes by which a dependency fails a request |
+//! | `sql` | the name of a statement |
+//! | `text` | bytes for a reader, and names without their data |
 
-#[doc(hidden)]
-pub mod internal;
+#![expect(missing_docs, reason = "only other crates of Squall use these names")]
+
+mod commits;
+mod framer;
+mod http;
+mod postgres;
+mod resp;
+mod resp_writes;
+mod sql;
+mod stand_in;
+#[cfg(test)]
+mod tests;
+mod text;
+mod write;
+
+use std::collections::VecDeque;
+
+use sim::model::DependencyFaults;
+use sim::sweep::Purpose;
+
+use self::framer::{ExpectedFrame, Framer};
+pub use self::stand_in::InjectedBytes;
+pub use self::text::wording;
+pub use self::write::{Effect, Write};
+
+/// Returns its decoder if the first bytes of a client on this port are those of a protocol. More bytes must not change a yes.
+type ProtocolDetector = fn(&[u8], u16) -> Option<Box<dyn ProtocolDecoder>>;
+
+/// One that needs fewer bytes comes first. Otherwise the split of the first bytes could select the protocol.
+const PROTOCOLS: [ProtocolDetector; 3] = [resp::recognise, http::recognise, postgres::recognise];
+
+/// Each protocol shows within this many bytes.
+const START_MAX: usize = 16;
+
+/// The requests of a pipeline that can wait for their responses.
+const PENDING_MAX: usize = 4_096;
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Side {
+    /// The side that has opened the connection.
+    Client,
+    Server,
+}
+
+/// Something that one side has completed.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct DecodedMessage {
+    pub role: MessageKind,
+    /// One line for a reader, such as `POST /accounts/17` or `201 Created`.
+    pub text: String,
+    /// For a response: what its request has committed.
+    pub writes: Vec<Write>,
+}
+
+/// A name is a request in its context, without its data, such as `POST /accounts/#`. It has no quotes.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum MessageKind {
+    /// A query is the work of an application on a database. A login, a ping and replication are none.
+    Request { name: String, purpose: Purpose, is_query: bool },
+    /// A response has the name and the purpose of its request.
+    Response { name: String, purpose: Purpose, status: ResponseStatus },
+    /// An error after which the server ends the connection. Its client need not wait for that.
+    Fatal,
+    /// A body, or a message that nobody has asked for.
+    Data,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum ResponseStatus {
+    Http(u16),
+    /// A database has only these two.
+    Done,
+    Error,
+}
+
+/// The state of one connection in one protocol.
+trait ProtocolDecoder: Send + Sync {
+    fn expects(&self, side: Side) -> ExpectedFrame;
+
+    /// Takes the part that it expects. Returns none if it cannot follow the connection any further.
+    fn take(&mut self, side: Side, part: &[u8], messages: &mut Vec<DecodedMessage>) -> Option<()>;
+
+    /// Whether a request waits for its response.
+    fn owes_response(&self) -> bool;
+
+    /// Whether the next bytes of the client begin a request that depends on no earlier one.
+    fn is_idle(&self) -> bool;
+
+    /// Returns what the real server or a usual proxy could do in place of delivering the segment that it has just taken.
+    fn faults(&self, heard: &DecodedSegment<'_>) -> DependencyFaults;
+
+    /// Whether a response has been counted, and its body has not ended.
+    fn is_within_response(&self) -> bool {
+        false
+    }
+
+    fn is_http(&self) -> bool {
+        false
+    }
+
+    /// Whether the last message has been HTTP's `HEAD`, or the response to it.
+    fn is_at_head(&self) -> bool {
+        false
+    }
+
+    /// Whether the server has last said that a transaction is open.
+    fn is_in_transaction(&self) -> bool {
+        false
+    }
+}
+
+/// One segment.
+struct DecodedSegment<'a> {
+    side: Side,
+    bytes: &'a [u8],
+    messages: &'a [DecodedMessage],
+    /// Whether it begins on an idle connection, and ends with a message.
+    is_whole: bool,
+}
+
+/// The requests that wait for their responses, the oldest first.
+struct PendingRequests<T>(VecDeque<T>);
+
+/// Follows both directions of a connection.
+pub struct ConnectionDecoder {
+    port: u16,
+    state: DecoderState,
+    /// The faults that are possible at the last bytes.
+    pub faults: DependencyFaults,
+}
+
+enum DecoderState {
+    /// The first bytes of the client.
+    Starting(Vec<u8>),
+    Decoding(Box<dyn ProtocolDecoder>, [Framer; 2]),
+    /// An unknown protocol, TLS, an upgrade, or a message beyond the limits.
+    Opaque,
+}
+
+impl ConnectionDecoder {
+    pub fn new(port: u16) -> ConnectionDecoder {
+        ConnectionDecoder { port, state: DecoderState::Starting(Vec::new()), faults: DependencyFaults::NONE }
+    }
+
+    /// Takes the next bytes of one side, and returns the messages that they complete.
+    pub fn hear(&mut self, side: Side, bytes: &[u8]) -> Vec<DecodedMessage> {
+        let (was_idle, mut rest, mut start) = (self.is_idle(), bytes, Vec::new());
+        match &mut self.state {
+            DecoderState::Starting(_) if side == Side::Server => self.state = DecoderState::Opaque,
+            DecoderState::Starting(first) => {
+                first.extend_from_slice(rest.split_off(..rest.len().min(START_MAX - first.len())).unwrap_or_default());
+                match PROTOCOLS.iter().find_map(|recognise| recognise(first, self.port)) {
+                    Some(protocol) => {
+                        start = std::mem::take(first);
+                        self.state = DecoderState::Decoding(protocol, Default::default());
+                    }
+                    None if first.len() == START_MAX => self.state = DecoderState::Opaque,
+                    None => {}
+                }
+            }
+            DecoderState::Decoding(..) | DecoderState::Opaque => {}
+        }
+        self.faults = DependencyFaults::NONE;
+        let DecoderState::Decoding(protocol, framers) = &mut self.state else { return Vec::new() };
+        let (framer, mut messages) = (&mut framers[side as usize], Vec::new());
+        let is_followed =
+            [&start, rest].iter().all(|it| framer.feed(it, side, &mut **protocol, &mut messages).is_some());
+        let is_whole = was_idle && is_followed && framer.is_empty();
+        if !messages.is_empty() {
+            self.faults = protocol.faults(&DecodedSegment { side, bytes, messages: &messages, is_whole });
+        }
+        if !is_followed {
+            self.state = DecoderState::Opaque;
+        }
+        messages
+    }
+
+    pub fn is_idle(&self) -> bool {
+        match &self.state {
+            DecoderState::Starting(first) => first.is_empty(),
+            DecoderState::Decoding(protocol, framers) => protocol.is_idle() && framers.iter().all(Framer::is_empty),
+            DecoderState::Opaque => false,
+        }
+    }
+
+    pub fn is_decoded(&self) -> bool {
+        matches!(self.state, DecoderState::Decoding(..))
+    }
+
+    /// Whether it will decode a write that begins with these bytes. Only the first write of a client is in doubt.
+    pub fn will_decode(&self, side: Side, head: &[u8]) -> bool {
+        let DecoderState::Starting(_) = self.state else { return self.is_decoded() };
+        let mut trial = ConnectionDecoder::new(self.port);
+        trial.hear(side, head);
+        trial.is_decoded()
+    }
+
+    pub fn is_within_response(&self) -> bool {
+        matches!(&self.state, DecoderState::Decoding(protocol, _) if protocol.is_within_response())
+    }
+
+    pub fn is_http(&self) -> bool {
+        matches!(&self.state, DecoderState::Decoding(protocol, _) if protocol.is_http())
+    }
+
+    pub fn is_at_head(&self) -> bool {
+        matches!(&self.state, DecoderState::Decoding(protocol, _) if protocol.is_at_head())
+    }
+
+    pub fn is_in_transaction(&self) -> bool {
+        matches!(&self.state, DecoderState::Decoding(protocol, _) if protocol.is_in_transaction())
+    }
+
+    pub fn owes_response(&self) -> bool {
+        matches!(&self.state, DecoderState::Decoding(protocol, _) if protocol.owes_response())
+    }
+}
+
+impl DecodedMessage {
+    fn new(role: MessageKind, text: String) -> DecodedMessage {
+        DecodedMessage { role, text, writes: Vec::new() }
+    }
+
+    fn request(name: &str, purpose: Purpose, is_query: bool, text: String) -> DecodedMessage {
+        DecodedMessage::new(MessageKind::Request { name: name.to_owned(), purpose, is_query }, text)
+    }
+
+    fn response(name: String, purpose: Purpose, status: ResponseStatus, text: String) -> DecodedMessage {
+        DecodedMessage::new(MessageKind::Response { name, purpose, status }, text)
+    }
+
+    fn data(text: String) -> DecodedMessage {
+        DecodedMessage::new(MessageKind::Data, text)
+    }
+}
+
+impl<T> Default for PendingRequests<T> {
+    fn default() -> PendingRequests<T> {
+        PendingRequests(VecDeque::new())
+    }
+}
+
+impl<T> PendingRequests<T> {
+    /// Returns none if too many wait.
+    fn push(&mut self, request: T) -> Option<()> {
+        (self.0.len() < PENDING_MAX).then(|| self.0.push_back(request))
+    }
+}

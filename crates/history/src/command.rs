@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 use campaign::cli::{Exit, parse_or_refuse};
-use campaign::internal::outputs::{self, Form, Output};
+use campaign::outputs::{self, Form, Output};
 use clap::Parser;
 
 use crate::event::Error;
@@ -106,5 +106,5 @@ fn show(page: &str, file: &Path, arguments: &Arguments) -> Result<(), String> {
 fn print(mut stream: impl Write, line: &str) {
     let escaped =
         |letter: char| if letter.is_control() { letter.escape_default().collect() } else { letter.to_string() };
-    drop(writeln!(stream, "{}", campaign::internal::inert(&line.chars().map(escaped).collect::<String>())));
+    drop(writeln!(stream, "{}", campaign::inert(&line.chars().map(escaped).collect::<String>())));
 }

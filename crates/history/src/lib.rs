@@ -43,11 +43,7 @@ mod transactions;
 
 pub use command::{PURPOSE, main};
 
-/// Names for the other crates of Squall. Any version may change them.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::command::Arguments;
+pub use self::command::Arguments;
 
-    /// The example in the help of the command.
-    pub const EXAMPLE: &str = "history store/latest/history.edn --model register";
-}
+/// The example in the help of the command.
+pub const EXAMPLE: &str = "history store/latest/history.edn --model register";

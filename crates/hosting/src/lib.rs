@@ -120,14 +120,10 @@ mod generator;
 mod log_state;
 pub mod logs;
 
-/// Names for the other crates of Squall. Any version may change them.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::generator::Dice;
-}
+pub use self::generator::Dice;
 
 pub use client::{Client, Next, Pending, Workload, any_node};
 pub use generator::{Generator, KEYS};
 pub use log_state::LogState;
 #[doc(inline)]
-pub use sim::internal::{Found, Journal, Tail};
+pub use sim::{Found, Journal, Tail};

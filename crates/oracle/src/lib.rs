@@ -46,7 +46,6 @@
 //! | [`bank`] | transfers between accounts: the total stays the same |
 //! | `calls` | [`Calls`]: the operations of actors that are clients, for the checkers of histories |
 //! | [`consensus`] | replicated logs with terms and leaders: Raft and similar protocols |
-//! | [`internal`] | names for the other crates of Squall |
 //! | [`isolation`] | transactions: read committed, snapshot isolation, serializable and strict serializable |
 //! | [`linearizability`] | the answers that clients see, for any system |
 //! | [`membership`] | groups with failure detection: SWIM and similar protocols |
@@ -64,7 +63,6 @@ mod by_node;
 mod calls;
 pub mod consensus;
 mod draw;
-pub mod internal;
 pub mod isolation;
 pub mod linearizability;
 pub mod membership;

@@ -27,11 +27,11 @@ impl Inspector for BinaryInspector {
     }
 
     fn on_this_machine(&self, limit: Duration) -> Duration {
-        campaign::internal::on_this_machine(limit)
+        campaign::on_this_machine(limit)
     }
 
     fn keep_waiting(&self) {
-        campaign::internal::halt_if_abandoned();
+        campaign::halt_if_abandoned();
     }
 
     fn entered(&self, mut blocks: Vec<Location>) {
@@ -65,11 +65,11 @@ impl Inspector for BinaryInspector {
     }
 
     fn on_this_machine(&self, limit: Duration) -> Duration {
-        campaign::internal::on_this_machine(limit)
+        campaign::on_this_machine(limit)
     }
 
     fn keep_waiting(&self) {
-        campaign::internal::halt_if_abandoned();
+        campaign::halt_if_abandoned();
     }
 
     fn entered(&self, _: Vec<Location>) {}

@@ -8,7 +8,6 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `internal` | the names for other crates |
 //! | `storage` | the crash test for key-value engines |
 //! | `builder` | programs, groups and versions, and the scenario that they make |
 //! | `stock` | what Squall knows of stock databases |
@@ -26,27 +25,22 @@
 //! | `postgres` | how Squall finds and initialises PostgreSQL |
 //! | `user_cache` | the folder for unpacked images and analysed executables |
 
-mod builder;
-#[expect(missing_docs, reason = "only other crates of Squall see the undocumented names")]
-mod checks;
+#![expect(missing_docs, reason = "only other crates of Squall use these names")]
+
+pub mod builder;
+pub mod checks;
 #[cfg(feature = "breakpoints")]
-mod code;
-mod context;
-mod diagnostics;
-#[expect(missing_docs, reason = "only other crates of Squall see the undocumented names")]
-mod host;
+pub mod code;
+pub mod context;
+pub mod diagnostics;
+pub mod host;
 mod inspector;
-#[doc(hidden)]
-pub mod internal;
-#[expect(missing_docs, reason = "only other crates of Squall see the undocumented names")]
-mod launch;
-mod operation;
-mod postgres;
-mod record;
-#[expect(missing_docs, reason = "only other crates of Squall see the undocumented names")]
-mod stock;
-mod storage;
-#[expect(missing_docs, reason = "only other crates of Squall see the undocumented names")]
-mod supervision;
-mod user_cache;
-mod vocabulary;
+pub mod launch;
+pub mod operation;
+pub mod postgres;
+pub mod record;
+pub mod stock;
+pub mod storage;
+pub mod supervision;
+pub mod user_cache;
+pub mod vocabulary;

@@ -6,7 +6,7 @@ use std::any::type_name;
 use std::borrow::Cow;
 use std::fmt::{self, Debug};
 
-use campaign::internal::refuse_test;
+use campaign::refuse_test;
 use oracle::linearizability::Answer;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};

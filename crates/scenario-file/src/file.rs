@@ -39,13 +39,11 @@ impl ScenarioFile {
     }
 
     /// The same with this value of `--suite`, in place of its variable.
-    #[doc(hidden)]
     pub fn read_with_suite(path: &Path, suite: Option<String>) -> Result<ScenarioFile, Error> {
         ScenarioFile::of_parts(path, inputs::read_text(path), suite)
     }
 
     /// The value of `--suite` with which it was read.
-    #[doc(hidden)]
     pub fn suite_option(&self) -> Option<&str> {
         self.source.inputs.suite.as_deref()
     }
@@ -83,37 +81,31 @@ impl ScenarioFile {
     }
 
     /// The name of its file.
-    #[doc(hidden)]
     pub fn file_name(&self) -> &str {
         &self.source.file_name
     }
 
     /// Whether a path has the ending of a Compose file.
-    #[doc(hidden)]
     pub fn is_compose(path: &Path) -> bool {
         path.extension().is_some_and(|end| end.eq_ignore_ascii_case("yaml") || end.eq_ignore_ascii_case("yml"))
     }
 
     /// Returns the file with all that it copies to the nodes, for another process of this same build.
-    #[doc(hidden)]
     pub fn pack(&self) -> Vec<u8> {
         postcard::to_allocvec(&self.source).expect("a source is plain data")
     }
 
     /// Opens the result of [`pack`](Self::pack).
-    #[doc(hidden)]
     pub fn unpack(packed: &[u8]) -> Result<ScenarioFile, Error> {
         ScenarioFile::unpack_in(packed, None)
     }
 
     /// Copies the executables that lie beside the file into the folder `bin` of a bundle.
-    #[doc(hidden)]
     pub fn copy_executables(&self, bin: &Path) -> std::io::Result<()> {
         self.source.inputs.copy_to(bin)
     }
 
     /// Like [`unpack`](Self::unpack), with the folder of the [copied executables](Self::copy_executables).
-    #[doc(hidden)]
     pub fn unpack_in(packed: &[u8], bin: Option<&Path>) -> Result<ScenarioFile, Error> {
         let mut source: Source = postcard::from_bytes(packed).map_err(|_| Error::new(ErrorCause::DamagedBundle))?;
         bin.into_iter().try_for_each(|bin| source.inputs.prefer(bin)).map_err(Error::new)?;
@@ -130,7 +122,7 @@ impl ScenarioFile {
         Ok(ScenarioFile { description: description.map_err(ErrorCause::AtKey)?, source })
     }
 
-    /// Returns the scenario. As with [`Program::build`](programs::internal::builder::program::Program::build), a copy of this program never returns from this call.
+    /// Returns the scenario. As with [`Program::build`](programs::builder::program::Program::build), a copy of this program never returns from this call.
     ///
     /// A file with a suite first runs that without faults.
     pub fn build(self) -> Scenario {

@@ -4,15 +4,14 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use campaign::Scenario;
-use campaign::internal::{default_arrange, resolve_date};
-use programs::internal::builder::group::{cluster_in, idle_group};
-use programs::internal::builder::program::with_supervisors;
-use programs::internal::host::blueprint::SupervisedProcesses;
-use programs::internal::host::choices;
-use programs::internal::launch::layout::ClusterLayout;
-use programs::internal::supervision::startup::RECOVER_WITHIN;
-use sim::internal::knobs::{DATE_S, MAX_STALL_NS, RARE_DELAYS};
+use campaign::{Scenario, default_arrange, resolve_date};
+use programs::builder::group::{cluster_in, idle_group};
+use programs::builder::program::with_supervisors;
+use programs::host::blueprint::SupervisedProcesses;
+use programs::host::choices;
+use programs::launch::layout::ClusterLayout;
+use programs::supervision::startup::RECOVER_WITHIN;
+use sim::knobs::{DATE_S, MAX_STALL_NS, RARE_DELAYS};
 use sim::{NodeId, THREAD_SCHEDULE, ThreadSchedule};
 
 use crate::file::ScenarioFile;
@@ -83,7 +82,7 @@ fn alone(runner: &Arc<TestRunner>, today_s: u64) -> Scenario {
         copies: BTreeMap::new(),
         folders: Some(Vec::new()),
     };
-    with_supervisors(program, supervised).build().with_code_coverage(programs::internal::code::report::measure)
+    with_supervisors(program, supervised).build().with_code_coverage(programs::code::report::measure)
 }
 
 /// The command takes the place of the file's clients, checks and faults. Its `setup` stays.

@@ -6,7 +6,6 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `internal` | the names for other crates |
 //! | `commands` | `squall init` and `squall run` |
 //! | `flaky` | the scenario of `squall test` |
 //! | `file` | a scenario file with the files that it names |
@@ -41,17 +40,13 @@ mod scenario;
 mod toml;
 mod workload;
 
-/// Names for the other crates of Squall. Any version may change them.
-#[doc(hidden)]
-pub mod internal {
-    pub use os::OTHER_MACHINES;
+pub use os::OTHER_MACHINES;
 
-    pub use crate::commands::init::{Init, Language, NODES_MAX};
-    pub use crate::error::Error;
-    pub use crate::file::ScenarioFile;
-    pub use crate::keys::suite::VARIABLE as SUITE;
-    pub use crate::model::test_runner::{MAX_STALL, TestRunner};
-}
+pub use self::commands::init::{Init, Language, NODES_MAX};
+pub use self::error::Error;
+pub use self::file::ScenarioFile;
+pub use self::keys::suite::VARIABLE as SUITE;
+pub use self::model::test_runner::{MAX_STALL, TestRunner};
 
 /// The knob with the time between two operations of a client.
 const INTERVAL_MS: &str = "client_interval_ms";

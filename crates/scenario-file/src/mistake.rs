@@ -4,9 +4,9 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::{fmt, io};
 
-use programs::internal::builder::version::VersionError;
-use programs::internal::launch::container::ContainerError;
-use programs::internal::launch::layout::LayoutError;
+use programs::builder::version::VersionError;
+use programs::launch::container::ContainerError;
+use programs::launch::layout::LayoutError;
 
 const PLACEHOLDERS: &str = "{name}, {address}, {number}, {GROUP.names}, {GROUP.addresses}, {GROUP: TEXT}, {interval_ms}, {value_size} or {knob.NAME}";
 

@@ -2,10 +2,8 @@
 
 use std::sync::Arc;
 
-use campaign::Scenario;
-use campaign::internal::calm_case;
-use sim::internal::Revision;
-use sim::{CHOICE_PREFIX, Case, Expansion, FaultKind, Hex, Seed};
+use campaign::{Scenario, calm_case};
+use sim::{CHOICE_PREFIX, Case, Expansion, FaultKind, Hex, Revision, Seed};
 
 use super::file::ScenarioFile;
 use super::runtime::suite::Baselines;

@@ -4,27 +4,28 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::Scenario;
-use campaign::internal::{Notes, default_arrange};
-use clients::internal::Protocol;
-use programs::internal::builder::group::{Group, cluster_in, idle_group};
-use programs::internal::builder::program::with_supervisors;
-use programs::internal::builder::version::idle_version;
-use programs::internal::context::{ProgramContext, group_position};
-use programs::internal::host::Hosted;
-use programs::internal::host::blueprint::{Setups, SupervisedProcesses, take_calls};
-use programs::internal::host::real_files::has_fixed_folder;
-use programs::internal::launch::setup::BootSettings;
-use programs::internal::stock::DiskAssumption;
-use programs::internal::supervision::known;
-use programs::internal::vocabulary::Vocabulary;
-use sim::internal::knobs::{
+use campaign::{Notes, Scenario, default_arrange};
+use clients::Protocol;
+use programs::builder::group::{Group, cluster_in, idle_group};
+use programs::builder::program::with_supervisors;
+use programs::builder::version::idle_version;
+use programs::context::{ProgramContext, group_position};
+use programs::host::Hosted;
+use programs::host::blueprint::{Setups, SupervisedProcesses, take_calls};
+use programs::host::real_files::has_fixed_folder;
+use programs::launch::setup::BootSettings;
+use programs::stock::DiskAssumption;
+use programs::supervision::known;
+use programs::vocabulary::Vocabulary;
+use sim::knobs::{
     BULK_BYTES, BULK_BYTES_MAX, DATE_S, KEY_SUFFIX, MAP_KEYS, MAP_KEYS_MAX, OPERATION_MIX, SUITE_MS, WARM_UP_NS,
 };
-use sim::internal::labels::RECOVERY;
-use sim::internal::model::Wording;
-use sim::internal::{Revision, revision};
-use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority, Time};
+use sim::labels::RECOVERY;
+use sim::model::Wording;
+use sim::{
+    AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, Revision, StaticMajority, Time,
+    revision,
+};
 
 use super::inputs::InputFiles;
 use super::model::clients::Model;
@@ -54,7 +55,7 @@ const USUAL_RUN: Duration = Duration::from_secs(20);
 
 pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: InputFiles) -> Scenario {
     for name in description.layout.names().chain([name]) {
-        campaign::internal::note_public(name);
+        campaign::note_public(name);
     }
     let operator = operator::of(&description);
     let ScenarioDescription { layout, faults, .. } = &*description;
@@ -147,8 +148,8 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
         // A stored case of an earlier release keeps its disk.
         if revision(io).adapts_disks() {
             match group_position(place).and_then(|group| description.nodes[group].service.as_ref()?.disk) {
-                Some(DiskAssumption::Ext4) => sim::internal::assume_ext4(io),
-                Some(DiskAssumption::AtomicSectors) => sim::internal::assume_atomic_sectors(io),
+                Some(DiskAssumption::Ext4) => sim::assume_ext4(io),
+                Some(DiskAssumption::AtomicSectors) => sim::assume_atomic_sectors(io),
                 None => {}
             }
             // A machine in the project has only the link to it.
@@ -169,7 +170,7 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
     };
     let scenario =
         known::accept(with_supervisors(program, supervised).build(), &known, fail_on).with_constant(Arc::new(notes));
-    scenario.with_constant(Arc::new(hosts)).with_code_coverage(programs::internal::code::report::measure)
+    scenario.with_constant(Arc::new(hosts)).with_code_coverage(programs::code::report::measure)
 }
 
 /// Returns the knobs by which seeds vary their workload, unless the file sets them. A client of the user and a template of HTTP know only
@@ -224,7 +225,7 @@ fn plans(description: &ScenarioDescription) -> Plans {
     let ScenarioDescription { faults, clients, .. } = description;
     let plans = faults.restarts_max.into_iter().fold(faults.styles, Plans::max_restarts);
     let plans = description.longest_timeout.into_iter().fold(plans, Plans::longest_timeout);
-    let plans = description.heal_delay().into_iter().fold(plans, sim::internal::with_graceful_stops);
+    let plans = description.heal_delay().into_iter().fold(plans, sim::with_graceful_stops);
     // Without clients and faults, the boot is the whole test.
     let shares_boots = description.shares_boots.unwrap_or(clients.is_some() || !faults.are_off);
     let plans = if shares_boots { plans.with_boot_seeds(&LOAD_KNOBS) } else { plans };

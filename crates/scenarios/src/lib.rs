@@ -36,7 +36,7 @@ pub mod zab;
 /// Returns every scenario of this repository, in the order of lists and campaigns.
 #[cfg(feature = "registry")]
 pub fn registry() -> Vec<campaign::Scenario> {
-    use campaign::internal::boxed;
+    use campaign::boxed;
 
     // Boxed scenarios with the same processes share one copy of the engine.
     vec![

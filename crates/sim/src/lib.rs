@@ -108,8 +108,6 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `internal` | names for the other crates of Squall, which any version may change |
-//! | `hidden` | the released names that only those crates need |
 //! | `explain` | from a failing run to its cause: the story, and the shrinker |
 //! | `engine` | a run: the world and its event queue, network, disks, clocks, and the processes it hosts |
 //! | `judge` | checkers, the state that they share with processes, and the budget of faults that a system survives |
@@ -123,50 +121,78 @@ mod case;
 mod engine;
 mod event;
 mod explain;
-mod hidden;
-#[doc(hidden)]
-pub mod internal;
 mod judge;
 mod vocabulary;
 
-pub use case::fit::CaseError;
+pub use case::fit::{CaseError, is_refused_for_a_knob};
+pub use case::model::{Action as PlanAction, DependencyFault, MemberStep, Revision, VersionStep};
+pub use case::operator::{Membership, Operator, Pool, Site, Task};
 pub use case::parts::{
     ClientLoad, CrashModel, Disks, Family, Fate, Fault, FaultKind, FaultKinds, Heal, ItemOutcome, Network, Point,
-    Target, ThreadSchedule, Workload,
+    SWITCH_NOTE, THREAD_NOTE, Target, ThreadSchedule, Workload,
 };
-pub use case::spec::{Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec};
+pub use case::spec::{
+    Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec, has_crash_models, has_executables, is_hosted,
+    is_instrumented, prescribes_faults,
+};
+pub use case::stored::ids::FIRST_OF_BRANCH;
 pub use case::stored::knobs::{
-    CHOICE_PREFIX, CRASH_MODEL, FINGERPRINT_PREFIX, GRACE_NS, INSTRUMENTED, KILL_CHILD_PPM, LASTING_STALLS,
-    PROCESSOR_LEVEL, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, THREAD_SCHEDULE, VERSIONS_BEHIND, WRITEBACK,
+    CHOICE_PREFIX, CRASH_MODEL, DROPPED_SWITCHES, FINGERPRINT_PREFIX, FIXED_FOLDER, FREE_KNOBS, FULL_VDSO, GRACE_NS,
+    HEAVY_INTERVAL_MS, INPUT_PREFIX, INSTRUMENTED, KILL_CHILD_PPM, LASTING_STALLS, LEARNED_PREFIX, PROCESSOR_LEVEL,
+    SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, THREAD_SCHEDULE, VALUE_BYTES, VERSIONS_BEHIND, WRITEBACK, free_knobs,
 };
 pub use case::stored::labels::{
-    ABSENT_PREFIX, ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, UNANSWERED, UNREAD,
+    ABSENT_PREFIX, ASSERTION_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LIMIT_PREFIX, LONGEST_OUTAGE_NS, MEMBER_GOALS,
+    ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, OPERATOR_FACT, PROCESS_PREFIX, RESTARTS, SWITCHES,
+    UNANSWERED, UNREAD, VERSION_PREFIX,
 };
-pub use case::stored::{Case, Item, Plan, When};
-pub use case::style::{PlanStyle, Plans};
-pub use case::upgrades::Rollback;
-pub use engine::closures::Statement;
+pub use case::stored::{Case, Item, Names as ItemNames, Plan, When, diagnosis_names, knobs, labels, test_names};
+pub use case::style::{HeavyLoad, PlanStyle, Plans, after_warm_up, healing_all, with_graceful_stops};
+pub use case::swarm::arranged::order_before_boot;
+pub use case::template::{Prefix, TestCommand};
+pub use case::upgrades::{Rollback, Versions};
+pub use case::variant::is_disturbance;
+pub use engine::closures::{EachFact, NodeProperty, Statement};
 pub use engine::disk::File;
 pub use engine::features::Feature;
+pub use engine::halt::{HALTED, Halt};
+pub use engine::learning::repeat_with_knob;
 pub use engine::notes::{note, takes_notes};
 pub use engine::outcome::{Activity, End, Fates, FaultCount, Outcome};
-pub use engine::panics::{DEADLOCK, NOT_SIMULATED, fail_by_deadlock, keeps_backtrace, not_simulated, panic_from};
+pub use engine::panics::{
+    DEADLOCK, NOT_SIMULATED, SANITIZER, fail_by_deadlock, fail_by_sanitizer, fail_with, halt, keeps_backtrace,
+    not_simulated, panic_from,
+};
+pub use engine::probe::{Probe, StrikeListener};
 pub use engine::process::caller::{CallReply, Caller};
-pub use engine::process::{Actor, ActorIo, Idle, Io, MessageOf, Process, Signal, Stop};
+pub use engine::process::journal::{Found, Journal, Tail};
+pub use engine::process::{
+    Actor, ActorIo, Idle, Io, MessageOf, Process, Signal, Stop, assume_atomic_sectors, assume_ext4, delay_restart,
+    end_disk_excuse, file_system, renew_disk, revision, set_grace, set_unserved,
+};
+pub use engine::relay::LiveTrace;
 pub use engine::run::RunOptions;
 pub use engine::script::{InFlight, Script, ScriptedCall};
+pub use engine::state_log::{Describer, NodeState, SMALL_CLUSTER_MAX, StateLog};
 pub use engine::system::{System, Types};
 pub use engine::timers::Timers;
-pub use engine::world::{Pending, World};
+pub use engine::world::{AwaitedClients, Pending, World, step_of_script};
+pub use event::debug_text::abridged_state;
 pub use event::{
-    Causes, ClockEvent, Death, DiskEvent, Event, FileNames, Input, LiveEvent, NameChange, PlanEvent, ProcessEvent,
-    Record, SessionEvent, Stated, Taken, TracedEvent,
+    Causes, ClockEvent, Death, DiskEvent, Event, FileFate, FileNames, Input, LiveEvent, Loss, NameChange, NameFate,
+    Note, PlanEvent, ProcessEvent, Record, SessionEvent, Stated, Taken, TracedEvent, Writes,
 };
-pub use explain::shrink::{Candidate, Shrinker, Shrunk, Size};
-pub use explain::story::{NodeNames, Part, STORY_LINES_MAX, Story, StoryLine, StoryTeller};
-#[doc(hidden)]
-pub use hidden::*;
-pub use judge::check::{Checker, Class, Extent, Flaw, Judgement, Liveness, Observed, Violation, Witness};
+pub use explain::shrink::premise::{Premise, with_random_arrangement};
+pub use explain::shrink::{Candidate, Shrinker, Shrunk, Size, with_patience};
+pub use explain::story::starvation::{STARVATION_MIN, Starvations};
+pub use explain::story::{
+    NodeNames, Part, STORY_LINES_MAX, Story, StoryLine, StoryTeller, hear_state, inferring_changes, with_inputs,
+    wording,
+};
+pub use judge::boxed::{BoxedChecks, BoxedSurvival};
+pub use judge::check::{Checker, Class, Extent, Flaw, Judgement, Liveness, Observed, Violation, WarmUp, Witness};
+pub use judge::claim::{ClaimLog, EngineClaim, LoggedClaim, overdue_message};
+pub use judge::context::{RunContext, RunState};
 pub use judge::property::{Checks, Evaluated, Finding, LivenessProperty, Property, Recovery};
 pub use judge::steady::Steady;
 pub use judge::survival::{
@@ -175,9 +201,55 @@ pub use judge::survival::{
 };
 pub use vocabulary::{
     Channel, ContentHasher, Digest, DiskError, Domain, Epoch, Fact, Hex, Link, NoFact, NodeId, OperationId, Payload,
-    Plain, PlainProtocol, Protocol, Refusal, Request, Salts, Seed, Status, Time, content_hash, hash_printed, mix,
-    sample,
+    Plain, PlainProtocol, Protocol, Refusal, Request, Salts, Seed, Status, Time, content_hash, hash_printed, interned,
+    is_of_engine, mix, property_of, sample,
 };
+
+/// The decoded form of a plan. Code that reads or edits items uses it, because a stored item can be in disguise.
+pub mod model {
+    pub use crate::case::model::{
+        Action, Cue, DependencyFault, DependencyFaults, Item, Moment, Onset, Plan, READ_TIMEOUT_MAX, Trigger, Wording,
+    };
+    pub use crate::engine::world::fault::NamedMessage;
+}
+
+/// The parts of a protocol test that its builder puts together.
+pub mod protocol {
+    pub use crate::case::protocol::ProtocolSpec;
+    pub use crate::case::spec::{protocol_spec, set_protocol_spec};
+    pub use crate::engine::process::caller::{Calling, FinalCallCount};
+    pub use crate::engine::process::config::Configs;
+    pub use crate::engine::process::kinds::{Either, FirstNumbers};
+    pub use crate::engine::script::ScriptFn;
+    pub use crate::engine::world::warnings::Explicit;
+    pub use crate::judge::calls::{AnyCalls, AnyValue, CallChecks, FinalCalls};
+}
+
+/// The dense variants of the seeds of state machines.
+pub mod dense {
+    pub use crate::case::swarm::dense::{Attack, Cues, is_dense, variant};
+}
+
+/// The files that several processes share.
+pub mod sharing {
+    pub use crate::engine::process::sharing::{SharedFile, SharedFiles, publish, wake};
+}
+
+/// The points of a run, and the variants that strike them.
+pub mod sweep {
+    pub use crate::case::point::{
+        CHILD_WORK, FaultPlace, Occurrence, Passage, PointClass, PointKey, PointKind, Purpose, REST, Sighting,
+        THREAD_WORK,
+    };
+    pub use crate::case::shape::Shape;
+    pub use crate::case::variant::{
+        Base, HEAL_HORIZON_NS, REPETITIONS, Sequel, Strike, Sweeps, Tail, demands_periodic_requests, is_calm, is_swept,
+        is_variant, make_calm, struck_points,
+    };
+    pub use crate::engine::point_log::PointLog;
+    pub use crate::engine::process::Interference;
+    pub use crate::engine::process::points::{add_work, end_variant, pass_point, take_interference, watches_points};
+}
 
 /// A place for breakpoints. A run with [`RunOptions::break_at`] calls it before that event.
 ///

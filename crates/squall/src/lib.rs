@@ -121,7 +121,6 @@ pub use campaign::{Failure as RunFailure, Found as CaseOrigin, Place as Workspac
 pub use sim::{Item as PlannedFault, Pending as PendingEvent, Stated as TracedFact, Workload as CaseWorkload};
 
 #[doc(hidden)]
-#[expect(ambiguous_glob_reexports, reason = "both crates have a module `internal`, and users need neither")]
 pub use campaign::*;
 #[doc(hidden)]
 pub use sim::*;

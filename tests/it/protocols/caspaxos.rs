@@ -8,7 +8,7 @@ use hosting::Generator;
 use oracle::Calls;
 use oracle::linearizability::model::register::Operation;
 use oracle::linearizability::{Answer, Linearizability, Output, Register};
-use sim::internal::model::Item;
+use sim::model::Item;
 use sim::{Actor, ActorIo, Caller, FaultKind, Faults, NoFact, NodeId, OperationId, PlainProtocol, Process, RunOptions};
 
 use super::{MS, SECOND, decode, encode, first_violation, with_held_messages};

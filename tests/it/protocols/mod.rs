@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use campaign::Scenario;
 use effort::effort;
-use sim::internal::dense::{Attack, Cues, variant};
+use sim::dense::{Attack, Cues, variant};
 use sim::{Case, Expansion, Hex, NodeId, RunOptions};
 
 const MS: Duration = Duration::from_millis(1);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
-use campaign::internal::{BoxedBuilder, boxed};
+use campaign::{BoxedBuilder, boxed};
 use effort::effort;
 use oracle::consensus::LogFact;
 use scenarios::raft::partial::{self, Topology};

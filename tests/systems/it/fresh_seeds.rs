@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use campaign::internal::VariantEvents;
+use campaign::VariantEvents;
 use tests::registered;
 
 /// All these scenarios run in each `cargo test`, so they get fewer variants than a user's test. `cargo xtask fuzz --time` runs more.

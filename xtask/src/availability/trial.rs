@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use campaign::Scenario;
 use scenarios::store::zone;
-use sim::internal::knobs::{SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM};
+use sim::knobs::{SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM};
 use sim::{
     Case, ClientLoad, Disks, Event, Expansion, Fault, Heal, Hex, Item, Network, NodeId, OperationId, Plan, Record,
     RunOptions, Target, Time, When,

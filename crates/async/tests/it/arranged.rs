@@ -3,7 +3,7 @@
 use std::io;
 use std::time::Duration;
 
-use sim::internal::Premise;
+use sim::Premise;
 use squall_async::{Case, Fault, Faults, NodeId, Plan, PlannedFault, ProgramContext, Target, Time, When, program};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};

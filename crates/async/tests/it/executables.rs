@@ -254,7 +254,7 @@ fn a_program_may_give_up_after_the_kill_of_its_child() {
 fn the_kill_of_a_child_excuses_a_late_exit_only_under_the_verdict_rules() {
     after_stop("straggler", 1_000_000).assert_passed();
     let (scenario, mut case) = with_stop("straggler", 1_000_000);
-    case.knobs.remove(sim::internal::knobs::VERDICT_RULES);
+    case.knobs.remove(sim::knobs::VERDICT_RULES);
     assert_eq!(run::case(&scenario, &case).violation().signature, "sim::stopped");
 }
 

@@ -5,7 +5,7 @@ use std::io::{self, Read, Write};
 use std::net::TcpListener;
 use std::time::Duration;
 
-use campaign::internal::default_seeds;
+use campaign::default_seeds;
 use sim::{Checks, CrashModel, FaultKind, Survival};
 use squall_async::{Program, Vocabulary, blocking_program};
 

@@ -3,8 +3,7 @@
 use std::thread;
 use std::time::Duration;
 
-use campaign::DEFAULT_SEEDS;
-use campaign::internal::default_seeds;
+use campaign::{DEFAULT_SEEDS, default_seeds};
 use effort::effort;
 use sim::{
     Case, Checks, End, Expansion, FaultKind, Faults, Hex, Outcome, Record, RunOptions, Survival, TracedEvent, Violation,
@@ -88,7 +87,7 @@ pub fn case(scenario: &Scenario, case: &Case) -> Run {
     let mut keep = |record: &Record| {
         if let (Some(node), TracedEvent::Note { text }) = (record.node, &record.what)
             && !text.starts_with(sim::SWITCH_NOTE)
-            && !matches!(sim::internal::Note::of(record), Some(sim::internal::Note::KilledChild { .. }))
+            && !matches!(sim::Note::of(record), Some(sim::Note::KilledChild { .. }))
         {
             lines.push(format!("{node} {text}"));
         }

@@ -4,7 +4,7 @@ use std::net::TcpListener;
 use std::time::Duration;
 use std::{fs, io, iter, panic, thread};
 
-use campaign::internal::default_seeds;
+use campaign::default_seeds;
 use effort::effort;
 use squall_async::{
     AllReturn, Case, Expansion, Fault, FaultKind, Group, HealthCheck, Hex, KnownFailure, PlanStyle, PlannedFault,

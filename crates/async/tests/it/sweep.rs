@@ -2,7 +2,7 @@
 
 use std::io;
 
-use campaign::internal::default_seeds;
+use campaign::default_seeds;
 use sim::FaultKind;
 use squall_async::{Faults, Plans, ProgramContext, program};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};

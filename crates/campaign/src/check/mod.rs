@@ -133,7 +133,7 @@ fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
     let base = settings.base.unwrap_or_else(Base::from_os);
     let _own_core = Cores::of_process().take();
     // A state machine may read thread-locals of its test, or share statics with another run. A hosted program has its own processes.
-    let is_hosted = sim::internal::is_hosted(scenario.spec());
+    let is_hosted = sim::is_hosted(scenario.spec());
     let budget = if has_seed_count() { TestBudget { seeds: settings.seeds, time: None } } else { scenario.budget };
     let seeds = budget.time.is_none().then_some(budget.seeds);
     let pipeline = &Pipeline {
@@ -182,7 +182,7 @@ impl Check<'_> {
         self.passed(&findings)?;
         let result @ ScenarioResult { report, failures, warnings, .. } = &findings.scenarios[0];
         let (name, base) = (&report.scenario, self.pipeline.campaign.base);
-        let extent = report.extent(sim::internal::is_hosted(self.scenario.spec()), false, findings.stored.len());
+        let extent = report.extent(sim::is_hosted(self.scenario.spec()), false, findings.stored.len());
         let tested = row("tested", format_args!("{}, in {}", extent.tested(), Span(report.wall_time)));
         if let Some(expected) = self.scenario.expected.must_fail {
             let number = report.failures[0].index + 1;

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::thread;
 
 use sim::Case;
-use sim::internal::sweep::is_variant;
+use sim::sweep::is_variant;
 
 use crate::environment::cargo::Build;
 use crate::environment::{Place, date, replay_command, shell_quoted};

@@ -3,9 +3,8 @@
 use std::time::Duration;
 
 use clap::Args;
-use sim::internal::model::{self, Cue, NamedMessage, Onset, Trigger, Wording};
-use sim::internal::{is_hosted, order_before_boot, wording};
-use sim::{Case, Event, FaultKind, Item, NodeNames, Record, RunOptions, Time};
+use sim::model::{self, Cue, NamedMessage, Onset, Trigger, Wording};
+use sim::{Case, Event, FaultKind, Item, NodeNames, Record, RunOptions, Time, is_hosted, order_before_boot, wording};
 
 use crate::environment::shell_quoted;
 use crate::logs::plain;
@@ -251,7 +250,7 @@ mod tests {
     fn of_servers() -> Wording {
         let mut names = NodeNames::default();
         for (node, name) in [(sim::NodeId::node(1), "db1"), (sim::NodeId::node(2), "web-api")] {
-            let what = Event::Note { text: sim::internal::Note::HostName { node, name }.to_string() };
+            let what = Event::Note { text: sim::Note::HostName { node, name }.to_string() };
             let digest = sim::Digest::START;
             names.follow(&Record { event: 1, time: Time::ZERO, node: Some(node), causes: None, what, digest });
         }

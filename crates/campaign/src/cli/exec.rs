@@ -19,7 +19,6 @@ const TIME_MAX: Duration = Duration::from_secs(60);
 
 /// Replay a case to a moment, and run a command inside a node
 #[derive(Parser, Debug)]
-#[doc(hidden)]
 pub struct Exec {
     /// The moment, as a report or a trace shows it, such as 3.404s
     #[arg(long, value_name = "TIME", value_parser = moment)]

@@ -11,7 +11,7 @@ use std::{env, io, slice};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Exit, Program, context, parse, refuse};
+use super::{Exit, Program, context, parse_arguments, refuse};
 use crate::environment::threads::end_with_parent;
 use crate::scenario::Scenario;
 
@@ -99,7 +99,7 @@ pub(crate) fn take_over(scenario: &Scenario, test: Option<&str>) -> bool {
     let arguments = host.request.arguments.iter().map(Into::into);
     let program = Program { name: &host.request.program, operands: "", tests: "", host: Some(&host) };
     let scenarios = slice::from_ref(scenario);
-    let exit = match (parse(program.name, scenarios, arguments), asks) {
+    let exit = match (parse_arguments(program.name, scenarios, arguments), asks) {
         (Ok(command), false) => command.run_in(program, scenarios),
         (Err(error), false) => refuse(&error),
         // The run will report a mistake.

@@ -54,14 +54,19 @@ use std::thread;
 use clap::{CommandFactory, Parser};
 use sim::Case;
 
-pub use self::args::BUNDLE;
-use self::args::Command;
+pub use self::args::{
+    BUNDLE, Command, Corpus, Explain, Fuzz, Ignored, Jobs, List, Merge, Replay, Shrink, Twin, TwinSeeds, View, Why,
+    duration,
+};
+pub use self::color::print;
 pub use self::exec::Exec;
 use self::handover::Host;
 pub(crate) use self::handover::take_over;
-pub use self::handover::{Handover, MARKER, Request, SUMMARY_VARIABLE};
-pub use self::progress::interruption;
-use self::tree::refuse;
+pub use self::handover::{Handover, MARKER, Request, SUMMARY_VARIABLE, skip_to_marker};
+pub use self::progress::{deferring_signals, interruption, is_interrupted};
+pub use self::results::cases_of;
+pub use self::tree::{assert_examples, examples, parse, refuse, with_examples};
+pub use crate::corpus::{command_of, list as cases_of_scenario, list_all as all_cases};
 pub use crate::environment::shell_quoted;
 use crate::environment::{Place, STEP_LIMIT, Settings, Watchdog, limit_runs, within};
 pub use crate::exit::Exit;
@@ -106,7 +111,7 @@ type CommandResult = Result<Exit, Error>;
 
 /// Runs one command with these scenarios. `program` is the command that starts this program, such as `cargo xtask`.
 pub fn main(program: &str, scenarios: &[Scenario], arguments: impl Iterator<Item = OsString>) -> ExitCode {
-    match parse(program, scenarios, arguments) {
+    match parse_arguments(program, scenarios, arguments) {
         Ok(command) => command.run(program, scenarios).into(),
         Err(error) => refuse(&error).into(),
     }
@@ -114,18 +119,15 @@ pub fn main(program: &str, scenarios: &[Scenario], arguments: impl Iterator<Item
 
 /// Prints the mistake in a command line, or the requested help. Returns `None` if the command can run.
 pub fn refusal(program: &str, arguments: impl Iterator<Item = OsString>) -> Option<Exit> {
-    parse(program, &[], arguments).err().map(|error| refuse(&error))
+    parse_arguments(program, &[], arguments).err().map(|error| refuse(&error))
 }
 
 /// Parses the arguments of another command. After a mistake or `--help`, it prints the text and returns the exit code.
-///
-/// It is hidden, because its bound ties it to one version of clap.
-#[doc(hidden)]
 pub fn parse_or_refuse<A: Parser>(command: &str, arguments: impl Iterator<Item = OsString>) -> Result<A, Exit> {
     A::try_parse_from([OsString::from(command)].into_iter().chain(arguments)).map_err(|error| refuse(&error))
 }
 
-fn parse(
+fn parse_arguments(
     program: &str,
     scenarios: &[Scenario],
     arguments: impl Iterator<Item = OsString>,

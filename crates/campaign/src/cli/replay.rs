@@ -5,10 +5,9 @@ use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
-use sim::internal::is_hosted;
-use sim::internal::model::{self, Cue, Trigger};
-use sim::internal::sweep::PointLog;
-use sim::{Case, End, FaultKind, ItemOutcome, Outcome, Time};
+use sim::model::{self, Cue, Trigger};
+use sim::sweep::PointLog;
+use sim::{Case, End, FaultKind, ItemOutcome, Outcome, Time, is_hosted};
 
 use super::args::{Replay, TraceForm, WhichCase};
 use super::{CommandResult, Context, Exit, Program, color, trace};

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use sim::internal::knobs::SUITE_MS;
-use sim::internal::labels::is_reserved;
+use sim::knobs::SUITE_MS;
+use sim::labels::is_reserved;
 use sim::{Expansion, INPUT_PREFIX, LEARNED_PREFIX, Outcome, free_knobs};
 
 use super::status::{lost, status_of};

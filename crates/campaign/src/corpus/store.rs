@@ -5,7 +5,7 @@ use std::sync::atomic::AtomicBool;
 use std::{fs, io};
 
 use sim::CrashModel;
-use sim::internal::sweep::is_variant;
+use sim::sweep::is_variant;
 
 use super::known::KnownCase;
 use super::similar::similarity;

@@ -9,9 +9,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use std::{fs, io};
 
-use sim::internal::model::{Action, Plan};
-use sim::internal::{Premise, is_hosted};
-use sim::{Case, DROPPED_SWITCHES, Domain, Expansion, FINGERPRINT_PREFIX, Hex, Outcome, RunOptions, Spec, Time, mix};
+use sim::model::{Action, Plan};
+use sim::{
+    Case, DROPPED_SWITCHES, Domain, Expansion, FINGERPRINT_PREFIX, Hex, Outcome, Premise, RunOptions, Spec, Time,
+    is_hosted, mix,
+};
 
 use super::known::is_known;
 use super::{CaseStatus, render, with_origin, write};

@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use sim::internal::EngineClaim;
-use sim::{NodeId, Time};
+use sim::{EngineClaim, NodeId, Time};
 
 /// The statement of a failure that no checker has worded.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -2,8 +2,7 @@
 //!
 //! **Do not reword them.** Users' patterns match these words, and stored keys hash them. To improve a report, edit `sentence`.
 
-use sim::internal::{is_of_engine, overdue_message};
-use sim::{NodeId, Outcome, Violation};
+use sim::{NodeId, Outcome, Violation, is_of_engine, overdue_message};
 
 use super::{Claim, NodeCondition, Shortfall, UnrecoveredNode, stored};
 

@@ -3,7 +3,7 @@
 //! It ends a campaign as a limit of the harness does, and has another message and exit code. The released [`RunError`](crate::RunError) and
 //! the reports of shards hold only text, so the first words of that text tell the kinds apart, and must not change.
 
-use sim::internal::labels::MISTAKE_IN_TEST;
+use sim::labels::MISTAKE_IN_TEST;
 use sim::{NOT_SIMULATED, Violation};
 
 /// Begins the line about a mistake.

@@ -28,8 +28,7 @@ mod tests;
 mod trigger;
 pub(crate) mod words;
 
-use sim::internal::property_of;
-use sim::{Case, Digest, Item, Outcome, content_hash};
+use sim::{Case, Digest, Item, Outcome, content_hash, property_of};
 
 pub(crate) use self::cause::{CauseKey, Causes};
 pub(crate) use self::claim::Claim;

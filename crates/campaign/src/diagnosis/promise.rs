@@ -1,7 +1,6 @@
 //! What the properties of Squall promise, for a reader who does not know their names.
 
-use sim::ASSERTION_PREFIX;
-use sim::internal::{is_of_engine, property_of};
+use sim::{ASSERTION_PREFIX, is_of_engine, property_of};
 
 use crate::quantity::in_words;
 

@@ -2,8 +2,8 @@
 //!
 //! Keep the id of a node a word of its own, so that a report can replace `n1` by the name of its host.
 
-use sim::internal::EngineClaim;
-use sim::internal::model::Wording;
+use sim::EngineClaim;
+use sim::model::Wording;
 
 use super::{Claim, Diagnosis, NodeCondition, Shortfall, UnrecoveredNode};
 

@@ -5,7 +5,7 @@
 use std::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use sim::internal::diagnosis_names::{
+use sim::diagnosis_names::{
     CAUSE_KNOBS, CAUSE_LABELS, INCIDENT_KNOB, MESSAGE_KNOB, PASSED_KNOB, TRIGGER_KNOB, UNRECOVERED_LABELS,
 };
 use sim::{Case, Io, LEARNED_PREFIX, NodeId, Outcome, Protocol, content_hash};

@@ -1,7 +1,6 @@
 use std::time::Duration;
 
-use sim::NodeId;
-use sim::internal::EngineClaim;
+use sim::{EngineClaim, NodeId};
 
 use super::words::hash_of_claim;
 use super::*;

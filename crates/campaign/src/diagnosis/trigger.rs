@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use sim::internal::model::{Action, Item};
-use sim::internal::sweep::is_swept;
+use sim::model::{Action, Item};
+use sim::sweep::is_swept;
 use sim::{Case, Family, FaultKind};
 
 /// The faults that do the same to a program. Finer classes would give one lost write a finding for each kind of crash.

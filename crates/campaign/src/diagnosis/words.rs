@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use sim::content_hash;
-use sim::internal::labels::RECOVERY;
+use sim::labels::RECOVERY;
 
 use super::message::with_location;
 

@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 use std::time::{Duration, SystemTime};
 
 use sim::Case;
-use sim::internal::knobs::{DATE_DEFAULT_S, DATE_LAG_MAX_S, DATE_MAX_S, DATE_S};
+use sim::knobs::{DATE_DEFAULT_S, DATE_LAG_MAX_S, DATE_MAX_S, DATE_S};
 
 /// The variable that fixes `today`.
 const VARIABLE: &str = "SIM_TODAY";

@@ -18,8 +18,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak, mpsc};
 use std::time::Duration;
 use std::{fmt, process};
 
-use sim::Seed;
-use sim::internal::Probe;
+use sim::{Probe, Seed};
 
 use super::progress::{Audience, INTERRUPTED, Progress, SLOW};
 use super::speed::on_this_machine;

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use sim::internal::model::Wording;
+use sim::model::Wording;
 
 use super::{HandledFailure, Standing};
 use crate::corpus::SHOULD_PASS;

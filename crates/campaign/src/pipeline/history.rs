@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use sim::Seed;
-use sim::internal::sweep::is_variant;
+use sim::sweep::is_variant;
 
 use crate::diagnosis::Trigger;
 use crate::report::silence::RULE_OF_THREE;

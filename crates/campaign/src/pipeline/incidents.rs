@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use sim::internal::knobs::BRIEF;
+use sim::knobs::BRIEF;
 
 use super::Pipeline;
 use crate::corpus;

@@ -6,8 +6,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use sim::Seed;
-use sim::internal::model::Wording;
-use sim::internal::sweep::Sweeps;
+use sim::model::Wording;
+use sim::sweep::Sweeps;
 
 use super::forecast::Forecast;
 use super::lines::found_line;

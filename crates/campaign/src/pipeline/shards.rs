@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fmt;
 
-use sim::internal::knobs::DATE_S;
+use sim::knobs::DATE_S;
 
 use crate::environment::date;
 use crate::report::ShardReport;

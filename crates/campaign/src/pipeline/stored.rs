@@ -5,8 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use sim::internal::{is_hosted, is_instrumented, is_refused_for_a_knob};
-use sim::{INSTRUMENTED, Outcome};
+use sim::{INSTRUMENTED, Outcome, is_hosted, is_instrumented, is_refused_for_a_knob};
 
 use super::effort::Effort;
 use super::lines::found_line;

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use sim::internal::test_names::PASSED_LABEL;
+use sim::test_names::PASSED_LABEL;
 use sim::{Hex, UNREAD};
 
 use crate::diagnosis::promise::judges_data;

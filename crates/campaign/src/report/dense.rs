@@ -1,7 +1,7 @@
 //! What the seeds tell their dense variants, and what these have found.
 
 use sim::Outcome;
-use sim::internal::dense::Cues;
+use sim::dense::Cues;
 
 use super::Report;
 

@@ -1,8 +1,8 @@
 //! What a campaign has shown, how much it has tested, and what it has left: the lines of its verdict.
 
 use serde::{Deserialize, Serialize};
-use sim::internal::labels::RECOVERY;
-use sim::internal::test_names::DELAYS_LABEL;
+use sim::labels::RECOVERY;
+use sim::test_names::DELAYS_LABEL;
 
 use super::Report;
 use super::silence::RULE_OF_THREE;
@@ -46,7 +46,7 @@ impl Report {
             true => unbounded || faults + targeted_runs == 0,
             false => unbounded && self.recoveries.contains_key(name),
         };
-        let is_ignored = |name: &str| self.ignored_properties.iter().any(|it| sim::internal::property_of(it) == name);
+        let is_ignored = |name: &str| self.ignored_properties.iter().any(|it| sim::property_of(it) == name);
         let evaluated =
             self.properties.iter().filter(|(name, times)| **times > 0 && !is_ignored(name) && !is_unjudged(name));
         let evaluated = Vec::from_iter(evaluated.map(|(name, _)| *name));

@@ -4,7 +4,7 @@
 //! For a check inside a node, `check_without_data` ignores the files of clients: the nodes must have written or got data during the faults.
 
 use serde::{Deserialize, Deserializer, Serialize};
-use sim::internal::labels::GAP_PREFIX;
+use sim::labels::GAP_PREFIX;
 use sim::{FaultClass, FaultKind, Outcome, Spec, interned};
 
 use crate::scenario::HealthCheck;

@@ -6,9 +6,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use sim::internal::prescribes_faults;
-use sim::internal::protocol::protocol_spec;
-use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Expansion, FaultClass, FaultKind, Outcome};
+use sim::protocol::protocol_spec;
+use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Expansion, FaultClass, FaultKind, Outcome, prescribes_faults};
 
 use crate::quantity::Quantity;
 use crate::report::gaps::{Gap, Gaps, SEEDS_MIN};

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use sim::Outcome;
-use sim::internal::labels::{IF_UNUSED_PREFIX, WARNING_PREFIX};
+use sim::labels::{IF_UNUSED_PREFIX, WARNING_PREFIX};
 
 /// What some runs have ignored.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]

@@ -4,10 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
 use serde::{Deserialize, Serialize};
-use sim::internal::is_disturbance;
-use sim::internal::knobs::BRIEF;
-use sim::internal::sweep::is_calm;
-use sim::{Case, ItemOutcome, Outcome, Seed, Time};
+use sim::knobs::BRIEF;
+use sim::sweep::is_calm;
+use sim::{Case, ItemOutcome, Outcome, Seed, Time, is_disturbance};
 
 use crate::diagnosis::AwaitedIncident;
 use crate::run::StoredCase;

@@ -1,6 +1,6 @@
 //! The kinds of reserved label that a report treats differently.
 
-use sim::internal::labels::{GAP_PREFIX, SUSPECTED_MISTAKE, is_reserved};
+use sim::labels::{GAP_PREFIX, SUSPECTED_MISTAKE, is_reserved};
 use sim::{
     ABSENT_PREFIX, CHOICE_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LEARNED_PREFIX, LIMIT_PREFIX, PROCESS_PREFIX,
     RESTARTS,

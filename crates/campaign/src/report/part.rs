@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use sim::internal::sweep::is_variant;
+use sim::sweep::is_variant;
 use sim::{Digest, FaultKind, Hex};
 
 use super::coverage::Reached;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use serde::{Deserialize, Serialize};
-use sim::internal::dense::is_dense;
-use sim::internal::sweep::{PointClass, Strike, is_calm, struck_points};
+use sim::dense::is_dense;
+use sim::sweep::{PointClass, Strike, is_calm, struck_points};
 use sim::{End, Hex, Outcome};
 
 use super::Failed;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim::internal::model::Item;
+use sim::model::Item;
 use sim::{Case, Expansion, Feature, ItemOutcome, Outcome, Seed, Spec, Time, mix, sample};
 
 use super::branches::Redraw;

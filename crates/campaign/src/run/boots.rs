@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use sim::internal::sweep::is_calm;
+use sim::sweep::is_calm;
 use sim::{Case, Seed, Spec};
 
 use super::Memo;

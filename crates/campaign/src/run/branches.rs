@@ -10,9 +10,10 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use sim::internal::FIRST_OF_BRANCH;
-use sim::internal::model::{Action, Item, Onset, Plan};
-use sim::{Case, Domain, Hex, ItemOutcome, Outcome, RunOptions, Seed, Spec, Target, Time, Violation, mix};
+use sim::model::{Action, Item, Onset, Plan};
+use sim::{
+    Case, Domain, FIRST_OF_BRANCH, Hex, ItemOutcome, Outcome, RunOptions, Seed, Spec, Target, Time, Violation, mix,
+};
 
 use super::{Memo, RunError, Runs};
 use crate::diagnosis::words::normalized;

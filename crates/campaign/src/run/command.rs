@@ -47,7 +47,6 @@ struct OtherCommands {
 
 impl TestCommand {
     /// Replaces each secret by a placeholder. From now on, all output masks these secrets.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_placeholders(&self) -> TestCommand {
         let Ok(command) = self.edited(|text| Ok::<_, Infallible>(secrets::with_placeholders(text)));
@@ -58,7 +57,6 @@ impl TestCommand {
     ///
     /// # Errors
     /// Returns one line with the variable that is missing.
-    #[doc(hidden)]
     pub fn with_secrets(&self) -> Result<TestCommand, String> {
         self.edited(secrets::filled)
     }

@@ -1,9 +1,11 @@
 //! Whether a failure also happens on ext4. Maintainers doubt a failure that only the letter of POSIX allows.
 
-use sim::internal::has_crash_models;
-use sim::internal::knobs::{DELAYED_APPENDS, UNSYNCED_KEPT_PPM};
-use sim::internal::model::{Action, Plan};
-use sim::{CRASH_MODEL, Case, CrashModel, Domain, Fault, Hex, NOT_SIMULATED, Outcome, RunOptions, WRITEBACK, mix};
+use sim::knobs::{DELAYED_APPENDS, UNSYNCED_KEPT_PPM};
+use sim::model::{Action, Plan};
+use sim::{
+    CRASH_MODEL, Case, CrashModel, Domain, Fault, Hex, NOT_SIMULATED, Outcome, RunOptions, WRITEBACK, has_crash_models,
+    mix,
+};
 
 use super::Runs;
 use super::failure::Failure;

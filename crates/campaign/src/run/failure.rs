@@ -3,9 +3,11 @@
 use std::fmt;
 use std::time::Duration;
 
-use sim::internal::labels::is_reserved;
-use sim::internal::{is_hosted, model, property_of};
-use sim::{Case, Class, Digest, End, FaultKind, Item, ItemOutcome, Outcome, Record, RunOptions, Seed, Time, Violation};
+use sim::labels::is_reserved;
+use sim::{
+    Case, Class, Digest, End, FaultKind, Item, ItemOutcome, Outcome, Record, RunOptions, Seed, Time, Violation,
+    is_hosted, model, property_of,
+};
 
 use super::errors::{INCIDENT_FAILURE, IncidentKind, RunErrors, ServerError, is_incident};
 use super::flaky::{CalmTests, TEST_FAILED, TEST_HUNG, TestId, TestNews};

@@ -8,8 +8,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sim::internal::knobs::{LISTED_DELAYS, MAX_STALL_NS};
-use sim::internal::test_names::DELAY_PREFIX;
+use sim::knobs::{LISTED_DELAYS, MAX_STALL_NS};
+use sim::test_names::DELAY_PREFIX;
 use sim::{Case, Outcome, RunOptions, Shrunk, Size};
 
 use super::flaky::{EndsAtResult, ListedDelay};

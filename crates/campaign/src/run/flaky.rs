@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim::internal::knobs::LISTED_DELAYS;
-use sim::internal::test_names::{COMMAND_KNOB, TEST_KNOB};
+use sim::knobs::LISTED_DELAYS;
+use sim::test_names::{COMMAND_KNOB, TEST_KNOB};
 use sim::{Case, End, Outcome, Violation};
 
 use super::StoredCase;

@@ -24,7 +24,6 @@ thread_local! {
 }
 
 /// The [constant](crate::Scenario::with_constant) of a scenario whose runs read real files.
-#[doc(hidden)]
 pub struct RealInputs {
     select: Box<Select>,
     fingerprint: Box<Fingerprint>,

@@ -11,7 +11,6 @@ use crate::environment::show_progress;
 /// A place in which hosted programs keep the beginnings of their runs. The default one serves a search through similar cases.
 ///
 /// A run that confirms a result has none, so it still notices a program that is not deterministic.
-#[doc(hidden)]
 #[derive(Clone)]
 pub struct Memo {
     shared: Arc<Shared>,

@@ -21,14 +21,16 @@ use std::num::NonZeroU64;
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::Arc;
 
-use sim::file_system::ShowDisk;
 #[cfg(feature = "cli")]
-use sim::internal::LiveTrace;
-use sim::internal::knobs::WARM_UP_NS;
-use sim::internal::labels::SUSPECTED_MISTAKE;
-use sim::internal::sweep::PointLog;
-use sim::internal::{ClaimLog, StateLog, is_hosted};
-use sim::{Case, CaseError, HALTED, NOT_SIMULATED, Outcome, Record, RunContext, RunOptions, Time};
+use sim::LiveTrace;
+use sim::file_system::ShowDisk;
+use sim::knobs::WARM_UP_NS;
+use sim::labels::SUSPECTED_MISTAKE;
+use sim::sweep::PointLog;
+use sim::{
+    Case, CaseError, ClaimLog, HALTED, NOT_SIMULATED, Outcome, Record, RunContext, RunOptions, StateLog, Time,
+    is_hosted,
+};
 
 pub use self::command::TestCommand;
 use self::errors::{ErrorLog, RunErrors, first_fault};

@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use sim::internal::Premise;
-use sim::internal::labels::STARVATIONS;
-use sim::internal::model::{Action, Item, Plan};
-use sim::{Case, CrashModel, Event, Family, Fault, FaultKind, KILL_CHILD_PPM, Outcome, PlanEvent, Record, SIGTERM_PPM};
+use sim::labels::STARVATIONS;
+use sim::model::{Action, Item, Plan};
+use sim::{
+    Case, CrashModel, Event, Family, Fault, FaultKind, KILL_CHILD_PPM, Outcome, PlanEvent, Premise, Record, SIGTERM_PPM,
+};
 
 use super::ext4::{self, NotOnExt4};
 use super::{Failure, FailureClass, Runs, with_warm_up};
@@ -221,7 +222,7 @@ impl fmt::Display for Needs {
 
 #[cfg(test)]
 mod tests {
-    use sim::internal::model::Onset;
+    use sim::model::Onset;
     use sim::{Expansion, Hex, NodeId, Spec, Target, Time, VersionStep};
 
     use super::*;

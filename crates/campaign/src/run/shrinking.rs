@@ -6,8 +6,7 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use sim::internal::{has_executables, with_patience};
-use sim::{Candidate, End, Outcome, Shrinker, Shrunk, Size};
+use sim::{Candidate, End, Outcome, Shrinker, Shrunk, Size, has_executables, with_patience};
 
 use super::ext4::{self, NotOnExt4};
 use super::failure::{Failure, FailureClass};

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use sim::internal::dense::{Attack, Cues, variant};
+use sim::dense::{Attack, Cues, variant};
 
 use super::{Campaign, Control};
 use crate::environment::DEFAULT_SEEDS;

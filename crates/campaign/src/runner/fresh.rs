@@ -1,6 +1,6 @@
 //! Fresh seeds: each case is the expansion of its seed.
 
-use sim::internal::sweep::PointLog;
+use sim::sweep::PointLog;
 
 use super::Campaign;
 use crate::report::Run;

@@ -1,6 +1,6 @@
 //! The guided search. It runs in generations, whose cases follow from the archive as it was at their beginning.
 
-use sim::internal::sweep::PointLog;
+use sim::sweep::PointLog;
 
 use super::Campaign;
 use super::queue::Queue;

@@ -26,8 +26,8 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
-use sim::internal::dense::Cues;
-use sim::internal::sweep::{PointLog, is_variant};
+use sim::dense::Cues;
+use sim::sweep::{PointLog, is_variant};
 use sim::{Case, Expansion, RunOptions, Seed};
 
 pub use self::dense::VariantEvents;

@@ -5,7 +5,7 @@ use std::sync::{Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::{iter, thread};
 
 use sim::Time;
-use sim::internal::sweep::PointLog;
+use sim::sweep::PointLog;
 
 use super::queue::{NoRun, Queue, Task};
 use super::witness::Witness;

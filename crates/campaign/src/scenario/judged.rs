@@ -3,8 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 
-use sim::internal::Probe;
-use sim::{Case, CaseError, Outcome, RunContext, RunOptions};
+use sim::{Case, CaseError, Outcome, Probe, RunContext, RunOptions};
 
 use super::{Run, Scenario};
 

@@ -18,8 +18,7 @@ use std::sync::{Arc, RwLock};
 use std::time::Duration;
 
 use sim::file_system::ShowDisk;
-use sim::internal::property_of;
-use sim::{ASSERTION_PREFIX, Case, CaseError, Outcome, RunContext, RunOptions, Spec};
+use sim::{ASSERTION_PREFIX, Case, CaseError, Outcome, RunContext, RunOptions, Spec, property_of};
 
 pub use self::builder::{Builder, scenario};
 pub use self::expectations::{CoverageGoal, DIVERGENCE, Exemption, Expectations, HealthCheck};
@@ -106,7 +105,6 @@ impl Scenario {
     }
 
     /// Lets `--coverage` measure the executables of this scenario.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_code_coverage(mut self, measure: Measure) -> Scenario {
         self.measure = Some(measure);

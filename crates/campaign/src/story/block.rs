@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 use std::time::Duration;
 use std::{fmt, mem};
 
-use sim::internal::model::Wording;
-use sim::internal::sweep::is_swept;
+use sim::model::Wording;
+use sim::sweep::is_swept;
 use sim::{Item, Shrunk, Story, Time};
 
 use super::strike::is_repeated_by;

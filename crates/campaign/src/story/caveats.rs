@@ -1,10 +1,9 @@
 //! Reasons why a failure may be a mistake of the test, and no bug of the system.
 
-use sim::internal::is_hosted;
-use sim::internal::labels::FALSE_FACT_PREFIX;
-use sim::internal::model::{Action, Plan};
-use sim::internal::protocol::protocol_spec;
-use sim::{Case, Fault, FaultClass, FaultKind, Outcome, Spec};
+use sim::labels::FALSE_FACT_PREFIX;
+use sim::model::{Action, Plan};
+use sim::protocol::protocol_spec;
+use sim::{Case, Fault, FaultClass, FaultKind, Outcome, Spec, is_hosted};
 
 use crate::run::StoredCase;
 

@@ -2,8 +2,7 @@
 
 use std::collections::VecDeque;
 
-use sim::internal::{Note, wording};
-use sim::{Case, Event, NodeId, NodeNames, Record, Time};
+use sim::{Case, Event, NodeId, NodeNames, Note, Record, Time, wording};
 
 use crate::environment::date;
 

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use sim::internal::model::Wording;
+use sim::model::Wording;
 use sim::{NodeId, Time};
 
 use crate::logs::{Kind, Kinds};

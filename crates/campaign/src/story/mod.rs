@@ -28,12 +28,12 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use sim::internal::model::{self, Wording};
-use sim::internal::protocol::protocol_spec;
-use sim::internal::sweep::is_swept;
-use sim::internal::{Describer, StateLog, hear_state, is_disturbance, is_hosted, wording};
+use sim::model::{self, Wording};
+use sim::protocol::protocol_spec;
+use sim::sweep::is_swept;
 use sim::{
-    Class, Event, Item, NodeNames, Outcome, PlanEvent, Record, RunOptions, Spec, Story, StoryTeller, Target, Time,
+    Class, Describer, Event, Item, NodeNames, Outcome, PlanEvent, Record, RunOptions, Spec, StateLog, Story,
+    StoryTeller, Target, Time, hear_state, is_disturbance, is_hosted, wording,
 };
 
 use self::block::{Block, RunFacts};
@@ -382,11 +382,11 @@ fn story(
 ) -> Option<(Story, Vec<String>)> {
     let outcome = &rerun.outcome;
     let violation = outcome.violation().filter(|violation| violation.signature == failure.signature)?;
-    let mut teller = sim::internal::with_inputs(StoryTeller::about(violation), runs.scenario.spec());
+    let mut teller = sim::with_inputs(StoryTeller::about(violation), runs.scenario.spec());
     // The messages of hosted programs are segments of TCP.
     let has_callers = !is_hosted(runs.scenario.spec()) && !protocol_spec(runs.scenario.spec()).client_kinds.is_empty();
     if has_callers && runs.scenario.constant::<Describer>().is_none() {
-        teller = sim::internal::inferring_changes(teller);
+        teller = sim::inferring_changes(teller);
     }
     if failure.struck.len() <= block::items_shown(failure) {
         teller = teller.with_each_fault();
@@ -467,7 +467,7 @@ impl<'a> Strikes<'a> {
                     self.scripted.push(item.to_string());
                 }
             }
-            (Event::Note { text }, _) if let Some(step) = sim::internal::step_of_script(text) => {
+            (Event::Note { text }, _) if let Some(step) = sim::step_of_script(text) => {
                 self.scripted.push(format!("at {} {step}", record.time));
             }
             (Event::Sent { to, tag, occurrence, message, .. }, Some(from)) => {

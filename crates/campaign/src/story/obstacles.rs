@@ -1,9 +1,8 @@
 //! The absent calls, the limits and the outside names that the processes of a failure have met. They may be its cause, but most are harmless.
 
-use sim::internal::is_of_engine;
-use sim::internal::labels::OUTSIDE_PREFIX;
-use sim::internal::model::Wording;
-use sim::{ABSENT_PREFIX, Case, LIMIT_PREFIX, NodeId, Outcome, PROCESS_PREFIX, Violation};
+use sim::labels::OUTSIDE_PREFIX;
+use sim::model::Wording;
+use sim::{ABSENT_PREFIX, Case, LIMIT_PREFIX, NodeId, Outcome, PROCESS_PREFIX, Violation, is_of_engine};
 
 /// Returns the lines for the block of a failed run.
 pub(super) fn lines(case: &Case, outcome: &Outcome, wording: &Wording) -> Vec<String> {

@@ -6,11 +6,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use sim::internal::labels::{KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL};
-use sim::internal::model::Wording;
-use sim::internal::sweep::is_swept;
-use sim::internal::{Note, is_disturbance};
-use sim::{Death, Event, KILL_CHILD_PPM, NodeId, PlanEvent, ProcessEvent, Record, Spec, Time, Violation};
+use sim::labels::{KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL};
+use sim::model::Wording;
+use sim::sweep::is_swept;
+use sim::{
+    Death, Event, KILL_CHILD_PPM, NodeId, Note, PlanEvent, ProcessEvent, Record, Spec, Time, Violation, is_disturbance,
+};
 
 use super::excerpt::{is_alarm, most_telling};
 use super::routine::Routine;

@@ -2,8 +2,7 @@
 
 use std::collections::VecDeque;
 
-use sim::internal::{Note, is_of_engine};
-use sim::{Event, ProcessEvent, Record, SANITIZER, Violation};
+use sim::{Event, Note, ProcessEvent, Record, SANITIZER, Violation, is_of_engine};
 
 /// The number of lines to keep.
 const LINES_MAX: usize = 8;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use sim::internal::model::Wording;
+use sim::model::Wording;
 use sim::{Death, Event, NodeId, ProcessEvent, Record, Time};
 
 /// Follows the records of a run.

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use sim::internal::labels::READY;
+use sim::labels::READY;
 use sim::{Event, NodeId, ProcessEvent, Record, Time};
 
 /// A server can open its port, and so be ready, before it loads its data.

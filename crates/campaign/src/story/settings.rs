@@ -1,13 +1,12 @@
 //! The settings of a case that have had an effect in its run.
 
-use sim::internal::is_hosted;
-use sim::internal::knobs::{
+use sim::knobs::{
     DISK_ERROR_PPM, DISK_RECOVERY_PPM, FAILED_PAGES_PPM, INSTRUMENTED, KILL_CHILD_PPM, LISTING_PPM, PREEMPTION_PPM,
     SHORT_WRITE_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, SPLIT_PPM, SPURIOUS_WAKE_PPM, TIMER_SLACK_NS,
     WAKE_ORDER_PPM,
 };
-use sim::internal::labels::is_reserved;
-use sim::{Case, FaultKind, Network, Outcome, SWITCHES, Spec};
+use sim::labels::is_reserved;
+use sim::{Case, FaultKind, Network, Outcome, SWITCHES, Spec, is_hosted};
 
 use crate::quantity::{Percent, Quantity};
 use crate::report::choices::{CHOICES, short_name};

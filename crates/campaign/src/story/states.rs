@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim::internal::{NodeState, SMALL_CLUSTER_MAX, abridged_state};
-use sim::{Event, NodeId, ProcessEvent, Record, Violation};
+use sim::{Event, NodeId, NodeState, ProcessEvent, Record, SMALL_CLUSTER_MAX, Violation, abridged_state};
 
 /// The number of characters shown of a state.
 const STATE_WIDTH: usize = 400;

@@ -3,9 +3,8 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use sim::internal::Loss;
-use sim::internal::model::{Cue, Item, Moment, Wording};
-use sim::{NodeId, Target, Time};
+use sim::model::{Cue, Item, Moment, Wording};
+use sim::{Loss, NodeId, Target, Time};
 
 use super::work::Change;
 use crate::diagnosis::TriggerClass;

@@ -3,10 +3,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sim::internal::EngineClaim;
 use sim::{
-    Expansion, Faults, Hex, Idle, Io, Liveness, NoFact, NodeId, Observed, Outcome, Payload, Process, Protocol, Refusal,
-    RunContext, RunOptions, RunState, Time,
+    EngineClaim, Expansion, Faults, Hex, Idle, Io, Liveness, NoFact, NodeId, Observed, Outcome, Payload, Process,
+    Protocol, Refusal, RunContext, RunOptions, RunState, Time,
 };
 
 use super::{FailureReport, ReplayCommand};

@@ -1,8 +1,7 @@
 //! The threads of hosted programs in a failing run.
 
-use sim::internal::model::Wording;
-use sim::internal::{Note, Starvations};
-use sim::{Case, NodeId, Outcome, Record, SWITCHES};
+use sim::model::Wording;
+use sim::{Case, NodeId, Note, Outcome, Record, SWITCHES, Starvations};
 
 /// What a report says about threads.
 #[derive(Default)]

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use sim::internal::follow_files;
 use sim::{DiskEvent, Event, FileNames, NameChange, NodeId, ProcessEvent, Record, Time};
 
 /// A program that has removed a file longer ago does not mean to write it again.
@@ -45,7 +44,7 @@ enum Step {
 
 impl Work {
     pub(super) fn observe(&mut self, record: &Record) {
-        follow_files(&mut self.names, record);
+        self.names.follow(record);
         let Some(node) = record.node else { return };
         let quoted = |name: &str| format!("`{}`", name.trim_end_matches('/'));
         let (file, step) = match &record.what {

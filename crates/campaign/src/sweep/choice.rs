@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use sim::internal::knobs::BRIEF;
-use sim::internal::sweep::{Occurrence, PointClass, Sequel, Tail};
+use sim::knobs::BRIEF;
+use sim::sweep::{Occurrence, PointClass, Sequel, Tail};
 use sim::{Hex, Seed, content_hash, mix};
 
 use super::budget::{AccountKey, CostEstimate};

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use sim::content_hash;
-use sim::internal::sweep::REST;
+use sim::sweep::REST;
 
 /// The different words after one beginning, beyond which they are probably data.
 const BRANCHES_MAX: usize = 32;

@@ -32,8 +32,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
-use sim::internal::knobs::SUITE_MS;
-use sim::internal::sweep::{Base, Occurrence, PointClass, PointKind, Sequel, Sighting, Strike};
+use sim::knobs::SUITE_MS;
+use sim::sweep::{Base, Occurrence, PointClass, PointKind, Sequel, Sighting, Strike};
 use sim::{Expansion, ItemOutcome, NodeId, Outcome, Spec, Time, content_hash, mix};
 
 use self::budget::{CostEstimate, WorkBudget};

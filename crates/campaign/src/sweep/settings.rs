@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
-use sim::internal::labels::is_reserved;
+use sim::labels::is_reserved;
 use sim::{Case, Expansion, Knob, Spec};
 
 use crate::quantity::in_words;

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use sim::internal::sweep::{Occurrence, PointClass, PointKind, Purpose, REPETITIONS, Strike};
+use sim::sweep::{Occurrence, PointClass, PointKind, Purpose, REPETITIONS, Strike};
 use sim::{Seed, content_hash, mix};
 
 use super::choice::CandidateOccurrence;

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim::internal::knobs::EXAMINE;
+use sim::knobs::EXAMINE;
 
 use super::variant::{TargetedFault, Variant, VariantKind};
 use crate::run::errors::{Examination, OperationNews, Route};

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim::internal::knobs::{BRIEF, PREEMPTION_PPM, SUITE_MS};
-use sim::internal::sweep::{Base, Occurrence, PointLog, Sighting, make_calm};
+use sim::knobs::{BRIEF, PREEMPTION_PPM, SUITE_MS};
+use sim::sweep::{Base, Occurrence, PointLog, Sighting, make_calm};
 use sim::{CHOICE_PREFIX, Case, End, Expansion, Hex, Outcome, PlanStyle, Seed, Spec, Time, content_hash, mix};
 
 use super::budget::{AccountKey, CostEstimate};
@@ -77,7 +77,7 @@ pub(super) struct PlannedInjection {
     pub(super) aim: TargetedFault,
     /// The position of its plan item.
     pub(super) item: usize,
-    /// The case and this position with a [whole tail](sim::internal::sweep::Tail::Whole), if that differs.
+    /// The case and this position with a [whole tail](sim::sweep::Tail::Whole), if that differs.
     pub(super) whole: Option<(Case, usize)>,
 }
 

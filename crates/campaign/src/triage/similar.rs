@@ -1,6 +1,6 @@
 //! Finds similar cases, so that the corpus keeps only one of them.
 
-use sim::internal::model::{self, Cue};
+use sim::model::{self, Cue};
 use sim::{Case, FaultKind, Item, Point, Seed};
 
 use crate::diagnosis::words::normalized;

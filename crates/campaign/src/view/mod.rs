@@ -15,8 +15,7 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use serde::Serialize;
-use sim::internal::StateLog;
-use sim::{Outcome, Part, Record, RunOptions, Seed, StoryLine, Time, Violation};
+use sim::{Outcome, Part, Record, RunOptions, Seed, StateLog, StoryLine, Time, Violation};
 
 use self::recording::Recording;
 use crate::environment::outputs;
@@ -65,8 +64,7 @@ pub(crate) fn page(
     if let Some(violation) = outcome.violation() {
         view = view.with_failure(violation, report.as_ref());
         if let Some((cause, report)) = cause.zip(report.as_ref()) {
-            let items =
-                case.plan.items.iter().map(|item| report.wording.item(&sim::internal::model::Item::decode(item)));
+            let items = case.plan.items.iter().map(|item| report.wording.item(&sim::model::Item::decode(item)));
             view.plan = items.chain(cause.starvations.iter().cloned()).collect();
         }
         if let Some(search) = why {

@@ -6,11 +6,10 @@ use std::collections::BTreeMap;
 use std::mem;
 
 use serde::Serialize;
-use sim::internal::model::Item;
-use sim::internal::{NodeState, abridged_state};
+use sim::model::Item;
 use sim::{
     Case, ClockEvent, Death, DiskEvent, Epoch, Event, FaultKind, FaultKinds, FileNames, Hex, NodeId, NodeNames,
-    OperationId, PlanEvent, ProcessEvent, Record, Status,
+    NodeState, OperationId, PlanEvent, ProcessEvent, Record, Status, abridged_state,
 };
 
 use super::disks::Unsynced;

@@ -3,5 +3,5 @@
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    cargo_squall::internal::squall()
+    cargo_squall::squall()
 }

@@ -3,12 +3,12 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use campaign::cli;
 use campaign::cli::Exec;
-use campaign::internal::cli;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Arg, CommandFactory, Parser, ValueHint, value_parser};
 use clap_complete::Shell;
-use scenario_file::internal::{Language, NODES_MAX, ScenarioFile};
+use scenario_file::{Language, NODES_MAX, ScenarioFile};
 use sim::Seed;
 
 use crate::flaky::{DelayOptions, shell_line};
@@ -43,7 +43,7 @@ const EXAMPLES: [&str; 21] = [
     "corpus prune redis.toml",
     "campaign redis.toml slurm --seeds 100000 --shards 100",
     "merge redis.toml shard-1.json shard-2.json --html report",
-    history::internal::EXAMPLE,
+    history::EXAMPLE,
     "completions bash",
 ];
 
@@ -82,7 +82,7 @@ pub enum Command {
     },
     #[command(flatten)]
     OnFile(Box<OnFile>),
-    History(history::internal::Arguments),
+    History(history::Arguments),
     /// Print a script that completes commands and options in a shell
     ///
     /// For bash, add `source <(squall completions bash)` to ~/.bashrc.

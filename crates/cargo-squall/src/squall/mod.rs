@@ -8,10 +8,9 @@ use std::path::{Path, PathBuf};
 use std::process::{self, ExitCode};
 use std::{env, fs};
 
-use campaign::TestCommand;
 use campaign::cli::Exit;
-use campaign::internal::{cli, with_command, with_other_commands};
-use scenario_file::internal::{Init, SUITE, ScenarioFile};
+use campaign::{TestCommand, cli, with_command, with_other_commands};
+use scenario_file::{Init, SUITE, ScenarioFile};
 
 use self::line::{Command, Line, OnFile};
 use crate::flaky::{DelayOptions, replace_by};
@@ -44,7 +43,7 @@ pub fn main() -> ExitCode {
     let bisects = arguments.iter().take_while(|word| *word != "--").any(|word| word == "--bisect");
     let exit = match Line::parse(arguments, inherited.is_some()) {
         Ok(line) => run(line, inherited.as_deref()).unwrap_or_else(|line| {
-            eprintln!("sim: {}", campaign::internal::inert(&line));
+            eprintln!("sim: {}", campaign::inert(&line));
             Exit::Usage.into()
         }),
         Err(error) => return cli::refuse(&error).into(),
@@ -66,7 +65,7 @@ fn run(
     let has_news = of_tests.iter().any(|(name, value)| env::var_os(name).as_ref() != Some(value));
     match (command, file) {
         (Command::Init { file, nodes, client, words }, _) => {
-            eprintln!("{}", campaign::internal::inert(&Init { file, words, nodes, client }.run()?));
+            eprintln!("{}", campaign::inert(&Init { file, words, nodes, client }.run()?));
             Ok(ExitCode::SUCCESS)
         }
         (Command::OnFile(_), _) if suite.is_some() && tests.is_some() => {

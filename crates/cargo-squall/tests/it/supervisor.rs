@@ -4,7 +4,7 @@ use std::net::{TcpListener, TcpStream};
 use std::time::Duration;
 use std::{io, thread};
 
-use campaign::internal::default_seeds;
+use campaign::default_seeds;
 use effort::effort;
 use squall_async::{AllReturn, Base, Campaign, Faults, Group, STEP_LIMIT, Setup, Watchdog, cluster};
 

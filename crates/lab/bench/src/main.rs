@@ -5,7 +5,7 @@ use std::process::ExitCode;
 fn main() -> ExitCode {
     let scenarios = [
         scenarios::raft::scenario().build(),
-        campaign::internal::boxed(scenarios::kv::scenario()).build(),
+        campaign::boxed(scenarios::kv::scenario()).build(),
         scenarios::store::scenario().build(),
         scenarios::ring::wide().build(),
     ];

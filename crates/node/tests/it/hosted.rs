@@ -4,8 +4,7 @@ mod translated;
 
 use std::time::Duration;
 
-use campaign::DEFAULT_SEEDS;
-use campaign::internal::default_seeds;
+use campaign::{DEFAULT_SEEDS, default_seeds};
 use effort::effort;
 use node::{Contact, Founder, HttpClient, Node, Settings, Tuning};
 use oracle::linearizability::Answer;

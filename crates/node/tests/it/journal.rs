@@ -4,8 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use campaign::DEFAULT_SEEDS;
-use campaign::internal::default_seeds;
+use campaign::{DEFAULT_SEEDS, default_seeds};
 use effort::effort;
 use sim::CrashModel;
 use squall_async::storage::{self, Batch, KeyValue, Result};

@@ -3,11 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use sim::internal::Revision;
-use sim::internal::labels::WARNING_PREFIX;
+use sim::labels::WARNING_PREFIX;
 use sim::{
-    Case, Checker, Event, Flaw, Judgement, NodeId, Observed, OperationId, PlanEvent, ProcessEvent, Time, UNANSWERED,
-    UNREAD, Witness,
+    Case, Checker, Event, Flaw, Judgement, NodeId, Observed, OperationId, PlanEvent, ProcessEvent, Revision, Time,
+    UNANSWERED, UNREAD, Witness,
 };
 
 use super::{Operation, Output, Replicating, Reply};
@@ -38,11 +37,6 @@ pub struct Replicas {
     /// Whether the clients may send a write twice, so that a repeated element proves nothing.
     may_retry: bool,
     has_repetition: bool,
-}
-
-/// Lets a repeated element fail the run, because the clients send each write once. A case of an older revision still passes.
-pub fn without_retries(checker: Replicas) -> Replicas {
-    Replicas { may_retry: false, ..checker }
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -97,6 +91,12 @@ impl Replicas {
             may_retry: true,
             has_repetition: false,
         }
+    }
+
+    /// Lets a repeated element fail the run, because the clients send each write once.
+    #[must_use]
+    pub fn without_retries(self) -> Replicas {
+        Replicas { may_retry: false, ..self }
     }
 
     /// Whether a healed replica needs a further read: it has had none, or its last one lacks an acknowledged write or differs from that of

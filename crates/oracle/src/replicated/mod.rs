@@ -11,7 +11,7 @@
 //! let checker = Replicas::converge_within(Duration::from_secs(10));
 //! ```
 
-pub(crate) mod checker;
+mod checker;
 #[cfg(test)]
 mod examples;
 

@@ -2,8 +2,7 @@
 
 use std::sync::Arc;
 
-use sim::internal::BoxedSurvival;
-use sim::{Case, Damage, Event, NodeId, Observed, Permission, Recoverable, Strike, Survival};
+use sim::{BoxedSurvival, Case, Damage, Event, NodeId, Observed, Permission, Recoverable, Strike, Survival};
 
 use crate::launch::layout::ClusterLayout;
 use crate::vocabulary::Vocabulary;

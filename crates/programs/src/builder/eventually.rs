@@ -90,7 +90,7 @@ impl<F: DeserializeOwned + Debug + Send + Sync + 'static> Liveness<Vocabulary> f
         }
         let mut text = "the property did not hold for the latest facts (".to_owned();
         for (position, (node, fact)) in self.facts().filter_map(|(node, fact)| Some((node, fact?))).enumerate() {
-            let fact = sim::internal::abridged_state(&format!("{fact:?}"), SHOWN_MAX).to_string();
+            let fact = sim::abridged_state(&format!("{fact:?}"), SHOWN_MAX).to_string();
             let _ = write!(text, "{}{node}: {fact}", if position == 0 { "" } else { "; " });
         }
         text + ")"

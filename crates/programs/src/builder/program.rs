@@ -10,20 +10,18 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
-use campaign::internal::{boxed, refusing_given_seeds, resolve_date, settled_by};
-use campaign::{Builder, Scenario};
+use campaign::{Builder, Scenario, boxed, refusing_given_seeds, resolve_date, settled_by};
 use oracle::bank::{Balanced, Bank};
 use oracle::isolation::{Isolation, Level};
 use oracle::linearizability::Model;
 use os::message::{Exit, Subject};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sim::internal::knobs::{DATE_S, DNS};
-use sim::internal::labels::is_reserved;
-use sim::internal::{AwaitedClients, BoxedChecks, BoxedSurvival};
+use sim::knobs::{DATE_S, DNS};
+use sim::labels::is_reserved;
 use sim::{
-    CRASH_MODEL, Checker, Checks, CrashModel, Fact, FaultKind, Liveness, LivenessProperty, Plans, Property,
-    StaticMajority, Survival, THREAD_SCHEDULE, ThreadSchedule,
+    AwaitedClients, BoxedChecks, BoxedSurvival, CRASH_MODEL, Checker, Checks, CrashModel, Fact, FaultKind, Liveness,
+    LivenessProperty, Plans, Property, StaticMajority, Survival, THREAD_SCHEDULE, ThreadSchedule,
 };
 
 use super::eventually::Eventually;
@@ -448,7 +446,7 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
     #[track_caller]
     fn build_boxed(self) -> Scenario {
         let Program { builder, layout, mut setups, mains, plans, start } = self;
-        let plans = if start.heals_all { sim::internal::healing_all(plans) } else { plans };
+        let plans = if start.heals_all { sim::healing_all(plans) } else { plans };
         let starts = ClusterStartup::new(start, &layout);
         let (builder, plans) = (starts.add_checks(builder), starts.plans(plans));
         setups.supervised = setups.supervised.or_else(|| starts.supervised());

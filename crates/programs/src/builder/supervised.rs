@@ -9,13 +9,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::Scenario;
-use campaign::internal::{BoxedBuilder, boxed};
+use campaign::{BoxedBuilder, Scenario, boxed};
 use os::message::{Exit, Stream};
-use sim::internal::labels::RECOVERY;
-use sim::internal::{BoxedChecks, after_warm_up, revision};
+use sim::labels::RECOVERY;
 use sim::{
-    Case, Io, Liveness, LivenessProperty, NodeId, Observed, Plans, Property, RunContext, RunState, Time, WarmUp,
+    BoxedChecks, Case, Io, Liveness, LivenessProperty, NodeId, Observed, Plans, Property, RunContext, RunState, Time,
+    WarmUp, after_warm_up, revision,
 };
 
 use super::start::{GroupStartup, StartupSettings};

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use campaign::internal::Gap;
+use campaign::Gap;
 use oracle::isolation::Reads;
 use oracle::linearizability::Answer;
 use oracle::{messages, replicated};
-use sim::internal::labels::RECOVERY;
+use sim::labels::RECOVERY;
 use sim::{Checks, Evaluated, Event, Extent, Finding, Observed, UNANSWERED};
 
 use crate::record::{Recorded, is_returned};

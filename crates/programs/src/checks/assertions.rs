@@ -5,10 +5,11 @@
 
 use serde::Deserialize;
 use serde_json::Value;
-use sim::internal::labels::RESERVED_PREFIX;
-use sim::internal::revision;
-use sim::internal::sweep::{Passage, PointKey, PointKind, pass_point};
-use sim::{ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, OPERATOR_FACT, Observed, content_hash, interned};
+use sim::labels::RESERVED_PREFIX;
+use sim::sweep::{Passage, PointKey, PointKind, pass_point};
+use sim::{
+    ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, OPERATOR_FACT, Observed, content_hash, interned, revision,
+};
 
 use super::malformed;
 use super::records::{JsonSplitter, OutputChunk};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
 
-use campaign::internal::Gap;
+use campaign::Gap;
 use oracle::linearizability::{Answer, Linearizability, Model, Modelled};
 use serde::Serialize;
 use serde::de::DeserializeOwned;

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use sim::internal::labels::MALFORMED_PREFIX;
+use sim::labels::MALFORMED_PREFIX;
 use sim::{Checks, Class, End, Io, NOT_SIMULATED, NodeId, Outcome, RunContext, RunState, Violation, interned};
 
 use crate::vocabulary::Vocabulary;

@@ -1,7 +1,6 @@
 //! The text that a program prints. Each line is a note in the trace.
 
-use sim::internal::Note;
-use sim::{Io, Protocol};
+use sim::{Io, Note, Protocol};
 
 /// The output of one process.
 #[derive(Default)]

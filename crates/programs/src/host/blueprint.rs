@@ -7,14 +7,12 @@ use std::panic::{self, AssertUnwindSafe};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use campaign::Scenario;
-use campaign::internal::refuse_mistake;
+use campaign::{Scenario, refuse_mistake};
 use os::inputs::{hosts_file, resolver_file};
 use os::zone::Zone;
 use serde::{Deserialize, Serialize};
-use sim::internal::knobs::DNS;
-use sim::internal::revision;
-use sim::{Io, NodeId, OperationId, RunContext};
+use sim::knobs::DNS;
+use sim::{Io, NodeId, OperationId, RunContext, revision};
 
 use super::contacts::ClientContactCounter;
 use super::disk;
@@ -124,8 +122,8 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> PreparedProcess {
     }
     let mut place = blueprint.place(io);
     if place.group().is_some() {
-        sim::note(sim::internal::Note::HostName { node: io.id(), name: &place.host().name });
-        io.context().get::<sim::internal::Probe>().inspect(|probe| probe.name(io.id(), &place.host().name));
+        sim::note(sim::Note::HostName { node: io.id(), name: &place.host().name });
+        io.context().get::<sim::Probe>().inspect(|probe| probe.name(io.id(), &place.host().name));
     }
     let (mut setup, supervisor) = if let Some(supervised) = &blueprint.setups.supervised {
         (supervised.start)(&mut place, &blueprint.setups, io)

@@ -2,9 +2,8 @@
 
 use os::disk::Mount;
 use os::message::Boot;
-use sim::Io;
-use sim::internal::revision;
-use sim::internal::sweep::add_work;
+use sim::sweep::add_work;
+use sim::{Io, revision};
 
 use super::blueprint::{PreparedProcess, prepare};
 use super::containers::RunningContainerGuard;
@@ -54,7 +53,7 @@ impl Hosted {
         choices::decide_failed_pages(io);
         io.set_finished(false);
         io.set_spared(supervisor.as_ref().is_some_and(|supervisor| supervisor.is_spared()));
-        sim::internal::set_grace(io, supervisor.as_ref().and_then(|supervisor| supervisor.grace()));
+        sim::set_grace(io, supervisor.as_ref().and_then(|supervisor| supervisor.grace()));
         let is_watched = sim::takes_notes() || io.context().get::<OutputListener>().is_some();
         let gets_hints = is_executable && container.image.is_none() && container.project.is_none() && is_watched;
         // A machine that only waits must not create the mount points of its service.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use sim::internal::sweep::Purpose;
+use sim::sweep::Purpose;
 use sim::{NodeId, content_hash};
 
 /// A request with more calls than this has probably got no response, as a subscription or a one-way message does not.

@@ -5,15 +5,14 @@ use std::ops::RangeInclusive;
 use campaign::Builder;
 use os::choice::Choice;
 use os::message::{Behaviour, Corrections};
-use sim::internal::knobs::{
+use sim::knobs::{
     DELAYED_APPENDS, DISK_ERROR_PPM, DISK_RECOVERY_PPM, FAILED_PAGES_PPM, LISTING_PPM, PREEMPTION_PPM, SHORT_WRITE_PPM,
     SPLIT_PPM, SPURIOUS_WAKE_PPM, TIMER_SLACK_NS, WAKE_ORDER_PPM,
 };
-use sim::internal::{Revision, revision};
 use sim::{
     CHOICE_PREFIX, CRASH_MODEL, Checks, CrashModel, FULL_VDSO, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, PROCESSOR_LEVEL,
-    Plans, Process, Protocol, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, Survival, THREAD_SCHEDULE, ThreadSchedule,
-    WRITEBACK,
+    Plans, Process, Protocol, Revision, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, Survival, THREAD_SCHEDULE,
+    ThreadSchedule, WRITEBACK, revision,
 };
 
 use super::threads;

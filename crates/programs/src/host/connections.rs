@@ -1,7 +1,7 @@
 //! The connections that a program has opened, for the report of a failure. Only a run with a trace follows them.
 
-use campaign::internal::{ErrorLog, OpenConnection};
-use decoders::internal::{DecodedMessage, MessageKind};
+use campaign::{ErrorLog, OpenConnection};
+use decoders::{DecodedMessage, MessageKind};
 use sim::{Io, NodeId};
 
 use crate::vocabulary::Vocabulary;

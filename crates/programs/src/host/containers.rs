@@ -13,8 +13,7 @@ use std::time::Duration;
 
 use os::message::Input;
 use os::zone::Zone;
-use sim::internal::revision;
-use sim::{Checks, Io, RunContext, RunState};
+use sim::{Checks, Io, RunContext, RunState, revision};
 
 use crate::vocabulary::Vocabulary;
 

@@ -5,15 +5,14 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use campaign::internal::ForReport;
-use decoders::internal::{ConnectionDecoder, DecodedMessage, Side};
+use campaign::ForReport;
+use decoders::{ConnectionDecoder, DecodedMessage, Side};
 use os::message::{Message as Write, Turn};
 use os::packet::{Connection, Content, Segment};
-use sim::internal::labels::{DECODED_NOTE, tcp};
-use sim::internal::model::DependencyFaults;
-use sim::internal::revision;
-use sim::internal::sweep::{FaultPlace, watches_points};
-use sim::{Checks, Io, RunContext, Time};
+use sim::labels::{DECODED_NOTE, tcp};
+use sim::model::DependencyFaults;
+use sim::sweep::{FaultPlace, watches_points};
+use sim::{Checks, Io, RunContext, Time, revision};
 
 use super::calls::SharedCallGraph;
 use super::transcript::SharedTranscript;

@@ -1,6 +1,6 @@
 //! The behaviour of Linux for a project's tests, and the sentence about each of its [delays](os::delay).
 
-use campaign::internal::DELAY_NOTE;
+use campaign::DELAY_NOTE;
 use os::choice::Choice;
 use os::delay::{DelayKind, DelayPlace, Delayed, PacketKind};
 use os::message::Behaviour;

@@ -5,8 +5,7 @@ use std::collections::BTreeMap;
 use os::disk::{Attributes, DiskError, DiskOutput, Entry, File, FileId, Mount, Scope};
 use os::message::{Boot, Input};
 use sim::file_system::{self, FileSystem, Kind, Stored};
-use sim::internal::revision;
-use sim::{Io, Protocol, Request};
+use sim::{Io, Protocol, Request, revision};
 
 use super::points;
 use crate::launch::setup::{InitialFile, InitialFiles};
@@ -125,7 +124,7 @@ impl Disk {
             DiskOutput::Punch(id, bytes) => disk.punch(files[&id], bytes),
             DiskOutput::Describe(id, attributes) => disk.set_attributes(files[&id], encode(&attributes)),
             DiskOutput::WriteBack(id) => disk.write_back(files[&id]),
-            DiskOutput::Close(id) => sim::internal::close_file(&mut disk, files[&id]),
+            DiskOutput::Close(id) => disk.close(files[&id]),
             DiskOutput::Sync { file: id, scope, fails, ticket } => {
                 let (file, fails) = (files[&id], fails.map(for_engine));
                 let request = match scope {

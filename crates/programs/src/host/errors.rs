@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::internal::{AwaitedIncident, ErrorLog, INCIDENT_FAILURE, IncidentKind, IncidentRules, ServerError};
+use campaign::{AwaitedIncident, ErrorLog, INCIDENT_FAILURE, IncidentKind, IncidentRules, ServerError};
 use os::message::{Child, Exit, ExitKind, Stream, is_crash_signal, signal_text};
 use sim::{Checks, Io, RunContext, Signal, Time, content_hash};
 
@@ -368,7 +368,7 @@ pub(super) fn end_at_spin(watch: Option<&ErrorWatch>, reason: &str, io: &Io<'_, 
     if AwaitedIncident::of_run(io).is_some_and(|awaited| awaited.key == incident.key) {
         fail(incident, io);
     }
-    sim::internal::fail_with(kind.signature(), kind.name().into(), incident.sentence)
+    sim::fail_with(kind.signature(), kind.name().into(), incident.sentence)
 }
 
 /// The first line decides its key.
@@ -426,9 +426,5 @@ pub(super) fn fail_as_judged(io: &Io<'_, Vocabulary>) -> ! {
 pub(super) fn fail(error: ServerError, io: &Io<'_, Vocabulary>) -> ! {
     let kind = error.incident.expect("only an incident is awaited");
     let fails = IncidentRules::fails(io.context().get::<IncidentRules>().as_deref(), &error);
-    sim::internal::fail_with(
-        if fails { INCIDENT_FAILURE } else { kind.signature() },
-        kind.name().into(),
-        error.sentence,
-    )
+    sim::fail_with(if fails { INCIDENT_FAILURE } else { kind.signature() }, kind.name().into(), error.sentence)
 }

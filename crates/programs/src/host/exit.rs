@@ -4,8 +4,7 @@ use std::time::Duration;
 
 use os::disk::FileId;
 use os::message::Exit;
-use sim::internal::{Revision, revision};
-use sim::{Io, Signal, Time};
+use sim::{Io, Revision, Signal, Time, revision};
 
 use super::disk_errors::DiskErrors;
 use crate::vocabulary::Vocabulary;
@@ -113,7 +112,7 @@ impl ExitPolicy {
             ));
         }
         if self.disk_errors.has_recovered() {
-            sim::internal::end_disk_excuse(io);
+            sim::end_disk_excuse(io);
         }
         match ending {
             ExitVerdict::Planned => io.stop_to_restart(exit.reason),

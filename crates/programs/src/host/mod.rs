@@ -82,9 +82,8 @@ use std::sync::Arc;
 use os::Ended;
 use os::inputs::Access;
 use os::message::{Exit, Input, Output, Panic, Pause};
-use sim::internal::revision;
-use sim::internal::sweep::{Interference, add_work, take_interference};
-use sim::{Io, NodeId, Process, Refusal, Request, Signal, Stop, Time};
+use sim::sweep::{Interference, add_work, take_interference};
+use sim::{Io, NodeId, Process, Refusal, Request, Signal, Stop, Time, revision};
 
 use self::alarm::Alarm;
 use self::contacts::ClientContactCounter;

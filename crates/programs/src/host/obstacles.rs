@@ -1,7 +1,7 @@
 //! Counts the absent calls, the limits and the outside names that a program meets. A count is no event, so digests do not depend on it.
 
 use os::message::Quota;
-use sim::internal::labels::{FIXED_LIMIT_SUFFIX, OUTSIDE_PREFIX};
+use sim::labels::{FIXED_LIMIT_SUFFIX, OUTSIDE_PREFIX};
 use sim::{ABSENT_PREFIX, Io, LIMIT_PREFIX, PROCESS_PREFIX, interned};
 
 use crate::vocabulary::Vocabulary;

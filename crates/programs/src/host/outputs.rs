@@ -3,8 +3,7 @@
 use os::disk::DiskOutput;
 use os::message::{Exit, JobId, JobOutput, Output, Panic, Subject, killed_by, signal_text};
 use os::shared::Act;
-use sim::internal::{Note, revision, set_unserved};
-use sim::{Io, NodeId, OperationId, Process, interned};
+use sim::{Io, NodeId, Note, OperationId, Process, interned, revision, set_unserved};
 
 use super::containers::RunningContainerGuard;
 use super::conversations::SegmentMessages;

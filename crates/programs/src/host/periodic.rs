@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use campaign::internal::{DependencyRequest, ErrorLog, RequestId};
+use campaign::{DependencyRequest, ErrorLog, RequestId};
 use sim::Io;
-use sim::internal::knobs::PERIODIC_REQUEST;
+use sim::knobs::PERIODIC_REQUEST;
 
 use crate::record::{ProgramFact, Recorded};
 use crate::vocabulary::Vocabulary;

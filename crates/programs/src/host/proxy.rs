@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use decoders::internal::InjectedBytes;
+use decoders::InjectedBytes;
 use os::message::StandIn;
 use os::packet::{Content, Segment};
-use sim::internal::Revision;
-use sim::internal::model::DependencyFault;
-use sim::internal::sweep::FaultPlace;
+use sim::Revision;
+use sim::model::DependencyFault;
+use sim::sweep::FaultPlace;
 
 /// Stands between the network and the kernel.
 #[derive(Default)]

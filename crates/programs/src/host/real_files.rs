@@ -55,7 +55,7 @@ pub(super) fn settings(is_executable: bool, container: &ContainerSettings, io: &
     }
 
     RealSettings {
-        has_own_hosts: container.has_own_hosts(sim::internal::revision(io)),
+        has_own_hosts: container.has_own_hosts(sim::revision(io)),
         folders: folders(io),
         is_in_project: container.is_in_project,
         project: container.project.clone(),
@@ -94,6 +94,6 @@ pub(super) fn take(access: Access, io: &Io<'_, Vocabulary>) {
         "sim: {}: {} writes among real files, at {}, so each node starts with the data of this machine: hide that directory with {key}",
         io.scenario(),
         io.id(),
-        campaign::internal::inert(&campaign::plain(&format!("{path:?}")))
+        campaign::inert(&campaign::plain(&format!("{path:?}")))
     );
 }

@@ -4,9 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use sim::internal::labels::{REMARK_NOTE, RETRANSMISSION};
-use sim::internal::{LiveTrace, revision};
-use sim::{Io, NodeId};
+use sim::labels::{REMARK_NOTE, RETRANSMISSION};
+use sim::{Io, LiveTrace, NodeId, revision};
 
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::packet::{Connection, Content, Packet, Segment};

@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use os::schedule::{Point, Policy, Schedule, Successor, Switch, Waiter};
-use sim::internal::labels::STARVATIONS;
-use sim::internal::{Note, STARVATION_MIN};
-use sim::{DROPPED_SWITCHES, INSTRUMENTED, Io, Protocol, SWITCHES, THREAD_SCHEDULE, ThreadSchedule};
+use sim::labels::STARVATIONS;
+use sim::{
+    DROPPED_SWITCHES, INSTRUMENTED, Io, Note, Protocol, STARVATION_MIN, SWITCHES, THREAD_SCHEDULE, ThreadSchedule,
+};
 
 use crate::diagnostics::ending::innermost_function;
 use crate::diagnostics::lines::line_of;

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use decoders::internal::{DecodedMessage, MessageKind, ResponseStatus, Write};
-use sim::internal::sweep::{Passage, PointKind, Purpose};
+use decoders::{DecodedMessage, MessageKind, ResponseStatus, Write};
+use sim::sweep::{Passage, PointKind, Purpose};
 use sim::{NodeId, Time};
 
 /// A fault after this many requests is not judged.

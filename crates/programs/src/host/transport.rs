@@ -8,9 +8,8 @@ use os::Ended;
 use os::delay::DelayPlan;
 use os::message::{Answer, Input, Output, Patient, Pause, Step, Time as Clocks};
 use os::packet::Packet;
-use sim::internal::Probe;
-use sim::internal::sweep::HEAL_HORIZON_NS;
-use sim::{Io, Time};
+use sim::sweep::HEAL_HORIZON_NS;
+use sim::{Io, Probe, Time};
 
 use super::{choices, disk};
 use crate::launch::runner::BootRunner;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 
-use sim::internal::model::READ_TIMEOUT_MAX;
+use sim::model::READ_TIMEOUT_MAX;
 use sim::{Io, NodeId, Time};
 
 use crate::vocabulary::Vocabulary;

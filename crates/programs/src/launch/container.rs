@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use os::message::{Quotas, Runtime};
-use sim::internal::Revision;
+use sim::Revision;
 
 /// The default for an executable.
 pub const MEMORY_DEFAULT_BYTES: u64 = 4 << 30;

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::env;
 use std::path::{Path, PathBuf};
 
-use campaign::internal::{CONTENT_MARK, TIMED_BITS, sort_by_key};
+use campaign::{CONTENT_MARK, TIMED_BITS, sort_by_key};
 use os::inputs::{SCENARIO_FOLDER, from_scenario};
 use sim::content_hash;
 

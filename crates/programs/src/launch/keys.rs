@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use campaign::internal::refuse_mistake;
+use campaign::refuse_mistake;
 use os::message::Subject;
 use sim::Time;
 

@@ -8,7 +8,7 @@ use std::fmt;
 use std::net::Ipv4Addr;
 use std::ops::RangeInclusive;
 
-use campaign::internal::sort_by_key;
+use campaign::sort_by_key;
 use os::zone::Zone;
 use sim::NodeId;
 

@@ -6,8 +6,7 @@
 use std::mem;
 use std::time::Duration;
 
-use campaign::Memo;
-use campaign::internal::Stopwatch;
+use campaign::{Memo, Stopwatch};
 use os::{Ended, Nursery, Process};
 
 use super::recording::{BootRecordings, RecordingCursor, check};
@@ -95,7 +94,7 @@ fn catch_up(
         process.exchange(&exchange.message, answer)?;
         check(answer, &exchange.answer);
         Memo::show_progress();
-        campaign::internal::halt_if_abandoned();
+        campaign::halt_if_abandoned();
     }
     Ok((process, missed.len() >= REPLAY_MIN || started.elapsed() >= REPLAY_TIME_MIN))
 }

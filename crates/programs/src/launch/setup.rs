@@ -5,7 +5,7 @@ use std::ffi::{CString, OsStr, OsString};
 use std::io;
 use std::path::{Component, Path, PathBuf};
 
-use campaign::internal::{Origin, note_arguments, note_variable};
+use campaign::{Origin, note_arguments, note_variable};
 use serde::{Deserialize, Serialize};
 
 use super::container::{ContainerError, ContainerSettings};
@@ -59,7 +59,7 @@ pub struct BootSettings {
     pub executable: Option<PathBuf>,
     /// Or else this.
     #[cfg(feature = "scenario-file")]
-    pub client: Option<clients::internal::Program>,
+    pub client: Option<clients::Program>,
     /// The image, the user and the limits.
     pub container: ContainerSettings,
     /// The keys of the scenario file that a failed start blames.
@@ -301,7 +301,7 @@ pub(crate) struct ProcessLaunch {
     current_dir: Option<String>,
     pub(crate) executable: Option<OsString>,
     #[cfg(feature = "scenario-file")]
-    pub(crate) client: Option<clients::internal::Program>,
+    pub(crate) client: Option<clients::Program>,
 }
 
 impl ProcessLaunch {

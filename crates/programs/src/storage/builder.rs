@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use campaign::internal::default_arrange;
-use campaign::{Builder, Scenario};
-use sim::internal::knobs::{DELAYED_APPENDS, FAILED_PAGES_PPM, VERDICT_RULES};
+use campaign::{Builder, Scenario, default_arrange};
+use sim::knobs::{DELAYED_APPENDS, FAILED_PAGES_PPM, VERDICT_RULES};
 use sim::{AllReturn, CRASH_MODEL, Checks, CrashModel, FaultKind, Plans, RunContext, SIGTERM_PPM};
 
 use super::driver::{AsyncEngine, BlockingEngine, FOLDER, OpenFn, drive};

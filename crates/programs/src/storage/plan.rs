@@ -1,7 +1,7 @@
 //! The faults of a seed: those of the engine's swarm, fitted to one machine that nobody waits for.
 
-use sim::internal::knobs::{SERVICE_NS, SYNC_NS};
-use sim::internal::model::{Cue, Item, Moment, Onset, Plan, Trigger};
+use sim::knobs::{SERVICE_NS, SYNC_NS};
+use sim::model::{Cue, Item, Moment, Onset, Plan, Trigger};
 use sim::{Case, Fault, FaultKind, Faults, Point, Target, Time};
 
 use super::step::OPENS;

@@ -5,12 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use campaign::Scenario;
-use campaign::internal::{IncidentKind, IncidentRules, ServerError, messages_to_match};
-use sim::internal::property_of;
+use campaign::{IncidentKind, IncidentRules, Scenario, ServerError, messages_to_match};
 use sim::{
     ASSERTION_PREFIX, Checks, Event, FaultKind, Finding, Io, NodeId, Observed, Outcome, PROCESS_PREFIX, ProcessEvent,
-    RunContext, RunState, interned,
+    RunContext, RunState, interned, property_of,
 };
 
 use super::pattern::TextPattern;

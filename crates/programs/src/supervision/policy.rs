@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use os::message::Port;
-use sim::internal::Revision;
+use sim::Revision;
 
 use super::restarts::RestartLimits;
 use super::sign::ReadySignal;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use campaign::internal::{ErrorLog, NodeCondition, RecoveryGap, RunErrors, Shortfall, UnrecoveredNode};
+use campaign::{ErrorLog, NodeCondition, RecoveryGap, RunErrors, Shortfall, UnrecoveredNode};
 use sim::{NodeId, RunContext, RunState};
 
 use super::startup::StartupProgress;

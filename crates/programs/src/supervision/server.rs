@@ -49,7 +49,7 @@ impl<M: GroupMember> ServerMonitor<M> {
             reaction
         });
         reaction.facts.iter().for_each(|fact| state(OPERATOR_FACT, 0, format_args!("{fact}"), io));
-        reaction.restart_delay.into_iter().for_each(|delay| sim::internal::delay_restart(io, delay));
+        reaction.restart_delay.into_iter().for_each(|delay| sim::delay_restart(io, delay));
         reaction
     }
 

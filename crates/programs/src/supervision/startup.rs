@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use sim::internal::labels::RECOVERY;
+use sim::labels::RECOVERY;
 use sim::{Case, Event, Fact, Io, NodeId, Observed, PlanEvent, ProcessEvent, WarmUp};
 
 use super::health::HealthHistory;
@@ -12,7 +12,7 @@ use crate::record::is_sentence;
 use crate::vocabulary::Vocabulary;
 
 /// The label of the fact that a node is ready. Its subject is the position of the node's group.
-pub const READY: &str = sim::internal::labels::READY;
+pub const READY: &str = sim::labels::READY;
 
 /// The default time for the warm-up, and for the recovery after the heal.
 pub const RECOVER_WITHIN: Duration = Duration::from_secs(60);

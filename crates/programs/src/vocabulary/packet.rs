@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::Arc;
 
 use os::packet as inner;
-use sim::internal::labels::tcp;
+use sim::labels::tcp;
 use sim::{NodeId, Payload};
 
 /// A packet between two processes.

@@ -4,17 +4,16 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use campaign::internal::{Clues, Exit, inert, mistake_of};
+use campaign::{Clues, Exit, inert, mistake_of};
 use os::message::{Call, JobId, JobOutput, Output, Stream, signal_text};
-use programs::internal::diagnostics::streams::LineBuffers;
-use programs::internal::host::listener::{OutputEvent, OutputListener};
-use programs::internal::launch::layout::ClusterLayout;
-use programs::internal::supervision::startup::READY;
-use sim::internal::Note;
-use sim::internal::labels::{OUTSIDE_PREFIX, WARNING_PREFIX};
+use programs::diagnostics::streams::LineBuffers;
+use programs::host::listener::{OutputEvent, OutputListener};
+use programs::launch::layout::ClusterLayout;
+use programs::supervision::startup::READY;
+use sim::labels::{OUTSIDE_PREFIX, WARNING_PREFIX};
 use sim::{
     ABSENT_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, Case, Class, Event, HALTED, LIMIT_PREFIX, NOT_SIMULATED, NodeId,
-    OPERATOR_FACT, Outcome, PROCESS_PREFIX, PlanEvent, ProcessEvent, Record, Seed, Time,
+    Note, OPERATOR_FACT, Outcome, PROCESS_PREFIX, PlanEvent, ProcessEvent, Record, Seed, Time,
 };
 
 use super::CalmRun;
@@ -29,7 +28,6 @@ const THREADS_MAX: usize = 12;
 
 impl ScenarioFile {
     /// Carries out `squall run`. As with [`build`](Self::build), a copy of this program never returns from this call.
-    #[doc(hidden)]
     pub fn run_aloud(self, seed: Seed, traces_calls: bool) -> Exit {
         let has_model = self.description.workload().is_some();
         let layout = &self.description.layout;

@@ -11,8 +11,8 @@ pub(super) mod init;
 
 use std::sync::Arc;
 
-use campaign::internal::{Diagnosis, run_diagnosed};
-use programs::internal::host::listener::OutputListener;
+use campaign::{Diagnosis, run_diagnosed};
+use programs::host::listener::OutputListener;
 use sim::{Case, Outcome, Record, RunOptions, Seed};
 
 use super::file::ScenarioFile;

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::io;
 
 use os::image::{Content, Entry};
-use programs::internal::checks::assertions::{DEVICE, VARIABLE};
-use programs::internal::launch::layout::ClusterLayout;
+use programs::checks::assertions::{DEVICE, VARIABLE};
+use programs::launch::layout::ClusterLayout;
 use sim::{Prefix, TestCommand};
 
 use super::definition::ServiceDefinition;

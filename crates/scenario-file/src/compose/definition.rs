@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use campaign::internal::{map_of, try_map_of};
+use campaign::{map_of, try_map_of};
 use os::message::{Confinement, Port};
 
 use super::extension::ServiceKeys;

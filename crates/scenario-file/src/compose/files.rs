@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use campaign::internal::{map_of, sort_by_key};
+use campaign::{map_of, sort_by_key};
 use os::disk::Owner;
 use os::image::{Content, Entry};
 use os::message::MountPoint;

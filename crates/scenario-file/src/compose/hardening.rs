@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use os::message::{Confinement, Quotas};
-use programs::internal::launch::container::ContainerSettings;
+use programs::launch::container::ContainerSettings;
 
 use super::mapping::UnreadKeys;
 use crate::inputs::InputFiles;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use campaign::internal::map_of;
+use campaign::map_of;
 
 use super::mounts::absolute;
 use crate::keys::tree::{SyntaxNode, SyntaxValue};

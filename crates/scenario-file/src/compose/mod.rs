@@ -47,9 +47,9 @@ mod zone;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use programs::internal::launch::layout::ClusterLayout;
-use programs::internal::stock::StockDatabase;
-use sim::internal::knobs::GRACE_NS;
+use programs::launch::layout::ClusterLayout;
+use programs::stock::StockDatabase;
+use sim::knobs::GRACE_NS;
 use sim::{NodeId, TestCommand};
 
 use self::definition::DependsOnCondition;

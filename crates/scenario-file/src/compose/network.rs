@@ -5,11 +5,11 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Range;
 use std::sync::Arc;
 
-use campaign::internal::map_of;
+use campaign::map_of;
 use os::zone::Zone;
-use programs::internal::launch::layout::{ClusterLayout, HostTable, HostTables};
-use programs::internal::vocabulary::addresses::AddressOverrides;
-use programs::internal::vocabulary::packet::address_of;
+use programs::launch::layout::{ClusterLayout, HostTable, HostTables};
+use programs::vocabulary::addresses::AddressOverrides;
+use programs::vocabulary::packet::address_of;
 use sim::NodeId;
 
 use super::mapping::UnreadKeys;

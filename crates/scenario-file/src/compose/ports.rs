@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
-use clients::internal::poller::is_path;
+use clients::poller::is_path;
 use os::message::Port;
 
 use crate::keys::table::Located;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use campaign::internal::map_of;
+use campaign::map_of;
 
 use super::definition::{DependsOnCondition, ServiceDefinition, refuse_other_files};
 use super::mounts::{TopLevelDeclarations, absolute};

@@ -1,6 +1,6 @@
 //! The keys `restart` and `deploy.restart_policy`.
 
-use programs::internal::supervision::restarts::RestartLimits;
+use programs::supervision::restarts::RestartLimits;
 
 use crate::keys::tree::SyntaxNode;
 use crate::mistake::Mistake;

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use campaign::internal::map_of;
+use campaign::map_of;
 use os::message::{Port, Runtime};
-use programs::internal::launch::container::{ContainerSettings, MEMORY_DEFAULT_BYTES};
-use programs::internal::launch::keys::SettingLocations;
+use programs::launch::container::{ContainerSettings, MEMORY_DEFAULT_BYTES};
+use programs::launch::keys::SettingLocations;
 use sim::TestCommand;
 
 use super::definition::{DependsOnCondition, ServiceDefinition};

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use programs::internal::stock::{DiskAssumption, POSTGRES, REDIS, StockDatabase};
-use programs::internal::supervision::known::KnownFailureRule;
+use programs::stock::{DiskAssumption, POSTGRES, REDIS, StockDatabase};
+use programs::supervision::known::KnownFailureRule;
 
 use super::definition::ServiceDefinition;
 use crate::image::Image;

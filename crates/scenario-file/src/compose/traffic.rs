@@ -1,6 +1,6 @@
 //! The ports and paths that get requests by default.
 
-use clients::internal::poller::is_path;
+use clients::poller::is_path;
 use regex_lite::Regex;
 
 use super::definition::{DependsOnCondition, ServiceDefinition};

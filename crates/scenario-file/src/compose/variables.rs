@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use campaign::internal::{Origin, note_variable};
+use campaign::{Origin, note_variable};
 
 use crate::inputs::InputFiles;
 use crate::mistake::Problem;

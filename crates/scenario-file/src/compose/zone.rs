@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 
-use campaign::internal::sort_by_key;
+use campaign::sort_by_key;
 use os::packet::v6_of;
 use os::zone::{SERVER, Zone};
 

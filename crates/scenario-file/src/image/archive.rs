@@ -5,7 +5,7 @@ use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Take};
 use std::path::{Component, Path, PathBuf};
 
-use programs::internal::launch::fingerprints::start_of;
+use programs::launch::fingerprints::start_of;
 
 use super::cache;
 use super::streams::{BYTES_MAX, decompressed, is_compressed, too_large};
@@ -21,7 +21,7 @@ pub(super) struct Archive {
 
 impl Archive {
     pub(super) fn at(path: &Path) -> io::Result<Archive> {
-        campaign::internal::outputs::note_input(path);
+        campaign::outputs::note_input(path);
         let path = match path.metadata()? {
             status if status.is_dir() => return Ok(Archive { path: path.into(), members: None }),
             status if !status.is_file() => return Err(io::Error::other("expected a file or a directory")),

@@ -4,8 +4,8 @@ use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use programs::internal::launch::nurseries;
-use programs::internal::user_cache;
+use programs::launch::nurseries;
+use programs::user_cache;
 
 use super::seal::{self, CacheIntegrity};
 

@@ -27,9 +27,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::{fs, io};
 
-use campaign::internal::parse_date;
+use campaign::parse_date;
 use os::image::{Content, Entry, Listing, walk};
-use programs::internal::launch::nurseries;
+use programs::launch::nurseries;
 use serde::{Deserialize, Serialize};
 
 use self::layers::UnpackedTree;

@@ -8,7 +8,7 @@ use std::fs::{self, File, Metadata};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use campaign::internal::{map_of, sort_by_key, try_map_of};
+use campaign::{map_of, sort_by_key, try_map_of};
 use os::image::{Content, Entry, Listing};
 
 use super::streams::{digest_of, digest_of_file};

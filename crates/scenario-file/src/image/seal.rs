@@ -7,7 +7,7 @@ use std::fs::{self, Metadata};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use campaign::internal::sort_by_key;
+use campaign::sort_by_key;
 use sha2::{Digest, Sha256};
 
 use super::streams::{digest_of_file, finish};

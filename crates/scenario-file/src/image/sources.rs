@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{fs, io};
 
-use campaign::internal::sort_by_key;
-use programs::internal::launch::nurseries;
+use campaign::sort_by_key;
+use programs::launch::nurseries;
 
 use super::archive::Archive;
 use super::cache;

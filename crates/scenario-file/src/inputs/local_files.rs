@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
-use campaign::internal::map_of;
+use campaign::map_of;
 use os::inputs::{SCENARIO_FOLDER, SCENARIO_TOP, real_path};
-use programs::internal::launch::fingerprints::libraries;
+use programs::launch::fingerprints::libraries;
 use serde::{Deserialize, Serialize};
 use sim::content_hash;
 

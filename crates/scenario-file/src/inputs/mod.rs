@@ -8,13 +8,13 @@ use std::io::Read;
 use std::path::{Component, Path, PathBuf};
 use std::{env, fs, io};
 
-use campaign::internal::map_of;
-use campaign::internal::outputs::note_input;
+use campaign::map_of;
+use campaign::outputs::note_input;
 use os::inputs::{SCENARIO_FOLDER, WORKING_FOLDER};
-use programs::internal::launch::fingerprints::{CopiedFiles, find, start_of};
-use programs::internal::launch::{nurseries, setup};
+use programs::launch::fingerprints::{CopiedFiles, find, start_of};
+use programs::launch::{nurseries, setup};
 use serde::{Deserialize, Serialize};
-use sim::internal::knobs::{DATE_DEFAULT_S, DATE_LAG_MAX_S, DATE_MAX_S};
+use sim::knobs::{DATE_DEFAULT_S, DATE_LAG_MAX_S, DATE_MAX_S};
 
 use self::local_files::LocalFiles;
 use super::mistake::Problem;
@@ -160,7 +160,7 @@ impl InputFiles {
     /// Prints each warning once.
     pub(crate) fn warn(&mut self, warning: String) {
         if self.warnings.insert(warning.clone()) && nurseries::program_of_copy().is_none() {
-            eprintln!("sim: {}", campaign::internal::inert(&warning));
+            eprintln!("sim: {}", campaign::inert(&warning));
         }
     }
 

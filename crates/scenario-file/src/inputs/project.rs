@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
-use campaign::internal::note_dotenv;
+use campaign::note_dotenv;
 use os::inputs::SCENARIO_FOLDER;
-use programs::internal::launch::fingerprints::find;
-use programs::internal::launch::setup;
+use programs::launch::fingerprints::find;
+use programs::launch::setup;
 
 use super::InputFiles;
 

@@ -1,6 +1,6 @@
 //! The table `faults`.
 
-use sim::internal::knobs::{TABLE, WITHOUT_PREFIX};
+use sim::knobs::{TABLE, WITHOUT_PREFIX};
 use sim::{CrashModel, FaultClass, FaultKind, PlanStyle, Plans};
 
 use super::ParsedCluster;

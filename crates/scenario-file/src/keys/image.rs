@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use programs::internal::launch::container::ContainerSettings;
+use programs::launch::container::ContainerSettings;
 
 use super::limits::text_or_integer;
 use super::table::ValueParser;

@@ -1,7 +1,7 @@
 //! The tables `known.NAME`.
 
-use programs::internal::supervision::known::{self, KnownFailureRule};
-use programs::internal::supervision::pattern::TextPattern;
+use programs::supervision::known::{self, KnownFailureRule};
+use programs::supervision::pattern::TextPattern;
 use regex_lite::Regex;
 use sim::FaultKind;
 
@@ -44,7 +44,7 @@ tables! {
 pub(super) fn resolve(name: &str, keys: &Located<KnownKeys>) -> Result<KnownFailureRule, Mistake> {
     let KnownKeys { reason, property, message, output, fault } = &keys.value;
     reason.at.require(!reason.trim().is_empty(), "a `reason` that is not empty")?;
-    let half = sim::internal::property_of(property);
+    let half = sim::property_of(property);
     if let Some(expected) = known::expected_property(half, &OF_FILES) {
         return Err(property.at.unexpected(format_args!("`{}`", property.value), expected));
     }

@@ -1,6 +1,6 @@
 //! The keys `user` and `limits`.
 
-use programs::internal::launch::container::ContainerSettings;
+use programs::launch::container::ContainerSettings;
 
 use super::table::{KeyTable, Located, ValueParser, tables};
 use super::tree::SyntaxNode;

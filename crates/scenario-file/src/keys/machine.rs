@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use campaign::internal::{Origin, map_of, note_arguments, note_variable};
+use campaign::{Origin, map_of, note_arguments, note_variable};
 use os::inputs::{GENERATED_SETTINGS, SCENARIO_FOLDER, SETTINGS_OF_IMAGE};
-use programs::internal::context::made_up_client;
-use programs::internal::launch::container::ContainerSettings;
-use programs::internal::launch::fingerprints::CopiedFiles;
-use programs::internal::launch::keys::SettingLocations;
-use programs::internal::launch::setup::{self, SetupError};
+use programs::context::made_up_client;
+use programs::launch::container::ContainerSettings;
+use programs::launch::fingerprints::CopiedFiles;
+use programs::launch::keys::SettingLocations;
+use programs::launch::setup::{self, SetupError};
 
 use super::image;
 use super::limits::{self, LimitKeys, User};

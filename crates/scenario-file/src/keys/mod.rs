@@ -35,12 +35,12 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use campaign::internal::IncidentKind;
-use programs::internal::host::choices;
-use programs::internal::launch::layout::ClusterLayout;
-use programs::internal::supervision::startup::RECOVER_WITHIN;
+use campaign::IncidentKind;
+use programs::host::choices;
+use programs::launch::layout::ClusterLayout;
+use programs::supervision::startup::RECOVER_WITHIN;
 use regex_lite::Regex;
-use sim::internal::knobs::{BULK_BYTES, BULK_BYTES_MAX, KEY_SUFFIX, MAP_KEYS, MAP_KEYS_MAX, OPERATION_MIX};
+use sim::knobs::{BULK_BYTES, BULK_BYTES_MAX, KEY_SUFFIX, MAP_KEYS, MAP_KEYS_MAX, OPERATION_MIX};
 use sim::{NodeId, PlanStyle, TestCommand};
 
 use self::clients::ClientKeys;

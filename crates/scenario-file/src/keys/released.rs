@@ -1,6 +1,6 @@
 //! Spellings that the releases accept, although neither the manual nor the schema has them. They stay valid, and new keys get none.
 
-use campaign::internal::map_of;
+use campaign::map_of;
 
 use super::tree::{SyntaxNode, SyntaxValue};
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
-use programs::internal::supervision::pattern::TextPattern;
-use programs::internal::supervision::sign;
+use programs::supervision::pattern::TextPattern;
+use programs::supervision::sign;
 use regex_lite::Regex;
 use sim::Rollback;
 
@@ -20,7 +20,7 @@ use crate::model::patterns::RolePatterns;
 use crate::model::readiness::{ProbeTiming, ReadinessCheck};
 
 type ExitCode = BoundedInteger<u8, 0, 255>;
-use programs::internal::stock::StockDatabase;
+use programs::stock::StockDatabase;
 
 tables! {
     struct ServerKeys {

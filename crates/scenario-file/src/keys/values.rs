@@ -5,7 +5,7 @@ use std::marker::PhantomData;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use campaign::internal::resolve_date;
+use campaign::resolve_date;
 use regex_lite::Regex;
 
 use super::released;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use clients::internal::Url;
+use clients::Url;
 use regex_lite::Regex;
 use serde_json::json;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use clients::internal::{self as built_in, Protocol};
+use clients::{self as built_in, Protocol};
 use oracle::isolation::Level;
 use oracle::messages::Delivery;
 use sim::{HeavyLoad, NodeId};

@@ -8,17 +8,16 @@ use std::mem;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use campaign::internal::map_of;
+use campaign::map_of;
 use os::inputs::SCENARIO_FOLDER;
-use programs::internal::context::ProgramContext;
-use programs::internal::host::real_files::has_fixed_folder;
-use programs::internal::launch::container::ContainerSettings;
-use programs::internal::launch::fingerprints::{CopiedFiles, interpreter};
-use programs::internal::launch::keys::{JobLocation, SettingLocations};
-use programs::internal::launch::setup::{BootSettings, Setup, absolute};
-use programs::internal::vocabulary::Vocabulary;
-use sim::Io;
-use sim::internal::revision;
+use programs::context::ProgramContext;
+use programs::host::real_files::has_fixed_folder;
+use programs::launch::container::ContainerSettings;
+use programs::launch::fingerprints::{CopiedFiles, interpreter};
+use programs::launch::keys::{JobLocation, SettingLocations};
+use programs::launch::setup::{BootSettings, Setup, absolute};
+use programs::vocabulary::Vocabulary;
+use sim::{Io, revision};
 
 use super::template::Template;
 use crate::image::Image;

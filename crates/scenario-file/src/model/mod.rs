@@ -30,12 +30,11 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::internal::IncidentKind;
-use programs::internal::launch::layout::ClusterLayout;
-use programs::internal::supervision::known::KnownFailureRule;
-use sim::internal::Revision;
-use sim::internal::knobs::{DEFAULT_GRACE_NS, GRACE_NS, SIGTERM_PPM};
-use sim::{Case, CrashModel, NodeId, PlanStyle, Plans, Site, TestCommand, interned};
+use campaign::IncidentKind;
+use programs::launch::layout::ClusterLayout;
+use programs::supervision::known::KnownFailureRule;
+use sim::knobs::{DEFAULT_GRACE_NS, GRACE_NS, SIGTERM_PPM};
+use sim::{Case, CrashModel, NodeId, PlanStyle, Plans, Revision, Site, TestCommand, interned};
 
 use self::clients::{BuiltInClient, ClientProgram, Clients, Workload};
 use self::command::Command;
@@ -168,7 +167,7 @@ impl ScenarioDescription {
     }
 
     /// The time that a suite may need after the heal. No trial has more passes than that of commit 2b1b3309.
-    pub(crate) fn time_for_suite(&self, revision: sim::internal::Revision) -> Duration {
+    pub(crate) fn time_for_suite(&self, revision: sim::Revision) -> Duration {
         match &self.suite {
             Some(suite) if self.turn_rules.is_rehearsal => (suite::released::REHEARSED as u32 + 2) * suite.timeout,
             suite => {

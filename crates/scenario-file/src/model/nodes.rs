@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use os::disk::Owner;
 use os::message::Port;
-use programs::internal::stock::{DiskAssumption, Durability, StockDatabase};
-use programs::internal::supervision::policy::NodePolicy;
-use programs::internal::supervision::restarts::RestartLimits;
+use programs::stock::{DiskAssumption, Durability, StockDatabase};
+use programs::supervision::policy::NodePolicy;
+use programs::supervision::restarts::RestartLimits;
 use regex_lite::Regex;
 use sim::Rollback;
 

@@ -1,7 +1,7 @@
 //! Patterns of output that reach a coverage goal or give a role, such as the line of a new leader.
 
-use programs::internal::checks::assertions::pass_goal;
-use programs::internal::vocabulary::Vocabulary;
+use programs::checks::assertions::pass_goal;
+use programs::vocabulary::Vocabulary;
 use regex_lite::Regex;
 use sim::{Io, interned};
 

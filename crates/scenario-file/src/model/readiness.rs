@@ -3,8 +3,8 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use programs::internal::supervision::policy::Readiness;
-use programs::internal::supervision::sign::ReadySignal;
+use programs::supervision::policy::Readiness;
+use programs::supervision::sign::ReadySignal;
 
 use super::command::Command;
 

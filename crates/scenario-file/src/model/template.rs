@@ -4,7 +4,7 @@
 
 use std::fmt::Write;
 
-use programs::internal::context::{Host, ProgramContext, group_of};
+use programs::context::{Host, ProgramContext, group_of};
 
 use crate::mistake::Problem;
 

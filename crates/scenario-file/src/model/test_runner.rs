@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{env, fs, io};
 
-use programs::internal::launch::fingerprints::find;
+use programs::launch::fingerprints::find;
 
 use super::go;
 

@@ -3,15 +3,14 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
-use campaign::internal::refuse_mistake;
-use clients::internal::{Failure, Job, Protocol, SHARDED, Server, Task};
-use programs::internal::launch::layout::ClusterLayout;
-use programs::internal::supervision::reported::state;
-use programs::internal::vocabulary::Vocabulary;
-use sim::internal::knobs::KEY_SUFFIX;
-use sim::internal::labels::SUSPECTED_MISTAKE;
-use sim::internal::revision;
-use sim::{Io, NodeId, Time};
+use campaign::refuse_mistake;
+use clients::{Failure, Job, Protocol, SHARDED, Server, Task};
+use programs::launch::layout::ClusterLayout;
+use programs::supervision::reported::state;
+use programs::vocabulary::Vocabulary;
+use sim::knobs::KEY_SUFFIX;
+use sim::labels::SUSPECTED_MISTAKE;
+use sim::{Io, NodeId, Time, revision};
 
 use super::progress::{self, of_client};
 use super::properties::PROTOCOL;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use programs::internal::vocabulary::Vocabulary;
+use programs::vocabulary::Vocabulary;
 use sim::{Event, Fact, NodeId, OPERATOR_FACT, Observed, ProcessEvent};
 
 #[derive(Clone, Default)]

@@ -5,21 +5,20 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::internal::refuse_mistake;
-use clients::internal::{Program, Task as ClientTask};
+use campaign::refuse_mistake;
+use clients::{Program, Task as ClientTask};
 use os::message::{Exit, JobId, JobOutput, Stream};
-use programs::internal::context::{ProgramContext, call_ordinals};
-use programs::internal::diagnostics::ending::after_line;
-use programs::internal::host::exit::ExitVerdict;
-use programs::internal::host::supervisor::{Supervisor, SupervisorAction};
-use programs::internal::host::vanished;
-use programs::internal::launch::setup::{BootSettings, Setup};
-use programs::internal::supervision::known;
-use programs::internal::supervision::reported::state;
-use programs::internal::supervision::stages::POLL;
-use programs::internal::vocabulary::Vocabulary;
-use sim::internal::{delay_restart, revision};
-use sim::{Io, Task, Time};
+use programs::context::{ProgramContext, call_ordinals};
+use programs::diagnostics::ending::after_line;
+use programs::host::exit::ExitVerdict;
+use programs::host::supervisor::{Supervisor, SupervisorAction};
+use programs::host::vanished;
+use programs::launch::setup::{BootSettings, Setup};
+use programs::supervision::known;
+use programs::supervision::reported::state;
+use programs::supervision::stages::POLL;
+use programs::vocabulary::Vocabulary;
+use sim::{Io, Task, Time, delay_restart, revision};
 
 use super::built_in::{self, FirstContactTracker};
 use super::dialogue::ClientSession;

@@ -2,15 +2,14 @@
 
 use std::time::Duration;
 
-use clients::internal::Failure;
-use programs::internal::diagnostics::ending::give_up;
-use programs::internal::host::supervisor::SupervisorAction;
-use programs::internal::record::{Recorded, is_returned};
-use programs::internal::supervision::reported::state;
-use programs::internal::supervision::stages::POLL;
-use programs::internal::vocabulary::Vocabulary;
-use sim::internal::revision;
-use sim::{Io, OperationId, Time};
+use clients::Failure;
+use programs::diagnostics::ending::give_up;
+use programs::host::supervisor::SupervisorAction;
+use programs::record::{Recorded, is_returned};
+use programs::supervision::reported::state;
+use programs::supervision::stages::POLL;
+use programs::vocabulary::Vocabulary;
+use sim::{Io, OperationId, Time, revision};
 
 use super::progress::{self, of_client, with_convergence, with_course};
 use super::properties::PROTOCOL;

@@ -3,11 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use campaign::internal::Gap;
-use programs::internal::checks::activity::{DiskEffect, RunActivity};
-use programs::internal::vocabulary::Vocabulary;
-use sim::internal::Revision;
-use sim::{Case, Checks, Event, Fact, Finding, NodeId, Observed, PlanEvent, ProcessEvent, RunContext, RunState, Time};
+use campaign::Gap;
+use programs::checks::activity::{DiskEffect, RunActivity};
+use programs::vocabulary::Vocabulary;
+use sim::{
+    Case, Checks, Event, Fact, Finding, NodeId, Observed, PlanEvent, ProcessEvent, Revision, RunContext, RunState, Time,
+};
 
 use super::properties::CHECK_PASSED;
 use crate::model::ScenarioDescription;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use programs::internal::supervision::policy::NodePolicy;
+use programs::supervision::policy::NodePolicy;
 
 use crate::model::ScenarioDescription;
 use crate::model::command::Command;

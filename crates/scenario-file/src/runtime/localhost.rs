@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddrV4;
 
-use campaign::internal::sort_by_key;
+use campaign::sort_by_key;
 use os::message::Port;
-use programs::internal::vocabulary::Vocabulary;
-use sim::Io;
-use sim::internal::revision;
+use programs::vocabulary::Vocabulary;
+use sim::{Io, revision};
 
 use super::progress;
 use crate::model::ScenarioDescription;

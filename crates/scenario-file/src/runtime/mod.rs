@@ -1,4 +1,4 @@
-//! The supervisors of nodes and clients, and the state of a run that they share. They extend those of `programs::internal::supervision`.
+//! The supervisors of nodes and clients, and the state of a run that they share. They extend those of `programs::supervision`.
 //!
 //! | module | holds |
 //! |---|---|

@@ -1,16 +1,15 @@
 //! The stages of a node: it waits for the groups before it, runs `init` on a new disk, and then its server.
 
 use os::message::{Exit, Stream};
-use programs::internal::context::{ProgramContext, version_position};
-use programs::internal::host::exit::ExitVerdict;
-use programs::internal::host::supervisor::{Supervisor, SupervisorAction};
-use programs::internal::launch::setup::Setup;
-use programs::internal::supervision::reported::state;
-use programs::internal::supervision::stages::{GroupMember, InitSupervisor, NOT_ADMITTED};
-use programs::internal::supervision::startup::{NodeStartState, READY};
-use programs::internal::vocabulary::Vocabulary;
-use sim::internal::revision;
-use sim::{Io, Membership, Time};
+use programs::context::{ProgramContext, version_position};
+use programs::host::exit::ExitVerdict;
+use programs::host::supervisor::{Supervisor, SupervisorAction};
+use programs::launch::setup::Setup;
+use programs::supervision::reported::state;
+use programs::supervision::stages::{GroupMember, InitSupervisor, NOT_ADMITTED};
+use programs::supervision::startup::{NodeStartState, READY};
+use programs::vocabulary::Vocabulary;
+use sim::{Io, Membership, Time, revision};
 
 use super::group::ServerGroup;
 use super::operator::{NodeCheck, OperatorTasks};

@@ -2,12 +2,11 @@
 //!
 //! A probe is meant to fail until its node is ready, so its lines do not come here.
 
-use programs::internal::diagnostics::ending::shortened;
-use programs::internal::supervision::known;
-use programs::internal::supervision::reported::state;
-use programs::internal::vocabulary::Vocabulary;
-use sim::Io;
-use sim::internal::revision;
+use programs::diagnostics::ending::shortened;
+use programs::supervision::known;
+use programs::supervision::reported::state;
+use programs::vocabulary::Vocabulary;
+use sim::{Io, revision};
 
 use super::properties::OUTPUT;
 use crate::model::ScenarioDescription;

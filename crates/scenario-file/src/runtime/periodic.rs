@@ -6,14 +6,13 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use campaign::Scenario;
-use campaign::internal::{
-    AwaitedIncident, ErrorLog, INCIDENT_FAILURE, IncidentKind, JudgedRun, RequestId, RequestTimings, Reruns,
+use campaign::{
+    AwaitedIncident, ErrorLog, INCIDENT_FAILURE, IncidentKind, JudgedRun, RequestId, RequestTimings, Reruns, Scenario,
     ServerError, judged_by, without_faults,
 };
-use programs::internal::host::periodic::ControlRunSettings;
-use sim::internal::knobs::PERIODIC_REQUEST;
-use sim::internal::sweep::demands_periodic_requests;
+use programs::host::periodic::ControlRunSettings;
+use sim::knobs::PERIODIC_REQUEST;
+use sim::sweep::demands_periodic_requests;
 use sim::{Case, CaseError, End, Outcome, Spec, content_hash};
 
 use crate::model::ScenarioDescription;

@@ -1,10 +1,10 @@
 //! The probes of `ready.command` and of a health check.
 
 use os::message::{Job, JobId, JobOutput};
-use programs::internal::diagnostics::ending::after_line;
-use programs::internal::diagnostics::streams::LineBuffers;
-use programs::internal::host::event::ReadinessResult;
-use programs::internal::host::supervisor::SupervisorAction;
+use programs::diagnostics::ending::after_line;
+use programs::diagnostics::streams::LineBuffers;
+use programs::host::event::ReadinessResult;
+use programs::host::supervisor::SupervisorAction;
 use sim::Time;
 
 use crate::model::readiness::ProbeTiming;

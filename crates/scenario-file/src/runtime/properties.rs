@@ -3,16 +3,14 @@
 use std::collections::BTreeMap;
 
 use oracle::bank::Balanced;
-use oracle::internal::without_retries;
 use oracle::isolation::Isolation;
 use oracle::linearizability::{Counter, Lock, Map, Queue, Register, Set};
 use oracle::messages::Messages;
 use oracle::replicated::Replicas;
-use programs::internal::checks::linearizability::Linearizable;
-use programs::internal::supervision::reported::{INIT, SupervisorProperty};
-use programs::internal::vocabulary::Vocabulary;
-use sim::internal::BoxedChecks;
-use sim::{Case, Checker, Checks, Evaluated, Finding, Observed, Property};
+use programs::checks::linearizability::Linearizable;
+use programs::supervision::reported::{INIT, SupervisorProperty};
+use programs::vocabulary::Vocabulary;
+use sim::{BoxedChecks, Case, Checker, Checks, Evaluated, Finding, Observed, Property};
 
 use crate::model::ScenarioDescription;
 use crate::model::clients::Model;
@@ -70,7 +68,7 @@ fn of_model(description: &ScenarioDescription) -> Option<BoxedChecks<Vocabulary>
         Model::Messages | Model::Replicated => match ledger(description).expect("the file demands a delivery") {
             FinalReadTracker::Messages { checker, .. } => named("messages", checker),
             FinalReadTracker::Replicas(convergence) if description.built_in().is_some() => {
-                named("replicated", without_retries(convergence.checker))
+                named("replicated", convergence.checker.without_retries())
             }
             FinalReadTracker::Replicas(convergence) => named("replicated", convergence.checker),
         },

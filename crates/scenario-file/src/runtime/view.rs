@@ -3,9 +3,9 @@
 //! A list in the configuration of a cluster must have only its members. But a client or a proxy that runs for the whole seed must know
 //! the spare nodes too, because they may replace all others.
 
-use programs::internal::context::{Host, ProgramContext, group_position, knobs_mut, retain_members};
-use programs::internal::vocabulary::Vocabulary;
-use programs::internal::vocabulary::packet::address_of;
+use programs::context::{Host, ProgramContext, group_position, knobs_mut, retain_members};
+use programs::vocabulary::Vocabulary;
+use programs::vocabulary::packet::address_of;
 use sim::{HEAVY_INTERVAL_MS, Io, Membership, VALUE_BYTES};
 
 use crate::model::template::SCRIPT_INTERVAL_MS;

@@ -2,10 +2,9 @@
 
 use std::time::Duration;
 
-use clients::internal::{LEAVE, Visit};
-use programs::internal::vocabulary::Vocabulary;
-use sim::internal::revision;
-use sim::{Io, Membership};
+use clients::{LEAVE, Visit};
+use programs::vocabulary::Vocabulary;
+use sim::{Io, Membership, revision};
 
 use super::built_in;
 use super::progress::{self, PollingStage, of_client};

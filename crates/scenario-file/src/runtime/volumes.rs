@@ -1,5 +1,5 @@
 //! Hands the changes of a one-shot service on to the later services that mount the same volume or folder, unless that is
-//! [shared](programs::internal::host::shared) by services that run at the same time.
+//! [shared](programs::host::shared) by services that run at the same time.
 //!
 //! The images of both have the same initial content there. So only the files on the simulated disk move, with their whiteouts.
 
@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use campaign::internal::map_of;
+use campaign::map_of;
 use os::disk::{Attributes, Owner, whiteout};
-use programs::internal::diagnostics::ending::give_up;
-use programs::internal::host::disk::{decode, encode, kind};
-use programs::internal::vocabulary::Vocabulary;
+use programs::diagnostics::ending::give_up;
+use programs::host::disk::{decode, encode, kind};
+use programs::vocabulary::Vocabulary;
 use sim::Io;
 use sim::file_system::{ROOT, Stored};
 

@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use programs::internal::builder::version;
+use programs::builder::version;
 use sim::Rollback;
 
 use crate::keys::ParsedGroup;

@@ -13,8 +13,8 @@ use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::time::Duration;
 
-use clients::internal::poller::is_path;
-use programs::internal::launch::layout::{ClusterLayout, LayoutError};
+use clients::poller::is_path;
+use programs::launch::layout::{ClusterLayout, LayoutError};
 use sim::PlanStyle;
 
 pub(super) use self::group::GroupKeys;

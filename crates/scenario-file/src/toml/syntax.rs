@@ -1,6 +1,6 @@
 //! Parses TOML into a tree with positions.
 
-use campaign::internal::try_map_of;
+use campaign::try_map_of;
 use toml::de::{DeTable, DeValue};
 
 use crate::keys::tree::{SyntaxNode, SyntaxValue};

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use programs::internal::vocabulary::Vocabulary;
+use programs::vocabulary::Vocabulary;
 use sim::{Case, ClientLoad, Io, OperationId, Time};
 
 use super::load;

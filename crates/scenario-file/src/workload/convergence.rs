@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use oracle::replicated::Replicas;
-use programs::internal::vocabulary::Vocabulary;
+use programs::vocabulary::Vocabulary;
 use sim::{Checker, Event, Io, Membership, NodeId, Observed, OperationId};
 
 /// The answer to a read must fit into a line of 1 MiB, with ten digits, a comma and a space for each element.

@@ -11,8 +11,8 @@ use oracle::isolation::Transaction;
 use oracle::linearizability::model::{counter, map, queue, register, set};
 use oracle::linearizability::{Answer, Lock, Output};
 use oracle::messages::Operation::Send;
-use programs::internal::record::{Recorded, is_returned};
-use programs::internal::vocabulary::Vocabulary;
+use programs::record::{Recorded, is_returned};
+use programs::vocabulary::Vocabulary;
 use serde::de::DeserializeOwned;
 use sim::{Io, OperationId};
 

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use oracle::isolation::{Access, Transaction};
-use programs::internal::vocabulary::Vocabulary;
+use programs::vocabulary::Vocabulary;
 use sim::{Io, OperationId};
 
 use super::SharedWorkloadState;

@@ -5,7 +5,7 @@
 
 use std::iter;
 
-use campaign::internal::map_of;
+use campaign::map_of;
 use sim::sample::{below, octaves};
 use sim::{Case, HEAVY_INTERVAL_MS, PlanStyle, Seed, Time, content_hash, mix};
 

@@ -3,8 +3,8 @@
 use oracle::Draw;
 use oracle::linearizability::Answer;
 use oracle::messages::{KEYS, Operation, Output};
-use programs::internal::record::Recorded;
-use programs::internal::vocabulary::Vocabulary;
+use programs::record::Recorded;
+use programs::vocabulary::Vocabulary;
 use sim::{Io, OperationId};
 
 use super::{FinalReadTracker, SharedWorkloadState};

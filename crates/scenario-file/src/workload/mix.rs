@@ -2,10 +2,10 @@
 //!
 //! With fixed weights, deletes keep a set small, and puts keep a text short. Some bugs need a run without them.
 
-use clients::internal::Bulk;
+use clients::Bulk;
 use hosting::KEYS;
-use programs::internal::vocabulary::Vocabulary;
-use sim::internal::knobs::{BULK_BYTES, MAP_KEYS, OPERATION_MIX};
+use programs::vocabulary::Vocabulary;
+use sim::knobs::{BULK_BYTES, MAP_KEYS, OPERATION_MIX};
 use sim::sample::below;
 use sim::{Io, OperationId, content_hash, mix};
 

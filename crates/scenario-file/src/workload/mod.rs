@@ -26,15 +26,14 @@ use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::time::Duration;
 
-use hosting::Generator;
-use hosting::internal::Dice;
+use hosting::{Dice, Generator};
 use oracle::bank::{self, Bank};
 use oracle::isolation::{Access, Reads, Transaction};
 use oracle::linearizability::model::{counter, lock, map, queue, register, set};
 use oracle::linearizability::{Answer, Lock, Output, Queue};
 use oracle::{Draw, messages as broker, replicated};
-use programs::internal::record::{Recorded, is_returned, recorded};
-use programs::internal::vocabulary::Vocabulary;
+use programs::record::{Recorded, is_returned, recorded};
+use programs::vocabulary::Vocabulary;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use sim::{Checker, Io, NodeId, Observed, OperationId, VALUE_BYTES, interned};
@@ -394,6 +393,6 @@ impl PendingOperation {
 mod tests {
     #[test]
     fn built_in_clients_know_the_keys_of_a_map() {
-        assert_eq!(clients::internal::MAP_KEYS, hosting::KEYS);
+        assert_eq!(clients::MAP_KEYS, hosting::KEYS);
     }
 }

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use clients::internal::{Duty, Server, Visit};
+use clients::{Duty, Server, Visit};
 use sim::NodeId;
 
 use super::roles;

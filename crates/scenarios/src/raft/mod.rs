@@ -26,8 +26,7 @@ mod settings;
 
 use std::time::Duration;
 
-use campaign::internal::{BoxedBuilder, boxed};
-use campaign::{Builder, Scenario};
+use campaign::{BoxedBuilder, Builder, Scenario, boxed};
 use oracle::consensus::{self, Backtracking, CompactionBounds, DeclaredLimits, Integrity, Replicated, SnapshotContent};
 use sim::{Case, Checks, DurableMajority, Process, Property, Steady};
 

@@ -11,8 +11,7 @@
 //! Stalls of disks end at the heal, because a leader with a stalled disk steps down only if the followers that it
 //! reaches are a quorum without it.
 
-use campaign::HealthCheck;
-use campaign::internal::{BoxedBuilder, boxed};
+use campaign::{BoxedBuilder, HealthCheck, boxed};
 use oracle::consensus::{self, Entry, LogFact, Progress};
 use sim::{
     Case, Damage, DurableMajority, Event, Fault, FaultKind, Item, NodeId, Observed, Permission, Plan, ProcessEvent,

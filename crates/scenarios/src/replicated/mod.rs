@@ -100,7 +100,7 @@ where
     N: Process,
     C: Process<Protocol = N::Protocol>,
 {
-    campaign::internal::default_arrange(campaign::scenario::<N>(name), stall_for_good)
+    campaign::default_arrange(campaign::scenario::<N>(name), stall_for_good)
         .nodes(1..=7)
         .survival(DurableMajority)
         .clients::<C>(1..=4)
@@ -123,7 +123,7 @@ where
         .knob_octaves("client_timeout_ms", 50..=2_000)
         .knob_octaves("think_ms", 0..=1_000)
         .knob(LASTING_STALLS, 0..=1)
-        .faults(sim::internal::with_random_arrangement(faults()))
+        .faults(sim::with_random_arrangement(faults()))
 }
 
 /// Stalls one disk shortly before the heal. If it is that of a leader outside of the healed core, progress needs another leader.

@@ -86,7 +86,7 @@ pub fn scenario() -> Builder<Node, Client, impl Checks<Sharded>, Losses> {
         .knob_octaves("think_ms", 5..=200)
         .knob("restart_reads", 0..=1)
         .knob_octaves("patience_ms", 200..=20_000)
-        .faults(sim::internal::with_random_arrangement(
+        .faults(sim::with_random_arrangement(
             Faults::swarm()
                 .with(FaultKind::IoError)
                 .with(FaultKind::NoSpace)

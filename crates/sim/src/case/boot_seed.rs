@@ -33,13 +33,11 @@ pub(super) fn draws(knob: &str, plans: &Plans) -> bool {
 
 impl Spec {
     /// Whether any seed of this scenario has a boot seed.
-    #[doc(hidden)]
     pub fn has_boot_seeds(&self) -> bool {
         self.faults.plans.is_some_and(|plans| plans.load_knobs.is_some() && plans.may_warm_up())
     }
 
     /// Gives a seed the boot seed of another one, if the scenario has such seeds.
-    #[doc(hidden)]
     pub fn share_boot(&self, seed: Seed, other: Seed) -> Seed {
         if self.has_boot_seeds() { Hex(seed.0 & !BITS | other.0 & BITS) } else { seed }
     }

@@ -314,7 +314,7 @@ impl Occurrence {
         self.time
     }
 
-    /// The [work](crate::internal::sweep::add_work) of the run before it.
+    /// The [work](crate::sweep::add_work) of the run before it.
     pub fn work(&self) -> u64 {
         self.work
     }

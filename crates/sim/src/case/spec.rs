@@ -103,13 +103,11 @@ impl Spec {
     }
 
     /// Whether the scenario runs executables.
-    #[doc(hidden)]
     pub fn has_executables(&self) -> bool {
         self.knobs.iter().any(|knob| is_fingerprint(&knob.name))
     }
 
     /// Returns the coverage goals that show upgrades and rollbacks.
-    #[doc(hidden)]
     pub fn upgrade_goals(&self, expansion: &Expansion) -> Vec<&'static str> {
         upgrades::goals(self.versions(expansion))
     }

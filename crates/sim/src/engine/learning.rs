@@ -40,7 +40,6 @@ pub(super) fn is_asked() -> bool {
 
 impl Outcome {
     /// The knobs that this run has [learned](repeat_with_knob), without those that its case had.
-    #[doc(hidden)]
     pub fn learned_knobs(&self) -> impl Iterator<Item = (String, u64)> {
         self.reached.iter().filter(|(name, _)| is_learned(name)).map(|(name, value)| ((*name).to_owned(), *value))
     }
@@ -48,7 +47,6 @@ impl Outcome {
 
 impl Case {
     /// Adds the knobs that a run of this case has learned, so that the next one needs a single attempt.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_learned(mut self, outcome: &Outcome) -> Case {
         self.knobs.extend(outcome.learned_knobs());

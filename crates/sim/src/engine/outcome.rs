@@ -93,7 +93,6 @@ pub enum End {
 
 impl Outcome {
     /// Gives each item that a rare line has set off the template and the occurrence of this line. The run stays the same.
-    #[doc(hidden)]
     pub fn name_lines(&self, plan: &mut Plan) {
         for stored in &mut plan.items {
             let mut item = model::Item::decode(stored);

@@ -77,7 +77,7 @@ impl PointLog {
         PointLog { keeps_spreads: true, ..self }
     }
 
-    /// The [work](crate::internal::sweep::add_work) of the run, without that of a shared warm-up.
+    /// The [work](crate::sweep::add_work) of the run, without that of a shared warm-up.
     pub fn work(&self) -> u64 {
         self.work.load(Ordering::Relaxed)
     }

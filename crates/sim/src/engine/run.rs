@@ -72,7 +72,6 @@ impl<T: Types> System<T> {
     ///
     /// # Errors
     /// Returns a [`CaseError`] if the case does not fit the system.
-    #[doc(hidden)]
     pub fn run_showing_disks(
         &self,
         case: &Case,
@@ -86,7 +85,6 @@ impl<T: Types> System<T> {
     ///
     /// # Errors
     /// Returns a [`CaseError`] if the case does not fit the system.
-    #[doc(hidden)]
     pub fn run_in(
         &self,
         context: &RunContext,

@@ -44,7 +44,7 @@ impl FileNames {
     }
 
     /// Takes the next record.
-    pub(crate) fn follow(&mut self, record: &Record) {
+    pub fn follow(&mut self, record: &Record) {
         self.node = record.node.or(self.node);
         let Some(node) = self.node else { return };
         if let Event::Disk(DiskEvent::Renamed { request, change }) = &record.what {

@@ -122,7 +122,6 @@ impl fmt::Display for Record {
 
 impl Record {
     /// The name of the version that a node has just booted.
-    #[doc(hidden)]
     pub fn version(&self) -> Option<&'static str> {
         if let Event::Reached { label } = self.what { label.strip_prefix(VERSION_PREFIX) } else { None }
     }

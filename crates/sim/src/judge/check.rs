@@ -175,20 +175,17 @@ pub trait Liveness<P: Protocol>: Clone + Send + Sync + 'static {
     fn missing(&self) -> String;
 
     /// Returns a time that the bound of this case gets in addition.
-    #[doc(hidden)]
     fn further_time(&self, case: &Case) -> Duration {
         let _ = case;
         Duration::ZERO
     }
 
     /// Tells how far the [warm-up](Case::warm_up) has come.
-    #[doc(hidden)]
     fn readiness(&self) -> WarmUp {
         WarmUp::Complete
     }
 
     /// Adds the state that processes may read and change. A world calls this after `begin`, and each clone of a world again.
-    #[doc(hidden)]
     fn share_state(&self, context: &mut RunContext) {
         let _ = context;
     }

@@ -54,13 +54,11 @@ pub trait Checks<P: Protocol>: Clone + Send + Sync + 'static {
     }
 
     /// Tells how far the [warm-up](Case::warm_up) has come.
-    #[doc(hidden)]
     fn readiness(&self) -> WarmUp {
         WarmUp::Complete
     }
 
     /// Adds the state that processes may read and change. A world calls this after `begin`, and each clone of a world again.
-    #[doc(hidden)]
     fn share_state(&self, context: &mut RunContext) {
         let _ = context;
     }
@@ -251,7 +249,6 @@ impl<L> LivenessProperty<L> {
     }
 
     /// Adds a time that depends on the case to a fixed bound.
-    #[doc(hidden)]
     #[must_use]
     pub fn extended_by(self, bound_of: fn(&Case) -> Duration) -> LivenessProperty<L> {
         LivenessProperty { bound_of: Some(bound_of), ..self }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use sim::internal::knobs::SIGSTOP_PPM;
+use sim::knobs::SIGSTOP_PPM;
 use sim::{
     Case, ClientLoad, Event, Fault, Hex, Io, Item, Knob, NodeId, Point, Refusal, StaticMajority, Stop, System, Target,
     Time, When,

@@ -1,7 +1,7 @@
 //! The manual lists each knob of the harness.
 
 use sim::CHOICE_PREFIX;
-use sim::internal::knobs::{Row, Scope, TABLE};
+use sim::knobs::{Row, Scope, TABLE};
 
 fn heading(row: &Row) -> &'static str {
     match row.scope {

@@ -1,7 +1,7 @@
 //! The revision of the rules that the knobs of a case select.
 
-use sim::internal::Revision;
-use sim::internal::knobs::{RECOVERY_RULES, RULES, VERDICT_RULES};
+use sim::Revision;
+use sim::knobs::{RECOVERY_RULES, RULES, VERDICT_RULES};
 
 use super::rig::calm;
 

@@ -31,7 +31,7 @@ fn shrink_with(
     let violation = first.violation().expect("the case fails");
     let mut shrinker = Shrinker::new(&system.spec, case, &violation.signature, &violation.identity, EVENTS_MAX);
     if let Some(runs) = patience {
-        shrinker = sim::internal::with_patience(shrinker, runs);
+        shrinker = sim::with_patience(shrinker, runs);
     }
     while !shrinker.is_finished() {
         let out: Vec<Candidate> = (0..at_once).map_while(|_| shrinker.next_candidate()).collect();

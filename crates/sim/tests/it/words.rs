@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use proptest::prelude::*;
 use proptest::sample::select;
-use sim::internal::model::{Action, Cue, Item, Moment, NamedMessage, Onset, Trigger, Wording};
+use sim::model::{Action, Cue, Item, Moment, NamedMessage, Onset, Trigger, Wording};
 use sim::{Domain, Expansion, Fate, Fault, Faults, Hex, NodeId, PlanStyle, Plans, Point, Spec, Target, Time};
 
 #[track_caller]

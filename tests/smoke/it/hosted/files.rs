@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::thread;
 
-use sim::internal::model::Item;
+use sim::model::Item;
 use sim::{AllReturn, End, Expansion, FaultKind, Hex, RunOptions};
 use squall_async::{ProgramContext, blocking_program, reached};
 

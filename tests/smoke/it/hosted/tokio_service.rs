@@ -3,8 +3,7 @@
 use std::io;
 use std::sync::Arc;
 
-use campaign::DEFAULT_SEEDS;
-use campaign::internal::default_seeds;
+use campaign::{DEFAULT_SEEDS, default_seeds};
 use effort::effort;
 use sim::{Checks, Survival};
 use squall_async::{Program, Vocabulary, program};

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use scenarios::canary::{Election, Message};
-use sim::internal::knobs::SPLIT_PPM;
+use sim::knobs::SPLIT_PPM;
 use sim::{FaultKind, Io, NodeId, Process, Refusal, SIGCONT_PPM, SIGTERM_PPM, Signal, Time};
 
 #[expect(clippy::disallowed_methods, reason = "the variables stand for changes of the code")]

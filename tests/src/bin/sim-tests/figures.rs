@@ -8,7 +8,7 @@ use std::process::ExitCode;
 
 use campaign::HealthCheck;
 use scenarios::canary::Message;
-use sim::internal::knobs::{TIMER_SLACK_NS, WARM_UP_NS};
+use sim::knobs::{TIMER_SLACK_NS, WARM_UP_NS};
 use sim::{Faults, Io, NoFact, NodeId, Process, Protocol, Refusal, Time};
 
 const FIGURES: [(&str, &str); 7] = [

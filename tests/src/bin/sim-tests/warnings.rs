@@ -82,7 +82,7 @@ pub(super) fn main() {
     // The guided search has drawn such an item, and not `arrange`.
     let branch = ticking("branch").arrange(|case| {
         crash_all(case);
-        case.plan.items[0].id = sim::internal::FIRST_OF_BRANCH;
+        case.plan.items[0].id = sim::FIRST_OF_BRANCH;
     });
     branch.check();
     ticking("order").without(FaultKind::Pause).faults(Faults::swarm()).check();

@@ -1,6 +1,6 @@
 //! Three Raft nodes elect n2, and a client proposes two commands.
 
-use sim::internal::model::Item;
+use sim::model::Item;
 use sim::{Case, Event, PlanEvent, Record};
 
 use super::{outline, process, run};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use sim::internal::is_hosted;
+use sim::is_hosted;
 
 use super::super::{Context, shell_line};
 use super::Fuzzed;

@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use serde::{Serialize, Serializer};
-use sim::internal::is_hosted;
-use sim::{Hex, Shrunk, Size};
+use sim::{Hex, Shrunk, Size, is_hosted};
 
 use super::super::args::{Handling, compact};
 use super::super::results::{self, Results};

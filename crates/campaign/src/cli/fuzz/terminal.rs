@@ -4,7 +4,7 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-use sim::internal::sweep::is_variant;
+use sim::sweep::is_variant;
 use sim::{Case, FaultKind};
 
 use super::super::replay::ignoring;

@@ -15,9 +15,8 @@ use std::mem;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use serde::{Deserialize, Serialize};
-use sim::internal::labels::RECOVERY;
-use sim::internal::{ClaimLog, is_of_engine, property_of};
-use sim::{NodeId, Outcome, Time, Violation};
+use sim::labels::RECOVERY;
+use sim::{ClaimLog, NodeId, Outcome, Time, Violation, is_of_engine, property_of};
 
 pub use self::connections::OpenConnection;
 pub use self::rhythms::{DependencyRequest, RequestId, RequestTimings};

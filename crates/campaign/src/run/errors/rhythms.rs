@@ -15,13 +15,13 @@ const REQUESTS_MIN: u32 = 3;
 /// With a single late request in the control run, the period may exceed the whole wait.
 const LATE_MIN: u32 = 2;
 
-/// One kind of request of one node: the value of the knob [`PERIODIC_REQUEST`](sim::internal::knobs::PERIODIC_REQUEST).
+/// One kind of request of one node: the value of the knob [`PERIODIC_REQUEST`](sim::knobs::PERIODIC_REQUEST).
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct RequestId(pub u64);
 
 /// A request of an application to a dependency.
 pub struct DependencyRequest<'a> {
-    /// The [object](sim::internal::sweep::PointKey::object) of its point.
+    /// The [object](sim::sweep::PointKey::object) of its point.
     pub object: &'a str,
     /// For example `request to db:6379 "ZPOPMIN due"`.
     pub words: &'a str,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use sim::Case;
-use sim::internal::knobs::EXAMINE;
+use sim::knobs::EXAMINE;
 
 use super::IncidentKind;
 

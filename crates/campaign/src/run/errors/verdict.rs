@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use sim::internal::is_disturbance;
-use sim::internal::knobs::PERIODIC_REQUEST;
-use sim::internal::labels::STARVATIONS;
+use sim::knobs::PERIODIC_REQUEST;
+use sim::labels::STARVATIONS;
 use sim::{
     Case, End, FaultKind, ItemOutcome, Network, Outcome, RunOptions, Spec, THREAD_SCHEDULE, ThreadSchedule, Time,
+    is_disturbance,
 };
 
 use super::{IncidentKind, RunErrors, ServerError};

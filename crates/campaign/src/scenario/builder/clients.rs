@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use sim::internal::protocol::{CallChecks, Calling, Either, FinalCallCount, FinalCalls, FirstNumbers, ProtocolSpec};
+use sim::protocol::{CallChecks, Calling, Either, FinalCallCount, FinalCalls, FirstNumbers, ProtocolSpec};
 use sim::{Caller, Checker, Checks, Evaluated, LivenessProperty, PlainProtocol, Process, RunContext, Survival};
 
 use super::Builder;

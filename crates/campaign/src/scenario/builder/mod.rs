@@ -10,13 +10,12 @@ use std::time::Duration;
 
 use oracle::bank::{Balanced, Bank, Banking};
 use oracle::isolation::{Isolation, Level, Transactional};
-use sim::internal::has_crash_models;
-use sim::internal::knobs::DELAYED_APPENDS;
-use sim::internal::{BoxedChecks, BoxedSurvival, EachFact, NodeProperty};
+use sim::knobs::DELAYED_APPENDS;
 use sim::{
-    CRASH_MODEL, Case, Checker, Checks, CrashModel, Evaluated, FaultKind, Faults, Idle, Knob, Limits, Liveness,
-    LivenessProperty, MessageOf, Payload, Plans, Process, Property, Protocol, RunContext, Spec, Statement,
-    StaticMajority, Survival, System, Types, VERSIONS_BEHIND, Versions,
+    BoxedChecks, BoxedSurvival, CRASH_MODEL, Case, Checker, Checks, CrashModel, EachFact, Evaluated, FaultKind, Faults,
+    Idle, Knob, Limits, Liveness, LivenessProperty, MessageOf, NodeProperty, Payload, Plans, Process, Property,
+    Protocol, RunContext, Spec, Statement, StaticMajority, Survival, System, Types, VERSIONS_BEHIND, Versions,
+    has_crash_models,
 };
 
 use self::protocol::{Method, ProtocolTest};

@@ -3,11 +3,11 @@
 use std::fmt::Debug;
 use std::sync::Arc;
 
-use sim::internal::labels::{RECOVERY, SCRIPT, is_reserved};
-use sim::internal::protocol::{Configs, Explicit, ProtocolSpec, ScriptFn, set_protocol_spec};
-use sim::internal::{AwaitedClients, Describer, has_crash_models, is_hosted, knobs, with_random_arrangement};
+use sim::labels::{RECOVERY, SCRIPT, is_reserved};
+use sim::protocol::{Configs, Explicit, ProtocolSpec, ScriptFn, set_protocol_spec};
 use sim::{
-    CHOICE_PREFIX, Checks, Expansion, FaultClass, FaultKind, Faults, Process, RunContext, Script, Spec, Survival,
+    AwaitedClients, CHOICE_PREFIX, Checks, Describer, Expansion, FaultClass, FaultKind, Faults, Process, RunContext,
+    Script, Spec, Survival, has_crash_models, is_hosted, knobs, with_random_arrangement,
 };
 
 use super::Builder;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 
-use sim::internal::knobs::{SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM};
+use sim::knobs::{SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM};
 use sim::{
     Case, Checker, Disks, Fact, Heal, Hex, Idle, Io, Judgement, Knob, Limits, Network, NodeId, Observed, Payload, Plan,
     Process, Property, Protocol, Refusal, Salts, Spec, StaticMajority, System, Time, Workload, World,

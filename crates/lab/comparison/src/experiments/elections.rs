@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use campaign::Base;
 use rayon::prelude::*;
-use sim::internal::knobs::SYNC_NS;
+use sim::knobs::SYNC_NS;
 use sim::{Disks, Fault, Network, NodeId, Seed, Target, mix};
 
 use crate::contender::{Contender, Detector, Protocol, Rule};

@@ -18,7 +18,7 @@ use std::marker::PhantomData;
 
 use oracle::consensus::{Acknowledged, LogFact, Replicated, broadcast_safety};
 use scenarios::replicated::{Core, Indices, Packet, Peer, Server, Service, faults};
-use sim::internal::labels::is_reserved;
+use sim::labels::is_reserved;
 use sim::{AllReturn, Case, NodeId, RunOptions};
 
 pub(crate) use self::client::{LOAD, PROBE, payload};

@@ -63,7 +63,7 @@ pub fn scenarios() -> Vec<Scenario> {
             .about("raft, reads by the lease of the leader: fails by docs/results/findings/raft-rs-lease-reads.md")
             .knob("lease_reads", 1..=1)
             .knob("check_quorum", 1..=1)
-            .faults(sim::internal::with_random_arrangement(sim::Faults::swarm()))
+            .faults(sim::with_random_arrangement(sim::Faults::swarm()))
             .arrange(isolate_in_turn)
             .knob("reads_percent", 80..=95)
             .knob_octaves("think_ms", 1..=20)

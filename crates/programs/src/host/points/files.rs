@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use os::disk::{DiskOutput, Entry, FileId, Scope};
 use sim::Io;
-use sim::internal::sweep::{PointKind, pass_point};
+use sim::sweep::{PointKind, pass_point};
 
 use super::passage_of;
 use super::words::file_template;

@@ -6,12 +6,12 @@
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use campaign::internal::DependencyRequest;
-use decoders::internal::{DecodedMessage, MessageKind, ResponseStatus};
+use campaign::DependencyRequest;
+use decoders::{DecodedMessage, MessageKind, ResponseStatus};
 use os::message::{Message as Write, Turn};
 use os::packet::{Content, Datagram, Payload, Segment, host_of};
-use sim::internal::model::{DependencyFault, DependencyFaults};
-use sim::internal::sweep::{Passage, PointKey, PointKind, Purpose, Shape, pass_point};
+use sim::model::{DependencyFault, DependencyFaults};
+use sim::sweep::{Passage, PointKey, PointKind, Purpose, Shape, pass_point};
 use sim::{Io, NodeId};
 
 use super::words::{gist, gist_of_text, is_binary, size_class};

@@ -18,10 +18,9 @@ use std::sync::Arc;
 
 use os::disk::DiskOutput;
 use os::message::Stream;
-use sim::internal::knobs::SUITE_MS;
-use sim::internal::sweep::{Passage, PointKey, PointKind, pass_point, watches_points};
-use sim::internal::{Revision, revision};
-use sim::{Io, NodeId};
+use sim::knobs::SUITE_MS;
+use sim::sweep::{Passage, PointKey, PointKind, pass_point, watches_points};
+use sim::{Io, NodeId, Revision, revision};
 
 pub(crate) use self::files::FilePoints;
 pub use self::messages::MessageListener;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use os::disk::{DiskOutput, Entry};
 use os::shared::Act;
 use sim::file_system::Kind;
-use sim::internal::sharing::SharedFile;
+use sim::sharing::SharedFile;
 use sim::{NodeId, RunContext};
 
 use super::SharedVolumes;

@@ -5,7 +5,7 @@ use std::fmt::Arguments;
 
 use os::disk::DiskOutput;
 use os::shared::{Act, Report, events};
-use sim::internal::labels::{SHARED_FACT, UNFINISHED_FACT};
+use sim::labels::{SHARED_FACT, UNFINISHED_FACT};
 use sim::{Io, NodeId};
 
 use super::MountingNode;

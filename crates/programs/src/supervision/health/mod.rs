@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::internal::{NodeCondition, RecoveryGap};
+use campaign::{NodeCondition, RecoveryGap};
 use os::message::{Child, Port};
 use sim::Time;
 

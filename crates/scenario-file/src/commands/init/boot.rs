@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use campaign::plain;
-use programs::internal::host::real_files::WITHOUT_DATA;
+use programs::host::real_files::WITHOUT_DATA;
 
 use super::draft::ScenarioDraft;
 use super::survey::{BootObservations, EPHEMERAL};

@@ -5,8 +5,8 @@ use std::fmt::Write;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use campaign::internal::shell_quoted;
-use programs::internal::stock::{DiskAssumption, KnownStartFailure, StockDatabase};
+use campaign::shell_quoted;
+use programs::stock::{DiskAssumption, KnownStartFailure, StockDatabase};
 
 use crate::error::Error;
 use crate::file::ScenarioFile;

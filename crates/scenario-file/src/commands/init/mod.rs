@@ -23,10 +23,9 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use campaign::internal::shell_quoted;
-use campaign::plain;
-use clients::internal::Dialect;
-use programs::internal::launch::layout::ClusterLayout;
+use campaign::{plain, shell_quoted};
+use clients::Dialect;
+use programs::launch::layout::ClusterLayout;
 
 use self::draft::ScenarioDraft;
 pub use self::script::Language;
@@ -51,7 +50,6 @@ pub struct Init {
 
 impl ScenarioFile {
     /// Carries out `squall init`, and returns its report. As with [`build`](Self::build), a copy of this program never returns from this call.
-    #[doc(hidden)]
     pub fn init(path: Option<PathBuf>, words: Vec<String>) -> Result<String, Error> {
         Init { file: path, words, nodes: 1, client: None }.write()
     }

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use campaign::internal::map_of;
-use programs::internal::postgres::{INITDB_OPTIONS, newest_with};
-use programs::internal::stock::POSTGRES;
+use campaign::map_of;
+use programs::postgres::{INITDB_OPTIONS, newest_with};
+use programs::stock::POSTGRES;
 
 use super::draft::{DraftClients, ReplicaGroup, ScenarioDraft};
 

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use programs::internal::stock::REDIS;
+use programs::stock::REDIS;
 
 use super::draft::{AddedArguments, DraftClients, ReplicaGroup, ScenarioDraft, percent_encoded};
 use crate::model::template::Template;

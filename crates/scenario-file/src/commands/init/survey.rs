@@ -8,9 +8,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use os::message::{Output, PathUse};
-use programs::internal::diagnostics::ending::{after_line, shortened};
-use programs::internal::diagnostics::streams::LineBuffers;
-use programs::internal::host::listener::{OutputEvent, OutputListener};
+use programs::diagnostics::ending::{after_line, shortened};
+use programs::diagnostics::streams::LineBuffers;
+use programs::host::listener::{OutputEvent, OutputListener};
 use sim::{ABSENT_PREFIX, HALTED, Hex, NodeId, Time};
 
 use super::draft::ScenarioDraft;

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use campaign::internal::mistake_of;
-use clients::internal::{Dialect, Protocol};
+use campaign::mistake_of;
+use clients::{Dialect, Protocol};
 use os::message::Output;
-use programs::internal::host::listener::{OutputEvent, OutputListener};
+use programs::host::listener::{OutputEvent, OutputListener};
 use sim::{Hex, NodeId};
 
 use super::boot::likely_port;

@@ -6,11 +6,11 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use campaign::internal::map_of;
-use clients::internal::{Scheme, Url};
+use campaign::map_of;
+use clients::{Scheme, Url};
 use oracle::isolation::Level;
 use oracle::messages::Delivery;
-use programs::internal::launch::layout::ClusterLayout;
+use programs::launch::layout::ClusterLayout;
 use sim::{HeavyLoad, NodeId};
 
 use self::built_in::RequestKeys;

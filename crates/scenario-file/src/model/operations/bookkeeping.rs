@@ -4,8 +4,8 @@
 
 use std::collections::BTreeSet;
 
-use decoders::internal::Effect;
-use programs::internal::host::transcript::{Call, Protocol};
+use decoders::Effect;
+use programs::host::transcript::{Call, Protocol};
 use sim::NodeId;
 
 use super::{Committed, Operation, WriteName, committed};

@@ -1,6 +1,6 @@
 //! Tells a leak from a pool that grows to its limit.
 
-use programs::internal::host::transcript::Sample;
+use programs::host::transcript::Sample;
 use sim::Time;
 
 /// A pool can replace this many connections or threads at once.

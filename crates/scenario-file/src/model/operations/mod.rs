@@ -17,9 +17,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
-use decoders::internal::{Effect, Write, wording};
-use programs::internal::host::transcript::{Call, Protocol};
-use sim::internal::sweep::Purpose;
+use decoders::{Effect, Write, wording};
+use programs::host::transcript::{Call, Protocol};
+use sim::sweep::Purpose;
 use sim::{NodeId, Time};
 
 /// A request that has been open for this long when another one begins is a stream or a long poll, and makes no calls.

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use decoders::internal::Effect;
-use programs::internal::host::transcript::{Call, Protocol};
-use sim::internal::sweep::Purpose;
+use decoders::Effect;
+use programs::host::transcript::{Call, Protocol};
+use sim::sweep::Purpose;
 
 use super::bookkeeping::Bookkeeping;
 use super::{Attribution, Committed, Damage, Disturbance, Operation, WriteName, attribute, committed};

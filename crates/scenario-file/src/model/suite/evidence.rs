@@ -3,7 +3,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use campaign::internal::Excuse;
+use campaign::Excuse;
 
 use super::baseline::Baseline;
 use super::pass::{Pass, Test, TestResult};

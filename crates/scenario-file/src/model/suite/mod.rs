@@ -20,9 +20,8 @@ pub(crate) mod verdict;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use sim::NodeId;
-use sim::internal::Revision;
-use sim::internal::sweep::Purpose;
+use sim::sweep::Purpose;
+use sim::{NodeId, Revision};
 
 use self::baseline::Baseline;
 use self::traffic::CallKind;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use sim::internal::sweep::Purpose;
+use sim::sweep::Purpose;
 use sim::{NodeId, Time};
 
 use super::pass::Pass;

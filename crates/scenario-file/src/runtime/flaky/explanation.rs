@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use campaign::internal::TestId;
+use campaign::TestId;
 use os::delay::{DelayPlace, Delayed, Moment};
-use programs::internal::host::delays::describe;
+use programs::host::delays::describe;
 
 use super::findings::Finding;
 use super::places::{self, ThreadPlace};

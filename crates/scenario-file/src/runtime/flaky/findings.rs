@@ -1,6 +1,6 @@
 //! The failures that the record of a run proves.
 
-use campaign::internal::{TEST_FAILED, TEST_HUNG, TestId};
+use campaign::{TEST_FAILED, TEST_HUNG, TestId};
 use sim::{Class, Outcome, Time, Violation};
 
 use super::reader::first_name;

@@ -3,12 +3,11 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use campaign::Scenario;
-use campaign::internal::{
-    CalmFailure, CalmTests, EndsAtResult, ErrorLog, ForReport, JudgedRun, Reruns, TestId, TestNews, count_tests,
-    first_run, judged_by, mistake_of,
+use campaign::{
+    CalmFailure, CalmTests, EndsAtResult, ErrorLog, ForReport, JudgedRun, Reruns, Scenario, TestId, TestNews,
+    count_tests, first_run, judged_by, mistake_of,
 };
-use programs::internal::host::delays::short_time;
+use programs::host::delays::short_time;
 use sim::{Case, CaseError, End, Expansion, Hex, Outcome};
 
 use super::explanation::{self, Explanation, quoted};

@@ -25,7 +25,7 @@ mod supervisor;
 
 use std::time::Duration;
 
-use sim::internal::knobs::{SERVICE_NS, SYNC_NS};
+use sim::knobs::{SERVICE_NS, SYNC_NS};
 use sim::{Case, Time};
 
 pub(crate) use self::judge::with_judge;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use os::delay::ThreadStack;
-use programs::internal::code::backtrace::{self, Frame};
+use programs::code::backtrace::{self, Frame};
 
 use super::record::Record;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use campaign::internal::TestId;
+use campaign::TestId;
 use os::delay::{Delayed, ThreadStack};
 use sim::Time;
 

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use campaign::internal::{ListedDelay, TestId};
+use campaign::{ListedDelay, TestId};
 use os::delay::{Delay, DelayKind, DelayPlan, DelaySource, Moment};
-use sim::internal::knobs::{LISTED_DELAYS, MAX_STALL_NS, RARE_DELAYS};
-use sim::internal::test_names::DELAY_PREFIX;
+use sim::knobs::{LISTED_DELAYS, MAX_STALL_NS, RARE_DELAYS};
+use sim::test_names::DELAY_PREFIX;
 use sim::{Case, content_hash, mix};
 
 use super::record::Record;

@@ -3,16 +3,16 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use campaign::internal::TestId;
+use campaign::TestId;
 use os::message::{Exit, Output, Stream};
-use programs::internal::host::exit::ExitVerdict;
-use programs::internal::host::supervisor::{Supervisor, SupervisorAction};
-use programs::internal::launch::setup::{BootSettings, Setup};
-use programs::internal::supervision::known;
-use programs::internal::supervision::reported::state;
-use programs::internal::supervision::stages::POLL;
-use programs::internal::vocabulary::Vocabulary;
-use sim::internal::sweep::end_variant;
+use programs::host::exit::ExitVerdict;
+use programs::host::supervisor::{Supervisor, SupervisorAction};
+use programs::launch::setup::{BootSettings, Setup};
+use programs::supervision::known;
+use programs::supervision::reported::state;
+use programs::supervision::stages::POLL;
+use programs::vocabulary::Vocabulary;
+use sim::sweep::end_variant;
 use sim::{Io, Time};
 
 use super::reader::{Reader, Sign, Verdict, first_name};
@@ -233,7 +233,7 @@ impl Supervisor for TestSupervisor {
     }
 
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
-        io.context().get::<campaign::internal::LastLines>().iter().for_each(|last| last.push(line));
+        io.context().get::<campaign::LastLines>().iter().for_each(|last| last.push(line));
         let (pass, line) = (Arc::clone(&self.pass), campaign::plain(line));
         let record = &mut *pass.record();
         let sign = self.reader.read(&line).filter(|_| matches!(self.stage, Stage::Starting | Stage::Testing));
@@ -260,7 +260,7 @@ impl Supervisor for TestSupervisor {
         match self.stage {
             Stage::Waiting if io.is_warming_up() => self.deadline = Some(io.now() + POLL),
             Stage::Waiting => {
-                sim::internal::delay_restart(io, Duration::ZERO);
+                sim::delay_restart(io, Duration::ZERO);
                 return Some(SupervisorAction::Restart("the tests start".into()));
             }
             Stage::Starting | Stage::Testing if std::mem::take(&mut self.is_plan_due) => {

@@ -3,13 +3,12 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use campaign::internal::{AwaitedIncident, Examination, OperationNews, Reaction, Route, RouteEntry, without_faults};
-use programs::internal::host::experiment::has_gone_on;
-use programs::internal::host::transcript::{Call, Transcript};
-use sim::internal::knobs::EXAMINE;
-use sim::internal::model::{Action, DependencyFault, Item};
-use sim::internal::{Revision, is_disturbance};
-use sim::{Case, Fault, ItemOutcome, NodeId, Outcome, Spec, Time, content_hash};
+use campaign::{AwaitedIncident, Examination, OperationNews, Reaction, Route, RouteEntry, without_faults};
+use programs::host::experiment::has_gone_on;
+use programs::host::transcript::{Call, Transcript};
+use sim::knobs::EXAMINE;
+use sim::model::{Action, DependencyFault, Item};
+use sim::{Case, Fault, ItemOutcome, NodeId, Outcome, Revision, Spec, Time, content_hash, is_disturbance};
 
 use crate::model::ScenarioDescription;
 use crate::model::operations::writes::{has_uncertain_write, repetition_in_background, repetitions};

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use campaign::internal::{Examination, Reaction, ServerError};
-use programs::internal::host::experiment::has_gone_on;
-use programs::internal::host::transcript::Transcript;
+use campaign::{Examination, Reaction, ServerError};
+use programs::host::experiment::has_gone_on;
+use programs::host::transcript::Transcript;
 
 use super::experiments::{Experiments, HANG, SETTLE};
 use super::incident::{Finding, Report};

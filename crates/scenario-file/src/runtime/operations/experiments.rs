@@ -3,12 +3,12 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use campaign::internal::{Reruns, without_faults};
-use programs::internal::host::experiment::{Experiment, Script, Step};
-use programs::internal::host::transcript::{SharedTranscript, Transcript};
-use sim::internal::knobs::{BRIEF, SUITE_MS};
-use sim::internal::model::{Action, Cue, Item, Onset, Trigger};
-use sim::internal::sweep::{PointLog, is_calm, make_calm};
+use campaign::{Reruns, without_faults};
+use programs::host::experiment::{Experiment, Script, Step};
+use programs::host::transcript::{SharedTranscript, Transcript};
+use sim::knobs::{BRIEF, SUITE_MS};
+use sim::model::{Action, Cue, Item, Onset, Trigger};
+use sim::sweep::{PointLog, is_calm, make_calm};
 use sim::{Case, Fault, ItemOutcome, Outcome, Point, RunContext, Spec, Target, Time, content_hash};
 
 use super::disturbed::{DisturbedRun, locate};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use campaign::internal::{IncidentKind, ServerError};
-use programs::internal::host::transcript::{Call, Transcript};
+use campaign::{IncidentKind, ServerError};
+use programs::host::transcript::{Call, Transcript};
 use sim::{Time, content_hash};
 
 use super::disturbed::{DisturbedRun, group_name, waits_on_silence};

@@ -21,14 +21,13 @@ mod side_by_side;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use campaign::Scenario;
-use campaign::internal::{
+use campaign::{
     AwaitedIncident, ErrorLog, Examination, IncidentKind, JudgedRun, OperationNews, Reaction, Reruns, RouteEntry,
-    ServerError, TestTally, judged_by,
+    Scenario, ServerError, TestTally, judged_by,
 };
-use programs::internal::host::errors::JudgedIncident;
-use programs::internal::host::transcript::{SharedTranscript, Transcript};
-use sim::internal::sweep::PointLog;
+use programs::host::errors::JudgedIncident;
+use programs::host::transcript::{SharedTranscript, Transcript};
+use sim::sweep::PointLog;
 use sim::{Case, CaseError, Outcome, RunContext, Spec, content_hash};
 
 use self::disturbed::{DisturbedRun, only_fault};

@@ -1,7 +1,7 @@
 //! Shows an operation in two columns: without the fault, and with it.
 
-use programs::internal::host::transcript::{Call, Transcript};
-use sim::internal::sweep::Purpose;
+use programs::host::transcript::{Call, Transcript};
+use sim::sweep::Purpose;
 
 use crate::model::operations::leaks::Resource;
 use crate::model::operations::{Damage, Disturbance, Operation};

@@ -1,13 +1,13 @@
 //! The command `check` inside a node. It is a job beside the server, and runs again if the server restarts before its end.
 
 use os::message::{Job, JobId, JobOutput};
-use programs::internal::checks::activity;
-use programs::internal::context::ProgramContext;
-use programs::internal::host::supervisor::SupervisorAction;
-use programs::internal::host::vanished;
-use programs::internal::supervision::reported::state;
-use programs::internal::supervision::stages::POLL;
-use programs::internal::vocabulary::Vocabulary;
+use programs::checks::activity;
+use programs::context::ProgramContext;
+use programs::host::supervisor::SupervisorAction;
+use programs::host::vanished;
+use programs::supervision::reported::state;
+use programs::supervision::stages::POLL;
+use programs::vocabulary::Vocabulary;
 use sim::{Io, Time};
 
 use super::tasks::FIRST_JOB;

@@ -4,12 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use os::message::{Job, JobId, JobOutput};
-use programs::internal::host::supervisor::SupervisorAction;
-use programs::internal::supervision::reported::state;
-use programs::internal::supervision::stages::POLL;
-use programs::internal::vocabulary::Vocabulary;
-use sim::internal::revision;
-use sim::{Io, OPERATOR_FACT, Task, Time};
+use programs::host::supervisor::SupervisorAction;
+use programs::supervision::reported::state;
+use programs::supervision::stages::POLL;
+use programs::vocabulary::Vocabulary;
+use sim::{Io, OPERATOR_FACT, Task, Time, revision};
 
 use super::tasks::FIRST_JOB;
 use super::transcript::JobOutputLog;

@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use os::message::{Job, JobId, JobOutput};
-use programs::internal::context::{ProgramContext, group_position, set_host};
-use programs::internal::host::supervisor::SupervisorAction;
-use programs::internal::supervision::reported::state;
-use programs::internal::vocabulary::Vocabulary;
-use programs::internal::vocabulary::packet::address_of;
+use programs::context::{ProgramContext, group_position, set_host};
+use programs::host::supervisor::SupervisorAction;
+use programs::supervision::reported::state;
+use programs::vocabulary::Vocabulary;
+use programs::vocabulary::packet::address_of;
 use sim::{Io, NodeId, OPERATOR_FACT, Task, Time};
 
 use super::transcript::JobOutputLog;

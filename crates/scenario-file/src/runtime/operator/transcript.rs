@@ -1,9 +1,9 @@
 //! The output of a job.
 
 use os::message::JobOutput;
-use programs::internal::diagnostics::ending::after_line;
-use programs::internal::diagnostics::streams::LineBuffers;
-use programs::internal::vocabulary::Vocabulary;
+use programs::diagnostics::ending::after_line;
+use programs::diagnostics::streams::LineBuffers;
+use programs::vocabulary::Vocabulary;
 use sim::Io;
 
 use crate::model::ScenarioDescription;

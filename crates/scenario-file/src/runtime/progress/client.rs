@@ -1,6 +1,6 @@
 //! How far a client has come.
 
-use programs::internal::record::Recorded;
+use programs::record::Recorded;
 use sim::{Case, ClientLoad, NodeId};
 
 use super::RunProgress;

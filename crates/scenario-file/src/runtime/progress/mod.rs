@@ -7,9 +7,9 @@ mod recovered;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use programs::internal::supervision::stages::POLL;
-use programs::internal::supervision::startup::{NodeStartState, StartupProgress};
-use programs::internal::vocabulary::Vocabulary;
+use programs::supervision::stages::POLL;
+use programs::supervision::startup::{NodeStartState, StartupProgress};
+use programs::vocabulary::Vocabulary;
 use sim::{Io, NodeId, Time, WarmUp};
 
 pub(crate) use self::client::{ClientStage, ClientState, PollingStage};

@@ -3,18 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::internal::map_of;
-use programs::internal::host::periodic::RESUMED;
-use programs::internal::host::shared::SharedVolumes;
-use programs::internal::record::is_sentence;
-use programs::internal::supervision::recovery::ShortfallReporter;
-use programs::internal::supervision::startup::StartupProgress;
-use programs::internal::vocabulary::Vocabulary;
-use sim::internal::Revision;
-use sim::internal::knobs::PERIODIC_REQUEST;
+use campaign::map_of;
+use programs::host::periodic::RESUMED;
+use programs::host::shared::SharedVolumes;
+use programs::record::is_sentence;
+use programs::supervision::recovery::ShortfallReporter;
+use programs::supervision::startup::StartupProgress;
+use programs::vocabulary::Vocabulary;
+use sim::knobs::PERIODIC_REQUEST;
 use sim::{
-    Case, Event, Fact, Liveness, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent, RunContext, RunState,
-    WarmUp,
+    Case, Event, Fact, Liveness, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent, Revision, RunContext,
+    RunState, WarmUp,
 };
 
 use super::{ClientStage, ClientState, FinalReadTracker, NodeStage, NodeState, RunProgress, TURN_ENDED};

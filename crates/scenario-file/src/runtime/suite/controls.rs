@@ -5,11 +5,11 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::internal::{AwaitedIncident, Reruns, map_of, sort_by_key, without_faults};
-use programs::internal::host::restart::ScheduledRestarts;
-use programs::internal::stock::Durability;
-use sim::internal::model::{Action, Item};
-use sim::internal::sweep::is_calm;
+use campaign::{AwaitedIncident, Reruns, map_of, sort_by_key, without_faults};
+use programs::host::restart::ScheduledRestarts;
+use programs::stock::Durability;
+use sim::model::{Action, Item};
+use sim::sweep::is_calm;
 use sim::{Case, Family, Fault, NodeId, RunContext, Spec, Target, Time};
 
 use super::interceptor::Interception;

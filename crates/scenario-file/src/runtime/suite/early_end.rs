@@ -158,8 +158,8 @@ fn is_of_fixture(test: &Test) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use sim::internal::model::{Item, Onset};
-    use sim::internal::sweep::Purpose;
+    use sim::model::{Item, Onset};
+    use sim::sweep::Purpose;
     use sim::{Fault, Target, content_hash};
 
     use super::*;

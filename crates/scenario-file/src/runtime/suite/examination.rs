@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use campaign::internal::{Excuse, TestTally};
+use campaign::{Excuse, TestTally};
 use sim::Time;
 
 use super::controls::{ControlRunner, Original};

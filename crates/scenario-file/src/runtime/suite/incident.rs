@@ -1,6 +1,6 @@
 //! The key and the sentence of the incident `suite`.
 
-use campaign::internal::{IncidentKind, ServerError};
+use campaign::{IncidentKind, ServerError};
 use sim::{NodeId, content_hash};
 
 use super::describe;

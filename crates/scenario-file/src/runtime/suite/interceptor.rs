@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use os::packet::{Connection, Content, Segment};
-use programs::internal::host::supervisor::SupervisorAction;
+use programs::host::supervisor::SupervisorAction;
 use sim::Time;
 
 use super::requests::Requests;

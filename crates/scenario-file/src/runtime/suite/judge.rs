@@ -5,11 +5,9 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use campaign::Scenario;
-use campaign::internal::{AwaitedIncident, ErrorLog, JudgedRun, NEEDS_WHOLE_RUN, Reruns, first_fault, judged_by};
-use sim::internal::labels::RECOVERY;
-use sim::internal::{Revision, property_of};
-use sim::{Case, CaseError, End, Outcome, RunContext, Spec, content_hash};
+use campaign::{AwaitedIncident, ErrorLog, JudgedRun, NEEDS_WHOLE_RUN, Reruns, Scenario, first_fault, judged_by};
+use sim::labels::RECOVERY;
+use sim::{Case, CaseError, End, Outcome, Revision, RunContext, Spec, content_hash, property_of};
 
 use super::controls::{ControlRunner, Original};
 use super::examination::{RunJudge, RunVerdict};

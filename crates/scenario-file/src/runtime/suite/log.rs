@@ -3,15 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use programs::internal::host::points::MessageListener;
-use programs::internal::vocabulary::Vocabulary;
-use sim::internal::StrikeListener;
-use sim::internal::knobs::BRIEF;
-use sim::internal::model::{Action, DependencyFault, Item};
-use sim::internal::sweep::{Passage, PointKind, is_calm};
+use programs::host::points::MessageListener;
+use programs::vocabulary::Vocabulary;
+use sim::knobs::BRIEF;
+use sim::model::{Action, DependencyFault, Item};
+use sim::sweep::{Passage, PointKind, is_calm};
 use sim::{
     Case, Checks, Event, Family, Fault, FaultKind, Finding, Io, NodeId, Observed, PlanEvent, RunContext, RunState,
-    Time, content_hash,
+    StrikeListener, Time, content_hash,
 };
 
 use super::released;

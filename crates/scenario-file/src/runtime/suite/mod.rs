@@ -37,14 +37,13 @@ mod trial;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::internal::refuse_mistake;
-use programs::internal::context::{ProgramContext, call_ordinals};
-use programs::internal::host::supervisor::{Supervisor, SupervisorAction};
-use programs::internal::launch::setup::Setup;
-use programs::internal::supervision::reported::state;
-use programs::internal::vocabulary::Vocabulary;
-use sim::Io;
-use sim::internal::revision;
+use campaign::refuse_mistake;
+use programs::context::{ProgramContext, call_ordinals};
+use programs::host::supervisor::{Supervisor, SupervisorAction};
+use programs::launch::setup::Setup;
+use programs::supervision::reported::state;
+use programs::vocabulary::Vocabulary;
+use sim::{Io, revision};
 
 pub(crate) use self::judge::with_judge;
 pub(crate) use self::log::SharedPasses;
@@ -99,7 +98,7 @@ pub(super) fn boot(
 fn start(io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
     io.count(STARTED, (!io.is_healed()).into());
     // The usual delay of a restart is longer than most suites, so the pass would miss its fault.
-    sim::internal::delay_restart(io, Duration::ZERO);
+    sim::delay_restart(io, Duration::ZERO);
     Some(SupervisorAction::Restart("the suite starts".into()))
 }
 

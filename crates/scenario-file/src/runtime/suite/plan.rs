@@ -2,8 +2,8 @@
 //!
 //! A pass takes little virtual time and much CPU time. So a seed has only a few, and each one is under way when a fault begins.
 
-use campaign::internal::{map_of, sort_by_key};
-use sim::internal::knobs::SUITE_MS;
+use campaign::{map_of, sort_by_key};
+use sim::knobs::SUITE_MS;
 use sim::sample::below;
 use sim::{Case, Time, content_hash, mix};
 

@@ -1,6 +1,6 @@
 //! Judges a suite that has kept failing after the heal.
 
-use campaign::internal::Excuse;
+use campaign::Excuse;
 
 use super::controls::{ControlRunner, Original};
 use crate::model::suite::Status;

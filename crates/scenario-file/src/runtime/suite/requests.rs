@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use decoders::internal::{ConnectionDecoder, DecodedMessage, MessageKind, ResponseStatus, Side};
+use decoders::{ConnectionDecoder, DecodedMessage, MessageKind, ResponseStatus, Side};
 use os::packet::{Connection, Content, Segment};
-use programs::internal::host::points::gist;
-use sim::internal::sweep::Purpose;
+use programs::host::points::gist;
+use sim::sweep::Purpose;
 use sim::{Time, content_hash};
 
 use crate::model::suite::{CONNECTION, Exchange, Exchanges, Status, Turn, UNDECODED};

@@ -8,13 +8,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use campaign::internal::{Reruns, SuiteMemo, first_run, mistake_of};
-use campaign::{Scenario, plain};
-use programs::internal::host::SnapshotRequests;
-use sim::internal::Revision;
-use sim::internal::knobs::{BRIEF, RULES};
-use sim::internal::sweep::{PointLog, is_calm};
-use sim::{Case, HALTED, Outcome, Time};
+use campaign::{Reruns, Scenario, SuiteMemo, first_run, mistake_of, plain};
+use programs::host::SnapshotRequests;
+use sim::knobs::{BRIEF, RULES};
+use sim::sweep::{PointLog, is_calm};
+use sim::{Case, HALTED, Outcome, Revision, Time};
 
 use crate::model::suite::baseline::{Baseline, Repetition, skips_most_requests};
 use crate::model::suite::pass::{Pass, TestResult};
@@ -157,7 +155,7 @@ fn conclude<T>(trial: &SharedTrial<T>, outcome: &Outcome) {
         Trial::Failed(_, output) => {
             eprintln!("sim: the suite fails without faults, and its output ends with these lines:");
             for line in output {
-                eprintln!("  | {}", campaign::internal::inert(&plain(&line)));
+                eprintln!("  | {}", campaign::inert(&plain(&line)));
             }
         }
         Trial::Open => {

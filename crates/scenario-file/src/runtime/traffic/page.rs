@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use clients::internal::poller::Answer;
+use clients::poller::Answer;
 use sim::Time;
 
 use super::TrafficPhase;

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use clients::internal::poller::{Answer, DISCOVER, Poll};
+use clients::poller::{Answer, DISCOVER, Poll};
 use sim::Time;
 
 use super::TrafficPhase;

@@ -37,7 +37,7 @@ pub enum Cue {
     Moment(Moment),
     /// A line of output with this template, or else a rare one.
     Line(Option<String>),
-    /// A [point](crate::internal::sweep::Passage) with this key.
+    /// A [point](crate::sweep::Passage) with this key.
     Point(String),
 }
 

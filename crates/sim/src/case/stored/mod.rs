@@ -79,7 +79,6 @@ impl Case {
 
     /// Returns the time that each bound after the heal grows by. TCP doubles its timeout with each retransmission, so a connection
     /// can stay silent for as long again as the outage has lasted. And a server with one worker waits for each vanished client in turn.
-    #[doc(hidden)]
     pub fn backoff_allowance(&self) -> Duration {
         let Some(style) = self.plan_style() else { return Duration::ZERO };
         let plan = model::Plan::decode(&self.plan);

@@ -53,7 +53,6 @@ impl Plan {
     pub const ARRANGED_IDS: u32 = ids::FIRST_ARRANGED;
 
     /// Adds an item under a free id. Returns this id, or none if no id is left.
-    #[doc(hidden)]
     pub fn add(&mut self, item: Item) -> Option<u32> {
         let action = item.action();
         let id = action::free_id(action, self.items.iter().map(|item| item.id))?;
@@ -62,7 +61,6 @@ impl Plan {
     }
 
     /// Returns the period of each item that takes a process or a link out of service, if it strikes as early as it can.
-    #[doc(hidden)]
     pub fn outages(&self) -> impl Iterator<Item = Range<Time>> {
         Vec::from_iter(model::Plan::decode(self).outages()).into_iter()
     }
@@ -87,19 +85,16 @@ impl Plan {
 
 impl Item {
     /// What the item does.
-    #[doc(hidden)]
     pub fn action(&self) -> Action {
         action::decode(self.fault, self.id, &self.target)
     }
 
     /// The change of the version, if this is its action.
-    #[doc(hidden)]
     pub fn version_step(&self) -> Option<VersionStep> {
         if let Action::ChangeVersion(step) = self.action() { Some(step) } else { None }
     }
 
     /// The time at which it is due, unless it waits for a trigger.
-    #[doc(hidden)]
     pub fn time(&self) -> Option<Time> {
         let (onset, _) = onset::decode(&self.when);
         onset.trigger.is_none().then_some(onset.time)

@@ -77,7 +77,7 @@ impl Request {
 #[derive(Clone)]
 pub(crate) struct Disk<F> {
     model: Option<CrashModel>,
-    /// Whether the case has [`DELAYED_APPENDS`](crate::internal::knobs::DELAYED_APPENDS).
+    /// Whether the case has [`DELAYED_APPENDS`](crate::knobs::DELAYED_APPENDS).
     delays_appends: bool,
     /// Whether the process uses [`Io::file_system`](crate::Io::file_system).
     has_folders: bool,

@@ -32,7 +32,6 @@ pub struct FileSystem<'a, 'b, P: Protocol> {
 
 impl<'b, P: Protocol> Io<'b, P> {
     /// Returns the disk as a tree of folders.
-    #[doc(hidden)]
     pub fn file_system(&mut self) -> FileSystem<'_, 'b, P> {
         self.host.disk.use_folders();
         FileSystem { io: self }
@@ -174,7 +173,7 @@ impl<P: Protocol> FileSystem<'_, '_, P> {
     }
 
     /// Tells that the process has closed a file. ext4 then writes one that was truncated to zero. That is no request.
-    pub(crate) fn close(&mut self, file: File) {
+    pub fn close(&mut self, file: File) {
         self.push(FileEffect::Close(self.last_request(file)));
     }
 

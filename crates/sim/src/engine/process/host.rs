@@ -53,18 +53,18 @@ pub(crate) struct HostState {
     pub(crate) has_published: bool,
     /// The value of [`Io::set_spared`](crate::Io::set_spared).
     pub(crate) is_spared: bool,
-    /// Whether a boot has called [`assume_atomic_sectors`](crate::internal::assume_atomic_sectors).
+    /// Whether a boot has called [`assume_atomic_sectors`](crate::assume_atomic_sectors).
     pub(crate) has_atomic_sectors: bool,
-    /// The values of [`set_grace`](crate::internal::set_grace) and [`delay_restart`](crate::internal::delay_restart).
+    /// The values of [`set_grace`](crate::set_grace) and [`delay_restart`](crate::delay_restart).
     pub(crate) grace_ns: Option<u64>,
     pub(crate) restart_delay_ns: Option<u64>,
-    /// Whether the process has [asked for a new disk](crate::internal::renew_disk).
+    /// Whether the process has [asked for a new disk](crate::renew_disk).
     pub(crate) wants_new_disk: bool,
     /// The role of this incarnation, and the time of the world at which it got it.
     pub(crate) role: Option<(&'static str, Time)>,
     pub(crate) task: Option<Task>,
     pub(crate) interference: Option<Interference>,
-    /// An incarnation, and its [work](crate::internal::sweep::add_work) since its boot or the end of a shared warm-up.
+    /// An incarnation, and its [work](crate::sweep::add_work) since its boot or the end of a shared warm-up.
     pub(crate) work: (u32, u64),
 
     /// Whether this incarnation is the first one with its disk.
@@ -120,14 +120,14 @@ pub enum Interference {
     Reset {
         /// The other end.
         peer: NodeId,
-        /// The [number](crate::internal::sweep::Passage::connection) of one connection, or else all of them.
+        /// The [number](crate::sweep::Passage::connection) of one connection, or else all of them.
         connection: Option<u64>,
     },
     /// Fails one message. Both ends of its connection learn of that before the message arrives.
     FailDependency {
         /// What happens to it.
         fault: DependencyFault,
-        /// The [number](crate::internal::sweep::Passage::connection) of the connection.
+        /// The [number](crate::sweep::Passage::connection) of the connection.
         connection: u64,
         /// Only the end that will receive the message gets this.
         place: Option<FaultPlace>,

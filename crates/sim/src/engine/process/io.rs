@@ -61,7 +61,6 @@ impl<P: Protocol> Io<'_, P> {
     }
 
     /// The values that the scenario and its checks share with the processes of this run.
-    #[doc(hidden)]
     pub fn context(&self) -> &RunContext {
         &self.cluster.context
     }
@@ -78,7 +77,6 @@ impl<P: Protocol> Io<'_, P> {
     }
 
     /// At a boot, the position of this node's version.
-    #[doc(hidden)]
     pub fn version(&self) -> usize {
         self.host.version
     }
@@ -100,13 +98,11 @@ impl<P: Protocol> Io<'_, P> {
     }
 
     /// Whether the faults still wait for the [warm-up](crate::Case::warm_up). The time of the heal is unknown until then.
-    #[doc(hidden)]
     pub fn is_warming_up(&self) -> bool {
         self.cluster.origin.is_none()
     }
 
     /// Whether the [boot seed](crate::Case::boot_seed) still decides. The choices of the case must have no effect until then.
-    #[doc(hidden)]
     pub fn follows_boot_seed(&self) -> bool {
         self.cluster.later_mixer.is_some()
     }
@@ -134,7 +130,6 @@ impl<P: Protocol> Io<'_, P> {
     }
 
     /// The [learned](crate::repeat_with_knob) knobs of the case, sorted by their names. These include the prefix.
-    #[doc(hidden)]
     pub fn learned_knobs(&self) -> impl Iterator<Item = (&str, u64)> {
         let knobs = self.cluster.knobs.entries().iter();
         knobs.filter(|(name, _)| is_learned(name)).map(|(name, value)| (name.as_str(), *value))
@@ -228,7 +223,6 @@ impl<P: Protocol> Io<'_, P> {
 
     /// Keeps the faults of processes, disks and clocks away from this machine, also across its boots. If it stops itself meanwhile, all
     /// its files are durable.
-    #[doc(hidden)]
     pub fn set_spared(&mut self, is_spared: bool) {
         self.host.is_spared = is_spared;
         // A disk keeps failing after a wipe.
@@ -238,13 +232,11 @@ impl<P: Protocol> Io<'_, P> {
     }
 
     /// The value of [`set_spared`](Self::set_spared).
-    #[doc(hidden)]
     pub fn is_spared(&self) -> bool {
         self.host.is_spared
     }
 
     /// The time that a trace shows for this call. No real node could know it.
-    #[doc(hidden)]
     pub fn run_time(&self) -> Time {
         self.clock.1
     }
@@ -295,7 +287,6 @@ impl<P: Protocol> Io<'_, P> {
     }
 
     /// Makes an [assertion](crate::ASSERTION_PREFIX) a coverage goal of the campaign.
-    #[doc(hidden)]
     pub fn declare_goal(&mut self, label: &'static str) {
         self.host.counts.entry(label).or_default();
     }
@@ -346,7 +337,7 @@ impl<P: Protocol> Io<'_, P> {
 
 /// Tells that this client waits for an answer, or that it has got one. A rejection is none.
 ///
-/// A client that asks in vain after the heal, and does not finish, violates [`RECOVERY`](crate::internal::labels::RECOVERY).
+/// A client that asks in vain after the heal, and does not finish, violates [`RECOVERY`](crate::labels::RECOVERY).
 pub fn set_unserved<P: Protocol>(is_unserved: bool, io: &mut Io<'_, P>) {
     let since = io.host.load.unserved_since.unwrap_or(io.run_time());
     io.host.load.unserved_since = (is_unserved && io.is_healed()).then_some(since);

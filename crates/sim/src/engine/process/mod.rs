@@ -127,7 +127,6 @@ pub trait Process: Sized + 'static {
     }
 
     /// The text that the process has printed after its last line, for the trace of a crash.
-    #[doc(hidden)]
     fn unfinished_note(_: &Self) -> Option<String> {
         None
     }
@@ -153,10 +152,8 @@ pub enum Signal {
     /// SIGKILL for one of its [children](Io::set_has_children). The process itself goes on.
     KillChild,
     /// The moment of a [`Halt`](crate::Halt) has come.
-    #[doc(hidden)]
     Visit,
     /// The operator has a [task](Io::take_task) for the process, or the plan has a fault that only the process can carry out.
-    #[doc(hidden)]
     Task,
 }
 

@@ -6,7 +6,6 @@ use crate::case::model::Moment;
 use crate::case::operator::{Membership, Task};
 use crate::vocabulary::{NodeId, Protocol};
 
-#[doc(hidden)]
 impl<P: Protocol> Io<'_, P> {
     /// Returns the task of a [`Signal::Task`](crate::Signal::Task).
     pub fn take_task(&mut self) -> Option<Task> {

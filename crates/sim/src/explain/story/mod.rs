@@ -168,7 +168,6 @@ impl StoryTeller {
     }
 
     /// Leaves out what explains nothing about executables, such as the bytes of their packets.
-    #[doc(hidden)]
     #[must_use]
     pub fn of_executables(self) -> StoryTeller {
         StoryTeller { system: System::Executables, ..self }

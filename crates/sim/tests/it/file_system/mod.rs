@@ -223,7 +223,7 @@ fn case(model: Option<CrashModel>, seed: u64, kept_ppm: u64, items: impl IntoIte
 }
 
 fn delaying_appends(mut case: Case, is_on: bool) -> Case {
-    case.knobs.insert(sim::internal::knobs::DELAYED_APPENDS.to_owned(), is_on.into());
+    case.knobs.insert(sim::knobs::DELAYED_APPENDS.to_owned(), is_on.into());
     case
 }
 

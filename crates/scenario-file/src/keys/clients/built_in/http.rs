@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use clients::internal::http::{Draft, DraftError, Field, Meaning, Settings};
-use clients::internal::{self as built_in, Protocol, Url};
-use programs::internal::launch::layout::ClusterLayout;
+use clients::http::{Draft, DraftError, Field, Meaning, Settings};
+use clients::{self as built_in, Protocol, Url};
+use programs::launch::layout::ClusterLayout;
 
 use crate::keys::clients::ClientKeys;
 use crate::keys::table::{KeyTable, Located, ValueParser, tables};

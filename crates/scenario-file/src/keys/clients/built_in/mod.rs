@@ -9,9 +9,9 @@ mod http;
 mod postgres;
 mod redis;
 
-use campaign::internal::{Origin, note_variable};
-use clients::internal::{self as built_in, Host, Scheme, Url, UrlError};
-use programs::internal::launch::layout::ClusterLayout;
+use campaign::{Origin, note_variable};
+use clients::{self as built_in, Host, Scheme, Url, UrlError};
+use programs::launch::layout::ClusterLayout;
 use sim::NodeId;
 
 pub(super) use self::http::RequestKeys;

@@ -1,7 +1,7 @@
 //! The built-in client for PostgreSQL.
 
-use clients::internal::postgres::{Isolation, Settings};
-use clients::internal::{self as built_in, Protocol, Url};
+use clients::postgres::{Isolation, Settings};
+use clients::{self as built_in, Protocol, Url};
 use oracle::isolation::Level;
 
 use crate::keys::clients::ClientKeys;

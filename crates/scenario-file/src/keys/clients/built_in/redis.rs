@@ -1,7 +1,7 @@
 //! The built-in client for Redis.
 
-use clients::internal::redis::Settings;
-use clients::internal::{self as built_in, Protocol, Scheme, Url};
+use clients::redis::Settings;
+use clients::{self as built_in, Protocol, Scheme, Url};
 use oracle::messages::Delivery;
 
 use crate::keys::clients::ClientKeys;

@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use os::message::{Exit, Stream};
 use os::packet::Segment;
-use programs::internal::host::errors::report_hidden_fault;
-use programs::internal::host::exit::ExitVerdict;
-use programs::internal::host::supervisor::{Supervisor, SupervisorAction};
-use programs::internal::supervision::known;
-use programs::internal::supervision::reported::state;
-use programs::internal::supervision::stages::POLL;
-use programs::internal::vocabulary::Vocabulary;
+use programs::host::errors::report_hidden_fault;
+use programs::host::exit::ExitVerdict;
+use programs::host::supervisor::{Supervisor, SupervisorAction};
+use programs::supervision::known;
+use programs::supervision::reported::state;
+use programs::supervision::stages::POLL;
+use programs::vocabulary::Vocabulary;
 use sim::{Io, Time};
 
 use self::trial::Rehearsal;

@@ -15,10 +15,9 @@ mod tap;
 use std::collections::{BTreeMap, BTreeSet};
 
 use os::disk::FileId;
-use programs::internal::context::ProgramContext;
-use programs::internal::launch::setup::Setup;
-use sim::content_hash;
-use sim::internal::Revision;
+use programs::context::ProgramContext;
+use programs::launch::setup::Setup;
+use sim::{Revision, content_hash};
 
 pub(crate) use self::count::{TestCount, ctest_result};
 use self::junit::Documents;

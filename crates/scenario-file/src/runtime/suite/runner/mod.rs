@@ -13,13 +13,12 @@ use std::time::Duration;
 use os::disk::FileId;
 use os::message::{Exit, Stream};
 use os::packet::{Connection, Content, Segment};
-use programs::internal::host::SnapshotRequests;
-use programs::internal::host::exit::ExitVerdict;
-use programs::internal::host::supervisor::{Supervisor, SupervisorAction};
-use programs::internal::supervision::known;
-use programs::internal::vocabulary::Vocabulary;
-use sim::internal::{Revision, revision};
-use sim::{Io, Time};
+use programs::host::SnapshotRequests;
+use programs::host::exit::ExitVerdict;
+use programs::host::supervisor::{Supervisor, SupervisorAction};
+use programs::supervision::known;
+use programs::vocabulary::Vocabulary;
+use sim::{Io, Revision, Time, revision};
 
 use super::controls::ControlSettings;
 use super::early_end::VariantWatch;
@@ -194,7 +193,7 @@ impl Supervisor for Runner {
 
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         self.description.goals.hear(line, io);
-        io.context().get::<campaign::internal::LastLines>().iter().for_each(|last| last.push(line));
+        io.context().get::<campaign::LastLines>().iter().for_each(|last| last.push(line));
         self.results.hear(line);
         self.take_tests(io);
     }

@@ -3,9 +3,9 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use programs::internal::host::transcript::SharedTranscript;
-use programs::internal::supervision::reported::state;
-use programs::internal::vocabulary::Vocabulary;
+use programs::host::transcript::SharedTranscript;
+use programs::supervision::reported::state;
+use programs::vocabulary::Vocabulary;
 use sim::Io;
 
 use super::super::incident::Incident;
@@ -198,7 +198,7 @@ impl Runner {
     /// Lets the host end the run at the incident that its case waits for.
     pub(super) fn report_due(&mut self, io: &Io<'_, Vocabulary>) {
         if let Some(incident) = self.due.take() {
-            programs::internal::host::errors::report_of_suite(incident.error.clone(), io);
+            programs::host::errors::report_of_suite(incident.error.clone(), io);
         }
     }
 }

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use programs::internal::host::supervisor::SupervisorAction;
-use programs::internal::supervision::stages::POLL;
-use programs::internal::vocabulary::Vocabulary;
+use programs::host::supervisor::SupervisorAction;
+use programs::supervision::stages::POLL;
+use programs::vocabulary::Vocabulary;
 use sim::Io;
-use sim::internal::sweep::end_variant;
+use sim::sweep::end_variant;
 
 use super::super::early_end::Aftermath;
 use super::super::log::EarlyEnd;
@@ -89,7 +89,7 @@ impl Runner {
             (None, Some(_)) => matches!(trial::step(&log.passes, false), Step::RepeatOnNewDisk),
         };
         if needs_new_disk {
-            sim::internal::renew_disk(io);
+            sim::renew_disk(io);
         }
         log.passes.push(Pass { is_final: io.is_healed() && !self.is_back_to_back(), ..Pass::default() });
         start(io)

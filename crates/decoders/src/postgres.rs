@@ -1,0 +1,289 @@
+//! Version 3 of PostgreSQL's protocol. A request ends with `Query` or `Sync`, and its response with `ReadyForQuery`.
+
+use std::collections::BTreeMap;
+use std::mem;
+
+use sim::model::{DependencyFault, DependencyFaults};
+
+use super::commits::Commits;
+use super::framer::{ExpectedFrame, KEPT_MAX};
+use super::sql::{Statement, TransactionEffect};
+use super::text::{TEXT_MAX, shown};
+use super::{
+    DecodedMessage, DecodedSegment, Effect, MessageKind, PendingRequests, ProtocolDecoder, Purpose, ResponseStatus,
+    Side,
+};
+
+/// The codes of `SSLRequest` and `GSSENCRequest`.
+const ENCRYPTIONS: [[u8; 4]; 2] = [[4, 210, 22, 47], [4, 210, 22, 48]];
+
+const LOGIN: &str = "login";
+
+/// The prepared statements and the portals of a connection.
+const NAMES_MAX: usize = 1_024;
+
+/// The statements that name a request, and the writes that name a commit.
+const STATEMENTS_MAX: usize = 3;
+
+#[derive(Default)]
+struct PostgresDecoder {
+    /// The type and the length of the message whose body comes next. The first messages of a client have the type 0.
+    headers: [Option<(u8, usize)>; 2],
+    is_started: bool,
+    /// Whether the next byte of the server accepts or refuses encryption.
+    negotiates: bool,
+    pending: PendingRequests<(String, Purpose)>,
+    /// By the kind of a name, which is `S` or `P`, and the name.
+    named: BTreeMap<(u8, Vec<u8>), Statement>,
+    /// The names and the texts of the first different statements that have run since the last request.
+    batch: Vec<(String, String)>,
+    /// The foremost purpose of all these statements.
+    purpose: Option<Purpose>,
+    /// The last statement that was only prepared in this time.
+    prepared: Option<Statement>,
+    /// What the open transaction has written.
+    writes: Option<Vec<String>>,
+    /// Whether it had written anything before the last batch.
+    had_written: bool,
+    /// The server ignores a `Sync` during `COPY`, so the one after it belongs to the same request.
+    has_copied: bool,
+    /// The results of the response so far.
+    results: Vec<String>,
+    has_error: bool,
+    /// Whether the server has said that it is a primary of PostgreSQL 14 or later. Other servers of this protocol may lack `DO`.
+    is_primary: bool,
+    commits: Commits,
+}
+
+pub(super) fn recognise(start: &[u8], _port: u16) -> Option<Box<dyn ProtocolDecoder>> {
+    let [0, 0, _, _, code @ ..] = *start.first_chunk::<8>()? else { return None };
+    (code.starts_with(&[0, 3]) || ENCRYPTIONS.contains(&code)).then(|| Box::<PostgresDecoder>::default() as _)
+}
+
+impl ProtocolDecoder for PostgresDecoder {
+    fn expects(&self, side: Side) -> ExpectedFrame {
+        ExpectedFrame::Bytes(match (self.headers[side as usize], side) {
+            (Some((_, len)), _) => len,
+            (None, Side::Client) if !self.is_started => 4,
+            (None, Side::Server) if self.negotiates => 1,
+            (None, _) => 5,
+        })
+    }
+
+    fn take(&mut self, side: Side, part: &[u8], messages: &mut Vec<DecodedMessage>) -> Option<()> {
+        match (self.headers[side as usize].take(), side) {
+            (Some((kind, _)), Side::Client) => self.of_client(kind, part, messages),
+            (Some((kind, _)), Side::Server) => self.of_server(kind, part, messages),
+            (None, Side::Server) if mem::take(&mut self.negotiates) => {
+                (part == b"N").then(|| messages.push(DecodedMessage::data("no encryption".to_owned())))
+            }
+            (None, _) => {
+                let (kind, len) = part.split_last_chunk()?;
+                let len = usize::try_from(u32::from_be_bytes(*len).checked_sub(4)?).ok()?;
+                let kind = kind.first().map_or(Some(0), |kind| kind.is_ascii_alphanumeric().then_some(*kind))?;
+                self.headers[side as usize] = Some((kind, len));
+                Some(())
+            }
+        }
+    }
+
+    fn owes_response(&self) -> bool {
+        !self.pending.0.is_empty()
+    }
+
+    fn is_idle(&self) -> bool {
+        self.is_started && self.pending.0.is_empty() && self.batch.is_empty() && self.headers == [None; 2]
+    }
+
+    fn is_in_transaction(&self) -> bool {
+        self.commits.is_in_transaction
+    }
+
+    fn faults(&self, DecodedSegment { side, bytes, messages, is_whole }: &DecodedSegment<'_>) -> DependencyFaults {
+        let [DecodedMessage { role: MessageKind::Request { name, .. }, .. }] = messages else {
+            return DependencyFaults::NONE;
+        };
+        let is_whole = *is_whole && *side == Side::Client && self.headers == [None; 2] && name != LOGIN;
+        // The first statement fails, and the server skips the rest until `Sync`. It can wait for a lock from `Parse` on.
+        let is_one_batch = self.pending.0.len() == 1 && self.batch.is_empty() && b"QPB".contains(&bytes[0]);
+        // A victim holds a lock that its rival wants. A first `INSERT` holds none, while the others can lock several rows.
+        let may_hold_lock = ["UPDATE ", "DELETE ", "MERGE "].iter().any(|verb| name.starts_with(verb))
+            || (name.starts_with("INSERT ") && self.had_written);
+        DependencyFaults::NONE
+            .with_if(DependencyFault::Shutdown, is_whole)
+            .with_if(DependencyFault::Deadlock, is_whole && is_one_batch && may_hold_lock && self.is_primary)
+    }
+}
+
+impl PostgresDecoder {
+    fn of_client(&mut self, kind: u8, body: &[u8], messages: &mut Vec<DecodedMessage>) -> Option<()> {
+        let mut strings = body.split(|byte| *byte == 0);
+        let (first, second) = (strings.next()?, strings.next().unwrap_or_default());
+        match kind {
+            0 if ENCRYPTIONS.contains(body.first_chunk()?) => {
+                self.negotiates = true;
+                messages.push(DecodedMessage::data("asks for encryption".to_owned()));
+            }
+            0 => {
+                self.is_started = true;
+                messages.push(DecodedMessage::request(LOGIN, Purpose::Handshake, false, LOGIN.to_owned()));
+                self.commits.on_end_of_request();
+                self.pending.push((LOGIN.to_owned(), Purpose::Handshake))?;
+            }
+            b'Q' => {
+                statements(first, body).iter().for_each(|statement| self.run(statement));
+                self.request(messages)?;
+            }
+            b'P' => {
+                let statement = statements(second, body).into_iter().next().unwrap_or_default();
+                self.prepared = Some(statement.clone());
+                self.name(b'S', first, statement);
+            }
+            b'B' => {
+                let mut statement = self.named.get(&(b'S', second.to_vec())).cloned().unwrap_or_default();
+                let values = body.get(first.len() + second.len() + 2..);
+                statement.writes.iter_mut().for_each(|it| it.content = sim::content_hash(&(it.content, values)));
+                self.name(b'P', first, statement);
+            }
+            b'E' => {
+                // A portal writes at its first `Execute`, and later ones only fetch rows.
+                let portal = self.named.get_mut(&(b'P', first.to_vec()));
+                let statement = portal.map(|it| Statement { writes: mem::take(&mut it.writes), ..it.clone() });
+                self.run(&statement.unwrap_or_default());
+            }
+            b'C' => _ = first.split_first().map(|(kind, name)| self.named.remove(&(*kind, name.to_vec()))),
+            b'c' | b'f' => self.has_copied = true,
+            b'S' if self.has_copied && self.batch.is_empty() && self.prepared.is_none() => self.has_copied = false,
+            b'S' | b'F' => self.request(messages)?,
+            // The response has no marked end, and the statements still belong to the next `Sync`.
+            b'H' => messages.push(self.describe("flush")),
+            b'X' => messages.push(DecodedMessage::data("logout".to_owned())),
+            _ => {}
+        }
+        Some(())
+    }
+
+    /// A statement beyond the limit runs as an unknown one.
+    fn name(&mut self, kind: u8, name: &[u8], statement: Statement) {
+        let key = (kind, name.to_vec());
+        if self.named.len() < NAMES_MAX || self.named.contains_key(&key) {
+            self.named.insert(key, statement);
+        }
+    }
+
+    /// The commit of a read and that of a write are different requests.
+    fn run(&mut self, statement @ Statement { name, text, effect, .. }: &Statement) {
+        self.commits.on_statement(statement);
+        if self.batch.is_empty() {
+            self.had_written = self.writes.as_ref().is_some_and(|writes| !writes.is_empty());
+        }
+        let mut name = name.clone();
+        let purpose = match effect {
+            TransactionEffect::Write(_) => Purpose::Write,
+            TransactionEffect::Commit if self.writes.as_ref().is_some_and(|writes| !writes.is_empty()) => {
+                Purpose::Write
+            }
+            TransactionEffect::Setting => Purpose::Handshake,
+            TransactionEffect::None
+            | TransactionEffect::Begin
+            | TransactionEffect::Commit
+            | TransactionEffect::Rollback
+            | TransactionEffect::Savepoint(_)
+            | TransactionEffect::RollbackTo(_) => Purpose::Other,
+        };
+        self.purpose = Some(self.purpose.map_or(purpose, |other| other.min(purpose)));
+        match (effect, &mut self.writes) {
+            (TransactionEffect::Begin, writes) => *writes = Some(Vec::new()),
+            (TransactionEffect::Write(write), Some(writes))
+                if writes.len() < STATEMENTS_MAX && !writes.contains(write) =>
+            {
+                writes.push(write.clone());
+            }
+            (TransactionEffect::Commit | TransactionEffect::Rollback, writes) => {
+                let writes = writes.take().filter(|writes| !writes.is_empty());
+                name.extend(writes.map(|writes| format!(" after {}", writes.join(", "))));
+            }
+            _ => {}
+        }
+        if self.batch.len() < STATEMENTS_MAX && self.batch.iter().all(|(other, _)| *other != name) {
+            self.batch.push((name, text.clone()));
+        }
+    }
+
+    fn request(&mut self, messages: &mut Vec<DecodedMessage>) -> Option<()> {
+        let message = self.describe("sync");
+        let MessageKind::Request { name, purpose, .. } = &message.role else { unreachable!("it is a request") };
+        let request = (name.clone(), *purpose);
+        (self.batch, self.purpose, self.has_copied) = (Vec::new(), None, false);
+        messages.push(message);
+        self.commits.on_end_of_request();
+        self.pending.push(request)
+    }
+
+    /// Returns the request with the statements so far, or else one with this name.
+    fn describe(&mut self, empty: &str) -> DecodedMessage {
+        let (names, texts): (Vec<String>, Vec<String>) = self.batch.iter().cloned().unzip();
+        // A statement is prepared once for each connection.
+        let purpose = self.purpose.unwrap_or(if self.prepared.is_some() { Purpose::Handshake } else { Purpose::Other });
+        let (name, text) = match self.prepared.take() {
+            _ if !names.is_empty() => (names.join("; "), texts.join("; ")),
+            Some(Statement { name, text, .. }) => (format!("prepare {name}"), format!("prepare {text}")),
+            None => (empty.to_owned(), empty.to_owned()),
+        };
+        let is_query = ["SELECT", "INSERT", "UPDATE", "DELETE", "WITH"].iter().any(|verb| name.contains(verb));
+        DecodedMessage::request(&name, purpose, is_query, text)
+    }
+
+    fn of_server(&mut self, kind: u8, body: &[u8], messages: &mut Vec<DecodedMessage>) -> Option<()> {
+        let field = |code: &[u8]| body.split(|byte| *byte == 0).find_map(|field| field.strip_prefix(code));
+        self.has_error |= kind == b'E';
+        let result = match kind {
+            b'C' => {
+                let tag = shown(field(b"")?, TEXT_MAX);
+                self.commits.on_result(Some(&tag));
+                tag
+            }
+            // A suspended portal, and an empty query.
+            b's' | b'I' => {
+                self.commits.on_result(None);
+                return Some(());
+            }
+            b'E' => shown(&[field(b"S")?, b": ", field(b"M")?].concat(), TEXT_MAX),
+            b'A' => {
+                messages.push(DecodedMessage::data("a notification".to_owned()));
+                return Some(());
+            }
+            b'Z' => {
+                let results = mem::take(&mut self.results).join("; ");
+                let status = if mem::take(&mut self.has_error) { ResponseStatus::Error } else { ResponseStatus::Done };
+                let text = if results.is_empty() { "ready".to_owned() } else { results };
+                let (name, purpose) = self.pending.0.pop_front()?;
+                let writes = self.commits.on_ready(body != b"I", status == ResponseStatus::Error);
+                messages.push(DecodedMessage { writes, ..DecodedMessage::response(name, purpose, status, text) });
+                return Some(());
+            }
+            b'S' if let Some(value) = body.strip_prefix(b"in_hot_standby\0") => {
+                self.is_primary = value == b"off\0";
+                return Some(());
+            }
+            // Replication follows.
+            b'W' => return None,
+            _ => return Some(()),
+        };
+        if kind == b'E' && matches!(field(b"V").or(field(b"S")), Some(b"FATAL" | b"PANIC")) {
+            messages.push(DecodedMessage::new(MessageKind::Fatal, result));
+        } else if self.results.len() < STATEMENTS_MAX || kind == b'E' {
+            self.results.truncate(STATEMENTS_MAX);
+            self.results.push(result);
+        }
+        Some(())
+    }
+}
+
+/// Returns the statements in the body of a message. The end of a long one is missing, and may be an `ON CONFLICT`.
+fn statements(sql: &[u8], body: &[u8]) -> Vec<Statement> {
+    let mut all = Statement::all(sql);
+    let cut = all.last_mut().filter(|_| body.len() == KEPT_MAX).into_iter().flat_map(|last| &mut last.writes);
+    cut.filter(|write| write.effect.is_cumulative()).for_each(|write| write.effect = Effect::Sets);
+    all
+}
