@@ -1,6 +1,6 @@
 """The links of the manual as a book.
 
-Without arguments, this is a preprocessor of mdBook. The pages link to folders and to files outside of `docs`, which the book lacks.
+Without arguments, this is a preprocessor of mdBook. The pages link to folders, to sources and to pages that `SUMMARY.md` leaves out.
 Such a link then leads to the repository: to the commit on GitHub in a workflow, and else to the clone.
 
 `book.py check DIR` lists the broken links of a built book.
