@@ -24,24 +24,21 @@ fn each_relative_link_leads_to_its_file_and_heading() {
     assert!(broken.is_empty(), "these links lead nowhere:\n{}", broken.join("\n"));
 }
 
+/// `SUMMARY.md` lists the pages of the book. Each folder outside of the book has an index of its own.
 #[test]
-fn index_lists_each_page_of_the_manual() {
+fn an_index_lists_each_page() {
     let docs = root().join("docs");
-    let index = docs.join("SUMMARY.md");
-    let listed: Vec<PathBuf> = links(&read(&index)).iter().map(|link| docs.join(link)).collect();
-    let missing: Vec<PathBuf> =
-        files("docs", "md").into_iter().filter(|page| *page != index && !listed.contains(page)).collect();
-    assert!(missing.is_empty(), "the book lacks these pages; add them to docs/SUMMARY.md: {missing:?}");
-}
-
-#[test]
-fn index_lists_each_finding() {
-    let folder = root().join("docs/results/findings");
-    let index = folder.join("README.md");
-    let listed: Vec<PathBuf> = links(&read(&index)).iter().map(|link| folder.join(link)).collect();
-    let mut missing = files("docs/results/findings", "md");
-    missing.retain(|page| *page != index && !listed.contains(page));
-    assert!(missing.is_empty(), "add these findings to their index: {missing:?}");
+    let outside = ["results", "systems", "internals"].map(|folder| docs.join(folder));
+    let mut missing = Vec::new();
+    for page in files("docs", "md") {
+        let is_outside = outside.iter().any(|folder| page.starts_with(folder));
+        let index = if is_outside { page.with_file_name("README.md") } else { docs.join("SUMMARY.md") };
+        let is_page = |link: &str| folder_of(&index).join(link.split_once('#').map_or(link, |(file, _)| file)) == page;
+        if page != index && !links(&read(&index)).iter().any(|link| is_page(link)) {
+            missing.push(format!("{}: {}", index.display(), page.display()));
+        }
+    }
+    assert!(missing.is_empty(), "these indexes lack a page:\n{}", missing.join("\n"));
 }
 
 #[test]

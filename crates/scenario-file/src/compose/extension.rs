@@ -15,7 +15,7 @@ tables! {
     }
 
     struct ServiceKeys {
-        /// Whether a run [waits for the service's exit](compose.md#starts-and-exits).
+        /// Whether a run [waits for the service's exit](../guides/servers/starts-and-exits.md).
         completes: Lenient<bool>,
         /// Keys of the service that Squall must not read.
         ignore: Lenient<Vec<String>>,

@@ -29,7 +29,7 @@ tables! {
     struct KnownKeys {
         /// Why the failure is accepted, such as a link to the bug. Reports print this text.
         reason: String,
-        /// The signature after `FAILED` in the report, or its second half. `"incident"` silences [an incident](../guides/failures/findings.md#incidents).
+        /// The signature after `FAILED` in the report, or its second half. `"incident"` silences [an incident](../guides/failures/incidents.md).
         property: String,
         /// A pattern for the explanation, which follows the line with `FAILED`.
         message: Option<Regex>,

@@ -81,10 +81,10 @@ tables! {
         /// The time after the heal in which [a run must end](scenario-files.md#the-course-of-a-run). The default is 60 s, plus twice
         /// `longest_timeout`, plus each service's `start_period` and `delay`, which count for at most an hour.
         recover_within: Option<Duration>,
-        /// With `false`, each seed draws its own counts and knobs, and starts without [a snapshot](snapshots.md). The default is `true` with
+        /// With `false`, each seed draws its own counts and knobs, and starts without [a snapshot](../concepts/search.md#snapshots). The default is `true` with
         /// clients or faults.
         share_boots: Option<bool>,
-        /// The level of [the virtual processor](executables.md#the-processor). The default is `"x86-64-v3"`.
+        /// The level of [the virtual processor](linux.md#the-processor). The default is `"x86-64-v3"`.
         processor: Option<Keyword<ProcessorLevel>>,
         /// [The wall clock at the start](scenario-files.md#the-date) of each fresh seed: `2026-03-01`, `2026-03-01T12:00:00Z`, or `"today"`.
         /// The default is an hour after the creation of the newest image, or else 14 November 2023.
@@ -97,7 +97,7 @@ tables! {
         /// [`sim.writeback`](crash-models.md#writeback), for [the variety of workloads](scenario-files.md#the-variety-of-workloads), or for [`sim.schedule`](../guides/rust/threads.md#policies). In TOML, a name with
         /// dots needs quotes.
         knobs: Map<ValueOrRange<BoundedInteger<u64, 0, { i64::MAX }>>>,
-        /// Further [kinds of incident](incidents.md) that are failures. The first six always are, except for a wait on a silent connection.
+        /// Further [kinds of incident](../guides/failures/incidents.md) that are failures. The first six always are, except for a wait on a silent connection.
         fail_on_incidents: Vec<Keyword<IncidentKind>>,
         /// The faults of fresh seeds.
         faults: FaultKeys,
@@ -111,7 +111,7 @@ tables! {
         check: Option<CheckKeys>,
         /// [What an operator does](../guides/servers/operations.md#actions) at random times, such as a compaction.
         actions: LabelMap<ActionKeys>,
-        /// [A failure that a campaign accepts](scenario-files.md#known-failures).
+        /// [A failure that a campaign accepts](../guides/failures/accepting.md#accept-by-a-pattern).
         known: LabelMap<KnownKeys>,
     }
 

@@ -25,7 +25,7 @@ use programs::stock::StockDatabase;
 tables! {
     struct ServerKeys {
         /// The node is ready from a line that matches this pattern, until its process ends. By default a node is ready at its boot, and a
-        /// service [follows its health check](compose.md#starts-and-exits).
+        /// service [follows its health check](../guides/servers/starts-and-exits.md).
         ready: Option<ReadyValue>,
         /// With `false`, these nodes [get no faults](scenario-files.md#groups-without-faults).
         /// [Some services](../guides/servers/test-commands.md#settings) have that default.
