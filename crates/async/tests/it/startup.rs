@@ -225,15 +225,15 @@ fn wrong_order_of_groups_is_refused() {
     );
 }
 
-/// Gives up after each restart.
+fn give_up_after_a_restart(node: ProgramContext) -> Result<(), &'static str> {
+    if node.boot() > 1 {
+        println!("the lock file is empty");
+    }
+    (node.boot() == 1).then(idle).ok_or("cannot start")
+}
+
 fn locked(name: &str) -> Program<(), AllReturn> {
-    let main = |node: ProgramContext| {
-        if node.boot() > 1 {
-            println!("the lock file is empty");
-        }
-        (node.boot() == 1).then(idle).ok_or("cannot start")
-    };
-    blocking_program(name, main).nodes(1..=1).survival(AllReturn)
+    blocking_program(name, give_up_after_a_restart).nodes(1..=1).survival(AllReturn)
 }
 
 fn stopped() -> KnownFailure {
@@ -241,14 +241,22 @@ fn stopped() -> KnownFailure {
 }
 
 #[test]
-fn known_failure_changes_no_run_and_lets_the_check_pass() {
+fn known_failure_changes_no_run() {
     let failure = stopped().output("bogus").output("lock file").message("cannot start").fault(FaultKind::Crash);
     let (known, plain) = (locked("known").known("lock", failure).build(), locked("known").build());
     let case = with_faults(&plain, &[Fault::Crash]);
     assert_eq!(run::case(&known, &case).outcome.digest, run::case(&plain, &case).outcome.digest);
     assert_eq!(known.spec().expand(Hex(1), &Expansion::default()), plain.spec().expand(Hex(1), &Expansion::default()));
-    let accepted = locked("accepted").known("lock", stopped().output("bogus").output("lock file"));
-    accepted.scenario(|builder| run::briefly(builder).allow(HealthCheck::NothingHappened)).check();
+}
+
+/// Few seeds have the failure, because a check fails if all of its seeds end at a known one.
+#[test]
+fn known_failure_lets_the_check_pass() {
+    let main =
+        |node: ProgramContext| (node.knob("unlocks") > 0).then(idle).map_or_else(|| give_up_after_a_restart(node), Ok);
+    let program = blocking_program("accepted", main).nodes(1..=1).survival(AllReturn);
+    let accepted = program.known("lock", stopped().output("bogus").output("lock file"));
+    accepted.scenario(|it| run::briefly(it).knob("unlocks", 0..=2).allow(HealthCheck::NothingHappened)).check();
 }
 
 #[test]
