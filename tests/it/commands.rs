@@ -72,15 +72,7 @@ fn twin_reports_the_first_different_event() {
 #[test]
 fn report_does_not_depend_on_the_number_of_threads() {
     let desk = Desk::new("jobs");
-    for arguments in [
-        "--without crash",
-        "--keep-going",
-        "--keep-going --events 2000",
-        "",
-        "--guided --without crash",
-        "--guided --keep-going --events 2000",
-        "--guided",
-    ] {
+    for arguments in ["--without crash", "--keep-going", "--keep-going --events 2000", ""] {
         let [one, two] = ["1", "2"].map(|jobs| {
             let mut report = fuzz_report(&desk, &format!("{arguments} --jobs {jobs}"));
             assert_eq!(report["jobs"].to_string(), jobs);

@@ -16,7 +16,6 @@
 //! | `documents` | links, and the indexes of the manual and of the examples |
 //! | `export` | the export of the files that a crash has left |
 //! | `ext4` | whether a failure also happens on ext4 |
-//! | `guided` | the guided search |
 //! | `histories` | shrinking of violations in client histories |
 //! | `ignored_properties` | properties whose violations do not end a run |
 //! | `inspection` | commands that look into one failure |
@@ -61,7 +60,6 @@ mod determinism;
 mod documents;
 mod export;
 mod ext4;
-mod guided;
 mod histories;
 mod ignored_properties;
 mod inspection;

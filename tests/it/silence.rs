@@ -1,7 +1,6 @@
 //! The estimates for further seeds.
 
 use campaign::{Base, Behaviours};
-use serde_json::Value;
 use sim::{Expansion, Outcome, RunOptions};
 
 use crate::program::Desk;
@@ -32,15 +31,6 @@ fn only_a_silent_campaign_bounds_the_rate() {
     assert!(desk.paste("dice fuzz --seeds 900 --base 1 --verbose").stdout.contains(line));
     let failed = desk.paste("BUGS=one dice fuzz --seeds 900 --base 1 --keep-going --verbose").stdout;
     assert!(failed.contains("new behaviour") && !failed.contains("no failure"), "{failed}");
-}
-
-#[test]
-fn variants_of_a_guided_search_do_not_count() {
-    let desk = Desk::new("silence/guided");
-    desk.paste("sim-tests fuzz canary --without crash --seeds 400 --base 1 --guided --json report.json");
-    let report: Value = serde_json::from_str(&desk.read("report.json")).expect("a report is JSON");
-    let fresh = report["scenarios"][0]["silence"]["fresh_seeds"].as_u64().expect("a number");
-    assert!((150..300).contains(&fresh), "{fresh}");
 }
 
 fn outcomes(count: u64) -> Vec<Outcome> {

@@ -21,7 +21,7 @@ const RARE_OPTION: &str = "rare";
 const SCRIPT: &str = "SIM_TEST_PROGRAMS";
 
 /// The options of `fuzz` that concern faults. `test` has no use for them.
-const OF_FAULTS: [&str; 7] = ["sweep", "no_sweep", "guided", "without", "unbounded", "allow", "properties"];
+const OF_FAULTS: [&str; 6] = ["sweep", "no_sweep", "without", "unbounded", "allow", "properties"];
 
 /// The delays of fresh seeds.
 #[derive(Clone, Copy, PartialEq, Eq, Default)]

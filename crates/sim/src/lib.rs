@@ -154,7 +154,6 @@ pub use case::upgrades::{Rollback, Versions};
 pub use case::variant::is_disturbance;
 pub use engine::closures::{EachFact, NodeProperty, Statement};
 pub use engine::disk::File;
-pub use engine::features::Feature;
 pub use engine::halt::{HALTED, Halt};
 pub use engine::learning::repeat_with_knob;
 pub use engine::notes::{note, takes_notes};

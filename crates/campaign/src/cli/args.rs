@@ -136,11 +136,8 @@ pub struct Fuzz {
     pub(super) night: Option<u32>,
     /// Run one part of the seeds, such as 2/4, and no stored case; see `merge`
     #[arg(long, value_name = "I/N", value_parser = shard, help_heading = SEEDS)]
-    #[arg(conflicts_with_all = ["time", "events", "guided"])]
+    #[arg(conflicts_with_all = ["time", "events"])]
     pub(super) shard: Option<Shard>,
-    /// Branch from runs that reached new combinations of states and events
-    #[arg(long, conflicts_with_all = ["previous", "sweep"], help_heading = SEEDS)]
-    pub(super) guided: bool,
     #[command(flatten)]
     pub(super) handling: Handling,
 }

@@ -130,7 +130,7 @@ impl Pipeline<'_> {
             let key = pending.failure.key();
             let documented = failures.iter_mut().find(|it| !it.counts() && it.key == key);
             if let Some(known) = documented.filter(|_| level == Level::Trigger && key.names_a_cause()) {
-                known.count_in(pending, self.campaign.guided);
+                known.count_in(pending);
                 continue;
             }
             let left = match level {
@@ -156,7 +156,7 @@ impl Pipeline<'_> {
                 (Level::Trigger, _) => Effort::NoRun,
                 _ if pending.failure.is_proven_with_one_fault() => Effort::TwoRuns,
                 _ if !group_key.is_of_servers() && alike.len() >= ALIKE_MAX => {
-                    alike[0].count_in(pending, self.campaign.guided);
+                    alike[0].count_in(pending);
                     continue;
                 }
                 (_, Effort::Full(_)) if is_small => Effort::Full(None),
@@ -236,8 +236,7 @@ impl Pipeline<'_> {
             HandledFailure { seed, hits, ..self.store(scenario, failure, first_run, found, effort, file) };
         handled.date_back(&history.first_seen);
         history.keep(&handled.failure);
-        // No seed repeats the variant of a guided search, and its hits are no rate.
-        handled.histories.extend((!self.campaign.guided).then_some(history));
+        handled.histories.push(history);
         handled
     }
 
@@ -380,10 +379,10 @@ impl HandledFailure {
     }
 
     /// Takes the seeds of an alike failure that gets no case. The next campaign must not call it new.
-    fn count_in(&mut self, Pending { hits, mut history, .. }: Pending, is_guided: bool) {
+    fn count_in(&mut self, Pending { hits, mut history, .. }: Pending) {
         self.hits += hits;
         history.keep(&self.failure);
-        self.histories.extend((!is_guided).then_some(history));
+        self.histories.push(history);
     }
 
     fn add_to(self, failures: &mut Vec<HandledFailure>) {

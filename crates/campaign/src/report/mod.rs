@@ -40,7 +40,6 @@ pub use self::part::ShardReport;
 pub use self::recovery::{Closest, Recoveries};
 use self::swept::Swept;
 use crate::run::Failure;
-use crate::run::archive::Explored;
 use crate::run::failure::FirstRun;
 use crate::scenario::{HealthCheck, Scenario};
 use crate::sweep::{RunObservations, Variant};
@@ -183,7 +182,7 @@ pub struct Unrecoverable {
 pub(crate) struct Run {
     pub(crate) index: u64,
     pub(crate) seed: Seed,
-    /// Whether the case is that of the seed, and no variant of a guided search.
+    /// Whether the case is that of the seed, and no variant.
     pub(crate) is_fresh: bool,
     /// The possible fault kinds of this seed.
     pub(crate) kinds: Vec<FaultKind>,
@@ -193,8 +192,6 @@ pub(crate) struct Run {
     pub(crate) further: Vec<Failure>,
     pub(crate) first_run: FirstRun,
     pub(crate) incidents: Incidents,
-    /// The run for the archive of a guided campaign.
-    pub(crate) explored: Option<Explored>,
     /// What it tells a sweep, and the variant that it is.
     pub(crate) survey: Option<RunObservations>,
     pub(crate) variant: Option<Variant>,

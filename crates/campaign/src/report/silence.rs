@@ -27,7 +27,6 @@ impl Report {
     }
 
     /// Returns sentences about further seeds: the chance of a new behaviour, and a bound on the rate of failures if there was none.
-    /// Variants of a guided search are not random, so they do not count.
     pub fn silence(&self) -> Vec<String> {
         let (seeds, clean) = (self.behaviours.seeds(), self.clean_seeds());
         if seeds <= RULE_OF_THREE {

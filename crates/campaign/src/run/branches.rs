@@ -115,7 +115,7 @@ impl Branches<'_> {
                 self.outcome.plan_time(self.violation.time) + Duration::from_nanos(self.violation.time.as_nanos() / 8);
         }
         let seed = Hex(mix(case.seed.0, u64::from(number)));
-        Redraw { begin, origin: self.outcome.plan_origin(), seed, percent: 100 }.apply(
+        Redraw { begin, origin: self.outcome.plan_origin(), seed }.apply(
             case,
             &self.outcome.items,
             self.runs.scenario.spec(),
@@ -186,35 +186,31 @@ impl Rate {
 }
 
 /// A change to a run from some moment on.
-pub(crate) struct Redraw {
+struct Redraw {
     /// The last moment of the old run.
-    pub(crate) begin: Time,
+    begin: Time,
     /// The moment from which the times of its plan count.
-    pub(crate) origin: Time,
+    origin: Time,
     /// The seed of all later random decisions.
-    pub(crate) seed: Seed,
-    /// The share of later faults to replace, in percent.
-    pub(crate) percent: u64,
+    seed: Seed,
 }
 
 impl Redraw {
     /// Changes a case whose plan had these outcomes.
-    pub(crate) fn apply(&self, mut case: Case, outcomes: &[ItemOutcome], spec: &Spec) -> Case {
-        let Redraw { begin, origin, seed, percent } = *self;
-        let is_replaced = |item: &Item| mix(seed.0, u64::from(item.id)) % 100 < percent;
+    fn apply(&self, mut case: Case, outcomes: &[ItemOutcome], spec: &Spec) -> Case {
+        let Redraw { begin, origin, seed } = *self;
         let mut has_struck =
             outcomes.iter().map(|outcome| matches!(outcome, ItemOutcome::Fired(time) if *time <= begin));
         let mut plan = Plan::decode(&case.plan);
         plan.items.retain(|item| {
             // No other seed has upgrades or changes of members that fit those so far.
             has_struck.next().unwrap_or(false)
-                || !is_replaced(item)
                 || matches!(item.action, Action::ChangeVersion(_) | Action::ChangeMember(_) | Action::Run)
         });
         let next = begin + Duration::from_nanos(1);
         let next_in_plan = Time::from_duration(next - origin);
         let drawn = spec.redraw(&case, seed);
-        let redrawn = drawn.iter().map(Item::decode).filter(is_replaced).filter_map(|mut item| {
+        let redrawn = drawn.iter().map(Item::decode).filter_map(|mut item| {
             let is_past = item.onset.trigger.is_none() && item.onset.time < next_in_plan;
             item.onset.time = item.onset.time.max(next_in_plan);
             (!is_past).then_some(item)

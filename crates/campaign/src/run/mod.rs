@@ -1,6 +1,5 @@
 //! One run of one case, under the watchdog, and its result.
 
-pub(crate) mod archive;
 pub(crate) mod boots;
 pub(crate) mod branches;
 pub(crate) mod command;
@@ -240,7 +239,7 @@ impl Runs<'_> {
         show: Option<&mut ShowDisk<'_>>,
         add_constants: &dyn Fn(&mut RunContext),
     ) -> Result<(Outcome, RunErrors), RunError> {
-        let RunOptions { fates, features, until_heal, backtrace, break_at, .. } = options;
+        let RunOptions { fates, until_heal, backtrace, break_at, .. } = options;
         // Only Linux tells whether a debugger is attached, but here the user has announced one.
         let watch = break_at.is_none().then(|| self.watchdog.watch(&case.scenario, case.seed));
         let pulse = watch.as_ref().map(|watch| &watch.signs.pulse);
@@ -254,7 +253,7 @@ impl Runs<'_> {
         };
         // A `&mut dyn` can be cast to a shorter lifetime, but an `Option` of one cannot.
         let trace = options.trace.map(|trace| trace as &mut dyn FnMut(&Record));
-        let mut options = RunOptions { trace, pulse, fates, features, until_heal, backtrace, break_at };
+        let mut options = RunOptions { trace, pulse, fates, until_heal, backtrace, break_at };
         // The engine catches panics of hosted code, so a panic here is a bug of the harness.
         let run = AssertUnwindSafe(|| self.scenario.run_with_constants(add, case, &mut options, show));
         let outcome = panic::catch_unwind(run).map_err(|payload| RunError::Bug(message(payload.as_ref())))?;

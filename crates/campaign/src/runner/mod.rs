@@ -6,14 +6,13 @@
 //!
 //! | module | holds |
 //! |---|---|
-//! | `fresh`, `guided`, `sweep`, `dense` | one strategy each: the source of the case that runs at an index |
+//! | `fresh`, `sweep`, `dense` | one strategy each: the source of the case that runs at an index |
 //! | `queue` | the order of the runs |
 //! | `worker`, `witness` | the threads, and the check of the idle cores that help |
 //! | `shard` | the parts of a campaign, and their merge |
 
 mod dense;
 mod fresh;
-mod guided;
 mod queue;
 mod shard;
 mod sweep;
@@ -39,7 +38,6 @@ use crate::environment::wall::Stopwatch;
 use crate::environment::{Base, Watchdog};
 use crate::report::incidents::Incidents;
 use crate::report::{Failed, Report, Run};
-use crate::run::archive::{Archive, Explored};
 use crate::run::boots::{self, Boots};
 use crate::run::failure::FirstRun;
 use crate::run::{Failure, RunError, Runs};
@@ -59,8 +57,6 @@ pub struct Campaign {
     pub events: Option<u64>,
     /// The time after which no further seed starts. The first one always does.
     pub time: Option<Duration>,
-    /// Whether the campaign goes on from runs that reached new features. Only some runs have fresh seeds then.
-    pub guided: bool,
     /// The number of threads.
     pub jobs: NonZeroUsize,
     /// The part of the seeds to run here.
@@ -133,7 +129,6 @@ impl Campaign {
             seeds: Some(seeds),
             events: None,
             time: None,
-            guided: false,
             jobs: NonZeroUsize::MIN,
             shard: Shard::WHOLE,
             keep_going: false,
@@ -167,32 +162,26 @@ impl Campaign {
             control.sweeps.then(|| Sweep::new(spec, &self.expansion, (first, of), control.swept_before)).flatten();
         let calm = sweep.as_ref().map(|sweep| self.calm_runs(scenario, sweep)).unwrap_or_default();
         let (sweeps, ended) = (sweep.is_some(), Condvar::new());
-        let mut queue = Mutex::new(Queue::new(self, sweep, calm, &ends, self.empty_report(scenario)));
+        let queue = Mutex::new(Queue::new(self, sweep, calm, &ends, self.empty_report(scenario)));
         let runs = Runs { scenario, watchdog };
         let started = Stopwatch::start();
         let boots = Boots::new(sweeps, scenario.constant());
-        let (mut archive, witness) = (Archive::default(), OnceLock::new());
-        loop {
-            Worker {
-                campaign: self,
-                runs,
-                archive: &archive,
-                boots: &boots,
-                control,
-                started: &started,
-                sweeps,
-                queue: &queue,
-                ended: &ended,
-            }
-            .run_generation(&witness);
-            if !guided::next_generation(queue.get_mut().unwrap_or_else(PoisonError::into_inner), &mut archive) {
-                break;
-            }
+        let witness = OnceLock::new();
+        Worker {
+            campaign: self,
+            runs,
+            boots: &boots,
+            control,
+            started: &started,
+            sweeps,
+            queue: &queue,
+            ended: &ended,
         }
+        .run_all(&witness);
         let mut report = queue.into_inner().unwrap_or_else(PoisonError::into_inner).into_report();
         drop(boots);
         if let Some(witness) = witness.get() {
-            let again = |index, learned: &[_]| self.run_guided(runs, &archive, index, learned, None);
+            let again = |index, learned: &[_]| self.run_fresh(runs, index, learned, None);
             let repeats = |Failed { failure, index, .. }: &Failed| {
                 let again = match &failure.stored.case {
                     case if is_variant(case) => self.run_case(runs, case.clone(), *index, None),
@@ -239,7 +228,7 @@ impl Campaign {
         let log = log.map(Arc::new);
         let (outcome, errors) = match &log {
             Some(log) => runs.run_logging_points(&case, log)?,
-            None => runs.run_with_errors(&case, RunOptions { features: self.guided, ..RunOptions::default() })?,
+            None => runs.run_with_errors(&case, RunOptions::default())?,
         };
         let (seed, kinds) = (self.seed(runs.scenario, index), case.fault_kinds());
         let incidents = Incidents::of_run(runs.scenario, &case, &outcome, &errors);
@@ -248,16 +237,7 @@ impl Campaign {
         let stored = case.into();
         let failure = Failure::of(runs.scenario, &stored, &outcome);
         let further = Failure::further(runs.scenario, &stored, &outcome, &errors.test_news);
-        let (survey, explored) = match log {
-            Some(log) => {
-                (Some(RunObservations::new(stored.case, &outcome, &log, errors.rhythms, errors.operation)), None)
-            }
-            // Most variants of a failed run would show the same failure.
-            None if self.guided && failure.is_none() => {
-                (None, Some(Explored::new(stored.case.with_learned(&outcome), &outcome)))
-            }
-            None => (None, None),
-        };
+        let survey = log.map(|log| RunObservations::new(stored.case, &outcome, &log, errors.rhythms, errors.operation));
         Ok(Run {
             index,
             seed,
@@ -268,7 +248,6 @@ impl Campaign {
             further,
             first_run: FirstRun { exit, claim: errors.claim.clone() },
             incidents,
-            explored,
             survey,
             variant: None,
         })

@@ -13,7 +13,6 @@ use sim::content_hash;
 use super::Campaign;
 use crate::report::{HarnessError, Report, Run, Undecided};
 use crate::run::Failure;
-use crate::run::archive::{Explored, GENERATION};
 use crate::sweep::{Sweep, Variant};
 
 /// The distance between the positions of two seeds. The variants lie between them.
@@ -30,10 +29,6 @@ pub(super) struct Queue<'a> {
     campaign: &'a Campaign,
     /// The number of the seeds of this shard that have started.
     pub(super) started: u64,
-    /// That number at the end of the current generation of a guided campaign.
-    pub(super) end: u64,
-    /// Its merged runs in this generation.
-    pub(super) explored: Vec<Explored>,
     /// The runs that have started, and not ended.
     pub(super) running: usize,
     sweep: Option<Sweep<'a>>,
@@ -85,8 +80,6 @@ impl<'a> Queue<'a> {
         Queue {
             campaign,
             started: 0,
-            end: if campaign.guided { GENERATION } else { u64::MAX },
-            explored: Vec::new(),
             running: 0,
             sweep,
             last_calm: calm.len() as u64,
@@ -109,7 +102,7 @@ impl<'a> Queue<'a> {
         let (position, index, variant) = match self.ready.pop_front_if(|_| self.started > 0 || !is_due) {
             Some((position, variant)) => (position, variant.index, Some(variant)),
             None if self.is_ahead_of_variants() => return None,
-            None => (position_of(self.started), self.index(self.started).filter(|_| self.started < self.end)?, None),
+            None => (position_of(self.started), self.index(self.started)?, None),
         };
         if position > self.failed_at.load(Ordering::Relaxed) {
             return None;
@@ -183,7 +176,6 @@ impl<'a> Queue<'a> {
     }
 
     fn take(&mut self, mut run: Run) {
-        self.explored.extend(run.explored.take());
         match (&mut self.sweep, run.survey.take(), run.variant.take()) {
             (Some(sweep), Some(survey), Some(variant)) => {
                 let serious = run.incidents.all().iter().filter(|seen| seen.error.is_telling());

@@ -14,7 +14,6 @@ use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, within};
 use crate::report::{HarnessError, Run, Undecided};
-use crate::run::archive::Archive;
 use crate::run::boots::Boots;
 use crate::run::{RunError, Runs};
 use crate::sweep::Variant;
@@ -25,7 +24,6 @@ const HELPERS_PER_SEED: usize = 4;
 pub(super) struct Worker<'a, 'b> {
     pub(super) campaign: &'a Campaign,
     pub(super) runs: Runs<'a>,
-    pub(super) archive: &'a Archive,
     pub(super) boots: &'a Boots,
     pub(super) control: Control<'a>,
     pub(super) started: &'a Stopwatch,
@@ -48,8 +46,8 @@ impl Drop for Running<'_, '_> {
 }
 
 impl<'b> Worker<'_, 'b> {
-    /// Runs the current generation on all threads. The first run on an idle core leaves a witness.
-    pub(super) fn run_generation(&self, witness: &OnceLock<Witness>) {
+    /// Runs the campaign on all threads. The first run on an idle core leaves a witness.
+    pub(super) fn run_all(&self, witness: &OnceLock<Witness>) {
         thread::scope(|scope| match self.campaign.jobs.get() {
             // Test runners capture output by thread, so a single job stays on the caller's thread.
             1 => {
@@ -119,7 +117,7 @@ impl<'b> Worker<'_, 'b> {
     }
 
     fn run(&self, index: u64, variant: Option<&mut Variant>) -> Result<Run, RunError> {
-        let Worker { campaign, runs, archive, boots, .. } = *self;
+        let Worker { campaign, runs, boots, .. } = *self;
         if let Some(variant) = variant {
             return campaign.run_swept(runs, boots, variant);
         }
@@ -127,7 +125,7 @@ impl<'b> Worker<'_, 'b> {
             return campaign.run_dense_variant(runs, index, cues);
         }
         let log = || self.sweeps.then(|| PointLog::new(campaign.seed(runs.scenario, index), Time::ZERO));
-        let run = || campaign.run_guided(runs, archive, index, &[], log());
+        let run = || campaign.run_fresh(runs, index, &[], log());
         if self.sweeps || runs.scenario.spec().has_boot_seeds() { boots.memo(index).run(run) } else { run() }
     }
 

@@ -111,10 +111,7 @@ fn jobs_and_snapshots_change_no_variant_and_the_sweep_no_seed() {
 fn only_a_campaign_by_time_sweeps_unasked_and_a_classic_one_never() {
     let folder = counter("none", CRASHES);
     let sweeps = |options| !report(&folder, options)["sweep"].is_null();
-    assert_eq!(
-        ["--time 1ms", "--time 1ms --no-sweep", "--events 1", "--time 1ms --guided"].map(sweeps),
-        [true, false, false, false]
-    );
+    assert_eq!(["--time 1ms", "--time 1ms --no-sweep", "--events 1"].map(sweeps), [true, false, false]);
     folder.run("sed -i 's/styles.long = 1/styles = \"classic\"/' s.toml");
     assert!(!sweeps("--seeds 1 --sweep"));
 }

@@ -4,7 +4,6 @@ mod by_name;
 pub(crate) mod clock;
 pub(crate) mod closures;
 pub(crate) mod disk;
-pub(crate) mod features;
 pub(crate) mod flight;
 pub(crate) mod halt;
 pub(crate) mod learning;

@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use crate::case::stored::labels::{DECODED_NOTE, REMARK_NOTE, WARMED_UP};
 use crate::engine::disk::{Blow, File};
-use crate::engine::features::{Feature, Features};
 use crate::engine::process::HostState;
 use crate::engine::tally::Tally;
 use crate::event::{Causes, Event, FileNames, Input, PlanEvent, Record, TracedEvent};
@@ -23,7 +22,7 @@ pub(crate) struct Observer {
     pub(crate) digest: Digest,
     pub(crate) tally: Tally,
     pub(crate) violation: Option<Box<Violation>>,
-    recording: Option<Recording>,
+    trace: Option<Trace>,
     /// The violations of the current event.
     pub(crate) findings: Vec<Finding>,
     /// Whether the run has passed the moment of its [`Halt`](crate::Halt).
@@ -31,13 +30,6 @@ pub(crate) struct Observer {
     suite: Arc<str>,
     /// The signatures of the ignored properties.
     ignored: Arc<BTreeSet<String>>,
-}
-
-/// The optional record of a run.
-#[derive(Clone)]
-enum Recording {
-    Trace(Trace),
-    Features(Box<Features>),
 }
 
 /// The records not taken yet.
@@ -70,7 +62,7 @@ impl Observer {
             digest: Digest::START,
             tally: Tally::default(),
             violation: None,
-            recording: None,
+            trace: None,
             findings: Vec::new(),
             is_halted: false,
             suite: suite.into(),
@@ -91,14 +83,14 @@ impl Observer {
             self.digest.roll(fingerprint ^ self.step.time.as_nanos().rotate_left(24) ^ host.id.key() << 8);
         }
         self.tally.count(event);
-        if self.recording.is_some() {
+        if self.trace.is_some() {
             self.record(host, event);
         }
     }
 
     /// Adds the effect of a death on each file to the trace, right after its record.
     pub(crate) fn note_losses(&mut self, host: &HostState, blow: Blow<'_>) {
-        let Some(Recording::Trace(trace)) = &mut self.recording else { return };
+        let Some(trace) = &mut self.trace else { return };
         let (Step { time, number: event, .. }, digest) = (self.step, self.digest);
         for text in host.disk.losses(trace.names.named(host.id), blow) {
             trace.keep(Record { event, time, node: None, causes: None, what: Event::Note { text }, digest });
@@ -107,7 +99,7 @@ impl Observer {
 
     /// Adds the files that a call has installed to the trace, right after its record.
     pub(crate) fn note_installed(&mut self, host: &HostState, files: &[File]) {
-        let Some(Recording::Trace(trace)) = &mut self.recording else { return };
+        let Some(trace) = &mut self.trace else { return };
         let (Step { time, number: event, .. }, digest) = (self.step, self.digest);
         for text in host.disk.installations(files) {
             trace.keep(Record { event, time, node: None, causes: None, what: Event::Note { text }, digest });
@@ -116,30 +108,15 @@ impl Observer {
 
     /// Starts to record all events.
     pub(crate) fn start_trace(&mut self) {
-        self.recording = Some(Recording::Trace(Trace::default()));
-    }
-
-    /// Starts to collect features instead of records.
-    pub(crate) fn start_features(&mut self) {
-        self.recording = Some(Recording::Features(Box::new(Features::new())));
+        self.trace = Some(Trace::default());
     }
 
     pub(crate) fn is_tracing(&self) -> bool {
-        matches!(self.recording, Some(Recording::Trace(_)))
+        self.trace.is_some()
     }
 
     pub(crate) fn take_records(&mut self) -> Vec<Record> {
-        match &mut self.recording {
-            Some(Recording::Trace(trace)) => mem::take(&mut trace.records),
-            _ => Vec::new(),
-        }
-    }
-
-    pub(crate) fn take_features(&mut self) -> Vec<Feature> {
-        match &mut self.recording {
-            Some(Recording::Features(features)) => features.take(),
-            _ => Vec::new(),
-        }
+        self.trace.as_mut().map(|trace| mem::take(&mut trace.records)).unwrap_or_default()
     }
 
     /// Fails the run. The first violation stands: later ones may be its consequences.
@@ -187,10 +164,8 @@ impl Observer {
         O: Debug + Hash,
         R: Debug + Hash,
     {
-        match &mut self.recording {
-            Some(Recording::Trace(trace)) => trace.push(self.step, self.digest, host, event.to_text()),
-            Some(Recording::Features(features)) => features.observe(self.step.time, host.id, event),
-            None => {}
+        if let Some(trace) = &mut self.trace {
+            trace.push(self.step, self.digest, host, event.to_text());
         }
     }
 }

@@ -7,7 +7,6 @@ use crate::case::parts::{Fate, FaultKind, ItemOutcome, Target};
 use crate::case::stored::Plan;
 use crate::case::stored::knobs::WARM_UP_NS;
 use crate::case::stored::labels::prefix_of_line;
-use crate::engine::features::Feature;
 use crate::judge::check::Violation;
 use crate::judge::property::{Evaluated, Recovery};
 use crate::vocabulary::{Digest, NodeId, OperationId, Time};
@@ -29,8 +28,6 @@ pub struct Outcome {
     pub subjects: Vec<Option<NodeId>>,
     /// The fates of messages, if [requested](crate::RunOptions::fates).
     pub fates: Option<Fates>,
-    /// The features in the order of their times, if [requested](crate::RunOptions::features).
-    pub features: Vec<Feature>,
     /// The starts of operations, by their client's clock. They are recorded together with the fates.
     pub starts: BTreeMap<OperationId, Time>,
     /// The numbers of struck and withheld faults by kind. A misread counts when a boot reads the wrong data.

@@ -41,8 +41,6 @@ pub struct RunOptions<'a> {
     pub pulse: Option<&'a AtomicU64>,
     /// Whether the outcome contains the fates of messages and the starts of operations.
     pub fates: bool,
-    /// Whether the outcome contains the features of the run. A run with a trace has none.
-    pub features: bool,
     /// Whether the run ends at the heal, without a demand for progress. The run of a script turns this off.
     pub until_heal: bool,
     /// Receives the backtrace of a panic in hosted code.
@@ -145,7 +143,7 @@ fn last_attempt(
     if options.trace.is_none() && options.break_at.is_none() || !spec.has_executables() {
         return settle(case, &mut |case| attempt(case, options));
     }
-    let RunOptions { pulse, fates, features, until_heal, .. } = *options;
+    let RunOptions { pulse, fates, until_heal, .. } = *options;
     if options.break_at.is_some() {
         let mut plain = RunOptions { pulse, until_heal, ..RunOptions::default() };
         let first = settle(case, &mut |case| attempt(case, &mut plain))?;
@@ -165,10 +163,7 @@ fn last_attempt(
             }
         };
         let backtrace = backtrace.as_deref_mut();
-        attempt(
-            case,
-            &mut RunOptions { trace: Some(&mut keep), pulse, fates, features, until_heal, backtrace, break_at: None },
-        )
+        attempt(case, &mut RunOptions { trace: Some(&mut keep), pulse, fates, until_heal, backtrace, break_at: None })
     })?;
     relay.finish(&mut |record| {
         // A slow reader of the trace must not look like a call that hangs.
@@ -181,8 +176,6 @@ fn last_attempt(
 fn prepare(state: &mut State, options: &RunOptions<'_>) {
     if options.trace.is_some() {
         state.observer.start_trace();
-    } else if options.features {
-        state.observer.start_features();
     }
     if options.fates {
         state.keep_fates();
@@ -294,7 +287,7 @@ fn finish(world: &mut (dyn Shell + 'static), mut recoveries: Vec<Recovery>, opti
     if let Some(backtrace) = &mut options.backtrace {
         **backtrace = panics::take_backtrace();
     }
-    let (fates, features) = (world.take_fates(), world.observer.take_features());
+    let fates = world.take_fates();
     let (observer, tally) = (&world.observer, &world.observer.tally);
     let mut end = match (&observer.violation, world.stuck()) {
         (Some(violation), _) => End::Failed(violation.clone()),
@@ -330,7 +323,6 @@ fn finish(world: &mut (dyn Shell + 'static), mut recoveries: Vec<Recovery>, opti
         items: world.item_outcomes().collect(),
         subjects: world.item_subjects().collect(),
         fates,
-        features,
         starts: world.starts(),
         faults: map_of(FaultKind::ALL.map(|kind| (kind, tally.fault(kind)))),
         counts,

@@ -51,10 +51,6 @@ fn observing_a_run_does_not_change_it() {
         let mut options = RunOptions { pulse: Some(&pulse), ..RunOptions::default() };
         let counted = lively().run(&case, &mut options).expect("the case is valid");
         assert_eq!((counted.digest, pulse.load(Ordering::Relaxed)), (quiet.digest, quiet.events));
-        let mut options = RunOptions { features: true, ..RunOptions::default() };
-        let explored = lively().run(&case, &mut options).expect("the case is valid");
-        assert!(quiet.features.is_empty() && !explored.features.is_empty());
-        assert_eq!(all_of(&quiet), all_of(&Outcome { features: Vec::new(), ..explored }));
     }
 }
 

@@ -90,7 +90,6 @@ impl Cause {
             time,
             items: case.plan.items.iter().map(struck).collect(),
             subjects: case.plan.items.iter().map(subject).collect(),
-            features: Vec::new(),
             fates: Some(self.fates(case, hash)),
             starts: BTreeMap::new(),
             faults: BTreeMap::new(),

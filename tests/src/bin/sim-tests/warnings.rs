@@ -79,7 +79,7 @@ pub(super) fn main() {
         case.plan.items[0].when = When::On { fact, node: None, from_ns: Time::ZERO, nth: 1, point };
     });
     untriggered.check();
-    // The guided search has drawn such an item, and not `arrange`.
+    // A branch of `why` has drawn such an item, and not `arrange`.
     let branch = ticking("branch").arrange(|case| {
         crash_all(case);
         case.plan.items[0].id = sim::FIRST_OF_BRANCH;

@@ -378,7 +378,6 @@ impl Fuzzed<'_> {
         words.extend(further);
         words.extend((night > 0).then(|| format!("--night={night}")));
         words.extend(self.pipeline.campaign.events.map(|events| format!("--events={events}")));
-        words.extend(self.pipeline.campaign.guided.then(|| "--guided".into()));
         words.extend(self.pipeline.campaign.keep_going.then(|| "--keep-going".into()));
         format!("{today}{} fuzz {}", self.context.program.name, self.context.program.arguments(&shell_line(&words)))
     }

@@ -54,7 +54,6 @@ impl Context<'_> {
         let campaign = Campaign {
             time: arguments.time().map(|time| time / self.sharing()),
             events: arguments.events.map(NonZeroU64::get),
-            guided: arguments.guided,
             shard: shard.unwrap_or(Shard::WHOLE),
             // An old failure must not hide a new one.
             keep_going: arguments.keep_going || shard.is_some() || handling.previous.is_some(),
@@ -168,7 +167,7 @@ impl Context<'_> {
 
 fn sweeping(definition: &Definition, campaign: &Campaign) -> Sweeping {
     match campaign.seeds.or(campaign.events) {
-        _ if definition.no_sweep || campaign.guided => Sweeping::Off,
+        _ if definition.no_sweep => Sweeping::Off,
         _ if definition.sweep => Sweeping::On,
         Some(_) => Sweeping::IfAsked,
         None => Sweeping::ByDefault,

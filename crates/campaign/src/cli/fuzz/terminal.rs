@@ -23,7 +23,6 @@ use crate::story::ReplayCommand;
 pub(super) struct Terminal<'a> {
     context: &'a Context<'a>,
     without: Vec<FaultKind>,
-    guided: bool,
     /// The lines about problems. A missing shard is missing in each scenario.
     printed: RefCell<BTreeSet<String>>,
 }
@@ -31,7 +30,7 @@ pub(super) struct Terminal<'a> {
 impl<'a> Terminal<'a> {
     pub(super) fn new(context: &'a Context<'a>, campaign: &Campaign) -> Terminal<'a> {
         let without = campaign.expansion.without.clone();
-        Terminal { context, without, guided: campaign.guided, printed: RefCell::default() }
+        Terminal { context, without, printed: RefCell::default() }
     }
 }
 
@@ -41,8 +40,8 @@ impl Printer for Terminal<'_> {
     }
 
     fn replay_seed(&self, case: &Case) -> ReplayCommand {
-        // No seed expands to the case of a guided run, or to a variant.
-        match self.guided || is_variant(case) {
+        // No seed expands to the case of a variant.
+        match is_variant(case) {
             true => self.context.replay_line(Path::new("case.json")),
             false => self.context.replay_seed_line(case, &self.without),
         }
@@ -50,13 +49,11 @@ impl Printer for Terminal<'_> {
 
     fn origin(&self, campaign: &Campaign, report: &Report, failed: &Failed) -> Option<String> {
         let expected = if failed.failure.is_expected() { ", as expected" } else { "" };
-        let run = if campaign.guided { "guided run" } else { "seed" };
         let seen = match failed.hits {
             1 => String::new(),
-            hits if campaign.guided => format!("; seen in {hits} of {} {run}s", report.seeds),
             hits => format!("; seen in {hits} of {}", report.all_runs()),
         };
-        let origin = format!("{run} {} of base {}", failed.index + 1, campaign.base);
+        let origin = format!("seed {} of base {}", failed.index + 1, campaign.base);
         Some(format!("{}{expected}{seen}", failed.origin(origin)))
     }
 
@@ -112,7 +109,7 @@ impl Fuzzed<'_> {
         for handled in self.findings.failures() {
             let Err(error) = &handled.case else { continue };
             eprint!("sim: cannot write a case to {directory}: {error}\n{}", handled.case_text(&self.pipeline.finder));
-            if self.pipeline.campaign.guided || is_variant(&handled.failure.stored.case) {
+            if is_variant(&handled.failure.stored.case) {
                 eprintln!("sim: to replay this case, save it as case.json");
             }
         }
@@ -151,11 +148,10 @@ impl Fuzzed<'_> {
         }
     }
 
-    /// An accepted failure has no file, and that of a guided run or a variant no seed either.
+    /// An accepted failure has no file, and that of a variant no seed either.
     pub(super) fn replay_accepted(&self, failure: &Failure) -> Option<String> {
         let case = &failure.stored.case;
-        (!self.pipeline.campaign.guided && !is_variant(case))
-            .then(|| self.pipeline.printer.replay_seed(case).to_string())
+        (!is_variant(case)).then(|| self.pipeline.printer.replay_seed(case).to_string())
     }
 
     /// Only a new failure gets its story, because the others would hide it.

@@ -46,7 +46,7 @@ pub(super) const ROLLBACKS: RangeInclusive<u32> = 16_001..=20_000;
 pub(super) const FIRST_ARRANGED: u32 = 20_001;
 /// A script numbers its faults from here on. They are in no case.
 pub(crate) const FIRST_SCRIPTED: u32 = 90_001;
-/// A branch of `why` or of the guided search numbers its new faults from here on.
+/// A branch of `why` numbers its new faults from here on.
 pub const FIRST_OF_BRANCH: u32 = 1_000_000;
 
 /// The number of ids for one kind of short faults, for one series, or for one round of long faults.
