@@ -25,7 +25,7 @@ enum Outside {
 
 use Outside::{Anything, Only};
 
-const RULES: [Rule; 33] = [
+const RULES: [Rule; 35] = [
     // A core needs no dependency, so it can run anywhere. `serde` is optional.
     Rule { name: "raft", inside: &[], outside: Only(&["serde"]) },
     Rule { name: "paxos", inside: &[], outside: Only(&["serde"]) },
@@ -155,6 +155,9 @@ const RULES: [Rule; 33] = [
     Rule { name: "workspace-hack", inside: &[], outside: Anything },
     Rule { name: "workspace-hack-harness", inside: &["campaign", "hosting", "workspace-hack"], outside: Anything },
     Rule { name: "workspace-hack-hosted", inside: &["async", "workspace-hack-harness"], outside: Anything },
+    Rule { name: "manual", inside: &[], outside: Only(&["shlex"]) },
+    // The code of the manual uses only the public crates.
+    Rule { name: "manual-rust", inside: &["async", "manual", "squall"], outside: Only(&[]) },
     Rule { name: "effort", inside: &[], outside: Only(&[]) },
 ];
 
@@ -170,7 +173,7 @@ fn crates_have_only_allowed_dependencies() {
             let is_for_tests = dependency["kind"] == "dev";
             // A package depends on itself to turn on a feature.
             let is_helper =
-                ["effort", rule.name].contains(&name(dependency)) || name(dependency).starts_with("workspace-hack");
+                ["effort", "manual", rule.name].contains(&name(dependency)) || name(dependency).starts_with("workspace-hack");
             let allowed = match (members.contains(name(dependency)), &rule.outside) {
                 (true, _) => rule.inside.contains(&name(dependency)) || is_for_tests && is_helper,
                 (false, Only(outside)) => is_for_tests || outside.contains(&name(dependency)),

@@ -120,6 +120,11 @@ mod tests {
     }
 
     #[test]
+    fn each_command_of_the_manual_parses() {
+manual::assert_commands_parse(&["cargo", "xtask"], |words| cli::parse::<Command>(tree("cargo xtask", &[]), words));
+    }
+
+    #[test]
     fn each_command_has_an_example_that_parses() {
         cli::assert_examples(&tree("cargo xtask", &scenarios::registry()));
     }

@@ -3,26 +3,18 @@
 use std::os::unix::fs::PermissionsExt;
 use std::{env, fs};
 
+use manual::followed::server_guides;
+use manual::{Step, replaced, steps};
 use tests::program::{Desk, root};
 
 use crate::tutorial::read;
-use crate::tutorial::steps::{Step, compare, steps};
-
-const FOLDER: &str = "docs/guides/servers";
-
-fn guides() -> Vec<String> {
-    let names = fs::read_dir(root().join(FOLDER)).expect("a folder").map(|entry| entry.expect("an entry").file_name());
-    let mut all = Vec::from_iter(names.map(|name| format!("{FOLDER}/{}", name.display())));
-    all.sort();
-    all.push("docs/guides/flaky-tests.md".to_owned());
-    all
-}
+use crate::tutorial::sample::compare;
 
 #[test]
 #[expect(clippy::disallowed_methods, reason = "the variable selects guides, and changes no run")]
 fn commands_of_the_guides_print_the_documented_output() {
     let part = env::var("GUIDE").unwrap_or_default();
-    let selected = Vec::from_iter(guides().into_iter().filter(|guide| guide.contains(&part)));
+    let selected = Vec::from_iter(server_guides().into_iter().filter(|guide| guide.contains(&part)));
     assert!(!selected.is_empty(), "no guide has `{part}` in its path");
     for guide in selected {
         println!("# {guide}");
@@ -39,9 +31,7 @@ fn follow(desk: &Desk, step: &Step) {
                 .expect("it exists");
         }
         Step::Edit { path, before, after } => {
-            let text = read(&desk.path.join(path));
-            assert_eq!(text.matches(before).count(), 1, "{path} must contain this once: {before}");
-            desk.write(path, &text.replace(before, after));
+            desk.write(path, &replaced(path, &read(&desk.path.join(path)), before, after));
         }
         Step::Run { command, sample } => {
             // Debian keeps the programs of PostgreSQL apart, and only its own Python has its packages.

@@ -4,9 +4,11 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::PathBuf;
 use std::{env, fs};
 
+use manual::followed::ASYNC_SERVICE;
+use manual::{Step, steps};
+
 use crate::tutorial::folder::Folder;
-use crate::tutorial::steps::{Step, steps};
-use crate::tutorial::{ASYNC_SERVICE, root};
+use crate::tutorial::root;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 

@@ -111,13 +111,6 @@ fn clients_reach_a_configured_service_through_proxies_under_faults() {
     assert!(crashes > seeds, "{crashes}");
 }
 
-#[test]
-fn guide_shows_the_tested_example() {
-    let guide = include_str!("../../../../docs/guides/rust/services.md");
-    let example = guide.split("```rust\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
-    assert!(include_str!("setup.rs").contains(example), "{example}");
-}
-
 /// Returns a program that runs a function, and then waits.
 fn once(act: impl Fn(ProgramContext) + Send + Sync + 'static) -> impl Fn(ProgramContext) + Send + Sync + 'static {
     move |node| {

@@ -295,6 +295,11 @@ mod tests {
     }
 
     #[test]
+    fn each_command_of_the_manual_parses() {
+manual::assert_commands_parse(&["squall"], |words| Line::parse(words, false));
+    }
+
+    #[test]
     fn each_command_has_an_example_that_parses() {
         cli::assert_examples(&tree());
     }

@@ -6,9 +6,12 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use manual::followed::LOCK_SERVICE;
+use manual::{Step, files_after, replaced, steps};
+
 use super::cargo::{lock_file, shell};
-use super::steps::{Step, compare, steps};
-use super::{LOCK_SERVICE, read};
+use super::read;
+use super::sample::compare;
 use tests::program::{Block, Ended, temporary_directory};
 
 /// The directory of the reader.
@@ -54,7 +57,7 @@ impl Folder {
     }
 
     /// Creates the directory with these files. It does not write unchanged files, because cargo would compile them again.
-    fn holding(path: PathBuf, files: &BTreeMap<&str, String>) -> Folder {
+    fn holding(path: PathBuf, files: &BTreeMap<String, String>) -> Folder {
         let folder = Folder { path, _alone: ALONE.lock().unwrap_or_else(PoisonError::into_inner) };
         fs::create_dir_all(&folder.path).expect("a directory can be made");
         for entry in fs::read_dir(&folder.path).expect("a directory can be read") {
@@ -128,27 +131,6 @@ impl Folder {
         self.write("Cargo.lock", lock_file());
         shell(&self.path, line)
     }
-}
-
-/// The files after these steps.
-fn files_after(steps: &[Step]) -> BTreeMap<&str, String> {
-    let mut files: BTreeMap<&str, String> = BTreeMap::new();
-    for step in steps {
-        match step {
-            Step::Write { path, text } => drop(files.insert(path, text.clone())),
-            Step::Edit { path, before, after } => {
-                let text = files.get_mut(path.as_str()).unwrap_or_else(|| panic!("{path} is edited before it exists"));
-                *text = replaced(path, text, before, after);
-            }
-            Step::Run { .. } => {}
-        }
-    }
-    files
-}
-
-fn replaced(file: &str, text: &str, before: &str, after: &str) -> String {
-    assert_eq!(text.matches(before).count(), 1, "{file} must contain this once: {before}");
-    text.replace(before, after)
 }
 
 fn remove(path: &Path) {

@@ -2,29 +2,22 @@
 
 pub mod cargo;
 pub mod folder;
-pub mod steps;
+pub mod sample;
 
 use std::fs;
 use std::path::Path;
 pub use tests::program::root;
 
+use manual::followed::{ACTOR_GUIDES, ASYNC_SERVICE, DATABASE, ELECTION, LOCK_SERVICE, PROGRAM_GUIDES, QUICK_START, REPLICATED_LOG, RUST_TUTORIALS, STORAGE_ENGINE};
+use manual::{Step, steps};
 use serde_json::Value;
 
 use self::folder::Folder;
-use self::steps::Step;
 use tests::program::Block;
-
-const QUICK_START: &str = "docs/tutorials/quick-start.md";
-const ELECTION: &str = "docs/tutorials/state-machine.md";
-const LOCK_SERVICE: &str = "docs/tutorials/hosting.md";
-const REPLICATED_LOG: &str = "docs/tutorials/hosting-a-log.md";
-const STORAGE_ENGINE: &str = "docs/tutorials/crash-test.md";
-const DATABASE: &str = "docs/tutorials/database.md";
-pub const ASYNC_SERVICE: &str = "docs/tutorials/hosting-async.md";
 
 #[test]
 fn all_documents_recommend_the_same_profile() {
-    for document in [ELECTION, LOCK_SERVICE, REPLICATED_LOG, ASYNC_SERVICE, DATABASE, STORAGE_ENGINE, QUICK_START] {
+    for document in RUST_TUTORIALS {
         let text = read(&root().join(document));
         assert!(text.contains(cargo::PROFILE), "{document} lacks this:\n{}", cargo::PROFILE);
     }
@@ -33,7 +26,7 @@ fn all_documents_recommend_the_same_profile() {
 #[test]
 fn commands_of_the_quick_start_print_the_documented_output() {
     let folder = Folder::empty("tickets");
-    let steps = steps::steps(QUICK_START);
+    let steps = steps(QUICK_START);
     assert_eq!(steps.iter().filter(|step| step.fails()).count(), 1, "one bug");
     steps.iter().for_each(|step| folder.follow(step));
 }
@@ -41,7 +34,7 @@ fn commands_of_the_quick_start_print_the_documented_output() {
 #[test]
 fn commands_of_the_election_print_the_documented_output() {
     let folder = Folder::empty("election");
-    let steps = steps::steps(ELECTION);
+    let steps = steps(ELECTION);
     assert_eq!(steps.iter().filter(|step| step.fails()).count(), 1, "one bug");
     let (flawed, fix) = steps.split_at(steps.iter().position(Step::fails).expect("a command fails") + 1);
     flawed.iter().for_each(|step| folder.follow(step));
@@ -62,7 +55,7 @@ fn commands_of_the_election_print_the_documented_output() {
 #[test]
 fn commands_of_the_tutorial_print_the_documented_output() {
     let folder = Folder::empty("lock-service");
-    let steps = steps::steps(LOCK_SERVICE);
+    let steps = steps(LOCK_SERVICE);
     assert_eq!(
         steps.iter().filter(|step| step.fails()).count(),
         4,
@@ -75,7 +68,7 @@ fn commands_of_the_tutorial_print_the_documented_output() {
 #[test]
 fn commands_of_the_log_tutorial_print_the_documented_output() {
     let folder = Folder::empty("replicated-log");
-    let steps = steps::steps(REPLICATED_LOG);
+    let steps = steps(REPLICATED_LOG);
     assert_eq!(steps.iter().filter(|step| step.fails()).count(), 1, "one bug");
     steps.iter().for_each(|step| folder.follow(step));
 }
@@ -83,7 +76,7 @@ fn commands_of_the_log_tutorial_print_the_documented_output() {
 #[test]
 fn commands_of_the_async_tutorial_print_the_documented_output() {
     let folder = Folder::empty("votes");
-    let steps = steps::steps(ASYNC_SERVICE);
+    let steps = steps(ASYNC_SERVICE);
     assert_eq!(steps.iter().filter(|step| step.fails()).count(), 1, "one bug");
     let (flawed, fix) = steps.split_at(steps.iter().position(Step::fails).expect("a command fails") + 1);
     flawed.iter().for_each(|step| folder.follow(step));
@@ -112,7 +105,7 @@ fn commands_of_the_async_tutorial_print_the_documented_output() {
 #[test]
 fn commands_of_the_database_tutorial_print_the_documented_output() {
     let folder = Folder::empty("seats");
-    let steps = steps::steps(DATABASE);
+    let steps = steps(DATABASE);
     assert_eq!(steps.iter().filter(|step| step.fails()).count(), 1, "one bug");
     steps.iter().for_each(|step| folder.follow(step));
     assert!(read(&folder.path.join("tests/seats.rs")).lines().count() <= 40, "the test is short");
@@ -121,27 +114,27 @@ fn commands_of_the_database_tutorial_print_the_documented_output() {
 #[test]
 fn commands_of_the_crash_tutorial_print_the_documented_output() {
     let folder = Folder::empty("orders");
-    let steps = steps::steps(STORAGE_ENGINE);
+    let steps = steps(STORAGE_ENGINE);
     assert_eq!(steps.iter().filter(|step| step.fails()).count(), 1, "one bug");
     steps.iter().for_each(|step| folder.follow(step));
 }
 
 #[test]
 fn commands_of_the_actor_guides_print_the_documented_output() {
-    follow_guides("election", ELECTION, &["actors", "clients", "scripts"]);
+    follow_guides("election", ELECTION, &ACTOR_GUIDES);
 }
 
 #[test]
 fn commands_of_the_program_guides_print_the_documented_output() {
-    follow_guides("tickets", QUICK_START, &["services", "threads"]);
+    follow_guides("tickets", QUICK_START, &PROGRAM_GUIDES);
 }
 
 /// Follows guides for Rust, one after the other, in the project that a tutorial creates before its first test.
 fn follow_guides(name: &str, tutorial: &str, guides: &[&str]) {
     let folder = Folder::empty(name);
-    steps::steps(tutorial).iter().take_while(|step| !step.fails()).for_each(|step| folder.follow(step));
+    steps(tutorial).iter().take_while(|step| !step.fails()).for_each(|step| folder.follow(step));
     for guide in guides {
-        steps::steps(&format!("docs/guides/rust/{guide}.md")).iter().for_each(|step| folder.follow(step));
+        steps(guide).iter().for_each(|step| folder.follow(step));
     }
 }
 
