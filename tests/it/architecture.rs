@@ -172,8 +172,8 @@ fn crates_have_only_allowed_dependencies() {
         for dependency in package["dependencies"].as_array().expect("a list") {
             let is_for_tests = dependency["kind"] == "dev";
             // A package depends on itself to turn on a feature.
-            let is_helper =
-                ["effort", "manual", rule.name].contains(&name(dependency)) || name(dependency).starts_with("workspace-hack");
+            let is_helper = ["effort", "manual", rule.name].contains(&name(dependency))
+                || name(dependency).starts_with("workspace-hack");
             let allowed = match (members.contains(name(dependency)), &rule.outside) {
                 (true, _) => rule.inside.contains(&name(dependency)) || is_for_tests && is_helper,
                 (false, Only(outside)) => is_for_tests || outside.contains(&name(dependency)),

@@ -121,7 +121,9 @@ mod tests {
 
     #[test]
     fn each_command_of_the_manual_parses() {
-manual::assert_commands_parse(&["cargo", "xtask"], |words| cli::parse::<Command>(tree("cargo xtask", &[]), words));
+        manual::assert_commands_parse(&["cargo", "xtask"], |words| {
+            cli::parse::<Command>(tree("cargo xtask", &[]), words)
+        });
     }
 
     #[test]

@@ -1,4 +1,9 @@
-//! Runs ordinary tokio programs and unmodified Linux executables under simulation: real sockets, files and threads, on virtual time and with faults from a seed.
+//! Deterministic simulation testing for tokio programs and unmodified Linux executables.
+//!
+//! The programs use their ordinary sockets, files and threads, on a simulated Linux with virtual time. A seed decides the faults, and a
+//! failing seed shrinks to its few decisive ones. For a protocol without I/O, the crate `squall` is faster.
+//!
+//! # Example
 //!
 //! ```no_run
 //! use std::time::Duration;
@@ -24,113 +29,98 @@
 //! .check();
 //! ```
 //!
-//! The tutorial `docs/tutorials/hosting-async.md` tests a service with clients and a disk. The tutorial
-//! `docs/tutorials/database.md` tests one with PostgreSQL. The guide `docs/guides/rust/services.md` gives programs their arguments and
-//! files, and runs different ones side by side.
+//! - A [`program`] runs on each node, and again after each crash. Its [`ProgramContext`] names the other nodes.
+//! - [Clients](Program::clients) are programs too. They [record their operations](ClientCall::invoke), and a checker judges the responses.
+//! - [`check`](Program::check) runs 200 fresh **seeds**, each of which decides one run. It shrinks a failure, and stores it in `sim-seeds`
+//!   as a **case**, which each later test replays first.
 //!
 //! # Names by task
 //!
 //! | task | names |
 //! |---|---|
-//! | build a scenario and check it | [`program`], [`blocking_program`], [`executable`], [`Program`], [`Builder`], [`Scenario`], [`Limits`], [`HealthCheck`] |
+//! | build a scenario and check it | [`program`], [`blocking_program`], [`executable`], [`Program`]; for all settings, [`Program::scenario`] |
+//! | run different programs side by side | [`cluster`], [`Group`] |
+//! | give a program its arguments and files | [`Setup`] |
 //! | test a storage engine against crashes and disk errors | [`storage`] |
-//! | set up services | [`Setup`], [`cluster`], [`Group`], [`EachGroup`], [`KnownFailure`] |
 //! | test upgrades | [`Version`], [`Rollback`] |
-//! | write a program | [`ProgramContext`], [`Host`], [`ClientCall`], [`ClientOperation`], [`fact`], [`reached`] |
-//! | check a property | [`Linearizable`], [`Checker`], [`Liveness`], [`Checks`], [`Steady`], [`Judgement`], [`Flaw`], [`Witness`] |
-//! | read the events of a run | [`Observed`], [`LiveEvent`], [`Event`], [`PlanEvent`], [`NodeId`], [`OperationId`], [`Time`], [`ProgramFact`], [`Recorded`] |
-//! | read the packets of a run | [`Packet`], [`Content`], [`Segment`], [`Connection`], [`Bytes`] |
-//! | name the protocol and the process of a program | [`Vocabulary`], [`Hosted`] |
-//! | choose the faults | [`Faults`], [`FaultKind`], [`FaultClass`], [`Fault`] |
-//! | limit the damage | [`Survival`], [`AllReturn`], [`StaticMajority`], [`DurableMajority`], [`Damage`], [`Strike`], [`Permission`], [`Recoverable`] |
-//! | run a case from your own tool | [`Case`], [`RunOptions`], [`Outcome`] |
-//! | use a ready-made model or workload | [`oracle::linearizability`], [`oracle::isolation`], [`oracle::bank`] |
+//! | judge the clients | [`ClientCall`], [`Program::linearizable`], [`Program::isolation`], and the models in [`oracle`] |
+//! | report from within a program | [`fact`], [`reached`] |
+//! | write a checker | [`Checker`] or [`Liveness`] of [`Vocabulary`], [`Observed`], [`ProgramFact`], [`Judgement`] |
+//! | choose the faults | [`Faults`], [`FaultKind`], [`CrashModel`], [`Plans`], [`ThreadSchedule`]; for your own, [`Builder::arrange`] and [`Item`] |
+//! | limit the damage | [`AllReturn`], [`StaticMajority`], [`DurableMajority`], [`struct@MajorityReturns`], or your own [`Survival`] |
+//! | accept a failure | [`KnownFailure`] |
 //!
-//! # Other names
+//! # Features
 //!
-//! This crate also exports all other names of [`sim`] and [`campaign`], where they are documented. These of their types have
-//! a second name here, because the first one has two meanings.
-//!
-//! | name | first name | meaning |
-//! |---|---|---|
-//! | [`PlannedFault`] | `Item` | a fault in the plan of a case |
-//! | [`CaseWorkload`] | `Workload` | the operations of the clients in a case |
-//! | [`CaseOrigin`] | `Found` | where and when a stored case was found |
-//! | [`PendingEvent`] | `Pending` | an event that can fire now |
-//! | [`TracedFact`] | `sim::Stated` | a fact as a trace holds it |
-//! | [`RunFailure`] | `Failure` | the failure of one run |
-//! | `ReportedFailure` | `cli::results::Failure` | a failure in the report of a campaign |
-//! | [`WorkspaceFolders`] | `campaign::Place` | the folders of a workspace and of its stored cases |
-//!
-//! `Place`, `Stated` and `Call` are earlier names of [`ProgramContext`], [`ProgramFact`] and [`ClientCall`], and still work.
+//! | feature | turns on |
+//! |---|---|
+//! | `cli` (default) | the commands of `cargo squall`, and the module `cli` |
+//! | `breakpoints` | for executables: one processor model, preemption, spin loops and coverage |
+//! | `toml` | `breakpoints`, and the module `scenario_file` |
 //!
 //! # Map
 //!
-//! This crate only re-exports. `squall-programs` runs the programs, and `squall-scenario-file` reads the files.
-//!
 //! | module | holds |
 //! |---|---|
-//! | `scenario_file` | scenarios of executables from a TOML file or a Compose file, with the feature `toml` |
+//! | `scenario_file` | scenarios of executables from a TOML file or a Compose file |
 //! | [`storage`] | the crash test for key-value engines |
 
 #[cfg(feature = "toml")]
 pub mod scenario_file;
 pub mod storage;
 
-#[cfg(feature = "cli")]
-#[doc(no_inline)]
-pub use campaign::cli;
-#[doc(inline)]
-pub use campaign::{Builder, CheckError, HealthCheck, Scenario, SeedRun};
 pub use oracle;
+
+// Scenarios and their results.
 #[doc(inline)]
-pub use programs::builder::budgets::EachGroup;
+pub use campaign::{Builder, CheckError, HealthCheck, Scenario, SeedRun, Watchdog};
 #[doc(inline)]
-pub use programs::builder::group::{Group, cluster};
+pub use programs::{
+    builder::budgets::EachGroup,
+    builder::group::{Group, cluster},
+    builder::program::{Program, blocking_program, executable, program},
+    builder::version::Version,
+    launch::setup::Setup,
+    supervision::known::KnownFailure,
+};
 #[doc(inline)]
-pub use programs::builder::program::{Program, blocking_program, executable, program};
+pub use sim::{Case, End, Limits, Outcome, Record};
+
+// Within a program.
 #[doc(inline)]
-pub use programs::builder::version::Version;
+pub use programs::{
+    context::{ClientCall, Host, ProgramContext},
+    operation::ClientOperation,
+    record::{fact, reached},
+};
 #[doc(inline)]
-pub use programs::checks::linearizability::Linearizable;
+pub use sim::{Fact, NodeId, OperationId, Time};
+
+// Properties.
 #[doc(inline)]
-pub use programs::context::{ClientCall, Host, ProgramContext};
+pub use programs::{
+    record::{ProgramFact, Recorded},
+    vocabulary::Vocabulary,
+};
 #[doc(inline)]
-pub use programs::host::Hosted;
-#[doc(inline)]
-pub use programs::launch::setup::Setup;
-#[doc(inline)]
-pub use programs::operation::ClientOperation;
-#[doc(inline)]
-pub use programs::record::{ProgramFact, Recorded, fact, reached};
-#[doc(inline)]
-pub use programs::supervision::known::KnownFailure;
-#[doc(inline)]
-pub use programs::vocabulary::Vocabulary;
-#[doc(inline)]
-pub use programs::vocabulary::packet::{Bytes, Connection, Content, Packet, Segment};
+pub use sim::{Checker, Checks, Event, Flaw, Judgement, Liveness, Observed, PlanEvent, ProcessEvent, Steady, Witness};
+
+// Faults.
 #[doc(inline)]
 pub use sim::{
-    AllReturn, CRASH_MODEL, Case, Checker, Checks, CrashModel, Damage, DurableMajority, Event, Fault, FaultClass,
-    FaultKind, Faults, Flaw, Judgement, Limits, LiveEvent, Liveness, MajorityReturns, NodeId, ON_RECOVERY, ON_RENAME,
-    ON_RESIZE, ON_SYNC, ON_WRITE, Observed, OperationId, Outcome, Permission, PlanEvent, PlanStyle, Plans, Recoverable,
-    Rollback, RunOptions, StaticMajority, Steady, Strike, Survival, ThreadSchedule, Time, Witness,
+    CrashModel, Fault, FaultClass, FaultKind, Faults, Item, ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, Plan,
+    PlanStyle, Plans, Rollback, Target, ThreadSchedule, When,
 };
 
-// The first names of these types also mean something else, in this crate or in one that it works with.
-#[cfg(feature = "cli")]
+// Survival budgets.
 #[doc(inline)]
-pub use campaign::cli::results::Failure as ReportedFailure;
-#[doc(inline)]
-pub use campaign::{Failure as RunFailure, Found as CaseOrigin, Place as WorkspaceFolders};
-#[doc(inline)]
-pub use sim::{Item as PlannedFault, Pending as PendingEvent, Stated as TracedFact, Workload as CaseWorkload};
+pub use sim::{
+    AllReturn, Damage, DurableMajority, MajorityReturns, Permission, Recoverable, StaticMajority, Strike, Survival,
+};
 
-#[doc(hidden)]
-pub use campaign::*;
-#[doc(hidden)]
-pub use programs::context::{ClientCall as Call, ProgramContext as Place};
-#[doc(hidden)]
-pub use programs::record::ProgramFact as Stated;
-#[doc(hidden)]
-pub use sim::*;
+/// The commands of `cargo squall` in a program of your own.
+#[cfg(feature = "cli")]
+pub mod cli {
+    #[doc(inline)]
+    pub use campaign::cli::main;
+}

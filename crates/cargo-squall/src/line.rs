@@ -128,9 +128,9 @@ mod tests {
 
     #[test]
     fn each_command_of_the_manual_parses() {
-manual::assert_commands_parse(&["cargo", "squall"], |words| -> Result<_, Box<dyn std::error::Error>> {
-Ok(Line::parse(crate::options::CargoOptions::split(words)?.1)?)
-});
+        manual::assert_commands_parse(&["cargo", "squall"], |words| -> Result<_, Box<dyn std::error::Error>> {
+            Ok(Line::parse(crate::options::CargoOptions::split(words)?.1)?)
+        });
     }
 
     #[test]

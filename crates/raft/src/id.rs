@@ -3,6 +3,9 @@
 use std::fmt;
 
 /// The identifier of a server. It never changes, and no other server ever reuses it.
+///
+/// This is not `squall::NodeId`, which names a process of a simulation. An adapter converts between the two. `ring::NodeId` is a third
+/// type, which places a node on a ring.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct NodeId(pub u64);

@@ -8,6 +8,9 @@ use std::sync::Arc;
 ///
 /// Names are ordered by their bytes, like with `memcmp`, and a prefix comes before a longer name. This order decides
 /// between tokens at the same position, so it is part of the scheme.
+///
+/// This is not `squall::NodeId`, which names a process of a simulation. An adapter converts between the two. `raft::NodeId` is a third
+/// type, which names a member of a group.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeId(Arc<[u8]>);
 

@@ -1,18 +1,7 @@
-//! Deterministic simulation testing for distributed systems.
+//! Deterministic simulation testing for protocols without I/O.
 //!
 //! A whole cluster runs in one thread on virtual time. A seed decides the faults. Checkers watch every step, and a failing
-//! seed shrinks to its few decisive faults.
-//!
-//! # Concepts
-//!
-//! - An [`Actor`] is one node of your system. It gets messages and timers, and acts only through its [`ActorIo`]. A crash drops the
-//!   actor, and can lose what it has not synced.
-//! - A [`scenario`] describes a test: the nodes, their clients, and the faults that they must survive.
-//! - A **property** must hold [always](Builder::always), or [eventually](Builder::eventually) after the faults have ended. That moment is
-//!   the **heal**. The crate [`oracle`] has ready-made properties, such as linearizability.
-//! - A **seed** is a number that decides one run: its latencies, crashes, partitions and lost messages.
-//! - [`check`](Builder::check) runs 200 fresh seeds. It shrinks a failure, and stores it in `sim-seeds` as a **case**, which each later
-//!   test replays first.
+//! seed shrinks to its few decisive faults. For tokio programs and executables, use the crate `squall-async`.
 //!
 //! # Example
 //!
@@ -48,25 +37,29 @@
 //!     .check();
 //! ```
 //!
+//! - An [`Actor`] is one node. It gets messages and timers, and acts only through its [`ActorIo`]. A crash drops the actor, and can
+//!   lose what it has not synced.
+//! - A [`scenario`] describes a test: the nodes, their clients, and the faults that they must survive.
+//! - A **property** must hold [always](Builder::always), or [eventually](Builder::eventually) after the faults have ended. That moment is
+//!   the **heal**.
+//! - A **seed** is a number that decides one run: its latencies, crashes, partitions and lost messages.
+//! - [`check`](Builder::check) runs 200 fresh seeds. It shrinks a failure, and stores it in `sim-seeds` as a **case**, which each later
+//!   test replays first.
+//!
 //! # Names by task
 //!
 //! | task | names |
 //! |---|---|
 //! | build a scenario and check it | [`scenario`], [`Builder`], [`Scenario`], [`Limits`], [`HealthCheck`] |
-//! | write a simple protocol | [`Actor`], [`ActorIo`], [`Builder::always`], [`Builder::eventually`], [`Builder::eventually_always`], [`Builder::each_fact`], [`Statement`] |
-//! | script a test | [`Builder::script`], [`Script`], [`InFlight`], [`ScriptedCall`] |
-//! | judge the clients of actors | [`Caller`], [`CallReply`], [`Builder::add_callers`], [`Builder::call_checker`], [`Builder::final_calls`], [`oracle::Calls`] |
-//! | define the messages and facts | [`Protocol`], [`Payload`], [`Channel`], [`Fact`], [`NoFact`], [`Plain`], [`PlainProtocol`] |
-//! | write a process | [`Process`], [`Io`], [`NodeId`], [`OperationId`], [`Time`], [`Timers`], [`Status`], [`Refusal`], [`note`] |
-//! | handle the end of a process | [`Signal`], [`Stop`], [`SIGTERM_PPM`], [`SIGCONT_PPM`], [`GRACE_NS`] |
-//! | use the disk | [`File`], [`Request`], [`DiskError`] |
-//! | hash values and draw numbers | [`content_hash`], [`hash_printed`], [`sample`] |
-//! | check a property | [`Checker`], [`Liveness`], [`Checks`], [`Steady`], [`Judgement`], [`Flaw`], [`Witness`] |
-//! | read the events of a run | [`Observed`], [`LiveEvent`], [`Event`], [`PlanEvent`] |
-//! | choose the faults | [`Faults`], [`FaultKind`], [`FaultClass`], [`Fault`] |
-//! | limit the damage | [`Survival`], [`AllReturn`], [`StaticMajority`], [`DurableMajority`], [`struct@MajorityReturns`], [`Damage`], [`Strike`], [`Permission`], [`Recoverable`] |
-//! | use proptest or insta | [`Scenario::try_check`], [`CheckError`], [`Scenario::run_seed`], [`SeedRun`] |
-//! | run a case from your own tool | [`Case`], [`Expansion`], [`Hex`], [`RunOptions`], [`Outcome`], [`End`], [`Record`] |
+//! | write a simple protocol | [`Actor`], [`ActorIo`], [`NodeId`], [`Fact`], [`Timers`] |
+//! | write a property as a closure | [`Builder::always`], [`Builder::eventually`], [`Builder::each_fact`] |
+//! | judge the clients of actors | [`Caller`], [`Builder::add_callers`], [`Builder::call_checker`], [`oracle::Calls`] |
+//! | script a test | [`Builder::script`], [`Script`] |
+//! | use files, streams or signals | [`Process`], [`Io`], [`Protocol`], [`Payload`] |
+//! | write a checker | [`Checker`], [`Liveness`], [`Steady`], [`Observed`], [`Judgement`] |
+//! | choose the faults | [`Faults`], [`FaultKind`], [`CrashModel`], [`Plans`]; for your own, [`Builder::arrange`] and [`Item`] |
+//! | limit the damage | [`AllReturn`], [`StaticMajority`], [`DurableMajority`], [`struct@MajorityReturns`], or your own [`Survival`] |
+//! | use proptest or insta | [`Scenario::try_check`], [`Scenario::run_seed`] |
 //! | use a ready-made checker | [`oracle`]: linearizability, transactions, replicated logs, rings, group membership |
 //! | use a ready-made part | [`hosting`]: a client that retries, workloads, a journal on disk, loggers |
 //!
@@ -74,53 +67,49 @@
 //!
 //! | feature | turns on |
 //! |---|---|
-//! | `cli` (default) | the module `cli`, with the commands of `cargo squall` |
-//! | `log`, `slog`, `tracing` | a logger in [`hosting::logs`] that writes the log of hosted code into the trace |
-//!
-//! # Other names
-//!
-//! This crate also exports all other names of [`sim`] and [`campaign`], where they are documented. These types have a
-//! second name, because the first one has two meanings. Both names work, and signatures show the first one.
-//!
-//! | name | first name | meaning |
-//! |---|---|---|
-//! | [`PlannedFault`] | `Item` | a fault in the plan of a case |
-//! | [`CaseWorkload`] | `Workload` | the operations of the clients in a case |
-//! | [`CaseOrigin`] | `Found` | where and when a stored case was found |
-//! | [`PendingEvent`] | `Pending` | an event that can fire now |
-//! | [`TracedFact`] | `Stated` | a fact as a trace holds it |
-//! | [`RunFailure`] | `Failure` | the failure of one run |
-//! | `ReportedFailure` | `cli::results::Failure` | a failure in the report of a campaign |
-//! | [`WorkspaceFolders`] | `Place` | the folders of a workspace and of its stored cases |
+//! | `cli` (default) | the commands of `cargo squall`, and the module `cli` |
+//! | `log`, `slog`, `tracing` | a logger in [`hosting::logs`] that writes the log of your code into the trace |
 
-#[cfg(feature = "cli")]
-#[doc(no_inline)]
-pub use campaign::cli;
-#[doc(inline)]
-pub use campaign::{Builder, CheckError, HealthCheck, Scenario, SeedRun, scenario};
 pub use hosting;
 pub use oracle;
+
+// Scenarios and their results.
+#[doc(inline)]
+pub use campaign::{Builder, CheckError, HealthCheck, Scenario, SeedRun, Watchdog, scenario};
+#[doc(inline)]
+pub use sim::{Case, End, Limits, Outcome, Record};
+
+// Actors and scripts.
+#[doc(inline)]
+pub use sim::{Actor, ActorIo, CallReply, Caller, InFlight, Script, ScriptedCall, Statement, Timers};
+
+// Processes and their protocols.
 #[doc(inline)]
 pub use sim::{
-    Actor, ActorIo, AllReturn, CRASH_MODEL, CallReply, Caller, Case, Channel, Checker, Checks, CrashModel, Damage,
-    DiskError, DurableMajority, End, Event, Expansion, Fact, Fault, FaultClass, FaultKind, Faults, File, Flaw,
-    GRACE_NS, Hex, InFlight, Io, Judgement, Limits, LiveEvent, Liveness, MajorityReturns, NoFact, NodeId, ON_RECOVERY,
-    ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, Observed, OperationId, Outcome, Payload, Permission, Plain, PlainProtocol,
-    PlanEvent, Process, Protocol, Record, Recoverable, Refusal, Request, RunOptions, SIGCONT_PPM, SIGTERM_PPM, Script,
-    ScriptedCall, Signal, Statement, StaticMajority, Status, Steady, Stop, Strike, Survival, Time, Timers, Witness,
-    content_hash, hash_printed, note, sample,
+    Channel, DiskError, Fact, File, Idle, Io, Link, NoFact, NodeId, OperationId, Payload, Plain, PlainProtocol,
+    Process, Protocol, Refusal, Request, SIGTERM_PPM, Signal, Status, Stop, Time, content_hash, hash_printed, sample,
 };
 
-// The first names of these types also mean something else, in this crate or in one that it works with.
-#[cfg(feature = "cli")]
+// Properties.
 #[doc(inline)]
-pub use campaign::cli::results::Failure as ReportedFailure;
-#[doc(inline)]
-pub use campaign::{Failure as RunFailure, Found as CaseOrigin, Place as WorkspaceFolders};
-#[doc(inline)]
-pub use sim::{Item as PlannedFault, Pending as PendingEvent, Stated as TracedFact, Workload as CaseWorkload};
+pub use sim::{Checker, Checks, Event, Flaw, Judgement, Liveness, Observed, PlanEvent, ProcessEvent, Steady, Witness};
 
-#[doc(hidden)]
-pub use campaign::*;
-#[doc(hidden)]
-pub use sim::*;
+// Faults.
+#[doc(inline)]
+pub use sim::{
+    CrashModel, Fault, FaultClass, FaultKind, Faults, Item, ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, Plan,
+    PlanStyle, Plans, Target, When,
+};
+
+// Survival budgets.
+#[doc(inline)]
+pub use sim::{
+    AllReturn, Damage, DurableMajority, MajorityReturns, Permission, Recoverable, StaticMajority, Strike, Survival,
+};
+
+/// The commands of `cargo squall` in a program of your own.
+#[cfg(feature = "cli")]
+pub mod cli {
+    #[doc(inline)]
+    pub use campaign::cli::main;
+}

@@ -63,7 +63,8 @@ fn greetings() {
 mod linux {
     use std::process::{Command, Output};
 
-    use squall::{Event, Expansion, Hex, Record, RunOptions};
+    use sim::{Expansion, Hex, RunOptions};
+    use squall::{Event, Record};
 
     use super::scenario;
 

@@ -6,6 +6,8 @@ use ring::{Ring, V1};
 use serde::{Deserialize, Serialize};
 
 /// The name of a node. A node that has lost its disk needs a new one.
+///
+/// This is not `squall::NodeId`, which names a process of a simulation. An adapter converts between the two.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct NodeId(pub u16);
 

@@ -3,6 +3,8 @@
 use std::fmt;
 
 /// The identifier of a node.
+///
+/// This is not `squall::NodeId`, which names a process of a simulation. An adapter converts between the two.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeId(pub u64);
 

@@ -63,7 +63,8 @@ mod tests {
 
     #[test]
     fn line_has_its_commands_without_variables_redirections_and_comments() {
-        let text = "```console\n$ rm a && SIM_DIR=b squall replay \\\n  --with 'crash n1' 2>&1 | head # why\nits output\n```";
+        let text =
+            "```console\n$ rm a && SIM_DIR=b squall replay \\\n  --with 'crash n1' 2>&1 | head # why\nits output\n```";
         let words = Vec::from_iter(Page::parse("page.md", text).blocks[0].commands().into_iter().map(|it| it.0));
         assert_eq!(words, [&["rm", "a"][..], &["squall", "replay", "--with", "crash n1"], &["head"]]);
     }

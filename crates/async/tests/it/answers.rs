@@ -33,7 +33,7 @@ fn answer_of_the_wrong_type_is_a_mistake_in_the_test() {
 
 #[test]
 fn compiler_knows_the_types_by_their_documented_names() {
-    assert!(type_name::<squall_async::Place>().ends_with("::ProgramContext"));
-    assert!(type_name::<squall_async::Call>().ends_with("::ClientCall"));
-    assert!(type_name::<squall_async::Stated>().ends_with("::ProgramFact"));
+    assert!(type_name::<squall_async::ProgramContext>().ends_with("::ProgramContext"));
+    assert!(type_name::<squall_async::ClientCall>().ends_with("::ClientCall"));
+    assert!(type_name::<squall_async::ProgramFact>().ends_with("::ProgramFact"));
 }

@@ -5,8 +5,9 @@ use std::os::unix::fs::PermissionsExt;
 use std::{env, fs, thread};
 
 use antithesis_sdk::{assert_always, assert_reachable, assert_sometimes, assert_unreachable};
+use campaign::{Base, Campaign, STEP_LIMIT};
 use sim::{Fact, Faults};
-use squall_async::{Base, Campaign, HealthCheck, Program, STEP_LIMIT, Watchdog, blocking_program, fact, reached};
+use squall_async::{HealthCheck, Program, Watchdog, blocking_program, fact, reached};
 
 use crate::run::{calmly, seed, to_end};
 

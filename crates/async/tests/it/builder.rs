@@ -2,8 +2,10 @@
 
 use std::{panic, thread};
 
+use campaign::{Behaviours, scenario};
+use programs::host::Hosted;
 use sim::{CHOICE_PREFIX, NOT_SIMULATED, SIGTERM_PPM};
-use squall_async::{Behaviours, Hosted, Program, Scenario, blocking_program, scenario};
+use squall_async::{Program, Scenario, blocking_program};
 
 use crate::run;
 

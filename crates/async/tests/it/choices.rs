@@ -9,14 +9,20 @@ use std::time::{Duration, Instant};
 
 use nix::sys::signal::{SigSet, Signal};
 use sim::{AllReturn, End, FaultKind, Faults};
-use squall_async::{HealthCheck, Place, blocking_program};
+use squall_async::{HealthCheck, ProgramContext, blocking_program};
 
 use crate::pair::{accept, drain, sleep};
 use crate::report;
 use crate::run::calmly;
 
 /// Checks a program with and without its bug. The shrunk case needs one choice, and the report names it.
-fn finds(knob: &str, words: &str, nodes: u16, fault: Option<FaultKind>, main: fn(Place, bool) -> io::Result<()>) {
+fn finds(
+    knob: &str,
+    words: &str,
+    nodes: u16,
+    fault: Option<FaultKind>,
+    main: fn(ProgramContext, bool) -> io::Result<()>,
+) {
     let [wrong, right] = [("wrong", true), ("right", false)].map(|(version, has_bug)| {
         let main = move |place| main(place, has_bug).map(|()| std::iter::repeat_with(thread::park).for_each(drop));
         let (faults, time) = (fault.into_iter().fold(Faults::none(), Faults::with), Duration::from_secs(1));
@@ -62,7 +68,7 @@ fn short_write_finds_an_ignored_count() {
 }
 
 /// Returns the outcome of a program for which a choice always strikes.
-fn always(knob: &'static str, has_recovery_rules: bool, main: fn(Place) -> io::Result<()>) -> End {
+fn always(knob: &'static str, has_recovery_rules: bool, main: fn(ProgramContext) -> io::Result<()>) -> End {
     let main = move |place| main(place).map(|()| std::iter::repeat_with(thread::park).for_each(drop));
     let rules = u64::from(has_recovery_rules);
     let program = blocking_program(&format!("always_{rules}"), main).nodes(2..=2);
@@ -72,7 +78,7 @@ fn always(knob: &'static str, has_recovery_rules: bool, main: fn(Place) -> io::R
 
 #[test]
 fn small_write_to_an_empty_queue_is_short_only_in_an_older_case() {
-    let main = |place: Place| {
+    let main = |place: ProgramContext| {
         if place.host().name == "n1" {
             return drain(accept()?).map(drop);
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use oracle::linearizability::model::counter::Operation;
 use oracle::linearizability::{Answer, Counter, Output};
 use sim::{AllReturn, Checks, Survival};
-use squall_async::{Place, Program, Vocabulary, reached};
+use squall_async::{Program, ProgramContext, Vocabulary, reached};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
@@ -13,7 +13,7 @@ use tokio::time::{sleep, timeout};
 pub fn with_counting_clients(server: Program) -> Program<impl Checks<Vocabulary>, impl Survival<Vocabulary>> {
     server
         .nodes(1..=1)
-        .clients(2..=3, async |client: Place| {
+        .clients(2..=3, async |client: ProgramContext| {
             for call in client.calls() {
                 let amount = call.below(2, "amount") as i64;
                 call.record(Operation::AddAndRead(amount), add(client.nodes()[0].at(80), amount)).await;

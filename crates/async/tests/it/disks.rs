@@ -1,7 +1,7 @@
 //! Files under faults.
 
 use sim::End;
-use squall_async::{Place, program};
+use squall_async::{ProgramContext, program};
 use tokio::fs;
 
 use crate::run;
@@ -9,7 +9,7 @@ use crate::run;
 #[test]
 fn files_work_under_the_faults_that_end_no_process() {
     let run = run::seed(
-        program("files", async |place: Place| {
+        program("files", async |place: ProgramContext| {
             fs::create_dir_all("/var/lib/service/logs").await.unwrap();
             fs::write("/var/lib/service/logs/today", "hello").await.unwrap();
             let mut names = fs::read_dir("/var/lib/service").await.unwrap();

@@ -6,7 +6,7 @@ use std::time::Duration;
 use std::{fmt, fs, thread};
 
 use sim::{Checker, Event, Faults, Flaw, Judgement, NOT_SIMULATED, Observed, PlanEvent};
-use squall_async::{HealthCheck, Place, Scenario, Vocabulary, blocking_program, program};
+use squall_async::{HealthCheck, ProgramContext, Scenario, Vocabulary, blocking_program, program};
 
 use crate::{report, run};
 
@@ -136,7 +136,7 @@ fn report_shows_the_last_lines_after_the_explanation() {
 }
 
 #[inline(never)]
-fn send_urgently(_: Place) -> std::io::Result<()> {
+fn send_urgently(_: ProgramContext) -> std::io::Result<()> {
     let (socket, _peer) = std::os::unix::net::UnixStream::pair()?;
     socket2::SockRef::from(&socket).send_out_of_band(b"!").map(drop)
 }
@@ -160,7 +160,7 @@ fn call_that_is_not_simulated_is_a_limit_and_is_not_stored() {
 
 #[test]
 fn shrinking_rejects_a_candidate_with_a_call_that_is_not_simulated() {
-    let client = async |place: Place| match place.calls().len() {
+    let client = async |place: ProgramContext| match place.calls().len() {
         ..5 => send_urgently(place),
         _ => Err(std::io::Error::other("too many calls")),
     };
@@ -199,7 +199,7 @@ fn other_panic_than_the_allowed_one_is_a_finding() {
 
 #[test]
 fn allowed_panic_that_ends_a_node_or_a_client_is_a_finding() {
-    async fn fail(_: Place) {
+    async fn fail(_: ProgramContext) {
         tokio::task::spawn_blocking(|| thread::sleep(Duration::from_secs(100_000)));
         tokio::time::sleep(Duration::from_millis(1)).await;
         panic!("bad page");
@@ -281,7 +281,7 @@ fn known_error_with_the_identity_of_the_release_stays_known() {
 #[test]
 fn known_failure_does_not_hide_a_later_error_of_the_harness() {
     // The first seed has fewer nodes.
-    let main = |place: Place| match place.nodes().len() {
+    let main = |place: ProgramContext| match place.nodes().len() {
         20 => send_urgently(place).map_err(|_| "not sent"),
         _ => Err("locked"),
     };

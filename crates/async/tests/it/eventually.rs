@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use sim::{Fact, Fault, Item, NodeId, Target, Time, When};
-use squall_async::{Place, blocking_program, fact};
+use squall_async::{ProgramContext, blocking_program, fact};
 
 use crate::run::{self, Run};
 
@@ -15,8 +15,8 @@ struct Color(u32);
 impl Fact for Color {}
 
 /// Each of three nodes states the color that the function gives it, if any. The third one crashes, and only the heal can restart it.
-fn agreement(name: &str, color: fn(&Place) -> Option<u32>) -> Run {
-    let node = move |place: Place| {
+fn agreement(name: &str, color: fn(&ProgramContext) -> Option<u32>) -> Run {
+    let node = move |place: ProgramContext| {
         color(&place).iter().for_each(|color| fact(&Color(*color)));
         thread::sleep(Duration::MAX);
     };

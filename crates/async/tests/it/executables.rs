@@ -5,7 +5,7 @@ use std::process::{self, Command};
 use std::{env, fs, thread};
 
 use sim::{End, Expansion, Faults, Hex};
-use squall_async::{AllReturn, Fault, Group, PlannedFault, Program, Setup, Target, Time, When, cluster, executable};
+use squall_async::{AllReturn, Fault, Group, Item, Program, Setup, Target, Time, When, cluster, executable};
 
 use crate::run::{self, Run, calmly};
 
@@ -145,7 +145,7 @@ fn a_crash_loses_what_an_executable_has_not_synced() {
     };
     let scenario = cluster("boots", [group("careful", "SYNC"), group("careless", "OTHER")]).build();
     let mut case = run::calm_case(&scenario);
-    case.plan.items.extend((0..).zip(case.nodes.clone()).map(|(id, node)| PlannedFault {
+    case.plan.items.extend((0..).zip(case.nodes.clone()).map(|(id, node)| Item {
         id,
         when: When::At { at_ns: Time::from_nanos(case.plan.heal.at_ns.as_nanos() / 2) },
         target: Target::Node(node),
@@ -268,7 +268,7 @@ fn with_stop(function: &'static str, chance: u64) -> (campaign::Scenario, sim::C
     let scenario = probe(&guest("family", &["-pthread"]), function).survival(AllReturn).build();
     let mut case = run::calm_case(&scenario);
     case.plan.heal.at_ns = Time::from_nanos(10_000_000_000);
-    case.plan.items.push(PlannedFault {
+    case.plan.items.push(Item {
         id: 0,
         when: When::At { at_ns: Time::from_nanos(case.plan.heal.at_ns.as_nanos() / 2) },
         target: Target::Node(case.nodes[0]),

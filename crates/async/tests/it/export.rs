@@ -6,13 +6,16 @@ use std::os::unix::net::UnixListener;
 use std::path::Path;
 use std::{io, thread};
 
-use squall_async::{AllReturn, CrashModel, FaultKind, Place, Program, blocking_program};
+use squall_async::{AllReturn, CrashModel, FaultKind, Program, ProgramContext, blocking_program};
 
 use crate::report;
 
 const TIB: u64 = 1 << 40;
 
-fn crashing(name: &str, main: impl Fn(Place) -> io::Result<()> + Send + Sync + 'static) -> Program<(), AllReturn> {
+fn crashing(
+    name: &str,
+    main: impl Fn(ProgramContext) -> io::Result<()> + Send + Sync + 'static,
+) -> Program<(), AllReturn> {
     let others = FaultKind::ALL.into_iter().filter(|kind| ![FaultKind::Crash, FaultKind::UnsyncedLoss].contains(kind));
     let program = blocking_program(name, main).nodes(1..=1).survival(AllReturn);
     others.fold(program, |program, kind| program.without(kind))
@@ -57,7 +60,7 @@ fn report_tells_whether_ext4_loses_the_record() {
 }
 
 /// Leaves a file of each kind. The next boot removes them all, and fails.
-fn collector(_: Place) -> io::Result<()> {
+fn collector(_: ProgramContext) -> io::Result<()> {
     if Path::new("/promise").exists() {
         fs::remove_dir_all("/data")?;
         panic!("the recovery has failed");

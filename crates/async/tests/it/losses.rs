@@ -4,12 +4,12 @@ use std::fs::{self, File};
 use std::{io, thread};
 
 use sim::{AllReturn, Case, Fault, FileNames, Item, NodeId, Record, RunOptions, StoryTeller, Target, Time, When};
-use squall_async::{Place, Scenario, Setup, blocking_program};
+use squall_async::{ProgramContext, Scenario, Setup, blocking_program};
 
 use crate::run;
 
 /// The first boot leaves an unsynced change of each kind. The second one writes to a file, and fails to read another.
-fn untidy(place: Place) -> io::Result<()> {
+fn untidy(place: ProgramContext) -> io::Result<()> {
     if place.boot() > 1 {
         File::options().write(true).open("/draft")?.set_len(2)?;
         return fs::read("/conf").and(Err(io::ErrorKind::InvalidData.into()));
@@ -30,11 +30,16 @@ fn untidy(place: Place) -> io::Result<()> {
 }
 
 /// Returns the program, and a case with this fault. A crash loses all that is not synced.
-fn struck(name: &str, main: fn(Place) -> io::Result<()>, fault: Fault) -> (Scenario, Case) {
+fn struck(name: &str, main: fn(ProgramContext) -> io::Result<()>, fault: Fault) -> (Scenario, Case) {
     struck_with(name, main, fault, Setup::new)
 }
 
-fn struck_with(name: &str, main: fn(Place) -> io::Result<()>, fault: Fault, setup: fn() -> Setup) -> (Scenario, Case) {
+fn struck_with(
+    name: &str,
+    main: fn(ProgramContext) -> io::Result<()>,
+    fault: Fault,
+    setup: fn() -> Setup,
+) -> (Scenario, Case) {
     let scenario = blocking_program(name, main).setup(move |_| setup()).nodes(1..=1).survival(AllReturn).build();
     let mut case = Case { unbounded: true, ..run::calm_case(&scenario) };
     case.knobs.extend([("sim.unsynced_kept_ppm".into(), 0), ("sim.sync_ns".into(), 0), ("sim.service_ns".into(), 0)]);
@@ -88,7 +93,7 @@ sim: events that led to the failure; `>` marks the evidence
 
 #[test]
 fn harmless_restarts_do_not_push_the_crash_out_of_a_story() {
-    let late = |place: Place| {
+    let late = |place: ProgramContext| {
         if place.boot() == 1 || place.boot() == 30 {
             untidy(place)?;
         }

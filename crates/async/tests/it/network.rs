@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use sim::{AllReturn, Event, FaultKind, Liveness, Observed, PlanEvent};
 use socket2::{SockRef, TcpKeepalive};
-use squall_async::{Place, Vocabulary, blocking_program, fact, program, reached};
+use squall_async::{ProgramContext, Vocabulary, blocking_program, fact, program, reached};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream, UdpSocket, lookup_host};
 use tokio::time::{sleep, timeout};
@@ -15,7 +15,7 @@ use crate::run;
 
 #[test]
 fn datagrams_reach_all_nodes_under_faults() {
-    program("heartbeats", async |place: Place| {
+    program("heartbeats", async |place: ProgramContext| {
         let socket = UdpSocket::bind("0.0.0.0:9000").await.unwrap();
         let mut buffer = [0; 64];
         let mut ticks = tokio::time::interval(Duration::from_millis(100));
@@ -66,7 +66,7 @@ async fn ask(address: std::net::SocketAddr) -> io::Result<()> {
 
 #[test]
 fn streams_lose_and_repeat_nothing_under_faults() {
-    program("echo", async |place: Place| {
+    program("echo", async |place: ProgramContext| {
         tokio::spawn(echo());
         loop {
             for peer in place.peers() {
@@ -96,7 +96,7 @@ fn streams_lose_and_repeat_nothing_under_faults() {
 /// The server acknowledges a request, and forgets it in a crash. HTTP clients check their connections for this reason.
 #[test]
 fn kept_alive_connection_notices_a_restart() {
-    program("keep_alive", async |place: Place| {
+    program("keep_alive", async |place: ProgramContext| {
         if place.host().name == "n1" {
             let listener = TcpListener::bind("0.0.0.0:80").await.unwrap();
             let _stream = listener.accept().await.unwrap();
@@ -143,7 +143,7 @@ impl Liveness<Vocabulary> for News {
 /// `n1` publishes, and `n2` only reads. So nothing tells it of a crash, except for keepalive.
 fn subscribe(name: &str, keeps_alive: bool, failure: Option<&'static str>) {
     let second = Duration::from_secs(1);
-    blocking_program(name, move |place: Place| -> io::Result<()> {
+    blocking_program(name, move |place: ProgramContext| -> io::Result<()> {
         if place.host().name == "n1" {
             for mut stream in std::net::TcpListener::bind("0.0.0.0:80")?.incoming().flatten() {
                 std::thread::spawn(move || {
@@ -214,7 +214,7 @@ fn reads_return_all_bytes_that_have_arrived() {
 #[test]
 fn slow_readers_hold_up_writers() {
     let run = run::calmly(
-        program("back_pressure", async |place: Place| {
+        program("back_pressure", async |place: ProgramContext| {
             let bytes = vec![7; 1_000_000];
             if place.host().name == "n1" {
                 let listener = TcpListener::bind("0.0.0.0:80").await.unwrap();

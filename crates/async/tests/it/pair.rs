@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use sim::{AllReturn, CHOICE_PREFIX, Case, Fate, Fault, Hex, Item, Network, NodeId, Target, Time, When};
 use socket2::{Domain, Socket, Type};
-use squall_async::{Place, Scenario, blocking_program};
+use squall_async::{ProgramContext, Scenario, blocking_program};
 
 use crate::run::{self, Run};
 
@@ -45,8 +45,12 @@ pub struct Pair {
 }
 
 /// The client starts after 100 ms, and gets the address of port 80 of the server. A node idles once its function has returned.
-pub fn pair(name: &str, server: fn(Place) -> io::Result<()>, client: fn(SocketAddr) -> io::Result<()>) -> Pair {
-    let main = move |place: Place| -> io::Result<()> {
+pub fn pair(
+    name: &str,
+    server: fn(ProgramContext) -> io::Result<()>,
+    client: fn(SocketAddr) -> io::Result<()>,
+) -> Pair {
+    let main = move |place: ProgramContext| -> io::Result<()> {
         if place.host().name == "n1" {
             server(place)?;
         } else {
@@ -136,7 +140,7 @@ pub fn accept() -> io::Result<TcpStream> {
 }
 
 /// Accepts all connections, and neither reads nor closes them.
-pub fn hold(_: Place) -> io::Result<()> {
+pub fn hold(_: ProgramContext) -> io::Result<()> {
     listen()?.incoming().collect::<io::Result<Vec<_>>>().map(drop)
 }
 

@@ -10,7 +10,7 @@ use std::time::Duration;
 use nix::sys::signal::{SigSet, Signal};
 use sim::{Fault, Hex, Point, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, Target, Time, When};
 use socket2::{SockRef, TcpKeepalive};
-use squall_async::{Place, fact};
+use squall_async::{ProgramContext, fact};
 
 use crate::losses::story;
 use crate::pair::{Kind, Pair, Received, SERVER, accept, drain, hold, pair, show, sleep};
@@ -31,7 +31,7 @@ fn await_end(server: SocketAddr) -> io::Result<()> {
     Ok(())
 }
 
-fn close_soon(_: Place) -> io::Result<()> {
+fn close_soon(_: ProgramContext) -> io::Result<()> {
     accept().map(|_stream| sleep(1_000))
 }
 
@@ -95,7 +95,7 @@ fn sync_returns_after_the_pause() {
 }
 
 /// Writes a file at the first boot, and looks for it at the next.
-fn store(place: Place) -> io::Result<()> {
+fn store(place: ProgramContext) -> io::Result<()> {
     if place.boot() > 1 {
         println!("stored: {}", fs::read("/value").is_ok_and(|value| value == b"7"));
         return Ok(());
@@ -131,7 +131,7 @@ fn held_answer_is_never_retransmitted() {
 }
 
 /// The server has a timer and a listener, and both become ready during its pause.
-fn assert_both_orders(name: &str, server: fn(Place) -> io::Result<()>) {
+fn assert_both_orders(name: &str, server: fn(ProgramContext) -> io::Result<()>) {
     let pair = pair(name, server, |server| TcpStream::connect(server).map(drop));
     let mut pair = paused(pair, 50).knob(SIGCONT_PPM, ALWAYS / 2);
     let orders = (0..16).map(|seed| {

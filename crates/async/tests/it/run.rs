@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use campaign::{DEFAULT_SEEDS, default_seeds};
 use effort::effort;
+use programs::host::Hosted;
 use sim::{
     Case, Checks, End, Expansion, FaultKind, Faults, Hex, Outcome, Record, RunOptions, Survival, TracedEvent, Violation,
 };
-use squall_async::{Builder, Hosted, Program, Scenario, Vocabulary, blocking_program};
+use squall_async::{Builder, Program, Scenario, Vocabulary, blocking_program};
 
 /// The result of one run.
 pub struct Run {

@@ -7,10 +7,11 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use std::{fs, io, thread};
 
+use campaign::Memo;
 use effort::effort;
 use sim::{Case, Expansion, Hex};
 use squall_async::{
-    AllReturn, Fault, Memo, Place, PlannedFault, Scenario, Setup, Target, Time, When, blocking_program, executable,
+    AllReturn, Fault, Item, ProgramContext, Scenario, Setup, Target, Time, When, blocking_program, executable,
 };
 
 use crate::executables::{guest, scratch};
@@ -25,7 +26,7 @@ fn assert_same(shared: &Run, alone: &Run, what: &str) {
 fn paused(scenario: &Scenario, at_ms: u64) -> Case {
     let mut case = run::calm_case(scenario);
     case.plan.heal.at_ns = Time::from_duration(Duration::from_secs(1));
-    case.plan.items = vec![PlannedFault {
+    case.plan.items = vec![Item {
         id: 0,
         when: When::At { at_ns: Time::from_duration(Duration::from_millis(at_ms)) },
         target: Target::Node(case.nodes[0]),
@@ -59,7 +60,7 @@ fn resumes(scenario: &Scenario, file: &Path, memo: &Memo, what: &str) -> bool {
 fn executable_goes_on_from_a_snapshot_with_its_processes_and_each_kind_of_memory() {
     let (words, file) = (Arc::new(Mutex::new(["", ""])), scratch("text"));
     let (current, path) = (Arc::clone(&words), file.display().to_string());
-    let setup = move |_: &Place| {
+    let setup = move |_: &ProgramContext| {
         let [kind, company] = *current.lock().unwrap();
         Setup::new().args([kind, &path, company])
     };
@@ -108,7 +109,7 @@ fn linked_program_goes_on_from_a_snapshot_with_its_threads_and_addresses() {
 }
 
 /// Stores each datagram, and passes its length on.
-fn gossip(place: Place) -> io::Result<()> {
+fn gossip(place: ProgramContext) -> io::Result<()> {
     let (socket, mut log) =
         (UdpSocket::bind(place.host().at(7))?, fs::File::options().create(true).append(true).open("/log")?);
     socket.set_read_timeout(Some(Duration::from_millis(10)))?;

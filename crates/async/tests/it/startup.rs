@@ -6,9 +6,10 @@ use std::{fs, io, iter, panic, thread};
 
 use campaign::default_seeds;
 use effort::effort;
+use sim::{Expansion, Hex};
 use squall_async::{
-    AllReturn, Case, Expansion, Fault, FaultKind, Group, HealthCheck, Hex, KnownFailure, PlanStyle, PlannedFault,
-    Plans, Program, ProgramContext, Scenario, Setup, Target, Time, When, blocking_program, cluster, executable,
+    AllReturn, Case, Fault, FaultKind, Group, HealthCheck, Item, KnownFailure, PlanStyle, Plans, Program,
+    ProgramContext, Scenario, Setup, Target, Time, When, blocking_program, cluster, executable,
 };
 
 use crate::{report, run};
@@ -38,7 +39,7 @@ fn database(name: &str) -> Program<(), AllReturn> {
 fn with_faults(scenario: &Scenario, faults: &[Fault]) -> Case {
     let mut case = run::calm_case(scenario);
     case.plan.heal.at_ns = Time::from_duration(10 * SECOND);
-    let item = |(id, fault): (u32, &Fault)| PlannedFault {
+    let item = |(id, fault): (u32, &Fault)| Item {
         id,
         when: When::At { at_ns: Time::from_duration(id * SECOND) },
         target: Target::Node(case.nodes[0]),

@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime};
 use nix::sys::signal::{SigSet, Signal};
 use rustix::time::{ClockId, clock_gettime};
 use sim::{AllReturn, Fault, FaultKind, Faults, Item, Point, SIGTERM_PPM, Target, Time, When};
-use squall_async::{Place, blocking_program, fact};
+use squall_async::{ProgramContext, blocking_program, fact};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::pair::{Kind, Pair, Received, SERVER, accept, drain, hold, pair, show, sleep, socket};
@@ -43,7 +43,7 @@ fn lost_fin_is_repeated_after_a_restart() {
 #[test]
 fn old_connections_keep_the_port_for_a_minute_after_a_stop() {
     // The listeners of `std` set `SO_REUSEADDR`.
-    let server = |place: Place| {
+    let server = |place: ProgramContext| {
         let listener = socket()?;
         let bind = || listener.bind(&SocketAddr::from(([0; 4], 80)).into());
         if place.boot() > 1 {
@@ -61,7 +61,7 @@ fn old_connections_keep_the_port_for_a_minute_after_a_stop() {
 
 #[test]
 fn answer_never_outlives_the_write_before_it() {
-    let server = |place: Place| {
+    let server = |place: ProgramContext| {
         if place.boot() > 1 {
             println!("stored: {}", fs::read("/value").is_ok_and(|value| value == b"7"));
             return Ok(());
@@ -95,7 +95,7 @@ fn answer_never_outlives_the_write_before_it() {
 }
 
 /// Stops the server with `SIGTERM` after 1.5 s.
-fn terminated(name: &str, server: fn(Place) -> io::Result<()>) -> Pair {
+fn terminated(name: &str, server: fn(ProgramContext) -> io::Result<()>) -> Pair {
     pair(name, server, watch).knob(SIGTERM_PPM, 1_000_000).strike(Fault::Stop, 1_500, None)
 }
 
@@ -173,7 +173,7 @@ fn error_after_sigterm_fails_unless_the_disk_has() {
 
 #[test]
 fn clocks_do_not_run_backwards_across_an_instant_restart() {
-    let server = |place: Place| {
+    let server = |place: ProgramContext| {
         let is_first = place.boot() == 1;
         // The fault strikes while this process is busy, and so ahead of the engine.
         if is_first {

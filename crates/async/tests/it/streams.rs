@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use sim::{AllReturn, FaultKind, mix};
 use socket2::{SockRef, TcpKeepalive};
-use squall_async::{Place, blocking_program, reached};
+use squall_async::{ProgramContext, blocking_program, reached};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 const HOUR: Duration = Duration::from_secs(3_600);
@@ -147,7 +147,7 @@ fn serve(ends: Ends) -> io::Result<()> {
     Ok(())
 }
 
-fn ask(client: &Place, ends: Ends) {
+fn ask(client: &ProgramContext, ends: Ends) {
     let server = &client.nodes()[0];
     let addresses = [server.at(80), SocketAddr::new(server.address_v6().into(), 80)];
     for call in client.calls() {

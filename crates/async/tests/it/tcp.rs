@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use nix::{libc, setsockopt_impl, sockopt_impl};
 use sim::{Fate, Fault};
 use socket2::{SockRef, Socket, TcpKeepalive};
-use squall_async::Place;
+use squall_async::ProgramContext;
 
 use crate::pair::{CLIENT, Kind, SERVER, accept, drain, hold, listen, pair, show, sleep, socket};
 
@@ -226,7 +226,7 @@ fn full_backlog_delays_a_connect() {
 }
 
 /// Greets, and prints the results of three reads.
-fn read_late(_: Place) -> io::Result<()> {
+fn read_late(_: ProgramContext) -> io::Result<()> {
     let mut stream = accept()?;
     stream.write_all(b"hello")?;
     sleep(1_000);

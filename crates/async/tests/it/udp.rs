@@ -7,7 +7,7 @@ use std::time::Duration;
 use rustix::event::{PollFd, PollFlags, poll};
 use sim::{Fate, Fault};
 use socket2::{Domain, Socket, Type};
-use squall_async::Place;
+use squall_async::ProgramContext;
 
 use crate::pair::{CLIENT, Kind, pair, show, sleep};
 
@@ -24,7 +24,7 @@ fn print_all(socket: &UdpSocket) -> io::Result<()> {
     Ok(())
 }
 
-fn echo(_: Place) -> io::Result<()> {
+fn echo(_: ProgramContext) -> io::Result<()> {
     let socket = UdpSocket::bind("0.0.0.0:80")?;
     loop {
         socket.send_to(b"!", socket.recv_from(&mut [0])?.1)?;
@@ -167,7 +167,7 @@ fn shared_port_spreads_senders_and_keeps_each_at_one_socket() {
 
 #[test]
 fn membership_belongs_to_an_interface() {
-    let server = |place: Place| {
+    let server = |place: ProgramContext| {
         let socket = UdpSocket::bind("0.0.0.0:80")?;
         socket.join_multicast_v4(&GROUP, &Ipv4Addr::LOCALHOST)?;
         sleep(150);

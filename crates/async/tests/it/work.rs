@@ -8,8 +8,7 @@ use sim::{End, Expansion, Hex, Outcome, RunOptions, UNANSWERED, UNREAD};
 use squall_async::oracle::linearizability::model::counter::Operation;
 use squall_async::oracle::linearizability::{Answer, Counter, Output};
 use squall_async::{
-    AllReturn, Case, ClientCall, Fault, Faults, PlannedFault, Program, ProgramContext, Scenario, Target, Time, When,
-    program,
+    AllReturn, Case, ClientCall, Fault, Faults, Item, Program, ProgramContext, Scenario, Target, Time, When, program,
 };
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -104,14 +103,7 @@ fn late_crash(name: &str, final_read: FinalRead) -> Outcome {
     let mut case = scenario.spec().expand(Hex(1), &Expansion::default());
     let second = |seconds| Time::from_duration(Duration::from_secs(seconds));
     let (when, target) = (When::At { at_ns: second(5) }, Target::Node(case.nodes[0]));
-    case.plan.items.push(PlannedFault {
-        id: 1,
-        when,
-        target,
-        fault: Fault::Crash,
-        lasts_ns: None,
-        outlasts_heal: false,
-    });
+    case.plan.items.push(Item { id: 1, when, target, fault: Fault::Crash, lasts_ns: None, outlasts_heal: false });
     case.plan.heal.at_ns = second(6);
     case.knobs.insert("sim.unsynced_kept_ppm".into(), 0);
     outcome(&scenario, &case)

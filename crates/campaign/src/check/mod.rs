@@ -49,7 +49,7 @@ impl Scenario {
     /// Inside `proptest!`, use [`try_check`](Self::try_check): the case that one input stores would not fit the next one.
     ///
     /// The `SIM_*` variables change this; the [crate's documentation](crate) lists them. A scenario with an [expected
-    /// failure](crate::Expectations::must_fail) passes if the fresh seeds fail with exactly this signature.
+    /// failure](Builder::must_fail) passes if the fresh seeds fail with exactly this signature.
     ///
     /// # Panics
     /// Panics if a property is violated. The message describes the failure, and its last line is a command to replay
@@ -80,6 +80,8 @@ where
     V: Survival<N::Protocol>,
 {
     /// Builds the scenario and [checks](Scenario::check) it.
+    ///
+    /// This runs the test. [`checker`](Self::checker) and [`checks`](Self::checks) only add properties to it.
     ///
     /// # Panics
     /// Panics if the check fails.

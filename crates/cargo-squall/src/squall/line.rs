@@ -296,7 +296,7 @@ mod tests {
 
     #[test]
     fn each_command_of_the_manual_parses() {
-manual::assert_commands_parse(&["squall"], |words| Line::parse(words, false));
+        manual::assert_commands_parse(&["squall"], |words| Line::parse(words, false));
     }
 
     #[test]

@@ -136,7 +136,7 @@ fn unlucky_seed_does_not_blame_a_sound_test() {
             .run(&format!("squall fuzz s.toml --base {base} --seeds 1 --deny-miss --shard 1/1 --json 1.json"))
             .shows(0, "");
         let shard: Value = serde_json::from_str(&folder.run("cat 1.json").text).unwrap();
-        shard["scenarios"][0]["counts"][squall_async::CLIENT_ATTEMPTS].is_null()
+        shard["scenarios"][0]["counts"][sim::CLIENT_ATTEMPTS].is_null()
     };
     (1..=20).find(is_unlucky).expect("the client sleeps in more than a third of the seeds");
     let merged = folder.run("squall merge s.toml 1.json --junit a.xml");

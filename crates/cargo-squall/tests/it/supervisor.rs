@@ -5,8 +5,9 @@ use std::time::Duration;
 use std::{io, thread};
 
 use campaign::default_seeds;
+use campaign::{Base, Campaign, STEP_LIMIT};
 use effort::effort;
-use squall_async::{AllReturn, Base, Campaign, Faults, Group, STEP_LIMIT, Setup, Watchdog, cluster};
+use squall_async::{AllReturn, Faults, Group, Setup, Watchdog, cluster};
 
 use crate::compose::{project, squall};
 use crate::folder::{Ended, Folder};

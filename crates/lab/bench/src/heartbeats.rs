@@ -4,7 +4,7 @@ use std::io;
 use std::time::Duration;
 
 use sim::{Expansion, Faults, Hex, RunOptions, Time};
-use squall_async::{Place, Scenario, program};
+use squall_async::{ProgramContext, Scenario, program};
 use tokio::sync::mpsc;
 use tokio::time::{MissedTickBehavior, interval, sleep};
 
@@ -44,7 +44,7 @@ heartbeats!(on_turmoil, turmoil::net::UdpSocket);
 /// Returns the program under our simulation. In a copy of this process it does not return, but runs a node.
 pub(crate) fn hosted() -> Scenario {
     let count = NAMES.len() as u16;
-    program("bench/heartbeats", async |place: Place| on_tokio(&place.host().name).await)
+    program("bench/heartbeats", async |place: ProgramContext| on_tokio(&place.host().name).await)
         .nodes(count..=count)
         .scenario(|builder| builder.faults(Faults::none()))
         .build()

@@ -5,7 +5,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use sim::{Expansion, Faults, Hex, RunOptions, Time};
-use squall_async::{Place, Scenario, Setup, executable};
+use squall_async::{ProgramContext, Scenario, Setup, executable};
 
 use crate::row::Results;
 use crate::shell;
@@ -73,7 +73,7 @@ impl Test {
 
 /// Returns three members of etcd without clients. In a copy of this process it does not return, but runs a node.
 pub(crate) fn idle_etcd() -> Scenario {
-    let setup = |place: &Place| {
+    let setup = |place: &ProgramContext| {
         let url = |host: &squall_async::Host, port: u16| format!("http://{}", host.at(port));
         let members: Vec<_> = place.nodes().iter().map(|host| format!("{}={}", host.name, url(host, 2380))).collect();
         let (clients, peers) = (url(place.host(), 2379), url(place.host(), 2380));

@@ -11,7 +11,7 @@ use std::time::Duration;
 use chitchat::transport::UdpTransport;
 use chitchat::{Chitchat, ChitchatConfig, ChitchatId, FailureDetectorConfig, spawn_chitchat};
 use sim::{AllReturn, NodeId};
-use squall_async::{Place, Scenario, fact, program, reached};
+use squall_async::{ProgramContext, Scenario, fact, program, reached};
 use tokio::time::sleep;
 
 use self::lists::{AllListed, Change};
@@ -35,7 +35,7 @@ pub fn members() -> Scenario {
         .build()
 }
 
-async fn gossip(place: Place) {
+async fn gossip(place: ProgramContext) {
     let own = place.host();
     let config = ChitchatConfig {
         chitchat_id: ChitchatId::new(own.name.clone(), place.boot().into(), own.at(PORT)),

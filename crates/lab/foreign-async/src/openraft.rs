@@ -25,7 +25,9 @@ use openraft::raft::{AppendEntriesRequest, VoteRequest};
 use openraft::{BasicNode, Config, Raft, SnapshotPolicy};
 use squall_async::oracle::linearizability::model::map::{Action, Operation};
 use squall_async::oracle::linearizability::{Answer, Map, Output};
-use squall_async::{Checks, DurableMajority, Host, Place, Program, Scenario, Survival, Vocabulary, program, reached};
+use squall_async::{
+    Checks, DurableMajority, Host, Program, ProgramContext, Scenario, Survival, Vocabulary, program, reached,
+};
 use tokio::net::TcpListener;
 use tokio::time::{sleep, timeout};
 
@@ -81,7 +83,7 @@ struct Node {
     reads: Reads,
 }
 
-async fn serve(place: Place, reads: Reads) -> Result<(), Box<dyn Error>> {
+async fn serve(place: ProgramContext, reads: Reads) -> Result<(), Box<dyn Error>> {
     let members: BTreeMap<u64, BasicNode> =
         (1..).zip(place.nodes()).map(|(id, host)| (id, BasicNode::new(host.at(PORT)))).collect();
     let own = place.nodes().iter().position(|host| host == place.host()).ok_or("the cluster lacks this node")?;
@@ -139,7 +141,7 @@ async fn answer(
     Ok(Json(written.data))
 }
 
-async fn write_and_read(client: Place) {
+async fn write_and_read(client: ProgramContext) {
     let web = reqwest::Client::new();
     let mut nodes = client.nodes().iter().cycle();
     let mut answer = async |operation: &Operation| {

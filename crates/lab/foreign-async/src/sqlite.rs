@@ -24,8 +24,8 @@ use rusqlite::{Connection, OptionalExtension};
 use squall_async::oracle::linearizability::model::map::{Action, Operation};
 use squall_async::oracle::linearizability::{Answer, Map, Output};
 use squall_async::{
-    AllReturn, Case, Checks, Fault, Item, Place, Plan, Program, Scenario, Survival, Target, Time, Vocabulary, When,
-    program, reached,
+    AllReturn, Case, Checks, Fault, Item, Plan, Program, ProgramContext, Scenario, Survival, Target, Time, Vocabulary,
+    When, program, reached,
 };
 use tokio::net::TcpListener;
 use tokio::time::{sleep, timeout};
@@ -147,7 +147,7 @@ fn failed(error: rusqlite::Error) -> StatusCode {
     StatusCode::INTERNAL_SERVER_ERROR
 }
 
-async fn write_and_read(client: Place) {
+async fn write_and_read(client: ProgramContext) {
     let service = client.nodes()[0].at(PORT);
     let web = reqwest::Client::new();
     let answer = async |operation: &Operation| {

@@ -10,7 +10,7 @@ use node::{Contact, Founder, HttpClient, Node, Settings, Tuning};
 use oracle::linearizability::Answer;
 use scenarios::store::{Losses, Noticed, PARTITIONS, checks, final_read, operation, plan_losses};
 use sim::{Case, Event, FaultKind, Faults, Liveness, Observed};
-use squall_async::{Host, Place, Vocabulary, fact, program};
+use squall_async::{Host, ProgramContext, Vocabulary, fact, program};
 use store::NodeId;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::time::sleep;
@@ -45,7 +45,7 @@ fn simulated_nodes_keep_the_properties_of_the_store() {
         .check();
 }
 
-async fn serve(place: Place) -> Result<(), node::Error> {
+async fn serve(place: ProgramContext) -> Result<(), node::Error> {
     let Founder { id, zone, peer_address } = founder(place.host());
     let founders: Vec<Founder> = place.nodes()[..FOUNDERS].iter().map(founder).collect();
     let settings = Settings {
@@ -81,7 +81,7 @@ fn founder(host: &Host) -> Founder {
 }
 
 /// Stays with a node while it answers. After the heal it reads all partitions, and never gives up.
-async fn use_partitions(place: Place) {
+async fn use_partitions(place: ProgramContext) {
     let client = HttpClient::new(Duration::from_secs(2));
     let mut turn = place.calls().first().map_or(0, |first| first.below(60, "node") as usize);
     let mut ask = async |operation: &_| {

@@ -10,10 +10,9 @@ use std::sync::atomic::{AtomicBool, AtomicPtr, Ordering};
 use std::time::Duration;
 use std::{env, fs, mem, ptr, thread};
 
-use squall_async::{
-    AllReturn, Expansion, Fault, FaultKind, Hex, Memo, Outcome, PlannedFault, RunOptions, Scenario, Target, Time, When,
-    blocking_program,
-};
+use campaign::Memo;
+use sim::{Expansion, Hex, RunOptions};
+use squall_async::{AllReturn, Fault, FaultKind, Item, Outcome, Scenario, Target, Time, When, blocking_program};
 
 use crate::node::{self, Node};
 
@@ -104,7 +103,7 @@ fn overflow_of_the_stack_during_a_run_has_its_usual_message() {
 fn run(scenario: &Scenario, is_paused: bool) -> Outcome {
     let mut case = scenario.spec().expand(Hex(1), &Expansion { without: FaultKind::ALL.to_vec() });
     case.plan.heal.at_ns = Time::from_duration(Duration::from_secs(1));
-    case.plan.items.extend(is_paused.then_some(PlannedFault {
+    case.plan.items.extend(is_paused.then_some(Item {
         id: 0,
         when: When::At { at_ns: Time::from_duration(Duration::from_millis(450)) },
         target: Target::Node(case.nodes[0]),

@@ -5,9 +5,8 @@ use std::os::unix::process::parent_id;
 use std::path::{Path, PathBuf};
 use std::{env, process, thread};
 
-use squall_async::{
-    Case, End, Expansion, Faults, Hex, Record, RunOptions, Scenario, Setup, TracedEvent, blocking_program,
-};
+use sim::{Expansion, Hex, RunOptions, TracedEvent};
+use squall_async::{Case, End, Faults, Record, Scenario, Setup, blocking_program};
 
 /// Whether this process is a fork server: a copy that runs a test as far as [`Node::new`].
 pub fn is_copy() -> bool {

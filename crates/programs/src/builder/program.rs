@@ -334,7 +334,7 @@ where
         self
     }
 
-    /// Adds a safety property, checked at every step.
+    /// Adds a safety property, checked at every step. [`check`](Self::check) runs the test.
     #[must_use]
     pub fn checker<H: Checker<Vocabulary>>(self, name: &'static str, checker: H) -> Program<(K, Property<H>), V> {
         self.scenario(|builder| builder.checker(name, checker))
@@ -432,6 +432,8 @@ where
     }
 
     /// Builds the scenario and [checks](Scenario::check) it. On other platforms than Linux on x86-64, it only prints a line.
+    ///
+    /// This runs the test. [`checker`](Self::checker) only adds a property to it.
     ///
     /// # Panics
     /// Panics if the check fails.

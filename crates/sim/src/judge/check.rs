@@ -111,7 +111,7 @@ pub struct Flaw {
     pub witnesses: Vec<Witness>,
 }
 
-/// A safety property, checked during the run.
+/// A safety property, checked during the run. [`Checks`](crate::Checks) is a set of properties with their names.
 ///
 /// A checker does constant work for each observation. It relies on durable and applied facts, and not on conclusions of
 /// a core, such as its commit index: these can be the error.

@@ -10,6 +10,9 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer, de};
 ///
 /// An id is a name and not a position. If the shrinker removes `n2`, the other nodes are still `n1` and `n3`. So their
 /// random decisions stay the same.
+///
+/// The cores, such as `raft` and `ring`, know no simulator, and each has a `NodeId` of its own. An adapter converts by
+/// [`number`](Self::number) and [`node`](Self::node).
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct NodeId(u16);
 

@@ -8,7 +8,10 @@ use std::fs;
 use std::path::Path;
 pub use tests::program::root;
 
-use manual::followed::{ACTOR_GUIDES, ASYNC_SERVICE, DATABASE, ELECTION, LOCK_SERVICE, PROGRAM_GUIDES, QUICK_START, REPLICATED_LOG, RUST_TUTORIALS, STORAGE_ENGINE};
+use manual::followed::{
+    ACTOR_GUIDES, ASYNC_SERVICE, DATABASE, ELECTION, LOCK_SERVICE, PROGRAM_GUIDES, QUICK_START, REPLICATED_LOG,
+    RUST_TUTORIALS, STORAGE_ENGINE,
+};
 use manual::{Step, steps};
 use serde_json::Value;
 

@@ -72,6 +72,8 @@ where
     }
 
     /// Adds a safety property over the history of the callers `D`, and of all others with the same [`Calls`](Caller::Calls).
+    ///
+    /// It sees no facts. A [`checker`](Self::checker) sees the facts, but not these calls.
     #[must_use]
     pub fn call_checker<D: Caller>(mut self, name: &'static str, checker: impl Checker<D::Calls>) -> Self {
         let patience = checker.patience();

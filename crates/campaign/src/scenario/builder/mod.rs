@@ -132,6 +132,8 @@ where
     }
 
     /// Sets the virtual duration of the safety phase, during which faults strike.
+    ///
+    /// To add a safety *property*, use [`checker`](Self::checker). [`time`](Self::time) limits the real time of a test.
     #[must_use]
     pub fn safety(self, time: RangeInclusive<Duration>) -> Self {
         self.specified(|spec| spec.safety = time).called(Method::Safety)
@@ -363,6 +365,9 @@ where
     }
 
     /// Adds a safety property. The signature of its violation is `suite::name`.
+    ///
+    /// [`checks`](Self::checks) adds a set of properties, and [`call_checker`](Self::call_checker) one for the calls of actors.
+    /// [`check`](Self::check) runs the test.
     #[must_use]
     pub fn checker<H: Checker<N::Protocol>>(
         self,
@@ -405,6 +410,8 @@ where
     }
 
     /// Adds several properties at once, such as those of a protocol family.
+    ///
+    /// [`checker`](Self::checker) adds a single one. [`check`](Self::check) runs the test.
     #[must_use]
     pub fn checks<L: Checks<N::Protocol>>(self, more: L) -> Builder<N, C, (K, L), V> {
         self.with(|checks, survival| ((checks, more), survival))

@@ -4,11 +4,11 @@ use std::time::Duration;
 use std::{env, io, thread};
 
 use campaign::Scenario;
+use campaign::{Base, Campaign, STEP_LIMIT};
 use squall_async::oracle::linearizability::model::counter::Operation;
 use squall_async::oracle::linearizability::{Answer, Counter, Output};
 use squall_async::{
-    AllReturn, Base, Campaign, ClientCall, FaultKind, Faults, Group, ProgramContext, STEP_LIMIT, Setup, Watchdog,
-    blocking_program, cluster,
+    AllReturn, ClientCall, FaultKind, Faults, Group, ProgramContext, Setup, Watchdog, blocking_program, cluster,
 };
 
 use super::service::{PAUSE, ask, count_in, hang, serve};

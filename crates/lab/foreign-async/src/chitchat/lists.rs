@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 use sim::{Event, Fact, Liveness, NodeId, Observed, Protocol};
+use squall_async::Vocabulary;
 use squall_async::oracle::membership::{Accuracy, Gossiping, Identity, MembershipFact, Standing};
-use squall_async::{Packet, Vocabulary};
 
 /// A change to the list of one node. It names a member by its node and generation.
 #[derive(Clone, Debug, Hash, Serialize, Deserialize)]
@@ -53,7 +53,7 @@ impl Liveness<Vocabulary> for AllListed {
 struct Typed;
 
 impl Protocol for Typed {
-    type Message = Packet;
+    type Message = <Vocabulary as Protocol>::Message;
     type Fact = MembershipFact;
     type Operation = ();
     type Reply = ();

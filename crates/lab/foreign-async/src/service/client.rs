@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use squall_async::oracle::linearizability::model::map::Operation;
 use squall_async::oracle::linearizability::{Answer, Output};
-use squall_async::{Call, Place, fact, reached};
+use squall_async::{ClientCall, ProgramContext, fact, reached};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::finished::Finished;
@@ -27,7 +27,7 @@ pub trait Connection: Sized {
     async fn exchange(&mut self, request: Vec<u8>) -> Result<Vec<u8>>;
 }
 
-pub async fn write_and_read<C: Connection>(place: Place) {
+pub async fn write_and_read<C: Connection>(place: ProgramContext) {
     let mut client = Client::<C> { server: place.nodes()[0].at(PORT), connection: None, asked: 0 };
     for call in place.calls() {
         if call.below(6, "fresh") == 0 {
@@ -52,7 +52,7 @@ impl Manner {
     /// After the heal, messages of several packets must arrive.
     const FINAL: Manner = Manner { request_padding: 4_000, reply_padding: 4_000, patience: Duration::from_secs(10) };
 
-    fn random(call: &Call) -> Manner {
+    fn random(call: &ClientCall) -> Manner {
         // Large messages are rare, because they take most of the time of a run.
         let padding = |label| match call.below(64, label) {
             0 => LARGE + call.below(250_000, "length") as usize,

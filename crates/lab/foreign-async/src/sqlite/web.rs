@@ -13,7 +13,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use squall_async::oracle::Draw;
 use squall_async::oracle::linearizability::Answer;
-use squall_async::{Call, Place, reached};
+use squall_async::{ClientCall, ProgramContext, reached};
 use tokio::net::TcpListener;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, MissedTickBehavior, interval_at, sleep, timeout};
@@ -44,7 +44,7 @@ pub fn commit(transaction: Transaction<'_>) -> Result<(), Failure> {
 
 /// Creates the tables, and answers requests.
 pub async fn serve<Request, Response>(
-    node: Place,
+    node: ProgramContext,
     schema: String,
     handle: fn(&mut Connection, Request) -> Result<Response, Failure>,
 ) -> Result<(), Box<dyn Error>>
@@ -74,13 +74,13 @@ fn connect() -> rusqlite::Result<Connection> {
 }
 
 /// Sends the requests of a workload. After the heal, it reads everything until it has an answer.
-pub async fn send_all<Request, Response>(client: Place, workload: fn(Draw) -> Request)
+pub async fn send_all<Request, Response>(client: ProgramContext, workload: fn(Draw) -> Request)
 where
     Request: Clone + Serialize + Debug,
     Response: Serialize + DeserializeOwned + Debug,
 {
     let (web, service) = (reqwest::Client::new(), client.nodes()[0].at(PORT));
-    let send = async |call: Call| -> Answer<Response> {
+    let send = async |call: ClientCall| -> Answer<Response> {
         let request = workload(call.draw());
         let answer = timeout(Duration::from_millis(500), ask(&web, service, &request));
         call.record(request.clone(), async { answer.await.unwrap_or(Answer::Unknown) }).await

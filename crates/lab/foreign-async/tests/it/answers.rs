@@ -1,7 +1,8 @@
 //! Faults leave the clients room: the median seed answers at least half of its operations.
 
+use campaign::Base;
 use sim::{Expansion, Record, RunOptions, TracedEvent};
-use squall_async::{Base, Scenario};
+use squall_async::Scenario;
 
 const SEEDS: u64 = 100;
 

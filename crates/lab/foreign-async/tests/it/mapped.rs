@@ -2,13 +2,13 @@
 
 use rusqlite::{Connection, Result};
 use sim::Faults;
-use squall_async::{Place, program, reached};
+use squall_async::{ProgramContext, program, reached};
 
 const ROWS: u32 = 100;
 
 #[test]
 fn mapped_files_show_later_writes() {
-    program("foreign-async/mapped", async |_: Place| {
+    program("foreign-async/mapped", async |_: ProgramContext| {
         count_rows().expect("the disk works");
         reached("counted");
         std::future::pending::<()>().await;

@@ -9,7 +9,7 @@ use axum::Router;
 use axum::extract::State;
 use axum::routing::get;
 use prometheus::{IntCounter, TextEncoder};
-use squall_async::{AllReturn, Place, program, reached};
+use squall_async::{AllReturn, ProgramContext, program, reached};
 use tokio::net::TcpListener;
 use tokio::time::{sleep, timeout};
 use tracing::info;
@@ -27,7 +27,7 @@ fn service_with_statics_survives_restarts() {
         .check();
 }
 
-async fn serve(place: Place) {
+async fn serve(place: ProgramContext) {
     tracing_subscriber::fmt().init();
     let requests = IntCounter::new("requests", "The number of requests.").expect("the name is valid");
     prometheus::register(Box::new(requests.clone())).expect("the registry is empty");

@@ -8,7 +8,8 @@ use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt, PermissionsExt, sy
 use std::time::{Duration, Instant, UNIX_EPOCH};
 use std::{env, mem, process, ptr, thread};
 
-use squall_async::{CRASH_MODEL, CrashModel, Fault, Item, ON_SYNC, Point, Time, When};
+use sim::{CRASH_MODEL, Point};
+use squall_async::{CrashModel, Fault, Item, ON_SYNC, Time, When};
 
 use super::run::{FAULT_AT, Run, checked, on_both};
 

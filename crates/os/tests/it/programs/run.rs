@@ -5,8 +5,10 @@ use std::process::Command;
 use std::time::Duration;
 use std::{env, io, mem, panic, ptr, thread};
 
-use squall_async::{AllReturn, Case, End, Expansion, Fault, FaultKind, Hex, Item, NodeId, Outcome, Record};
-use squall_async::{RunOptions, Scenario, Target, Time, TracedEvent, When, blocking_program};
+use sim::{Expansion, Hex};
+use sim::{RunOptions, TracedEvent};
+use squall_async::{AllReturn, Case, End, Fault, FaultKind, Item, NodeId, Outcome, Record};
+use squall_async::{Scenario, Target, Time, When, blocking_program};
 
 /// The time of the fault in [`Run::with_fault`].
 pub const FAULT_AT: Duration = Duration::from_secs(1);

@@ -53,7 +53,7 @@ pub trait Actor: Sized + 'static {
     /// Handles a message.
     fn on_message(&mut self, from: NodeId, message: Self::Message, io: &mut ActorIo<'_, Self>);
 
-    /// Handles the expiry of the [timer](ActorIo::set_timer).
+    /// Handles the expiry of the [timer](ActorIo::set_timer). A trace calls that `deadline`, as for [`Process::on_deadline`].
     fn on_timer(&mut self, io: &mut ActorIo<'_, Self>) {
         let _ = io;
     }
