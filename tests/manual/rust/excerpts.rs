@@ -253,14 +253,13 @@ mod programs {
     }
 
     fn executables() {
-        use squall_async::{AllReturn, Setup, executable};
+        use squall_async::{Setup, executable};
 
         executable("counter", "/usr/local/bin/counter")
             .nodes(1..=1)
             .setup(|node| Setup::new().args(["--listen", &node.host().at(7000).to_string()]).current_dir("/data"))
             .clients(2..=4, client)
             .linearizable(Counter::default())
-            .survival(AllReturn)
             .check();
     }
 
