@@ -241,8 +241,7 @@ mod programs {
         let db = Group::executable("db", 1..=1, "/opt/db/bin/db")
             .setup(|_| Setup::new().args(["serve", "/data"]))
             .init(["/opt/db/bin/db", "create", "/data"])
-            .ready("accepts connections")
-            .survival(AllReturn);
+            .ready("accepts connections");
         let api = Group::new("api", 2..=2, |_| api::run()).after("db").ready_port(80).restart_codes([1]);
         cluster("shop", [db, api]).clients(1..=2, client).check();
         let db = Group::postgres("db").setup(|_| Setup::new().args(["-c", "max_connections=5"]));

@@ -159,7 +159,7 @@ fn is_shortened(column: &str) -> bool {
 
 /// Returns each flaw with its cell. A cell has a property in backquotes, or else the reason why it does not apply.
 fn cells_of(column: &str) -> Vec<(String, String)> {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/guides/checking/verdicts.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/results/verdicts.md");
     let page = fs::read_to_string(path).expect("the manual has this page");
     let (mut columns, mut found) = (Vec::new(), Vec::new());
     for table in page.split("\n\n").filter(|block| block.starts_with("| flaw |")) {

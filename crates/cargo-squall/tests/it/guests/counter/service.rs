@@ -1,4 +1,4 @@
-//! A durable counter, with the flaws of `docs/guides/checking/verdicts.md`. It knows nothing of the harness.
+//! A durable counter, with the flaws of `docs/results/verdicts.md`. It knows nothing of the harness.
 
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Write};
