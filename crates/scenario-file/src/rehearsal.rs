@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use campaign::{Scenario, calm_case};
-use sim::{CHOICE_PREFIX, Case, Expansion, FaultKind, Hex, Revision, Seed};
+use sim::{CHOICE_PREFIX, Case, Expansion, FaultKind, Hex, Seed};
 
 use super::file::ScenarioFile;
 use super::runtime::suite::Baselines;
@@ -27,21 +27,17 @@ impl ScenarioFile {
             copy.description.suite.iter_mut().for_each(|own| own.trial = suite.trial.clone());
             copy
         };
+        // The knobs of the real scenario depend on the result, so the calm run takes place in a copy.
+        let ScenarioFile { source, description } = copy();
+        let scenario = scenario::build(&source.name, Arc::new(description), source.inputs);
+        if let Some(calm) = calm_case(scenario.spec(), &Expansion::default(), Hex(1)) {
+            return Some(Baselines::of_calm_run(suite, scenario, calm));
+        }
         let mut rehearsal = copy();
         rehearsal.description.rehearse();
         let rehearsal = rehearsal.build();
         let mut case = case(&rehearsal, Hex(1));
         case.plan.items.clear();
-        let mut baselines = Baselines::new(suite, (rehearsal, case));
-
-        // The knobs of the real scenario depend on the result, so the calm run takes place in a copy.
-        let ScenarioFile { source, description } = copy();
-        let scenario = scenario::build(&source.name, Arc::new(description), source.inputs);
-        let calm = calm_case(scenario.spec(), &Expansion::default(), Hex(1));
-        match calm.filter(|calm| Revision::of(calm).ends_variants_by_traffic()) {
-            Some(calm) => baselines.try_calm_run(scenario, calm, suite.timeout),
-            None => baselines.try_rehearsal(),
-        }
-        Some(baselines)
+        Some(Baselines::of_rehearsal(suite, &rehearsal, &case))
     }
 }

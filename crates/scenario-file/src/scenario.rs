@@ -23,8 +23,7 @@ use sim::knobs::{
 use sim::labels::RECOVERY;
 use sim::model::Wording;
 use sim::{
-    AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, Revision, StaticMajority, Time,
-    revision,
+    AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority, Time, revision,
 };
 
 use super::inputs::InputFiles;
@@ -102,7 +101,7 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
             };
         }
         if let Some(suite) = &description.suite {
-            let ms = suite.trial.pace(Revision::Traffic).map_or(0, |pace| pace.duration.as_millis() as u64).max(1);
+            let ms = suite.baseline().map_or(0, |baseline| baseline.pace.duration.as_millis() as u64).max(1);
             builder = builder.knob(SUITE_MS, ms..=ms);
         }
         for (goal, seeds) in goals(&description) {

@@ -46,21 +46,9 @@ impl Reruns<'_> {
     pub fn run(&self, case: &Case, add: &dyn Fn(&mut RunContext)) -> Result<Outcome, CaseError> {
         let mut context = self.plain.clone();
         add(&mut context);
-        self.run_watched(self.run, context, case)
-    }
-
-    /// Runs a case of another scenario.
-    ///
-    /// # Errors
-    /// Returns a [`CaseError`] if the case does not fit that scenario.
-    pub fn run_in(&self, scenario: &Scenario, case: &Case) -> Result<Outcome, CaseError> {
-        self.run_watched(&*scenario.run, scenario.context.clone(), case)
-    }
-
-    /// The watchdog would take a long run without its pulse and its probe for a hang.
-    fn run_watched(&self, run: &Run, mut context: RunContext, case: &Case) -> Result<Outcome, CaseError> {
+        // The watchdog would take a long run without its pulse and its probe for a hang.
         self.judged.get::<Probe>().into_iter().for_each(|probe| context.insert(probe));
-        run(&context, case, &mut RunOptions { pulse: self.pulse, ..RunOptions::default() }, None)
+        (self.run)(&context, case, &mut RunOptions { pulse: self.pulse, ..RunOptions::default() }, None)
     }
 
     /// Returns a constant of the judged run, such as a log that its caller reads.

@@ -351,14 +351,6 @@ impl ErrorWatch {
     }
 }
 
-/// Takes a suite that has failed although each of its requests got the usual status. `lines` tell of its failure, and `quote` shows them.
-pub fn report_hidden_fault(quote: &str, lines: Vec<String>, io: &Io<'_, Vocabulary>) {
-    let sentence = format!(
-        "failed the suite although each request got its usual status, so the service has hidden a fault and may have returned wrong data{quote}"
-    );
-    report_of_suite(incident_without_error(IncidentKind::Suite, sentence, lines, io), io);
-}
-
 /// Ends the run at a loop that may only wait for another thread. The campaign gives that run no verdict.
 pub(super) fn end_at_spin(watch: Option<&ErrorWatch>, reason: &str, io: &Io<'_, Vocabulary>) -> ! {
     let kind = IncidentKind::Spin;

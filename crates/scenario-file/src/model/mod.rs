@@ -40,7 +40,7 @@ use self::clients::{BuiltInClient, ClientProgram, Clients, Workload};
 use self::command::Command;
 use self::nodes::{ExitExpectation, NodeGroup};
 use self::patterns::GoalPatterns;
-use self::suite::{Pace, Suite};
+use self::suite::Suite;
 use self::test_runner::TestRunner;
 use self::traffic::DefaultTraffic;
 
@@ -166,13 +166,11 @@ impl ScenarioDescription {
         self.actions.iter().map(|action| action.timeout).chain(changes).chain(tests).max().unwrap_or_default()
     }
 
-    /// The time that a suite may need after the heal. No trial has more passes than that of commit 2b1b3309.
-    pub(crate) fn time_for_suite(&self, revision: sim::Revision) -> Duration {
+    /// The time that a suite may need after the heal.
+    pub(crate) fn time_for_suite(&self) -> Duration {
         match &self.suite {
-            Some(suite) if self.turn_rules.is_rehearsal => (suite::released::REHEARSED as u32 + 2) * suite.timeout,
-            suite => {
-                suite.as_ref().and_then(|it| it.trial.pace(revision)).map_or(Duration::ZERO, Pace::time_after_heal)
-            }
+            Some(suite) if self.turn_rules.is_rehearsal => suite.time_for_trial(),
+            suite => suite.as_ref().and_then(Suite::baseline).map_or(Duration::ZERO, |it| it.pace.time_after_heal()),
         }
     }
 

@@ -8,20 +8,18 @@
 //! | `traffic` | the requests of all programs: which ones only prepare tests, and what a program does after a fault |
 //! | `evidence` | what one run tells about a failed test |
 //! | `verdict` | the verdict on a failed test, from that evidence and from control runs |
-//! | `released` | the baseline for the rules of commit 2b1b3309 |
 
 pub(crate) mod baseline;
 pub(crate) mod evidence;
 pub(crate) mod pass;
-pub(crate) mod released;
 pub(crate) mod traffic;
 pub(crate) mod verdict;
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use sim::NodeId;
 use sim::sweep::Purpose;
-use sim::{NodeId, Revision};
 
 use self::baseline::Baseline;
 use self::traffic::CallKind;
@@ -55,27 +53,26 @@ pub(crate) struct Suite {
 #[derive(Clone, Default)]
 pub(crate) struct Trials {
     /// The pass of the calm run. It has further passes only if a test has failed in it.
-    pub(crate) calm: SharedTrial<Baseline>,
+    pub(crate) calm: SharedTrial,
     /// The same pass, and those after it. A scenario without a calm run has the passes of `squall run` in both.
-    pub(crate) repeated: SharedTrial<Baseline>,
-    /// The passes for the cases of commit 605ddbae.
-    pub(crate) rehearsed: SharedTrial<Baseline>,
-    /// The passes for the cases of commit 2b1b3309.
-    pub(crate) released: SharedTrial<released::Baseline>,
+    pub(crate) repeated: SharedTrial,
 }
 
-pub(crate) struct SharedTrial<T>(Arc<Mutex<Trial<T>>>);
+#[derive(Clone, Default)]
+pub(crate) struct SharedTrial(Arc<Mutex<Trial>>);
 
 /// The result of a run without faults.
-pub(crate) enum Trial<T> {
+#[derive(Clone, Default)]
+pub(crate) enum Trial {
+    #[default]
     Open,
     /// The end of a sentence about the suite, and the last lines of its output.
     Failed(String, Vec<String>),
-    Passed(Arc<T>),
+    Passed(Arc<Baseline>),
 }
 
 /// The time of the first pass without faults, and its longest time without data from a server.
-#[derive(Clone, Copy, Default)]
+#[derive(Clone, Copy)]
 pub(crate) struct Pace {
     pub(crate) duration: Duration,
     pub(crate) silence: Duration,
@@ -123,67 +120,33 @@ pub(crate) enum Status {
     Closed,
 }
 
-/// All requests of one pass.
-#[derive(Clone, Default)]
-pub(crate) struct Exchanges {
-    /// In the order of their results.
-    pub(crate) all: Vec<Exchange>,
-    /// Whether the pass has sent further requests that Squall cannot decode, as with TLS.
-    pub(crate) has_unknown: bool,
-}
-
 impl Suite {
     /// Returns the baseline that the build of the scenario has found.
     pub(crate) fn baseline(&self) -> Option<Arc<Baseline>> {
-        self.trial.calm.passed().or_else(|| self.trial.rehearsed.passed())
+        self.trial.calm.passed()
+    }
+
+    /// The time for the three passes of a trial, with their pauses.
+    pub(crate) fn time_for_trial(&self) -> Duration {
+        4 * self.timeout + Duration::from_secs(60)
     }
 }
 
-impl Trials {
-    /// Returns the place for the passes of `squall run` by these rules.
-    pub(crate) fn of_rehearsal(&self, revision: Revision) -> &SharedTrial<Baseline> {
-        if revision.ends_variants_by_traffic() { &self.repeated } else { &self.rehearsed }
+impl SharedTrial {
+    pub(crate) fn get(&self) -> Trial {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Returns the pace of the suite by these rules, or else by earlier ones.
-    pub(crate) fn pace(&self, revision: Revision) -> Option<Pace> {
-        let calm = self.calm.passed().filter(|_| revision.ends_variants_by_traffic());
-        let baseline = calm.or_else(|| self.rehearsed.passed().filter(|_| revision.judges_by_controls()));
-        baseline.map(|it| it.pace).or_else(|| Some(self.released.passed()?.pace))
-    }
-}
-
-impl<T> SharedTrial<T> {
-    pub(crate) fn get(&self) -> Trial<T> {
-        match &*self.0.lock().unwrap_or_else(PoisonError::into_inner) {
-            Trial::Open => Trial::Open,
-            Trial::Failed(failure, output) => Trial::Failed(failure.clone(), output.clone()),
-            Trial::Passed(result) => Trial::Passed(Arc::clone(result)),
-        }
-    }
-
-    pub(crate) fn passed(&self) -> Option<Arc<T>> {
-        if let Trial::Passed(result) = self.get() { Some(result) } else { None }
+    pub(crate) fn passed(&self) -> Option<Arc<Baseline>> {
+        if let Trial::Passed(baseline) = self.get() { Some(baseline) } else { None }
     }
 
     pub(crate) fn is_open(&self) -> bool {
         matches!(self.get(), Trial::Open)
     }
 
-    pub(crate) fn set(&self, trial: Trial<T>) {
+    pub(crate) fn set(&self, trial: Trial) {
         *self.0.lock().unwrap_or_else(PoisonError::into_inner) = trial;
-    }
-}
-
-impl<T> Default for SharedTrial<T> {
-    fn default() -> SharedTrial<T> {
-        SharedTrial(Arc::new(Mutex::new(Trial::Open)))
-    }
-}
-
-impl<T> Clone for SharedTrial<T> {
-    fn clone(&self) -> SharedTrial<T> {
-        SharedTrial(Arc::clone(&self.0))
     }
 }
 

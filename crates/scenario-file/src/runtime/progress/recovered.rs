@@ -12,8 +12,8 @@ use programs::supervision::startup::StartupProgress;
 use programs::vocabulary::Vocabulary;
 use sim::knobs::PERIODIC_REQUEST;
 use sim::{
-    Case, Event, Fact, Liveness, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent, Revision, RunContext,
-    RunState, WarmUp,
+    Case, Event, Fact, Liveness, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent, RunContext, RunState,
+    WarmUp,
 };
 
 use super::{ClientStage, ClientState, FinalReadTracker, NodeStage, NodeState, RunProgress, TURN_ENDED};
@@ -99,8 +99,8 @@ impl Liveness<Vocabulary> for RecoveryProperty {
         };
     }
 
-    fn further_time(&self, case: &Case) -> Duration {
-        self.description.time_for_suite(Revision::of(case))
+    fn further_time(&self, _: &Case) -> Duration {
+        self.description.time_for_suite()
     }
 
     fn share_state(&self, context: &mut RunContext) {

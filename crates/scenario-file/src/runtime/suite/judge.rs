@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use campaign::{AwaitedIncident, ErrorLog, JudgedRun, NEEDS_WHOLE_RUN, Reruns, Scenario, first_fault, judged_by};
 use sim::labels::RECOVERY;
-use sim::{Case, CaseError, End, Outcome, Revision, RunContext, Spec, content_hash, property_of};
+use sim::{Case, CaseError, End, Outcome, RunContext, Spec, content_hash, property_of};
 
 use super::controls::{ControlRunner, Original};
 use super::examination::{RunJudge, RunVerdict};
@@ -41,8 +41,7 @@ impl Judge {
     fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
         let has_own_code = self.description.has_any_own_code();
         let baseline = match self.baselines.of_case(case, has_own_code, reruns) {
-            Ok(baseline) if Revision::of(case).judges_by_controls() => Arc::new(BaselineOfRun(baseline)),
-            Ok(_) => return run(&|_| {}),
+            Ok(baseline) => Arc::new(BaselineOfRun(baseline)),
             Err(abandoned) => return Ok(*abandoned),
         };
         let awaited = AwaitedIncident::of_case(case).map(|it| it.key).filter(|it| may_be_of_suite(*it));
@@ -103,11 +102,11 @@ impl Judge {
         reruns: &Reruns<'_>,
     ) -> RunVerdict {
         let Some(baseline) = of_run.0.passed() else { return RunVerdict::default() };
-        let (case, revision) = (&case.clone().with_learned(outcome), Revision::of(case));
+        let case = &case.clone().with_learned(outcome);
         let judge = RunJudge {
             original: Original { description: &self.description, spec: &self.spec, case, log, baseline: &baseline },
             controls: ControlRunner::new(reruns, Arc::clone(of_run)),
-            repeated: &|| self.baselines.repeated(revision, reruns).ok()?.passed(),
+            repeated: &|| self.baselines.repeated(reruns).ok()?.passed(),
             first_fault: first_fault(&self.spec, case, outcome),
             awaited,
             verdict: RunVerdict::default(),

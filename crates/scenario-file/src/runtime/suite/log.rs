@@ -13,7 +13,6 @@ use sim::{
     StrikeListener, Time, content_hash,
 };
 
-use super::released;
 use crate::model::suite::SharedTrial;
 use crate::model::suite::baseline::Baseline;
 use crate::model::suite::pass::{Pass, Test, TestResult};
@@ -28,7 +27,7 @@ const CALLS_MAX: usize = 1_000_000;
 pub(super) struct SharedLog(Mutex<Log>);
 
 /// The constant with the baseline that a run goes by.
-pub(super) struct BaselineOfRun(pub(super) SharedTrial<Baseline>);
+pub(super) struct BaselineOfRun(pub(super) SharedTrial);
 
 #[derive(Default)]
 pub(super) struct Log {
@@ -85,7 +84,6 @@ pub(super) enum EarlyEnd {
 #[derive(Default)]
 pub(crate) struct SharedPasses {
     log: RunState<Arc<SharedLog>>,
-    released: RunState<released::Passes>,
 }
 
 /// Each run has a clone, and parallel runs must not share a log.
@@ -230,7 +228,6 @@ impl Log {
 
 impl Checks<Vocabulary> for SharedPasses {
     fn share_state(&self, context: &mut RunContext) {
-        context.share(&self.released);
         let mut own = self.log.lock();
         // The engine may have begun this run before it shares the state.
         let begun = std::mem::take(&mut *own.lock());

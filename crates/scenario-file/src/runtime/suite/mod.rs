@@ -17,7 +17,6 @@
 //! | `controls` | the one change that each control run makes |
 //! | `interceptor` | breaks and delays the suite's requests in a control run |
 //! | `incident` | the key and the sentence of a finding |
-//! | `released` | the supervisor for the stored cases of commit 2b1b3309 |
 
 mod controls;
 mod early_end;
@@ -28,7 +27,6 @@ mod judge;
 mod log;
 mod plan;
 mod recovery;
-mod released;
 mod requests;
 mod results;
 mod runner;
@@ -43,7 +41,7 @@ use programs::host::supervisor::{Supervisor, SupervisorAction};
 use programs::launch::setup::Setup;
 use programs::supervision::reported::state;
 use programs::vocabulary::Vocabulary;
-use sim::{Io, revision};
+use sim::Io;
 
 pub(crate) use self::judge::with_judge;
 pub(crate) use self::log::SharedPasses;
@@ -53,6 +51,7 @@ pub(crate) use self::trial::Baselines;
 use super::progress::{self, ClientStage, PollingStage, of_client};
 use super::view;
 use crate::model::ScenarioDescription;
+use crate::model::suite::baseline::Baseline;
 use crate::model::suite::{Exchange, SharedTrial, Status, Suite, Trial};
 
 /// The label of the facts about passes.
@@ -78,20 +77,15 @@ pub(super) fn boot(
     progress::with(io, |progress| progress.has_answer = true);
     let waits = || PollingStage::Missing(format!("the suite on {} did not end", io.id()));
     of_client(io, |machine| _ = machine.polling.get_or_insert_with(waits));
-    let names_tests = revision(io).judges_by_controls();
-    let (supervisor, is_pass) =
-        if names_tests { runner::boot(description, io) } else { released::boot(description, io) };
+    let (supervisor, is_pass) = runner::boot(description, io);
     let place = view::of_operator(place, io);
-    let command = suite.command.for_case(io);
+    let command = &suite.command;
     let mut setup = command.install(Setup::new(), &place, io);
     if is_pass {
         setup = command.launch(setup, &place, io);
     }
     // Only the first boot installs files, and it is no pass.
-    if names_tests {
-        setup = results::with_plugins(setup, command, &place, revision(io));
-    }
-    (setup, Some(supervisor))
+    (results::with_plugins(setup, command, &place), Some(supervisor))
 }
 
 /// Restarts the machine for a pass.
@@ -118,7 +112,7 @@ fn describe(Exchange { text, status, .. }: &Exchange) -> String {
 }
 
 /// Returns what the suite does without faults, or ends the run if it fails then.
-fn result_of<T>(suite: &Suite, trial: &SharedTrial<T>) -> Arc<T> {
+fn result_of(suite: &Suite, trial: &SharedTrial) -> Arc<Baseline> {
     match trial.get() {
         Trial::Passed(result) => result,
         Trial::Failed(failure, output) => refuse(suite, trial, &failure, output),
@@ -127,7 +121,7 @@ fn result_of<T>(suite: &Suite, trial: &SharedTrial<T>) -> Arc<T> {
 }
 
 /// Ends a run whose suite does not pass without faults.
-fn refuse<T>(suite: &Suite, trial: &SharedTrial<T>, failure: &str, output: Vec<String>) -> ! {
+fn refuse(suite: &Suite, trial: &SharedTrial, failure: &str, output: Vec<String>) -> ! {
     let is_local = output.iter().any(|line| line.contains("localhost") || line.contains("127.0.0.1"));
     let hint = if is_local {
         "; on localhost, the suite finds only the ports that a service publishes, or on which a node listens for other machines"

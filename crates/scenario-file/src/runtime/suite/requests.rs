@@ -12,7 +12,7 @@ use programs::host::points::gist;
 use sim::sweep::Purpose;
 use sim::{Time, content_hash};
 
-use crate::model::suite::{CONNECTION, Exchange, Exchanges, Status, Turn, UNDECODED};
+use crate::model::suite::{CONNECTION, Exchange, Status, Turn, UNDECODED};
 
 /// A pass with more requests is not judged by their results.
 const EXCHANGES_MAX: usize = 100_000;
@@ -43,12 +43,11 @@ const OUTAGES: [&str; 13] = [
 /// The connections of one pass.
 #[derive(Default)]
 pub(super) struct Requests {
-    /// Whether the case has the rules of commit 2b1b3309, which see neither undecoded requests nor a suite that gives up.
-    has_released_rules: bool,
     connections: BTreeMap<Connection, Followed>,
     /// Those that may have an open request. A long suite has thousands of closed ones.
     waiting: BTreeSet<Connection>,
-    pub(super) exchanges: Exchanges,
+    /// In the order of their results.
+    pub(super) exchanges: Vec<Exchange>,
     /// The place of the next request.
     pub(super) turn: Turn,
     /// The time of the last data from a server, and the longest time without any.
@@ -72,16 +71,11 @@ struct Followed {
     sent: u32,
     received: u32,
     early: BTreeMap<u32, Content>,
-    has_data: bool,
     is_undecoded: bool,
     is_over: bool,
 }
 
 impl Requests {
-    pub(super) fn with_released_rules() -> Requests {
-        Requests { has_released_rules: true, ..Requests::default() }
-    }
-
     pub(super) fn is_empty(&self) -> bool {
         self.connections.is_empty()
     }
@@ -102,7 +96,7 @@ impl Requests {
         if followed.is_over {
             // A server that restarts closes an idle connection, and the suite learns of that with its next request.
             if matches!(content, Content::Bytes(_)) && !followed.is_undecoded {
-                self.exchanges.add(followed.bare(self.turn), Status::Closed, now, now);
+                add(&mut self.exchanges, followed.bare(self.turn), Status::Closed, now, now);
             }
             return;
         }
@@ -115,10 +109,10 @@ impl Requests {
         followed.sent = followed.sent.max(*number);
         let has_waited = followed.open.front().is_some_and(|(_, since)| now - *since >= PATIENCE_MIN);
         match content {
-            Content::Bytes(bytes) if is_new => followed.send(bytes, begins_turn, self.has_released_rules, now),
+            Content::Bytes(bytes) if is_new => followed.send(bytes, begins_turn, now),
             Content::Finish if !is_new => {}
             // A response that comes after the suite's timeout reaches nobody.
-            Content::Finish | Content::Reset if has_waited && !self.has_released_rules => {
+            Content::Finish | Content::Reset if has_waited => {
                 followed.end(now, &mut self.exchanges);
             }
             Content::Finish | Content::Reset if followed.is_undecoded => followed.open.clear(),
@@ -141,7 +135,7 @@ impl Requests {
         }
         while let Some(content) = followed.early.remove(&(followed.received + 1)) {
             followed.received += 1;
-            followed.receive(&content, self.has_released_rules, now, &mut self.exchanges);
+            followed.receive(&content, now, &mut self.exchanges);
         }
     }
 
@@ -161,17 +155,15 @@ impl Requests {
         self.waiting.iter().filter_map(oldest).collect()
     }
 
-    /// Returns all results at the end of the pass.
-    pub(super) fn finish(&mut self, now: Time) -> Exchanges {
+    /// Gives the open requests their results, at the end of the pass.
+    pub(super) fn finish(&mut self, now: Time) {
         self.silence = self.silence.max(now - self.heard);
         for followed in self.connections.values_mut().filter(|it| !it.is_over) {
             let has_waited = followed.open.front().is_some_and(|(_, since)| now - *since >= WAIT_MIN);
             if has_waited || !followed.is_undecoded {
                 followed.settle(if has_waited { Status::Missing } else { Status::Closed }, now, &mut self.exchanges);
             }
-            self.exchanges.has_unknown |= followed.is_unknown();
         }
-        std::mem::take(&mut self.exchanges)
     }
 }
 
@@ -189,7 +181,6 @@ impl Followed {
             sent: 0,
             received: 0,
             early: BTreeMap::new(),
-            has_data: false,
             is_undecoded: false,
             is_over: false,
         }
@@ -204,14 +195,14 @@ impl Followed {
         Exchange { turn, ..self.request(CONNECTION, CONNECTION) }
     }
 
-    fn send(&mut self, bytes: &[u8], begins_turn: bool, has_released_rules: bool, now: Time) {
+    fn send(&mut self, bytes: &[u8], begins_turn: bool, now: Time) {
         for DecodedMessage { role, text, .. } in self.conversation.hear(Side::Client, bytes) {
             match (role, self.open.back_mut()) {
                 (MessageKind::Request { name, purpose, .. }, _) => {
                     // The first segment was too short to tell the protocol.
                     self.open.retain(|(request, _)| request.name != UNDECODED);
                     self.is_undecoded = false;
-                    let is_write = purpose == Purpose::Write && !has_released_rules;
+                    let is_write = purpose == Purpose::Write;
                     let is_handshake = purpose == Purpose::Handshake;
                     self.open.push_back((Exchange { is_write, is_handshake, ..self.request(&name, &text) }, now));
                 }
@@ -219,15 +210,14 @@ impl Followed {
                 _ => {}
             }
         }
-        if begins_turn && !has_released_rules && !self.conversation.is_decoded() && self.open.is_empty() {
+        if begins_turn && !self.conversation.is_decoded() && self.open.is_empty() {
             self.is_undecoded = true;
             let text = format!("{UNDECODED} {}", gist(bytes, bytes.len()));
             self.open.push_back((self.request(UNDECODED, &text), now));
         }
-        self.has_data = true;
     }
 
-    fn receive(&mut self, content: &Content, has_released_rules: bool, now: Time, exchanges: &mut Exchanges) {
+    fn receive(&mut self, content: &Content, now: Time, exchanges: &mut Vec<Exchange>) {
         match content {
             Content::Accept { .. } => _ = self.open.pop_front(),
             Content::Bytes(bytes) => {
@@ -238,15 +228,15 @@ impl Followed {
                             self.respond(&name, status, &text, now, exchanges)
                         }
                         // A driver reports it at once, so its test can end before the connection does.
-                        MessageKind::Fatal if !has_released_rules => return self.reset(self.turn, now, exchanges),
+                        MessageKind::Fatal => return self.reset(self.turn, now, exchanges),
                         _ => {}
                     }
                 }
                 self.look_for_errors(bytes, exchanges);
                 // A request for TLS gets its response in no decoded form.
-                if !has_released_rules && !self.conversation.is_decoded() {
+                if !self.conversation.is_decoded() {
                     for (request, since) in self.open.drain(..) {
-                        exchanges.add(request, Status::Done, since, now);
+                        add(exchanges, request, Status::Done, since, now);
                     }
                 }
             }
@@ -255,7 +245,7 @@ impl Followed {
         }
     }
 
-    fn respond(&mut self, name: &str, status: ResponseStatus, text: &str, now: Time, exchanges: &mut Exchanges) {
+    fn respond(&mut self, name: &str, status: ResponseStatus, text: &str, now: Time, exchanges: &mut Vec<Exchange>) {
         // A server can answer before the end of a long request.
         let (request, since) = self.open.pop_front().unwrap_or((self.request(name, name), now));
         let status = match status {
@@ -263,17 +253,15 @@ impl Followed {
             ResponseStatus::Done => Status::Done,
             ResponseStatus::Error => Status::Error,
         };
-        // The decoder leaves a body without a length, but no unknown request can follow that.
-        self.has_data &= !matches!(status, Status::Http(200..));
-        self.responding = matches!(status, Status::Http(200..300)).then_some(exchanges.all.len());
+        self.responding = matches!(status, Status::Http(200..300)).then_some(exchanges.len());
         let reports_outage = status == Status::Error && OUTAGES.iter().any(|words| text.contains(words));
-        exchanges.add(Exchange { reports_outage, ..request }, status, since, now);
+        add(exchanges, Exchange { reports_outage, ..request }, status, since, now);
     }
 
     /// GraphQL and JSON-RPC report an outage in the body of a 200.
-    fn look_for_errors(&mut self, bytes: &[u8], exchanges: &mut Exchanges) {
+    fn look_for_errors(&mut self, bytes: &[u8], exchanges: &mut [Exchange]) {
         const FORMS: [&[u8]; 2] = [br#""errors":[{"#, br#""error":{""#];
-        let Some(response) = self.responding.and_then(|position| exchanges.all.get_mut(position)) else { return };
+        let Some(response) = self.responding.and_then(|position| exchanges.get_mut(position)) else { return };
         self.tail.extend(bytes.iter().filter(|byte| !byte.is_ascii_whitespace()));
         response.reports_outage |= FORMS.iter().any(|form| self.tail.windows(form.len()).any(|it| it == *form));
         self.tail.drain(..self.tail.len().saturating_sub(FORMS[1].len() - 1));
@@ -281,25 +269,24 @@ impl Followed {
 
     /// Gives this result to the oldest open write, to the oldest open request, or else to a response that has begun. A half-closed
     /// connection can still get its response.
-    fn settle(&self, status: Status, now: Time, exchanges: &mut Exchanges) {
+    fn settle(&self, status: Status, now: Time, exchanges: &mut Vec<Exchange>) {
         match self.open.iter().find(|(request, _)| request.is_write).or(self.open.front()) {
-            Some((request, since)) => exchanges.add(request.clone(), status, *since, now),
-            None if self.conversation.is_within_response() => exchanges.add(self.bare(self.turn), status, now, now),
+            Some((request, since)) => add(exchanges, request.clone(), status, *since, now),
+            None if self.conversation.is_within_response() => add(exchanges, self.bare(self.turn), status, now, now),
             None => {}
         }
     }
 
-    fn reset(&mut self, turn: Turn, now: Time, exchanges: &mut Exchanges) {
+    fn reset(&mut self, turn: Turn, now: Time, exchanges: &mut Vec<Exchange>) {
         // The next write fails without a segment.
         if self.open.is_empty() {
-            exchanges.add(self.bare(turn), Status::Closed, now, now);
+            add(exchanges, self.bare(turn), Status::Closed, now, now);
         }
         self.end(now, exchanges);
     }
 
-    fn end(&mut self, now: Time, exchanges: &mut Exchanges) {
+    fn end(&mut self, now: Time, exchanges: &mut Vec<Exchange>) {
         self.settle(Status::Missing, now, exchanges);
-        exchanges.has_unknown |= self.is_unknown();
         let is_undecoded = self.is_undecoded;
         *self = Followed {
             is_over: true,
@@ -308,18 +295,12 @@ impl Followed {
             ..Followed::new(self.peer, self.port, self.turn, now)
         };
     }
-
-    fn is_unknown(&self) -> bool {
-        self.has_data && !self.conversation.is_decoded()
-    }
 }
 
-impl Exchanges {
-    fn add(&mut self, request: Exchange, status: Status, since: Time, now: Time) {
-        let (ended, took) = (now.as_duration(), now - since);
-        self.has_unknown |= self.all.len() == EXCHANGES_MAX;
-        self.all.extend((self.all.len() < EXCHANGES_MAX).then_some(Exchange { status, ended, took, ..request }));
-    }
+/// Gives a request its result.
+fn add(exchanges: &mut Vec<Exchange>, request: Exchange, status: Status, since: Time, now: Time) {
+    let (ended, took) = (now.as_duration(), now - since);
+    exchanges.extend((exchanges.len() < EXCHANGES_MAX).then_some(Exchange { status, ended, took, ..request }));
 }
 
 #[cfg(test)]
@@ -329,13 +310,13 @@ mod tests {
     #[test]
     fn fatal_error_counts_before_its_connection_ends() {
         let (mut followed, mut exchanges) =
-            (Followed::new(Ipv4Addr::LOCALHOST, 5432, Turn::default(), Time::ZERO), Exchanges::default());
+            (Followed::new(Ipv4Addr::LOCALHOST, 5432, Turn::default(), Time::ZERO), Vec::new());
         followed.open.clear();
-        followed.send(b"\0\0\0\x10\0\x03\0\0user\0a\0\0", true, false, Time::ZERO);
+        followed.send(b"\0\0\0\x10\0\x03\0\0user\0a\0\0", true, Time::ZERO);
         let fatal = Content::Bytes(b"E\0\0\0\x12SFATAL\0Mwait\0\0".to_vec());
         for content in [fatal, Content::Finish] {
-            followed.receive(&content, false, Time::ZERO, &mut exchanges);
-            let found = exchanges.all.iter().map(|it| (it.name.as_str(), it.has_response()));
+            followed.receive(&content, Time::ZERO, &mut exchanges);
+            let found = exchanges.iter().map(|it| (it.name.as_str(), it.has_response()));
             assert_eq!(Vec::from_iter(found), [("login", false)]);
         }
     }

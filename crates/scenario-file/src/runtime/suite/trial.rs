@@ -6,13 +6,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
 
 use campaign::{Reruns, Scenario, SuiteMemo, first_run, mistake_of, plain};
 use programs::host::SnapshotRequests;
-use sim::knobs::{BRIEF, RULES};
+use sim::knobs::BRIEF;
 use sim::sweep::{PointLog, is_calm};
-use sim::{Case, HALTED, Outcome, Revision, Time};
+use sim::{Case, HALTED, Outcome, Time};
 
 use crate::model::suite::baseline::{Baseline, Repetition, skips_most_requests};
 use crate::model::suite::pass::{Pass, TestResult};
@@ -21,7 +20,7 @@ use crate::model::suite::{SharedTrial, Suite, Trial, Trials};
 /// A constant that makes a run a trial.
 #[derive(Default)]
 pub(super) struct TrialRun {
-    pub(super) result: SharedTrial<Baseline>,
+    pub(super) result: SharedTrial,
     /// Whether it ends after one pass if all tests have passed.
     pub(super) is_short: bool,
     /// The tests and the requests so far.
@@ -35,8 +34,6 @@ pub(crate) struct Baselines {
     /// The calm run without its heal.
     calm: Option<Case>,
     memo: Arc<SuiteMemo>,
-    /// The scenario of `squall run`, and its case. Earlier revisions have their trials there, and so has a scenario without a calm run.
-    rehearsal: (Scenario, Case),
 }
 
 /// The outcome of a trial that the watchdog has abandoned, together with the run that needs it.
@@ -53,23 +50,20 @@ pub(super) enum Step {
 }
 
 impl Baselines {
-    pub(crate) fn new(suite: &Suite, rehearsal: (Scenario, Case)) -> Baselines {
-        Baselines { trials: suite.trial.clone(), calm: None, memo: Arc::default(), rehearsal }
-    }
-
-    /// Makes the passes of `squall run`, for a scenario without a calm run or with earlier rules.
-    pub(crate) fn try_rehearsal(&self) {
-        let (scenario, case) = &self.rehearsal;
+    /// Makes the passes of `squall run`, for a scenario without a calm run.
+    pub(crate) fn of_rehearsal(suite: &Suite, scenario: &Scenario, case: &Case) -> Baselines {
+        let trials = suite.trial.clone();
         let outcome = first_run(scenario, case, || format!("{}: running the suite without faults", case.scenario));
-        self.conclude(Revision::of(case), &outcome);
-        self.trials.calm.set(self.trials.repeated.get());
+        conclude(&trials.repeated, &outcome);
+        trials.calm.set(trials.repeated.get());
+        Baselines { trials, calm: None, memo: Arc::default() }
     }
 
     /// Makes the pass of the calm run, which may take the suite's `timeout`.
-    pub(crate) fn try_calm_run(&mut self, scenario: Scenario, mut calm: Case, timeout: Duration) {
-        // Three passes, with their pauses.
-        calm.plan.heal.at_ns = Time::from_duration(4 * timeout + Duration::from_secs(60));
-        let trial = Arc::new(TrialRun { result: self.trials.calm.clone(), is_short: true, ..TrialRun::default() });
+    pub(crate) fn of_calm_run(suite: &Suite, scenario: Scenario, mut calm: Case) -> Baselines {
+        let (trials, memo) = (suite.trial.clone(), Arc::<SuiteMemo>::default());
+        calm.plan.heal.at_ns = Time::from_duration(suite.time_for_trial());
+        let trial = Arc::new(TrialRun { result: trials.calm.clone(), is_short: true, ..TrialRun::default() });
         let scenario = scenario
             .with_constant(Arc::clone(&trial))
             .with_constant(Arc::new(PointLog::new(calm.seed, Time::MAX)))
@@ -78,78 +72,53 @@ impl Baselines {
             let [tests, requests] = [&trial.tests, &trial.requests].map(|count| count.load(Ordering::Relaxed));
             format!("{}: running the suite without faults; {tests} tests and {requests} requests so far", calm.scenario)
         };
-        conclude(&self.trials.calm, &self.memo.0.run(|| first_run(&scenario, &calm, progress)));
-        if self.trials.calm.passed().is_none_or(|baseline| baseline.repetition.is_some()) {
-            self.trials.repeated.set(self.trials.calm.get());
+        conclude(&trials.calm, &memo.0.run(|| first_run(&scenario, &calm, progress)));
+        if trials.calm.passed().is_none_or(|baseline| baseline.repetition.is_some()) {
+            trials.repeated.set(trials.calm.get());
         }
-        self.calm = Some(calm);
+        Baselines { trials, calm: Some(calm), memo }
     }
 
     pub(super) fn memo(&self) -> Arc<SuiteMemo> {
         Arc::clone(&self.memo)
     }
 
-    /// Returns the baseline for a case. That of commit 2b1b3309 has a place of its own, which this fills too.
+    /// Returns the baseline for a case.
     pub(super) fn of_case(
         &self,
         case: &Case,
         has_own_code: bool,
         reruns: &Reruns<'_>,
-    ) -> Result<SharedTrial<Baseline>, Abandoned> {
-        let revision = Revision::of(case);
+    ) -> Result<SharedTrial, Abandoned> {
         let has_one_pass = is_calm(case)
             && case.workload.clients.last().is_some_and(|suite| suite.operations == 1)
             && (!has_own_code || case.knobs.get(BRIEF) == Some(&1));
-        match has_one_pass && revision.ends_variants_by_traffic() && self.calm.is_some() {
-            true => Ok(self.trials.calm.clone()),
-            false => self.repeated(revision, reruns),
-        }
+        if has_one_pass { Ok(self.trials.calm.clone()) } else { self.repeated(reruns) }
     }
 
     /// Returns the baseline with further passes.
-    pub(super) fn repeated(&self, revision: Revision, reruns: &Reruns<'_>) -> Result<SharedTrial<Baseline>, Abandoned> {
-        let result = self.trials.of_rehearsal(revision).clone();
+    pub(super) fn repeated(&self, reruns: &Reruns<'_>) -> Result<SharedTrial, Abandoned> {
+        let result = self.trials.repeated.clone();
         // A job that waited for another one would look like a hang, so each one that comes too early makes the run itself.
-        let is_open = if revision.judges_by_controls() { result.is_open() } else { self.trials.released.is_open() };
-        if !is_open {
-            return Ok(result);
-        }
-        let outcome = match self.calm.as_ref().filter(|_| revision.ends_variants_by_traffic()) {
-            Some(calm) => self.memo.0.run(|| {
-                reruns.run(calm, &|context| {
-                    context.insert(Arc::new(TrialRun { result: result.clone(), ..TrialRun::default() }));
-                    context.insert(Arc::new(PointLog::new(calm.seed, Time::MAX)));
-                })
-            }),
-            None => reruns.run_in(&self.rehearsal.0, &with_rules(self.rehearsal.1.clone(), revision)),
-        };
+        let Some(calm) = self.calm.as_ref().filter(|_| result.is_open()) else { return Ok(result) };
+        let outcome = self.memo.0.run(|| {
+            reruns.run(calm, &|context| {
+                context.insert(Arc::new(TrialRun { result: result.clone(), ..TrialRun::default() }));
+                context.insert(Arc::new(PointLog::new(calm.seed, Time::MAX)));
+            })
+        });
         let outcome = outcome.expect("the case of a trial fits its scenario");
         // A trial on the calm run halts by itself, too.
         if outcome.violation().is_some_and(|it| it.signature == HALTED) && result.is_open() {
             return Err(Box::new(outcome));
         }
-        self.conclude(revision, &outcome);
+        conclude(&result, &outcome);
         Ok(result)
     }
-
-    fn conclude(&self, revision: Revision, outcome: &Outcome) {
-        match revision.judges_by_controls() {
-            true => conclude(self.trials.of_rehearsal(revision), outcome),
-            false => conclude(&self.trials.released, outcome),
-        }
-    }
-}
-
-fn with_rules(mut case: Case, revision: Revision) -> Case {
-    match u64::from(revision.judges_by_controls()) + u64::from(revision.ends_variants_by_traffic()) {
-        0 => case.knobs.remove(RULES),
-        rules => case.knobs.insert(RULES.to_owned(), rules),
-    };
-    case
 }
 
 /// Takes the outcome of a trial, and prints the end of the suite's output if it has failed.
-fn conclude<T>(trial: &SharedTrial<T>, outcome: &Outcome) {
+fn conclude(trial: &SharedTrial, outcome: &Outcome) {
     match trial.get() {
         Trial::Passed(_) => {}
         Trial::Failed(_, output) => {

@@ -18,14 +18,9 @@ pub(super) struct Documents {
     /// From its first line on.
     printed: String,
     bytes: usize,
-    counts_first_tries: bool,
 }
 
 impl Documents {
-    pub(super) fn new(counts_first_tries: bool) -> Documents {
-        Documents { counts_first_tries, ..Documents::default() }
-    }
-
     pub(super) fn hear(&mut self, line: &str) {
         if (!self.printed.is_empty() || is_start(line.as_bytes())) && self.has_room(line.len()) {
             self.printed.extend([line, "\n"]);
@@ -57,12 +52,7 @@ impl Documents {
             // Runners copy the colour codes of a test's output, which XML forbids.
             let text = String::from_utf8_lossy(bytes).replace(|it: char| it < ' ' && !it.is_ascii_whitespace(), "");
             match Document::parse(text.trim()) {
-                Ok(document) => tests.extend(
-                    document
-                        .descendants()
-                        .filter(|it| it.has_tag_name("testcase"))
-                        .map(|case| test(case, self.counts_first_tries)),
-                ),
+                Ok(document) => tests.extend(document.descendants().filter(|it| it.has_tag_name("testcase")).map(test)),
                 // A report of coverage is XML too.
                 Err(error) if text.contains("<testsuite") => problem = problem.or(Some(error.to_string())),
                 Err(_) => {}
@@ -77,12 +67,12 @@ fn is_start(bytes: &[u8]) -> bool {
     bytes.starts_with(b"<?xml") || bytes.starts_with(b"<testsuite")
 }
 
-fn test(case: Node<'_, '_>, counts_first_tries: bool) -> Named {
+fn test(case: Node<'_, '_>) -> Named {
     let parts = [case.attribute("classname"), case.attribute("name")].into_iter().flatten();
     let name = Vec::from_iter(parts.filter(|part| !part.is_empty())).join(".");
     let child = |tags: &[&str]| case.children().find(|child| tags.contains(&child.tag_name().name()));
     // Maven and nextest list the failed tries of a test that has passed in the end.
-    let first_try = child(&["flakyFailure", "flakyError"]).filter(|_| counts_first_tries);
+    let first_try = child(&["flakyFailure", "flakyError"]);
     let result = match child(&["failure", "error"]).or(first_try) {
         Some(failure) => {
             // Go's converters write the message "Failed", and the reason into the body.
@@ -106,7 +96,7 @@ mod tests {
 
     #[test]
     fn file_can_come_in_pieces() {
-        let (mut documents, mut at) = (Documents::new(true), 0);
+        let (mut documents, mut at) = (Documents::default(), 0);
         for piece in ["<?", "xml version=\"1.0\"", "?>", "<testsuite><testcase name=\"a\"/></testsuite>"] {
             documents.on_write(os::disk::ROOT, at, piece.as_bytes());
             at += piece.len() as u64;
@@ -120,7 +110,7 @@ mod tests {
             <testcase name=\"b\"><skipped/></testcase><testcase name=\"c\"><failure message=\"Failed\">2 &lt; 1</failure></testcase>\n\
             </testsuite></testsuites>\ndone";
         let read = |text: &str| {
-            let mut documents = Documents::new(true);
+            let mut documents = Documents::default();
             text.lines().for_each(|line| documents.hear(line));
             documents.tests()
         };

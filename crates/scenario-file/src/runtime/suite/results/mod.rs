@@ -17,12 +17,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use os::disk::FileId;
 use programs::context::ProgramContext;
 use programs::launch::setup::Setup;
-use sim::{Revision, content_hash};
+use sim::content_hash;
 
 pub(crate) use self::count::{TestCount, ctest_result};
 use self::junit::Documents;
-pub(super) use self::output::Output;
-use self::output::clipped;
+use self::output::{Output, clipped};
 use self::tap::Tap;
 pub(crate) use self::tap::test_point;
 use crate::model::command::Command;
@@ -70,10 +69,6 @@ pub(super) enum Timing {
 }
 
 impl Results {
-    pub(super) fn new(revision: Revision) -> Results {
-        Results { documents: Documents::new(revision.counts_first_tries()), ..Results::default() }
-    }
-
     pub(super) fn hear(&mut self, line: &str) {
         let line = campaign::plain(line);
         self.documents.hear(&line);
@@ -145,9 +140,8 @@ impl Results {
 }
 
 /// Gives each Python on the suite's machine the plugins that let pytest print TAP.
-pub(super) fn with_plugins(setup: Setup, command: &Command, place: &ProgramContext, revision: Revision) -> Setup {
-    let further: &[Plugin] = if revision.counts_first_tries() { &[FIRST_TRY] } else { &[] };
-    install_plugins(setup, further, command.env.get("PYTHONPATH").map(|path| path.fill(place)))
+pub(super) fn with_plugins(setup: Setup, command: &Command, place: &ProgramContext) -> Setup {
+    install_plugins(setup, &[FIRST_TRY], command.env.get("PYTHONPATH").map(|path| path.fill(place)))
 }
 
 /// Installs the plugin that prints TAP, and further ones. pytest finds them by their entry points, so a

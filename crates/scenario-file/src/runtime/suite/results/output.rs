@@ -50,12 +50,6 @@ impl Output {
         self.reasons.first().or(self.tests.first()).cloned().or(self.last.back().map(|line| clipped(line)))
     }
 
-    /// Returns the [failure](Self::failure) as the end of a sentence.
-    pub(in super::super) fn quote(&self) -> String {
-        let lines = Vec::from_iter(self.failure().iter().map(|line| format!("{line:?}")));
-        if lines.is_empty() { String::new() } else { format!(": {}", lines.join(" · ")) }
-    }
-
     pub(in super::super) fn last_lines(&self) -> Vec<String> {
         self.last.iter().cloned().collect()
     }
@@ -72,18 +66,18 @@ mod tests {
 
     #[test]
     fn the_failed_test_comes_before_its_reason() {
-        for (text, quote) in [
+        for (text, lines) in [
             (
                 ".F\nE       assert 70 == 60\nFAILED t.py::test_sum\n1 failed",
-                r#": "FAILED t.py::test_sum" · "E assert 70 == 60""#,
+                "FAILED t.py::test_sum | E assert 70 == 60",
             ),
-            ("ok 1 - a\nnot ok 2 - b\n  expected: 6\n# fail 1", r#": "not ok 2 - b" · "expected: 6""#),
-            ("one\nthe sum is wrong\n\n", r#": "the sum is wrong""#),
+            ("ok 1 - a\nnot ok 2 - b\n  expected: 6\n# fail 1", "not ok 2 - b | expected: 6"),
+            ("one\nthe sum is wrong\n\n", "the sum is wrong"),
             ("", ""),
         ] {
             let mut output = Output::default();
             text.lines().for_each(|line| output.hear(line));
-            assert_eq!(output.quote(), quote);
+            assert_eq!(output.failure().join(" | "), lines);
         }
     }
 }

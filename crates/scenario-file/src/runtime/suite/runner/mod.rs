@@ -18,7 +18,7 @@ use programs::host::exit::ExitVerdict;
 use programs::host::supervisor::{Supervisor, SupervisorAction};
 use programs::supervision::known;
 use programs::vocabulary::Vocabulary;
-use sim::{Io, Revision, Time, revision};
+use sim::{Io, Time};
 
 use super::controls::ControlSettings;
 use super::early_end::VariantWatch;
@@ -43,10 +43,9 @@ struct Runner {
     description: Arc<ScenarioDescription>,
     log: Arc<SharedLog>,
     control: Option<Arc<ControlSettings>>,
-    revision: Revision,
     trial: Option<Arc<TrialRun>>,
     /// A trial has none.
-    baseline: SharedTrial<Baseline>,
+    baseline: SharedTrial,
     /// Only the first pass of a variant that may end early has one.
     watch: Option<VariantWatch>,
     /// The position of its pass, while that runs.
@@ -76,16 +75,12 @@ pub(super) fn boot(description: &Arc<ScenarioDescription>, io: &Io<'_, Vocabular
         Interceptor::new(control.scripts.get(&at).cloned().unwrap_or_default(), outage)
     });
     let rehearsal = description.suite.as_ref().filter(|_| description.turn_rules.is_rehearsal);
-    let rehearsal = rehearsal.map(|suite| {
-        Arc::new(TrialRun { result: suite.trial.of_rehearsal(revision(io)).clone(), ..TrialRun::default() })
-    });
+    let rehearsal =
+        rehearsal.map(|suite| Arc::new(TrialRun { result: suite.trial.repeated.clone(), ..TrialRun::default() }));
     // A `check` runs only after the heal, and the recovery of a stock database is not the user's concern.
-    let may_end_early = revision(io).ends_variants_by_traffic()
-        && !description.has_check()
-        && log.lock().has_point
-        && (log.lock().is_brief || !description.has_any_own_code());
+    let may_end_early =
+        !description.has_check() && log.lock().has_point && (log.lock().is_brief || !description.has_any_own_code());
     let runner = Runner {
-        revision: revision(io),
         trial: io.context().get().or(rehearsal),
         baseline: io.context().get::<BaselineOfRun>().map(|it| it.0.clone()).unwrap_or_default(),
         watch: (may_end_early && at == Some(0) && control.is_none()).then(VariantWatch::default),
@@ -94,7 +89,7 @@ pub(super) fn boot(description: &Arc<ScenarioDescription>, io: &Io<'_, Vocabular
         control,
         at,
         requests: Requests::default(),
-        results: Results::new(revision(io)),
+        results: Results::default(),
         interceptor,
         due: None,
         reason_until: None,
@@ -138,7 +133,7 @@ impl Runner {
 
 impl Supervisor for Runner {
     fn needs_lines_at_once(&self) -> bool {
-        self.revision.ends_variants_by_traffic()
+        true
     }
 
     fn intercepts(&mut self, peer: Ipv4Addr, segment: &Segment, is_own: bool, io: &Io<'_, Vocabulary>) -> bool {
@@ -167,7 +162,7 @@ impl Supervisor for Runner {
         } else {
             self.requests.on_receive(segment, io.now())
         }
-        self.trial.iter().for_each(|trial| trial.requests.store(self.requests.exchanges.all.len(), Ordering::Relaxed));
+        self.trial.iter().for_each(|trial| trial.requests.store(self.requests.exchanges.len(), Ordering::Relaxed));
     }
 
     fn on_reset(&mut self, peer: Ipv4Addr, fingerprint: Option<u64>, io: &Io<'_, Vocabulary>) {

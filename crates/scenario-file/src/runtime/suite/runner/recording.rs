@@ -52,7 +52,7 @@ impl Runner {
         let (at, baseline, open) = (self.at.expect("a pass runs"), self.baseline.passed(), self.requests.open_since());
         let mut log = self.log.lock();
         let pass = &mut log.passes[at];
-        pass.exchanges.extend_from_slice(self.requests.exchanges.all.get(pass.exchanges.len()..).unwrap_or_default());
+        pass.exchanges.extend_from_slice(self.requests.exchanges.get(pass.exchanges.len()..).unwrap_or_default());
         let (position, before) = (pass.tests.len(), pass.tests.last());
         let (first, start) =
             before.filter(|_| !is_late).map_or((0, Duration::ZERO), |it| (it.exchanges.end, it.time.end));
@@ -93,7 +93,7 @@ impl Runner {
 
     /// `failure` is a sentence without its subject.
     pub(super) fn end(&mut self, failure: Option<String>, is_killed: bool, io: &mut Io<'_, Vocabulary>) {
-        self.requests.exchanges = self.requests.finish(io.now());
+        self.requests.finish(io.now());
         let (tests, timing) = self.results.finish();
         for (name, result) in tests {
             self.add_test(Some(name), result, timing, io);

@@ -44,7 +44,7 @@ impl Runner {
         }
         let (now, next_phase) = (with_course(io, |course| course.elapsed(io)), progress::until_next_phase(io));
         // A repeated fault plans a pass for each of its strikes, but one pass can take them all.
-        let is_needless = self.revision.ends_variants_by_traffic() && self.log.lock().is_past_faults();
+        let is_needless = self.log.lock().is_past_faults();
         let is_spent = (is_needless || !self.baseline().can_repeat()) && !self.log.lock().passes.is_empty();
         match of_client(io, |machine| machine.agenda.next(now, io)) {
             NextOperation::Due(_) if !is_spent => self.start(io),
@@ -116,7 +116,7 @@ impl Runner {
                 // The network of a seed can be a hundred times slower than that of the trial.
                 let time = self.description.recover_within * 3 / 4 + pace.time_after_heal();
                 if since_heal >= time && !self.is_broken() && !self.is_back_to_back() {
-                    let Some(outage) = self.requests.exchanges.all.last().filter(|it| it.is_outage()) else {
+                    let Some(outage) = self.requests.exchanges.last().filter(|it| it.is_outage()) else {
                         return self.leave("had no time to end after the heal, so it does not judge the recovery", io);
                     };
                     let text = format!("{}the suite on {} did not end", describe(outage), io.id());
@@ -145,7 +145,7 @@ impl Runner {
         if !log.is_past_faults() || self.reason_until.is_some() {
             return false;
         }
-        let (exchanges, has_own_code) = (&self.requests.exchanges.all, self.description.has_any_own_code());
+        let (exchanges, has_own_code) = (&self.requests.exchanges, self.description.has_any_own_code());
         let run = Aftermath { log: &log, strike, exchanges, baseline: &baseline, suite, has_own_code };
         log.early_end = if has_pass_ended { Some(watch.at_end_of_pass(&run)) } else { watch.look(&run) };
         let reason = match log.early_end {
