@@ -245,7 +245,7 @@ fn prune_removes_only_similar_and_stale_cases() {
     assert!(lines[2].starts_with("2 removed, 5 kept in "), "{}", lines[2]);
     for (name, reason) in [
         ("known", "it no longer fails with canary::election_safety; update findings.md first"),
-        ("newer", "format 1000 is too new: expected at most 1"),
+        ("newer", "format 1000 is too new: expected at most 2"),
         ("old", "knob `retry_ms` is missing"),
     ] {
         let line = format!("sim: REVIEW sim-seeds/canary/{name}.json: {reason}");

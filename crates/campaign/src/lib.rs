@@ -135,6 +135,7 @@ mod triage;
 mod view;
 
 pub use check::{CheckError, SeedRun};
+pub use corpus::{Unreadable, read as read_case};
 pub use diagnosis::mistake::{mistake_of, refuse_mistake, refuse_test};
 pub use diagnosis::{
     AwaitedIncident, Diagnosis, NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode, messages_to_match,

@@ -56,7 +56,7 @@ fn report_and_stored_case_fit_their_schemas() {
 
     let (schema, case) = (Schema::named("case"), parsed(&desk.read(&desk.cases()[0])));
     schema.accept(&case);
-    schema.refuse(&case, |case| case["format"] = json!(2));
+    schema.refuse(&case, |case| case["format"] = json!(3));
     schema.refuse(&case, |case| case["plan"]["items"][0]["colour"] = json!("red"));
 }
 

@@ -3,6 +3,7 @@
 //! | module | holds |
 //! |---|---|
 //! | here | cases as files |
+//! | `format1` | the migration of older files |
 //! | `status` | the current result of a stored case |
 //! | `similar` | the similarity of stored cases |
 //! | `store` | storage of new failures |
@@ -10,6 +11,7 @@
 //! | `known` | the findings and gaps that the user has accepted |
 //! | `migrate`, `prune` | feature `cli`: updates of old cases, and removal of useless ones |
 
+mod format1;
 mod known;
 #[cfg(feature = "cli")]
 pub(crate) mod migrate;
@@ -20,11 +22,13 @@ pub(crate) mod status;
 pub(crate) mod store;
 pub(crate) mod variations;
 
+use std::cmp::Ordering;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::{fmt, fs, io};
 
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer, de};
+use serde_json::Value;
 
 pub(crate) use self::known::{KnownGaps, gaps_path, is_known, read_gaps, read_known_findings, scenario_of};
 pub use self::status::CaseStatus;
@@ -80,24 +84,43 @@ pub fn command_of(path: &Path) -> Option<crate::run::TestCommand> {
     read(Some(path).filter(|path| path.is_file())?).ok()?.command
 }
 
+/// Whether a file is a case of an older format.
+#[cfg(feature = "cli")]
+#[expect(dead_code, reason = "`corpus migrate` will use it")]
+pub(crate) fn has_older_format(path: &Path) -> bool {
+    let header = fs::read(path).ok().and_then(|text| serde_json::from_slice::<Header>(&text).ok());
+    header.is_some_and(|header| header.format < CASE_FORMAT)
+}
+
+#[derive(Deserialize)]
+struct Header {
+    format: u32,
+}
+
 fn parse(text: &str) -> Result<StoredCase, (Option<usize>, String)> {
-    #[derive(Deserialize)]
-    struct Header {
-        format: u32,
-    }
     let broken = |error: serde_json::Error| {
         let reason = error.to_string();
         let place = format!(" at line {} column {}", error.line(), error.column());
-        (Some(error.line()), format!("not a case: {}", reason.strip_suffix(&place).unwrap_or(&reason)))
+        let line = Some(error.line()).filter(|line| *line > 0);
+        (line, format!("not a case: {}", reason.strip_suffix(&place).unwrap_or(&reason)))
     };
     // Check the format first: fields of a newer format would cause misleading errors.
     // All JSON of this crate is read from bytes, because `from_str` would compile each deserializer a second time.
-    let header: Header = serde_json::from_slice(text.as_bytes()).map_err(broken)?;
-    if header.format > CASE_FORMAT {
-        let newer = format!("format {} is too new: expected at most {CASE_FORMAT}", header.format);
-        return Err((None, newer));
+    let Header { format } = serde_json::from_slice(text.as_bytes()).map_err(broken)?;
+    match format.cmp(&CASE_FORMAT) {
+        Ordering::Less => serde_json::from_slice(text.as_bytes()).and_then(of_any_format::<Value>).map_err(broken),
+        Ordering::Equal => serde_json::from_slice(text.as_bytes()).map_err(broken),
+        Ordering::Greater => Err((None, format!("format {format} is too new: expected at most {CASE_FORMAT}"))),
     }
-    serde_json::from_slice(text.as_bytes()).map_err(broken)
+}
+
+/// Reads a case that may have an older format, such as one within a report.
+pub(crate) fn of_any_format<'de, D: Deserializer<'de>>(deserializer: D) -> Result<StoredCase, D::Error> {
+    let mut case = Value::deserialize(deserializer)?;
+    if case["format"].as_u64().is_some_and(|format| format < CASE_FORMAT.into()) {
+        format1::migrate(&mut case);
+    }
+    serde_json::from_value(case).map_err(de::Error::custom)
 }
 
 /// Formats a case as the text of its file, without its secrets and the user's home directory.

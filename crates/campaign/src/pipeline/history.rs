@@ -25,6 +25,7 @@ pub(crate) struct History {
     pub(crate) seed: Seed,
     pub(crate) message: String,
     /// The smallest case so far, and its failure. Shrinking can change the explanation.
+    #[serde(deserialize_with = "crate::corpus::of_any_format")]
     pub(crate) case: StoredCase,
     pub(crate) case_key: FailureKey,
     /// The options for which the numbers below hold.

@@ -9,7 +9,7 @@ use sim::{Case, Disks, Network, NodeId, Plan, Salts, Seed, Shrunk, Workload};
 use super::TestCommand;
 
 /// The format number of new cases, and the newest readable one.
-pub const CASE_FORMAT: u32 = 1;
+pub const CASE_FORMAT: u32 = 2;
 
 /// A case with its expected result and origin. It is stored as JSON.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -135,7 +135,6 @@ struct Document {
     expect: Expect,
     knobs: BTreeMap<String, u64>,
     nodes: Vec<NodeId>,
-    #[serde(deserialize_with = "network")]
     network: Network,
     #[serde(default, skip_serializing_if = "is_default")]
     disks: Disks,
@@ -155,13 +154,6 @@ struct Document {
     reached: Vec<String>,
     #[serde(default, skip_serializing_if = "is_default")]
     note: String,
-}
-
-/// Reads a network. In older cases it has a field `link`, "session" or "datagram". Today each message has its own channel.
-fn network<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Network, D::Error> {
-    let mut fields = serde_json::Map::deserialize(deserializer)?;
-    fields.remove("link");
-    Network::deserialize(serde_json::Value::Object(fields)).map_err(de::Error::custom)
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -213,14 +205,6 @@ mod tests {
     use sim::{Expansion, Hex, Spec};
 
     use super::*;
-
-    #[test]
-    fn link_field_of_older_cases_is_ignored() {
-        let stored = StoredCase::from(Spec::new("toy").expand(Hex(1), &Expansion::default()));
-        let mut value = serde_json::to_value(&stored).expect("a case is plain data");
-        value["network"]["link"] = "session".into();
-        assert_eq!(serde_json::from_value::<StoredCase>(value).expect("all other fields are valid"), stored);
-    }
 
     #[test]
     fn unknown_fields_are_rejected() {

@@ -1,0 +1,15 @@
+//! The migration from format 1. No other module knows that format.
+//!
+//! It turns JSON into JSON, and leaves a malformed value as it is. So the reader of the present format reports each mistake.
+
+use serde_json::Value;
+
+/// Turns a case of format 1 into one of format 2.
+pub(super) fn migrate(case: &mut Value) {
+    let Some(case) = case.as_object_mut() else { return };
+    case.insert("format".into(), 2.into());
+    // Each message has its own channel now.
+    if let Some(Value::Object(network)) = case.get_mut("network") {
+        network.remove("link");
+    }
+}
