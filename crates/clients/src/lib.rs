@@ -121,19 +121,6 @@ trait Client {
     fn visit(&mut self, duty: Duty, deadline: Deadline) -> Result<(), Failure>;
 }
 
-impl Protocol {
-    /// Returns the settings for a case without the recovery rules. Its client sends the requests with which the case was stored.
-    pub fn into_legacy(mut self) -> Protocol {
-        match &mut self {
-            Protocol::Redis(settings) => settings.is_legacy = true,
-            Protocol::Postgres(settings) => settings.is_legacy = true,
-            Protocol::Http(settings) => settings.is_legacy = true,
-            Protocol::Unknown => {}
-        }
-        self
-    }
-}
-
 impl Program {
     pub fn run(self) -> io::Result<()> {
         match self {

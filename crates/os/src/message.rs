@@ -37,7 +37,7 @@ pub struct Boot<'a> {
     pub zone: Option<Zone>,
     /// The value of each choice, in the order of [`Choice::ALL`].
     pub choices: [u64; Choice::ALL.len()],
-    /// Without one, a thread gives way at one of eight calls, and a deadlock is no failure. Older cases need that.
+    /// Without one, a thread gives way at one of eight calls, and a deadlock is no failure.
     pub schedule: Option<Schedule>,
     /// Those of an executable.
     pub breakpoints: Breakpoints,
@@ -53,10 +53,6 @@ pub struct Boot<'a> {
     pub pauses_after_print: bool,
     /// Whether an executable reports each [`Output::Call`].
     pub traces_calls: bool,
-    /// Whether its vDSO also serves `gettimeofday`, `time` and the rarer clocks. Older cases trap there.
-    pub has_full_vdso: bool,
-    /// The corrections that the case has.
-    pub corrections: Corrections,
     /// The user of the first process, as `USER[:GROUP]` with names or numbers. None is the default one.
     pub user: Option<String>,
     /// What a container runtime adds.
@@ -144,23 +140,6 @@ pub struct Behaviour {
     pub preemption_ppm: u64,
     /// [`Mount::is_ext4`].
     pub is_ext4: bool,
-}
-
-/// The corrections of the model that older cases lack, because their verdicts could change. The revision of a case decides each one.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-pub struct Corrections {
-    /// Whether a small write to an empty socket buffer is never short.
-    pub keeps_small_writes_whole: bool,
-    /// Whether a directory keeps its order during a boot.
-    pub keeps_listing_order: bool,
-    /// Whether a tmpfs has a size.
-    pub limits_tmpfs: bool,
-    /// Whether the pipes of a user have a limit of pages.
-    pub limits_pipes: bool,
-    /// Whether a thread that only polls begins to sleep.
-    pub slows_polling: bool,
-    /// Whether a fork takes time.
-    pub charges_forks: bool,
 }
 
 /// The limits that a program meets as errors of its calls.

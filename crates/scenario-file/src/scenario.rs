@@ -12,7 +12,6 @@ use programs::builder::version::idle_version;
 use programs::context::{ProgramContext, group_position};
 use programs::host::Hosted;
 use programs::host::blueprint::{Setups, SupervisedProcesses, take_calls};
-use programs::host::real_files::has_fixed_folder;
 use programs::launch::setup::BootSettings;
 use programs::stock::DiskAssumption;
 use programs::supervision::known;
@@ -22,9 +21,7 @@ use sim::knobs::{
 };
 use sim::labels::RECOVERY;
 use sim::model::Wording;
-use sim::{
-    AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority, Time, revision,
-};
+use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority, Time};
 
 use super::inputs::InputFiles;
 use super::model::clients::Model;
@@ -126,8 +123,7 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
     let groups = Vec::from_iter((0..description.nodes.len()).map(servers));
     let commands = groups.iter().flat_map(ServerGroup::commands).chain(client::commands(&description));
     let commands = commands.chain(description.suite.as_ref().map(|suite| &suite.command));
-    // A stored case has the hashes of the programs that its release ran.
-    let commands = Vec::from_iter(commands.flat_map(|command| [command].into_iter().chain(command.earlier.as_deref())));
+    let commands = Vec::from_iter(commands);
     let of_tests = description.test_runner.iter().map(|(_, runner)| runner.executable.clone());
     let executables = commands.iter().filter_map(|command| command.executable()).chain(of_tests).collect();
     let from_path =
@@ -144,19 +140,17 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
             Some(group) => groups[group].clone().boot(place, io),
             None => client::boot(&description, place, io),
         };
-        // A stored case of an earlier release keeps its disk.
-        if revision(io).adapts_disks() {
-            match group_position(place).and_then(|group| description.nodes[group].service.as_ref()?.disk) {
-                Some(DiskAssumption::Ext4) => sim::assume_ext4(io),
-                Some(DiskAssumption::AtomicSectors) => sim::assume_atomic_sectors(io),
-                None => {}
-            }
-            // A machine in the project has only the link to it.
-            let boot = BootSettings::of(&mut setup);
-            let has_copies = boot.container.image.is_none() && boot.keys.program.is_some() && boot.links.is_empty();
-            if has_copies && has_fixed_folder(io) {
-                boot.links.clone_from(&links);
-            }
+
+        match group_position(place).and_then(|group| description.nodes[group].service.as_ref()?.disk) {
+            Some(DiskAssumption::Ext4) => sim::assume_ext4(io),
+            Some(DiskAssumption::AtomicSectors) => sim::assume_atomic_sectors(io),
+            None => {}
+        }
+        // A machine in the project has only the link to it.
+        let boot = BootSettings::of(&mut setup);
+        let has_copies = boot.container.image.is_none() && boot.keys.program.is_some() && boot.links.is_empty();
+        if has_copies {
+            boot.links.clone_from(&links);
         }
         (setup, supervisor)
     };
@@ -175,8 +169,9 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
 /// Returns the knobs by which seeds vary their workload, unless the file sets them. A client of the user and a template of HTTP know only
 /// three keys, and get no bulk data.
 fn workload_knobs(description: &ScenarioDescription) -> Vec<(&'static str, RangeInclusive<u64>)> {
-    let varies = !description.faults.styles.is_classic() && !description.turn_rules.is_rehearsal;
-    let Some(model) = description.workload().filter(|_| varies).map(|workload| workload.model) else {
+    let Some(model) =
+        description.workload().filter(|_| !description.turn_rules.is_rehearsal).map(|workload| workload.model)
+    else {
         return Vec::new();
     };
     let (keys, bulk_bytes, has_shards) = match description.built_in().map(|client| &client.protocol) {

@@ -125,21 +125,21 @@ mod judge;
 mod vocabulary;
 
 pub use case::fit::{CaseError, is_refused_for_a_knob};
-pub use case::model::{Action as PlanAction, DependencyFault, MemberStep, Revision, VersionStep};
+pub use case::model::{Action as PlanAction, DependencyFault, MemberStep, VersionStep};
 pub use case::operator::{Membership, Operator, Pool, Site, Task};
 pub use case::parts::{
     ClientLoad, CrashModel, Disks, Family, Fate, Fault, FaultKind, FaultKinds, Heal, ItemOutcome, Network, Point,
     SWITCH_NOTE, THREAD_NOTE, Target, ThreadSchedule, Workload,
 };
 pub use case::spec::{
-    Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec, has_crash_models, has_executables, is_hosted,
-    is_instrumented, prescribes_faults,
+    Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec, has_crash_models, is_hosted, is_instrumented,
+    prescribes_faults,
 };
 pub use case::stored::ids::FIRST_OF_BRANCH;
 pub use case::stored::knobs::{
-    CHOICE_PREFIX, CRASH_MODEL, DROPPED_SWITCHES, FINGERPRINT_PREFIX, FIXED_FOLDER, FREE_KNOBS, FULL_VDSO, GRACE_NS,
-    HEAVY_INTERVAL_MS, INPUT_PREFIX, INSTRUMENTED, KILL_CHILD_PPM, LASTING_STALLS, LEARNED_PREFIX, PROCESSOR_LEVEL,
-    SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, THREAD_SCHEDULE, VALUE_BYTES, VERSIONS_BEHIND, WRITEBACK, free_knobs,
+    CHOICE_PREFIX, CRASH_MODEL, DROPPED_SWITCHES, FINGERPRINT_PREFIX, FREE_KNOBS, GRACE_NS, HEAVY_INTERVAL_MS,
+    INPUT_PREFIX, INSTRUMENTED, KILL_CHILD_PPM, LASTING_STALLS, LEARNED_PREFIX, PROCESSOR_LEVEL, SIGCONT_PPM,
+    SIGSTOP_PPM, SIGTERM_PPM, THREAD_SCHEDULE, VALUE_BYTES, VERSIONS_BEHIND, WRITEBACK, free_knobs,
 };
 pub use case::stored::labels::{
     ABSENT_PREFIX, ASSERTION_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LIMIT_PREFIX, LONGEST_OUTAGE_NS, MEMBER_GOALS,
@@ -147,7 +147,7 @@ pub use case::stored::labels::{
     UNANSWERED, UNREAD, VERSION_PREFIX,
 };
 pub use case::stored::{Case, Item, Names as ItemNames, Plan, When, diagnosis_names, knobs, labels, test_names};
-pub use case::style::{HeavyLoad, PlanStyle, Plans, after_warm_up, healing_all, with_graceful_stops};
+pub use case::style::{HeavyLoad, PlanStyle, Plans, after_warm_up, healing_all, with_graceful_stops, without_back_off};
 pub use case::swarm::arranged::order_before_boot;
 pub use case::template::{Prefix, TestCommand};
 pub use case::upgrades::{Rollback, Versions};
@@ -167,7 +167,7 @@ pub use engine::process::caller::{CallReply, Caller};
 pub use engine::process::journal::{Found, Journal, Tail};
 pub use engine::process::{
     Actor, ActorIo, Idle, Io, MessageOf, Process, Signal, Stop, assume_atomic_sectors, assume_ext4, delay_restart,
-    end_disk_excuse, file_system, renew_disk, revision, set_grace, set_unserved,
+    end_disk_excuse, file_system, renew_disk, set_grace, set_unserved,
 };
 pub use engine::relay::LiveTrace;
 pub use engine::run::RunOptions;

@@ -68,16 +68,15 @@ fn short_write_finds_an_ignored_count() {
 }
 
 /// Returns the outcome of a program for which a choice always strikes.
-fn always(knob: &'static str, has_recovery_rules: bool, main: fn(ProgramContext) -> io::Result<()>) -> End {
+fn always(knob: &'static str, main: fn(ProgramContext) -> io::Result<()>) -> End {
     let main = move |place| main(place).map(|()| std::iter::repeat_with(thread::park).for_each(drop));
-    let rules = u64::from(has_recovery_rules);
-    let program = blocking_program(&format!("always_{rules}"), main).nodes(2..=2);
-    let program = program.scenario(|it| it.knob(knob, 1_000_000..=1_000_000).knob("sim.recovery_rules", rules..=rules));
+    let program = blocking_program("always", main).nodes(2..=2);
+    let program = program.scenario(|it| it.knob(knob, 1_000_000..=1_000_000));
     calmly(program).outcome.end
 }
 
 #[test]
-fn small_write_to_an_empty_queue_is_short_only_in_an_older_case() {
+fn small_write_to_an_empty_queue_is_never_short() {
     let main = |place: ProgramContext| {
         if place.host().name == "n1" {
             return drain(accept()?).map(drop);
@@ -90,8 +89,7 @@ fn small_write_to_an_empty_queue_is_short_only_in_an_older_case() {
         }
         Ok(())
     };
-    assert_eq!(always("sim.os.short_write_ppm", true, main), End::Passed);
-    assert_ne!(always("sim.os.short_write_ppm", false, main), End::Passed);
+    assert_eq!(always("sim.os.short_write_ppm", main), End::Passed);
 }
 
 #[test]
@@ -106,7 +104,7 @@ fn folder_keeps_its_random_order() {
         first.retain(|name| name != "c");
         list().map(|second| assert_eq!(first, second))
     };
-    assert_eq!(always("sim.os.listing_ppm", true, main), End::Passed);
+    assert_eq!(always("sim.os.listing_ppm", main), End::Passed);
 }
 
 #[test]

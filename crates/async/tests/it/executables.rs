@@ -251,20 +251,12 @@ fn a_program_may_give_up_after_the_kill_of_its_child() {
 }
 
 #[test]
-fn the_kill_of_a_child_excuses_a_late_exit_only_under_the_verdict_rules() {
+fn the_kill_of_a_child_excuses_a_late_exit() {
     after_stop("straggler", 1_000_000).assert_passed();
-    let (scenario, mut case) = with_stop("straggler", 1_000_000);
-    case.knobs.remove(sim::knobs::VERDICT_RULES);
-    assert_eq!(run::case(&scenario, &case).violation().signature, "sim::stopped");
 }
 
 /// Runs a function with one stop, and this chance that it ends only a child.
 fn after_stop(function: &'static str, chance: u64) -> Run {
-    let (scenario, case) = with_stop(function, chance);
-    run::case(&scenario, &case)
-}
-
-fn with_stop(function: &'static str, chance: u64) -> (campaign::Scenario, sim::Case) {
     let scenario = probe(&guest("family", &["-pthread"]), function).survival(AllReturn).build();
     let mut case = run::calm_case(&scenario);
     case.plan.heal.at_ns = Time::from_nanos(10_000_000_000);
@@ -277,7 +269,7 @@ fn with_stop(function: &'static str, chance: u64) -> (campaign::Scenario, sim::C
         outlasts_heal: false,
     });
     case.knobs.insert(sim::KILL_CHILD_PPM.into(), chance);
-    (scenario, case)
+    run::case(&scenario, &case)
 }
 
 #[test]

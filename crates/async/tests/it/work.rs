@@ -123,7 +123,7 @@ fn writes_that_nobody_reads_after_a_crash_are_counted() {
 }
 
 #[test]
-fn final_calls_without_an_answer_violate_recovery_unless_it_is_ignored_or_the_seeds_are_classic() {
+fn final_calls_without_an_answer_violate_recovery_unless_it_is_ignored() {
     let node = async |node: ProgramContext| {
         sleep(Duration::from_secs(node.knob("delay_s"))).await;
         serve(Server::Durable).await
@@ -141,7 +141,6 @@ fn final_calls_without_an_answer_violate_recovery_unless_it_is_ignored_or_the_se
     assert_eq!(run.violation().signature, "unserved::recovery");
     assert_eq!(run.violation().explanation, "c1 kept asking, and got no further answer within 70s of the heal");
     run::calmly(late(60)).assert_passed();
-    run::calmly(late(600).plans(squall_async::Plans::classic())).assert_passed();
     run::calmly(late(600).scenario(|builder| builder.ignore_property("recovery"))).assert_passed();
     run::calmly(late(600).scenario(|builder| builder.finish_within(Duration::from_secs(560)))).assert_passed();
 }

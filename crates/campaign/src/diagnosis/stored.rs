@@ -22,15 +22,9 @@ const ERROR_BITS: u32 = 32;
 pub struct AwaitedIncident {
     /// The key of the incident.
     pub key: u64,
-    /// Whether the case is of a release that read no tracebacks in JSON, and counted a database that starts. Other rules would
-    /// miss its incident.
-    pub has_old_rules: bool,
 }
 
 impl AwaitedIncident {
-    /// The bit that marks today's rules. A release with the old rules stored the key alone.
-    const NEW_RULES: u64 = 1 << ERROR_BITS;
-
     /// Returns the incident that a case awaits.
     pub fn of_case(case: &Case) -> Option<AwaitedIncident> {
         case.knobs.get(INCIDENT_KNOB).copied().map(AwaitedIncident::unpack)
@@ -43,12 +37,12 @@ impl AwaitedIncident {
 
     /// Lets the run of a case end at the incident with this key.
     pub(crate) fn set(case: &mut Case, key: u64) {
-        case.knobs.insert(INCIDENT_KNOB.to_owned(), key | AwaitedIncident::NEW_RULES);
+        case.knobs.insert(INCIDENT_KNOB.to_owned(), key);
     }
 
     /// Adds the incident with this key to an outcome, from which the case gets it as a learned knob.
     pub(crate) fn teach(outcome: &mut Outcome, key: u64) {
-        outcome.reached.insert(INCIDENT_KNOB, key | AwaitedIncident::NEW_RULES);
+        outcome.reached.insert(INCIDENT_KNOB, key);
     }
 
     /// Lets the run of a case go on at each incident.
@@ -57,8 +51,7 @@ impl AwaitedIncident {
     }
 
     fn unpack(value: u64) -> AwaitedIncident {
-        let flag = AwaitedIncident::NEW_RULES;
-        AwaitedIncident { key: value & !flag, has_old_rules: value & flag == 0 }
+        AwaitedIncident { key: value & ((1 << ERROR_BITS) - 1) }
     }
 }
 

@@ -6,7 +6,7 @@ use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use sim::{Candidate, End, Outcome, Shrinker, Shrunk, Size, has_executables, with_patience};
+use sim::{Candidate, End, Outcome, Shrinker, Shrunk, Size, with_patience};
 
 use super::ext4::{self, NotOnExt4};
 use super::failure::{Failure, FailureClass};
@@ -129,7 +129,7 @@ impl ShrinkLimits {
         let Failure { stored, signature, identity, .. } = &failure;
         let spec = runs.scenario.spec();
         let mut shrinker = Shrinker::new(spec, &stored.case, signature, identity, self.usual.events_max);
-        if let Some(patience) = self.patience.filter(|_| has_executables(spec)) {
+        if let Some(patience) = self.patience.filter(|_| spec.has_executables()) {
             shrinker = with_patience(shrinker, patience);
         }
         let search = Search {

@@ -173,5 +173,5 @@ fn released_case_has_the_key_of_its_released_report() {
     let diagnosis = verdict.with_case(&stored.case, &stored.case.plan.items);
     assert_eq!(serde_json::json!(FailureKey::of(&diagnosis)), history["key"]);
     assert_eq!(serde_json::json!(diagnosis.suspects.proven()), history["trigger"]);
-    assert!(diagnosis.incident.is_some_and(|it| it.key == 1_581_312_283 && !it.has_old_rules));
+    assert!(diagnosis.incident.is_some_and(|it| it.key == 1_581_312_283));
 }

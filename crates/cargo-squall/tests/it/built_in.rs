@@ -1,9 +1,6 @@
 //! Built-in clients, with a tiny server for the protocol of Redis.
 
-use std::fs;
 use std::path::Path;
-
-use serde_json::{Value, json};
 
 use crate::folder::{Ended, Folder, SQUALL, service};
 
@@ -18,14 +15,6 @@ fn folder() -> Folder {
 
 fn scenario(manner: &str, clients: &str) -> String {
     format!("nodes.db = {{ command = ['./tiny_redis', '{manner}'], ready.port = 6379 }}\n[clients]\n{clients}")
-}
-
-/// Turns `case.json` into a case from before the recovery rules.
-pub fn drop_recovery_rules(folder: &Folder) {
-    let mut case: Value = serde_json::from_slice(&fs::read(folder.0.join("case.json")).unwrap()).unwrap();
-    case["knobs"].as_object_mut().unwrap().remove("sim.recovery_rules").unwrap();
-    case["reached"] = json!([]);
-    folder.write("case.json", case.to_string());
 }
 
 #[track_caller]
@@ -190,12 +179,8 @@ fn each_healed_server_must_serve_again_unless_another_one_has_its_role() {
         );
         folder.write("s.toml", scenario);
         folder
-            .run(&format!(
-                "squall replay s.toml --seed 1 --with 'at 500ms stop {restarted} for 100ms' --save case.json"
-            ))
+            .run(&format!("squall replay s.toml --seed 1 --with 'at 500ms stop {restarted} for 100ms'"))
             .shows(code, part);
-        drop_recovery_rules(&folder);
-        folder.run("squall replay s.toml case.json").shows(0, "all properties hold");
     }
 }
 

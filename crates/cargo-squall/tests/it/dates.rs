@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::archives::{SQUALL, image_of};
+use crate::archives::image_of;
 use crate::compose::{project, squall};
 use crate::folder::Folder;
 
@@ -45,15 +45,6 @@ fn default_follows_the_newest_image_that_knows_its_age() {
     assert_eq!(date([old(), json!(null)], ""), "2023-11-14 22:13");
     assert_eq!(date([json!("0001-01-01T00:00:00Z"), json!(0)], ""), "2023-11-14 22:13");
     assert_eq!(date([old(), new()], "date: 2031-03-01"), "2031-03-01 00:00");
-}
-
-#[test]
-fn classic_seeds_ignore_the_age_of_an_image() {
-    let folder =
-        Folder::with("faults.styles = 'classic'\nnodes.db = { image = 'db.tar', command = ['sleep', '9999'] }");
-    folder.write("db.tar", image_of(json!("2027-05-06T07:08:09Z")));
-    let saved = folder.run(&format!("{SQUALL} replay s.toml --seed 1 --save case.json && cat case.json"));
-    assert!(!saved.shows(0, "sim.sync_ns").text.contains("sim.date_s"), "{}", saved.text);
 }
 
 #[test]

@@ -87,8 +87,6 @@ x-squall: {{ duration: 1s, faults: {{ only: [] }} }}"#,
         questions(&lines)
     ));
     assert_prints(&squall(&folder, "run"), "a", &lines);
-    squall(&folder, "replay --seed 1 --save case.json && sed -i /sim.recovery_rules/d case.json").shows(0, "");
-    squall(&folder, "replay case.json --trace text").shows(0, "gone = 10.0.0.2");
 }
 
 /// `watcher` prints each change of the answer. `proxy` resolves once and then listens, as nginx does.
@@ -164,29 +162,6 @@ x-squall: { duration: 1s }"#,
         0,
         "loopback,10.0.0.2 box.test,10.0.0.2 box,nameserver 127.0.0.11,search one.test two.test,options ndots:2,\n",
     );
-}
-
-#[test]
-fn case_without_the_knob_has_the_names_in_a_file() {
-    let folder = project(
-        r#"
-services:
-  a:
-    image: db
-    command: ["echo $(while read line; do echo $$line; done < /etc/hosts; read line < /etc/resolv.conf; echo $$line); sleep 99"]
-    extra_hosts: ["outside:192.0.2.1"]
-    links: ["b:link"]
-    networks: { front: { ipv4_address: 172.20.0.2 } }
-  b: { image: db, container_name: box, networks: { front: { aliases: [alias] }, default: { aliases: [hidden] } } }
-  c: { image: db }
-  d: { image: db, scale: 2, networks: [front] }
-networks: { front: { ipam: { config: [{ subnet: 172.20.0.0/24 }] } } }
-x-squall: { duration: 1s, faults: { only: [] } }"#,
-    );
-    let hosts =
-        "loopback @2 a 192.0.2.1 outside @3 alias @3 b @3 box @4 d @5 d @4 d1 @5 d2 @3 link nameserver 127.0.0.1\n";
-    squall(&folder, "replay --seed 1 --save case.json && sed -i /sim.dns/d case.json").shows(0, "");
-    squall(&folder, "replay case.json --trace text").shows(0, &hosts.replace('@', "172.20.0."));
 }
 
 #[test]

@@ -102,15 +102,12 @@ fn exit_that_needs_no_fault_is_no_incident_whatever_line_precedes_it() {
 }
 
 #[test]
-fn database_that_says_that_it_starts_is_no_incident_but_its_released_case_still_ends_there() {
+fn database_that_says_that_it_starts_is_no_incident() {
     let starting = "echo FATAL: the database system is starting up";
     let failing = "fail_on_incidents = ['outage']";
     let folder = server(failing, starting);
     let ended = folder.run(FUZZ);
     assert!(!ended.shows(0, "PASS").text.contains("incident"), "{ended:?}");
-    folder.run(&format!("{STOP} --save c.json")).shows(0, "");
-    folder.run(r#"sed -i '0,/"knobs": {/s//&"sim.learned.incident": 1544937472,/' c.json"#);
-    folder.run("squall replay s.toml c.json").shows(1, "starting up");
     drop(folder);
     server(failing, "echo FATAL: connection refused").run(STOP).shows(1, "sim::incident");
 }

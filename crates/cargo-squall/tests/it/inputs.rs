@@ -87,13 +87,8 @@ fn executable_beside_its_scenario_runs_the_same_in_another_folder_and_in_a_bundl
     first.shows(0, "all properties hold");
     assert_eq!(folder.run("cd other/t; squall replay s.toml ../../case.json").text, first.text);
 
-    folder.run("grep -v sim.fixed_folder case.json > old.json");
-    let old = |scenario| folder.run(&format!("squall replay {scenario} old.json")).shows(0, "digest").text.clone();
-    assert_ne!(old("one/s/s.toml"), old("other/t/s.toml"), "an older case sees the real path");
-
     folder.run("squall campaign scripts one/s/s.toml --seeds 1 --shards 1 --dir b && rm -r one && mv b c").shows(0, "");
     assert_eq!(folder.run("c/bin/sim replay case.json").text, first.text);
-    folder.run("c/bin/sim replay old.json").shows(0, "all properties hold");
 }
 
 #[test]

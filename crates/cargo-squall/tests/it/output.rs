@@ -1,7 +1,5 @@
 //! The output of each process is judged: that of servers, of the commands beside them, and of the clients' machines.
 
-use serde_json::Value;
-
 use crate::compose::{project, squall};
 use crate::folder::{Ended, Folder};
 
@@ -76,16 +74,6 @@ fn forbidden_line_fails_in_an_action_and_a_test_command_but_not_in_a_probe() {
 }
 
 #[test]
-fn classic_seeds_judge_no_line_of_an_action() {
-    let fuzz = |styles| {
-        let keys = format!("faults = {{ only = [], styles = {styles} }}\n{ACTION}");
-        with_tool(&keys, &format!("echo PANIC; echo '{REPORT}'")).fuzz(4)
-    };
-    fuzz("'classic'").shows(0, "action:tidy");
-    fuzz("{ cold = 1 }").shows(1, "FAILED");
-}
-
-#[test]
 fn known_failure_matches_the_line_of_an_action_a_check_or_a_report() {
     for (keys, script, property) in [
         (ACTION, "echo by zero; echo PANIC".to_owned(), "output"),
@@ -112,13 +100,9 @@ fn script_needs_only_the_message_and_the_condition_of_an_assertion() {
 }
 
 #[test]
-fn assertion_without_a_location_has_one_only_for_released_cases_and_patterns() {
+fn assertion_without_a_location_has_one_only_for_patterns() {
     let folder = with_tool(&format!("faults.only = []\n{CHECK}"), &always("kept", false, "7"));
-    folder.run("squall replay s.toml --seed 1 --save case.json").shows(1, r#"Always("kept"), with {"got":"7"}"#);
-    let mut case: Value = serde_json::from_str(&folder.run("cat case.json").text).unwrap();
-    case["knobs"].as_object_mut().unwrap().remove("sim.rules").expect("a revision");
-    folder.write("case.json", case.to_string());
-    folder.run("squall replay s.toml case.json").shows(1, r#"Always("kept") at :0, with {"got":"7"}"#);
+    folder.run("squall replay s.toml --seed 1").shows(1, r#"Always("kept"), with {"got":"7"}"#);
 
     let known = r"known.old = { reason = 'r', property = 'assert.kept', message = '\) at :0, with' }";
     let folder = with_tool(&format!("faults.only = []\n{CHECK}\n{known}"), &always("kept", false, "7"));

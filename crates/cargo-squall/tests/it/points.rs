@@ -62,7 +62,7 @@ fn point_with_a_mask_is_refused_with_the_reason() {
 }
 
 #[test]
-fn letters_within_numbers_make_no_points_and_the_released_name_still_fires() {
+fn letters_within_numbers_make_no_points() {
     let script = r#"for ((round = 0; ; round++)); do
         printf -v word %x $SRANDOM; ((round == 3)) && word=abcd
         (exec 3<>/dev/tcp/app1/7000 && printf "\x0$((round % 2 + 1))\0\0\0\0\0\0\0\0\0\0%.4s\0" ${word//[0-9]/q} >&3 && cat <&3 > /dev/null)
@@ -77,9 +77,6 @@ fn letters_within_numbers_make_no_points_and_the_released_name_still_fires() {
     let requests = keys(&report).into_iter().filter_map(|key| key.strip_prefix("app's request to app:7000 "));
     let typed = ["of up to 16 bytes (byte 1 is 0x01)", "of up to 16 bytes (byte 1 is 0x02)"];
     assert_eq!(Vec::from_iter(requests.filter(|name| *name != "of up to 16 bytes")), typed);
-    let item = r#"--with "before app's request to app:7000 \"abcd\", reset its connection""#;
-    let ended = folder.run(&format!("squall replay s.toml --seed 1 --without session_reset {item}"));
-    assert!(!ended.shows(0, "").text.contains("never fired"), "{}", ended.text);
 }
 
 #[test]

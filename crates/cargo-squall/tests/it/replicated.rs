@@ -4,7 +4,6 @@ use std::path::Path;
 
 use effort::effort;
 
-use crate::built_in::drop_recovery_rules;
 use crate::folder::{Ended, Folder, SQUALL};
 
 fn store(quality: &str) -> String {
@@ -79,10 +78,8 @@ fn element_that_is_listed_twice_fails_a_built_in_client_and_warns_another_one() 
         nodes.db = {{ command = [{counter:?}, 'serve-redis', 'repeats'], ready.port = 7000 }}
         clients = {{ url = 'redis://db:7000', model = 'replicated', interval = '100ms' }}"
     ));
-    let ended = folder.run("squall replay s.toml --seed 1 --with 'at 700ms stop n1 for 10ms' --save case.json");
+    let ended = folder.run("squall replay s.toml --seed 1 --with 'at 700ms stop n1 for 10ms'");
     ended.shows(1, "s::replicated").shows(1, "twice, which c1 has added once");
-    drop_recovery_rules(&folder);
-    folder.run("squall replay s.toml case.json").shows(0, "all properties hold");
 
     folder.write(
         "s.toml",

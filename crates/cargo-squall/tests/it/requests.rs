@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use crate::built_in::drop_recovery_rules;
 use crate::folder::Folder;
 use crate::sweep::{FUZZ, keys, points, read, report, ticker};
 
@@ -66,16 +65,6 @@ fn lost_answer_comes_before_any_seed_and_its_report_is_decoded() {
         .shows(0, "`201 Created`");
     // Users have snapshots of traces.
     assert!(!folder.run(&format!("{replay} --trace jsonl 2>&1 | grep '^{{'")).shows(0, "\\\"H").text.contains("`POST"));
-}
-
-#[test]
-fn case_of_the_release_waits_for_the_words_of_a_write() {
-    let folder = till("'session_reset'", "false");
-    let item = r#"before a client'\''s request to db:8000 "POST orders HTTP", reset its connection"#;
-    let replay = "squall replay s.toml --seed 1 --without session_reset";
-    folder.run(&format!("{replay} --with '{item}' --save case.json")).shows(0, "never fired");
-    drop_recovery_rules(&folder);
-    folder.run("squall replay s.toml case.json --trace text").shows(0, "struck by item");
 }
 
 #[test]

@@ -129,18 +129,15 @@ fn scenario_with_only_graceful_stops_blames_a_server_only_until_it_saves() {
 }
 
 #[test]
-fn graceful_stop_becomes_a_kill_only_in_a_released_case() {
+fn graceful_stop_never_becomes_a_kill() {
     let folder = saving("duration = '2s'\nfaults.only = []", SAVE);
     for (items, text) in [
         ("--with 'at 1.9s stop db1 for 10ms'", "gets SIGTERM"),
         ("--with 'at 1s pause db1 for 1s' --with 'at 1.1s stop db1 for 10ms'", "could not stop gracefully"),
     ] {
         folder.run(&format!("squall replay s.toml --seed 1 {items} --trace text --save case.json")).shows(0, text);
-        let mut case: Value = serde_json::from_str(&folder.run("cat case.json").text).unwrap();
+        let case: Value = serde_json::from_str(&folder.run("cat case.json").text).unwrap();
         assert_eq!(case["knobs"]["sim.os.kill_child_ppm"], 0);
-        case["knobs"].as_object_mut().unwrap().remove("sim.rules").expect("a revision");
-        folder.write("case.json", case.to_string());
-        folder.run("squall replay s.toml case.json").shows(1, "has lost data");
     }
 }
 

@@ -42,22 +42,18 @@ fn services_that_exit_during_an_outage_recover() {
 
 #[test]
 fn a_linked_program_that_closes_its_port_for_good_has_not_recovered() {
-    for (rules, expected) in [(1, Some("n1 did not listen on port 80 again")), (0, None)] {
-        let api = Group::blocking("api", 1..=1, |_| {
-            let listener = TcpListener::bind("0.0.0.0:80");
-            thread::park_timeout(SECOND);
-            drop(listener);
-            thread::park();
-        });
-        let scenario = cluster("closing", [api.ready_port(80)])
-            .scenario(|it| {
-                it.safety(3 * SECOND..=3 * SECOND).faults(Faults::none()).knob("sim.recovery_rules", rules..=rules)
-            })
-            .build();
-        let report = Campaign::new(Base::new(1), 1).run(&scenario, &Watchdog::new(STEP_LIMIT), &false.into(), &|_| {});
-        let explanation = report.failures.first().map(|it| it.failure.explanation.split(" within").next().unwrap());
-        assert_eq!((report.seeds, &report.error, explanation), (1, &None, expected));
-    }
+    let api = Group::blocking("api", 1..=1, |_| {
+        let listener = TcpListener::bind("0.0.0.0:80");
+        thread::park_timeout(SECOND);
+        drop(listener);
+        thread::park();
+    });
+    let scenario = cluster("closing", [api.ready_port(80)])
+        .scenario(|it| it.safety(3 * SECOND..=3 * SECOND).faults(Faults::none()))
+        .build();
+    let report = Campaign::new(Base::new(1), 1).run(&scenario, &Watchdog::new(STEP_LIMIT), &false.into(), &|_| {});
+    let explanation = report.failures.first().map(|it| it.failure.explanation.split(" within").next().unwrap());
+    assert_eq!((report.seeds, &report.error, explanation), (1, &None, Some("n1 did not listen on port 80 again")));
 }
 
 /// Runs a Compose file with these services, and only the faults of the options.

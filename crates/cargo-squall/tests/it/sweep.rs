@@ -162,7 +162,7 @@ fn hold_ends_with_the_faults_if_the_heal_waits_for_shutdowns() {
 }
 
 #[test]
-fn only_the_text_trace_of_a_new_case_names_each_connection() {
+fn only_the_text_trace_names_each_connection() {
     let folder = counter("none", "only = []");
     let names = |options: &str| {
         let trace = folder.run(&format!("squall replay s.toml {options}"));
@@ -176,10 +176,6 @@ fn only_the_text_trace_of_a_new_case_names_each_connection() {
     assert!(
         !folder.run("squall replay s.toml case.json --trace jsonl").shows(0, "tcp 7000").text.contains("(connection")
     );
-    let mut case: Value = serde_json::from_str(&folder.run("cat case.json").text).unwrap();
-    case["knobs"].as_object_mut().unwrap().remove("sim.rules").expect("a revision");
-    folder.write("case.json", case.to_string());
-    assert_eq!(names("case.json --trace text"), [""; 0]);
 }
 
 #[test]

@@ -33,11 +33,3 @@ fn each_form_of_tmpfs_has_its_type_and_keeps_to_its_size() {
     }
     assert!(!ended.text.contains("mismatch"), "{}", ended.text);
 }
-
-#[test]
-fn older_case_has_no_limit() {
-    let folder = with_mounts("tmpfs: '/short:size=4k', volumes: ['./filler:/filler:ro']", "/short");
-    squall(&folder, "replay --seed 1 --save case.json --trace text").shows(0, "took 4096 bytes");
-    folder.run("sed -i /sim.recovery_rules/d case.json").shows(0, "");
-    squall(&folder, "replay case.json --trace text").shows(0, "took 2000000 bytes");
-}

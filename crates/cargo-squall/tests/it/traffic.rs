@@ -4,7 +4,6 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use crate::built_in::drop_recovery_rules;
 use crate::compose::{project, squall};
 use crate::folder::Folder;
 
@@ -73,10 +72,6 @@ fn a_page_works_if_a_browser_gets_it_as_before() {
     write(&folder, &changing("web", "200", "later", ""), "");
     folder.write("c.yaml", fs::read_to_string(folder.0.join("c.yaml")).unwrap().replace("only: []", "only: [stop]"));
     squall(&folder, "fuzz --seeds 4 --base 1").shows(0, "`GET web:80/` still answered 429 after the heal");
-    write(&folder, &changing("web", "200", "cut", ""), "");
-    squall(&folder, &format!("{RESTART} --save case.json")).shows(2, "c::recovery");
-    drop_recovery_rules(&folder);
-    squall(&folder, "replay case.json").shows(0, "all properties hold");
 }
 
 #[test]

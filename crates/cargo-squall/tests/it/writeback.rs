@@ -57,7 +57,6 @@ fn fuzz_tail(script: &str, styles: &str) -> Ended {
 fn sync_of_one_file_saves_no_append_to_another() {
     for script in ["echo tail >> log", "exec 3> log; echo tail >&3"] {
         fuzz_tail(script, "{ cold = 1 }").shows(1, "LOST");
-        fuzz_tail(script, "'classic'").shows(0, "no failure");
     }
 }
 

@@ -72,7 +72,7 @@ impl<'a> Exchange<'a> {
             wire::Request { method: &request.method, target: &target, headers: &headers, body: body.as_bytes() };
         self.trial.iter().filter(|trial| !trial.pause.is_zero()).for_each(|trial| pause(trial.pause));
         let deadline = self.trial.as_ref().map_or(self.deadline, |trial| Deadline::after(trial.patience));
-        let is_safe = request.verb.is_read() && ["GET", "HEAD"].contains(&&*request.method) && !self.settings.is_legacy;
+        let is_safe = request.verb.is_read() && ["GET", "HEAD"].contains(&&*request.method);
         let may_move = |status| is_safe && request.stated(status).is_none();
         let response = self.transport.send(&filled, self.replica, may_move, deadline)?;
         let status = response.head.status;

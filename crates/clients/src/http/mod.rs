@@ -64,7 +64,7 @@ impl Client for Http {
                 // A rate limit lets the first request of each try pass, and would refuse a later one for ever.
                 let is_limited =
                     exchange.trial.is_some_and(|it| it.responses > 1) && matches!(setback.status, Some(429 | 503));
-                if is_limited && !settings.is_legacy {
+                if is_limited {
                     *pause = (2 * *pause).clamp(RETRY, PAUSE_MAX);
                 }
                 transport.move_on();

@@ -54,7 +54,6 @@ pub struct Settings {
     pub(super) requests: Vec<Request>,
     /// The name and the port of each node, with the host of the URL that stands for it.
     hosts: Vec<(String, u16, String)>,
-    pub(crate) is_legacy: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -89,7 +88,6 @@ impl Settings {
             authorization: (login != ":").then(|| format!("Basic {}", BASE64_STANDARD.encode(login))),
             requests: Vec::new(),
             hosts: Vec::new(),
-            is_legacy: false,
         }
     }
 

@@ -83,8 +83,7 @@ impl Transport {
             let refusal =
                 |why| format!("{server} redirected to {}, {why}", quoted(location.unwrap_or_default().as_bytes()));
             let Some((receiver, next)) = next.and_then(|next| Some((self.locate(&next, &url, &server)?, next))) else {
-                let kind = if self.settings.is_legacy { Failure::Rejected } else { Failure::Denied };
-                return Err(kind(refusal("which is no server of the URL")));
+                return Err(Failure::Denied(refusal("which is no server of the URL")));
             };
             if replica.is_some() && receiver != server {
                 return Err(Failure::Rejected(refusal("and did not read its own data")));
@@ -103,15 +102,14 @@ impl Transport {
     }
 
     fn ask(&mut self, request: &Request<'_>, url: &Location, link: &mut Link) -> Result<Head, Failure> {
-        let (authority, is_legacy) = (url.authority(), self.settings.is_legacy);
+        let authority = url.authority();
         let usual = [("Host", &*authority)].into_iter().chain(USUAL_HEADERS);
-        let usual = usual.filter(|(name, _)| !is_legacy && request.header(name).is_none());
+        let usual = usual.filter(|(name, _)| request.header(name).is_none());
         let mut headers = Vec::from_iter(usual.map(|(name, value)| (name.to_owned(), value.to_owned())));
         headers.extend_from_slice(request.headers);
         let result = Request { target: &url.target, headers: &headers, ..*request }.send(link);
         // Only a connection that has had an earlier response fails as `Unknown` without a byte of this one.
-        if !is_legacy && matches!(&result, Err(it @ Failure::Unknown(_)) if it.is_hang_up() && link.unread().is_empty())
-        {
+        if matches!(&result, Err(it @ Failure::Unknown(_)) if it.is_hang_up() && link.unread().is_empty()) {
             self.single_uses = SINGLE_USES;
         }
         result

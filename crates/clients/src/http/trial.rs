@@ -88,7 +88,6 @@ impl Exchange<'_> {
     /// Shows that the model begins without data, once the trial of this verb has shown that the read works.
     pub(super) fn try_start(&mut self, verb: Verb, model: Model) -> Result<(), Setback> {
         match verb {
-            _ if self.settings.is_legacy => Ok(()),
             Verb::Get if self.settings.request(verb).is_tried() => model.keys().iter().try_for_each(|key| {
                 let is_missing = self.get(key)?.is_none();
                 self.require(is_missing, verb, &format!("no value for the key `{key}` before the first operation"))

@@ -8,11 +8,9 @@
 //! | here | the program, its lines, and the probe for HTTP |
 //! | `browser` | the requests for one page |
 //! | `discovery` | the pages of a server that does not serve `/` |
-//! | `legacy` | the same for older cases |
 
 mod browser;
 mod discovery;
-mod legacy;
 #[cfg(test)]
 mod tests;
 
@@ -46,8 +44,6 @@ const NO_HTTP: &str = "does not speak HTTP";
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Poller {
     pub sites: Vec<Site>,
-    /// Whether the case lacks the recovery rules.
-    pub is_legacy: bool,
 }
 
 /// A published port of one container.
@@ -122,7 +118,6 @@ impl Poll<'_> {
     fn carry_out(&self, site: &Site, poller: &Poller) -> Answer {
         let deadline = Deadline::after(self.timeout);
         let result = match self.path {
-            Some(path) if poller.is_legacy => legacy::get(&site.server, path, deadline),
             Some(DISCOVER) => Ok(Answer::Pages(discovery::pages(site, &poller.sites, self.timeout))),
             Some(path) => browser::get(site, path, &poller.sites, deadline).map(|(answer, _)| answer),
             None => probe(&site.server, deadline),

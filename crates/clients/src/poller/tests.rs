@@ -26,13 +26,13 @@ fn web() -> Scripted {
     })
 }
 
-fn get(path: &str, sites: &[(&Server, u16)], is_legacy: bool) -> String {
+fn get(path: &str, sites: &[(&Server, u16)]) -> String {
     let site = |(server, port): &(&Server, u16)| Site {
         server: (*server).clone(),
         addresses: vec![("localhost".into(), *port)],
         health_path: None,
     };
-    let poller = Poller { sites: sites.iter().map(site).collect(), is_legacy };
+    let poller = Poller { sites: sites.iter().map(site).collect() };
     let poll = Poll { server: "web", path: Some(path), timeout: Duration::from_secs(600) };
     let answer = poll.carry_out(&poller.sites[0], &poller);
     assert_eq!(Answer::parse(&format!("web {}", answer.line())), Some(("web", answer.clone())));
@@ -49,7 +49,7 @@ fn a_page_must_come_whole_unless_it_is_a_stream() {
         ("/endless", "answered 200"),
         ("/later", "answered 429, and asked to wait 7s"),
     ] {
-        assert_eq!(get(path, &[(&web.server, 80)], false), expected, "{path}");
+        assert_eq!(get(path, &[(&web.server, 80)]), expected, "{path}");
         assert_eq!(web.notes(), [format!("localhost{path}")]);
     }
 }
@@ -72,22 +72,9 @@ fn redirects_lead_to_each_published_port_and_nowhere_else() {
         ("/cookie", "answered 204", 2),
         ("/loop", "redirected more than 20 times", 1 + browser::REDIRECTS_MAX),
     ] {
-        let answer = get(path, &sites, false);
+        let answer = get(path, &sites);
         assert!(answer == expected || (expected.ends_with(':') && answer.starts_with(expected)), "{path}: {answer}");
         assert_eq!(web.notes().len(), requests, "{path}");
     }
     assert_eq!(other.notes(), ["app.localhost:8081/broken"]);
-}
-
-#[test]
-fn an_older_case_counts_only_the_status_on_the_port_of_the_container() {
-    let web = web();
-    for (path, expected, requests) in [
-        ("/to?/broken", r#"answered 500 "no\ndb""#, 2),
-        ("/to?//localhost:8080/broken", "answered 302", 1),
-        ("/loop", "answered 302", 6),
-        ("/cut", "answered 200", 1),
-    ] {
-        assert_eq!((&*get(path, &[(&web.server, 8080)], true), web.notes().len()), (expected, requests), "{path}");
-    }
 }

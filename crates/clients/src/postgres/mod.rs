@@ -37,7 +37,6 @@ pub struct Settings {
     login: Login,
     /// None leaves it to the server.
     isolation: Option<Isolation>,
-    pub(super) is_legacy: bool,
 }
 
 /// The levels of SQL.
@@ -56,7 +55,7 @@ impl Settings {
             [database] => database.clone(),
             _ => return Err(UrlError::Expected("only the name of a database behind the hosts")),
         };
-        Ok(Settings { login: Login { user, password: url.password.clone(), database }, isolation, is_legacy: false })
+        Ok(Settings { login: Login { user, password: url.password.clone(), database }, isolation })
     }
 }
 
@@ -85,16 +84,12 @@ impl Postgres {
             None => self.find_primary(deadline)?,
         };
         let result = Transaction::run(&mut session, self.settings.isolation, deadline, statements);
-        let result = result.map_err(|error| self.excuse(error, &mut session));
+        let result = result.map_err(|error| session.excuse(error));
         // After an error other than a conflict, the next server may be the better one.
         if result.as_ref().err().is_none_or(Error::is_conflict) && session.make_idle() {
             self.primary = Some(session);
         }
         result
-    }
-
-    fn excuse(&self, error: Error, session: &mut Session) -> Error {
-        if self.settings.is_legacy { error } else { session.excuse(error) }
     }
 
     fn find_primary(&mut self, deadline: Deadline) -> Result<Session, Failure> {
@@ -112,7 +107,7 @@ impl Postgres {
             Some(session) => session,
             None => self.settings.login.open(Link::open(self.servers.named(name), deadline)?)?,
         };
-        let elements = tables::read_replica(&mut session).map_err(|error| self.excuse(error, &mut session))?;
+        let elements = tables::read_replica(&mut session).map_err(|error| session.excuse(error))?;
         if session.make_idle() {
             self.replicas.insert(name.to_owned(), session);
         }
@@ -123,12 +118,11 @@ impl Postgres {
 impl Client for Postgres {
     fn prepare(&mut self, deadline: Deadline) -> Result<(), Failure> {
         let table = Table::of(self.model);
-        let failure = if self.settings.is_legacy { Error::into_failure } else { Error::of_preparation };
         // Some relatives of PostgreSQL cannot change a schema and its data in one transaction.
-        for table in (!self.settings.is_legacy).then_some(Table::BULK).into_iter().chain([table]) {
-            self.transact(deadline, |transaction| table.create(transaction)).map_err(failure)?;
+        for table in [Table::BULK, table] {
+            self.transact(deadline, |transaction| table.create(transaction)).map_err(Error::of_preparation)?;
         }
-        self.transact(deadline, |transaction| table.reset(transaction)).map_err(failure)
+        self.transact(deadline, |transaction| table.reset(transaction)).map_err(Error::of_preparation)
     }
 
     fn visit(&mut self, duty: Duty, deadline: Deadline) -> Result<(), Failure> {

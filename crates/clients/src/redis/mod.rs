@@ -43,9 +43,6 @@ pub struct Settings {
     pub delivers_at_most_once: bool,
     /// Unless it is 0, each key ends with this number. A preparation uses it only in a cluster, so that seeds reach all shards.
     pub key_suffix: u64,
-    /// Whether a preparation finds out if the user of the URL may write.
-    pub tries_write: bool,
-    pub(super) is_legacy: bool,
 }
 
 impl Settings {
@@ -71,8 +68,6 @@ impl Settings {
             monitored,
             delivers_at_most_once: false,
             key_suffix: 0,
-            tries_write: false,
-            is_legacy: false,
         })
     }
 }
@@ -121,7 +116,7 @@ impl Redis {
             }
             let (server, has_peers) = (link.server().clone(), known.len() > 1 || settings.monitored.is_some());
             match Connection::open(link, settings)?.expect_primary(key, has_peers) {
-                Err(failure) if failure.is_hang_up() && !settings.is_legacy => {
+                Err(failure) if failure.is_hang_up() => {
                     Connection::open(Link::open(&server, deadline)?, settings)?.expect_writable()
                 }
                 result => result,
@@ -138,7 +133,7 @@ impl Redis {
         match self.model {
             Model::Counter => Operation::Count,
             Model::Set | Model::Replicated => Operation::Elements,
-            Model::Map if !self.settings.is_legacy => Operation::Get { key: self.model.keys()[0] },
+            Model::Map => Operation::Get { key: self.model.keys()[0] },
             _ => Operation::Get { key: REGISTER },
         }
     }
@@ -218,12 +213,12 @@ impl Client for Redis {
                 connection.link().server()
             )));
         }
-        if self.settings.tries_write && self.settings.user.is_some() {
+        if self.settings.user.is_some() {
             self.expect_permission(&mut connection)?;
         }
         self.home = Some(connection);
         match self.model {
-            _ if self.settings.is_legacy || self.model == Model::Messages => self.call(&read, deadline).map(drop),
+            Model::Messages => self.call(&read, deadline).map(drop),
             Model::Map => {
                 self.model.keys().iter().try_for_each(|key| self.expect_nothing(&Operation::Get { key }, deadline))
             }

@@ -250,9 +250,7 @@ fn a_server_that_contradicts_the_url_denies_the_preparation() {
 fn a_user_who_may_not_write_is_denied() {
     let prepare = |reply| {
         let db = server(&[("SET", &[reply]), ("GET", &["$-1"])]);
-        let mut client = client("redis://app:a@db", &[&db.server]);
-        client.settings.tries_write = true;
-        client.prepare(patient())
+        client("redis://app:a@db", &[&db.server]).prepare(patient())
     };
     assert!(matches!(prepare("-NOPERM no permissions to run the 'set' command"), Err(Failure::Denied(_))));
     assert_eq!([prepare("+OK"), prepare("-MOVED 1 db2:6379")], [Ok(()), Ok(())]);

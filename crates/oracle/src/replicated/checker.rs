@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use sim::labels::WARNING_PREFIX;
 use sim::{
-    Case, Checker, Event, Flaw, Judgement, NodeId, Observed, OperationId, PlanEvent, ProcessEvent, Revision, Time,
-    UNANSWERED, UNREAD, Witness,
+    Case, Checker, Event, Flaw, Judgement, NodeId, Observed, OperationId, PlanEvent, ProcessEvent, Time, UNANSWERED,
+    UNREAD, Witness,
 };
 
 use super::{Operation, Output, Replicating, Reply};
@@ -273,7 +273,6 @@ impl<P: Replicating> Checker<P> for Replicas {
 
     fn begin(&mut self, case: &Case) {
         self.backoff = case.backoff_allowance();
-        self.may_retry |= !Revision::of(case).refuses_repeated_elements();
     }
 
     fn observe(&mut self, observed: &Observed<'_, P>) -> Judgement {

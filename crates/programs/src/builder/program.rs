@@ -17,7 +17,7 @@ use oracle::linearizability::Model;
 use os::message::{Exit, Subject};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sim::knobs::{DATE_S, DNS};
+use sim::knobs::DATE_S;
 use sim::labels::is_reserved;
 use sim::{
     AwaitedClients, BoxedChecks, BoxedSurvival, CRASH_MODEL, Checker, Checks, CrashModel, Fact, FaultKind, Liveness,
@@ -281,7 +281,7 @@ where
         self.scenario(|builder| builder.time(time))
     }
 
-    /// Sets the styles of the fault plans. With [`Plans::classic`], each seed has the run that it had at commit 42ff58bf.
+    /// Sets the styles of the fault plans.
     #[must_use]
     pub fn plans(self, plans: Plans) -> Self {
         Program { plans, ..self }
@@ -461,23 +461,20 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         let builder = builder.default_knob(CRASH_MODEL, 0..=0).plans(plans);
         let copies = setups.supervised.as_ref().map(|supervised| supervised.copies.clone()).unwrap_or_default();
         let fingerprints = Fingerprints::of(mains.executables().chain(supervised), &copies);
-        let builder = fingerprints.declare(choices::declare(builder, plans, has_executables));
-        let builder = if folders.is_some() { builder.default_knob(sim::FIXED_FOLDER, 1..=1) } else { builder };
-        let builder = if layout.hosts.is_some() { builder.default_knob(DNS, 1..=1) } else { builder };
+        let builder = fingerprints.declare(choices::declare(builder, has_executables));
         let has_linked_clients = matches!(mains.client, EntryPoint::Linked(_));
-        let awaits_clients = has_linked_clients && !plans.is_classic();
         // A warm-up brings its own property `recovery`.
         let answers = AnswerCounter::new(has_linked_clients && !starts.has_warm_up());
         let first_starts = (
             FirstStartTracker::new(has_executables && layout.hosts.is_none()),
             ContainerTracker::default(),
-            (ErrorLogReset, ConnectionTableReset, ClientConnectionsReset(awaits_clients)),
+            (ErrorLogReset, ConnectionTableReset, ClientConnectionsReset(has_linked_clients)),
         );
         let scenario = builder
             .checks((answers, fingerprints, AssertionChecker, (MalformedRecordCheck::default(), first_starts)))
             .build();
         let awaited = Arc::new(AwaitedClients { is_excused: is_stranded });
-        let scenario = if awaits_clients { scenario.with_constant(awaited) } else { scenario };
+        let scenario = if has_linked_clients { scenario.with_constant(awaited) } else { scenario };
         let scenario = match starts.accept(scenario) {
             Ok(scenario) => settled_by(scenario, malformed::settle),
             // Not in a closure: the panic would report its location in place of the caller's.

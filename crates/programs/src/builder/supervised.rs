@@ -14,7 +14,7 @@ use os::message::{Exit, Stream};
 use sim::labels::RECOVERY;
 use sim::{
     BoxedChecks, Case, Io, Liveness, LivenessProperty, NodeId, Observed, Plans, Property, RunContext, RunState, Time,
-    WarmUp, after_warm_up, revision,
+    WarmUp, after_warm_up,
 };
 
 use super::start::{GroupStartup, StartupSettings};
@@ -29,7 +29,7 @@ use crate::launch::layout::ClusterLayout;
 use crate::launch::setup::Setup;
 use crate::supervision::health::HealthReaction;
 use crate::supervision::known::{self, KnownFailureRule};
-use crate::supervision::policy::{NodePolicy, RecoveryRules};
+use crate::supervision::policy::NodePolicy;
 use crate::supervision::recovery::ShortfallReporter;
 use crate::supervision::reported::INIT;
 use crate::supervision::server::ServerMonitor;
@@ -175,8 +175,7 @@ impl ProgramMachine {
     }
 
     fn watch(&self, group: usize, io: &Io<'_, Vocabulary>) -> Box<dyn Supervisor> {
-        let rules = RecoveryRules::of_program(revision(io));
-        let server = || ServerMonitor::boot(Arc::clone(&self.starts.policies[group]), rules, io);
+        let server = || ServerMonitor::boot(Arc::clone(&self.starts.policies[group]), io);
         Box::new(NodeSupervisor { group, server: self.starts.has_warm_up().then(server) })
     }
 }

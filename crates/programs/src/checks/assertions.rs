@@ -7,9 +7,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use sim::labels::RESERVED_PREFIX;
 use sim::sweep::{Passage, PointKey, PointKind, pass_point};
-use sim::{
-    ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, OPERATOR_FACT, Observed, content_hash, interned, revision,
-};
+use sim::{ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, OPERATOR_FACT, Observed, content_hash, interned};
 
 use super::malformed;
 use super::records::{JsonSplitter, OutputChunk};
@@ -72,19 +70,14 @@ struct Location {
 }
 
 /// The records of one boot.
+#[derive(Default)]
 pub(crate) struct AssertionReader {
     records: JsonSplitter,
-    /// Whether it looks for records without an end. Older cases run without that.
-    is_strict: bool,
     /// Whether a kill may have cut the present record short.
     may_be_cut: bool,
 }
 
 impl AssertionReader {
-    pub(crate) fn new(is_strict: bool) -> AssertionReader {
-        AssertionReader { records: JsonSplitter::default(), is_strict, may_be_cut: false }
-    }
-
     /// Learns that the harness kills some processes of the machine.
     pub(crate) fn on_kill(&mut self) {
         self.may_be_cut = !self.records.begun().is_empty();
@@ -94,7 +87,7 @@ impl AssertionReader {
     pub(crate) fn hear(&mut self, text: &[u8], io: &mut Io<'_, Vocabulary>) -> bool {
         let mut is_set_up = false;
         for byte in text {
-            let piece = self.records.push(*byte).or_else(|| self.is_strict.then(|| self.records.catch_up())?);
+            let piece = self.records.push(*byte).or_else(|| self.records.catch_up());
             let Some(OutputChunk { text, json }) = piece else { continue };
             let is_cut = std::mem::take(&mut self.may_be_cut) && !looks_whole(&text);
             match json.map(|json| serde_json::from_slice::<Line>(&json)) {
@@ -108,7 +101,7 @@ impl AssertionReader {
                 None => malformed::note(refusal(&text, ENDLESS), io),
             }
         }
-        let begun = Some(self.records.begun()).filter(|text| self.is_strict && looks_whole(text));
+        let begun = Some(self.records.begun()).filter(|text| looks_whole(text));
         malformed::suspect(begun.map(|text| refusal(text, ENDLESS)), io);
         is_set_up
     }
@@ -167,7 +160,7 @@ impl Assertion {
             let Assertion { display_type, message, location, details, .. } = self;
             let assertion = match (display_type, location) {
                 (None, None) => format!("{message:?}"),
-                (Some(kind), None) if revision(io).omits_unknown_locations() => format!("{kind}({message:?})"),
+                (Some(kind), None) => format!("{kind}({message:?})"),
                 (kind, location) => {
                     let Location { file, begin_line } = location.unwrap_or_default();
                     format!("{}({message:?}) at {file}:{begin_line}", kind.as_deref().unwrap_or("Always"))

@@ -11,8 +11,7 @@ use campaign::{Scenario, refuse_mistake};
 use os::inputs::{hosts_file, resolver_file};
 use os::zone::Zone;
 use serde::{Deserialize, Serialize};
-use sim::knobs::DNS;
-use sim::{Io, NodeId, OperationId, RunContext, revision};
+use sim::{Io, NodeId, OperationId, RunContext};
 
 use super::contacts::ClientContactCounter;
 use super::disk;
@@ -140,7 +139,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> PreparedProcess {
     let data_folders = Vec::from_iter(std::mem::take(&mut boot.data_folders));
     // Python renames a `.pyc` without a sync, and fails to import one that a crash has torn.
     let may_crash = !place.is_client && supervisor.as_ref().is_none_or(|it| !it.is_spared());
-    let defaults = (is_executable && may_crash && revision(io).writes_no_bytecode()).then_some(NO_BYTECODE);
+    let defaults = (is_executable && may_crash).then_some(NO_BYTECODE);
     let setup = setup.split(program, &hosts[0].0, is_executable, defaults.as_slice());
     let (launch, mut files, container) = setup.unwrap_or_else(|mistake| match &keys.program {
         Some(key) => refuse_mistake(&format!("{key}: its machine has {mistake}")),
@@ -148,12 +147,11 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> PreparedProcess {
     });
     if let Some(InitialFile::File(text)) = files.get("/etc/hosts")
         && container.image.is_none()
-        && revision(io).runs_suites_as_on_a_laptop()
     {
         add_hosts(&String::from_utf8_lossy(text), &mut hosts);
     }
     if io.has_new_disk() {
-        if container.has_own_hosts(revision(io)) {
+        if container.has_own_hosts() {
             files.insert("/etc/hosts".into(), InitialFile::File(hosts_file(&hosts).into()));
         }
         if container.image.is_some() {
@@ -242,9 +240,7 @@ impl ProcessBlueprint {
             Some(names) => (None, names),
             None => (Some(by_id(&io.id())), &hosts.of_clients),
         };
-        let zone = (io.find_knob(DNS) == Some(1)).then(|| names.zone.clone());
-        let listed = if zone.is_some() { &names.local } else { &names.listed };
-        (own.into_iter().chain(listed.iter().cloned()).collect(), zone)
+        (own.into_iter().chain(names.local.iter().cloned()).collect(), Some(names.zone.clone()))
     }
 
     fn is_executable(&self, place: &ProgramContext) -> bool {

@@ -2,8 +2,8 @@
 
 use os::disk::Mount;
 use os::message::Boot;
+use sim::Io;
 use sim::sweep::add_work;
-use sim::{Io, revision};
 
 use super::blueprint::{PreparedProcess, prepare};
 use super::containers::RunningContainerGuard;
@@ -68,7 +68,7 @@ impl Hosted {
             own: io.id(),
             addresses,
             transport: ProcessChannel::new(process, started_ns, io),
-            exit_policy: ExitPolicy::new(container.stop_signal, io),
+            exit_policy: ExitPolicy::new(container.stop_signal),
             keys,
             disk: Disk::default(),
             share,
@@ -79,7 +79,7 @@ impl Hosted {
             search_path: gets_hints.then(MissingProgramWatch::default),
             hidden_files: (gets_hints && !container.is_in_project)
                 .then(|| HiddenFileWatch::new(real_files::folders(io))),
-            assertions: assertions::AssertionReader::new(revision(io).checks_assertion_records()),
+            assertions: assertions::AssertionReader::default(),
             supervision: supervisor.map(LineBufferedSupervisor::new),
             restart: restart::pending(io),
             experiment: Participant::new(is_client, io),
@@ -113,8 +113,6 @@ impl Hosted {
             has_input: hosted.supervision.as_ref().is_some_and(|it| it.supervisor.gives_input()),
             pauses_after_print: hosted.supervision.as_ref().is_some_and(|it| it.supervisor.needs_lines_at_once()),
             traces_calls: hosted.listener.as_ref().is_some_and(|listener| listener.traces_calls),
-            has_full_vdso: io.find_knob(sim::FULL_VDSO) == Some(1),
-            corrections: choices::corrections(io),
             quotas: container.quotas(),
             user: container.user,
             runtime: container.runtime,

@@ -4,15 +4,14 @@ use std::ops::RangeInclusive;
 
 use campaign::Builder;
 use os::choice::Choice;
-use os::message::{Behaviour, Corrections};
+use os::message::Behaviour;
 use sim::knobs::{
-    DELAYED_APPENDS, DISK_ERROR_PPM, DISK_RECOVERY_PPM, FAILED_PAGES_PPM, LISTING_PPM, PREEMPTION_PPM, SHORT_WRITE_PPM,
-    SPLIT_PPM, SPURIOUS_WAKE_PPM, TIMER_SLACK_NS, WAKE_ORDER_PPM,
+    DISK_ERROR_PPM, DISK_RECOVERY_PPM, FAILED_PAGES_PPM, LISTING_PPM, PREEMPTION_PPM, SHORT_WRITE_PPM, SPLIT_PPM,
+    SPURIOUS_WAKE_PPM, TIMER_SLACK_NS, WAKE_ORDER_PPM,
 };
 use sim::{
-    CHOICE_PREFIX, CRASH_MODEL, Checks, CrashModel, FULL_VDSO, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, PROCESSOR_LEVEL,
-    Plans, Process, Protocol, Revision, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, Survival, THREAD_SCHEDULE,
-    ThreadSchedule, WRITEBACK, revision,
+    CHOICE_PREFIX, CRASH_MODEL, Checks, CrashModel, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, PROCESSOR_LEVEL, Process,
+    Protocol, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, Survival, THREAD_SCHEDULE, ThreadSchedule, WRITEBACK,
 };
 
 use super::threads;
@@ -24,10 +23,6 @@ const DEFAULT_LEVEL: u64 = 3;
 
 /// The schedules of fresh seeds.
 pub const SCHEDULES: RangeInclusive<u64> = ThreadSchedule::RandomWalk.to_knob()..=ThreadSchedule::Starvation.to_knob();
-
-/// The knobs that are off in [classic](Plans::classic) seeds, besides those of the [`Revision`]. Each new one belongs here.
-const NOT_CLASSIC: [&str; 7] =
-    [DELAYED_APPENDS, FULL_VDSO, WRITEBACK, sim::FIXED_FOLDER, SIGSTOP_PPM, PREEMPTION_PPM, PROCESSOR_LEVEL];
 
 /// Returns the name of the knob, and the largest value of a fresh seed.
 fn knob(choice: Choice) -> (&'static str, u64) {
@@ -59,11 +54,7 @@ pub(crate) fn refusal(declared: &[Knob]) -> Option<String> {
 }
 
 /// Adds the knobs that a scenario lacks.
-pub(crate) fn declare<N, C, K, V>(
-    builder: Builder<N, C, K, V>,
-    plans: Plans,
-    has_executables: bool,
-) -> Builder<N, C, K, V>
+pub(crate) fn declare<N, C, K, V>(builder: Builder<N, C, K, V>, has_executables: bool) -> Builder<N, C, K, V>
 where
     N: Process,
     C: Process<Protocol = N::Protocol>,
@@ -71,35 +62,12 @@ where
     V: Survival<N::Protocol>,
 {
     let has_breakpoints = has_executables && cfg!(feature = "breakpoints");
-    let applies = |name: &str| match name {
-        PREEMPTION_PPM | PROCESSOR_LEVEL => has_breakpoints,
-        FULL_VDSO => has_executables,
-        _ => true,
-    };
-    let absent = NOT_CLASSIC.into_iter().chain(Revision::latest_knobs().map(|(name, _)| name));
-    let absent = absent.filter(|name| plans.is_classic() && applies(name));
-    let builder = absent.fold(builder, |builder, name| builder.default_knob(name, 0..=0));
-    let ranges = knobs()
-        .map(|(name, most)| (name, 0..=most))
-        .chain([(PROCESSOR_LEVEL, DEFAULT_LEVEL..=DEFAULT_LEVEL), (FULL_VDSO, 1..=1)]);
-    let ranges = ranges.chain(Revision::latest_knobs().map(|(name, value)| (name, value..=value)));
+    let applies = |name: &str| has_breakpoints || ![PREEMPTION_PPM, PROCESSOR_LEVEL].contains(&name);
+    let ranges = knobs().map(|(name, most)| (name, 0..=most)).chain([(PROCESSOR_LEVEL, DEFAULT_LEVEL..=DEFAULT_LEVEL)]);
     let builder =
         ranges.filter(|(name, _)| applies(name)).fold(builder, |builder, (name, all)| builder.default_knob(name, all));
     let builder = builder.default_knob(THREAD_SCHEDULE, SCHEDULES).default_knob(WRITEBACK, 1..=1);
     if os::is_instrumented() { builder.default_knob(INSTRUMENTED, 1..=1) } else { builder }
-}
-
-/// Returns the answers of the case's revision that the simulated Linux needs.
-pub(crate) fn corrections<P: Protocol>(io: &Io<'_, P>) -> Corrections {
-    let revision = revision(io);
-    Corrections {
-        keeps_small_writes_whole: revision.keeps_small_writes_whole(),
-        keeps_listing_order: revision.keeps_listing_order(),
-        limits_tmpfs: revision.limits_tmpfs(),
-        limits_pipes: revision.limits_pipes(),
-        slows_polling: revision.slows_polling(),
-        charges_forks: revision.charges_forks(),
-    }
 }
 
 /// Draws the behaviour of a process from now on. A scenario that no `Program` has built may lack its knobs.

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use os::message::Input;
 use os::zone::Zone;
-use sim::{Checks, Io, RunContext, RunState, revision};
+use sim::{Checks, Io, RunContext, RunState};
 
 use crate::vocabulary::Vocabulary;
 
@@ -63,7 +63,7 @@ impl RunningContainerGuard {
         zone: &mut Zone,
         io: &Io<'_, Vocabulary>,
     ) -> Option<RunningContainerGuard> {
-        let states = io.context().get().filter(|_| revision(io).hides_stopped_containers())?;
+        let states = io.context().get()?;
         let mut presence = RunningContainerGuard { own, states, awaits_port: false, known: Vec::new() };
         presence.awaits_port = {
             let mut states = presence.lock();

@@ -12,7 +12,7 @@ use os::packet::{Connection, Content, Segment};
 use sim::labels::{DECODED_NOTE, tcp};
 use sim::model::DependencyFaults;
 use sim::sweep::{FaultPlace, watches_points};
-use sim::{Checks, Io, RunContext, Time, revision};
+use sim::{Checks, Io, RunContext, Time};
 
 use super::calls::SharedCallGraph;
 use super::transcript::SharedTranscript;
@@ -154,7 +154,7 @@ impl ConnectionTracker {
             (Side::Client, (first, _)) => (DependencyFaults::NONE, first),
         };
         let (is_http, is_in_transaction) = (conversation.is_http(), conversation.is_in_transaction());
-        let is_of_head = conversation.is_at_head() && revision(io).injects_only_real_errors();
+        let is_of_head = conversation.is_at_head();
         SegmentMessages { messages, faults, place: FaultPlace { segment, is_of_head }, is_http, is_in_transaction }
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use os::disk::{Attributes, DiskError, DiskOutput, Entry, File, FileId, Mount, Scope};
 use os::message::{Boot, Input};
 use sim::file_system::{self, FileSystem, Kind, Stored};
-use sim::{Io, Protocol, Request, revision};
+use sim::{Io, Protocol, Request};
 
 use super::points;
 use crate::launch::setup::{InitialFile, InitialFiles};
@@ -27,8 +27,7 @@ pub(crate) struct Disk {
 /// Puts the files of a set-up on a new disk. Real files still show through the folders on their way.
 pub(crate) fn install<P: Protocol>(files: &InitialFiles, io: &mut Io<'_, P>) {
     let (wall_ns, mut inode) = (io.wall().as_nanos(), Attributes::root().inode);
-    let runs_binaries = revision(io).runs_copied_binaries();
-    let is_program = |bytes: &[u8]| bytes.starts_with(b"#!") || (runs_binaries && bytes.starts_with(b"\x7fELF"));
+    let is_program = |bytes: &[u8]| bytes.starts_with(b"#!") || bytes.starts_with(b"\x7fELF");
     let mut disk = io.file_system();
     for (path, initial) in files {
         let (mut folder, mut end) = (file_system::ROOT, 0);

@@ -74,7 +74,7 @@ impl ExitCause<'_> {
     }
 }
 
-/// A sentence without its subject. It is a released form: the key of an exit hashes it.
+/// A sentence without its subject. The key of an exit hashes it.
 impl fmt::Display for ExitCause<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
@@ -118,14 +118,12 @@ impl ErrorWatch {
         let log = io.context().get::<ErrorLog>()?;
         log.lock().watch(io.id(), &service);
         let awaited = AwaitedIncident::of_run(io);
-        let formats =
-            if awaited.is_some_and(|it| it.has_old_rules) { LogFormats::Plain } else { LogFormats::PlainAndJson };
         Some(ErrorWatch {
             log,
             service,
             host,
             streams: LineBuffers::default(),
-            reader: ErrorLogParser::new(formats),
+            reader: ErrorLogParser::new(LogFormats::PlainAndJson),
             last_line: None,
             seen: BTreeSet::new(),
             heads: Vec::new(),
@@ -150,14 +148,7 @@ impl ErrorWatch {
     /// Whether a fatal line only says that its server is out of service for now. PostgreSQL logs one for each client that it
     /// refuses while it starts, and for each connection that it closes after `SIGTERM`.
     fn is_status(&self, logged: &LoggedError) -> bool {
-        logged.severity == Severity::Fatal
-            && (logged.tells_of_a_phase() || (self.is_stopping && logged.is_outage()))
-            && !self.has_old_rules()
-    }
-
-    /// Whether the case is that of a release's incident, which must still end at it.
-    fn has_old_rules(&self) -> bool {
-        self.awaited.is_some_and(|it| it.has_old_rules)
+        logged.severity == Severity::Fatal && (logged.tells_of_a_phase() || (self.is_stopping && logged.is_outage()))
     }
 
     pub(super) fn hear(&mut self, stream: Stream, text: &[u8], at: ServerStatus, io: &Io<'_, Vocabulary>) {
@@ -188,7 +179,7 @@ impl ErrorWatch {
             Severity::Fatal if is_outage => (Some(IncidentKind::Outage), format!("logged {described}")),
             Severity::Fatal => (Some(IncidentKind::Fatal), format!("logged {described}")),
             Severity::Uncaught => {
-                let has_lost_client = is_outage && logged.ends_only_a_request() && !self.has_old_rules();
+                let has_lost_client = is_outage && logged.ends_only_a_request();
                 let kind = if is_excused || has_lost_client { IncidentKind::Outage } else { IncidentKind::Thread };
                 (Some(kind), format!("lost a thread to the uncaught error {described}"))
             }
@@ -226,7 +217,7 @@ impl ErrorWatch {
         streams.flush(|stream, line| self.on_line(stream, line, at, io));
         let is_accepted = ending == ExitVerdict::Planned;
         // NATS ends an orderly shutdown with code 1, which its scenario declares.
-        let is_orderly = self.is_stopping && ending == ExitVerdict::Clean && !self.has_old_rules();
+        let is_orderly = self.is_stopping && ending == ExitVerdict::Clean;
         if is_orderly || (self.is_signalled(io) && (is_accepted || exit.is_clean())) {
             return;
         }
@@ -261,7 +252,7 @@ impl ErrorWatch {
                     0 => has_crashed && lasted >= WORKER_MIN && is_worker,
                     _ => has_crashed || lasted >= WORKER_MIN,
                 };
-                let is_plain = own.is_none() && !self.has_old_rules();
+                let is_plain = own.is_none();
                 // Redis cancels a rewrite with SIGUSR1, and the child exits with 255.
                 let has_obeyed = is_plain && since_signal_ns.is_some_and(|ns| Duration::from_nanos(ns) < WORKER_MIN);
                 if !has_failed || has_obeyed || own.is_some_and(|(logged, _)| self.is_status(logged)) {

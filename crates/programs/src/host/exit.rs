@@ -1,23 +1,14 @@
 //! The exit policy: which ends of a program are failures.
 
-use std::time::Duration;
-
 use os::disk::FileId;
 use os::message::Exit;
-use sim::{Io, Revision, Signal, Time, revision};
+use sim::{Io, Signal, Time};
 
 use super::disk_errors::DiskErrors;
 use crate::vocabulary::Vocabulary;
 
 const SIGABRT: i32 = 6;
 const SIGTERM: i32 = 15;
-
-/// The time in which a program may exit after the kill of its child, in a case whose engine does not
-/// [restart](Revision::restarts_parents) the program.
-const GIVING_UP: Duration = Duration::from_secs(2);
-
-/// The exit code by which a shell passes on the `SIGKILL` of its child. It names its cause, so it may come at any later time.
-const CHILD_KILLED: u8 = 128 + 9;
 
 /// What the end of a program means.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -43,26 +34,21 @@ pub(super) struct ExitPolicy {
     stop_signal: Option<i32>,
     has_got_sigterm: bool,
     disk_errors: DiskErrors,
-    revision: Revision,
-    /// Until then, the kill of a child excuses an exit.
-    may_give_up_until: Option<Time>,
+    has_lost_child: bool,
 }
 
 impl ExitPolicy {
-    pub(super) fn new(stop_signal: Option<i32>, io: &Io<'_, Vocabulary>) -> ExitPolicy {
-        let (disk_errors, revision) = (DiskErrors::default(), revision(io));
-        ExitPolicy { stop_signal, has_got_sigterm: false, disk_errors, revision, may_give_up_until: None }
+    pub(super) fn new(stop_signal: Option<i32>) -> ExitPolicy {
+        ExitPolicy { stop_signal, has_got_sigterm: false, disk_errors: DiskErrors::default(), has_lost_child: false }
     }
 
     pub(super) fn stop_signal(&self) -> i32 {
         self.stop_signal.unwrap_or(SIGTERM)
     }
 
-    pub(super) fn on_signal(&mut self, signal: Signal, now: Time) {
+    pub(super) fn on_signal(&mut self, signal: Signal) {
         self.has_got_sigterm |= signal == Signal::Terminate;
-        if signal == Signal::KillChild {
-            self.may_give_up_until = Some(if self.revision.restarts_parents() { Time::MAX } else { now + GIVING_UP });
-        }
+        self.has_lost_child |= signal == Signal::KillChild;
     }
 
     pub(super) fn on_disk_error(&mut self, file: FileId) {
@@ -70,16 +56,12 @@ impl ExitPolicy {
     }
 
     pub(super) fn on_synced(&mut self, file: FileId, is_good: bool, now: Time) {
-        if !is_good {
-            self.disk_errors.on_error(file);
-        } else if self.revision.ends_disk_excuses() {
-            self.disk_errors.on_good_sync(file, now);
-        }
+        if is_good { self.disk_errors.on_good_sync(file, now) } else { self.disk_errors.on_error(file) }
     }
 
     /// Whether the kill of a child excuses each end. The parent may die of `SIGPIPE`, for example.
     pub(super) fn excuses_all(&self) -> bool {
-        self.revision.restarts_parents() && self.may_give_up_until.is_some()
+        self.has_lost_child
     }
 
     /// Whether the program may die of this signal, because the engine has sent it.
@@ -98,9 +80,8 @@ impl ExitPolicy {
 
     /// Reports an exit to the engine. `ending` is its meaning unless the kill of a child excuses it.
     pub(super) fn stop(&self, exit: Exit, ending: ExitVerdict, io: &mut Io<'_, Vocabulary>) {
-        let is_excused = self.may_give_up_until.is_some_and(|until| io.now() <= until || exit.code == CHILD_KILLED);
         let ending = match ending {
-            _ if is_excused => ExitVerdict::Planned,
+            _ if self.has_lost_child => ExitVerdict::Planned,
             ExitVerdict::Undeclared if self.excuses_death_by(i32::from(exit.code) - 128) => ExitVerdict::Clean,
             _ => ending,
         };

@@ -83,7 +83,7 @@ use os::Ended;
 use os::inputs::Access;
 use os::message::{Exit, Input, Output, Panic, Pause};
 use sim::sweep::{Interference, add_work, take_interference};
-use sim::{Io, NodeId, Process, Refusal, Request, Signal, Stop, Time, revision};
+use sim::{Io, NodeId, Process, Refusal, Request, Signal, Stop, Time};
 
 use self::alarm::Alarm;
 use self::contacts::ClientContactCounter;
@@ -231,7 +231,7 @@ impl Process for Hosted {
     }
 
     fn on_signal(&mut self, signal: Signal, io: &mut Io<'_, Vocabulary>) {
-        self.exit_policy.on_signal(signal, io.now());
+        self.exit_policy.on_signal(signal);
         if matches!(signal, Signal::Terminate | Signal::KillChild) {
             self.assertions.on_kill();
             self.errors.iter_mut().for_each(|errors| errors.on_signal(signal, io));
@@ -261,7 +261,7 @@ impl Process for Hosted {
                     if fault.is_vanishing() {
                         vanished::on_vanishing(connection, io);
                     }
-                    return self.proxy.expect(fault, connection, place, revision(io));
+                    return self.proxy.expect(fault, connection, place);
                 }
                 Interference::Hold { work, lasts_ns } => {
                     Input::Hold { work, lasts_ns: lasts_ns.min(io.until_heal().as_nanos() as u64) }
@@ -405,7 +405,7 @@ impl Hosted {
                 self.run(Some(Input::Text(text)), io);
             }
             Some(SupervisorAction::StartJob(job)) => {
-                if let Some(scanner) = self.scanner.as_mut().filter(|_| revision(io).judges_output_of_jobs()) {
+                if let Some(scanner) = &mut self.scanner {
                     scanner.watch(&job);
                 }
                 self.run(Some(Input::StartJob(job)), io);
@@ -481,7 +481,7 @@ impl Hosted {
                 Some((limit, way_out)) => give_up(&limit, way_out, ""),
                 None if let Some(suspect) = ended.suspect() => {
                     let reason = breakpoints::learn(suspect, io);
-                    if !suspect.is_alone && revision(io).doubts_spin_loops() {
+                    if !suspect.is_alone {
                         errors::end_at_spin(self.errors.as_ref(), &reason, io);
                     }
                     sim::panic_from("", 0, reason, "")

@@ -3,7 +3,7 @@
 use os::disk::DiskOutput;
 use os::message::{Exit, JobId, JobOutput, Output, Panic, Subject, killed_by, signal_text};
 use os::shared::Act;
-use sim::{Io, NodeId, Note, OperationId, Process, interned, revision, set_unserved};
+use sim::{Io, NodeId, Note, OperationId, Process, interned, set_unserved};
 
 use super::containers::RunningContainerGuard;
 use super::conversations::SegmentMessages;
@@ -129,8 +129,7 @@ impl Hosted {
                     self.exit(Exit::new(reason, NOT_FOUND), io);
                 }
             }
-            Output::CannotStart { subject: Subject::Job(_), .. }
-                if self.is_visited || !revision(io).refuses_missing_jobs() => {}
+            Output::CannotStart { subject: Subject::Job(_), .. } if self.is_visited => {}
             Output::CannotStart { subject, reason, way_out } => self.keys.refuse(&subject, &reason, &way_out, io.now()),
             Output::Unsupported { limit, way_out } => {
                 self.printed.rescue(io);
@@ -252,7 +251,7 @@ impl Hosted {
                 pass_goal(&label, io);
             }
             ProgramMessage::Invoked { ordinal, operation } => {
-                set_unserved(revision(io).tracks_unserved_clients(), io);
+                set_unserved(true, io);
                 io.invoke(id(ordinal), operation);
             }
             ProgramMessage::Responded { ordinal, reply } => {

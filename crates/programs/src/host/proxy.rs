@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use decoders::InjectedBytes;
 use os::message::StandIn;
 use os::packet::{Content, Segment};
-use sim::Revision;
 use sim::model::DependencyFault;
 use sim::sweep::FaultPlace;
 
@@ -45,16 +44,10 @@ pub(super) enum SegmentFate {
 
 impl FaultProxy {
     /// Only the receiver of the struck message gets a place.
-    pub(super) fn expect(
-        &mut self,
-        fault: DependencyFault,
-        connection: u64,
-        place: Option<FaultPlace>,
-        rules: Revision,
-    ) {
+    pub(super) fn expect(&mut self, fault: DependencyFault, connection: u64, place: Option<FaultPlace>) {
         let silence = match (fault, place) {
-            (DependencyFault::Silence, Some(_)) if rules.has_everyday_faults() => Silence::AfterResponse,
-            (DependencyFault::Silence | DependencyFault::Vanishing, Some(_)) => Silence::AfterAcknowledgement,
+            (DependencyFault::Silence, Some(_)) => Silence::AfterResponse,
+            (DependencyFault::Vanishing, Some(_)) => Silence::AfterAcknowledgement,
             (DependencyFault::LateVanishing, Some(_)) => Silence::AfterPart,
             (DependencyFault::Silence, None) => Silence::Complete,
             (_, Some(place)) => {

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use campaign::{RealInputs, Scenario};
 use os::inputs::{Access, RealSettings};
-use sim::{FIXED_FOLDER, Io};
+use sim::Io;
 
 use super::listener::{OutputEvent, OutputListener};
 use crate::launch::container::ContainerSettings;
@@ -37,13 +37,9 @@ pub(crate) fn attach(scenario: Scenario, folders: Vec<String>, from_path: Vec<Pa
     scenario.with_constant(Arc::new(inputs)).with_constant(Arc::new(RealFileWatch { tree, warned: Mutex::default() }))
 }
 
-pub fn has_fixed_folder(io: &Io<'_, Vocabulary>) -> bool {
-    io.find_knob(FIXED_FOLDER) == Some(1)
-}
-
 /// Returns the real folders that a node sees as that of its scenario.
 pub(super) fn folders(io: &Io<'_, Vocabulary>) -> Vec<String> {
-    let watch = io.context().get::<RealFileWatch>().filter(|_| has_fixed_folder(io));
+    let watch = io.context().get::<RealFileWatch>();
     watch.map(|watch| watch.tree.folders.clone()).unwrap_or_default()
 }
 
@@ -55,7 +51,7 @@ pub(super) fn settings(is_executable: bool, container: &ContainerSettings, io: &
     }
 
     RealSettings {
-        has_own_hosts: container.has_own_hosts(sim::revision(io)),
+        has_own_hosts: container.has_own_hosts(),
         folders: folders(io),
         is_in_project: container.is_in_project,
         project: container.project.clone(),

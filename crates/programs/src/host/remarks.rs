@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use sim::labels::{REMARK_NOTE, RETRANSMISSION};
-use sim::{Io, LiveTrace, NodeId, revision};
+use sim::{Io, LiveTrace, NodeId};
 
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::packet::{Connection, Content, Packet, Segment};
@@ -21,8 +21,8 @@ impl SegmentAnnotator {
         if !sim::takes_notes() {
             return;
         }
-        // Users keep snapshots of the other traces, and of those of stored cases.
-        let is_named = revision(io).names_connections() && io.context().get::<LiveTrace>().is_some();
+        // Users keep snapshots of the other traces.
+        let is_named = io.context().get::<LiveTrace>().is_some();
         let mut remarks = if is_named { name(segment.connection) } else { String::new() };
         if self.is_retransmission(segment) {
             remarks += RETRANSMISSION;

@@ -3,7 +3,6 @@
 use std::ops::RangeInclusive;
 
 use os::message::{Quotas, Runtime};
-use sim::Revision;
 
 /// The default for an executable.
 pub const MEMORY_DEFAULT_BYTES: u64 = 4 << 30;
@@ -65,9 +64,9 @@ impl ContainerError {
 
 impl ContainerSettings {
     /// Whether a machine without an image gets `/etc/hosts` as an initial file. Only root could change that, so the others spare their disk.
-    pub fn has_own_hosts(&self, revision: Revision) -> bool {
+    pub fn has_own_hosts(&self) -> bool {
         let is_root = self.user.as_ref().is_some_and(|user| matches!(user.split(':').next(), Some("root" | "0")));
-        is_root && self.image.is_none() && revision.lets_root_edit_hosts()
+        is_root && self.image.is_none()
     }
 
     pub fn check(&self) -> Result<(), ContainerError> {

@@ -41,8 +41,6 @@ pub struct HostTable {
     /// Those in its `/etc/hosts`. The first name of a node is its own.
     pub local: Vec<(String, Ipv4Addr)>,
     pub zone: Zone,
-    /// Those in its `/etc/hosts` if the case has no DNS.
-    pub listed: Vec<(String, Ipv4Addr)>,
 }
 
 /// Why some groups form no cluster.

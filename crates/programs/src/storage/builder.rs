@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use campaign::{Builder, Scenario, default_arrange};
-use sim::knobs::{DELAYED_APPENDS, FAILED_PAGES_PPM, VERDICT_RULES};
+use sim::knobs::FAILED_PAGES_PPM;
 use sim::{AllReturn, CRASH_MODEL, Checks, CrashModel, FaultKind, Plans, RunContext, SIGTERM_PPM};
 
 use super::driver::{AsyncEngine, BlockingEngine, FOLDER, OpenFn, drive};
@@ -36,7 +36,8 @@ impl CrashTest {
         let mut program = blocking_program::<()>(name, move |place| drive(open, &place))
             .nodes(1..=1)
             .allow_caught_panics("")
-            .plans(Plans::classic())
+            // The workload reopens its store all the time. That is no crash loop, and a back-off would leave it no time to write.
+            .plans(sim::without_back_off(Plans::classic()))
             .survival(AllReturn);
         program.setups.of_other_nodes = Some(Box::new(|_, context| setup(context)));
         CrashTest(program).scale(1).scenario(|builder| {
@@ -47,14 +48,12 @@ impl CrashTest {
                 .about("A storage engine keeps its acknowledged batches through crashes and disk errors.")
                 .knob(EMPTY_FOLDER, 0..=1)
                 .knob(CRASH_MODEL, CrashModel::Ext4.to_knob()..=CrashModel::Posix.to_knob())
-                // Classic plans would turn it off.
-                .knob(DELAYED_APPENDS, 1..=1)
+                // A writeback would hide a missing sync.
+                .knob(sim::WRITEBACK, 0..=0)
                 // The node has no handler. The signal would only keep a stop from striking between two writes.
                 .knob(SIGTERM_PPM, 0..=0)
                 // Hardly any engine without direct I/O survives this, so it would hide all other failures.
                 .knob(FAILED_PAGES_PPM, 0..=0)
-                // The workload reopens its store all the time. That is no crash loop, and a back-off would leave it no time to write.
-                .knob(VERDICT_RULES, 0..=0)
                 .safety(Duration::from_secs(1)..=Duration::from_secs(2))
                 .faults(plan::faults())
                 .triggers(&[OPENS, COMMITS, ACKNOWLEDGED])

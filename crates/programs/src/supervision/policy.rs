@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use os::message::Port;
-use sim::Revision;
 
 use super::restarts::RestartLimits;
 use super::sign::ReadySignal;
@@ -32,36 +31,6 @@ pub enum Readiness {
     /// The server has opened its ports, and has run for a second.
     Uptime,
     Completion,
-}
-
-/// The rules for a server. Older revisions had other rules for files than for Rust programs. A new rule is no new variant, but a
-/// question of the [`Revision`].
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum RecoveryRules {
-    /// Those of files in commit 51900de0: a server has recovered once it is ready.
-    ReadyOnly,
-    /// Those of files in commit b6068290: the server must also listen, and stay up.
-    OfFiles,
-    /// Those of a `Program` in commit b6068290: only its exits count, whatever has caused them.
-    OfPrograms,
-    /// Those of both forms since commit 2b1b3309: what has worked without faults must work again after the heal.
-    Unified,
-}
-
-impl RecoveryRules {
-    pub fn of_file(revision: Revision) -> RecoveryRules {
-        if revision.unifies_supervision() {
-            RecoveryRules::Unified
-        } else if revision.demands_stable_servers() {
-            RecoveryRules::OfFiles
-        } else {
-            RecoveryRules::ReadyOnly
-        }
-    }
-
-    pub(crate) fn of_program(revision: Revision) -> RecoveryRules {
-        if revision.unifies_supervision() { RecoveryRules::Unified } else { RecoveryRules::OfPrograms }
-    }
 }
 
 impl NodePolicy {

@@ -7,7 +7,7 @@ use sim::{Io, OPERATOR_FACT, Time};
 
 use super::health::{BootHealth, HealthReaction};
 use super::moment::EventContext;
-use super::policy::{NodePolicy, RecoveryRules};
+use super::policy::NodePolicy;
 use super::reported::state;
 use super::stages::GroupMember;
 use crate::host::event::ServerEvent;
@@ -20,11 +20,11 @@ pub struct ServerMonitor<M> {
 }
 
 impl<M: GroupMember> ServerMonitor<M> {
-    pub fn boot(policy: Arc<NodePolicy>, rules: RecoveryRules, io: &Io<'_, Vocabulary>) -> ServerMonitor<M> {
+    pub fn boot(policy: Arc<NodePolicy>, io: &Io<'_, Vocabulary>) -> ServerMonitor<M> {
         let at = Self::moment(io);
         let health = M::start(io, |node| {
             node.begin(node.history.missing_at_boot(&policy));
-            BootHealth::boot(policy, rules, &mut node.history, at)
+            BootHealth::boot(policy, &mut node.history, at)
         });
         ServerMonitor { health, member: PhantomData }
     }

@@ -1,6 +1,6 @@
 //! The names and addresses of services. All are on one simulated network, and the networks of the file decide which names resolve.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Range;
 use std::sync::Arc;
@@ -157,36 +157,15 @@ impl Networks {
             services.iter().enumerate().flat_map(|(group, it)| layout.members(group).map(move |id| (id, *it))),
         );
         (layout.addresses, layout.hosts) = (self.addresses(&nodes)?, Some(HostTables::default()));
-        let visible = |viewer: Option<&NetworkAttachment>| {
-            let mut hosts = BTreeSet::new();
-            for (id, service) in &nodes {
-                for (_, names) in
-                    service.names.iter().filter(|(network, _)| viewer.is_none_or(|it| it.names.contains_key(*network)))
-                {
-                    let links = viewer.iter().flat_map(|it| &it.links).filter(|(_, other)| other.value == names[0]);
-                    let names =
-                        names.iter().chain(links.map(|(alias, _)| alias)).cloned().chain([layout.host_name(*id)]);
-                    hosts.extend(names.map(|name| (name, layout.addresses.of(*id))));
-                }
-            }
-            hosts
-        };
         let of_node = |(id, service): &(NodeId, &NetworkAttachment)| {
             let own = (service.hostname.clone().unwrap_or_else(|| layout.host_name(*id)), layout.addresses.of(*id));
-            let first = Vec::from_iter([own].into_iter().chain(service.extra_hosts.clone()));
-            // In Docker these are in `/etc/hosts`, which comes before DNS.
-            let others = Vec::from_iter(
-                visible(Some(service)).into_iter().filter(|(name, _)| first.iter().all(|it| it.0 != *name)),
-            );
             let short = service.hostname.as_ref().and_then(|name| name.split_once('.')).map(|(short, _)| short);
-            let local = first.iter().cloned().chain(short.map(|short| (short.to_owned(), first[0].1))).collect();
-            (
-                *id,
-                HostTable { local, zone: self.zone(Some(service), services, layout), listed: [first, others].concat() },
-            )
+            let short = short.map(|short| (short.to_owned(), own.1));
+            let local = [own].into_iter().chain(service.extra_hosts.clone()).chain(short).collect();
+            (*id, HostTable { local, zone: self.zone(Some(service), services, layout) })
         };
         let zone = self.zone(None, services, layout);
-        let of_clients = HostTable { local: Vec::new(), zone, listed: Vec::from_iter(visible(None)) };
+        let of_clients = HostTable { local: Vec::new(), zone };
         layout.hosts = Some(HostTables { of_nodes: map_of(nodes.iter().map(of_node)), of_clients });
         Ok(())
     }

@@ -55,8 +55,7 @@ pub(super) fn apply(
         DiskAssumption::Ext4 => (faults.crash_model.is_given, "its disk has the crash model of ext4"),
         DiskAssumption::AtomicSectors => (faults.names(sim::FaultKind::TornWrite), "its disk has no torn writes"),
     };
-    // Classic seeds keep the disks of their release.
-    if !is_set && !faults.styles.as_ref().is_some_and(sim::Plans::is_classic) {
+    if !is_set {
         description.nodes[group].service.iter_mut().for_each(|service| service.disk = Some(stock.disk));
         applied.push(effect.to_owned());
     }

@@ -48,17 +48,11 @@ pub(super) fn add(
         if has_requests || (paths.is_given && !is_named) {
             continue;
         }
-        let is_alike = |other: &ServiceDefinition| {
-            (&*other.image, &*other.entrypoint, &*other.command)
-                == (&*service.image, &*service.entrypoint, &*service.command)
-        };
-        let program = services().position(is_alike).unwrap_or(group);
         for node in description.layout.members(group) {
             sites.extend(ports.iter().map(|port| PublishedPort {
                 node,
                 port: *port,
                 addresses: service.published.addresses(*port),
-                program,
                 paths: if is_named { paths.value.clone() } else { vec!["/".into()] },
                 key: is_named.then(|| paths.at.to_string()),
                 health_path: health_path(&description.nodes[group], *port),

@@ -26,7 +26,7 @@ tables! {
         without: Vec<Keyword<RemovableFault>>,
         /// A replacement for the default [crash model](crash-models.md).
         crash_model: Option<Keyword<CrashModel>>,
-        /// The weights of the [styles of plans](plans.md), or `"classic"` for the seeds of commit 42ff58bf. The default is
+        /// The weights of the [styles of plans](plans.md), or `"classic"` for many short faults without a warm-up or a sweep. The default is
         /// `{ long = 4, storm = 1, cold = 1 }`, with [a few heavy seeds](plans.md#heavy-seeds).
         styles: Option<PlanStyles>,
         /// Whether some faults [wait for a line of output](plans.md#faults-at-log-lines).

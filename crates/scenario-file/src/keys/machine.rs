@@ -184,12 +184,7 @@ impl PlaceholderScope<'_> {
                 unlisted.filter(|name| self.inputs.is_in_packages(name)).map(str::to_owned).collect();
             self.copy_texts(named, &mut copies)?;
             resolved.local_file = installed.as_ref().and_then(|_| self.inputs.local_files.find(word));
-            resolved.path = match (installed, &resolved.local_file) {
-                // A case without the fixed folder depends on the original path, so a bundle keeps that where it exists.
-                (Some(path), Some((_, real))) if !path.exists() => real.clone(),
-                (Some(path), _) => path,
-                (None, _) => Path::new(FOLDER).join(word).components().collect(),
-            };
+            resolved.path = installed.unwrap_or_else(|| Path::new(FOLDER).join(word).components().collect());
             resolved.working_folder = FOLDER.into();
             resolved.keys = machine.keys_with(&words[0].at, at);
         }
@@ -225,9 +220,8 @@ impl PlaceholderScope<'_> {
         resolved.local_file = self.inputs.local_files.find(&Path::new(".").join(&path).to_string_lossy());
         resolved.path = Path::new(&self.inputs.origin).join(path);
         let (own, plain) = (self.inputs.variables_for(word), words.iter().filter_map(|word| word.plain()));
-        resolved.toolchain_env = self.inputs.toolchain_variables(plain, &own["PATH"]);
-        resolved.toolchain_env.retain(|name, _| !resolved.env.contains_key(*name));
-        for (name, value) in own {
+        let of_toolchains = self.inputs.toolchain_variables(plain, &own["PATH"]);
+        for (name, value) in of_toolchains.into_iter().chain(own) {
             resolved.env.entry(name.to_owned()).or_insert_with(|| Template::literal(&value));
         }
         self.inputs.note_secrets();

@@ -211,7 +211,6 @@ impl TopLevelKeys {
         };
         // This leaves room for two timeouts, such as those of a split vote.
         let recovery = RECOVER_WITHIN + 2 * self.longest_timeout.unwrap_or_default() + cluster.start_time;
-        let follows_images = !faults.styles.is_classic();
         let last_client = NodeId::client((*self.client_machines().end()).max(1));
         let of_suite =
             |keys| suite::resolve(&self.suite.at, keys, cluster.of_suite.take(), &machine, last_client, scope);
@@ -251,7 +250,7 @@ impl TopLevelKeys {
             turn_rules: cluster.turn_rules,
         };
         // Only now are the images of the clients open too.
-        let of_images = scope.inputs.date_of_images().filter(|_| follows_images);
+        let of_images = scope.inputs.date_of_images();
         Ok(ScenarioDescription { date_s: description.date_s.or(of_images), ..description })
     }
 

@@ -15,6 +15,7 @@ use crate::mistake::{KeyPosition, Mistake};
 use crate::model::command::Command;
 use crate::model::go;
 use crate::model::suite::Suite;
+use crate::model::template::Template;
 
 /// This variable replaces the key `suite`. The option `--suite` of `squall` sets it.
 pub const VARIABLE: &str = "SIM_SUITE";
@@ -121,8 +122,7 @@ pub(super) fn resolve(
                 let reason = "all services are databases, so the suite runs with the programs of this machine";
                 scope.inputs.warn(format!("{reason}, and gets no service's variables"));
             }
-            let earlier = scope.exec_with_folders(&machine, words).ok().map(Box::new);
-            (Command { earlier, ..scope.exec(&in_project, words)? }, in_project)
+            (scope.exec(&in_project, words)?, in_project)
         }
         Some(words) => {
             if let Some(SuiteContainer { service, .. }) = chosen {
@@ -136,7 +136,9 @@ pub(super) fn resolve(
             (scope.main(&machine, entrypoint.as_deref(), command.as_deref(), at)?, machine)
         }
     };
-    command.toolchain_env.extend(variables_for_go(&command));
+    for (name, value) in variables_for_go(&command) {
+        command.env.insert(name.to_owned(), Template::literal(&value));
+    }
     let suite =
         Suite { key: at.to_string(), machine: client, command, timeout: *keys.timeout, trial: Default::default() };
     Ok((suite, machine))
@@ -156,10 +158,8 @@ pub(super) fn setup(
     usual: &MachineSettings,
     scope: &mut PlaceholderScope<'_>,
 ) -> Result<Command, Mistake> {
-    let earlier = scope.exec(usual, words).ok().map(Box::new);
-    let command = match scope.has_program(of_suite, words) {
-        true => scope.exec(of_suite, words)?,
-        false => scope.exec(&MachineSettings { env: of_suite.env.clone(), ..usual.clone() }, words)?,
-    };
-    Ok(Command { earlier, ..command })
+    match scope.has_program(of_suite, words) {
+        true => scope.exec(of_suite, words),
+        false => scope.exec(&MachineSettings { env: of_suite.env.clone(), ..usual.clone() }, words),
+    }
 }

@@ -11,13 +11,10 @@ use std::time::Duration;
 use campaign::map_of;
 use os::inputs::SCENARIO_FOLDER;
 use programs::context::ProgramContext;
-use programs::host::real_files::has_fixed_folder;
 use programs::launch::container::ContainerSettings;
 use programs::launch::fingerprints::{CopiedFiles, interpreter};
 use programs::launch::keys::{JobLocation, SettingLocations};
 use programs::launch::setup::{BootSettings, Setup, absolute};
-use programs::vocabulary::Vocabulary;
-use sim::{Io, revision};
 
 use super::template::Template;
 use crate::image::Image;
@@ -46,22 +43,13 @@ pub(crate) struct Command {
     pub(crate) copies: CopiedFiles,
     /// Those copies that lie within installed packages. One of them would hide the link to all the others.
     pub(crate) in_packages: BTreeSet<String>,
-    /// The variables by which it finds the toolchains of its user. They override `env`, which the stored cases of earlier releases keep.
-    pub(crate) toolchain_env: BTreeMap<&'static str, String>,
     /// Where the file names its parts. It has no jobs.
     pub(crate) keys: SettingLocations,
     /// Whether it asks if a node is ready.
     pub(crate) is_probe: bool,
-    /// What the stored cases of earlier releases run in its place.
-    pub(crate) earlier: Option<Box<Command>>,
 }
 
 impl Command {
-    /// Returns the form of a suite or a set-up that this case runs.
-    pub(crate) fn for_case(&self, io: &Io<'_, Vocabulary>) -> &Command {
-        self.earlier.as_deref().filter(|_| !revision(io).runs_suites_as_on_a_laptop()).unwrap_or(self)
-    }
-
     /// The real file that the process runs: for a script that is copied, its interpreter. That of an image is no real file.
     pub(crate) fn executable(&self) -> Option<PathBuf> {
         let script = self.copies.get(&self.executable).filter(|_| self.path.starts_with(FOLDER));
@@ -70,12 +58,12 @@ impl Command {
     }
 
     /// Adds the files that the program needs.
-    pub(crate) fn install(&self, mut setup: Setup, place: &ProgramContext, io: &Io<'_, Vocabulary>) -> Setup {
+    pub(crate) fn install(&self, mut setup: Setup, place: &ProgramContext) -> Setup {
         let Command { files, folders, .. } = self;
         let boot = BootSettings::of(&mut setup);
         self.add_keys(&mut boot.keys);
         // A machine that only waits has the image too, and gets the same initial files.
-        if self.container.has_own_hosts(revision(io)) {
+        if self.container.has_own_hosts() {
             boot.container.user.clone_from(&self.container.user);
         }
         match self.image {
@@ -92,8 +80,7 @@ impl Command {
         let apart = folders.iter().filter_map(|it| absolute(Path::new(it), Some(&self.working_folder)).ok());
         BootSettings::of(&mut setup).data_folders.extend(apart.filter(|it| it != "/etc"));
         let setup = folders.iter().fold(setup, Setup::dir);
-        let has_links = revision(io).keeps_links_to_packages() && has_fixed_folder(io);
-        let copies = self.copies.iter().filter(|(name, _)| !(has_links && self.in_packages.contains(*name)));
+        let copies = self.copies.iter().filter(|(name, _)| !self.in_packages.contains(*name));
         let setup = copies.fold(setup, |setup, (name, content)| setup.file(self.on_disk(name), content.as_slice()));
         files
             .iter()
@@ -102,21 +89,20 @@ impl Command {
     }
 
     /// Adds the executable, its arguments, variables, user and limits.
-    pub(crate) fn launch(&self, mut setup: Setup, place: &ProgramContext, io: &Io<'_, Vocabulary>) -> Setup {
+    pub(crate) fn launch(&self, mut setup: Setup, place: &ProgramContext) -> Setup {
         let Command { env, container, .. } = self;
         let boot = BootSettings::of(&mut setup);
-        boot.executable = Some(self.path_in_node(io).to_owned());
+        boot.executable = Some(self.path_in_node().to_owned());
         boot.container = container.clone();
         boot.keys = SettingLocations { jobs: mem::take(&mut boot.keys.jobs), ..self.keys.clone() };
-        let mut variables = map_of(env.iter().map(|(name, value)| (name.as_str(), value.fill(place))));
-        variables.extend(self.toolchain_env.clone().into_iter().filter(|_| revision(io).finds_toolchains()));
+        let variables = map_of(env.iter().map(|(name, value)| (name.as_str(), value.fill(place))));
         setup.args(self.arguments.iter().map(|word| word.fill(place))).envs(variables)
     }
 
     /// Returns the executable and its arguments, for a process beside the first one.
-    pub(crate) fn words(&self, place: &ProgramContext, io: &Io<'_, Vocabulary>) -> Vec<String> {
+    pub(crate) fn words(&self, place: &ProgramContext) -> Vec<String> {
         let arguments = self.arguments.iter().map(|word| word.fill(place));
-        [self.path_in_node(io).display().to_string()].into_iter().chain(arguments).collect()
+        [self.path_in_node().display().to_string()].into_iter().chain(arguments).collect()
     }
 
     /// Adds its key to those of the jobs. The first command of a machine also stands for that machine while it waits.
@@ -148,7 +134,7 @@ impl Command {
         }
     }
 
-    fn path_in_node(&self, io: &Io<'_, Vocabulary>) -> &Path {
-        self.local_file.as_ref().filter(|_| has_fixed_folder(io)).map_or(&self.path, |(fixed, _)| fixed)
+    fn path_in_node(&self) -> &Path {
+        self.local_file.as_ref().map_or(&self.path, |(fixed, _)| fixed)
     }
 }

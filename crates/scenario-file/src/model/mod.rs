@@ -34,7 +34,7 @@ use campaign::IncidentKind;
 use programs::launch::layout::ClusterLayout;
 use programs::supervision::known::KnownFailureRule;
 use sim::knobs::{DEFAULT_GRACE_NS, GRACE_NS, SIGTERM_PPM};
-use sim::{Case, CrashModel, NodeId, PlanStyle, Plans, Revision, Site, TestCommand, interned};
+use sim::{Case, CrashModel, NodeId, PlanStyle, Plans, Site, TestCommand, interned};
 
 use self::clients::{BuiltInClient, ClientProgram, Clients, Workload};
 use self::command::Command;
@@ -174,10 +174,10 @@ impl ScenarioDescription {
         }
     }
 
-    /// Returns the delay of the heal, if the file asks that each stop begins with SIGTERM. Classic seeds keep their runs.
+    /// Returns the delay of the heal, if the file asks that each stop begins with SIGTERM.
     pub(crate) fn heal_delay(&self) -> Option<Duration> {
         let least = |knob| self.knobs.get(knob).map(|values| *values.start());
-        if least(SIGTERM_PPM) < Some(1_000_000) || self.faults.styles.is_classic() || self.turn_rules.is_rehearsal {
+        if least(SIGTERM_PPM) < Some(1_000_000) || self.turn_rules.is_rehearsal {
             return None;
         }
         let usual = Duration::from_nanos(least(GRACE_NS).unwrap_or(DEFAULT_GRACE_NS));
@@ -188,8 +188,7 @@ impl ScenarioDescription {
 
     /// Returns the time from the start of the faults to the heal, including [its delay](Self::heal_delay).
     pub(crate) fn time_to_heal(&self, case: &Case) -> Duration {
-        let delay = self.heal_delay().filter(|_| Revision::of(case).keeps_stops_graceful());
-        case.plan.heal.at_ns.as_duration() + delay.unwrap_or_default()
+        case.plan.heal.at_ns.as_duration() + self.heal_delay().unwrap_or_default()
     }
 
     /// Whether a node runs code of the project, and no stock database.

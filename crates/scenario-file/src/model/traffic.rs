@@ -18,8 +18,6 @@ pub(crate) struct PublishedPort {
     pub(crate) port: u16,
     /// Each host and port at which Compose publishes it. At least one.
     pub(crate) addresses: Vec<(String, u16)>,
-    /// The first group with the same image and command. Only a case without the recovery rules takes such containers for peers.
-    pub(crate) program: usize,
     /// At least one.
     pub(crate) paths: Vec<String>,
     /// The position of `paths`, if the file has that key.
@@ -30,8 +28,8 @@ pub(crate) struct PublishedPort {
 
 impl PublishedPort {
     /// Describes the page `/` on a port of a node that Compose has not published.
-    pub(crate) fn plain(node: NodeId, port: u16, program: usize) -> PublishedPort {
+    pub(crate) fn plain(node: NodeId, port: u16) -> PublishedPort {
         let (addresses, paths) = (vec![("localhost".into(), port)], vec!["/".into()]);
-        PublishedPort { node, port, addresses, program, paths, key: None, health_path: None }
+        PublishedPort { node, port, addresses, paths, key: None, health_path: None }
     }
 }

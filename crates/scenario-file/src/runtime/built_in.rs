@@ -10,7 +10,7 @@ use programs::supervision::reported::state;
 use programs::vocabulary::Vocabulary;
 use sim::knobs::KEY_SUFFIX;
 use sim::labels::SUSPECTED_MISTAKE;
-use sim::{Io, NodeId, Time, revision};
+use sim::{Io, NodeId, Time};
 
 use super::progress::{self, of_client};
 use super::properties::PROTOCOL;
@@ -36,15 +36,11 @@ pub(crate) fn time_to_judge(description: &ScenarioDescription) -> Duration {
 pub(super) fn job(description: &ScenarioDescription, task: Task, io: &Io<'_, Vocabulary>) -> Option<Job> {
     let (BuiltInClient { protocol, model, servers, .. }, workload) = (description.built_in()?, description.workload()?);
     let servers = servers.iter().filter(|(id, _)| io.nodes().contains(id));
-    let mut protocol =
-        if revision(io).has_revised_clients() { protocol.clone() } else { protocol.clone().into_legacy() };
+    let mut protocol = protocol.clone();
     if let Protocol::Redis(settings) = &mut protocol
         && (task == Task::Prepare || progress::with(io, |progress| progress.is_sharded))
     {
         settings.key_suffix = io.find_knob(KEY_SUFFIX).unwrap_or(0);
-    }
-    if let Protocol::Redis(settings) = &mut protocol {
-        settings.tries_write = revision(io).runs_suites_as_on_a_laptop();
     }
     Some(Job {
         task,
@@ -112,7 +108,6 @@ fn misses_service(
     // If the URL names all nodes, the service has failed to choose a primary.
     let leaves_out_nodes = io.nodes().iter().any(|id| client.servers.iter().all(|(server, _)| server != id));
     (failure.is_closed_port() || (failure.is_standby() && leaves_out_nodes))
-        && revision(io).refuses_wrong_urls()
         && io.is_warming_up()
         && io.run_time().as_duration() >= *description.duration.end() + description.recover_within + PATIENCE
         && progress::with(io, |progress| progress.startup.awaited().is_none())

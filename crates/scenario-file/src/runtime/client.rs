@@ -18,7 +18,7 @@ use programs::supervision::known;
 use programs::supervision::reported::state;
 use programs::supervision::stages::POLL;
 use programs::vocabulary::Vocabulary;
-use sim::{Io, Task, Time, delay_restart, revision};
+use sim::{Io, Task, Time, delay_restart};
 
 use super::built_in::{self, FirstContactTracker};
 use super::dialogue::ClientSession;
@@ -83,11 +83,10 @@ pub(crate) fn boot(
     });
     let whole = view::of_program(place, io);
     // Only the first boot installs files.
-    let mut setup =
-        commands(description).fold(Setup::new(), |setup, command| command.for_case(io).install(setup, &whole, io));
+    let mut setup = commands(description).fold(Setup::new(), |setup, command| command.install(setup, &whole));
     let own = if stage == ClientStage::Working { whole } else { view::of_operator(place, io) };
-    if let Some(command) = command_of(stage, description).map(|command| command.for_case(io)) {
-        setup = command.launch(setup, &own, io).current_dir(&command.working_folder);
+    if let Some(command) = command_of(stage, description) {
+        setup = command.launch(setup, &own).current_dir(&command.working_folder);
     }
     if stage == ClientStage::SettingUp {
         BootSettings::of(&mut setup).container.runtime.published = localhost::servers(description, io);
@@ -117,7 +116,7 @@ pub(crate) fn boot(
 ///
 /// Beside a suite, the set-up is part of the user's tests, so its lasting failure is a mistake, as that of the suite is.
 fn after_failed_setup(description: &ScenarioDescription, ending: &str, io: &mut Io<'_, Vocabulary>) {
-    if !io.is_warming_up() || !revision(io).runs_suites_as_on_a_laptop() {
+    if !io.is_warming_up() {
         return;
     }
     let failures = of_client(io, |machine| {

@@ -9,7 +9,7 @@ use programs::record::{Recorded, is_returned};
 use programs::supervision::reported::state;
 use programs::supervision::stages::POLL;
 use programs::vocabulary::Vocabulary;
-use sim::{Io, OperationId, Time, revision};
+use sim::{Io, OperationId, Time};
 
 use super::progress::{self, of_client, with_convergence, with_course};
 use super::properties::PROTOCOL;
@@ -79,8 +79,7 @@ impl ClientSession {
     fn final_operation(&self, io: &Io<'_, Vocabulary>) -> Option<OpenOperation> {
         let (model, client) = (self.workload.model, io.id());
         let parts = with_course(io, |course| model.final_reads(course, io));
-        let demands_write =
-            revision(io).demands_final_write() && !progress::with(io, |progress| progress.has_final_write);
+        let demands_write = !progress::with(io, |progress| progress.has_final_write);
         let (purpose, ordinal, free_ordinal) = of_client(io, |machine| {
             machine.has_read = machine.final_reads == parts;
             let (purpose, part) = match machine.has_read {
@@ -93,7 +92,7 @@ impl ClientSession {
         })?;
         let (id, free) = (OperationId { client, ordinal }, OperationId { client, ordinal: free_ordinal });
         let (found, tries) = of_client(io, |machine| (machine.first_part.clone(), machine.final_writes));
-        let found = found.as_ref().filter(|_| revision(io).bounds_final_write()).map(|found| (found, tries));
+        let found = found.as_ref().map(|found| (found, tries));
         let request = with_course(io, |course| match purpose {
             OperationPurpose::FinalWrite => final_write::draw(&self.workload, id, free, found, course, io),
             _ => model.draw(id, course, io),

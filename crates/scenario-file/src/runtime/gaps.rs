@@ -6,9 +6,7 @@ use std::time::Duration;
 use campaign::Gap;
 use programs::checks::activity::{DiskEffect, RunActivity};
 use programs::vocabulary::Vocabulary;
-use sim::{
-    Case, Checks, Event, Fact, Finding, NodeId, Observed, PlanEvent, ProcessEvent, Revision, RunContext, RunState, Time,
-};
+use sim::{Case, Checks, Event, Fact, Finding, NodeId, Observed, PlanEvent, ProcessEvent, RunContext, RunState, Time};
 
 use super::properties::CHECK_PASSED;
 use crate::model::ScenarioDescription;
@@ -96,9 +94,6 @@ impl VacuousRunCheck {
 impl Checks<Vocabulary> for VacuousRunCheck {
     fn begin(&mut self, case: &Case) {
         self.duration = case.plan.heal.at_ns.as_duration();
-        if !Revision::of(case).keeps_stops_graceful() {
-            self.heal_delay = Duration::ZERO;
-        }
     }
 
     fn share_state(&self, context: &mut RunContext) {

@@ -6,7 +6,7 @@ use std::net::SocketAddrV4;
 use campaign::sort_by_key;
 use os::message::Port;
 use programs::vocabulary::Vocabulary;
-use sim::{Io, revision};
+use sim::Io;
 
 use super::progress;
 use crate::model::ScenarioDescription;
@@ -21,7 +21,7 @@ pub(super) fn note_ports(open: &[Port], io: &Io<'_, Vocabulary>) {
 pub(super) fn servers(description: &ScenarioDescription, io: &Io<'_, Vocabulary>) -> BTreeMap<u16, SocketAddrV4> {
     let mut servers = BTreeMap::new();
     let has_tests = description.suite.is_some() || description.test_runner.is_some();
-    if !has_tests || !revision(io).runs_suites_as_on_a_laptop() {
+    if !has_tests {
         return servers;
     }
     let (layout, opened) = (&description.layout, progress::with(io, |progress| progress.opened_ports.clone()));

@@ -9,7 +9,7 @@ use programs::supervision::reported::state;
 use programs::supervision::stages::{GroupMember, InitSupervisor, NOT_ADMITTED};
 use programs::supervision::startup::{NodeStartState, READY};
 use programs::vocabulary::Vocabulary;
-use sim::{Io, Membership, Time, revision};
+use sim::{Io, Membership, Time};
 
 use super::group::ServerGroup;
 use super::operator::{NodeCheck, OperatorTasks};
@@ -25,7 +25,7 @@ impl ServerGroup {
         let (whole, place) = (place, &view::of_program(place, io));
 
         // Only a new disk gets files, so it gets those of all commands.
-        let setup = self.commands().fold(Setup::new(), |setup, command| command.install(setup, place, io));
+        let setup = self.commands().fold(Setup::new(), |setup, command| command.install(setup, place));
         let is_initialised = ServerGroup::is_initialised(io);
         let newcomer = of_node(io, |node| {
             node.started_versions.retain(|_| !io.has_new_disk());
@@ -42,17 +42,17 @@ impl ServerGroup {
             if io.has_new_disk() || !ServerGroup::start(io, |node| node.has_begun) {
                 ServerGroup::start(io, |node| node.begin(Some(NOT_ADMITTED.into())));
             }
-            let (setup, try_until) = (init.launch(setup, place, io), Some(Time::from_duration(*timeout)));
+            let (setup, try_until) = (init.launch(setup, place), Some(Time::from_duration(*timeout)));
             (setup, Some(Box::new(InitSupervisor::new(self, try_until))))
         } else if let Some(init) = nodes.init.as_ref().filter(|_| !is_initialised) {
-            (init.launch(setup, place, io), Some(self.initialise(io)))
+            (init.launch(setup, place), Some(self.initialise(io)))
         } else {
             let probe = nodes.ready.as_ref().and_then(ReadinessCheck::probe);
-            let probe = probe.map(|(command, pace)| ReadinessProbe::new(command.words(place, io), pace.clone()));
+            let probe = probe.map(|(command, pace)| ReadinessProbe::new(command.words(place), pace.clone()));
             let check = NodeCheck::new(&self, whole, io);
             let versions = newcomer.map_or(&nodes.programs, |newcomer| &newcomer.programs);
             (
-                versions[version_position(place)].launch(setup, place, io),
+                versions[version_position(place)].launch(setup, place),
                 Some(server::watch(self, version_position(place), probe, tasks, check, io)),
             )
         }
@@ -77,7 +77,7 @@ impl GroupMember for ServerGroup {
         let NodeGroup { after, service, .. } = self.nodes();
         let started = service.as_ref().map_or(&[][..], |service| &service.started);
         // The wait for a port can outlast a workload, which must not end before the faults.
-        let is_workload = self.nodes().life() == ExitExpectation::MustComplete && revision(io).delays_workloads();
+        let is_workload = self.nodes().life() == ExitExpectation::MustComplete;
         let groups = self.description.nodes.iter().enumerate().filter(|(_, nodes)| is_workload && nodes.awaits_ports());
         let mut opening = groups.flat_map(|(group, _)| self.description.layout.members(group)).peekable();
         // Docker needs time for each start. Without the wait, the order of names would decide whether a dependency is ahead.

@@ -6,7 +6,7 @@ use programs::diagnostics::ending::shortened;
 use programs::supervision::known;
 use programs::supervision::reported::state;
 use programs::vocabulary::Vocabulary;
-use sim::{Io, revision};
+use sim::Io;
 
 use super::properties::OUTPUT;
 use crate::model::ScenarioDescription;
@@ -24,8 +24,7 @@ pub(super) fn judge(nodes: &NodeGroup, line: &str, io: &mut Io<'_, Vocabulary>) 
 pub(super) fn judge_job(description: &ScenarioDescription, name: &str, line: &str, io: &mut Io<'_, Vocabulary>) {
     known::hear(line, io);
     let group = description.layout.group_of(io.id());
-    if revision(io).judges_output_of_jobs() && group.is_some_and(|group| is_forbidden(&description.nodes[group], line))
-    {
+    if group.is_some_and(|group| is_forbidden(&description.nodes[group], line)) {
         state(OUTPUT.broken, 0, format_args!("ran `{name}`, which printed {:?}", shortened(line.to_owned())), io);
     }
 }

@@ -11,12 +11,11 @@ use programs::host::points::LogLinePoints;
 use programs::host::supervisor::{Supervisor, SupervisorAction};
 use programs::supervision::health::HealthReaction;
 use programs::supervision::known;
-use programs::supervision::policy::RecoveryRules;
 use programs::supervision::reported::{INIT, state};
 use programs::supervision::server::ServerMonitor;
 use programs::supervision::startup::{NodeStartState, state_ready};
 use programs::vocabulary::Vocabulary;
-use sim::{Io, Membership, OPERATOR_FACT, Task, Time, revision};
+use sim::{Io, Membership, OPERATOR_FACT, Task, Time};
 
 use super::group::ServerGroup;
 use super::localhost;
@@ -46,12 +45,10 @@ pub(super) fn watch(
         (is_first_boot, node.started_versions.insert(version))
     });
     with(io, |progress| progress.starts += 1);
-    let rules = RecoveryRules::of_file(revision(io));
     Box::new(ServerSupervisor {
-        server: ServerMonitor::boot(Arc::clone(&servers.policy), rules, io),
+        server: ServerMonitor::boot(Arc::clone(&servers.policy), io),
         tests: TestCommands::new(&servers.description),
         servers,
-        rules,
         is_first_boot,
         is_new_program,
         probe,
@@ -66,7 +63,6 @@ pub(super) fn watch(
 struct ServerSupervisor {
     server: ServerMonitor<ServerGroup>,
     servers: ServerGroup,
-    rules: RecoveryRules,
     is_first_boot: bool,
     /// Whether this version of the server starts for the first time on its disk.
     is_new_program: bool,
@@ -248,8 +244,7 @@ impl Supervisor for ServerSupervisor {
         }
         self.resting.iter_mut().for_each(|(_, look)| *look = next_look(io));
         // A test command may rely on the server of its own container.
-        let is_intact =
-            self.server.is_ready() && (!self.server.is_signalled() || self.rules == RecoveryRules::ReadyOnly);
+        let is_intact = self.server.is_ready() && !self.server.is_signalled();
         let of_operator = self.tasks.act(io).or_else(|| self.tests.act(is_intact, io));
         of_operator.or_else(|| self.check.as_mut()?.act(io)).or_else(|| self.probe.as_mut()?.act(io.now()))
     }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use clients::{LEAVE, Visit};
 use programs::vocabulary::Vocabulary;
-use sim::{Io, Membership, revision};
+use sim::{Io, Membership};
 
 use super::built_in;
 use super::progress::{self, PollingStage, of_client};
@@ -33,7 +33,7 @@ pub(super) enum DutyCheckStep {
 pub(super) fn begin(description: &ScenarioDescription, io: &Io<'_, Vocabulary>) {
     let servers = description.built_in().into_iter().flat_map(|client| &client.servers);
     let servers = Vec::from_iter(servers.filter(|(id, _)| io.nodes().contains(id)));
-    if servers.len() > 1 && io.id() == io.clients()[0] && io.is_warming_up() && revision(io).visits_each_server() {
+    if servers.len() > 1 && io.id() == io.clients()[0] && io.is_warming_up() {
         let servers = servers.into_iter().map(|(id, port)| (*id, built_in::server(&description.layout, *id, *port)));
         let visits = DutyChecks::new(servers, description.recover_within / 16);
         of_client(io, |machine| (machine.visits, machine.polling) = (Some(visits), Some(PollingStage::Learning)));

@@ -98,7 +98,7 @@ fn add_traffic(
         let site = |node| PublishedPort {
             paths: values(paths),
             key: Some(paths.at.to_string()),
-            ..PublishedPort::plain(node, port, position)
+            ..PublishedPort::plain(node, port)
         };
         sites.extend(description.layout.members(position).map(site));
     }

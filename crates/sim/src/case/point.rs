@@ -119,8 +119,6 @@ pub struct Passage {
     pub unreal_faults: DependencyFaults,
     /// Where such a fault acts.
     pub place: FaultPlace,
-    /// The text that its key has had in the last release, if that differs. A user's plan can still have it.
-    pub released_key: Option<String>,
     /// The nodes in the group of the process, if the point is a message.
     pub replicas: Option<Arc<[NodeId]>>,
 }
@@ -209,7 +207,6 @@ impl Passage {
             faults: DependencyFaults::NONE,
             unreal_faults: DependencyFaults::NONE,
             place: FaultPlace::default(),
-            released_key: None,
             replicas: None,
         }
     }
@@ -232,14 +229,14 @@ impl Passage {
     /// Returns whether this is its key, or its name in the summary of a campaign. That can have a [shape](Sighting::name), or end with [`REST`].
     pub(crate) fn is_named(&self, name: &str) -> bool {
         let start = name.trim_end_matches('"').strip_suffix(REST).filter(|start| start.ends_with(' '));
-        let is_meant = |key: &String| match (name.strip_prefix(key), start) {
+        let key = &self.key.text;
+        match (name.strip_prefix(key), start) {
             (Some(""), _) => true,
             (Some(rest), _) if let Some((shape, words)) = self.shape.zip(rest.strip_prefix(" (")) => {
                 start.is_some() || words.strip_suffix(')').is_some_and(|words| shape.fits(words))
             }
             (_, start) => start.is_some_and(|start| !self.is_generic() && key.starts_with(start)),
-        };
-        is_meant(&self.key.text) || self.released_key.as_ref().is_some_and(is_meant)
+        }
     }
 }
 

@@ -8,7 +8,7 @@ use crate::case::model;
 use crate::case::operator::Operator;
 use crate::case::parts::{FaultKind, Harm};
 use crate::case::protocol::ProtocolSpec;
-use crate::case::stored::knobs::{CRASH_MODEL, FINISH_NS, FULL_VDSO, INSTRUMENTED, THREAD_SCHEDULE, is_fingerprint};
+use crate::case::stored::knobs::{CRASH_MODEL, FINISH_NS, INSTRUMENTED, THREAD_SCHEDULE, is_fingerprint};
 use crate::case::stored::{Case, PROCESSES_MAX, too_long, too_many, too_many_nanos};
 use crate::case::style::Plans;
 use crate::case::upgrades::{self, Versions};
@@ -166,11 +166,6 @@ pub fn is_hosted(spec: &Spec) -> bool {
     spec.knob(THREAD_SCHEDULE).is_some()
 }
 
-/// Whether the hosted programs of a scenario are executables, such as servers, and not linked into a test.
-pub fn has_executables(spec: &Spec) -> bool {
-    spec.knob(FULL_VDSO).is_some()
-}
-
 /// Whether a scenario comes from an instrumented build.
 pub fn is_instrumented(spec: &Spec) -> bool {
     spec.knob(INSTRUMENTED).is_some()
@@ -290,6 +285,16 @@ impl Faults {
     /// The time between the end of the faults and the heal, if all stops are graceful.
     pub(crate) fn heal_delay(&self) -> Option<Duration> {
         self.plans?.heal_delay
+    }
+
+    /// Whether the restarts of a crash loop slow down, as under a real supervisor. A state machine has no supervisor to imitate.
+    pub(crate) fn backs_off(&self) -> bool {
+        self.plans.is_some_and(|plans| plans.backs_off)
+    }
+
+    /// Whether the heal gives all machines the same wall clock, as NTP would. State machines must recover with any skew.
+    pub(crate) fn aligns_wall_clocks(&self) -> bool {
+        self.plans.is_some()
     }
 
     /// Sets the class of `kind`.

@@ -88,6 +88,8 @@ pub struct Plans {
     pub(super) heal_delay: Option<Duration>,
     /// Whether the heal repairs all nodes, and not only a core.
     pub(crate) heals_all: bool,
+    /// Whether the restarts of a crash loop slow down.
+    pub(super) backs_off: bool,
 }
 
 impl Default for Plans {
@@ -97,7 +99,7 @@ impl Default for Plans {
 }
 
 impl Plans {
-    /// Each seed has the run that it had at commit 42ff58bf: many short faults, from the first boot on.
+    /// Each seed has many short faults, from the first boot on. There is no warm-up and no sweep.
     pub fn classic() -> Plans {
         Plans {
             weights: [0; PlanStyle::ALL.len()],
@@ -114,6 +116,7 @@ impl Plans {
             moves_heal: false,
             heal_delay: None,
             heals_all: false,
+            backs_off: true,
         }
     }
 
@@ -236,4 +239,9 @@ pub fn with_graceful_stops(plans: Plans, heal_delay: Duration) -> Plans {
 /// Lets the heal repair all nodes, for a property that cannot tell a node outside of the core from a broken one.
 pub fn healing_all(plans: Plans) -> Plans {
     Plans { heals_all: true, ..plans }
+}
+
+/// Restarts each process that exits after the usual delay, however often it does so.
+pub fn without_back_off(plans: Plans) -> Plans {
+    Plans { backs_off: false, ..plans }
 }

@@ -35,7 +35,6 @@
 //! | `styles` | the plans of hosted programs |
 //! | `wipes` | wiped machines and their identities |
 //! | `validation` | invalid cases |
-//! | `revision` | the revision of the rules that the knobs of a case select |
 //! | `manual` | the reference of knobs |
 
 mod aimed;
@@ -63,7 +62,6 @@ mod network_faults;
 mod partition;
 mod pause;
 mod replay;
-mod revision;
 mod rig;
 mod sessions;
 mod shrink;

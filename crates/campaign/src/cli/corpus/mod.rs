@@ -8,7 +8,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use sim::{FIXED_FOLDER, Size, Time};
+use sim::{FINGERPRINT_PREFIX, Size, Time};
 
 use super::args::Ignored;
 use super::replay::ignoring;
@@ -60,7 +60,8 @@ impl Context<'_> {
             let directory = path.parent().unwrap_or(&self.place.corpus);
             let (cases, is_of_rust) = unclaimed.entry(directory.to_owned()).or_default();
             *cases += 1;
-            *is_of_rust |= case.is_some_and(|case| !case.knobs.contains_key(FIXED_FOLDER));
+            // A scenario file runs executables, so its cases have their fingerprints.
+            *is_of_rust |= case.is_some_and(|case| !case.knobs.keys().any(|name| name.starts_with(FINGERPRINT_PREFIX)));
         }
         let mut exit = Exit::Clean;
         for (directory, (cases, is_of_rust)) in unclaimed {

@@ -208,14 +208,9 @@ fn names(kernel: &mut Kernel, folder: &Folder) -> Vec<String> {
     match *folder {
         // Processes, threads and descriptors come last, by their numbers.
         Folder::Pseudo(_) => names.sort_by_key(|name| name.parse::<u32>().ok()),
-        Folder::Own(folder) if base.corrections.keeps_listing_order => {
+        Folder::Own(folder) => {
             if let Some(key) = base.choices.strikes_subject(Choice::Listing, files.inode(folder).attributes.inode) {
                 names.sort_by_cached_key(|name| digest(key, name.as_bytes()));
-            }
-        }
-        Folder::Own(_) => {
-            if let Some(random) = base.choices.strikes(Choice::Listing) {
-                (1..names.len()).for_each(|index| names.swap(index, random.below(index + 1)));
             }
         }
     }

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use super::error::Error;
 use crate::choice::Choice;
-use crate::message::{Boot, Corrections, Output, Quota, Time};
+use crate::message::{Boot, Output, Quota, Time};
 use crate::packet::Packet;
 
 /// The number of an open object, such as a socket. No two objects of a machine have the same.
@@ -185,7 +185,6 @@ impl Choices {
 pub struct Base {
     pub time: Time,
     pub choices: Choices,
-    pub corrections: Corrections,
     /// The random numbers of the program. The kernel draws from others, so that its work does not change these.
     pub entropy: Random,
     /// The actions since the last pause.
@@ -209,7 +208,6 @@ impl Base {
         Base {
             time: boot.time,
             choices: Choices::new(boot.choices, boot.seed),
-            corrections: boot.corrections,
             entropy: Random(boot.seed),
             outputs: Vec::new(),
             written_len: 0,

@@ -26,11 +26,10 @@ pub(super) struct Forks {
 impl Kernel {
     pub(super) fn charge_fork(&mut self) {
         self.calls = self.calls.saturating_add(FORK_CALLS);
-        if self.machine.base.corrections.charges_forks {
-            let is_burst = self.machine.base.now().saturating_sub(self.forks.last_ns) <= GAP_MAX_NS;
-            let count = if is_burst { self.forks.count.saturating_add(1) } else { 0 };
-            self.spend(FORK_NS << (count / FORKS_PER_DOUBLING).min(DOUBLINGS_MAX));
-            self.forks = Forks { count, last_ns: self.machine.base.now() };
-        }
+
+        let is_burst = self.machine.base.now().saturating_sub(self.forks.last_ns) <= GAP_MAX_NS;
+        let count = if is_burst { self.forks.count.saturating_add(1) } else { 0 };
+        self.spend(FORK_NS << (count / FORKS_PER_DOUBLING).min(DOUBLINGS_MAX));
+        self.forks = Forks { count, last_ns: self.machine.base.now() };
     }
 }

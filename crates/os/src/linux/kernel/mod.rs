@@ -126,7 +126,6 @@ pub struct Kernel {
     /// Only an executable has them.
     jobs: Option<Box<Jobs>>,
     pub traces_calls: bool,
-    pub has_full_vdso: bool,
     pub breakpoints: Breakpoints,
     /// Whether faults can strike now, and whether they have ended.
     has_faults: bool,
@@ -235,7 +234,6 @@ impl Kernel {
             hooks,
             jobs: None,
             traces_calls: boot.traces_calls,
-            has_full_vdso: boot.has_full_vdso,
             breakpoints: std::mem::take(&mut boot.breakpoints),
             has_faults: false,
             has_spun: false,

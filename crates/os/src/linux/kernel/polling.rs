@@ -26,7 +26,7 @@ impl Kernel {
     pub fn may_poll(&mut self) -> bool {
         let polling = &mut self.process.threads.own().polling;
         polling.calls = polling.calls.saturating_add(1);
-        polling.calls > UNEXAMINED_CALLS && self.machine.base.corrections.slows_polling
+        polling.calls > UNEXAMINED_CALLS
     }
 
     /// Notes a call that has changed nothing, by a hash of its question. Returns the sleep that is due.

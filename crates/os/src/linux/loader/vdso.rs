@@ -107,7 +107,7 @@ pub fn map() -> Result<(), Error> {
     let shared = libc::MAP_SHARED | libc::MAP_ANONYMOUS | libc::MAP_FIXED;
     space::map([CLOCKS, PAGE_LEN, WRITABLE as usize, shared as usize, usize::MAX, 0])?;
     space::clear(START..CLOCKS, WRITABLE, Backing::Vdso)?;
-    pointer(START).write_bytes(&library(with(|kernel| kernel.has_full_vdso)))?;
+    pointer(START).write_bytes(&library())?;
     space::change(libc::SYS_mprotect, [START, PAGE_LEN, (libc::PROT_READ | libc::PROT_EXEC) as usize, 0, 0, 0])
         .map(drop)
 }
@@ -141,10 +141,10 @@ fn clocks() -> &'static Clocks {
 
 /// Returns a shared object. It has one segment, because glibc ignores a vDSO with two. Its dynamic section is read-only,
 /// because glibc would relocate it, and Go then crashes.
-fn library(is_full: bool) -> Vec<u8> {
+fn library() -> Vec<u8> {
     const NAMES: &[u8] = b"\0linux-vdso.so.1\0__vdso_clock_gettime\0LINUX_2.6\0__vdso_gettimeofday\0__vdso_time\0";
     // The position of each name, and the number of its function.
-    let functions: &[(u64, u64)] = if is_full { &[(17, 1), (48, 2), (68, 3)] } else { &[(17, 0)] };
+    let functions: [(u64, u64); 3] = [(17, 1), (48, 2), (68, 3)];
     let [segments, dynamic, hash, versions, version, names, code, symbols] = [64, 176, 336, 368, 376, 432, 512, 1_024];
     let (count, symbol_len) = (functions.len() as u32, 24);
     let end = symbols + u64::from(count + 1) * symbol_len;

@@ -88,7 +88,7 @@ enum ExpectedLine {
 /// The logs that a reader understands.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum LogFormats {
-    /// A line of JSON has only a level and a message. Stored cases depend on the errors that this gives.
+    /// A line of JSON has only a level and a message.
     Plain,
     PlainAndJson,
 }

@@ -232,7 +232,7 @@ fn data_in_a_line_of_json_is_no_error() {
 }
 
 #[test]
-fn dead_task_in_a_line_of_json_awaits_no_further_line_except_for_stored_cases() {
+fn dead_task_in_a_line_of_json_awaits_no_further_line_if_the_reader_knows_json() {
     let line = json!({"levelname": "ERROR", "message": "Task exception was never retrieved"}).to_string();
     for (formats, awaits) in [(LogFormats::PlainAndJson, false), (LogFormats::Plain, true)] {
         let mut reader = ErrorLogParser::new(formats);

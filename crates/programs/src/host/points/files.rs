@@ -33,14 +33,13 @@ pub(crate) struct FilePoints {
     dirty: BTreeSet<FileId>,
     /// The files that have had no sync of data since they got their names, and whether they have such data now.
     new: BTreeMap<FileId, bool>,
-    has_released_keys: bool,
 }
 
 impl FilePoints {
-    pub(super) fn new(has_released_keys: bool) -> FilePoints {
+    pub(super) fn new() -> FilePoints {
         let (entries, names, folders, emptied, dirty, new) = Default::default();
         let recent = [Some(ChangeBeforeSync::Boot), None];
-        FilePoints { entries, names, folders, recent, emptied, dirty, new, has_released_keys }
+        FilePoints { entries, names, folders, recent, emptied, dirty, new }
     }
 
     pub(crate) fn name(&mut self, entry: &Entry, file: FileId) {
@@ -92,7 +91,7 @@ impl FilePoints {
                 };
                 if is_dirty {
                     let is_first = self.new.get(file) == Some(&true) && self.new.remove(file).is_some();
-                    let first = if is_first && !self.has_released_keys { "first " } else { "" };
+                    let first = if is_first { "first " } else { "" };
                     self.sync(first, &self.shown(*file), group, io);
                 }
             }
@@ -156,7 +155,7 @@ impl FilePoints {
     fn template(&self, mut folder: Option<FileId>, name: &str) -> String {
         let mut template = file_template(name);
         for _ in 0..FOLDERS_MAX {
-            let needs_more = !self.has_released_keys && !template.contains(char::is_alphabetic);
+            let needs_more = !template.contains(char::is_alphabetic);
             let Some((id, name)) = folder.filter(|_| needs_more).and_then(|id| self.names.get_key_value(&id)) else {
                 break;
             };

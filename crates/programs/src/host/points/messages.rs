@@ -14,7 +14,7 @@ use sim::model::{DependencyFault, DependencyFaults};
 use sim::sweep::{Passage, PointKey, PointKind, Purpose, Shape, pass_point};
 use sim::{Io, NodeId};
 
-use super::words::{gist, gist_of_text, is_binary, size_class};
+use super::words::{gist_of_text, is_binary, size_class};
 use super::{CLIENT, InjectionPoints};
 use crate::host::calls::CallerKind;
 use crate::host::conversations::{ConnectionTracker, SegmentMessages};
@@ -50,24 +50,18 @@ impl InjectionPoints {
         let faults = DependencyFaults::of_any_message(turn == Turn::Request);
         let on_connection = |passage| Passage { peer: Some(peer), connection: Some(connection), faults, ..passage };
         pass_point(io, |_| on_connection(Passage::any_message()));
-        if self.revision.has_everyday_faults() && io.id().is_client() && all.is_first_request(write) {
+        if io.id().is_client() && all.is_first_request(write) {
             pass_point(io, |_| on_connection(Passage::first_request()));
         }
-        let undecoded = match self.revision.refines_points() {
-            true => all.undecoded(write),
-            false => Some((write.head.clone(), write.len)),
-        };
-        let Some((head, len)) = undecoded else { return };
-        let is_revised = self.revision.knows_dependencies();
+        let Some((head, len)) = all.undecoded(write) else { return };
         // A short record of TLS can look like text by chance.
-        let is_encrypted = is_revised && matches!(head[..], [0x14..=0x17, 3, 1..=4, ..]);
-        let (mut name, mut released_name) =
-            if is_encrypted { (size_class(len as usize), None) } else { self.names(&head, len as usize) };
+        let is_encrypted = matches!(head[..], [0x14..=0x17, 3, 1..=4, ..]);
+        let mut name = if is_encrypted { size_class(len as usize) } else { gist_of_text(&head, len as usize) };
         let (mut purpose, mut shape) = (Purpose::Other, None);
         if turn == Turn::Request {
             self.note_route(peer, port, &name);
         }
-        if is_revised && !self.is_within_cluster(peer, turn) {
+        if !self.is_within_cluster(peer, turn) {
             let mut calls = self.calls.lock();
             match turn {
                 Turn::Request => calls.on_request(peer, connection, &format!("a request {name}"), Purpose::Other),
@@ -80,19 +74,17 @@ impl InjectionPoints {
                 }
                 if let Some(context) = calls.context(connection).filter(|_| turn != Turn::Push) {
                     (name, purpose) = (format!("{} {name}", context.words), context.purpose);
-                    released_name = released_name.map(|name| format!("{} {name}", context.words));
                 }
             }
         } else {
-            shape = self.type_of(&head);
+            shape = type_of(&head);
         }
-        let released_key = released_name.and_then(|name| Some(self.passage(peer, port, turn, &name)?.key.text));
         let (sender, is_of_client, time) = (io.id(), turn == Turn::Request, io.run_time());
         let envelope =
             Envelope { sender, receiver: peer, connection, port, is_of_client, protocol: Protocol::Undecoded, time };
         self.record(io, |transcript| transcript.on_undecoded(envelope, &name));
         let sent = SentMessage { peer, connection, port, turn, name: &name, is_decoded: false, is_of_database: false };
-        self.pass(&sent, |passage| Passage { purpose, shape, is_encrypted, faults, released_key, ..passage }, io);
+        self.pass(&sent, |passage| Passage { purpose, shape, is_encrypted, faults, ..passage }, io);
     }
 
     /// Takes a segment before it is sent.
@@ -103,7 +95,7 @@ impl InjectionPoints {
         SegmentMessages { messages, faults, place, is_http, is_in_transaction }: &SegmentMessages,
         io: &mut Io<'_, Vocabulary>,
     ) {
-        let Some(peer) = self.addresses.owner(to).filter(|_| self.revision.refines_points()) else { return };
+        let Some(peer) = self.addresses.owner(to) else { return };
         let (connection, port) = (segment.connection.fingerprint(), segment.connection.port);
         let server = if segment.from_opener { peer } else { io.id() };
         // A client can finish its side before the response.
@@ -159,21 +151,7 @@ impl InjectionPoints {
     fn unreal_faults(&self, server: NodeId, messages: &[DecodedMessage]) -> DependencyFaults {
         let writes = |it: &DecodedMessage| matches!(it.role, MessageKind::Request { purpose: Purpose::Write, .. });
         let may_load = || !messages.iter().any(writes) && self.calls.lock().is_replica(server);
-        DependencyFaults::NONE
-            .with_if(DependencyFault::Loading, self.revision.injects_only_real_errors() && !may_load())
-    }
-
-    /// Returns the name of an undecoded message, and the one of the last release if that differs.
-    fn names(&self, head: &[u8], len: usize) -> (String, Option<String>) {
-        let released = gist(head, len);
-        match self.revision.names_only_by_text().then(|| gist_of_text(head, len)) {
-            Some(name) if name != released => (name, Some(released)),
-            _ => (released, None),
-        }
-    }
-
-    fn type_of(&self, head: &[u8]) -> Option<Shape> {
-        (self.revision.names_only_by_text() && is_binary(head)).then(|| Shape::of_type(head))
+        DependencyFaults::NONE.with_if(DependencyFault::Loading, !may_load())
     }
 
     /// Takes the reset of a fault, which has no segment.
@@ -192,10 +170,9 @@ impl InjectionPoints {
         let (Some(peer), Payload::Bytes(bytes)) = (peer, payload) else { return };
         let (port, turn) =
             if to.port() < EPHEMERAL_PORTS { (to.port(), Turn::Request) } else { (from.port(), Turn::Push) };
-        let (name, released_name) = self.names(bytes, bytes.len());
-        let released_key = released_name.and_then(|name| Some(self.passage(peer, port, turn, &name)?.key.text));
-        if let Some(passage) = self.passage(peer, port, turn, &name) {
-            pass_point(io, |_| Passage { shape: self.type_of(bytes), released_key, ..passage });
+
+        if let Some(passage) = self.passage(peer, port, turn, &gist_of_text(bytes, bytes.len())) {
+            pass_point(io, |_| Passage { shape: type_of(bytes), ..passage });
         }
     }
 
@@ -245,4 +222,8 @@ impl InjectionPoints {
         let replicas = Some(Arc::clone(&self.replicas));
         Some(Passage { peer: Some(peer), is_between_services, replicas, ..Passage::new(kind, key) })
     }
+}
+
+fn type_of(head: &[u8]) -> Option<Shape> {
+    is_binary(head).then(|| Shape::of_type(head))
 }

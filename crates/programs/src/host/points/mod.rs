@@ -20,7 +20,7 @@ use os::disk::DiskOutput;
 use os::message::Stream;
 use sim::knobs::SUITE_MS;
 use sim::sweep::{Passage, PointKey, PointKind, pass_point, watches_points};
-use sim::{Io, NodeId, Revision, revision};
+use sim::{Io, NodeId};
 
 pub(crate) use self::files::FilePoints;
 pub use self::messages::MessageListener;
@@ -46,8 +46,6 @@ pub(crate) struct InjectionPoints {
     own: String,
     replicas: Arc<[NodeId]>,
     addresses: AddressOverrides,
-    /// The items of a stored case wait for the keys of its release.
-    revision: Revision,
     calls: Arc<SharedCallGraph>,
     periodic: Option<RequestRecorder>,
     listener: Option<Arc<MessageListener>>,
@@ -77,12 +75,11 @@ impl InjectionPoints {
             own: name(&id).to_owned(),
             replicas: io.nodes().iter().copied().filter(|other| name(other) == name(&id)).collect(),
             addresses: layout.addresses.clone(),
-            revision: revision(io),
             calls,
             periodic: RequestRecorder::new(io).filter(|_| caller == CallerKind::Application),
             listener: io.context().get(),
             transcript: io.context().get(),
-            files: FilePoints::new(!revision(io).refines_points()),
+            files: FilePoints::new(),
         })
     }
 
@@ -147,7 +144,7 @@ impl LogLinePoints {
         }
         let is_within_error =
             self.0.hear(Stream::Stderr, line, io.run_time()) != LineOutcome::Begins && self.0.is_open();
-        if line.trim().is_empty() || (is_within_error && revision(io).refines_points()) {
+        if line.trim().is_empty() || is_within_error {
             return;
         }
         pass_point(io, |_| {

@@ -13,7 +13,7 @@ use sim::Time;
 
 use super::children::ChildProcesses;
 use super::moment::{EventContext, UPTIME};
-use super::policy::{NodePolicy, Readiness, RecoveryRules};
+use super::policy::{NodePolicy, Readiness};
 use super::ports::ListeningPorts;
 use super::restarts::RestartCount;
 use super::sign::ReadySignal;
@@ -117,7 +117,6 @@ impl HealthHistory {
 /// The state of one boot.
 pub(super) struct BootHealth {
     policy: Arc<NodePolicy>,
-    rules: RecoveryRules,
     pub(super) is_ready: bool,
     /// Whether a fault may be the cause of an exit or a closed port.
     pub(super) is_signalled: bool,
@@ -137,16 +136,10 @@ pub(super) struct BootHealth {
 }
 
 impl BootHealth {
-    pub(super) fn boot(
-        policy: Arc<NodePolicy>,
-        rules: RecoveryRules,
-        history: &mut HealthHistory,
-        at: EventContext,
-    ) -> BootHealth {
+    pub(super) fn boot(policy: Arc<NodePolicy>, history: &mut HealthHistory, at: EventContext) -> BootHealth {
         (history.is_between_runs, history.wrong_port, history.last_exit) = (false, None, None);
         let mut health = BootHealth {
             policy,
-            rules,
             is_ready: false,
             is_signalled: false,
             has_disk_excuse: false,
@@ -158,9 +151,7 @@ impl BootHealth {
             stable_at: None,
             early_crash: None,
         };
-        if rules != RecoveryRules::ReadyOnly {
-            health.follow_ports(history, at);
-        }
+        health.follow_ports(history, at);
         health
     }
 
@@ -176,10 +167,8 @@ impl BootHealth {
             ServerEvent::Port(address) => {
                 if let Some(verdict) = self.sign().and_then(|sign| sign.judge_port(address)) {
                     history.wrong_port = match &verdict {
-                        ReadinessResult::Failed(setback) if self.rules == RecoveryRules::Unified => {
-                            Some(setback.clone())
-                        }
-                        _ => None,
+                        ReadinessResult::Failed(setback) => Some(setback.clone()),
+                        ReadinessResult::Passed => None,
                     };
                     self.take_verdict(verdict, &mut reaction);
                 }
@@ -188,12 +177,8 @@ impl BootHealth {
                 reaction.probe_at = Some(Time::from_duration(self.probation));
             }
             ServerEvent::Probe(verdict) => self.take_verdict(verdict, &mut reaction),
-            ServerEvent::OpenPorts(_) | ServerEvent::Spin(_) | ServerEvent::Signal
-                if self.rules == RecoveryRules::OfPrograms => {}
-            ServerEvent::OpenPorts(_) if self.rules == RecoveryRules::ReadyOnly => {}
             ServerEvent::OpenPorts(open) => self.on_open_ports(open, history, at, &mut reaction),
-            ServerEvent::Child(child) if self.rules == RecoveryRules::Unified => self.on_child(child, history, at),
-            ServerEvent::Child(_) => {}
+            ServerEvent::Child(child) => self.on_child(child, history, at),
             ServerEvent::Spin(place) => history.spins_in = place,
             ServerEvent::Signal => self.is_signalled = true,
             ServerEvent::DiskExcuse => self.has_disk_excuse = true,
@@ -241,7 +226,6 @@ impl BootHealth {
         history.exited_at.take_if(|_| history.crash_loop.is_none());
         let is_first_time = !std::mem::replace(&mut history.has_been_ready, true);
         if is_first_time
-            && self.rules != RecoveryRules::ReadyOnly
             && self.policy.is_ready_by_uptime()
             && let Some(unused) = ListeningPorts::unused(&self.policy, &history.ports)
         {
@@ -253,7 +237,7 @@ impl BootHealth {
         if self.stable_at.take_if(|time| *time <= at.now).is_some() {
             (history.crash_loop, history.exited_at) = (None, None);
             // The engine evaluates a liveness property only at an event, so this fact lets the run end.
-            if history.unstable.take().is_some() && (at.is_healed || self.rules == RecoveryRules::OfPrograms) {
+            if history.unstable.take().is_some() && at.is_healed {
                 reaction.facts.push("has recovered".into());
             }
         }
@@ -323,8 +307,7 @@ impl BootHealth {
                 history.exited_at = Some(at.run_time);
                 self.end_try(ending, history, at);
             }
-            true if self.rules == RecoveryRules::Unified => self.end_periodic_run(history, at, reaction),
-            true => {}
+            true => self.end_periodic_run(history, at, reaction),
         }
         if self.policy.has_probation {
             // A program can try for some seconds before it gives up.
@@ -338,7 +321,7 @@ impl BootHealth {
 
     /// With `restart: always`, a job that sleeps and exits with 0 is the usual way to repeat it.
     fn is_periodic_job(&self, history: &HealthHistory) -> bool {
-        let has_ports = !history.ports.is_empty() || (self.policy.has_ports && self.rules == RecoveryRules::Unified);
+        let has_ports = !history.ports.is_empty() || self.policy.has_ports;
         self.policy.is_ready_by_uptime() && !has_ports
     }
 
@@ -370,10 +353,6 @@ impl BootHealth {
     /// Takes an end of the present try that no fault has caused.
     fn end_try(&mut self, ending: &str, history: &mut HealthHistory, at: EventContext) {
         let Some(since) = self.try_since.take() else { return };
-        if self.rules == RecoveryRules::OfPrograms {
-            history.unstable = None;
-            history.minimum_uptime = history.crash_loop.as_ref().map_or(Duration::ZERO, |_| history.minimum_uptime);
-        }
         // After a longer try, the run would have no time for one twice as long.
         let (lasted, longest) = (at.now - since, self.policy.recover_within / 2);
         history.crash_loop = (lasted < longest).then(|| Instability::EndedTry(ending.to_owned()));

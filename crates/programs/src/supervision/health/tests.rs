@@ -36,9 +36,9 @@ fn moment(run_ms: u64, booted_ms: u64) -> EventContext {
 }
 
 impl Node {
-    fn new(policy: NodePolicy, rules: RecoveryRules) -> Node {
+    fn new(policy: NodePolicy) -> Node {
         let mut history = HealthHistory::default();
-        let health = BootHealth::boot(Arc::new(policy), rules, &mut history, moment(0, 0));
+        let health = BootHealth::boot(Arc::new(policy), &mut history, moment(0, 0));
         Node { health, history, now_ms: 0, booted_ms: 0, facts: Vec::new() }
     }
 
@@ -68,7 +68,7 @@ impl Node {
         let stays_ready = self.history.end_boot(run_time);
         self.booted_ms = self.now_ms;
         let at = self.at();
-        self.health = BootHealth::boot(Arc::clone(&self.health.policy), self.health.rules, &mut self.history, at);
+        self.health = BootHealth::boot(Arc::clone(&self.health.policy), &mut self.history, at);
         stays_ready
     }
 
@@ -110,53 +110,42 @@ fn a_try_must_last_twice_as_long_as_the_longest_short_one() {
     for (tries_ms, expected_ms) in
         [(&[100][..], 1_000), (&[3_000], 6_000), (&[3_000, 100], 6_000), (&[20_000], 30_000), (&[3_000, 30_000], 0)]
     {
-        let mut node = Node::new(policy(None), RecoveryRules::Unified);
+        let mut node = Node::new(policy(None));
         tries_ms.iter().for_each(|ms| assert!(!node.exit_after(*ms, 1)));
         assert_eq!(node.recovery_ms(), Some(expected_ms), "{tries_ms:?}");
     }
 }
 
 #[test]
-fn an_exit_after_a_signal_is_no_crash_loop_except_under_the_rules_of_programs() {
-    for (rules, expected_ms) in
-        [(RecoveryRules::Unified, 0), (RecoveryRules::OfFiles, 0), (RecoveryRules::OfPrograms, 4_000)]
-    {
-        let mut node = Node::new(policy(None), rules);
-        node.on(ServerEvent::Signal);
-        node.exit_after(2_000, 1);
-        assert_eq!(node.recovery_ms(), Some(expected_ms));
-    }
+fn an_exit_after_a_signal_is_no_crash_loop() {
+    let mut node = Node::new(policy(None));
+    node.on(ServerEvent::Signal);
+    node.exit_after(2_000, 1);
+    assert_eq!(node.recovery_ms(), Some(0));
 }
 
 #[test]
-fn a_closed_port_prevents_the_recovery_only_under_the_rules_that_watch_it() {
-    for (rules, expected_ms) in [
-        (RecoveryRules::Unified, None),
-        (RecoveryRules::OfFiles, None),
-        (RecoveryRules::OfPrograms, Some(0)),
-        (RecoveryRules::ReadyOnly, Some(0)),
-    ] {
-        let mut node = Node::new(policy(Some(Readiness::Sign(ReadySignal::Port(80)))), rules);
-        assert!(!node.on(ServerEvent::Port(([127, 0, 0, 1], 80).into())).became_ready);
-        assert!(node.on(ServerEvent::Port(([0, 0, 0, 0], 80).into())).became_ready);
-        node.on(ServerEvent::OpenPorts(vec![PORT]));
-        node.wait(5_000);
-        node.on(ServerEvent::OpenPorts(Vec::new()));
-        assert_eq!(node.recovery_ms(), expected_ms);
-    }
+fn a_closed_port_prevents_the_recovery() {
+    let mut node = Node::new(policy(Some(Readiness::Sign(ReadySignal::Port(80)))));
+    assert!(!node.on(ServerEvent::Port(([127, 0, 0, 1], 80).into())).became_ready);
+    assert!(node.on(ServerEvent::Port(([0, 0, 0, 0], 80).into())).became_ready);
+    node.on(ServerEvent::OpenPorts(vec![PORT]));
+    node.wait(5_000);
+    node.on(ServerEvent::OpenPorts(Vec::new()));
+    assert_eq!(node.recovery_ms(), None);
 }
 
 #[test]
 fn only_a_service_without_ports_is_a_periodic_job_and_it_stays_ready_between_its_runs() {
-    let mut job = Node::new(service(), RecoveryRules::Unified);
+    let mut job = Node::new(service());
     assert!(job.exit_after(2_000, 0));
     assert_eq!(job.recovery_ms(), Some(0));
     assert!(!job.exit_after(2_000, 1));
     assert!(job.exit_after(2_000, 0));
     assert_eq!(job.recovery_ms(), Some(0));
-    assert!(!Node::new(service(), RecoveryRules::Unified).exit_after(10, 0));
+    assert!(!Node::new(service()).exit_after(10, 0));
 
-    let mut server = Node::new(NodePolicy { has_ports: true, ..service() }, RecoveryRules::Unified);
+    let mut server = Node::new(NodePolicy { has_ports: true, ..service() });
     assert!(!server.exit_after(2_000, 0));
     assert_eq!(server.recovery_ms(), Some(4_000));
 }
@@ -164,7 +153,7 @@ fn only_a_service_without_ports_is_a_periodic_job_and_it_stays_ready_between_its
 #[test]
 fn a_short_job_is_periodic_if_its_restart_policy_has_the_pause() {
     let limits = RestartLimits { count: None, delay: Duration::from_secs(5), window: None };
-    let mut job = Node::new(NodePolicy { restart_limits: Some(limits), ..service() }, RecoveryRules::Unified);
+    let mut job = Node::new(NodePolicy { restart_limits: Some(limits), ..service() });
     let reaction = job.on(ServerEvent::Exit { code: 0, ending: "exited" });
     assert!(reaction.became_ready && job.reboot());
     assert_eq!(reaction.restart_delay, Some(limits.delay));
@@ -173,7 +162,7 @@ fn a_short_job_is_periodic_if_its_restart_policy_has_the_pause() {
 #[test]
 fn a_policy_with_a_count_refuses_the_next_restart() {
     let limits = RestartLimits { count: Some(1), delay: Duration::ZERO, window: None };
-    let mut node = Node::new(NodePolicy { restart_limits: Some(limits), ..service() }, RecoveryRules::Unified);
+    let mut node = Node::new(NodePolicy { restart_limits: Some(limits), ..service() });
     node.exit_after(10, 1);
     assert!(!node.on(ServerEvent::Exit { code: 1, ending: "exited" }).restarts);
     assert_eq!(node.facts, ["has used up the restarts that its policy allows"]);
@@ -181,8 +170,7 @@ fn a_policy_with_a_count_refuses_the_next_restart() {
 
 #[test]
 fn a_probe_counts_only_after_the_probation() {
-    let mut node =
-        Node::new(NodePolicy { ready: Some(Readiness::Probe("healthcheck")), ..service() }, RecoveryRules::Unified);
+    let mut node = Node::new(NodePolicy { ready: Some(Readiness::Probe("healthcheck")), ..service() });
     node.exit_after(3_000, 1);
     assert_eq!(
         node.on(ServerEvent::Probe(ReadinessResult::Passed)).probe_at,
@@ -194,12 +182,8 @@ fn a_probe_counts_only_after_the_probation() {
 
 #[test]
 fn the_crash_of_a_child_ends_a_try_and_a_kill_does_not() {
-    for (rules, signal, expected_ms) in [
-        (RecoveryRules::Unified, SIGSEGV, 10_000),
-        (RecoveryRules::Unified, 9, 0),
-        (RecoveryRules::OfFiles, SIGSEGV, 0),
-    ] {
-        let mut node = Node::new(policy(None), rules);
+    for (signal, expected_ms) in [(SIGSEGV, 10_000), (9, 0)] {
+        let mut node = Node::new(policy(None));
         node.on(ServerEvent::Child(Child::Killed { id: 2, name: "worker".into(), signal }));
         assert_eq!(node.recovery_ms(), Some(expected_ms));
     }
@@ -208,7 +192,7 @@ fn the_crash_of_a_child_ends_a_try_and_a_kill_does_not() {
 #[test]
 fn the_crash_of_a_child_counts_while_the_server_does_not_listen_yet() {
     for (start_ms, expected_ms) in [(2_000, 7_999), (55_000, 0)] {
-        let mut node = Node::new(policy(Some(Readiness::Sign(ReadySignal::Port(80)))), RecoveryRules::Unified);
+        let mut node = Node::new(policy(Some(Readiness::Sign(ReadySignal::Port(80)))));
         node.on(ServerEvent::OpenPorts(vec![PORT]));
         node.wait(3_000);
         node.reboot();
@@ -224,7 +208,7 @@ fn the_crash_of_a_child_counts_while_the_server_does_not_listen_yet() {
 
 #[test]
 fn a_temporary_server_does_not_end_the_wait_after_an_early_crash() {
-    let mut node = Node::new(policy(Some(Readiness::Sign(ReadySignal::Port(80)))), RecoveryRules::Unified);
+    let mut node = Node::new(policy(Some(Readiness::Sign(ReadySignal::Port(80)))));
     node.on(ServerEvent::OpenPorts(vec![PORT]));
     node.wait(3_000);
     node.reboot();
@@ -239,7 +223,7 @@ fn a_temporary_server_does_not_end_the_wait_after_an_early_crash() {
 #[test]
 fn the_exit_code_of_a_child_counts_only_if_a_worker_is_down() {
     let check = |expected_ms, after_reboot: &dyn Fn(&mut Node)| {
-        let mut node = Node::new(policy(None), RecoveryRules::Unified);
+        let mut node = Node::new(policy(None));
         node.start_child(2, "python worker");
         node.wait(3_000);
         node.reboot();
@@ -272,7 +256,7 @@ fn the_exit_code_of_a_child_counts_only_if_a_worker_is_down() {
 #[test]
 fn a_command_is_no_worker_if_it_has_failed_without_faults_or_began_during_them() {
     for has_failed_before in [true, false] {
-        let mut node = Node::new(policy(None), RecoveryRules::Unified);
+        let mut node = Node::new(policy(None));
         match has_failed_before {
             true => node.run_child("wget next", 10, 1),
             false => node.wait(1_000),

@@ -56,7 +56,7 @@ pub(super) fn probe(draft: &ScenarioDraft, survey: &BootObservations) -> Result<
 /// Returns the paths that the default traffic finds on a port, and the names beside the scenario that the server has missed meanwhile.
 pub(super) fn pages(draft: &ScenarioDraft, port: u16) -> Result<(Vec<String>, BTreeSet<String>), Error> {
     let mut file = draft.file()?;
-    let sites = file.description.layout.members(0).map(|node| PublishedPort::plain(node, port, 0)).collect();
+    let sites = file.description.layout.members(0).map(|node| PublishedPort::plain(node, port)).collect();
     file.description.add_traffic(sites);
     let found = Arc::new(Mutex::new((Vec::new(), BTreeSet::new())));
     let shared = Arc::clone(&found);

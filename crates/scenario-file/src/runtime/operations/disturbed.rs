@@ -8,7 +8,7 @@ use programs::host::experiment::has_gone_on;
 use programs::host::transcript::{Call, Transcript};
 use sim::knobs::EXAMINE;
 use sim::model::{Action, DependencyFault, Item};
-use sim::{Case, Fault, ItemOutcome, NodeId, Outcome, Revision, Spec, Time, content_hash, is_disturbance};
+use sim::{Case, Fault, ItemOutcome, NodeId, Outcome, Spec, Time, content_hash, is_disturbance};
 
 use crate::model::ScenarioDescription;
 use crate::model::operations::writes::{has_uncertain_write, repetition_in_background, repetitions};
@@ -32,7 +32,7 @@ pub(super) fn only_fault(spec: &Spec, case: &Case) -> Option<usize> {
     let mut rest = case.clone();
     let has_point = Item::decode(&rest.plan.items.remove(position)).point().is_some();
     AwaitedIncident::clear(&mut rest);
-    (has_point && Revision::of(case).judges_operations() && rest == without_faults(spec, case)).then_some(position)
+    (has_point && rest == without_faults(spec, case)).then_some(position)
 }
 
 /// Finds the request at which the item at a position has struck.

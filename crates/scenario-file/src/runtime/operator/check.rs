@@ -52,7 +52,7 @@ impl NodeCheck {
         }
         self.transcript = Some(JobOutputLog::new("check"));
         activity::on_check(io);
-        let words = self.servers.check()?.words(&view::of_operator(&self.place, io), io);
+        let words = self.servers.check()?.words(&view::of_operator(&self.place, io));
         Some(SupervisorAction::StartJob(Job { id: JOB, words }))
     }
 

@@ -8,7 +8,7 @@ use programs::host::supervisor::SupervisorAction;
 use programs::supervision::reported::state;
 use programs::supervision::stages::POLL;
 use programs::vocabulary::Vocabulary;
-use sim::{Io, OPERATOR_FACT, Task, Time, revision};
+use sim::{Io, OPERATOR_FACT, Task, Time};
 
 use super::tasks::FIRST_JOB;
 use super::transcript::JobOutputLog;
@@ -90,7 +90,7 @@ impl TestCommands {
         }
         let turn = is_ready.then(|| progress::with(io, |progress| progress.start_turn(io.id())))??;
         // Only `squall run` starts a driver after the heal. It may have too little time left, so it gets no blame.
-        let must_end = revision(io).demands_end_of_commands() && !io.is_healed();
+        let must_end = !io.is_healed();
         let id = JobId(FIRST_TEST + turn.number);
         state(OPERATOR_FACT, 0, format_args!("starts `{}`", turn.name), io);
         self.jobs.insert(

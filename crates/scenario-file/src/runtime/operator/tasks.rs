@@ -185,7 +185,7 @@ impl OperatorTasks {
                 (&members().leave, members().timeout)
             }
         };
-        (command.words(&place, io), timeout)
+        (command.words(&place), timeout)
     }
 
     fn succeed(&self, purpose: TaskKind, io: &mut Io<'_, Vocabulary>) {

@@ -80,9 +80,9 @@ pub(super) fn boot(
     let (supervisor, is_pass) = runner::boot(description, io);
     let place = view::of_operator(place, io);
     let command = &suite.command;
-    let mut setup = command.install(Setup::new(), &place, io);
+    let mut setup = command.install(Setup::new(), &place);
     if is_pass {
-        setup = command.launch(setup, &place, io);
+        setup = command.launch(setup, &place);
     }
     // Only the first boot installs files, and it is no pass.
     (results::with_plugins(setup, command, &place), Some(supervisor))

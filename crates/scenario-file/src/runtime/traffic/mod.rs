@@ -30,7 +30,7 @@ use programs::supervision::stages::POLL;
 use programs::vocabulary::Vocabulary;
 use sim::labels::WARNING_PREFIX;
 use sim::sample::octaves;
-use sim::{Io, NodeId, Time, interned, revision};
+use sim::{Io, NodeId, Time, interned};
 
 use self::page::{Page, PageState, RequestCounts, STREAK};
 use self::port::PolledPort;
@@ -74,22 +74,19 @@ pub(super) fn boot(
     io: &Io<'_, Vocabulary>,
 ) -> (Setup, Option<Box<dyn Supervisor>>) {
     let server = |site: &PublishedPort| built_in::server(&description.layout, site.node, site.port);
-    let is_legacy = !revision(io).judges_whole_pages();
-    let port = |site| PolledPort::new(server(site).to_string(), site, description.recover_within, is_legacy);
+    let port = |site| PolledPort::new(server(site).to_string(), site, description.recover_within);
     let published = sites(description).iter().map(|site| poller::Site {
         server: server(site),
         addresses: site.addresses.clone(),
         health_path: site.health_path.clone(),
     });
     let mut setup = Setup::new();
-    BootSettings::of(&mut setup).client =
-        Some(Program::Poller(poller::Poller { sites: published.collect(), is_legacy }));
+    BootSettings::of(&mut setup).client = Some(Program::Poller(poller::Poller { sites: published.collect() }));
     of_client(io, |machine| (machine.stage, machine.polling) = (ClientStage::Working, Some(PollingStage::Learning)));
     let ports = sites(description).iter().map(port).collect();
     let poller = TrafficSupervisor {
         description: Arc::clone(description),
         ports,
-        is_legacy,
         phase: TrafficPhase::Starting,
         starts: 0,
         deadline: None,
@@ -105,8 +102,6 @@ struct TrafficSupervisor {
     description: Arc<ScenarioDescription>,
     /// One for each site.
     ports: Vec<PolledPort>,
-    /// Whether the case lacks the recovery rules.
-    is_legacy: bool,
     phase: TrafficPhase,
     /// The starts of servers until the last answer.
     starts: u32,
@@ -170,18 +165,10 @@ impl TrafficSupervisor {
     }
 
     fn end_learning(&mut self, io: &mut Io<'_, Vocabulary>) {
-        self.rank(|poller, site, page| match page.state {
-            PageState::Unknown => Some(PageState::Dropped),
-            PageState::Judged(status @ ..400) if poller.is_legacy => {
-                let is_peer = |other: &PublishedPort| (other.program, other.port) == (site.program, site.port);
-                let declines = |it: &Page| it.path == page.path && it.status() >= Some(400) && !it.takes_load();
-                poller.pages().any(|(other, _, it)| is_peer(other) && declines(it)).then_some(PageState::OfRole(status))
-            }
-            _ => None,
-        });
+        self.rank(|_, _, page| (page.state == PageState::Unknown).then_some(PageState::Dropped));
         for (_, port, page) in self.pages() {
             let verdict = match page.state {
-                PageState::Judged(status @ 300..400) if !self.is_legacy => {
+                PageState::Judged(status @ 300..400) => {
                     format!("answers {status}, and leads away from the published pages")
                 }
                 PageState::Judged(status @ ..400) => format!("answers {status}"),
@@ -189,14 +176,13 @@ impl TrafficSupervisor {
                 PageState::Judged(status) => {
                     format!("answers {status}, which tests little: name a page in `x-squall.paths`")
                 }
-                PageState::OfRole(status) => format!("answers {status}, and is not judged, because its peers differ"),
                 _ => format!("is left out: it {}", last_failure(page)),
             };
             let fact = format!("GET {}{} {verdict}", port.server, page.path);
-            let works = matches!(page.state, PageState::Judged(200..400) | PageState::OfRole(200..400));
+            let works = matches!(page.state, PageState::Judged(200..400));
             state_learned(&fact, None, works.then_some(&*page.path), io);
         }
-        for port in self.ports.iter_mut().filter(|_| !self.is_legacy) {
+        for port in &mut self.ports {
             let heirs = Vec::from_iter(port.pages.iter().filter_map(Page::heir));
             port.pages.extend(heirs);
         }
@@ -235,9 +221,7 @@ impl TrafficSupervisor {
         if !are_ready {
             self.ports.iter_mut().for_each(PolledPort::forget_streaks);
         }
-        if !self.is_legacy {
-            self.select_pages(&progress::with(io, |progress| progress.healed_nodes()));
-        }
+        self.select_pages(&progress::with(io, |progress| progress.healed_nodes()));
         let Some((site, page)) = self.lacking().max_by_key(|(_, page)| page.tally.failures) else {
             self.phase = TrafficPhase::Done;
             for (_, port, Page { path, .. }) in self.pages().filter(|(_, _, page)| page.has_escaped) {

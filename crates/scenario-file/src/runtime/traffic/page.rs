@@ -23,8 +23,6 @@ const TOO_MANY_REQUESTS: u16 = 429;
 pub(super) struct PageRules {
     pub(super) recover_within: Duration,
     pub(super) paths: u32,
-    /// Whether the case lacks the recovery rules.
-    pub(super) is_legacy: bool,
 }
 
 pub(super) struct Page {
@@ -55,8 +53,6 @@ pub(super) enum PageState {
     Judged(u16),
     /// Its node has refused it without faults, and may take over the role of another one. It gets requests once that one fails.
     Heir { is_asked: bool },
-    /// In a legacy case, it has answered well, while a container with the same image and command has not.
-    OfRole(u16),
     /// It gets no further request.
     Dropped,
 }
@@ -119,7 +115,7 @@ impl Page {
             state: PageState::Unknown,
             rules,
             demands_success: is_named,
-            habits: PageBaseline { is_limited: rules.is_legacy, ..PageBaseline::default() },
+            habits: PageBaseline::default(),
             streak: SuccessStreak::default(),
             limited: None,
             quota: RateLimitState::Unknown,
@@ -188,9 +184,7 @@ impl Page {
     pub(super) fn is_open(&self, phase: TrafficPhase) -> bool {
         match (phase, self.state) {
             (TrafficPhase::Learning(_), PageState::Unknown) => true,
-            (TrafficPhase::Learning(_), PageState::Judged(_)) => {
-                !self.rules.is_legacy && !self.habits.is_flaky && !self.has_streak(LONG_STREAK)
-            }
+            (TrafficPhase::Learning(_), PageState::Judged(_)) => !self.habits.is_flaky && !self.has_streak(LONG_STREAK),
             (TrafficPhase::Faults, _) => self.takes_load(),
             (TrafficPhase::Healed, PageState::Judged(_) | PageState::Heir { is_asked: true }) => !self.has_recovered(),
             _ => false,
@@ -203,7 +197,6 @@ impl Page {
 
     pub(super) fn streak_to_recover(&self) -> u32 {
         match self.streak.follows_relapse {
-            _ if self.rules.is_legacy => STREAK,
             _ if self.habits.is_flaky => 1,
             true => LONG_STREAK,
             false => RECOVERY_STREAK,
@@ -235,7 +228,7 @@ impl Page {
 
     /// Whether it gets requests during the faults. Those for a page such as 404 would test little, and hide the warning `no_traffic`.
     pub(super) fn takes_load(&self) -> bool {
-        matches!(self.state, PageState::Judged(..400) | PageState::OfRole(..400))
+        matches!(self.state, PageState::Judged(..400))
     }
 
     pub(super) fn status(&self) -> Option<u16> {

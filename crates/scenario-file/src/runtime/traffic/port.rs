@@ -57,20 +57,20 @@ enum ThrottleVerdict {
 }
 
 impl PolledPort {
-    pub(super) fn new(server: String, site: &PublishedPort, recover_within: Duration, is_legacy: bool) -> PolledPort {
-        let rules = PageRules { recover_within, paths: site.paths.len() as u32, is_legacy };
+    pub(super) fn new(server: String, site: &PublishedPort, recover_within: Duration) -> PolledPort {
+        let rules = PageRules { recover_within, paths: site.paths.len() as u32 };
         PolledPort {
             server,
             pages: site.paths.iter().map(|path| Page::new(path, site.key.is_some(), rules)).collect(),
             rules,
             is_probed: false,
             speaks_http: false,
-            may_discover: site.key.is_none() && !is_legacy,
+            may_discover: site.key.is_none(),
             turn: site.paths.len() - 1,
             sent_at: None,
             due: Time::ZERO,
             pause: PAUSE.min(recover_within / 80),
-            throttle: if is_legacy { ThrottleVerdict::Known } else { ThrottleVerdict::Unseen },
+            throttle: ThrottleVerdict::Unseen,
             timeout: TIMEOUT,
             healed_at: Time::ZERO,
         }
@@ -123,7 +123,7 @@ impl PolledPort {
             return;
         }
         let page = &mut self.pages[self.turn];
-        let was_good = page.streak.count > 0 && (page.refusals() == 0 || self.rules.is_legacy);
+        let was_good = page.streak.count > 0 && page.refusals() == 0;
         let grade = page.hear(answer.clone(), waited, phase, now);
         let failures = page.tally.failures;
         if phase != TrafficPhase::Faults
@@ -218,8 +218,8 @@ mod tests {
 
     /// Returns none if the page never gets steady before the faults.
     fn recovers(before: Server<'_>, after: Server<'_>, delay: Duration) -> Option<bool> {
-        let site = PublishedPort::plain(NodeId::node(1), 80, 0);
-        let mut port = PolledPort { may_discover: false, ..PolledPort::new("web:80".into(), &site, BOUND, false) };
+        let site = PublishedPort::plain(NodeId::node(1), 80);
+        let mut port = PolledPort { may_discover: false, ..PolledPort::new("web:80".into(), &site, BOUND) };
         settles(&mut port, TrafficPhase::Learning(Time::ZERO), Duration::ZERO, before).then(|| {
             port.pages.iter_mut().for_each(Page::on_start);
             port.begin_recovery(port.due);

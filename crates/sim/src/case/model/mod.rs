@@ -5,7 +5,6 @@ mod dependency;
 mod item;
 mod onset;
 mod outage;
-mod revision;
 mod wording;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,7 +15,6 @@ pub use self::dependency::{DependencyFault, DependencyFaults, READ_TIMEOUT_MAX};
 pub(crate) use self::item::Aim;
 pub use self::item::Item;
 pub use self::onset::{Cue, Moment, Onset, Trigger};
-pub use self::revision::Revision;
 pub(crate) use self::wording::RUN_TIME;
 pub use self::wording::Wording;
 use crate::case::parts::{CrashModel, Disks, Heal, Network, Workload};
@@ -68,7 +66,6 @@ pub(crate) struct Settings {
     pub(crate) has_faults_before_boot: bool,
     /// The highest id of the items that a user's `arrange` has added, or 0.
     pub(crate) last_arranged_id: u64,
-    pub(crate) revision: Revision,
     /// The time from SIGTERM to the kill.
     pub(crate) grace_ns: u64,
     /// The first version of the nodes, counted back from the newest one.

@@ -162,19 +162,6 @@ knobs! {
     DROPPED_SWITCHES = "sim.dropped_switches" { scope: Scope::Free }
     /// The virtual processor of executables: 3 is x86-64-v3. At 0 they see the real one.
     PROCESSOR_LEVEL = "sim.processor_level" { max: Some(4), is_of_boot: true }
-    /// At 1, nodes see the directory of their scenario file at a fixed path.
-    FIXED_FOLDER = "sim.fixed_folder" { max: Some(1), is_of_boot: true }
-    /// At 1, the vDSO of executables also serves `gettimeofday`, `time` and the coarse, raw and boot clocks.
-    FULL_VDSO = "sim.full_vdso" { max: Some(1), is_of_boot: true }
-    /// At 1, the services of a Compose file find each other through DNS. At 0 their names are in `/etc/hosts`.
-    DNS = "sim.dns" { max: Some(1), is_of_boot: true }
-    /// At 1, hosted programs get ready, recover and are excused by the rules of commit b6068290. At 0 all rules are those of commit 51900de0.
-    VERDICT_RULES = "sim.verdict_rules" { max: Some(1), is_of_boot: true }
-    /// At 1, and with `sim.verdict_rules`, the rules of commit 2b1b3309 apply: to recovery, the built-in clients, points, DNS and some limits of Linux.
-    RECOVERY_RULES = "sim.recovery_rules" { max: Some(1), is_of_boot: true }
-    /// With both knobs above, the revision of the later rules. At 1, control runs judge a suite, the heal aligns the wall clocks, forks take time, and the sweep has the faults of dependencies.
-    /// At 2, a suite's variants end early, the first try of a test counts, programs find the toolchains and packages of their user, and seeds have vanishing clients and graceful stops.
-    RULES = "sim.rules" { max: Some(2), is_of_boot: true }
 
     /// The chance that a stop of a running process begins with `SIGTERM`.
     SIGTERM_PPM = "sim.os.sigterm_ppm" {}

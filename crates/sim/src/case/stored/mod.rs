@@ -8,7 +8,7 @@
 //! | here, `plan` | the types of a case and its plan, and their conversion from and to the model |
 //! | `action`, `onset` | the encodings within an item |
 //! | `ids`, `labels`, `knobs`, `diagnosis_names`, `test_names` | the reserved numbers and names |
-//! | `settings`, `revision` | what the knobs of a case say |
+//! | `settings` | what the knobs of a case say |
 //! | `size` | the largest case |
 
 mod action;
@@ -18,7 +18,6 @@ pub mod knobs;
 pub mod labels;
 mod onset;
 mod plan;
-mod revision;
 mod settings;
 mod size;
 pub mod test_names;

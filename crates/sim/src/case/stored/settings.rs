@@ -8,7 +8,7 @@ use super::knobs::{
     LAST_ARRANGED_ID, LASTING_STALLS, PLAN_STYLE, SERVICE_NS, SYNC_NS, THREAD_SCHEDULE, UNSYNCED_KEPT_PPM,
     VERSIONS_BEHIND, WARM_UP_NS, WRITEBACK, is_choice,
 };
-use crate::case::model::{Revision, Settings, Speed};
+use crate::case::model::{Settings, Speed};
 use crate::case::parts::{CrashModel, ThreadSchedule};
 use crate::case::style::PlanStyle;
 use crate::vocabulary::{Hex, PPM, Seed};
@@ -67,7 +67,6 @@ impl Case {
             has_lasting_stalls: number(LASTING_STALLS) > 0,
             has_faults_before_boot: number(FAULTS_BEFORE_BOOT) > 0,
             last_arranged_id: number(LAST_ARRANGED_ID),
-            revision: Revision::of(self),
             grace_ns: self.if_on(GRACE_NS).unwrap_or(DEFAULT_GRACE_NS),
             versions_behind: number(VERSIONS_BEHIND),
             warm_up: self.warm_up(),

@@ -1,7 +1,7 @@
 //! The faults that a server meets each day, although nothing is broken: a client vanishes, or an operator restarts it.
 
 use super::{Draw, MILLISECOND, SECOND};
-use crate::case::model::{Action, Cue, DependencyFault, Item, Onset, Revision, Trigger};
+use crate::case::model::{Action, Cue, DependencyFault, Item, Onset, Trigger};
 use crate::case::parts::{Fault, FaultKind, Point, Target};
 use crate::case::point::{FIRST_REQUEST, REQUEST_OF_CLIENT};
 use crate::case::spec::{Expansion, Spec};
@@ -16,21 +16,13 @@ const SEEDS_PPM: u32 = PPM / 4;
 impl Spec {
     /// The requests of a suite are its tests, and twenty lost ones would only fail twenty tests.
     pub(in crate::case) fn has_vanishing_clients(&self, expansion: &Expansion) -> bool {
-        self.revision().has_everyday_faults()
-            && self.allows(FaultKind::SessionReset, expansion)
+        self.allows(FaultKind::SessionReset, expansion)
             && self.may_be_zero(WITHOUT_VANISHING_CLIENT)
             && self.knob(SUITE_MS).is_none()
     }
 
     pub(in crate::case) fn has_graceful_stops(&self, expansion: &Expansion) -> bool {
-        self.revision().has_everyday_faults()
-            && self.allows(FaultKind::Stop, expansion)
-            && self.knob(SIGTERM_PPM).is_some_and(|knob| *knob.values.end() > 0)
-    }
-
-    /// Returns the lowest revision of its fresh seeds.
-    pub(in crate::case) fn revision(&self) -> Revision {
-        Revision::by_knobs(|name| self.knob(name).map(|knob| *knob.values.start()))
+        self.allows(FaultKind::Stop, expansion) && self.knob(SIGTERM_PPM).is_some_and(|knob| *knob.values.end() > 0)
     }
 
     /// A missing knob counts as 0.

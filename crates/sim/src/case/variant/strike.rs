@@ -93,7 +93,7 @@ const BLOWS: [(PointKind, Blow, &str, u64); 31] = [
     (PointKind::Line, Blow::Own(Fault::Partition, BEFORE), "cut off", 2),
 ];
 
-/// The faults at requests that [a later revision](crate::case::model::Revision::has_everyday_faults) has added.
+/// The faults at requests that a server meets each day, although nothing is broken.
 const EVERYDAY_BLOWS: [(Blow, &str); 4] = [
     (Blow::Vanish(DependencyFault::Vanishing), "clients vanish"),
     (Blow::Vanish(DependencyFault::LateVanishing), "clients vanish within requests"),
@@ -156,7 +156,7 @@ impl Strike {
 
     fn suits(&self, spec: &Spec, expansion: &Expansion) -> bool {
         match self.blow {
-            Blow::Vanish(_) => return spec.has_vanishing_clients(expansion) && is_on(spec, WITHOUT_REPETITION),
+            Blow::Vanish(_) => return spec.has_vanishing_clients(expansion) && spec.may_be_zero(WITHOUT_REPETITION),
             Blow::StopGracefully { .. } => return spec.has_graceful_stops(expansion),
             _ => {}
         }
@@ -170,7 +170,7 @@ impl Strike {
         self.blow.kinds().into_iter().flatten().all(allows)
             && (self.kind != PointKind::Line || plans.strikes_at_lines)
             && (self.length != Length::Minute || has_minute)
-            && self.switch().is_none_or(|knob| is_on(spec, knob))
+            && self.switch().is_none_or(|knob| spec.may_be_zero(knob))
     }
 
     /// The knob that turns it off.
@@ -191,7 +191,7 @@ impl Strike {
         let is_repeatable =
             !matches!(self.blow, Blow::StepClocks(_) | Blow::Hold | Blow::HoldAndCrash | Blow::ThenCrash(_))
                 && self.length != Length::Minute
-                && is_on(spec, WITHOUT_REPETITION);
+                && spec.may_be_zero(WITHOUT_REPETITION);
         match drawn {
             _ if self.is_repeated => Sequel::Repeat,
             // A short fault that restarts nothing is cheap enough to strike many occurrences in one run.
@@ -297,11 +297,6 @@ impl Strike {
         };
         fits && blow.kinds().into_iter().zip(allowed).all(|(kind, all)| kind.is_none_or(|it| all.contains(it)))
     }
-}
-
-/// Whether the seeds of a scenario have the rules with the faults of dependencies, and lack this knob.
-fn is_on(spec: &Spec, without: &str) -> bool {
-    spec.revision().knows_dependencies() && spec.may_be_zero(without)
 }
 
 impl Blow {

@@ -1,7 +1,6 @@
 use std::time::Duration;
 
 use super::*;
-use crate::case::model::Revision;
 use crate::case::operator::Operator;
 use crate::case::parts::{ClientLoad, FaultKinds};
 use crate::case::point::{Passage, PointKey, PointKind};
@@ -20,9 +19,7 @@ fn with_tail(restarts_max: u32, name: &str, sequel: Sequel, tail: Tail) -> Case 
     let operator = Operator { commands: vec![("backup".into(), Site::OneOf(vec![NODE]))], ..Operator::default() };
     let faults = Faults::none().with(FaultKind::Crash).with(FaultKind::DiskStall);
     let safety = Duration::from_secs(10)..=Duration::from_secs(20);
-    let knobs = Revision::latest_knobs().map(|(name, value)| Knob::linear(name, value..=value)).collect();
-    let spec =
-        Spec { faults: faults.with_plans(plans).with_operator(operator), safety, knobs, ..Spec::new("variants") };
+    let spec = Spec { faults: faults.with_plans(plans).with_operator(operator), safety, ..Spec::new("variants") };
     let mut case = spec.expand(Hex(1), &Expansion::default());
     let starts_ns = (0..60).map(|second| (second, Time::from_nanos(u64::from(second) * SECOND))).collect();
     case.workload.clients = vec![ClientLoad { starts_ns, ..ClientLoad::new(NodeId::client(1), 60) }];

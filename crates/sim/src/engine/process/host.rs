@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use super::flag::Flag;
 use super::journal::Journal;
-use crate::case::model::{DependencyFault, Revision};
+use crate::case::model::DependencyFault;
 use crate::case::operator::{Membership, Task};
 use crate::case::parts::ClientLoad;
 use crate::case::point::FaultPlace;
@@ -245,7 +245,6 @@ pub(crate) struct Cluster {
     pub(crate) nodes: Vec<NodeId>,
     pub(crate) clients: Vec<NodeId>,
     pub(crate) knobs: ByName<String, u64>,
-    pub(crate) revision: Revision,
     /// The moment from which the times of the plan count. During the warm-up there is none, and the heal is at the end of time.
     pub(crate) origin: Option<Time>,
     pub(crate) heal_at: Time,

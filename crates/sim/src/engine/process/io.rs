@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use super::effects::{Effect, Effects, Rare};
 use super::host::{Cluster, HostState};
-use crate::case::model::Revision;
 use crate::case::stored::knobs::is_learned;
 use crate::engine::clock::Clock;
 use crate::engine::disk::Condition;
@@ -341,11 +340,6 @@ impl<P: Protocol> Io<'_, P> {
 pub fn set_unserved<P: Protocol>(is_unserved: bool, io: &mut Io<'_, P>) {
     let since = io.host.load.unserved_since.unwrap_or(io.run_time());
     io.host.load.unserved_since = (is_unserved && io.is_healed()).then_some(since);
-}
-
-/// Returns the revision of the rules that the case of this run has.
-pub fn revision<P: Protocol>(io: &Io<'_, P>) -> Revision {
-    io.cluster.revision
 }
 
 /// Tells that the process has recovered from its failed requests. They then do not excuse the [stop](Io::stop) of this call.

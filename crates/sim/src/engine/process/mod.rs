@@ -24,8 +24,7 @@ pub(crate) use self::flag::Flag;
 pub use self::host::Interference;
 pub(crate) use self::host::{ActorState, ChosenCall, Cluster, HostState, Load};
 pub use self::io::{
-    Io, assume_atomic_sectors, assume_ext4, delay_restart, end_disk_excuse, renew_disk, revision, set_grace,
-    set_unserved,
+    Io, assume_atomic_sectors, assume_ext4, delay_restart, end_disk_excuse, renew_disk, set_grace, set_unserved,
 };
 use crate::vocabulary::{DiskError, Link, NodeId, Protocol, Refusal, Request, Status, Time};
 

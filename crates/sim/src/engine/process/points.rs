@@ -5,7 +5,6 @@ use std::time::Duration;
 use super::effects::{Effect, Rare};
 use super::host::Interference;
 use super::io::Io;
-use super::revision;
 use crate::case::point::Passage;
 use crate::vocabulary::Protocol;
 
@@ -19,7 +18,7 @@ pub fn watches_points<P: Protocol>(io: &Io<'_, P>) -> bool {
 pub fn pass_point<P: Protocol>(io: &mut Io<'_, P>, passage: impl FnOnce(Option<(&str, Duration)>) -> Passage) {
     if io.cluster.watches_points && !io.healed && !io.is_warming_up() {
         let passage = passage(io.host.role.map(|(role, since)| (role, io.run_time() - since)));
-        if !io.is_spared() || (passage.peer.is_some() && revision(io).strikes_spared_connections()) {
+        if !io.is_spared() || passage.peer.is_some() {
             io.effects.list.push(Effect::Rare(Box::new(Rare::Point(passage))));
         }
     }

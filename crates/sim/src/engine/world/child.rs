@@ -17,12 +17,11 @@ impl dyn Shell {
         if self.hosts[slot].service != Service::Up || !self.hosts[slot].state.has_children {
             return;
         }
-        if self.case.settings.revision.restarts_parents() {
-            self.hosts[slot].has_lost_child = true;
-            let restart = Due::RestartParent(slot as u16, self.hosts[slot].state.incarnation);
-            if let Some(lasts_ns) = self.case.plan.items[item].lasts_ns {
-                self.schedule_after(lasts_ns.max(REACTION_NS), restart);
-            }
+
+        self.hosts[slot].has_lost_child = true;
+        let restart = Due::RestartParent(slot as u16, self.hosts[slot].state.incarnation);
+        if let Some(lasts_ns) = self.case.plan.items[item].lasts_ns {
+            self.schedule_after(lasts_ns.max(REACTION_NS), restart);
         }
         self.emit_reached(slot, KILL_CHILD_PPM);
         self.call(slot, Input::Signal(Signal::KillChild));

@@ -182,9 +182,7 @@ impl dyn Shell {
 
     /// Counts an exit, and returns whether the supervisor backs off.
     fn count_exit(&mut self, slot: Slot) -> bool {
-        let (now, settings) = (self.now(), self.case.settings);
-        let backs_off =
-            (settings.warm_up.is_some() || settings.revision.backs_off_without_warm_up()) && !self.id(slot).is_client();
+        let (now, backs_off) = (self.now(), self.faults.backs_off() && !self.id(slot).is_client());
         let host = &mut self.hosts[slot];
         host.quick_exits = if host.clock.monotonic(now) < QUICK_EXIT { host.quick_exits + 1 } else { 0 };
         backs_off && host.quick_exits >= CRASH_LOOP_EXITS

@@ -12,8 +12,6 @@
 //! | a crash or a wipe | its item restarts the process |
 //! | another stop | it finds nothing to strike |
 
-use std::time::Duration;
-
 use super::{Due, Input, Shell, Slot, State};
 use crate::case::model::Action;
 use crate::case::parts::FaultKind;
@@ -43,15 +41,10 @@ impl State {
         self.cluster.mixer.drawn(Domain::Damage, Chance::from_ppm(ppm), address).is_some()
     }
 
-    /// The time between the end of the faults and the heal, if this run has only graceful stops.
-    pub(super) fn heal_delay(&self) -> Option<Duration> {
-        self.faults.heal_delay().filter(|_| self.case.settings.revision.keeps_stops_graceful())
-    }
-
     /// Shortens a hold so that it ends with the faults. The process ends a hold, so `mend` cannot.
     pub(super) fn clamp_hold(&self, lasts_ns: u64) -> u64 {
         let left = |delay| self.cluster.heal_at.as_duration().saturating_sub(self.now().as_duration() + delay);
-        self.heal_delay().map_or(lasts_ns, |delay| lasts_ns.min(left(delay).as_nanos() as u64))
+        self.faults.heal_delay().map_or(lasts_ns, |delay| lasts_ns.min(left(delay).as_nanos() as u64))
     }
 
     /// Whether the faults have ended, and the heal waits only for graceful stops.
@@ -61,8 +54,8 @@ impl State {
 
     /// Whether this action must stop a process gracefully, although that process is paused and cannot handle SIGTERM.
     pub(super) fn would_skip_sigterm(&self, action: Action, slot: Slot) -> bool {
-        let must_be_graceful =
-            action == Action::StopGracefully || (action.kind() == Some(FaultKind::Stop) && self.heal_delay().is_some());
+        let must_be_graceful = action == Action::StopGracefully
+            || (action.kind() == Some(FaultKind::Stop) && self.faults.heal_delay().is_some());
         must_be_graceful && self.hosts[slot].service == Service::Paused
     }
 

@@ -65,7 +65,6 @@ impl State {
                 nodes: case.nodes.clone(),
                 clients,
                 knobs: case.knobs.iter().map(|(name, value)| (name.clone(), *value)).collect(),
-                revision: case.settings.revision,
                 origin: None,
                 heal_at: Time::MAX,
                 outsiders: spec

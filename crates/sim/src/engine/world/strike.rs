@@ -342,7 +342,7 @@ impl dyn Shell {
         self.disk_chances.calm();
         self.heal_links(&healed);
         self.unblock_all();
-        if self.case.settings.revision.heals_wall_clocks() {
+        if self.faults.aligns_wall_clocks() {
             self.align_wall_clocks();
         }
         for slot in healed {
@@ -364,10 +364,7 @@ impl dyn Shell {
     ///    stream with three replicas needs three nodes.
     /// 2. A closure demands progress. It could not tell a node that stays cut off from a sound leader outside of the core.
     fn with_all_if_needed(&self, mut core: Vec<NodeId>) -> Vec<NodeId> {
-        let settings = self.case.settings;
-        let is_cold = settings.revision.heals_all_of_cold_start()
-            && settings.warm_up.is_none()
-            && self.readiness() != WarmUp::Complete;
+        let is_cold = self.case.settings.warm_up.is_none() && self.readiness() != WarmUp::Complete;
         let has_closure = self.inspection.as_ref().is_some_and(|inspection| inspection.demands_progress())
             || self.faults.plans.is_some_and(|plans| plans.heals_all);
         if is_cold || has_closure {

@@ -30,7 +30,7 @@ impl Files {
         for (number, point @ MountPoint { path, is_read_only, is_tmpfs, size, source }) in (1..=u8::MAX).zip(points) {
             let (is_read_only, is_tmpfs) = (*is_read_only, *is_tmpfs);
             let mount = Mounted { number, is_read_only, is_apart: path != "/", is_tmpfs, volume: None };
-            let pages_max = size.filter(|_| base.corrections.limits_tmpfs).map(|size| size.div_ceil(PAGE_LEN));
+            let pages_max = size.map(|size| size.div_ceil(PAGE_LEN));
             let entry =
                 Point { path: path.clone(), is_read_only, tmpfs: is_tmpfs.then_some(Tmpfs { number, pages_max }) };
             if let Some(source) = source {

@@ -64,11 +64,11 @@ impl Machine {
         self.pipe(end).ok_or(EBADF).and_then(|(pipe, base)| pipe.resize(len, allowance, base))
     }
 
-    /// The pages that the pipes of a user can still get. A privileged caller has no limit, nor has an older case.
+    /// The pages that the pipes of a user can still get. A privileged caller has no limit.
     fn allowance(&self, user: u32, who: &Credentials) -> Option<usize> {
         let mut own = self.pipes.values().filter(|pipe| pipe.user == user);
         let is_privileged = who.can(Capability::SysResource);
-        (!is_privileged && self.base.corrections.limits_pipes)
+        (!is_privileged)
             .then(|| own.try_fold(USER_PAGES_MAX, |left, pipe| left.checked_sub(pipe.pages_max)).unwrap_or(0))
     }
 

@@ -166,11 +166,7 @@ impl Tcp {
 
     /// Accepts bytes for sending, and returns their number.
     pub fn send(&mut self, message: &mut Outgoing<'_>, base: &mut Base) -> Result<usize, Error> {
-        let len_min = if base.corrections.keeps_small_writes_whole {
-            GUARANTEED_LEN.saturating_sub(self.queued()).max(1)
-        } else {
-            1
-        };
+        let len_min = GUARANTEED_LEN.saturating_sub(self.queued()).max(1);
         let (room, is_corked) = (self.room(), self.options().is_on(CORK) || message.flags & libc::MSG_MORE != 0);
         self.endpoint.socket.take_error()?;
         let transport = match (self.state, &mut self.transport) {
