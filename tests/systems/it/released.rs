@@ -50,10 +50,7 @@ fn cases_lose_no_field_when_they_are_read_and_written() {
     for name in CASES.into_iter().flat_map(paths).chain(HOSTED_CASES.map(str::to_owned)) {
         let text = read(&name);
         let case: StoredCase = serde_json::from_str(&text).unwrap_or_else(|error| panic!("{name}: {error}"));
-        let mut released: Value = serde_json::from_str(&text).expect("a case is JSON");
-        for retired in ["rules", "recovery_rules", "verdict_rules", "dns", "full_vdso", "fixed_folder"] {
-            released["knobs"].as_object_mut().expect("a table").remove(&format!("sim.{retired}"));
-        }
+        let released: Value = serde_json::from_str(&text).expect("a case is JSON");
         assert_eq!(serde_json::to_value(&case).expect("a case is plain data"), released, "{name}");
     }
 }
