@@ -25,7 +25,7 @@ enum Outside {
 
 use Outside::{Anything, Only};
 
-const RULES: [Rule; 35] = [
+const RULES: [Rule; 36] = [
     // A core needs no dependency, so it can run anywhere. `serde` is optional.
     Rule { name: "raft", inside: &[], outside: Only(&["serde"]) },
     Rule { name: "paxos", inside: &[], outside: Only(&["serde"]) },
@@ -102,16 +102,21 @@ const RULES: [Rule; 35] = [
         inside: &["async", "binary", "campaign", "clients", "decoders", "oracle", "os", "sim"],
         outside: Only(&["postcard", "regex-lite", "serde", "serde_json", "thiserror", "tokio"]),
     },
+    // The judges know no scenario file.
+    Rule {
+        name: "applications",
+        inside: &["campaign", "decoders", "os", "programs", "sim"],
+        outside: Only(&["roxmltree", "serde_json", "shlex", "thiserror"]),
+    },
     Rule {
         name: "scenario-file",
-        inside: &["campaign", "clients", "decoders", "hosting", "oracle", "os", "programs", "sim"],
+        inside: &["applications", "campaign", "clients", "hosting", "oracle", "os", "programs", "sim"],
         outside: Only(&[
             "flate2",
             "humantime",
             "libyaml-safer",
             "postcard",
             "regex-lite",
-            "roxmltree",
             "ruzstd",
             "serde",
             "serde_json",
@@ -127,7 +132,11 @@ const RULES: [Rule; 35] = [
     Rule { name: "async", inside: &["campaign", "oracle", "programs", "scenario-file", "sim"], outside: Only(&[]) },
     // Only its tests use the engine, for their random numbers.
     Rule { name: "history", inside: &["campaign", "oracle", "sim"], outside: Anything },
-    Rule { name: "cargo-squall", inside: &["async", "campaign", "history", "scenario-file", "sim"], outside: Anything },
+    Rule {
+        name: "cargo-squall",
+        inside: &["applications", "async", "campaign", "history", "scenario-file", "sim"],
+        outside: Anything,
+    },
     // It only re-exports.
     Rule { name: "squall", inside: &["campaign", "hosting", "oracle", "sim"], outside: Only(&[]) },
     // The scenarios connect the cores with the engine. Snapshots of `kv` are JSON.
@@ -323,7 +332,8 @@ fn only_reports_read_the_sentence_of_a_diagnosis() {
         "campaign/src/story/opening.rs",
         "scenario-file/src/commands/console.rs",
     ];
-    let mut sources = outside_of_stored(&["crates/campaign", "crates/programs", "crates/scenario-file"]);
+    let mut sources =
+        outside_of_stored(&["crates/campaign", "crates/programs", "crates/applications", "crates/scenario-file"]);
     sources.retain(|source| [".sentence()", ".headline()"].iter().any(|call| source.text.contains(call)));
     let found = BTreeSet::from_iter(sources.into_iter().map(|source| source.path));
     assert_eq!(found, readers.map(|path| root().join("crates").join(path)).into());
@@ -343,6 +353,7 @@ fn harness_reads_items_only_through_their_model() {
         "crates/sim",
         "crates/campaign",
         "crates/programs",
+        "crates/applications",
         "crates/scenario-file",
         "crates/cargo-squall",
     ]) {

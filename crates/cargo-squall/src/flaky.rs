@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{env, process};
 
+use applications::flaky::MAX_STALL;
 use campaign::cli;
 use campaign::cli::shell_quoted;
 use clap::{Arg, ArgAction, ArgMatches};
-use scenario_file::MAX_STALL;
 
 use crate::options::CargoOptions;
 use crate::project;

@@ -24,8 +24,9 @@ pub const VARIABLES: [&str; 3] = [RUNTIME, "RUSTC_WRAPPER", "CARGO_BUILD_BUILD_D
 const SOURCE: &str = include_str!("../runtime/runtime.rs");
 
 /// The packages without probes.
-pub const HARNESS: [&str; 13] = [
+pub const HARNESS: [&str; 14] = [
     "squall",
+    "squall-applications",
     "squall-async",
     "squall-binary",
     "squall-campaign",

@@ -3,12 +3,15 @@
 use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
+use applications::flaky::{MAX_STALL, TestRunner, with_judge};
 use campaign::cli::{Exit, shell_quoted};
 use campaign::{
-    Place, Scenario, Settings, TestCommand, cli, inert, note_dotenv, outputs, with_command, with_other_commands,
+    Place, Scenario, Settings, TestCommand, cli, inert, note_dotenv, outputs, resolve_date, with_command,
+    with_other_commands,
 };
-use scenario_file::{MAX_STALL, ScenarioFile, TestRunner};
+use scenario_file::{ScenarioFile, name_of_tests, scenario_of_tests};
 
 use crate::flaky::{DelayOptions, own_script, script, shell_line};
 use crate::options::CargoOptions;
@@ -51,12 +54,12 @@ impl Workload {
     /// Returns a scenario for the stored cases of `test`, if there are any. Each runs with its own command.
     pub fn scenario_of_corpus(&self) -> Result<Option<Scenario>, String> {
         let servers = self.file.as_ref().and_then(|file| file.file_stem()?.to_str());
-        if cli::cases_of_scenario(&place()?.corpus, &TestRunner::scenario_name(servers))
-            .is_ok_and(|cases| cases.is_empty())
-        {
+        if cli::cases_of_scenario(&place()?.corpus, &name_of_tests(servers)).is_ok_and(|cases| cases.is_empty()) {
             return Ok(None);
         }
-        let idle = self.runner("/bin/sh", &root()?.0)?.build_without_run(self.read(None)?)?;
+        // Without its judge it cannot run a case, but it has the name, and a copy of this program serves it.
+        let runner = Arc::new(self.runner("/bin/sh", &root()?.0)?);
+        let idle = scenario_of_tests(&runner, self.read(None)?, resolve_date("today")?);
         Ok(Some(self.with_other_commands(idle)))
     }
 
@@ -92,13 +95,13 @@ impl Workload {
             TestCommand::Suite(suite) => of_file(Some(suite.clone()))?,
             TestCommand::Test { line, directory } => {
                 let folder = PathBuf::from_iter(root()?.0.join(directory).components());
-                self.runner(line, &folder)?.build(self.read(None)?)?
+                judged(self.runner(line, &folder)?, self.read(None)?)?
             }
             TestCommand::Cargo { options, filter } => {
                 let (cargo, _) = CargoOptions::split(options.iter().map(OsString::from).collect())?;
                 let script = if chooser == Chooser::Line { own_script(filter, &cargo) } else { script(filter, &cargo) };
                 let runner = self.runner(&shell_line(&["sh", "-c", &script?]), &current_directory()?)?;
-                runner.named(&format!("{} {filter}", cargo.program())).build(None)?
+                judged(runner.named(&format!("{} {filter}", cargo.program())), None)?
             }
             _ => of_file(None)?,
         };
@@ -120,7 +123,8 @@ impl Workload {
         // Nothing tells which files of their project the tests read.
         outputs::note_input(folder);
         let DelayOptions { max_stall, has_rare } = self.delays;
-        let runner = TestRunner::new(line, folder, max_stall.unwrap_or(MAX_STALL), has_rare)?;
+        let runner = TestRunner::new(line, folder, max_stall.unwrap_or(MAX_STALL), has_rare);
+        let runner = runner.map_err(|error| error.to_string())?;
         Ok(self.out.iter().fold(runner, |runner, out| runner.with_cases_in(out)))
     }
 }
@@ -147,6 +151,12 @@ pub fn shippable(command: &cli::Command) -> Result<(), String> {
 
 pub fn place() -> Result<Place, String> {
     Place::find(Settings::from_env()?.dir.as_deref())
+}
+
+/// Returns the scenario of a command, after its run without delays.
+fn judged(runner: TestRunner, file: Option<ScenarioFile>) -> Result<Scenario, String> {
+    let runner = Arc::new(runner);
+    with_judge(scenario_of_tests(&runner, file, resolve_date("today")?), runner).map_err(|error| error.to_string())
 }
 
 fn trusted(command: &TestCommand) -> Result<(), String> {

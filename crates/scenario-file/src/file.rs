@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use applications::{operations, periodic};
 use campaign::Scenario;
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +13,7 @@ use crate::inputs::{self, InputFiles};
 use crate::keys::suite;
 use crate::mistake::Problem;
 use crate::model::ScenarioDescription;
-use crate::{runtime, scenario, toml};
+use crate::{scenario, toml};
 
 /// A valid scenario file, with the files that it names.
 pub struct ScenarioFile {
@@ -129,11 +130,11 @@ impl ScenarioFile {
         let baselines = self.try_suite();
         let description = Arc::new(self.description);
         let scenario = scenario::build(&self.source.name, Arc::clone(&description), self.source.inputs);
+        let application = Arc::new(description.application());
         let scenario = match baselines {
-            Some(baselines) => runtime::suite::with_judge(scenario, Arc::clone(&description), baselines),
+            Some(baselines) => applications::suite::with_judge(scenario, Arc::clone(&application), baselines),
             None => scenario,
         };
-        let scenario = runtime::periodic::with_judge(scenario, Arc::clone(&description));
-        runtime::operations::with_judge(scenario, description)
+        operations::with_judge(periodic::with_judge(scenario, Arc::clone(&application)), application)
     }
 }

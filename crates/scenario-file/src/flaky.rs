@@ -1,69 +1,38 @@
 //! The scenario of `squall test`: one machine with the command, alone or beside the servers of a file.
 
 use std::collections::BTreeMap;
-use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use campaign::{Scenario, default_arrange, resolve_date};
+use applications::flaky::{self, TestRunner};
+use campaign::{Scenario, default_arrange};
 use programs::builder::group::{cluster_in, idle_group};
 use programs::builder::program::with_supervisors;
 use programs::host::blueprint::SupervisedProcesses;
-use programs::host::choices;
 use programs::launch::layout::ClusterLayout;
 use programs::supervision::startup::RECOVER_WITHIN;
-use sim::knobs::{DATE_S, MAX_STALL_NS, RARE_DELAYS};
-use sim::{NodeId, THREAD_SCHEDULE, ThreadSchedule};
+use sim::NodeId;
+use sim::knobs::DATE_S;
 
 use crate::file::ScenarioFile;
 use crate::model::FaultSettings;
-use crate::model::test_runner::TestRunner;
-use crate::runtime::flaky;
 use crate::scenario;
 
 /// The name of the scenario without a file, and of its only group.
 const NAME: &str = "tests";
 
-impl TestRunner {
-    /// Returns the scenario, after one run without delays. A copy of this program never returns from this call.
-    ///
-    /// # Errors
-    /// Returns a message if the command runs no test.
-    pub fn build(self, file: Option<ScenarioFile>) -> Result<Scenario, String> {
-        let runner = Arc::new(self);
-        flaky::with_judge(unjudged(&runner, file)?, runner)
-    }
-
-    /// Returns the scenario without that run. It cannot run a case, but it has the name, and a copy of this program serves it.
-    ///
-    /// # Errors
-    /// Returns a message if `SIM_TODAY` is no date.
-    pub fn build_without_run(self, file: Option<ScenarioFile>) -> Result<Scenario, String> {
-        unjudged(&Arc::new(self), file)
-    }
-
-    /// Returns the name of the scenario, beside the servers of the scenario with this name.
-    pub fn scenario_name(servers: Option<&str>) -> String {
-        servers.map_or_else(|| NAME.to_owned(), |servers| format!("{servers}-{NAME}"))
-    }
-
-    /// Each choice of Linux is off, because a case lists all that departs from the calm run.
-    fn knobs(&self) -> impl Iterator<Item = (&'static str, RangeInclusive<u64>)> {
-        let own = [
-            (MAX_STALL_NS, self.max_stall.as_nanos() as u64),
-            (RARE_DELAYS, self.has_rare.into()),
-            (THREAD_SCHEDULE, ThreadSchedule::RandomWalk.to_knob()),
-        ];
-        choices::knobs().map(|(name, _)| (name, 0)).chain(own).map(|(name, value)| (name, value..=value))
+/// Returns the scenario of a command, which still needs [its judge](flaky::with_judge). A copy of this program never returns from this call.
+///
+/// `today_s` is the date of its runs. A certificate among the fixtures is valid today, and perhaps not at the default date.
+pub fn scenario_of_tests(runner: &Arc<TestRunner>, file: Option<ScenarioFile>, today_s: u64) -> Scenario {
+    match file {
+        Some(file) => beside_servers(runner, file, today_s),
+        None => alone(runner, today_s),
     }
 }
 
-fn unjudged(runner: &Arc<TestRunner>, file: Option<ScenarioFile>) -> Result<Scenario, String> {
-    // A certificate among the fixtures is valid today, and perhaps not at the default date.
-    let today_s = resolve_date("today")?;
-    Ok(match file {
-        Some(file) => beside_servers(runner, file, today_s),
-        None => alone(runner, today_s),
-    })
+/// Returns the name of that scenario, beside the servers of the scenario with this name.
+pub fn name_of_tests(servers: Option<&str>) -> String {
+    servers.map_or_else(|| NAME.to_owned(), |servers| format!("{servers}-{NAME}"))
 }
 
 fn alone(runner: &Arc<TestRunner>, today_s: u64) -> Scenario {
@@ -74,7 +43,7 @@ fn alone(runner: &Arc<TestRunner>, today_s: u64) -> Scenario {
         let builder = runner.knobs().fold(builder, |builder, (name, values)| builder.knob(name, values));
         default_arrange(builder, flaky::arrange).knob(DATE_S, today_s..=today_s).faults(kinds).keep_going(true)
     });
-    let (executables, runner) = (vec![runner.executable.clone()], Arc::clone(runner));
+    let (executables, runner) = (vec![runner.executable().to_owned()], Arc::clone(runner));
     let supervised = SupervisedProcesses {
         start: Box::new(move |_, _, io| flaky::boot(&runner, io)),
         executables,
@@ -99,5 +68,5 @@ fn beside_servers(runner: &Arc<TestRunner>, file: ScenarioFile, today_s: u64) ->
     description.date_s = description.date_s.or(Some(today_s));
     description.knobs.extend(runner.knobs().map(|(name, values)| (name.to_owned(), values)));
     description.notes.clear();
-    scenario::build(&TestRunner::scenario_name(Some(&source.name)), Arc::new(description), source.inputs)
+    scenario::build(&name_of_tests(Some(&source.name)), Arc::new(description), source.inputs)
 }

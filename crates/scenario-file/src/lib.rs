@@ -1,4 +1,4 @@
-//! Scenario files and Compose files: their readers, the supervisors of their servers and clients, and the judge of test suites.
+//! Scenario files and Compose files: their readers, and the supervisors of their servers and clients.
 //!
 //! **Use `squall_async::scenario_file`, not this crate.** It has no stable interface.
 //!
@@ -45,8 +45,8 @@ pub use os::OTHER_MACHINES;
 pub use self::commands::init::{Init, Language, NODES_MAX};
 pub use self::error::Error;
 pub use self::file::ScenarioFile;
+pub use self::flaky::{name_of_tests, scenario_of_tests};
 pub use self::keys::suite::VARIABLE as SUITE;
-pub use self::model::test_runner::{MAX_STALL, TestRunner};
 
 /// The knob with the time between two operations of a client.
 const INTERVAL_MS: &str = "client_interval_ms";

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use applications::suite::Baselines;
 use campaign::{Scenario, calm_case};
 use sim::{CHOICE_PREFIX, Case, Expansion, FaultKind, Hex, Seed};
 
 use super::file::ScenarioFile;
-use super::runtime::suite::Baselines;
 use super::scenario;
 
 /// Returns the case of a seed without faults and optional choices of Linux.
@@ -21,10 +21,10 @@ pub(super) fn case(scenario: &Scenario, seed: Seed) -> Case {
 impl ScenarioFile {
     /// Finds out what the suite does without faults. The seed is fixed, so the result depends only on the inputs of the scenario.
     pub(super) fn try_suite(&self) -> Option<Baselines> {
-        let suite = self.description.suite.as_ref().filter(|_| !self.description.turn_rules.is_rehearsal)?;
+        let (suite, _) = self.description.suite.as_ref().filter(|_| !self.description.turn_rules.is_rehearsal)?;
         let copy = || {
             let mut copy = ScenarioFile::unpack(&self.pack()).expect("this file has been read");
-            copy.description.suite.iter_mut().for_each(|own| own.trial = suite.trial.clone());
+            copy.description.suite.iter_mut().for_each(|(own, _)| own.clone_from(suite));
             copy
         };
         // The knobs of the real scenario depend on the result, so the calm run takes place in a copy.

@@ -4,6 +4,8 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
+use applications::flaky;
+use applications::suite::{self, SharedPasses};
 use campaign::{Notes, Scenario, default_arrange};
 use clients::Protocol;
 use programs::builder::group::{Group, cluster_in, idle_group};
@@ -26,13 +28,11 @@ use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturn
 use super::inputs::InputFiles;
 use super::model::clients::Model;
 use super::model::nodes::{NodeGroup, SurvivalBudget};
-use super::model::suite::Suite;
 use super::model::template::SCRIPT_INTERVAL_MS;
 use super::model::{OperatorAction, ScenarioDescription};
 use super::runtime::group::ServerGroup;
 use super::runtime::progress::RecoveryProperty;
-use super::runtime::suite::{self, SharedPasses};
-use super::runtime::{built_in, client, flaky, gaps, operator, properties, traffic};
+use super::runtime::{built_in, client, gaps, operator, properties, traffic};
 use super::workload::{self, load};
 use super::{INTERVAL_MS, KEY_SET_INTERVALS};
 
@@ -97,8 +97,8 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
                 builder.knob_octaves(name, values)
             };
         }
-        if let Some(suite) = &description.suite {
-            let ms = suite.baseline().map_or(0, |baseline| baseline.pace.duration.as_millis() as u64).max(1);
+        if let Some((suite, _)) = &description.suite {
+            let ms = suite.duration().map_or(0, |duration| duration.as_millis() as u64).max(1);
             builder = builder.knob(SUITE_MS, ms..=ms);
         }
         for (goal, seeds) in goals(&description) {
@@ -122,23 +122,23 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
     let servers = |group| ServerGroup::new(&description, group);
     let groups = Vec::from_iter((0..description.nodes.len()).map(servers));
     let commands = groups.iter().flat_map(ServerGroup::commands).chain(client::commands(&description));
-    let commands = commands.chain(description.suite.as_ref().map(|suite| &suite.command));
-    let commands = Vec::from_iter(commands);
-    let of_tests = description.test_runner.iter().map(|(_, runner)| runner.executable.clone());
+    let commands = Vec::from_iter(commands.chain(description.suite.as_ref().map(|(_, command)| command)));
+    let of_tests = description.test_runner.iter().map(|(_, runner)| runner.executable().to_owned());
     let executables = commands.iter().filter_map(|command| command.executable()).chain(of_tests).collect();
     let from_path =
         commands.iter().filter(|it| !it.executable.contains('/')).filter_map(|it| it.executable()).collect();
     let (known, fail_on) = (Arc::clone(&description.known), description.fail_on_incidents.clone());
-    let limits = description.suite.iter().filter_map(Suite::baseline).flat_map(|baseline| baseline.limits());
+    let limits = description.suite.iter().flat_map(|(suite, _)| suite.limits());
     let (notes, links) = (Notes(description.notes.iter().cloned().chain(limits).collect()), inputs.links());
     // The report of an interrupted campaign has no run from which it could learn the names.
     let nodes = (0..description.nodes.len()).flat_map(|group| layout.members(group));
     let hosts = Wording::new(&nodes.map(|id| (id, layout.host_name(id))).collect(), Time::ZERO);
+    let application = Arc::new(description.application());
     let start = move |place: &mut ProgramContext, _: &Setups, io: &mut Io<'_, Vocabulary>| {
         take_calls(place, io);
         let (mut setup, supervisor) = match group_position(place) {
             Some(group) => groups[group].clone().boot(place, io),
-            None => client::boot(&description, place, io),
+            None => client::boot(&description, &application, place, io),
         };
 
         match group_position(place).and_then(|group| description.nodes[group].service.as_ref()?.disk) {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Write};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use applications::suite::SUITE_FACT;
 use campaign::{Clues, Exit, inert, mistake_of};
 use os::message::{Call, JobId, JobOutput, Output, Stream, signal_text};
 use programs::diagnostics::streams::LineBuffers;
@@ -21,7 +22,6 @@ use crate::file::ScenarioFile;
 use crate::model::OperatorAction;
 use crate::runtime::operator::{CANCELLED, FIRST_JOB};
 use crate::runtime::properties::CHECK_PASSED;
-use crate::runtime::suite::SUITE_FACT;
 
 /// A JVM has dozens of threads.
 const THREADS_MAX: usize = 12;

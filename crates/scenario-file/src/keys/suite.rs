@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use applications::runners::go;
+use applications::suite::Suite;
 use sim::NodeId;
 
 use super::limits::LimitKeys;
@@ -13,8 +15,6 @@ use super::values::{CommandLine, CommandWord};
 use crate::inputs::InputFiles;
 use crate::mistake::{KeyPosition, Mistake};
 use crate::model::command::Command;
-use crate::model::go;
-use crate::model::suite::Suite;
 use crate::model::template::Template;
 
 /// This variable replaces the key `suite`. The option `--suite` of `squall` sets it.
@@ -90,7 +90,7 @@ pub(super) fn resolve(
     usual: &MachineSettings,
     client: NodeId,
     scope: &mut PlaceholderScope<'_>,
-) -> Result<(Suite, MachineSettings), Mistake> {
+) -> Result<((Suite, Command), MachineSettings), Mistake> {
     at.require(keys.command.is_given || keys.service.is_given, "a `command`, or in a Compose file a `service`")?;
     keys.service.only_if(container.is_some(), "a `command`, because only a Compose file has services")?;
     own.image.only_if(!keys.service.is_given, "an `image` or a `service`, but not both")?;
@@ -139,9 +139,7 @@ pub(super) fn resolve(
     for (name, value) in variables_for_go(&command) {
         command.env.insert(name.to_owned(), Template::literal(&value));
     }
-    let suite =
-        Suite { key: at.to_string(), machine: client, command, timeout: *keys.timeout, trial: Default::default() };
-    Ok((suite, machine))
+    Ok(((Suite::new(at.to_string(), client, *keys.timeout), command), machine))
 }
 
 /// A value with a placeholder stays as it is.

@@ -6,23 +6,15 @@
 //! | `nodes`, `readiness` | a group or a service |
 //! | `clients` | the clients, and their operations |
 //! | `traffic` | the default requests of HTTP |
-//! | `suite` | the tests of a project, and what they do without faults |
-//! | `test_runner` | the command of `squall test` |
-//! | `go` | the variables for `go test` |
-//! | `operations` | a request to a service, and the verdict on what a fault has done to it |
 //! | `command`, `template` | an executable with its arguments and files, and texts with placeholders |
 //! | `patterns` | the goals and roles that lines of output give |
 
 pub(super) mod clients;
 pub(super) mod command;
-pub(super) mod go;
 pub(super) mod nodes;
-pub(super) mod operations;
 pub(super) mod patterns;
 pub(super) mod readiness;
-pub(super) mod suite;
 pub(super) mod template;
-pub(super) mod test_runner;
 pub(super) mod traffic;
 
 use std::collections::BTreeMap;
@@ -30,6 +22,9 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
+use applications::flaky::TestRunner;
+use applications::suite::Suite;
+use applications::{Application, Service};
 use campaign::IncidentKind;
 use programs::launch::layout::ClusterLayout;
 use programs::supervision::known::KnownFailureRule;
@@ -40,8 +35,6 @@ use self::clients::{BuiltInClient, ClientProgram, Clients, Workload};
 use self::command::Command;
 use self::nodes::{ExitExpectation, NodeGroup};
 use self::patterns::GoalPatterns;
-use self::suite::Suite;
-use self::test_runner::TestRunner;
 use self::traffic::DefaultTraffic;
 
 /// The limit for the nodes of a group, and that for the clients. Each one is a process.
@@ -76,7 +69,7 @@ pub(crate) struct ScenarioDescription {
     pub(crate) client_machines: RangeInclusive<u16>,
     pub(crate) clients: Option<Clients>,
     pub(crate) traffic: Option<DefaultTraffic>,
-    pub(crate) suite: Option<Suite>,
+    pub(crate) suite: Option<(Suite, Command)>,
     /// The command of `squall test`, with its machine.
     pub(crate) test_runner: Option<(NodeId, Arc<TestRunner>)>,
     /// The command, and the time for one try.
@@ -169,8 +162,9 @@ impl ScenarioDescription {
     /// The time that a suite may need after the heal.
     pub(crate) fn time_for_suite(&self) -> Duration {
         match &self.suite {
-            Some(suite) if self.turn_rules.is_rehearsal => suite.time_for_trial(),
-            suite => suite.as_ref().and_then(Suite::baseline).map_or(Duration::ZERO, |it| it.pace.time_after_heal()),
+            Some((suite, _)) if self.turn_rules.is_rehearsal => suite.time_for_trial(),
+            Some((suite, _)) => suite.time_after_heal(),
+            None => Duration::ZERO,
         }
     }
 
@@ -191,19 +185,28 @@ impl ScenarioDescription {
         case.plan.heal.at_ns.as_duration() + self.heal_delay().unwrap_or_default()
     }
 
-    /// Whether a node runs code of the project, and no stock database.
-    pub(crate) fn has_own_code(&self, node: NodeId) -> bool {
-        self.layout.group_of(node).is_some_and(|group| self.nodes[group].has_own_code())
+    /// Returns what the judges must know.
+    pub(crate) fn application(&self) -> Application {
+        let service = |(group, nodes): (usize, &NodeGroup)| Service {
+            name: nodes.name.clone(),
+            has_own_code: nodes.has_own_code(),
+            stock: nodes.stock.map(|stock| (stock, nodes.durability(stock))),
+            depth: self.depth_of(group),
+        };
+        Application {
+            layout: self.layout.clone(),
+            services: self.nodes.iter().enumerate().map(service).collect(),
+            recover_within: self.recover_within,
+            fail_on_incidents: self.fail_on_incidents.clone(),
+            has_check: self.has_check(),
+            is_rehearsal: self.turn_rules.is_rehearsal,
+        }
     }
 
     /// Returns the length of the longest chain of groups that must start before this one.
-    pub(crate) fn depth_of(&self, group: usize) -> u32 {
+    fn depth_of(&self, group: usize) -> u32 {
         let earlier = (0..self.nodes.len()).filter(|other| self.nodes[group].after.contains(&self.nodes[*other].name));
         earlier.map(|other| self.depth_of(other) + 1).max().unwrap_or(0)
-    }
-
-    pub(crate) fn has_any_own_code(&self) -> bool {
-        self.nodes.iter().any(NodeGroup::has_own_code)
     }
 
     /// Whether the scenario sends requests of its own, in place of the default traffic.

@@ -5,6 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use applications::{Application, flaky};
 use campaign::refuse_mistake;
 use clients::{Program, Task as ClientTask};
 use os::message::{Exit, JobId, JobOutput, Stream};
@@ -25,7 +26,7 @@ use super::dialogue::ClientSession;
 use super::operator::OperatorTasks;
 use super::progress::{self, ClientStage, of_client};
 use super::properties::{CHECK, CHECK_PASSED, CLIENT};
-use super::{flaky, localhost, suite, traffic, view, visitor};
+use super::{localhost, suite, traffic, view, visitor};
 use crate::model::ScenarioDescription;
 use crate::model::clients::ClientProgram;
 use crate::model::command::Command;
@@ -58,16 +59,16 @@ fn command_of(stage: ClientStage, description: &ScenarioDescription) -> Option<&
 
 pub(crate) fn boot(
     description: &Arc<ScenarioDescription>,
+    application: &Arc<Application>,
     place: &ProgramContext,
     io: &Io<'_, Vocabulary>,
 ) -> (Setup, Option<Box<dyn Supervisor>>) {
     if description.traffic.as_ref().is_some_and(|traffic| traffic.machine == io.id()) {
         return traffic::boot(description, io);
     }
-    if let Some(own) = description.suite.as_ref().filter(|suite| suite.machine == io.id()) {
-        let (mut setup, supervisor) = suite::boot(description, own, place, io);
+    if let Some((mut setup, supervisor)) = suite::boot(description, application, place, io) {
         BootSettings::of(&mut setup).container.runtime.published = localhost::servers(description, io);
-        return (setup, supervisor);
+        return (setup, Some(supervisor));
     }
     if let Some((_, runner)) = description.test_runner.as_ref().filter(|(machine, _)| *machine == io.id()) {
         of_client(io, |machine| machine.stage = ClientStage::Working);

@@ -10,7 +10,6 @@ use sim::{Case, Checks, Event, Fact, Finding, NodeId, Observed, PlanEvent, Proce
 
 use super::properties::CHECK_PASSED;
 use crate::model::ScenarioDescription;
-use crate::model::suite::Suite;
 use crate::workload::SCRIPT_STARTED;
 
 #[derive(Clone, Default)]
@@ -46,7 +45,7 @@ pub(crate) fn of(description: &ScenarioDescription) -> VacuousRunCheck {
         has_jobs: !description.tests.is_empty() || !description.actions.is_empty(),
         has_faults: !description.faults.are_off,
         has_clients: description.clients.is_some(),
-        is_suite_alone: description.suite.as_ref().and_then(Suite::baseline).map(|baseline| !baseline.first.has_data),
+        is_suite_alone: description.suite.as_ref().and_then(|(suite, _)| suite.is_alone()),
         heal_delay: description.heal_delay().unwrap_or_default(),
         ..VacuousRunCheck::default()
     }

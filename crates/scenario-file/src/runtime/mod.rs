@@ -7,10 +7,7 @@
 //! | `built_in` | the start of a built-in client, and mistakes in its URL |
 //! | `visitor` | the visits of a built-in client to each of its servers |
 //! | `traffic` | the default requests of HTTP |
-//! | `suite` | the passes of a project's own tests |
-//! | `flaky` | the one pass of `squall test`, and its delays |
-//! | `periodic` | the verdict on a request that has stopped |
-//! | `operations` | the comparison of a disturbed operation with the same one without the fault |
+//! | `suite` | the machine of a project's own tests |
 //! | `localhost` | the servers that a suite reaches there |
 //! | `group` | the part of the model that the nodes of a group share |
 //! | `node` | the stages of a node |
@@ -30,20 +27,17 @@ pub(super) mod built_in;
 mod changes;
 pub(super) mod client;
 mod dialogue;
-pub(super) mod flaky;
 pub(super) mod gaps;
 pub(super) mod group;
 mod localhost;
 mod node;
-pub(super) mod operations;
 pub(super) mod operator;
 mod output;
-pub(super) mod periodic;
 mod probe;
 pub(super) mod progress;
 pub(super) mod properties;
 mod server;
-pub(super) mod suite;
+mod suite;
 pub(super) mod traffic;
 mod turns;
 pub(super) mod view;

@@ -1,0 +1,188 @@
+//! Tells why a test has failed: each of its few delays with the place of each thread, and then its own words.
+
+use std::collections::BTreeSet;
+
+use campaign::TestId;
+use os::delay::{DelayPlace, Delayed, Moment};
+use programs::host::delays::describe;
+
+use super::failures::Finding;
+use super::places::{self, ThreadPlace};
+use super::record::{Ending, Record};
+use super::schedule::Question;
+
+/// Each one takes a further run. A case with more delays has not been shrunk.
+const EXPLAINED_MAX: usize = 8;
+
+const OTHER_THREADS_MAX: usize = 3;
+const HANGING_THREADS_MAX: usize = 10;
+const LINES_MAX: usize = 16;
+const CHARACTERS_MAX: usize = 200;
+
+/// The beginnings of the lines that say nothing of a failure.
+const NOISE: [&str; 14] = [
+    "# started ",
+    "# retried ",
+    "# go test starts",
+    "at /rustc/",
+    "note: Some details",
+    "---",
+    "...",
+    "===",
+    "duration_ms:",
+    "note: run with",
+    "phase: call",
+    "# Subtest:",
+    "type: 'test'",
+    "failureType: 'testCode",
+];
+
+/// The beginnings of a runner's summary.
+const SUMMARIES: [&str; 5] = ["failures:", "test result:", "Ran ", "1..", "Test Suites:"];
+
+/// The runs with other random bytes.
+const OTHER_BYTES: u64 = 4;
+
+pub(super) struct Explanation<'a> {
+    pub(super) finding: &'a Finding,
+    pub(super) record: &'a Record,
+    pub(super) calm: &'a Record,
+    pub(super) folder: &'a str,
+    /// Repeats the run.
+    pub(super) again: &'a dyn Fn(Question) -> Option<Record>,
+}
+
+impl Explanation<'_> {
+    pub(super) fn story(&self, delays: &[(usize, Delayed)]) -> Vec<String> {
+        let Explanation { finding, record, calm, folder, .. } = *self;
+        let mut lines = match delays.len() {
+            0 => vec![self.without_delays().to_owned()],
+            1..=EXPLAINED_MAX => delays.iter().flat_map(|(period, delayed)| self.of_delay(*period, delayed)).collect(),
+            count => vec![format!("the run had {count} delays; `shrink` finds those that matter")],
+        };
+        let subject = &finding.subject;
+        if let Some(Ending::Hung(time)) = finding.ending {
+            lines.push(format!("then {subject} did not end within {} s, and these threads were left:", time.as_secs()));
+            let threads = places::of(record, folder).into_iter().take(HANGING_THREADS_MAX);
+            lines.extend(threads.flat_map(|it| with_frames(&it.state, &it)));
+        } else {
+            let how =
+                if let Some(Ending::Failed(how)) = &finding.ending { format!(" (it {how})") } else { String::new() };
+            lines.push(format!("then {subject} failed{how}:"));
+            lines.extend(output_of(finding, record));
+            let unended = calm.unended_in(record).filter(|_| finding.id == TestId::COMMAND).take(OTHER_THREADS_MAX);
+            lines.extend(unended.map(|name| format!("test `{name}` had not ended")));
+        }
+        // The test has passed without what it also lacks in the calm run.
+        let is_new = |what: &str| calm.absent.iter().all(|(_, usual)| usual != what);
+        lines.extend(absent(finding, record, is_new).map(|absent| format!("it may also matter that {absent}")));
+        lines
+    }
+
+    fn without_delays(&self) -> &'static str {
+        let passes = |salt| (self.again)(Question::OtherBytes(salt)).is_some_and(|it| !self.finding.is_in(&it));
+        if (1..=OTHER_BYTES).any(passes) {
+            "no delay is needed, but the test passes if the kernel returns other random bytes"
+        } else if self.finding.is_in(self.calm) {
+            "no delay is needed: the test fails if each thread runs until it must wait, and passes only after some delay"
+        } else {
+            "no delay is needed, but the test passes with other random bytes at the start of the process, such as its hash seed"
+        }
+    }
+
+    fn of_delay(&self, period: usize, delayed: &Delayed) -> Vec<String> {
+        let at = |moment| Some(places::of(&(self.again)(Question::Threads(period, moment))?, self.folder));
+        let moments = [Moment::End(delayed.delay.key), Moment::Beginning(delayed.delay.key)];
+        let moments = moments.into_iter().filter(|_| delayed.place != DelayPlace::Anywhere);
+        let threads = moments.filter_map(at).find(|threads| !threads.is_empty()).unwrap_or_default();
+        let (own, others): (Vec<_>, Vec<_>) = threads.into_iter().partition(|it| it.id == delayed.thread.id);
+        let line = own.first().and_then(|it| it.own_line.as_ref()).map(|line| format!(", at {line}"));
+        let mut lines = vec![describe(delayed) + &line.unwrap_or_default()];
+        lines.extend(own.iter().flat_map(|it| &it.frames).map(|frame| format!("    {frame}")));
+        // The helpers of Node.js only compile and collect garbage.
+        let is_of_program = |thread: &ThreadPlace| {
+            thread.frames.iter().any(|it| !it.starts_with("in node::") && !it.starts_with("in v8::"))
+        };
+        for thread in others.iter().filter(|it| it.has_run && is_of_program(it)).take(OTHER_THREADS_MAX) {
+            lines.extend(with_frames(&format!("meanwhile, {} ran on to:", thread.name), thread));
+        }
+        lines
+    }
+}
+
+fn with_frames(heading: &str, thread: &ThreadPlace) -> Vec<String> {
+    [format!("  {heading}")].into_iter().chain(thread.frames.iter().map(|frame| format!("    {frame}"))).collect()
+}
+
+/// Returns one sentence about a test that fails without delays.
+pub(super) fn of_calm_failure(finding: &Finding, calm: &Record, folder: &str) -> String {
+    let output = output_of(finding, calm);
+    // The result of an earlier test is no reason.
+    let is_result = |line: &&str| line.starts_with("ok ") || line.starts_with("not ok ");
+    let output = Vec::from_iter(output.iter().map(|line| line.trim_start_matches([' ', '|'])));
+    let output = &output[output.iter().rposition(is_result).map_or(0, |at| at + 1)..];
+    let of_panic = output.iter().skip_while(|line| !line.contains(" panicked at ")).nth(1);
+    let is_reason = |line: &&&str| ["rror", "assert", "message:"].iter().any(|word| line.contains(word));
+    let place = || places::of(calm, folder).into_iter().find_map(|it| it.own_line).map(|line| format!(" at {line}"));
+    let what = match of_panic.or(output.iter().rfind(is_reason)).or(output.last()) {
+        _ if finding.has_hung() => format!("hangs in every seed{}", place().unwrap_or_default()),
+        Some(reason) => format!("fails in every seed with {reason:?}"),
+        None => "fails in every seed".to_owned(),
+    };
+    let absent = absent(finding, calm, |_| true).map(|absent| format!("; {absent}")).unwrap_or_default();
+    format!("{} {what}{absent}", finding.subject)
+}
+
+/// A test without a result of its own can have begun in any period.
+fn absent(finding: &Finding, record: &Record, is_wanted: impl Fn(&str) -> bool) -> Option<String> {
+    let is_own = |period: usize| period == finding.period || !record.names_passes;
+    let missed = BTreeSet::from_iter(
+        record.absent.iter().filter(|(it, what)| is_own(*it) && is_wanted(what)).map(|(_, what)| what.as_str()),
+    );
+    (!missed.is_empty())
+        .then(|| format!("the simulation lacks what it has tried: {}", Vec::from_iter(missed).join(", ")))
+}
+
+fn output_of(finding: &Finding, record: &Record) -> Vec<String> {
+    let own = finding.line.map(|line| record.lines_after(line)).unwrap_or_default();
+    if let Some(log) = finding.line.and_then(|line| log_of_go(&record.lines[..=line])) {
+        // A panic follows the result.
+        let panic = own.iter().take_while(|line| !line.starts_with("FAIL")).cloned();
+        return quoted(&[&log[log.len().saturating_sub(LINES_MAX)..], &Vec::from_iter(panic)].concat(), false);
+    }
+    let end = own.iter().position(|line| SUMMARIES.iter().any(|start| line.starts_with(start))).unwrap_or(own.len());
+    // The block of TAP ends before the runner's own report.
+    let is_block = own.first().is_some_and(|line| line.trim() == "---");
+    let own = &own[..own.iter().position(|line| is_block && line.trim() == "...").unwrap_or(end)];
+    // The reason of Python follows its traceback.
+    let own = quoted(own, own.iter().any(|line| line.starts_with("Traceback ")));
+    if own.is_empty() { quoted(&record.lines[..finding.line.unwrap_or(record.lines.len())], true) } else { own }
+}
+
+/// Returns the log of the test whose result is the last line. Go prints it before that, and names the test at each change.
+fn log_of_go(lines: &[String]) -> Option<Vec<String>> {
+    let (result, earlier) = lines.split_last()?;
+    let (name, _) = result.trim_start().strip_prefix("--- FAIL: ")?.split_once(' ')?;
+    let start = earlier.iter().rposition(|line| line.strip_prefix("=== RUN   ") == Some(name))?;
+    let mut is_own = true;
+    let log = earlier[start..].iter().filter(|line| {
+        if let Some(test) = line.strip_prefix("=== ").and_then(|rest| rest.split_whitespace().nth(1)) {
+            is_own = test.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
+        }
+        is_own && line.starts_with("    ")
+    });
+    Some(log.cloned().collect())
+}
+
+/// Returns the first or the last lines that say something, for a report.
+pub(super) fn quoted(lines: &[String], prefers_end: bool) -> Vec<String> {
+    // A backtrace of Rust has a line for each function, and one for its place.
+    let is_frame = |text: &str| text.split_once(": ").is_some_and(|(number, _)| number.parse::<u8>().is_ok());
+    let is_noise = |text: &str| {
+        text.chars().all(|it| "^~ ".contains(it)) || is_frame(text) || NOISE.iter().any(|it| text.starts_with(it))
+    };
+    let lines = Vec::from_iter(lines.iter().filter(|line| !is_noise(line.trim())));
+    let skipped = if prefers_end { lines.len().saturating_sub(LINES_MAX) } else { 0 };
+    let quote = |line: &&String| format!("  | {}", String::from_iter(line.trim_end().chars().take(CHARACTERS_MAX)));
+    lines.iter().skip(skipped).take(LINES_MAX).map(quote).collect()
+}

@@ -1,0 +1,167 @@
+//! Makes the run without delays, and gives each other run the verdict on its tests.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use campaign::{
+    CalmFailure, CalmTests, EndsAtResult, ErrorLog, ForReport, JudgedRun, Reruns, Scenario, TestId, TestNews,
+    count_tests, first_run, judged_by, mistake_of,
+};
+use programs::host::delays::short_time;
+use sim::{Case, CaseError, End, Expansion, Hex, Outcome};
+
+use super::command::TestRunner;
+use super::explanation::{self, Explanation, quoted};
+use super::failures::{Finding, findings};
+use super::record::{Ending, Record};
+use super::schedule::Schedule;
+use super::supervisor::Pass;
+use crate::runners::count::TestCount;
+
+struct Judge {
+    runner: Arc<TestRunner>,
+    calm: Arc<Record>,
+    calm_tests: Arc<CalmTests>,
+}
+
+/// Why no seed could test anything.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("{reason}{}", String::from_iter(.output.iter().map(|line| format!("\n{line}"))))]
+pub struct CalmRunError {
+    reason: Refusal,
+    /// The last lines of the command, quoted.
+    output: Vec<String>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+enum Refusal {
+    #[error("the command has not ended, even without delays: {0}")]
+    Unfinished(String),
+    #[error("the command runs no test: it finds none, or skips all")]
+    NoTest,
+    #[error("the command runs no test: it {0}")]
+    Exit(String),
+    #[error("the command runs no test: it prints nothing, and starts no thread")]
+    Idle,
+}
+
+/// Makes the run without delays, and lets it judge each further run of the scenario.
+///
+/// # Errors
+/// Fails if that run has no test.
+pub fn with_judge(scenario: Scenario, runner: Arc<TestRunner>) -> Result<Scenario, CalmRunError> {
+    let case = scenario.spec().expand(Hex(1), &Expansion::default());
+    let first = Pass::new(Schedule::of(&case, None));
+    // Each later run replaces it by its own.
+    let scenario = scenario.with_constant(Arc::clone(&first));
+    let progress =
+        || format!("{}: running without delays; {} tests so far", case.scenario, first.record().periods.len());
+    let outcome = first_run(&scenario, &case, progress);
+    let calm = Arc::new(std::mem::take(&mut *first.record()));
+    if let Some(reason) = refusal(&calm, &outcome) {
+        return Err(CalmRunError { reason, output: quoted(&calm.lines, true) });
+    }
+
+    let failures = findings(&calm, &calm, outcome.time);
+    // `pytest -x` says so.
+    let has_stopped = calm.lines.iter().any(|line| line.contains("! stopping after "));
+    let of_calm = |finding: &Finding| CalmFailure {
+        signature: finding.signature(),
+        name: if finding.id == TestId::COMMAND { runner.name.clone() } else { finding.name.clone() },
+        sentence: explanation::of_calm_failure(finding, &calm, &runner.folder),
+        ends_command: has_stopped || finding.has_hung() || (finding.ending.is_some() && calm.running.is_some()),
+    };
+    let rare = if runner.has_rare { ", and writes can be split" } else { "" };
+    let stall = short_time(runner.max_stall.as_nanos() as u64);
+    let calm_tests = Arc::new(CalmTests {
+        tests: calm
+            .ended
+            .difference(&calm.skipped)
+            .copied()
+            .chain([TestId::COMMAND])
+            .chain(failures.iter().map(|it| it.id))
+            .collect(),
+        names_all: calm.names_passes && !matches!(calm.ending, Some(Ending::Hung(_))),
+        failures: failures.iter().map(|it| (it.id, of_calm(it))).collect(),
+        command: runner.name.clone(),
+        bound: format!("the delays of a test add up to at most {stall} (--max-stall){rare}"),
+    });
+    let (scenario, judge) = (scenario.with_constant(Arc::clone(&calm_tests)), Judge { runner, calm, calm_tests });
+    Ok(judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run)))
+}
+
+fn refusal(calm: &Record, outcome: &Outcome) -> Option<Refusal> {
+    if let Some(violation) = outcome.violation() {
+        let reason = mistake_of(violation).unwrap_or(&violation.explanation);
+        return Some(Refusal::Unfinished(reason.to_owned()));
+    }
+    let mut count = TestCount::default();
+    calm.lines.iter().for_each(|line| count.hear(line));
+    match &calm.ending {
+        _ if !calm.failed.is_empty() => None,
+        _ if count.is_zero() => Some(Refusal::NoTest),
+        _ if calm.passed > 0 || calm.is_concurrent => None,
+        Some(Ending::Failed(reason)) => Some(Refusal::Exit(reason.clone())),
+        _ => calm.lines.is_empty().then_some(Refusal::Idle),
+    }
+}
+
+impl Judge {
+    fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
+        let mut schedule = Schedule::of(case, Some(Arc::clone(&self.calm)));
+        schedule.ends_at_failure = reruns.constant::<EndsAtResult>().is_some();
+        let pass = Pass::new(schedule);
+        let mut outcome = run(&|context| context.insert(Arc::clone(&pass)))?;
+        let (schedule, record) = (&pass.schedule, &*pass.record());
+        // A server has failed, or the run was cut short.
+        if outcome.violation().is_some() || record.ending.is_none() {
+            return Ok(outcome);
+        }
+
+        let mut all = findings(record, &self.calm, outcome.time);
+        self.count(record, &all, &mut outcome);
+        let needs_delays = |it: &Finding| !self.calm_tests.has_failure(it.id, it.signature());
+        let has_flaky_test = all.iter().any(needs_delays);
+        all.retain(|it| schedule.test.is_none_or(|test| test == it.id));
+        // The seed is known by a test that needs its delays, if it has one.
+        let Some(first) = (!all.is_empty()).then(|| all.remove(all.iter().position(needs_delays).unwrap_or(0))) else {
+            if self.calm_tests.lacks_test_of(case) {
+                outcome.end = End::Undecided("the command does not run the test of this case".into());
+            } else if has_flaky_test && !self.calm_tests.names_all {
+                outcome.end = End::Undecided(CalmTests::REPLACED.into());
+            }
+            return Ok(outcome);
+        };
+        first.id.fail(first.violation(&outcome), &mut outcome);
+
+        let delays = Vec::from_iter(record.delays.iter().filter(|(period, _)| *period <= first.period).copied());
+        let story = reruns.constant::<ForReport>().map(|_| {
+            let again = |question| {
+                let pass = Pass::new(schedule.asking(question));
+                reruns.run(&case.clone().with_learned(&outcome), &|context| context.insert(Arc::clone(&pass))).ok()?;
+                Some(std::mem::take(&mut *pass.record()))
+            };
+            let (calm, folder) = (&*self.calm, self.runner.folder.as_str());
+            Explanation { finding: &first, record, calm, folder, again: &again }.story(&delays)
+        });
+        if let Some(errors) = reruns.constant::<ErrorLog>() {
+            errors.lock().test_news = TestNews {
+                has_failed: true,
+                further: all.iter().map(|it| (it.id, it.violation(&outcome))).collect(),
+                delays: delays.iter().map(|(period, delayed)| schedule.list(*period, delayed.delay)).collect(),
+                story: story.unwrap_or_default(),
+            };
+        }
+        Ok(outcome)
+    }
+
+    fn count(&self, record: &Record, findings: &[Finding], outcome: &mut Outcome) {
+        let (failed, has_succeeded) =
+            (BTreeSet::from_iter(findings.iter().map(|it| it.id)), record.ending == Some(Ending::Succeeded));
+        // A runner that names only its failures has passed all others, if it has come to its end.
+        let is_complete = !record.names_passes && findings.iter().all(|it| it.ending.is_none());
+        let has_ended = |id: &TestId| has_succeeded || record.has_run(*id) || (is_complete && *id != TestId::COMMAND);
+        let recovered = self.calm_tests.failures.keys().copied().filter(|id| has_ended(id) && !failed.contains(id));
+        count_tests(record.passed.max(has_succeeded.into()), record.delays.len(), recovered, outcome);
+    }
+}

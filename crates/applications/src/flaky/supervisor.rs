@@ -1,0 +1,287 @@
+//! Starts the command after the warm-up, gives each period its delays, and records the tests.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use campaign::TestId;
+use os::message::{Exit, Output, Stream};
+use programs::host::exit::ExitVerdict;
+use programs::host::supervisor::{Supervisor, SupervisorAction};
+use programs::launch::setup::{BootSettings, Setup};
+use programs::supervision::known;
+use programs::supervision::reported::state;
+use programs::supervision::stages::POLL;
+use programs::vocabulary::Vocabulary;
+use sim::sweep::end_variant;
+use sim::{Io, Time};
+
+use super::command::TestRunner;
+use super::record::{Ending, FailedTest, Record};
+use super::schedule::Schedule;
+use crate::runners::events::{Reader, Sign, Verdict, first_name};
+use crate::runners::go;
+use crate::runners::reader::{FIRST_TRY, STARTS, install_plugins};
+
+/// A period hangs after this time, plus four times the longest one without delays. Most timeouts of tests and of TCP are shorter.
+const HANG: Duration = Duration::from_secs(300);
+const HANG_WITHOUT_DELAYS: Duration = Duration::from_secs(600);
+
+/// The time in which Python prints its threads.
+const DUMP: Duration = Duration::from_millis(100);
+
+/// The label of the facts about tests. They bring the results into the digest.
+const TEST_FACT: &str = "test";
+
+/// The constant of each run.
+pub(super) struct Pass {
+    pub(super) schedule: Schedule,
+    record: Mutex<Record>,
+}
+
+impl Pass {
+    pub(super) fn new(schedule: Schedule) -> Arc<Pass> {
+        Arc::new(Pass { schedule, record: Mutex::default() })
+    }
+
+    pub(super) fn record(&self) -> MutexGuard<'_, Record> {
+        self.record.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The first boot only waits for the servers, and the second one runs the command.
+pub fn boot(runner: &TestRunner, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) {
+    let pass = io.context().get::<Pass>().expect("the judge makes each run");
+    // A run that learns a spin loop begins again.
+    *pass.record() = Record::default();
+    let TestRunner { executable, arguments, variables, folder, .. } = runner;
+    let setup = Setup::new().env("PYTHONFAULTHANDLER", "1").envs(variables).current_dir(folder);
+    let setup = setup.file(go::STARTER, include_str!("../runners/plugins/go-exec.sh"));
+    let mut setup = install_plugins(setup, &[STARTS, FIRST_TRY], variables.get("PYTHONPATH").cloned()).args(arguments);
+    let (boot, stage) =
+        (BootSettings::of(&mut setup), if io.incarnation() == 1 { Stage::Waiting } else { Stage::Starting });
+    boot.executable = (stage == Stage::Starting).then(|| executable.clone());
+    (boot.container.project, boot.container.cases) = (Some(folder.clone()), runner.cases.clone());
+    boot.container.user = runner.is_root.then(|| "root".into());
+    boot.container.runtime.has_init = true;
+    let supervisor = TestSupervisor {
+        is_plan_due: stage == Stage::Starting && pass.schedule.starts_cold(),
+        pass,
+        stage,
+        reader: Reader::default(),
+        has_names: false,
+        period: 0,
+        since: Time::ZERO,
+        deadline: None,
+    };
+    (setup, Some(Box::new(supervisor)))
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Stage {
+    Waiting,
+    /// The runner loads its tests, without delays.
+    Starting,
+    Testing,
+    /// The threads have been asked for, and the run ends at this time.
+    Dumping(Time),
+    Done,
+}
+
+struct TestSupervisor {
+    pass: Arc<Pass>,
+    stage: Stage,
+    reader: Reader,
+    /// Whether the runner has named a test. Its dots then repeat the results.
+    has_names: bool,
+    is_plan_due: bool,
+    /// The period of the present plan, and its beginning.
+    period: usize,
+    since: Time,
+    deadline: Option<Time>,
+}
+
+impl TestSupervisor {
+    fn leave_start(&mut self, record: &mut Record) {
+        record.has_left_start = true;
+        self.is_plan_due |= self.stage == Stage::Starting;
+    }
+
+    fn end_period(&mut self, name: Option<String>, record: &mut Record, now: Time) {
+        record.longest = record.longest.max(now - std::mem::replace(&mut self.since, now));
+        record.periods.push(name);
+        record.running = None;
+        self.is_plan_due = true;
+    }
+
+    fn take(&mut self, sign: Sign, record: &mut Record, io: &mut Io<'_, Vocabulary>) {
+        match sign {
+            Sign::Start(name) => {
+                self.has_names |= name.is_some();
+                (record.running, record.has_told_start) = (name, record.has_told_start || record.periods.is_empty());
+                self.leave_start(record);
+            }
+            Sign::Result(name, verdict) => {
+                self.has_names = true;
+                record.passed += usize::from(verdict == Verdict::Passed);
+                if let Some(name) = &name {
+                    self.take_result(name, verdict, record, io);
+                }
+                // Node.js reports the tests that it skips while another one runs.
+                if verdict != Verdict::Other || name.is_none() {
+                    record.has_left_start |= !record.periods.is_empty();
+                    self.end_period(name, record, io.now());
+                }
+            }
+            Sign::Details(name) => {
+                let is_own = |test: &&mut FailedTest| test.name == name || first_name(&test.name) == name;
+                match record.failed.iter_mut().rfind(is_own) {
+                    Some(test) => test.line = record.lines.len() - 1,
+                    // Rust also reports the tests that have passed, on request.
+                    None if record.ended.contains(&TestId::of_name(&name)) => {}
+                    None => self.take_result(&name, Verdict::Failed, record, io),
+                }
+            }
+            Sign::Group => _ = record.failed.pop_if(|test| Some(&test.line) == record.signs.last()),
+            Sign::Retry(name) => {
+                if !record.has_failed(&name) {
+                    self.take_result(&name, Verdict::Failed, record, io);
+                }
+                record.note_retry(&name);
+            }
+        }
+        let excused = self.reader.take_excused();
+        record.failed.retain(|test| !excused.contains(&test.name));
+    }
+
+    fn take_result(&mut self, name: &str, verdict: Verdict, record: &mut Record, io: &mut Io<'_, Vocabulary>) {
+        let (id, Schedule { test, ends_at_failure, .. }) = (TestId::of_name(name), &self.pass.schedule);
+        record.ended.insert(id);
+        record.names_passes |= verdict == Verdict::Passed;
+        match verdict {
+            Verdict::Passed => record.note_retry(first_name(name)),
+            Verdict::Failed => record.failed.push(FailedTest {
+                name: name.to_owned(),
+                time: io.run_time(),
+                period: self.period,
+                line: record.lines.len() - 1,
+                is_retried: false,
+            }),
+            Verdict::Other => _ = record.skipped.insert(id),
+        }
+        let word = ["passed", "failed", "skipped"][verdict as usize];
+        state(TEST_FACT, id.number(), format_args!("has {word} the test `{name}`"), io);
+        if *test == Some(id) && (verdict != Verdict::Failed || *ends_at_failure) {
+            self.end(Ending::Early, record, io);
+        }
+    }
+
+    fn end(&mut self, ending: Ending, record: &mut Record, io: &mut Io<'_, Vocabulary>) {
+        record.ending.get_or_insert(ending);
+        record.longest = record.longest.max(io.now() - self.since);
+        if std::mem::replace(&mut self.stage, Stage::Done) != Stage::Done {
+            end_variant(io);
+        }
+    }
+
+    fn time_for_period(&self) -> Duration {
+        self.pass.schedule.calm.as_ref().map_or(HANG_WITHOUT_DELAYS, |calm| HANG + 4 * calm.longest)
+    }
+}
+
+impl Supervisor for TestSupervisor {
+    fn needs_lines_at_once(&self) -> bool {
+        true
+    }
+
+    fn seed_of_tests(&self) -> Option<u64> {
+        (self.stage != Stage::Waiting).then_some(self.pass.schedule.boot_seed)
+    }
+
+    fn is_spared(&self) -> bool {
+        true
+    }
+
+    fn on_report(&self, lines: &[String], io: &Io<'_, Vocabulary>) {
+        lines.iter().for_each(|line| known::hear(line, io));
+    }
+
+    fn on_output(&mut self, output: &Output, io: &Io<'_, Vocabulary>) {
+        let pass = Arc::clone(&self.pass);
+        let record = &mut *pass.record();
+        match output {
+            Output::Delayed(delayed) => record.delays.push((self.period, **delayed)),
+            Output::Absent(feature) => record.absent.push((self.period, feature.clone())),
+            Output::OutsideName(name) => record.absent.push((self.period, format!("the host {name}"))),
+            Output::Concurrent { is_early } => {
+                record.is_concurrent = true;
+                // A runner that will tell of its start may have threads of its own before that.
+                if !is_early && pass.schedule.calm.as_ref().is_none_or(|calm| !calm.has_told_start) {
+                    self.leave_start(record);
+                }
+            }
+            Output::Stacks(stacks) if record.stacks.is_none() => {
+                record.stacks = Some((stacks.clone(), record.lines.len()));
+                self.stage = Stage::Dumping(io.now() + DUMP);
+            }
+            // unittest and a quiet Rust print a dot for each test.
+            Output::Print(_, text) if !self.has_names && matches!(text[..], [b'.' | b'E' | b'F' | b's']) => {
+                record.passed += usize::from(text[..] == *b".");
+                self.end_period(None, record, io.now());
+            }
+            _ => {}
+        }
+    }
+
+    fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
+        io.context().get::<campaign::LastLines>().iter().for_each(|last| last.push(line));
+        let (pass, line) = (Arc::clone(&self.pass), campaign::plain(line));
+        let record = &mut *pass.record();
+        let sign = self.reader.read(&line).filter(|_| matches!(self.stage, Stage::Starting | Stage::Testing));
+        record.print(line);
+        if let Some(sign) = sign {
+            let position = (sign != Sign::Group).then_some(record.lines.len() - 1);
+            self.take(sign, record, io);
+            record.signs.extend(position);
+        }
+    }
+
+    fn on_exit(&mut self, exit: &Exit, io: &mut Io<'_, Vocabulary>) -> ExitVerdict {
+        let ending = if exit.code == 0 { Ending::Succeeded } else { Ending::Failed(exit.reason.clone()) };
+        if matches!(self.stage, Stage::Starting | Stage::Testing) {
+            state(TEST_FACT, 0, format_args!("ran the command, which {}", exit.reason), io);
+        }
+        self.end(ending, &mut Arc::clone(&self.pass).record(), io);
+        ExitVerdict::Planned
+    }
+
+    fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
+        let (pass, hangs_at) = (Arc::clone(&self.pass), self.since + self.time_for_period());
+        self.deadline = None;
+        match self.stage {
+            Stage::Waiting if io.is_warming_up() => self.deadline = Some(io.now() + POLL),
+            Stage::Waiting => {
+                sim::delay_restart(io, Duration::ZERO);
+                return Some(SupervisorAction::Restart("the tests start".into()));
+            }
+            Stage::Starting | Stage::Testing if std::mem::take(&mut self.is_plan_due) => {
+                (self.stage, self.period) = (Stage::Testing, pass.record().periods.len());
+                return Some(SupervisorAction::Delay(Box::new(pass.schedule.plan(self.period))));
+            }
+            Stage::Starting | Stage::Testing if io.now() < hangs_at => self.deadline = Some(hangs_at),
+            Stage::Starting | Stage::Testing => {
+                pass.record().ending = Some(Ending::Hung(self.time_for_period()));
+                // The wait is no measure of a period.
+                (self.stage, self.since) = (Stage::Dumping(io.now() + DUMP), io.now());
+                return Some(SupervisorAction::ShowThreads);
+            }
+            Stage::Dumping(until) if io.now() < until => self.deadline = Some(until),
+            Stage::Dumping(_) => self.end(Ending::Early, &mut pass.record(), io),
+            Stage::Done => {}
+        }
+        None
+    }
+
+    fn deadline(&self) -> Option<Time> {
+        self.deadline
+    }
+}

@@ -1,0 +1,26 @@
+//! Judges applications without a written check: by their own tests, and by their requests.
+//!
+//! A run only records what happens. A judge then repeats its case with one thing changed, and these *control runs* decide. So a verdict
+//! depends on the case alone, and a replay reaches the same one. A control run without a result proves nothing.
+//!
+//! Each judge has a function `with_judge`, which wraps a scenario. **Use the program `squall`, not this crate.** It has no stable interface.
+//!
+//! # Map
+//!
+//! | module | holds |
+//! |---|---|
+//! | `suite` | a project's own tests as the load, and the verdict on each test that fails after a fault |
+//! | `operations` | the automatic checks: repeated, lost and half-done writes, hangs and leaks |
+//! | `periodic` | the verdict on a regular request that has stopped |
+//! | `flaky` | `squall test`: a project's own tests under delays |
+//! | `runners` | what differs between test runners, and the reader of their output |
+//! | `application` | the services under test |
+
+mod application;
+pub mod flaky;
+pub mod operations;
+pub mod periodic;
+pub mod runners;
+pub mod suite;
+
+pub use self::application::{Application, Service};

@@ -1,0 +1,159 @@
+//! Finds repeated, lost and half-done writes, hangs and leaks, without a written check.
+//!
+//! A variant with one fault at a request to a dependency only *suspects*, from its own traffic. The sweep then repeats one variant for each
+//! suspicion with the knob `sim.examine`, and further runs of that case decide. So the verdict depends on the case alone.
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | makes each run, and adds the verdict to its errors |
+//! | `disturbed` | a run with its only fault, and what that run alone tells |
+//! | `experiments` | the further runs |
+//! | `examination` | the verdict, from these runs |
+//! | `operation` | the fault, and the operation that it has disturbed |
+//! | `writes` | the verdict on the writes of an operation |
+//! | `bookkeeping` | the writes that may be lost or repeated |
+//! | `leaks` | the verdict on what a service holds after many faults |
+//! | `incident` | the key and the sentence of a finding |
+//! | `side_by_side` | the operation without the fault, and with it |
+
+mod bookkeeping;
+mod disturbed;
+mod examination;
+mod experiments;
+mod incident;
+mod leaks;
+mod operation;
+mod side_by_side;
+#[cfg(test)]
+mod tests;
+mod writes;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use campaign::{
+    AwaitedIncident, ErrorLog, Examination, IncidentKind, JudgedRun, OperationNews, Reaction, Reruns, RouteEntry,
+    Scenario, ServerError, TestTally, judged_by,
+};
+use programs::host::errors::JudgedIncident;
+use programs::host::transcript::{SharedTranscript, Transcript};
+use sim::sweep::PointLog;
+use sim::{Case, CaseError, Outcome, RunContext, Spec, content_hash};
+
+use self::disturbed::{DisturbedRun, only_fault};
+use self::experiments::Experiments;
+use crate::Application;
+
+/// A report runs its case many times.
+const REMEMBERED_MAX: usize = 64;
+
+struct OperationJudge {
+    application: Arc<Application>,
+    spec: Spec,
+    /// The last run without faults, with the hash of its case. All variants of a suite have the same one.
+    calm: Mutex<Option<(u64, Arc<Transcript>)>>,
+    incidents: Mutex<BTreeMap<u64, Option<ServerError>>>,
+}
+
+/// Lets control runs judge each operation that the sweep disturbs.
+pub fn with_judge(scenario: Scenario, application: Arc<Application>) -> Scenario {
+    let (calm, incidents) = Default::default();
+    let judge = OperationJudge { application, spec: scenario.spec().clone(), calm, incidents };
+    judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run))
+}
+
+impl OperationJudge {
+    fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
+        let examination = Examination::of_case(case);
+        let is_wanted = examination.is_some() || reruns.constant::<PointLog>().is_some();
+        if !is_wanted || only_fault(&self.spec, case).is_none() {
+            return run(&|_| {});
+        }
+        if let (Some(examination), Some(awaited)) = (examination, AwaitedIncident::of_case(case)) {
+            // The run must end at its incident, so the verdict comes first.
+            let incident = self.incident(case, examination, reruns)?.filter(|it| it.has_key(awaited.key));
+            let incident = incident.map(|it| Arc::new(JudgedIncident(it)));
+            return run(&|context| incident.iter().for_each(|it| context.insert(Arc::clone(it))));
+        }
+        let shared = Arc::<SharedTranscript>::default();
+        let outcome = run(&|context| context.insert(Arc::clone(&shared)))?;
+        let errors = reruns.constant::<ErrorLog>().filter(|_| outcome.violation().is_none() && !reruns.ends_at_heal());
+        let (Some(errors), Some(run)) = (errors, DisturbedRun::new(&self.spec, case, &outcome, shared.take())) else {
+            return Ok(outcome);
+        };
+        let Some(examination) = examination else {
+            errors.lock().operation = run.news(&self.application);
+            return Ok(outcome);
+        };
+        let (reaction, incident) = self.examine(&run, examination, reruns);
+        self.remember(case, incident.clone());
+        let mut errors = errors.lock();
+        // The variant itself has counted its tests.
+        (errors.tests, errors.operation) = (TestTally::default(), self.news(&run, examination, reaction));
+        incident.into_iter().for_each(|incident| errors.add(incident));
+        Ok(outcome)
+    }
+
+    fn examine(
+        &self,
+        run: &DisturbedRun,
+        examination: Examination,
+        reruns: &Reruns<'_>,
+    ) -> (Reaction, Option<ServerError>) {
+        let experiments = Experiments { spec: &self.spec, run, reruns, calm: &self.calm };
+        match examination::examine(&experiments, examination, &self.application) {
+            Ok(incident) => (incident.incident.map_or(Reaction::NotJudged, Reaction::Finding), Some(incident)),
+            Err(reaction) => (reaction, None),
+        }
+    }
+
+    fn incident(
+        &self,
+        case: &Case,
+        examination: Examination,
+        reruns: &Reruns<'_>,
+    ) -> Result<Option<ServerError>, CaseError> {
+        if let Some(known) = self.incidents().get(&hash_of_examined(case)) {
+            return Ok(known.clone());
+        }
+        let (mut whole, shared) = (case.clone(), Arc::<SharedTranscript>::default());
+        AwaitedIncident::clear(&mut whole);
+        let outcome = reruns.run(&whole, &|context: &mut RunContext| context.insert(Arc::clone(&shared)))?;
+        let run = DisturbedRun::new(&self.spec, &whole, &outcome, shared.take());
+        let incident = run.and_then(|run| self.examine(&run, examination, reruns).1);
+        self.remember(case, incident.clone());
+        Ok(incident)
+    }
+
+    fn remember(&self, case: &Case, incident: Option<ServerError>) {
+        let mut incidents = self.incidents();
+        if incidents.len() == REMEMBERED_MAX {
+            incidents.clear();
+        }
+        incidents.insert(hash_of_examined(case), incident);
+    }
+
+    fn incidents(&self) -> MutexGuard<'_, BTreeMap<u64, Option<ServerError>>> {
+        self.incidents.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn news(&self, run: &DisturbedRun, examination: Examination, reaction: Reaction) -> OperationNews {
+        // A test that reads the write would only show the same bug again.
+        let is_write_judged = reaction == Reaction::Finding(IncidentKind::RepeatedWrite);
+        let mut news = OperationNews { is_write_judged, ..OperationNews::default() };
+        let entry = match (examination, reaction, run.glance(&self.application)) {
+            (Examination::Leak, Reaction::Finding(_), _) => Some(RouteEntry::Seen(reaction)),
+            (Examination::Operation, _, RouteEntry::Suspected(key)) => Some(RouteEntry::Examined(key, reaction)),
+            _ => None,
+        };
+        run.route(&self.application).zip(entry).into_iter().for_each(|(route, entry)| news.routes.add(route, entry));
+        news
+    }
+}
+
+/// A finding fails its run, so its case runs again with the knobs that it has learned. That needs no second examination.
+fn hash_of_examined(case: &Case) -> u64 {
+    let mut case = case.clone();
+    case.knobs.retain(|name, _| !name.starts_with(sim::LEARNED_PREFIX));
+    content_hash(&case)
+}

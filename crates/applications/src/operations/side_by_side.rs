@@ -1,0 +1,119 @@
+//! Shows an operation in two columns: without the fault, and with it.
+
+use programs::host::transcript::{Call, Transcript};
+use sim::sweep::Purpose;
+
+use super::leaks::Resource;
+use super::operation::{Damage, Disturbance, Operation};
+
+/// Two columns fit into a terminal of 120.
+const WIDTH: usize = 57;
+const RESULT_MAX: usize = 18;
+
+/// An operation with more requests shows only its writes and the fault, and at most twice as many of these.
+const CALLS_MAX: usize = 8;
+
+pub(super) struct SideBySide {
+    /// The position of the operation's own request. Without one, it shows the requests of the caller from the fault to `last`.
+    pub(super) request: Option<usize>,
+    pub(super) fault: Disturbance,
+    pub(super) last: usize,
+    /// What has leaked.
+    pub(super) resource: Option<Resource>,
+}
+
+impl SideBySide {
+    pub(super) fn lines(&self, calm: &Transcript, disturbed: &Transcript) -> Vec<String> {
+        let (left, right) = (self.parts(calm, None), self.parts(disturbed, Some(self.fault)));
+        let mut rows = vec![("without the fault", "with the fault")];
+        for part in 0..left.len().max(right.len()) {
+            let [left, right] = [&left, &right].map(|side| side.get(part).map_or(&[][..], Vec::as_slice));
+            let cell = |side, row| <[String]>::get(side, row).map_or("", String::as_str);
+            rows.extend((0..left.len().max(right.len())).map(|row| (cell(left, row), cell(right, row))));
+        }
+        let width = rows.iter().map(|(left, _)| left.len()).max().unwrap_or(0);
+        rows.iter().map(|(left, right)| format!("{left:width$} | {right}").trim_end().to_owned()).collect()
+    }
+
+    /// Returns the lines of one column, in parts that begin in the same row in both.
+    fn parts(&self, transcript: &Transcript, fault: Option<Disturbance>) -> Vec<Vec<String>> {
+        let all = &transcript.calls;
+        let Some(request) = self.request else {
+            let own =
+                all.iter().enumerate().skip(self.fault.call).filter(|(_, it)| it.caller == all[self.fault.call].caller);
+            let own = own
+                .enumerate()
+                .take_while(|(count, (position, _))| if fault.is_some() { *position <= self.last } else { *count < 2 });
+            return vec![calls(&Vec::from_iter(own.map(|(_, call)| call)), fault)];
+        };
+        let mut parts = Vec::from(operation(&Operation::at(all, request), fault));
+        match (self.resource, transcript.samples.first().zip(transcript.samples.last()), transcript.resent.last()) {
+            (Some(resource), Some((first, last)), _) => {
+                let (name, count) = (resource.name(), transcript.resent.len());
+                parts.push(vec![format!(
+                    "{name}: {}, and {} after {count} such requests",
+                    resource.of(first),
+                    resource.of(last)
+                )]);
+            }
+            (.., Some(retry)) => {
+                parts.push(vec!["the same request again:".to_owned()]);
+                parts.extend(operation(&Operation::at(all, *retry), None));
+            }
+            _ => {}
+        }
+        parts
+    }
+}
+
+fn operation(operation: &Operation<'_>, fault: Option<Disturbance>) -> [Vec<String>; 3] {
+    let response = match &operation.request.end {
+        Some(end) if end.status.is_some() => format!("-> {}", end.text),
+        Some(_) => "-> closes the connection".to_owned(),
+        None => "-> no response".to_owned(),
+    };
+    [vec![clipped(&operation.request.text, WIDTH)], calls(&operation.calls, fault), vec![clipped(&response, WIDTH)]]
+}
+
+fn calls(all: &[(usize, &Call)], fault: Option<Disturbance>) -> Vec<String> {
+    let damage = |position: usize| fault.filter(|it| it.call == position).map(|it| it.damage);
+    let least = if all.iter().filter(|(_, it)| it.purpose != Purpose::Handshake).count() > CALLS_MAX {
+        Purpose::Write
+    } else {
+        Purpose::Other
+    };
+    let is_shown = |(position, call): &&(usize, &Call)| {
+        call.purpose <= least || !call.writes().is_empty() || damage(*position).is_some()
+    };
+    let shown = Vec::from_iter(all.iter().filter(is_shown));
+    // The fault must be among them.
+    let first =
+        shown.iter().position(|(position, _)| damage(*position).is_some()).map_or(0, |at| at.saturating_sub(CALLS_MAX));
+    let mut lines = Vec::from_iter(
+        shown.iter().skip(first).take(2 * CALLS_MAX).map(|(position, call)| line(call, damage(*position))),
+    );
+    let others = all.iter().filter(|(_, it)| it.purpose != Purpose::Handshake).count().saturating_sub(lines.len());
+    lines.extend((others > 0).then(|| format!("  and {others} other requests")));
+    lines
+}
+
+fn line(call: &Call, damage: Option<Damage>) -> String {
+    let response = call.end.as_ref().filter(|end| end.status.is_some()).map_or("no response", |end| &end.text);
+    let response = clipped(response, RESULT_MAX);
+    let result = match damage {
+        None => response,
+        Some(Damage::LostRequest) => "[request lost]".to_owned(),
+        Some(Damage::Refusal) => format!("{response} [injected]"),
+        Some(Damage::LostResponse | Damage::Silence) => format!("{response} [response lost]"),
+        Some(Damage::Delay) => format!("{response} [late]"),
+    };
+    format!("  {} -> {result}", clipped(&call.text, WIDTH - "   -> ".len() - result.len()))
+}
+
+fn clipped(text: &str, len_max: usize) -> String {
+    if text.len() <= len_max {
+        text.to_owned()
+    } else {
+        format!("{}...", &text[..text.floor_char_boundary(len_max - 3)])
+    }
+}

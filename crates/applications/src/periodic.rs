@@ -1,0 +1,104 @@
+//! The incident `periodic`: a node no longer makes a request that it makes regularly without faults.
+//!
+//! A case with the knob [`PERIODIC_REQUEST`] counts as recovered only once that request has come again. If it never does, a control run
+//! without the faults decides between an incident and nothing.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use campaign::{
+    AwaitedIncident, ErrorLog, INCIDENT_FAILURE, IncidentKind, JudgedRun, RequestId, RequestTimings, Reruns, Scenario,
+    ServerError, judged_by, without_faults,
+};
+use programs::host::periodic::ControlRunSettings;
+use sim::knobs::PERIODIC_REQUEST;
+use sim::sweep::demands_periodic_requests;
+use sim::{Case, CaseError, End, Outcome, Spec, content_hash};
+
+use crate::Application;
+
+/// The shrinker tries many cases with one control run.
+const REMEMBERED_MAX: usize = 16;
+
+struct PeriodicRequestJudge {
+    application: Arc<Application>,
+    spec: Spec,
+    controls: Mutex<BTreeMap<u64, Arc<RequestTimings>>>,
+}
+
+/// Lets a control run judge each case that waits in vain for a periodic request.
+pub fn with_judge(scenario: Scenario, application: Arc<Application>) -> Scenario {
+    let judge = PeriodicRequestJudge { application, spec: scenario.spec().clone(), controls: Mutex::default() };
+    judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run))
+}
+
+impl PeriodicRequestJudge {
+    fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
+        let Some(id) = case.knobs.get(PERIODIC_REQUEST).copied().map(RequestId) else { return run(&|_| {}) };
+        let log = reruns.constant::<ErrorLog>().unwrap_or_default();
+        let mut outcome = run(&|context| context.insert(Arc::clone(&log)))?;
+        let Some(mut violation) = outcome.violation().filter(|_| log.lock().rhythms.has_waited_in_vain).cloned() else {
+            return Ok(outcome);
+        };
+        outcome.end = End::Passed;
+        if !demands_periodic_requests(&self.spec, case) {
+            return Ok(outcome);
+        }
+        let control = self.control(&case.clone().with_learned(&outcome), reruns)?;
+        let mut errors = log.lock();
+        (errors.rhythms.end, errors.rhythms.control) = (outcome.time, Some(Arc::clone(&control)));
+        let Some(words) = errors.rhythms.stopped(id, &control) else { return Ok(outcome) };
+
+        let (node, kind) = (id.node(), IncidentKind::Periodic);
+        let group = self.application.layout.group_of(node);
+        let within = self.application.recover_within;
+        let error = ServerError {
+            incident: Some(kind),
+            key: (content_hash(&(kind.name(), group, words)) >> 32).max(1),
+            node,
+            host: self.application.layout.host_name(node),
+            time: violation.time,
+            sentence: format!(
+                "stopped its periodic {words}: it made none within {within:?} of the heal, although it goes on without the faults"
+            ),
+            lines: Vec::new(),
+            is_outage: false,
+            heads: Vec::new(),
+            unexplained: None,
+            exit_key: None,
+            stands_for: None,
+            comparison: Vec::new(),
+        };
+        if AwaitedIncident::of_case(case).is_some_and(|awaited| awaited.key == error.key) {
+            let fails = self.application.fail_on_incidents.contains(&kind);
+            violation.signature = if fails { INCIDENT_FAILURE } else { kind.signature() }.to_owned();
+            (violation.identity, violation.node) = (kind.name().to_owned(), Some(node));
+            violation.explanation = format!("{node} {}", error.sentence);
+            outcome.end = End::Failed(Box::new(violation));
+        }
+        errors.add(error);
+        Ok(outcome)
+    }
+
+    fn control(&self, case: &Case, reruns: &Reruns<'_>) -> Result<Arc<RequestTimings>, CaseError> {
+        let control = without_faults(&self.spec, case);
+        let controls = || self.controls.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = controls().get(&content_hash(&control)) {
+            return Ok(Arc::clone(known));
+        }
+        let log = Arc::<ErrorLog>::default();
+        let outcome = reruns.run(&control, &|context| {
+            context.insert(Arc::clone(&log));
+            context.insert(Arc::new(ControlRunSettings));
+        })?;
+        let mut rhythms = log.take().rhythms;
+        rhythms.end = outcome.time;
+        let rhythms = Arc::new(rhythms);
+        let mut controls = controls();
+        if controls.len() == REMEMBERED_MAX {
+            controls.clear();
+        }
+        controls.insert(content_hash(&control), Arc::clone(&rhythms));
+        Ok(rhythms)
+    }
+}
