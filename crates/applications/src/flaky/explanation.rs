@@ -10,6 +10,7 @@ use super::failures::Finding;
 use super::places::{self, ThreadPlace};
 use super::record::{Ending, Record};
 use super::schedule::Question;
+use crate::runners::{self, go};
 
 /// Each one takes a further run. A case with more delays has not been shrunk.
 const EXPLAINED_MAX: usize = 8;
@@ -18,27 +19,6 @@ const OTHER_THREADS_MAX: usize = 3;
 const HANGING_THREADS_MAX: usize = 10;
 const LINES_MAX: usize = 16;
 const CHARACTERS_MAX: usize = 200;
-
-/// The beginnings of the lines that say nothing of a failure.
-const NOISE: [&str; 14] = [
-    "# started ",
-    "# retried ",
-    "# go test starts",
-    "at /rustc/",
-    "note: Some details",
-    "---",
-    "...",
-    "===",
-    "duration_ms:",
-    "note: run with",
-    "phase: call",
-    "# Subtest:",
-    "type: 'test'",
-    "failureType: 'testCode",
-];
-
-/// The beginnings of a runner's summary.
-const SUMMARIES: [&str; 5] = ["failures:", "test result:", "Ran ", "1..", "Test Suites:"];
 
 /// The runs with other random bytes.
 const OTHER_BYTES: u64 = 4;
@@ -145,12 +125,12 @@ fn absent(finding: &Finding, record: &Record, is_wanted: impl Fn(&str) -> bool) 
 
 fn output_of(finding: &Finding, record: &Record) -> Vec<String> {
     let own = finding.line.map(|line| record.lines_after(line)).unwrap_or_default();
-    if let Some(log) = finding.line.and_then(|line| log_of_go(&record.lines[..=line])) {
+    if let Some(log) = finding.line.and_then(|line| go::log_of_test(&record.lines[..=line])) {
         // A panic follows the result.
         let panic = own.iter().take_while(|line| !line.starts_with("FAIL")).cloned();
         return quoted(&[&log[log.len().saturating_sub(LINES_MAX)..], &Vec::from_iter(panic)].concat(), false);
     }
-    let end = own.iter().position(|line| SUMMARIES.iter().any(|start| line.starts_with(start))).unwrap_or(own.len());
+    let end = own.iter().position(|line| runners::is_summary(line)).unwrap_or(own.len());
     // The block of TAP ends before the runner's own report.
     let is_block = own.first().is_some_and(|line| line.trim() == "---");
     let own = &own[..own.iter().position(|line| is_block && line.trim() == "...").unwrap_or(end)];
@@ -159,28 +139,11 @@ fn output_of(finding: &Finding, record: &Record) -> Vec<String> {
     if own.is_empty() { quoted(&record.lines[..finding.line.unwrap_or(record.lines.len())], true) } else { own }
 }
 
-/// Returns the log of the test whose result is the last line. Go prints it before that, and names the test at each change.
-fn log_of_go(lines: &[String]) -> Option<Vec<String>> {
-    let (result, earlier) = lines.split_last()?;
-    let (name, _) = result.trim_start().strip_prefix("--- FAIL: ")?.split_once(' ')?;
-    let start = earlier.iter().rposition(|line| line.strip_prefix("=== RUN   ") == Some(name))?;
-    let mut is_own = true;
-    let log = earlier[start..].iter().filter(|line| {
-        if let Some(test) = line.strip_prefix("=== ").and_then(|rest| rest.split_whitespace().nth(1)) {
-            is_own = test.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
-        }
-        is_own && line.starts_with("    ")
-    });
-    Some(log.cloned().collect())
-}
-
 /// Returns the first or the last lines that say something, for a report.
 pub(super) fn quoted(lines: &[String], prefers_end: bool) -> Vec<String> {
     // A backtrace of Rust has a line for each function, and one for its place.
     let is_frame = |text: &str| text.split_once(": ").is_some_and(|(number, _)| number.parse::<u8>().is_ok());
-    let is_noise = |text: &str| {
-        text.chars().all(|it| "^~ ".contains(it)) || is_frame(text) || NOISE.iter().any(|it| text.starts_with(it))
-    };
+    let is_noise = |text: &str| text.chars().all(|it| "^~ ".contains(it)) || is_frame(text) || runners::is_noise(text);
     let lines = Vec::from_iter(lines.iter().filter(|line| !is_noise(line.trim())));
     let skipped = if prefers_end { lines.len().saturating_sub(LINES_MAX) } else { 0 };
     let quote = |line: &&String| format!("  | {}", String::from_iter(line.trim_end().chars().take(CHARACTERS_MAX)));

@@ -4,7 +4,7 @@ use campaign::{TEST_FAILED, TEST_HUNG, TestId};
 use sim::{Class, Outcome, Time, Violation};
 
 use super::record::{Ending, FailedTest, Record};
-use crate::runners::events::first_name;
+use crate::runners::first_name;
 
 /// A test that has failed or hung, or the command itself.
 #[derive(Clone)]

@@ -16,7 +16,6 @@ use super::failures::{Finding, findings};
 use super::record::{Ending, Record};
 use super::schedule::Schedule;
 use super::supervisor::Pass;
-use crate::runners::count::TestCount;
 
 struct Judge {
     runner: Arc<TestRunner>,
@@ -95,11 +94,9 @@ fn refusal(calm: &Record, outcome: &Outcome) -> Option<Refusal> {
         let reason = mistake_of(violation).unwrap_or(&violation.explanation);
         return Some(Refusal::Unfinished(reason.to_owned()));
     }
-    let mut count = TestCount::default();
-    calm.lines.iter().for_each(|line| count.hear(line));
     match &calm.ending {
         _ if !calm.failed.is_empty() => None,
-        _ if count.is_zero() => Some(Refusal::NoTest),
+        _ if calm.has_counted_none => Some(Refusal::NoTest),
         _ if calm.passed > 0 || calm.is_concurrent => None,
         Some(Ending::Failed(reason)) => Some(Refusal::Exit(reason.clone())),
         _ => calm.lines.is_empty().then_some(Refusal::Idle),

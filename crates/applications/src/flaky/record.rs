@@ -18,6 +18,8 @@ pub(super) struct Record {
     pub(super) longest: Duration,
     /// The number of tests that have passed.
     pub(super) passed: usize,
+    /// Whether the runner has skipped all tests, or has found none.
+    pub(super) has_counted_none: bool,
     /// The named tests that have ended.
     pub(super) ended: BTreeSet<TestId>,
     /// Those of them that the runner has skipped.
@@ -32,7 +34,7 @@ pub(super) struct Record {
     pub(super) absent: Vec<(usize, String)>,
     pub(super) lines: Vec<String>,
     /// The positions of the lines that begin or end a test.
-    pub(super) signs: Vec<usize>,
+    pub(super) event_lines: Vec<usize>,
     /// Whether the runner has told of its start.
     pub(super) has_told_start: bool,
     /// Whether the start has ended before the command did.
@@ -95,7 +97,7 @@ impl Record {
 
     /// Returns the lines that follow the one at a position, up to the next test.
     pub(super) fn lines_after(&self, position: usize) -> &[String] {
-        let next = self.signs.iter().copied().find(|sign| *sign > position).unwrap_or(self.lines.len());
+        let next = self.event_lines.iter().copied().find(|line| *line > position).unwrap_or(self.lines.len());
         &self.lines[(position + 1).min(next)..next]
     }
 }

@@ -18,9 +18,8 @@ use sim::{Io, Time};
 use super::command::TestRunner;
 use super::record::{Ending, FailedTest, Record};
 use super::schedule::Schedule;
-use crate::runners::events::{Reader, Sign, Verdict, first_name};
-use crate::runners::go;
-use crate::runners::reader::{FIRST_TRY, STARTS, install_plugins};
+use crate::runners::python::{FIRST_TRY, STARTS, install_plugins};
+use crate::runners::{OutputReader, RunnerEvent, TestStatus, first_name, go};
 
 /// A period hangs after this time, plus four times the longest one without delays. Most timeouts of tests and of TCP are shorter.
 const HANG: Duration = Duration::from_secs(300);
@@ -55,7 +54,7 @@ pub fn boot(runner: &TestRunner, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<
     *pass.record() = Record::default();
     let TestRunner { executable, arguments, variables, folder, .. } = runner;
     let setup = Setup::new().env("PYTHONFAULTHANDLER", "1").envs(variables).current_dir(folder);
-    let setup = setup.file(go::STARTER, include_str!("../runners/plugins/go-exec.sh"));
+    let setup = setup.file(go::STARTER, go::STARTER_SCRIPT);
     let mut setup = install_plugins(setup, &[STARTS, FIRST_TRY], variables.get("PYTHONPATH").cloned()).args(arguments);
     let (boot, stage) =
         (BootSettings::of(&mut setup), if io.incarnation() == 1 { Stage::Waiting } else { Stage::Starting });
@@ -67,7 +66,7 @@ pub fn boot(runner: &TestRunner, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<
         is_plan_due: stage == Stage::Starting && pass.schedule.starts_cold(),
         pass,
         stage,
-        reader: Reader::default(),
+        reader: OutputReader::default(),
         has_names: false,
         period: 0,
         since: Time::ZERO,
@@ -90,7 +89,7 @@ enum Stage {
 struct TestSupervisor {
     pass: Arc<Pass>,
     stage: Stage,
-    reader: Reader,
+    reader: OutputReader,
     /// Whether the runner has named a test. Its dots then repeat the results.
     has_names: bool,
     is_plan_due: bool,
@@ -113,64 +112,63 @@ impl TestSupervisor {
         self.is_plan_due = true;
     }
 
-    fn take(&mut self, sign: Sign, record: &mut Record, io: &mut Io<'_, Vocabulary>) {
-        match sign {
-            Sign::Start(name) => {
+    fn take(&mut self, event: RunnerEvent, record: &mut Record, io: &mut Io<'_, Vocabulary>) {
+        match event {
+            RunnerEvent::Start(name) => {
                 self.has_names |= name.is_some();
                 (record.running, record.has_told_start) = (name, record.has_told_start || record.periods.is_empty());
                 self.leave_start(record);
             }
-            Sign::Result(name, verdict) => {
+            RunnerEvent::End { name, status, excused } => {
                 self.has_names = true;
-                record.passed += usize::from(verdict == Verdict::Passed);
+                record.passed += usize::from(status == TestStatus::Passed);
                 if let Some(name) = &name {
-                    self.take_result(name, verdict, record, io);
+                    self.take_result(name, status, record, io);
                 }
                 // Node.js reports the tests that it skips while another one runs.
-                if verdict != Verdict::Other || name.is_none() {
+                if status != TestStatus::Other || name.is_none() {
                     record.has_left_start |= !record.periods.is_empty();
                     self.end_period(name, record, io.now());
                 }
+                record.failed.retain(|test| !excused.contains(&test.name));
             }
-            Sign::Details(name) => {
+            RunnerEvent::Details(name) => {
                 let is_own = |test: &&mut FailedTest| test.name == name || first_name(&test.name) == name;
                 match record.failed.iter_mut().rfind(is_own) {
                     Some(test) => test.line = record.lines.len() - 1,
                     // Rust also reports the tests that have passed, on request.
                     None if record.ended.contains(&TestId::of_name(&name)) => {}
-                    None => self.take_result(&name, Verdict::Failed, record, io),
+                    None => self.take_result(&name, TestStatus::Failed, record, io),
                 }
             }
-            Sign::Group => _ = record.failed.pop_if(|test| Some(&test.line) == record.signs.last()),
-            Sign::Retry(name) => {
+            RunnerEvent::Group => _ = record.failed.pop_if(|test| Some(&test.line) == record.event_lines.last()),
+            RunnerEvent::Retry(name) => {
                 if !record.has_failed(&name) {
-                    self.take_result(&name, Verdict::Failed, record, io);
+                    self.take_result(&name, TestStatus::Failed, record, io);
                 }
                 record.note_retry(&name);
             }
         }
-        let excused = self.reader.take_excused();
-        record.failed.retain(|test| !excused.contains(&test.name));
     }
 
-    fn take_result(&mut self, name: &str, verdict: Verdict, record: &mut Record, io: &mut Io<'_, Vocabulary>) {
+    fn take_result(&mut self, name: &str, status: TestStatus, record: &mut Record, io: &mut Io<'_, Vocabulary>) {
         let (id, Schedule { test, ends_at_failure, .. }) = (TestId::of_name(name), &self.pass.schedule);
         record.ended.insert(id);
-        record.names_passes |= verdict == Verdict::Passed;
-        match verdict {
-            Verdict::Passed => record.note_retry(first_name(name)),
-            Verdict::Failed => record.failed.push(FailedTest {
+        record.names_passes |= status == TestStatus::Passed;
+        match status {
+            TestStatus::Passed => record.note_retry(first_name(name)),
+            TestStatus::Failed => record.failed.push(FailedTest {
                 name: name.to_owned(),
                 time: io.run_time(),
                 period: self.period,
                 line: record.lines.len() - 1,
                 is_retried: false,
             }),
-            Verdict::Other => _ = record.skipped.insert(id),
+            TestStatus::Other => _ = record.skipped.insert(id),
         }
-        let word = ["passed", "failed", "skipped"][verdict as usize];
+        let word = ["passed", "failed", "skipped"][status as usize];
         state(TEST_FACT, id.number(), format_args!("has {word} the test `{name}`"), io);
-        if *test == Some(id) && (verdict != Verdict::Failed || *ends_at_failure) {
+        if *test == Some(id) && (status != TestStatus::Failed || *ends_at_failure) {
             self.end(Ending::Early, record, io);
         }
     }
@@ -236,12 +234,13 @@ impl Supervisor for TestSupervisor {
         io.context().get::<campaign::LastLines>().iter().for_each(|last| last.push(line));
         let (pass, line) = (Arc::clone(&self.pass), campaign::plain(line));
         let record = &mut *pass.record();
-        let sign = self.reader.read(&line).filter(|_| matches!(self.stage, Stage::Starting | Stage::Testing));
+        let event = self.reader.read(&line).filter(|_| matches!(self.stage, Stage::Starting | Stage::Testing));
         record.print(line);
-        if let Some(sign) = sign {
-            let position = (sign != Sign::Group).then_some(record.lines.len() - 1);
-            self.take(sign, record, io);
-            record.signs.extend(position);
+        record.has_counted_none = self.reader.has_counted_none();
+        if let Some(event) = event {
+            let position = (event != RunnerEvent::Group).then_some(record.lines.len() - 1);
+            self.take(event, record, io);
+            record.event_lines.extend(position);
         }
     }
 

@@ -2,15 +2,9 @@
 
 use std::collections::VecDeque;
 
+use super::begins_with;
+use super::format::Line;
 use super::result::clipped;
-
-/// The beginnings of the lines that name a failed test: those of pytest, TAP, Node.js, k6, Go, Jest, unittest, Cargo, Maven and RSpec.
-const OF_TEST: [&str; 10] =
-    ["FAILED ", "not ok ", "✖ ", "✗ ", "--- FAIL", "● ", "FAIL: ", "---- ", "[ERROR] ", "rspec "];
-
-/// Those of the lines that give a reason.
-const OF_REASON: [&str; 8] =
-    ["E  ", "AssertionError", "Error:", "expected:", "actual:", "Expected:", "Received:", "assertion "];
 
 /// The lines of each kind in a quote.
 const QUOTED_MAX: usize = 2;
@@ -19,29 +13,28 @@ const QUOTED_MAX: usize = 2;
 const LINES_MAX: usize = 40;
 
 #[derive(Default)]
-pub(crate) struct Output {
+pub(super) struct Excerpt {
     tests: Vec<String>,
     reasons: Vec<String>,
     last: VecDeque<String>,
 }
 
-impl Output {
-    pub(crate) fn hear(&mut self, line: &str) {
-        let line = campaign::plain(line);
-        let text = line.trim();
-        for (starts, lines) in [(&OF_TEST[..], &mut self.tests), (&OF_REASON, &mut self.reasons)] {
-            if lines.len() < QUOTED_MAX && starts.iter().any(|start| text.starts_with(start)) {
-                lines.push(clipped(text));
-            }
+impl Excerpt {
+    pub(super) fn hear(&mut self, &Line { whole, text, .. }: &Line<'_>) {
+        if self.tests.len() < QUOTED_MAX && begins_with(text, |format| format.failed_test) {
+            self.tests.push(clipped(text));
+        }
+        if self.reasons.len() < QUOTED_MAX && begins_with(text, |format| format.reason) {
+            self.reasons.push(clipped(text));
         }
         if !text.is_empty() {
-            self.last.push_back(line);
+            self.last.push_back(whole.to_owned());
             self.last.drain(..self.last.len().saturating_sub(LINES_MAX));
         }
     }
 
     /// Returns the lines that tell of the failure, or else the last one.
-    pub(crate) fn failure(&self) -> Vec<String> {
+    pub(super) fn failure(&self) -> Vec<String> {
         let known = Vec::from_iter(self.tests.iter().chain(&self.reasons).cloned());
         if known.is_empty() { Vec::from_iter(self.last.back().map(|line| clipped(line))) } else { known }
     }
@@ -51,7 +44,7 @@ impl Output {
         self.reasons.first().or(self.tests.first()).cloned().or(self.last.back().map(|line| clipped(line)))
     }
 
-    pub(crate) fn last_lines(&self) -> Vec<String> {
+    pub(super) fn last_lines(&self) -> Vec<String> {
         self.last.iter().cloned().collect()
     }
 }
@@ -71,9 +64,9 @@ mod tests {
             ("one\nthe sum is wrong\n\n", "the sum is wrong"),
             ("", ""),
         ] {
-            let mut output = Output::default();
-            text.lines().for_each(|line| output.hear(line));
-            assert_eq!(output.failure().join(" | "), lines);
+            let mut excerpt = Excerpt::default();
+            text.lines().for_each(|line| excerpt.hear(&Line::new(line)));
+            assert_eq!(excerpt.failure().join(" | "), lines);
         }
     }
 }

@@ -1,10 +1,16 @@
-//! The variables that make `go test` run its tests, and run them alike each time. Each command gets them, because a script may call Go.
+//! `go test`, and the variables that make it run its tests alike each time. Each command gets them, because a script may call Go.
+
+use super::format::{Line, Memory, RunnerEvent, RunnerFormat, SILENT, TestStatus, without_time};
+
+pub(super) const GO: RunnerFormat =
+    RunnerFormat { event, count, failed_test: &["--- FAIL"], noise: &["# go test starts", "---", "==="], ..SILENT };
 
 /// With any `-count`, Go prints no cached result in place of a test.
 pub const UNCACHED: &str = "-count=1";
 
-/// The path of the script that announces each test program.
+/// The path of the script that announces each test program, and its text.
 pub(crate) const STARTER: &str = "/squall-plugins/go-exec";
+pub(crate) const STARTER_SCRIPT: &str = include_str!("plugins/go-exec.sh");
 
 /// Go names its index of a package by the size and time of each file in that directory, even of a log:
 ///
@@ -35,4 +41,50 @@ pub fn variables(
         ("GOFLAGS", variable("GOFLAGS").or_else(stored).map_or(flags.to_owned(), |own| format!("{flags} {own}"))),
         ("GODEBUG", variable("GODEBUG").map_or(NO_INDEX.to_owned(), |own| format!("{NO_INDEX},{own}"))),
     ]
+}
+
+/// Returns the log of the test whose result is the last line. Go prints it before that, and names the test at each change.
+pub(crate) fn log_of_test(lines: &[String]) -> Option<Vec<String>> {
+    let (result, earlier) = lines.split_last()?;
+    let (name, _) = result.trim_start().strip_prefix("--- FAIL: ")?.split_once(' ')?;
+    let start = earlier.iter().rposition(|line| line.strip_prefix("=== RUN   ") == Some(name))?;
+    let mut is_own = true;
+    let log = earlier[start..].iter().filter(|line| {
+        if let Some(test) = line.strip_prefix("=== ").and_then(|rest| rest.split_whitespace().nth(1)) {
+            is_own = test.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'));
+        }
+        is_own && line.starts_with("    ")
+    });
+    Some(log.cloned().collect())
+}
+
+fn event(line: &Line<'_>, memory: &mut Memory) -> Option<RunnerEvent> {
+    if let Some(name) = line.after("--- PASS: ").and_then(without_time) {
+        Some(RunnerEvent::end(Some(memory.names.take(name)), TestStatus::Passed))
+    } else if let Some(name) = line.after("--- FAIL: ").and_then(without_time) {
+        Some(RunnerEvent::end(Some(memory.names.take(name)), TestStatus::Failed))
+    } else if line.text == "# go test starts" {
+        Some(RunnerEvent::Start(None))
+    } else if let Some(name) = line.after("=== RUN   ") {
+        Some(RunnerEvent::Start(Some(name.to_owned())))
+    } else {
+        // A package stands for its tests only if they have no names.
+        let status = if memory.names.is_empty() { TestStatus::Passed } else { TestStatus::Other };
+        line.after("ok  \t").map(|_| RunnerEvent::end(None, status))
+    }
+}
+
+fn count(&Line { text, .. }: &Line<'_>, memory: &mut Memory) -> Option<i32> {
+    if text.starts_with("ok  \t") {
+        Some((!std::mem::take(&mut memory.has_go_told) && !text.ends_with("[no tests to run]")).into())
+    } else if text.starts_with("--- SKIP: ") || text == "testing: warning: no tests to run" {
+        memory.has_go_told = true;
+        Some(0)
+    } else if text.starts_with(r#"{"Time":"#) && text.contains(r#","Action":""#) {
+        Some((text.contains("--- PASS: ") || text.contains("--- FAIL: ")).into())
+    } else if text.starts_with("--- PASS: ") || text.starts_with("--- FAIL: ") {
+        Some(1)
+    } else {
+        text.ends_with("[no test files]").then_some(0)
+    }
 }

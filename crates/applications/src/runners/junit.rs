@@ -10,6 +10,15 @@ use super::result::{MESSAGE_LINES, Named, TestResult, error_of, mark_of_failure}
 /// The bytes of all documents of a pass.
 const BYTES_MAX: usize = 16 << 20;
 
+/// Why a document gives no results.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+pub(crate) enum JunitError {
+    #[error("it has more than {} MiB", BYTES_MAX >> 20)]
+    TooLong,
+    #[error(transparent)]
+    Syntax(roxmltree::Error),
+}
+
 /// The texts that begin like such a document.
 #[derive(Default)]
 pub(super) struct Documents {
@@ -42,18 +51,18 @@ impl Documents {
     }
 
     /// Returns the tests of all documents, and the reason if one of them is unreadable.
-    pub(super) fn tests(&self) -> (Vec<Named>, Option<String>) {
+    pub(super) fn tests(&self) -> (Vec<Named>, Option<JunitError>) {
         let end = ["</testsuites>", "</testsuite>"].iter().find_map(|tag| Some(self.printed.rfind(tag)? + tag.len()));
         let printed = &self.printed.as_bytes()[..end.unwrap_or(self.printed.len())];
         let mut tests = Vec::new();
-        let mut problem = (self.bytes > BYTES_MAX).then(|| format!("it has more than {} MiB", BYTES_MAX >> 20));
+        let mut problem = (self.bytes > BYTES_MAX).then_some(JunitError::TooLong);
         for bytes in self.files.values().map(Vec::as_slice).chain([printed]) {
             // Runners copy the colour codes of a test's output, which XML forbids.
             let text = String::from_utf8_lossy(bytes).replace(|it: char| it < ' ' && !it.is_ascii_whitespace(), "");
             match Document::parse(text.trim()) {
                 Ok(document) => tests.extend(document.descendants().filter(|it| it.has_tag_name("testcase")).map(test)),
                 // A report of coverage is XML too.
-                Err(error) if text.contains("<testsuite") => problem = problem.or(Some(error.to_string())),
+                Err(error) if text.contains("<testsuite") => problem = problem.or(Some(JunitError::Syntax(error))),
                 Err(_) => {}
             }
         }
@@ -124,7 +133,7 @@ mod tests {
             (text.replace("<skipped/>", "<skipped>"), "expected 'skipped' tag"),
             (text.replace("<skipped/>", &" ".repeat(BYTES_MAX)), "it has more than 16 MiB"),
         ] {
-            assert!(read(&text).1.is_some_and(|it| it.contains(reason)), "{reason}");
+            assert!(read(&text).1.is_some_and(|it| it.to_string().contains(reason)), "{reason}");
         }
     }
 }

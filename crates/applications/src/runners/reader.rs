@@ -1,71 +1,69 @@
-//! Reads the results of the tests from what a runner prints and writes.
-
-use std::collections::{BTreeMap, BTreeSet};
+//! Reads the tests from what a command prints and writes.
 
 use os::disk::FileId;
-use programs::launch::setup::Setup;
 use sim::content_hash;
 
-use super::count::TestCount;
-use super::excerpt::Output;
-use super::junit::Documents;
-use super::result::{Named, TestError, clipped, mark};
-use super::tap::Tap;
+use super::excerpt::Excerpt;
+use super::format::{Line, Memory, RunnerEvent, UniqueNames};
+use super::junit::{Documents, JunitError};
+use super::result::{Named, TestError, mark};
+use super::tap::TapResults;
+use super::{FORMATS, begins_with};
 
-/// The directory of the plugin for pytest.
-const PLUGINS: &str = "/squall-plugins";
-
-/// The name of a plugin, and its text.
-type Plugin = (&'static str, &'static str);
-
-const TAP: Plugin = ("squall_tap", include_str!("plugins/pytest.py"));
-pub(crate) const FIRST_TRY: Plugin = ("squall_first_try", include_str!("plugins/first_try.py"));
-pub(crate) const STARTS: Plugin = ("squall_starts", include_str!("plugins/starts.py"));
-
-/// The different lines of a pass that are remembered.
-const MARKS_MAX: usize = 20_000;
-
-/// The results of one pass.
+/// Follows the output of one command.
+///
+/// Any known line gives an [event](RunnerEvent) at once. Only TAP and JUnit XML also give *results*, which tell two failures apart.
 #[derive(Default)]
-pub(crate) struct Results {
-    pub(crate) output: Output,
-    pub(crate) marks: BTreeSet<u64>,
-    /// Why a document of JUnit XML has given no results.
-    pub(crate) unreadable: Option<String>,
-    count: TestCount,
-    tap: Tap,
+pub(crate) struct OutputReader {
+    memory: Memory,
+    /// The tests that have passed or failed. None until a known runner has spoken.
+    count: Option<u32>,
+    excerpt: Excerpt,
+    tap: TapResults,
     documents: Documents,
-    /// The number of tests with each name.
-    names: BTreeMap<String, usize>,
+    /// Those of the results.
+    names: UniqueNames,
+    /// Why a document of JUnit XML has given no results.
+    pub(crate) unreadable: Option<JunitError>,
 }
 
 /// When a runner tells the result of a test.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Timing {
     AtOnce,
-    /// At the end of the pass, so any of its requests may belong to the test.
+    /// At its end, so any of its requests may belong to the test.
     Late,
 }
 
-impl Results {
-    pub(crate) fn hear(&mut self, line: &str) {
-        let line = campaign::plain(line);
-        self.documents.hear(&line);
-        self.count.hear(&line);
-        if !self.tap.hear(&line) {
-            self.output.hear(&line);
+impl OutputReader {
+    /// Takes a line without its colours, and returns what it means.
+    pub(crate) fn read(&mut self, line: &str) -> Option<RunnerEvent> {
+        let line = &Line::new(line);
+        self.documents.hear(line.whole);
+        if !self.tap.hear(line) {
+            self.excerpt.hear(line);
         }
-        if self.marks.len() < MARKS_MAX {
-            self.marks.insert(mark(&clipped(&line)));
+        let change = FORMATS.iter().find_map(|format| (format.count)(line, &mut self.memory));
+        if let Some(change) = change.or_else(|| begins_with(line.text, |format| format.no_test).then_some(0)) {
+            self.count = Some(self.count.unwrap_or(0).saturating_add_signed(change));
         }
+        let event = FORMATS.iter().find_map(|format| (format.event)(line, &mut self.memory));
+        line.text.clone_into(&mut self.memory.last_line);
+        event
     }
 
     pub(crate) fn on_write(&mut self, file: FileId, at: u64, bytes: &[u8]) {
         self.documents.on_write(file, at, bytes);
     }
 
-    /// Returns the tests that have ended since the last call.
-    pub(crate) fn take(&mut self) -> Vec<Named> {
+    /// Whether the runner has skipped all tests, or has found none. Most exit with 0 then. A command that prints nothing known is a
+    /// test itself.
+    pub(crate) fn has_counted_none(&self) -> bool {
+        self.count == Some(0)
+    }
+
+    /// Returns the results since the last call.
+    pub(crate) fn take_results(&mut self) -> Vec<Named> {
         let tests = self.tap.take();
         self.numbered(tests)
     }
@@ -80,10 +78,10 @@ impl Results {
         self.tap.close();
     }
 
-    /// Returns the remaining tests at the end of the pass. A runner can write both forms.
+    /// Returns the remaining results at the end of the command. A runner can write both forms.
     pub(crate) fn finish(&mut self) -> (Vec<Named>, Timing) {
         self.flush();
-        match self.take() {
+        match self.take_results() {
             rest if !self.names.is_empty() => (rest, Timing::AtOnce),
             _ => {
                 let tests;
@@ -93,41 +91,17 @@ impl Results {
         }
     }
 
-    /// Makes the names unique. Node.js omits the groups around a test, and tape repeats "should be equal".
-    fn numbered(&mut self, mut tests: Vec<Named>) -> Vec<Named> {
-        for (name, _) in &mut tests {
-            if let count @ 2.. = *self.names.entry(name.clone()).and_modify(|count| *count += 1).or_insert(1) {
-                *name = format!("{name} ({count})");
-            }
-        }
-        tests
+    /// Returns the error of a command that has given no failed result. `ending` is its exit.
+    pub(crate) fn error_of_command(&self, ending: &str) -> TestError {
+        let own = self.excerpt.decisive_line().map_or(content_hash(ending), |line| mark(&line));
+        TestError { marks: vec![own], lines: self.excerpt.failure(), is_of_fixture: false }
     }
 
-    /// Whether a known runner has spoken, and has run no test.
-    pub(crate) fn has_counted_none(&self) -> bool {
-        self.count.is_zero()
+    pub(crate) fn last_lines(&self) -> Vec<String> {
+        self.excerpt.last_lines()
     }
 
-    /// Returns the error of a pass whose runner has named no failed test. `ending` is its exit.
-    pub(crate) fn error_of_pass(&mut self, ending: &str) -> TestError {
-        self.marks.insert(content_hash(ending));
-        let own = self.output.decisive_line().map_or(content_hash(ending), |line| mark(&line));
-        TestError { marks: vec![own], lines: self.output.failure(), is_of_fixture: false }
+    fn numbered(&mut self, tests: Vec<Named>) -> Vec<Named> {
+        tests.into_iter().map(|(name, result)| (self.names.take(name), result)).collect()
     }
-}
-
-/// Installs the plugin that prints TAP, and further ones. pytest finds them by their entry points, so a
-/// Python that ignores the variable only loses the names of its tests.
-pub(crate) fn install_plugins(mut setup: Setup, further: &[Plugin], python_path: Option<String>) -> Setup {
-    let mut entry_points = "[pytest11]\n".to_owned();
-    for (name, text) in [TAP].iter().chain(further).copied() {
-        setup = setup.file(format!("{PLUGINS}/{name}.py"), text);
-        entry_points.extend([name, " = ", name, "\n"]);
-    }
-    let metadata = format!("{PLUGINS}/squall_tap-1.dist-info");
-    let own = python_path.filter(|path| !path.is_empty());
-    setup
-        .file(format!("{metadata}/METADATA"), "Metadata-Version: 2.1\nName: squall-tap\nVersion: 1\n")
-        .file(format!("{metadata}/entry_points.txt"), entry_points)
-        .env("PYTHONPATH", own.map_or(PLUGINS.to_owned(), |own| format!("{own}:{PLUGINS}")))
 }

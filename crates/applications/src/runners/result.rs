@@ -35,8 +35,8 @@ impl TestError {
 }
 
 /// Hashes a line without its data.
-pub(super) fn mark(line: &str) -> u64 {
-    content_hash(&campaign::line_template(line))
+pub(crate) fn mark(line: &str) -> u64 {
+    content_hash(&campaign::line_template(&clipped(line)))
 }
 
 /// Returns the lines of tests that a stack trace names, such as `test/queue.js:12`.
@@ -54,8 +54,8 @@ fn lines_of_tests<'a>(details: &[&'a str]) -> Vec<(&'a str, &'a str)> {
 /// Tells a failure from others by its line. "Expected 503 to equal 200" and "expected 2 to equal 1" differ only in their data.
 pub(super) fn mark_of_failure(message: &[&str], details: &[&str]) -> u64 {
     match &lines_of_tests(details)[..] {
-        [] => content_hash(&Vec::from_iter(message.iter().map(|line| mark(&clipped(line))))),
-        lines => content_hash(&(mark(&clipped(message.first().unwrap_or(&""))), lines)),
+        [] => content_hash(&Vec::from_iter(message.iter().map(|line| mark(line)))),
+        lines => content_hash(&(mark(message.first().unwrap_or(&"")), lines)),
     }
 }
 

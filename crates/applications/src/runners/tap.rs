@@ -2,13 +2,29 @@
 
 use sim::content_hash;
 
+use super::format::{Line, Memory, RunnerEvent, RunnerFormat, TestStatus, number};
 use super::result::{MESSAGE_LINES, Named, TestResult, error_of, mark_of_failure};
 
 /// The lines of a diagnostic that are read.
 const DETAILS_MAX: usize = 64;
 
+pub(super) const TAP: RunnerFormat = RunnerFormat {
+    event,
+    count: |line, _| match line.words[..] {
+        // The summary of prove.
+        ["Files", _, "Tests", tests, ..] => number(tests),
+        _ => test_point(line.text).map(|(_, status)| (status != TestStatus::Other).into()),
+    },
+    no_test: &["1..0"],
+    failed_test: &["not ok "],
+    reason: &["expected:", "actual:"],
+    summary: &["1.."],
+    noise: &["---", "...", "# Subtest:"],
+};
+
+/// Collects the result of each test with the diagnostic that follows it.
 #[derive(Default)]
-pub(super) struct Tap {
+pub(super) struct TapResults {
     ended: Vec<Named>,
     /// The last failed test, while its diagnostic can go on.
     failed: Option<Failed>,
@@ -21,10 +37,10 @@ struct Failed {
     is_in_yaml: bool,
 }
 
-impl Tap {
+impl TapResults {
     /// Takes a line, and returns whether it belongs to the protocol.
-    pub(super) fn hear(&mut self, line: &str) -> bool {
-        let (text, indent) = (line.trim(), line.len() - line.trim_start().len());
+    pub(super) fn hear(&mut self, line: &Line<'_>) -> bool {
+        let (text, indent) = (line.text, line.indent());
         // A block without its end must not swallow the later tests.
         let is_in_block = |failed: &&mut Failed| failed.is_in_yaml && (indent > failed.indent || text.is_empty());
         if let Some(failed) = self.failed.as_mut().filter(is_in_block) {
@@ -34,12 +50,14 @@ impl Tap {
             }
             return true;
         }
-        if let Some((is_ok, name, is_skipped)) = test_point(text) {
+        if let Some((name, status)) = test_point(text) {
             self.close();
-            match is_ok {
-                _ if is_skipped => self.ended.push((name, TestResult::Skipped)),
-                true => self.ended.push((name, TestResult::Passed)),
-                false => self.failed = Some(Failed { name, indent, details: Vec::new(), is_in_yaml: false }),
+            match status {
+                TestStatus::Other => self.ended.push((name, TestResult::Skipped)),
+                TestStatus::Passed => self.ended.push((name, TestResult::Passed)),
+                TestStatus::Failed => {
+                    self.failed = Some(Failed { name, indent, details: Vec::new(), is_in_yaml: false })
+                }
             }
             return true;
         }
@@ -100,8 +118,25 @@ impl Tap {
     }
 }
 
-/// Returns whether a test has passed, its name, and whether it does not count. Without a number, `ok` can be the body of a response.
-pub(crate) fn test_point(line: &str) -> Option<(bool, String, bool)> {
+fn event(line: &Line<'_>, Memory { names, subtests, .. }: &mut Memory) -> Option<RunnerEvent> {
+    let Some((name, status)) = test_point(line.text) else {
+        // Vitest prints a parent first, and its tests in braces.
+        subtests.retain(|_| line.text != "}");
+        return None;
+    };
+    let (name, indent, mut excused) = (names.take(name), line.indent(), Vec::new());
+    if status == TestStatus::Failed {
+        // From now on the parent of this test answers for its children too.
+        subtests.iter_mut().for_each(|(own, _)| *own = indent.min(*own));
+        subtests.push((indent, name.clone()));
+    } else {
+        excused.extend(subtests.extract_if(.., |(own, _)| *own > indent).map(|(_, name)| name));
+    }
+    Some(RunnerEvent::End { name: Some(name), status, excused })
+}
+
+/// Returns the name and the status of a test. Without a number, `ok` can be the body of a response.
+fn test_point(line: &str) -> Option<(String, TestStatus)> {
     let rest = line.strip_prefix("not ").unwrap_or(line).strip_prefix("ok ")?;
     let (number, description) = rest.split_once(' ').unwrap_or((rest, ""));
     number.parse::<u32>().ok()?;
@@ -109,7 +144,12 @@ pub(crate) fn test_point(line: &str) -> Option<(bool, String, bool)> {
     let (name, directive) = description.split_once(" # ").unwrap_or((&description, ""));
     let is_skipped = ["skip", "todo"].iter().any(|word| directive.to_lowercase().starts_with(word));
     let name = name.trim().trim_start_matches("- ").replace("\\#", "#");
-    Some((line.starts_with("ok"), if name.is_empty() { format!("test {number}") } else { name }, is_skipped))
+    let status = match line.starts_with("ok") {
+        _ if is_skipped => TestStatus::Other,
+        true => TestStatus::Passed,
+        false => TestStatus::Failed,
+    };
+    Some((if name.is_empty() { format!("test {number}") } else { name }, status))
 }
 
 #[cfg(test)]
@@ -118,9 +158,9 @@ mod tests {
 
     /// Takes the tests after each line, as the supervisor does.
     fn read(text: &str) -> Vec<Named> {
-        let (mut tap, mut tests) = (Tap::default(), Vec::new());
+        let (mut tap, mut tests) = (TapResults::default(), Vec::new());
         for line in text.lines() {
-            tap.hear(line);
+            tap.hear(&Line::new(line));
             tests.extend(tap.take());
         }
         tap.close();

@@ -61,7 +61,7 @@ pub use self::plan::plan;
 pub use self::supervisor::{Surroundings, boot};
 pub use self::trial::Baselines;
 use self::trial::Trials;
-use crate::runners::reader::{FIRST_TRY, install_plugins};
+use crate::runners::python::{FIRST_TRY, install_plugins};
 
 /// The label of the facts about passes.
 pub const SUITE_FACT: &str = "suite";

@@ -7,6 +7,7 @@ use std::time::Duration;
 use sim::Time;
 
 use super::exchange::Exchange;
+use crate::runners::JunitError;
 use crate::runners::result::{TestError, TestResult};
 
 #[derive(Clone, Default)]
@@ -26,7 +27,7 @@ pub(crate) struct Pass {
     /// Whether it has exchanged data with a node.
     pub(crate) has_data: bool,
     /// Why Squall cannot read the file with its results, if the tests have no names for that reason.
-    pub(crate) unreadable: Option<String>,
+    pub(crate) unreadable: Option<JunitError>,
     /// None while it runs.
     pub(crate) end: Option<PassEnd>,
 }

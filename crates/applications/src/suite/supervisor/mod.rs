@@ -5,6 +5,7 @@
 mod recording;
 mod timing;
 
+use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -33,10 +34,14 @@ use super::pass::Pass;
 use super::trial::{SharedTrial, Trial, TrialRun};
 use super::{SUITE_FACT, Suite};
 use crate::Application;
-use crate::runners::reader::Results;
+use crate::runners::OutputReader;
+use crate::runners::result::mark;
 
 /// A trial goes on for this time after its last pass, so that each server takes a step, and leaves its snapshot.
 const AFTER_TRIAL: Duration = Duration::from_secs(2);
+
+/// The different lines of a pass that are remembered.
+const MARKS_MAX: usize = 20_000;
 
 /// The rest of a run, of which the suite is one client.
 pub trait Surroundings: Send + Sync {
@@ -74,7 +79,9 @@ struct Runner {
     /// The position of its pass, while that runs.
     at: Option<usize>,
     requests: Requests,
-    results: Results,
+    reader: OutputReader,
+    /// The [marks](Pass::marks) so far.
+    marks: BTreeSet<u64>,
     interceptor: Option<Interceptor>,
     /// The incident at which the run ends, once its test has failed.
     due: Option<Arc<Incident>>,
@@ -119,7 +126,8 @@ pub fn boot(
         control,
         at,
         requests: Requests::default(),
-        results: Results::default(),
+        reader: OutputReader::default(),
+        marks: BTreeSet::new(),
         interceptor,
         due: None,
         reason_until: None,
@@ -226,7 +234,7 @@ impl Supervisor for Runner {
     }
 
     fn on_write(&mut self, file: FileId, at: u64, bytes: &[u8]) {
-        self.results.on_write(file, at, bytes);
+        self.reader.on_write(file, at, bytes);
     }
 
     fn on_report(&self, lines: &[String], io: &Io<'_, Vocabulary>) {
@@ -238,7 +246,12 @@ impl Supervisor for Runner {
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         self.surroundings.on_line(line, io);
         io.context().get::<campaign::LastLines>().iter().for_each(|last| last.push(line));
-        self.results.hear(line);
+        let line = campaign::plain(line);
+        // Control runs must compare failures, so only whole results count.
+        _ = self.reader.read(&line);
+        if self.marks.len() < MARKS_MAX {
+            self.marks.insert(mark(&line));
+        }
         self.take_tests(io);
     }
 

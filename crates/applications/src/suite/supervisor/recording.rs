@@ -6,10 +6,10 @@ use std::time::Duration;
 use programs::host::transcript::SharedTranscript;
 use programs::supervision::reported::state;
 use programs::vocabulary::Vocabulary;
-use sim::Io;
+use sim::{Io, content_hash};
 
 use super::{Runner, refuse};
-use crate::runners::reader::Timing;
+use crate::runners::Timing;
 use crate::runners::result::TestResult;
 use crate::suite::SUITE_FACT;
 use crate::suite::baseline::Baseline;
@@ -24,24 +24,23 @@ const REASON_WITHIN: Duration = Duration::from_millis(10);
 
 impl Runner {
     pub(super) fn ending(&self, failure: Option<String>, is_killed: bool, io: &Io<'_, Vocabulary>) -> PassEnd {
-        let (took, silence, last_lines) =
-            (io.now().as_duration(), self.requests.silence, self.results.output.last_lines());
+        let (took, silence, last_lines) = (io.now().as_duration(), self.requests.silence, self.reader.last_lines());
         PassEnd { failure, is_killed, is_cut_short: false, took, silence, last_lines }
     }
 
     /// Takes the tests whose results the runner has printed.
     pub(super) fn take_tests(&mut self, io: &Io<'_, Vocabulary>) {
-        for (name, result) in self.results.take() {
+        for (name, result) in self.reader.take_results() {
             self.add_test(Some(name), result, Timing::AtOnce, io);
         }
-        self.reason_until = self.results.awaits_reason().then(|| io.now() + REASON_WITHIN);
+        self.reason_until = self.reader.awaits_reason().then(|| io.now() + REASON_WITHIN);
         self.report_due(io);
     }
 
     /// Ends the wait for the reason of a failed test.
     pub(super) fn flush_tests(&mut self, io: &Io<'_, Vocabulary>) {
         if self.reason_until.is_some() {
-            self.results.flush();
+            self.reader.flush();
             self.take_tests(io);
         }
     }
@@ -94,7 +93,7 @@ impl Runner {
     /// `failure` is a sentence without its subject.
     pub(super) fn end(&mut self, failure: Option<String>, is_killed: bool, io: &mut Io<'_, Vocabulary>) {
         self.requests.finish(io.now());
-        let (tests, timing) = self.results.finish();
+        let (tests, timing) = self.reader.finish();
         for (name, result) in tests {
             self.add_test(Some(name), result, timing, io);
         }
@@ -104,7 +103,8 @@ impl Runner {
         let quote = match (&failure, failed.as_ref().and_then(Test::error)) {
             (Some(_), Some(error)) if !is_killed => error.quote(),
             (Some(failure), _) => {
-                let error = self.results.error_of_pass(failure);
+                self.marks.insert(content_hash(failure));
+                let error = self.reader.error_of_command(failure);
                 let quote = if is_killed { String::new() } else { error.quote() };
                 self.add_test(None, TestResult::Failed(error), Timing::AtOnce, io);
                 quote
@@ -115,9 +115,8 @@ impl Runner {
             }
             (None, _) => String::new(),
         };
-        let (end, marks) =
-            (self.ending(failure.map(|it| it + &quote), is_killed, io), std::mem::take(&mut self.results.marks));
-        let unreadable = self.results.unreadable.take();
+        let (end, marks) = (self.ending(failure.map(|it| it + &quote), is_killed, io), std::mem::take(&mut self.marks));
+        let unreadable = self.reader.unreadable.take();
         self.with_pass(|pass| (pass.end, pass.marks, pass.unreadable) = (Some(end), marks, unreadable));
         let at = self.at.take().expect("a pass runs");
         if self.control.as_ref().and_then(|control| control.until.as_ref()).is_some_and(|(last, _)| *last <= at) {
@@ -162,7 +161,7 @@ impl Runner {
     /// Whether a pass has succeeded without a test.
     fn has_run_no_test(&self, pass: &Pass) -> bool {
         // Requests prove that a runner has tests which it does not count, as cargo has with `harness = false`.
-        let is_idle = self.results.has_counted_none() && pass.exchanges.is_empty();
+        let is_idle = self.reader.has_counted_none() && pass.exchanges.is_empty();
         !pass.has_failed() && (is_idle || pass.tests.iter().all(|it| it.result == TestResult::Skipped))
     }
 
