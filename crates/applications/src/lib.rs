@@ -14,13 +14,19 @@
 //! | `periodic` | the verdict on a regular request that has stopped |
 //! | `flaky` | `squall test`: a project's own tests under delays |
 //! | `runners` | what differs between test runners, and the reader of their output |
+//! | `control` | the runner of control runs, and the cache of what they have shown |
+//! | `incident` | what the incidents of all judges have in common |
+//! | `status` | the HTTP statuses of an outage |
 //! | `application` | the services under test |
 
 mod application;
+mod control;
 pub mod flaky;
+mod incident;
 pub mod operations;
 pub mod periodic;
 pub mod runners;
+mod status;
 pub mod suite;
 
 pub use self::application::{Application, Service};

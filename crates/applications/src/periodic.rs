@@ -3,12 +3,11 @@
 //! A case with the knob [`PERIODIC_REQUEST`] counts as recovered only once that request has come again. If it never does, a control run
 //! without the faults decides between an incident and nothing.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use campaign::{
     AwaitedIncident, ErrorLog, INCIDENT_FAILURE, IncidentKind, JudgedRun, RequestId, RequestTimings, Reruns, Scenario,
-    ServerError, judged_by, without_faults,
+    judged_by, without_faults,
 };
 use programs::host::periodic::ControlRunSettings;
 use sim::knobs::PERIODIC_REQUEST;
@@ -16,6 +15,7 @@ use sim::sweep::demands_periodic_requests;
 use sim::{Case, CaseError, End, Outcome, Spec, content_hash};
 
 use crate::Application;
+use crate::control::{CaseCache, ControlRun};
 
 /// The shrinker tries many cases with one control run.
 const REMEMBERED_MAX: usize = 16;
@@ -23,12 +23,13 @@ const REMEMBERED_MAX: usize = 16;
 struct PeriodicRequestJudge {
     application: Arc<Application>,
     spec: Spec,
-    controls: Mutex<BTreeMap<u64, Arc<RequestTimings>>>,
+    controls: CaseCache<Arc<RequestTimings>>,
 }
 
 /// Lets a control run judge each case that waits in vain for a periodic request.
 pub fn with_judge(scenario: Scenario, application: Arc<Application>) -> Scenario {
-    let judge = PeriodicRequestJudge { application, spec: scenario.spec().clone(), controls: Mutex::default() };
+    let judge =
+        PeriodicRequestJudge { application, spec: scenario.spec().clone(), controls: CaseCache::new(REMEMBERED_MAX) };
     judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run))
 }
 
@@ -52,23 +53,11 @@ impl PeriodicRequestJudge {
         let (node, kind) = (id.node(), IncidentKind::Periodic);
         let group = self.application.layout.group_of(node);
         let within = self.application.recover_within;
-        let error = ServerError {
-            incident: Some(kind),
-            key: (content_hash(&(kind.name(), group, words)) >> 32).max(1),
-            node,
-            host: self.application.layout.host_name(node),
-            time: violation.time,
-            sentence: format!(
-                "stopped its periodic {words}: it made none within {within:?} of the heal, although it goes on without the faults"
-            ),
-            lines: Vec::new(),
-            is_outage: false,
-            heads: Vec::new(),
-            unexplained: None,
-            exit_key: None,
-            stands_for: None,
-            comparison: Vec::new(),
-        };
+        let key = (content_hash(&(kind.name(), group, words)) >> 32).max(1);
+        let sentence = format!(
+            "stopped its periodic {words}: it made none within {within:?} of the heal, although it goes on without the faults"
+        );
+        let error = self.application.incident(kind, key, node, violation.time, sentence);
         if AwaitedIncident::of_case(case).is_some_and(|awaited| awaited.key == error.key) {
             let fails = self.application.fail_on_incidents.contains(&kind);
             violation.signature = if fails { INCIDENT_FAILURE } else { kind.signature() }.to_owned();
@@ -82,23 +71,12 @@ impl PeriodicRequestJudge {
 
     fn control(&self, case: &Case, reruns: &Reruns<'_>) -> Result<Arc<RequestTimings>, CaseError> {
         let control = without_faults(&self.spec, case);
-        let controls = || self.controls.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some(known) = controls().get(&content_hash(&control)) {
-            return Ok(Arc::clone(known));
-        }
-        let log = Arc::<ErrorLog>::default();
-        let outcome = reruns.run(&control, &|context| {
-            context.insert(Arc::clone(&log));
-            context.insert(Arc::new(ControlRunSettings));
-        })?;
-        let mut rhythms = log.take().rhythms;
-        rhythms.end = outcome.time;
-        let rhythms = Arc::new(rhythms);
-        let mut controls = controls();
-        if controls.len() == REMEMBERED_MAX {
-            controls.clear();
-        }
-        controls.insert(content_hash(&control), Arc::clone(&rhythms));
-        Ok(rhythms)
+        self.controls.get_or_find(&control, || {
+            let run = ControlRun::new(&control).with(Arc::new(ControlRunSettings));
+            let (outcome, log) = run.record::<ErrorLog>(reruns)?;
+            let mut rhythms = log.take().rhythms;
+            rhythms.end = outcome.time;
+            Ok(Arc::new(rhythms))
+        })
     }
 }

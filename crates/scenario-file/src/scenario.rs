@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use applications::flaky;
-use applications::suite::{self, SharedPasses};
+use applications::suite::{self, SuiteRecorder};
 use campaign::{Notes, Scenario, default_arrange};
 use clients::Protocol;
 use programs::builder::group::{Group, cluster_in, idle_group};
@@ -115,7 +115,7 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
             .faults(faults.kinds.clone().with_spared(spared).with_operator(operator.clone()))
             .checks(properties::of(&description))
             .checks(known::listener(&description.known))
-            .checks((gaps::of(&description), SharedPasses::default()))
+            .checks((gaps::of(&description), SuiteRecorder::default()))
             .checks(recovery.extended_by(time_for_check(&description)))
     });
 

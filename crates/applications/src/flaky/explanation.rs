@@ -6,9 +6,9 @@ use campaign::TestId;
 use os::delay::{DelayPlace, Delayed, Moment};
 use programs::host::delays::describe;
 
-use super::failures::Finding;
+use super::failures::TestFailure;
 use super::places::{self, ThreadPlace};
-use super::record::{Ending, Record};
+use super::record::{Ending, TestRecord};
 use super::schedule::Question;
 use crate::runners::{self, go};
 
@@ -24,46 +24,46 @@ const CHARACTERS_MAX: usize = 200;
 const OTHER_BYTES: u64 = 4;
 
 pub(super) struct Explanation<'a> {
-    pub(super) finding: &'a Finding,
-    pub(super) record: &'a Record,
-    pub(super) calm: &'a Record,
+    pub(super) failure: &'a TestFailure,
+    pub(super) record: &'a TestRecord,
+    pub(super) calm: &'a TestRecord,
     pub(super) folder: &'a str,
     /// Repeats the run.
-    pub(super) again: &'a dyn Fn(Question) -> Option<Record>,
+    pub(super) again: &'a dyn Fn(Question) -> Option<TestRecord>,
 }
 
 impl Explanation<'_> {
     pub(super) fn story(&self, delays: &[(usize, Delayed)]) -> Vec<String> {
-        let Explanation { finding, record, calm, folder, .. } = *self;
+        let Explanation { failure, record, calm, folder, .. } = *self;
         let mut lines = match delays.len() {
             0 => vec![self.without_delays().to_owned()],
             1..=EXPLAINED_MAX => delays.iter().flat_map(|(period, delayed)| self.of_delay(*period, delayed)).collect(),
             count => vec![format!("the run had {count} delays; `shrink` finds those that matter")],
         };
-        let subject = &finding.subject;
-        if let Some(Ending::Hung(time)) = finding.ending {
+        let subject = &failure.subject;
+        if let Some(Ending::Hung(time)) = failure.ending {
             lines.push(format!("then {subject} did not end within {} s, and these threads were left:", time.as_secs()));
             let threads = places::of(record, folder).into_iter().take(HANGING_THREADS_MAX);
             lines.extend(threads.flat_map(|it| with_frames(&it.state, &it)));
         } else {
             let how =
-                if let Some(Ending::Failed(how)) = &finding.ending { format!(" (it {how})") } else { String::new() };
+                if let Some(Ending::Failed(how)) = &failure.ending { format!(" (it {how})") } else { String::new() };
             lines.push(format!("then {subject} failed{how}:"));
-            lines.extend(output_of(finding, record));
-            let unended = calm.unended_in(record).filter(|_| finding.id == TestId::COMMAND).take(OTHER_THREADS_MAX);
+            lines.extend(output_of(failure, record));
+            let unended = calm.unended_in(record).filter(|_| failure.id == TestId::COMMAND).take(OTHER_THREADS_MAX);
             lines.extend(unended.map(|name| format!("test `{name}` had not ended")));
         }
         // The test has passed without what it also lacks in the calm run.
         let is_new = |what: &str| calm.absent.iter().all(|(_, usual)| usual != what);
-        lines.extend(absent(finding, record, is_new).map(|absent| format!("it may also matter that {absent}")));
+        lines.extend(absent(failure, record, is_new).map(|absent| format!("it may also matter that {absent}")));
         lines
     }
 
     fn without_delays(&self) -> &'static str {
-        let passes = |salt| (self.again)(Question::OtherBytes(salt)).is_some_and(|it| !self.finding.is_in(&it));
+        let passes = |salt| (self.again)(Question::OtherBytes(salt)).is_some_and(|it| !self.failure.is_in(&it));
         if (1..=OTHER_BYTES).any(passes) {
             "no delay is needed, but the test passes if the kernel returns other random bytes"
-        } else if self.finding.is_in(self.calm) {
+        } else if self.failure.is_in(self.calm) {
             "no delay is needed: the test fails if each thread runs until it must wait, and passes only after some delay"
         } else {
             "no delay is needed, but the test passes with other random bytes at the start of the process, such as its hash seed"
@@ -95,8 +95,8 @@ fn with_frames(heading: &str, thread: &ThreadPlace) -> Vec<String> {
 }
 
 /// Returns one sentence about a test that fails without delays.
-pub(super) fn of_calm_failure(finding: &Finding, calm: &Record, folder: &str) -> String {
-    let output = output_of(finding, calm);
+pub(super) fn of_calm_failure(failure: &TestFailure, calm: &TestRecord, folder: &str) -> String {
+    let output = output_of(failure, calm);
     // The result of an earlier test is no reason.
     let is_result = |line: &&str| line.starts_with("ok ") || line.starts_with("not ok ");
     let output = Vec::from_iter(output.iter().map(|line| line.trim_start_matches([' ', '|'])));
@@ -105,17 +105,17 @@ pub(super) fn of_calm_failure(finding: &Finding, calm: &Record, folder: &str) ->
     let is_reason = |line: &&&str| ["rror", "assert", "message:"].iter().any(|word| line.contains(word));
     let place = || places::of(calm, folder).into_iter().find_map(|it| it.own_line).map(|line| format!(" at {line}"));
     let what = match of_panic.or(output.iter().rfind(is_reason)).or(output.last()) {
-        _ if finding.has_hung() => format!("hangs in every seed{}", place().unwrap_or_default()),
+        _ if failure.has_hung() => format!("hangs in every seed{}", place().unwrap_or_default()),
         Some(reason) => format!("fails in every seed with {reason:?}"),
         None => "fails in every seed".to_owned(),
     };
-    let absent = absent(finding, calm, |_| true).map(|absent| format!("; {absent}")).unwrap_or_default();
-    format!("{} {what}{absent}", finding.subject)
+    let absent = absent(failure, calm, |_| true).map(|absent| format!("; {absent}")).unwrap_or_default();
+    format!("{} {what}{absent}", failure.subject)
 }
 
 /// A test without a result of its own can have begun in any period.
-fn absent(finding: &Finding, record: &Record, is_wanted: impl Fn(&str) -> bool) -> Option<String> {
-    let is_own = |period: usize| period == finding.period || !record.names_passes;
+fn absent(failure: &TestFailure, record: &TestRecord, is_wanted: impl Fn(&str) -> bool) -> Option<String> {
+    let is_own = |period: usize| period == failure.period || !record.names_passes;
     let missed = BTreeSet::from_iter(
         record.absent.iter().filter(|(it, what)| is_own(*it) && is_wanted(what)).map(|(_, what)| what.as_str()),
     );
@@ -123,9 +123,9 @@ fn absent(finding: &Finding, record: &Record, is_wanted: impl Fn(&str) -> bool) 
         .then(|| format!("the simulation lacks what it has tried: {}", Vec::from_iter(missed).join(", ")))
 }
 
-fn output_of(finding: &Finding, record: &Record) -> Vec<String> {
-    let own = finding.line.map(|line| record.lines_after(line)).unwrap_or_default();
-    if let Some(log) = finding.line.and_then(|line| go::log_of_test(&record.lines[..=line])) {
+fn output_of(failure: &TestFailure, record: &TestRecord) -> Vec<String> {
+    let own = failure.line.map(|line| record.lines_after(line)).unwrap_or_default();
+    if let Some(log) = failure.line.and_then(|line| go::log_of_test(&record.lines[..=line])) {
         // A panic follows the result.
         let panic = own.iter().take_while(|line| !line.starts_with("FAIL")).cloned();
         return quoted(&[&log[log.len().saturating_sub(LINES_MAX)..], &Vec::from_iter(panic)].concat(), false);
@@ -136,7 +136,7 @@ fn output_of(finding: &Finding, record: &Record) -> Vec<String> {
     let own = &own[..own.iter().position(|line| is_block && line.trim() == "...").unwrap_or(end)];
     // The reason of Python follows its traceback.
     let own = quoted(own, own.iter().any(|line| line.starts_with("Traceback ")));
-    if own.is_empty() { quoted(&record.lines[..finding.line.unwrap_or(record.lines.len())], true) } else { own }
+    if own.is_empty() { quoted(&record.lines[..failure.line.unwrap_or(record.lines.len())], true) } else { own }
 }
 
 /// Returns the first or the last lines that say something, for a report.

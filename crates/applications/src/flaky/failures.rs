@@ -3,12 +3,12 @@
 use campaign::{TEST_FAILED, TEST_HUNG, TestId};
 use sim::{Class, Outcome, Time, Violation};
 
-use super::record::{Ending, FailedTest, Record};
+use super::record::{Ending, FailedTest, TestRecord};
 use crate::runners::first_name;
 
 /// A test that has failed or hung, or the command itself.
 #[derive(Clone)]
-pub(super) struct Finding {
+pub(super) struct TestFailure {
     pub(super) id: TestId,
     /// Such as "test `adds`".
     pub(super) subject: String,
@@ -22,8 +22,8 @@ pub(super) struct Finding {
 }
 
 /// Returns the tests that have failed in their first try, and then the failure that they do not explain.
-pub(super) fn findings(record: &Record, calm: &Record, end: Time) -> Vec<Finding> {
-    let test = |name: &str, time, period, line| Finding {
+pub(super) fn failures(record: &TestRecord, calm: &TestRecord, end: Time) -> Vec<TestFailure> {
+    let test = |name: &str, time, period, line| TestFailure {
         id: TestId::of_name(name),
         subject: format!("test `{name}`"),
         name: name.to_owned(),
@@ -52,14 +52,18 @@ pub(super) fn findings(record: &Record, calm: &Record, end: Time) -> Vec<Finding
     };
     let last = is_news.then(|| {
         let named = test(culprit.map_or("the command", String::as_str), end, record.periods.len(), None);
-        let named = Finding { ending: record.ending.clone(), ..named };
-        if culprit.is_some() { named } else { Finding { id: TestId::COMMAND, subject: named.name.clone(), ..named } }
+        let named = TestFailure { ending: record.ending.clone(), ..named };
+        if culprit.is_some() {
+            named
+        } else {
+            TestFailure { id: TestId::COMMAND, subject: named.name.clone(), ..named }
+        }
     });
     failed.iter().map(|it| test(&it.name, it.time, it.period, Some(it.line))).chain(last).collect()
 }
 
 /// Whether a line such as `not ok` is the failure of a test, and of its first try.
-fn counts(test: &FailedTest, record: &Record, calm: &Record) -> bool {
+fn counts(test: &FailedTest, record: &TestRecord, calm: &TestRecord) -> bool {
     let (first, is_known) = (first_name(&test.name), calm.ended.contains(&TestId::of_name(&test.name)));
     let is_later_try = !is_known && first != test.name && record.has_failed(first);
     // A test can start a runner of its own, and expect failures there. Then the command succeeds in spite of them, also without delays.
@@ -69,13 +73,13 @@ fn counts(test: &FailedTest, record: &Record, calm: &Record) -> bool {
     test.is_retried || !(is_later_try || is_expected)
 }
 
-fn is_of_retry(test: &FailedTest, record: &Record) -> bool {
+fn is_of_retry(test: &FailedTest, record: &TestRecord) -> bool {
     record.failed.iter().any(|first| first.is_retried && first.name == first_name(&test.name)) || test.is_retried
 }
 
-impl Finding {
+impl TestFailure {
     /// Whether another run has the same failure, or any that its runner does not name.
-    pub(super) fn is_in(&self, other: &Record) -> bool {
+    pub(super) fn is_in(&self, other: &TestRecord) -> bool {
         let is_unnamed = self.ending.is_some() && matches!(other.ending, Some(Ending::Failed(_) | Ending::Hung(_)));
         is_unnamed || other.has_failed(&self.name)
     }
@@ -111,8 +115,8 @@ mod tests {
     use super::*;
 
     /// Each word is a test, and one in capitals has failed. `a2` is the second result of `a`.
-    fn record(tests: &str, ending: &Ending) -> Record {
-        let mut record = Record { ending: Some(ending.clone()), ..Record::default() };
+    fn record(tests: &str, ending: &Ending) -> TestRecord {
+        let mut record = TestRecord { ending: Some(ending.clone()), ..TestRecord::default() };
         for word in tests.split_whitespace() {
             let name = word.to_lowercase().replace('2', " (2)").replace('3', " (3)");
             record.ended.insert(TestId::of_name(&name));
@@ -150,7 +154,7 @@ mod tests {
             (("A b", exit), ("A", exit), "a, b"),
             (("A b", exit), ("A b", crash), "a, the command"),
         ] {
-            let found = findings(&record(run.0, run.1), &record(calm.0, calm.1), Time::ZERO);
+            let found = failures(&record(run.0, run.1), &record(calm.0, calm.1), Time::ZERO);
             assert_eq!(Vec::from_iter(found.into_iter().map(|it| it.name)).join(", "), expected, "{}", run.0);
         }
     }

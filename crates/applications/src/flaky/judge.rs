@@ -12,14 +12,14 @@ use sim::{Case, CaseError, End, Expansion, Hex, Outcome};
 
 use super::command::TestRunner;
 use super::explanation::{self, Explanation, quoted};
-use super::failures::{Finding, findings};
-use super::record::{Ending, Record};
+use super::failures::{TestFailure, failures};
+use super::record::{Ending, SharedRecord, TestRecord};
 use super::schedule::Schedule;
-use super::supervisor::Pass;
+use crate::control::ControlRun;
 
-struct Judge {
+struct FlakyJudge {
     runner: Arc<TestRunner>,
-    calm: Arc<Record>,
+    calm: Arc<TestRecord>,
     calm_tests: Arc<CalmTests>,
 }
 
@@ -50,25 +50,24 @@ enum Refusal {
 /// Fails if that run has no test.
 pub fn with_judge(scenario: Scenario, runner: Arc<TestRunner>) -> Result<Scenario, CalmRunError> {
     let case = scenario.spec().expand(Hex(1), &Expansion::default());
-    let first = Pass::new(Schedule::of(&case, None));
-    // Each later run replaces it by its own.
-    let scenario = scenario.with_constant(Arc::clone(&first));
-    let progress =
-        || format!("{}: running without delays; {} tests so far", case.scenario, first.record().periods.len());
+    let first = Arc::<SharedRecord>::default();
+    // Each later run replaces both by its own.
+    let scenario = scenario.with_constant(Arc::new(Schedule::of(&case, None))).with_constant(Arc::clone(&first));
+    let progress = || format!("{}: running without delays; {} tests so far", case.scenario, first.lock().periods.len());
     let outcome = first_run(&scenario, &case, progress);
-    let calm = Arc::new(std::mem::take(&mut *first.record()));
+    let calm = Arc::new(first.take());
     if let Some(reason) = refusal(&calm, &outcome) {
         return Err(CalmRunError { reason, output: quoted(&calm.lines, true) });
     }
 
-    let failures = findings(&calm, &calm, outcome.time);
+    let failures = failures(&calm, &calm, outcome.time);
     // `pytest -x` says so.
     let has_stopped = calm.lines.iter().any(|line| line.contains("! stopping after "));
-    let of_calm = |finding: &Finding| CalmFailure {
-        signature: finding.signature(),
-        name: if finding.id == TestId::COMMAND { runner.name.clone() } else { finding.name.clone() },
-        sentence: explanation::of_calm_failure(finding, &calm, &runner.folder),
-        ends_command: has_stopped || finding.has_hung() || (finding.ending.is_some() && calm.running.is_some()),
+    let of_calm = |failure: &TestFailure| CalmFailure {
+        signature: failure.signature(),
+        name: if failure.id == TestId::COMMAND { runner.name.clone() } else { failure.name.clone() },
+        sentence: explanation::of_calm_failure(failure, &calm, &runner.folder),
+        ends_command: has_stopped || failure.has_hung() || (failure.ending.is_some() && calm.running.is_some()),
     };
     let rare = if runner.has_rare { ", and writes can be split" } else { "" };
     let stall = short_time(runner.max_stall.as_nanos() as u64);
@@ -85,11 +84,11 @@ pub fn with_judge(scenario: Scenario, runner: Arc<TestRunner>) -> Result<Scenari
         command: runner.name.clone(),
         bound: format!("the delays of a test add up to at most {stall} (--max-stall){rare}"),
     });
-    let (scenario, judge) = (scenario.with_constant(Arc::clone(&calm_tests)), Judge { runner, calm, calm_tests });
+    let (scenario, judge) = (scenario.with_constant(Arc::clone(&calm_tests)), FlakyJudge { runner, calm, calm_tests });
     Ok(judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run)))
 }
 
-fn refusal(calm: &Record, outcome: &Outcome) -> Option<Refusal> {
+fn refusal(calm: &TestRecord, outcome: &Outcome) -> Option<Refusal> {
     if let Some(violation) = outcome.violation() {
         let reason = mistake_of(violation).unwrap_or(&violation.explanation);
         return Some(Refusal::Unfinished(reason.to_owned()));
@@ -103,21 +102,24 @@ fn refusal(calm: &Record, outcome: &Outcome) -> Option<Refusal> {
     }
 }
 
-impl Judge {
+impl FlakyJudge {
     fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
         let mut schedule = Schedule::of(case, Some(Arc::clone(&self.calm)));
         schedule.ends_at_failure = reruns.constant::<EndsAtResult>().is_some();
-        let pass = Pass::new(schedule);
-        let mut outcome = run(&|context| context.insert(Arc::clone(&pass)))?;
-        let (schedule, record) = (&pass.schedule, &*pass.record());
+        let (schedule, record) = (Arc::new(schedule), Arc::<SharedRecord>::default());
+        let mut outcome = run(&|context| {
+            context.insert(Arc::clone(&schedule));
+            context.insert(Arc::clone(&record));
+        })?;
+        let record = &record.take();
         // A server has failed, or the run was cut short.
         if outcome.violation().is_some() || record.ending.is_none() {
             return Ok(outcome);
         }
 
-        let mut all = findings(record, &self.calm, outcome.time);
+        let mut all = failures(record, &self.calm, outcome.time);
         self.count(record, &all, &mut outcome);
-        let needs_delays = |it: &Finding| !self.calm_tests.has_failure(it.id, it.signature());
+        let needs_delays = |it: &TestFailure| !self.calm_tests.has_failure(it.id, it.signature());
         let has_flaky_test = all.iter().any(needs_delays);
         all.retain(|it| schedule.test.is_none_or(|test| test == it.id));
         // The seed is known by a test that needs its delays, if it has one.
@@ -133,13 +135,13 @@ impl Judge {
 
         let delays = Vec::from_iter(record.delays.iter().filter(|(period, _)| *period <= first.period).copied());
         let story = reruns.constant::<ForReport>().map(|_| {
+            let case = &case.clone().with_learned(&outcome);
             let again = |question| {
-                let pass = Pass::new(schedule.asking(question));
-                reruns.run(&case.clone().with_learned(&outcome), &|context| context.insert(Arc::clone(&pass))).ok()?;
-                Some(std::mem::take(&mut *pass.record()))
+                let run = ControlRun::new(case).with(Arc::new(schedule.asking(question)));
+                Some(run.record::<SharedRecord>(reruns).ok()?.1.take())
             };
             let (calm, folder) = (&*self.calm, self.runner.folder.as_str());
-            Explanation { finding: &first, record, calm, folder, again: &again }.story(&delays)
+            Explanation { failure: &first, record, calm, folder, again: &again }.story(&delays)
         });
         if let Some(errors) = reruns.constant::<ErrorLog>() {
             errors.lock().test_news = TestNews {
@@ -152,11 +154,11 @@ impl Judge {
         Ok(outcome)
     }
 
-    fn count(&self, record: &Record, findings: &[Finding], outcome: &mut Outcome) {
+    fn count(&self, record: &TestRecord, failures: &[TestFailure], outcome: &mut Outcome) {
         let (failed, has_succeeded) =
-            (BTreeSet::from_iter(findings.iter().map(|it| it.id)), record.ending == Some(Ending::Succeeded));
+            (BTreeSet::from_iter(failures.iter().map(|it| it.id)), record.ending == Some(Ending::Succeeded));
         // A runner that names only its failures has passed all others, if it has come to its end.
-        let is_complete = !record.names_passes && findings.iter().all(|it| it.ending.is_none());
+        let is_complete = !record.names_passes && failures.iter().all(|it| it.ending.is_none());
         let has_ended = |id: &TestId| has_succeeded || record.has_run(*id) || (is_complete && *id != TestId::COMMAND);
         let recovered = self.calm_tests.failures.keys().copied().filter(|id| has_ended(id) && !failed.contains(id));
         count_tests(record.passed.max(has_succeeded.into()), record.delays.len(), recovered, outcome);

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use os::delay::ThreadStack;
 use programs::code::backtrace::{self, Frame};
 
-use super::record::Record;
+use super::record::TestRecord;
 
 /// The innermost frames that are shown. The innermost ones of the project follow.
 const INNERMOST: usize = 4;
@@ -48,7 +48,7 @@ pub(super) struct ThreadPlace {
 }
 
 /// Returns the threads that a run has shown, beginning with those that have run last.
-pub(super) fn of(record: &Record, folder: &str) -> Vec<ThreadPlace> {
+pub(super) fn of(record: &TestRecord, folder: &str) -> Vec<ThreadPlace> {
     let Some((stacks, line)) = &record.stacks else { return Vec::new() };
     let mut of_python = of_python(&record.lines[*line..]);
     let place = |(stack, native): (&ThreadStack, Vec<Frame>)| {

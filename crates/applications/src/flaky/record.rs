@@ -7,11 +7,16 @@ use campaign::TestId;
 use os::delay::{Delayed, ThreadStack};
 use sim::Time;
 
+use crate::control::Shared;
+
 /// Of all further lines, only the last one is kept.
 const LINES_MAX: usize = 100_000;
 
+/// A constant in the context of a run.
+pub(super) type SharedRecord = Shared<TestRecord>;
+
 #[derive(Default)]
-pub(super) struct Record {
+pub(super) struct TestRecord {
     /// For each period that has ended, the name of the test that has ended it.
     pub(super) periods: Vec<Option<String>>,
     /// The longest period.
@@ -68,7 +73,7 @@ pub(super) enum Ending {
     Early,
 }
 
-impl Record {
+impl TestRecord {
     pub(super) fn print(&mut self, line: String) {
         if self.lines.len() == LINES_MAX {
             self.lines.pop();
@@ -91,7 +96,7 @@ impl Record {
     }
 
     /// Returns those of its tests that have no result in another run, in the order of their ends.
-    pub(super) fn unended_in<'a>(&'a self, other: &'a Record) -> impl Iterator<Item = &'a String> {
+    pub(super) fn unended_in<'a>(&'a self, other: &'a TestRecord) -> impl Iterator<Item = &'a String> {
         self.periods.iter().flatten().filter(|name| !other.ended.contains(&TestId::of_name(name)))
     }
 

@@ -9,7 +9,7 @@ use sim::knobs::{LISTED_DELAYS, MAX_STALL_NS, RARE_DELAYS};
 use sim::test_names::DELAY_PREFIX;
 use sim::{Case, content_hash, mix};
 
-use super::record::Record;
+use super::record::TestRecord;
 
 /// If the runner does not tell of its start, one of this many seeds has delays from its boot on. Those cannot share a snapshot.
 const SEEDS_PER_COLD_START: u64 = 8;
@@ -26,10 +26,11 @@ pub(super) enum Question {
     OtherBytes(u64),
 }
 
+/// A constant in the context of a run.
 #[derive(Clone)]
 pub(super) struct Schedule {
     /// The run without delays, unless this is that run.
-    pub(super) calm: Option<Arc<Record>>,
+    pub(super) calm: Option<Arc<TestRecord>>,
     pub(super) test: Option<TestId>,
     pub(super) boot_seed: u64,
     /// Whether the run ends once that test has failed.
@@ -45,7 +46,7 @@ pub(super) struct Schedule {
 }
 
 impl Schedule {
-    pub(super) fn of(case: &Case, calm: Option<Arc<Record>>) -> Schedule {
+    pub(super) fn of(case: &Case, calm: Option<Arc<TestRecord>>) -> Schedule {
         let knob = |name| case.knobs.get(name).copied().unwrap_or(0);
         let mut listed = BTreeMap::<u64, Vec<Delay>>::new();
         for (period, delay) in case.knobs.iter().filter_map(|(name, value)| read(name, *value)) {

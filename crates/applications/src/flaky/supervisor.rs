@@ -1,6 +1,6 @@
 //! Starts the command after the warm-up, gives each period its delays, and records the tests.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::TestId;
@@ -16,7 +16,7 @@ use sim::sweep::end_variant;
 use sim::{Io, Time};
 
 use super::command::TestRunner;
-use super::record::{Ending, FailedTest, Record};
+use super::record::{Ending, FailedTest, SharedRecord, TestRecord};
 use super::schedule::Schedule;
 use crate::runners::python::{FIRST_TRY, STARTS, install_plugins};
 use crate::runners::{OutputReader, RunnerEvent, TestStatus, first_name, go};
@@ -31,27 +31,12 @@ const DUMP: Duration = Duration::from_millis(100);
 /// The label of the facts about tests. They bring the results into the digest.
 const TEST_FACT: &str = "test";
 
-/// The constant of each run.
-pub(super) struct Pass {
-    pub(super) schedule: Schedule,
-    record: Mutex<Record>,
-}
-
-impl Pass {
-    pub(super) fn new(schedule: Schedule) -> Arc<Pass> {
-        Arc::new(Pass { schedule, record: Mutex::default() })
-    }
-
-    pub(super) fn record(&self) -> MutexGuard<'_, Record> {
-        self.record.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
 /// The first boot only waits for the servers, and the second one runs the command.
 pub fn boot(runner: &TestRunner, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) {
-    let pass = io.context().get::<Pass>().expect("the judge makes each run");
+    let schedule = io.context().get::<Schedule>().expect("the judge makes each run");
+    let record = io.context().get::<SharedRecord>().expect("the judge makes each run");
     // A run that learns a spin loop begins again.
-    *pass.record() = Record::default();
+    *record.lock() = TestRecord::default();
     let TestRunner { executable, arguments, variables, folder, .. } = runner;
     let setup = Setup::new().env("PYTHONFAULTHANDLER", "1").envs(variables).current_dir(folder);
     let setup = setup.file(go::STARTER, go::STARTER_SCRIPT);
@@ -63,8 +48,9 @@ pub fn boot(runner: &TestRunner, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<
     boot.container.user = runner.is_root.then(|| "root".into());
     boot.container.runtime.has_init = true;
     let supervisor = TestSupervisor {
-        is_plan_due: stage == Stage::Starting && pass.schedule.starts_cold(),
-        pass,
+        is_plan_due: stage == Stage::Starting && schedule.starts_cold(),
+        schedule,
+        record,
         stage,
         reader: OutputReader::default(),
         has_names: false,
@@ -87,7 +73,8 @@ enum Stage {
 }
 
 struct TestSupervisor {
-    pass: Arc<Pass>,
+    schedule: Arc<Schedule>,
+    record: Arc<SharedRecord>,
     stage: Stage,
     reader: OutputReader,
     /// Whether the runner has named a test. Its dots then repeat the results.
@@ -100,19 +87,19 @@ struct TestSupervisor {
 }
 
 impl TestSupervisor {
-    fn leave_start(&mut self, record: &mut Record) {
+    fn leave_start(&mut self, record: &mut TestRecord) {
         record.has_left_start = true;
         self.is_plan_due |= self.stage == Stage::Starting;
     }
 
-    fn end_period(&mut self, name: Option<String>, record: &mut Record, now: Time) {
+    fn end_period(&mut self, name: Option<String>, record: &mut TestRecord, now: Time) {
         record.longest = record.longest.max(now - std::mem::replace(&mut self.since, now));
         record.periods.push(name);
         record.running = None;
         self.is_plan_due = true;
     }
 
-    fn take(&mut self, event: RunnerEvent, record: &mut Record, io: &mut Io<'_, Vocabulary>) {
+    fn take(&mut self, event: RunnerEvent, record: &mut TestRecord, io: &mut Io<'_, Vocabulary>) {
         match event {
             RunnerEvent::Start(name) => {
                 self.has_names |= name.is_some();
@@ -151,8 +138,8 @@ impl TestSupervisor {
         }
     }
 
-    fn take_result(&mut self, name: &str, status: TestStatus, record: &mut Record, io: &mut Io<'_, Vocabulary>) {
-        let (id, Schedule { test, ends_at_failure, .. }) = (TestId::of_name(name), &self.pass.schedule);
+    fn take_result(&mut self, name: &str, status: TestStatus, record: &mut TestRecord, io: &mut Io<'_, Vocabulary>) {
+        let (id, Schedule { test, ends_at_failure, .. }) = (TestId::of_name(name), &*self.schedule);
         record.ended.insert(id);
         record.names_passes |= status == TestStatus::Passed;
         match status {
@@ -173,7 +160,7 @@ impl TestSupervisor {
         }
     }
 
-    fn end(&mut self, ending: Ending, record: &mut Record, io: &mut Io<'_, Vocabulary>) {
+    fn end(&mut self, ending: Ending, record: &mut TestRecord, io: &mut Io<'_, Vocabulary>) {
         record.ending.get_or_insert(ending);
         record.longest = record.longest.max(io.now() - self.since);
         if std::mem::replace(&mut self.stage, Stage::Done) != Stage::Done {
@@ -182,7 +169,7 @@ impl TestSupervisor {
     }
 
     fn time_for_period(&self) -> Duration {
-        self.pass.schedule.calm.as_ref().map_or(HANG_WITHOUT_DELAYS, |calm| HANG + 4 * calm.longest)
+        self.schedule.calm.as_ref().map_or(HANG_WITHOUT_DELAYS, |calm| HANG + 4 * calm.longest)
     }
 }
 
@@ -192,7 +179,7 @@ impl Supervisor for TestSupervisor {
     }
 
     fn seed_of_tests(&self) -> Option<u64> {
-        (self.stage != Stage::Waiting).then_some(self.pass.schedule.boot_seed)
+        (self.stage != Stage::Waiting).then_some(self.schedule.boot_seed)
     }
 
     fn is_spared(&self) -> bool {
@@ -204,8 +191,8 @@ impl Supervisor for TestSupervisor {
     }
 
     fn on_output(&mut self, output: &Output, io: &Io<'_, Vocabulary>) {
-        let pass = Arc::clone(&self.pass);
-        let record = &mut *pass.record();
+        let shared = Arc::clone(&self.record);
+        let record = &mut *shared.lock();
         match output {
             Output::Delayed(delayed) => record.delays.push((self.period, **delayed)),
             Output::Absent(feature) => record.absent.push((self.period, feature.clone())),
@@ -213,7 +200,7 @@ impl Supervisor for TestSupervisor {
             Output::Concurrent { is_early } => {
                 record.is_concurrent = true;
                 // A runner that will tell of its start may have threads of its own before that.
-                if !is_early && pass.schedule.calm.as_ref().is_none_or(|calm| !calm.has_told_start) {
+                if !is_early && self.schedule.calm.as_ref().is_none_or(|calm| !calm.has_told_start) {
                     self.leave_start(record);
                 }
             }
@@ -232,8 +219,8 @@ impl Supervisor for TestSupervisor {
 
     fn on_line(&mut self, _: Stream, line: &str, io: &mut Io<'_, Vocabulary>) {
         io.context().get::<campaign::LastLines>().iter().for_each(|last| last.push(line));
-        let (pass, line) = (Arc::clone(&self.pass), campaign::plain(line));
-        let record = &mut *pass.record();
+        let (shared, line) = (Arc::clone(&self.record), campaign::plain(line));
+        let record = &mut *shared.lock();
         let event = self.reader.read(&line).filter(|_| matches!(self.stage, Stage::Starting | Stage::Testing));
         record.print(line);
         record.has_counted_none = self.reader.has_counted_none();
@@ -249,12 +236,12 @@ impl Supervisor for TestSupervisor {
         if matches!(self.stage, Stage::Starting | Stage::Testing) {
             state(TEST_FACT, 0, format_args!("ran the command, which {}", exit.reason), io);
         }
-        self.end(ending, &mut Arc::clone(&self.pass).record(), io);
+        self.end(ending, &mut Arc::clone(&self.record).lock(), io);
         ExitVerdict::Planned
     }
 
     fn act(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
-        let (pass, hangs_at) = (Arc::clone(&self.pass), self.since + self.time_for_period());
+        let hangs_at = self.since + self.time_for_period();
         self.deadline = None;
         match self.stage {
             Stage::Waiting if io.is_warming_up() => self.deadline = Some(io.now() + POLL),
@@ -263,18 +250,18 @@ impl Supervisor for TestSupervisor {
                 return Some(SupervisorAction::Restart("the tests start".into()));
             }
             Stage::Starting | Stage::Testing if std::mem::take(&mut self.is_plan_due) => {
-                (self.stage, self.period) = (Stage::Testing, pass.record().periods.len());
-                return Some(SupervisorAction::Delay(Box::new(pass.schedule.plan(self.period))));
+                (self.stage, self.period) = (Stage::Testing, self.record.lock().periods.len());
+                return Some(SupervisorAction::Delay(Box::new(self.schedule.plan(self.period))));
             }
             Stage::Starting | Stage::Testing if io.now() < hangs_at => self.deadline = Some(hangs_at),
             Stage::Starting | Stage::Testing => {
-                pass.record().ending = Some(Ending::Hung(self.time_for_period()));
+                self.record.lock().ending = Some(Ending::Hung(self.time_for_period()));
                 // The wait is no measure of a period.
                 (self.stage, self.since) = (Stage::Dumping(io.now() + DUMP), io.now());
                 return Some(SupervisorAction::ShowThreads);
             }
             Stage::Dumping(until) if io.now() < until => self.deadline = Some(until),
-            Stage::Dumping(_) => self.end(Ending::Early, &mut pass.record(), io),
+            Stage::Dumping(_) => self.end(Ending::Early, &mut Arc::clone(&self.record).lock(), io),
             Stage::Done => {}
         }
         None

@@ -8,31 +8,35 @@ use programs::host::transcript::Transcript;
 
 use super::bookkeeping::Bookkeeping;
 use super::experiments::{Experiments, HANG, SETTLE};
-use super::incident::{Finding, Report};
+use super::incident::{IncidentBuilder, OperationBug};
 use super::leaks::{Samples, grows_anyway, leaked};
 use super::operation::{Attribution, Committed, Operation, committed};
 use super::writes::{Comparison, Sequel, compare, is_caught_up, names, repetition_in_background, sequel};
 use crate::Application;
 
 /// An incident, or else what the operation has done.
-type Verdict = Result<ServerError, Reaction>;
+type IncidentOrReaction = Result<ServerError, Reaction>;
 
 const OPEN: Reaction = Reaction::NotJudged;
 
 struct Examiner<'a> {
     experiments: &'a Experiments<'a>,
-    report: Report<'a>,
+    builder: IncidentBuilder<'a>,
     calm: &'a Transcript,
 }
 
-pub(super) fn examine(experiments: &Experiments<'_>, examination: Examination, application: &Application) -> Verdict {
+pub(super) fn examine(
+    experiments: &Experiments<'_>,
+    examination: Examination,
+    application: &Application,
+) -> IncidentOrReaction {
     let run = experiments.run;
-    let report = Report { application, run };
+    let builder = IncidentBuilder { application, run };
     if examination == Examination::Leak {
-        return leak(experiments, report);
+        return leak(experiments, builder);
     }
     let calm = &experiments.calm().ok_or(OPEN)?;
-    let examiner = Examiner { experiments, report, calm };
+    let examiner = Examiner { experiments, builder, calm };
     match run.attribution {
         Attribution::Operation(request) if run.transcript.calls[request].end.is_none() => examiner.hang(request),
         Attribution::Operation(request) => examiner.writes(request, &run.transcript),
@@ -41,27 +45,27 @@ pub(super) fn examine(experiments: &Experiments<'_>, examination: Examination, a
     }
 }
 
-fn leak(experiments: &Experiments<'_>, report: Report<'_>) -> Verdict {
+fn leak(experiments: &Experiments<'_>, builder: IncidentBuilder<'_>) -> IncidentOrReaction {
     let (repeated, faults) = experiments.repeated().ok_or(OPEN)?;
     let samples = Samples::try_from(&repeated.samples[..]).map_err(|_| OPEN)?;
     let mut suspects = leaked(&samples, &faults).peekable();
     let calm = suspects.peek().and_then(|_| experiments.repeated_calmly()).ok_or(OPEN)?;
     let resource = suspects.find(|it| !grows_anyway(*it, &calm.samples)).ok_or(OPEN)?;
-    Ok(report.incident(Finding::Leak { resource, faults: faults.len() }, &calm, &repeated))
+    Ok(builder.incident(OperationBug::Leak { resource, faults: faults.len() }, &calm, &repeated))
 }
 
 impl Examiner<'_> {
-    fn background(&self) -> Verdict {
+    fn background(&self) -> IncidentOrReaction {
         let run = self.experiments.run;
         if let Some(again) = repetition_in_background(&run.transcript.calls, run.fault, Some(&self.calm.calls)) {
-            return Ok(self.report.incident(Finding::Repeated(again), self.calm, &run.transcript));
+            return Ok(self.builder.incident(OperationBug::Repeated(again), self.calm, &run.transcript));
         }
         let has_stalled = |transcript: &Transcript| !has_gone_on(transcript, run.struck().caller, run.fault.time);
         let waited = (run.has_stalled() && !has_stalled(self.calm)).then(|| self.experiments.long_wait()).flatten();
-        Ok(self.report.incident(Finding::Hang, self.calm, &waited.filter(has_stalled).ok_or(OPEN)?))
+        Ok(self.builder.incident(OperationBug::Hang, self.calm, &waited.filter(has_stalled).ok_or(OPEN)?))
     }
 
-    fn hang(&self, request: usize) -> Verdict {
+    fn hang(&self, request: usize) -> IncidentOrReaction {
         // A stream stays open without faults too.
         self.calm.calls[request].status().ok_or(OPEN)?;
         let waited = self.experiments.long_wait().ok_or(OPEN)?;
@@ -70,17 +74,19 @@ impl Examiner<'_> {
         }
         // A long poll may wait for the load, which the experiment has stopped.
         self.experiments.nudged(Duration::ZERO).and_then(|it| it.calls[request].status()).ok_or(OPEN)?;
-        Ok(self.report.incident(Finding::Hang, self.calm, &waited))
+        Ok(self.builder.incident(OperationBug::Hang, self.calm, &waited))
     }
 
-    fn writes(&self, request: usize, transcript: &Transcript) -> Verdict {
+    fn writes(&self, request: usize, transcript: &Transcript) -> IncidentOrReaction {
         let (usual, disturbed) = (Operation::at(&self.calm.calls, request), Operation::at(&transcript.calls, request));
         let bookkeeping = Bookkeeping::new(&self.calm.calls);
         match compare(&usual, &disturbed, self.experiments.run.fault, &bookkeeping) {
             Comparison::Survived => Err(Reaction::Survived),
             Comparison::FailedCleanly => Err(Reaction::FailedCleanly),
             Comparison::NotJudged => Err(OPEN),
-            Comparison::Repeated(again) => Ok(self.report.incident(Finding::Repeated(again), self.calm, transcript)),
+            Comparison::Repeated(again) => {
+                Ok(self.builder.incident(OperationBug::Repeated(again), self.calm, transcript))
+            }
             Comparison::Missing(missing) => {
                 let after =
                     |time, lazy: &[usize]| self.missing(request, disturbed.has_succeeded(), &bookkeeping, time, lazy);
@@ -109,7 +115,7 @@ impl Examiner<'_> {
         bookkeeping: &Bookkeeping<'_>,
         time: Duration,
         lazy: &[usize],
-    ) -> Verdict {
+    ) -> IncidentOrReaction {
         let Examiner { experiments, calm, .. } = *self;
         let tried = &(if has_succeeded { experiments.settled(time) } else { experiments.retried(time) }).ok_or(OPEN)?;
         let (usual, disturbed) = (&Operation::at(&calm.calls, request), &Operation::at(&tried.calls, request));
@@ -140,13 +146,13 @@ impl Examiner<'_> {
         }
         let background = names(&committed(&nudged.calls, again.end..nudged.calls.len()));
         later.retain(|it| !background.contains(&it.name()) || missing.iter().any(|other| it.touches(other)));
-        let finding = match sequel([usual, disturbed], &missing, &retries, &later, bookkeeping) {
+        let bug = match sequel([usual, disturbed], &missing, &retries, &later, bookkeeping) {
             Sequel::Completed => return Err(completed),
             Sequel::NotJudged => return Err(OPEN),
-            Sequel::StillMissing(write) if has_succeeded => Finding::Lost(write),
-            Sequel::StillMissing(missing) => Finding::HalfDone { missing, repeated: None },
-            Sequel::Repeated(write) => Finding::HalfDone { missing: last_missing, repeated: Some(write) },
+            Sequel::StillMissing(write) if has_succeeded => OperationBug::Lost(write),
+            Sequel::StillMissing(missing) => OperationBug::HalfDone { missing, repeated: None },
+            Sequel::Repeated(write) => OperationBug::HalfDone { missing: last_missing, repeated: Some(write) },
         };
-        Ok(self.report.incident(finding, calm, tried))
+        Ok(self.builder.incident(bug, calm, tried))
     }
 }

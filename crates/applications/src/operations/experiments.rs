@@ -1,6 +1,6 @@
 //! The further runs of a disturbed run. Each one is the same up to the fault, and answers one question.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::{Reruns, without_faults};
@@ -8,12 +8,14 @@ use programs::host::experiment::{Experiment, Script, Step};
 use programs::host::transcript::{SharedTranscript, Transcript};
 use sim::knobs::{BRIEF, SUITE_MS};
 use sim::model::{Action, Cue, Item, Onset, Trigger};
-use sim::sweep::{PointLog, is_calm, make_calm};
-use sim::{Case, Fault, ItemOutcome, Outcome, Point, RunContext, Spec, Target, Time, content_hash};
+use sim::sweep::{is_calm, make_calm};
+use sim::{Case, CaseError, Fault, ItemOutcome, Outcome, Point, Spec, Target, Time};
 
 use super::disturbed::{DisturbedRun, locate};
 use super::leaks::has_grown;
 use super::operation::Damage;
+use crate::control::{CaseCache, ControlRun};
+use crate::status::reports_outage;
 
 /// An operation hangs after this time, and no later work excuses a finding. It exceeds the usual timeouts, and Go's keepalive.
 pub(super) const HANG: Duration = Duration::from_secs(310);
@@ -42,7 +44,7 @@ pub(super) struct Experiments<'a> {
     pub(super) spec: &'a Spec,
     pub(super) run: &'a DisturbedRun,
     pub(super) reruns: &'a Reruns<'a>,
-    pub(super) calm: &'a Mutex<Option<(u64, Arc<Transcript>)>>,
+    pub(super) calm: &'a CaseCache<Arc<Transcript>>,
 }
 
 const NOTHING: Step = Step::Wait(Duration::ZERO);
@@ -55,14 +57,8 @@ impl Experiments<'_> {
             make_calm(self.spec, &mut case);
             case.knobs.insert(BRIEF.to_owned(), 1);
         }
-        let last = || self.calm.lock().unwrap_or_else(PoisonError::into_inner);
-        let known = last().clone().filter(|(hash, _)| *hash == content_hash(&case));
-        let calm = match known {
-            Some((_, calm)) => calm,
-            None => Arc::new(self.transcribe(&case, &|_| {})?.1),
-        };
-        *last() = Some((content_hash(&case), Arc::clone(&calm)));
-        Some(calm).filter(|calm| self.begins_alike(calm))
+        let calm = self.calm.get_or_find(&case, || Ok(Arc::new(self.transcribe(ControlRun::new(&case))?.1)));
+        calm.ok().filter(|calm| self.begins_alike(calm))
     }
 
     /// Does the operation end, if its client waits for a long time?
@@ -79,7 +75,7 @@ impl Experiments<'_> {
     pub(super) fn retried(&self, time: Duration) -> Option<Transcript> {
         let script = move |transcript: &Transcript, step: usize| {
             let last = transcript.resent.last().and_then(|position| transcript.calls.get(*position));
-            let has_failed = last.is_none_or(|call| matches!(call.status(), None | Some(408 | 429 | 500..)));
+            let has_failed = last.is_none_or(|call| call.status().is_none_or(reports_outage));
             let again = if has_failed { Step::Resend } else { NOTHING };
             let steps = [
                 Step::AwaitEnd(HANG),
@@ -123,7 +119,7 @@ impl Experiments<'_> {
     /// A brief run of a suite ends at the first request that works again.
     fn with_whole_load(&self, mut case: Case) -> Option<Transcript> {
         case.knobs.remove(BRIEF);
-        Some(self.transcribe(&case, &|_| {})?.1)
+        Some(self.transcribe(ControlRun::new(&case)).ok()?.1)
     }
 
     /// What does the service hold while the fault strikes the same request again and again? Also returns the times of these faults.
@@ -162,19 +158,13 @@ impl Experiments<'_> {
         let driver = run.transcript.calls[request.unwrap_or(run.fault.call)].caller;
         let experiment =
             Arc::new(Experiment { start: run.after_fault(), driver, request, counted: run.struck().caller, script });
-        let (outcome, transcript) = self.transcribe(&case, &|context| context.insert(Arc::clone(&experiment)))?;
+        let (outcome, transcript) = self.transcribe(ControlRun::new(&case).with(experiment)).ok()?;
         (transcript.is_complete && self.begins_alike(&transcript)).then_some((outcome, transcript))
     }
 
-    fn transcribe(&self, case: &Case, add: &dyn Fn(&mut RunContext)) -> Option<(Outcome, Transcript)> {
-        let shared = Arc::<SharedTranscript>::default();
-        let outcome = self.reruns.run(case, &|context| {
-            // Only a run that watches its points decodes its requests.
-            context.insert(Arc::new(PointLog::new(case.seed, Time::MAX)));
-            context.insert(Arc::clone(&shared));
-            add(context);
-        });
-        Some((outcome.ok()?, shared.take()))
+    fn transcribe(&self, run: ControlRun<'_>) -> Result<(Outcome, Transcript), CaseError> {
+        let (outcome, transcript) = run.with_requests().record::<SharedTranscript>(self.reruns)?;
+        Ok((outcome, transcript.take()))
     }
 
     /// Whether a run has the same requests up to the fault, so that each has the same position.

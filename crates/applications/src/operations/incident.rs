@@ -11,16 +11,13 @@ use super::leaks::Resource;
 use super::operation::{Committed, Damage};
 use super::side_by_side::SideBySide;
 use crate::Application;
-
-/// The highest of the 32 bits of each key. The judge of a suite knows its own keys by another mark.
-const KEY_MARK: u64 = 0x5f;
-const HASH_BITS: u32 = 24;
+use crate::incident::KeyMark;
 
 /// A case ends this long after the last message that its report is about, so that the trace shows its arrival.
 const ARRIVAL: Duration = Duration::from_millis(20);
 
 #[derive(Clone, Copy)]
-pub(super) enum Finding<'a> {
+pub(super) enum OperationBug<'a> {
     /// The second time that the write has taken effect.
     Repeated(Committed<'a>),
     Lost(Committed<'a>),
@@ -37,79 +34,73 @@ pub(super) enum Finding<'a> {
 }
 
 #[derive(Clone, Copy)]
-pub(super) struct Report<'a> {
+pub(super) struct IncidentBuilder<'a> {
     pub(super) application: &'a Application,
     pub(super) run: &'a DisturbedRun,
 }
 
-impl Report<'_> {
-    /// `calm` and `disturbed` are the runs that prove the finding.
-    pub(super) fn incident(self, finding: Finding<'_>, calm: &Transcript, disturbed: &Transcript) -> ServerError {
-        let Report { application, run } = self;
-        let (node, kind) = (run.struck().caller, finding.kind());
-        let resource = if let Finding::Leak { resource, .. } = finding { Some(resource) } else { None };
-        let last = if let Finding::Repeated(again) = finding { again.position } else { run.fault.call };
+impl IncidentBuilder<'_> {
+    /// `calm` and `disturbed` are the runs that prove the bug.
+    pub(super) fn incident(self, bug: OperationBug<'_>, calm: &Transcript, disturbed: &Transcript) -> ServerError {
+        let IncidentBuilder { application, run } = self;
+        let (node, kind) = (run.struck().caller, bug.kind());
+        let resource = if let OperationBug::Leak { resource, .. } = bug { Some(resource) } else { None };
+        let last = if let OperationBug::Repeated(again) = bug { again.position } else { run.fault.call };
         let end = disturbed.calls[run.request().unwrap_or(last)].end.as_ref().map_or(run.fault.time, |end| end.time);
-        let is_silent_wait = matches!(finding, Finding::Hang) && waits_on_silence(&disturbed.calls, run.fault);
-        let mistake = content_hash(&(kind.name(), self.cause(finding, disturbed)));
+        let is_silent_wait = matches!(bug, OperationBug::Hang) && waits_on_silence(&disturbed.calls, run.fault);
+        let mistake = content_hash(&(kind.name(), self.cause(bug, disturbed)));
         // A route with an accepted finding must not hide the same mistake in a new one. But each route waits on a silent connection.
         let route = run.request().filter(|_| !is_silent_wait).map(|position| &disturbed.calls[position].name);
-        let key = |hash: u64| KEY_MARK << HASH_BITS | hash >> (u64::BITS - HASH_BITS);
+        let key = KeyMark::Operation.key(route.map_or(mistake, |route| content_hash(&(mistake, route))));
+        let time = (end + ARRIVAL).min(Time::from_nanos(run.end.as_nanos() - 1)).max(run.fault.time);
         ServerError {
-            incident: Some(kind),
-            key: key(route.map_or(mistake, |route| content_hash(&(mistake, route)))),
-            node,
-            host: application.layout.host_name(node),
-            time: (end + ARRIVAL).min(Time::from_nanos(run.end.as_nanos() - 1)).max(run.fault.time),
-            sentence: self.sentence(finding, disturbed),
-            lines: Vec::new(),
             is_outage: is_silent_wait,
-            heads: Vec::from_iter(route.map(|_| key(mistake))),
-            unexplained: None,
-            exit_key: None,
-            stands_for: None,
+            heads: Vec::from_iter(route.map(|_| KeyMark::Operation.key(mistake))),
             comparison: SideBySide { request: run.request(), fault: run.fault, last, resource }.lines(calm, disturbed),
+            ..application.incident(kind, key, node, time, self.sentence(bug, disturbed))
         }
     }
 
     /// Returns what all routes and tests with the same mistake have in common.
-    fn cause(self, finding: Finding<'_>, disturbed: &Transcript) -> [String; 3] {
+    fn cause(self, bug: OperationBug<'_>, disturbed: &Transcript) -> [String; 3] {
         let pair = |call: &Call, detail: String| {
             [self.application.service_name(call.caller), self.application.service_name(call.callee), detail]
         };
-        match finding {
-            Finding::Repeated(it) | Finding::Lost(it) | Finding::HalfDone { missing: it, .. } => {
+        match bug {
+            OperationBug::Repeated(it) | OperationBug::Lost(it) | OperationBug::HalfDone { missing: it, .. } => {
                 // One line of code writes `queue:low` and `queue:high`.
                 let object = it.write.object.rsplit_once(':').map_or(&*it.write.object, |(prefix, _)| prefix);
                 pair(it.call, format!("{} {object}", it.write.verb))
             }
-            Finding::Hang => pair(self.run.struck(), waits_on_silence(&disturbed.calls, self.run.fault).to_string()),
-            Finding::Leak { resource, .. } => pair(self.run.struck(), resource.name().to_owned()),
+            OperationBug::Hang => {
+                pair(self.run.struck(), waits_on_silence(&disturbed.calls, self.run.fault).to_string())
+            }
+            OperationBug::Leak { resource, .. } => pair(self.run.struck(), resource.name().to_owned()),
         }
     }
 
-    fn sentence(self, finding: Finding<'_>, disturbed: &Transcript) -> String {
+    fn sentence(self, bug: OperationBug<'_>, disturbed: &Transcript) -> String {
         let run = self.run;
         let is_struck =
             |it: Committed<'_>| it.call.name == run.struck().name && it.call.name.starts_with(&it.write.verb);
-        let fault = match finding {
-            Finding::Repeated(it) | Finding::Lost(it) if is_struck(it) => self.fault("it"),
+        let fault = match bug {
+            OperationBug::Repeated(it) | OperationBug::Lost(it) if is_struck(it) => self.fault("it"),
             _ => self.fault(&format!("`{}`", run.struck().text)),
         };
         let request = run.request().map(|position| &disturbed.calls[position]);
         let (text, status) = request.map(|it| (it.text.as_str(), it.status().unwrap_or(0))).unwrap_or_default();
-        match finding {
-            Finding::Repeated(again) => {
+        match bug {
+            OperationBug::Repeated(again) => {
                 let within = request.map(|_| format!(" in `{text}`")).unwrap_or_default();
                 format!("repeated a write{within}: `{}` took effect twice, after {fault}", again.write.text)
             }
-            Finding::Lost(lost) => {
+            OperationBug::Lost(lost) => {
                 format!(
                     "lost a write: `{text}` got its usual {status}, but `{}` never took effect, after {fault}",
                     lost.write.text
                 )
             }
-            Finding::HalfDone { missing, repeated } => {
+            OperationBug::HalfDone { missing, repeated } => {
                 let retry = disturbed.resent.last().and_then(|it| disturbed.calls[*it].status()).unwrap_or(0);
                 let rest =
                     repeated.map_or("did not make that write".to_owned(), |it| format!("repeated `{}`", it.write.text));
@@ -118,9 +109,9 @@ impl Report<'_> {
                     missing.write.text
                 )
             }
-            Finding::Hang if request.is_none() => format!("hung: it did nothing for 5 minutes, after {fault}"),
-            Finding::Hang => format!("hung: `{text}` got no response within 5 minutes, after {fault}"),
-            Finding::Leak { resource, faults } => {
+            OperationBug::Hang if request.is_none() => format!("hung: it did nothing for 5 minutes, after {fault}"),
+            OperationBug::Hang => format!("hung: `{text}` got no response within 5 minutes, after {fault}"),
+            OperationBug::Leak { resource, faults } => {
                 let [first, last] =
                     [disturbed.samples.first(), disturbed.samples.last()].map(|it| it.map_or(0, |it| resource.of(it)));
                 format!(
@@ -143,14 +134,14 @@ impl Report<'_> {
     }
 }
 
-impl Finding<'_> {
+impl OperationBug<'_> {
     fn kind(self) -> IncidentKind {
         match self {
-            Finding::Repeated(_) => IncidentKind::RepeatedWrite,
-            Finding::Lost(_) => IncidentKind::LostWrite,
-            Finding::HalfDone { .. } => IncidentKind::HalfDone,
-            Finding::Hang => IncidentKind::Hang,
-            Finding::Leak { .. } => IncidentKind::Leak,
+            OperationBug::Repeated(_) => IncidentKind::RepeatedWrite,
+            OperationBug::Lost(_) => IncidentKind::LostWrite,
+            OperationBug::HalfDone { .. } => IncidentKind::HalfDone,
+            OperationBug::Hang => IncidentKind::Hang,
+            OperationBug::Leak { .. } => IncidentKind::Leak,
         }
     }
 }

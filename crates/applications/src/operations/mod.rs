@@ -28,8 +28,7 @@ mod side_by_side;
 mod tests;
 mod writes;
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use campaign::{
     AwaitedIncident, ErrorLog, Examination, IncidentKind, JudgedRun, OperationNews, Reaction, Reruns, RouteEntry,
@@ -38,11 +37,12 @@ use campaign::{
 use programs::host::errors::JudgedIncident;
 use programs::host::transcript::{SharedTranscript, Transcript};
 use sim::sweep::PointLog;
-use sim::{Case, CaseError, Outcome, RunContext, Spec, content_hash};
+use sim::{Case, CaseError, Outcome, Spec};
 
 use self::disturbed::{DisturbedRun, only_fault};
 use self::experiments::Experiments;
 use crate::Application;
+use crate::control::{CaseCache, ControlRun};
 
 /// A report runs its case many times.
 const REMEMBERED_MAX: usize = 64;
@@ -50,14 +50,14 @@ const REMEMBERED_MAX: usize = 64;
 struct OperationJudge {
     application: Arc<Application>,
     spec: Spec,
-    /// The last run without faults, with the hash of its case. All variants of a suite have the same one.
-    calm: Mutex<Option<(u64, Arc<Transcript>)>>,
-    incidents: Mutex<BTreeMap<u64, Option<ServerError>>>,
+    /// The last run without faults. All variants of a suite have the same one.
+    calm: CaseCache<Arc<Transcript>>,
+    incidents: CaseCache<Option<ServerError>>,
 }
 
 /// Lets control runs judge each operation that the sweep disturbs.
 pub fn with_judge(scenario: Scenario, application: Arc<Application>) -> Scenario {
-    let (calm, incidents) = Default::default();
+    let (calm, incidents) = (CaseCache::new(1), CaseCache::new(REMEMBERED_MAX));
     let judge = OperationJudge { application, spec: scenario.spec().clone(), calm, incidents };
     judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run))
 }
@@ -86,7 +86,7 @@ impl OperationJudge {
             return Ok(outcome);
         };
         let (reaction, incident) = self.examine(&run, examination, reruns);
-        self.remember(case, incident.clone());
+        self.incidents.insert(&without_learned(case), incident.clone());
         let mut errors = errors.lock();
         // The variant itself has counted its tests.
         (errors.tests, errors.operation) = (TestTally::default(), self.news(&run, examination, reaction));
@@ -113,28 +113,13 @@ impl OperationJudge {
         examination: Examination,
         reruns: &Reruns<'_>,
     ) -> Result<Option<ServerError>, CaseError> {
-        if let Some(known) = self.incidents().get(&hash_of_examined(case)) {
-            return Ok(known.clone());
-        }
-        let (mut whole, shared) = (case.clone(), Arc::<SharedTranscript>::default());
-        AwaitedIncident::clear(&mut whole);
-        let outcome = reruns.run(&whole, &|context: &mut RunContext| context.insert(Arc::clone(&shared)))?;
-        let run = DisturbedRun::new(&self.spec, &whole, &outcome, shared.take());
-        let incident = run.and_then(|run| self.examine(&run, examination, reruns).1);
-        self.remember(case, incident.clone());
-        Ok(incident)
-    }
-
-    fn remember(&self, case: &Case, incident: Option<ServerError>) {
-        let mut incidents = self.incidents();
-        if incidents.len() == REMEMBERED_MAX {
-            incidents.clear();
-        }
-        incidents.insert(hash_of_examined(case), incident);
-    }
-
-    fn incidents(&self) -> MutexGuard<'_, BTreeMap<u64, Option<ServerError>>> {
-        self.incidents.lock().unwrap_or_else(PoisonError::into_inner)
+        self.incidents.get_or_find(&without_learned(case), || {
+            let mut whole = case.clone();
+            AwaitedIncident::clear(&mut whole);
+            let (outcome, transcript) = ControlRun::new(&whole).record::<SharedTranscript>(reruns)?;
+            let run = DisturbedRun::new(&self.spec, &whole, &outcome, transcript.take());
+            Ok(run.and_then(|run| self.examine(&run, examination, reruns).1))
+        })
     }
 
     fn news(&self, run: &DisturbedRun, examination: Examination, reaction: Reaction) -> OperationNews {
@@ -152,8 +137,8 @@ impl OperationJudge {
 }
 
 /// A finding fails its run, so its case runs again with the knobs that it has learned. That needs no second examination.
-fn hash_of_examined(case: &Case) -> u64 {
+fn without_learned(case: &Case) -> Case {
     let mut case = case.clone();
     case.knobs.retain(|name, _| !name.starts_with(sim::LEARNED_PREFIX));
-    content_hash(&case)
+    case
 }

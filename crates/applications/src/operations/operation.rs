@@ -9,6 +9,8 @@ use programs::host::transcript::{Call, Protocol};
 use sim::sweep::Purpose;
 use sim::{NodeId, Time};
 
+use crate::status::reports_outage;
+
 /// A request that has been open for this long when another one begins is a stream or a long poll, and makes no calls.
 pub(super) const IDLE_AFTER: Duration = Duration::from_secs(1);
 
@@ -127,7 +129,7 @@ impl<'a> Operation<'a> {
 
     /// Whether its result is one that tells of an outage.
     pub(crate) fn has_reported_outage(&self) -> bool {
-        matches!(self.request.status(), None | Some(408 | 429 | 500..))
+        self.request.status().is_none_or(reports_outage)
     }
 
     pub(crate) fn has_undecoded_calls(&self) -> bool {

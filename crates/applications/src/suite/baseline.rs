@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use super::exchange::{CONNECTION, Exchange, Status, UNDECODED};
-use super::pass::{Pass, Test};
+use super::pass::{SuitePass, Test};
 use super::traffic::{Call, CalmTraffic};
 use crate::runners::result::TestResult;
+use crate::status::reports_outage;
 
 /// A suite with more requests has several tests, whose names would improve its verdicts.
 const NAMELESS_MAX: usize = 100;
@@ -15,22 +16,22 @@ const NAMELESS_MAX: usize = 100;
 const SILENCE_MAX: Duration = Duration::from_secs(15);
 
 /// The status of a response, and whether its content reports an outage.
-type Outcome = (Status, bool);
+type Response = (Status, bool);
 
 pub(crate) struct Baseline {
     pub(crate) pace: Pace,
     /// The pass on fresh data.
-    pub(crate) first: Pass,
+    pub(crate) first: SuitePass,
     pub(crate) repetition: Option<Repetition>,
     pub(crate) traffic: CalmTraffic,
     /// The results of each request in the first pass and in the second one, by its name.
-    outcomes: [BTreeMap<String, Vec<Outcome>>; 2],
+    responses: [BTreeMap<String, Vec<Response>>; 2],
     http_ports: BTreeSet<u16>,
 }
 
 /// What further passes have shown.
 pub(crate) struct Repetition {
-    pub(crate) second: Pass,
+    pub(crate) second: SuitePass,
     /// The tests that pass only sometimes. They judge nothing.
     pub(crate) flaky: BTreeSet<String>,
     /// Whether the runner remembers its results on its disk, and then sends no requests.
@@ -57,14 +58,14 @@ impl Pace {
 }
 
 impl Baseline {
-    pub(crate) fn new(first: Pass, calls: &[Call], repetition: Option<Repetition>) -> Baseline {
+    pub(crate) fn new(first: SuitePass, calls: &[Call], repetition: Option<Repetition>) -> Baseline {
         let end = first.end.as_ref().expect("the pass has ended");
         let second = repetition.as_ref().map_or(&[][..], |it| &it.second.exchanges);
         let of_http = first.exchanges.iter().filter(|it| matches!(it.status, Status::Http(_)));
         Baseline {
             pace: Pace { duration: end.took, silence: end.silence },
             traffic: CalmTraffic::new(calls, &first),
-            outcomes: [by_name(&first.exchanges), by_name(second)],
+            responses: [by_name(&first.exchanges), by_name(second)],
             http_ports: of_http.map(|it| it.port).collect(),
             first,
             repetition,
@@ -72,7 +73,7 @@ impl Baseline {
     }
 
     /// Returns the second pass, or else the first one.
-    pub(crate) fn second(&self) -> &Pass {
+    pub(crate) fn second(&self) -> &SuitePass {
         self.repetition.as_ref().map_or(&self.first, |it| &it.second)
     }
 
@@ -85,11 +86,11 @@ impl Baseline {
         let mut seen = BTreeMap::new();
         let is_broken = |(exchange, name): (&Exchange, _)| {
             let nth = *seen.entry(name).and_modify(|nth| *nth += 1).or_insert(0);
-            let mut usual = self.outcomes.iter().filter_map(|pass| pass.get(&exchange.name)?.get(nth));
+            let mut usual = self.responses.iter().filter_map(|pass| pass.get(&exchange.name)?.get(nth));
             match exchange.status {
                 Status::Missing => true,
                 Status::Closed if exchange.name == CONNECTION => true,
-                _ => exchange.is_trouble() && usual.all(|usual| *usual != exchange.outcome()),
+                _ => exchange.is_trouble() && usual.all(|usual| *usual != exchange.response()),
             }
         };
         exchanges.iter().map(|it| (it, &it.name)).map(is_broken).collect()
@@ -101,10 +102,10 @@ impl Baseline {
     }
 
     /// Returns the first request of a test whose status no request of its name has without faults.
-    pub(crate) fn first_unusual<'a>(&self, pass: &'a Pass, test: &Test) -> Option<&'a Exchange> {
+    pub(crate) fn first_unusual<'a>(&self, pass: &'a SuitePass, test: &Test) -> Option<&'a Exchange> {
         let mut answered = pass.exchanges[pass.requests_of(test)].iter().filter(|it| it.status != Status::Closed);
-        answered.find(|it| match self.outcomes[0].get(&it.name) {
-            Some(usual) => !usual.contains(&it.outcome()),
+        answered.find(|it| match self.responses[0].get(&it.name) {
+            Some(usual) => !usual.contains(&it.response()),
             // A random word in a path makes a new name.
             None => !it.is_success(),
         })
@@ -112,12 +113,12 @@ impl Baseline {
 
     /// Returns the first request of a test whose status differs from that in the same test without faults. A 404 is usual in one test,
     /// and a lost write in the next.
-    pub(crate) fn first_changed<'a>(&self, pass: &'a Pass, test: &Test) -> Option<&'a Exchange> {
+    pub(crate) fn first_changed<'a>(&self, pass: &'a SuitePass, test: &Test) -> Option<&'a Exchange> {
         let usual = self.usual(test).map(|usual| by_name(&self.first.exchanges[self.first.requests_of(usual)]));
         let mut usual = BTreeMap::from_iter(usual.into_iter().flatten().map(|(name, all)| (name, all.into_iter())));
         let mut own = pass.exchanges[pass.requests_of(test)].iter().filter(|it| it.has_response());
         let changed =
-            own.find(|it| usual.get_mut(&it.name).and_then(Iterator::next).is_some_and(|one| one != it.outcome()));
+            own.find(|it| usual.get_mut(&it.name).and_then(Iterator::next).is_some_and(|one| one != it.response()));
         self.first_unusual(pass, test).or(changed)
     }
 
@@ -136,14 +137,14 @@ impl Baseline {
     }
 
     /// Whether a pass has left out most of its work, as a runner with a cache does, or one that skips its tests without a server.
-    pub(crate) fn skips_most_requests(&self, pass: &Pass) -> bool {
+    pub(crate) fn skips_most_requests(&self, pass: &SuitePass) -> bool {
         // A suite can create its data only once.
         skips_most_requests(pass, &self.first)
             && (self.second().has_failed() || skips_most_requests(pass, self.second()))
     }
 
     /// Returns the tests of a later pass that fail or are skipped, but not so in the second pass without faults.
-    pub(crate) fn regressions<'a>(&self, pass: &'a Pass) -> Vec<&'a Test> {
+    pub(crate) fn regressions<'a>(&self, pass: &'a SuitePass) -> Vec<&'a Test> {
         let has_passed = |test: &Test| {
             [&self.first, self.second()]
                 .iter()
@@ -158,8 +159,8 @@ impl Baseline {
     }
 
     /// Whether a pass without faults has the failure of a test, after the same unusual status. A 500 is no 409, whatever the test prints.
-    pub(crate) fn repeats_failure(&self, calm: &Pass, pass: &Pass, test: &Test) -> bool {
-        let unusual = |pass: &Pass, test: &Test| self.first_unusual(pass, test).map(Exchange::outcome);
+    pub(crate) fn repeats_failure(&self, calm: &SuitePass, pass: &SuitePass, test: &Test) -> bool {
+        let unusual = |pass: &SuitePass, test: &Test| self.first_unusual(pass, test).map(Exchange::response);
         let same = calm.test_named(test.name.as_deref()).filter(|it| it.error().is_some());
         calm.fails_like(test) && same.is_some_and(|same| unusual(calm, same) == unusual(pass, test))
     }
@@ -207,27 +208,31 @@ pub(crate) fn flaky_note(name: Option<&str>) -> String {
     }
 }
 
-pub(crate) fn skips_most_requests(pass: &Pass, first: &Pass) -> bool {
+pub(crate) fn skips_most_requests(pass: &SuitePass, first: &SuitePass) -> bool {
     let has_few = if pass.has_failed() { pass.exchanges.is_empty() } else { 2 * pass.variety() < first.variety() };
     has_few && first.variety() > 0
 }
 
-fn by_name(exchanges: &[Exchange]) -> BTreeMap<String, Vec<Outcome>> {
+fn by_name(exchanges: &[Exchange]) -> BTreeMap<String, Vec<Response>> {
     let mut all = BTreeMap::<_, Vec<_>>::new();
     for exchange in exchanges {
-        all.entry(exchange.name.clone()).or_default().push(exchange.outcome());
+        all.entry(exchange.name.clone()).or_default().push(exchange.response());
     }
     all
 }
 
 impl Exchange {
-    fn outcome(&self) -> Outcome {
+    fn response(&self) -> Response {
         (self.status, self.reports_outage)
     }
 
     /// Whether the result is one by which a client learns of a fault.
     fn is_trouble(&self) -> bool {
-        self.reports_outage || matches!(self.status, Status::Missing | Status::Closed | Status::Http(408 | 429 | 500..))
+        match self.status {
+            Status::Missing | Status::Closed => true,
+            Status::Http(status) if reports_outage(status) => true,
+            Status::Http(_) | Status::Done | Status::Error => self.reports_outage,
+        }
     }
 
     /// Whether a server has processed the request, and has said so.

@@ -42,7 +42,7 @@ const OUTAGES: [&str; 13] = [
 
 /// The connections of one pass.
 #[derive(Default)]
-pub(super) struct Requests {
+pub(super) struct Connections {
     connections: BTreeMap<Connection, Followed>,
     /// Those that may have an open request. A long suite has thousands of closed ones.
     waiting: BTreeSet<Connection>,
@@ -75,7 +75,7 @@ struct Followed {
     is_over: bool,
 }
 
-impl Requests {
+impl Connections {
     pub(super) fn is_empty(&self) -> bool {
         self.connections.is_empty()
     }

@@ -10,16 +10,17 @@ use programs::host::restart::ScheduledRestarts;
 use programs::stock::Durability;
 use sim::model::{Action, Item};
 use sim::sweep::is_calm;
-use sim::{Case, Family, Fault, NodeId, RunContext, Spec, Target, Time};
+use sim::{Case, Family, Fault, NodeId, Spec, Target, Time};
 
 use super::baseline::Baseline;
 use super::evidence::Suspect;
 use super::exchange::{CONNECTION, Exchange, Status, Turn};
 use super::interceptor::Interception;
-use super::log::{BaselineOfRun, Log, SharedLog, Strike, is_restart};
-use super::pass::Pass;
+use super::log::{BaselineOfRun, SharedLog, Strike, SuiteLog, is_restart};
+use super::pass::SuitePass;
 use super::verdict::Loss;
 use crate::Application;
+use crate::control::ControlRun;
 
 /// The network of a run without faults is about this fast.
 const PROMPT: Duration = Duration::from_millis(20);
@@ -45,7 +46,7 @@ pub(super) struct ControlSettings {
 }
 
 #[derive(PartialEq)]
-pub(super) struct ControlRun {
+pub(super) struct ControlCase {
     case: Case,
     settings: ControlSettings,
 }
@@ -57,44 +58,41 @@ pub(super) struct Original<'a> {
     pub(super) suite: NodeId,
     pub(super) spec: &'a Spec,
     pub(super) case: &'a Case,
-    pub(super) log: &'a Log,
+    pub(super) log: &'a SuiteLog,
     pub(super) baseline: &'a Baseline,
 }
 
-/// Makes the control runs of one run. Several of its tests can need the same one.
-pub(super) struct ControlRunner<'a> {
+/// The control runs of one run. Several of its tests can need the same one.
+pub(super) struct Controls<'a> {
     reruns: &'a Reruns<'a>,
     baseline: Arc<BaselineOfRun>,
-    made: Vec<(ControlRun, Rc<[Pass]>)>,
+    made: Vec<(ControlCase, Rc<[SuitePass]>)>,
 }
 
-impl<'a> ControlRunner<'a> {
-    pub(super) fn new(reruns: &'a Reruns<'a>, baseline: Arc<BaselineOfRun>) -> ControlRunner<'a> {
-        ControlRunner { reruns, baseline, made: Vec::new() }
+impl<'a> Controls<'a> {
+    pub(super) fn new(reruns: &'a Reruns<'a>, baseline: Arc<BaselineOfRun>) -> Controls<'a> {
+        Controls { reruns, baseline, made: Vec::new() }
     }
 
     pub(super) fn count(&self) -> usize {
         self.made.len()
     }
 
-    pub(super) fn has_made(&self, control: &ControlRun) -> bool {
+    pub(super) fn has_made(&self, control: &ControlCase) -> bool {
         self.made.iter().any(|(made, _)| made == control)
     }
 
     /// Returns the passes of a control run. A case that its scenario refuses has none.
-    pub(super) fn run(&mut self, control: ControlRun) -> Rc<[Pass]> {
+    pub(super) fn run(&mut self, control: ControlCase) -> Rc<[SuitePass]> {
         if let Some((_, passes)) = self.made.iter().find(|(made, _)| *made == control) {
             return Rc::clone(passes);
         }
-        let log = Arc::<SharedLog>::default();
-        let add = |context: &mut RunContext| {
-            context.insert(Arc::clone(&log));
-            context.insert(Arc::clone(&self.baseline));
-            context.insert(Arc::new(control.settings.clone()));
-            context.insert(Arc::new(ScheduledRestarts(control.settings.restarts.clone())));
-        };
-        _ = self.reruns.run(&control.case, &add);
-        let passes = Rc::from(std::mem::take(&mut log.lock().passes));
+        let run = ControlRun::new(&control.case)
+            .with(Arc::clone(&self.baseline))
+            .with(Arc::new(control.settings.clone()))
+            .with(Arc::new(ScheduledRestarts(control.settings.restarts.clone())));
+        let passes =
+            Rc::from(run.record::<SharedLog>(self.reruns).map(|(_, log)| log.take().passes).unwrap_or_default());
         self.made.push((control, Rc::clone(&passes)));
         passes
     }
@@ -120,20 +118,20 @@ impl Original<'_> {
     }
 
     /// Would the test fail alike if its servers were simply gone, from its last broken request on? Then its error reports that fault.
-    pub(super) fn outage(&self, suspect: &Suspect, broken: usize) -> ControlRun {
+    pub(super) fn outage(&self, suspect: &Suspect, broken: usize) -> ControlCase {
         let exchanges = &self.log.passes[suspect.pass].exchanges;
         // A handler rolls back before it passes a deadlock on. A reset of that `ROLLBACK` would give the test another error.
         let rollback = exchanges.get(broken + 1).filter(|it| it.name.starts_with("ROLLBACK") && it.has_response());
         let outage = Some((suspect.pass, rollback.unwrap_or(&exchanges[broken]).ended));
         let settings = ControlSettings { outage, until: self.until(suspect), ..ControlSettings::default() };
-        ControlRun { case: self.same_case(), settings }
+        ControlCase { case: self.same_case(), settings }
     }
 
     /// Would a test fail alike without any fault, if the same requests broke?
     ///
     /// The control run has these passes of the original. In the last one, nothing breaks from the request at the position `end` on, and
     /// the run ends with the test `until`.
-    pub(super) fn breaks(&self, passes: &[usize], end: usize, until: Option<String>, loss: Loss) -> ControlRun {
+    pub(super) fn breaks(&self, passes: &[usize], end: usize, until: Option<String>, loss: Loss) -> ControlCase {
         let script = |(position, &at): (usize, &usize)| {
             let pass = &self.log.passes[at];
             (position, self.script(pass, if position + 1 < passes.len() { pass.exchanges.len() } else { end }, loss))
@@ -145,11 +143,11 @@ impl Original<'_> {
             until: Some((passes.len() - 1, until)),
             ..ControlSettings::default()
         };
-        ControlRun { case: without_faults(self.spec, self.case), settings }
+        ControlCase { case: without_faults(self.spec, self.case), settings }
     }
 
     /// Returns the [breaks](Self::breaks) before a suspect, or with its own.
-    pub(super) fn breaks_of(&self, suspect: &Suspect, has_own: bool, loss: Loss) -> ControlRun {
+    pub(super) fn breaks_of(&self, suspect: &Suspect, has_own: bool, loss: Loss) -> ControlCase {
         let pass = &self.log.passes[suspect.pass];
         let (end, last) = match has_own {
             true => (pass.tests[self.last_of_group(suspect)].exchanges.end, self.last_of_group(suspect)),
@@ -164,8 +162,8 @@ impl Original<'_> {
 
     /// Whether such a control run has failed the same tests before the position `end` of its last pass. A test that has given up by itself
     /// has no request to break, and leaves nothing behind there.
-    pub(super) fn has_same_failures(&self, passes: &[usize], end: usize, copies: &[Pass]) -> bool {
-        let is_repeated = |(at, copy): (&usize, &Pass)| {
+    pub(super) fn has_same_failures(&self, passes: &[usize], end: usize, copies: &[SuitePass]) -> bool {
+        let is_repeated = |(at, copy): (&usize, &SuitePass)| {
             let original = &self.log.passes[*at];
             let earlier = original.failed_tests().filter(|(it, _)| Some(at) != passes.last() || *it < end);
             let mut earlier = earlier.map(|(_, test)| test).filter(|test| !self.baseline.is_flaky(test));
@@ -176,7 +174,7 @@ impl Original<'_> {
     }
 
     /// Returns what repeats the broken requests among the first ones of a pass.
-    fn script(&self, pass: &Pass, end: usize, loss: Loss) -> Vec<(Turn, Interception)> {
+    fn script(&self, pass: &SuitePass, end: usize, loss: Loss) -> Vec<(Turn, Interception)> {
         let has_failed = |position| pass.failed_tests().any(|(_, test)| pass.requests_of(test).contains(&position));
         let repeat = |(position, exchange): (usize, &Exchange)| match (exchange.name == CONNECTION, exchange.status) {
             (false, _) if loss == Loss::Response => Some((exchange.turn, Interception::LostResponse)),
@@ -192,7 +190,7 @@ impl Original<'_> {
     }
 
     /// Would the test fail alike if only the time moved? The clocks keep their faults, and each pass and request ends no sooner than it did.
-    pub(super) fn only_time(&self, suspect: &Suspect) -> ControlRun {
+    pub(super) fn only_time(&self, suspect: &Suspect) -> ControlCase {
         let mut case = without_faults(self.spec, self.case);
         let is_kept = |item: &&sim::Item| is_of_clock(&Item::decode(item)) || case.plan.items.contains(item);
         case.plan.items = self.case.plan.items.iter().filter(is_kept).cloned().collect();
@@ -217,7 +215,7 @@ impl Original<'_> {
             until: self.until(suspect),
             ..ControlSettings::default()
         };
-        ControlRun { case, settings }
+        ControlCase { case, settings }
     }
 
     /// Whether anything but the absence of the other faults is at work in the control run for [`only_time`](Self::only_time).
@@ -247,7 +245,7 @@ impl Original<'_> {
     }
 
     /// Would the suite fail if these databases had kept their data? Each of their restarts becomes a pause that resets the connections.
-    pub(super) fn kept_data(&self, suspect: Option<&Suspect>) -> ControlRun {
+    pub(super) fn kept_data(&self, suspect: Option<&Suspect>) -> ControlCase {
         let (mut case, lossy) = (self.same_case(), BTreeSet::from_iter(self.lossy_databases().into_keys()));
         let everyone = Vec::from_iter(case.nodes.iter().copied().chain(case.workload.clients.iter().map(|it| it.id)));
         for Strike { item, nodes, .. } in self.restarts().filter(|it| it.nodes.iter().any(|node| lossy.contains(node)))
@@ -269,11 +267,11 @@ impl Original<'_> {
             }
         }
         let until = suspect.and_then(|it| self.until(it));
-        ControlRun { case, settings: ControlSettings { until, ..ControlSettings::default() } }
+        ControlCase { case, settings: ControlSettings { until, ..ControlSettings::default() } }
     }
 
     /// Would the suite pass if the project's servers restarted with their data, after the first failed pass since the heal?
-    pub(super) fn restart(&self, failed: &Pass) -> ControlRun {
+    pub(super) fn restart(&self, failed: &SuitePass) -> ControlCase {
         let first = failed.began + failed.end.as_ref().map_or(Duration::ZERO, |end| end.took) + PROMPT;
         let time = |node: &NodeId| {
             let service = self.application.service_of(*node).filter(|service| service.has_own_code)?;
@@ -281,7 +279,7 @@ impl Original<'_> {
         };
         let settings =
             ControlSettings { restarts: map_of(self.case.nodes.iter().filter_map(time)), ..ControlSettings::default() };
-        ControlRun { case: self.same_case(), settings }
+        ControlCase { case: self.same_case(), settings }
     }
 }
 

@@ -8,8 +8,8 @@ use super::baseline::Baseline;
 use super::call_kind::CallKind;
 use super::evidence::succeeds_later;
 use super::exchange::Exchange;
-use super::log::{EarlyEnd, Log, Strike, is_restart};
-use super::pass::{Pass, Test};
+use super::log::{EarlyEnd, Strike, SuiteLog, is_restart};
+use super::pass::{SuitePass, Test};
 use super::traffic::Course;
 use super::verdict::Loss;
 
@@ -31,7 +31,7 @@ pub(super) struct VariantWatch {
 
 /// A variant after its last fault.
 pub(super) struct Aftermath<'a> {
-    pub(super) log: &'a Log,
+    pub(super) log: &'a SuiteLog,
     pub(super) strike: &'a Strike,
     /// The suite's requests with a result.
     pub(super) exchanges: &'a [Exchange],
@@ -84,7 +84,7 @@ impl VariantWatch {
 }
 
 impl Aftermath<'_> {
-    fn pass(&self) -> &Pass {
+    fn pass(&self) -> &SuitePass {
         &self.log.passes[0]
     }
 
@@ -167,7 +167,7 @@ mod tests {
     use crate::suite::pass::tests::pass;
     use crate::suite::traffic::Call;
 
-    fn calls(pass: &Pass) -> Vec<Call> {
+    fn calls(pass: &SuitePass) -> Vec<Call> {
         let call = |(at, exchange): (usize, &Exchange)| Call {
             name: content_hash(&exchange.name),
             kind: CallKind::of("", if exchange.is_write { Purpose::Write } else { Purpose::Other }, true),
@@ -186,7 +186,7 @@ mod tests {
         let (calm, variant) = (pass(calm), pass(variant));
         let (all, struck) = (calls(&variant), variant.exchanges.iter().position(|it| !it.has_response()).unwrap());
         let reset = Item::inject(Fault::SessionReset, Onset::at(Time::ZERO), Target::All, None);
-        let mut log = Log::of_variant(variant.clone(), &all[..=struck], &reset, Time::ZERO);
+        let mut log = SuiteLog::of_variant(variant.clone(), &all[..=struck], &reset, Time::ZERO);
         log.calls = all;
         let baseline = &Baseline::new(calm.clone(), &calls(&calm), None);
         let (strike, exchanges, suite) = (&log.strikes[0], &variant.exchanges[..], NodeId::client(1));

@@ -7,7 +7,7 @@ use campaign::Excuse;
 
 use super::baseline::Baseline;
 use super::exchange::{CONNECTION, Exchange, UNDECODED};
-use super::pass::{Pass, Test};
+use super::pass::{SuitePass, Test};
 use crate::runners::result::TestResult;
 
 /// A test that has waited this much longer than without faults, plus a quarter, has given up on something.
@@ -41,7 +41,7 @@ pub(crate) struct Suspect {
 
 /// One pass of a run, with what all its tests need.
 pub(crate) struct Evidence<'a> {
-    passes: &'a [Pass],
+    passes: &'a [SuitePass],
     at: usize,
     baseline: &'a Baseline,
     /// The positions of its broken requests, and of those among them that are errors of HTTP without a retry.
@@ -54,8 +54,8 @@ pub(crate) struct Evidence<'a> {
 }
 
 impl<'a> Evidence<'a> {
-    pub(crate) fn new(passes: &'a [Pass], at: usize, baseline: &'a Baseline) -> Evidence<'a> {
-        let errors = |Pass { exchanges, .. }: &Pass| {
+    pub(crate) fn new(passes: &'a [SuitePass], at: usize, baseline: &'a Baseline) -> Evidence<'a> {
+        let errors = |SuitePass { exchanges, .. }: &SuitePass| {
             let broken = baseline.broken_requests(exchanges);
             let broken = Vec::from_iter((0..exchanges.len()).filter(|it| broken[*it]));
             let is_passed_on = |it: &usize| baseline.is_http(&exchanges[*it]) && !succeeds_later(exchanges, *it);
@@ -173,7 +173,7 @@ pub(crate) fn succeeds_later(exchanges: &[Exchange], position: usize) -> bool {
 }
 
 /// Whether a test has run into its own timeout, as when it polls. The backoff of a retry does not count, and neither does a slow response.
-fn has_waited(pass: &Pass, test: &Test, last_broken: Option<usize>, baseline: &Baseline) -> bool {
+fn has_waited(pass: &SuitePass, test: &Test, last_broken: Option<usize>, baseline: &Baseline) -> bool {
     let recovery =
         last_broken.and_then(|last| pass.exchanges[last..test.exchanges.end].iter().find(|it| it.has_response()));
     let since = recovery.map_or(test.time.start, |it| it.ended.max(test.time.start));

@@ -6,11 +6,11 @@ use campaign::{Excuse, TestTally};
 use sim::Time;
 
 use super::baseline::{Baseline, flaky_note};
-use super::controls::{ControlRunner, Original};
+use super::controls::{Controls, Original};
 use super::evidence::{Evidence, Suspect};
-use super::incident::{Finding, Incident};
+use super::incident::{SuiteIncident, Symptom};
 use super::log::EarlyEnd;
-use super::pass::{Pass, Test};
+use super::pass::{SuitePass, Test};
 use super::recovery::{self, Recovery};
 use super::verdict::{self, Circumstances, Control, ControlResult, Proof};
 use crate::runners::result::TestResult;
@@ -19,26 +19,26 @@ use crate::runners::result::TestResult;
 const CONTROLS_MAX: usize = 8;
 
 #[derive(Clone, Default)]
-pub(super) struct RunVerdict {
+pub(super) struct SuiteVerdict {
     pub(super) tally: TestTally,
-    pub(super) incident: Option<Incident>,
+    pub(super) incident: Option<SuiteIncident>,
     pub(super) recovery: Recovery,
 }
 
 /// Judges the tests of one run.
-pub(super) struct RunJudge<'a> {
+pub(super) struct Examiner<'a> {
     pub(super) original: Original<'a>,
-    pub(super) controls: ControlRunner<'a>,
+    pub(super) controls: Controls<'a>,
     /// Returns the baseline with further passes, which only a suspect is worth.
     pub(super) repeated: &'a dyn Fn() -> Option<Arc<Baseline>>,
     pub(super) first_fault: Time,
     /// The only incident that matters.
     pub(super) awaited: Option<u64>,
-    pub(super) verdict: RunVerdict,
+    pub(super) verdict: SuiteVerdict,
 }
 
-impl RunJudge<'_> {
-    pub(super) fn judge(mut self, misses_recovery: bool) -> RunVerdict {
+impl Examiner<'_> {
+    pub(super) fn judge(mut self, misses_recovery: bool) -> SuiteVerdict {
         let Original { log, baseline, .. } = self.original;
         baseline.limits_of_repetition().into_iter().for_each(|note| self.verdict.tally.note(note));
         (0..log.passes.len()).filter(|at| !log.passes[*at].is_final).for_each(|at| self.judge_pass(at));
@@ -71,13 +71,13 @@ impl RunJudge<'_> {
                 }
                 (_, Some((broken, later))) if later[0] == position => {
                     let suspect = Suspect { pass: at, test: position, breakage: None, has_leftovers: false };
-                    self.examine(&suspect, |_| Finding::Stuck { broken: *broken, tests: later.len() })
+                    self.examine(&suspect, |_| Symptom::Stuck { broken: *broken, tests: later.len() })
                 }
                 _ => match evidence.read(position) {
                     Err(Excuse::Leftovers) if end < self.first_fault => continue,
                     _ if end < self.first_fault => Some(Excuse::Flaky),
                     Err(excuse) => Some(excuse),
-                    Ok(suspect) => self.examine(&suspect, |proof| Finding::WrongResult(suspect.breakage, proof)),
+                    Ok(suspect) => self.examine(&suspect, |proof| Symptom::WrongResult(suspect.breakage, proof)),
                 },
             };
             self.count(excuse);
@@ -92,7 +92,7 @@ impl RunJudge<'_> {
         match (self.verdict.recovery, self.original.log.final_passes().next_back()) {
             (Recovery::Excused(excuse), _) => self.count(Some(excuse)),
             (Recovery::Unexplained { test }, Some((last, _))) => {
-                self.verdict.incident = self.incident(Finding::NoRecovery, last, test).or(self.verdict.incident.take());
+                self.verdict.incident = self.incident(Symptom::NoRecovery, last, test).or(self.verdict.incident.take());
             }
             _ => {}
         }
@@ -106,21 +106,21 @@ impl RunJudge<'_> {
     }
 
     /// Returns the incident for a test, unless the run has one or waits for another.
-    fn incident(&self, finding: Finding, at: usize, position: usize) -> Option<Incident> {
-        let Original { suite: node, log, baseline, .. } = self.original;
-        let incident = Incident::new(finding, (at, position), &log.passes[at], node, baseline);
+    fn incident(&self, symptom: Symptom, at: usize, position: usize) -> Option<SuiteIncident> {
+        let Original { application, suite, log, baseline, .. } = self.original;
+        let incident = SuiteIncident::new(symptom, (at, position), &log.passes[at], application, suite, baseline);
         (self.verdict.incident.is_none() && self.awaited.is_none_or(|key| incident.error.has_key(key)))
             .then_some(incident)
     }
 
     /// Makes the control runs for a suspect. Without an excuse, it is the incident of the run.
-    fn examine(&mut self, suspect: &Suspect, finding: impl Fn(Proof) -> Finding) -> Option<Excuse> {
+    fn examine(&mut self, suspect: &Suspect, symptom: impl Fn(Proof) -> Symptom) -> Option<Excuse> {
         // The key of an incident does not depend on its proof.
-        let is_awaited = || self.incident(finding(Proof::HiddenByServer), suspect.pass, suspect.test).is_some();
+        let is_awaited = || self.incident(symptom(Proof::HiddenByServer), suspect.pass, suspect.test).is_some();
         if self.verdict.incident.is_some() || (self.awaited.is_some() && !is_awaited()) {
             return Some(Excuse::Unexamined);
         }
-        let is_stuck = matches!(finding(Proof::HiddenByServer), Finding::Stuck { .. });
+        let is_stuck = matches!(symptom(Proof::HiddenByServer), Symptom::Stuck { .. });
         let has_service = self.original.application.has_own_code() || self.original.restarts().next().is_some();
         let at_suite = self.original.log.strike_at_suite();
         let circumstances = Circumstances {
@@ -139,7 +139,7 @@ impl RunJudge<'_> {
             })
         });
         match verdict {
-            Ok(proof) => self.verdict.incident = self.incident(finding(proof), suspect.pass, suspect.test),
+            Ok(proof) => self.verdict.incident = self.incident(symptom(proof), suspect.pass, suspect.test),
             Err(_) if is_over_limit => return Some(Excuse::Unexamined),
             Err(excuse) => return Some(excuse),
         }
@@ -194,7 +194,7 @@ impl RunJudge<'_> {
 }
 
 /// Returns what a failed test does in another pass. A failed hook of Mocha has a name that no passing run prints.
-fn result_in(pass: &Pass, test: &Test) -> ControlResult {
+fn result_in(pass: &SuitePass, test: &Test) -> ControlResult {
     let end = pass.end.as_ref().filter(|end| !end.is_killed && !end.is_cut_short);
     match pass.test_named(test.name.as_deref()).map(|same| &same.result) {
         _ if test.name.is_none() && end.is_none() => ControlResult::Missing,

@@ -92,7 +92,7 @@ impl Exchange {
     }
 
     /// Whether no data can be the reason for the status. A 500 for a write does not count, because a duplicate can cause that.
-    pub(crate) fn is_outage(&self) -> bool {
+    pub(crate) fn is_unavailable(&self) -> bool {
         matches!(self.status, Status::Missing | Status::Http(502..=504))
             || (matches!(self.status, Status::Http(500..)) && self.is_read())
     }

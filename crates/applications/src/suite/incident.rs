@@ -6,16 +6,14 @@ use sim::{NodeId, content_hash};
 use super::baseline::Baseline;
 use super::evidence::Breakage;
 use super::exchange::{CONNECTION, Exchange, Status, UNDECODED, describe};
-use super::pass::{Pass, Test};
+use super::pass::{SuitePass, Test};
 use super::verdict::Proof;
-
-/// The highest of the 32 bits of each key. The case of a server's incident then needs no judge.
-const KEY_MARK: u64 = 0x5e;
-const HASH_BITS: u32 = 24;
+use crate::Application;
+use crate::incident::KeyMark;
 
 /// A constant that ends the run at an incident.
 #[derive(Clone)]
-pub(super) struct Incident {
+pub(super) struct SuiteIncident {
     pub(super) pass: usize,
     pub(super) test: usize,
     pub(super) error: ServerError,
@@ -23,7 +21,7 @@ pub(super) struct Incident {
 
 /// Why a failed test is an incident.
 #[derive(Clone, Copy)]
-pub(super) enum Finding {
+pub(super) enum Symptom {
     WrongResult(Option<Breakage>, Proof),
     /// The position of the broken request, and the number of later tests that have failed.
     Stuck {
@@ -33,24 +31,21 @@ pub(super) enum Finding {
     NoRecovery,
 }
 
-pub(super) fn may_be_of_suite(key: u64) -> bool {
-    key >> HASH_BITS == KEY_MARK
-}
-
-impl Incident {
+impl SuiteIncident {
     pub(super) fn new(
-        finding: Finding,
+        symptom: Symptom,
         (at, position): (usize, usize),
-        pass: &Pass,
+        pass: &SuitePass,
+        application: &Application,
         node: NodeId,
         baseline: &Baseline,
-    ) -> Incident {
+    ) -> SuiteIncident {
         let test = &pass.tests[position];
         let failure = test.error().cloned().unwrap_or_default();
         let of_test =
             || campaign::line_template(failure.lines.first().or(test.name.as_ref()).map_or("", String::as_str));
-        let (subject, words) = match finding {
-            Finding::WrongResult(Some(breakage), proof) => {
+        let (subject, words) = match symptom {
+            Symptom::WrongResult(Some(breakage), proof) => {
                 let requests = &pass.exchanges[breakage.first..=breakage.last];
                 let broken = requests.iter().find(|it| it.is_write && !it.has_response()).unwrap_or(&requests[0]);
                 let words = match proof {
@@ -60,49 +55,36 @@ impl Incident {
                 let has_name = ![CONNECTION, UNDECODED].contains(&&*broken.name);
                 (if has_name { without_keys(&broken.name) } else { of_test() }, words)
             }
-            Finding::WrongResult(None, _) => (of_test(), hidden_by_server(pass, test, baseline)),
-            Finding::Stuck { broken, tests } => {
+            Symptom::WrongResult(None, _) => (of_test(), hidden_by_server(pass, test, baseline)),
+            Symptom::Stuck { broken, tests } => {
                 let words = format!(
                     "never reached a server again after {}, so {tests} later tests failed although the fault had ended",
                     damage(&pass.exchanges[broken], "")
                 );
                 ("stuck".to_owned(), words)
             }
-            Finding::NoRecovery => {
+            Symptom::NoRecovery => {
                 let unusual = baseline.first_changed(pass, test).map(describe).unwrap_or_default();
                 let controls = "neither the leftovers of an interrupted test explain that, nor does a restart help";
                 (format!("healed {}", of_test()), format!("kept failing the suite after the heal: {unusual}{controls}"))
             }
         };
-        let symptom = content_hash(&subject);
+        let subject_hash = content_hash(&subject);
         // An accepted finding must not hide the same symptom in another test, route or server. A message can have random words, so it
         // counts only for a script, which has no names of tests.
-        let place = match finding {
-            Finding::WrongResult(Some(_), _) => content_hash(&(symptom, &test.name)),
-            Finding::WrongResult(None, _) | Finding::NoRecovery => {
+        let place = match symptom {
+            Symptom::WrongResult(Some(_), _) => content_hash(&(subject_hash, &test.name)),
+            Symptom::WrongResult(None, _) | Symptom::NoRecovery => {
                 let route = baseline.first_changed(pass, test).map(|it| without_keys(&it.name));
-                let is_healed = matches!(finding, Finding::NoRecovery);
+                let is_healed = matches!(symptom, Symptom::NoRecovery);
                 content_hash(&(test.name.as_ref().unwrap_or(&subject), route, is_healed))
             }
-            Finding::Stuck { broken, .. } => content_hash(&(symptom, pass.exchanges[broken].port)),
+            Symptom::Stuck { broken, .. } => content_hash(&(subject_hash, pass.exchanges[broken].port)),
         };
-        let key = |hash: u64| KEY_MARK << HASH_BITS | hash >> (u64::BITS - HASH_BITS);
-        let error = ServerError {
-            incident: Some(IncidentKind::Suite),
-            key: key(place),
-            node,
-            host: node.to_string(),
-            time: pass.began + test.time.end,
-            sentence: words + &failure.quote(),
-            lines: failure.lines,
-            is_outage: false,
-            heads: vec![key(symptom)],
-            unexplained: None,
-            exit_key: None,
-            stands_for: None,
-            comparison: Vec::new(),
-        };
-        Incident { pass: at, test: position, error }
+        let (key, time) = (KeyMark::Suite.key(place), pass.began + test.time.end);
+        let bare = application.incident(IncidentKind::Suite, key, node, time, words + &failure.quote());
+        let error = ServerError { lines: failure.lines, heads: vec![KeyMark::Suite.key(subject_hash)], ..bare };
+        SuiteIncident { pass: at, test: position, error }
     }
 }
 
@@ -124,7 +106,7 @@ fn hidden_by_client(broken: &Exchange, breakage: Breakage) -> String {
 }
 
 /// Users' patterns know the end of this sentence, and its first form.
-fn hidden_by_server(pass: &Pass, test: &Test, baseline: &Baseline) -> String {
+fn hidden_by_server(pass: &SuitePass, test: &Test, baseline: &Baseline) -> String {
     let evidence = match baseline.first_changed(pass, test) {
         None => "each request got its usual status".to_owned(),
         Some(unusual) => format!("{}no response reported an outage", describe(unusual)),

@@ -8,7 +8,7 @@ use os::packet::{Connection, Content, Segment};
 use programs::host::supervisor::SupervisorAction;
 use sim::Time;
 
-use super::connections::Requests;
+use super::connections::Connections;
 use super::exchange::Turn;
 
 /// A refusal takes this long. A client that retries at once would otherwise stop the clock.
@@ -51,8 +51,8 @@ impl Interceptor {
         Interceptor { script: script.into(), outage, ..Interceptor::default() }
     }
 
-    /// Whether it keeps a segment of the suite from the network. `requests` has not seen that segment.
-    pub(super) fn takes_own(&mut self, peer: Ipv4Addr, segment: &Segment, requests: &Requests, now: Time) -> bool {
+    /// Whether it keeps a segment of the suite from the network. `followed` has not seen that segment.
+    pub(super) fn takes_own(&mut self, peer: Ipv4Addr, segment: &Segment, followed: &Connections, now: Time) -> bool {
         let is_open = matches!(segment.content, Content::Open { .. });
         match self.connections.get(&segment.connection).copied() {
             Some(State::Broken) => return true,
@@ -60,11 +60,11 @@ impl Interceptor {
                 self.order(time, SupervisorAction::Send(peer, segment.clone()));
                 return true;
             }
-            _ if !segment.from_opener || !(is_open || requests.begins_turn(segment)) => return false,
+            _ if !segment.from_opener || !(is_open || followed.begins_turn(segment)) => return false,
             _ => {}
         }
         let is_out = self.outage.is_some_and(|since| now.as_duration() >= since);
-        match if is_out { Some(Interception::LostRequest) } else { self.next(requests.turn, is_open) } {
+        match if is_out { Some(Interception::LostRequest) } else { self.next(followed.turn, is_open) } {
             None => return false,
             Some(Interception::Refusal | Interception::LostRequest) => self.reset(peer, segment, now),
             Some(Interception::LostResponse) => {

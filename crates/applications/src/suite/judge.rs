@@ -2,20 +2,20 @@
 //!
 //! The verdict depends on the case alone, so a replay reaches the same one.
 
-use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use campaign::{AwaitedIncident, ErrorLog, JudgedRun, NEEDS_WHOLE_RUN, Reruns, Scenario, first_fault, judged_by};
 use sim::labels::RECOVERY;
-use sim::{Case, CaseError, End, Outcome, RunContext, Spec, content_hash, property_of};
+use sim::{Case, CaseError, End, Outcome, RunContext, Spec, property_of};
 
-use super::controls::{ControlRunner, Original};
-use super::examination::{RunJudge, RunVerdict};
-use super::incident::may_be_of_suite;
-use super::log::{BaselineOfRun, EarlyEnd, Log, SharedLog};
+use super::controls::{Controls, Original};
+use super::examination::{Examiner, SuiteVerdict};
+use super::log::{BaselineOfRun, EarlyEnd, SharedLog, SuiteLog};
 use super::recovery::Recovery;
 use super::trial::Baselines;
 use crate::Application;
+use crate::control::{CaseCache, ControlRun};
+use crate::incident::KeyMark;
 
 /// A report runs its case many times.
 const REMEMBERED_MAX: usize = 64;
@@ -23,29 +23,30 @@ const REMEMBERED_MAX: usize = 64;
 /// The last words of the failure `recovery`, if a control run has shown this.
 const AFTER_RESTART: &str = "; the service works again only after a restart";
 
-struct Judge {
+struct SuiteJudge {
     application: Arc<Application>,
     spec: Spec,
     baselines: Baselines,
-    verdicts: Mutex<BTreeMap<u64, RunVerdict>>,
+    verdicts: CaseCache<SuiteVerdict>,
 }
 
 /// Lets control runs judge each run of a scenario with a suite.
 pub fn with_judge(scenario: Scenario, application: Arc<Application>, baselines: Baselines) -> Scenario {
     let scenario = scenario.with_constant(baselines.memo());
-    let judge = Judge { application, spec: scenario.spec().clone(), baselines, verdicts: Mutex::default() };
+    let judge =
+        SuiteJudge { application, spec: scenario.spec().clone(), baselines, verdicts: CaseCache::new(REMEMBERED_MAX) };
     judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run))
 }
 
-impl Judge {
+impl SuiteJudge {
     fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
         let has_own_code = self.application.has_own_code();
         let baseline = match self.baselines.of_case(case, has_own_code, reruns) {
             Ok(baseline) => Arc::new(BaselineOfRun(baseline)),
             Err(abandoned) => return Ok(*abandoned),
         };
-        let awaited = AwaitedIncident::of_case(case).map(|it| it.key).filter(|it| may_be_of_suite(*it));
-        let (log, known) = (Arc::<SharedLog>::default(), self.verdicts().get(&content_hash(case)).cloned());
+        let awaited = AwaitedIncident::of_case(case).map(|it| it.key).filter(|it| KeyMark::Suite.is_in(*it));
+        let (log, known) = (Arc::<SharedLog>::default(), self.verdicts.get(case));
         let add_constants = |context: &mut RunContext| {
             context.insert(Arc::clone(&log));
             context.insert(Arc::clone(&baseline));
@@ -55,7 +56,7 @@ impl Judge {
             // The run must end at its incident, so the verdict comes first.
             let verdict = match known {
                 Some(verdict) => verdict,
-                None => judge(&reruns.run(case, &add_constants)?),
+                None => judge(&ControlRun::new(case).with(Arc::clone(&log)).with(Arc::clone(&baseline)).run(reruns)?),
             };
             let incident = verdict.incident.clone().map(Arc::new);
             let outcome = run(&|context| {
@@ -65,7 +66,7 @@ impl Judge {
             (outcome?, verdict)
         } else {
             let mut outcome = run(&add_constants)?;
-            let Log { early_end, healed_at, .. } = *log.lock();
+            let SuiteLog { early_end, healed_at, .. } = *log.lock();
             outcome.reached.extend((early_end == Some(EarlyEnd::Doubtful)).then_some((NEEDS_WHOLE_RUN, 1)));
             // A run that its observer has cut short says nothing about its case.
             let has_ended = early_end.is_some() || (healed_at.is_some() && !reruns.ends_at_heal());
@@ -75,35 +76,23 @@ impl Judge {
             let verdict = known.unwrap_or_else(|| judge(&outcome));
             (outcome, verdict)
         };
-        self.remember(case, &verdict);
+        self.verdicts.insert(case, verdict.clone());
         verdict.apply(&mut outcome, reruns.constant::<ErrorLog>().as_deref());
         Ok(outcome)
-    }
-
-    fn verdicts(&self) -> MutexGuard<'_, BTreeMap<u64, RunVerdict>> {
-        self.verdicts.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn remember(&self, case: &Case, verdict: &RunVerdict) {
-        let mut verdicts = self.verdicts();
-        if verdicts.len() == REMEMBERED_MAX {
-            verdicts.clear();
-        }
-        verdicts.insert(content_hash(case), verdict.clone());
     }
 
     fn judge(
         &self,
         case: &Case,
         outcome: &Outcome,
-        log: &Log,
+        log: &SuiteLog,
         of_run: &Arc<BaselineOfRun>,
         awaited: Option<u64>,
         reruns: &Reruns<'_>,
-    ) -> RunVerdict {
-        let Some(baseline) = of_run.0.passed() else { return RunVerdict::default() };
+    ) -> SuiteVerdict {
+        let Some(baseline) = of_run.0.passed() else { return SuiteVerdict::default() };
         let case = &case.clone().with_learned(outcome);
-        let judge = RunJudge {
+        let judge = Examiner {
             original: Original {
                 application: &self.application,
                 suite: self.baselines.suite.machine,
@@ -112,11 +101,11 @@ impl Judge {
                 log,
                 baseline: &baseline,
             },
-            controls: ControlRunner::new(reruns, Arc::clone(of_run)),
+            controls: Controls::new(reruns, Arc::clone(of_run)),
             repeated: &|| self.baselines.repeated(reruns).ok()?.passed(),
             first_fault: first_fault(&self.spec, case, outcome),
             awaited,
-            verdict: RunVerdict::default(),
+            verdict: SuiteVerdict::default(),
         };
         judge.judge(misses_recovery(outcome))
     }
@@ -126,7 +115,7 @@ fn misses_recovery(outcome: &Outcome) -> bool {
     outcome.violation().is_some_and(|it| property_of(&it.signature) == RECOVERY)
 }
 
-impl RunVerdict {
+impl SuiteVerdict {
     fn apply(self, outcome: &mut Outcome, errors: Option<&ErrorLog>) {
         // A server that is not ready fails the run, whatever the suite did.
         if misses_recovery(outcome) && errors.is_none_or(|log| log.lock().shortfall.is_none()) {

@@ -1,7 +1,7 @@
 //! The record of a run with a suite. It outlasts the run, for the judge.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use programs::host::points::MessageListener;
 use programs::vocabulary::Vocabulary;
@@ -15,26 +15,26 @@ use sim::{
 
 use super::baseline::Baseline;
 use super::call_kind::CallKind;
-use super::pass::{Pass, Test};
+use super::pass::{SuitePass, Test};
 use super::traffic::Call;
 use super::trial::SharedTrial;
 use super::verdict::Loss;
+use crate::control::Shared;
 use crate::runners::result::TestResult;
 
 /// The variants of a pass with more calls do not end early after these.
 const CALLS_MAX: usize = 1_000_000;
 
 /// A constant in the context of a run.
-#[derive(Default)]
-pub(super) struct SharedLog(Mutex<Log>);
+pub(super) type SharedLog = Shared<SuiteLog>;
 
 /// The constant with the baseline that a run goes by.
 pub(super) struct BaselineOfRun(pub(super) SharedTrial);
 
 #[derive(Default)]
-pub(super) struct Log {
+pub(super) struct SuiteLog {
     /// The last one runs while it has no end.
-    pub(super) passes: Vec<Pass>,
+    pub(super) passes: Vec<SuitePass>,
     pub(super) healed_at: Option<Time>,
     pub(super) strikes: Vec<Strike>,
     /// Those of the first pass, if the run watches its points.
@@ -84,29 +84,19 @@ pub(super) enum EarlyEnd {
 
 /// Gives each attempt at a run an empty log, and writes the faults into it.
 #[derive(Default)]
-pub struct SharedPasses {
+pub struct SuiteRecorder {
     log: RunState<Arc<SharedLog>>,
 }
 
 /// Each run has a clone, and parallel runs must not share a log.
-impl Clone for SharedPasses {
-    fn clone(&self) -> SharedPasses {
-        SharedPasses::default()
+impl Clone for SuiteRecorder {
+    fn clone(&self) -> SuiteRecorder {
+        SuiteRecorder::default()
     }
 }
 
-impl SharedLog {
-    pub(super) fn of(io: &Io<'_, Vocabulary>) -> Arc<SharedLog> {
-        io.context().get().expect("a scenario with a suite has a log")
-    }
-
-    pub(super) fn lock(&self) -> MutexGuard<'_, Log> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-impl Log {
-    pub(super) fn running(&mut self) -> Option<&mut Pass> {
+impl SuiteLog {
+    pub(super) fn running(&mut self) -> Option<&mut SuitePass> {
         self.passes.last_mut().filter(|pass| pass.end.is_none())
     }
 
@@ -139,7 +129,7 @@ impl Log {
         let is_proof = |test: &&Test| test.result == TestResult::Passed && !test.exchanges.is_empty();
         // Until a test has failed, a later one may still miss a write that the service has acknowledged.
         let has_shown_fault =
-            || self.passes.iter().flat_map(Pass::failed_tests).any(|(_, test)| !baseline.is_flaky(test));
+            || self.passes.iter().flat_map(SuitePass::failed_tests).any(|(_, test)| !baseline.is_flaky(test));
         if !self.is_past_faults() || self.strikes.is_empty() {
             return false;
         } else if !has_own_code || (self.is_brief && has_shown_fault()) {
@@ -161,7 +151,7 @@ impl Log {
         call.caller.is_client().then_some((strike, call))
     }
 
-    pub(super) fn final_passes(&self) -> impl DoubleEndedIterator<Item = (usize, &Pass)> {
+    pub(super) fn final_passes(&self) -> impl DoubleEndedIterator<Item = (usize, &SuitePass)> {
         self.passes.iter().enumerate().filter(|(_, pass)| pass.is_final && pass.end.is_some())
     }
 
@@ -215,12 +205,18 @@ pub(super) fn is_restart(item: &Item) -> bool {
 }
 
 #[cfg(test)]
-impl Log {
+impl SuiteLog {
     /// Returns the log of a brief variant in which an item has struck the last one of these calls.
-    pub(super) fn of_variant(pass: Pass, calls: &[Call], item: &Item, now: Time) -> Log {
+    pub(super) fn of_variant(pass: SuitePass, calls: &[Call], item: &Item, now: Time) -> SuiteLog {
         let (passes, quiet_from) = (vec![pass], Some(Time::ZERO));
-        let mut log =
-            Log { passes, calls: calls.to_vec(), is_swept: true, is_brief: true, quiet_from, ..Log::default() };
+        let mut log = SuiteLog {
+            passes,
+            calls: calls.to_vec(),
+            is_swept: true,
+            is_brief: true,
+            quiet_from,
+            ..SuiteLog::default()
+        };
         log.on_due(item, Some(&[]), now);
         (log.strikes[0].call, log.strikes[0].tests) = (Some(calls.len() - 1), calls[calls.len() - 1].tests);
         log.strikes[0].loss = Loss::Response;
@@ -228,7 +224,7 @@ impl Log {
     }
 }
 
-impl Checks<Vocabulary> for SharedPasses {
+impl Checks<Vocabulary> for SuiteRecorder {
     fn share_state(&self, context: &mut RunContext) {
         let mut own = self.log.lock();
         // The engine may have begun this run before it shares the state.
@@ -248,13 +244,13 @@ impl Checks<Vocabulary> for SharedPasses {
     }
 
     fn begin(&mut self, case: &Case) {
-        *self.log.lock().lock() = Log {
+        *self.log.lock().lock() = SuiteLog {
             is_swept: is_calm(case),
             is_brief: case.knobs.get(BRIEF) == Some(&1),
             has_point: case.plan.items.iter().any(|item| Item::decode(item).point().is_some()),
             pending: case.plan.items.iter().map(|item| item.id).collect(),
             quiet_from: Some(Time::ZERO),
-            ..Log::default()
+            ..SuiteLog::default()
         };
     }
 

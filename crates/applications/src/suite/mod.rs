@@ -56,7 +56,7 @@ use programs::launch::setup::Setup;
 use sim::NodeId;
 
 pub use self::judge::with_judge;
-pub use self::log::SharedPasses;
+pub use self::log::SuiteRecorder;
 pub use self::plan::plan;
 pub use self::supervisor::{Surroundings, boot};
 pub use self::trial::Baselines;

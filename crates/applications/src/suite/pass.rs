@@ -11,7 +11,7 @@ use crate::runners::JunitError;
 use crate::runners::result::{TestError, TestResult};
 
 #[derive(Clone, Default)]
-pub(crate) struct Pass {
+pub(crate) struct SuitePass {
     /// The time of the run at its start.
     pub(crate) began: Time,
     /// Whether it has begun after the heal.
@@ -52,7 +52,7 @@ pub(crate) struct Test {
     /// The positions of the requests since the last result, and the times of both results since the start of the pass.
     pub(crate) exchanges: Range<usize>,
     pub(crate) time: Range<Duration>,
-    /// The position of the first test that may have overlapped with it, or else its own. See [`Pass::requests_of`].
+    /// The position of the first test that may have overlapped with it, or else its own. See [`SuitePass::requests_of`].
     pub(crate) first_overlapping: usize,
     /// Whether a request since the last result was still open at its end, so that it may belong to a later test.
     pub(crate) leaves_request_open: bool,
@@ -62,7 +62,7 @@ pub(crate) struct Test {
     pub(crate) is_undisturbed: bool,
 }
 
-impl Pass {
+impl SuitePass {
     pub(crate) fn failed_tests(&self) -> impl Iterator<Item = (usize, &Test)> {
         self.tests.iter().enumerate().filter(|(_, test)| test.error().is_some())
     }
@@ -151,8 +151,8 @@ pub(crate) mod tests {
 
     /// Reads requests such as `GET/a=200` and `PUT/a?body=200`, waits in seconds such as `+5`, and the ends of tests: `ok` and `FAIL`.
     /// With `&ok` and `&FAIL`, a test overlaps with the one before.
-    pub(crate) fn pass(text: &str) -> Pass {
-        let (mut pass, mut now, mut start) = (Pass::default(), Duration::ZERO, (0, Duration::ZERO));
+    pub(crate) fn pass(text: &str) -> SuitePass {
+        let (mut pass, mut now, mut start) = (SuitePass::default(), Duration::ZERO, (0, Duration::ZERO));
         for word in text.split_whitespace() {
             let seconds = |text: &str| Duration::from_secs(text.parse().unwrap());
             if let Some(wait) = word.strip_prefix('+') {
@@ -200,6 +200,6 @@ pub(crate) mod tests {
         let failure = text.contains("FAIL").then(String::new);
         let end =
             PassEnd { failure, is_killed: false, is_cut_short: false, took: now, silence: now, last_lines: Vec::new() };
-        Pass { end: Some(end), ..pass }
+        SuitePass { end: Some(end), ..pass }
     }
 }

@@ -2,9 +2,9 @@
 
 use campaign::Excuse;
 
-use super::controls::{ControlRunner, Original};
+use super::controls::{Controls, Original};
 use super::exchange::Status;
-use super::pass::{Pass, Test};
+use super::pass::{SuitePass, Test};
 use super::verdict::LOSSES;
 
 /// What the control runs say about the failure `recovery`.
@@ -20,16 +20,16 @@ pub(super) enum Recovery {
     },
 }
 
-pub(super) fn decide(original: &Original<'_>, controls: &mut ControlRunner<'_>) -> Recovery {
+pub(super) fn decide(original: &Original<'_>, controls: &mut Controls<'_>) -> Recovery {
     let Original { log, baseline, .. } = *original;
     let finals = Vec::from_iter(log.final_passes().map(|(at, _)| at));
     let (Some(&first), Some(&last)) = (finals.first(), finals.last()) else { return Recovery::Stands };
     let (pass, mut failed) = (&log.passes[last], baseline.regressions(&log.passes[last]));
     // Returns none if no pass after the heal has come to its end.
-    let is_cured = |passes: &[Pass], failed: &[&Test]| {
+    let is_cured = |passes: &[SuitePass], failed: &[&Test]| {
         let is_clean =
             |pass| baseline.regressions(pass).iter().all(|it| failed.iter().all(|test| test.name != it.name));
-        let has_ended = |pass: &&Pass| pass.end.as_ref().is_some_and(|end| !end.is_killed && !end.is_cut_short);
+        let has_ended = |pass: &&SuitePass| pass.end.as_ref().is_some_and(|end| !end.is_killed && !end.is_cut_short);
         let whole = passes.iter().filter(|it| it.is_final && !baseline.skips_most_requests(it)).filter(has_ended);
         whole.map(is_clean).max()
     };
@@ -40,7 +40,10 @@ pub(super) fn decide(original: &Original<'_>, controls: &mut ControlRunner<'_>) 
     }
     let unusual = |test: &&Test| baseline.first_unusual(pass, test);
     let is_killed = pass.end.as_ref().is_some_and(|end| end.is_killed);
-    if is_killed || baseline.skips_most_requests(pass) || failed.iter().filter_map(unusual).any(|it| it.is_outage()) {
+    if is_killed
+        || baseline.skips_most_requests(pass)
+        || failed.iter().filter_map(unusual).any(|it| it.is_unavailable())
+    {
         return Recovery::Stands;
     }
 
@@ -58,7 +61,7 @@ pub(super) fn decide(original: &Original<'_>, controls: &mut ControlRunner<'_>) 
     }
     let restart_helps = is_cured(&controls.run(original.restart(&log.passes[first])), &failed);
     let has_server_error = failed.iter().filter_map(unusual).any(|it| matches!(it.status, Status::Http(500..)));
-    let is_disturbed = |it: &Pass| it.has_failed() || baseline.broken_requests(&it.exchanges).contains(&true);
+    let is_disturbed = |it: &SuitePass| it.has_failed() || baseline.broken_requests(&it.exchanges).contains(&true);
     match (has_same_leftovers, restart_helps) {
         // A restart also clears the leftovers in a server's memory, so these must be ruled out.
         (true, Some(true)) => Recovery::NeedsRestart,

@@ -6,7 +6,7 @@ use std::ops::Range;
 use sim::{NodeId, Time};
 
 use super::call_kind::CallKind;
-use super::pass::Pass;
+use super::pass::SuitePass;
 
 /// A request that the suite sends in nine of ten tests belongs to a shared fixture, if there are at least this many tests.
 const FIXTURE_TESTS_MIN: usize = 5;
@@ -50,7 +50,7 @@ pub(crate) struct CalmTraffic {
 }
 
 impl CalmTraffic {
-    pub(crate) fn new(calls: &[Call], pass: &Pass) -> CalmTraffic {
+    pub(crate) fn new(calls: &[Call], pass: &SuitePass) -> CalmTraffic {
         let (handshakes, fixtures) = (handshakes(calls), fixtures(calls, pass));
         // A fixture with the scope of the session runs within the first test.
         let has_first_test = pass.tests.len() >= FIXTURE_TESTS_MIN && pass.last_overlapping(0) == 0;
@@ -146,7 +146,7 @@ fn handshakes(calls: &[Call]) -> BTreeSet<u64> {
 }
 
 /// Returns the requests that the suite sends in nearly each test.
-fn fixtures(calls: &[Call], pass: &Pass) -> BTreeSet<u64> {
+fn fixtures(calls: &[Call], pass: &SuitePass) -> BTreeSet<u64> {
     let mut tests = BTreeMap::<_, BTreeSet<_>>::new();
     for call in calls.iter().filter(|call| call.caller.is_client()) {
         tests.entry(call.name).or_default().insert(call.tests);

@@ -4,8 +4,8 @@
 //! run of the sweep, which replays its recording. Further passes wait until a run needs them.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 
 use campaign::{Reruns, Scenario, SuiteMemo, first_run, mistake_of, plain};
 use programs::host::SnapshotRequests;
@@ -15,7 +15,8 @@ use sim::{Case, HALTED, Outcome, Time};
 
 use super::Suite;
 use super::baseline::{Baseline, Repetition, skips_most_requests};
-use super::pass::Pass;
+use super::pass::SuitePass;
+use crate::control::{ControlRun, Shared};
 use crate::runners::result::TestResult;
 
 /// Each one stays open until a run needs it.
@@ -28,7 +29,7 @@ pub(crate) struct Trials {
 }
 
 #[derive(Clone, Default)]
-pub(crate) struct SharedTrial(Arc<Mutex<Trial>>);
+pub(crate) struct SharedTrial(Arc<Shared<Trial>>);
 
 /// The result of a run without faults.
 #[derive(Clone, Default)]
@@ -42,7 +43,7 @@ pub(crate) enum Trial {
 
 impl SharedTrial {
     pub(crate) fn get(&self) -> Trial {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.0.lock().clone()
     }
 
     pub(crate) fn passed(&self) -> Option<Arc<Baseline>> {
@@ -54,7 +55,7 @@ impl SharedTrial {
     }
 
     pub(crate) fn set(&self, trial: Trial) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = trial;
+        *self.0.lock() = trial;
     }
 }
 
@@ -81,7 +82,7 @@ pub struct Baselines {
 type Abandoned = Box<Outcome>;
 
 /// What follows a pass of the trial.
-pub(super) enum Step {
+pub(super) enum TrialStep {
     Repeat,
     /// The runner may have remembered its results.
     RepeatOnNewDisk,
@@ -142,12 +143,8 @@ impl Baselines {
         let result = self.suite.trial.repeated.clone();
         // A job that waited for another one would look like a hang, so each one that comes too early makes the run itself.
         let Some(calm) = self.calm.as_ref().filter(|_| result.is_open()) else { return Ok(result) };
-        let outcome = self.memo.0.run(|| {
-            reruns.run(calm, &|context| {
-                context.insert(Arc::new(TrialRun { result: result.clone(), ..TrialRun::default() }));
-                context.insert(Arc::new(PointLog::new(calm.seed, Time::MAX)));
-            })
-        });
+        let trial = Arc::new(TrialRun { result: result.clone(), ..TrialRun::default() });
+        let outcome = self.memo.0.run(|| ControlRun::new(calm).with(Arc::clone(&trial)).with_requests().run(reruns));
         let outcome = outcome.expect("the case of a trial fits its scenario");
         // A trial on the calm run halts by itself, too.
         if outcome.violation().is_some_and(|it| it.signature == HALTED) && result.is_open() {
@@ -177,23 +174,23 @@ fn conclude(trial: &SharedTrial, outcome: &Outcome) {
 }
 
 /// Decides after each pass. A third pass tells a flaky test from one that cannot run twice, and a cache from a first-time set-up.
-pub(super) fn step(passes: &[Pass], is_short: bool) -> Step {
+pub(super) fn step(passes: &[SuitePass], is_short: bool) -> TrialStep {
     let first = &passes[0];
     if first.failed_tests().any(|(_, test)| test.name.is_none()) {
-        return Step::Refuse;
+        return TrialStep::Refuse;
     } else if is_short && first.failed_tests().next().is_none() {
-        return Step::Accept(None);
+        return TrialStep::Accept(None);
     }
-    let Some(second) = passes.get(1) else { return Step::Repeat };
+    let Some(second) = passes.get(1) else { return TrialStep::Repeat };
     let has_less = skips_most_requests(second, first) || (!second.has_failed() && second.variety() < first.variety());
     let differs = passes.iter().any(|pass| pass.failed_tests().next().is_some());
     match passes.get(2) {
-        None if has_less => return Step::RepeatOnNewDisk,
-        None if differs => return Step::Repeat,
+        None if has_less => return TrialStep::RepeatOnNewDisk,
+        None if differs => return TrialStep::Repeat,
         _ => {}
     }
     let is_cached = has_less && passes[2].variety() > second.variety();
-    let has_passed = |name: &String, passes: &[Pass]| {
+    let has_passed = |name: &String, passes: &[SuitePass]| {
         passes.iter().any(|pass| pass.test_named(Some(name)).is_some_and(|test| test.result == TestResult::Passed))
     };
     let mut flaky = BTreeSet::new();
@@ -201,14 +198,14 @@ pub(super) fn step(passes: &[Pass], is_short: bool) -> Step {
         for name in pass.failed_tests().filter_map(|(_, test)| test.name.as_ref()) {
             let recovers = has_passed(name, &passes[position + 1..]);
             if position == 0 && !recovers && first.has_failed() {
-                return Step::Refuse;
+                return TrialStep::Refuse;
             }
             let is_once_only = position > 0 && !has_passed(name, &passes[1..]);
             flaky.extend((!is_once_only).then(|| name.clone()));
         }
     }
     let second = passes[1 + usize::from(is_cached)].clone();
-    Step::Accept(Some(Box::new(Repetition { second, flaky, is_cached })))
+    TrialStep::Accept(Some(Box::new(Repetition { second, flaky, is_cached })))
 }
 
 /// Describes the passes for `squall run`.
@@ -244,12 +241,12 @@ mod tests {
             ("PUT/a=200 GET/a=200 ok | GET/a=200 ok | GET/a=200 ok", "flaky {}"),
         ] {
             let found = match step(&Vec::from_iter(passes.split('|').map(pass)), false) {
-                Step::Repeat => "repeat".into(),
-                Step::RepeatOnNewDisk => "new disk".into(),
-                Step::Refuse => "refuse".into(),
-                Step::Accept(None) => "one pass".into(),
-                Step::Accept(Some(repetition)) if repetition.is_cached => "cached".into(),
-                Step::Accept(Some(repetition)) => format!("flaky {:?}", repetition.flaky),
+                TrialStep::Repeat => "repeat".into(),
+                TrialStep::RepeatOnNewDisk => "new disk".into(),
+                TrialStep::Refuse => "refuse".into(),
+                TrialStep::Accept(None) => "one pass".into(),
+                TrialStep::Accept(Some(repetition)) if repetition.is_cached => "cached".into(),
+                TrialStep::Accept(Some(repetition)) => format!("flaky {:?}", repetition.flaky),
             };
             assert_eq!(found, expected, "{passes}");
         }
@@ -257,7 +254,7 @@ mod tests {
 
     #[test]
     fn short_trial_has_further_passes_only_after_a_failed_test() {
-        assert!(matches!(step(&[pass("ok ok")], true), Step::Accept(None)));
-        assert!(matches!(step(&[pass("ok FAIL")], true), Step::Repeat));
+        assert!(matches!(step(&[pass("ok ok")], true), TrialStep::Accept(None)));
+        assert!(matches!(step(&[pass("ok FAIL")], true), TrialStep::Repeat));
     }
 }

@@ -24,13 +24,13 @@ use programs::vocabulary::Vocabulary;
 use sim::{Io, Time};
 
 use super::baseline::Baseline;
-use super::connections::Requests;
+use super::connections::Connections;
 use super::controls::ControlSettings;
 use super::early_end::VariantWatch;
-use super::incident::Incident;
+use super::incident::SuiteIncident;
 use super::interceptor::Interceptor;
 use super::log::{BaselineOfRun, SharedLog};
-use super::pass::Pass;
+use super::pass::SuitePass;
 use super::trial::{SharedTrial, Trial, TrialRun};
 use super::{SUITE_FACT, Suite};
 use crate::Application;
@@ -65,7 +65,7 @@ pub trait Surroundings: Send + Sync {
 }
 
 /// The supervisor for one boot.
-struct Runner {
+struct SuiteSupervisor {
     application: Arc<Application>,
     suite: Suite,
     surroundings: Box<dyn Surroundings>,
@@ -78,13 +78,13 @@ struct Runner {
     watch: Option<VariantWatch>,
     /// The position of its pass, while that runs.
     at: Option<usize>,
-    requests: Requests,
+    connections: Connections,
     reader: OutputReader,
-    /// The [marks](Pass::marks) so far.
+    /// The [marks](SuitePass::marks) so far.
     marks: BTreeSet<u64>,
     interceptor: Option<Interceptor>,
     /// The incident at which the run ends, once its test has failed.
-    due: Option<Arc<Incident>>,
+    due: Option<Arc<SuiteIncident>>,
     /// The end of the wait for further lines about a failed test.
     reason_until: Option<Time>,
     /// Whether the rest of the pass can tell nothing new.
@@ -99,7 +99,8 @@ pub fn boot(
     surroundings: Box<dyn Surroundings>,
     io: &Io<'_, Vocabulary>,
 ) -> (Box<dyn Supervisor>, bool) {
-    let (log, control) = (SharedLog::of(io), io.context().get::<ControlSettings>());
+    let log = io.context().get::<SharedLog>().expect("a scenario with a suite has a log");
+    let control = io.context().get::<ControlSettings>();
     let at = {
         let mut log = log.lock();
         let is_pass = log.running().map(|pass| pass.began = io.run_time()).is_some();
@@ -115,7 +116,7 @@ pub fn boot(
     // A `check` runs only after the heal, and the recovery of a stock database is not the user's concern.
     let may_end_early =
         !application.has_check && log.lock().has_point && (log.lock().is_brief || !application.has_own_code());
-    let runner = Runner {
+    let supervisor = SuiteSupervisor {
         trial: io.context().get().or(rehearsal),
         baseline: io.context().get::<BaselineOfRun>().map(|it| it.0.clone()).unwrap_or_default(),
         watch: (may_end_early && at == Some(0) && control.is_none()).then(VariantWatch::default),
@@ -125,7 +126,7 @@ pub fn boot(
         log,
         control,
         at,
-        requests: Requests::default(),
+        connections: Connections::default(),
         reader: OutputReader::default(),
         marks: BTreeSet::new(),
         interceptor,
@@ -134,10 +135,10 @@ pub fn boot(
         has_verdict: false,
         deadline: None,
     };
-    (Box::new(runner), at.is_some())
+    (Box::new(supervisor), at.is_some())
 }
 
-impl Runner {
+impl SuiteSupervisor {
     fn is_trial(&self) -> bool {
         self.trial.is_some()
     }
@@ -171,7 +172,7 @@ impl Runner {
         io.context().get::<SnapshotRequests>().iter().for_each(|requests| requests.request());
     }
 
-    fn with_pass<T>(&self, action: impl FnOnce(&mut Pass) -> T) -> T {
+    fn with_pass<T>(&self, action: impl FnOnce(&mut SuitePass) -> T) -> T {
         action(&mut self.log.lock().passes[self.at.expect("a pass runs")])
     }
 }
@@ -188,7 +189,7 @@ fn refuse(suite: &Suite, trial: &SharedTrial, failure: &str, output: Vec<String>
     refuse_mistake(&format!("{}: expected a suite that passes without faults, but it {failure}{hint}", suite.key))
 }
 
-impl Supervisor for Runner {
+impl Supervisor for SuiteSupervisor {
     fn needs_lines_at_once(&self) -> bool {
         true
     }
@@ -202,29 +203,29 @@ impl Supervisor for Runner {
         if !is_own {
             return interceptor.takes_other(peer, segment, io.now());
         }
-        let is_taken = interceptor.takes_own(peer, segment, &self.requests, io.now());
+        let is_taken = interceptor.takes_own(peer, segment, &self.connections, io.now());
         if is_taken {
-            self.requests.on_send(peer, segment, io.now());
+            self.connections.on_send(peer, segment, io.now());
         }
         is_taken
     }
 
     fn on_segment(&mut self, peer: Ipv4Addr, segment: &Segment, is_own: bool, io: &Io<'_, Vocabulary>) {
         // The runner has started.
-        if is_own && self.at == Some(0) && self.requests.is_empty() {
-            Runner::request_snapshots(io);
+        if is_own && self.at == Some(0) && self.connections.is_empty() {
+            SuiteSupervisor::request_snapshots(io);
         }
         if is_own {
-            self.requests.on_send(peer, segment, io.now())
+            self.connections.on_send(peer, segment, io.now())
         } else {
-            self.requests.on_receive(segment, io.now())
+            self.connections.on_receive(segment, io.now())
         }
-        self.trial.iter().for_each(|trial| trial.requests.store(self.requests.exchanges.len(), Ordering::Relaxed));
+        self.trial.iter().for_each(|trial| trial.requests.store(self.connections.exchanges.len(), Ordering::Relaxed));
     }
 
     fn on_reset(&mut self, peer: Ipv4Addr, fingerprint: Option<u64>, io: &Io<'_, Vocabulary>) {
         let is_hit = |connection: &Connection| fingerprint.is_none_or(|it| it == connection.fingerprint());
-        self.requests.on_reset(peer, is_hit, io.now());
+        self.connections.on_reset(peer, is_hit, io.now());
     }
 
     fn on_data(&mut self, _: &Io<'_, Vocabulary>) {

@@ -8,23 +8,23 @@ use programs::supervision::reported::state;
 use programs::vocabulary::Vocabulary;
 use sim::{Io, content_hash};
 
-use super::{Runner, refuse};
+use super::{SuiteSupervisor, refuse};
 use crate::runners::Timing;
 use crate::runners::result::TestResult;
 use crate::suite::SUITE_FACT;
 use crate::suite::baseline::Baseline;
 use crate::suite::connections::PATIENCE_MIN;
 use crate::suite::exchange::{Turn, describe};
-use crate::suite::incident::Incident;
-use crate::suite::pass::{Pass, PassEnd, Test};
-use crate::suite::trial::{self, Step, Trial, TrialRun};
+use crate::suite::incident::SuiteIncident;
+use crate::suite::pass::{PassEnd, SuitePass, Test};
+use crate::suite::trial::{self, Trial, TrialRun, TrialStep};
 
 /// A runner prints the reason of a failure right after its name.
 const REASON_WITHIN: Duration = Duration::from_millis(10);
 
-impl Runner {
+impl SuiteSupervisor {
     pub(super) fn ending(&self, failure: Option<String>, is_killed: bool, io: &Io<'_, Vocabulary>) -> PassEnd {
-        let (took, silence, last_lines) = (io.now().as_duration(), self.requests.silence, self.reader.last_lines());
+        let (took, silence, last_lines) = (io.now().as_duration(), self.connections.silence, self.reader.last_lines());
         PassEnd { failure, is_killed, is_cut_short: false, took, silence, last_lines }
     }
 
@@ -48,10 +48,11 @@ impl Runner {
     /// Takes a test that has just ended.
     fn add_test(&mut self, name: Option<String>, result: TestResult, timing: Timing, io: &Io<'_, Vocabulary>) {
         let is_late = timing == Timing::Late;
-        let (at, baseline, open) = (self.at.expect("a pass runs"), self.baseline.passed(), self.requests.open_since());
+        let (at, baseline, open) =
+            (self.at.expect("a pass runs"), self.baseline.passed(), self.connections.open_since());
         let mut log = self.log.lock();
         let pass = &mut log.passes[at];
-        pass.exchanges.extend_from_slice(self.requests.exchanges.get(pass.exchanges.len()..).unwrap_or_default());
+        pass.exchanges.extend_from_slice(self.connections.exchanges.get(pass.exchanges.len()..).unwrap_or_default());
         let (position, before) = (pass.tests.len(), pass.tests.last());
         let (first, start) =
             before.filter(|_| !is_late).map_or((0, Duration::ZERO), |it| (it.exchanges.end, it.time.end));
@@ -76,14 +77,14 @@ impl Runner {
         io.context().get::<SharedTranscript>().iter().for_each(|transcript| transcript.lock().tests += 1);
         // The migrations are over.
         if (at, position) == (0, 0) {
-            Runner::request_snapshots(io);
+            SuiteSupervisor::request_snapshots(io);
         }
         let has_own_code = self.application.has_own_code();
         let may_leave = !is_late && self.control.is_none() && self.watch.is_none();
         self.has_verdict |= may_leave && baseline.is_some_and(|it| log.has_verdict(&it, has_own_code));
         drop(log);
-        self.requests.turn = Turn { tests: position + 1, earlier: 0 };
-        let incident = io.context().get::<Incident>().filter(|it| (it.pass, it.test) == (at, position));
+        self.connections.turn = Turn { tests: position + 1, earlier: 0 };
+        let incident = io.context().get::<SuiteIncident>().filter(|it| (it.pass, it.test) == (at, position));
         self.due = self.due.take().or(incident);
         if is_last {
             sim::halt();
@@ -92,7 +93,7 @@ impl Runner {
 
     /// `failure` is a sentence without its subject.
     pub(super) fn end(&mut self, failure: Option<String>, is_killed: bool, io: &mut Io<'_, Vocabulary>) {
-        self.requests.finish(io.now());
+        self.connections.finish(io.now());
         let (tests, timing) = self.reader.finish();
         for (name, result) in tests {
             self.add_test(Some(name), result, timing, io);
@@ -132,7 +133,7 @@ impl Runner {
     }
 
     fn conclude_trial(&self, trial: &TrialRun, io: &mut Io<'_, Vocabulary>) {
-        Runner::request_snapshots(io);
+        SuiteSupervisor::request_snapshots(io);
         let log = self.log.lock();
         if let [first] = &log.passes[..]
             && self.has_run_no_test(first)
@@ -142,9 +143,9 @@ impl Runner {
             refuse(&self.suite, &trial.result, "ran no test", output)
         }
         let baseline = match trial::step(&log.passes, trial.is_short) {
-            Step::Repeat | Step::RepeatOnNewDisk => return,
-            Step::Accept(repetition) => Baseline::new(log.passes[0].clone(), &log.calls, repetition.map(|it| *it)),
-            Step::Refuse => {
+            TrialStep::Repeat | TrialStep::RepeatOnNewDisk => return,
+            TrialStep::Accept(repetition) => Baseline::new(log.passes[0].clone(), &log.calls, repetition.map(|it| *it)),
+            TrialStep::Refuse => {
                 let end = log.passes[0].end.clone().expect("the pass has ended");
                 drop(log);
                 refuse(&self.suite, &trial.result, &end.failure.unwrap_or_default(), end.last_lines)
@@ -159,7 +160,7 @@ impl Runner {
     }
 
     /// Whether a pass has succeeded without a test.
-    fn has_run_no_test(&self, pass: &Pass) -> bool {
+    fn has_run_no_test(&self, pass: &SuitePass) -> bool {
         // Requests prove that a runner has tests which it does not count, as cargo has with `harness = false`.
         let is_idle = self.reader.has_counted_none() && pass.exchanges.is_empty();
         !pass.has_failed() && (is_idle || pass.tests.iter().all(|it| it.result == TestResult::Skipped))

@@ -8,12 +8,12 @@ use programs::vocabulary::Vocabulary;
 use sim::Io;
 use sim::sweep::end_variant;
 
-use super::Runner;
+use super::SuiteSupervisor;
 use crate::suite::early_end::Aftermath;
 use crate::suite::exchange::describe;
 use crate::suite::log::EarlyEnd;
-use crate::suite::pass::{Pass, PassEnd};
-use crate::suite::trial::{self, Step};
+use crate::suite::pass::{PassEnd, SuitePass};
+use crate::suite::trial::{self, TrialStep};
 
 /// Counts the passes that begin before the heal.
 const STARTED: &str = "suite_started";
@@ -27,7 +27,7 @@ const REFUSALS_MAX: usize = 200;
 /// The pause after a failed pass without faults. After whole seconds, each pass could lose the same race with a periodic job.
 const PAUSE: Duration = Duration::from_millis(1_300);
 
-impl Runner {
+impl SuiteSupervisor {
     /// Starts the next pass, once it is due.
     pub(super) fn wait(&mut self, io: &mut Io<'_, Vocabulary>) -> Option<SupervisorAction> {
         if io.is_warming_up() {
@@ -90,12 +90,12 @@ impl Runner {
         let needs_new_disk = match (baseline, log.passes.last()) {
             (_, None) => false,
             (Some(baseline), Some(last)) => baseline.is_cached() || baseline.skips_most_requests(last),
-            (None, Some(_)) => matches!(trial::step(&log.passes, false), Step::RepeatOnNewDisk),
+            (None, Some(_)) => matches!(trial::step(&log.passes, false), TrialStep::RepeatOnNewDisk),
         };
         if needs_new_disk {
             sim::renew_disk(io);
         }
-        log.passes.push(Pass { is_final: io.is_healed() && !self.is_back_to_back(), ..Pass::default() });
+        log.passes.push(SuitePass { is_final: io.is_healed() && !self.is_back_to_back(), ..SuitePass::default() });
         io.count(STARTED, (!io.is_healed()).into());
         // The usual delay of a restart is longer than most suites, so the pass would miss its fault.
         sim::delay_restart(io, Duration::ZERO);
@@ -123,14 +123,14 @@ impl Runner {
                 // The network of a seed can be a hundred times slower than that of the trial.
                 let time = self.application.recover_within * 3 / 4 + pace.time_after_heal();
                 if since_heal >= time && !self.is_broken() && !self.is_back_to_back() {
-                    let Some(outage) = self.requests.exchanges.last().filter(|it| it.is_outage()) else {
+                    let Some(outage) = self.connections.exchanges.last().filter(|it| it.is_unavailable()) else {
                         return self.leave("had no time to end after the heal, so it does not judge the recovery", io);
                     };
                     let text = format!("{}the suite on {} did not end", describe(outage), io.id());
                     self.surroundings.set_missing(text, io);
                     self.log.lock().is_suite_missing = false;
                 }
-                let silence = (io.now() - self.requests.heard).min(since_heal);
+                let silence = (io.now() - self.connections.heard).min(since_heal);
                 (pace.patience().saturating_sub(silence), "got no answer, and was killed".to_owned())
             }
         };
@@ -152,7 +152,7 @@ impl Runner {
         if !log.is_past_faults() || self.reason_until.is_some() {
             return false;
         }
-        let (exchanges, has_own_code) = (&self.requests.exchanges, self.application.has_own_code());
+        let (exchanges, has_own_code) = (&self.connections.exchanges, self.application.has_own_code());
         let run = Aftermath { log: &log, strike, exchanges, baseline: &baseline, suite, has_own_code };
         log.early_end = if has_pass_ended { Some(watch.at_end_of_pass(&run)) } else { watch.look(&run) };
         let reason = match log.early_end {
@@ -170,7 +170,7 @@ impl Runner {
     /// Whether a pass since the heal was killed, or two have failed. A single failure can come from a stale connection pool.
     fn is_broken(&self) -> bool {
         let log = self.log.lock();
-        let is_killed = |pass: &Pass| pass.end.as_ref().is_some_and(|end| end.is_killed);
+        let is_killed = |pass: &SuitePass| pass.end.as_ref().is_some_and(|end| end.is_killed);
         log.final_passes().count() > 1 || log.final_passes().any(|(_, pass)| is_killed(pass))
     }
 
