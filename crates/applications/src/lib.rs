@@ -3,6 +3,8 @@
 //! A run only records what happens. A judge then repeats its case with one thing changed, and these *control runs* decide. So a verdict
 //! depends on the case alone, and a replay reaches the same one. A control run without a result proves nothing.
 //!
+//! The judges share one record of the requests that all programs send, which `programs::host::transcript` writes.
+//!
 //! Each judge has a function `with_judge`, which wraps a scenario. **Use the program `squall`, not this crate.** It has no stable interface.
 //!
 //! # Map

@@ -115,7 +115,7 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
             .faults(faults.kinds.clone().with_spared(spared).with_operator(operator.clone()))
             .checks(properties::of(&description))
             .checks(known::listener(&description.known))
-            .checks((gaps::of(&description), SuiteRecorder::default()))
+            .checks((gaps::of(&description), SuiteRecorder::new(description.suite.is_some())))
             .checks(recovery.extended_by(time_for_check(&description)))
     });
 

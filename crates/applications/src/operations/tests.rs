@@ -32,6 +32,7 @@ fn run(text: &str) -> (Vec<Call>, Disturbance) {
             time,
             tests,
             is_of_dependency: true,
+            ordinal: None,
             points: [None, None],
             is_last: false,
             end: None,

@@ -3,9 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use programs::host::transcript::Call;
+
 use super::exchange::{CONNECTION, Exchange, Status, UNDECODED};
 use super::pass::{SuitePass, Test};
-use super::traffic::{Call, CalmTraffic};
+use super::traffic::CalmTraffic;
 use crate::runners::result::TestResult;
 use crate::status::reports_outage;
 

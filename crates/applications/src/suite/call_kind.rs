@@ -1,5 +1,6 @@
 //! Guesses from its name what a request does.
 
+use programs::host::transcript::{Call, Protocol};
 use sim::sweep::Purpose;
 
 /// The commands that read in MongoDB, MySQL and memcached. A wrong guess costs a finding, and never causes one.
@@ -19,18 +20,22 @@ pub(crate) enum CallKind {
 }
 
 impl CallKind {
+    pub(crate) fn of(call: &Call) -> CallKind {
+        CallKind::of_name(call.point(), call.purpose, call.protocol != Protocol::Undecoded)
+    }
+
     /// `name` has the request's first words in quotes, such as `"CREATE users [1a2b]"` or `"createIndexes users"`.
-    pub(crate) fn of(name: &str, purpose: Purpose, is_decoded: bool) -> CallKind {
-        let words = name.split_once('"').map_or(String::new(), |(_, words)| words.to_ascii_lowercase());
+    pub(crate) fn of_name(name: &str, purpose: Purpose, is_decoded: bool) -> CallKind {
+        let words = name.split_once('"').map_or("", |(_, words)| words);
+        let begins = |start: &str| words.get(..start.len()).is_some_and(|it| it.eq_ignore_ascii_case(start));
+        let is_read = |first: &str| READS.iter().any(|it| it.eq_ignore_ascii_case(first));
         match purpose {
-            _ if words.starts_with("create") || words.starts_with("alter ") => CallKind::Create,
-            _ if words.starts_with("drop") => CallKind::Drop,
-            _ if words.starts_with("rollback") => CallKind::Routine,
+            _ if begins("create") || begins("alter ") => CallKind::Create,
+            _ if begins("drop") => CallKind::Drop,
+            _ if begins("rollback") => CallKind::Routine,
             Purpose::Handshake => CallKind::Routine,
             Purpose::Write => CallKind::Write,
-            Purpose::Other if is_decoded || words.split([' ', '"']).next().is_some_and(|it| READS.contains(&it)) => {
-                CallKind::Read
-            }
+            Purpose::Other if is_decoded || words.split([' ', '"']).next().is_some_and(is_read) => CallKind::Read,
             Purpose::Other => CallKind::Unknown,
         }
     }

@@ -2,6 +2,9 @@
 //!
 //! A wrong guess here costs time or a finding. It never causes an incident, because only a failed test and its control runs do.
 
+use std::collections::BTreeSet;
+
+use programs::host::transcript::Call;
 use sim::{NodeId, Time};
 
 use super::baseline::Baseline;
@@ -12,6 +15,7 @@ use super::log::{EarlyEnd, Strike, SuiteLog, is_restart};
 use super::pass::{SuitePass, Test};
 use super::traffic::Course;
 use super::verdict::Loss;
+use crate::runners::result::TestResult;
 
 /// After this many calls that could be a retry as well as the next test, the variant waits for its results.
 const AMBIGUOUS_MAX: usize = 64;
@@ -33,6 +37,8 @@ pub(super) struct VariantWatch {
 pub(super) struct Aftermath<'a> {
     pub(super) log: &'a SuiteLog,
     pub(super) strike: &'a Strike,
+    /// The requests of all programs.
+    pub(super) calls: &'a [Call],
     /// The suite's requests with a result.
     pub(super) exchanges: &'a [Exchange],
     pub(super) baseline: &'a Baseline,
@@ -74,7 +80,7 @@ impl VariantWatch {
     /// Returns the reason for an end with the pass.
     pub(super) fn at_end_of_pass(&self, run: &Aftermath<'_>) -> EarlyEnd {
         // After a fault in the last request, the service has had no chance to show that it works.
-        let had_chance = run.strike.call.is_none_or(|call| run.baseline.traffic.uses_route_again(call, run.suite));
+        let had_chance = run.struck().is_none_or(|call| run.baseline.traffic.uses_route_again(call, run.suite));
         let is_killed = run.pass().end.as_ref().is_some_and(|end| end.is_killed);
         match run.has_own_code && (is_killed || (had_chance && !self.works_again && !run.works_again())) {
             true => EarlyEnd::Doubtful,
@@ -86,6 +92,11 @@ impl VariantWatch {
 impl Aftermath<'_> {
     fn pass(&self) -> &SuitePass {
         &self.log.passes[0]
+    }
+
+    /// Returns the call at whose request or response the fault has struck.
+    fn struck(&self) -> Option<&Call> {
+        self.strike.call.map(|position| &self.calls[position])
     }
 
     fn time_of(&self, exchange: &Exchange) -> Time {
@@ -104,9 +115,9 @@ impl Aftermath<'_> {
     /// Whether a new request of the suite has got its response since the end of the fault, and so has one on the disturbed route.
     fn works_again(&self) -> bool {
         let Some(last) = self.exchanges.last().filter(|it| it.has_response()) else { return false };
-        let later = self.log.calls[self.strike.calls..].iter().rev();
-        let mut answered = later.filter(|call| call.is_answered && self.baseline.traffic.counts(call));
-        let route = self.strike.call.map(|call| &self.log.calls[call]).map(|call| (call.caller, call.callee));
+        let later = self.calls[self.strike.calls..].iter().rev();
+        let mut answered = later.filter(|call| call.is_answered() && self.baseline.traffic.counts(call));
+        let route = self.struck().map(|call| (call.caller, call.callee));
         self.log.is_quiet_since(self.time_of(last))
             && answered.clone().any(|call| call.caller == self.suite && call.time + last.took <= self.time_of(last))
             && route.is_none_or(|route| answered.any(|call| (call.caller, call.callee) == route))
@@ -114,8 +125,8 @@ impl Aftermath<'_> {
 
     /// Returns none while the traffic does not tell.
     fn has_noticed(&self) -> Option<bool> {
-        let (Aftermath { log, strike, baseline, exchanges, .. }, traffic) = (self, &self.baseline.traffic);
-        let Some(call) = strike.call else { return Some(false) };
+        let (Aftermath { log, strike, baseline, calls, exchanges, .. }, traffic) = (self, &self.baseline.traffic);
+        let Some(call) = self.struck() else { return Some(false) };
         let broken = baseline.broken_requests(exchanges);
         let error = (0..broken.len()).find(|at| broken[*at] && self.time_of(&exchanges[*at]) >= strike.time);
         if let Some(error) = error.filter(|at| baseline.is_http(&exchanges[*at])) {
@@ -123,7 +134,7 @@ impl Aftermath<'_> {
         }
         // A program that sends nothing during a delay has only waited. A timeout would have let it go on, or try again.
         let is_delay = strike.item.lasts_ns.is_some() && !is_restart(&strike.item);
-        let next = log.calls[strike.calls..].iter().find(|call| traffic.counts(call));
+        let next = calls[strike.calls..].iter().find(|call| traffic.counts(call));
         if is_delay && error.is_none() && next.is_some_and(|call| log.is_quiet_since(call.time)) {
             return Some(true);
         }
@@ -131,10 +142,11 @@ impl Aftermath<'_> {
         if log.strike_at_suite().is_none() || self.last_reached_test() == Some(strike.tests) {
             return Some(false);
         }
-        let at_limit = (log.calls.len() > strike.calls + AMBIGUOUS_MAX).then_some(Course::Unknown);
-        Some(match traffic.course(&log.calls, call, strike.calls).or(at_limit)? {
+        let mut since = calls[strike.calls..].iter().filter(|call| call.ordinal.is_some());
+        let at_limit = since.nth(AMBIGUOUS_MAX).map(|_| Course::Unknown);
+        Some(match traffic.course(calls, call, strike.calls).or(at_limit)? {
             // A server that gets a read twice, or a write once, has suffered nothing.
-            Course::Repeats => log.calls[call].kind == CallKind::Read || (!is_delay && strike.loss == Loss::Request),
+            Course::Repeats => CallKind::of(call) == CallKind::Read || (!is_delay && strike.loss == Loss::Request),
             Course::GoesOn => false,
             Course::SkipsAhead => true,
             // A test that has timed out still sends its requests, between those of the next one.
@@ -149,8 +161,34 @@ impl Aftermath<'_> {
     }
 
     fn may_have_struck_write(&self) -> bool {
-        self.strike.call.is_none_or(|call| self.log.calls[call].kind == CallKind::Write)
+        self.struck().is_none_or(|call| CallKind::of(call) == CallKind::Write)
     }
+}
+
+/// Whether the tests since the last fault of a variant have shown that it has done no lasting harm.
+///
+/// One test shows that for the suite's own process. A service needs them all: its pool may keep a dead connection to one database,
+/// which only a later test uses.
+pub(super) fn has_shown_recovery(log: &SuiteLog, baseline: &Baseline, has_own_code: bool) -> bool {
+    let tests = log.passes.iter().flat_map(|pass| pass.tests.iter().map(|it| (pass.began + it.time.start, it)));
+    let since = tests.rev().take_while(|(start, test)| log.is_quiet_since(*start) && test.error().is_none());
+    let mut since = since.map(|(_, test)| test);
+    let is_proof = |test: &&Test| test.result == TestResult::Passed && !test.exchanges.is_empty();
+    // Until a test has failed, a later one may still miss a write that the service has acknowledged.
+    let has_shown_fault =
+        || log.passes.iter().flat_map(SuitePass::failed_tests).any(|(_, test)| !baseline.is_flaky(test));
+    if !log.is_past_faults() || log.strikes.is_empty() {
+        return false;
+    } else if !has_own_code || (log.is_brief && has_shown_fault()) {
+        return since.any(|test| is_proof(&test));
+    }
+    // The set below would cost each test of a long suite as much as all tests before it.
+    let last_needed = baseline.first.tests.iter().rfind(is_proof).map(|test| test.name.as_deref());
+    if last_needed.is_some_and(|name| log.passes.iter().all(|pass| pass.test_named(name).is_none())) {
+        return false;
+    }
+    let passed = BTreeSet::from_iter(since.filter(is_proof).map(|test| &test.name));
+    !passed.is_empty() && baseline.first.tests.iter().filter(is_proof).all(|test| passed.contains(&test.name))
 }
 
 fn is_of_fixture(test: &Test) -> bool {
@@ -159,38 +197,44 @@ fn is_of_fixture(test: &Test) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use programs::host::transcript::Protocol;
     use sim::model::{Item, Onset};
     use sim::sweep::Purpose;
-    use sim::{Fault, Target, content_hash};
+    use sim::{Fault, Target};
 
     use super::*;
     use crate::suite::pass::tests::pass;
-    use crate::suite::traffic::Call;
+    use crate::suite::traffic::tests::call;
 
     fn calls(pass: &SuitePass) -> Vec<Call> {
-        let call = |(at, exchange): (usize, &Exchange)| Call {
-            name: content_hash(&exchange.name),
-            kind: CallKind::of("", if exchange.is_write { Purpose::Write } else { Purpose::Other }, true),
-            caller: NodeId::client(1),
-            callee: NodeId::node(1),
-            connection: 1,
-            time: Time::ZERO,
+        let of_exchange = |(at, exchange): (usize, &Exchange)| Call {
+            protocol: Protocol::Database,
+            purpose: if exchange.is_write { Purpose::Write } else { Purpose::Other },
             tests: pass.tests.iter().filter(|test| test.exchanges.end <= at).count(),
-            is_answered: true,
+            ..call(at, &exchange.name)
         };
-        pass.exchanges.iter().enumerate().map(call).collect()
+        pass.exchanges.iter().enumerate().map(of_exchange).collect()
     }
 
-    /// The first request with the result `reset` has lost its response.
+    /// In a brief variant, the first request with the result `reset` has lost its response.
     fn end(calm: &str, variant: &str, has_own_code: bool) -> Option<EarlyEnd> {
         let (calm, variant) = (pass(calm), pass(variant));
-        let (all, struck) = (calls(&variant), variant.exchanges.iter().position(|it| !it.has_response()).unwrap());
-        let reset = Item::inject(Fault::SessionReset, Onset::at(Time::ZERO), Target::All, None);
-        let mut log = SuiteLog::of_variant(variant.clone(), &all[..=struck], &reset, Time::ZERO);
-        log.calls = all;
         let baseline = &Baseline::new(calm.clone(), &calls(&calm), None);
-        let (strike, exchanges, suite) = (&log.strikes[0], &variant.exchanges[..], NodeId::client(1));
-        VariantWatch::default().look(&Aftermath { log: &log, strike, exchanges, baseline, suite, has_own_code })
+        let (calls, struck) = (&calls(&variant), variant.exchanges.iter().position(|it| !it.has_response()).unwrap());
+        let strike = Strike {
+            item: Item::inject(Fault::SessionReset, Onset::at(Time::ZERO), Target::All, None),
+            nodes: Vec::new(),
+            time: Time::ZERO,
+            call: Some(struck),
+            is_at_client: true,
+            loss: Loss::Response,
+            calls: struck + 1,
+            tests: calls[struck].tests,
+        };
+        let (passes, strikes, quiet_from) = (vec![variant], vec![strike], Some(Time::ZERO));
+        let log = &SuiteLog { passes, strikes, is_swept: true, is_brief: true, quiet_from, ..SuiteLog::default() };
+        let (strike, exchanges, suite) = (&log.strikes[0], &log.passes[0].exchanges[..], NodeId::client(1));
+        VariantWatch::default().look(&Aftermath { log, strike, calls, exchanges, baseline, suite, has_own_code })
     }
 
     #[test]

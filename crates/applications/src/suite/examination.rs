@@ -124,7 +124,7 @@ impl Examiner<'_> {
         let has_service = self.original.application.has_own_code() || self.original.restarts().next().is_some();
         let at_suite = self.original.log.strike_at_suite();
         let circumstances = Circumstances {
-            loss: at_suite.filter(|(strike, _)| strike.item.lasts_ns.is_none()).map(|(strike, _)| strike.loss),
+            loss: at_suite.filter(|strike| strike.item.lasts_ns.is_none()).map(|strike| strike.loss),
             has_leftovers: suspect.has_leftovers,
             breakage: suspect.breakage,
             may_lose_data: !is_stuck && !self.original.lossy_databases().is_empty(),

@@ -1,4 +1,7 @@
 //! A request of the suite, with its result as the suite gets it.
+//!
+//! The transcript has what each side has sent, and only in a run that watches its points. But a test knows only what has reached it, and
+//! each seed must judge its tests.
 
 use std::time::Duration;
 
@@ -83,7 +86,8 @@ impl Exchange {
     }
 
     pub(super) fn may_write(&self) -> bool {
-        self.is_write || (self.name == UNDECODED && CallKind::of(&self.text, Purpose::Other, false) != CallKind::Read)
+        self.is_write
+            || (self.name == UNDECODED && CallKind::of_name(&self.text, Purpose::Other, false) != CallKind::Read)
     }
 
     fn is_read(&self) -> bool {

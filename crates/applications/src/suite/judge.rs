@@ -10,9 +10,9 @@ use sim::{Case, CaseError, End, Outcome, RunContext, Spec, property_of};
 
 use super::controls::{Controls, Original};
 use super::examination::{Examiner, SuiteVerdict};
-use super::log::{BaselineOfRun, EarlyEnd, SharedLog, SuiteLog};
+use super::log::{EarlyEnd, SharedLog, SuiteLog};
 use super::recovery::Recovery;
-use super::trial::Baselines;
+use super::trial::{BaselineOfRun, Baselines};
 use crate::Application;
 use crate::control::{CaseCache, ControlRun};
 use crate::incident::KeyMark;

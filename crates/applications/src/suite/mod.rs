@@ -6,6 +6,7 @@
 //! |---|---|
 //! | `plan` | the times of the passes in a fresh seed |
 //! | `supervisor` | starts and ends the passes, and records their tests |
+//! | `recorder` | records the faults |
 //! | `connections` | follows the suite's requests to their results |
 //! | `interceptor` | breaks and delays these requests in a control run |
 //! | `early_end` | ends a variant as soon as its fault can show nothing more |
@@ -44,6 +45,7 @@ mod judge;
 mod log;
 mod pass;
 mod plan;
+mod recorder;
 mod recovery;
 mod supervisor;
 mod traffic;
@@ -56,8 +58,8 @@ use programs::launch::setup::Setup;
 use sim::NodeId;
 
 pub use self::judge::with_judge;
-pub use self::log::SuiteRecorder;
 pub use self::plan::plan;
+pub use self::recorder::SuiteRecorder;
 pub use self::supervisor::{Surroundings, boot};
 pub use self::trial::Baselines;
 use self::trial::Trials;

@@ -59,6 +59,9 @@ impl SharedTrial {
     }
 }
 
+/// The constant with the baseline that a run goes by.
+pub(super) struct BaselineOfRun(pub(super) SharedTrial);
+
 /// A constant that makes a run a trial.
 #[derive(Default)]
 pub(super) struct TrialRun {

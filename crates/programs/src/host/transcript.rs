@@ -5,7 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use decoders::{DecodedMessage, MessageKind, ResponseStatus, Write};
 use sim::sweep::{Passage, PointKind, Purpose};
-use sim::{NodeId, Time};
+use sim::{NodeId, Time, content_hash};
 
 /// A fault after this many requests is not judged.
 const CALLS_MAX: usize = 100_000;
@@ -15,6 +15,9 @@ const RESPONSE_MAX: usize = 16 << 10;
 /// A constant that receives the transcript of its run.
 #[derive(Default)]
 pub struct SharedTranscript(Mutex<Transcript>);
+
+/// A constant with the requests that only prepare tests, as a migration does: the point of each, by its [ordinal](Call::ordinal).
+pub struct SetupRequests(pub BTreeMap<usize, String>);
 
 #[derive(Default)]
 pub struct Transcript {
@@ -31,6 +34,9 @@ pub struct Transcript {
     /// Whether it has taken all its steps, and no request is missing.
     pub is_complete: bool,
     connections: BTreeMap<u64, OpenConnection>,
+    next_ordinal: usize,
+    /// The position of the request with the last message at each point, by the hash of its name.
+    last_at_point: BTreeMap<u64, usize>,
     /// The last numbers of sockets and threads of the node that it counts.
     pub(super) counts: (u32, u32),
 }
@@ -52,6 +58,8 @@ pub struct Call {
     pub tests: usize,
     /// Whether an application has sent it to a service that it depends on.
     pub is_of_dependency: bool,
+    /// Its number among such requests and those of clients. The heartbeats within a cluster have none, so they shift no other.
+    pub ordinal: Option<usize>,
     /// The names of the points of the request and of its response.
     pub points: [Option<String>; 2],
     /// Whether its caller has closed the connection without a further request, as after a timeout.
@@ -127,7 +135,19 @@ impl SharedTranscript {
     }
 }
 
+impl SetupRequests {
+    /// That is known only while a run has the same requests as the one without faults.
+    pub fn contains(&self, call: &Call) -> bool {
+        call.ordinal.and_then(|ordinal| self.0.get(&ordinal)).is_some_and(|point| point == call.point())
+    }
+}
+
 impl Transcript {
+    /// Returns the position of the request whose own message, or whose response, has passed a point last.
+    pub fn last_at(&self, point: &str) -> Option<usize> {
+        self.last_at_point.get(&content_hash(point)).copied().filter(|_| !self.is_full())
+    }
+
     pub(super) fn on_message(&mut self, envelope: Envelope, message: &DecodedMessage) {
         let DecodedMessage { role, text, writes } = message;
         let end = |status| CallEnd { status: Some(status), text: text.clone(), ..CallEnd::default() };
@@ -174,18 +194,25 @@ impl Transcript {
         while self.end_oldest(envelope, end.clone()).is_some() {}
     }
 
-    /// Takes the point of the last message.
-    pub(super) fn on_point(&mut self, passage: &Passage) {
-        let Some(connection) = passage.connection.and_then(|it| self.connections.get(&it)) else { return };
-        let is_response = passage.kind != PointKind::Request;
-        let position = if is_response { connection.answered } else { connection.waiting.back().copied() };
+    /// Takes the point of the last message, and returns its request.
+    pub(super) fn on_point(&mut self, passage: &Passage) -> Option<&Call> {
+        let (connection, point) = (self.connections.get(&passage.connection?)?, passage.key.text.as_str());
+        let is_request = passage.kind == PointKind::Request;
+        let position = if is_request { connection.waiting.back().copied() } else { connection.answered }?;
+        self.last_at_point.insert(content_hash(point), position);
+        let call = &mut self.calls[position];
         // A further message of the server has a point too.
-        if let Some(call) =
-            position.map(|it| &mut self.calls[it]).filter(|it| it.points[usize::from(is_response)].is_none())
-        {
-            call.points[usize::from(is_response)] = Some(passage.key.text.clone());
+        if let own @ None = &mut call.points[usize::from(!is_request)] {
+            *own = Some(point.to_owned());
             call.is_of_dependency |= passage.is_of_dependency;
         }
+        if is_request {
+            // Without a decoder, only the point knows what the sender is doing.
+            call.purpose = passage.purpose;
+            call.ordinal = (call.is_of_dependency || call.caller.is_client()).then_some(self.next_ordinal);
+            self.next_ordinal += usize::from(call.ordinal.is_some());
+        }
+        Some(call)
     }
 
     /// Takes a FIN or a reset.
@@ -234,6 +261,7 @@ impl Transcript {
             time,
             tests: self.tests,
             is_of_dependency,
+            ordinal: None,
             points,
             is_last: false,
             end: None,
@@ -261,6 +289,16 @@ impl Call {
     /// Returns the status of its HTTP response.
     pub fn status(&self) -> Option<u16> {
         if let Some(ResponseStatus::Http(status)) = self.end.as_ref()?.status { Some(status) } else { None }
+    }
+
+    /// Returns the name of its point, which is the same wherever its service sends such a request.
+    pub fn point(&self) -> &str {
+        self.points[0].as_deref().unwrap_or_default()
+    }
+
+    /// Whether its server has sent a response.
+    pub fn is_answered(&self) -> bool {
+        self.points[1].is_some()
     }
 
     pub fn writes(&self) -> &[Write] {

@@ -18,6 +18,7 @@ use os::packet::{Connection, Content, Segment};
 use programs::host::SnapshotRequests;
 use programs::host::exit::ExitVerdict;
 use programs::host::supervisor::{Supervisor, SupervisorAction};
+use programs::host::transcript::SharedTranscript;
 use programs::supervision::known;
 use programs::supervision::reported::state;
 use programs::vocabulary::Vocabulary;
@@ -29,9 +30,9 @@ use super::controls::ControlSettings;
 use super::early_end::VariantWatch;
 use super::incident::SuiteIncident;
 use super::interceptor::Interceptor;
-use super::log::{BaselineOfRun, SharedLog};
+use super::log::SharedLog;
 use super::pass::SuitePass;
-use super::trial::{SharedTrial, Trial, TrialRun};
+use super::trial::{BaselineOfRun, SharedTrial, Trial, TrialRun};
 use super::{SUITE_FACT, Suite};
 use crate::Application;
 use crate::runners::OutputReader;
@@ -70,6 +71,7 @@ struct SuiteSupervisor {
     suite: Suite,
     surroundings: Box<dyn Surroundings>,
     log: Arc<SharedLog>,
+    transcript: Arc<SharedTranscript>,
     control: Option<Arc<ControlSettings>>,
     trial: Option<Arc<TrialRun>>,
     /// A trial has none.
@@ -124,6 +126,7 @@ pub fn boot(
         suite: suite.clone(),
         surroundings,
         log,
+        transcript: io.context().get().expect("a scenario with a suite has a transcript"),
         control,
         at,
         connections: Connections::default(),

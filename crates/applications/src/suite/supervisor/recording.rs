@@ -3,7 +3,6 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use programs::host::transcript::SharedTranscript;
 use programs::supervision::reported::state;
 use programs::vocabulary::Vocabulary;
 use sim::{Io, content_hash};
@@ -14,6 +13,7 @@ use crate::runners::result::TestResult;
 use crate::suite::SUITE_FACT;
 use crate::suite::baseline::Baseline;
 use crate::suite::connections::PATIENCE_MIN;
+use crate::suite::early_end::has_shown_recovery;
 use crate::suite::exchange::{Turn, describe};
 use crate::suite::incident::SuiteIncident;
 use crate::suite::pass::{PassEnd, SuitePass, Test};
@@ -74,14 +74,14 @@ impl SuiteSupervisor {
         };
         log.passes[at].add(test);
         self.trial.iter().for_each(|trial| _ = trial.tests.fetch_add(1, Ordering::Relaxed));
-        io.context().get::<SharedTranscript>().iter().for_each(|transcript| transcript.lock().tests += 1);
+        self.transcript.lock().tests += 1;
         // The migrations are over.
         if (at, position) == (0, 0) {
             SuiteSupervisor::request_snapshots(io);
         }
         let has_own_code = self.application.has_own_code();
         let may_leave = !is_late && self.control.is_none() && self.watch.is_none();
-        self.has_verdict |= may_leave && baseline.is_some_and(|it| log.has_verdict(&it, has_own_code));
+        self.has_verdict |= may_leave && baseline.is_some_and(|it| has_shown_recovery(&log, &it, has_own_code));
         drop(log);
         self.connections.turn = Turn { tests: position + 1, earlier: 0 };
         let incident = io.context().get::<SuiteIncident>().filter(|it| (it.pass, it.test) == (at, position));
@@ -144,7 +144,9 @@ impl SuiteSupervisor {
         }
         let baseline = match trial::step(&log.passes, trial.is_short) {
             TrialStep::Repeat | TrialStep::RepeatOnNewDisk => return,
-            TrialStep::Accept(repetition) => Baseline::new(log.passes[0].clone(), &log.calls, repetition.map(|it| *it)),
+            TrialStep::Accept(repetition) => {
+                Baseline::new(log.passes[0].clone(), &self.transcript.lock().calls, repetition.map(|it| *it))
+            }
             TrialStep::Refuse => {
                 let end = log.passes[0].end.clone().expect("the pass has ended");
                 drop(log);

@@ -153,7 +153,16 @@ impl SuiteSupervisor {
             return false;
         }
         let (exchanges, has_own_code) = (&self.connections.exchanges, self.application.has_own_code());
-        let run = Aftermath { log: &log, strike, exchanges, baseline: &baseline, suite, has_own_code };
+        let transcript = self.transcript.lock();
+        let run = Aftermath {
+            log: &log,
+            strike,
+            calls: &transcript.calls,
+            exchanges,
+            baseline: &baseline,
+            suite,
+            has_own_code,
+        };
         log.early_end = if has_pass_ended { Some(watch.at_end_of_pass(&run)) } else { watch.look(&run) };
         let reason = match log.early_end {
             None => return false,
@@ -161,7 +170,7 @@ impl SuiteSupervisor {
             Some(EarlyEnd::Judged) => "has the results of the tests that the fault has reached",
             Some(EarlyEnd::Doubtful) => "has not worked again, which only a whole run can judge",
         };
-        drop(log);
+        drop((log, transcript));
         self.finish(reason, io);
         end_variant(io);
         true

@@ -24,12 +24,6 @@ use crate::vocabulary::Vocabulary;
 /// The kernel chooses the ports from here on, so they differ between boots.
 const EPHEMERAL_PORTS: u16 = 32_768;
 
-/// A constant that hears each request and response after the warm-up, in a run that watches its points.
-pub struct MessageListener(pub Box<OnMessage>);
-
-/// Receives a message as it is sent, and whether a decoder has named it. Returns [`Passage::is_setup`].
-type OnMessage = dyn Fn(&Passage, bool, &Io<'_, Vocabulary>) -> bool + Send + Sync;
-
 /// A message on a connection.
 struct SentMessage<'a> {
     peer: NodeId,
@@ -37,7 +31,6 @@ struct SentMessage<'a> {
     port: u16,
     turn: Turn,
     name: &'a str,
-    is_decoded: bool,
     /// Whether a decoder has found the protocol of a database.
     is_of_database: bool,
 }
@@ -83,7 +76,7 @@ impl InjectionPoints {
         let envelope =
             Envelope { sender, receiver: peer, connection, port, is_of_client, protocol: Protocol::Undecoded, time };
         self.record(io, |transcript| transcript.on_undecoded(envelope, &name));
-        let sent = SentMessage { peer, connection, port, turn, name: &name, is_decoded: false, is_of_database: false };
+        let sent = SentMessage { peer, connection, port, turn, name: &name, is_of_database: false };
         self.pass(&sent, |passage| Passage { purpose, shape, is_encrypted, faults, ..passage }, io);
     }
 
@@ -135,7 +128,7 @@ impl InjectionPoints {
             }
             let database = self.groups.get(&peer).filter(|_| is_query).cloned();
             let (faults, place) = (faults.union(DependencyFaults::of_any_message(turn == Turn::Request)), *place);
-            let sent = SentMessage { peer, connection, port, turn, name: &name, is_decoded: true, is_of_database };
+            let sent = SentMessage { peer, connection, port, turn, name: &name, is_of_database };
             self.pass(&sent, |passage| Passage { database, purpose, faults, unreal_faults, place, ..passage }, io);
         }
         self.record(io, |transcript| match &segment.content {
@@ -177,7 +170,7 @@ impl InjectionPoints {
     }
 
     fn pass(&mut self, sent: &SentMessage<'_>, describe: impl FnOnce(Passage) -> Passage, io: &mut Io<'_, Vocabulary>) {
-        let SentMessage { peer, connection, port, turn, name, is_decoded, is_of_database } = *sent;
+        let SentMessage { peer, connection, port, turn, name, is_of_database } = *sent;
         let Some(passage) = self.passage(peer, port, turn, name) else { return };
         let caller = self.calls.lock().caller(if turn == Turn::Request { io.id() } else { peer });
         let is_application = caller == CallerKind::Application || (caller == CallerKind::Suite && is_of_database);
@@ -189,10 +182,10 @@ impl InjectionPoints {
             periodic.record(&DependencyRequest { object, words, kind: (port, name), is_for_caller }, io);
         }
         let mut passage = describe(Passage { connection: Some(connection), is_of_dependency, ..passage });
-        if let Some(listener) = self.listener.as_ref().filter(|_| !io.is_warming_up()) {
-            passage.is_setup = listener.0(&passage, is_decoded, io);
-        }
-        self.record(io, |transcript| transcript.on_point(&passage));
+        self.record(io, |transcript| {
+            let call = transcript.on_point(&passage);
+            passage.is_setup = call.zip(self.setup.as_ref()).is_some_and(|(call, setup)| setup.contains(call));
+        });
         pass_point(io, |_| passage);
     }
 

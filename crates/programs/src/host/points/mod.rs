@@ -23,11 +23,10 @@ use sim::sweep::{Passage, PointKey, PointKind, pass_point, watches_points};
 use sim::{Io, NodeId};
 
 pub(crate) use self::files::FilePoints;
-pub use self::messages::MessageListener;
 pub use self::words::gist;
 use super::calls::{CallerKind, SharedCallGraph};
 use super::periodic::RequestRecorder;
-use super::transcript::{SharedTranscript, Transcript};
+use super::transcript::{SetupRequests, SharedTranscript, Transcript};
 use crate::diagnostics::errors::{ErrorLogParser, LineOutcome, LogFormats};
 use crate::launch::layout::ClusterLayout;
 use crate::vocabulary::Vocabulary;
@@ -48,7 +47,7 @@ pub(crate) struct InjectionPoints {
     addresses: AddressOverrides,
     calls: Arc<SharedCallGraph>,
     periodic: Option<RequestRecorder>,
-    listener: Option<Arc<MessageListener>>,
+    setup: Option<Arc<SetupRequests>>,
     transcript: Option<Arc<SharedTranscript>>,
     pub(super) files: FilePoints,
 }
@@ -77,7 +76,7 @@ impl InjectionPoints {
             addresses: layout.addresses.clone(),
             calls,
             periodic: RequestRecorder::new(io).filter(|_| caller == CallerKind::Application),
-            listener: io.context().get(),
+            setup: io.context().get(),
             transcript: io.context().get(),
             files: FilePoints::new(),
         })
