@@ -165,9 +165,7 @@ pub use run::errors::{
     OperationNews, Reaction, RequestId, RequestTimings, Route, RouteEntry, RouteTally, RunErrors, ServerError,
     TestTally, first_fault, without_faults,
 };
-pub use run::flaky::{
-    CalmFailure, CalmTests, DELAY_NOTE, EndsAtResult, ListedDelay, TEST_FAILED, TEST_HUNG, TestId, TestNews,
-};
+pub use run::flaky::{CalmFailure, CalmTests, EndsAtResult, ListedDelay, TEST_FAILED, TEST_HUNG, TestId, TestNews};
 pub use run::{
     CASE_FORMAT, CONTENT_MARK, Expect, Failure, FailureClass, ForReport, Found, Memo, RealInputs, RunError,
     SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking, StoredCase, TIMED_BITS, TestCommand, run_diagnosed,

@@ -129,7 +129,7 @@ pub use case::model::{Action as PlanAction, DependencyFault, MemberStep, Version
 pub use case::operator::{Membership, Operator, Pool, Site, Task};
 pub use case::parts::{
     ClientLoad, CrashModel, Disks, Family, Fate, Fault, FaultKind, FaultKinds, Heal, ItemOutcome, Network, Point,
-    SWITCH_NOTE, THREAD_NOTE, Target, ThreadSchedule, Workload,
+    Target, ThreadSchedule, Workload,
 };
 pub use case::spec::{
     Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec, has_crash_models, is_hosted, is_instrumented,
@@ -144,7 +144,7 @@ pub use case::stored::knobs::{
 pub use case::stored::labels::{
     ABSENT_PREFIX, ASSERTION_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LIMIT_PREFIX, LONGEST_OUTAGE_NS, MEMBER_GOALS,
     ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, OPERATOR_FACT, PROCESS_PREFIX, RESTARTS, SWITCHES,
-    UNANSWERED, UNREAD, VERSION_PREFIX,
+    UNANSWERED, UNREAD,
 };
 pub use case::stored::{Case, Item, Names as ItemNames, Plan, When, diagnosis_names, knobs, labels, test_names};
 pub use case::style::{HeavyLoad, PlanStyle, Plans, after_warm_up, healing_all, with_graceful_stops, without_back_off};
@@ -156,7 +156,7 @@ pub use engine::closures::{EachFact, NodeProperty, Statement};
 pub use engine::disk::File;
 pub use engine::halt::{HALTED, Halt};
 pub use engine::learning::repeat_with_knob;
-pub use engine::notes::{note, takes_notes};
+pub use engine::notes::{note, remark, takes_notes};
 pub use engine::outcome::{Activity, End, Fates, FaultCount, Outcome};
 pub use engine::panics::{
     DEADLOCK, NOT_SIMULATED, SANITIZER, fail_by_deadlock, fail_by_sanitizer, fail_with, halt, keeps_backtrace,
@@ -175,11 +175,12 @@ pub use engine::script::{InFlight, Script, ScriptedCall};
 pub use engine::state_log::{Describer, NodeState, SMALL_CLUSTER_MAX, StateLog};
 pub use engine::system::{System, Types};
 pub use engine::timers::Timers;
-pub use engine::world::{AwaitedClients, Pending, World, step_of_script};
+pub use engine::world::{AwaitedClients, Pending, World};
 pub use event::debug_text::abridged_state;
 pub use event::{
-    Causes, ClockEvent, Death, DiskEvent, Event, FileFate, FileNames, Input, LiveEvent, Loss, NameChange, NameFate,
-    Note, PlanEvent, ProcessEvent, Record, SessionEvent, Stated, Taken, TracedEvent, Writes,
+    Caption, Causes, ClockEvent, Death, DiskEvent, Event, FileFate, FileNames, Handling, Input, LiveEvent, Loss,
+    NameChange, NameFate, PlanEvent, ProcessEvent, Record, Remark, ScriptEvent, Segment, SessionEvent, SignalEvent,
+    Stated, Taken, TracedEvent, Writes,
 };
 pub use explain::shrink::premise::{Premise, with_random_arrangement};
 pub use explain::shrink::{Candidate, Shrinker, Shrunk, Size, with_patience};
@@ -200,8 +201,8 @@ pub use judge::survival::{
 };
 pub use vocabulary::{
     Channel, ContentHasher, Digest, DiskError, Domain, Epoch, Fact, Hex, Link, NoFact, NodeId, OperationId, Payload,
-    Plain, PlainProtocol, Protocol, Refusal, Request, Salts, Seed, Status, Time, content_hash, hash_printed, interned,
-    is_of_engine, mix, property_of, sample,
+    Plain, PlainProtocol, Protocol, Refusal, Request, Salts, Seed, SegmentKind, Status, Time, content_hash,
+    hash_printed, interned, is_of_engine, mix, property_of, sample,
 };
 
 /// The decoded form of a plan. Code that reads or edits items uses it, because a stored item can be in disguise.

@@ -7,7 +7,8 @@ use campaign::{DEFAULT_SEEDS, default_seeds};
 use effort::effort;
 use programs::host::Hosted;
 use sim::{
-    Case, Checks, End, Expansion, FaultKind, Faults, Hex, Outcome, Record, RunOptions, Survival, TracedEvent, Violation,
+    Case, Checks, End, Expansion, FaultKind, Faults, Hex, Outcome, Record, Remark, RunOptions, Survival, TracedEvent,
+    Violation,
 };
 use squall_async::{Builder, Program, Scenario, Vocabulary, blocking_program};
 
@@ -86,12 +87,15 @@ pub fn calm_case(scenario: &Scenario) -> Case {
 pub fn case(scenario: &Scenario, case: &Case) -> Run {
     let mut lines = Vec::new();
     let mut keep = |record: &Record| {
-        if let (Some(node), TracedEvent::Note { text }) = (record.node, &record.what)
-            && !text.starts_with(sim::SWITCH_NOTE)
-            && !matches!(sim::Note::of(record), Some(sim::Note::KilledChild { .. }))
-        {
-            lines.push(format!("{node} {text}"));
-        }
+        let line = match &record.what {
+            TracedEvent::Note { text } => text.clone(),
+            TracedEvent::Remark(
+                Remark::ThreadSwitch { .. } | Remark::Starvation { .. } | Remark::ChildKilled { .. },
+            ) => return,
+            TracedEvent::Remark(remark) => remark.line(),
+            _ => return,
+        };
+        lines.extend(record.node.map(|node| format!("{node} {line}")));
     };
     let mut options = RunOptions { trace: Some(&mut keep), ..RunOptions::default() };
     let outcome = scenario.run(case, &mut options).expect("the case belongs to the scenario");

@@ -250,9 +250,17 @@ mod tests {
     fn of_servers() -> Wording {
         let mut names = NodeNames::default();
         for (node, name) in [(sim::NodeId::node(1), "db1"), (sim::NodeId::node(2), "web-api")] {
-            let what = Event::Note { text: sim::Note::HostName { node, name }.to_string() };
+            let what = Event::Remark(sim::Remark::HostName { node, name: name.into() });
             let digest = sim::Digest::START;
-            names.follow(&Record { event: 1, time: Time::ZERO, node: Some(node), causes: None, what, digest });
+            names.follow(&Record {
+                event: 1,
+                time: Time::ZERO,
+                node: Some(node),
+                causes: None,
+                what,
+                digest,
+                segment: None,
+            });
         }
         wording(&names, Time::from_nanos(300_000_000))
     }

@@ -37,7 +37,7 @@ impl Columns {
                 ProcessEvent::Booted { .. } | ProcessEvent::Resumed => UP,
                 ProcessEvent::Paused => PAUSED,
                 ProcessEvent::Refused { .. } | ProcessEvent::Stopped { .. } | ProcessEvent::Died(_) => DOWN,
-                ProcessEvent::Supervised { .. } => *mark,
+                _ => *mark,
             };
         }
         for (id, mark) in &self.lanes {

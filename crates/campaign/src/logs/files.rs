@@ -6,7 +6,7 @@ use std::io::{self, Write};
 use std::mem;
 use std::path::PathBuf;
 
-use sim::{Event, NodeId, NodeNames, ProcessEvent, Record};
+use sim::{Event, NodeId, NodeNames, ProcessEvent, Record, Remark};
 
 use super::text::plain;
 use crate::environment::outputs::Form;
@@ -29,13 +29,13 @@ impl LogFiles {
     pub(crate) fn observe(&mut self, record: &Record) {
         self.names.follow(record);
         let Some(node) = record.node else { return };
-        let lines = match (&record.what, record.printed_line()) {
-            (_, Some(line)) => plain(line),
+        let lines = match (&record.what, record.log_line()) {
+            (_, Some(line)) => plain(&line),
             (Event::Process(ProcessEvent::Supervised { .. }), _) => return,
             // A log alone does not show why it breaks off.
             (Event::Process(event), _) => plain(&format!("sim: {event}")),
-            // The note with the name of a node follows the line about its first boot.
-            (Event::Note { .. }, _) => return self.attempt(|logs| logs.rename(node)),
+            // The name of a node follows the line about its first boot.
+            (Event::Remark(Remark::HostName { .. }), _) => return self.attempt(|logs| logs.rename(node)),
             _ => return,
         };
         let text: String = lines.split('\n').map(|line| format!("{:?}  {line}\n", record.time)).collect();

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use sim::{Case, End, NodeId, Record, RunOptions, Time};
+use sim::{Case, End, NodeId, Record, Remark, RunOptions, Time};
 
 use super::template;
 use super::text::plain;
@@ -21,16 +21,25 @@ pub(crate) struct Kind {
     pub(crate) time: Time,
     pub(crate) node: NodeId,
     pub(crate) text: String,
+    /// The remark, if the line is one of the harness.
+    pub(crate) remark: Option<Remark>,
     /// The number of such lines, of all processes.
     pub(crate) count: u64,
 }
 
 impl Kinds {
     pub(crate) fn observe(&mut self, record: &Record) {
-        let Some((node, line)) = record.node.zip(record.printed_line()) else { return };
-        let (order, template) = (self.0.len(), template(line));
+        let Some((node, line)) = record.node.zip(record.log_line()) else { return };
+        let (order, template) = (self.0.len(), template(&line));
         if !template.is_empty() {
-            let first = || Kind { order, time: record.time, node, text: plain(line), count: 0 };
+            let first = || Kind {
+                order,
+                time: record.time,
+                node,
+                text: plain(&line),
+                remark: record.remark().cloned(),
+                count: 0,
+            };
             self.0.entry(template).or_insert_with(first).count += 1;
         }
     }
@@ -42,7 +51,7 @@ impl Kinds {
         if (self.0.is_empty() && !has_errors) || calm == *case {
             return Default::default();
         }
-        let mut forget = |record: &Record| _ = record.printed_line().map(|line| self.0.remove(&template(line)));
+        let mut forget = |record: &Record| _ = record.log_line().map(|line| self.0.remove(&template(&line)));
         let options = RunOptions { trace: Some(&mut forget), ..RunOptions::default() };
         match runs.run_watched(&calm, options, None, &|_| {}) {
             Ok((outcome, errors)) if matches!(outcome.end, End::Passed) => (self, errors),

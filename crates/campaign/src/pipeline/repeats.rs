@@ -2,7 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
-use sim::{Case, Digest, Event, FileNames, Record};
+use sim::{Case, Digest, FileNames, Record};
 
 use super::{Pipeline, Warning};
 use crate::environment::unless_interrupted;
@@ -58,6 +58,6 @@ fn events(records: &[Record]) -> impl Iterator<Item = (Digest, String)> {
     records.iter().filter_map(move |record| {
         let (node, event) = (record.node.map_or("the plan".into(), |node| node.to_string()), names.event(record));
         let text = format!("at {}: {node} {event:.EVENT_CHARS_MAX$}", record.time);
-        (!matches!(record.what, Event::Note { .. })).then_some((record.digest, text))
+        (!record.what.is_only_traced()).then_some((record.digest, text))
     })
 }

@@ -14,9 +14,6 @@ pub const TEST_FAILED: &str = "sim::test_failed";
 /// The signature of a test that has not ended.
 pub const TEST_HUNG: &str = "sim::test_hung";
 
-/// Begins the note about a delay in a trace.
-pub const DELAY_NOTE: &str = "sim: delay: ";
-
 /// Stands for a test in a case, which holds only numbers.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct TestId(u64);

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use sim::{Case, Event, NodeId, NodeNames, Note, Record, Time, wording};
+use sim::{Case, Event, NodeId, NodeNames, Record, Remark, Time, wording};
 
 use crate::environment::date;
 
@@ -32,13 +32,15 @@ pub struct Clues {
 impl Clues {
     /// Takes the next record.
     pub fn observe(&mut self, record: &Record) {
-        let (Some(node), Event::Note { text }) = (record.node, &record.what) else { return };
+        let Some(node) = record.node else { return };
         self.names.follow(record);
-        if let Some(child @ Note::KilledChild { .. }) = Note::of(record) {
-            self.children.push_back((record.time, node, child.phrase().to_string()));
-            self.children.drain(..self.children.len().saturating_sub(CHILDREN_MAX));
-        } else if self.doubter.is_none() && doubts_date(text) {
-            self.doubter = Some(node);
+        match &record.what {
+            Event::Remark(Remark::ChildKilled { pid, name, by }) => {
+                self.children.push_back((record.time, node, format!("{pid} {name:?} was killed by {by}")));
+                self.children.drain(..self.children.len().saturating_sub(CHILDREN_MAX));
+            }
+            Event::Note { text } if self.doubter.is_none() && doubts_date(text) => self.doubter = Some(node),
+            _ => {}
         }
     }
 

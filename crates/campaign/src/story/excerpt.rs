@@ -85,7 +85,7 @@ mod tests {
     fn alarm_of_the_suspect_precedes_those_of_its_callers() {
         let kind = |order: usize, node, text: &str| {
             let time = Time::from_nanos(1_000 / (order as u64 + 1));
-            Kind { order, time, node: NodeId::node(node), text: text.into(), count: 1 }
+            Kind { order, time, node: NodeId::node(node), text: text.into(), remark: None, count: 1 }
         };
         let (caller, server) = (kind(0, 1, "Error: connect ETIMEDOUT"), kind(1, 2, "Warning: short read"));
         for (suspect, expected) in [(None, &caller), (Some(server.node), &server)] {

@@ -1,13 +1,12 @@
 //! The report of a flaky test. Its judge has the delays and the output, so the events of the engine would add nothing.
 
-use sim::{Event, Record};
+use sim::{Record, Remark};
 
 use super::block::RunFacts;
 use super::{FailureReport, ReplayCommand};
 use crate::logs::plain;
 use crate::run::Failure;
 use crate::run::failure::Rerun;
-use crate::run::flaky::DELAY_NOTE;
 
 impl FailureReport {
     /// Completes a brief report.
@@ -15,7 +14,7 @@ impl FailureReport {
         self.opening = rerun.errors.test_news.story.iter().map(|line| plain(line)).collect();
         self.cause = self.opening.iter().filter(|line| !line.starts_with("failure:")).cloned().collect();
         let shrunk = failure.stored.shrunk.clone();
-        let is_delay = |record: &&Record| matches!(&record.what, Event::Note { text } if text.starts_with(DELAY_NOTE));
+        let is_delay = |record: &&Record| matches!(record.remark(), Some(Remark::Delay { .. }));
         let first = rerun.records.iter().flatten().find(is_delay).filter(|_| shrunk.is_some());
         let option =
             first.and_then(|it| replay.setting("--break", "SIM_BREAK").map(|name| format!("{name} {}", it.event)));

@@ -32,8 +32,8 @@ use sim::model::{self, Wording};
 use sim::protocol::protocol_spec;
 use sim::sweep::is_swept;
 use sim::{
-    Class, Describer, Event, Item, NodeNames, Outcome, PlanEvent, Record, RunOptions, Spec, StateLog, Story,
-    StoryTeller, Target, Time, hear_state, is_disturbance, is_hosted, wording,
+    Class, Describer, Event, Item, NodeNames, Outcome, PlanEvent, Record, RunOptions, ScriptEvent, Spec, StateLog,
+    Story, StoryTeller, Target, Time, hear_state, is_disturbance, is_hosted, wording,
 };
 
 use self::block::{Block, RunFacts};
@@ -467,8 +467,8 @@ impl<'a> Strikes<'a> {
                     self.scripted.push(item.to_string());
                 }
             }
-            (Event::Note { text }, _) if let Some(step) = sim::step_of_script(text) => {
-                self.scripted.push(format!("at {} {step}", record.time));
+            (Event::Script(ScriptEvent::ScriptHandles { handling, message }), _) => {
+                self.scripted.push(format!("at {} {} {message}", record.time, handling.verb()));
             }
             (Event::Sent { to, tag, occurrence, message, .. }, Some(from)) => {
                 let address = Target::Message { from, to: *to, tag: *tag, occurrence: *occurrence };

@@ -6,12 +6,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use sim::labels::{KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL};
 use sim::model::Wording;
 use sim::sweep::is_swept;
-use sim::{
-    Death, Event, KILL_CHILD_PPM, NodeId, Note, PlanEvent, ProcessEvent, Record, Spec, Time, Violation, is_disturbance,
-};
+use sim::{Death, Event, NodeId, PlanEvent, ProcessEvent, Record, SignalEvent, Spec, Time, Violation, is_disturbance};
 
 use super::excerpt::{is_alarm, most_telling};
 use super::routine::Routine;
@@ -105,7 +102,7 @@ impl Opening {
                 }
                 self.strikes.push(strike);
             }
-            (_, None) if let Some(Note::Loss(loss)) = Note::of(record) => {
+            (Event::FileStruck(loss), _) => {
                 if let Some(strike) = self.strikes.last_mut().filter(|strike| strike.event == event) {
                     strike.add_loss(loss);
                 }
@@ -113,11 +110,14 @@ impl Opening {
             (Event::Arrived { from, message, .. }, Some(node)) => {
                 _ = self.inputs.insert(node, (*from, message.clone()))
             }
-            (Event::Reached { label: label @ (KILLED | KILLED_AT_HEAL | KILLED_AFTER_CHILD) }, Some(node)) => {
+            (
+                Event::Signal(signal @ (SignalEvent::KillOverdue | SignalEvent::KillAtHeal | SignalEvent::KillParent)),
+                Some(node),
+            ) => {
                 if let Some(stop) = last_restart(&mut self.strikes, node) {
-                    let kill = match *label {
-                        KILLED_AFTER_CHILD => Kill::Parent(time),
-                        KILLED_AT_HEAL => Kill::AtHeal(time),
+                    let kill = match signal {
+                        SignalEvent::KillParent => Kill::Parent(time),
+                        SignalEvent::KillAtHeal => Kill::AtHeal(time),
                         _ if self.pauses.get(&node) >= Some(&stop.time) => Kill::Paused(time),
                         _ => Kill::Overdue(time),
                     };
@@ -125,7 +125,7 @@ impl Opening {
                     stop.add_death(node, self.work.recent(node, stop.time));
                 }
             }
-            (Event::Reached { label: KILL_CHILD_PPM }, Some(node)) => {
+            (Event::Signal(SignalEvent::KillChild), Some(node)) => {
                 if let Some(stop) = last_restart(&mut self.strikes, node) {
                     stop.kills.insert(node, Kill::Child);
                 }
@@ -152,7 +152,12 @@ impl Opening {
         let first_error = facts.behind.map(|error| error.time).or(lines.iter().filter_map(|line| line.0).min());
         let news = self.news(facts, ERRORS_MAX.saturating_sub(lines.len()));
         let first_wrong = first_error.or(news.first().map(|kind| kind.time)).unwrap_or(facts.violation.time);
-        lines.extend(news.iter().map(|kind| logged(wording, "then", kind.time, kind.node, &kind.text)));
+        lines.extend(news.iter().map(|kind| match &kind.remark {
+            Some(remark) => {
+                (Some(kind.time), "then", format!("on {}, {}", wording.node(kind.node), plain(&remark.to_string())))
+            }
+            None => logged(wording, "then", kind.time, kind.node, &kind.text),
+        }));
 
         let mentions = self.transcript.about(&facts.violation.explanation);
         let (strikes, others) = self.faults(facts, first_wrong, &lines, &mentions);
@@ -328,13 +333,7 @@ fn errors(facts: &Facts<'_>) -> Vec<Line> {
 }
 
 fn logged(wording: &Wording, title: &'static str, time: Time, node: NodeId, text: &str) -> Line {
-    let host = wording.node(node);
-    let sentence = match text.strip_prefix("sim: ") {
-        // The harness has printed it, as a shell prints `Killed`.
-        Some(note) => format!("on {host}, {note}"),
-        None => format!("{host} logged \"{}\"", text.trim()),
-    };
-    (Some(time), title, sentence)
+    (Some(time), title, format!("{} logged \"{}\"", wording.node(node), text.trim()))
 }
 
 fn last_restart(strikes: &mut [Strike], node: NodeId) -> Option<&mut Strike> {

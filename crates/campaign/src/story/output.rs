@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use sim::{Event, Note, ProcessEvent, Record, SANITIZER, Violation, is_of_engine};
+use sim::{Event, ProcessEvent, Record, Remark, SANITIZER, Violation, is_of_engine};
 
 /// The number of lines to keep.
 const LINES_MAX: usize = 8;
@@ -28,10 +28,9 @@ impl<'a> LastLines<'a> {
         }
         match &record.what {
             Event::Process(ProcessEvent::Booted { .. }) => self.lines.clear(),
-            _ if matches!(
-                Note::of(record),
-                Some(Note::Switch(_) | Note::Starvation { .. } | Note::Wait(_) | Note::HostName { .. })
-            ) => {}
+            Event::Remark(remark) if remark.is_logged() || matches!(remark, Remark::LastRead { .. }) => {
+                self.keep(&remark.line())
+            }
             // The last note is the whole report.
             Event::Note { text } if self.violation.signature == SANITIZER => self.lines = [text.clone()].into(),
             Event::Note { text } => self.add(text, record.event == self.violation.event),
@@ -43,9 +42,12 @@ impl<'a> LastLines<'a> {
         let error = line.strip_prefix("Error: ").filter(|_| is_last_event);
         self.is_repeating |= error.is_some_and(|error| self.violation.explanation.contains(error.trim()));
         // A backtrace can follow the error, and would push out all other lines.
-        if self.is_repeating && !line.starts_with("sim: ") {
-            return;
+        if !self.is_repeating {
+            self.keep(line);
         }
+    }
+
+    fn keep(&mut self, line: &str) {
         if self.lines.len() == LINES_MAX {
             self.lines.pop_front();
         }

@@ -84,12 +84,12 @@ impl Strike {
         !self.is_restart() && is_repeated_by(self.repetitions.last().unwrap_or(&self.item), next)
     }
 
-    pub(super) fn add_loss(&mut self, loss @ Loss { name, fate, .. }: Loss<'_>) {
-        if loss.is_damage() {
+    pub(super) fn add_loss(&mut self, Loss { name, fate, .. }: &Loss) {
+        if fate.is_damage() {
             self.losses.push(Damage {
-                file: name.to_owned(),
+                file: name.clone(),
                 summary: fate.summary(),
-                len: fate.writes.map(|it| it.len),
+                len: fate.writes.as_ref().map(|it| it.len),
             });
         }
     }

@@ -1,7 +1,7 @@
 //! The threads of hosted programs in a failing run.
 
 use sim::model::Wording;
-use sim::{Case, NodeId, Note, Outcome, Record, SWITCHES, Starvations};
+use sim::{Case, NodeId, Outcome, Record, Remark, SWITCHES, Starvations};
 
 /// What a report says about threads.
 #[derive(Default)]
@@ -19,8 +19,8 @@ impl Threads {
 
     pub(super) fn observe(&mut self, record: &Record) {
         self.starvations.observe(record);
-        if let (Some(node), Some(Note::Wait(wait))) = (record.node, Note::of(record)) {
-            self.waits.push((node, wait.to_owned()));
+        if let (Some(node), Some(Remark::ThreadWaits { text })) = (record.node, record.remark()) {
+            self.waits.push((node, text.clone()));
         }
     }
 

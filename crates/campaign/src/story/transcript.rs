@@ -34,7 +34,7 @@ impl Transcript {
         let Some((node, line)) = record.node.filter(|node| !node.is_client()).zip(record.printed_line()) else {
             return;
         };
-        if line.starts_with("sim: ") || !line.contains(char::is_alphabetic) {
+        if !line.contains(char::is_alphabetic) {
             return;
         }
         if self.0.len() == LINES_MAX {

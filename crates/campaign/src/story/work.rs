@@ -56,6 +56,7 @@ impl Work {
                 NameChange::Create { name, .. } => (quoted(name), Step::Created),
                 NameChange::Remove { name } => (quoted(name), Step::Removed),
                 NameChange::Rename { from, to } => (quoted(from), Step::Renamed { to: quoted(to) }),
+                _ => return,
             },
             Event::Disk(DiskEvent::Truncated { request, len: 0, .. }) => (self.names.of(node, *request), Step::Emptied),
             Event::Disk(DiskEvent::Truncated { request, .. }) => (self.names.of(node, *request), Step::Resized),

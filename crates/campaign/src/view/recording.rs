@@ -179,9 +179,9 @@ impl Recording {
         }
         let text = self.text(&text);
         let row = self.rows.push(record, lane, text);
-        if let Some(line) = record.printed_line() {
+        if let Some(line) = record.log_line() {
             self.printed.push(row);
-            self.unusual.extend(is_unusual(line).then_some(row));
+            self.unusual.extend(is_unusual(&line).then_some(row));
         }
         if row == 0 {
             let state = mem::take(&mut self.open.state);
@@ -317,7 +317,7 @@ impl Recording {
             ProcessEvent::Paused => ("paused", Some("paused")),
             ProcessEvent::Refused { .. } => ("refuses to serve", Some("down")),
             ProcessEvent::Stopped { .. } | ProcessEvent::Died(_) => ("down", Some("down")),
-            ProcessEvent::Supervised { .. } => return,
+            _ => return,
         };
         if let ProcessEvent::Died(Death::Machine { .. }) = event {
             let synced = self.open.disks.entry(lane).or_default().clear();
@@ -392,18 +392,18 @@ impl Rows {
 
 fn kind(record: &Record) -> Kind {
     match record.what {
-        Event::Fact(_) | Event::Reached { .. } => Kind::Fact,
+        Event::Fact(_) | Event::Reached { .. } | Event::Signal(_) | Event::Version { .. } | Event::WarmedUp => {
+            Kind::Fact
+        }
         Event::Invoked { .. } | Event::Responded { .. } => Kind::Operation,
-        // The effect of a death on a file.
-        Event::Note { .. } if record.node.is_none() => Kind::Disk,
-        Event::Note { .. } => Kind::Note,
         Event::Status(_) => Kind::Status,
         Event::Sent { .. } | Event::Arrived { .. } => Kind::Message,
         Event::Took(_) | Event::Deadline => Kind::Input,
         Event::Process(_) | Event::Session(_) => Kind::Process,
-        Event::Disk(_) => Kind::Disk,
+        Event::Disk(_) | Event::FileStruck(_) | Event::FileInstalled { .. } => Kind::Disk,
         Event::Clock(_) => Kind::Clock,
         Event::Plan(_) => Kind::Fault,
+        _ => Kind::Note,
     }
 }
 

@@ -5,7 +5,7 @@ use std::os::unix::process::parent_id;
 use std::path::{Path, PathBuf};
 use std::{env, process, thread};
 
-use sim::{Expansion, Hex, RunOptions, TracedEvent};
+use sim::{Expansion, Hex, RunOptions};
 use squall_async::{Case, End, Faults, Record, Scenario, Setup, blocking_program};
 
 /// Whether this process is a fork server: a copy that runs a test as far as [`Node::new`].
@@ -57,7 +57,7 @@ impl Node {
     pub fn run(&self, input: &str, mut on_line: impl FnMut(&str)) -> Result<(), String> {
         fs::write(self.folder.join("input"), input).unwrap();
         let mut trace = |record: &Record| {
-            if let (Some(_), TracedEvent::Note { text }) = (record.node, &record.what) {
+            if let Some(text) = record.printed_line() {
                 on_line(text);
             }
         };

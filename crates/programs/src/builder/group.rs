@@ -5,7 +5,7 @@ use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::process::Termination;
 
-use sim::{AllReturn, FaultKind, Rollback, StaticMajority, Survival, VERSION_PREFIX, Versions, interned};
+use sim::{AllReturn, FaultKind, Rollback, StaticMajority, Survival, Versions, interned};
 
 use super::budgets::{EachGroup, GroupSurvivalBudget};
 use super::program::{EntryPoint, Program, block_on, main_of_node};
@@ -225,8 +225,8 @@ pub fn cluster_in(layout: ClusterLayout, name: &str, groups: Vec<Group>) -> Prog
     let (nodes, survival) = (layout.nodes(), EachGroup::new(layout.clone(), budgets));
     let versions = releases.iter().enumerate().filter(|(_, (names, _))| !names.is_empty());
     let versions = versions.map(|(group, (names, rollback))| {
-        let labels = names.iter().map(|name| interned(&format!("{VERSION_PREFIX}{name}")));
-        Versions::new(layout.members(group).collect(), labels.collect(), *rollback)
+        let names = names.iter().map(|name| interned(name));
+        Versions::new(layout.members(group).collect(), names.collect(), *rollback)
     });
     let versions = versions.collect();
     let mut program = Program::new(name, layout, mains, setups);

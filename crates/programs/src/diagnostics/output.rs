@@ -1,6 +1,6 @@
 //! The text that a program prints. Each line is a note in the trace.
 
-use sim::{Io, Note, Protocol};
+use sim::{Io, Protocol, Remark};
 
 /// The output of one process.
 #[derive(Default)]
@@ -8,9 +8,14 @@ pub struct ProcessOutput {
     /// The last line, before it ends.
     line: Vec<u8>,
     /// The lines of the current call, in a run with a trace.
-    of_call: Vec<String>,
+    of_call: Vec<Line>,
     /// The name and the length of the file that the program read last, once it has ended.
     pub last_read: Option<(String, u64)>,
+}
+
+enum Line {
+    Printed(String),
+    Remark(Remark),
 }
 
 impl ProcessOutput {
@@ -23,13 +28,14 @@ impl ProcessOutput {
         while let Some(end) = self.line.iter().position(|byte| *byte == b'\n') {
             let line = String::from_utf8_lossy(&self.line[..end]).into_owned();
             self.line.drain(..=end);
-            self.note(line, io);
+            io.note(&line);
+            self.of_call.push(Line::Printed(line));
         }
     }
 
-    pub fn note<P: Protocol>(&mut self, line: String, io: &mut Io<'_, P>) {
-        io.note(&line);
-        self.of_call.push(line);
+    pub fn remark<P: Protocol>(&mut self, remark: Remark, io: &mut Io<'_, P>) {
+        io.remark(remark.clone());
+        self.of_call.push(Line::Remark(remark));
     }
 
     /// Ends the output of a program that has ended. An error such as "corrupt data" often names no file, so this adds one.
@@ -38,7 +44,7 @@ impl ProcessOutput {
             self.print(b"\n", io);
         }
         if let Some((name, len)) = self.last_read.take() {
-            self.print(format!("{}\n", Note::LastRead { name: &name, len }).as_bytes(), io);
+            self.remark(Remark::LastRead { name, len }, io);
         }
     }
 
@@ -54,6 +60,11 @@ impl ProcessOutput {
     /// Keeps the lines of a call that panics. The engine drops its actions, and with them the notes.
     pub fn rescue<P: Protocol>(&mut self, io: &mut Io<'_, P>) {
         self.finish(io);
-        self.of_call.drain(..).for_each(sim::note);
+        for line in self.of_call.drain(..) {
+            match line {
+                Line::Printed(text) => sim::note(text),
+                Line::Remark(remark) => sim::remark(remark),
+            }
+        }
     }
 }

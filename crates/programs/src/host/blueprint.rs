@@ -121,7 +121,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> PreparedProcess {
     }
     let mut place = blueprint.place(io);
     if place.group().is_some() {
-        sim::note(sim::Note::HostName { node: io.id(), name: &place.host().name });
+        sim::remark(sim::Remark::HostName { node: io.id(), name: place.host().name.clone() });
         io.context().get::<sim::Probe>().inspect(|probe| probe.name(io.id(), &place.host().name));
     }
     let (mut setup, supervisor) = if let Some(supervised) = &blueprint.setups.supervised {

@@ -6,6 +6,7 @@ use sim::Io;
 use sim::sweep::add_work;
 
 use super::blueprint::{PreparedProcess, prepare};
+use super::captions::SegmentAnnotator;
 use super::containers::RunningContainerGuard;
 use super::conversations::ConnectionTracker;
 use super::disk::Disk;
@@ -14,7 +15,6 @@ use super::experiment::Participant;
 use super::hidden_files::HiddenFileWatch;
 use super::listener::{OutputEvent, OutputListener};
 use super::proxy::FaultProxy;
-use super::remarks::SegmentAnnotator;
 use super::search_path::MissingProgramWatch;
 use super::shared::VolumeHandle;
 use super::supervisor::LineBufferedSupervisor;
@@ -29,7 +29,7 @@ impl Hosted {
     pub(super) fn start(
         started_ns: u64,
         remains: Option<Vec<u8>>,
-        remarks: SegmentAnnotator,
+        captions: SegmentAnnotator,
         io: &mut Io<'_, Vocabulary>,
     ) -> Hosted {
         super::vanished::on_boot(io);
@@ -88,7 +88,7 @@ impl Hosted {
             points,
             conversations: ConnectionTracker::new(io),
             proxy: FaultProxy::default(),
-            remarks,
+            captions,
             listener: io.context().get(),
             is_visited: false,
             has_synced: false,

@@ -9,10 +9,9 @@ use campaign::ForReport;
 use decoders::{ConnectionDecoder, DecodedMessage, Side};
 use os::message::{Message as Write, Turn};
 use os::packet::{Connection, Content, Segment};
-use sim::labels::{DECODED_NOTE, tcp};
 use sim::model::DependencyFaults;
 use sim::sweep::{FaultPlace, watches_points};
-use sim::{Checks, Io, RunContext, Time};
+use sim::{Caption, Checks, Io, RunContext, SegmentKind, Time};
 
 use super::calls::SharedCallGraph;
 use super::transcript::SharedTranscript;
@@ -55,7 +54,7 @@ struct TrackedConnection {
 struct SentSegments {
     /// The number of the last segment.
     last: u32,
-    texts: VecDeque<(u32, String)>,
+    texts: VecDeque<(u32, Caption)>,
     has_finished: bool,
 }
 
@@ -141,11 +140,11 @@ impl ConnectionTracker {
             (sent.last, messages) = (*number, conversation.hear(side, bytes));
             if self.is_for_report && (conversation.is_decoded() || !messages.is_empty()) {
                 sent.texts.truncate(TEXTS_MAX - 1);
-                sent.texts.push_front((*number, describe(&messages)));
+                sent.texts.push_front((*number, caption(connection.port, &messages)));
             }
         }
-        if let Some((_, text)) = sent.texts.iter().find(|(other, _)| other == number) {
-            io.note(format_args!("{DECODED_NOTE}{}{} {text}", tcp::PREFIX, connection.port));
+        if let Some((_, caption)) = sent.texts.iter().find(|(other, _)| other == number) {
+            io.caption(caption.clone());
         }
         let (faults, segment) = match (side, *start) {
             (Side::Server, _) => (conversation.faults, *number),
@@ -163,8 +162,12 @@ fn key(connection: &Connection) -> (u32, u32, u64) {
     (connection.opener.to_bits(), connection.boot, connection.number)
 }
 
-fn describe(messages: &[DecodedMessage]) -> String {
+fn caption(port: u16, messages: &[DecodedMessage]) -> Caption {
     let mut texts = Vec::from_iter(messages.iter().take(SHOWN_MAX).map(|message| format!("`{}`", message.text)));
     texts.extend((messages.len() > SHOWN_MAX).then(|| format!("and {} more", messages.len() - SHOWN_MAX)));
-    if texts.is_empty() { "sends a part of a message".to_owned() } else { texts.join(" ") }
+    if texts.is_empty() {
+        // The segment that completes the message tells all of it.
+        return Caption::Decoded { text: format!("tcp {port} sends a part of a message"), kind: SegmentKind::Control };
+    }
+    Caption::Decoded { text: format!("tcp {port} {}", texts.join(" ")), kind: SegmentKind::Data }
 }

@@ -1,6 +1,5 @@
 //! The behaviour of Linux for a project's tests, and the sentence about each of its [delays](os::delay).
 
-use campaign::DELAY_NOTE;
 use os::choice::Choice;
 use os::delay::{DelayKind, DelayPlace, Delayed, PacketKind};
 use os::message::Behaviour;
@@ -12,10 +11,6 @@ use crate::inspector;
 pub(super) fn behaviour(seed: u64) -> Behaviour {
     let schedule = Schedule { policy: Policy::RoundRobin, uses_probes: false, dropped: Default::default() };
     Behaviour { seed, choices: Choice::ALL.map(|_| 0), schedule: Some(schedule), preemption_ppm: 0, is_ext4: false }
-}
-
-pub(super) fn note(delayed: &Delayed) -> String {
-    format!("{DELAY_NOTE}{}", describe(delayed))
 }
 
 /// Says which thread has waited, where, and for how long.

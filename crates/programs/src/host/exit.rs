@@ -2,7 +2,7 @@
 
 use os::disk::FileId;
 use os::message::Exit;
-use sim::{Io, Signal, Time};
+use sim::{Io, Remark, Signal, Time};
 
 use super::disk_errors::DiskErrors;
 use crate::vocabulary::Vocabulary;
@@ -85,12 +85,11 @@ impl ExitPolicy {
             ExitVerdict::Undeclared if self.excuses_death_by(i32::from(exit.code) - 128) => ExitVerdict::Clean,
             _ => ending,
         };
-        // The reason is a part of the digest and of the identity, and a note is not.
+        // The reason is a part of the digest and of the identity, and a remark is not.
         if ending == ExitVerdict::Undeclared && self.has_got_sigterm {
             let code = exit.code;
-            io.note(format_args!(
-                "sim: this exit follows SIGTERM; if it is an orderly shutdown, set `sigterm_code = {code}`"
-            ));
+            let text = format!("this exit follows SIGTERM; if it is an orderly shutdown, set `sigterm_code = {code}`");
+            io.remark(Remark::Hint { text });
         }
         if self.disk_errors.has_recovered() {
             sim::end_disk_excuse(io);

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use sim::{Checks, Io, NodeId, RunContext, RunState};
+use sim::{Checks, Io, NodeId, Remark, RunContext, RunState};
 
 use crate::vocabulary::Vocabulary;
 
@@ -52,13 +52,12 @@ pub(super) fn on_port(io: &Io<'_, Vocabulary>) {
     }
 }
 
-/// Takes an exit with an error. The hint is a note, so it changes no digest.
+/// Takes an exit with an error. The hint is a remark, so it changes no digest.
 pub(super) fn on_failure(io: &mut Io<'_, Vocabulary>) {
     let phase = io.context().lock::<NodePhases>().and_then(|nodes| nodes.0.get(&io.id()).copied());
     if io.incarnation() > 1 && phase == Some(FirstStartPhase::Preparing) {
-        io.note(format_args!(
-            "sim: its first start opened no port; if a fault cut short a command that prepares the disk, such as `initdb`, \
-             move this command to `init`, which no fault strikes"
-        ));
+        let text = "its first start opened no port; if a fault cut short a command that prepares the disk, such as `initdb`, \
+             move this command to `init`, which no fault strikes";
+        io.remark(Remark::Hint { text: text.into() });
     }
 }

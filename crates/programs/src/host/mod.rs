@@ -28,7 +28,7 @@
 //! | `threads` | the schedule of a program's threads |
 //! | `delays` | the behaviour of Linux for a project's tests, and the sentence about each delay |
 //! | `contacts` | counts whether clients reach the nodes |
-//! | `remarks` | marks the connection of a segment, and a retransmission, in a trace |
+//! | `captions` | marks the connection of a segment, and a retransmission, in a trace |
 //! | `proxy` | the faults of dependencies |
 //! | `vanished` | the connections on which a server waits for a vanished client |
 //! | `stranded` | the clients that wait on a connection that a fault has killed silently |
@@ -44,6 +44,7 @@ pub mod blueprint;
 mod boot;
 mod breakpoints;
 mod calls;
+mod captions;
 pub mod choices;
 mod connections;
 mod contacts;
@@ -65,7 +66,6 @@ pub mod periodic;
 pub mod points;
 mod proxy;
 pub mod real_files;
-mod remarks;
 pub mod restart;
 mod search_path;
 pub mod shared;
@@ -86,6 +86,7 @@ use sim::sweep::{Interference, add_work, take_interference};
 use sim::{Io, NodeId, Process, Refusal, Request, Signal, Stop, Time};
 
 use self::alarm::Alarm;
+use self::captions::SegmentAnnotator;
 use self::contacts::ClientContactCounter;
 use self::containers::RunningContainerGuard;
 use self::conversations::ConnectionTracker;
@@ -98,7 +99,6 @@ use self::hidden_files::HiddenFileWatch;
 use self::listener::{OutputEvent, OutputListener};
 use self::points::InjectionPoints;
 use self::proxy::{FaultProxy, SegmentFate};
-use self::remarks::SegmentAnnotator;
 use self::search_path::MissingProgramWatch;
 use self::shared::VolumeHandle;
 use self::supervisor::{LineBufferedSupervisor, SupervisorAction};
@@ -152,7 +152,7 @@ pub struct Hosted {
     /// Only a run that watches its points has them.
     points: Option<InjectionPoints>,
     proxy: FaultProxy,
-    remarks: SegmentAnnotator,
+    captions: SegmentAnnotator,
     listener: Option<Arc<OutputListener>>,
     /// Whether it runs the command of `squall exec`.
     is_visited: bool,
@@ -176,9 +176,9 @@ impl Process for Hosted {
             _ => give_up("has lost the process of its machine", "allow more memory, or use fewer jobs", ""),
         };
         let started_ns = machine.transport.started_ns + uptime.as_nanos();
-        let remarks = std::mem::take(&mut machine.remarks);
+        let captions = std::mem::take(&mut machine.captions);
         drop(machine);
-        Ok(Hosted::start(started_ns, Some(remains), remarks, io))
+        Ok(Hosted::start(started_ns, Some(remains), captions, io))
     }
 
     fn on_message(&mut self, from: NodeId, packet: Packet, io: &mut Io<'_, Vocabulary>) {
@@ -516,7 +516,7 @@ impl Hosted {
         let mut switches = pause.switches.iter().filter(|_| sim::takes_notes()).peekable();
         for (position, output) in pause.outputs.into_iter().map(Some).chain([None]).enumerate() {
             while let Some(switch) = switches.next_if(|switch| switch.position <= position) {
-                self.printed.note(threads::note(switch), io);
+                self.printed.remark(threads::remark(switch), io);
             }
             output.into_iter().for_each(|output| self.carry_out(output, io));
         }

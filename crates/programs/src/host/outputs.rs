@@ -3,7 +3,7 @@
 use os::disk::DiskOutput;
 use os::message::{Exit, JobId, JobOutput, Output, Panic, Subject, killed_by, signal_text};
 use os::shared::Act;
-use sim::{Io, NodeId, Note, OperationId, Process, interned, set_unserved};
+use sim::{Io, NodeId, OperationId, Process, Remark, interned, set_unserved};
 
 use super::containers::RunningContainerGuard;
 use super::conversations::SegmentMessages;
@@ -81,7 +81,9 @@ impl Hosted {
                 self.presence.iter_mut().for_each(RunningContainerGuard::on_port);
                 self.tell(ServerEvent::Port(address), io);
             }
-            Output::Delayed(delayed) if sim::takes_notes() => self.printed.note(delays::note(&delayed), io),
+            Output::Delayed(delayed) if sim::takes_notes() => {
+                self.printed.remark(Remark::Delay { text: delays::describe(&delayed) }, io)
+            }
             Output::Call(_) | Output::Delayed(_) | Output::Concurrent { .. } | Output::Stacks(_) => {}
             Output::Asserted(text) => {
                 if self.assertions.hear(&text, io) {
@@ -113,8 +115,7 @@ impl Hosted {
             }
             Output::Exited(exit) => self.exit(exit, io),
             Output::ChildKilled { id, name, signal } => {
-                let (name, signal) = (&format!("{name:?}"), &signal_text(signal));
-                self.printed.note(Note::KilledChild { id, name, signal }.to_string(), io);
+                self.printed.remark(Remark::ChildKilled { pid: id, name, by: signal_text(signal) }, io);
             }
             Output::Child(child) => {
                 let circumstances = self.circumstances();
@@ -138,8 +139,8 @@ impl Hosted {
             Output::Deadlocked { waits, identity } => {
                 self.printed.rescue(io);
                 if sim::takes_notes() {
-                    for thread in Hosted::threads(self) {
-                        sim::note(Note::Wait(&thread));
+                    for text in Hosted::threads(self) {
+                        sim::remark(Remark::ThreadWaits { text });
                     }
                 }
                 sim::fail_by_deadlock(&shortened(waits), identity);
@@ -172,7 +173,7 @@ impl Hosted {
     pub(super) fn give_hints(&mut self, hints: Vec<String>, io: &mut Io<'_, Vocabulary>) {
         for hint in hints {
             self.show(OutputEvent::Hint(&hint), io);
-            self.printed.note(format!("sim: {hint}"), io);
+            self.printed.remark(Remark::Hint { text: hint }, io);
         }
     }
 
@@ -229,7 +230,7 @@ impl Hosted {
         match wire::outgoing(packet, &self.addresses) {
             Some((PacketDestination::One(receiver), packet)) => {
                 connections::follow(receiver, &packet, &decoded.messages, io);
-                self.remarks.on_send(receiver, &packet, io);
+                self.captions.on_send(&packet, io);
                 io.send(receiver, packet);
             }
             Some((PacketDestination::All, packet)) => {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use os::schedule::{Point, Policy, Schedule, Successor, Switch, Waiter};
 use sim::labels::STARVATIONS;
 use sim::{
-    DROPPED_SWITCHES, INSTRUMENTED, Io, Note, Protocol, STARVATION_MIN, SWITCHES, THREAD_SCHEDULE, ThreadSchedule,
+    DROPPED_SWITCHES, INSTRUMENTED, Io, Protocol, Remark, STARVATION_MIN, SWITCHES, THREAD_SCHEDULE, ThreadSchedule,
 };
 
 use crate::diagnostics::ending::innermost_function;
@@ -34,8 +34,8 @@ pub(crate) fn count<P: Protocol>(switch_count: u64, recorded: &[Switch], io: &mu
     io.count(STARVATIONS, recorded.iter().filter(is_long).count() as u64);
 }
 
-/// Returns the note about a switch.
-pub(crate) fn note(Switch { from, to, point, frames, .. }: &Switch) -> String {
+/// Returns the remark about a switch.
+pub(crate) fn remark(Switch { from, to, point, frames, .. }: &Switch) -> Remark {
     let place = match (point, frames.as_ref().and_then(line_of)) {
         (Point::Call(number), _) => format!("before {}()", os::call_name(*number)),
         (Point::Site(site), _) => format!("in {}", inspector::place(*site)),
@@ -45,11 +45,10 @@ pub(crate) fn note(Switch { from, to, point, frames, .. }: &Switch) -> String {
         (Point::Atomic, None) => "before an atomic operation".to_owned(),
         (Point::Block, None) => "between two basic blocks".to_owned(),
     };
+    let thread = from.to_string();
     match to {
-        Successor::Thread(to) => Note::Switch(&format!("{from} gives way to {to} {place}")).to_string(),
-        Successor::Time(ns) => {
-            Note::Starvation { name: &from.to_string(), length: Duration::from_nanos(*ns), place: &place }.to_string()
-        }
+        Successor::Thread(to) => Remark::ThreadSwitch { thread, successor: to.to_string(), place },
+        Successor::Time(length_ns) => Remark::Starvation { thread, length_ns: *length_ns, place },
     }
 }
 

@@ -265,8 +265,8 @@ impl StorageChecker {
     fn when(&self) -> String {
         match self.ended {
             None => String::new(),
-            Some((Death::Process, time)) => format!("after the end of the process at {time}, "),
             Some((Death::Machine { .. }, time)) => format!("after the crash at {time}, "),
+            Some((_, time)) => format!("after the end of the process at {time}, "),
         }
     }
 

@@ -5,8 +5,7 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 use std::sync::Arc;
 
 use os::packet as inner;
-use sim::labels::tcp;
-use sim::{NodeId, Payload};
+use sim::{NodeId, Payload, SegmentKind};
 
 /// A packet between two processes.
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -106,16 +105,16 @@ impl fmt::Debug for Packet {
             }
             Packet::Segment(segment) => segment,
         };
-        write!(f, "{}{} ", tcp::PREFIX, connection.port)?;
+        write!(f, "tcp {} ", connection.port)?;
         match content {
-            Content::Open(_) => f.write_str(tcp::CONNECTS),
+            Content::Open(_) => f.write_str("connects"),
             Content::Accept => f.write_str("accepts"),
             Content::Bytes(bytes) => bytes.fmt(f),
             Content::Consumed(count) => write!(f, "has read {count} bytes"),
-            Content::Finish => f.write_str(tcp::FINISHES),
+            Content::Finish => f.write_str("sends no more"),
             Content::Nothing if *number > 0 => f.write_str("probes"),
             Content::Nothing => f.write_str("acknowledges"),
-            Content::Reset => f.write_str(tcp::RESETS),
+            Content::Reset => f.write_str("resets"),
         }
     }
 }
@@ -158,6 +157,16 @@ impl Payload for Packet {
             }
         };
         kind << 32 | u64::from(port) << 1 | u64::from(is_request)
+    }
+
+    fn segment(&self) -> Option<SegmentKind> {
+        let Packet::Segment(segment) = self else { return None };
+        Some(match segment.content {
+            Content::Open(_) => SegmentKind::Connect,
+            Content::Bytes(_) => SegmentKind::Data,
+            Content::Finish | Content::Reset => SegmentKind::Close,
+            Content::Accept | Content::Consumed(_) | Content::Nothing => SegmentKind::Control,
+        })
     }
 
     fn len(&self) -> u32 {

@@ -14,7 +14,7 @@ use programs::supervision::startup::READY;
 use sim::labels::{OUTSIDE_PREFIX, WARNING_PREFIX};
 use sim::{
     ABSENT_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, Case, Class, Event, HALTED, LIMIT_PREFIX, NOT_SIMULATED, NodeId,
-    Note, OPERATOR_FACT, Outcome, PROCESS_PREFIX, PlanEvent, ProcessEvent, Record, Seed, Time,
+    OPERATOR_FACT, Outcome, PROCESS_PREFIX, PlanEvent, ProcessEvent, Record, Remark, Seed, Time,
 };
 
 use super::CalmRun;
@@ -215,7 +215,7 @@ impl RunSummary {
             Event::Fact(fact) if fact.label == READY => {
                 _ = self.ready.entry(id).or_default().get_or_insert(record.time)
             }
-            _ if let Some(Note::Wait(thread)) = Note::of(record) => {
+            Event::Remark(Remark::ThreadWaits { text: thread }) => {
                 self.threads.push(format!("{}: {thread}", self.layout.host_name(id)));
             }
             _ => {}

@@ -33,21 +33,21 @@ pub enum Rollback {
 pub struct Versions {
     /// All nodes that the group can have.
     pub(crate) nodes: Vec<NodeId>,
-    /// The [label](crate::VERSION_PREFIX) of each version, from the oldest on. There is at least one.
-    pub(crate) labels: Vec<&'static str>,
+    /// The name of each version, from the oldest on. There is at least one.
+    pub(crate) names: Vec<&'static str>,
     /// The promise for rollbacks.
     rollback: Rollback,
 }
 
 impl Versions {
     /// Describes a group.
-    pub fn new(nodes: Vec<NodeId>, labels: Vec<&'static str>, rollback: Rollback) -> Versions {
-        Versions { nodes, labels, rollback }
+    pub fn new(nodes: Vec<NodeId>, names: Vec<&'static str>, rollback: Rollback) -> Versions {
+        Versions { nodes, names, rollback }
     }
 
     /// The position of the newest version.
     pub fn newest(&self) -> u64 {
-        self.labels.len() as u64 - 1
+        self.names.len() as u64 - 1
     }
 
     /// Returns the version in which the nodes begin. Another group can have older ones.
@@ -61,7 +61,7 @@ impl Versions {
     pub(crate) fn objection(&self, step: VersionStep, first: usize, own: usize, all: &[usize]) -> Option<&'static str> {
         let (is_ahead, is_behind) = (all.iter().any(|other| *other < own), all.iter().any(|other| *other > own));
         match (step, self.rollback) {
-            (VersionStep::Upgrade, _) if own + 1 == self.labels.len() => Some("there is no later version"),
+            (VersionStep::Upgrade, _) if own + 1 == self.names.len() => Some("there is no later version"),
             (VersionStep::Upgrade, _) => is_ahead.then_some("another node still has the version before"),
             (_, Rollback::Never) => Some("the group allows no rollback"),
             _ if own == first || is_behind => Some("the node was not upgraded"),
@@ -83,7 +83,7 @@ impl Versions {
     fn steps(&self, stream: &mut Stream, nodes: &[NodeId], first: usize) -> Vec<(VersionStep, NodeId)> {
         let mut members: Vec<NodeId> = self.nodes.iter().copied().filter(|id| nodes.contains(id)).collect();
         let (count, mut steps) = (members.len(), Vec::new());
-        for _ in first + 1..self.labels.len() {
+        for _ in first + 1..self.names.len() {
             stream.choose(&mut members, count);
             let mut add = |step, nodes: &[NodeId]| steps.extend(nodes.iter().map(|node| (step, *node)));
             let most = self.most_rolled_back(count);
@@ -130,7 +130,7 @@ pub(super) fn items(groups: &[Versions], mut stream: Stream, nodes: &[NodeId], k
 
 /// Returns the coverage goals for these groups.
 pub(super) fn goals(groups: &[Versions]) -> Vec<&'static str> {
-    let mut changing = groups.iter().filter(|group| group.labels.len() > 1).peekable();
+    let mut changing = groups.iter().filter(|group| group.names.len() > 1).peekable();
     let upgrades = changing.peek().map(|_| [UPGRADED, UPGRADED_ALL]).into_iter().flatten();
     upgrades.chain(changing.any(|group| group.most_rolled_back(group.nodes.len()) > 0).then_some(ROLLED_BACK)).collect()
 }

@@ -1,6 +1,7 @@
 //! A run: processes, network, disks and clocks on virtual time.
 
 mod by_name;
+mod captions;
 pub(crate) mod clock;
 pub(crate) mod closures;
 pub(crate) mod disk;

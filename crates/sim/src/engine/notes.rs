@@ -3,9 +3,19 @@
 use std::cell::RefCell;
 use std::fmt;
 
+use crate::event::{Caption, Remark};
+
+/// What a process adds to the trace, beside its actions.
+#[derive(Clone)]
+pub(crate) enum Note {
+    Line(String),
+    Remark(Remark),
+    Caption(Caption),
+}
+
 thread_local! {
     /// The notes of the current call; none outside of calls, and in runs without a trace.
-    static NOTES: RefCell<Option<Vec<String>>> = const { RefCell::new(None) };
+    static NOTES: RefCell<Option<Vec<Note>>> = const { RefCell::new(None) };
 }
 
 /// Writes a line into the trace, like [`Io::note`](crate::Io::note). It is for loggers: hosted code often logs where it has no
@@ -15,9 +25,17 @@ thread_local! {
 pub fn note(line: impl fmt::Display) {
     if takes_notes() {
         // Formatting can log too.
-        let line = line.to_string();
-        NOTES.with_borrow_mut(|notes| notes.get_or_insert_default().push(line));
+        add(Note::Line(line.to_string()));
     }
+}
+
+/// The same for [`Io::remark`](crate::Io::remark).
+pub fn remark(remark: Remark) {
+    add(Note::Remark(remark));
+}
+
+fn add(note: Note) {
+    NOTES.with_borrow_mut(|notes| notes.as_mut().map(|notes| notes.push(note)));
 }
 
 /// Whether [`note`] has an effect now: this thread is in a call to hosted code, and the run has a trace.
@@ -32,6 +50,6 @@ pub(crate) fn start() {
 }
 
 /// Ends the notes of the call, and returns them.
-pub(crate) fn finish() -> Vec<String> {
+pub(crate) fn finish() -> Vec<Note> {
     NOTES.take().unwrap_or_default()
 }

@@ -1,19 +1,19 @@
 //! The observer receives every event of a run once. It feeds digest, counters and trace, and keeps the violation.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::mem;
 use std::sync::Arc;
 
-use crate::case::stored::labels::{DECODED_NOTE, REMARK_NOTE, WARMED_UP};
+use crate::engine::captions::Captions;
 use crate::engine::disk::{Blow, File};
 use crate::engine::process::HostState;
 use crate::engine::tally::Tally;
-use crate::event::{Causes, Event, FileNames, Input, PlanEvent, Record, TracedEvent};
+use crate::event::{Caption, Causes, Event, FileNames, PlanEvent, Record, TracedEvent};
 use crate::judge::check::{Class, Violation};
 use crate::judge::property::Finding;
-use crate::vocabulary::{Digest, Fact, NodeId, Payload, Time};
+use crate::vocabulary::{Digest, Fact, NodeId, Payload, SegmentKind, Time};
 
 /// Observes a run.
 #[derive(Clone)]
@@ -40,9 +40,7 @@ struct Trace {
     recorded: u64,
     /// The names of files, as a reader of the records knows them.
     names: FileNames,
-    /// The receiver of the next record, and the remark for that message.
-    remark: Option<(String, String)>,
-    decoded: Box<Decoded>,
+    captions: Box<Captions>,
 }
 
 /// One step of a run: a scheduled event with all its immediate consequences.
@@ -92,8 +90,9 @@ impl Observer {
     pub(crate) fn note_losses(&mut self, host: &HostState, blow: Blow<'_>) {
         let Some(trace) = &mut self.trace else { return };
         let (Step { time, number: event, .. }, digest) = (self.step, self.digest);
-        for text in host.disk.losses(trace.names.named(host.id), blow) {
-            trace.keep(Record { event, time, node: None, causes: None, what: Event::Note { text }, digest });
+        for loss in host.disk.losses(trace.names.named(host.id), blow) {
+            let what = Event::FileStruck(Box::new(loss));
+            trace.keep(Record { event, time, node: None, causes: None, what, digest, segment: None });
         }
     }
 
@@ -101,8 +100,15 @@ impl Observer {
     pub(crate) fn note_installed(&mut self, host: &HostState, files: &[File]) {
         let Some(trace) = &mut self.trace else { return };
         let (Step { time, number: event, .. }, digest) = (self.step, self.digest);
-        for text in host.disk.installations(files) {
-            trace.keep(Record { event, time, node: None, causes: None, what: Event::Note { text }, digest });
+        for what in host.disk.installations(files) {
+            trace.keep(Record { event, time, node: None, causes: None, what, digest, segment: None });
+        }
+    }
+
+    /// Keeps a caption for the next segment in the trace.
+    pub(crate) fn caption(&mut self, caption: Caption) {
+        if let Some(trace) = &mut self.trace {
+            trace.captions.push(caption);
         }
     }
 
@@ -165,81 +171,25 @@ impl Observer {
         R: Debug + Hash,
     {
         if let Some(trace) = &mut self.trace {
-            trace.push(self.step, self.digest, host, event.to_text());
+            trace.push(self.step, self.digest, host, event.to_text(), event.segment());
         }
-    }
-}
-
-/// The texts that a process has given to its messages, in place of their bytes.
-#[derive(Clone, Default)]
-struct Decoded {
-    next: Option<String>,
-    /// By the sender, the receiver and the original text. An arrival has only these, so it keeps its bytes if they have had two meanings.
-    sent: BTreeMap<(NodeId, NodeId, String), Option<String>>,
-}
-
-impl Decoded {
-    /// Few messages are in flight at once.
-    const SENT_MAX: usize = 4_096;
-
-    /// Returns false for the note with such a text, which is no record.
-    fn apply(&mut self, own: NodeId, event: &mut TracedEvent) -> bool {
-        match event {
-            Event::Note { text } if let Some(decoded) = text.strip_prefix(DECODED_NOTE) => {
-                self.next = Some(decoded.to_owned());
-                return false;
-            }
-            Event::Note { text } if text.starts_with(REMARK_NOTE) => return true,
-            Event::Sent { to, message, .. } if let Some(decoded) = &self.next => {
-                if self.sent.len() == Decoded::SENT_MAX {
-                    self.sent.clear();
-                }
-                let key = (own, *to, mem::replace(message, decoded.clone()));
-                self.sent.entry(key).or_insert_with(|| Some(decoded.clone())).take_if(|known| known != decoded);
-            }
-            Event::Arrived { from, message, .. } | Event::Took(Input::Message { from, message })
-                if !self.sent.is_empty() =>
-            {
-                self.sent
-                    .get(&(*from, own, message.clone()))
-                    .into_iter()
-                    .flatten()
-                    .for_each(|text| message.clone_from(text));
-            }
-            _ => {}
-        }
-        // A crash can come between a note and its message.
-        self.next.take_if(|_| !matches!(event, Event::Plan(_)));
-        true
     }
 }
 
 impl Trace {
-    fn push(&mut self, step: Step, digest: Digest, host: &HostState, mut what: TracedEvent) {
-        if !self.decoded.apply(host.id, &mut what) {
-            return;
-        }
-        match (&mut what, self.remark.take()) {
-            (Event::Note { text }, _) if let Some(rest) = text.strip_prefix(REMARK_NOTE) => {
-                self.remark = rest.split_once('\n').map(|(to, remark)| (to.to_owned(), remark.to_owned()));
-                return;
-            }
-            (Event::Sent { to, message, .. }, Some((marked, remark))) if to.to_string() == marked => {
-                *message += &remark
-            }
-            _ => {}
-        }
+    fn push(&mut self, step: Step, digest: Digest, host: &HostState, mut what: TracedEvent, kind: Option<SegmentKind>) {
+        let segment = self.captions.apply(host.id, &mut what, kind);
         let Step { time, number, scheduled } = step;
         let node = match &what {
             Event::Plan(PlanEvent::Struck { nodes, .. }) if let [node] = nodes[..] => Some(node),
-            Event::Plan(_) | Event::Reached { label: WARMED_UP } => None,
+            Event::Plan(_) | Event::WarmedUp => None,
             _ => Some(host.id),
         };
         let has_previous = node.is_some() && host.last_step > 0 && host.last_step != scheduled;
         let causes = Causes { scheduled, previous: has_previous.then_some(host.last_step) };
         let causes = (self.recorded != number).then_some(causes);
         self.recorded = number;
-        self.keep(Record { event: number, time, node, causes, what, digest });
+        self.keep(Record { event: number, time, node, causes, what, digest, segment });
     }
 
     fn keep(&mut self, record: Record) {

@@ -66,7 +66,15 @@ mod tests {
             relay.begin_attempt();
             for event in attempt.chars().map(u64::from) {
                 let what = Event::Note { text: String::new() };
-                relay.take(&Record { event, time: Time::ZERO, node: None, causes: None, what, digest: Digest::START });
+                relay.take(&Record {
+                    event,
+                    time: Time::ZERO,
+                    node: None,
+                    causes: None,
+                    what,
+                    digest: Digest::START,
+                    segment: None,
+                });
                 is_live.then(|| relay.pass(&mut trace));
             }
         }

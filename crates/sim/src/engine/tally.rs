@@ -30,7 +30,7 @@ impl Tally {
                 self.responded += 1;
                 self.open.responded(id.client);
             }
-            Event::Reached { label } => *self.reached.entry(label) += 1,
+            _ if let Some(counter) = event.counter() => *self.reached.entry(counter) += 1,
             Event::Sent { struck, .. } if !struck.is_empty() => self.struck(*struck),
             Event::Process(ProcessEvent::Died(Death::Machine { dropped, torn, .. })) => {
                 self.fired_if(FaultKind::UnsyncedLoss, *dropped > 0);

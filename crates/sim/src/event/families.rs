@@ -4,11 +4,13 @@ use serde::Serialize;
 
 use crate::case::parts::FaultKind;
 use crate::case::stored::Item;
+use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
 use crate::vocabulary::{DiskError, NodeId, Request, content_hash};
 
 /// The life of a process.
 #[derive(Clone, PartialEq, Eq, Debug, Hash, Serialize)]
 #[serde(rename_all = "snake_case", tag = "what")]
+#[non_exhaustive]
 pub enum ProcessEvent {
     /// It started.
     Booted {
@@ -41,6 +43,7 @@ pub enum ProcessEvent {
 /// The end of a process.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash, Serialize)]
 #[serde(rename_all = "snake_case", tag = "of")]
+#[non_exhaustive]
 pub enum Death {
     /// The process alone died. Its machine keeps running, with the page cache.
     Process,
@@ -55,9 +58,86 @@ pub enum Death {
     },
 }
 
+/// A signal that a fault sends to a process.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
+#[serde(rename_all = "snake_case", tag = "signal")]
+#[non_exhaustive]
+pub enum SignalEvent {
+    /// SIGTERM begins a graceful stop.
+    Terminate,
+    /// SIGSTOP pauses the process, and its kernel goes on.
+    Suspend,
+    /// SIGCONT follows a pause.
+    Continue,
+    /// SIGKILL ends one child of the process.
+    KillChild,
+    /// SIGKILL ends a process that still runs after its grace period.
+    KillOverdue,
+    /// SIGKILL ends a process whose grace period the heal cuts short.
+    KillAtHeal,
+    /// SIGKILL ends a process that has lost a child, and has not exited by itself.
+    KillParent,
+}
+
+impl SignalEvent {
+    /// The name of its counter in reports. A signal that a choice decides has the name of that choice.
+    pub const fn counter(self) -> &'static str {
+        match self {
+            SignalEvent::Terminate => SIGTERM_PPM,
+            SignalEvent::Suspend => SIGSTOP_PPM,
+            SignalEvent::Continue => SIGCONT_PPM,
+            SignalEvent::KillChild => KILL_CHILD_PPM,
+            SignalEvent::KillOverdue => "sim.killed",
+            SignalEvent::KillAtHeal => "sim.killed_at_heal",
+            SignalEvent::KillParent => "sim.killed_after_child",
+        }
+    }
+}
+
+/// A step of a script with a message. Its record has the sender as its process.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[serde(rename_all = "snake_case", tag = "what")]
+#[non_exhaustive]
+pub enum ScriptEvent {
+    /// The script sends the message of the next record.
+    ScriptSends,
+    /// The script decides the fate of a message in flight.
+    ScriptHandles {
+        /// Its decision.
+        handling: Handling,
+        /// The sender, the receiver and the message.
+        message: String,
+    },
+}
+
+/// What a script does with a message in flight.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum Handling {
+    /// The message waits for a further decision, or for the heal.
+    Hold,
+    /// The message is lost.
+    Drop,
+    /// The message arrives now.
+    Deliver,
+}
+
+impl Handling {
+    /// Returns the name of the script's method.
+    pub fn verb(self) -> &'static str {
+        match self {
+            Handling::Hold => "hold",
+            Handling::Drop => "drop",
+            Handling::Deliver => "deliver",
+        }
+    }
+}
+
 /// A change of names in a disk's directory.
 #[derive(Clone, PartialEq, Eq, Debug, Hash, Serialize)]
 #[serde(rename_all = "snake_case", tag = "change")]
+#[non_exhaustive]
 pub enum NameChange {
     /// A new file has this name.
     Create {
@@ -93,6 +173,7 @@ impl NameChange {
 /// A disk request, or damage to a disk.
 #[derive(Clone, PartialEq, Eq, Debug, Hash, Serialize)]
 #[serde(rename_all = "snake_case", tag = "what")]
+#[non_exhaustive]
 pub enum DiskEvent {
     /// A process wrote to a file.
     Wrote {
@@ -162,6 +243,7 @@ pub enum DiskEvent {
 /// A change to a clock.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash, Serialize)]
 #[serde(rename_all = "snake_case", tag = "what")]
+#[non_exhaustive]
 pub enum ClockEvent {
     /// The monotonic clock has a new rate.
     Rate {
@@ -178,6 +260,7 @@ pub enum ClockEvent {
 /// The life of a session.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash, Serialize)]
 #[serde(rename_all = "snake_case", tag = "what")]
+#[non_exhaustive]
 pub enum SessionEvent {
     /// A session was due to begin.
     SessionBegins {
@@ -196,6 +279,7 @@ pub enum SessionEvent {
 /// A step of the plan of faults.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case", tag = "what")]
+#[non_exhaustive]
 pub enum PlanEvent {
     /// A timed item was due.
     ItemDue {

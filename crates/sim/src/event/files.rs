@@ -31,8 +31,11 @@ impl FileNames {
     pub fn event(&mut self, record: &Record) -> String {
         self.follow(record);
         let Some((node, request)) = record.node.zip(request_of(&record.what)) else {
-            return Loss::of(record)
-                .map_or_else(|| record.what.to_string(), |loss| format!("`{}`: {}", loss.name, loss.fate));
+            return match &record.what {
+                Event::FileStruck(loss) => format!("`{}`: {}", loss.name, loss.fate),
+                Event::FileInstalled { name, len, .. } => installation(name, *len),
+                other => other.to_string(),
+            };
         };
         format!("{} ({request})", on_file(&record.what, &self.of(node, request)))
     }
@@ -47,10 +50,13 @@ impl FileNames {
     pub fn follow(&mut self, record: &Record) {
         self.node = record.node.or(self.node);
         let Some(node) = self.node else { return };
-        if let Event::Disk(DiskEvent::Renamed { request, change }) = &record.what {
-            self.disks.entry(node).or_default().change(*request, change);
-        } else if let Some(loss) = Loss::of(record) {
-            self.disks.entry(node).or_default().correct(loss);
+        match &record.what {
+            Event::Disk(DiskEvent::Renamed { request, change }) => {
+                self.disks.entry(node).or_default().change(*request, change)
+            }
+            Event::FileStruck(loss) => self.disks.entry(node).or_default().correct(loss),
+            Event::FileInstalled { file, name, .. } => self.disks.entry(node).or_default().give(name, *file),
+            _ => {}
         }
     }
 
@@ -121,16 +127,21 @@ impl Names {
         Some(file)
     }
 
-    fn correct(&mut self, loss: Loss<'_>) {
-        if loss.fate.of_name() == Some(NameFate::Renamed) {
+    fn correct(&mut self, loss: &Loss) {
+        if loss.fate.of_name == Some(NameFate::Renamed) {
             self.files.retain(|_, file| *file != loss.file);
         }
-        if loss.fate.of_name() != Some(NameFate::Gone) {
-            self.give(loss.name, loss.file);
-        } else if self.files.get(loss.name) == Some(&loss.file) {
-            self.remove(loss.name);
+        if loss.fate.of_name != Some(NameFate::Gone) {
+            self.give(&loss.name, loss.file);
+        } else if self.files.get(&loss.name) == Some(&loss.file) {
+            self.remove(&loss.name);
         }
     }
+}
+
+/// Describes an [`Event::FileInstalled`].
+pub(super) fn installation(name: &str, len: Option<u64>) -> String {
+    format!("`{name}`: installed{}", len.map_or(String::new(), |len| format!(" with {len} bytes")))
 }
 
 /// Whether a name is the path of a folder. The names of [`Io::open`](crate::Io::open) need not be paths.

@@ -5,22 +5,28 @@
 pub(crate) mod debug_text;
 mod families;
 mod files;
-mod note;
+mod loss;
 mod record;
+mod remark;
 
 use std::fmt::Debug;
 use std::hash::Hash;
 
 use serde::Serialize;
 
-pub use self::families::{ClockEvent, Death, DiskEvent, NameChange, PlanEvent, ProcessEvent, SessionEvent};
+pub use self::families::{
+    ClockEvent, Death, DiskEvent, Handling, NameChange, PlanEvent, ProcessEvent, ScriptEvent, SessionEvent, SignalEvent,
+};
 pub use self::files::FileNames;
 pub(crate) use self::files::{folder_of, on_file, request_of};
-pub use self::note::{FileFate, Loss, NameFate, Note, Writes};
-pub use self::record::{Causes, Record, Stated};
+pub use self::loss::{FileFate, Loss, NameFate, Writes};
+pub(crate) use self::record::RETRANSMISSION;
+pub use self::record::{Caption, Causes, Record, Segment, Stated};
+pub use self::remark::Remark;
 use crate::case::parts::FaultKinds;
 use crate::vocabulary::{
-    DiskError, Fact, Hex, Link, NodeId, OperationId, Payload, Protocol, Request, Status, content_hash, fold,
+    DiskError, Fact, Hex, Link, NodeId, OperationId, Payload, Protocol, Request, SegmentKind, Status, content_hash,
+    fold, interned,
 };
 
 /// An event while it happens: it refers to the values of the protocol.
@@ -41,6 +47,7 @@ pub type TracedEvent = Event<String, Stated, String, String>;
 #[serde(rename_all = "snake_case", tag = "what")]
 // A plain tag, because the engine reads it for every event.
 #[repr(u8)]
+#[non_exhaustive]
 pub enum Event<M, F, O, R> {
     /// A process stated a fact. A fact on a disk request is stated by the engine, once the request is durable.
     Fact(F),
@@ -58,14 +65,12 @@ pub enum Event<M, F, O, R> {
         /// The reply.
         reply: R,
     },
-    /// A process reached a label. A signal is the label of its choice, such as [`SIGTERM_PPM`](crate::SIGTERM_PPM), and the kill
-    /// after the grace period is `sim.killed`. If the heal comes before that, it is `sim.killed_at_heal`.
+    /// A process reached a label.
     Reached {
         /// The label.
         label: &'static str,
     },
-    /// A process wrote a line into the trace, or the harness did. [`Record::printed_line`] tells them apart. A note without a process
-    /// tells what the death before it did to one file.
+    /// A process printed, logged or [noted](crate::Io::note) a line.
     Note {
         /// The line.
         text: String,
@@ -108,6 +113,32 @@ pub enum Event<M, F, O, R> {
     Took(Input<M>),
     /// A process's deadline came.
     Deadline,
+    /// A process got a signal.
+    Signal(SignalEvent),
+    /// A node that has just booted runs this version.
+    Version {
+        /// The name of the version.
+        name: &'static str,
+    },
+    /// The warm-up ended. Its record has no process.
+    WarmedUp,
+    /// The death in the record before struck a file. Its record has no process.
+    FileStruck(Box<Loss>),
+    /// The boot in the record before installed a file. Its record has no process.
+    FileInstalled {
+        /// The number of the file.
+        file: u16,
+        /// Its name.
+        name: String,
+        /// Its length; none for a folder.
+        len: Option<u64>,
+    },
+    /// The harness observed something about a process.
+    #[serde(untagged)]
+    Remark(Remark),
+    /// A script sent or moved a message.
+    #[serde(untagged)]
+    Script(ScriptEvent),
     /// A process started, ended, paused or resumed.
     #[serde(untagged)]
     Process(ProcessEvent),
@@ -128,6 +159,7 @@ pub enum Event<M, F, O, R> {
 /// The receiver's reaction to a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
+#[non_exhaustive]
 pub enum Taken {
     /// The process handles it now.
     Handled,
@@ -142,6 +174,7 @@ pub enum Taken {
 /// An input of a process.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
 #[serde(rename_all = "snake_case", tag = "input")]
+#[non_exhaustive]
 pub enum Input<M> {
     /// A message.
     Message {
@@ -168,6 +201,34 @@ pub enum Input<M> {
     },
 }
 
+impl<M, F, O, R> Event<M, F, O, R> {
+    /// Whether only a run with a trace has the event, so that it does not enter the digest.
+    #[inline(always)]
+    pub fn is_only_traced(&self) -> bool {
+        matches!(
+            self,
+            Event::Note { .. }
+                | Event::Status(_)
+                | Event::FileStruck(_)
+                | Event::FileInstalled { .. }
+                | Event::Remark(_)
+                | Event::Script(_)
+        )
+    }
+
+    /// The name under which [`Outcome::reached`](crate::Outcome::reached) counts the event, if it does.
+    #[inline(always)]
+    pub(crate) fn counter(&self) -> Option<&'static str> {
+        match self {
+            Event::Reached { label } => Some(label),
+            Event::Signal(signal) => Some(signal.counter()),
+            Event::Version { name } => Some(interned(&format!("sim.version.{name}"))),
+            Event::WarmedUp => Some("sim.warmed_up"),
+            _ => None,
+        }
+    }
+}
+
 impl<M: Payload, F: Fact, O: Debug + Hash, R: Debug + Hash> Event<&M, &F, &O, &R> {
     /// Whether checkers see the event. They see facts, client operations, the start and the end of processes, the heal, and
     /// the times at which progress is due.
@@ -183,15 +244,22 @@ impl<M: Payload, F: Fact, O: Debug + Hash, R: Debug + Hash> Event<&M, &F, &O, &R
         }
     }
 
-    /// The event's contribution to the digest. Notes and statuses have none, because only traced runs contain them.
+    /// The event's contribution to the digest, unless it is [only traced](Self::is_only_traced).
     #[inline(always)]
     pub(crate) fn fingerprint(&self) -> Option<u64> {
         Some(match self {
             Event::Fact(fact) => content_hash(*fact) ^ 1,
             Event::Invoked { id, operation } => content_hash(*operation) ^ key(*id) ^ 2,
             Event::Responded { id, reply } => content_hash(*reply) ^ key(*id) ^ 3,
-            Event::Reached { label } => content_hash(*label) ^ 4,
-            Event::Note { .. } | Event::Status(_) => return None,
+            Event::Reached { .. } | Event::Signal(_) | Event::Version { .. } | Event::WarmedUp => {
+                content_hash(self.counter()?) ^ 4
+            }
+            Event::Note { .. }
+            | Event::Status(_)
+            | Event::FileStruck(_)
+            | Event::FileInstalled { .. }
+            | Event::Remark(_)
+            | Event::Script(_) => return None,
             Event::Sent { to, occurrence, latency_ns, message, again_after_ns, .. } => {
                 let arrival = latency_ns.unwrap_or(u64::MAX) ^ again_after_ns.unwrap_or(0).rotate_left(32);
                 fold(content_hash(*message) ^ arrival, to.key() << 32 ^ u64::from(*occurrence) ^ SENT)
@@ -212,6 +280,16 @@ impl<M: Payload, F: Fact, O: Debug + Hash, R: Debug + Hash> Event<&M, &F, &O, &R
             Event::Session(event) => content_hash(event) ^ 14,
             Event::Plan(event) => event.fingerprint() ^ 15,
         })
+    }
+
+    /// The kind of the event's message, if that is a segment of TCP.
+    pub(crate) fn segment(&self) -> Option<SegmentKind> {
+        match self {
+            Event::Sent { message, .. }
+            | Event::Arrived { message, .. }
+            | Event::Took(Input::Message { message, .. }) => message.segment(),
+            _ => None,
+        }
     }
 
     /// The event as a trace holds it.
@@ -252,6 +330,15 @@ impl<M: Payload, F: Fact, O: Debug + Hash, R: Debug + Hash> Event<&M, &F, &O, &R
                 Input::Link { with, state } => Input::Link { with, state },
             }),
             Event::Deadline => Event::Deadline,
+            Event::Signal(signal) => Event::Signal(*signal),
+            Event::Version { name } => Event::Version { name },
+            Event::WarmedUp => Event::WarmedUp,
+            Event::FileStruck(loss) => Event::FileStruck(loss.clone()),
+            Event::FileInstalled { file, name, len } => {
+                Event::FileInstalled { file: *file, name: name.clone(), len: *len }
+            }
+            Event::Remark(remark) => Event::Remark(remark.clone()),
+            Event::Script(event) => Event::Script(event.clone()),
             Event::Process(event) => Event::Process(event.clone()),
             Event::Disk(event) => Event::Disk(event.clone()),
             Event::Clock(event) => Event::Clock(*event),

@@ -1,17 +1,17 @@
 //! The trace: each event with its place, time and causes.
 
+use std::borrow::Cow;
 use std::fmt;
 
 use serde::Serialize;
 
 use super::{
-    ClockEvent, Death, DiskEvent, Event, Input, Loss, NameChange, Note, PlanEvent, ProcessEvent, SessionEvent, Taken,
-    TracedEvent,
+    ClockEvent, Death, DiskEvent, Event, Input, Loss, NameChange, PlanEvent, ProcessEvent, Remark, ScriptEvent,
+    SessionEvent, SignalEvent, Taken, TracedEvent,
 };
 
-use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
-use crate::case::stored::labels::{KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL, VERSION_PREFIX, WARMED_UP};
-use crate::vocabulary::{Digest, Epoch, Hex, NodeId, Span, Status, Time};
+use super::files::installation;
+use crate::vocabulary::{Digest, Epoch, Hex, NodeId, SegmentKind, Span, Status, Time};
 
 /// One line of a trace.
 ///
@@ -33,7 +33,40 @@ pub struct Record {
     pub what: TracedEvent,
     /// The run's digest so far.
     pub digest: Digest,
+    /// What the message of the event means, if it is a segment of TCP.
+    #[serde(skip)]
+    pub segment: Option<Segment>,
 }
+
+/// A segment of TCP in a trace.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub struct Segment {
+    /// What it means for a reader.
+    pub kind: SegmentKind,
+    /// For the sending of a retransmission, the text of the segment that it repeats.
+    pub repeats: Option<String>,
+}
+
+/// What a sender knows about its next segment, and the message itself does not show.
+#[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum Caption {
+    /// A better text than the bytes.
+    Decoded {
+        /// The text.
+        text: String,
+        /// What the segment means with this text.
+        kind: SegmentKind,
+    },
+    /// The name of its connection.
+    Connection(String),
+    /// The kernel has sent it before.
+    Retransmission,
+}
+
+/// Ends the text of a [retransmission](Caption::Retransmission).
+pub(crate) const RETRANSMISSION: &str = " (retransmission)";
 
 /// The causes of a step.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
@@ -61,12 +94,35 @@ impl Record {
         self.causes.is_some()
     }
 
-    /// Returns the line that a process has printed, logged or [noted](crate::Io::note). Returns `None` for all other events, and for
-    /// the notes of the harness, such as `sim: switch: …`.
+    /// Returns the line that a process has printed, logged or [noted](crate::Io::note).
     pub fn printed_line(&self) -> Option<&str> {
-        let (Some(_), Event::Note { text }) = (self.node, &self.what) else { return None };
-        // The list of exceptions is closed. Tests of 0.1.0 take each note for a printed line, so a new detail must be an `Event::Reached`.
-        matches!(Note::of(self), None | Some(Note::KilledChild { .. })).then_some(text)
+        if let Event::Note { text } = &self.what { Some(text) } else { None }
+    }
+
+    /// Returns the line of this record in the log of its process: a printed line, or a [logged](Remark::is_logged) remark.
+    pub fn log_line(&self) -> Option<Cow<'_, str>> {
+        let remark = || self.remark().filter(|remark| remark.is_logged()).map(|remark| remark.line().into());
+        self.printed_line().map(Cow::from).or_else(remark)
+    }
+
+    /// The remark, if it is one.
+    pub fn remark(&self) -> Option<&Remark> {
+        if let Event::Remark(remark) = &self.what { Some(remark) } else { None }
+    }
+
+    /// The effect of a death on a file, if it is one.
+    pub fn loss(&self) -> Option<&Loss> {
+        if let Event::FileStruck(loss) = &self.what { Some(loss) } else { None }
+    }
+
+    /// The name of the version that a node has just booted.
+    pub fn version(&self) -> Option<&'static str> {
+        if let Event::Version { name } = self.what { Some(name) } else { None }
+    }
+
+    /// The text of the segment that a retransmission repeats.
+    pub(crate) fn repeated_segment(&self) -> Option<&str> {
+        self.segment.as_ref()?.repeats.as_deref()
     }
 
     /// The fact, if it is one.
@@ -99,31 +155,10 @@ impl Record {
     }
 }
 
-impl<'a> Note<'a> {
-    /// Decodes a record. Returns `None` for a line that a program has printed, and for each other event.
-    pub fn of(record: &'a Record) -> Option<Note<'a>> {
-        let Event::Note { text } = &record.what else { return None };
-        Note::decode(record.node, text)
-    }
-}
-
-impl Loss<'_> {
-    pub(crate) fn of(record: &Record) -> Option<Loss<'_>> {
-        if let Some(Note::Loss(loss)) = Note::of(record) { Some(loss) } else { None }
-    }
-}
-
 /// One line: time, step, process and event; for a step's first record its causes. [`FileNames`](crate::FileNames) adds the names of files.
 impl fmt::Display for Record {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.write_line(f, &self.what)
-    }
-}
-
-impl Record {
-    /// The name of the version that a node has just booted.
-    pub fn version(&self) -> Option<&'static str> {
-        if let Event::Reached { label } = self.what { label.strip_prefix(VERSION_PREFIX) } else { None }
     }
 }
 
@@ -133,22 +168,17 @@ impl fmt::Display for TracedEvent {
             Event::Fact(stated) => write!(f, "fact {}", stated.fact),
             Event::Invoked { id, operation } => write!(f, "invokes {id} {operation}"),
             Event::Responded { id, reply } => write!(f, "{id} answered {reply}"),
-            Event::Reached { label: SIGTERM_PPM } => f.write_str("gets SIGTERM"),
-            Event::Reached { label: SIGSTOP_PPM } => f.write_str("gets SIGSTOP: its kernel goes on"),
-            Event::Reached { label: SIGCONT_PPM } => f.write_str("gets SIGCONT"),
-            Event::Reached { label: KILL_CHILD_PPM } => f.write_str("loses a child process to SIGKILL"),
-            Event::Reached { label: KILLED } => f.write_str("is killed, because it still runs after SIGTERM"),
-            Event::Reached { label: KILLED_AT_HEAL } => {
-                f.write_str("is killed, because the faults end during its shutdown")
+            Event::Reached { label } => write!(f, "reached {label}"),
+            Event::Signal(signal) => signal.fmt(f),
+            Event::Version { name } => write!(f, "runs version {name}"),
+            Event::WarmedUp => f.write_str("the warm-up ends, and the faults begin"),
+            Event::FileStruck(loss) => write!(f, "| {loss}"),
+            Event::FileInstalled { file, name, len } => write!(f, "| file {file} {}", installation(name, *len)),
+            Event::Remark(remark) => write!(f, "| {}", remark.line()),
+            Event::Script(ScriptEvent::ScriptSends) => f.write_str("| the script sends a message"),
+            Event::Script(ScriptEvent::ScriptHandles { handling, message }) => {
+                write!(f, "| the script {}s {message}", handling.verb())
             }
-            Event::Reached { label: KILLED_AFTER_CHILD } => {
-                f.write_str("is killed for a restart, because it has lost a child process")
-            }
-            Event::Reached { label: WARMED_UP } => f.write_str("the warm-up ends, and the faults begin"),
-            Event::Reached { label } => match label.strip_prefix(VERSION_PREFIX) {
-                Some(version) => write!(f, "runs version {version}"),
-                None => write!(f, "reached {label}"),
-            },
             Event::Note { text } => write!(f, "| {text}"),
             Event::Status(Status { text, epoch }) => match epoch {
                 Some(Epoch::Leads(epoch)) => write!(f, "leads {epoch}: {text}"),
@@ -218,6 +248,20 @@ impl fmt::Display for ProcessEvent {
             ProcessEvent::Paused => f.write_str("pauses"),
             ProcessEvent::Resumed => f.write_str("resumes"),
         }
+    }
+}
+
+impl fmt::Display for SignalEvent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            SignalEvent::Terminate => "gets SIGTERM",
+            SignalEvent::Suspend => "gets SIGSTOP: its kernel goes on",
+            SignalEvent::Continue => "gets SIGCONT",
+            SignalEvent::KillChild => "loses a child process to SIGKILL",
+            SignalEvent::KillOverdue => "is killed, because it still runs after SIGTERM",
+            SignalEvent::KillAtHeal => "is killed, because the faults end during its shutdown",
+            SignalEvent::KillParent => "is killed for a restart, because it has lost a child process",
+        })
     }
 }
 

@@ -22,7 +22,7 @@ pub use self::hash::{ContentHasher, Digest, content_hash, hash_printed, mix};
 pub use self::id::{Hex, NodeId, OperationId, Request, Seed};
 pub use self::interned::interned;
 pub use self::notice::{DiskError, Link, Refusal};
-pub use self::payload::{Channel, Fact, NoFact, Payload, Protocol};
+pub use self::payload::{Channel, Fact, NoFact, Payload, Protocol, SegmentKind};
 pub use self::plain::{Plain, PlainProtocol};
 pub(crate) use self::sample::{Chance, PPM, below, exponential};
 pub use self::signature::{is_of_engine, property_of};

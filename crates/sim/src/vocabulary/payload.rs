@@ -89,6 +89,25 @@ pub trait Payload: Clone + Debug + Hash + Send + 'static {
         let _ = draw;
         None
     }
+
+    /// The kind of the message, if it is a segment of TCP. A causal trace follows connections by it.
+    fn segment(&self) -> Option<SegmentKind> {
+        None
+    }
+}
+
+/// What a segment of TCP means for a reader.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
+pub enum SegmentKind {
+    /// It opens a connection.
+    Connect,
+    /// It has bytes of a program.
+    Data,
+    /// It ends a connection.
+    Close,
+    /// It concerns only the kernels, as an acknowledgement does.
+    Control,
 }
 
 /// An observation by a process about itself, such as "elected" or "entry is durable". Checkers rely on facts.

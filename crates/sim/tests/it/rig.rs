@@ -255,7 +255,7 @@ pub fn traced(system: &System<impl Types>, case: &Case) -> (Outcome, Vec<Record>
 pub fn transcript(system: &System<impl Types>, case: &Case) -> Vec<String> {
     let (_, records) = traced(system, case);
     let lines = records.iter().filter_map(|record| match &record.what {
-        Event::Note { text: line } if record.node.is_some() => Some(stamped(record, line)),
+        Event::Note { text: line } => Some(stamped(record, line)),
         Event::Fact(stated) => Some(stamped(record, &stated.fact)),
         _ => None,
     });

@@ -86,7 +86,8 @@ fn strike(fault: Fault, at_ms: u64, lasts_ms: impl Into<Option<u64>>) -> Item {
 fn life(case: &Case) -> Vec<String> {
     let (outcome, records) = traced(&with_signals::<Drains>(), case);
     assert_eq!(outcome.violation(), None);
-    let of_life = records.iter().filter(|it| matches!(it.what, Event::Process(_) | Event::Reached { .. }));
+    let of_life =
+        records.iter().filter(|it| matches!(it.what, Event::Process(_) | Event::Signal(_) | Event::Reached { .. }));
     let own = of_life.filter(|it| it.node == Some(n(2))).skip(1);
     own.map(|it| format!("{} {}", it.time.as_nanos() / MS, it.what)).collect()
 }
@@ -275,7 +276,7 @@ fn graceful_stops_under_the_swarm_pass_and_keep_a_majority() {
         let mut out: BTreeSet<NodeId> = BTreeSet::new();
         for record in &records {
             match record.what {
-                Event::Reached { label: SIGTERM_PPM } | Event::Process(ProcessEvent::Died(_)) => {
+                Event::Signal(sim::SignalEvent::Terminate) | Event::Process(ProcessEvent::Died(_)) => {
                     out.extend(record.node)
                 }
                 Event::Process(ProcessEvent::Booted { .. }) => out.retain(|node| Some(*node) != record.node),

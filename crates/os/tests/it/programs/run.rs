@@ -5,8 +5,8 @@ use std::process::Command;
 use std::time::Duration;
 use std::{env, io, mem, panic, ptr, thread};
 
+use sim::RunOptions;
 use sim::{Expansion, Hex};
-use sim::{RunOptions, TracedEvent};
 use squall_async::{AllReturn, Case, End, Fault, FaultKind, Item, NodeId, Outcome, Record};
 use squall_async::{Scenario, Target, Time, When, blocking_program};
 
@@ -50,9 +50,7 @@ impl Run {
     pub fn outcome(&self) -> (Outcome, Vec<String>) {
         let mut lines = Vec::new();
         let mut trace = |record: &Record| {
-            if let (Some(_), TracedEvent::Note { text }) = (record.node, &record.what) {
-                lines.push(text.to_string());
-            }
+            lines.extend(record.printed_line().map(String::from).or(record.remark().map(sim::Remark::line)));
         };
         let mut options = RunOptions { trace: Some(&mut trace), ..RunOptions::default() };
         (self.scenario.run(&self.case, &mut options).expect("the case belongs to the scenario"), lines)

@@ -13,5 +13,5 @@ pub use self::fault::{Family, Fate, Fault, FaultKind, FaultKinds};
 pub(crate) use self::fault::{Harm, TargetShape};
 pub use self::plan::{Heal, ItemOutcome, Point, Target};
 pub(crate) use self::schedule::ALL_SWITCHES;
-pub use self::schedule::{SWITCH_NOTE, THREAD_NOTE, ThreadSchedule};
+pub use self::schedule::ThreadSchedule;
 pub use self::workload::{ClientLoad, Workload};

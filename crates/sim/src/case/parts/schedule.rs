@@ -5,12 +5,6 @@ use std::fmt;
 /// The value of [`DROPPED_SWITCHES`](crate::DROPPED_SWITCHES) that removes all switches.
 pub(crate) const ALL_SWITCHES: u64 = (1 << 48) - 1;
 
-/// Begins the [note](crate::Io::note) about a switch away from a thread that could have gone on.
-pub const SWITCH_NOTE: &str = "sim: switch: ";
-
-/// Begins the note about a line of [`Process::threads`](crate::Process::threads).
-pub const THREAD_NOTE: &str = "sim: at the end: ";
-
 /// A policy for the choice of the next thread.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 #[non_exhaustive]

@@ -75,45 +75,8 @@ pub const STARVATIONS: &str = "sim.starvations";
 /// The [counted](crate::Io::count) label of a client that prepares a service during faults. If it never succeeds, the scenario file may have a mistake.
 pub const SUSPECTED_MISTAKE: &str = "sim.suspected_mistake";
 
-/// The texts by which a story knows the segments of TCP.
-pub mod tcp {
-    /// Begins each one. The port and the content follow.
-    pub const PREFIX: &str = "tcp ";
-    /// SYN.
-    pub const CONNECTS: &str = "connects";
-    /// FIN.
-    pub const FINISHES: &str = "sends no more";
-    /// RST.
-    pub const RESETS: &str = "resets";
-}
-
-/// Ends the text of a message that its sender's kernel has sent before.
-pub const RETRANSMISSION: &str = " (retransmission)";
-
 /// The label of the fact that a hosted node is ready.
 pub const READY: &str = "ready";
-
-/// Begins a note that extends the text of the next message to a process. The process and the text follow, each on its line. No printed
-/// line can look like it.
-pub const REMARK_NOTE: &str = "\nremark to ";
-
-/// Begins a note with a better text for the next message. Only the run of a report has it.
-pub const DECODED_NOTE: &str = "\ndecoded as ";
-
-/// The label for a process that has not ended in time after SIGTERM.
-pub const KILLED: &str = "sim.killed";
-
-/// The label for a process whose grace period the heal has cut short.
-pub const KILLED_AT_HEAL: &str = "sim.killed_at_heal";
-
-/// The label for a process that has lost a child, and has not exited by itself.
-pub const KILLED_AFTER_CHILD: &str = "sim.killed_after_child";
-
-/// The label for the end of the warm-up. Its record has no process.
-pub(crate) const WARMED_UP: &str = "sim.warmed_up";
-
-/// Begins the label that a node reaches at each boot. The name of its version follows.
-pub const VERSION_PREFIX: &str = "sim.version.";
 
 /// The coverage goals of a scenario with versions.
 pub(crate) const UPGRADED: &str = "sim.upgraded";

@@ -1,11 +1,11 @@
-//! The effect of a death on each file, in words. Only a run with a trace needs it.
+//! The effect of a death on each file. Only a run with a trace needs it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::crash::{Kept, Resolved};
 use super::inode::Change;
 use super::{Disk, File};
-use crate::event::{FileFate, Loss, NameFate, Note, Writes, folder_of};
+use crate::event::{Event, FileFate, Loss, NameFate, TracedEvent, Writes, folder_of};
 
 /// The number of changes that a list spells out.
 const CHANGES_SHOWN: usize = 3;
@@ -86,8 +86,8 @@ impl Comparison<'_> {
 }
 
 impl<F> Disk<F> {
-    /// Returns a [`Loss`] as text for each name that the blow concerns, the worst first. `before` are the files with their earlier names.
-    pub(crate) fn losses<'a>(&self, before: impl Iterator<Item = (u16, &'a str)>, blow: Blow<'_>) -> Vec<String> {
+    /// Returns a [`Loss`] for each name that the blow concerns, the worst first. `before` are the files with their earlier names.
+    pub(crate) fn losses<'a>(&self, before: impl Iterator<Item = (u16, &'a str)>, blow: Blow<'_>) -> Vec<Loss> {
         let after = self.directory.seen.paths(self.root_path());
         let after = Paths::new(after.iter().map(|(path, file)| (*file, path.as_str())));
         let names = Comparison { before: Paths::new(before), after, has_folders: self.has_folders };
@@ -105,7 +105,7 @@ impl<F> Disk<F> {
                     Blow::Unsynced(_) => names.gone(name),
                     Blow::Wipe => ", because the disk was wiped".to_owned(),
                 };
-                losses.push((0, note(file, name, Some((NameFate::Gone, &reason)), None)));
+                losses.push((0, loss(file, name, Some((NameFate::Gone, reason)), None)));
             }
             for name in after {
                 let renamed = (!before.contains(name)).then(|| {
@@ -118,34 +118,32 @@ impl<F> Disk<F> {
                 let own = changes.remove(&file).unwrap_or_default();
                 let is_whole = own.iter().all(|change| change.kept == Kept::Whole);
                 let order = if renamed.is_some() { 1 } else { 2 + u8::from(is_whole) };
-                let lists = [Kept::Nothing, Kept::Part, Kept::Whole].map(|kept| list(&own, kept));
-                let writes = (!own.is_empty())
-                    .then(|| Writes { lists: lists.each_ref().map(String::as_str), len: self.inode(file).len });
+                let [lost, torn, kept] = [Kept::Nothing, Kept::Part, Kept::Whole].map(|kept| list(&own, kept));
+                let writes = (!own.is_empty()).then(|| Writes { lost, torn, kept, len: self.inode(file).len });
                 if renamed.is_some() || writes.is_some() {
-                    let renamed = renamed.as_ref().map(|(fate, reason)| (*fate, reason.as_str()));
-                    losses.push((order, note(file, name, renamed, writes)));
+                    losses.push((order, loss(file, name, renamed, writes)));
                 }
             }
         }
-        losses.sort_unstable();
+        losses.sort_by_cached_key(|(order, loss)| (*order, loss.to_string()));
         losses.into_iter().map(|(_, loss)| loss).collect()
     }
 
-    /// Returns the notes about installed files. They precede the effects of their call, so the paths are those before it.
-    pub(crate) fn installations(&self, files: &[File]) -> Vec<String> {
+    /// Returns the events of installed files. They precede the effects of their call, so the paths are those before it.
+    pub(crate) fn installations(&self, files: &[File]) -> Vec<TracedEvent> {
         let paths = self.directory.carried_out().paths(self.root_path());
         let paths = Paths::new(paths.iter().map(|(path, file)| (*file, path.as_str())));
-        let installed = |File(file): &File| {
-            let size =
-                if self.is_folder(*file) { String::new() } else { format!(" with {} bytes", self.inode(*file).len) };
-            Some(note(*file, paths.of(*file).first()?, Some((NameFate::Installed, &size)), None))
+        let installed = |&File(file): &File| {
+            let len = (!self.is_folder(file)).then(|| self.inode(file).len);
+            Some(Event::FileInstalled { file, name: (*paths.of(file).first()?).to_owned(), len })
         };
         files.iter().filter_map(installed).collect()
     }
 }
 
-fn note(file: u16, name: &str, of_name: Option<(NameFate, &str)>, writes: Option<Writes<'_>>) -> String {
-    Note::Loss(Loss { file, name, fate: FileFate { name: of_name, writes } }).to_string()
+fn loss(file: u16, name: &str, of_name: Option<(NameFate, String)>, writes: Option<Writes>) -> Loss {
+    let (of_name, reason) = of_name.unzip();
+    Loss { file, name: name.to_owned(), fate: FileFate { of_name, reason: reason.unwrap_or_default(), writes } }
 }
 
 /// Lists the unsynced changes of a file that have this fate.

@@ -5,6 +5,7 @@ use std::ops::Range;
 use crate::case::model::Moment;
 use crate::case::point::Passage;
 use crate::engine::disk::{Edit, File, Stamp};
+use crate::engine::notes::Note;
 use crate::event::NameChange;
 use crate::judge::calls::AnyValue;
 use crate::vocabulary::{DiskError, NodeId, OperationId, Protocol, Request};
@@ -54,7 +55,7 @@ pub(crate) enum Rare {
     /// A caller begins a call, or ends it.
     Invoke(OperationId, AnyValue),
     Respond(OperationId, AnyValue),
-    Note(String),
+    Note(Note),
     Stop(String),
     /// The template of a printed line.
     Line(String),

@@ -9,6 +9,8 @@ use crate::case::stored::knobs::is_learned;
 use crate::engine::clock::Clock;
 use crate::engine::disk::Condition;
 use crate::engine::flight::Flights;
+use crate::engine::notes::Note;
+use crate::event::{Caption, Remark};
 use crate::judge::context::RunContext;
 use crate::vocabulary::{Address, Domain, NodeId, OperationId, Protocol, Request, Time, content_hash};
 
@@ -293,7 +295,23 @@ impl<P: Protocol> Io<'_, P> {
     /// Writes a line into the trace. Without a trace the line is not even formatted.
     pub fn note(&mut self, line: impl fmt::Display) {
         if self.tracing {
-            self.effects.list.push(Effect::Rare(Box::new(Rare::Note(line.to_string()))));
+            self.add_note(Note::Line(line.to_string()));
+        }
+    }
+
+    /// Writes a remark of the harness into the trace.
+    pub fn remark(&mut self, remark: Remark) {
+        self.add_note(Note::Remark(remark));
+    }
+
+    /// Tells the trace more about the [segment](crate::Payload::segment) that this process sends next.
+    pub fn caption(&mut self, caption: Caption) {
+        self.add_note(Note::Caption(caption));
+    }
+
+    fn add_note(&mut self, note: Note) {
+        if self.tracing {
+            self.effects.list.push(Effect::Rare(Box::new(Rare::Note(note))));
         }
     }
 

@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use super::{Script, driver};
 use crate::engine::process::{MessageOf, Process};
-use crate::engine::world::{Envelope, Handling};
+use crate::engine::world::Envelope;
+use crate::event::Handling;
 use crate::vocabulary::NodeId;
 
 /// A copy of a message that was sent and has not arrived. A change of its fields has no effect on the run.

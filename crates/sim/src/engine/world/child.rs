@@ -4,9 +4,8 @@
 //! restart. So the process gets time to react, and is then restarted, as an operator would do it.
 
 use super::{Due, Input, Shell, Slot};
-use crate::case::stored::knobs::KILL_CHILD_PPM;
-use crate::case::stored::labels::KILLED_AFTER_CHILD;
 use crate::engine::process::Signal;
+use crate::event::SignalEvent;
 use crate::judge::survival::Service;
 
 /// The least time until the restart. Many items last for milliseconds, and the reaction to the kill is what they test.
@@ -23,7 +22,7 @@ impl dyn Shell {
         if let Some(lasts_ns) = self.case.plan.items[item].lasts_ns {
             self.schedule_after(lasts_ns.max(REACTION_NS), restart);
         }
-        self.emit_reached(slot, KILL_CHILD_PPM);
+        self.emit_signal(slot, SignalEvent::KillChild);
         self.call(slot, Input::Signal(Signal::KillChild));
     }
 
@@ -31,7 +30,7 @@ impl dyn Shell {
     pub(super) fn restart_parent(&mut self, slot: Slot, incarnation: u32) {
         let host = &self.hosts[slot];
         if host.has_lost_child && host.state.incarnation == incarnation && host.termination.is_none() {
-            self.kill(slot, KILLED_AFTER_CHILD);
+            self.kill(slot, SignalEvent::KillParent);
             self.restart(slot);
         }
     }
@@ -45,7 +44,7 @@ impl dyn Shell {
     pub(super) fn kill_parents(&mut self) {
         for slot in 0..self.hosts.len() {
             if self.hosts[slot].has_lost_child {
-                self.kill(slot, KILLED_AFTER_CHILD);
+                self.kill(slot, SignalEvent::KillParent);
             }
         }
     }

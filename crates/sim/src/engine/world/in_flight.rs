@@ -7,7 +7,7 @@ use std::mem;
 use super::{Due, Input, MessageOf, Phase, Queued, Shell, Slot, State, World};
 use crate::engine::network::Sent;
 use crate::engine::system::Types;
-use crate::event::Event;
+use crate::event::{Event, Handling, ScriptEvent};
 use crate::vocabulary::NodeId;
 
 /// A message on its way.
@@ -25,34 +25,6 @@ pub(crate) struct Envelope {
     pub(crate) to: NodeId,
     flight: u32,
     sent: Sent,
-}
-
-/// What a script does with a message.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Handling {
-    Hold,
-    Drop,
-    Deliver,
-}
-
-impl Handling {
-    pub(crate) fn verb(self) -> &'static str {
-        match self {
-            Handling::Hold => "hold",
-            Handling::Drop => "drop",
-            Handling::Deliver => "deliver",
-        }
-    }
-}
-
-/// Begins the note about such a step.
-const OF_SCRIPT: &str = "the script ";
-
-/// Returns a step such as `drop n1 -> n2 Vote(3)`, if a note tells that a script has handled a message.
-pub fn step_of_script(note: &str) -> Option<String> {
-    let (verb, message) = note.strip_prefix(OF_SCRIPT)?.split_once("s ")?;
-    let is_known = [Handling::Hold, Handling::Drop, Handling::Deliver].iter().any(|it| it.verb() == verb);
-    is_known.then(|| format!("{verb} {message}"))
 }
 
 impl<S: Types> World<S> {
@@ -115,7 +87,7 @@ impl dyn Shell {
         let transit = self.intercept(envelope.flight);
         let slot = self.slot(envelope.from).expect("a message in flight has a sender");
         self.begin_step();
-        self.note(slot, &Event::Note { text: format!("{OF_SCRIPT}{}s {text}", handling.verb()) });
+        self.note(slot, &Event::Script(ScriptEvent::ScriptHandles { handling, message: text.to_owned() }));
         match handling {
             Handling::Hold => self.held.push((envelope, transit)),
             Handling::Drop => self.lose(transit.flight),

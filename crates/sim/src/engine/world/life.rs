@@ -93,7 +93,7 @@ impl dyn Shell {
             Rare::Files(effect) => self.carry_out_on_files(slot, effect),
             Rare::Invoke(id, operation) => self.emit_call(slot, &Event::Invoked { id, operation: &operation }),
             Rare::Respond(id, reply) => self.emit_call(slot, &Event::Responded { id, reply: &reply }),
-            Rare::Note(line) => self.emit(slot, Event::Note { text: line }),
+            Rare::Note(note) => self.emit_note(slot, note),
             Rare::Stop(reason) => self.stop_itself(slot, &reason),
             // The world has counted it.
             Rare::Line(_) | Rare::Answer(_) | Rare::Point(_) | Rare::Published(_) => {}

@@ -102,9 +102,8 @@ use crate::vocabulary::{
 use self::aim::Aims;
 use self::disk::DiskChances;
 pub use self::hangs::AwaitedClients;
+pub(crate) use self::in_flight::Envelope;
 use self::in_flight::Transit;
-pub use self::in_flight::step_of_script;
-pub(crate) use self::in_flight::{Envelope, Handling};
 use self::lines::Lines;
 use self::points::Awaiting;
 pub(crate) use self::shell::Shell;

@@ -10,7 +10,7 @@ use crate::case::stored::ids;
 use crate::case::swarm::arranged::{EFFECT_NS, effect_ends};
 use crate::engine::disk::Condition;
 use crate::engine::system::Types;
-use crate::event::Event;
+use crate::event::{Event, ScriptEvent};
 use crate::judge::survival::Service;
 use crate::vocabulary::{NodeId, Time};
 
@@ -197,7 +197,7 @@ impl<S: Types> World<S> {
         let slot = self.state.slot(from).expect("the sender is known");
         self.state.begin_step();
         self.state.script_sent_at = Some(self.state.now());
-        self.state.note(slot, &Event::Note { text: "the script sends a message".into() });
+        self.state.note(slot, &Event::Script(ScriptEvent::ScriptSends));
         let index = self.flights.store(slot as u16, message);
         self.send(slot, to, index);
         Ok(())

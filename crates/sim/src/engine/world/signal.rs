@@ -15,10 +15,8 @@
 use super::{Due, Input, Shell, Slot, State};
 use crate::case::model::Action;
 use crate::case::parts::FaultKind;
-use crate::case::stored::knobs::{SIGCONT_PPM, SIGTERM_PPM};
-use crate::case::stored::labels::{KILLED, KILLED_AT_HEAL};
 use crate::engine::process::Signal;
-use crate::event::Event;
+use crate::event::{Event, Remark, SignalEvent};
 use crate::judge::survival::Service;
 use crate::vocabulary::{Address, Chance, Domain, PPM, content_hash};
 
@@ -93,7 +91,7 @@ impl State {
 impl dyn Shell {
     /// Mends the cluster as the heal does, but kills no process that still shuts down. Checkers and clients wait for the heal.
     pub(super) fn end_faults(&mut self) {
-        self.note(0, &Event::Note { text: "sim: the faults end, and the heal waits for graceful stops".into() });
+        self.note(0, &Event::Remark(Remark::FaultsEnd));
         self.kill_parents();
         let (core, end) = (self.choose_core(), self.cluster.heal_at.plus_nanos(1));
         self.extend_quiet(end);
@@ -107,7 +105,7 @@ impl dyn Shell {
         let Some(termination) = &mut host.termination else { return };
         if host.service == Service::Up && !termination.is_delivered {
             termination.is_delivered = true;
-            self.emit_reached(slot, SIGTERM_PPM);
+            self.emit_signal(slot, SignalEvent::Terminate);
             self.call(slot, Input::Signal(Signal::Terminate));
         }
     }
@@ -115,7 +113,7 @@ impl dyn Shell {
     /// Delivers the signals of a process that has resumed.
     pub(super) fn deliver_after_pause(&mut self, slot: Slot, gets_continue: bool) {
         if gets_continue && self.hosts[slot].service == Service::Up {
-            self.emit_reached(slot, SIGCONT_PPM);
+            self.emit_signal(slot, SignalEvent::Continue);
             self.call(slot, Input::Signal(Signal::Continue));
         }
         self.deliver_terminate(slot);
@@ -124,7 +122,7 @@ impl dyn Shell {
     /// Kills a process at the end of its grace period, if it still runs.
     pub(super) fn grace_ends(&mut self, slot: Slot, incarnation: u32) {
         if self.hosts[slot].state.incarnation == incarnation && self.end_termination(slot) {
-            self.kill(slot, KILLED);
+            self.kill(slot, SignalEvent::KillOverdue);
         }
     }
 
@@ -132,13 +130,13 @@ impl dyn Shell {
     pub(super) fn kill_terminating(&mut self) {
         for slot in 0..self.hosts.len() {
             if self.hosts[slot].termination.take().is_some() {
-                self.kill(slot, KILLED_AT_HEAL);
+                self.kill(slot, SignalEvent::KillAtHeal);
             }
         }
     }
 
-    pub(super) fn kill(&mut self, slot: Slot, label: &'static str) {
-        self.emit_reached(slot, label);
+    pub(super) fn kill(&mut self, slot: Slot, signal: SignalEvent) {
+        self.emit_signal(slot, signal);
         self.stop(slot);
     }
 }

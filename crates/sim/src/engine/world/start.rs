@@ -13,7 +13,6 @@ use crate::case::boot_seed;
 use crate::case::model::{Action, Aim, Cue, Item, Trigger};
 use crate::case::operator::Membership;
 use crate::case::parts::{Fault, Network};
-use crate::case::stored::labels::WARMED_UP;
 use crate::event::{Event, PlanEvent};
 use crate::judge::check::{Class, Violation, WarmUp};
 use crate::judge::claim::EngineClaim;
@@ -114,7 +113,7 @@ impl State {
     }
 
     fn end_warm_up(&mut self) {
-        self.emit_reached(0, WARMED_UP);
+        self.note(0, &Event::WarmedUp);
         // A real cluster has run for days, so a crash cannot lose the files of its first start.
         (0..self.hosts.len()).for_each(|slot| self.write_back_all(slot));
         let cluster = Arc::make_mut(&mut self.cluster);

@@ -29,7 +29,7 @@ use crate::engine::point_log::PointLog;
 use crate::engine::process::config::Configs;
 use crate::engine::process::{ActorState, Cluster, Flag, HostState, Load};
 use crate::engine::queue::Queue;
-use crate::event::Event;
+use crate::event::{Event, SignalEvent};
 use crate::judge::context::RunContext;
 use crate::judge::survival::{Damage, NodeDamage, Service};
 use crate::vocabulary::{Chance, Mixer, NodeId, OperationId, Status, Time, map_of, nanos};
@@ -201,11 +201,23 @@ impl State {
         self.emit_plain(slot, Event::Reached { label });
     }
 
+    pub(super) fn emit_signal(&mut self, slot: Slot, signal: SignalEvent) {
+        self.note(slot, &Event::Signal(signal));
+    }
+
     /// Emits the notes of a call. Even a panicking call has them, in contrast to its effects.
     #[cold]
     pub(super) fn emit_notes(&mut self, slot: Slot) {
         self.note_installed(slot);
-        notes::finish().into_iter().for_each(|text| self.note(slot, &Event::Note { text }));
+        notes::finish().into_iter().for_each(|note| self.emit_note(slot, note));
+    }
+
+    pub(super) fn emit_note(&mut self, slot: Slot, note: notes::Note) {
+        match note {
+            notes::Note::Line(text) => self.note(slot, &Event::Note { text }),
+            notes::Note::Remark(remark) => self.note(slot, &Event::Remark(remark)),
+            notes::Note::Caption(caption) => self.observer.caption(caption),
+        }
     }
 
     /// Emits the status of a process if it has changed.

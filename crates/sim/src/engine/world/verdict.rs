@@ -6,7 +6,7 @@ use super::{Phase, Shell, Slot, State};
 use crate::case::spec::FaultClass;
 use crate::case::stored::labels::RECOVERY;
 use crate::engine::panics::Panicked;
-use crate::event::{Event, Note};
+use crate::event::{Event, Remark};
 use crate::judge::check::{Class, Flaw, Violation};
 use crate::judge::claim::{ClaimLog, EngineClaim};
 use crate::judge::property::Finding;
@@ -155,8 +155,8 @@ impl dyn Shell {
             return;
         }
         for slot in 0..self.hosts.len() {
-            for line in self.threads(slot) {
-                self.note(slot, &Event::Note { text: Note::Wait(&line).to_string() });
+            for text in self.threads(slot) {
+                self.note(slot, &Event::Remark(Remark::ThreadWaits { text }));
             }
         }
     }

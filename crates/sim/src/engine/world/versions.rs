@@ -5,6 +5,7 @@ use crate::case::model::VersionStep;
 use crate::case::operator::Membership;
 use crate::case::stored::labels::{ROLLED_BACK, UPGRADED, UPGRADED_ALL};
 use crate::case::upgrades::Versions;
+use crate::event::Event;
 
 impl State {
     fn versions_of(&self, slot: Slot) -> Option<&Versions> {
@@ -39,8 +40,8 @@ impl State {
 
     /// Names the version of a process that boots. The process cannot do that itself: a panic would drop its actions.
     pub(super) fn emit_version(&mut self, slot: Slot) {
-        if let Some(label) = self.versions_of(slot).map(|group| group.labels[self.hosts[slot].state.version]) {
-            self.emit_reached(slot, label);
+        if let Some(name) = self.versions_of(slot).map(|group| group.names[self.hosts[slot].state.version]) {
+            self.note(slot, &Event::Version { name });
         }
     }
 
@@ -55,7 +56,7 @@ impl State {
         let version = &mut self.hosts[slot].state.version;
         *version = if step == VersionStep::Upgrade { *version + 1 } else { *version - 1 };
         let group = self.versions_of(slot).expect("there was no objection");
-        let is_complete = self.installed(group).iter().all(|version| version + 1 == group.labels.len());
+        let is_complete = self.installed(group).iter().all(|version| version + 1 == group.names.len());
         let goal = if step == VersionStep::Upgrade { UPGRADED } else { ROLLED_BACK };
         for goal in [goal].into_iter().chain(is_complete.then_some(UPGRADED_ALL)) {
             *self.hosts[slot].state.counts.entry(goal).or_default() += 1;

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use super::events::Events;
-use super::messages::{Kind, Message};
+use super::messages::Message;
 use crate::event::{Event, Input, Record};
 use crate::judge::check::Violation;
-use crate::vocabulary::{NodeId, OperationId, Span};
+use crate::vocabulary::{NodeId, OperationId, SegmentKind, Span};
 
 /// The number of calls with a retry that are shown besides the evidence. Their effect may show only in the answer to another call.
 const OTHERS_MAX: usize = 2;
@@ -156,34 +156,40 @@ fn all_calls(events: &Events) -> Vec<Call> {
 fn attempts_of(events: &Events, node: NodeId, span: RangeInclusive<u64>, is_peer: fn(NodeId) -> bool) -> Vec<Attempt> {
     let (mut attempts, mut last_ns) = (Vec::<Attempt>::new(), None);
     for (ordinal, record) in events.within(span).filter(|(_, record)| record.node == Some(node)) {
-        let Some(message) = Message::of(record).filter(|it| is_peer(it.peer) && it.kind() != Kind::Control) else {
+        let Some(message) =
+            Message::of(record).filter(|it| is_peer(it.peer) && it.segment != Some(SegmentKind::Control))
+        else {
             continue;
         };
-        if message.is_retransmission() {
+        if record.repeated_segment().is_some() {
             continue;
         }
-        let (kind, now_ns) = (message.kind(), record.time.as_nanos());
+        let (kind, now_ns) = (message.segment, record.time.as_nanos());
         let silence_ns = last_ns.replace(now_ns).map(|last_ns| now_ns - last_ns);
         let silence_ns = silence_ns.filter(|it| *it >= SILENCE_MIN_NS && is_at_deadline(events, record));
         let begins = match (kind, attempts.last()) {
-            (Kind::Close, _) => false,
+            (Some(SegmentKind::Close), _) => false,
             // Many clients take their leave with a message of its own.
-            (Kind::Data, Some(last)) if last.last_request.is_some() && is_before_close(events, ordinal) => continue,
-            (Kind::Data, Some(_)) => silence_ns.is_some(),
+            (Some(SegmentKind::Data), Some(last))
+                if last.last_request.is_some() && is_before_close(events, ordinal) =>
+            {
+                continue;
+            }
+            (Some(SegmentKind::Data), Some(_)) => silence_ns.is_some(),
             // A request to all nodes is one attempt.
-            (Kind::Datagram, Some(last)) => events.record(last.start).event != record.event,
+            (None, Some(last)) => events.record(last.start).event != record.event,
             _ => true,
         };
         if message.is_sent && begins {
-            let is_connection = kind == Kind::Connect;
+            let is_connection = kind == Some(SegmentKind::Connect);
             attempts.push(Attempt { start: ordinal, is_connection, silence_ns, ..Attempt::default() });
         }
         let Some(attempt) = attempts.last_mut() else { continue };
         match (kind, message.is_sent) {
-            (Kind::Close, _) => _ = attempt.close.get_or_insert(ordinal),
-            (Kind::Data | Kind::Datagram, true) => attempt.last_request = Some(ordinal),
-            (Kind::Data | Kind::Datagram, false) => attempt.last_answer = Some(ordinal),
-            (Kind::Connect | Kind::Control, _) => {}
+            (Some(SegmentKind::Close), _) => _ = attempt.close.get_or_insert(ordinal),
+            (Some(SegmentKind::Data) | None, true) => attempt.last_request = Some(ordinal),
+            (Some(SegmentKind::Data) | None, false) => attempt.last_answer = Some(ordinal),
+            (Some(SegmentKind::Connect | SegmentKind::Control), _) => {}
         }
     }
     attempts
@@ -196,6 +202,7 @@ fn is_at_deadline(events: &Events, record: &Record) -> bool {
 /// Whether a process closes a connection in the step that sends these bytes.
 fn is_before_close(events: &Events, ordinal: u64) -> bool {
     let record = events.record(ordinal);
-    let closes = |(at, it)| at > ordinal && Message::of(it).is_some_and(|message| message.kind() == Kind::Close);
+    let closes =
+        |(at, it)| at > ordinal && Message::of(it).is_some_and(|message| message.segment == Some(SegmentKind::Close));
     matches!(record.what, Event::Sent { .. }) && events.of(record.event).any(closes)
 }

@@ -57,7 +57,9 @@ impl Changes {
         match (&record.what, &mut self.messages, Message::of(record)) {
             // A node with a status has a state only at its boots, and the difference between these is not that of one step.
             (Event::Status(_), ..) => _ = self.states.remove(&node),
-            (_, Some(last), Some(Message { peer, is_sent: false, text })) if !peer.is_client() && !node.is_client() => {
+            (_, Some(last), Some(Message { peer, is_sent: false, text, .. }))
+                if !peer.is_client() && !node.is_client() =>
+            {
                 let variant = text.split(|it: char| !it.is_alphanumeric()).next().unwrap_or_default();
                 self.states.entry(node).or_default();
                 if let Some(old) = last.insert((peer, node, variant.to_owned()), text.to_owned()) {

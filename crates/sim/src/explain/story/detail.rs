@@ -7,14 +7,14 @@ use super::calls::Calls;
 use super::changes::Changes;
 use super::disk::fate;
 use super::events::{Events, Source};
-use super::messages::{Kind, Message};
+use super::messages::Message;
 use super::phrase::{describe_actions, describe_step, joined, phrase, phrase_message, phrase_text};
 use super::steps::{Recent, Steps};
 use super::{Part, Story, StoryLine, System};
 use crate::case::stored::labels::is_reserved;
 use crate::event::{DiskEvent, Event, Input, ProcessEvent, Record, Taken};
 use crate::judge::check::{Class, Violation};
-use crate::vocabulary::NodeId;
+use crate::vocabulary::{NodeId, SegmentKind};
 
 /// A run is short if its story has at most so many lines.
 const WHOLE_LINES_MAX: usize = 60;
@@ -239,7 +239,8 @@ impl<'a> Detail<'a> {
         let Some(sent) = self.sending(line.record) else { return false };
         let Some(position) = before.iter().rposition(|line| line.record == sent) else { return false };
         // Nearly each connection ends, and its end seldom matters.
-        let is_close = |record: &Record| Message::of(record).is_some_and(|message| message.kind() == Kind::Close);
+        let is_close =
+            |record: &Record| Message::of(record).is_some_and(|message| message.segment == Some(SegmentKind::Close));
         let concerns = |other: &Record, receiver: Option<NodeId>| match other.what {
             Event::Sent { to, .. } if Some(to) == receiver => has_effect && !is_close(other),
             _ => other.node == receiver && (has_effect || !is_close(record)),

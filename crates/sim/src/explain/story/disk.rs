@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use super::events::Events;
-use crate::event::{Death, DiskEvent, Event, Loss, NameChange, ProcessEvent, Record};
+use crate::event::{Death, DiskEvent, Event, NameChange, ProcessEvent, Record};
 use crate::vocabulary::{NodeId, Request, Time};
 
 /// The number of last unsynced writes to remember for each node. Some systems never sync.
@@ -27,11 +27,11 @@ pub(super) struct Unsynced {
 
 impl Unsynced {
     pub(super) fn observe(&mut self, ordinal: u64, record: &Record) {
-        if let Some(loss) = Loss::of(record).filter(|loss| loss.is_of_name()) {
+        if let Some(loss) = record.loss().filter(|loss| loss.fate.of_name.is_some()) {
             self.strike(record.time);
             let paths = self.crashed.and_then(|node| self.paths.get(&node)).into_iter().flatten();
             self.struck
-                .extend(paths.rev().find(|(_, path)| path == loss.name).map(|(ordinal, _)| (*ordinal, record.time)));
+                .extend(paths.rev().find(|(_, path)| *path == loss.name).map(|(ordinal, _)| (*ordinal, record.time)));
         }
         let Some(node) = record.node else { return };
         self.spared.clear();

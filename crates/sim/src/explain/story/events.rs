@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 
 use super::files::Files;
 use crate::case::model::Wording;
-use crate::event::{DiskEvent, Event, Loss, NameFate, Record, Taken};
+use crate::event::{DiskEvent, Event, Loss, Record, Taken};
 use crate::vocabulary::map_of;
 use crate::vocabulary::{Hex, NodeId, OperationId};
 
@@ -72,10 +72,8 @@ impl Events {
     }
 
     /// Returns the effects on files of the death with this ordinal.
-    pub(super) fn losses(&self, death: u64) -> impl Iterator<Item = (u64, Loss<'_>)> {
-        (death + 1..)
-            .map_while(|ordinal| Some((ordinal, Loss::of(self.records.get(&ordinal)?)?)))
-            .filter(|(_, loss)| loss.fate.of_name() != Some(NameFate::Installed))
+    pub(super) fn losses(&self, death: u64) -> impl Iterator<Item = (u64, &Loss)> {
+        (death + 1..).map_while(|ordinal| Some((ordinal, self.records.get(&ordinal)?.loss()?)))
     }
 
     /// Returns all records, in their original order.

@@ -11,7 +11,6 @@ use super::slice::{phrase_alone, strike_behind};
 use super::{Draft, Part, Rank};
 use crate::case::parts::{Family, FaultKind, Target};
 use crate::case::stored::Item;
-use crate::case::stored::labels::WARMED_UP;
 use crate::event::{Death, DiskEvent, Event, PlanEvent, ProcessEvent, Record};
 use crate::vocabulary::NodeId;
 
@@ -83,7 +82,7 @@ impl Faults<'_> {
             }
         }
         // The times of the items count from here.
-        let origin = self.next(0, |record| matches!(record.what, Event::Reached { label: WARMED_UP }));
+        let origin = self.next(0, |record| matches!(record.what, Event::WarmedUp));
         if let Some(origin) = origin.filter(|_| self.drafts.iter().any(|draft| draft.rank == Rank::Fault)) {
             self.offer(origin, phrase(events, origin));
         }

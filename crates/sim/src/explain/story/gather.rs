@@ -8,11 +8,8 @@ use super::disk::Unsynced;
 use super::events::Events;
 use super::files::Files;
 use super::names::{NodeNames, wording};
-use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
-use crate::case::stored::labels::{
-    KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL, OPERATOR_FACT, UNFINISHED_FACT, VERSION_PREFIX, WARMED_UP,
-};
-use crate::event::{DiskEvent, Event, Loss, PlanEvent, ProcessEvent, Record, TracedEvent};
+use crate::case::stored::labels::{OPERATOR_FACT, UNFINISHED_FACT};
+use crate::event::{DiskEvent, Event, PlanEvent, ProcessEvent, Record, TracedEvent};
 use crate::judge::check::Violation;
 use crate::vocabulary::{NodeId, OperationId, Time};
 
@@ -78,7 +75,7 @@ impl Gathered {
         self.unsynced.observe(ordinal, record);
         self.files.observe(ordinal, record);
         self.names.follow(record);
-        if matches!(record.what, Event::Reached { label: WARMED_UP }) {
+        if matches!(record.what, Event::WarmedUp) {
             self.origin = record.time;
         }
         self.note_state(ordinal, record);
@@ -132,7 +129,7 @@ impl Gathered {
 
     /// Whether a record shows a fault of the plan. The size of the plan bounds their number.
     fn is_of_plan(&self, record: &Record) -> bool {
-        matches!(record.what, Event::Sent { is_planned: true, .. } | Event::Reached { label: WARMED_UP })
+        matches!(record.what, Event::Sent { is_planned: true, .. } | Event::WarmedUp)
             || is_of_operator(record)
             || (self.struck_in == Some(record.event) && self.is_kept_far(record))
     }
@@ -141,7 +138,7 @@ impl Gathered {
         let is_about = |subject: u64| self.subjects.contains(&subject);
         record.fact().is_some_and(|stated| is_about(stated.subject.0) || stated.label == UNFINISHED_FACT)
             || is_state(&record.what)
-            || Loss::of(record).is_some()
+            || matches!(record.what, Event::FileStruck(_) | Event::FileInstalled { .. })
     }
 
     /// Returns the subjects of the evidence.
@@ -209,12 +206,7 @@ fn is_state(event: &TracedEvent) -> bool {
         Event::Disk(event) => {
             matches!(event, DiskEvent::Failed { .. } | DiskEvent::Rotted { .. } | DiskEvent::Misread { .. })
         }
-        Event::Clock(_)
-        | Event::Reached {
-            label:
-                SIGTERM_PPM | SIGSTOP_PPM | SIGCONT_PPM | KILL_CHILD_PPM | KILLED | KILLED_AFTER_CHILD | KILLED_AT_HEAL,
-        } => true,
-        Event::Reached { label } => label.starts_with(VERSION_PREFIX),
+        Event::Clock(_) | Event::Signal(_) | Event::Version { .. } => true,
         _ => false,
     }
 }
@@ -245,7 +237,7 @@ mod tests {
         for event in 1..=last {
             let what = Event::Fact(Stated { label: "has", subject: Hex(event % 8), fact: String::new() });
             let (time, node, digest) = (Time::ZERO, Some(NodeId::node(1)), Digest::START);
-            gathered.add(&Record { event, time, node, causes: None, what, digest });
+            gathered.add(&Record { event, time, node, causes: None, what, digest, segment: None });
         }
         let kept: BTreeSet<u64> = gathered.into_events().all().map(|(ordinal, _)| ordinal).collect();
         assert!(kept.len() <= 2 * (WINDOW + FAR_MAX + 1), "{} records", kept.len());

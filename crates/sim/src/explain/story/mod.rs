@@ -408,7 +408,7 @@ mod tests {
     /// A record of an event. Event `n` happens at `n` milliseconds.
     fn record(event: u64, node: Option<NodeId>, what: TracedEvent) -> Record {
         let time = Time::from_nanos(event * 1_000_000);
-        Record { event, time, node, causes: None, what, digest: Digest::START }
+        Record { event, time, node, causes: None, what, digest: Digest::START, segment: None }
     }
 
     fn fact(event: u64, node: u64, subject: u64, text: &str) -> Record {

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use crate::case::model::Wording;
-use crate::event::{Note, Record};
+use crate::event::{Record, Remark};
 use crate::vocabulary::{NodeId, Time};
 
 /// The longest label of a host name.
 const NAME_BYTES_MAX: usize = 63;
 
-/// The host names in a run, such as `db2`. A node of a group notes its name when it boots.
+/// The host names in a run, such as `db2`. A node of a group remarks on its name when it boots.
 #[doc(hidden)] // Only hosted programs have them.
 #[derive(Clone, Default, Debug)]
 pub struct NodeNames(BTreeMap<NodeId, String>);
@@ -17,12 +17,12 @@ pub struct NodeNames(BTreeMap<NodeId, String>);
 impl NodeNames {
     /// Takes the next record.
     pub fn follow(&mut self, record: &Record) {
-        let Some(Note::HostName { node, name }) = Note::of(record) else { return };
-        // A program can print such a line too, and a name becomes that of a file.
+        let Some(Remark::HostName { node, name }) = record.remark() else { return };
+        // A name becomes that of a file.
         let is_host_name = (1..=NAME_BYTES_MAX).contains(&name.len())
             && name.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_.".contains(&it));
         if is_host_name && !node.is_client() {
-            self.0.entry(node).or_insert_with(|| name.to_owned());
+            self.0.entry(*node).or_insert_with(|| name.to_owned());
         }
     }
 

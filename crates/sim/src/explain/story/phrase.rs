@@ -6,8 +6,7 @@ use super::messages::Message;
 use crate::case::model::{self, Wording};
 use crate::case::parts::FaultKind;
 use crate::case::stored::Item;
-use crate::case::stored::labels::RETRANSMISSION;
-use crate::event::{Death, DiskEvent, Event, Loss, PlanEvent, ProcessEvent, Record, Taken, on_file};
+use crate::event::{Death, DiskEvent, Event, Loss, PlanEvent, ProcessEvent, RETRANSMISSION, Record, Taken, on_file};
 use crate::vocabulary::{NodeId, Time};
 
 /// The maximum width of a line without its time.
@@ -49,8 +48,8 @@ pub(super) fn phrase(events: &Events, ordinal: u64) -> String {
 /// Returns the line of a message at its sender or its receiver. `sent` is the sending of a delivered one.
 pub(super) fn phrase_message(events: &Events, ordinal: u64, sent: Option<u64>) -> String {
     let (record, sent) = (events.record(ordinal), sent.map(|sent| events.record(sent)));
-    let Some(Message { peer, text, is_sent: false }) = Message::of(record) else { return phrase(events, ordinal) };
-    let mark = if sent.and_then(Message::of).is_some_and(Message::is_retransmission) { RETRANSMISSION } else { "" };
+    let Some(Message { peer, text, is_sent: false, .. }) = Message::of(record) else { return phrase(events, ordinal) };
+    let mark = if sent.and_then(Record::repeated_segment).is_some() { RETRANSMISSION } else { "" };
     let fate = match (&record.what, sent) {
         (Event::Arrived { taken: Taken::Nobody, .. }, _) => ", but no process runs".to_owned(),
         (Event::Arrived { taken: Taken::Reset, .. }, _) => ", but its session is over".to_owned(),
@@ -98,8 +97,8 @@ fn describe_item(wording: &Wording, item: &Item) -> String {
 
 /// Returns the lines about the files that a death has struck, each with its record. Files with the same fate share a line.
 pub(super) fn phrase_losses(events: &Events, death: u64) -> Vec<(u64, String)> {
-    let losses: Vec<(u64, Loss<'_>)> = events.losses(death).collect();
-    let phrase = |alike: &[(u64, Loss<'_>)]| {
+    let losses: Vec<(u64, &Loss)> = events.losses(death).collect();
+    let phrase = |alike: &[(u64, &Loss)]| {
         let names = listed(alike.iter().map(|(_, loss)| format!("`{}`", loss.name)).collect(), ", ", "files");
         let (ordinal, Loss { fate, .. }) = alike[0];
         (ordinal, line(&events.wording, "", &format!("{names}: {fate}")))
@@ -176,7 +175,7 @@ fn describe_kept(events: &Events, ordinal: u64) -> String {
     match (&record.what, events.file(ordinal)) {
         (event, Some(file)) => on_file(event, file),
         (Event::Process(ProcessEvent::Died(Death::Machine { kept, dropped, torn })), _) => {
-            let has_lost_names = events.losses(ordinal).any(|(_, loss)| loss.is_of_name());
+            let has_lost_names = events.losses(ordinal).any(|(_, loss)| loss.fate.of_name.is_some());
             let torn = if *torn > 0 { ", torn within a sector" } else { "" };
             let writes = match (kept, dropped) {
                 (0, 0) => None,
@@ -211,7 +210,7 @@ pub(super) fn describe(record: &Record) -> String {
                 }
             };
             let struck = if struck.is_empty() { String::new() } else { format!(" ({struck})") };
-            let (text, mark) = message.strip_suffix(RETRANSMISSION).map_or((&**message, ""), |it| (it, RETRANSMISSION));
+            let (text, mark) = record.repeated_segment().map_or((&**message, ""), |it| (it, RETRANSMISSION));
             format!("{}{mark}, {arrives}{struck}", abridged_message(text))
         }
         Event::Disk(DiskEvent::Renamed { change, .. }) => change.to_string(),

@@ -232,6 +232,7 @@ mod tests {
                 what,
                 causes: None,
                 digest: Digest::START,
+                segment: None,
             };
             repetition.observe(event, &record, &Gathered::about(&violation), &Changes::default());
         }

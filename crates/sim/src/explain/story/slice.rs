@@ -11,9 +11,8 @@ use super::phrase::{
 };
 use super::{Draft, Rank, System};
 use crate::case::parts::{Family, FaultKind};
-use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
-use crate::case::stored::labels::{KILLED, KILLED_AFTER_CHILD, KILLED_AT_HEAL, UNFINISHED_FACT};
-use crate::event::{ClockEvent, Death, DiskEvent, Event, ProcessEvent, Record, TracedEvent};
+use crate::case::stored::labels::UNFINISHED_FACT;
+use crate::event::{ClockEvent, Death, DiskEvent, Event, ProcessEvent, Record, SignalEvent, TracedEvent};
 use crate::judge::check::{Class, Violation};
 use crate::vocabulary::{NodeId, Time};
 
@@ -278,7 +277,7 @@ impl Slice {
             matches!(
                 self.events.record(ordinal).what,
                 Event::Process(ProcessEvent::Died(Death::Machine { dropped: 1.., .. }))
-            ) || self.events.losses(ordinal).any(|(_, loss)| loss.is_of_name())
+            ) || self.events.losses(ordinal).any(|(_, loss)| loss.fate.of_name.is_some())
         };
         let crashes = self
             .chosen
@@ -500,7 +499,7 @@ pub(super) fn strike_behind(events: &Events, ordinal: u64) -> Option<&Record> {
     match record.what {
         Event::Process(ProcessEvent::Booted { .. }) => None,
         // The signal has a step of its own, after that of the strike.
-        Event::Reached { label: SIGTERM_PPM | KILL_CHILD_PPM } => {
+        Event::Signal(SignalEvent::Terminate | SignalEvent::KillChild) => {
             let mut cause = record.causes.into_iter().flat_map(|causes| events.of(causes.scheduled)).map(|(_, it)| it);
             cause.rfind(|it| stops(it) && strikes(it, record.node))
         }
@@ -515,11 +514,11 @@ pub(super) fn strike_behind(events: &Events, ordinal: u64) -> Option<&Record> {
 /// Returns the SIGSTOP of a pause with which these disruptions end. The end alone does not tell the kind of the pause.
 fn sigstop_of_pause(events: &Events, mut latest_first: impl Iterator<Item = u64>) -> Option<u64> {
     let is_end = |at| {
-        matches!(events.record(at).what, Event::Process(ProcessEvent::Resumed) | Event::Reached { label: SIGCONT_PPM })
+        matches!(events.record(at).what, Event::Process(ProcessEvent::Resumed) | Event::Signal(SignalEvent::Continue))
     };
     latest_first
         .find(|at| !is_end(*at))
-        .filter(|at| matches!(events.record(*at).what, Event::Reached { label: SIGSTOP_PPM }))
+        .filter(|at| matches!(events.record(*at).what, Event::Signal(SignalEvent::Suspend)))
 }
 
 /// The first severity of light disruptions. They are shown only if there is room.
@@ -530,11 +529,8 @@ fn severity(event: &TracedEvent) -> Option<u64> {
     match event {
         Event::Process(ProcessEvent::Paused | ProcessEvent::Resumed) => Some(1),
         Event::Process(ProcessEvent::Booted { incarnation: 1 } | ProcessEvent::Supervised { .. }) => None,
-        Event::Reached { label: SIGSTOP_PPM | SIGCONT_PPM } => Some(1),
-        Event::Process(_)
-        | Event::Reached { label: SIGTERM_PPM | KILL_CHILD_PPM | KILLED | KILLED_AFTER_CHILD | KILLED_AT_HEAL } => {
-            Some(0)
-        }
+        Event::Signal(SignalEvent::Suspend | SignalEvent::Continue) => Some(1),
+        Event::Process(_) | Event::Signal(_) => Some(0),
         Event::Disk(DiskEvent::Failed { .. } | DiskEvent::Rotted { .. } | DiskEvent::Misread { .. }) => Some(0),
         Event::Clock(ClockEvent::Rate { .. }) => Some(LIGHT),
         Event::Clock(ClockEvent::Jump { .. }) => Some(3),

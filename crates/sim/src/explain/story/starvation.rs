@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 use std::time::Duration;
 
 use crate::case::model::Wording;
-use crate::event::{Note, Record};
+use crate::event::{Record, Remark};
 
 /// A starvation of this length is a fault. A shorter one is as ordinary as a time slice.
 pub const STARVATION_MIN: Duration = Duration::from_millis(1);
@@ -24,7 +24,8 @@ pub struct Starvations {
 impl Starvations {
     /// Takes the next record.
     pub fn observe(&mut self, record: &Record) {
-        if let Some(Note::Starvation { length, .. }) = Note::of(record)
+        if let Some(Remark::Starvation { length_ns, .. }) = record.remark()
+            && let length = Duration::from_nanos(*length_ns)
             && length >= STARVATION_MIN
         {
             self.count += 1;
@@ -40,8 +41,9 @@ impl Starvations {
     /// Describes them like the items of a plan, such as ``at 0.100s starve thread 2 `writer` of n1 for 1.2s``.
     pub fn describe(&self, wording: &Wording) -> Vec<String> {
         let describe = |(_, record): (u64, &Record)| {
-            let Note::Starvation { name, length, .. } = Note::of(record)? else { return None };
-            Some(format!("at {} starve {name} of {} for {length:.1?}", record.time, wording.node(record.node?)))
+            let Remark::Starvation { thread, length_ns, .. } = record.remark()? else { return None };
+            let length = Duration::from_nanos(*length_ns);
+            Some(format!("at {} starve {thread} of {} for {length:.1?}", record.time, wording.node(record.node?)))
         };
         let rest = match self.count - self.longest.len() {
             0 => None,
@@ -56,8 +58,7 @@ impl Starvations {
     }
 }
 
-/// Returns the text of a note about a switch between threads.
+/// Returns the text of a switch between threads.
 pub(super) fn switch(record: &Record) -> Option<String> {
-    let note = Note::of(record).filter(|note| matches!(note, Note::Switch(_) | Note::Starvation { .. }))?;
-    Some(note.phrase().to_string())
+    record.remark()?.switch()
 }

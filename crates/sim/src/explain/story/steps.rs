@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::System;
 use super::events::{Events, Source};
-use super::messages::{Kind, Message};
+use super::messages::Message;
 use crate::case::stored::labels::{ASSERTION_PREFIX, is_reserved};
 use crate::event::{DiskEvent, Event, Input, ProcessEvent, Record};
 use crate::judge::check::{Class, Violation};
-use crate::vocabulary::{NodeId, content_hash};
+use crate::vocabulary::{NodeId, SegmentKind, content_hash};
 
 /// A message counts as this many steps back. So the last inputs of a node come before those of their senders.
 const MESSAGE_DISTANCE: u64 = 3;
@@ -48,7 +48,7 @@ impl<'a> Steps<'a> {
             if is_boot && node.is_client() && system == System::Executables {
                 programs.insert(node, record.event);
             }
-            if is_telling(record, system) && !(Some(node) == failed && record.printed_line().is_some()) {
+            if is_telling(record, system) && !(Some(node) == failed && record.log_line().is_some()) {
                 records.entry((node, record.event)).or_default().push(ordinal);
             }
         }
@@ -143,7 +143,7 @@ impl<'a> Steps<'a> {
     /// Returns a hash of what a step has taken and done, without its times.
     fn likeness(&self, records: &[u64]) -> u64 {
         let hash = |record: &Record| match Message::of(record) {
-            Some(Message { peer, is_sent, text }) => content_hash(&(peer, is_sent, text)),
+            Some(Message { peer, is_sent, text, .. }) => content_hash(&(peer, is_sent, text)),
             // Each crash and each boot matters.
             None if matches!(record.what, Event::Process(_)) => record.event,
             None => content_hash(&record.what.to_string()),
@@ -156,18 +156,20 @@ impl<'a> Steps<'a> {
 fn is_telling(record: &Record, system: System) -> bool {
     let is_linked = system != System::Executables;
     if let Some(message) = Message::of(record) {
-        return message.kind() != Kind::Control;
+        return message.segment != Some(SegmentKind::Control);
     }
     match &record.what {
         Event::Arrived { .. }
+        | Event::Signal(_)
+        | Event::Version { .. }
         | Event::Plan(_)
         | Event::Disk(DiskEvent::Syncing { .. })
         | Event::Process(ProcessEvent::Supervised { .. }) => false,
-        Event::Note { .. } => is_linked && record.printed_line().is_some(),
+        Event::Note { .. } | Event::Remark(_) => is_linked && record.log_line().is_some(),
         Event::Reached { label } => is_linked && !is_reserved(label) && !label.starts_with(ASSERTION_PREFIX),
         // The facts of a supervisor, such as "is ready", have the subject 0.
         Event::Fact(stated) => is_linked || stated.subject.0 != 0,
-        Event::Disk(_) | Event::Process(_) | Event::Took(Input::Disk { .. }) => is_linked,
+        Event::Disk(_) | Event::Process(_) | Event::Script(_) | Event::Took(Input::Disk { .. }) => is_linked,
         _ => true,
     }
 }

@@ -11,7 +11,10 @@ fn lines(script: &[Step]) -> Vec<String> {
     let mut names = FileNames::default();
     let line = |record: sim::Record| {
         let text = names.event(&record);
-        let is_shown = matches!(record.what, Event::Disk(_) | Event::Note { .. }) && !text.starts_with("begins");
+        let is_shown = matches!(
+            record.what,
+            Event::Disk(_) | Event::FileStruck(_) | Event::FileInstalled { .. } | Event::Note { .. }
+        ) && !text.starts_with("begins");
         is_shown.then(|| text.split(" (1.").next().expect("a start").to_owned())
     };
     records(script, &case(Some(CrashModel::Posix), 1, 0, [crash()])).into_iter().filter_map(line).collect()

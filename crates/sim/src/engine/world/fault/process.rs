@@ -6,7 +6,7 @@ use crate::case::model::Action;
 use crate::case::parts::{Fault, FaultKind};
 use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
 use crate::engine::world::{Due, Shell, Slot};
-use crate::event::{Event, ProcessEvent};
+use crate::event::{Event, ProcessEvent, SignalEvent};
 use crate::judge::survival::Service;
 use crate::vocabulary::{Span, Time};
 
@@ -90,7 +90,7 @@ impl dyn Shell {
         self.renew_deadline(slot);
         self.emit(slot, Event::Process(ProcessEvent::Paused));
         if suspends {
-            self.emit_reached(slot, SIGSTOP_PPM);
+            self.emit_signal(slot, SignalEvent::Suspend);
         }
     }
 

@@ -1,11 +1,8 @@
 //! Adds to the text of a segment what a reader of a trace cannot see: its connection, and whether the kernel has sent it before.
-//!
-//! The remarks are a note, because the released type `Packet` cannot grow. The trace merges the note into the next message.
 
 use std::collections::BTreeMap;
 
-use sim::labels::{REMARK_NOTE, RETRANSMISSION};
-use sim::{Io, LiveTrace, NodeId};
+use sim::{Caption, Io, LiveTrace};
 
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::packet::{Connection, Content, Packet, Segment};
@@ -16,19 +13,18 @@ pub(super) struct SegmentAnnotator(BTreeMap<(Connection, bool), u32>);
 
 impl SegmentAnnotator {
     /// Takes a packet right before it is sent.
-    pub(super) fn on_send(&mut self, to: NodeId, packet: &Packet, io: &mut Io<'_, Vocabulary>) {
+    pub(super) fn on_send(&mut self, packet: &Packet, io: &mut Io<'_, Vocabulary>) {
         let Packet::Segment(segment) = packet else { return };
         if !sim::takes_notes() {
             return;
         }
         // Users keep snapshots of the other traces.
         let is_named = io.context().get::<LiveTrace>().is_some();
-        let mut remarks = if is_named { name(segment.connection) } else { String::new() };
-        if self.is_retransmission(segment) {
-            remarks += RETRANSMISSION;
+        if is_named {
+            io.caption(Caption::Connection(name(segment.connection)));
         }
-        if !remarks.is_empty() {
-            io.note(format_args!("{REMARK_NOTE}{to}\n{remarks}"));
+        if self.is_retransmission(segment) {
+            io.caption(Caption::Retransmission);
         }
     }
 
@@ -47,5 +43,5 @@ impl SegmentAnnotator {
 /// All connections of a pool have the same hosts and port. Each boot counts its own from 1.
 fn name(Connection { opener, boot, number, .. }: Connection) -> String {
     let boot = if boot > 1 { format!(", boot {boot}") } else { String::new() };
-    format!(" (connection {number} of {opener}{boot})")
+    format!("connection {number} of {opener}{boot}")
 }
