@@ -47,11 +47,9 @@ fn medians_do_not_depend_on_jobs_or_shards() {
 }
 
 #[test]
-fn time_is_no_count_and_no_goal_but_a_choice_with_its_unit_is_counted() {
-    let line = format!("RESTARTS=0 OUTAGE=100 WARM_UP={} SLACK=2 {FUZZ} --verbose", u64::MAX / 2);
-    let (text, scenario) = report(&Desk::new("median_seed/times"), &line);
-    let all = format!("{text}{scenario}");
-    assert!(!all.contains("sim.warm_up_ns") && !all.contains(sim::LONGEST_OUTAGE_NS), "{all}");
+fn choice_with_the_unit_of_a_time_is_counted() {
+    let line = format!("RESTARTS=0 OUTAGE=100 SLACK=2 {FUZZ}");
+    let (_, scenario) = report(&Desk::new("median_seed/times"), &line);
     assert_eq!(scenario["median_seed"], json!({ "restarts": 0, "longest_outage_ns": 100 }));
     assert_eq!(scenario["choices"], json!({ "sim.os.timer_slack_ns": 400 }));
 }
@@ -61,7 +59,7 @@ fn figures_of_the_harness_are_no_behaviours() {
     let desk = Desk::new("median_seed/behaviours");
     let behaviours =
         |figures: &str| report(&desk, &format!("{figures} {FUZZ} --shard 1/1")).1["part"]["behaviours"].take();
-    assert_eq!(behaviours("RESTARTS=1 OUTAGE=1 WARM_UP=1 ATTEMPTS=1 CONTACTS=1"), behaviours(""));
+    assert_eq!(behaviours("RESTARTS=1 OUTAGE=1 ATTEMPTS=1 CONTACTS=1"), behaviours(""));
     assert_ne!(behaviours("UNANSWERED=1"), behaviours(""));
 }
 

@@ -153,7 +153,6 @@ pub use inert::inert;
 pub use logs::{plain, template as line_template};
 pub use quantity::Span;
 pub use report::flaky::count_tests;
-pub use report::gaps::Gap;
 pub use report::{
     Behaviours, Closest, Count, Failed, FaultTotal, GoalState, GoalTotal, HEALTH_SEEDS, HarnessError, Recoveries,
     Report, ShardReport, Sought, Symptom, Undecided, Unrecoverable,
@@ -180,4 +179,4 @@ pub use scenario::{
 pub use secrets::{Origin, note_arguments, note_dotenv, note_public, note_variable};
 pub use sorting::{map_of, sort_by_key, try_map_of};
 pub use story::Clues;
-pub use sweep::{NEEDS_WHOLE_RUN, calm_case};
+pub use sweep::calm_case;

@@ -142,9 +142,8 @@ pub use case::stored::knobs::{
     SIGSTOP_PPM, SIGTERM_PPM, THREAD_SCHEDULE, VALUE_BYTES, VERSIONS_BEHIND, WRITEBACK, free_knobs,
 };
 pub use case::stored::labels::{
-    ABSENT_PREFIX, ASSERTION_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LIMIT_PREFIX, LONGEST_OUTAGE_NS, MEMBER_GOALS,
-    ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, OPERATOR_FACT, PROCESS_PREFIX, RESTARTS, SWITCHES,
-    UNANSWERED, UNREAD,
+    ABSENT_PREFIX, ASSERTION_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LIMIT_PREFIX, MEMBER_GOALS, ON_RECOVERY,
+    ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, OPERATOR_FACT, PROCESS_PREFIX, RESTARTS, SWITCHES, UNANSWERED, UNREAD,
 };
 pub use case::stored::{Case, Item, Names as ItemNames, Plan, When, diagnosis_names, knobs, labels, test_names};
 pub use case::style::{HeavyLoad, PlanStyle, Plans, after_warm_up, healing_all, with_graceful_stops, without_back_off};
@@ -190,6 +189,7 @@ pub use explain::story::{
     wording,
 };
 pub use judge::boxed::{BoxedChecks, BoxedSurvival};
+pub use judge::caveats::{Caveats, Gap, Obstacle};
 pub use judge::check::{Checker, Class, Extent, Flaw, Judgement, Liveness, Observed, Violation, WarmUp, Witness};
 pub use judge::claim::{ClaimLog, EngineClaim, LoggedClaim, overdue_message};
 pub use judge::context::{RunContext, RunState};

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use campaign::{AwaitedIncident, ErrorLog, JudgedRun, NEEDS_WHOLE_RUN, Reruns, Scenario, first_fault, judged_by};
+use campaign::{AwaitedIncident, ErrorLog, JudgedRun, Reruns, Scenario, first_fault, judged_by};
 use sim::labels::RECOVERY;
 use sim::{Case, CaseError, End, Outcome, RunContext, Spec, property_of};
 
@@ -67,7 +67,7 @@ impl SuiteJudge {
         } else {
             let mut outcome = run(&add_constants)?;
             let SuiteLog { early_end, healed_at, .. } = *log.lock();
-            outcome.reached.extend((early_end == Some(EarlyEnd::Doubtful)).then_some((NEEDS_WHOLE_RUN, 1)));
+            outcome.caveats.needs_whole_run = early_end == Some(EarlyEnd::Doubtful);
             // A run that its observer has cut short says nothing about its case.
             let has_ended = early_end.is_some() || (healed_at.is_some() && !reruns.ends_at_heal());
             if !has_ended || (outcome.violation().is_some() && !misses_recovery(&outcome)) {

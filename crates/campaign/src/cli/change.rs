@@ -167,7 +167,7 @@ fn wording_of(runs: &Runs<'_>, case: &Case) -> Result<Wording, String> {
     let mut names = NodeNames::default();
     let options = RunOptions { trace: Some(&mut |record: &Record| names.follow(record)), ..RunOptions::default() };
     let (outcome, _) = runs.run_with_errors(case, options).map_err(|error| error.to_string())?;
-    Ok(wording(&names, outcome.plan_origin()))
+    Ok(wording(&names, outcome.plan_origin))
 }
 
 fn expectation(wording: &Wording) -> String {

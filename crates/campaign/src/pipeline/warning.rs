@@ -3,11 +3,11 @@
 use std::fmt;
 
 use sim::test_names::PASSED_LABEL;
-use sim::{Hex, UNREAD};
+use sim::{Gap, Hex, UNREAD};
 
 use crate::diagnosis::promise::judges_data;
 use crate::quantity::{counted, in_words};
-use crate::report::gaps::{Gap, SEEDS_MIN};
+use crate::report::gaps::{self, SEEDS_MIN};
 use crate::report::{GoalState, GoalTotal, HEALTH_SEEDS, Report, Symptom};
 use crate::run::errors::{IncidentKind, JudgedWrites};
 use crate::run::flaky::{CalmFailure, CalmTests};
@@ -146,7 +146,7 @@ impl Warning {
     pub(crate) fn is_gap(&self) -> bool {
         match self {
             Warning::Health(symptom) | Warning::Unanswered(symptom) => symptom.is_vacuous(),
-            Warning::Gap(gap, _) => Gap::TOTAL.contains(gap),
+            Warning::Gap(gap, _) => gaps::TOTAL.contains(gap),
             Warning::MostlyKnown { runs, seeds } => runs >= seeds && *seeds >= SEEDS_MIN,
             Warning::NoContact
             | Warning::AlwaysFails { .. }
@@ -163,7 +163,7 @@ impl Warning {
     /// Returns the kinds that can be [gaps](Self::is_gap).
     pub(crate) fn kinds_of_gap() -> Vec<&'static str> {
         let health = HealthCheck::ALL.map(|check| Warning::Health(Symptom { check, seen: String::new() }));
-        let of_runs = Gap::TOTAL.map(|gap| Warning::Gap(gap, String::new()));
+        let of_runs = gaps::TOTAL.map(|gap| Warning::Gap(gap, String::new()));
         let others = [
             Warning::NoContact,
             Warning::AlwaysFails { test: String::new(), sentence: String::new() },
@@ -182,7 +182,7 @@ impl Warning {
     pub(crate) fn allowed_by(&self) -> Option<HealthCheck> {
         match self {
             Warning::Health(symptom) | Warning::Unanswered(symptom) => Some(symptom.check),
-            Warning::Gap(gap, _) => Some(gap.relative()),
+            Warning::Gap(gap, _) => Some(gaps::relative(*gap)),
             Warning::NeverJudged(_) => Some(HealthCheck::Unjudged),
             Warning::NoContact => Some(HealthCheck::AllOperationsFailed),
             _ => None,
@@ -221,7 +221,7 @@ impl Warning {
             Warning::Goal(..) => "outdated_exemption",
             Warning::NoContact => "no_contact",
             Warning::Health(symptom) | Warning::Unanswered(symptom) => symptom.check.name(),
-            Warning::Gap(gap, _) => gap.name(),
+            Warning::Gap(gap, _) => gaps::name(*gap),
             Warning::Ignored(_) => "ignored",
             Warning::Unrecoverable { .. } => "unrecoverable",
             Warning::UnreadWrites { .. } => "unread_writes",
@@ -294,7 +294,7 @@ impl Warning {
                 "check the address and the port, and that the server does not listen on loopback only"
             }
             Warning::Health(symptom) | Warning::Unanswered(symptom) => symptom.advice(),
-            Warning::Gap(gap, _) => gap.advice(),
+            Warning::Gap(gap, _) => gaps::advice(*gap),
             Warning::Ignored(_) => "a part of the test has no effect",
             Warning::Unrecoverable { .. } => "no progress was possible in these seeds, so they tested only safety",
             Warning::UnreadWrites { .. } => {

@@ -7,10 +7,10 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use sim::protocol::protocol_spec;
-use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Expansion, FaultClass, FaultKind, Outcome, prescribes_faults};
+use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Expansion, FaultClass, FaultKind, Gap, Outcome, prescribes_faults};
 
 use crate::quantity::Quantity;
-use crate::report::gaps::{Gap, Gaps, SEEDS_MIN};
+use crate::report::gaps::{self, Gaps, SEEDS_MIN};
 use crate::report::ignored::Ignored;
 use crate::report::{FaultTotal, Report, Unrecoverable};
 use crate::scenario::{HealthCheck, Scenario};
@@ -60,7 +60,7 @@ impl HealthData {
             signs: Signs::default(),
             ignored: Ignored::default(),
             is_scripted,
-            gap_of_faults: Gap::of_faults(spec, &kinds, !expansion.without.is_empty() || prescribes_faults(spec)),
+            gap_of_faults: gaps::of_faults(spec, &kinds, !expansion.without.is_empty() || prescribes_faults(spec)),
             kinds,
             has_faults: FaultKind::ALL
                 .into_iter()
@@ -150,7 +150,10 @@ impl Report {
     /// Returns the gaps that nobody has accepted, each with its finding.
     pub(crate) fn gaps(&self) -> impl Iterator<Item = (Gap, String)> {
         let HealthData { signs, gap_of_faults, allowed, .. } = &self.health_data;
-        signs.gaps.findings(*gap_of_faults, self.has_passed()).filter(|(gap, _)| !allowed.contains(&gap.relative()))
+        signs
+            .gaps
+            .findings(*gap_of_faults, self.has_passed())
+            .filter(|(gap, _)| !allowed.contains(&gaps::relative(*gap)))
     }
 
     /// Returns the number of seeds with a gap, unless the settings alone show it.

@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use sim::Outcome;
-use sim::labels::{IF_UNUSED_PREFIX, WARNING_PREFIX};
 
 /// What some runs have ignored.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -19,12 +18,9 @@ pub(crate) struct Ignored {
 
 impl Ignored {
     pub(super) fn take(&mut self, outcome: &Outcome) {
-        for (label, uses) in &outcome.reached {
-            if let Some(text) = label.strip_prefix(WARNING_PREFIX) {
-                self.certain.insert(text.to_owned());
-            } else if let Some(text) = label.strip_prefix(IF_UNUSED_PREFIX) {
-                *self.suspected.entry(text.to_owned()).or_default() |= *uses > 0;
-            }
+        self.certain.extend(outcome.caveats.warnings.iter().cloned());
+        for (text, is_used) in &outcome.caveats.if_unused {
+            *self.suspected.entry(text.clone()).or_default() |= is_used;
         }
         for label in outcome.counts.keys() {
             if !self.facts.contains(*label) {

@@ -4,7 +4,7 @@ use std::fmt;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use sim::{LONGEST_OUTAGE_NS, Outcome, RESTARTS, UNANSWERED};
+use sim::{Outcome, RESTARTS, Time, UNANSWERED};
 
 use super::Report;
 use super::histogram::Histogram;
@@ -43,8 +43,8 @@ impl Report {
 
 impl SeedFigures {
     pub(super) fn take(&mut self, outcome: &Outcome) {
-        let Some(outage_ns) = outcome.reached.get(LONGEST_OUTAGE_NS) else { return };
-        self.longest_outage_ns.add_rounded(*outage_ns);
+        let Some(outage) = outcome.longest_outage else { return };
+        self.longest_outage_ns.add_rounded(Time::from_duration(outage).as_nanos());
         let responded = outcome.counts.get("responded").copied().unwrap_or(0);
         self.answered.add(responded.saturating_sub(outcome.reached.get(UNANSWERED).copied().unwrap_or(0)));
     }

@@ -115,7 +115,7 @@ impl Branches<'_> {
                 self.outcome.plan_time(self.violation.time) + Duration::from_nanos(self.violation.time.as_nanos() / 8);
         }
         let seed = Hex(mix(case.seed.0, u64::from(number)));
-        Redraw { begin, origin: self.outcome.plan_origin(), seed }.apply(
+        Redraw { begin, origin: self.outcome.plan_origin, seed }.apply(
             case,
             &self.outcome.items,
             self.runs.scenario.spec(),

@@ -24,7 +24,6 @@ use std::sync::Arc;
 use sim::LiveTrace;
 use sim::file_system::ShowDisk;
 use sim::knobs::WARM_UP_NS;
-use sim::labels::SUSPECTED_MISTAKE;
 use sim::sweep::PointLog;
 use sim::{
     Case, CaseError, ClaimLog, HALTED, NOT_SIMULATED, Outcome, Record, RunContext, RunOptions, StateLog, Time,
@@ -208,7 +207,7 @@ impl Runs<'_> {
     ///
     /// The first run cannot decide: a crash that loses a database user looks like a wrong password.
     fn mistake_without_faults(&self, case: &Case, outcome: &Outcome) -> Option<String> {
-        let is_suspected = outcome.reached.contains_key(SUSPECTED_MISTAKE) && !outcome.counts.contains_key("set_up");
+        let is_suspected = outcome.caveats.suspects_mistake && !outcome.counts.contains_key("set_up");
         outcome.violation().filter(|violation| is_suspected && violation.signature != HALTED)?;
         let mut warm = with_warm_up(case);
         warm.plan.items.clear();

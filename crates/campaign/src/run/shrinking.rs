@@ -263,12 +263,15 @@ impl Search<'_> {
     }
 
     /// The shrinker compares only signatures and identities. So a run that [cannot replace](triage::may_replace) the original passes for it.
-    fn without_other_failure(&self, case: &sim::Case, outcome: Outcome) -> Outcome {
+    fn without_other_failure(&self, case: &sim::Case, mut outcome: Outcome) -> Outcome {
         let found = Diagnosis::of_outcome(&outcome);
         let found = found
             .map(|found| Diagnosis { known_as: super::failure::accepted(self.runs.scenario, case, &outcome), ..found });
         let is_other = found.is_some_and(|found| !triage::may_replace(&self.original, &found));
-        if is_other { Outcome { end: End::Passed, ..outcome } } else { outcome }
+        if is_other {
+            outcome.end = End::Passed;
+        }
+        outcome
     }
 
     /// Returns the next candidate with its time, or `None` if the search is over.

@@ -1,6 +1,5 @@
 //! Reasons why a failure may be a mistake of the test, and no bug of the system.
 
-use sim::labels::FALSE_FACT_PREFIX;
 use sim::model::{Action, Plan};
 use sim::protocol::protocol_spec;
 use sim::{Case, Fault, FaultClass, FaultKind, Outcome, Spec, is_hosted};
@@ -56,7 +55,7 @@ fn drift(spec: &Spec, stored: &StoredCase) -> Option<String> {
 }
 
 fn false_facts(outcome: &Outcome) -> Option<String> {
-    let nodes: Vec<&str> = outcome.reached.keys().filter_map(|label| label.strip_prefix(FALSE_FACT_PREFIX)).collect();
+    let nodes = Vec::from_iter(outcome.caveats.false_facts.iter().map(ToString::to_string));
     let nodes = Some(nodes.join(", ")).filter(|nodes| !nodes.is_empty())?;
     Some(format!(
         "a stop of {nodes} made `when_durable` state a fact about unsynced bytes, and a later crash lost them;\n          \

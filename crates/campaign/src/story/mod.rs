@@ -246,7 +246,7 @@ impl FailureReport {
         let (story, output) = heard.unzip();
         let Seen { clues, restarts, threads, names, printed, states, backtrace, opening, errors } = seen;
         let (spec, case) = (runs.scenario.spec(), &failure.stored.case);
-        let wording = wording(&names, outcome.map_or(Time::ZERO, Outcome::plan_origin));
+        let wording = wording(&names, outcome.map_or(Time::ZERO, |outcome| outcome.plan_origin));
         strikes.wording = wording.clone();
         let compare = || printed.unusual(runs, case, !errors.all().is_empty());
         let (unusual, usual) = story.as_ref().and_then(|_| unless_slow(compare)).unwrap_or_default();

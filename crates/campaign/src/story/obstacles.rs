@@ -1,8 +1,7 @@
 //! The absent calls, the limits and the outside names that the processes of a failure have met. They may be its cause, but most are harmless.
 
-use sim::labels::OUTSIDE_PREFIX;
 use sim::model::Wording;
-use sim::{ABSENT_PREFIX, Case, LIMIT_PREFIX, NodeId, Outcome, PROCESS_PREFIX, Violation, is_of_engine};
+use sim::{Case, NodeId, Obstacle, Outcome, Violation, is_of_engine};
 
 /// Returns the lines for the block of a failed run.
 pub(super) fn lines(case: &Case, outcome: &Outcome, wording: &Wording) -> Vec<String> {
@@ -10,13 +9,15 @@ pub(super) fn lines(case: &Case, outcome: &Outcome, wording: &Wording) -> Vec<St
         Some(node) => vec![node],
         None => case.nodes.iter().copied().chain(case.workload.clients.iter().map(|load| load.id)).collect(),
     };
-    let absent = list(outcome, wording, &processes, ABSENT_PREFIX, "tried").map(|list| {
+    let absent = list(outcome, wording, &processes, |it| matches!(it, Obstacle::Absent(_)), "tried").map(|list| {
         format!("absent: {list} (Squall responds like a kernel without this feature; most programs do without it)")
     });
-    let limits = list(outcome, wording, &processes, LIMIT_PREFIX, "reached").map(|list| format!("limits: {list}"));
-    let outside = list(outcome, wording, &processes, OUTSIDE_PREFIX, "looked up").map(|list| {
-        format!("outside: {list} (no machine of the simulation has such a name; a stub service can take it)")
-    });
+    let limits = list(outcome, wording, &processes, |it| matches!(it, Obstacle::Limit { .. }), "reached")
+        .map(|list| format!("limits: {list}"));
+    let outside =
+        list(outcome, wording, &processes, |it| matches!(it, Obstacle::OutsideName(_)), "looked up").map(|list| {
+            format!("outside: {list} (no machine of the simulation has such a name; a stub service can take it)")
+        });
     absent.into_iter().chain(limits).chain(outside).collect()
 }
 
@@ -29,11 +30,17 @@ fn only_node(violation: &Violation) -> Option<NodeId> {
 }
 
 /// For example `n1, n2 tried bpf, ptrace · c1 tried bpf`.
-fn list(outcome: &Outcome, wording: &Wording, processes: &[NodeId], kind: &str, verb: &str) -> Option<String> {
-    let mut groups: Vec<(String, Vec<&str>)> = Vec::new();
+fn list(
+    outcome: &Outcome,
+    wording: &Wording,
+    processes: &[NodeId],
+    is_listed: fn(&Obstacle) -> bool,
+    verb: &str,
+) -> Option<String> {
+    let mut groups: Vec<(String, Vec<String>)> = Vec::new();
     for process in processes {
-        let prefix = format!("{PROCESS_PREFIX}{process}.{kind}");
-        let met: Vec<&str> = outcome.reached.keys().filter_map(|label| label.strip_prefix(&prefix)).collect();
+        let met = outcome.caveats.obstacles.iter().filter(|(id, obstacle)| id == process && is_listed(obstacle));
+        let met = Vec::from_iter(met.map(|(_, obstacle)| obstacle.to_string()));
         match groups.iter_mut().find(|(_, known)| *known == met) {
             Some((names, _)) => *names += &format!(", {}", wording.node(*process)),
             None if met.is_empty() => {}

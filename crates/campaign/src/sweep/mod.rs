@@ -42,7 +42,7 @@ use self::periodic::PeriodicRequests;
 use self::schedule::SuiteSchedule;
 pub(crate) use self::settings::UntestedValues;
 use self::suspicions::Suspicions;
-pub use self::variant::{NEEDS_WHOLE_RUN, calm_case};
+pub use self::variant::calm_case;
 use self::variant::{PlannedInjection, TargetedFault, VariantKind, subject};
 pub(crate) use self::variant::{RunObservations, Variant};
 use crate::run::boots;
@@ -317,7 +317,7 @@ impl<'a> Sweep<'a> {
             self.budget.settle(&aim.payer(), *quote, work, is_repetition);
         } else if aim.is_brief {
             self.schedule.charge_cheap(work);
-            if outcome.reached.contains_key(NEEDS_WHOLE_RUN) {
+            if outcome.caveats.needs_whole_run {
                 self.schedule.follow_up(subject(key, at), TargetedFault { is_brief: false, ..aim.clone() });
             }
         } else {

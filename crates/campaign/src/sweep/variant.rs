@@ -17,9 +17,6 @@ const TAIL_MS: u64 = 6_000;
 /// The seeds among which the calm run looks for one that shares its warm-up.
 const CALM_TRIES: u64 = 64;
 
-/// The label of a brief variant that has ended before its programs worked again. Only the whole run tells whether they ever do.
-pub const NEEDS_WHOLE_RUN: &str = "suite_needs_whole_run";
-
 /// A run of the sweep.
 pub(crate) struct Variant {
     pub(crate) case: Case,
@@ -106,7 +103,7 @@ impl RunObservations {
     ) -> RunObservations {
         rhythms.end = outcome.time;
         let tested = outcome.faults.values().any(|count| count.fired > 0).then(|| case.knobs.clone());
-        let base = || Base::new(case.with_learned(outcome), &outcome.items, outcome.plan_origin());
+        let base = || Base::new(case.with_learned(outcome), &outcome.items, outcome.plan_origin);
         let tail =
             log.work() * TAIL_MS / (outcome.plan_time(outcome.time).as_duration().as_millis() as u64).max(TAIL_MS);
         RunObservations {

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::mem::ManuallyDrop;
 use std::time::Duration;
 
-use sim::{Case, Checks, Evaluated, Event, Finding, Observed, Recovery};
+use sim::{Case, Caveats, Checks, Evaluated, Event, Finding, Observed, Recovery};
 
 use super::fact::{LogFact, Replicated};
 
@@ -101,5 +101,9 @@ impl<P: Replicated, C: Checks<P>> Checks<P> for ByKind<C> {
 
     fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
         self.0.reached(goals);
+    }
+
+    fn add_caveats(&self, caveats: &mut Caveats) {
+        self.0.add_caveats(caveats);
     }
 }

@@ -3,10 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use sim::labels::WARNING_PREFIX;
 use sim::{
-    Case, Checker, Event, Flaw, Judgement, NodeId, Observed, OperationId, PlanEvent, ProcessEvent, Time, UNANSWERED,
-    UNREAD, Witness,
+    Case, Caveats, Checker, Event, Flaw, Judgement, NodeId, Observed, OperationId, PlanEvent, ProcessEvent, Time,
+    UNANSWERED, UNREAD, Witness,
 };
 
 use super::{Operation, Output, Replicating, Reply};
@@ -304,8 +303,11 @@ impl<P: Replicating> Checker<P> for Replicas {
         let is_unread = self.views.is_empty() || self.views.keys().any(|replica| self.awaits(*replica));
         let unread = u64::from(is_unread && self.acknowledged > 0);
         counts.extend([(UNANSWERED, self.unanswered), (UNREAD, unread)].into_iter().filter(|(_, count)| *count > 0));
+    }
+
+    fn add_caveats(&self, caveats: &mut Caveats) {
         if self.has_repetition && self.may_retry {
-            counts.insert(sim::interned(&format!("{WARNING_PREFIX}{REPEATED}")), 1);
+            caveats.warn(REPEATED);
         }
     }
 }

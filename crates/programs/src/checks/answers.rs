@@ -2,12 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use campaign::Gap;
 use oracle::isolation::Reads;
 use oracle::linearizability::Answer;
 use oracle::{messages, replicated};
 use sim::labels::RECOVERY;
-use sim::{Checks, Evaluated, Event, Extent, Finding, Observed, UNANSWERED};
+use sim::{Caveats, Checks, Evaluated, Event, Extent, Finding, Gap, Observed, UNANSWERED};
 
 use crate::record::{Recorded, is_returned};
 use crate::vocabulary::Vocabulary;
@@ -44,7 +43,10 @@ impl Checks<Vocabulary> for AnswerCounter {
 
     fn reached(&self, counts: &mut BTreeMap<&'static str, u64>) {
         counts.extend((self.unanswered > 0).then_some((UNANSWERED, self.unanswered)));
-        counts.extend(self.has_data.map(|has_data| Gap::NoDataRead.count(!has_data)));
+    }
+
+    fn add_caveats(&self, caveats: &mut Caveats) {
+        caveats.gaps.extend(self.has_data.map(|has_data| (Gap::NoDataRead, !has_data)));
     }
 }
 

@@ -3,11 +3,10 @@
 use std::collections::BTreeMap;
 use std::marker::PhantomData;
 
-use campaign::Gap;
 use oracle::linearizability::{Answer, Linearizability, Model, Modelled};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use sim::{Checker, Event, Extent, Judgement, Observed, OperationId, Protocol};
+use sim::{Caveats, Checker, Event, Extent, Gap, Judgement, Observed, OperationId, Protocol};
 
 use crate::record::ProgramFact;
 use crate::vocabulary::Vocabulary;
@@ -90,7 +89,10 @@ where
 
     fn add_counts(&self, counts: &mut BTreeMap<&'static str, u64>) {
         Checker::<TypedVocabulary<M>>::add_counts(&self.checker, counts);
-        counts.extend(self.answers.has_data.map(|has_data| Gap::NoDataRead.count(!has_data)));
+    }
+
+    fn add_caveats(&self, caveats: &mut Caveats) {
+        caveats.gaps.extend(self.answers.has_data.map(|has_data| (Gap::NoDataRead, !has_data)));
     }
 }
 

@@ -5,8 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use sim::labels::MALFORMED_PREFIX;
-use sim::{Checks, Class, End, Io, NOT_SIMULATED, NodeId, Outcome, RunContext, RunState, Violation, interned};
+use sim::{Caveats, Checks, Class, End, Io, NOT_SIMULATED, NodeId, Outcome, RunContext, RunState, Violation};
 
 use crate::vocabulary::Vocabulary;
 
@@ -39,7 +38,7 @@ pub(super) fn suspect(refusal: Option<String>, io: &Io<'_, Vocabulary>) {
 
 /// Refuses a run with a malformed record. That also explains missing progress, because the record may be `setup_complete`.
 pub(crate) fn settle(outcome: &mut Outcome) {
-    let Some(refusal) = outcome.reached.keys().find_map(|label| label.strip_prefix(MALFORMED_PREFIX)) else { return };
+    let Some(refusal) = outcome.caveats.malformed_record.as_deref() else { return };
     if outcome.violation().is_none_or(|violation| violation.class == Class::Liveness) {
         outcome.end = End::Failed(Box::new(Violation {
             class: Class::Panic,
@@ -59,9 +58,8 @@ impl Checks<Vocabulary> for MalformedRecordCheck {
         context.share(&self.0);
     }
 
-    fn reached(&self, labels: &mut BTreeMap<&'static str, u64>) {
+    fn add_caveats(&self, caveats: &mut Caveats) {
         let refusals = self.0.lock();
-        let first = refusals.first.iter().chain(refusals.suspected.values()).next();
-        labels.extend(first.map(|refusal| (interned(&format!("{MALFORMED_PREFIX}{refusal}")), 1)));
+        caveats.malformed_record = refusals.first.iter().chain(refusals.suspected.values()).next().cloned();
     }
 }

@@ -37,7 +37,7 @@
 //! | `conversations` | decodes its connections, for points and reports |
 //! | `transcript` | the requests of all programs, with their responses and their writes |
 //! | `calls` | who calls whom, and for which request |
-//! | `obstacles` | counts the absent calls and the limits that a program meets |
+//! | `obstacles` | names the limits that a program meets |
 
 mod alarm;
 pub mod blueprint;

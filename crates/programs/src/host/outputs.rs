@@ -3,7 +3,7 @@
 use os::disk::DiskOutput;
 use os::message::{Exit, JobId, JobOutput, Output, Panic, Subject, killed_by, signal_text};
 use os::shared::Act;
-use sim::{Io, NodeId, OperationId, Process, Remark, interned, set_unserved};
+use sim::{Io, NodeId, Obstacle, OperationId, Process, Remark, interned, set_unserved};
 
 use super::containers::RunningContainerGuard;
 use super::conversations::SegmentMessages;
@@ -42,9 +42,9 @@ impl Hosted {
                 }
             }
             Output::Work(work) => self.points.iter().for_each(|points| points.on_work(&work, io)),
-            Output::Absent(feature) => obstacles::count_absent(&feature, io),
-            Output::OutsideName(name) => obstacles::count_outside_name(&name, io),
-            Output::Exhausted(quota) => obstacles::count_limit(quota, io),
+            Output::Absent(feature) => io.meet(Obstacle::Absent(feature)),
+            Output::OutsideName(name) => io.meet(Obstacle::OutsideName(name)),
+            Output::Exhausted(quota) => io.meet(obstacles::of_limit(quota)),
             Output::Disk(output) => {
                 if let DiskOutput::Failed(file, _) = output {
                     self.exit_policy.on_disk_error(file);

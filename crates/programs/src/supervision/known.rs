@@ -2,13 +2,13 @@
 //!
 //! Nothing here is an event, so a further one changes no run.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use campaign::{IncidentKind, IncidentRules, Scenario, ServerError, messages_to_match};
 use sim::{
-    ASSERTION_PREFIX, Checks, Event, FaultKind, Finding, Io, NodeId, Observed, Outcome, PROCESS_PREFIX, ProcessEvent,
-    RunContext, RunState, interned, property_of,
+    ASSERTION_PREFIX, Caveats, Checks, Event, FaultKind, Finding, Io, NodeId, Observed, Outcome, ProcessEvent,
+    RunContext, RunState, property_of,
 };
 
 use super::pattern::TextPattern;
@@ -151,18 +151,17 @@ pub struct KnownOutputCheck(RunState<OutputMatches>);
 #[derive(Clone, Default)]
 struct OutputMatches {
     failures: Arc<[KnownFailureRule]>,
-    /// The labels of the patterns that each node has matched since its last boot.
-    labels: BTreeMap<NodeId, BTreeSet<&'static str>>,
+    /// The names of the patterns that each process has matched since its last boot.
+    matched: BTreeSet<(NodeId, String)>,
 }
 
 /// Takes a line of a node or a client.
 pub fn hear(line: &str, io: &Io<'_, Vocabulary>) {
     let Some(mut heard) = io.context().lock::<OutputMatches>() else { return };
-    let OutputMatches { failures, labels } = &mut *heard;
+    let OutputMatches { failures, matched } = &mut *heard;
     for known in failures.iter().filter(|known| known.concerns(io.id())) {
         if known.output.as_ref().is_some_and(|pattern| pattern.is_match(line)) {
-            let label = interned(&format!("{PROCESS_PREFIX}{}{}", io.id(), label_end(&known.name)));
-            labels.entry(io.id()).or_default().insert(label);
+            matched.insert((io.id(), known.name.clone()));
         }
     }
 }
@@ -203,17 +202,11 @@ fn find(failures: &[KnownFailureRule], outcome: &Outcome) -> Option<String> {
 /// The line of one node must not excuse the exit of another. A failure of the whole cluster can have its cause in any node.
 /// The line of a client excuses only a failure of this client.
 fn was_printed(name: &str, blamed: Option<NodeId>, outcome: &Outcome) -> bool {
-    let end = label_end(name);
-    let mut nodes = outcome.reached.keys().filter_map(|label| label.strip_prefix(PROCESS_PREFIX)?.strip_suffix(&end));
     let counts = |id: NodeId| match id.is_client() {
         true => outcome.violation().is_some_and(|violation| violation.node == Some(id)),
         false => blamed.is_none_or(|blamed| blamed == id),
     };
-    nodes.any(|node| node.parse().is_ok_and(counts))
-}
-
-fn label_end(name: &str) -> String {
-    format!(".known.{name}")
+    outcome.caveats.known_output.iter().any(|(id, matched)| matched == name && counts(*id))
 }
 
 impl Checks<Vocabulary> for KnownOutputCheck {
@@ -224,11 +217,11 @@ impl Checks<Vocabulary> for KnownOutputCheck {
     /// A program prints nothing before the event of its boot.
     fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<Finding>) {
         if let Event::Process(ProcessEvent::Booted { .. }) = observed.what {
-            self.0.lock().labels.remove(&observed.node);
+            self.0.lock().matched.retain(|(id, _)| *id != observed.node);
         }
     }
 
-    fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
-        goals.extend(self.0.lock().labels.values().flatten().map(|label| (*label, 1)));
+    fn add_caveats(&self, caveats: &mut Caveats) {
+        caveats.known_output.clone_from(&self.0.lock().matched);
     }
 }

@@ -1,6 +1,6 @@
 //! `squall run` prints the output of each process under its name, and then what has worked.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -11,10 +11,9 @@ use programs::diagnostics::streams::LineBuffers;
 use programs::host::listener::{OutputEvent, OutputListener};
 use programs::launch::layout::ClusterLayout;
 use programs::supervision::startup::READY;
-use sim::labels::{OUTSIDE_PREFIX, WARNING_PREFIX};
 use sim::{
-    ABSENT_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, Case, Class, Event, HALTED, LIMIT_PREFIX, NOT_SIMULATED, NodeId,
-    OPERATOR_FACT, Outcome, PROCESS_PREFIX, PlanEvent, ProcessEvent, Record, Remark, Seed, Time,
+    CLIENT_ATTEMPTS, CLIENT_CONTACTS, Case, Class, Event, HALTED, NOT_SIMULATED, NodeId, OPERATOR_FACT, Obstacle,
+    Outcome, PlanEvent, ProcessEvent, Record, Remark, Seed, Time,
 };
 
 use super::CalmRun;
@@ -255,21 +254,23 @@ impl RunSummary {
         if counted(CHECK_PASSED) > 0 {
             row("check:", "passed");
         }
-        for (title, prefix) in [("absent:", ABSENT_PREFIX), ("limits:", LIMIT_PREFIX)] {
-            let names: Vec<&str> = outcome.reached.keys().filter_map(|label| label.strip_prefix(prefix)).collect();
-            if !names.is_empty() {
-                row(title, &names.join(", "));
+        let (mut absent, mut limits, mut outside) = (BTreeSet::new(), BTreeSet::new(), Vec::new());
+        for (id, obstacle) in &outcome.caveats.obstacles {
+            match obstacle {
+                Obstacle::Absent(_) => _ = absent.insert(obstacle.to_string()),
+                Obstacle::Limit { .. } => _ = limits.insert(obstacle.to_string()),
+                _ => outside.push(format!("{} looked up {obstacle}", self.layout.host_name(*id))),
             }
         }
-        for label in outcome.reached.keys().filter_map(|label| label.strip_prefix(PROCESS_PREFIX)) {
-            let Some((id, name)) = label.split_once(&format!(".{OUTSIDE_PREFIX}")) else { continue };
-            let host = id.parse().map_or(id.to_owned(), |id| self.layout.host_name(id));
-            row(
-                "outside:",
-                &format!("{host} looked up {name}, which does not exist here; a stub service can take that name"),
-            );
+        for (title, names) in [("absent:", absent), ("limits:", limits)] {
+            if !names.is_empty() {
+                row(title, &Vec::from_iter(names).join(", "));
+            }
         }
-        outcome.reached.keys().filter_map(|it| it.strip_prefix(WARNING_PREFIX)).for_each(|text| row("warning:", text));
+        for lookup in outside {
+            row("outside:", &format!("{lookup}, which does not exist here; a stub service can take that name"));
+        }
+        outcome.caveats.warnings.iter().for_each(|text| row("warning:", text));
         self.threads.iter().take(THREADS_MAX).for_each(|thread| row("waits:", thread));
 
         let (exit, verdict) = match outcome.violation() {

@@ -9,7 +9,6 @@ use programs::launch::layout::ClusterLayout;
 use programs::supervision::reported::state;
 use programs::vocabulary::Vocabulary;
 use sim::knobs::KEY_SUFFIX;
-use sim::labels::SUSPECTED_MISTAKE;
 use sim::{Io, NodeId, Time};
 
 use super::progress::{self, of_client};
@@ -65,7 +64,7 @@ impl FirstContactTracker {
     /// Marks a cold start, so that a failure is repeated without faults. With a silent server, the run can end before the first try times out.
     pub(super) fn begin(io: &mut Io<'_, Vocabulary>) {
         if !io.is_warming_up() {
-            io.count(SUSPECTED_MISTAKE, 1);
+            io.caveats().suspects_mistake = true;
         }
     }
 
@@ -82,7 +81,7 @@ impl FirstContactTracker {
             Failure::Rejected(_) | Failure::Unknown(_) => return,
             Failure::Foreign(_) if io.is_warming_up() => refuse_mistake(&format!("{key}: {text}")),
             Failure::Foreign(_) | Failure::Garbage(_) => {
-                io.count(SUSPECTED_MISTAKE, matches!(failure, Failure::Foreign(_)).into());
+                io.caveats().suspects_mistake |= matches!(failure, Failure::Foreign(_));
                 return state(PROTOCOL.broken, 0, format_args!("prepared the service, and {text}"), io);
             }
             Failure::Silent(_) => format!("{key}: {text}; expected a server for this protocol"),
@@ -91,7 +90,7 @@ impl FirstContactTracker {
         };
         // The faults of a cold start can make a server hang, or lose the user that a set-up has created.
         if !io.is_warming_up() {
-            io.count(SUSPECTED_MISTAKE, 1);
+            io.caveats().suspects_mistake = true;
         } else if io.now() >= *self.first_doubt.get_or_insert(io.now()) + PATIENCE {
             refuse_mistake(&mistake);
         }

@@ -1,12 +1,14 @@
 //! Tells whether a run has tested nothing, although its properties hold. A campaign warns if most of its runs say so.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use campaign::Gap;
 use programs::checks::activity::{DiskEffect, RunActivity};
 use programs::vocabulary::Vocabulary;
-use sim::{Case, Checks, Event, Fact, Finding, NodeId, Observed, PlanEvent, ProcessEvent, RunContext, RunState, Time};
+use sim::{
+    Case, Caveats, Checks, Event, Fact, Finding, Gap, NodeId, Observed, PlanEvent, ProcessEvent, RunContext, RunState,
+    Time,
+};
 
 use super::properties::CHECK_PASSED;
 use crate::model::ScenarioDescription;
@@ -124,7 +126,7 @@ impl Checks<Vocabulary> for VacuousRunCheck {
         }
     }
 
-    fn reached(&self, labels: &mut BTreeMap<&'static str, u64>) {
+    fn add_caveats(&self, caveats: &mut Caveats) {
         let Some(healed_at) = self.healed_at.filter(|_| self.has_faults) else { return };
         let (activity, is_script_short) = (self.activity.lock(), self.is_script_short(healed_at));
         let lacks_data = self.lacks_data(&activity);
@@ -137,6 +139,6 @@ impl Checks<Vocabulary> for VacuousRunCheck {
             (Gap::CheckWithoutData, lacks_data),
             (Gap::CheckWithoutWrite, self.lacks_final_write(&activity).filter(|_| lacks_data != Some(true))),
         ];
-        labels.extend(gaps.into_iter().filter_map(|(gap, is_open)| Some(gap.count(is_open?))));
+        caveats.gaps.extend(gaps.into_iter().filter_map(|(gap, is_open)| Some((gap, is_open?))));
     }
 }

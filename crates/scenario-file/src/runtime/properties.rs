@@ -10,7 +10,7 @@ use oracle::replicated::Replicas;
 use programs::checks::linearizability::Linearizable;
 use programs::supervision::reported::{INIT, SupervisorProperty};
 use programs::vocabulary::Vocabulary;
-use sim::{BoxedChecks, Case, Checker, Checks, Evaluated, Finding, Observed, Property};
+use sim::{BoxedChecks, Case, Caveats, Checker, Checks, Evaluated, Finding, Observed, Property};
 
 use crate::model::ScenarioDescription;
 use crate::model::clients::Model;
@@ -109,5 +109,9 @@ impl Checks<Vocabulary> for Properties {
 
     fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
         self.0.iter().for_each(|property| property.reached(goals));
+    }
+
+    fn add_caveats(&self, caveats: &mut Caveats) {
+        self.0.iter().for_each(|property| property.add_caveats(caveats));
     }
 }

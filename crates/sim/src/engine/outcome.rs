@@ -1,18 +1,19 @@
 //! The result of a run.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use crate::case::model::{self, Cue, Trigger};
 use crate::case::parts::{Fate, FaultKind, ItemOutcome, Target};
 use crate::case::stored::Plan;
-use crate::case::stored::knobs::WARM_UP_NS;
-use crate::case::stored::labels::prefix_of_line;
+use crate::judge::caveats::Caveats;
 use crate::judge::check::Violation;
 use crate::judge::property::{Evaluated, Recovery};
 use crate::vocabulary::{Digest, NodeId, OperationId, Time};
 
 /// The result of a run.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Outcome {
     /// The end of the run.
     pub end: End,
@@ -22,6 +23,14 @@ pub struct Outcome {
     pub events: u64,
     /// The virtual time at the end.
     pub time: Time,
+    /// The moment from which the times of the plan count: the end of the [warm-up](crate::Case::warm_up), or else 0.
+    pub plan_origin: Time,
+    /// The length of the longest outage, in a run of hosted programs.
+    pub longest_outage: Option<Duration>,
+    /// The template and the occurrence of the line of output that has set an item off, by the id of the item.
+    pub trigger_lines: BTreeMap<u32, (String, u32)>,
+    /// What qualifies the end.
+    pub caveats: Caveats,
     /// The outcome of each plan item, in the order of the plan. A misread has fired once its trap is set.
     pub items: Vec<ItemOutcome>,
     /// For each plan item the process of its trigger fact, in the order of the plan.
@@ -89,29 +98,46 @@ pub enum End {
 }
 
 impl Outcome {
+    /// Returns the outcome of a run without events.
+    pub fn new(end: End) -> Outcome {
+        Outcome {
+            end,
+            digest: Digest::START,
+            events: 0,
+            time: Time::ZERO,
+            plan_origin: Time::ZERO,
+            longest_outage: None,
+            trigger_lines: BTreeMap::new(),
+            caveats: Caveats::default(),
+            items: Vec::new(),
+            subjects: Vec::new(),
+            fates: None,
+            starts: BTreeMap::new(),
+            faults: BTreeMap::new(),
+            counts: BTreeMap::new(),
+            activity: Activity::default(),
+            reached: BTreeMap::new(),
+            properties: Vec::new(),
+            recoveries: Vec::new(),
+            core: None,
+        }
+    }
+
     /// Gives each item that a rare line has set off the template and the occurrence of this line. The run stays the same.
     pub fn name_lines(&self, plan: &mut Plan) {
         for stored in &mut plan.items {
             let mut item = model::Item::decode(stored);
             let Some(Trigger { cue: Cue::Line(wanted @ None), nth, .. }) = &mut item.onset.trigger else { continue };
-            let prefix = prefix_of_line(item.id);
-            let line =
-                self.reached.iter().find_map(|(label, occurrence)| Some((label.strip_prefix(&prefix)?, *occurrence)));
-            if let Some((template, occurrence)) = line {
-                (*wanted, *nth) = (Some(template.to_owned()), occurrence as u32);
+            if let Some((template, occurrence)) = self.trigger_lines.get(&item.id) {
+                (*wanted, *nth) = (Some(template.to_owned()), *occurrence);
                 *stored = item.encode();
             }
         }
     }
 
-    /// The moment from which the times of the plan count: the end of the [warm-up](crate::Case::warm_up), or else 0.
-    pub fn plan_origin(&self) -> Time {
-        Time::from_nanos(self.reached.get(WARM_UP_NS).copied().unwrap_or(0))
-    }
-
     /// Converts a time of this run into one of its plan.
     pub fn plan_time(&self, time: Time) -> Time {
-        Time::from_duration(time - self.plan_origin())
+        Time::from_duration(time - self.plan_origin)
     }
 
     /// The violation, if the run failed.

@@ -8,7 +8,7 @@ use crate::case::parts::FaultKind;
 use crate::case::spec::Spec;
 use crate::case::stored::Case;
 use crate::case::stored::knobs::is_learned;
-use crate::case::stored::labels::{ASSERTION_PREFIX, FIXED_LIMIT_SUFFIX, LIMIT_PREFIX};
+use crate::case::stored::labels::{ASSERTION_PREFIX, RESTARTS};
 use crate::engine::halt::HALTED;
 use crate::engine::learning::{is_asked, settle};
 use crate::engine::outcome::{Activity, End, Outcome};
@@ -20,6 +20,7 @@ use crate::engine::script::ScriptFn;
 use crate::engine::system::{System, Types};
 use crate::engine::world::{FoundDisks, Phase, Shell, State, Stuck, World};
 use crate::event::Record;
+use crate::judge::caveats::{Caveats, Obstacle};
 use crate::judge::check::Violation;
 use crate::judge::context::RunContext;
 use crate::judge::property::{Checks, Evaluated, Recovery};
@@ -268,8 +269,11 @@ fn pass_records(state: &mut State, trace: &mut dyn FnMut(&Record)) {
 /// A program has got an error that Linux would not have given it. It may cope, but if the run fails, that proves nothing.
 ///
 /// No refused `fork` explains a memory error, or answers that contradict each other. These have several witnesses.
-fn blame_fixed_limit<'a>(violation: &mut Violation, mut labels: impl Iterator<Item = &'a str>) {
-    let limit = labels.find_map(|label| label.strip_prefix(LIMIT_PREFIX)?.strip_suffix(FIXED_LIMIT_SUFFIX));
+fn blame_fixed_limit(violation: &mut Violation, caveats: &Caveats) {
+    let limit = caveats.obstacles.iter().find_map(|(_, obstacle)| match obstacle {
+        Obstacle::Limit { amount, key: None } => Some(amount),
+        _ => None,
+    });
     let stands = [panics::NOT_SIMULATED, panics::SANITIZER, HALTED].contains(&violation.signature.as_str());
     if let Some(limit) = limit.filter(|_| !stands && violation.witnesses.len() < 2) {
         violation.explanation = format!(
@@ -303,11 +307,14 @@ fn finish(world: &mut (dyn Shell + 'static), mut recoveries: Vec<Recovery>, opti
         *count = count.saturating_add(times);
     }
     world.reached(&mut reached);
-    world.add_measures(&mut reached);
-    world.add_warnings(&mut reached);
+    let (longest_outage, restarts) = world.disruption().unzip();
+    reached.extend(restarts.map(|count| (RESTARTS, count)));
+    let mut caveats = Caveats::default();
+    world.add_caveats(&mut caveats);
+    world.add_own_caveats(&mut caveats);
     reached.retain(|label, _| !label.starts_with(ASSERTION_PREFIX) || !observer.ignores(label));
     if let End::Failed(violation) = &mut end {
-        blame_fixed_limit(violation, reached.keys().copied());
+        blame_fixed_limit(violation, &caveats);
     }
     if end != End::Passed {
         recoveries.clear();
@@ -320,6 +327,10 @@ fn finish(world: &mut (dyn Shell + 'static), mut recoveries: Vec<Recovery>, opti
         digest: observer.digest,
         events: observer.step.number,
         time: world.now(),
+        plan_origin: world.plan_origin(),
+        longest_outage,
+        trigger_lines: world.trigger_lines(),
+        caveats,
         items: world.item_outcomes().collect(),
         subjects: world.item_subjects().collect(),
         fates,

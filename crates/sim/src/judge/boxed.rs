@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::case::stored::Case;
+use crate::judge::caveats::Caveats;
 use crate::judge::check::{Observed, WarmUp};
 use crate::judge::context::RunContext;
 use crate::judge::property::{Checks, Evaluated, Finding, Recovery};
@@ -89,6 +90,7 @@ forward! {
     fn recoveries(recoveries: &mut Vec<Recovery>);
     fn properties(properties: &mut Vec<Evaluated>);
     fn reached(goals: &mut BTreeMap<&'static str, u64>);
+    fn add_caveats(caveats: &mut Caveats);
     fn readiness() -> WarmUp;
     fn share_state(context: &mut RunContext);
 }

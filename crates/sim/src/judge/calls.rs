@@ -18,6 +18,7 @@ use super::check::{Checker, Extent, Judgement, Liveness, Observed};
 use super::property::{Checks, Property};
 use crate::case::stored::Case;
 use crate::event::{Event, PlanEvent, ProcessEvent};
+use crate::judge::caveats::Caveats;
 use crate::vocabulary::{NoFact, NodeId, Plain, Protocol, Time, content_hash};
 
 /// The protocol of the calls of all callers.
@@ -140,6 +141,10 @@ impl<P: Protocol, C: Checker<P>> Checker<AnyCalls> for Typed<P, C> {
 
     fn add_counts(&self, counts: &mut BTreeMap<&'static str, u64>) {
         self.0.add_counts(counts);
+    }
+
+    fn add_caveats(&self, caveats: &mut Caveats) {
+        self.0.add_caveats(caveats);
     }
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::case::stored::Case;
 use crate::event::{Event, LiveEvent, ProcessEvent};
+use crate::judge::caveats::Caveats;
 use crate::judge::context::RunContext;
 use crate::vocabulary::{NodeId, Protocol, Time};
 
@@ -139,6 +140,11 @@ pub trait Checker<P: Protocol>: Clone + Send + Sync + 'static {
     /// Adds counts to those of the run, by label, as [`Io::reached`](crate::Io::reached) does for a process.
     fn add_counts(&self, counts: &mut BTreeMap<&'static str, u64>) {
         let _ = counts;
+    }
+
+    /// Adds what qualifies the verdict of the run, such as a warning.
+    fn add_caveats(&self, caveats: &mut Caveats) {
+        let _ = caveats;
     }
 }
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod boxed;
 pub(crate) mod calls;
+pub(crate) mod caveats;
 pub(crate) mod check;
 pub(crate) mod claim;
 pub(crate) mod context;

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use crate::case::stored::Case;
 use crate::event::{Event, PlanEvent};
+use crate::judge::caveats::Caveats;
 use crate::judge::check::{Checker, Extent, Flaw, Judgement, Liveness, Observed, WarmUp};
 use crate::judge::claim::{ClaimLog, overdue_message};
 use crate::judge::context::RunContext;
@@ -51,6 +52,11 @@ pub trait Checks<P: Protocol>: Clone + Send + Sync + 'static {
     /// Adds the counts of coverage goals that no single process can see, such as "a crash during a move".
     fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
         let _ = goals;
+    }
+
+    /// Adds what qualifies the verdict of the run, such as a gap.
+    fn add_caveats(&self, caveats: &mut Caveats) {
+        let _ = caveats;
     }
 
     /// Tells how far the [warm-up](Case::warm_up) has come.
@@ -102,6 +108,10 @@ macro_rules! checks_of_tuple {
 
             fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
                 $(self.$at.reached(goals);)+
+            }
+
+            fn add_caveats(&self, caveats: &mut Caveats) {
+                $(self.$at.add_caveats(caveats);)+
             }
 
             fn readiness(&self) -> WarmUp {
@@ -204,6 +214,10 @@ impl<P: Protocol, C: Checker<P>> Checks<P> for Property<C> {
 
     fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
         self.checker.add_counts(goals);
+    }
+
+    fn add_caveats(&self, caveats: &mut Caveats) {
+        self.checker.add_caveats(caveats);
     }
 }
 

@@ -1,11 +1,9 @@
 //! Tests of the shrinker with random causes of failure, without a real system. Every search must end and leave only
 //! necessary faults. Its result must not depend on the order of reports.
 
-use std::collections::BTreeMap;
-
 use sim::{
-    Activity, Candidate, Case, Class, ClientLoad, Digest, End, Fate, Fates, Fault, Hex, Item, ItemOutcome, Network,
-    NodeId, Outcome, Point, Shrinker, Shrunk, Spec, Target, Time, Violation, When, content_hash, mix,
+    Candidate, Case, Class, ClientLoad, End, Fate, Fates, Fault, Hex, Item, ItemOutcome, Network, NodeId, Outcome,
+    Point, Shrinker, Shrunk, Spec, Target, Time, Violation, When, content_hash, mix,
 };
 
 use super::rig::{MS, at, calm, n, with_items};
@@ -83,23 +81,12 @@ impl Cause {
             _ => ItemOutcome::Fired(time),
         };
         let subject = |item: &Item| matches!(item.when, When::On { .. }).then(|| n(1));
-        Outcome {
-            end,
-            digest: Digest::START,
-            events: 1 + hash % 50,
-            time,
-            items: case.plan.items.iter().map(struck).collect(),
-            subjects: case.plan.items.iter().map(subject).collect(),
-            fates: Some(self.fates(case, hash)),
-            starts: BTreeMap::new(),
-            faults: BTreeMap::new(),
-            counts: BTreeMap::new(),
-            activity: Activity::default(),
-            reached: BTreeMap::new(),
-            properties: Vec::new(),
-            recoveries: Vec::new(),
-            core: None,
-        }
+        let mut outcome = Outcome::new(end);
+        (outcome.events, outcome.time) = (1 + hash % 50, time);
+        outcome.items = case.plan.items.iter().map(struck).collect();
+        outcome.subjects = case.plan.items.iter().map(subject).collect();
+        outcome.fates = Some(self.fates(case, hash));
+        outcome
     }
 
     fn fates(&self, case: &Case, hash: u64) -> Fates {

@@ -5,19 +5,22 @@
 
 use std::env;
 use std::process::ExitCode;
+use std::time::Duration;
 
 use campaign::HealthCheck;
 use scenarios::canary::Message;
-use sim::knobs::{TIMER_SLACK_NS, WARM_UP_NS};
+use sim::knobs::TIMER_SLACK_NS;
 use sim::{Faults, Io, NoFact, NodeId, Process, Protocol, Refusal, Time};
 
-const FIGURES: [(&str, &str); 7] = [
+/// Stands for the field of the outcome, which only the engine fills.
+const OUTAGE_NS: &str = "outage_ns";
+
+const FIGURES: [(&str, &str); 6] = [
     ("RESTARTS", sim::RESTARTS),
-    ("OUTAGE", sim::LONGEST_OUTAGE_NS),
+    ("OUTAGE", OUTAGE_NS),
     ("ATTEMPTS", sim::CLIENT_ATTEMPTS),
     ("CONTACTS", sim::CLIENT_CONTACTS),
     ("UNANSWERED", sim::UNANSWERED),
-    ("WARM_UP", WARM_UP_NS),
     ("SLACK", TIMER_SLACK_NS),
 ];
 
@@ -39,11 +42,14 @@ pub(super) fn main() -> ExitCode {
         let (low, high) = range.split_once('-').unwrap_or((&range, &range));
         scenario = scenario.knob(name, low.parse().expect("a number")..=high.parse().expect("a number"));
     }
+    let scenario = campaign::settled_by(scenario.build(), |outcome| {
+        outcome.longest_outage = outcome.reached.remove(OUTAGE_NS).map(Duration::from_nanos);
+    });
     if env::args_os().len() == 1 {
         scenario.check();
         return ExitCode::SUCCESS;
     }
-    campaign::cli::main("figures", &[scenario.build()], env::args_os().skip(1))
+    campaign::cli::main("figures", &[scenario], env::args_os().skip(1))
 }
 
 /// As the node it reports the figures. As the client it answers its own operations.

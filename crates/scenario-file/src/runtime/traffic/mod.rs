@@ -28,9 +28,8 @@ use programs::launch::setup::{BootSettings, Setup};
 use programs::supervision::reported::state;
 use programs::supervision::stages::POLL;
 use programs::vocabulary::Vocabulary;
-use sim::labels::WARNING_PREFIX;
 use sim::sample::octaves;
-use sim::{Io, NodeId, Time, interned};
+use sim::{Io, NodeId, Time};
 
 use self::page::{Page, PageState, RequestCounts, STREAK};
 use self::port::PolledPort;
@@ -229,7 +228,7 @@ impl TrafficSupervisor {
                     "`GET {}{path}` still answered 429 after the heal, so its recovery was not judged; if that is a rate limit, raise it for the test",
                     port.server
                 );
-                io.count(interned(&format!("{WARNING_PREFIX}{text}")), 1);
+                io.caveats().warn(text);
             }
             of_client(io, |machine| machine.stage = ClientStage::Done);
             return state("finished", 0, format_args!("has finished"), io);

@@ -31,31 +31,8 @@ pub const ABSENT_PREFIX: &str = "sim.absent.";
 /// Begins the counted label of a limit at which a call of a program has failed. The rest describes the limit.
 pub const LIMIT_PREFIX: &str = "sim.limit.";
 
-/// Ends such a label if no scenario can raise the limit. A failure of the run is then none of the program.
-pub const FIXED_LIMIT_SUFFIX: &str = " (fixed by the harness)";
-
-/// Begins a counted label that tells which process has counted another one, such as `sim.on.n1.sim.absent.ptrace`.
+/// Begins a label whose value is no count.
 pub const PROCESS_PREFIX: &str = "sim.on.";
-
-/// Begins the label with the line that has set an item off. The template follows, and the count is its occurrence.
-pub(crate) fn prefix_of_line(item: u32) -> String {
-    format!("{PROCESS_PREFIX}line.{item}.")
-}
-
-/// Follows [`PROCESS_PREFIX`] and the id of a process, in the label of a host name that does not exist in the simulation.
-pub const OUTSIDE_PREFIX: &str = "sim.outside.";
-
-/// Begins the label with the refusal of a malformed record of an assertion. It is of one process, like [`PROCESS_PREFIX`].
-pub const MALFORMED_PREFIX: &str = "sim.on.malformed.";
-
-/// Begins the label of a node whose crash has lost the data of a fact. Its id follows. It is of one process, like [`PROCESS_PREFIX`].
-pub const FALSE_FACT_PREFIX: &str = "sim.on.false_fact.";
-
-/// Begins a label with the text of a warning about the test. Reports do not count it, like [`PROCESS_PREFIX`].
-pub const WARNING_PREFIX: &str = "sim.on.warning.";
-
-/// The same for a warning that is due only if its value is 0 in all runs.
-pub const IF_UNUSED_PREFIX: &str = "sim.on.if_unused.";
 
 /// Begins the line about a mistake in a test, which ends a run without a verdict.
 pub const MISTAKE_IN_TEST: &str = "a mistake in the test: ";
@@ -71,9 +48,6 @@ pub const SWITCHES: &str = "sim.os.switches";
 
 /// The [counted](crate::Io::count) label of a starvation that is long enough to be a fault.
 pub const STARVATIONS: &str = "sim.starvations";
-
-/// The [counted](crate::Io::count) label of a client that prepares a service during faults. If it never succeeds, the scenario file may have a mistake.
-pub const SUSPECTED_MISTAKE: &str = "sim.suspected_mistake";
 
 /// The label of the fact that a hosted node is ready.
 pub const READY: &str = "ready";
@@ -104,17 +78,11 @@ pub const UNANSWERED: &str = "sim.unanswered";
 /// The label for the number of objects with an acknowledged write that no later read has checked.
 pub const UNREAD: &str = "sim.unread";
 
-/// Begins the label of a way in which a run can test nothing. Its value is 1 if this run did so, and 0 if it did not.
-pub const GAP_PREFIX: &str = "sim.gap.";
-
 /// The property that hosted programs serve again after the heal.
 pub const RECOVERY: &str = "recovery";
 
 /// The boots of nodes after their first one. Each run of hosted programs has this label, also with 0.
 pub const RESTARTS: &str = "sim.restarts";
-
-/// The length of the longest outage. Each run of hosted programs has this label, also with 0.
-pub const LONGEST_OUTAGE_NS: &str = "sim.longest_outage_ns";
 
 /// The connections and datagrams that clients sent to nodes.
 pub const CLIENT_ATTEMPTS: &str = "sim.client_attempts";

@@ -15,6 +15,7 @@ use crate::engine::disk::{Disk, File};
 use crate::engine::point_log::PointLog;
 use crate::engine::tickets::Ticket;
 use crate::judge::calls::AnyValue;
+use crate::judge::caveats::Caveats;
 use crate::judge::context::RunContext;
 use crate::vocabulary::{Mixer, NodeId, OperationId, Request, Seed, Time};
 
@@ -75,6 +76,8 @@ pub(crate) struct HostState {
     pub(crate) unnamed: Vec<File>,
     /// The sums of [`Io::count`](crate::Io::count), over all incarnations.
     pub(crate) counts: BTreeMap<&'static str, u64>,
+    /// The value of [`Io::caveats`](crate::Io::caveats), over all incarnations.
+    pub(crate) caveats: Option<Box<Caveats>>,
     /// Whether the process has read the wall clock, or any clock if it is an actor. Other processes need the time for each deadline.
     pub(crate) has_read_clock: Flag,
     /// The timer and the log of an [`Actor`](crate::Actor).

@@ -11,6 +11,7 @@ use crate::engine::disk::Condition;
 use crate::engine::flight::Flights;
 use crate::engine::notes::Note;
 use crate::event::{Caption, Remark};
+use crate::judge::caveats::{Caveats, Obstacle};
 use crate::judge::context::RunContext;
 use crate::vocabulary::{Address, Domain, NodeId, OperationId, Protocol, Request, Time, content_hash};
 
@@ -285,6 +286,18 @@ impl<P: Protocol> Io<'_, P> {
             let count = self.host.counts.entry(label).or_default();
             *count = count.saturating_add(times);
         }
+    }
+
+    /// Returns the caveats that this process adds to the outcome. As with [`count`](Self::count), a change takes effect at once.
+    pub fn caveats(&mut self) -> &mut Caveats {
+        self.host.caveats.get_or_insert_default()
+    }
+
+    /// Counts an obstacle of this process, and adds it to the caveats.
+    pub fn meet(&mut self, obstacle: Obstacle) {
+        obstacle.counter().into_iter().for_each(|counter| self.count(counter, 1));
+        let id = self.id();
+        self.caveats().obstacles.insert((id, obstacle));
     }
 
     /// Makes an [assertion](crate::ASSERTION_PREFIX) a coverage goal of the campaign.

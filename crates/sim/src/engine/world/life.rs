@@ -5,13 +5,12 @@ use std::mem;
 use super::{Due, Input, Phase, Shell, Slot};
 use crate::case::operator::Membership;
 use crate::case::parts::FaultKind;
-use crate::case::stored::labels::FALSE_FACT_PREFIX;
 use crate::engine::disk::{Blow, CrashLosses, SectorFate};
 use crate::engine::process::{Rare, Stop};
 use crate::engine::tickets::Ticket;
 use crate::event::{Death, Event, ProcessEvent};
 use crate::judge::survival::Service;
-use crate::vocabulary::{Refusal, Time, interned};
+use crate::vocabulary::{Refusal, Time};
 
 /// The time until a stopped process restarts, in nanoseconds.
 const SUPERVISOR_NS: u64 = 100_000_000;
@@ -113,7 +112,7 @@ impl dyn Shell {
         let losses = self.crash_disk(slot);
         if losses.falsifies_fact {
             let host = &mut self.hosts[slot].state;
-            *host.counts.entry(interned(&format!("{FALSE_FACT_PREFIX}{}", host.id))).or_default() += 1;
+            host.caveats.get_or_insert_default().false_facts.insert(host.id);
         }
         self.end_machine(slot, &losses, Blow::Unsynced(&losses.changes));
     }

@@ -10,8 +10,7 @@ use std::sync::Arc;
 
 use super::{Slot, State};
 use crate::case::model::{Cue, Trigger};
-use crate::case::stored::labels::prefix_of_line;
-use crate::vocabulary::{Time, below, content_hash, interned, mix};
+use crate::vocabulary::{Time, below, content_hash, mix};
 
 /// The number of lines, by the hash of their template.
 type Counts = BTreeMap<u64, u32>;
@@ -20,6 +19,8 @@ type Counts = BTreeMap<u64, u32>;
 pub(super) struct Lines {
     printed: Counts,
     waiting: Vec<Waiting>,
+    /// The value of [`Outcome::trigger_lines`](crate::Outcome::trigger_lines).
+    triggers: BTreeMap<u32, (String, u32)>,
 }
 
 #[derive(Clone)]
@@ -37,6 +38,10 @@ impl Lines {
 }
 
 impl State {
+    pub(crate) fn trigger_lines(&self) -> BTreeMap<u32, (String, u32)> {
+        self.lines.triggers.clone()
+    }
+
     /// Counts a line of a process. Adds the items that strike behind it to `due`.
     #[cold]
     pub(super) fn count_line(&mut self, slot: Slot, template: &str, due: &mut Vec<usize>) {
@@ -57,10 +62,7 @@ impl State {
             let is_set_off =
                 wanted.as_ref().map_or(waiting.rare == nth, |wanted| wanted == template && occurrence == nth);
             if is_set_off {
-                self.hosts[slot]
-                    .state
-                    .counts
-                    .insert(interned(&(prefix_of_line(item.id) + template)), occurrence.into());
+                self.lines.triggers.insert(item.id, (template.to_owned(), occurrence));
                 self.set_off_at(point, waiting.item, (slot, self.hosts[slot].state.incarnation), due);
             }
             !is_set_off

@@ -12,6 +12,7 @@ use crate::engine::process::{Effect, Process, Stop};
 use crate::engine::system::Types;
 use crate::engine::tickets::Ticket;
 use crate::event::Event;
+use crate::judge::caveats::Caveats;
 use crate::judge::check::WarmUp;
 use crate::judge::property::{Checks, Evaluated, Finding, Recovery};
 use crate::judge::survival::{Damage, Permission, Recoverable, Strike, Survival};
@@ -70,6 +71,7 @@ pub(crate) trait Shell {
     fn recoveries(&self, recoveries: &mut Vec<Recovery>);
     fn properties(&self, properties: &mut Vec<Evaluated>);
     fn reached(&self, goals: &mut BTreeMap<&'static str, u64>);
+    fn add_caveats(&self, caveats: &mut Caveats);
 
     // Those of `Survival`.
     fn allows(&self, damage: &Damage, strike: &Strike<'_>) -> Permission;
@@ -254,6 +256,11 @@ impl<S: Types> Shell for World<S> {
     fn reached(&self, goals: &mut BTreeMap<&'static str, u64>) {
         self.checks.reached(goals);
         self.state.call_checks.iter().for_each(|checks| checks.reached(goals));
+    }
+
+    fn add_caveats(&self, caveats: &mut Caveats) {
+        self.checks.add_caveats(caveats);
+        self.state.call_checks.iter().for_each(|checks| checks.add_caveats(caveats));
     }
 
     fn allows(&self, damage: &Damage, strike: &Strike<'_>) -> Permission {

@@ -15,8 +15,6 @@ use crate::case::operator::Membership;
 use crate::case::parts::{FaultKind, FaultKinds, Harm, ItemOutcome};
 use crate::case::spec::Spec;
 use crate::case::stored::knobs::PERIODIC_REQUEST;
-use crate::case::stored::knobs::WARM_UP_NS;
-use crate::case::stored::labels::{LONGEST_OUTAGE_NS, RESTARTS};
 use crate::engine::by_name::ByName;
 use crate::engine::clock::Clock;
 use crate::engine::closures::Inspection;
@@ -32,7 +30,7 @@ use crate::engine::queue::Queue;
 use crate::event::{Event, SignalEvent};
 use crate::judge::context::RunContext;
 use crate::judge::survival::{Damage, NodeDamage, Service};
-use crate::vocabulary::{Chance, Mixer, NodeId, OperationId, Status, Time, map_of, nanos};
+use crate::vocabulary::{Chance, Mixer, NodeId, OperationId, Status, Time, map_of};
 
 impl State {
     pub(super) fn new(spec: &Spec, case: Case, backoff: Duration, mut context: RunContext, has_streams: bool) -> State {
@@ -139,21 +137,21 @@ impl State {
         self.hosts.iter().flat_map(|host| &host.state.counts).map(|(label, times)| (*label, *times))
     }
 
-    /// Adds the length of the warm-up, and what a hosted program has gone through.
-    pub(crate) fn add_measures(&self, measures: &mut BTreeMap<&'static str, u64>) {
-        let origin = self.cluster.origin.unwrap_or(self.now());
-        if origin > Time::ZERO {
-            measures.insert(WARM_UP_NS, origin.as_nanos());
-        }
-        if self.faults.plans.is_some() {
-            let mut strikes = self.items.iter().map(|item| match item.outcome {
-                ItemOutcome::Fired(time) if !item.spares_process => Some(Time::from_duration(time - origin)),
-                _ => None,
-            });
-            let nodes = self.hosts[..self.cluster.nodes.len()].iter();
-            measures.insert(LONGEST_OUTAGE_NS, nanos(self.case.plan.longest_outage(&mut strikes)));
-            measures.insert(RESTARTS, nodes.map(|host| u64::from(host.state.incarnation.saturating_sub(1))).sum());
-        }
+    /// The end of the warm-up, or of a run that has not got so far.
+    pub(crate) fn plan_origin(&self) -> Time {
+        self.cluster.origin.unwrap_or(self.now())
+    }
+
+    /// The longest outage and the number of restarts, in a run of hosted programs.
+    pub(crate) fn disruption(&self) -> Option<(Duration, u64)> {
+        self.faults.plans.as_ref()?;
+        let mut strikes = self.items.iter().map(|item| match item.outcome {
+            ItemOutcome::Fired(time) if !item.spares_process => Some(Time::from_duration(time - self.plan_origin())),
+            _ => None,
+        });
+        let nodes = self.hosts[..self.cluster.nodes.len()].iter();
+        let restarts = nodes.map(|host| u64::from(host.state.incarnation.saturating_sub(1))).sum();
+        Some((self.case.plan.longest_outage(&mut strikes), restarts))
     }
 
     pub(crate) fn disk_requests(&self) -> u64 {
@@ -471,6 +469,7 @@ impl Host {
                 installed: Vec::new(),
                 unnamed: Vec::new(),
                 counts: BTreeMap::new(),
+                caveats: None,
                 has_read_clock: Flag::default(),
                 actor: ActorState::default(),
             },
