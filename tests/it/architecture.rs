@@ -115,6 +115,7 @@ const RULES: [Rule; 36] = [
             "flate2",
             "humantime",
             "libyaml-safer",
+            "percent-encoding",
             "postcard",
             "regex-lite",
             "ruzstd",

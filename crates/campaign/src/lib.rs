@@ -144,7 +144,7 @@ pub use environment::date::{parse as parse_date, resolve as resolve_date};
 pub use environment::wall::Stopwatch;
 pub use environment::{
     Base, DEFAULT_SEEDS, Only, Place, STEP_LIMIT, Settings, Watchdog, file, halt_if_abandoned, on_this_machine,
-    outputs, parse_seed, shell_quoted,
+    outputs, parse_seed, shell_line, shell_quoted,
 };
 pub use exit::Exit;
 pub use first_run::{LastLines, first_run};

@@ -7,7 +7,7 @@ use std::{env, process};
 
 use applications::flaky::MAX_STALL;
 use campaign::cli;
-use campaign::cli::shell_quoted;
+use campaign::cli::shell_line;
 use clap::{Arg, ArgAction, ArgMatches};
 
 use crate::options::CargoOptions;
@@ -114,10 +114,4 @@ pub fn replace_by(command: &mut process::Command) -> String {
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]
 pub fn replace_by(_: &mut process::Command) -> String {
     format!("only Linux on x86-64 with glibc can run executables; {}", scenario_file::OTHER_MACHINES)
-}
-
-/// Joins words for a shell.
-pub fn shell_line(words: &[impl AsRef<str>]) -> String {
-    let quoted = |word: &str| if word.is_empty() { "''".to_owned() } else { shell_quoted(Path::new(word)) };
-    Vec::from_iter(words.iter().map(|word| quoted(word.as_ref()))).join(" ")
 }

@@ -99,7 +99,7 @@ pub fn main() -> ExitCode {
     let (command, words) = match Line::parse(arguments.clone()) {
         Ok((Line { command: line::Command::History(history), .. }, _)) => return history.run().into(),
         Ok((Line { command: line::Command::Test { mut fuzz, arguments }, delays, .. }, _)) => {
-            let filter = flaky::shell_line(&[fuzz.take_operands(), arguments].concat());
+            let filter = cli::shell_line(&[fuzz.take_operands(), arguments].concat());
             return run_tests(Command::Fuzz(*fuzz), filter, delays, &cargo).unwrap_or_else(refuse).into();
         }
         Ok((Line { command: line::Command::Common(command), filter: Some(filter), delays, .. }, _)) => {

@@ -6,14 +6,14 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use applications::flaky::{MAX_STALL, TestRunner, with_judge};
-use campaign::cli::{Exit, shell_quoted};
+use campaign::cli::{Exit, shell_line, shell_quoted};
 use campaign::{
     Place, Scenario, Settings, TestCommand, cli, inert, note_dotenv, outputs, resolve_date, with_command,
     with_other_commands,
 };
 use scenario_file::{ScenarioFile, name_of_tests, scenario_of_tests};
 
-use crate::flaky::{DelayOptions, own_script, script, shell_line};
+use crate::flaky::{DelayOptions, own_script, script};
 use crate::options::CargoOptions;
 
 /// The options with which cargo runs any program natively. No file gets to choose them.

@@ -67,8 +67,8 @@ pub use self::progress::{deferring_signals, interruption, is_interrupted};
 pub use self::results::cases_of;
 pub use self::tree::{assert_examples, examples, parse, refuse, with_examples};
 pub use crate::corpus::{command_of, list as cases_of_scenario, list_all as all_cases};
-pub use crate::environment::shell_quoted;
 use crate::environment::{Place, STEP_LIMIT, Settings, Watchdog, limit_runs, within};
+pub use crate::environment::{shell_line, shell_quoted};
 pub use crate::exit::Exit;
 use crate::pipeline::{Error, catches_panics, run_time};
 use crate::scenario::Scenario;
@@ -243,9 +243,4 @@ fn in_time<T>(case: &Case, run: impl FnOnce() -> T) -> Option<T> {
 /// Returns the requested number of threads, or one for each core.
 fn jobs(asked: Option<NonZeroUsize>) -> NonZeroUsize {
     asked.or_else(|| thread::available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN)
-}
-
-/// Joins words for a shell.
-fn shell_line(words: &[String]) -> String {
-    words.iter().map(|word| shell_quoted(word.as_ref())).collect::<Vec<_>>().join(" ")
 }

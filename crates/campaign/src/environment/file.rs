@@ -9,7 +9,7 @@ pub(crate) const CASE_MAX_MIB: u64 = 64;
 /// The size of the largest report, in MiB. It has a case for each failure.
 pub(crate) const REPORT_MAX_MIB: u64 = 1_024;
 
-/// Reads a text of at most this size. Editors and shells of Windows add a byte order mark, or write UTF-16.
+/// Reads a text of at most this size.
 pub(crate) fn read(path: &Path, max_mib: u64) -> io::Result<String> {
     let invalid = |problem: String| io::Error::new(io::ErrorKind::InvalidData, problem);
     let (file, max, mut bytes) = (File::open(path)?, max_mib << 20, Vec::new());
@@ -17,18 +17,13 @@ pub(crate) fn read(path: &Path, max_mib: u64) -> io::Result<String> {
     if file.metadata()?.len() > max || file.take(max + 1).read_to_end(&mut bytes)? as u64 > max {
         return Err(invalid(format!("the file is too large: expected at most {max_mib} MiB")));
     }
-    let text = match bytes.as_slice() {
-        [0xff, 0xfe, rest @ ..] => utf16(rest, u16::from_le_bytes),
-        [0xfe, 0xff, rest @ ..] => utf16(rest, u16::from_be_bytes),
-        [0xef, 0xbb, 0xbf, rest @ ..] => String::from_utf8(rest.to_vec()).ok(),
-        _ => String::from_utf8(bytes).ok(),
-    };
-    text.ok_or_else(|| invalid("expected a text in UTF-8".to_owned()))
+    text(&bytes).ok_or_else(|| invalid("expected a text in UTF-8".to_owned()))
 }
 
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Option<String> {
-    let (pairs, []) = bytes.as_chunks() else { return None };
-    char::decode_utf16(pairs.iter().copied().map(unit)).collect::<Result<_, _>>().ok()
+/// Decodes a user's file. Editors and shells of Windows add a byte order mark, or write UTF-16.
+pub fn text(bytes: &[u8]) -> Option<String> {
+    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(bytes);
+    (!is_malformed).then(|| text.into_owned())
 }
 
 /// Writes a file atomically, by renaming a draft.

@@ -6,6 +6,7 @@
 //! | `settings` | the `SIM_*` variables, and `RUST_BACKTRACE` |
 //! | `hint`, `cargo` | the command that replays a case, and the options of cargo for it |
 //! | `place`, `file` | the folder of the corpus, and atomic writes |
+//! | `shell` | quoted words for printed commands |
 //! | `outputs` | the files that a user asks for, and the inputs that they must not replace |
 //! | `wall`, `watchdog` | wall time, and the runs and calls that take too long; neither changes the result of a finished run |
 //! | `speed`, `test_clock` | the slowness of this machine, and the clock of the watchdogs in our own tests |
@@ -25,6 +26,7 @@ mod place;
 pub(crate) mod progress;
 mod seed;
 pub(crate) mod settings;
+mod shell;
 mod speed;
 mod test_clock;
 pub(crate) mod threads;
@@ -32,10 +34,11 @@ pub(crate) mod wall;
 mod watchdog;
 
 pub(crate) use self::hint::replay_command;
-pub use self::place::{Place, shell_quoted};
+pub use self::place::Place;
 pub use self::seed::{Base, parse_seed};
 pub use self::settings::{DEFAULT_SEEDS, Only, Settings};
 pub(crate) use self::settings::{has_seed_count, wants_backtraces};
+pub use self::shell::{shell_line, shell_quoted};
 pub use self::speed::on_this_machine;
 #[cfg(feature = "cli")]
 pub(crate) use self::watchdog::limit_runs;

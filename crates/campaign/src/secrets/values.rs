@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
+
 use super::syntax::is_cut;
 use crate::sorting::sort_by_key;
 use crate::template;
@@ -170,8 +172,10 @@ pub(super) fn is_common(value: &str) -> bool {
 
 /// Returns a value as it is, as a URL has or means it, as the key of a log line or a shell has it, and as Rust, JSON and a packet escape it, also twice.
 fn spellings(value: &str) -> Vec<String> {
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
     let inner = |quoted: String| quoted[1..quoted.len() - 1].to_owned();
-    let mut all = vec![value.to_owned(), percent_decoded(value)];
+    let decoded = percent_decode_str(value).decode_utf8_lossy();
+    let mut all = vec![value.to_owned(), decoded.to_string()];
     for _ in 0..2 {
         for text in all.clone() {
             let json = serde_json::to_string(&text).expect("a string is plain data");
@@ -179,28 +183,10 @@ fn spellings(value: &str) -> Vec<String> {
         }
     }
     all.push(value.replace('\'', r"'\''"));
-    all.extend([percent_encoded(value, ""), percent_encoded(value, "/")]);
-    all.push(percent_encoded(value, " ").replace(' ', "+"));
-    all.extend([template::of_plain(value), template::of_plain(&percent_decoded(value))]);
+    let encoded = utf8_percent_encode(value, RESERVED).to_string();
+    all.extend([encoded.clone(), encoded.replace("%2F", "/"), encoded.replace("%20", "+")]);
+    all.extend([template::of_plain(value), template::of_plain(&decoded)]);
     let mut seen = BTreeSet::new();
     all.retain(|text| !is_common(text) && seen.insert(text.clone()));
     all
-}
-
-fn percent_encoded(value: &str, kept: &str) -> String {
-    let is_plain =
-        |byte: u8| byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) || kept.as_bytes().contains(&byte);
-    value.bytes().map(|byte| if is_plain(byte) { char::from(byte).into() } else { format!("%{byte:02X}") }).collect()
-}
-
-fn percent_decoded(value: &str) -> String {
-    let mut parts = value.split('%');
-    let mut bytes = Vec::from(parts.next().unwrap_or_default());
-    for part in parts {
-        match part.get(..2).and_then(|digits| u8::from_str_radix(digits, 16).ok()) {
-            Some(byte) => bytes.extend([byte].iter().chain(&part.as_bytes()[2..])),
-            None => bytes.extend(b"%".iter().chain(part.as_bytes())),
-        }
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
 }

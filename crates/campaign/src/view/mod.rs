@@ -173,7 +173,7 @@ impl<'a> View<'a> {
     fn html(&self) -> String {
         // `</script>` in a message would end the data.
         let data = masked_json(&serde_json::to_string(self).expect("a view is plain data")).replace('<', "\\u003c");
-        let title = format!("{} {}", self.scenario.replace('<', "&lt;"), self.seed);
+        let title = format!("{} {}", html_escape::encode_text(&self.scenario), self.seed);
         let parts = [("TITLE", &*title), ("STYLE", STYLE), ("DATA", &data), ("SCRIPT", &SCRIPTS.concat())];
         // Only the template has these marks, so each part is inserted before the next mark is searched.
         let mut page = String::with_capacity(PAGE.len() + data.len() + 100_000);

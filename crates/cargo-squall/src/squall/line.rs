@@ -11,7 +11,7 @@ use clap_complete::Shell;
 use scenario_file::{Language, NODES_MAX, ScenarioFile};
 use sim::Seed;
 
-use crate::flaky::{DelayOptions, shell_line};
+use crate::flaky::DelayOptions;
 use crate::line::with_version;
 
 /// The id of the scenario file in the tree.
@@ -191,7 +191,7 @@ impl Line {
         let (command, matches) = cli::parse(tree, words)?;
         let own = std::iter::successors(Some(&matches), |it| Some(it.subcommand()?.1)).last().unwrap_or(&matches);
         let tests = match &command {
-            Command::OnFile(command) if let OnFile::Test { words, .. } = &**command => Some(shell_line(words)),
+            Command::OnFile(command) if let OnFile::Test { words, .. } = &**command => Some(cli::shell_line(words)),
             _ => own.try_get_one(COMMAND).ok().flatten().cloned(),
         };
         Ok(Line { command, file, suite, tests, delays: DelayOptions::of(own), others })

@@ -1,4 +1,6 @@
 //! The URL of a request, and the one that a `Location` makes of it (RFC 3986, section 5.2).
+//!
+//! `fluent-uri` refuses what servers send and browsers follow, such as `?tags[]=a`. `url` accepts it, but brings the tables of Unicode.
 
 use percent_encoding::{CONTROLS, utf8_percent_encode};
 

@@ -19,7 +19,7 @@ fn judged(bytes: impl Into<Vec<u8>>, options: &str) -> Result<(Model, Report), E
         #[command(flatten)]
         options: Options,
     }
-    judge(&decode(bytes.into()), &Arguments::parse_from([""].into_iter().chain(options.split_whitespace())).options)
+    judge(&decode(&bytes.into()), &Arguments::parse_from([""].into_iter().chain(options.split_whitespace())).options)
 }
 
 /// Returns the lines of the verdict and its explanation, or of the error.

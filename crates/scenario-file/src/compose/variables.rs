@@ -49,7 +49,7 @@ impl Variables<'_> {
         };
         // With such line ends, a first comment would hide all variables.
         let text = if text.contains('\n') { text } else { text.replace('\r', "\n") };
-        let mut rest = text.trim_start_matches('\u{feff}').trim_start();
+        let mut rest = text.trim_start();
         while !rest.is_empty() {
             let with_line = |problem| {
                 let line = text[..text.len() - rest.len()].matches('\n').count() + 1;
@@ -65,7 +65,7 @@ impl Variables<'_> {
         let Some(text) = self.inputs.settings(name).map_err(|problem| problem.in_file(name))? else {
             return Ok(false);
         };
-        let lines = (1..).zip(text.trim_start_matches('\u{feff}').lines().map(str::trim_start));
+        let lines = (1..).zip(text.lines().map(str::trim_start));
         for (line, text) in lines.filter(|(_, text)| !text.is_empty() && !text.starts_with('#')) {
             let (key, value) = text.split_once('=').map_or((text, None), |(key, value)| (key, Some(value.to_owned())));
             if key.is_empty() || key.contains([' ', '\t']) || text.contains('\0') {

@@ -38,7 +38,7 @@ pub(super) fn parse(text: &str, top: &KeyPosition, substitute: &mut InterpolateF
 
 fn document(text: &str, top: &KeyPosition) -> Result<SyntaxNode, Mistake> {
     let mut reader = Reader { text, parser: Parser::new(), anchors: BTreeMap::new(), bytes: 0, flow_depth: 0 };
-    reader.parser.set_input(text.trim_start_matches('\u{feff}').as_bytes());
+    reader.parser.set_input(text.as_bytes());
     let root = reader.next(top, 0)?.unwrap_or_default();
     while let Some(next) = reader.next(top, 0)? {
         if !next.is_null() {

@@ -261,7 +261,7 @@ impl InputFiles {
 }
 
 pub(crate) fn read_text(path: &Path) -> Result<String, Problem> {
-    String::from_utf8(read(path, TEXT_BYTES_MAX)?).map_err(|_| Problem::expected("UTF-8"))
+    campaign::file::text(&read(path, TEXT_BYTES_MAX)?).ok_or_else(|| Problem::expected("UTF-8"))
 }
 
 fn of_image(name: &str, error: io::Error) -> Problem {

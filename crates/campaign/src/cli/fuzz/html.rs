@@ -7,6 +7,8 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io, slice};
 
+use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+
 use super::super::Exit;
 use super::super::results::text::{self, printable};
 use super::{Fuzzed, table};
@@ -114,10 +116,8 @@ fn escaped(text: &str) -> String {
 
 /// Returns the address of a file in the same folder. In a name such as `a:b#1`, a browser would see a scheme and a fragment.
 fn link(name: &str) -> String {
-    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-._".contains(&byte);
-    name.bytes()
-        .map(|byte| if is_plain(byte) { char::from(byte).to_string() } else { format!("%{byte:02X}") })
-        .collect()
+    const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_');
+    utf8_percent_encode(name, RESERVED).collect()
 }
 
 fn write(path: &Path, page: &str) -> Result<(), Error> {

@@ -32,7 +32,7 @@ pub(super) fn line(text: &str) -> String {
 
 /// Escapes [printable] text for HTML and XML.
 pub(in crate::cli) fn escaped(text: &str) -> String {
-    visible(text).replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+    html_escape::encode_double_quoted_attribute(&visible(text)).into_owned()
 }
 
 fn visible(text: &str) -> String {
