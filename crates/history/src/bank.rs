@@ -3,9 +3,12 @@
 use serde_json::Value;
 
 use crate::calls::{Invocations, Judge, feed};
-use crate::event::{Client, Error, Event, Kind, Place, clipped, quoted};
+use crate::error::{Cause, Error};
+use crate::event::{Client, Event, Kind};
 use crate::options::Options;
 use crate::page;
+use crate::place::Place;
+use crate::quote::clipped;
 use crate::read::Events;
 use crate::report::{Finding, Report, SHOWN_MAX};
 
@@ -32,7 +35,7 @@ type Account = (String, Option<i64>);
 pub(crate) fn judge(events: Events<'_>, options: &Options) -> Result<Report, Error> {
     let total =
         |initial: &Value| initial.as_i64().map(i128::from).map_or_else(|| accounts(initial).map(|all| sum(&all)), Ok);
-    let total = options.initial.as_ref().map(total).transpose().map_err(|cause| format!("--initial: {cause}"))?;
+    let total = options.initial.as_ref().map(total).transpose().map_err(|cause| Cause::Initial(Box::new(cause)))?;
     let mut auditor = Auditor { total, first: None, wrong: None, has_read: false };
     let counts = feed(events, Invocations::Recorded, &mut auditor)?;
     let finding = auditor.wrong.map_or(Finding::Holds(""), |(reads, fault)| {
@@ -55,7 +58,7 @@ impl Judge for Auditor {
     /// The place of a read.
     type Open = Option<Place>;
 
-    fn invoke(&mut self, event: Event) -> Result<Option<Place>, String> {
+    fn invoke(&mut self, event: Event) -> Result<Option<Place>, Cause> {
         match event.operation.as_str() {
             "read" => Ok(Some(event.place)),
             "transfer" => Ok(None),
@@ -63,7 +66,7 @@ impl Judge for Auditor {
         }
     }
 
-    fn answer(&mut self, open: Option<Place>, event: Event) -> Result<(), String> {
+    fn answer(&mut self, open: Option<Place>, event: Event) -> Result<(), Cause> {
         let Some(invoked) = open.filter(|_| event.kind == Kind::Ok) else { return Ok(()) };
         let read = Read { accounts: accounts(event.result()?)?, client: event.client, invoked, answered: event.place };
         self.has_read = true;
@@ -82,17 +85,17 @@ impl Judge for Auditor {
 }
 
 /// Reads the balances by account, or in a list.
-fn accounts(value: &Value) -> Result<Vec<Account>, String> {
+fn accounts(value: &Value) -> Result<Vec<Account>, Cause> {
     let mut named: Vec<(String, &Value)> = match value {
         Value::Object(accounts) => accounts.iter().map(|(name, balance)| (name.clone(), balance)).collect(),
         Value::Array(balances) => (0_u32..).map(|number| number.to_string()).zip(balances).collect(),
         Value::Null => Vec::new(),
-        other => return Err(format!("expected the balances of all accounts, received {}", quoted(other))),
+        other => return Err(Cause::unexpected("the balances of all accounts", other)),
     };
     // Account 10 comes after account 9.
     named.sort_by_key(|(name, _)| name.len());
     let account = |(name, balance): (String, &Value)| match balance.as_i64() {
-        None if !balance.is_null() => Err(format!("expected an integer as a balance, received {}", quoted(balance))),
+        None if !balance.is_null() => Err(Cause::unexpected("an integer as a balance", balance)),
         balance => Ok((clipped(name, SHOWN_MAX), balance)),
     };
     named.into_iter().map(account).collect()

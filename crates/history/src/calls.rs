@@ -4,7 +4,10 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use crate::event::{Client, Dialect, Error, Event, Kind, Place, name, quoted};
+use crate::error::{Cause, Error};
+use crate::event::{Client, Dialect, Event, Kind, name};
+use crate::place::Place;
+use crate::quote::quoted;
 use crate::read::Events;
 
 /// The receiver of the operations of a file.
@@ -12,9 +15,9 @@ pub(crate) trait Judge {
     /// What it needs of an invocation at its answer.
     type Open;
 
-    fn invoke(&mut self, event: Event) -> Result<Self::Open, String>;
+    fn invoke(&mut self, event: Event) -> Result<Self::Open, Cause>;
 
-    fn answer(&mut self, open: Self::Open, event: Event) -> Result<(), String>;
+    fn answer(&mut self, open: Self::Open, event: Event) -> Result<(), Cause>;
 }
 
 /// The size of a history.
@@ -42,10 +45,10 @@ pub(crate) fn feed<J: Judge>(mut events: Events<'_>, invocations: Invocations, j
     for event in &mut events {
         let event = event?;
         let (place, client) = (event.place, event.client.clone());
-        let here = |cause| place.error(cause);
+        let here = |cause: Cause| cause.at(place);
         let invoked = match (open.remove(&client), event.kind) {
             (Some((first, _)), Kind::Invoke) => {
-                return Err(here(format!("client {client} has no response yet to its operation in {first}")));
+                return Err(here(Cause::StillOpen { client: client.to_string(), invoked: first }));
             }
             (None, Kind::Invoke) => {
                 counts.operations += 1;
@@ -62,7 +65,7 @@ pub(crate) fn feed<J: Judge>(mut events: Events<'_>, invocations: Invocations, j
                 counts.operations += 1;
                 judge.invoke(event.clone()).map_err(here)?
             }
-            (None, _) => return Err(here(format!("client {client} has no open operation"))),
+            (None, _) => return Err(here(Cause::NotInvoked(client.to_string()))),
         };
         counts.unanswered += u64::from(event.kind == Kind::Info);
         judge.answer(invoked, event).map_err(here)?;
@@ -70,8 +73,7 @@ pub(crate) fn feed<J: Judge>(mut events: Events<'_>, invocations: Invocations, j
     counts.unanswered += open.len() as u64;
     counts.skipped_lines += events.skipped;
     if counts.operations == 0 {
-        let skipped = counts.skipped_lines;
-        return Err(format!("expected an operation of a client, received none ({skipped} lines skipped)").into());
+        return Err(Cause::NoOperation { skipped_lines: counts.skipped_lines }.into());
     }
     Ok(Counts { is_crowded: events.is_crowded, ..counts })
 }
@@ -85,17 +87,13 @@ pub(crate) fn split_key(invocation: &mut Event) -> bool {
 }
 
 /// Removes the key from the value of an answer whose invocation had this one.
-pub(crate) fn drop_key(answer: &mut Event, key: &str) -> Result<(), String> {
+pub(crate) fn drop_key(answer: &mut Event, key: &str) -> Result<(), Cause> {
     if let Some(Value::Array(parts)) = &mut answer.value
         && parts.len() == 2
         && answer.kind == Kind::Ok
     {
         if name(&parts[0]) != key {
-            return Err(format!(
-                "expected the key {} of the invocation, received {}",
-                quoted(key),
-                quoted(name(&parts[0]))
-            ));
+            return Err(Cause::unexpected(format!("the key {} of the invocation", quoted(key)), name(&parts[0])));
         }
         answer.value = parts.pop();
     }

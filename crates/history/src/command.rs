@@ -8,7 +8,7 @@ use campaign::cli::{Exit, parse_or_refuse};
 use campaign::outputs::{self, Form, Output};
 use clap::Parser;
 
-use crate::event::Error;
+use crate::error::{Cause, Error};
 use crate::judge::judge;
 use crate::options::{Options, PAGE};
 use crate::report::Finding;
@@ -61,7 +61,7 @@ impl Arguments {
 
 /// Judges a file, and prints the result.
 fn report(file: &Path, arguments: &Arguments) -> Result<Exit, Error> {
-    let text = read::load(file).map_err(|error| error.to_string())?;
+    let text = read::load(file).map_err(Cause::Io)?;
     let (model, report) = judge(&text, &arguments.options)?;
     let guessed = if arguments.options.model.is_none() { format!("model {model}, ") } else { String::new() };
     let heading = format!("{}: {}", file.display(), report.verdict(&guessed));
@@ -89,12 +89,12 @@ fn report(file: &Path, arguments: &Arguments) -> Result<Exit, Error> {
 }
 
 /// Writes the page of a history, and opens it.
-fn show(page: &str, file: &Path, arguments: &Arguments) -> Result<(), String> {
+fn show(page: &str, file: &Path, arguments: &Arguments) -> Result<(), Cause> {
     let beside = || if file == Path::new("-") { "history.html".into() } else { file.with_added_extension("html") };
     let path = arguments.out.clone().unwrap_or_else(beside);
     arguments.files.iter().for_each(|file| outputs::note_input(file));
     outputs::check(&[Output { option: "--out", path: path.clone(), form: Form::Page, is_named: true }])?;
-    outputs::write(&path, page).map_err(|error| format!("{}: {error}; --out names another file", path.display()))?;
+    outputs::write(&path, page).map_err(|error| Cause::Page { path: path.clone(), error })?;
     print(io::stdout(), &format!("  view: {}", path.display()));
     if !arguments.no_open && open::that_detached(&path).is_err() {
         print(io::stderr(), "sim: no browser can be started here: open the file yourself");

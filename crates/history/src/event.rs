@@ -4,8 +4,9 @@ use std::fmt;
 
 use serde_json::Value;
 
-/// The most characters of a user's text in a message.
-const QUOTED_MAX: usize = 60;
+use crate::error::Cause;
+use crate::place::Place;
+use crate::quote::{QUOTED_MAX, clipped};
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Event {
@@ -50,23 +51,6 @@ pub(crate) enum Kind {
     Info,
 }
 
-/// The beginning of an event in its file.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
-pub(crate) struct Place {
-    /// The number of the event, from 1 on.
-    pub(crate) number: u32,
-    pub(crate) line: u32,
-    /// It counts bytes, and is 0 for the first event of a line.
-    pub(crate) column: u32,
-}
-
-/// The reason why a file cannot be judged.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Error {
-    pub(crate) place: Option<Place>,
-    pub(crate) cause: String,
-}
-
 impl Event {
     /// A missing value is `null`.
     pub(crate) fn value(&self) -> &Value {
@@ -74,13 +58,12 @@ impl Event {
     }
 
     /// Returns the result of a read. A missing one is more likely a mistake of the recorder than an empty object.
-    pub(crate) fn result(&self) -> Result<&Value, String> {
-        let missing = || "expected the result as a field `value`; it is `null` if there was nothing".to_owned();
-        self.value.as_ref().ok_or_else(missing)
+    pub(crate) fn result(&self) -> Result<&Value, Cause> {
+        self.value.as_ref().ok_or(Cause::Missing("the result as a field `value`; it is `null` if there was nothing"))
     }
 
-    pub(crate) fn unknown_operation<T>(&self, known: &str) -> Result<T, String> {
-        Err(format!("expected one of the operations {known}, received {}", quoted(&self.operation)))
+    pub(crate) fn unknown_operation<T>(&self, known: &str) -> Result<T, Cause> {
+        Err(Cause::unexpected(format!("one of the operations {known}"), &self.operation))
     }
 }
 
@@ -94,19 +77,10 @@ impl Client {
 }
 
 impl Kind {
-    pub(crate) fn named(name: &str) -> Result<Kind, String> {
+    pub(crate) fn named(name: &str) -> Result<Kind, Cause> {
         let kinds = [("invoke", Kind::Invoke), ("ok", Kind::Ok), ("fail", Kind::Fail), ("info", Kind::Info)];
         let kind = kinds.into_iter().find(|(known, _)| is_word(name, known)).map(|(_, kind)| kind);
-        kind.ok_or_else(|| format!("expected the type invoke, ok, fail or info, received {}", quoted(name)))
-    }
-}
-
-impl Place {
-    /// A place after all events.
-    pub(crate) const END: Place = Place { number: u32::MAX, line: 0, column: 0 };
-
-    pub(crate) fn error(self, cause: String) -> Error {
-        Error { place: Some(self), cause }
+        kind.ok_or_else(|| Cause::unexpected("the type invoke, ok, fail or info", name))
     }
 }
 
@@ -120,44 +94,11 @@ pub(crate) fn name(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
-/// Returns the beginning of a user's text, for a message.
-pub(crate) fn quoted(text: impl fmt::Display) -> String {
-    format!("`{}`", clipped(text.to_string(), QUOTED_MAX))
-}
-
-/// Shortens a text to about so many characters.
-pub(crate) fn clipped(mut text: String, max: usize) -> String {
-    if let Some((end, _)) = text.char_indices().nth(max) {
-        text.replace_range(end.., "…");
-    }
-    text
-}
-
-impl From<String> for Error {
-    fn from(cause: String) -> Error {
-        Error { place: None, cause }
-    }
-}
-
 impl fmt::Display for Client {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Client::Number(number) => number.fmt(f),
             Client::Name(name) => f.write_str(&clipped(name.to_string(), QUOTED_MAX)),
         }
-    }
-}
-
-impl fmt::Display for Place {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "line {}", self.line)?;
-        if self.column > 0 { write!(f, ", column {}", self.column) } else { Ok(()) }
-    }
-}
-
-impl fmt::Display for Error {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.place.iter().try_for_each(|place| write!(f, "{place}: "))?;
-        f.write_str(&self.cause)
     }
 }

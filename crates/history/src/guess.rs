@@ -3,7 +3,8 @@
 use serde_json::Value;
 
 use crate::calls::key_of;
-use crate::event::{Dialect, Error, Event, Kind, is_word};
+use crate::error::Error;
+use crate::event::{Dialect, Event, Kind, is_word};
 use crate::options::Model;
 use crate::read::Events;
 

@@ -2,7 +2,7 @@
 
 use oracle::linearizability::{Counter, Lock, Map, Queue, Register, Set};
 
-use crate::event::Error;
+use crate::error::{Cause, Error};
 use crate::objects::{self, MultiRegister};
 use crate::options::{Model, Options};
 use crate::read::Events;
@@ -20,7 +20,7 @@ pub(crate) fn judge(text: &str, options: &Options) -> Result<(Model, Report), Er
         ("--nil-is-unknown", options.nil_is_unknown && !matches!(model, Model::Register | Model::MultiRegister)),
     ];
     if let Some((option, _)) = misfits.into_iter().find(|(_, is_misfit)| *is_misfit) {
-        return Err(format!("the model {model} has no option {option}").into());
+        return Err(Cause::ForeignOption { model: model.to_string(), option }.into());
     }
     let options = &Options { model: Some(model), ..options.clone() };
     let report = match model {

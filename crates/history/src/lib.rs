@@ -24,17 +24,22 @@
 //! | `options` | the model, the level and the initial value |
 //! | `read` | the formats of files |
 //! | `event` | one event of a client |
+//! | `error` | why a file cannot be judged |
+//! | `place`, `quote` | the place of an event, and a text from the file, for messages |
 //! | `tests` | whole files, also damaged ones |
 
 mod bank;
 mod calls;
 mod command;
+mod error;
 mod event;
 mod guess;
 mod judge;
 mod objects;
 mod options;
 mod page;
+mod place;
+mod quote;
 mod read;
 mod report;
 #[cfg(test)]

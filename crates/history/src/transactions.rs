@@ -7,9 +7,12 @@ use oracle::linearizability::Answer;
 use serde_json::Value;
 
 use crate::calls::{Counts, Invocations, Judge, drop_key, feed, split_key};
-use crate::event::{Client, Error, Event, Kind, Place, clipped, is_word, name, quoted};
+use crate::error::{Cause, Error};
+use crate::event::{Client, Event, Kind, is_word, name};
 use crate::options::{Model, Options};
 use crate::page::{self, Card};
+use crate::place::Place;
+use crate::quote::clipped;
 use crate::read::Events;
 use crate::report::{Finding, Report, SHOWN_MAX};
 
@@ -55,9 +58,7 @@ pub(crate) fn judge(events: Events<'_>, has_keys: bool, options: &Options) -> Re
     let (invocations, level) = match (has_invocations, options.level) {
         (true, level) => (Invocations::Recorded, level.unwrap_or(Level::StrictSerializable)),
         (false, Some(Level::StrictSerializable)) => {
-            return Err("--level: expected invocations, which show the order of real time, received none"
-                .to_owned()
-                .into());
+            return Err(Cause::NoRealTime.into());
         }
         (false, level) => (Invocations::Implied, level.unwrap_or(Level::Serializable)),
     };
@@ -74,7 +75,7 @@ pub(crate) fn judge(events: Events<'_>, has_keys: bool, options: &Options) -> Re
         };
         let counts = feed(events.clone(), invocations, &mut analysis)?;
         for (id, answer) in analysis.delayed.take().unwrap_or_default() {
-            analysis.judge(id, answer).map_err(|cause| analysis.calls[id as usize].invoked.error(cause))?;
+            analysis.judge(id, answer).map_err(|cause| cause.at(analysis.calls[id as usize].invoked))?;
         }
         Ok::<_, Error>((analysis.history.anomaly(&analysis), analysis, counts))
     };
@@ -95,17 +96,17 @@ pub(crate) fn judge(events: Events<'_>, has_keys: bool, options: &Options) -> Re
 }
 
 impl Analysis<'_> {
-    fn judge(&mut self, id: u64, answer: Answer<Reads>) -> Result<(), String> {
-        self.verdict = self.history.answer(id, answer).map_err(|misuse| misuse.explain(self))?;
+    fn judge(&mut self, id: u64, answer: Answer<Reads>) -> Result<(), Cause> {
+        self.verdict = self.history.answer(id, answer).map_err(|misuse| Cause::Misuse(misuse.explain(self)))?;
         Ok(())
     }
 
     /// Returns an access, and its third part unless that is the initial value. `outer` is the key of the whole transaction.
-    fn access<'v>(&mut self, access: &'v Value, outer: Option<&str>) -> Result<(Access, Option<&'v Value>), String> {
+    fn access<'v>(&mut self, access: &'v Value, outer: Option<&str>) -> Result<(Access, Option<&'v Value>), Cause> {
         let has_lists = self.options.model == Some(Model::ListAppend);
         let misfit = || {
             let write = if has_lists { "append" } else { "w" };
-            format!("expected [:r KEY VALUE] or [:{write} KEY VALUE], received {}", quoted(access))
+            Cause::unexpected(format!("[:r KEY VALUE] or [:{write} KEY VALUE]"), access)
         };
         let (action, key, value) = match access.as_array().map(Vec::as_slice) {
             Some([Value::String(action), key, value]) => (action, key, value),
@@ -125,7 +126,7 @@ impl Analysis<'_> {
         let access = match has_lists {
             _ if is("r") || is("read") => Access::Read { key },
             _ if is_initial => {
-                return Err(format!("expected a new value in each write, received {}", quoted(access)));
+                return Err(Cause::unexpected("a new value in each write", access));
             }
             true if is("append") => Access::Append { key, value: self.numbers.of(value) },
             false if is("w") || is("write") => Access::Write { key, value: self.numbers.of(value) },
@@ -134,12 +135,12 @@ impl Analysis<'_> {
         Ok((access, Some(value).filter(|_| !is_initial)))
     }
 
-    fn reads(&mut self, Open { transaction, key, .. }: &Open, event: &Event) -> Result<Reads, String> {
+    fn reads(&mut self, Open { transaction, key, .. }: &Open, event: &Event) -> Result<Reads, Cause> {
         let (mut invoked, mut reads) = (transaction.accesses.iter(), Reads::new());
         if event.value().is_null() && !invoked.clone().any(|access| matches!(access, Access::Read { .. })) {
             return Ok(reads);
         }
-        let differs = || format!("expected the accesses of the invocation, received {}", quoted(event.value()));
+        let differs = || Cause::unexpected("the accesses of the invocation", event.value());
         for access in accesses(event)? {
             let (access, found) = self.access(access, key.as_deref())?;
             match found {
@@ -151,7 +152,7 @@ impl Analysis<'_> {
                 }
                 Some(Value::Array(values)) => reads.push(values.iter().map(|value| self.numbers.of(value)).collect()),
                 Some(found) => {
-                    return Err(format!("expected a list as the result of a read, received {}", quoted(found)));
+                    return Err(Cause::unexpected("a list as the result of a read", found));
                 }
             }
         }
@@ -183,29 +184,26 @@ impl Analysis<'_> {
     }
 }
 
-fn accesses(event: &Event) -> Result<&Vec<Value>, String> {
-    event
-        .value()
-        .as_array()
-        .ok_or_else(|| format!("expected the accesses of a transaction, received {}", quoted(event.value())))
+fn accesses(event: &Event) -> Result<&Vec<Value>, Cause> {
+    event.value().as_array().ok_or_else(|| Cause::unexpected("the accesses of a transaction", event.value()))
 }
 
 impl Judge for Analysis<'_> {
     type Open = Open;
 
-    fn invoke(&mut self, mut event: Event) -> Result<Open, String> {
+    fn invoke(&mut self, mut event: Event) -> Result<Open, Cause> {
         let key = (self.has_keys && !event.value()[0].is_array() && split_key(&mut event))
             .then(|| event.key.take())
             .flatten();
         let accesses = accesses(&event)?.iter().map(|access| Ok(self.access(access, key.as_deref())?.0));
-        let transaction = Transaction::new(accesses.collect::<Result<Vec<Access>, String>>()?);
+        let transaction = Transaction::new(accesses.collect::<Result<Vec<Access>, Cause>>()?);
         let id = self.calls.len() as u64;
         self.calls.push(Call { client: event.client, invoked: event.place, end: None });
-        self.history.invoke(id, &transaction).map_err(|misuse| misuse.explain(self))?;
+        self.history.invoke(id, &transaction).map_err(|misuse| Cause::Misuse(misuse.explain(self)))?;
         Ok(Open { id, transaction, key })
     }
 
-    fn answer(&mut self, open: Open, mut event: Event) -> Result<(), String> {
+    fn answer(&mut self, open: Open, mut event: Event) -> Result<(), Cause> {
         let id = open.id;
         self.calls[id as usize].end = Some((event.place, event.kind));
         open.key.iter().try_for_each(|key| drop_key(&mut event, key))?;

@@ -299,7 +299,7 @@ impl Check<'_> {
             let Place { root, corpus, .. } = self.pipeline.place;
             [root, corpus].into_iter().for_each(|folder| note_input(folder));
             let output = Output { option: "SIM_VIEW", path: path.clone(), form: Form::Page, is_named: true };
-            outputs::check(&[output]).map_err(Error::Line)?;
+            outputs::check(&[output]).map_err(|refusal| Error::Line(refusal.to_string()))?;
             let (page, _) =
                 view::page(&runs, stored, &replay.to_string(), None).map_err(|error| self.bug(seed, &error))?;
             view::write(&path, &page).map_err(|error| Error::io(&path, error).of("SIM_VIEW"))?;

@@ -55,7 +55,7 @@ impl Command {
             Some(Output { option, path, .. }) => {
                 Err(format!("{option} {}: this would replace a shard; name another file", path.display()))
             }
-            None => outputs::check(&outputs),
+            None => outputs::check(&outputs).map_err(|refusal| refusal.to_string()),
         }
     }
 }

@@ -86,23 +86,42 @@ pub fn note_input(path: &Path) {
     INPUTS.lock().unwrap_or_else(PoisonError::into_inner).insert(path.to_owned());
 }
 
+/// An output that must not be written.
+#[derive(Debug, thiserror::Error)]
+#[error("{option} {}: {conflict}", path.display())]
+pub struct Refusal {
+    option: &'static str,
+    path: PathBuf,
+    conflict: Conflict,
+}
+
+#[derive(Debug, thiserror::Error)]
+enum Conflict {
+    #[error("this would replace a file that Squall has not written; choose another place")]
+    ForeignFile,
+    #[error("this would replace an input; name another file")]
+    Input,
+    #[error("{0} writes this file too; name another one")]
+    Output(&'static str),
+}
+
 /// Checks the outputs of a command before it begins.
 ///
 /// # Errors
 /// Returns one line if an output would replace an input, or another output.
-pub fn check(outputs: &[Output]) -> Result<(), String> {
+pub fn check(outputs: &[Output]) -> Result<(), Refusal> {
     for (position, Output { option, path, form, is_named }) in outputs.iter().enumerate() {
-        let refuse = |problem: &str| Err(format!("{option} {}: {problem}", path.display()));
+        let refuse = |conflict| Err(Refusal { option, path: path.clone(), conflict });
         // A writer would create the missing folder of `new/../input`.
         if form.would_destroy(&resolved(path, LINKS_MAX)) {
             if !is_named {
-                return refuse("this would replace a file that Squall has not written; choose another place");
+                return refuse(Conflict::ForeignFile);
             } else if is_input(path) {
-                return refuse("this would replace an input; name another file");
+                return refuse(Conflict::Input);
             }
         }
         if let Some(other) = outputs[..position].iter().find(|other| is_same_file(&other.path, path)) {
-            return refuse(&format!("{} writes this file too; name another one", other.option));
+            return refuse(Conflict::Output(other.option));
         }
     }
     Ok(())

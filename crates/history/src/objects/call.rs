@@ -2,7 +2,8 @@
 
 use oracle::linearizability::{Answer, Model};
 
-use crate::event::{Client, Place};
+use crate::event::Client;
+use crate::place::Place;
 
 pub(crate) struct Call<M: Model> {
     /// The initial value has none.

@@ -9,7 +9,7 @@ use oracle::linearizability::model::set::Operation;
 use oracle::linearizability::{Answer, Output, Set};
 
 use super::call::{Call, Refutation};
-use crate::event::Place;
+use crate::place::Place;
 
 type Calls = [Call<Set<String>>];
 

@@ -22,8 +22,11 @@ pub(crate) use self::multi_register::MultiRegister;
 use self::object::{Judged, Object};
 use self::recorded::Recorded;
 use crate::calls::{self, Invocations, Judge, feed};
-use crate::event::{Dialect, Error, Event, Place, clipped, quoted};
+use crate::error::{Cause, Error};
+use crate::event::{Dialect, Event};
 use crate::options::Options;
+use crate::place::Place;
+use crate::quote::{clipped, quoted};
 use crate::read::Events;
 use crate::report::{Finding, Report, SHOWN_MAX};
 
@@ -76,14 +79,14 @@ pub(crate) fn judge<M: Recorded>(events: Events<'_>, has_keys: bool, options: &O
 impl<M: Recorded> Judge for Objects<'_, M> {
     type Open = Open;
 
-    fn invoke(&mut self, mut event: Event) -> Result<Open, String> {
+    fn invoke(&mut self, mut event: Event) -> Result<Open, Cause> {
         let key = (self.has_keys && calls::split_key(&mut event)).then(|| event.key.clone()).flatten();
         self.has_split_keys |= key.is_some();
         let operation = M::operation(&event, self.options)?;
         let object = *self.indices.entry(event.key.clone()).or_insert(self.objects.len());
         if object == self.objects.len() {
             let initial = self.options.initial.as_ref();
-            let operations = M::initial(initial, &event).map_err(|cause| format!("--initial: {cause}"))?;
+            let operations = M::initial(initial, &event).map_err(|cause| Cause::Initial(Box::new(cause)))?;
             let text = initial.map_or("nothing".to_owned(), |value| clipped(value.to_string(), SHOWN_MAX));
             self.objects.push(Object::new(event.key.filter(|_| !M::IS_MAP), text, operations));
         }
@@ -95,14 +98,10 @@ impl<M: Recorded> Judge for Objects<'_, M> {
         })
     }
 
-    fn answer(&mut self, Open { object, call, name, key }: Open, mut event: Event) -> Result<(), String> {
+    fn answer(&mut self, Open { object, call, name, key }: Open, mut event: Event) -> Result<(), Cause> {
         // A log that has lost two lines would pair an answer with the wrong invocation. Our format never demanded the same name.
         if event.dialect == Dialect::Jepsen && !event.operation.is_empty() && event.operation != name {
-            return Err(format!(
-                "expected the response to {}, received one to {}",
-                quoted(name),
-                quoted(event.operation)
-            ));
+            return Err(Cause::OtherResponse { invoked: quoted(name), answered: quoted(event.operation) });
         }
         key.iter().try_for_each(|key| calls::drop_key(&mut event, key))?;
         let object = &mut self.objects[object];

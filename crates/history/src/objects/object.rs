@@ -7,8 +7,10 @@ use oracle::linearizability::{Answer, Contradiction, History, Verdict};
 use super::call::{Call, Refutation};
 use super::recorded::Recorded;
 use crate::calls::Counts;
-use crate::event::{Client, Place, clipped};
+use crate::event::Client;
 use crate::page::{self, Bar, Role};
+use crate::place::Place;
+use crate::quote::clipped;
 use crate::report::{Finding, SHOWN_MAX};
 
 /// The most earlier answers that an explanation names.

@@ -9,7 +9,8 @@ use serde_json::Value;
 use super::call::{Call, Shortcut};
 use super::growing_set;
 use super::multi_register::{Access, Accesses, MultiRegister, Results};
-use crate::event::{Dialect, Event, Kind, is_word, name, quoted};
+use crate::error::Cause;
+use crate::event::{Dialect, Event, Kind, is_word, name};
 use crate::options::{self, Options};
 
 /// A model with names for its operations. Values are JSON texts.
@@ -18,17 +19,17 @@ pub(crate) trait Recorded: Model {
     const IS_MAP: bool = false;
 
     /// Returns the invoked operation.
-    fn operation(event: &Event, options: &Options) -> Result<Self::Operation, String>;
+    fn operation(event: &Event, options: &Options) -> Result<Self::Operation, Cause>;
 
     /// Returns the operations that give an object its initial value. `first` is its first event.
-    fn initial(value: Option<&Value>, first: &Event) -> Result<Vec<Self::Operation>, String>;
+    fn initial(value: Option<&Value>, first: &Event) -> Result<Vec<Self::Operation>, Cause>;
 
     /// Returns the answer to an operation that took effect. It may drop the parts of the operation that got no result.
     fn returned(
         operation: &mut Self::Operation,
         event: &Event,
         options: &Options,
-    ) -> Result<Answer<Self::Output>, String>;
+    ) -> Result<Answer<Self::Output>, Cause>;
 
     /// Returns the output of an operation whose condition did not hold, if it has a condition.
     fn unmet(_: &Self::Operation) -> Option<Self::Output> {
@@ -45,7 +46,7 @@ pub(crate) trait Recorded: Model {
         operation: &mut Self::Operation,
         event: &Event,
         options: &Options,
-    ) -> Result<Answer<Self::Output>, String> {
+    ) -> Result<Answer<Self::Output>, Cause> {
         Ok(match event.kind {
             Kind::Ok => Self::returned(operation, event, options)?,
             Kind::Fail if event.has_error || event.dialect == Dialect::Jepsen => Answer::Rejected,
@@ -57,7 +58,7 @@ pub(crate) trait Recorded: Model {
 
 /// A register that was never written holds `null`, so that `cas [nil 1]` and `write nil` need no rules of their own.
 impl Recorded for Register<String> {
-    fn operation(event: &Event, _: &Options) -> Result<Self::Operation, String> {
+    fn operation(event: &Event, _: &Options) -> Result<Self::Operation, Cause> {
         Ok(match event.operation.as_str() {
             "read" => register::Operation::Read,
             "write" if event.dialect == Dialect::Jepsen => register::Operation::Write(stored(event.value())),
@@ -70,7 +71,7 @@ impl Recorded for Register<String> {
         })
     }
 
-    fn initial(value: Option<&Value>, _: &Event) -> Result<Vec<Self::Operation>, String> {
+    fn initial(value: Option<&Value>, _: &Event) -> Result<Vec<Self::Operation>, Cause> {
         Ok(vec![register::Operation::Write(stored(value.unwrap_or(&Value::Null)))])
     }
 
@@ -78,7 +79,7 @@ impl Recorded for Register<String> {
         operation: &mut Self::Operation,
         event: &Event,
         options: &Options,
-    ) -> Result<Answer<Output<String>>, String> {
+    ) -> Result<Answer<Output<String>>, Cause> {
         Ok(Answer::Returned(match operation {
             register::Operation::Read if options.nil_is_unknown && event.result()?.is_null() => {
                 return Ok(Answer::Unknown);
@@ -95,11 +96,11 @@ impl Recorded for Register<String> {
 }
 
 impl Recorded for MultiRegister {
-    fn operation(event: &Event, _: &Options) -> Result<Accesses, String> {
+    fn operation(event: &Event, _: &Options) -> Result<Accesses, Cause> {
         Ok(Accesses(accesses(event)?.into_iter().map(|(access, _)| access).collect()))
     }
 
-    fn initial(value: Option<&Value>, _: &Event) -> Result<Vec<Accesses>, String> {
+    fn initial(value: Option<&Value>, _: &Event) -> Result<Vec<Accesses>, Cause> {
         let writes = value.map(|value| match value {
             Value::Object(values) => {
                 values.iter().map(|(key, value)| Access::Write(Some(key.clone()), value.to_string())).collect()
@@ -109,10 +110,10 @@ impl Recorded for MultiRegister {
         Ok(writes.map(Accesses).into_iter().collect())
     }
 
-    fn returned(Accesses(invoked): &mut Accesses, event: &Event, options: &Options) -> Result<Answer<Results>, String> {
+    fn returned(Accesses(invoked): &mut Accesses, event: &Event, options: &Options) -> Result<Answer<Results>, Cause> {
         let (answered, mut results) = (accesses(event)?, Vec::new());
         if !answered.iter().map(|(access, _)| access).eq(&*invoked) {
-            return Err(format!("expected the accesses of the invocation, received {}", quoted(event.value())));
+            return Err(Cause::unexpected("the accesses of the invocation", event.value()));
         }
         for (invoked, (access, found)) in invoked.iter_mut().zip(answered) {
             match access {
@@ -129,7 +130,7 @@ impl Recorded for MultiRegister {
 impl Recorded for Map {
     const IS_MAP: bool = true;
 
-    fn operation(event: &Event, _: &Options) -> Result<map::Operation, String> {
+    fn operation(event: &Event, _: &Options) -> Result<map::Operation, Cause> {
         let action = match event.operation.as_str() {
             "get" => map::Action::Get,
             "put" => map::Action::Put(string(event.value(), event)?),
@@ -142,16 +143,16 @@ impl Recorded for Map {
             }
             _ => return event.unknown_operation("get, put, append, delete, cas"),
         };
-        Ok(map::Operation { key: event.key.clone().ok_or("expected a field `key`")?, action })
+        Ok(map::Operation { key: event.key.clone().ok_or(Cause::Missing("a field `key`"))?, action })
     }
 
-    fn initial(value: Option<&Value>, first: &Event) -> Result<Vec<map::Operation>, String> {
+    fn initial(value: Option<&Value>, first: &Event) -> Result<Vec<map::Operation>, Cause> {
         let text = value.map(name).or((first.dialect == Dialect::Jepsen).then(String::new));
         let put = |(key, text)| map::Operation { key, action: map::Action::Put(text) };
         Ok(first.key.clone().zip(text).map(put).into_iter().collect())
     }
 
-    fn returned(operation: &mut map::Operation, event: &Event, _: &Options) -> Result<Answer<Output<String>>, String> {
+    fn returned(operation: &mut map::Operation, event: &Event, _: &Options) -> Result<Answer<Output<String>>, Cause> {
         Ok(Answer::Returned(match operation.action {
             map::Action::Get => match event.result()? {
                 Value::Null if event.dialect == Dialect::Ours => Output::Found(None),
@@ -168,7 +169,7 @@ impl Recorded for Map {
 }
 
 impl Recorded for Counter {
-    fn operation(event: &Event, _: &Options) -> Result<counter::Operation, String> {
+    fn operation(event: &Event, _: &Options) -> Result<counter::Operation, Cause> {
         Ok(match event.operation.as_str() {
             "read" => counter::Operation::Read,
             "add" => counter::Operation::Add(integer(event.value())?),
@@ -177,11 +178,11 @@ impl Recorded for Counter {
         })
     }
 
-    fn initial(value: Option<&Value>, _: &Event) -> Result<Vec<counter::Operation>, String> {
+    fn initial(value: Option<&Value>, _: &Event) -> Result<Vec<counter::Operation>, Cause> {
         value.into_iter().map(|value| integer(value).map(counter::Operation::Add)).collect()
     }
 
-    fn returned(operation: &mut counter::Operation, event: &Event, _: &Options) -> Result<Answer<Output<i64>>, String> {
+    fn returned(operation: &mut counter::Operation, event: &Event, _: &Options) -> Result<Answer<Output<i64>>, Cause> {
         Ok(Answer::Returned(match operation {
             counter::Operation::Add(_) => Output::Done,
             _ => Output::Found(Some(integer(event.result()?)?)),
@@ -190,7 +191,7 @@ impl Recorded for Counter {
 }
 
 impl Recorded for Set<String> {
-    fn operation(event: &Event, _: &Options) -> Result<set::Operation<String>, String> {
+    fn operation(event: &Event, _: &Options) -> Result<set::Operation<String>, Cause> {
         Ok(match event.operation.as_str() {
             "read" => set::Operation::Read,
             "has" => set::Operation::Has(argument(event)?),
@@ -200,7 +201,7 @@ impl Recorded for Set<String> {
         })
     }
 
-    fn initial(value: Option<&Value>, _: &Event) -> Result<Vec<set::Operation<String>>, String> {
+    fn initial(value: Option<&Value>, _: &Event) -> Result<Vec<set::Operation<String>>, Cause> {
         Ok(value.map(elements).transpose()?.into_iter().flatten().map(set::Operation::Add).collect())
     }
 
@@ -208,7 +209,7 @@ impl Recorded for Set<String> {
         operation: &mut set::Operation<String>,
         event: &Event,
         _: &Options,
-    ) -> Result<Answer<Self::Output>, String> {
+    ) -> Result<Answer<Self::Output>, Cause> {
         Ok(Answer::Returned(match operation {
             set::Operation::Read if event.dialect == Dialect::Jepsen && event.value().is_null() => {
                 Output::Found(Some(BTreeSet::new()))
@@ -216,7 +217,7 @@ impl Recorded for Set<String> {
             set::Operation::Read => Output::Found(Some(elements(event.result()?)?.collect())),
             set::Operation::Has(_) => match event.result()? {
                 Value::Bool(is_there) => Output::Held(*is_there),
-                other => return Err(format!("expected true or false, received {}", quoted(other))),
+                other => return Err(Cause::unexpected("true or false", other)),
             },
             _ => Output::Done,
         }))
@@ -229,7 +230,7 @@ impl Recorded for Set<String> {
 }
 
 impl Recorded for Queue<String> {
-    fn operation(event: &Event, _: &Options) -> Result<queue::Operation<String>, String> {
+    fn operation(event: &Event, _: &Options) -> Result<queue::Operation<String>, Cause> {
         Ok(match event.operation.as_str() {
             "push" | "enqueue" => queue::Operation::Push(argument(event)?),
             "pop" | "dequeue" => queue::Operation::Pop,
@@ -237,7 +238,7 @@ impl Recorded for Queue<String> {
         })
     }
 
-    fn initial(value: Option<&Value>, _: &Event) -> Result<Vec<queue::Operation<String>>, String> {
+    fn initial(value: Option<&Value>, _: &Event) -> Result<Vec<queue::Operation<String>>, Cause> {
         Ok(value.map(elements).transpose()?.into_iter().flatten().map(queue::Operation::Push).collect())
     }
 
@@ -245,7 +246,7 @@ impl Recorded for Queue<String> {
         operation: &mut queue::Operation<String>,
         event: &Event,
         _: &Options,
-    ) -> Result<Answer<Output<String>>, String> {
+    ) -> Result<Answer<Output<String>>, Cause> {
         Ok(Answer::Returned(match operation {
             queue::Operation::Push(_) => Output::Done,
             queue::Operation::Pop => Output::Found(text(event.result()?)),
@@ -254,7 +255,7 @@ impl Recorded for Queue<String> {
 }
 
 impl Recorded for Lock<String> {
-    fn operation(event: &Event, options: &Options) -> Result<lock::Operation<String>, String> {
+    fn operation(event: &Event, options: &Options) -> Result<lock::Operation<String>, Cause> {
         // The owner of a lock is the client, unless the event names another one.
         let owner = match options.model {
             Some(options::Model::Mutex) => "anyone".to_owned(),
@@ -267,11 +268,11 @@ impl Recorded for Lock<String> {
         })
     }
 
-    fn initial(_: Option<&Value>, _: &Event) -> Result<Vec<lock::Operation<String>>, String> {
+    fn initial(_: Option<&Value>, _: &Event) -> Result<Vec<lock::Operation<String>>, Cause> {
         Ok(Vec::new())
     }
 
-    fn returned(_: &mut lock::Operation<String>, event: &Event, _: &Options) -> Result<Answer<Output<String>>, String> {
+    fn returned(_: &mut lock::Operation<String>, event: &Event, _: &Options) -> Result<Answer<Output<String>>, Cause> {
         Ok(Answer::Returned(held(event)))
     }
 }
@@ -286,29 +287,24 @@ fn stored(value: &Value) -> String {
     text(value).unwrap_or_else(|| "nothing".to_owned())
 }
 
-fn argument(event: &Event) -> Result<String, String> {
-    text(event.value()).ok_or_else(|| format!("`{}` needs a value", event.operation))
+fn argument(event: &Event) -> Result<String, Cause> {
+    text(event.value()).ok_or_else(|| Cause::NoArgument(event.operation.clone()))
 }
 
-fn pair(event: &Event) -> Result<[&Value; 2], String> {
+fn pair(event: &Event) -> Result<[&Value; 2], Cause> {
     match event.value().as_array().map(Vec::as_slice) {
         Some([from, to]) => Ok([from, to]),
-        _ => Err(format!("expected a value [FROM, TO], received {}", quoted(event.value()))),
+        _ => Err(Cause::unexpected("a value [FROM, TO]", event.value())),
     }
 }
 
-fn elements(value: &Value) -> Result<impl Iterator<Item = String>, String> {
-    Ok(value
-        .as_array()
-        .ok_or_else(|| format!("expected an array, received {}", quoted(value)))?
-        .iter()
-        .filter_map(text))
+fn elements(value: &Value) -> Result<impl Iterator<Item = String>, Cause> {
+    Ok(value.as_array().ok_or_else(|| Cause::unexpected("an array", value))?.iter().filter_map(text))
 }
 
 /// Returns the accesses of a value such as `[[:read :x 1] [:write :y 2]]`, each with its third part.
-fn accesses(event: &Event) -> Result<Vec<(Access, &Value)>, String> {
-    let misfit =
-        |value| format!("expected accesses such as [[:read KEY VALUE] [:write KEY VALUE]], received {}", quoted(value));
+fn accesses(event: &Event) -> Result<Vec<(Access, &Value)>, Cause> {
+    let misfit = |value| Cause::unexpected("accesses such as [[:read KEY VALUE] [:write KEY VALUE]]", value);
     let accesses = event.value().as_array().ok_or_else(|| misfit(event.value()))?.iter().map(|access| {
         let is =
             |words: [&str; 2]| access[0].as_str().is_some_and(|action| words.iter().any(|word| is_word(action, word)));
@@ -323,16 +319,16 @@ fn accesses(event: &Event) -> Result<Vec<(Access, &Value)>, String> {
     accesses.collect()
 }
 
-fn string(value: &Value, event: &Event) -> Result<String, String> {
+fn string(value: &Value, event: &Event) -> Result<String, Cause> {
     match (value, event.dialect) {
         (Value::Null, Dialect::Jepsen) => Ok(String::new()),
         (Value::String(_), _) | (_, Dialect::Jepsen) => Ok(name(value)),
-        (_, Dialect::Ours) => Err(format!("expected a string, received {}", quoted(value))),
+        (_, Dialect::Ours) => Err(Cause::unexpected("a string", value)),
     }
 }
 
-fn integer(value: &Value) -> Result<i64, String> {
-    value.as_i64().ok_or_else(|| format!("expected an integer, received {}", quoted(value)))
+fn integer(value: &Value) -> Result<i64, Cause> {
+    value.as_i64().ok_or_else(|| Cause::unexpected("an integer", value))
 }
 
 /// The answer to an operation with a condition. Without a value it succeeded.

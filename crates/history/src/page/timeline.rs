@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use oracle::linearizability::Answer;
 
 use super::html::Text;
-use crate::event::clipped;
+use crate::quote::clipped;
 
 /// The most operations on a page, apart from earlier ones that still matter.
 const BARS_MAX: usize = 1_000;

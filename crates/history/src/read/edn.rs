@@ -7,8 +7,10 @@
 
 use serde_json::{Map, Value};
 
-use super::record::{Field, Fields, NESTING_MAX, Syntax};
-use crate::event::{name, quoted};
+use super::record::{Field, Fields};
+use crate::error::{Cause, NESTING_MAX, Syntax};
+use crate::event::name;
+use crate::quote::quoted;
 
 /// Reads the map at the beginning of a text, which may have a tag. Returns its fields and its length.
 pub(super) fn fields(text: &str) -> Result<(Fields, usize), Syntax> {
@@ -16,7 +18,7 @@ pub(super) fn fields(text: &str) -> Result<(Fields, usize), Syntax> {
     let tag = parser.token();
     parser.skip_space(1)?;
     if parser.peek().ok_or(Syntax::Cut)? != b'{' {
-        return Err(Syntax::Other(format!("expected a map after {}", quoted(tag))));
+        return Err(Syntax::NoMap(quoted(tag)));
     }
     parser.at += 1;
     let mut fields = Fields::default();
@@ -40,10 +42,10 @@ pub(super) fn value(text: &str) -> Result<(Value, usize), Syntax> {
 }
 
 /// Reads a text that is one value, in JSON or in EDN.
-pub(crate) fn whole_value(text: &str) -> Result<Value, String> {
+pub(crate) fn whole_value(text: &str) -> Result<Value, Cause> {
     serde_json::from_str(text).or_else(|_| match value(text) {
         Ok((value, len)) if text[len..].trim().is_empty() => Ok(value),
-        _ => Err("expected one value in EDN or JSON".to_owned()),
+        _ => Err(Cause::Missing("one value in EDN or JSON")),
     })
 }
 
@@ -70,9 +72,7 @@ impl<'a> Parser<'a> {
                 elements.sort_by_cached_key(|element| (element.as_i64(), element.to_string()));
                 Ok(Value::Array(elements))
             }
-            [close @ (b']' | b')' | b'}'), ..] => {
-                Err(Syntax::Other(format!("expected a value, received {}", quoted(char::from(close)))))
-            }
+            [close @ (b']' | b')' | b'}'), ..] => Err(Syntax::NoValue(quoted(char::from(close)))),
             [b'"', ..] => self.string(),
             [b'#', b'"', ..] => inner(self, 1).and_then(|_| self.string()),
             // An object of Java, as Clojure printed it before version 1.7.

@@ -5,7 +5,8 @@ use std::fmt;
 use serde::de::{self, Deserialize, Deserializer, MapAccess, Visitor};
 use serde_json::error::Category;
 
-use super::record::{Field, Fields, Syntax};
+use super::record::{Field, Fields};
+use crate::error::Syntax;
 
 /// Reads the object at the beginning of a text. Returns its fields and its length.
 pub(super) fn fields(text: &str) -> Result<(Fields, usize), Syntax> {
@@ -17,11 +18,7 @@ pub(super) fn fields(text: &str) -> Result<(Fields, usize), Syntax> {
             let text = error.to_string();
             // The position counts from the beginning of the event.
             let (cause, _) = text.rsplit_once(" at line ").unwrap_or((&text, ""));
-            Err(if cause.starts_with("recursion limit") {
-                Syntax::Deep
-            } else {
-                Syntax::Other(format!("invalid JSON: {cause}"))
-            })
+            Err(if cause.starts_with("recursion limit") { Syntax::Deep } else { Syntax::Json(cause.to_owned()) })
         }
     }
 }

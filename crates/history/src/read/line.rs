@@ -3,8 +3,10 @@
 use serde_json::Value;
 
 use super::edn;
-use super::record::{self, Record, Syntax};
-use crate::event::{Client, Dialect, Event, Kind, Place, quoted};
+use super::record::{self, Record};
+use crate::error::{Cause, Syntax};
+use crate::event::{Client, Dialect, Event, Kind};
+use crate::place::Place;
 
 /// The loggers of events, in old and in current versions of Jepsen.
 const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
@@ -18,25 +20,25 @@ pub(super) fn logged(line: &str) -> Option<&str> {
 }
 
 /// Parses a line of `history.txt`. Its other lines are titles and the rest of errors, so one that resembles an event is damaged.
-pub(super) fn parse_bare(line: &str) -> Result<Record, String> {
+pub(super) fn parse_bare(line: &str) -> Result<Record, Cause> {
     let mut words = line.split_whitespace();
     let is_numbered = words.next().is_some_and(|word| word.parse::<u64>().is_ok()) && words.count() >= 3;
     match parse(line)? {
         Record::Other if is_numbered || line.starts_with("{:") && line.contains(":type") => {
-            Err(format!("expected CLIENT :TYPE :OPERATION VALUE, received {}", quoted(line)))
+            Err(Cause::unexpected("CLIENT :TYPE :OPERATION VALUE", line))
         }
         record => Ok(record),
     }
 }
 
-pub(super) fn parse(mut rest: &str) -> Result<Record, String> {
+pub(super) fn parse(mut rest: &str) -> Result<Record, Cause> {
     let mut word = || {
         let (word, after) = rest.trim_start().split_once(char::is_whitespace).unwrap_or((rest.trim(), ""));
         rest = after;
         word
     };
     let (client, kind, operation) = (Client::named(word()), word(), word());
-    let cut = |expected: &str| Err(format!("the line is cut short: expected {expected}"));
+    let cut = |expected| Err(Cause::CutLine(expected));
     let (client, kind) = match (client, Kind::named(kind)) {
         (Some(Client::Number(_)), _) if kind.is_empty() => return cut("a type"),
         (Some(Client::Number(_)), Err(error)) if kind.starts_with(':') => return Err(error),
@@ -52,11 +54,11 @@ pub(super) fn parse(mut rest: &str) -> Result<Record, String> {
         (Kind::Fail | Kind::Info, _) => Value::Null,
         // A cut `nil` would be a symbol.
         (_, Ok((Value::String(symbol), _))) if rest.trim_start().starts_with(char::is_alphabetic) => {
-            return Err(format!("expected a value, received {}", quoted(symbol)));
+            return Err(Cause::unexpected("a value", symbol));
         }
         (_, Ok((value, _))) => value,
         (_, Err(Syntax::Cut)) => return cut("a whole value"),
-        (_, Err(syntax)) => return Err(syntax.to_string()),
+        (_, Err(syntax)) => return Err(syntax.into()),
     };
     Ok(Record::Event(Event {
         place: Place::default(),

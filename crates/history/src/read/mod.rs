@@ -5,7 +5,7 @@
 //! | `text` | encodings and line ends |
 //! | `line` | an event as a line of `history.txt` or of a log |
 //! | `edn`, `json` | an event as a record |
-//! | `record` | the fields of a record, and the limits |
+//! | `record` | the fields of a record |
 
 mod edn;
 mod json;
@@ -14,11 +14,13 @@ mod record;
 mod text;
 
 pub(crate) use self::edn::whole_value;
-use self::record::{Record, SIZE_MAX, Syntax};
+use self::record::Record;
 #[cfg(test)]
 pub(crate) use self::text::decode;
 pub(crate) use self::text::load;
-use crate::event::{Dialect, Error, Event, Place, quoted};
+use crate::error::{Cause, Error, SIZE_MAX, Syntax};
+use crate::event::{Dialect, Event};
+use crate::place::Place;
 
 /// The events of clients in a text. It ends after the first error.
 #[derive(Clone)]
@@ -98,7 +100,7 @@ impl<'a> Events<'a> {
             let (record, len) = match (self.rest.bytes().next(), self.list) {
                 (None, None) => return Ok(None),
                 (None, Some((_, opened))) => {
-                    return Err(opened.error("the file is cut short: this list has no end".into()));
+                    return Err(Cause::OpenList.at(opened));
                 }
                 (Some(_), _) if self.layout != Layout::Records => self.line(),
                 (Some(open @ (b'[' | b'(')), None) => {
@@ -114,7 +116,7 @@ impl<'a> Events<'a> {
                 (Some(b'{' | b'#'), _) => self.record(),
                 (Some(_), _) => self.line(),
             }
-            .map_err(|cause| place.error(cause))?;
+            .map_err(|cause| cause.at(place))?;
             let is_map = self.rest.starts_with(['{', '#']);
             self.advance(len);
             self.last_line = self.here.line;
@@ -132,12 +134,10 @@ impl<'a> Events<'a> {
     }
 
     /// Reads a record, and returns it with its length.
-    fn record(&self) -> Result<(Record, usize), String> {
+    fn record(&self) -> Result<(Record, usize), Cause> {
         let text = &self.rest[..self.rest.floor_char_boundary(SIZE_MAX)];
         if let Some(discarded) = text.strip_prefix("#_") {
-            return edn::value(discarded)
-                .map(|(_, len)| (Record::Other, "#_".len() + len))
-                .map_err(|syntax| syntax.to_string());
+            return Ok((Record::Other, "#_".len() + edn::value(discarded)?.1));
         }
         let is_json = text.strip_prefix('{').is_some_and(|fields| fields.trim_start().starts_with('"'));
         let parse = if is_json { json::fields } else { edn::fields };
@@ -146,21 +146,19 @@ impl<'a> Events<'a> {
             let (line, after) = text.split_once('\n').unwrap_or((text, ""));
             let is_last = after.trim_start().is_empty() && text.len() == self.rest.len();
             match (syntax, parse(line)) {
-                (_, Err(Syntax::Cut)) if is_last || after.trim_start().starts_with('{') => {
-                    "the line is cut short".to_owned()
-                }
-                (Syntax::Cut, _) if text.len() < self.rest.len() => Syntax::Large.to_string(),
-                (syntax, _) => syntax.to_string(),
+                (_, Err(Syntax::Cut)) if is_last || after.trim_start().starts_with('{') => Syntax::CutAtLineEnd,
+                (Syntax::Cut, _) if text.len() < self.rest.len() => Syntax::Large,
+                (syntax, _) => syntax,
             }
         })?;
         Ok((fields.into_record()?, len))
     }
 
     /// Reads the rest of a line, and returns it with its length.
-    fn line(&self) -> Result<(Record, usize), String> {
+    fn line(&self) -> Result<(Record, usize), Cause> {
         let text = self.rest.lines().next().unwrap_or_default();
         if text.len() > SIZE_MAX {
-            return Err(Syntax::Large.to_string());
+            return Err(Syntax::Large.into());
         }
         // Format 1 lets lines of JSON and lines of a log alternate.
         let record = match (self.layout, line::logged(text)) {
@@ -171,10 +169,7 @@ impl<'a> Events<'a> {
             (Layout::Records, Some(message)) if !self.has_maps => line::parse(message)?,
             (Layout::Records, _) if !self.has_maps && text.to_ascii_lowercase().contains("jepsen") => Record::Other,
             (Layout::Records, _) => {
-                return Err(format!(
-                    "expected an event as a map of EDN or an object of JSON, received {}",
-                    quoted(text)
-                ));
+                return Err(Cause::unexpected("an event as a map of EDN or an object of JSON", text));
             }
         };
         Ok((record, text.len()))

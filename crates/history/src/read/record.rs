@@ -1,19 +1,14 @@
 //! The fields of a record, with Jepsen's names or ours.
 
-use std::fmt;
-
 use serde_json::Value;
 
-use crate::event::{Client, Dialect, Event, Kind, Place, is_word, name, quoted};
+use crate::error::{Cause, Syntax};
+use crate::event::{Client, Dialect, Event, Kind, is_word, name};
+use crate::place::Place;
+use crate::quote::quoted;
 
 /// The format number of our histories.
 const FORMAT: u64 = 1;
-
-/// The most bytes of an event.
-pub(super) const SIZE_MAX: usize = 64 << 20;
-
-/// The most levels of brackets in an event, with its own. It is the limit of `serde_json`.
-pub(super) const NESTING_MAX: usize = 127;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum Record {
@@ -23,15 +18,6 @@ pub(super) enum Record {
     Heading,
     /// It concerns no client.
     Other,
-}
-
-/// The reason why a record has no fields.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) enum Syntax {
-    Cut,
-    Large,
-    Deep,
-    Other(String),
 }
 
 #[derive(Clone, Copy)]
@@ -72,14 +58,12 @@ impl Fields {
     /// A second value would be a guess: two cut lines can look like one.
     pub(super) fn set(&mut self, field: Field, value: Value) -> Result<(), Syntax> {
         match self.0[field as usize].replace(value) {
-            Some(first) => {
-                Err(Syntax::Other(format!("expected each field once, received a second value after {}", quoted(first))))
-            }
+            Some(first) => Err(Syntax::RepeatedField(quoted(first))),
             None => Ok(()),
         }
     }
 
-    pub(super) fn into_record(mut self) -> Result<Record, String> {
+    pub(super) fn into_record(mut self) -> Result<Record, Cause> {
         let value = self.0[Field::Value as usize].take();
         let mut take = |field: Field| self.0[field as usize].take().filter(|value| !value.is_null());
         let (dialect, client) = match (take(Field::Process), take(Field::Client), take(Field::Format)) {
@@ -91,7 +75,7 @@ impl Fields {
         };
         let client = client.as_u64().map(Client::Number).or_else(|| Client::named(&name(&client)));
         let Some(client) = client else { return Ok(Record::Other) };
-        let kind = take(Field::Type).ok_or("expected a field `type`")?;
+        let kind = take(Field::Type).ok_or(Cause::Missing("a field `type`"))?;
         Ok(Record::Event(Event {
             place: Place::default(),
             dialect,
@@ -118,21 +102,10 @@ fn into_name(value: Value) -> String {
     if let Value::String(text) = value { text } else { value.to_string() }
 }
 
-fn heading(format: &Value) -> Result<Record, String> {
+fn heading(format: &Value) -> Result<Record, Cause> {
     match format.as_u64() {
         Some(..=FORMAT) => Ok(Record::Heading),
-        Some(format) => Err(format!("format {format} is too new: expected at most {FORMAT}")),
-        None => Err(format!("expected the format {FORMAT}, received {}", quoted(format))),
-    }
-}
-
-impl fmt::Display for Syntax {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Syntax::Cut => f.write_str("the event is cut short"),
-            Syntax::Large => write!(f, "expected an event of at most {} MiB", SIZE_MAX >> 20),
-            Syntax::Deep => write!(f, "expected at most {NESTING_MAX} levels of brackets"),
-            Syntax::Other(cause) => f.write_str(cause),
-        }
+        Some(format) => Err(Cause::TooNew { format, newest: FORMAT }),
+        None => Err(Cause::unexpected(format!("the format {FORMAT}"), format)),
     }
 }

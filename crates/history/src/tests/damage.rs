@@ -69,7 +69,7 @@ fn each_damaged_file_gets_a_verdict_or_an_error_in_one_of_its_lines() {
                 Ok(_) => verdicts += 1,
                 Err(error) => {
                     let is_placed = error.place.is_none_or(|place| (1..=lines).contains(&place.line));
-                    assert!(is_placed && error.cause.len() < 400, "seed {seed} of {text}: {error}");
+                    assert!(is_placed && error.cause.to_string().len() < 400, "seed {seed} of {text}: {error}");
                     errors += 1;
                 }
             }
@@ -89,7 +89,7 @@ fn a_cut_within_a_record_is_an_error_in_its_line() {
             let error = judged(&format[..end], "").expect_err(&format[..end]);
             let line = format[..end].lines().count() as u32;
             assert!(
-                error.cause.contains("cut short") && error.place.is_some_and(|place| place.line == line),
+                error.cause.to_string().contains("cut short") && error.place.is_some_and(|place| place.line == line),
                 "{end}: {error}"
             );
         }

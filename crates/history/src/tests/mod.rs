@@ -7,7 +7,7 @@ mod pages;
 
 use clap::Parser;
 
-use crate::event::Error;
+use crate::error::Error;
 use crate::judge::judge;
 use crate::options::{Model, Options};
 use crate::read::decode;

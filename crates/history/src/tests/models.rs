@@ -195,9 +195,9 @@ fn a_history_without_a_result_of_a_read_is_marked() {
     for (write, read) in
         [("transfer nil", "read nil -> [1]"), ("add 1", "read nil -> [1]"), ("txn [[:w 1 1]]", "txn [[:r 1 1]]")]
     {
-        let has_read = |text: String| judged(text, "").map(|(_, report)| report.has_read);
-        assert_eq!(has_read(in_turns(&[write, read])), Ok(true), "{read}");
-        assert_eq!(has_read(in_turns(&[write]) + &in_turns(&[read]).replace(":ok", ":fail")), Ok(false), "{read}");
+        let has_read = |text: String| judged(text, "").unwrap().1.has_read;
+        assert!(has_read(in_turns(&[write, read])), "{read}");
+        assert!(!has_read(in_turns(&[write]) + &in_turns(&[read]).replace(":ok", ":fail")), "{read}");
     }
 }
 
