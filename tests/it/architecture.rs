@@ -307,39 +307,6 @@ fn only_the_stored_form_spells_reserved_names() {
     }
 }
 
-/// The only file that converts a diagnosis from and to knobs and labels.
-const DIAGNOSIS_STORED: &str = "crates/campaign/src/diagnosis/stored.rs";
-
-#[test]
-fn only_one_file_knows_the_stored_names_of_a_diagnosis() {
-    let mut sources = outside_of_stored(&["crates", "xtask", "tests"]);
-    sources.retain(|source| words(&source.text).any(|word| word == "diagnosis_names"));
-    let users = BTreeSet::from_iter(sources.into_iter().map(|source| source.path));
-    assert_eq!(users, [DIAGNOSIS_STORED, "crates/sim/src/lib.rs"].map(|path| root().join(path)).into());
-}
-
-/// A better sentence must not change a key, a group or a verdict.
-#[test]
-fn only_reports_read_the_sentence_of_a_diagnosis() {
-    let readers = [
-        "campaign/src/cli/accept.rs",
-        "campaign/src/cli/fuzz/html.rs",
-        "campaign/src/cli/fuzz/json.rs",
-        "campaign/src/cli/results/verdict.rs",
-        "campaign/src/cli/why.rs",
-        "campaign/src/diagnosis/sentence.rs",
-        "campaign/src/pipeline/groups.rs",
-        "campaign/src/run/failure.rs",
-        "campaign/src/story/opening.rs",
-        "scenario-file/src/commands/console.rs",
-    ];
-    let mut sources =
-        outside_of_stored(&["crates/campaign", "crates/programs", "crates/applications", "crates/scenario-file"]);
-    sources.retain(|source| [".sentence()", ".headline()"].iter().any(|call| source.text.contains(call)));
-    let found = BTreeSet::from_iter(sources.into_iter().map(|source| source.path));
-    assert_eq!(found, readers.map(|path| root().join("crates").join(path)).into());
-}
-
 /// The fields `fault` and `when` of a stored item can be in disguise. The scenarios use them as any user does.
 #[test]
 fn harness_reads_items_only_through_their_model() {

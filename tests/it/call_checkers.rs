@@ -233,6 +233,6 @@ fn correct_server_passes_each_checker() {
 fn each_checker_finds_the_loss_of_its_own_data() {
     for property in PROPERTIES {
         let error = server(Forgets(Some(property))).try_check(0..50).expect_err(property);
-        assert_eq!(error.failure().expect("a violation").signature, format!("server::{property}"), "{error}");
+        assert_eq!(error.failure().expect("a violation").finding.signature, format!("server::{property}"), "{error}");
     }
 }

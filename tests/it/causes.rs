@@ -110,7 +110,8 @@ fn expanded(scenario: &Scenario, seed: u64) -> Case {
 fn shrunk(scenario: &Scenario, case: &Case) -> (Case, Outcome) {
     let first = scenario.run(case, &mut RunOptions::default()).expect("the case fits");
     let violation = first.violation().expect("the case fails");
-    let mut shrinker = Shrinker::new(scenario.spec(), case, &violation.signature, &violation.identity, 1_000_000);
+    let mut shrinker =
+        Shrinker::new(scenario.spec(), case, &violation.signature, violation.identity().as_str(), 1_000_000);
     while let Some(candidate) = shrinker.next_candidate() {
         shrinker.report(&candidate, scenario.run(&candidate.case, &mut candidate.options()));
     }

@@ -165,8 +165,13 @@ fn run(scenario: &Scenario, case: &Case) -> Outcome {
 /// Shrinks a failing case, and returns the result.
 fn shrink(scenario: &Scenario, case: &Case, first: &Outcome) -> Shrunk {
     let violation = first.violation().expect("the case fails");
-    let mut shrinker =
-        Shrinker::new(scenario.spec(), case, &violation.signature, &violation.identity, campaign::SHRINK_EVENTS_MAX);
+    let mut shrinker = Shrinker::new(
+        scenario.spec(),
+        case,
+        &violation.signature,
+        violation.identity().as_str(),
+        campaign::SHRINK_EVENTS_MAX,
+    );
     while let Some(candidate) = shrinker.next_candidate() {
         let outcome = run(scenario, &candidate.case);
         shrinker.report(&candidate, Ok(outcome));

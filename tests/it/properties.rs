@@ -147,7 +147,7 @@ prop_compose! {
         fired in vec(any::<u32>(), 0..4),
         (reached, note) in (vec(label(), 0..3), label()),
     ) -> StoredCase {
-        StoredCase { case, command: None, expect, found, shrunk, fired, reached, note }
+        StoredCase { case, command: None, expect, found, kept_message: None, swept_fault: campaign::SweptFault::Untested, shrunk, fired, reached, note }
     }
 }
 
@@ -342,7 +342,12 @@ fn found() -> impl Strategy<Value = Found> {
     (prop::array::uniform7(label()), any::<u64>()).prop_map(
         |([signature, identity, digest, commit, rustc, date, by], event)| Found {
             signature,
-            identity,
+            identity: if event % 2 == 0 {
+                sim::Identity::Text(identity)
+            } else {
+                sim::Identity::Test { test: format!("{identity}_") }
+            },
+            causes: None,
             digest,
             event,
             commit,

@@ -23,7 +23,8 @@ fn campaign(survival: impl Survival<Log>) -> Report {
 
 /// Returns the failures and the number of unrecoverable runs.
 fn results(report: &Report) -> (Vec<(FailureClass, &str)>, u64) {
-    let failures = report.failures.iter().map(|failed| (failed.failure.class, failed.failure.signature.as_str()));
+    let failures =
+        report.failures.iter().map(|failed| (failed.failure.class, failed.failure.finding.signature.as_str()));
     let unrecoverable = report.unrecoverable.map_or(0, |unrecoverable| unrecoverable.runs);
     let failures = failures.collect();
     println!("{failures:?}, {unrecoverable} of {} runs were unrecoverable", report.seeds);

@@ -170,7 +170,7 @@ fn write_skew_is_found_and_shrinks_to_a_few_transactions() {
             runs(&scenario).find(|(_, outcome)| outcome.violation().is_some()).expect("a failing seed");
         let violation = outcome.violation().expect("it fails");
         assert!(
-            violation.signature == "database::isolation" && violation.explanation.starts_with("G2-item"),
+            violation.signature == "database::isolation" && violation.message().starts_with("G2-item"),
             "{violation:?}"
         );
         let mut shrinker = Shrinker::new(scenario.spec(), &case, &violation.signature, "", campaign::SHRINK_EVENTS_MAX);
@@ -185,7 +185,7 @@ fn write_skew_is_found_and_shrinks_to_a_few_transactions() {
 #[test]
 fn a_workload_that_repeats_a_value_fails_and_says_so() {
     let (_, outcome) = runs(&database(Level::ReadCommitted, 2)).next().expect("a seed");
-    let explanation = &outcome.violation().expect("nothing can be judged").explanation;
+    let explanation = &outcome.violation().expect("nothing can be judged").message();
     assert!(
         explanation.ends_with("expected a new value in each write, received 7 for k0 a second time"),
         "{explanation}"

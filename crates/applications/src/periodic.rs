@@ -61,8 +61,8 @@ impl PeriodicRequestJudge {
         if AwaitedIncident::of_case(case).is_some_and(|awaited| awaited.key == error.key) {
             let fails = self.application.fail_on_incidents.contains(&kind);
             violation.signature = if fails { INCIDENT_FAILURE } else { kind.signature() }.to_owned();
-            (violation.identity, violation.node) = (kind.name().to_owned(), Some(node));
-            violation.explanation = format!("{node} {}", error.sentence);
+            violation.node = Some(node);
+            violation.claim = sim::Claim::Incident { kind: kind.name(), sentence: error.sentence.clone() };
             outcome.end = End::Failed(Box::new(violation));
         }
         errors.add(error);

@@ -84,7 +84,7 @@ pub use programs::{
     supervision::known::KnownFailure,
 };
 #[doc(inline)]
-pub use sim::{Case, End, Limits, Outcome, Record};
+pub use sim::{Case, Claim, End, Finding, Limits, Outcome, Record};
 
 // Within a program.
 #[doc(inline)]

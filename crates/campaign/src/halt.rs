@@ -108,7 +108,7 @@ impl Runs<'_> {
             Some(violation) => Err(format!(
                 "the run has failed at {}: {}",
                 outcome.time,
-                plain(&violation.explanation.replace('\n', " "))
+                plain(&violation.message().replace('\n', " "))
             )),
             None => Ok(outcome),
         }

@@ -95,7 +95,8 @@
 //! | `run` | one run: its case, its inputs, the errors of its servers, its failure, its flaky tests, and the shrinker |
 //! | `scenario` | a system under test with its expectations |
 //! | `triage` | whether two failures are the same |
-//! | `diagnosis` | what a run has found, as one value |
+//! | `promise` | the plain words for each property of Squall |
+//! | `diagnosis` | the incident that a case awaits |
 //! | `code_coverage` | the lines and functions that a campaign has run |
 //! | `environment` | variables, files, wall time |
 //! | `inert` | text that the runner of a CI job does not take for a command |
@@ -121,6 +122,7 @@ mod first_run;
 mod halt;
 mod logs;
 mod pipeline;
+mod promise;
 mod quantity;
 mod report;
 mod run;
@@ -136,10 +138,7 @@ mod view;
 
 pub use check::{CheckError, SeedRun};
 pub use corpus::{Unreadable, read as read_case};
-pub use diagnosis::mistake::{mistake_of, refuse_mistake, refuse_test};
-pub use diagnosis::{
-    AwaitedIncident, Diagnosis, NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode, messages_to_match,
-};
+pub use diagnosis::AwaitedIncident;
 pub use environment::date::{parse as parse_date, resolve as resolve_date};
 pub use environment::wall::Stopwatch;
 pub use environment::{
@@ -167,7 +166,7 @@ pub use run::errors::{
 pub use run::flaky::{CalmFailure, CalmTests, EndsAtResult, ListedDelay, TEST_FAILED, TEST_HUNG, TestId, TestNews};
 pub use run::{
     CASE_FORMAT, CONTENT_MARK, Expect, Failure, FailureClass, ForReport, Found, Memo, RealInputs, RunError,
-    SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking, StoredCase, TIMED_BITS, TestCommand, run_diagnosed,
+    SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking, StoredCase, TIMED_BITS, TestCommand, refuse_mistake,
 };
 pub use runner::{Campaign, Shard, VariantEvents};
 pub use scenario::builder::{BoxedBuilder, boxed, default_arrange, default_seeds};
@@ -180,3 +179,4 @@ pub use secrets::{Origin, note_arguments, note_dotenv, note_public, note_variabl
 pub use sorting::{map_of, sort_by_key, try_map_of};
 pub use story::Clues;
 pub use sweep::calm_case;
+pub use triage::{Acceptance, SweptFault};

@@ -10,7 +10,7 @@ use crate::page;
 use crate::place::Place;
 use crate::quote::clipped;
 use crate::read::Events;
-use crate::report::{Finding, Report, SHOWN_MAX};
+use crate::report::{Conclusion, Report, SHOWN_MAX};
 
 struct Auditor {
     /// The total of `--initial`, or else that of the first read.
@@ -38,7 +38,7 @@ pub(crate) fn judge(events: Events<'_>, options: &Options) -> Result<Report, Err
     let total = options.initial.as_ref().map(total).transpose().map_err(|cause| Cause::Initial(Box::new(cause)))?;
     let mut auditor = Auditor { total, first: None, wrong: None, has_read: false };
     let counts = feed(events, Invocations::Recorded, &mut auditor)?;
-    let finding = auditor.wrong.map_or(Finding::Holds(""), |(reads, fault)| {
+    let conclusion = auditor.wrong.map_or(Conclusion::Holds(""), |(reads, fault)| {
         let heading =
             |read: &Read| format!("{}: client {}", counts.span(read.invoked, Some(read.answered)), read.client);
         let reads: Vec<_> =
@@ -49,9 +49,9 @@ pub(crate) fn judge(events: Events<'_>, options: &Options) -> Result<Report, Err
         };
         let mut explanation: Vec<String> = reads.iter().map(line).collect();
         explanation.last_mut().into_iter().for_each(|last| last.push_str(&format!(", but {fault}")));
-        Finding::Violated { explanation, html: options.view.then(|| page::balances(&fault, &reads)) }
+        Conclusion::Violated { explanation, html: options.view.then(|| page::balances(&fault, &reads)) }
     });
-    Ok(Report { promise: "balanced", counts, keys: 0, has_read: auditor.has_read, finding })
+    Ok(Report { promise: "balanced", counts, keys: 0, has_read: auditor.has_read, conclusion })
 }
 
 impl Judge for Auditor {

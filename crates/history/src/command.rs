@@ -11,7 +11,7 @@ use clap::Parser;
 use crate::error::{Cause, Error};
 use crate::judge::judge;
 use crate::options::{Options, PAGE};
-use crate::report::Finding;
+use crate::report::Conclusion;
 use crate::{page, read};
 
 /// The line of this command in a list of commands.
@@ -65,7 +65,7 @@ fn report(file: &Path, arguments: &Arguments) -> Result<Exit, Error> {
     let (model, report) = judge(&text, &arguments.options)?;
     let guessed = if arguments.options.model.is_none() { format!("model {model}, ") } else { String::new() };
     let heading = format!("{}: {}", file.display(), report.verdict(&guessed));
-    let Finding::Violated { explanation, html } = &report.finding else {
+    let Conclusion::Violated { explanation, html } = &report.conclusion else {
         print(io::stdout(), &heading);
         if !report.has_read {
             let line = format!("sim: UNTESTED {}: no read has a response; record the reads too", file.display());
@@ -74,9 +74,9 @@ fn report(file: &Path, arguments: &Arguments) -> Result<Exit, Error> {
         if arguments.options.view {
             print(io::stderr(), "sim: there is no violation to draw");
         }
-        return Ok(match report.finding {
-            Finding::Holds(_) if report.has_read => Exit::Clean,
-            Finding::Holds(_) => Exit::Missed,
+        return Ok(match report.conclusion {
+            Conclusion::Holds(_) if report.has_read => Exit::Clean,
+            Conclusion::Holds(_) => Exit::Missed,
             _ => Exit::Undecided,
         });
     };

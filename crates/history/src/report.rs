@@ -14,11 +14,11 @@ pub(crate) struct Report {
     pub(crate) keys: usize,
     /// Whether an answer tells anything about the state. Without one, each history is valid.
     pub(crate) has_read: bool,
-    pub(crate) finding: Finding,
+    pub(crate) conclusion: Conclusion,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Finding {
+pub(crate) enum Conclusion {
     /// The text says what the judge cannot see, or is empty.
     Holds(&'static str),
     /// The text is the reason.
@@ -33,11 +33,11 @@ pub(crate) enum Finding {
 impl Report {
     /// For example `linearizable (85 operations, 16 without a response)`. The details begin with `first`.
     pub(crate) fn verdict(&self, first: &str) -> String {
-        let Report { promise, counts: Counts { operations, unanswered, skipped_lines, .. }, finding, .. } = self;
-        let verdict = match finding {
-            Finding::Holds(limit) => format!("{promise}{limit}"),
-            Finding::Unjudged(reason) => format!("unknown, because {reason}"),
-            Finding::Violated { .. } => format!("not {promise}"),
+        let Report { promise, counts: Counts { operations, unanswered, skipped_lines, .. }, conclusion, .. } = self;
+        let verdict = match conclusion {
+            Conclusion::Holds(limit) => format!("{promise}{limit}"),
+            Conclusion::Unjudged(reason) => format!("unknown, because {reason}"),
+            Conclusion::Violated { .. } => format!("not {promise}"),
         };
         let skipped = match skipped_lines {
             0 => String::new(),

@@ -14,7 +14,7 @@ use crate::page::{self, Card};
 use crate::place::Place;
 use crate::quote::clipped;
 use crate::read::Events;
-use crate::report::{Finding, Report, SHOWN_MAX};
+use crate::report::{Conclusion, Report, SHOWN_MAX};
 
 /// A key or value below this number stands for itself. All others get the numbers from here on.
 const FIRST_NAMED: u64 = 1 << 63;
@@ -85,14 +85,14 @@ pub(crate) fn judge(events: Events<'_>, has_keys: bool, options: &Options) -> Re
     if is_garbage && has_invocations && level != Level::StrictSerializable {
         (anomaly, analysis, counts) = analyse(true)?;
     }
-    let finding = match anomaly {
+    let conclusion = match anomaly {
         Some(anomaly) => analysis.explain(&anomaly, counts),
-        None if analysis.verdict == Verdict::Unjudged => Finding::Unjudged("there are too many dependencies"),
-        None if options.model == Some(Model::RwRegister) => Finding::Holds(", as far as registers show"),
-        None => Finding::Holds(""),
+        None if analysis.verdict == Verdict::Unjudged => Conclusion::Unjudged("there are too many dependencies"),
+        None if options.model == Some(Model::RwRegister) => Conclusion::Holds(", as far as registers show"),
+        None => Conclusion::Holds(""),
     };
     let promise = if level == Level::SnapshotIsolation { "snapshot isolated" } else { level.name() };
-    Ok(Report { promise, counts, keys: 0, has_read: analysis.has_read, finding })
+    Ok(Report { promise, counts, keys: 0, has_read: analysis.has_read, conclusion })
 }
 
 impl Analysis<'_> {
@@ -160,7 +160,7 @@ impl Analysis<'_> {
         if invoked.next().is_some() { Err(differs()) } else { Ok(reads) }
     }
 
-    fn explain(&self, anomaly: &Anomaly, counts: Counts) -> Finding {
+    fn explain(&self, anomaly: &Anomaly, counts: Counts) -> Conclusion {
         let card = |involved: &oracle::isolation::Involved| {
             let Call { client, invoked, end } = &self.calls[involved.id as usize];
             let fate = match end {
@@ -180,7 +180,7 @@ impl Analysis<'_> {
         let line =
             |card: &Card| format!("{} ({}): {}", card.name, card.origin, clipped(card.accesses.join(", "), SHOWN_MAX));
         explanation.extend(cards.iter().map(line));
-        Finding::Violated { explanation, html: self.options.view.then(|| page::anomaly(anomaly, &cards)) }
+        Conclusion::Violated { explanation, html: self.options.view.then(|| page::anomaly(anomaly, &cards)) }
     }
 }
 

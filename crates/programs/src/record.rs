@@ -6,7 +6,6 @@ use std::any::type_name;
 use std::borrow::Cow;
 use std::fmt::{self, Debug};
 
-use campaign::refuse_test;
 use oracle::linearizability::Answer;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -56,10 +55,10 @@ impl Recorded {
             (short, other) if short == other => (expected.to_owned(), self.kind.clone()),
             both => both,
         };
-        refuse_test(&format!(
+        sim::refuse(sim::Mistake::InTest(format!(
             "a client recorded `{self:?}`: expected the type `{expected}`, received `{received}`; \
              `ClientCall::invoke` lets the compiler check the type of a response"
-        ))
+        )))
     }
 }
 

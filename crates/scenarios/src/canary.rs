@@ -329,7 +329,7 @@ mod tests {
             let violation = runs.find_map(|outcome| outcome.violation().cloned());
             let violation = violation.unwrap_or_else(|| panic!("base {base}: no violation in 200 seeds"));
             assert_eq!(Some(&*violation.signature), canary.expected.must_fail);
-            assert!(violation.explanation.contains(" voted for "), "{}", violation.explanation);
+            assert!(violation.message().contains(" voted for "), "{}", violation.message());
         }
     }
 

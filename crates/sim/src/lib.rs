@@ -110,7 +110,7 @@
 //! |---|---|
 //! | `explain` | from a failing run to its cause: the story, and the shrinker |
 //! | `engine` | a run: the world and its event queue, network, disks, clocks, and the processes it hosts |
-//! | `judge` | checkers, the state that they share with processes, and the budget of faults that a system survives |
+//! | `judge` | checkers and their findings, the state that they share with processes, and the budget of faults that a system survives |
 //! | `event` | everything that can happen in a run, as one type, and the trace |
 //! | `case` | one run as data: its stored form, its model, and the expansion of a seed |
 //! | `vocabulary` | time, names, messages and facts, hashes, keyed randomness ([`sample`]) |
@@ -159,7 +159,7 @@ pub use engine::notes::{note, remark, takes_notes};
 pub use engine::outcome::{Activity, End, Fates, FaultCount, Outcome};
 pub use engine::panics::{
     DEADLOCK, NOT_SIMULATED, SANITIZER, fail_by_deadlock, fail_by_sanitizer, fail_with, halt, keeps_backtrace,
-    not_simulated, panic_from,
+    not_simulated, panic_from, refuse,
 };
 pub use engine::probe::{Probe, StrikeListener};
 pub use engine::process::caller::{CallReply, Caller};
@@ -190,10 +190,11 @@ pub use explain::story::{
 };
 pub use judge::boxed::{BoxedChecks, BoxedSurvival};
 pub use judge::caveats::{Caveats, Gap, Obstacle};
-pub use judge::check::{Checker, Class, Extent, Flaw, Judgement, Liveness, Observed, Violation, WarmUp, Witness};
-pub use judge::claim::{ClaimLog, EngineClaim, LoggedClaim, overdue_message};
+pub use judge::check::{Checker, Extent, Flaw, Judgement, Liveness, Observed, WarmUp, Witness};
+pub use judge::claim::{Claim, Mistake, NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode};
 pub use judge::context::{RunContext, RunState};
-pub use judge::property::{Checks, Evaluated, Finding, LivenessProperty, Property, Recovery};
+pub use judge::finding::{Class, Finding, Identity, ServerCauses, ServiceError};
+pub use judge::property::{BrokenProperty, Checks, Evaluated, LivenessProperty, Property, Recovery};
 pub use judge::steady::Steady;
 pub use judge::survival::{
     AllReturn, Damage, DurableMajority, MajorityReturns, NodeDamage, Permission, Recoverable, Service, StaticMajority,

@@ -77,7 +77,7 @@ pub use oracle;
 #[doc(inline)]
 pub use campaign::{Builder, CheckError, HealthCheck, Scenario, SeedRun, Watchdog, scenario};
 #[doc(inline)]
-pub use sim::{Case, End, Limits, Outcome, Record};
+pub use sim::{Case, Claim, End, Finding, Limits, Outcome, Record};
 
 // Actors and scripts.
 #[doc(inline)]

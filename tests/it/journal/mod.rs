@@ -221,7 +221,7 @@ fn holds<L: Log>() {
     let (mut torn_writes, mut failed, mut found) = (0, 0, 0);
     for seed in 0..500 {
         let outcome = diaries.run(&torn(&diaries.spec, seed), &mut RunOptions::default()).expect("the case fits");
-        let violation = outcome.violation().map(|violation| &violation.explanation);
+        let violation = outcome.violation().map(sim::Finding::message);
         assert!(outcome.end == End::Passed, "seed {seed}: {:?} {violation:?}", outcome.end);
         let count = |label| outcome.counts.get(label).copied().unwrap_or_default();
         torn_writes += outcome.faults[&FaultKind::TornWrite].fired;

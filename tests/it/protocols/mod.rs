@@ -26,7 +26,7 @@ fn assert_tells(broken: &Scenario, fixed: &Scenario, signature: &str) {
         assert_eq!(run.outcome.violation().map(|it| it.signature.as_str()), Some(signature), "{}", run.trace());
     }
     let error = broken.try_check([0]).unwrap_err();
-    assert!(error.failure().is_some_and(|shrunk| shrunk.signature == signature), "{error}");
+    assert!(error.failure().is_some_and(|shrunk| shrunk.finding.signature == signature), "{error}");
 }
 
 fn with_held_messages(scenario: &Scenario, seed: u64) -> Case {

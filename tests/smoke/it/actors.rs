@@ -138,8 +138,9 @@ fn unsynced_vote_is_found_and_replayed_and_its_fix_passes() {
 #[test]
 fn closure_over_facts_names_the_earlier_fact_and_shrinks_to_one_crash() {
     let (failure, report) = failure(&with_facts(election(NEVER_SYNCS), votes_once));
-    assert_eq!((failure.signature.as_str(), failure.struck.len()), ("election::facts", 1), "{report}");
-    let (new, old) = failure.explanation.split_once(" after ").expect("it has evidence");
+    assert_eq!((failure.finding.signature.as_str(), failure.struck.len()), ("election::facts", 1), "{report}");
+    let message = failure.finding.message();
+    let (new, old) = message.split_once(" after ").expect("it has evidence");
     assert!(old.starts_with(new.trim_start_matches("the property refuses ")) && !old.contains(" and "), "{report}");
     assert_eq!(
         report.lines().filter(|line| line.starts_with('>') && line.contains("HasVoted(")).count(),
@@ -158,7 +159,7 @@ fn evidence_of_a_closure_is_no_gap_in_the_history() {
     let scenario = with_facts(election(CORRECT).faults(Faults::none()), holds);
     let run =
         (0..20).map(|seed| scenario.run_seed(seed)).find(|run| run.outcome.end != End::Passed).expect("a failure");
-    let explanation = &run.outcome.violation().expect("it has failed").explanation;
+    let explanation = &run.outcome.violation().expect("it has failed").message();
     assert!(explanation.contains(" after HasVoted(4) of "), "{explanation}");
 }
 
@@ -170,9 +171,10 @@ fn assertion_in_a_closure_is_a_violation_with_its_message() {
         true
     };
     let (failure, report) = failure(&with_facts(election(CORRECT), holds));
-    assert_eq!(failure.signature, "election::facts", "{report}");
+    assert_eq!(failure.finding.signature, "election::facts", "{report}");
     assert!(
-        failure.explanation.contains(" after HasVoted(1) of ") && failure.explanation.ends_with(": seen twice"),
+        failure.finding.message().contains(" after HasVoted(1) of ")
+            && failure.finding.message().ends_with(": seen twice"),
         "{report}"
     );
 }
@@ -181,8 +183,9 @@ fn assertion_in_a_closure_is_a_violation_with_its_message() {
 fn closure_over_states_names_only_the_nodes_that_contradict_each_other() {
     let (failure, report) =
         failure(&with_facts(election(NEEDS_ONE_VOTE).always("one_leader", has_one_leader), |_, _| true));
-    assert_eq!(failure.signature, "election::one_leader", "{report}");
-    let states: Vec<&str> = failure.explanation.lines().skip(1).collect();
+    assert_eq!(failure.finding.signature, "election::one_leader", "{report}");
+    let message = failure.finding.message();
+    let states: Vec<&str> = message.lines().skip(1).collect();
     assert!(states.len() == 2 && states.iter().all(|state| state.ends_with("leads: true }")), "{report}");
     assert!(report.lines().any(|line| line.starts_with('>')), "{report}");
 }
@@ -192,8 +195,8 @@ fn closure_that_never_holds_fails_at_its_bound_with_all_states() {
     let election =
         election(NEVER_ASKS).eventually("elects", Duration::from_secs(3), |nodes| nodes.iter().any(|it| it.leads));
     let (failure, report) = failure(&with_facts(election, |_, _| true));
-    assert_eq!((failure.signature.as_str(), failure.struck.len()), ("election::elects", 0), "{report}");
-    assert!(failure.explanation.contains(" within 3s of the heal\nn"), "{report}");
+    assert_eq!((failure.finding.signature.as_str(), failure.struck.len()), ("election::elects", 0), "{report}");
+    assert!(failure.finding.message().contains(" within 3s of the heal\nn"), "{report}");
 }
 
 #[test]

@@ -224,7 +224,7 @@ fn callers_make_final_calls_by_default() {
 #[test]
 fn call_that_never_ends_violates_recovery_unless_that_is_ignored() {
     let failure = planted::find_and_replay(&register(Flaw::NoRetransmission).build(), "register::recovery");
-    assert!(failure.explanation.contains("did not end"), "{}", failure.explanation);
+    assert!(failure.finding.message().contains("did not end"), "{}", failure.finding.message());
     register(Flaw::NoRetransmission).ignore_property("recovery").build().try_check(0..20).unwrap();
     register(Flaw::None).build().try_check(0..50).unwrap();
 }
@@ -242,5 +242,5 @@ fn final_call_without_an_answer_is_repeated_until_the_bound() {
         |time| register(Flaw::Deaf(time)).faults(Faults::none()).final_calls(1, BOUND).build().run_seed(1).outcome;
     let [late, never] = [BOUND / 2, 2 * BOUND].map(deaf);
     assert!(late.violation().is_none() && late.time.as_duration() > BOUND / 2, "{late:?}");
-    assert!(never.violation().is_some_and(|it| it.explanation.starts_with("c1 got 0 of 1 answers")), "{never:?}");
+    assert!(never.violation().is_some_and(|it| it.message().starts_with("c1 got 0 of 1 answers")), "{never:?}");
 }

@@ -8,7 +8,7 @@ use sim::{End, RunOptions};
 pub fn find_and_replay(broken: &Scenario, signature: &str) -> Failure {
     let error = broken.try_check(0..1_000).expect_err("a seed fails");
     let failure = error.failure().unwrap_or_else(|| panic!("{error}"));
-    assert_eq!(failure.signature, signature, "{error}");
+    assert_eq!(failure.finding.signature, signature, "{error}");
     let replayed = broken.run(&failure.stored.case, &mut RunOptions::default()).expect("the case fits");
     let violated = replayed.violation().map(|violation| violation.signature.as_str());
     assert_eq!((violated, replayed.digest), (Some(signature), failure.digest), "{error}");

@@ -98,7 +98,11 @@ fn correct_system_passes_its_script_whatever_the_random_faults_are() {
 fn shrunk_case_of_a_script_replays_and_passes_after_the_fix() {
     let [broken, fixed] = [Flaw::Guesses, Flaw::None].map(|flaw| gossip(flaw).script(cut_off_and_heal).build());
     let (failure, report) = failure(&broken);
-    assert_eq!((failure.signature.as_str(), failure.time.as_duration()), ("gossip::script", 5 * SECOND), "{report}");
+    assert_eq!(
+        (failure.finding.signature.as_str(), failure.finding.time.as_duration()),
+        ("gossip::script", 5 * SECOND),
+        "{report}"
+    );
     for part in
         ["the script failed at ", "scripts.rs:", "left: 3", "script: at 0.000s cut off n3\n", "Node { largest: 3"]
     {
@@ -206,7 +210,7 @@ fn wait_in_vain_is_missing_progress_and_another_violation_ends_the_script() {
     let (waited, report) = failure(&gossip(Flaw::None).script(waits).build());
     assert!(waited.class == FailureClass::Liveness && report.contains("did not hold within 2s"), "{report}");
     let (other, report) = failure(&gossip(Flaw::None).script(waits).always("young", |it| it[0].ticks < 3).build());
-    assert_eq!(other.signature, "gossip::young", "{report}");
+    assert_eq!(other.finding.signature, "gossip::young", "{report}");
     gossip(Flaw::None).script(waits).ignore_property("script").build().try_check(0..2).unwrap();
 }
 
@@ -317,13 +321,13 @@ fn eventually_always_watches_for_as_long_as_the_run_lasts() {
         sim.run(10 * SECOND);
     });
     let (failure, report) = failure(&long.eventually_always("young", SECOND, |nodes| nodes[0].ticks < 20).build());
-    assert_eq!(failure.signature, "gossip::young", "{report}");
+    assert_eq!(failure.finding.signature, "gossip::young", "{report}");
 }
 
 #[test]
 fn survival_budget_does_not_excuse_missing_progress_after_a_script() {
     let wiped = gossip(Flaw::None).script(|sim| sim.inject("wipe n1+n2")).eventually("never", SECOND, |_| false);
-    assert_eq!(failure(&wiped.build()).0.signature, "gossip::never");
+    assert_eq!(failure(&wiped.build()).0.finding.signature, "gossip::never");
 }
 
 #[test]
@@ -338,7 +342,7 @@ fn shrinker_stays_at_the_failed_assertion() {
     });
     let scenario = scenario.build();
     let loses =
-        |seed: &u64| scenario.run_seed(*seed).outcome.violation().is_some_and(|it| it.explanation.ends_with("lost"));
+        |seed: &u64| scenario.run_seed(*seed).outcome.violation().is_some_and(|it| it.message().ends_with("lost"));
     let error = scenario.try_check((0..20).filter(loses)).unwrap_err();
-    assert!(error.failure().is_some_and(|failure| failure.explanation.ends_with("lost")), "{error}");
+    assert!(error.failure().is_some_and(|failure| failure.finding.message().ends_with("lost")), "{error}");
 }

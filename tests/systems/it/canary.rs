@@ -1,7 +1,7 @@
 //! The planted bug of `canary`: a campaign finds, explains, stores and replays it.
 
 use campaign::Scenario;
-use sim::{Case, Expansion, Hex, Part, RunOptions, STORY_LINES_MAX, Story, StoryTeller, Violation, When, mix};
+use sim::{Case, Expansion, Finding, Hex, Part, RunOptions, STORY_LINES_MAX, Story, StoryTeller, When, mix};
 use tests::program::{Block, Desk};
 use tests::registered;
 
@@ -33,7 +33,7 @@ fn fuzz_prints_a_command_that_replays_the_failure() {
 }
 
 /// Returns the violation in this case and its story, if there is one.
-fn story(canary: &Scenario, case: &Case) -> Option<(Violation, Story)> {
+fn story(canary: &Scenario, case: &Case) -> Option<(Finding, Story)> {
     let outcome = canary.run(case, &mut RunOptions::default()).expect("the case fits");
     let violation = outcome.violation()?;
     let mut teller = StoryTeller::about(violation);
@@ -51,7 +51,7 @@ fn story_of_a_forgotten_vote() {
     // The aimed crashes of this seed lose nothing.
     case.plan.items.retain(|item| !matches!(&item.when, When::On { fact, .. } if fact.starts_with("sim.")));
     let (violation, story) = story(&canary, &case).expect("the seed fails");
-    insta::assert_snapshot!(format!("{story}\n\n{}", violation.explanation));
+    insta::assert_snapshot!(format!("{story}\n\n{}", violation.message()));
 }
 
 #[test]

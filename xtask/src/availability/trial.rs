@@ -123,7 +123,7 @@ fn start(OperationId { client, ordinal }: OperationId) -> Time {
 fn watch(scenario: &Scenario, case: &Case, mut trace: impl FnMut(&Record)) -> Result<(), String> {
     let outcome = scenario.run(case, &mut RunOptions { trace: Some(&mut trace), ..RunOptions::default() });
     match outcome.expect("the case fits the scenario").violation() {
-        Some(violation) => Err(format!("{}: {}", violation.signature, violation.explanation)),
+        Some(violation) => Err(format!("{}: {}", violation.signature, violation.message())),
         None => Ok(()),
     }
 }

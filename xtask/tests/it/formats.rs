@@ -45,7 +45,7 @@ fn report_and_stored_case_fit_their_schemas() {
     assert_eq!(failed.exit, Some(1), "{failed:?}");
     let (schema, report) = (Schema::named("report"), parsed(&desk.read("report.json")));
     schema.accept(&report);
-    schema.refuse(&report, |report| report["format"] = json!(2));
+    schema.refuse(&report, |report| report["format"] = json!(3));
     schema.refuse(&report, |report| report["scenarios"][0]["seeds"] = json!("many"));
 
     for options in ["--shard=1/2", "--previous=report.json"] {

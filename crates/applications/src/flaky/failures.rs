@@ -1,7 +1,7 @@
 //! The failures that the record of a run proves.
 
 use campaign::{TEST_FAILED, TEST_HUNG, TestId};
-use sim::{Class, Outcome, Time, Violation};
+use sim::{Claim, Class, Outcome, Time};
 
 use super::record::{Ending, FailedTest, TestRecord};
 use crate::runners::first_name;
@@ -92,19 +92,11 @@ impl TestFailure {
         if self.has_hung() { TEST_HUNG } else { TEST_FAILED }
     }
 
-    /// The explanation omits the reason, so that all failures of one test are one finding.
-    pub(super) fn violation(&self, outcome: &Outcome) -> Violation {
-        let (class, verb) = if self.has_hung() { (Class::Liveness, "hung") } else { (Class::Safety, "failed") };
-        Violation {
-            class,
-            signature: self.signature().into(),
-            identity: self.id.identity(&self.name),
-            node: None,
-            time: self.time,
-            event: outcome.events,
-            explanation: format!("{} {verb}", self.subject),
-            witnesses: Vec::new(),
-        }
+    /// The claim omits the reason, so that all failures of one test are one finding.
+    pub(super) fn violation(&self, outcome: &Outcome) -> sim::Finding {
+        let (test, has_hung) = ((self.id != TestId::COMMAND).then(|| self.name.clone()), self.has_hung());
+        let class = if has_hung { Class::Liveness } else { Class::Safety };
+        sim::Finding::new(class, self.signature(), Claim::TestFailed { test, has_hung }, self.time, outcome.events)
     }
 }
 

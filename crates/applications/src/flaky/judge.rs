@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use campaign::{
     CalmFailure, CalmTests, EndsAtResult, ErrorLog, ForReport, JudgedRun, Reruns, Scenario, TestId, TestNews,
-    count_tests, first_run, judged_by, mistake_of,
+    count_tests, first_run, judged_by,
 };
 use programs::host::delays::short_time;
 use sim::{Case, CaseError, End, Expansion, Hex, Outcome};
@@ -90,8 +90,7 @@ pub fn with_judge(scenario: Scenario, runner: Arc<TestRunner>) -> Result<Scenari
 
 fn refusal(calm: &TestRecord, outcome: &Outcome) -> Option<Refusal> {
     if let Some(violation) = outcome.violation() {
-        let reason = mistake_of(violation).unwrap_or(&violation.explanation);
-        return Some(Refusal::Unfinished(reason.to_owned()));
+        return Some(Refusal::Unfinished(violation.message()));
     }
     match &calm.ending {
         _ if !calm.failed.is_empty() => None,

@@ -20,9 +20,6 @@ use crate::incident::KeyMark;
 /// A report runs its case many times.
 const REMEMBERED_MAX: usize = 64;
 
-/// The last words of the failure `recovery`, if a control run has shown this.
-const AFTER_RESTART: &str = "; the service works again only after a restart";
-
 struct SuiteJudge {
     application: Arc<Application>,
     spec: Spec,
@@ -118,10 +115,12 @@ fn misses_recovery(outcome: &Outcome) -> bool {
 impl SuiteVerdict {
     fn apply(self, outcome: &mut Outcome, errors: Option<&ErrorLog>) {
         // A server that is not ready fails the run, whatever the suite did.
-        if misses_recovery(outcome) && errors.is_none_or(|log| log.lock().shortfall.is_none()) {
+        if misses_recovery(outcome) && outcome.violation().is_some_and(|it| it.shortfall().is_none()) {
             match (&mut outcome.end, self.recovery) {
                 (end, Recovery::Excused(_) | Recovery::Unexplained { .. }) => *end = End::Passed,
-                (End::Failed(violation), Recovery::NeedsRestart) => violation.explanation += AFTER_RESTART,
+                (End::Failed(violation), Recovery::NeedsRestart) => {
+                    violation.claim = sim::Claim::NeedsRestart(Box::new(violation.claim.clone()));
+                }
                 _ => {}
             }
         }

@@ -8,8 +8,8 @@ use sim::knobs::BRIEF;
 use sim::model::{Action, DependencyFault, Item};
 use sim::sweep::is_calm;
 use sim::{
-    Case, Checks, Event, Family, FaultKind, Finding, NodeId, Observed, PlanEvent, RunContext, RunState, StrikeListener,
-    Time,
+    BrokenProperty, Case, Checks, Event, Family, FaultKind, NodeId, Observed, PlanEvent, RunContext, RunState,
+    StrikeListener, Time,
 };
 
 use super::log::{SharedLog, Strike, SuiteLog};
@@ -68,7 +68,7 @@ impl Checks<Vocabulary> for SuiteRecorder {
         };
     }
 
-    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<Finding>) {
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<BrokenProperty>) {
         if let Event::Plan(PlanEvent::Healed { .. }) = observed.what {
             let shared = self.log.lock();
             let mut log = shared.lock();

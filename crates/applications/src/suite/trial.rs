@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-use campaign::{Reruns, Scenario, SuiteMemo, first_run, mistake_of, plain};
+use campaign::{Reruns, Scenario, SuiteMemo, first_run, plain};
 use programs::host::SnapshotRequests;
 use sim::knobs::BRIEF;
 use sim::sweep::{PointLog, is_calm};
@@ -169,8 +169,7 @@ fn conclude(trial: &SharedTrial, outcome: &Outcome) {
             }
         }
         Trial::Open => {
-            let reason =
-                outcome.violation().map_or("the run has ended", |it| mistake_of(it).unwrap_or(&it.explanation));
+            let reason = outcome.violation().map_or("the run has ended".into(), sim::Finding::message);
             trial.set(Trial::Failed(format!("did not end (`squall run` shows why): {reason}"), Vec::new()));
         }
     }

@@ -42,6 +42,6 @@ fn arranged_crash_strikes_without_faults_and_the_shrinker_keeps_it() {
     let scenario = program.scenario(|builder| builder.faults(Faults::none()).arrange(crash)).build();
     let error = scenario.try_check(0..1).expect_err("the crash loses the count");
     let failure = error.failure().unwrap_or_else(|| panic!("{error}"));
-    assert!(failure.explanation.contains("the count is lost"), "{error}");
+    assert!(failure.finding.message().contains("the count is lost"), "{error}");
     assert!(Premise::of(scenario.spec(), &failure.stored.case).has_item(Plan::ARRANGED_IDS));
 }

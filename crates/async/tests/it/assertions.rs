@@ -48,7 +48,7 @@ fn a_false_always_fails_with_its_place_and_details() {
     let run = calmly(asserting("always", -2));
     assert_eq!(run.violation().signature, "always::assert.the_stock_is_not_negative");
     let expected = format!("n1 broke the assertion Always(\"the stock is not negative\") at {}:", file!());
-    let explanation = &run.violation().explanation;
+    let explanation = &run.violation().message();
     assert!(explanation.starts_with(&expected) && explanation.ends_with(r#", with {"stock":-2}"#), "{explanation}");
 }
 
@@ -70,7 +70,7 @@ fn other_text_on_the_device_gets_one_line() {
         std::iter::repeat_with(thread::park).for_each(drop);
     });
     let run = calmly(program.nodes(1..=1));
-    assert!(run.violation().explanation.contains("is no record of the Antithesis SDK"), "{:?}", run.violation());
+    assert!(run.violation().message().contains("is no record of the Antithesis SDK"), "{:?}", run.violation());
 }
 
 #[test]

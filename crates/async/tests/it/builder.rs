@@ -46,7 +46,7 @@ fn plain_scenario_runs_the_program_of_its_name() {
     let unbuilt = plain("unbuilt");
     assert_eq!(unbuilt.violation().signature, NOT_SIMULATED);
     let expected = "n1 has no program: expected a call of `Program::build` for the name `unbuilt`";
-    assert_eq!(unbuilt.violation().explanation, expected);
+    assert_eq!(unbuilt.violation().message(), expected);
 }
 
 #[test]

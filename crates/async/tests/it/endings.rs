@@ -23,21 +23,21 @@ fn panic_of_a_task_is_a_finding_with_its_place() {
     }));
     let violation = run.violation();
     assert_eq!(violation.signature, "sim::panic");
-    assert!(violation.explanation.contains("tests/it/endings.rs"), "{}", violation.explanation);
-    assert!(violation.explanation.ends_with(": the queue is empty"), "{}", violation.explanation);
+    assert!(violation.message().contains("tests/it/endings.rs"), "{}", violation.message());
+    assert!(violation.message().ends_with(": the queue is empty"), "{}", violation.message());
     assert_eq!(run.lines[0], "n1 about to fail");
 }
 
 #[test]
 fn exit_is_a_finding() {
     let run = run::calmly(program("exits", async |_| std::process::exit(3)));
-    assert!(run.violation().explanation.contains("called exit(3)"), "{}", run.violation().explanation);
+    assert!(run.violation().message().contains("called exit(3)"), "{}", run.violation().message());
 }
 
 #[test]
 fn return_of_a_node_is_a_finding() {
     let run = run::calmly(program("returns", async |_| Err::<(), _>("no such table")));
-    let explanation = &run.violation().explanation;
+    let explanation = &run.violation().message();
     assert!(explanation.ends_with(": main returned an error: \"no such table\""), "{explanation}");
     assert_eq!(run.lines[0], "n1 Error: \"no such table\"");
 }
@@ -45,13 +45,13 @@ fn return_of_a_node_is_a_finding() {
 #[test]
 fn abort_is_a_finding() {
     let run = run::calmly(program("aborts", async |_| std::process::abort()));
-    assert!(run.violation().explanation.contains("signal 6 (SIGABRT)"), "{}", run.violation().explanation);
+    assert!(run.violation().message().contains("signal 6 (SIGABRT)"), "{}", run.violation().message());
 }
 
 #[test]
 fn child_process_is_not_simulated() {
     let run = run::calmly(program("spawns", async |_| drop(std::process::Command::new("ls").arg("-l").spawn())));
-    let explanation = &run.violation().explanation;
+    let explanation = &run.violation().message();
     assert!(explanation.contains(r#"called posix_spawnp("ls", ["ls", "-l"])"#), "{explanation}");
     assert_eq!(run.violation().signature, NOT_SIMULATED);
 }
@@ -63,7 +63,7 @@ fn program_that_never_waits_is_a_finding() {
             tokio::task::yield_now().await;
         }
     }));
-    assert!(run.violation().explanation.contains("a million times"), "{}", run.violation().explanation);
+    assert!(run.violation().message().contains("a million times"), "{}", run.violation().message());
     assert_eq!(run.violation().signature, "sim::panic");
 }
 
@@ -78,7 +78,7 @@ fn panic_behind_the_hook_of_the_program_is_a_finding() {
         })
         .nodes(1..=1),
     );
-    assert!(run.violation().explanation.contains("only the program's own hook knows"), "{:?}", run.violation());
+    assert!(run.violation().message().contains("only the program's own hook knows"), "{:?}", run.violation());
 }
 
 /// Prints like an error of `anyhow`, with `RUST_BACKTRACE` set.
@@ -96,7 +96,10 @@ fn errors_of_main_tell_failures_apart() {
     let scenarios = causes.map(|cause| program(cause, async move |_| Err::<(), _>(Chain(cause))).build());
     for (scenario, cause) in scenarios.iter().zip(causes) {
         let run = run::case(scenario, &run::calm_case(scenario));
-        assert_eq!(run.violation().identity, format!("main returned an error: cannot open Caused by: {cause}"));
+        assert_eq!(
+            run.violation().identity().as_str(),
+            format!("main returned an error: cannot open Caused by: {cause}")
+        );
     }
 }
 
@@ -108,7 +111,7 @@ fn error_of_a_client_is_a_finding_although_a_task_blocks() {
         Err::<(), _>("no configuration")
     };
     let run = run::calmly(program("client_error", |_| std::future::pending::<()>()).clients(1..=1, client));
-    assert_eq!(run.violation().explanation, "c1 stopped: main returned an error: \"no configuration\"");
+    assert_eq!(run.violation().message(), "c1 stopped: main returned an error: \"no configuration\"");
 }
 
 #[test]
@@ -194,7 +197,7 @@ fn other_panic_than_the_allowed_one_is_a_finding() {
         std::future::pending::<()>().await;
     };
     let run = run::calmly(program("other_panic", main).allow_caught_panics("bad page"));
-    assert!(run.violation().explanation.ends_with(": no room"), "{:?}", run.violation());
+    assert!(run.violation().message().ends_with(": no room"), "{:?}", run.violation());
 }
 
 #[test]
@@ -209,7 +212,7 @@ fn allowed_panic_that_ends_a_node_or_a_client_is_a_finding() {
     let scenarios = [node, client].map(|program| program.nodes(1..=1).allow_caught_panics("").build());
     for (scenario, name) in scenarios.iter().zip(["n1", "c1"]) {
         let run = run::case(scenario, &run::calm_case(scenario));
-        let explanation = &run.violation().explanation;
+        let explanation = &run.violation().message();
         assert!(explanation.starts_with(&format!("{name} panicked at ")), "{explanation}");
         assert!(explanation.contains("endings.rs") && explanation.ends_with(": bad page"), "{explanation}");
     }
@@ -224,7 +227,7 @@ fn hook_that_replaces_ours_after_an_allowed_panic_hides_no_other() {
         std::future::pending::<()>().await;
     };
     let run = run::calmly(program("late_hook", main).allow_caught_panics("bad page"));
-    assert!(run.violation().explanation.contains("only the program's own hook knows"), "{:?}", run.violation());
+    assert!(run.violation().message().contains("only the program's own hook knows"), "{:?}", run.violation());
 }
 
 #[test]
@@ -237,7 +240,7 @@ fn error_of_a_node_is_a_finding_although_a_task_blocks() {
         })
         .scenario(|builder| builder.safety(Duration::from_secs(2)..=Duration::from_secs(2))),
     );
-    assert!(run.violation().explanation.ends_with("an error: \"no configuration\""), "{:?}", run.violation());
+    assert!(run.violation().message().ends_with("an error: \"no configuration\""), "{:?}", run.violation());
 }
 
 #[test]

@@ -38,15 +38,11 @@ fn heal_repairs_each_node_and_the_closure_gets_all_facts() {
 #[test]
 fn failure_shows_the_latest_fact_of_each_node() {
     let run = agreement("disagreeing", |place| Some(place.boot()));
-    assert!(
-        run.violation().explanation.contains("(n1: Color(1); n2: Color(1); n3: Color(2))"),
-        "{:?}",
-        run.violation()
-    );
+    assert!(run.violation().message().contains("(n1: Color(1); n2: Color(1); n3: Color(2))"), "{:?}", run.violation());
 }
 
 #[test]
 fn restart_forgets_the_fact_of_its_node() {
     let run = agreement("forgetful", |place| (place.boot() == 1).then_some(7));
-    assert!(run.violation().explanation.contains("n3 did not state a fact `Color`"), "{:?}", run.violation());
+    assert!(run.violation().message().contains("n3 did not state a fact `Color`"), "{:?}", run.violation());
 }

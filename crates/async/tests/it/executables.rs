@@ -53,9 +53,9 @@ fn acts_as_on_linux(name: &str, function: &'static str) {
 
 /// Returns the text of a run that the harness has ended.
 #[track_caller]
-fn refusal(run: &Run) -> &str {
+fn refusal(run: &Run) -> String {
     assert_eq!(run.violation().signature, "sim::not_simulated", "{:?}", run.violation());
-    &run.violation().explanation
+    run.violation().message()
 }
 
 #[test]
@@ -76,7 +76,7 @@ fn threads_keep_their_registers_and_thread_locals() {
 fn a_wait_for_a_mutex_can_be_a_deadlock_and_the_join_of_an_idle_thread_is_none() {
     run_probe("joins").assert_passed();
     let run = run_probe("deadlocks");
-    assert!(run.violation().explanation.contains("thread 2 waits for the mutex at"), "{:?}", run.violation());
+    assert!(run.violation().message().contains("thread 2 waits for the mutex at"), "{:?}", run.violation());
 }
 
 #[test]
@@ -173,7 +173,7 @@ fn an_exit_and_a_fatal_signal_fail_the_run() {
     let path = guest("probe", &["-pthread"]);
     for (function, reason) in [("exits", "called exit(3)"), ("crashes", "killed by signal 11 (SIGSEGV)")] {
         let run = calmly(probe(&path, function));
-        assert!(run.violation().explanation.contains(reason), "{:?}", run.violation());
+        assert!(run.violation().message().contains(reason), "{:?}", run.violation());
     }
 }
 

@@ -51,7 +51,7 @@ fn echo<F: Future<Output = ()>>(name: &str, client: impl Fn(ProgramContext) -> F
 #[track_caller]
 fn assert_hangs(run: &run::Run) {
     let violation = run.violation();
-    assert!(violation.signature.ends_with("::recovery") && violation.explanation.starts_with("c1 did not end"));
+    assert!(violation.signature.ends_with("::recovery") && violation.message().starts_with("c1 did not end"));
 }
 
 #[test]

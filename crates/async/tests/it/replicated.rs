@@ -87,5 +87,5 @@ fn a_store_that_copies_each_write_to_all_replicas_passes() {
 #[test]
 fn a_store_that_skips_a_replica_is_refused() {
     let run = run("partial", 1);
-    assert!(run.violation().explanation.contains("missing on n3 and present on n1, n2"), "{:?}", run.violation());
+    assert!(run.violation().message().contains("missing on n3 and present on n1, n2"), "{:?}", run.violation());
 }

@@ -7,8 +7,8 @@ use campaign::{DEFAULT_SEEDS, default_seeds};
 use effort::effort;
 use programs::host::Hosted;
 use sim::{
-    Case, Checks, End, Expansion, FaultKind, Faults, Hex, Outcome, Record, Remark, RunOptions, Survival, TracedEvent,
-    Violation,
+    Case, Checks, End, Expansion, FaultKind, Faults, Finding, Hex, Outcome, Record, Remark, RunOptions, Survival,
+    TracedEvent,
 };
 use squall_async::{Builder, Program, Scenario, Vocabulary, blocking_program};
 
@@ -22,7 +22,7 @@ pub struct Run {
 impl Run {
     /// Returns the violation of a run that must fail.
     #[track_caller]
-    pub fn violation(&self) -> &Violation {
+    pub fn violation(&self) -> &Finding {
         match &self.outcome.end {
             End::Failed(violation) => violation,
             end => panic!("expected a violation; received {end:?}, and printed {:#?}", self.lines),

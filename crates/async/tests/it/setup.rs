@@ -318,7 +318,7 @@ fn each_mistake_in_a_setup_gets_one_line() {
     for (setup, expected) in mistakes {
         let run = run::calmly(single("mistakes", drop).setup(move |_| setup.clone()));
         assert_eq!(run.violation().signature, NOT_SIMULATED);
-        assert_eq!(run.violation().explanation, format!("n1 has a set-up with {expected}"));
+        assert_eq!(run.violation().message(), format!("n1 has a set-up with {expected}"));
     }
 }
 
@@ -334,7 +334,7 @@ fn panic_of_a_setup_ends_the_check_without_a_stored_case() {
 #[test]
 fn unknown_group_is_a_panic_at_the_caller() {
     let run = run::calmly(single("unknown_group", |node| println!("{:?}", node.members("db"))));
-    let explanation = &run.violation().explanation;
+    let explanation = &run.violation().message();
     assert!(explanation.contains("the scenario has no group `db`: it has none"), "{explanation}");
     assert!(explanation.contains("tests/it/setup.rs"), "{explanation}");
 }
@@ -399,7 +399,7 @@ fn case_that_does_not_fit_the_groups_is_refused() {
         (&[1, 3][..], "n1 is in a case with 0 nodes of the group `web`: expected at least 1"),
         (&[1, 2, 4], "n1 is in a case with n4, which belongs to no group: expected n1 = db1, n2 = web1, n3 = db2"),
     ] {
-        assert_eq!(run::case(&scenario, &case_of(&scenario, nodes)).violation().explanation, expected);
+        assert_eq!(run::case(&scenario, &case_of(&scenario, nodes)).violation().message(), expected);
     }
 }
 

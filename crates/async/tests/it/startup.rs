@@ -79,7 +79,7 @@ fn no_fault_strikes_init_after_a_cold_start() {
 fn failed_init_is_a_violation() {
     let run = run::calmly(database("broken").init(["sh", "-c", "echo no space; exit 3"]));
     assert_eq!(run.violation().signature, "broken::init");
-    assert_eq!(run.violation().explanation, "n1 ran its `init`, which called exit(3) after the line \"no space\"");
+    assert_eq!(run.violation().message(), "n1 ran its `init`, which called exit(3) after the line \"no space\"");
 }
 
 /// The service would fail before its database is ready, and the client before the service is.
@@ -133,7 +133,7 @@ fn warm_up_names_the_node_that_is_not_ready_in_time() {
     assert_eq!(run.violation().signature, "sim::not_ready");
     let expected =
         "the cluster did not get ready within 2s, without any fault: n2 printed no line that matches `ready`";
-    assert_eq!(run.violation().explanation, expected);
+    assert_eq!(run.violation().message(), expected);
 }
 
 #[test]
@@ -146,7 +146,7 @@ fn node_must_get_ready_again_after_the_heal() {
     let run = run::case(&scenario, &with_faults(&scenario, &[Fault::Crash]));
     assert_eq!(run.violation().signature, "again::recovery");
     let expected = "n1 did not listen on port 80 again (it last opened port 81) within 60";
-    assert!(run.violation().explanation.starts_with(expected), "{:?}", run.violation());
+    assert!(run.violation().message().starts_with(expected), "{:?}", run.violation());
 }
 
 #[test]
@@ -174,7 +174,7 @@ fn declared_exit_code_does_not_excuse_a_crash_loop() {
     let run =
         run::calmly(cluster("looping", [api]).recover_within(10 * SECOND).scenario(|it| it.safety(SECOND..=SECOND)));
     assert_eq!(run.violation().signature, "looping::recovery");
-    assert!(run.violation().explanation.starts_with("n1 did not stay up (it last "), "{:?}", run.violation());
+    assert!(run.violation().message().starts_with("n1 did not stay up (it last "), "{:?}", run.violation());
 }
 
 #[test]

@@ -146,7 +146,7 @@ fn shutdown<T: Termination + 'static>(name: &str, has_bad_disk: bool, end: fn() 
     case.plan.items = faults.zip(1..).map(item).collect();
     let outcome = run::case(&scenario, &case).outcome;
     assert_eq!((outcome.reached.get(SIGTERM_PPM), outcome.reached.get("sim.killed")), (Some(&1), None));
-    outcome.violation().map(|violation| violation.explanation.clone())
+    outcome.violation().map(|violation| violation.message())
 }
 
 #[test]

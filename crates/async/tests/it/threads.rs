@@ -219,7 +219,7 @@ fn a_deadlock_names_each_thread_and_what_it_waits_for() {
         "{report}"
     );
     assert!(report.contains("\n  n1  thread 3 `right` waits for the mutex at 0x"), "{report}");
-    let identity = run::case(&scenario, &run::calm_case(&scenario)).violation().identity.clone();
+    let identity = run::case(&scenario, &run::calm_case(&scenario)).violation().identity().to_string();
     assert!(identity.contains("`left`") && identity.contains("`right`") && !identity.contains("main"), "{identity}");
 }
 
@@ -229,7 +229,7 @@ fn a_lost_wake_up_is_a_deadlock_unless_the_case_has_no_schedule() {
         once("forgotten", || drop(Condvar::new().wait_while(Mutex::new(()).lock().unwrap(), |()| true))).build();
     let mut case = run::calm_case(&scenario);
     assert!(
-        run::case(&scenario, &case).violation().explanation.contains("`main` waits for the condition variable or lock")
+        run::case(&scenario, &case).violation().message().contains("`main` waits for the condition variable or lock")
     );
     case.knobs.remove(THREAD_SCHEDULE);
     run::case(&scenario, &case).assert_passed();

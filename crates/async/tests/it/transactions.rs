@@ -101,5 +101,5 @@ fn a_bank_that_checks_each_balance_passes() {
 #[test]
 fn a_bank_that_allows_debts_is_refused() {
     let run = calmly(service("careless", || BANK.initial(), teller::<false>, |draw| BANK.operation(draw)).bank(BANK));
-    assert!(run.violation().explanation.ends_with("is negative"), "{:?}", run.violation());
+    assert!(run.violation().message().ends_with("is negative"), "{:?}", run.violation());
 }

@@ -113,7 +113,7 @@ fn late_crash(name: &str, final_read: FinalRead) -> Outcome {
 fn final_read_shows_the_writes_that_a_late_crash_has_lost() {
     let outcome = late_crash("read_at_the_end", FinalRead::Yes);
     let violation = outcome.violation().expect("the sum is gone");
-    assert!(violation.explanation.contains("got `0` for `read` between 6.0"), "{violation:?}");
+    assert!(violation.message().contains("got `0` for `read` between 6.0"), "{violation:?}");
 }
 
 #[test]
@@ -139,7 +139,7 @@ fn final_calls_without_an_answer_violate_recovery_unless_it_is_ignored() {
     };
     let run = run::calmly(late(600));
     assert_eq!(run.violation().signature, "unserved::recovery");
-    assert_eq!(run.violation().explanation, "c1 kept asking, and got no further answer within 70s of the heal");
+    assert_eq!(run.violation().message(), "c1 kept asking, and got no further answer within 70s of the heal");
     run::calmly(late(60)).assert_passed();
     run::calmly(late(600).scenario(|builder| builder.ignore_property("recovery"))).assert_passed();
     run::calmly(late(600).scenario(|builder| builder.finish_within(Duration::from_secs(560)))).assert_passed();
@@ -190,8 +190,5 @@ fn clients_that_never_get_to_an_operation_fail_also_without_recovery() {
 #[test]
 fn endless_workload_is_refused() {
     let run = run::calmly(counter("endless", Server::Durable, FinalRead::No).operations(u32::MAX..=u32::MAX));
-    assert_eq!(
-        run.violation().explanation,
-        "c1 has too many operations for a hosted program: expected at most 10000000"
-    );
+    assert_eq!(run.violation().message(), "c1 has too many operations for a hosted program: expected at most 10000000");
 }

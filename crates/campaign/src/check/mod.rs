@@ -194,7 +194,7 @@ impl Check<'_> {
         }
         let mut line = String::new();
         for HandledFailure { failure, hits, .. } in failures {
-            let _ = write!(line, "\n  {hits} known failures ({})", failure.finding().unwrap_or_default());
+            let _ = write!(line, "\n  {hits} known failures ({})", failure.excuse().unwrap_or_default());
         }
         for (known, failed) in report.accepted() {
             let _ = write!(line, "\n  known in {} of {}: {known}", failed.hits, report.all_runs());
@@ -381,6 +381,9 @@ impl Check<'_> {
     }
 
     fn bug(&self, seed: Seed, error: &RunError) -> Red {
-        Red::from(&Problem::of(self.scenario, Cause::Bug { seed, reason: error.to_string() }))
+        Red::from(&Problem::of(
+            self.scenario,
+            Cause::Bug { seed, reason: error.to_string(), is_mistake: error.is_mistake() },
+        ))
     }
 }

@@ -87,7 +87,7 @@ fn try_seed(runs: &Runs<'_>, seed: u64) -> Result<(), CheckError> {
     if let End::Undecided(reason) = &outcome.end {
         return Err(CheckError::without_failure(format_args!("UNDECIDED {name}  seed {seed}: {reason}")));
     }
-    let failure = Failure::of(scenario, &case.into(), &outcome).filter(|failure| failure.accepted().is_none());
+    let failure = Failure::of(scenario, &case.into(), &outcome).filter(|failure| failure.accepted.is_none());
     let Some(failure) = failure.map(|failure| failure.confirmed(runs)) else { return Ok(()) };
     let (failure, tried) = match ShrinkLimits::of_test() {
         Some(limits) => limits.shrink(runs, failure, &AtomicBool::new(false)),

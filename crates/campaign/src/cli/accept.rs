@@ -49,14 +49,18 @@ impl Context<'_> {
         for scenario in self.scenarios {
             let paths = corpus::list(&self.place.corpus, scenario.name());
             for path in paths.map_err(|error| Error::io(&self.place.corpus, error))? {
-                match self.status(&path)? {
-                    CaseStatus::Failed(failure) => failing.push((path, *failure)),
-                    CaseStatus::AsExpected { .. } => {}
-                    CaseStatus::Stale(reason) | CaseStatus::Undecided(reason) | CaseStatus::Bug(reason) => {
-                        let line = format!("{} is left as it is: {reason}", self.place.shown(&path).display());
-                        self.watchdog.progress().print(&line);
+                let reason = match self.status(&path)? {
+                    CaseStatus::Failed(failure) => {
+                        failing.push((path, *failure));
+                        continue;
                     }
-                }
+                    CaseStatus::AsExpected { .. } => continue,
+                    CaseStatus::Stale(reason) | CaseStatus::Undecided(reason) => reason,
+                    CaseStatus::Error(error) => error.to_string(),
+                };
+                self.watchdog
+                    .progress()
+                    .print(&format!("{} is left as it is: {reason}", self.place.shown(&path).display()));
             }
         }
         // Another test of the project may have one.
@@ -75,7 +79,8 @@ impl Context<'_> {
                 CaseStatus::Failed(failure) => return Ok((path, *failure)),
                 CaseStatus::AsExpected { known: true } => "it is known already".to_owned(),
                 CaseStatus::AsExpected { known: false } => "it fails no campaign".to_owned(),
-                CaseStatus::Stale(reason) | CaseStatus::Undecided(reason) | CaseStatus::Bug(reason) => reason,
+                CaseStatus::Stale(reason) | CaseStatus::Undecided(reason) => reason,
+                CaseStatus::Error(error) => error.to_string(),
             };
             Err(Error::Content { path: case.clone(), problem: format!("expected a case that fails, but {problem}") })
         };
@@ -95,7 +100,7 @@ impl Context<'_> {
     /// Only a case in the corpus counts, so any other one gets a copy there.
     fn accept_case(&self, path: &Path, failure: Failure, reason: &str) -> Result<(), Error> {
         let mut stored = corpus::with_origin(&failure.clone().keeping_message(), "accept");
-        stored.expect = Expect::Known { known: failure.signature.clone(), finding: reason.to_owned() };
+        stored.expect = Expect::Known { known: failure.finding.signature.clone(), finding: reason.to_owned() };
         let default = corpus::path(&self.place.corpus, &failure);
         let folder = |file: &Path| fs::canonicalize(file.with_file_name(".")).ok();
         let file = match folder(path) {
@@ -104,7 +109,7 @@ impl Context<'_> {
         };
         corpus::write(&file, &stored).map_err(|error| Error::io(&file, error))?;
         let hosts = self.scenario(&stored.case.scenario)?.constant::<Wording>().unwrap_or_default();
-        let finding = hosts.explanation(&failure.diagnosis().sentence());
+        let finding = hosts.explanation(&failure.finding.message());
         let finding = finding.lines().next().unwrap_or_default();
         print_line!("{}", plain(&format!("accepted {}: {finding}", self.place.shown(&file).display())));
         Ok(())

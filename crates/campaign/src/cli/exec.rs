@@ -63,7 +63,7 @@ impl Exec {
         runs.warn_of_inputs(&stored, &outcome);
         match (visit.code.get(), outcome.violation().filter(|end| end.node.is_none())) {
             (Some(code), _) => Ok((*code).into()),
-            (None, Some(end)) => Err(format!("{} {}", self.node, end.explanation).into()),
+            (None, Some(end)) => Err(format!("{} {}", self.node, end.message()).into()),
             (None, None) => {
                 Err(format!("{} has stopped at {}, before the end of the command", self.node, outcome.time).into())
             }

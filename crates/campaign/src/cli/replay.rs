@@ -86,9 +86,9 @@ impl Context<'_> {
         let (outcome, errors) = match ran {
             Ok(ran) => ran,
             Err(RunError::Case(error)) => return Err(format!("{name}: {error}").into()),
-            Err(RunError::Bug(message)) => {
-                eprintln!("sim: {}  seed {}: {message}", case.scenario, case.seed);
-                return Ok(Exit::of_error(&message));
+            Err(error) => {
+                eprintln!("sim: {}  seed {}: {error}", case.scenario, case.seed);
+                return Ok(Exit::of_error(&error));
             }
         };
         runs.warn_of_inputs(stored, &outcome);
@@ -105,7 +105,7 @@ impl Context<'_> {
             }
             // Each further run of a hosted program can take minutes. Scripts expect one line `sim: FAILED`, at the head of the last block.
             if is_hosted(scenario.spec()) {
-                eprintln!("{}\n", plain(&format!("sim: verdict: {}", failure.verdict(&failure.diagnosis()))));
+                eprintln!("{}\n", plain(&format!("sim: verdict: {}", failure.verdict())));
             }
             color::eprint(&FailureReport::of(&runs, &failure, original_run(stored, &outcome), &line).to_string());
             return Ok(Exit::of_failure(&failure));
@@ -183,7 +183,12 @@ impl Context<'_> {
 /// Whether a bisection looks for this failure: the one in the arguments, or else the recorded one.
 fn is_sought(failure: &Failure, arguments: &Replay, found: Option<&Found>) -> bool {
     match (&arguments.signature, found) {
-        (Some(signature), _) => failure.shows(signature, arguments.identity.as_deref().unwrap_or_default()),
+        (Some(signature), _) => {
+            let text = arguments.identity.clone().unwrap_or_default();
+            let identity =
+                if failure.test().is_some() { sim::Identity::Test { test: text } } else { sim::Identity::Text(text) };
+            failure.shows(signature, &identity)
+        }
         (None, Some(found)) => failure.shows(&found.signature, &found.identity),
         (None, None) => true,
     }

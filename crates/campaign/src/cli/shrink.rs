@@ -29,9 +29,9 @@ impl Context<'_> {
         let outcome = match ran {
             Ok(outcome) => outcome,
             Err(RunError::Case(error)) => return Err(format!("{name}: {error}").into()),
-            Err(RunError::Bug(message)) => {
-                eprintln!("sim: {}  seed {}: {message}", case.scenario, case.seed);
-                return Ok(Exit::of_error(&message));
+            Err(error) => {
+                eprintln!("sim: {}  seed {}: {error}", case.scenario, case.seed);
+                return Ok(Exit::of_error(&error));
             }
         };
         let Some(failure) = Failure::of(scenario, &stored, &outcome) else {

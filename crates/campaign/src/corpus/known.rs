@@ -4,16 +4,15 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use sim::Outcome;
+use sim::Finding;
 
 use super::similar::similarity;
 use super::{GAPS, Unreadable, list, read};
-use crate::diagnosis::Diagnosis;
 use crate::environment::file;
 use crate::run::flaky::TestId;
-use crate::run::{Expect, Failure, Runs, StoredCase};
+use crate::run::{Expect, Failure, Found, Runs, StoredCase};
 use crate::scenario::Scenario;
-use crate::triage::{FailureKey, KnownFinding, SimilarityKey};
+use crate::triage::{self, Acceptance, AcceptedCase, FailureKey, SimilarityKey, SuspectedFaults};
 
 /// The reason for each accepted gap of a scenario, by the name of the gap. A gap is no run, so it has no case.
 pub(crate) type KnownGaps = BTreeMap<String, String>;
@@ -23,8 +22,7 @@ pub(crate) fn read_known_findings(corpus: &Path, scenario: &Scenario) {
     let paths = list(corpus, scenario.name()).unwrap_or_default();
     let known = |path: &PathBuf| {
         let stored = read(path).ok().filter(|stored| concerns(scenario, stored))?;
-        let (name, reason) = (path.file_stem()?.to_string_lossy().into_owned(), stored.expect.finding()?.to_owned());
-        Some(KnownFinding { name, reason, recorded: recorded(&stored)? })
+        recorded(&path.file_stem()?.to_string_lossy(), &stored)
     };
     // A scenario with an expected failure must report it, even if it is known.
     let paths = paths.iter().filter(|_| scenario.expected.must_fail.is_none());
@@ -51,26 +49,31 @@ fn concerns(scenario: &Scenario, stored: &StoredCase) -> bool {
     else {
         return true;
     };
-    let has_path = stored.found.as_ref().is_some_and(|found| found.identity.contains("::"));
+    let has_path = stored.found.as_ref().is_some_and(|found| found.identity.as_str().contains("::"));
     (has_path && test != TestId::COMMAND) || command.has_operands_of(&own)
 }
 
 /// Returns what the file of a known failure records. Only that of a test or a server is enough to know the failure again. For a state
 /// machine, [`KnownCase`] compares the shrunk cases.
-fn recorded(stored: &StoredCase) -> Option<Diagnosis> {
-    let Expect::Known { known, .. } = &stored.expect else { return None };
-    let found = stored.found.as_ref().filter(|found| found.signature == *known)?;
+pub(super) fn recorded(name: &str, stored: &StoredCase) -> Option<AcceptedCase> {
+    let Expect::Known { known, finding: reason } = &stored.expect else { return None };
+    let is_enough = |found: &&Found| found.causes.is_some() || TestId::of_case(&stored.case).is_some();
+    let found = stored.found.as_ref().filter(|found| found.signature == *known).filter(is_enough)?;
     let struck = Vec::from_iter(stored.case.plan.items.iter().filter(|it| stored.fired.contains(&it.id)).cloned());
-    let recorded = Diagnosis { signature: known.clone(), identity: found.identity.clone(), ..Diagnosis::default() };
-    Some(recorded.with_case(&stored.case, &struck))
-        .filter(|it| it.causes.symptom.is_some() || TestId::of_case(&stored.case).is_some())
+    Some(AcceptedCase {
+        acceptance: Acceptance::new(name, reason),
+        signature: known.clone(),
+        identity: found.identity.clone(),
+        causes: found.causes.clone(),
+        kept_message: stored.kept_message,
+        suspects: SuspectedFaults::of(&stored.case, &struck, stored.swept_fault),
+    })
 }
 
 /// Whether the case of a known failure shows another error or message today than the one that was accepted.
-pub(super) fn shows_another(stored: &StoredCase, outcome: &Outcome) -> bool {
-    let accepted = recorded(stored).and_then(|recorded| Some((recorded.kept_message?, recorded)));
-    accepted.zip(Diagnosis::of_outcome(outcome)).is_some_and(|((message, recorded), today)| {
-        !today.shows(&recorded.signature, &recorded.identity) || today.symptom_and_message() != Some(message)
+pub(super) fn shows_another(stored: &StoredCase, today: &Finding) -> bool {
+    stored.kept_message.zip(stored.found.as_ref()).is_some_and(|(message, found)| {
+        !triage::shows(today, &found.signature, &found.identity) || triage::symptom_and_message(today) != Some(message)
     })
 }
 
@@ -103,8 +106,9 @@ pub(crate) struct KnownCase {
 /// This is for a failure that has not been shrunk, whose faults and explanation therefore tell little.
 pub(crate) fn is_known(failure: &Failure, corpus: &Path, runs: &Runs<'_>) -> bool {
     let cases = list(corpus, runs.scenario.name()).unwrap_or_default().into_iter().filter_map(|path| read(&path).ok());
-    let known = cases.filter(|it| matches!(&it.expect, Expect::Known { known, .. } if *known == failure.signature));
-    known.filter_map(|stored| runs.today(&stored)).any(|today| today.shows(&failure.signature, &failure.identity))
+    let known =
+        cases.filter(|it| matches!(&it.expect, Expect::Known { known, .. } if *known == failure.finding.signature));
+    known.filter_map(|stored| runs.today(&stored)).any(|today| today.has_identity_of(failure))
 }
 
 impl KnownCase {
@@ -120,15 +124,15 @@ impl KnownCase {
         runs: &Runs<'_>,
     ) -> io::Result<Option<KnownCase>> {
         let key_of = |stored: &StoredCase| similarity(stored).map(SimilarityKey::without_finding);
-        let (failure_key, key) = (FailureKey::worded(&failure.diagnosis()), key_of(stored));
+        let worded = |failure: &Failure| FailureKey::worded(&failure.finding, failure.accepted.as_ref());
+        let (failure_key, key) = (worded(failure), key_of(stored));
         for path in list(corpus, &stored.case.scenario)? {
             // `corpus check` reports unreadable files.
             let Ok(stored) = read(&path) else { continue };
             if stored.expect.finding().is_none() || key_of(&stored) != key {
                 continue;
             }
-            let is_same =
-                |today: &Failure| today.finding().is_some() && FailureKey::worded(&today.diagnosis()) == failure_key;
+            let is_same = |today: &Failure| today.is_known() && worded(today) == failure_key;
             if let Some(failure) = runs.today(&stored).filter(is_same) {
                 return Ok(Some(KnownCase { path, stored, failure }));
             }

@@ -40,7 +40,7 @@ pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase) -> Migration {
     let outcome = match runs.run(&updated.case) {
         Ok(outcome) => outcome,
         Err(RunError::Case(error)) => return Migration::Unchanged(CaseStatus::Stale(error.to_string())),
-        Err(RunError::Bug(message)) => return Migration::Unchanged(CaseStatus::Bug(message)),
+        Err(error) => return Migration::Unchanged(CaseStatus::Error(error)),
     };
     let failure = Failure::of(runs.scenario, &updated, &outcome);
     match status_of(runs.scenario, &updated, &outcome) {
@@ -83,12 +83,13 @@ fn is_original_failure(stored: &StoredCase, failure: &Failure, outcome: &Outcome
     found.is_some_and(|found| failure.shows(&found.signature, &found.identity)) && lost(stored, outcome).is_none()
 }
 
-/// Updates the recorded digest and event of a failing case. The commit changes only if they do.
+/// Updates the recorded causes, digest and event of a failing case. The commit changes only with the run.
 fn refresh(stored: &mut StoredCase, failure: Option<&Failure>) {
     let (Some(found), Some(failure)) = (&mut stored.found, failure) else { return };
     let digest = failure.digest.to_string();
-    if (&found.digest, found.event) != (&digest, failure.event) {
-        (found.digest, found.event) = (digest, failure.event);
+    found.causes.clone_from(&failure.finding.causes);
+    if (&found.digest, found.event) != (&digest, failure.finding.event) {
+        (found.digest, found.event) = (digest, failure.finding.event);
         (found.commit, found.rustc) = (commit(), RUSTC.into());
     }
 }

@@ -11,7 +11,7 @@
 //! | `known` | the findings and gaps that the user has accepted |
 //! | `migrate`, `prune` | feature `cli`: updates of old cases, and removal of useless ones |
 
-mod format1;
+pub(crate) mod format1;
 mod known;
 #[cfg(feature = "cli")]
 pub(crate) mod migrate;
@@ -147,7 +147,7 @@ pub fn path(directory: &Path, failure: &Failure) -> PathBuf {
 
 /// Returns the path for a case with another number than its seed. The variants of a sweep share their seed.
 pub(crate) fn named_path(directory: &Path, failure: &Failure, name: u64) -> PathBuf {
-    directory.join(&failure.stored.case.scenario).join(format!("{}-{name:016x}.json", failure.property()))
+    directory.join(&failure.stored.case.scenario).join(format!("{}-{name:016x}.json", failure.finding.property()))
 }
 
 /// Writes the report of a failure beside its case, and returns that file. Errors are ignored, because a replay prints the report again.
@@ -160,20 +160,21 @@ pub(crate) fn write_report(case: &Path, report: &FailureReport) -> Option<PathBu
 pub(crate) fn with_origin(failure: &Failure, by: &str) -> StoredCase {
     let mut stored = (*failure.stored).clone();
     // The case would outlive its pattern, and excuse similar failures that do not match.
-    if failure.accepted().is_some() {
+    if failure.accepted.is_some() {
         stored.expect = Expect::Pass;
     }
-    let earlier = stored.found.take().filter(|found| found.signature == failure.signature);
+    let earlier = stored.found.take().filter(|found| found.signature == failure.finding.signature);
     let (date, by) = match earlier {
         Some(found) if found.by.is_empty() => (found.date, by.to_owned()),
         Some(found) => (found.date, found.by),
         None => (wall::today(), by.to_owned()),
     };
     stored.found = Some(Found {
-        signature: failure.signature.clone(),
-        identity: failure.identity.clone(),
+        signature: failure.finding.signature.clone(),
+        identity: failure.finding.identity(),
+        causes: failure.finding.causes.clone(),
         digest: failure.digest.to_string(),
-        event: failure.event,
+        event: failure.finding.event,
         commit: commit(),
         rustc: RUSTC.into(),
         date,

@@ -53,7 +53,7 @@ pub(crate) fn decisions(runs: &Runs<'_>, place: &Place) -> io::Result<Vec<(PathB
         };
         match status {
             CaseStatus::Stale(reason) => decisions.push((path, stale(&ran.runs, &ran.stored, reason))),
-            CaseStatus::Bug(_) | CaseStatus::Undecided(_) => decisions.push((path, Decision::Keep)),
+            CaseStatus::Error(_) | CaseStatus::Undecided(_) => decisions.push((path, Decision::Keep)),
             CaseStatus::Failed(_) | CaseStatus::AsExpected { .. } => {
                 let failure = Failure::of(ran.runs.scenario, &ran.stored, &ran.outcome);
                 usable.push((path, ran.stored.clone(), failure.as_ref().map(Failure::key)));
@@ -81,7 +81,7 @@ fn run<'a>(runs: &Runs<'a>, path: &Path) -> Result<(CaseStatus, Ran<'a>), String
             Ok((status, Ran { runs, path: path.to_owned(), stored, outcome, took: started.elapsed() }))
         }
         (CaseStatus::Stale(reason), None) => Err(repair(&migrate(&runs, &stored), &reason).unwrap_or(reason)),
-        (CaseStatus::Bug(reason), None) => Err(reason),
+        (CaseStatus::Error(error), None) => Err(error.to_string()),
         (status, None) => unreachable!("a case without an outcome is not {status:?}"),
     }
 }
@@ -117,9 +117,10 @@ fn repair(migration: &Migration, reason: &str) -> Option<String> {
     match migration {
         Migration::Updated { .. } => Some(format!("{reason}; run `corpus migrate`")),
         Migration::Unchanged(CaseStatus::Failed(failure)) => {
-            Some(format!("{reason}; with the current knobs it fails with {}", failure.signature))
+            Some(format!("{reason}; with the current knobs it fails with {}", failure.finding.signature))
         }
-        Migration::Unchanged(CaseStatus::Undecided(more) | CaseStatus::Bug(more)) => Some(format!("{reason}; {more}")),
+        Migration::Unchanged(CaseStatus::Undecided(more)) => Some(format!("{reason}; {more}")),
+        Migration::Unchanged(CaseStatus::Error(error)) => Some(format!("{reason}; {error}")),
         Migration::Unchanged(CaseStatus::Stale(_) | CaseStatus::AsExpected { .. }) => None,
     }
 }

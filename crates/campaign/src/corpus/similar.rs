@@ -6,7 +6,7 @@ use crate::triage::SimilarityKey;
 /// Returns `None` for a case without a recorded failure.
 pub(super) fn similarity(StoredCase { case, found, expect, shrunk, .. }: &StoredCase) -> Option<SimilarityKey> {
     let found = found.as_ref()?;
-    Some(SimilarityKey::new(case, [&found.signature, &found.identity], expect.finding(), shrunk.is_some()))
+    Some(SimilarityKey::new(case, &found.signature, &found.identity, expect.finding(), shrunk.is_some()))
 }
 
 #[cfg(test)]

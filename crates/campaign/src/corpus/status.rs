@@ -3,7 +3,6 @@
 use sim::{End, Outcome};
 
 use super::known::shows_another;
-use crate::diagnosis::mistake::is_mistake;
 use crate::run::errors::is_incident;
 use crate::run::failure::{accepted, fired};
 use crate::run::flaky::CalmTests;
@@ -24,8 +23,8 @@ pub enum CaseStatus {
     Stale(String),
     /// It is unknown whether progress was possible.
     Undecided(String),
-    /// The harness failed.
-    Bug(String),
+    /// The run has no outcome, because of a mistake in the test, or a limit or a bug of the harness.
+    Error(RunError),
 }
 
 /// Runs a stored case in [its scenario](Scenario::for_command), and returns its status. It has no outcome if the case could not run, and so
@@ -33,11 +32,11 @@ pub enum CaseStatus {
 pub(crate) fn judge(runs: &Runs<'_>, stored: &StoredCase) -> (CaseStatus, Option<Outcome>) {
     let outcome = match runs.run(&stored.case) {
         Ok(outcome) => outcome,
-        Err(RunError::Bug(message)) if is_mistake(&message) && runs.scenario.is_of_a_case() => {
-            return (CaseStatus::Stale(message), None);
-        }
-        Err(RunError::Bug(message)) => return (CaseStatus::Bug(message), None),
         Err(RunError::Case(error)) => return (CaseStatus::Stale(error.to_string()), None),
+        Err(RunError::Mistake(mistake)) if runs.scenario.is_of_a_case() => {
+            return (CaseStatus::Stale(mistake.to_string()), None);
+        }
+        Err(error) => return (CaseStatus::Error(error), None),
     };
     if let Some(reason) = objection(runs.scenario, stored, &outcome) {
         return (CaseStatus::Stale(reason.into()), None);
@@ -63,10 +62,12 @@ pub fn status_of(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) ->
     let as_expected = |known| lost(stored, outcome).map_or(CaseStatus::AsExpected { known }, CaseStatus::Stale);
     match (&stored.expect, shown) {
         (Expect::Signature(expected), Some(shown)) if expected == shown => as_expected(false),
-        (Expect::Known { known, .. }, Some(shown)) if known == shown && !shows_another(stored, outcome) => {
+        (Expect::Known { known, .. }, Some(shown))
+            if known == shown && !outcome.violation().is_some_and(|it| shows_another(stored, it)) =>
+        {
             as_expected(true)
         }
-        (_, Some(_)) if accepted(scenario, &stored.case, outcome).is_some() => as_expected(true),
+        (_, Some(_)) if accepted(scenario, &stored.case, stored.swept_fault, outcome).is_some() => as_expected(true),
         (_, Some(_)) => {
             let unmarked = StoredCase { expect: Expect::Pass, ..stored.clone() };
             let failure = Failure::of(scenario, &unmarked, outcome).expect("a violation is a failure");

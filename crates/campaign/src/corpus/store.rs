@@ -176,12 +176,12 @@ impl CaseStore<'_> {
             let today = if is_same_run(&other, stored) { Some(failure.clone()) } else { self.runs.today(&other) };
             let is_rival = |today: &Failure| match self.file {
                 // The first finding with a message has one name, whatever its class is.
-                Some(_) => !today.diagnosis().suspects.overlap(&failure.diagnosis().suspects),
+                Some(_) => !today.suspects().overlap(&failure.suspects()),
                 // The variants of one seed have its file name, whatever their faults are.
                 None => {
                     (is_variant(&other.case) || is_variant(&stored.case))
                         && failure_key.symptom().is_some()
-                        && today.diagnosis().suspects != failure.diagnosis().suspects
+                        && today.suspects() != failure.suspects()
                 }
             };
             let equal = today
@@ -318,10 +318,10 @@ mod tests {
             let case = scenario.spec().expand(Hex(seed), &Expansion::default());
             let outcome = runs.run(&case).expect("the case fits");
             let failure = Failure::of(&scenario, &case.into(), &outcome).expect("it fails");
-            let sentence = failure.explanation.clone();
+            let sentence = failure.finding.message();
             let kept = store.shrink_and_store(failure, Some(&shrinking), &AtomicBool::new(false), &|_| false);
             let kept = kept.unwrap_or_else(|store_error| panic!("{}", store_error.error));
-            assert_eq!(kept.failure.explanation, sentence, "the stored failure is the one found");
+            assert_eq!(kept.failure.finding.message(), sentence, "the stored failure is the one found");
             shown.push(sentence);
         }
         let files = list(&directory, "ways").expect("the corpus can be read");

@@ -159,7 +159,7 @@ impl Variations<'_> {
             let varied = StoredCase { case, shrunk: None, ..stored.clone() };
             let failure = outcome.and_then(|outcome| Failure::of(runs.scenario, &varied, &outcome));
             if let Some(failure) =
-                failure.filter(|it| it.shows(&found.signature, &found.identity) && it.accepted().is_none())
+                failure.filter(|it| it.shows(&found.signature, &found.identity) && it.accepted.is_none())
             {
                 // The known case would excuse each later failure that counts, too.
                 if is_known(&failure, &place.corpus, &runs) {

@@ -36,10 +36,9 @@ impl Pipeline<'_> {
 /// An edit can shift the timing of one case, so the fresh runs must agree. A new failure may be the old one in a renamed route or test.
 fn is_gone(stored: &StoredResult, report: &Report) -> bool {
     let name = stored.path.file_stem().unwrap_or_default().to_string_lossy();
-    let is_own = |line: &str| line.split_once(": ").is_some_and(|(own, _)| own == name);
     stored.accepted.as_ref().is_some_and(|accepted| accepted.has_passed)
         && report.unaccepted().next().is_none()
-        && !report.accepted().any(|(line, _)| is_own(line))
+        && !report.accepted().any(|(acceptance, _)| acceptance.name == name)
         && !report.incidents.accepted.iter().any(|own| *own == name)
 }
 

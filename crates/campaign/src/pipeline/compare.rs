@@ -6,22 +6,18 @@ use super::Pipeline;
 use super::history::{Evidence, Fixed, History};
 use crate::environment::unless_interrupted;
 use crate::report::Report;
-use crate::run::errors::INCIDENT_FAILURE;
-use crate::run::failure::FirstRun;
 use crate::run::{Failure, FailureClass, StoredCase};
 use crate::scenario::Scenario;
-use crate::triage::{FailedRunKey, Finding, Similarity};
+use crate::triage::{AlikeFailures, FailedRunKey};
 
 /// A finding before it is shrunk and stored.
 pub(super) struct Pending {
     pub(super) failure: Failure,
-    /// It is empty unless the run belongs to this campaign.
-    pub(super) first_run: FirstRun,
     pub(super) seed: Seed,
     pub(super) hits: u64,
     pub(super) found: Option<String>,
     pub(super) history: History,
-    /// The [name](Finding::name) of its file.
+    /// The [name](AlikeFailures::name) of its file.
     pub(super) name: Option<u64>,
     /// The run keys of its runs in this campaign.
     pub(super) run_keys: Vec<FailedRunKey>,
@@ -47,10 +43,10 @@ impl Pipeline<'_> {
             clean_swept: report.clean_swept_runs(),
         };
         let open = self.previous.histories(scenario.name()).filter(|old| !old.is_closed(&evidence));
-        let all_earlier = Vec::from_iter(open.map(|old| self.with_symptom(scenario, report, old.clone())));
+        let all_earlier = Vec::from_iter(open.map(|old| self.with_present_key(scenario, report, old.clone())));
         let (mut earlier, mut compared) = (all_earlier.clone(), Compared::default());
-        for (failed, Finding { trigger, name, run_keys, .. }) in report.findings() {
-            let fresh = Some(&failed.failure).filter(|failure| failure.accepted().is_none());
+        for (failed, AlikeFailures { trigger, name, run_keys, .. }) in report.findings() {
+            let fresh = Some(&failed.failure).filter(|failure| failure.accepted.is_none());
             let Some(fresh) = fresh.and_then(|failure| self.unless_awaited(scenario, failure)) else { continue };
             let old = earlier.extract_if(.., |old| old.is_of(&fresh, trigger)).next();
             // The old case is small already, and keeps its name from night to night.
@@ -68,8 +64,7 @@ impl Pipeline<'_> {
             history.add_failing(&evidence, failed.hits);
             let (failure, found) = (again.unwrap_or(fresh), self.printer.origin(&self.campaign, report, &failed));
             let (seed, hits) = (failed.seed, failed.hits);
-            let first_run = report.first_runs.get(&failure.digest.as_u64()).cloned().unwrap_or_default();
-            compared.pending.push(Pending { failure, first_run, seed, hits, found, history, name, run_keys });
+            compared.pending.push(Pending { failure, seed, hits, found, history, name, run_keys });
         }
         for history in earlier {
             if report.ignored_properties.contains(history.key.signature()) {
@@ -81,27 +76,13 @@ impl Pipeline<'_> {
         compared
     }
 
-    /// Gives the history of a release the key of the bug that its case shows today. A release can have one history for all failures
-    /// with one wording.
-    fn with_symptom(&self, scenario: &Scenario, report: &Report, mut old: History) -> History {
-        // The key of an incident has gained its route or test.
-        let is_repeated = report.failures.iter().any(|failed| failed.failure.compare(&old.key) == Similarity::Same);
-        if old.key.signature() == INCIDENT_FAILURE && (!is_repeated || old.trigger.is_some()) {
-            let today = self.runs(scenario).today(&old.case);
-            if let Some(today) = today.filter(|today| old.persists_in(today)) {
-                (old.key, old.trigger) = (today.key(), None);
-                old.keep(&today);
-            }
-            return old;
-        }
-        let mut keys = report.failures.iter().map(|failed| failed.failure.key());
-        let has_rivals = keys.any(|key| key.symptom().is_some() && key.signature() == old.key.signature());
-        let is_clear = old.key.has_cause() && is_repeated;
-        if has_rivals
-            && !is_clear
-            && old.key.symptom().is_none()
-            && let Some(today) = self.again(scenario, &old)
+    /// Gives a migrated history the key of the failure that its case shows today, unless a fresh failure still has its own.
+    fn with_present_key(&self, scenario: &Scenario, report: &Report, mut old: History) -> History {
+        if old.is_migrated
+            && report.failures.iter().all(|failed| failed.failure.key() != old.key)
+            && let Some(today) = self.runs(scenario).today(&old.case).filter(|today| old.persists_in(today))
         {
+            old.trigger = old.trigger.filter(|_| today.key() == old.key);
             old.key = today.key();
             old.keep(&today);
         }
@@ -112,12 +93,12 @@ impl Pipeline<'_> {
     fn again(&self, scenario: &Scenario, old: &History) -> Option<Failure> {
         let run = || self.runs(scenario).run_with_errors(&old.case.case, RunOptions::default());
         let (outcome, errors) = unless_interrupted(run)?.ok()?;
-        Failure::of(scenario, &old.case, &outcome).filter(|it| old.is_repeated_by(it, &|key| errors.has(key)))
+        Failure::of(scenario, &old.case, &outcome).filter(|it| it.key() == old.case_key).map(|it| it.with_exit(&errors))
     }
 
     /// Returns the failure, unless a test waits for it and a second run shows it too.
     fn unless_awaited(&self, scenario: &Scenario, failure: &Failure) -> Option<Failure> {
-        if self.awaited(scenario) != Some(&failure.signature) {
+        if self.awaited(scenario) != Some(&failure.finding.signature) {
             return Some(failure.clone());
         }
         Some(failure.clone().confirmed(&self.runs(scenario))).filter(|it| it.class == FailureClass::Divergence)
@@ -137,20 +118,14 @@ impl Pipeline<'_> {
             let name = history.key.name(history.trigger);
             let found = Some("only by the case of the last campaign".to_owned());
             let (seed, run_keys) = (history.seed, Vec::new());
-            compared.pending.push(Pending {
-                failure,
-                first_run: FirstRun::default(),
-                seed,
-                hits: 0,
-                found,
-                history,
-                name,
-                run_keys,
-            });
+            compared.pending.push(Pending { failure, seed, hits: 0, found, history, name, run_keys });
         } else if !ends.is_empty() && ends.iter().all(|end| matches!(end, End::Passed | End::Unrecoverable(_))) {
             history.add_clean(evidence);
             let replay = self.printer.replay_seed(&of_seed.case).to_string();
-            compared.fixed.push(Fixed { history, replay });
+            match history.is_migrated {
+                true => compared.unchecked.push(history),
+                false => compared.fixed.push(Fixed { history, replay }),
+            }
         } else {
             // A new panic at the boot would otherwise fix every old failure.
             compared.unchecked.push(history);

@@ -14,7 +14,6 @@ use super::provisional::{FinalFile, Provisional};
 use super::{Pipeline, ScenarioResult};
 use crate::corpus;
 use crate::corpus::store::{CaseStore, StoreError, StoredFailure, is_numbered};
-use crate::run::failure::FirstRun;
 use crate::run::needs::Needs;
 use crate::run::shrinking::{ShrinkBudget, ShrinkLimits};
 use crate::run::{Failure, ext4};
@@ -82,9 +81,9 @@ impl Level {
     /// Returns the level of a failure after the earlier ones with its scenario and its standing. An old failure gets no report, so it
     /// cannot stand for a new one.
     fn among<'a>(earlier: impl Iterator<Item = &'a FailureKey>, failure: &Failure) -> Level {
-        let diagnosis = failure.diagnosis();
+        let own = failure.key();
         let of_servers = earlier.filter(|key| key.symptom().is_some());
-        match of_servers.map(|key| triage::compare(key, &diagnosis)).max() {
+        match of_servers.map(|key| triage::compare(key, &own)).max() {
             Some(Similarity::Same) => Level::Trigger,
             Some(Similarity::SameMessage | Similarity::SameSymptom) => Level::Message,
             Some(Similarity::SameProperty | Similarity::Different) | None => Level::Report,
@@ -197,14 +196,7 @@ impl Pipeline<'_> {
             };
             if !of_stored.iter().copied().chain(&*failures).any(shows_it) {
                 let time = if self.is_test() { self.shrink_time } else { budget.map(|it| it.share(left)) };
-                let handled = self.store(
-                    scenario,
-                    *other,
-                    FirstRun::default(),
-                    Some(ext4::FOUND.to_owned()),
-                    self.effort(time),
-                    None,
-                );
+                let handled = self.store(scenario, *other, Some(ext4::FOUND.to_owned()), self.effort(time), None);
                 HandledFailure { hits: 0, ..handled }.add_to(failures);
             }
         }
@@ -227,13 +219,12 @@ impl Pipeline<'_> {
         of_stored: &[&HandledFailure],
         provisional: &Provisional,
     ) -> HandledFailure {
-        let Pending { failure, first_run, seed, hits, found, mut history, name, run_keys } = pending;
+        let Pending { failure, seed, hits, found, mut history, name, run_keys } = pending;
         let name = name.filter(|_| self.goes_on_after(scenario, &failure));
         let failure = if name.is_some() { failure.keeping_message() } else { failure };
         let earlier = of_stored.iter().find_map(|stored| stored.file_for(&failure, &self.directory));
         let file = provisional.final_file(&failure, name, &run_keys, earlier, &self.directory);
-        let mut handled =
-            HandledFailure { seed, hits, ..self.store(scenario, failure, first_run, found, effort, file) };
+        let mut handled = HandledFailure { seed, hits, ..self.store(scenario, failure, found, effort, file) };
         handled.date_back(&history.first_seen);
         history.keep(&handled.failure);
         handled.histories.push(history);
@@ -245,7 +236,6 @@ impl Pipeline<'_> {
         &self,
         scenario: &Scenario,
         failure: Failure,
-        first_run: FirstRun,
         found: Option<String>,
         effort: Effort,
         file: Option<FinalFile>,
@@ -269,13 +259,12 @@ impl Pipeline<'_> {
         };
         let origin = earlier.as_ref().map(|earlier| corpus::same_failure(found.as_deref(), earlier)).or(found.clone());
         // A better case of an earlier campaign may have taken its place.
-        let (rerun, first_run) = if failure.digest == digest { (rerun, first_run) } else { Default::default() };
+        let rerun = rerun.filter(|_| failure.digest == digest);
         // A scenario with an expected failure must report it, even if it is known.
-        let is_documented = case.is_ok() && failure.finding().is_some() && scenario.expected.must_fail.is_none();
+        let is_documented = case.is_ok() && failure.is_known() && scenario.expected.must_fail.is_none();
         // Only `SIM_SEED` prints the report of such a failure.
         let effort = if is_documented && !self.is_test() { Effort::NoRun } else { effort };
-        let mut explanation = effort.explain(&runs, &failure, rerun, tried.filter(|_| !is_documented), origin, &replay);
-        explanation.report.add_first_run(scenario.spec(), &failure, &first_run);
+        let explanation = effort.explain(&runs, &failure, rerun, tried.filter(|_| !is_documented), origin, &replay);
         let handled =
             HandledFailure { group_key, key, ..self.handled(failure, case, replay.to_string(), found, explanation) };
         if is_documented {
@@ -332,14 +321,14 @@ impl HandledFailure {
 
     /// Whether a test that reports this failure has no need to report the other one. Each finding of a server gets its line.
     pub(crate) fn stands_for(&self, other: &Failure) -> bool {
-        self.counts()
-            && other.shows(&self.failure.signature, &self.failure.identity)
-            && self.failure.run_key().may_explain(&other.run_key())
+        self.counts() && other.has_identity_of(&self.failure) && self.failure.run_key().may_explain(&other.run_key())
     }
 
     /// Whether both are the same failure of one test of `squall test`. One case is enough for that.
     pub(super) fn has_test_of(&self, other: &Failure) -> bool {
-        other.test().is_some() && self.failure.test() == other.test() && self.failure.signature == other.signature
+        other.test().is_some()
+            && self.failure.test() == other.test()
+            && self.failure.finding.signature == other.finding.signature
     }
 
     /// Returns the file of a stored case, if the finding of a fresh failure can have written it in an earlier campaign.
@@ -348,7 +337,7 @@ impl HandledFailure {
         let mut names = run_key.name().into_iter().chain(run_key.names_by_class());
         let is_own = names.any(|name| is_numbered(file, &corpus::named_path(directory, fresh, name)))
             && fresh.compare(&self.key) >= Similarity::SameMessage
-            && self.failure.diagnosis().suspects.overlap(&fresh.diagnosis().suspects);
+            && self.failure.suspects().overlap(&fresh.suspects());
         is_own.then_some(file)
     }
 
@@ -363,7 +352,7 @@ impl HandledFailure {
 
     /// Describes the standing, such as `known since base 0x…, night 3`.
     pub(crate) fn state(&self) -> String {
-        match (self.failure.finding(), self.standing) {
+        match (self.failure.excuse(), self.standing) {
             (Some(finding), _) => format!("known: {finding}"),
             (None, Standing::New) => "new".to_owned(),
             (None, _) => format!("known since base {}", self.first_seen),

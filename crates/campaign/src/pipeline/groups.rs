@@ -6,14 +6,13 @@ use sim::model::Wording;
 
 use super::{HandledFailure, Standing};
 use crate::corpus::SHOULD_PASS;
-use crate::diagnosis::{Diagnosis, TriggerClass};
 use crate::environment::Place;
 use crate::logs::plain;
 use crate::run::Failure;
 use crate::run::needs::Needs;
 use crate::sorting::sort_by_key;
 use crate::story::{ShortReport, action};
-use crate::triage::FURTHER_MAX;
+use crate::triage::{FURTHER_MAX, TriggerClass};
 
 /// A line lists the faults of a case that has at most this many.
 const FAULTS_MAX: usize = 2;
@@ -85,9 +84,9 @@ impl<'a> Group<'a> {
         let rivals = Vec::from_iter(all.iter().filter(is_rival));
         let mut headline = report.broken_promise.clone();
         if !rivals.is_empty() {
-            let finding = report.finding();
-            headline += &format!(": {finding}");
-            let is_ambiguous = rivals.iter().any(|other| other.report.finding() == finding);
+            let detail = report.telling_line();
+            headline += &format!(": {detail}");
+            let is_ambiguous = rivals.iter().any(|other| other.report.telling_line() == detail);
             headline.extend(needs.as_ref().filter(|_| is_ambiguous).map(|needs| format!("; it needs {needs}")));
         }
         match self.others.len() + 1 {
@@ -137,7 +136,7 @@ impl<'a> Group<'a> {
         let wording = &if report.story.is_some() { report } else { &self.first.report }.wording;
         let mut line = String::new();
         if self.members().take(position).all(|earlier| earlier.key != *key) {
-            let message = wording.explanation(&report.diagnosis.headline());
+            let message = wording.explanation(failure.finding.message().lines().next().unwrap_or_default());
             line.extend([message].into_iter().chain(report.error.clone()).map(|part| part + "; "));
         }
         line += &format!("trigger: {}", trigger(failure, wording));
@@ -172,11 +171,11 @@ fn explained_origin(found: String) -> String {
 
 /// Describes the fault that a failure needs, as far as runs have shown it.
 fn trigger(failure: &Failure, wording: &Wording) -> String {
-    let Diagnosis { suspects, needed_fault, .. } = failure.diagnosis();
+    let (suspects, needed_fault) = (failure.suspects(), failure.stored.swept_fault.needed_among(&failure.struck));
     let faults = Vec::from_iter(failure.struck.iter().filter(|item| TriggerClass::of(item).is_some()));
     let classes = Vec::from_iter(suspects.classes.iter().map(TriggerClass::to_string));
     let describe = |item: &sim::Item| action(item, &[], wording);
-    match &needed_fault {
+    match needed_fault {
         _ if classes.is_empty() => "none".to_owned(),
         _ if (1..=FAULTS_MAX).contains(&faults.len()) => Vec::from_iter(faults.into_iter().map(describe)).join(" · "),
         Some(fault) => format!("{}, after {} other faults", describe(fault), faults.len().saturating_sub(1)),

@@ -7,16 +7,15 @@ use serde::{Deserialize, Serialize};
 use sim::Seed;
 use sim::sweep::is_variant;
 
-use crate::diagnosis::Trigger;
 use crate::report::silence::RULE_OF_THREE;
 use crate::run::{Expect, Failure, StoredCase};
-use crate::triage::{self, FailureKey, Similarity};
+use crate::triage::{FailureKey, Similarity, Trigger};
 
 /// The history of a failure. Each report passes it on to the next campaign.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct History {
     pub(crate) key: FailureKey,
-    /// What separates the failure from other findings with this key. The history of a release stands for all of them.
+    /// What separates the failure from other findings with this key. Without one, it stands for all of them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) trigger: Option<Trigger>,
     /// The range of the first campaign with this failure.
@@ -25,7 +24,6 @@ pub(crate) struct History {
     pub(crate) seed: Seed,
     pub(crate) message: String,
     /// The smallest case so far, and its failure. Shrinking can change the explanation.
-    #[serde(deserialize_with = "crate::corpus::of_any_format")]
     pub(crate) case: StoredCase,
     pub(crate) case_key: FailureKey,
     /// The options for which the numbers below hold.
@@ -34,6 +32,10 @@ pub(crate) struct History {
     failing: BTreeMap<String, (u64, u64)>,
     /// The clean seeds of each range after the fix.
     clean: BTreeMap<String, u64>,
+    /// Whether it comes from a report of an older format, and has not failed since. Its key may be outdated, and its case may pass only
+    /// because the rules have changed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_migrated: bool,
 }
 
 /// The fresh seeds of one scenario in one campaign.
@@ -62,16 +64,17 @@ impl History {
             trigger,
             first_seen: evidence.range.clone(),
             seed: failure.seed(),
-            message: failure.explanation.clone(),
+            message: failure.finding.message(),
             case: unmarked(failure),
             case_key: failure.key(),
             options: evidence.options.clone(),
             failing: BTreeMap::new(),
             clean: BTreeMap::new(),
+            is_migrated: false,
         }
     }
 
-    /// Gives the history the key and the trigger of the finding that continues it, so that the form of a release lasts one night.
+    /// Gives the history the key and the trigger of the finding that continues it.
     pub(crate) fn continued(self, failure: &Failure, trigger: Option<Trigger>) -> History {
         History { key: failure.key(), trigger, ..self }
     }
@@ -89,18 +92,10 @@ impl History {
 
     /// Whether the bug is still there, by this failure of its case or its seed. The message may differ, as that of a shrunk case does.
     pub(crate) fn persists_in(&self, failure: &Failure) -> bool {
-        let today = failure.diagnosis();
-        let errors = self.key.likeliest_error().zip(today.causes.likeliest_error());
-        triage::compare(&self.key, &today) >= Similarity::SameProperty
-            && today.known_as.is_none()
+        let errors = self.key.likeliest_error().zip(failure.key().likeliest_error());
+        failure.compare(&self.key) >= Similarity::SameProperty
+            && failure.accepted.is_none()
             && errors.is_none_or(|(earlier, today)| earlier == today)
-    }
-
-    /// Whether its case still has the same failure, in a run that `has` certain errors.
-    pub(crate) fn is_repeated_by(&self, failure: &Failure, has: &dyn Fn(u64) -> bool) -> bool {
-        let today = failure.diagnosis();
-        triage::compare(&self.case_key, &today) == Similarity::Same
-            || triage::has_blamed_a_neighbour(&self.case_key, &today, has)
     }
 
     /// Replaces the case by that of this failure.
@@ -110,6 +105,7 @@ impl History {
 
     /// Adds a campaign with the bug, in which this number of seeds showed it.
     pub(crate) fn add_failing(&mut self, evidence: &Evidence, hits: u64) {
+        self.is_migrated = false;
         if self.options != evidence.options && hits > 0 {
             self.options.clone_from(&evidence.options);
             self.failing.clear();
@@ -148,6 +144,15 @@ impl History {
         self.clean.values().sum()
     }
 
+    /// Returns the line about a migrated history that this campaign has not seen again.
+    #[cfg(feature = "cli")]
+    pub(crate) fn unreproduced(&self) -> Option<String> {
+        let (signature, since, clean) = (self.key.signature(), &self.first_seen, self.clean_seeds());
+        self.is_migrated.then(|| {
+            format!("{signature} of base {since} was not reproduced since the upgrade: {clean} seeds have passed")
+        })
+    }
+
     pub(crate) fn owed_seeds(&self) -> u64 {
         let (hits, seeds) = self.rate();
         needed_seeds(hits, seeds).saturating_sub(self.clean_seeds())
@@ -169,7 +174,7 @@ impl fmt::Display for Fixed {
 /// Returns the case without the mark of a documented failure. Only the corpus may excuse a failure, because a person can remove the mark there.
 fn unmarked(failure: &Failure) -> StoredCase {
     let stored = (*failure.stored).clone();
-    StoredCase { expect: if failure.finding().is_some() { Expect::Pass } else { stored.expect }, ..stored }
+    StoredCase { expect: if failure.is_known() { Expect::Pass } else { stored.expect }, ..stored }
 }
 
 /// The unit of the fixed-point numbers below.

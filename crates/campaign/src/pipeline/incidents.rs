@@ -151,9 +151,7 @@ impl Pipeline<'_> {
         let unusual = Incidents::beyond(all.into_iter().cloned(), usual.unwrap_or_default());
         let mut all = Vec::from_iter(unusual.all());
         // Such an incident has a report of its own.
-        all.retain(|seen| {
-            report.failures.iter().all(|it| it.failure.diagnosis().incident_key() != Some(seen.error.key))
-        });
+        all.retain(|seen| report.failures.iter().all(|it| it.failure.key().incident() != Some(seen.error.key)));
         all.dedup_by(|later, first| later.error.repeats_outage(&first.error));
         let (count, mut is_listed) = (all.len(), within_quota(LISTED_MAX));
         all.retain(|seen| is_listed(seen));

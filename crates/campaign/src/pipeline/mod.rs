@@ -46,6 +46,8 @@ pub(crate) use self::failures::{HandledFailure, Standing};
 use self::history::{Fixed, History};
 use self::incidents::Listed;
 use self::previous::Previous;
+#[cfg(feature = "cli")]
+pub(crate) use self::previous::REPORT_FORMAT;
 pub(crate) use self::problem::{Cause, Problem};
 use self::provisional::Provisional;
 pub(crate) use self::seeds::Sweeping;
@@ -150,7 +152,7 @@ pub(crate) struct ScenarioResult<'a> {
     pub(crate) failures: Vec<HandledFailure>,
     pub(crate) incidents: Listed,
     pub(crate) fixed: Vec<Fixed>,
-    /// Earlier failures that this campaign cannot judge, because they are ignored or hidden by another one.
+    /// Earlier failures that this campaign cannot judge, because they are ignored, hidden by another one, or migrated.
     pub(crate) unchecked: Vec<History>,
 }
 
@@ -232,7 +234,11 @@ impl Pipeline<'_> {
     /// Adds the problems of the seeds.
     fn add_problems(&self, scenario: &Scenario, report: &Report, findings: &mut Findings<'_>) {
         let (seeds, base) = (report.seeds, self.campaign.base);
-        let bug = report.error.clone().map(|HarnessError { seed, reason, .. }| Cause::Bug { seed, reason });
+        let bug = report.error.clone().map(|HarnessError { seed, reason, is_mistake, .. }| Cause::Bug {
+            seed,
+            reason,
+            is_mistake,
+        });
         let begun = report.runs() + report.abandoned_seeds();
         let unsettled = match self.awaited(scenario) {
             Some(expected) => report.failures.is_empty().then_some(Cause::Unfailed { expected, seeds, base }),
@@ -283,6 +289,7 @@ impl ScenarioResult<'_> {
             .chain(of_tests)
             .chain(incidents.tests.lines())
             .chain(incidents.routes.line())
+            .chain(self.unchecked.iter().filter_map(History::unreproduced))
             .collect()
     }
 }

@@ -10,6 +10,7 @@ use super::{HandledFailure, Pipeline, Rules, ScenarioResult, Warning};
 use crate::corpus::Unreadable;
 use crate::environment::Base;
 use crate::report::{GoalState, GoalTotal, Undecided};
+use crate::run::RunError;
 use crate::scenario::{HealthCheck, Scenario};
 
 /// Another reason than a failure why a scenario has not passed, such as a stale case.
@@ -28,10 +29,10 @@ pub(crate) enum Cause {
     Stale { case: PathBuf, reason: String, is_for_a_knob: bool },
     /// It is unknown whether progress was possible in a case.
     UndecidedCase { case: PathBuf, reason: String },
-    /// The harness failed in a case.
-    BugInCase { case: PathBuf, reason: String },
-    /// The harness failed in a seed.
-    Bug { seed: Seed, reason: String },
+    /// The run of a case has no outcome.
+    BugInCase { case: PathBuf, error: RunError },
+    /// The run of a seed has no outcome. A shard passes on only the words of its error.
+    Bug { seed: Seed, reason: String, is_mistake: bool },
     /// It is unknown whether progress was possible in some of the seeds.
     Undecided { undecided: Undecided, seeds: u64 },
     /// No seed showed the expected failure.
@@ -110,8 +111,8 @@ impl fmt::Display for Problem {
             Cause::Unreadable(unreadable) => unreadable.fmt(f),
             Cause::Stale { case, reason, .. } => write!(f, "STALE {}: {reason}", case.display()),
             Cause::UndecidedCase { case, reason } => write!(f, "UNDECIDED {}: {reason}", case.display()),
-            Cause::BugInCase { case, reason } => write!(f, "{}: {reason}", case.display()),
-            Cause::Bug { seed, reason } => write!(f, "{scenario}  seed {seed}: {reason}"),
+            Cause::BugInCase { case, error } => write!(f, "{}: {error}", case.display()),
+            Cause::Bug { seed, reason, .. } => write!(f, "{scenario}  seed {seed}: {reason}"),
             Cause::Undecided { undecided: Undecided { runs, seed, reason, .. }, seeds } => {
                 write!(f, "UNDECIDED {scenario}  seed {seed}: {reason} ({runs} of {seeds} seeds)")
             }

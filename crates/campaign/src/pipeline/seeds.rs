@@ -91,7 +91,7 @@ impl Pipeline<'_> {
                 return;
             }
             // Only its shrunk case tells whether it is known. Until then it must not turn the corpus red, or look like news.
-            let may_be_known = known.contains(&failure.signature.as_str());
+            let may_be_known = known.contains(&failure.finding.signature.as_str());
             let directory = if may_be_known { scratch } else { directory };
             let is_asked_to_go_on = keeps_going || failure.is_of_automatic_checks();
             let written = stores.then(|| provisional.store(failure, directory, by, is_asked_to_go_on));
@@ -104,8 +104,8 @@ impl Pipeline<'_> {
             // Its report waits for the end of the campaign.
             if failure.is_of_automatic_checks() {
                 let wording = scenario.constant::<Wording>().unwrap_or_default();
-                line += &format!("\n  {}", plain(&wording.explanation(&failure.explanation)));
-            } else if !announced.lock().expect("no holder panics").insert(failure.signature.clone())
+                line += &format!("\n  {}", plain(&wording.explanation(&failure.finding.message())));
+            } else if !announced.lock().expect("no holder panics").insert(failure.finding.signature.clone())
                 && failure.test().is_none()
             {
                 line += "\n  a further message or trigger of this property, perhaps of the same bug";

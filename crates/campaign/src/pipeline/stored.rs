@@ -15,7 +15,7 @@ use crate::corpus::variations::{Variations, Varied, Verdict};
 use crate::corpus::{self, CaseStatus};
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, within};
-use crate::run::failure::{FirstRun, accepted};
+use crate::run::failure::accepted;
 use crate::run::{Expect, Failure, StoredCase};
 use crate::scenario::Scenario;
 
@@ -141,7 +141,9 @@ impl Pipeline<'_> {
             Err(Abandoned { reason, .. }) => (CaseStatus::Undecided(reason), None),
         };
         let violation = outcome.as_ref().and_then(Outcome::violation).map(|violation| violation.signature.clone());
-        let is_covered = outcome.as_ref().is_some_and(|outcome| accepted(scenario, &stored.case, outcome).is_some());
+        let is_covered = outcome
+            .as_ref()
+            .is_some_and(|outcome| accepted(scenario, &stored.case, stored.swept_fault, outcome).is_some());
         let has_passed = matches!(status, CaseStatus::Stale(_)) && outcome.is_some() && violation.is_none();
         let reason = stored.expect.finding().filter(|_| !matches!(status, CaseStatus::Failed(_)));
         let accepted = reason.map(|reason| Accepted { reason: reason.to_owned(), has_passed });
@@ -180,7 +182,7 @@ impl Pipeline<'_> {
                 Err(Cause::Stale { case, reason, is_for_a_knob: is_refused_for_a_knob(scenario.spec(), &stored.case) })
             }
             CaseStatus::Undecided(reason) => Err(Cause::UndecidedCase { case, reason }),
-            CaseStatus::Bug(reason) => Err(Cause::BugInCase { case, reason }),
+            CaseStatus::Error(error) => Err(Cause::BugInCase { case, error }),
         };
         match judged {
             Ok((is_known, failure)) => {
@@ -201,13 +203,11 @@ impl Pipeline<'_> {
             let path = corpus::path(directory, &failure);
             let stored = corpus::read(&path).ok().filter(|stored| stored.shrunk.is_some())?;
             let today = self.runs(scenario).today(&stored)?;
-            let is_same = today.seed() == failure.seed() && today.shows(&failure.signature, &failure.identity);
+            let is_same = today.seed() == failure.seed() && today.has_identity_of(&failure);
             is_same.then(|| self.stored_failure(scenario, &path, &stored, today, Effort::Full(None)))
         };
         let earlier = [&self.place.corpus, &self.place.scratch].into_iter().find_map(shrunk_before);
-        earlier.unwrap_or_else(|| {
-            self.store(scenario, failure, FirstRun::default(), None, self.effort(self.shrink_time), None)
-        })
+        earlier.unwrap_or_else(|| self.store(scenario, failure, None, self.effort(self.shrink_time), None))
     }
 
     /// Tells of a failure whose report waits for all seeds.
@@ -239,7 +239,7 @@ impl Pipeline<'_> {
             return HandledFailure {
                 standing: Standing::New,
                 was_stored: true,
-                ..self.store(scenario, failure, FirstRun::default(), found, self.effort(self.shrink_time), None)
+                ..self.store(scenario, failure, found, self.effort(self.shrink_time), None)
             };
         }
         let runs = self.runs(scenario);

@@ -5,7 +5,7 @@ use std::fmt;
 use sim::test_names::PASSED_LABEL;
 use sim::{Gap, Hex, UNREAD};
 
-use crate::diagnosis::promise::judges_data;
+use crate::promise::judges_data;
 use crate::quantity::{counted, in_words};
 use crate::report::gaps::{self, SEEDS_MIN};
 use crate::report::{GoalState, GoalTotal, HEALTH_SEEDS, Report, Symptom};
@@ -102,7 +102,7 @@ impl Warning {
             all.push(Warning::MostlyKnown { runs, seeds });
         }
         // A campaign that has found a bug has done its job.
-        if seeds < HEALTH_SEEDS && report.failures.iter().all(|failed| failed.failure.finding().is_some()) {
+        if seeds < HEALTH_SEEDS && report.failures.iter().all(|failed| failed.failure.is_known()) {
             all.push(Warning::FewSeeds);
         }
         all

@@ -6,7 +6,7 @@ use sim::test_names::DELAYS_LABEL;
 
 use super::Report;
 use super::silence::RULE_OF_THREE;
-use crate::diagnosis::promise;
+use crate::promise;
 use crate::quantity::{Quantity, counted, in_words};
 
 /// The kinds of fault that a line names.

@@ -2,13 +2,11 @@
 
 use super::{Failed, Report};
 use crate::run::Failure;
-use crate::run::failure::FirstRun;
-use crate::triage::{DuplicateRuns, Finding, RunNovelty, admit, findings};
+use crate::triage::{AlikeFailures, DuplicateRuns, RunNovelty, admit, findings};
 
 impl Report {
     /// Adds a failure of `hits` seeds. Call this in the order of the indexes.
-    pub(crate) fn take_failure(&mut self, failure: Failure, first_run: FirstRun, index: u64, hits: u64) {
-        self.first_runs.insert(failure.digest.as_u64(), first_run);
+    pub(crate) fn take_failure(&mut self, failure: Failure, index: u64, hits: u64) {
         let (known, run_key) = (self.failures.iter().map(|failed| failed.failure.run_key()), failure.run_key());
         let new = Failed { seed: failure.seed(), failure, index, hits };
         match admit(&Vec::from_iter(known), &run_key) {
@@ -20,12 +18,10 @@ impl Report {
             }
             RunNovelty::Same(at) | RunNovelty::NoRoom(at) => self.failures[at].hits += hits,
         }
-        self.first_runs
-            .retain(|digest, _| self.failures.iter().any(|failed| failed.failure.digest.as_u64() == *digest));
     }
 
     /// Returns the findings, each with its simplest failure and the hits of all.
-    pub(crate) fn findings(&self) -> Vec<(Failed, Finding)> {
+    pub(crate) fn findings(&self) -> Vec<(Failed, AlikeFailures)> {
         let member = |Failed { failure, index, hits, .. }: &Failed| DuplicateRuns {
             run_key: failure.run_key(),
             hits: *hits,

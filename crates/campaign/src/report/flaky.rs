@@ -31,7 +31,9 @@ impl CalmTests {
     pub(crate) fn set_apart(&self, report: &mut Report) {
         let mut failures = std::mem::take(&mut report.failures);
         failures.retain(|Failed { failure, .. }| {
-            failure.test().is_none_or(|id| !self.has_failure(id, &failure.signature) || report.has_recovered(id))
+            failure
+                .test()
+                .is_none_or(|id| !self.has_failure(id, &failure.finding.signature) || report.has_recovered(id))
         });
         report.failures = failures;
     }
@@ -48,7 +50,7 @@ impl CalmTests {
         let tests = if tests == 1 { "1 test".to_owned() } else { format!("{tests} tests") };
         let totals = format!("{seeds} have added {delays} delays, and {tests} passed in a typical one; {}", self.bound);
         let flaky = report.unaccepted().filter(|failed| failed.failure.test().is_some());
-        let rates = flaky.map(|failed| format!("{} in {} of {seeds}", failed.failure.explanation, failed.hits));
+        let rates = flaky.map(|failed| format!("{} in {} of {seeds}", failed.failure.finding.message(), failed.hits));
         [totals].into_iter().chain(rates).collect()
     }
 }

@@ -40,9 +40,9 @@ pub use self::part::ShardReport;
 pub use self::recovery::{Closest, Recoveries};
 use self::swept::Swept;
 use crate::run::Failure;
-use crate::run::failure::FirstRun;
 use crate::scenario::{HealthCheck, Scenario};
 use crate::sweep::{RunObservations, Variant};
+use crate::triage::Acceptance;
 
 /// The most passing seeds that a campaign runs twice.
 const PASSED_SAMPLES: usize = 3;
@@ -87,8 +87,6 @@ pub struct Report {
     pub divergences: Vec<String>,
     /// The number of seeds that no shard of a merge has.
     pub missing_seeds: u64,
-    /// The first run of each failure, by its digest.
-    pub(crate) first_runs: BTreeMap<u64, FirstRun>,
     /// The seeds that took too long. They are in no other field.
     pub(crate) abandoned: Option<Undecided>,
     /// A seed that failed while idle cores helped, and not alone.
@@ -150,6 +148,8 @@ pub struct HarnessError {
     pub seed: Seed,
     /// The error message.
     pub reason: String,
+    /// Whether it is a mistake in the test or the scenario file.
+    pub is_mistake: bool,
 }
 
 /// Runs for which it is unknown whether progress was possible.
@@ -190,7 +190,6 @@ pub(crate) struct Run {
     pub(crate) failure: Option<Failure>,
     /// The other tests of `squall test` that have failed.
     pub(crate) further: Vec<Failure>,
-    pub(crate) first_run: FirstRun,
     pub(crate) incidents: Incidents,
     /// What it tells a sweep, and the variant that it is.
     pub(crate) survey: Option<RunObservations>,
@@ -218,7 +217,6 @@ impl Report {
             error: None,
             behaviours: Behaviours::default(),
             divergences: Vec::new(),
-            first_runs: BTreeMap::new(),
             abandoned: None,
             unrepeated: None,
             missing_seeds: 0,
@@ -277,13 +275,13 @@ impl Report {
     }
 
     /// Returns the failures that the scenario accepts, each with the name and the reason of its known failure.
-    pub(crate) fn accepted(&self) -> impl Iterator<Item = (&str, &Failed)> {
-        self.failures.iter().filter_map(|failed| Some((failed.failure.accepted()?, failed)))
+    pub(crate) fn accepted(&self) -> impl Iterator<Item = (&Acceptance, &Failed)> {
+        self.failures.iter().filter_map(|failed| Some((failed.failure.accepted.as_ref()?, failed)))
     }
 
     /// Returns all other failures.
     pub(crate) fn unaccepted(&self) -> impl Iterator<Item = &Failed> {
-        self.failures.iter().filter(|failed| failed.failure.accepted().is_none())
+        self.failures.iter().filter(|failed| failed.failure.accepted.is_none())
     }
 
     /// Returns the coverage goals: those of the scenario first, then the possible fault kinds.
@@ -316,7 +314,7 @@ impl Report {
 
     /// Adds the next run.
     pub(crate) fn take(&mut self, run: Run) {
-        let Run { index, seed, is_fresh, kinds, outcome, failure, further, first_run, incidents, .. } = run;
+        let Run { index, seed, is_fresh, kinds, outcome, failure, further, incidents, .. } = run;
         self.incidents.merge(incidents);
         self.seeds += 1;
         self.events += outcome.events;
@@ -361,20 +359,20 @@ impl Report {
             End::Passed | End::Failed(_) => {}
         }
         match failure {
-            Some(failure) => self.take_failure(failure, first_run, index, 1),
+            Some(failure) => self.take_failure(failure, index, 1),
             None if is_fresh && self.first_passed.len() < PASSED_SAMPLES => {
                 let (digest, learned) = (Hex(outcome.digest.as_u64()), outcome.learned_knobs().collect());
                 self.first_passed.push(Sample { index, digest, failure: None, learned, variant: None });
             }
             None => {}
         }
-        further.into_iter().for_each(|failure| self.take_failure(failure, FirstRun::default(), index, 1));
+        further.into_iter().for_each(|failure| self.take_failure(failure, index, 1));
     }
 
     /// Adds the next variant of a sweep. It is no sample of the scenario's seeds, so it enters none of their figures.
     pub(crate) fn take_variant(
         &mut self,
-        Run { index, seed, outcome, failure, first_run, incidents, .. }: Run,
+        Run { index, seed, outcome, failure, incidents, .. }: Run,
         variant: &Variant,
     ) {
         self.incidents.merge(incidents);
@@ -384,7 +382,7 @@ impl Report {
             self.undecided.get_or_insert(Undecided { runs: 0, seed, index, reason }).runs += 1;
         }
         if let Some(failure) = failure {
-            self.take_failure(failure, first_run, index, 1);
+            self.take_failure(failure, index, 1);
         }
     }
 }

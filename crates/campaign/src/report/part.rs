@@ -86,7 +86,7 @@ impl Report {
         let failures = self.findings().into_iter().map(|(failed, _)| Sample {
             index: failed.index,
             digest: Hex(failed.failure.digest.as_u64()),
-            failure: Some((failed.failure.signature.clone(), failed.hits)),
+            failure: Some((failed.failure.finding.signature.clone(), failed.hits)),
             learned: failed.failure.learned_knobs(),
             variant: is_variant(&failed.failure.stored.case).then(|| failed.failure.stored.clone()),
         });

@@ -74,7 +74,7 @@ impl Swept {
     pub(crate) fn take(&mut self, outcome: &Outcome, failure: Option<&Failure>) {
         self.variants += 1;
         self.failed += u64::from(failure.is_some());
-        self.known += u64::from(failure.is_some_and(|failure| failure.accepted().is_some()));
+        self.known += u64::from(failure.is_some_and(|failure| failure.accepted.is_some()));
         self.undecided += u64::from(matches!(outcome.end, End::Undecided(_)));
         self.digest.0 = self.digest.0.wrapping_add(outcome.digest.as_u64());
     }

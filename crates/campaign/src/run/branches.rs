@@ -12,15 +12,15 @@ use std::time::Duration;
 
 use sim::model::{Action, Item, Onset, Plan};
 use sim::{
-    Case, Domain, FIRST_OF_BRANCH, Hex, ItemOutcome, Outcome, RunOptions, Seed, Spec, Target, Time, Violation, mix,
+    Case, Domain, FIRST_OF_BRANCH, Finding, Hex, ItemOutcome, Outcome, RunOptions, Seed, Spec, Target, Time, mix,
 };
 
 use super::{Memo, RunError, Runs};
-use crate::diagnosis::words::normalized;
 use crate::environment::progress::{INTERRUPTED, Phase};
 use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
 use crate::environment::within;
+use crate::triage;
 
 /// The moments of the first overview, equally spaced in events.
 const MOMENTS: usize = 12;
@@ -47,7 +47,7 @@ pub(crate) struct Rate {
 pub(crate) struct Branches<'a> {
     pub(crate) runs: Runs<'a>,
     pub(crate) case: &'a Case,
-    pub(crate) violation: &'a Violation,
+    pub(crate) violation: &'a Finding,
     /// The result of the failed run, which tells when its faults struck.
     pub(crate) outcome: &'a Outcome,
     pub(crate) search: Search,
@@ -96,9 +96,7 @@ impl Branches<'_> {
     fn fails(&self, case: &Case) -> Result<bool, RunError> {
         let until_heal = self.ends_before_heal();
         let outcome = self.runs.run_variant(case, RunOptions { until_heal, ..RunOptions::default() })?;
-        let Violation { signature, identity, .. } = self.violation;
-        let is_same =
-            |found: &Violation| found.signature == *signature && normalized(&found.identity) == normalized(identity);
+        let is_same = |found: &Finding| triage::shows(found, &self.violation.signature, &self.violation.identity());
         Ok(outcome.violation().is_some_and(is_same))
     }
 

@@ -10,7 +10,6 @@ use sim::{
 use super::Runs;
 use super::failure::Failure;
 use super::stored::StoredCase;
-use crate::triage;
 
 const ALL_PPM: u64 = 1_000_000;
 
@@ -76,7 +75,7 @@ pub(super) fn find(runs: &Runs<'_>, failure: &Failure, goes_on: &dyn Fn() -> boo
             return Ok(found);
         }
         failed += 1;
-        if other.is_none() && found.accepted().is_none() && found.signature != NOT_SIMULATED {
+        if other.is_none() && found.accepted.is_none() && found.finding.signature != NOT_SIMULATED {
             (found.stored.shrunk, found.stored.found, found.stored.note) = (None, None, String::new());
             other = Some(Box::new(found));
         }
@@ -122,7 +121,7 @@ fn keeping(mut case: Case, ppm: u64) -> Case {
 
 /// Returns the failure of another case, if it is the same one.
 fn again(runs: &Runs<'_>, failure: &Failure, case: Case) -> Option<Failure> {
-    let until_heal = failure.time < case.plan.heal.at_ns;
+    let until_heal = failure.finding.time < case.plan.heal.at_ns;
     let (found, outcome) = failure_of(runs, failure, case, until_heal)?;
     is_same(failure, &found, &outcome).then_some(found)
 }
@@ -135,6 +134,6 @@ fn failure_of(runs: &Runs<'_>, first: &Failure, case: Case, until_heal: bool) ->
 
 /// As for the shrinker, a failure needs the same signature and identity, and must come before the heal if the first one does.
 fn is_same(first: &Failure, found: &Failure, outcome: &Outcome) -> bool {
-    let is_late = outcome.plan_time(first.time) < found.stored.case.plan.heal.at_ns && outcome.core.is_some();
-    !is_late && found.repeats(first) && triage::may_replace(&first.diagnosis(), &found.diagnosis())
+    let is_late = outcome.plan_time(first.finding.time) < found.stored.case.plan.heal.at_ns && outcome.core.is_some();
+    !is_late && found.repeats(first) && first.may_become(&found.finding)
 }

@@ -5,46 +5,36 @@ use std::time::Duration;
 
 use sim::labels::is_reserved;
 use sim::{
-    Case, Class, Digest, End, FaultKind, Item, ItemOutcome, Outcome, Record, RunOptions, Seed, Time, Violation,
-    is_hosted, model, property_of,
+    Case, Claim, Class, Digest, FaultKind, Finding, Identity, Item, ItemOutcome, Outcome, Record, RunOptions, Seed,
+    Time, is_hosted, model,
 };
 
-use super::errors::{INCIDENT_FAILURE, IncidentKind, RunErrors, ServerError, is_incident};
-use super::flaky::{CalmTests, TEST_FAILED, TEST_HUNG, TestId, TestNews};
+use super::errors::{IncidentKind, RunErrors, ServerError, is_incident};
+use super::flaky::{CalmTests, TestId, TestNews};
 use super::stored::{Expect, StoredCase};
 use super::{RealInputs, RunError, Runs};
-use crate::diagnosis::{self, Claim, Diagnosis, promise};
 use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::scenario::{DIVERGENCE, Scenario};
 use crate::sorting::sort_by_key;
-use crate::triage::{self, FailedRunKey, FailureKey, GroupKey, Similarity};
+use crate::triage::{self, Acceptance, FailedRunKey, FailureKey, GroupKey, Similarity, SuspectedFaults, SweptFault};
+use crate::{diagnosis, promise};
 
 const TWIN_HINT: &str = "`twin` finds the first difference";
 const FILE_HINT: &str =
     "a third run agrees with the second, so a real file may have changed after the first; otherwise try `twin`";
-
-/// Begins the finding of an [accepted](Failure::accepted) failure, because [`Failure`] cannot get a field. No file has such a finding.
-const ACCEPTED: &str = "accepted as ";
 
 /// A boot of a typical server takes as long as this many events.
 const RESTART_EVENTS: u64 = 500;
 
 /// The failure of one run.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub struct Failure {
     /// The class, which decides the exit code.
     pub class: FailureClass,
-    /// The signature, `suite::property`.
-    pub signature: String,
-    /// Separates failures of one signature, such as two different panics. Usually empty.
-    pub identity: String,
-    /// The explanation, one sentence.
-    pub explanation: String,
-    /// The virtual time of the violation.
-    pub time: Time,
-    /// The event of the violation.
-    pub event: u64,
+    /// What the run has found.
+    pub finding: Finding,
     /// The digest of the run.
     pub digest: Digest,
     /// The plan items that struck, in order.
@@ -53,14 +43,11 @@ pub struct Failure {
     pub shrink_time: Option<Duration>,
     /// The case with its fired items, reached labels and expected result.
     pub stored: Box<StoredCase>,
-}
-
-/// What the first run of a failure has shown besides. A report without a run of its own has nothing else.
-#[derive(Clone, Default, PartialEq, Eq, Debug)]
-pub(crate) struct FirstRun {
-    /// The exit of a server that is behind the failure. Only a run without faults could tell whether its other errors matter.
-    pub(crate) exit: Option<ServerError>,
-    pub(crate) claim: Option<Claim>,
+    /// The known failure that describes it, if the scenario [accepts](Scenario::accepting) it.
+    pub(crate) accepted: Option<Acceptance>,
+    /// The exit of a server that is behind it, for a report without a run of its own. Only a run without faults could tell whether the
+    /// other errors matter.
+    pub(crate) exit: Option<Box<ServerError>>,
 }
 
 /// A further run of a failing case.
@@ -120,23 +107,25 @@ impl From<Class> for FailureClass {
 impl Failure {
     /// Returns the failure of a run, if it failed.
     pub fn of(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Option<Failure> {
-        let End::Failed(violation) = &outcome.end else { return None };
-        let mut results = with_results(scenario, stored, outcome);
-        if let Some(line) = accepted(scenario, &stored.case, outcome) {
-            results.expect = Expect::Known { known: violation.signature.clone(), finding: format!("{ACCEPTED}{line}") };
-        }
+        let finding = outcome.violation()?;
+        let results = with_results(scenario, stored, outcome);
         Some(Failure {
-            class: violation.class.into(),
-            signature: violation.signature.clone(),
-            identity: violation.identity.clone(),
-            explanation: violation.explanation.clone(),
-            time: violation.time,
-            event: violation.event,
+            class: finding.class.into(),
+            finding: finding.clone(),
             digest: outcome.digest,
             struck: struck(&results.case, outcome),
             shrink_time: None,
+            accepted: accepted(scenario, &stored.case, stored.swept_fault, outcome),
+            exit: None,
             stored: Box::new(results),
         })
+    }
+
+    /// Adds the exit behind it, from the errors of its run.
+    pub(crate) fn with_exit(self, errors: &RunErrors) -> Failure {
+        // Its sentence quotes a log line, which may have a secret of this seed.
+        let exit = errors.exit_behind(&self.finding).filter(|_| crate::secrets::knows_all());
+        Failure { exit: exit.cloned().map(Box::new), ..self }
     }
 
     /// Returns the seed of the run.
@@ -151,7 +140,7 @@ impl Failure {
         outcome: &Outcome,
         news: &TestNews,
     ) -> Vec<Failure> {
-        let failure = |(id, violation): &(TestId, Violation)| {
+        let failure = |(id, violation): &(TestId, Finding)| {
             let mut own = outcome.clone();
             id.fail(violation.clone(), &mut own);
             Failure::of(scenario, stored, &own)
@@ -161,14 +150,14 @@ impl Failure {
 
     /// Returns the test that has failed, if the failure is that of such a test.
     pub(crate) fn test(&self) -> Option<TestId> {
-        TestId::of_case(&self.stored.case).filter(|_| [TEST_FAILED, TEST_HUNG].contains(&self.signature.as_str()))
+        TestId::of_case(&self.stored.case).filter(|_| matches!(self.finding.claim, Claim::TestFailed { .. }))
     }
 
     /// Whether its test also fails without any delay.
     pub(crate) fn fails_calmly(&self, scenario: &Scenario) -> bool {
         self.test()
             .zip(scenario.constant::<CalmTests>())
-            .is_some_and(|(id, calm)| calm.has_failure(id, &self.signature))
+            .is_some_and(|(id, calm)| calm.has_failure(id, &self.finding.signature))
     }
 
     /// Returns the number in the name of its file. Several tests can fail in one seed.
@@ -178,52 +167,41 @@ impl Failure {
 
     /// Whether this is the expected failure of the scenario.
     pub fn is_expected(&self) -> bool {
-        self.stored.expect == Expect::Signature(self.signature.clone())
+        self.accepted.is_none() && self.stored.expect == Expect::Signature(self.finding.signature.clone())
     }
 
-    /// Returns the document of a known failure.
-    pub fn finding(&self) -> Option<&str> {
-        self.stored.expect.finding()
+    /// Whether its scenario accepts it, or its case is marked as known.
+    pub fn is_known(&self) -> bool {
+        self.accepted.is_some() || self.stored.expect.finding().is_some()
     }
 
-    /// Returns the name and the reason of the known failure, if the scenario [accepts](Scenario::accepting) this failure.
-    pub(crate) fn accepted(&self) -> Option<&str> {
-        self.finding()?.strip_prefix(ACCEPTED)
+    /// Says why it [is known](Self::is_known).
+    pub fn excuse(&self) -> Option<String> {
+        let accepted = self.accepted.as_ref().map(|acceptance| format!("accepted as {acceptance}"));
+        accepted.or_else(|| self.stored.expect.finding().map(String::from))
     }
 
-    /// Returns the second half of the signature.
-    pub fn property(&self) -> &str {
-        property_of(&self.signature)
-    }
-
-    /// Decodes what its run has found. Only a further run has the [claim](Diagnosis::with_claim).
-    pub(crate) fn diagnosis(&self) -> Diagnosis {
-        let verdict = Diagnosis {
-            signature: self.signature.clone(),
-            identity: self.identity.clone(),
-            message: self.explanation.clone(),
-            known_as: self.accepted().map(String::from),
-            digest: Some(self.digest),
-            ..Diagnosis::default()
-        };
-        verdict.with_case(&self.stored.case, &self.struck)
+    /// Returns the faults that can be its trigger. Only the failures of servers are told apart by them, and a state machine has hundreds.
+    pub(crate) fn suspects(&self) -> SuspectedFaults {
+        let struck = if self.finding.causes.is_some() { &self.struck[..] } else { &[] };
+        SuspectedFaults::of(&self.stored.case, struck, self.stored.swept_fault)
     }
 
     pub(crate) fn key(&self) -> FailureKey {
-        FailureKey::of(&self.diagnosis())
+        FailureKey::of(&self.finding, self.accepted.as_ref())
     }
 
     pub(crate) fn group_key(&self) -> GroupKey {
-        GroupKey::of(&self.stored.case.scenario, &self.diagnosis())
+        GroupKey::of(&self.stored.case.scenario, &self.finding, &self.key(), self.digest)
     }
 
     pub(crate) fn run_key(&self) -> FailedRunKey {
-        FailedRunKey::of(&self.diagnosis())
+        FailedRunKey::new(self.key(), self.suspects())
     }
 
     /// Tells how much it has in common with an earlier failure.
     pub(crate) fn compare(&self, earlier: &FailureKey) -> Similarity {
-        triage::compare(earlier, &self.diagnosis())
+        triage::compare(earlier, &self.key())
     }
 
     /// Returns the knobs that its case has from a run, and not from the seed.
@@ -233,12 +211,12 @@ impl Failure {
 
     /// Whether its case has ended at an incident that is no failure.
     pub(crate) fn is_incident(&self) -> bool {
-        is_incident(&self.signature)
+        is_incident(&self.finding.signature)
     }
 
     /// Returns the kind of the incident at which its case has ended.
     fn incident_kind(&self) -> Option<IncidentKind> {
-        IncidentKind::named(&self.identity).filter(|_| self.signature.starts_with(INCIDENT_FAILURE))
+        if let Claim::Incident { kind, .. } = self.finding.claim { IncidentKind::named(kind) } else { None }
     }
 
     /// Whether it is a finding of the automatic checks. A service often has several, and each concerns one request. So a campaign
@@ -254,29 +232,38 @@ impl Failure {
 
     /// Whether it ends a campaign that does not keep going.
     pub(crate) fn ends_campaign(&self) -> bool {
-        self.accepted().is_none() && !self.is_of_automatic_checks()
+        self.accepted.is_none() && !self.is_of_automatic_checks()
     }
 
     /// Says in plain words which promise it has broken.
     pub(crate) fn broken_promise(&self, spec: &sim::Spec) -> String {
         let of_incident = self.incident_kind().map(|kind| kind.broken_promise().to_owned());
-        of_incident.unwrap_or_else(|| promise::broken(&self.signature, is_hosted(spec)))
+        of_incident.unwrap_or_else(|| promise::broken(&self.finding.signature, is_hosted(spec)))
     }
 
     /// Whether the failure has this signature and identity.
-    pub(crate) fn shows(&self, signature: &str, identity: &str) -> bool {
-        self.diagnosis().shows(signature, identity)
+    pub(crate) fn shows(&self, signature: &str, identity: &Identity) -> bool {
+        triage::shows(&self.finding, signature, identity)
+    }
+
+    /// Whether two failures have one signature and identity.
+    pub(crate) fn has_identity_of(&self, other: &Failure) -> bool {
+        self.shows(&other.finding.signature, &other.finding.identity())
     }
 
     /// Whether a variant of a case has the failure of that case, and is known only if that is.
     pub(super) fn repeats(&self, first: &Failure) -> bool {
-        self.shows(&first.signature, &first.identity) && self.accepted() == first.accepted()
+        self.has_identity_of(first) && self.accepted == first.accepted
     }
 
-    /// Returns the failure with a case that [keeps its message](diagnosis::stored::keep_message).
+    /// Whether an edit of its case with this finding [can take its place](triage::may_replace).
+    pub(super) fn may_become(&self, edited: &Finding) -> bool {
+        triage::may_replace(&self.finding, self.stored.kept_message, edited)
+    }
+
+    /// Returns the failure with a case that [keeps its message](StoredCase::kept_message).
     pub(crate) fn keeping_message(mut self) -> Failure {
-        let diagnosis = self.diagnosis();
-        diagnosis::stored::keep_message(&mut self.stored.case, &diagnosis);
+        self.stored.kept_message = triage::symptom_and_message(&self.finding);
         self
     }
 
@@ -285,7 +272,7 @@ impl Failure {
         let is_restart =
             |kind| [FaultKind::Crash, FaultKind::PowerLoss, FaultKind::Stop, FaultKind::Wipe].contains(&kind);
         let restarts = self.struck.iter().filter(|item| model::Item::decode(item).kind().is_some_and(is_restart));
-        self.event + RESTART_EVENTS * restarts.count() as u64
+        self.finding.event + RESTART_EVENTS * restarts.count() as u64
     }
 
     /// Runs the case again, and records its inputs. If the second run differs, the difference replaces the failure, because no result is
@@ -311,7 +298,7 @@ impl Failure {
         let Ok(rerun) = rerun else { return (self.diverged("the second was refused", TWIN_HINT), None) };
         let again = &rerun.outcome;
         let shown = again.violation().map(|violation| &violation.signature);
-        if shown == Some(&self.signature) && again.digest == self.digest {
+        if shown == Some(&self.finding.signature) && again.digest == self.digest {
             return (self, Some(rerun));
         }
         let second = format!("the second {} with digest {}", shown.map_or("nothing,", String::as_str), again.digest);
@@ -324,46 +311,42 @@ impl Failure {
 
     /// Returns the line that begins with `FAILED`. Scripts read it.
     pub(crate) fn first_line(&self) -> String {
-        let Failure { signature, time, event, digest, stored, .. } = self;
+        let Failure { finding: Finding { signature, time, event, .. }, digest, stored, .. } = self;
         let Case { scenario, seed, .. } = &stored.case;
         let verdict = if self.is_incident() { "INCIDENT" } else { "FAILED" };
         format!("{verdict} {scenario}  {signature}  seed {seed}  at {time}  event {event}  digest {digest}")
     }
 
-    /// Returns that line, and below it the sentence of its diagnosis.
-    pub(crate) fn verdict(&self, diagnosis: &Diagnosis) -> String {
-        let known = diagnosis.known_as.as_ref().map(|line| format!("\n  known:  {line}")).unwrap_or_default();
-        format!("{}\n  {}{known}", self.first_line(), diagnosis.sentence().replace('\n', "\n  "))
+    /// Returns that line, and below it the message.
+    pub(crate) fn verdict(&self) -> String {
+        let known = self.accepted.as_ref().map(|it| format!("\n  known:  {it}")).unwrap_or_default();
+        format!("{}\n  {}{known}", self.first_line(), self.finding.message().replace('\n', "\n  "))
     }
 
     /// Begins a phase of the work on this failure, such as `explaining`.
     pub(crate) fn phase<'a>(&self, runs: &Runs<'a>, work: &str) -> Phase<'a> {
-        let (scenario, signature, seed) = (runs.scenario.name(), &self.signature, self.seed());
+        let (scenario, signature, seed) = (runs.scenario.name(), &self.finding.signature, self.seed());
         runs.watchdog.progress().phase(format!("{scenario}: {work} {signature} of seed {seed}"))
     }
 
-    fn diverged(self, second: &str, hint: &str) -> Failure {
-        let first = format!("the first showed {} with digest {}", self.signature, self.digest);
-        Failure {
-            class: FailureClass::Divergence,
-            signature: DIVERGENCE.into(),
-            identity: String::new(),
-            explanation: format!("two runs of this case differ: {first}, {second}; {hint}"),
-            ..self
-        }
+    fn diverged(mut self, second: &str, hint: &str) -> Failure {
+        let first = format!("the first showed {} with digest {}", self.finding.signature, self.digest);
+        DIVERGENCE.clone_into(&mut self.finding.signature);
+        self.finding.claim = Claim::Text(format!("two runs of this case differ: {first}, {second}; {hint}"));
+        Failure { class: FailureClass::Divergence, ..self }
     }
 }
 
 /// The facts in one line, and the explanation below it.
 impl fmt::Display for Failure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "sim: {}", self.verdict(&self.diagnosis()))
+        write!(f, "sim: {}", self.verdict())
     }
 }
 
-/// Returns the name and the reason of the known failure that covers the failure of a run.
-pub(crate) fn accepted(scenario: &Scenario, case: &Case, outcome: &Outcome) -> Option<String> {
-    scenario.accepted(outcome, || Some(Diagnosis::of_outcome(outcome)?.with_faults(case, &struck(case, outcome))))
+/// Returns the known failure that covers the finding of a run.
+pub(crate) fn accepted(scenario: &Scenario, case: &Case, swept: SweptFault, outcome: &Outcome) -> Option<Acceptance> {
+    scenario.accepted(outcome, || SuspectedFaults::of(case, &struck(case, outcome), swept))
 }
 
 /// Returns the case with the results of its run: the learned knobs, the healed core, the lines behind faults, the fired items and the reached labels.
@@ -373,7 +356,7 @@ pub(crate) fn with_results(scenario: &Scenario, stored: &StoredCase, outcome: &O
     with_results.expect = expected(scenario, stored, outcome);
     with_results.case.plan.heal.core = with_results.case.plan.heal.core.or_else(|| outcome.core.clone());
     with_results.case.knobs.extend(outcome.learned_knobs());
-    diagnosis::stored::record(&mut with_results.case, outcome);
+    with_results.kept_message = stored.kept_message.and(outcome.violation()).and_then(triage::symptom_and_message);
     outcome.name_lines(&mut with_results.case.plan);
     with_results.fired = fired(&stored.case, outcome);
     with_results.reached = reached_labels(outcome);
@@ -386,9 +369,7 @@ fn expected(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Expe
     let Some(violation) = outcome.violation() else { return Expect::Pass };
     match &stored.expect {
         // Keep the mark of a known failure, or the case would count as a regression.
-        Expect::Known { known, finding } if *known == violation.signature && !finding.starts_with(ACCEPTED) => {
-            stored.expect.clone()
-        }
+        Expect::Known { known, .. } if *known == violation.signature => stored.expect.clone(),
         _ => scenario.expected.must_fail.map_or(Expect::Pass, |signature| Expect::Signature(signature.into())),
     }
 }

@@ -53,7 +53,8 @@ pub(crate) fn shrink(runs: &Runs<'_>, failure: Failure, time_left: &dyn Fn(u64) 
         operations: 0,
         virtual_ns: time.as_nanos(),
     };
-    let (from, to) = (size(&all, failure.time), size(&few, outcome.violation().map_or(outcome.time, |it| it.time)));
+    let (from, to) =
+        (size(&all, failure.finding.time), size(&few, outcome.violation().map_or(outcome.time, |it| it.time)));
     let shrunk = Some(Shrunk { from, to, runs: count, events, minimal: !is_cut_short });
     let stored = StoredCase { case, shrunk, ..(*failure.stored).clone() };
     let small = Failure::of(runs.scenario, &stored, &outcome).filter(|_| repeats(&failure, &outcome));
@@ -61,7 +62,9 @@ pub(crate) fn shrink(runs: &Runs<'_>, failure: Failure, time_left: &dyn Fn(u64) 
 }
 
 fn repeats(failure: &Failure, outcome: &Outcome) -> bool {
-    outcome.violation().is_some_and(|it| it.signature == failure.signature && it.identity == failure.identity)
+    outcome
+        .violation()
+        .is_some_and(|it| it.signature == failure.finding.signature && it.identity() == failure.finding.identity())
 }
 
 fn with_delays(case: &Case, delays: &[ListedDelay]) -> Case {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use sim::knobs::LISTED_DELAYS;
 use sim::test_names::{COMMAND_KNOB, TEST_KNOB};
-use sim::{Case, End, Outcome, Violation};
+use sim::{Case, End, Finding, Outcome};
 
 use super::StoredCase;
 
@@ -37,14 +37,8 @@ impl TestId {
         self.0
     }
 
-    /// Returns the identity of its failures. Identities ignore digits, so `test_1` and `test_2` need letters that tell them apart.
-    pub fn identity(self, name: &str) -> String {
-        let letter = |digit: u64| char::from(b'k' + (self.0 >> (4 * digit + 1) & 15) as u8);
-        format!("{name} [{}]", String::from_iter((0..8).map(letter)))
-    }
-
     /// Lets a run fail by this test.
-    pub fn fail(self, violation: Violation, outcome: &mut Outcome) {
+    pub fn fail(self, violation: Finding, outcome: &mut Outcome) {
         outcome.end = End::Failed(Box::new(violation));
         outcome.reached.insert(TEST_KNOB, self.0);
     }
@@ -56,7 +50,7 @@ pub struct TestNews {
     /// Whether a test has failed the run.
     pub has_failed: bool,
     /// The failures besides that of the outcome.
-    pub further: Vec<(TestId, Violation)>,
+    pub further: Vec<(TestId, Finding)>,
     /// The delays up to the failure of the outcome, in their order.
     pub delays: Vec<ListedDelay>,
     /// The cause and the output of that failure. Only a run for a report has them.

@@ -14,6 +14,7 @@ pub(crate) mod needs;
 pub(crate) mod shrinking;
 mod stored;
 
+use std::any::Any;
 use std::fmt;
 use std::io::{self, Write};
 use std::num::NonZeroU64;
@@ -26,7 +27,7 @@ use sim::file_system::ShowDisk;
 use sim::knobs::WARM_UP_NS;
 use sim::sweep::PointLog;
 use sim::{
-    Case, CaseError, ClaimLog, HALTED, NOT_SIMULATED, Outcome, Record, RunContext, RunOptions, StateLog, Time,
+    Case, CaseError, Finding, HALTED, Mistake, NOT_SIMULATED, Outcome, Record, RunContext, RunOptions, StateLog, Time,
     is_hosted,
 };
 
@@ -38,9 +39,10 @@ pub use self::inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};
 pub use self::memo::Memo;
 pub use self::shrinking::{SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
 pub use self::stored::{CASE_FORMAT, Expect, Found, StoredCase};
-use crate::diagnosis::{AwaitedIncident, Diagnosis, mistake};
+use crate::diagnosis::AwaitedIncident;
 use crate::environment::{Watchdog, debugger, unless_interrupted};
 use crate::scenario::Scenario;
+use crate::triage::SweptFault;
 
 /// Runs cases of one scenario.
 #[derive(Clone, Copy)]
@@ -51,30 +53,48 @@ pub(crate) struct Runs<'a> {
 
 /// The reason why a run has no outcome.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub enum RunError {
     /// The case does not fit the scenario, so it did not run.
     Case(CaseError),
-    /// The engine or this crate panicked, or hosted code made a call that is [not simulated](sim::not_simulated). Panics of
-    /// hosted code are normal failures.
+    /// The run has shown a mistake in its test.
+    Mistake(Mistake),
+    /// Hosted code made a call that is [not simulated](sim::not_simulated).
+    Limit(String),
+    /// The engine or this crate panicked. Panics of hosted code are normal failures.
     Bug(String),
 }
 
 /// The constant in the context of a run whose trace has decoded messages. Other traces keep the bytes, because users have snapshots of them.
 pub struct ForReport;
 
-/// Begins the message about a call that is not simulated. [`RunError`] cannot get a variant for it.
-const LIMIT: &str = "a limit of the harness, and no bug of the program";
-
 impl fmt::Display for RunError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             RunError::Case(error) => error.fmt(f),
-            RunError::Bug(message) if message.starts_with(LIMIT) || mistake::is_mistake(message) => {
-                f.write_str(message)
+            RunError::Mistake(mistake) => mistake.fmt(f),
+            RunError::Limit(limit) => {
+                write!(f, "a limit of the harness, and no bug of the program\n  {}", limit.replace('\n', "\n  "))
             }
             RunError::Bug(message) => write!(f, "a bug of the harness: {message}"),
         }
     }
+}
+
+impl RunError {
+    /// Whether the user can fix it in the test or the scenario file.
+    pub(crate) fn is_mistake(&self) -> bool {
+        matches!(self, RunError::Mistake(_))
+    }
+
+    fn of_panic(payload: Box<dyn Any + Send>) -> RunError {
+        payload.downcast().map_or_else(|other| RunError::Bug(message(other.as_ref())), |it| RunError::Mistake(*it))
+    }
+}
+
+/// Ends the run at a mistake in its scenario file. The line names the key.
+pub fn refuse_mistake(line: &str) -> ! {
+    sim::refuse(Mistake::InScenarioFile(line.to_owned()))
 }
 
 impl Runs<'_> {
@@ -180,7 +200,10 @@ impl Runs<'_> {
         let (outcome, errors) = self.run_watched(case, options, None, add_constants)?;
         let outcome = self.unless_at_limit(case, outcome)?;
         // A known failure must not hide a finding that precedes it.
-        let is_known = || AwaitedIncident::of_case(case).is_none() && accepted(self.scenario, case, &outcome).is_some();
+        let is_known = || {
+            AwaitedIncident::of_case(case).is_none()
+                && accepted(self.scenario, case, SweptFault::Untested, &outcome).is_some()
+        };
         if outcome.violation().is_some() && !is_known() {
             return Ok((outcome, errors));
         }
@@ -189,24 +212,22 @@ impl Runs<'_> {
 
     /// Turns the outcome of a call that is not simulated, or of a mistake in the scenario file, into an error.
     fn unless_at_limit(&self, case: &Case, outcome: Outcome) -> Result<Outcome, RunError> {
-        if let Some(line) = mistake_in(&outcome).or_else(|| self.mistake_without_faults(case, &outcome)) {
-            return Err(RunError::Bug(line));
+        if let Some(mistake) = mistake_in(&outcome).or_else(|| self.mistake_without_faults(case, &outcome)) {
+            return Err(RunError::Mistake(mistake));
         }
-        let limit_of = |outcome: &Outcome| {
-            let limit = outcome.violation().filter(|violation| violation.signature == NOT_SIMULATED)?;
-            Some(limit.explanation.replace('\n', "\n  "))
-        };
+        let limit_of =
+            |outcome: &Outcome| outcome.violation().filter(|it| it.signature == NOT_SIMULATED).map(Finding::message);
         let Some(limit) = limit_of(&outcome) else { return Ok(outcome) };
         // Only a run that keeps a backtrace shows who has made the call.
         let case = &case.clone().with_learned(&outcome);
         let again = self.run_variant(case, RunOptions { backtrace: Some(&mut None), ..RunOptions::default() })?;
-        Err(RunError::Bug(format!("{LIMIT}\n  {}", limit_of(&again).unwrap_or(limit))))
+        Err(RunError::Limit(limit_of(&again).unwrap_or(limit)))
     }
 
     /// Repeats a suspicious cold start without faults, and returns the mistake that this shows.
     ///
     /// The first run cannot decide: a crash that loses a database user looks like a wrong password.
-    fn mistake_without_faults(&self, case: &Case, outcome: &Outcome) -> Option<String> {
+    fn mistake_without_faults(&self, case: &Case, outcome: &Outcome) -> Option<Mistake> {
         let is_suspected = outcome.caveats.suspects_mistake && !outcome.counts.contains_key("set_up");
         outcome.violation().filter(|violation| is_suspected && violation.signature != HALTED)?;
         let mut warm = with_warm_up(case);
@@ -243,9 +264,7 @@ impl Runs<'_> {
         let watch = break_at.is_none().then(|| self.watchdog.watch(&case.scenario, case.seed));
         let pulse = watch.as_ref().map(|watch| &watch.signs.pulse);
         let log = is_hosted(self.scenario.spec()).then(Arc::<ErrorLog>::default);
-        let claims = Arc::<ClaimLog>::default();
         let add = |context: &mut RunContext| {
-            context.insert(Arc::clone(&claims));
             log.iter().for_each(|log| context.insert(Arc::clone(log)));
             watch.iter().for_each(|watch| context.insert(Arc::clone(&watch.signs.probe)));
             add_constants(context);
@@ -255,7 +274,7 @@ impl Runs<'_> {
         let mut options = RunOptions { trace, pulse, fates, until_heal, backtrace, break_at };
         // The engine catches panics of hosted code, so a panic here is a bug of the harness.
         let run = AssertUnwindSafe(|| self.scenario.run_with_constants(add, case, &mut options, show));
-        let outcome = panic::catch_unwind(run).map_err(|payload| RunError::Bug(message(payload.as_ref())))?;
+        let outcome = panic::catch_unwind(run).map_err(RunError::of_panic)?;
         let mut outcome = outcome.map_err(RunError::Case)?;
         if outcome.violation().is_some_and(|violation| violation.signature == HALTED) {
             watch.iter().for_each(|watch| watch.halted());
@@ -265,35 +284,14 @@ impl Runs<'_> {
         if errors.are_watched() && !errors.test_news.has_failed {
             let first_fault = first_fault(self.scenario.spec(), case, &outcome);
             errors.forget_routine(first_fault);
-            errors.label(&mut outcome, first_fault, AwaitedIncident::of_case(case));
+            errors.add_causes(&mut outcome, first_fault, AwaitedIncident::of_case(case));
         }
-        errors.claim = outcome.violation().and_then(|violation| errors.claim_behind(violation, &claims));
         Ok((outcome, errors))
     }
 }
 
-/// Runs a case once, without a watchdog, and also returns the diagnosis of its failure.
-///
-/// # Errors
-/// Returns a [`CaseError`] if the case does not fit the scenario.
-pub fn run_diagnosed(
-    scenario: &Scenario,
-    case: &Case,
-    options: &mut RunOptions<'_>,
-) -> Result<(Outcome, Option<Diagnosis>), CaseError> {
-    let (errors, claims) = (Arc::<ErrorLog>::default(), Arc::<ClaimLog>::default());
-    let add = |context: &mut RunContext| {
-        context.insert(Arc::clone(&errors));
-        context.insert(Arc::clone(&claims));
-    };
-    let outcome = scenario.run_with_constants(add, case, options, None)?;
-    let claim = outcome.violation().and_then(|violation| errors.take().claim_behind(violation, &claims));
-    let diagnosis = Diagnosis::of_outcome(&outcome).map(|diagnosis| diagnosis.with_claim(claim.as_ref()));
-    Ok((outcome, diagnosis))
-}
-
-fn mistake_in(outcome: &Outcome) -> Option<String> {
-    outcome.violation().and_then(mistake::mistake_of).map(String::from)
+fn mistake_in(outcome: &Outcome) -> Option<Mistake> {
+    outcome.violation()?.mistake().cloned()
 }
 
 /// Lets the faults of a cold start wait for the nodes. The engine waits longer than this minute if the scenario allows that.
@@ -304,7 +302,7 @@ fn with_warm_up(case: &Case) -> Case {
     warm
 }
 
-fn message(payload: &(dyn std::any::Any + Send)) -> String {
+fn message(payload: &(dyn Any + Send)) -> String {
     let text = payload.downcast_ref::<&str>().map(|text| (*text).to_owned());
     text.or_else(|| payload.downcast_ref::<String>().cloned()).unwrap_or_else(|| "a panic without a message".into())
 }

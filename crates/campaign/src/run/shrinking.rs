@@ -9,16 +9,14 @@ use std::time::Duration;
 use sim::{Candidate, End, Outcome, Shrinker, Shrunk, Size, with_patience};
 
 use super::ext4::{self, NotOnExt4};
-use super::failure::{Failure, FailureClass};
+use super::failure::{Failure, FailureClass, accepted};
 use super::stored::StoredCase;
 use super::{Memo, RunError, Runs, fewest_delays};
-use crate::diagnosis::Diagnosis;
 use crate::environment::progress::Phase;
 use crate::environment::settings::ShrinkVariables;
 use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{unless_slow, within};
-use crate::triage;
 
 /// The limits of a search for a smaller case.
 #[derive(Clone, Copy, Debug)]
@@ -126,16 +124,16 @@ impl ShrinkLimits {
             let small = fewest_delays::shrink(runs, failure, &time_left);
             return Failure { shrink_time: Some(started.elapsed()), ..small };
         }
-        let Failure { stored, signature, identity, .. } = &failure;
+        let (stored, signature, identity) = (&failure.stored, &failure.finding.signature, failure.finding.identity());
         let spec = runs.scenario.spec();
-        let mut shrinker = Shrinker::new(spec, &stored.case, signature, identity, self.usual.events_max);
+        let mut shrinker = Shrinker::new(spec, &stored.case, signature, identity.as_str(), self.usual.events_max);
         if let Some(patience) = self.patience.filter(|_| spec.has_executables()) {
             shrinker = with_patience(shrinker, patience);
         }
         let search = Search {
             runs,
             shrinker: Mutex::new(shrinker),
-            original: failure.diagnosis(),
+            original: &failure,
             memo: Memo::default(),
             reported: Condvar::new(),
             started: Stopwatch::start(),
@@ -188,7 +186,7 @@ fn continued(mut failure: Failure, earlier: Option<Shrunk>, time: Option<Duratio
         Some(Shrunk { to, runs, events, minimal, .. }) => {
             Shrunk { from: earlier.from, to, runs: earlier.runs + runs, events: earlier.events + events, minimal }
         }
-        None => Shrunk { to: Size::of(&failure.stored.case, failure.time), minimal: false, ..earlier },
+        None => Shrunk { to: Size::of(&failure.stored.case, failure.finding.time), minimal: false, ..earlier },
     });
     failure.shrink_time = time.map(|time| time + failure.shrink_time.unwrap_or_default());
     failure
@@ -222,7 +220,7 @@ impl ShrinkBudget {
 struct Search<'a> {
     runs: &'a Runs<'a>,
     shrinker: Mutex<Shrinker>,
-    original: Diagnosis,
+    original: &'a Failure,
     memo: Memo,
     /// Signals a finished run, because there may be new candidates.
     reported: Condvar,
@@ -247,7 +245,7 @@ impl Search<'_> {
                     shrinker.report(&candidate, Ok(self.without_other_failure(&candidate.case, outcome)))
                 }
                 Ok(Err(RunError::Case(error))) => shrinker.report(&candidate, Err(error)),
-                Ok(Err(RunError::Bug(_))) | Err(_) => self.failed.store(true, Ordering::Relaxed),
+                Ok(Err(_)) | Err(_) => self.failed.store(true, Ordering::Relaxed),
             }
             let so_far = shrinker.shrunk();
             drop(shrinker);
@@ -262,12 +260,13 @@ impl Search<'_> {
         self.reported.notify_all();
     }
 
-    /// The shrinker compares only signatures and identities. So a run that [cannot replace](triage::may_replace) the original passes for it.
+    /// The shrinker compares only signatures and identities. So a run passes for it if it has another error, or is a known failure.
     fn without_other_failure(&self, case: &sim::Case, mut outcome: Outcome) -> Outcome {
-        let found = Diagnosis::of_outcome(&outcome);
-        let found = found
-            .map(|found| Diagnosis { known_as: super::failure::accepted(self.runs.scenario, case, &outcome), ..found });
-        let is_other = found.is_some_and(|found| !triage::may_replace(&self.original, &found));
+        let original = self.original;
+        let is_other = outcome.violation().is_some_and(|found| {
+            accepted(self.runs.scenario, case, original.stored.swept_fault, &outcome) != original.accepted
+                || !original.may_become(found)
+        });
         if is_other {
             outcome.end = End::Passed;
         }

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::de::{self, Deserializer};
 use serde::{Deserialize, Serialize, Serializer};
-use sim::{Case, Disks, Network, NodeId, Plan, Salts, Seed, Shrunk, Workload};
+use sim::{Case, Disks, Identity, Network, NodeId, Plan, Salts, Seed, ServerCauses, Shrunk, Workload};
 
 use super::TestCommand;
+use crate::triage::SweptFault;
 
 /// The format number of new cases, and the newest readable one.
 pub const CASE_FORMAT: u32 = 2;
@@ -23,6 +24,11 @@ pub struct StoredCase {
     pub expect: Expect,
     /// The origin; `None` for a case that was only expanded from a seed.
     pub found: Option<Found>,
+    /// The hash of the symptom and the message that the failure of a server must keep. Otherwise the cases of two bugs could shrink to
+    /// the simpler one, and an accepted case could excuse another bug.
+    pub kept_message: Option<u64>,
+    /// Whether its failure needs the fault that the sweep has added.
+    pub swept_fault: SweptFault,
     /// The size before and after shrinking; `None` for an unshrunk case.
     pub shrunk: Option<Shrunk>,
     /// The ids of the plan items that struck when the case was found.
@@ -37,7 +43,18 @@ pub struct StoredCase {
 impl From<Case> for StoredCase {
     fn from(case: Case) -> StoredCase {
         let (expect, fired, reached, note) = (Expect::Pass, Vec::new(), Vec::new(), String::new());
-        StoredCase { case, command: None, expect, found: None, shrunk: None, fired, reached, note }
+        StoredCase {
+            case,
+            command: None,
+            expect,
+            found: None,
+            kept_message: None,
+            swept_fault: SweptFault::Untested,
+            shrunk: None,
+            fired,
+            reached,
+            note,
+        }
     }
 }
 
@@ -105,8 +122,11 @@ pub struct Found {
     /// The signature of the failure.
     pub signature: String,
     /// Separates failures of one signature, such as the text of a panic. Usually empty.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub identity: String,
+    #[serde(default, skip_serializing_if = "Identity::is_empty")]
+    pub identity: Identity,
+    /// The service and the errors behind the failure of a server.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub causes: Option<ServerCauses>,
     /// The digest of the run, 16 hex digits.
     pub digest: String,
     /// The event of the violation.
@@ -147,6 +167,10 @@ struct Document {
     #[serde(default, skip_serializing_if = "is_default")]
     found: Option<Found>,
     #[serde(default, skip_serializing_if = "is_default")]
+    kept_message: Option<u64>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    swept_fault: SweptFault,
+    #[serde(default, skip_serializing_if = "is_default")]
     shrunk: Option<Shrunk>,
     #[serde(default, skip_serializing_if = "is_default")]
     fired: Vec<u32>,
@@ -163,16 +187,40 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 impl From<Document> for StoredCase {
     fn from(document: Document) -> StoredCase {
         let Document { scenario, seed, salts, knobs, nodes, network, disks, workload, plan, .. } = document;
-        let Document { unbounded, ignored_properties, expect, found, shrunk, fired, reached, note, .. } = document;
+        let Document {
+            unbounded,
+            ignored_properties,
+            expect,
+            found,
+            kept_message,
+            swept_fault,
+            shrunk,
+            fired,
+            reached,
+            note,
+            ..
+        } = document;
         let case =
             Case { scenario, seed, salts, knobs, nodes, network, disks, workload, plan, unbounded, ignored_properties };
-        StoredCase { case, command: document.command, expect, found, shrunk, fired, reached, note }
+        StoredCase {
+            case,
+            command: document.command,
+            expect,
+            found,
+            kept_message,
+            swept_fault,
+            shrunk,
+            fired,
+            reached,
+            note,
+        }
     }
 }
 
 impl From<StoredCase> for Document {
     fn from(stored: StoredCase) -> Document {
-        let StoredCase { case, command, expect, found, shrunk, fired, reached, note } = stored;
+        let StoredCase { case, command, expect, found, kept_message, swept_fault, shrunk, fired, reached, note } =
+            stored;
         let Case { scenario, seed, salts, knobs, nodes, network, disks, workload, plan, .. } = case;
         let Case { unbounded, ignored_properties, .. } = case;
         let format = CASE_FORMAT;
@@ -192,6 +240,8 @@ impl From<StoredCase> for Document {
             unbounded,
             ignored_properties,
             found,
+            kept_message,
+            swept_fault,
             shrunk,
             fired,
             reached,

@@ -39,10 +39,8 @@ use crate::environment::{Base, Watchdog};
 use crate::report::incidents::Incidents;
 use crate::report::{Failed, Report, Run};
 use crate::run::boots::{self, Boots};
-use crate::run::failure::FirstRun;
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::{HealthCheck, Scenario};
-use crate::secrets;
 use crate::sweep::{RunObservations, Sweep, SweptPoint};
 
 /// The settings of a campaign for one scenario.
@@ -232,24 +230,10 @@ impl Campaign {
         };
         let (seed, kinds) = (self.seed(runs.scenario, index), case.fault_kinds());
         let incidents = Incidents::of_run(runs.scenario, &case, &outcome, &errors);
-        // Its sentence quotes a log line, which may have a secret of this seed.
-        let exit = outcome.violation().and_then(|it| errors.exit_behind(it)).filter(|_| secrets::knows_all()).cloned();
         let stored = case.into();
-        let failure = Failure::of(runs.scenario, &stored, &outcome);
+        let failure = Failure::of(runs.scenario, &stored, &outcome).map(|it| it.with_exit(&errors));
         let further = Failure::further(runs.scenario, &stored, &outcome, &errors.test_news);
         let survey = log.map(|log| RunObservations::new(stored.case, &outcome, &log, errors.rhythms, errors.operation));
-        Ok(Run {
-            index,
-            seed,
-            is_fresh: false,
-            kinds,
-            outcome,
-            failure,
-            further,
-            first_run: FirstRun { exit, claim: errors.claim.clone() },
-            incidents,
-            survey,
-            variant: None,
-        })
+        Ok(Run { index, seed, is_fresh: false, kinds, outcome, failure, further, incidents, survey, variant: None })
     }
 }

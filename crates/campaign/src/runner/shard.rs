@@ -88,10 +88,11 @@ impl Campaign {
                 continue;
             };
             let again = again.ok().filter(|again| again.outcome.digest.as_u64() == digest.0);
-            match (failure, again.map(|again| (again.failure, again.first_run))) {
-                (None, Some((None, _))) => {}
-                (Some((_, hits)), Some((Some(failure), first_run))) => {
-                    report.take_failure(failure, first_run, *index, *hits)
+            match (failure, again.map(|again| again.failure)) {
+                (None, Some(None)) => {}
+                (Some((_, hits)), Some(Some(mut failure))) => {
+                    failure.stored.swept_fault = variant.as_ref().map(|it| it.swept_fault).unwrap_or_default();
+                    report.take_failure(failure, *index, *hits);
                 }
                 _ => {
                     // The pipeline looks for the place at which its runs part.

@@ -1,13 +1,12 @@
 //! The runs of a [sweep](crate::sweep): the calm run before the first seed, and the variants between the seeds.
 
 use super::{Campaign, Shard};
-use crate::diagnosis::stored::record_trigger;
 use crate::report::Run;
 use crate::run::boots::Boots;
 use crate::run::{RunError, Runs};
 use crate::scenario::Scenario;
 use crate::sweep::{Sweep, Variant};
-use crate::triage::Similarity;
+use crate::triage::{Similarity, SweptFault};
 
 impl Campaign {
     /// Returns the runs without faults whose points the first round visits, if this shard has such a round.
@@ -43,7 +42,8 @@ impl Campaign {
                     .and_then(|run| run.failure)
                     .is_some_and(|other| other.compare(&own) >= Similarity::SameMessage)
             };
-            record_trigger(&mut failure.stored.case, Some(object).filter(|_| !fails_anyway));
+            failure.stored.swept_fault =
+                if fails_anyway { SweptFault::Needless } else { SweptFault::needed_at(object) };
         }
         Ok(run)
     }

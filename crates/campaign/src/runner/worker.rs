@@ -88,12 +88,12 @@ impl<'b> Worker<'_, 'b> {
             _ if is_needless() => Err(NoRun::Cancelled),
             Ok(Ok(run)) => {
                 let failures = run.failure.iter().chain(&run.further);
-                failures.filter(|failure| failure.accepted().is_none()).for_each(self.control.on_failure);
+                failures.filter(|failure| failure.accepted.is_none()).for_each(self.control.on_failure);
                 Ok(Run { variant, ..run })
             }
             Ok(Err(error)) => {
                 let (scenario, seed, reason) = (scenario.name().to_owned(), seed(), with_place(error.to_string()));
-                Err(NoRun::Error(HarnessError { scenario, seed, reason }))
+                Err(NoRun::Error(HarnessError { scenario, seed, reason, is_mistake: error.is_mistake() }))
             }
             Err(_) if is_calm => Err(NoRun::Cancelled),
             Err(Abandoned { is_interrupted, reason }) => {

@@ -23,8 +23,7 @@ use sim::{ASSERTION_PREFIX, Case, CaseError, Outcome, RunContext, RunOptions, Sp
 pub use self::builder::{Builder, scenario};
 pub use self::expectations::{CoverageGoal, DIVERGENCE, Exemption, Expectations, HealthCheck};
 use crate::code_coverage::Measure;
-use crate::diagnosis::Diagnosis;
-use crate::triage::KnownFinding;
+use crate::triage::{Acceptance, AcceptedCase, SuspectedFaults};
 
 /// A named system under test with its expectations. [`scenario`](crate::scenario()) builds one.
 pub struct Scenario {
@@ -42,7 +41,7 @@ pub struct Scenario {
     pub(crate) measure: Option<Measure>,
     accept: Option<Box<Accept>>,
     /// Those of its stored cases. A command reads them before its first run.
-    known_findings: RwLock<Vec<KnownFinding>>,
+    known_findings: RwLock<Vec<AcceptedCase>>,
     /// Why the given seeds of another test tool would not test this value.
     pub(crate) refusal: Option<&'static str>,
 }
@@ -55,7 +54,7 @@ pub(crate) struct TestBudget {
     pub(crate) time: Option<Duration>,
 }
 
-type Accept = dyn Fn(&Outcome) -> Option<String> + Send + Sync;
+type Accept = dyn Fn(&Outcome) -> Option<Acceptance> + Send + Sync;
 
 /// Runs a case of one system.
 type Run = dyn Fn(&RunContext, &Case, &mut RunOptions<'_>, Option<&mut ShowDisk<'_>>) -> Result<Outcome, CaseError>
@@ -111,33 +110,33 @@ impl Scenario {
         self
     }
 
-    /// Accepts each failure for which the function returns a line, with the name and the reason of a known failure. Campaigns count such
-    /// failures by this line, and neither shrink nor store them.
+    /// Accepts each failure for which the function returns a known failure. Campaigns count such
+    /// failures by its name, and neither shrink nor store them.
     #[doc(hidden)] // Only scenario files have patterns.
     #[must_use]
-    pub fn accepting(mut self, accept: impl Fn(&Outcome) -> Option<String> + Send + Sync + 'static) -> Scenario {
+    pub fn accepting(mut self, accept: impl Fn(&Outcome) -> Option<Acceptance> + Send + Sync + 'static) -> Scenario {
         self.accept = Some(Box::new(accept));
         self
     }
 
     /// Also accepts these findings from now on.
-    pub(crate) fn set_known_findings(&self, findings: Vec<KnownFinding>) {
+    pub(crate) fn set_known_findings(&self, findings: Vec<AcceptedCase>) {
         *self.known_findings.write().expect("no holder panics") = findings;
     }
 
     /// Returns the known failure by which it accepts the failure of a run: a [pattern](Self::accepting), or a stored case.
-    pub(crate) fn accepted(&self, outcome: &Outcome, diagnose: impl FnOnce() -> Option<Diagnosis>) -> Option<String> {
+    pub(crate) fn accepted(&self, outcome: &Outcome, suspects: impl FnOnce() -> SuspectedFaults) -> Option<Acceptance> {
         self.accept.as_ref().and_then(|accept| accept(outcome)).or_else(|| {
             let known = self.known_findings.read().expect("no holder panics");
-            let today = known.first().and_then(|_| diagnose())?;
-            known.iter().find(|it| it.covers(&today)).map(KnownFinding::line)
+            let (finding, suspects) = (outcome.violation()?, known.first().map(|_| suspects())?);
+            known.iter().find(|it| it.covers(finding, &suspects)).map(|it| it.acceptance.clone())
         })
     }
 
     /// Returns the name of the stored case that accepts the incident with this key.
     pub(crate) fn case_accepting(&self, key: u64) -> Option<String> {
         let known = self.known_findings.read().expect("no holder panics");
-        known.iter().find(|it| it.recorded.incident_key() == Some(key)).map(|it| it.name.clone())
+        known.iter().find(|it| it.incident() == Some(key)).map(|it| it.acceptance.name.clone())
     }
 
     /// Whether its stored cases and seeds [go on](Builder::keep_going) after a failure.

@@ -10,13 +10,13 @@ use sim::{Item, Shrunk, Story, Time};
 
 use super::strike::is_repeated_by;
 use super::{ReplayCommand, Strikes};
-use crate::diagnosis::Diagnosis;
 use crate::logs::plain;
 use crate::quantity::Span;
 use crate::report::choices::CHOICES;
 use crate::run::Failure;
 use crate::run::needs::Needs;
 use crate::sorting::sort_by_key;
+use crate::triage::Acceptance;
 
 /// The number of faults shown for a case that is not minimal. Most of its faults have nothing to do with the failure.
 const ITEMS_SHOWN: usize = 10;
@@ -34,7 +34,7 @@ pub(crate) struct Block {
     pub(super) head: String,
     /// The finding, with the names of the hosts.
     pub(super) sentence: String,
-    known_as: Option<String>,
+    pub(super) known_as: Option<Acceptance>,
     /// The origin, such as "seed 17 of base 0x…".
     found: Option<String>,
     /// What the runs of the failure have shown.
@@ -81,17 +81,12 @@ pub(super) struct RunFacts {
 }
 
 impl Block {
-    pub(super) fn new(
-        failure: &Failure,
-        diagnosis: &Diagnosis,
-        wording: &Wording,
-        found: Option<String>,
-        replay: &ReplayCommand,
-    ) -> Block {
+    pub(super) fn new(failure: &Failure, wording: &Wording, found: Option<String>, replay: &ReplayCommand) -> Block {
         Block {
             head: format!("sim: {}", failure.first_line()),
-            sentence: diagnosis.named_sentence(wording),
-            known_as: diagnosis.known_as.clone(),
+            sentence: Vec::from_iter(failure.finding.message().lines().map(|line| wording.explanation(line)))
+                .join("\n"),
+            known_as: failure.accepted.clone(),
             found,
             facts: None,
             needs: None,

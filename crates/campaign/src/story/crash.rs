@@ -16,7 +16,7 @@ pub(super) fn model_line(
         (model, Some(NotOnExt4 { variations, other, failed })) => {
             let model = model.map_or("default".to_owned(), |model| model.to_string());
             let result = match other {
-                Some(other) => format!("on ext4 it fails in another way, with {}", other.signature),
+                Some(other) => format!("on ext4 it fails in another way, with {}", other.finding.signature),
                 None if failed > 0 => {
                     format!("on ext4, {failed} of {variations} variations end with a known failure or at a limit")
                 }

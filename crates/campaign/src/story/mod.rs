@@ -18,8 +18,6 @@ mod settings;
 mod short;
 mod states;
 mod strike;
-#[cfg(test)]
-mod tests;
 mod threads;
 mod transcript;
 mod work;
@@ -32,8 +30,8 @@ use sim::model::{self, Wording};
 use sim::protocol::protocol_spec;
 use sim::sweep::is_swept;
 use sim::{
-    Class, Describer, Event, Item, NodeNames, Outcome, PlanEvent, Record, RunOptions, ScriptEvent, Spec, StateLog,
-    Story, StoryTeller, Target, Time, hear_state, is_disturbance, is_hosted, wording,
+    Class, Describer, Event, Item, NodeNames, Outcome, PlanEvent, Record, RunOptions, ScriptEvent, StateLog, Story,
+    StoryTeller, Target, Time, hear_state, is_disturbance, is_hosted, wording,
 };
 
 use self::block::{Block, RunFacts};
@@ -46,12 +44,12 @@ pub(crate) use self::short::ShortReport;
 use self::states::States;
 pub(crate) use self::strike::action;
 use self::threads::Threads;
-use crate::diagnosis::Diagnosis;
+use crate::diagnosis::AwaitedIncident;
 use crate::environment::{unless_interrupted, unless_slow, wants_backtraces};
 use crate::logs::{Kinds, plain};
-use crate::run::errors::{RunErrors, ServerError, first_fault};
+use crate::run::errors::{RunErrors, first_fault};
 use crate::run::ext4::{NotOnExt4, may_lose, needs_loss};
-use crate::run::failure::{FirstRun, Rerun};
+use crate::run::failure::Rerun;
 use crate::run::needs::Needs;
 use crate::run::{Failure, Runs};
 
@@ -60,8 +58,8 @@ const REPORT_LINES: usize = 48;
 
 /// The report of a failure.
 pub(crate) struct FailureReport {
-    /// What the run has found. Each form of the report takes its sentence from here.
-    pub(crate) diagnosis: Diagnosis,
+    /// Whether the failed service has an error of its own.
+    has_own_error: bool,
     /// The names and the clock of the report.
     pub(crate) wording: Wording,
     /// What its property has promised, in plain words.
@@ -159,30 +157,19 @@ impl FailureReport {
     ) -> FailureReport {
         let spec = runs.scenario.spec();
         let wording = runs.scenario.constant::<Wording>().map(Arc::unwrap_or_clone).unwrap_or_default();
-        let diagnosis = failure.diagnosis();
-        let block = Block::new(failure, &diagnosis, &wording, found, replay);
-        let broken_promise = failure.broken_promise(spec);
-        let (opening, cause, error, story, backtrace, waits) = Default::default();
-        let mut report =
-            FailureReport { diagnosis, wording, broken_promise, opening, cause, error, story, backtrace, waits, block };
-        report.open_without_run(spec, failure, None);
-        report
-    }
-
-    fn open_without_run(&mut self, spec: &Spec, failure: &Failure, exit: Option<&ServerError>) {
-        let lines = opening::without_run(spec, failure, exit, &self.wording);
-        self.cause = lines.into_iter().map(opening::format).collect();
-        let finding = opening::failure_line(&self.diagnosis, failure.time, &self.wording).map(opening::format);
-        self.opening = self.cause.iter().cloned().chain(finding).filter(|_| is_hosted(spec)).collect();
-    }
-
-    /// Adds what the first run has shown to a [brief](Self::brief) report. A full one has it already.
-    pub(crate) fn add_first_run(&mut self, spec: &Spec, failure: &Failure, FirstRun { exit, claim }: &FirstRun) {
-        if self.block.facts.is_none() {
-            self.diagnosis = failure.diagnosis().with_claim(claim.as_ref());
-            self.block.sentence = self.diagnosis.named_sentence(&self.wording);
-            self.open_without_run(spec, failure, exit.as_ref());
-            self.error = exit.as_ref().map(|exit| opening::sentence(exit, &self.wording));
+        let cause = Vec::from_iter(opening::without_run(spec, failure, &wording).into_iter().map(opening::format));
+        let finding = opening::failure_line(&failure.finding, &wording).map(opening::format);
+        FailureReport {
+            has_own_error: has_own_error(failure),
+            broken_promise: failure.broken_promise(spec),
+            opening: cause.iter().cloned().chain(finding).filter(|_| is_hosted(spec)).collect(),
+            cause,
+            error: failure.exit.as_deref().map(|exit| opening::sentence(exit, &wording)),
+            story: None,
+            backtrace: None,
+            waits: None,
+            block: Block::new(failure, &wording, found, replay),
+            wording,
         }
     }
 
@@ -212,9 +199,8 @@ impl FailureReport {
     }
 
     /// Returns the line that best tells it from other failures of its property. Each exit has the same sentence, but its own error.
-    pub(crate) fn finding(&self) -> String {
-        let is_own_error = self.diagnosis.causes.symptom.is_some_and(|symptom| symptom.error.is_some());
-        let error = self.error.as_deref().filter(|_| is_own_error);
+    pub(crate) fn telling_line(&self) -> String {
+        let error = self.error.as_deref().filter(|_| self.has_own_error);
         plain(error.or(self.block.sentence.lines().next()).unwrap_or_default())
     }
 
@@ -251,9 +237,9 @@ impl FailureReport {
         let compare = || printed.unusual(runs, case, !errors.all().is_empty());
         let (unusual, usual) = story.as_ref().and_then(|_| unless_slow(compare)).unwrap_or_default();
 
-        let diagnosis = failure.diagnosis().with_claim(errors.claim.as_ref());
+        let incident = AwaitedIncident::of_case(case).map(|it| it.key);
         let violation = outcome.and_then(Outcome::violation);
-        let explanation = violation.map_or("", |violation| &violation.explanation);
+        let explanation = violation.map(sim::Finding::message).unwrap_or_default();
         let mut states =
             violation.filter(|_| !is_hosted(spec)).map(|it| states.lines(&case.nodes, it)).unwrap_or_default();
         let is_abridged = story.as_ref().is_some_and(|story| story.left_out > 0);
@@ -273,12 +259,12 @@ impl FailureReport {
         let other_faults = by_chance.chain(starved).chain(strikes.of_messages(&failure.struck)).collect();
         let has_faults = !failure.struck.is_empty() || !starvations.is_empty();
         let has_plan = strikes.scripted.is_empty() || !case.plan.items.is_empty();
-        let mut block = Block::new(failure, &diagnosis, &wording, found, replay);
+        let mut block = Block::new(failure, &wording, found, replay);
         block.facts = Some(RunFacts {
             output: output.unwrap_or_default(),
             states,
             obstacles,
-            clues: if is_hosted(spec) { clues.lines(case, explanation) } else { Vec::new() },
+            clues: if is_hosted(spec) { clues.lines(case, &explanation) } else { Vec::new() },
             shrunk: failure.stored.shrunk.clone().map(|shrunk| (shrunk, failure.shrink_time)),
             settings,
             knobs: settings::knobs(spec, case),
@@ -301,7 +287,7 @@ impl FailureReport {
             error = behind.map(|error| opening::sentence(error, &wording));
             suspect = behind.map(|error| error.node);
             let facts = Facts {
-                diagnosis: &diagnosis,
+                incident,
                 violation,
                 wording: &wording,
                 errors: &errors,
@@ -312,13 +298,13 @@ impl FailureReport {
             };
             let mut lines = opening.lines(&facts);
             if errors.are_watched() {
-                let finding = opening::failure_line(&diagnosis, violation.time, &wording);
+                let finding = opening::failure_line(&failure.finding, &wording);
                 opening_lines = facts.formatted(lines.iter().cloned().chain(finding));
             }
             // A script has a line of its own.
             lines.retain(|(_, title, _)| strikes.scripted.is_empty() || !title.starts_with("fault"));
             // The line about an incident is the finding.
-            lines.retain(|(_, title, _)| diagnosis.incident.is_none() || *title != "incident");
+            lines.retain(|(_, title, _)| incident.is_none() || *title != "incident");
             short::add_evidence(&mut lines, story, &block.sentence);
             opening::sort(&mut lines);
             cause =
@@ -337,7 +323,7 @@ impl FailureReport {
             Cause { fault, events, starvations, unusual, excerpt }
         });
         FailureReport {
-            diagnosis,
+            has_own_error: has_own_error(failure),
             wording,
             broken_promise,
             opening: opening_lines,
@@ -349,6 +335,10 @@ impl FailureReport {
             block,
         }
     }
+}
+
+fn has_own_error(failure: &Failure) -> bool {
+    failure.finding.causes.as_ref().is_some_and(|causes| causes.symptom.error.is_some())
 }
 
 /// The alternate form is for files. It has no backtrace, because this contains paths of the machine.
@@ -381,7 +371,7 @@ fn story(
     Seen { clues, restarts, threads, names, printed, states, backtrace, opening, errors }: &mut Seen,
 ) -> Option<(Story, Vec<String>)> {
     let outcome = &rerun.outcome;
-    let violation = outcome.violation().filter(|violation| violation.signature == failure.signature)?;
+    let violation = outcome.violation().filter(|violation| violation.signature == failure.finding.signature)?;
     let mut teller = sim::with_inputs(StoryTeller::about(violation), runs.scenario.spec());
     // The messages of hosted programs are segments of TCP.
     let has_callers = !is_hosted(runs.scenario.spec()) && !protocol_spec(runs.scenario.spec()).client_kinds.is_empty();

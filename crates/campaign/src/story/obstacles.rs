@@ -1,7 +1,7 @@
 //! The absent calls, the limits and the outside names that the processes of a failure have met. They may be its cause, but most are harmless.
 
 use sim::model::Wording;
-use sim::{Case, NodeId, Obstacle, Outcome, Violation, is_of_engine};
+use sim::{Case, Finding, NodeId, Obstacle, Outcome, is_of_engine};
 
 /// Returns the lines for the block of a failed run.
 pub(super) fn lines(case: &Case, outcome: &Outcome, wording: &Wording) -> Vec<String> {
@@ -22,7 +22,7 @@ pub(super) fn lines(case: &Case, outcome: &Outcome, wording: &Wording) -> Vec<St
 }
 
 /// Returns the node that has failed by itself. A client often fails because of a server.
-fn only_node(violation: &Violation) -> Option<NodeId> {
+fn only_node(violation: &Finding) -> Option<NodeId> {
     violation.node.filter(|node| !node.is_client()).filter(|node| match &violation.witnesses[..] {
         [] => is_of_engine(&violation.signature),
         witnesses => witnesses.iter().all(|witness| witness.node == *node),

@@ -8,17 +8,16 @@ use std::time::Duration;
 
 use sim::model::Wording;
 use sim::sweep::is_swept;
-use sim::{Death, Event, NodeId, PlanEvent, ProcessEvent, Record, SignalEvent, Spec, Time, Violation, is_disturbance};
+use sim::{Death, Event, Finding, NodeId, PlanEvent, ProcessEvent, Record, SignalEvent, Spec, Time, is_disturbance};
 
 use super::excerpt::{is_alarm, most_telling};
 use super::routine::Routine;
 use super::strike::{Kill, Strike, action};
 use super::transcript::{Printed, Transcript};
 use super::work::Work;
-use crate::diagnosis::Diagnosis;
 use crate::logs::{Kind, plain};
 use crate::run::Failure;
-use crate::run::errors::{INCIDENT_FAILURE, RunErrors, ServerError};
+use crate::run::errors::{RunErrors, ServerError};
 use crate::sorting::sort_by_key;
 
 /// The title of a log line that precedes the faults. It stands before one with the same time.
@@ -54,8 +53,9 @@ pub(super) struct Opening {
 
 /// What else is known of the run.
 pub(super) struct Facts<'a> {
-    pub(super) diagnosis: &'a Diagnosis,
-    pub(super) violation: &'a Violation,
+    /// The key of the incident at which the run was to end.
+    pub(super) incident: Option<u64>,
+    pub(super) violation: &'a Finding,
     pub(super) wording: &'a Wording,
     pub(super) errors: &'a RunErrors,
     /// The errors that need a fault, in the order of their times.
@@ -74,7 +74,7 @@ pub(super) type Line = (Option<Time>, &'static str, String);
 impl Facts<'_> {
     /// Formats lines. If the failure is an incident of one operation, the comparison of its two runs follows.
     pub(super) fn formatted(&self, lines: impl Iterator<Item = Line>) -> Vec<String> {
-        let awaited = self.diagnosis.incident.and_then(|own| self.errors.awaited(own.key));
+        let awaited = self.incident.and_then(|key| self.errors.awaited(key));
         lines.map(format).chain(awaited.into_iter().flat_map(|it| it.comparison.clone())).collect()
     }
 }
@@ -159,7 +159,7 @@ impl Opening {
             None => logged(wording, "then", kind.time, kind.node, &kind.text),
         }));
 
-        let mentions = self.transcript.about(&facts.violation.explanation);
+        let mentions = self.transcript.about(&facts.violation.message());
         let (strikes, others) = self.faults(facts, first_wrong, &lines, &mentions);
         let before = strikes.first().and_then(|strike| self.line_before(strike));
         // The last line of a start-up says nothing about the fault.
@@ -184,7 +184,7 @@ impl Opening {
     /// Selects this many log lines of servers that need a fault, such as the one that announces a failover. Errors have lines of their own.
     fn news<'a>(&self, facts: &Facts<'a>, count: usize) -> Vec<&'a Kind> {
         let is_error = |kind: &Kind| facts.errors.all().iter().any(|it| (it.node, it.time) == (kind.node, kind.time));
-        let is_known = |kind: &Kind| is_error(kind) || facts.violation.explanation.contains(kind.text.trim());
+        let is_known = |kind: &Kind| is_error(kind) || facts.violation.message().contains(kind.text.trim());
         let is_late = |kind: &Kind| self.strikes.last().is_some_and(|strike| kind.time - strike.time > NEWS_MAX);
         let is_news = |kind: &&Kind| {
             let is_of_server = !kind.node.is_client() && !kind.text.starts_with(char::is_whitespace);
@@ -280,8 +280,8 @@ impl Opening {
 }
 
 /// Returns the lines that a failure has without a further run: its last faults, and the exit of its server.
-pub(super) fn without_run(spec: &Spec, failure: &Failure, exit: Option<&ServerError>, wording: &Wording) -> Vec<Line> {
-    let Failure { time, struck, .. } = failure;
+pub(super) fn without_run(spec: &Spec, failure: &Failure, wording: &Wording) -> Vec<Line> {
+    let Failure { finding: Finding { time, .. }, struck, exit, .. } = failure;
     let all = Vec::from_iter(struck.iter().filter(|item| is_disturbance(spec, item)).enumerate());
     let mut shown = Vec::from_iter(all.iter().rev());
     sort_by_key(&mut shown, |(_, item)| (!is_swept(item), Strike::new(*time, 0, item, &[], None).mildness()));
@@ -289,7 +289,7 @@ pub(super) fn without_run(spec: &Spec, failure: &Failure, exit: Option<&ServerEr
     sort_by_key(&mut shown, |(order, _)| *order);
     let others = (all.len() > shown.len()).then(|| (None, "faults", count_of_faults(all.len())));
     let faults = shown.iter().map(|(_, item)| (None, "fault", action(item, &[], wording)));
-    let exit = exit.map(|exit| (Some(exit.time), "then", sentence(exit, wording)));
+    let exit = exit.as_deref().map(|exit| (Some(exit.time), "then", sentence(exit, wording)));
     others.into_iter().chain(faults).chain(exit).collect()
 }
 
@@ -299,9 +299,9 @@ pub(super) fn sentence(error: &ServerError, wording: &Wording) -> String {
 }
 
 /// The case of an incident ends with the line about it, and needs no other.
-pub(super) fn failure_line(diagnosis: &Diagnosis, time: Time, wording: &Wording) -> Option<Line> {
-    let line = || (Some(time), "failure", wording.explanation(&diagnosis.headline()));
-    (!diagnosis.signature.starts_with(INCIDENT_FAILURE)).then(line)
+pub(super) fn failure_line(finding: &Finding, wording: &Wording) -> Option<Line> {
+    let headline = wording.explanation(finding.message().lines().next().unwrap_or_default());
+    (!matches!(finding.claim, sim::Claim::Incident { .. })).then_some((Some(finding.time), "failure", headline))
 }
 
 fn count_of_faults(count: usize) -> String {

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-use sim::{Event, ProcessEvent, Record, Remark, SANITIZER, Violation, is_of_engine};
+use sim::{Event, Finding, ProcessEvent, Record, Remark, SANITIZER, is_of_engine};
 
 /// The number of lines to keep.
 const LINES_MAX: usize = 8;
@@ -10,14 +10,14 @@ const LINE_BYTES_MAX: usize = 2_000;
 
 /// Collects the notes of the process that has failed, since its last boot.
 pub(super) struct LastLines<'a> {
-    violation: &'a Violation,
+    violation: &'a Finding,
     lines: VecDeque<String>,
     /// Whether the process is printing the error that the explanation already shows.
     is_repeating: bool,
 }
 
 impl<'a> LastLines<'a> {
-    pub(super) fn before(violation: &'a Violation) -> LastLines<'a> {
+    pub(super) fn before(violation: &'a Finding) -> LastLines<'a> {
         LastLines { violation, lines: VecDeque::new(), is_repeating: false }
     }
 
@@ -40,7 +40,7 @@ impl<'a> LastLines<'a> {
 
     fn add(&mut self, line: &str, is_last_event: bool) {
         let error = line.strip_prefix("Error: ").filter(|_| is_last_event);
-        self.is_repeating |= error.is_some_and(|error| self.violation.explanation.contains(error.trim()));
+        self.is_repeating |= error.is_some_and(|error| self.violation.message().contains(error.trim()));
         // A backtrace can follow the error, and would push out all other lines.
         if !self.is_repeating {
             self.keep(line);

@@ -80,7 +80,7 @@ impl FailureReport {
         let mut parts: Vec<(Urgency, Vec<String>)> = vec![
             (Urgency::Essential, head),
             (Urgency::Sentence, sentence.collect()),
-            (Urgency::Essential, labelled("known", &self.diagnosis.known_as)),
+            (Urgency::Essential, labelled("known", &block.known_as)),
             (Urgency::Essential, cause.filter(|line| block.needs.is_none() || line != "  faults: none").collect()),
             (Urgency::Script, facts.script_lines()),
             (Urgency::Clue, facts.output_lines()),

@@ -7,8 +7,8 @@ use sim::model::{Cue, Item, Moment, Wording};
 use sim::{Loss, NodeId, Target, Time};
 
 use super::work::Change;
-use crate::diagnosis::TriggerClass;
 use crate::sorting::sort_by_key;
+use crate::triage::TriggerClass;
 
 const LOSSES_MAX: usize = 2;
 const CHANGES_MAX: usize = 3;

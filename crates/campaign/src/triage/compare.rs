@@ -1,7 +1,9 @@
 //! How much two failures have in common.
 
-use super::{FailureKey, released};
-use crate::diagnosis::Diagnosis;
+use sim::{Finding, Identity};
+
+use super::words::stable;
+use super::{FailureKey, symptom_and_message};
 
 /// The most that two failures share. Later variants share more, so ask with `>=`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -17,36 +19,33 @@ pub(crate) enum Similarity {
     Same,
 }
 
-/// Compares a failure with an earlier one. A report stores only the earlier failure's key, in the form of its release.
-pub(crate) fn compare(earlier: &FailureKey, today: &Diagnosis) -> Similarity {
-    let key = FailureKey::of(today);
-    if key == *earlier || released::is_earlier_key(earlier, today) {
+pub(crate) fn compare(one: &FailureKey, other: &FailureKey) -> Similarity {
+    if one == other {
         Similarity::Same
-    } else if (FailureKey { cause: earlier.cause, ..key.clone() }) == *earlier {
+    } else if one.has_all_but_cause_of(other) {
         Similarity::SameMessage
-    } else if key.symptom().is_some() && key.symptom() == earlier.symptom() {
+    } else if one.symptom().is_some() && one.symptom() == other.symptom() {
         Similarity::SameSymptom
-    } else if today.known_as.is_none() && today.shows(&earlier.signature, &earlier.identity) {
+    } else if (&one.signature, &one.identity) == (&other.signature, &other.identity) {
         Similarity::SameProperty
     } else {
         Similarity::Different
     }
 }
 
-/// Whether the run of an edited case can replace the `original`, given that both have one signature and identity.
-///
-/// A failure must not shrink to a known one, or to one with another error. It may lose an error that has only come with another fault.
-pub(crate) fn may_replace(original: &Diagnosis, edited: &Diagnosis) -> bool {
-    let is_among_others = |error| original.causes.other_errors.is_none_or(|others| others.may_contain(error));
-    edited.known_as == original.known_as
-        && (edited.causes.likeliest == original.causes.likeliest
-            || edited.causes.likeliest_error().is_none_or(is_among_others))
-        && original.kept_message.is_none_or(|kept| edited.symptom_and_message() == Some(kept))
+/// Whether a finding has this signature and identity. The numbers in the words of an identity do not matter.
+pub(crate) fn shows(finding: &Finding, signature: &str, identity: &Identity) -> bool {
+    finding.signature == signature && stable(&finding.identity()) == stable(identity)
 }
 
-impl Diagnosis {
-    /// Whether the failure has this signature and identity, which is all that a stored case says of its failure. Numbers in the identity do not matter.
-    pub(crate) fn shows(&self, signature: &str, identity: &str) -> bool {
-        self.signature == signature && released::is_same_identity(&self.identity, identity)
-    }
+/// Whether the finding of an edited case can replace the `original`, given that both have one signature and identity. The original
+/// case may have to keep [its symptom and message](symptom_and_message).
+///
+/// A failure must not shrink to one with another error. It may lose an error that has only come with another fault.
+pub(crate) fn may_replace(original: &Finding, kept_message: Option<u64>, edited: &Finding) -> bool {
+    let has_new_error = original.causes.as_ref().zip(edited.causes.as_ref()).is_some_and(|(original, edited)| {
+        edited.likeliest() != original.likeliest()
+            && edited.likeliest_error.is_some_and(|error| !original.other_errors.contains(&error))
+    });
+    !has_new_error && kept_message.is_none_or(|kept| symptom_and_message(edited) == Some(kept))
 }

@@ -1,10 +1,9 @@
 //! What the failures that share a report have in common.
 
-use sim::Digest;
+use sim::{Digest, Finding};
 
 use super::FailureKey;
-use crate::diagnosis::Diagnosis;
-use crate::diagnosis::words::{normalized, observation};
+use super::words::{observation, stable};
 
 /// The most alike failures of a state machine that get a line and a case of their own. Further ones only count.
 pub(crate) const ALIKE_MAX: usize = 20;
@@ -26,16 +25,17 @@ pub(crate) enum GroupKey {
 }
 
 impl GroupKey {
-    pub(crate) fn of(scenario: &str, diagnosis: &Diagnosis) -> GroupKey {
-        let (scenario, Diagnosis { signature, identity, message, digest, .. }) = (scenario.to_owned(), diagnosis);
-        match FailureKey::of(diagnosis).symptom() {
+    /// `key` and `digest` are those of the finding's run.
+    pub(crate) fn of(scenario: &str, finding: &Finding, key: &FailureKey, digest: Digest) -> GroupKey {
+        let scenario = scenario.to_owned();
+        match key.symptom() {
             Some(symptom) => GroupKey::Symptom { scenario, symptom },
             None => GroupKey::Wording {
                 scenario,
-                signature: signature.clone(),
-                identity: normalized(identity),
-                observation: observation(diagnosis.property(), message),
-                exit: digest.filter(|_| signature == "sim::stopped"),
+                signature: finding.signature.clone(),
+                identity: stable(&finding.identity()),
+                observation: observation(finding.property(), &finding.message()),
+                exit: matches!(finding.claim, sim::Claim::Stopped { .. }).then_some(digest),
             },
         }
     }

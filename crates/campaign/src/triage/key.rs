@@ -1,46 +1,52 @@
 //! What two runs with the same failure have in common, apart from their faults.
 
 use serde::{Deserialize, Serialize};
-use sim::content_hash;
+use sim::{Finding, ServiceError, content_hash};
 
-use crate::diagnosis::words::normalized;
-use crate::diagnosis::{CauseKey, Diagnosis, earlier_message};
+use super::Acceptance;
+use super::words::{hash_of_claim, normalized, shortened, stable};
 
-/// The key of a failure. Reports store it, so it also has the forms of the releases.
+/// The signature of an incident that fails its run. Its identity is the kind of the incident.
+pub const INCIDENT_FAILURE: &str = "sim::incident";
+
+/// The key of a failure. A report passes it on to the next campaign.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct FailureKey {
     pub(super) signature: String,
     /// Names, times and numbers in both texts are replaced.
     pub(super) identity: String,
-    /// The explanation of a state machine's failure. With a cause, the releases have its beginning here.
-    pub(super) explanation: String,
-    /// The likeliest cause of a server's failure. The first four releases have none.
+    /// The message of a state machine's failure.
+    explanation: String,
+    /// The likeliest cause of a server's failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) cause: Option<CauseKey>,
-    /// The failed service with its error, or with what it lacks. The first five releases have none.
+    cause: Option<ServiceError>,
+    /// The failed service with its error, or with what it lacks.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) symptom: Option<CauseKey>,
+    symptom: Option<ServiceError>,
     /// The hash of the message, if the symptom is only a service.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) message: Option<u64>,
+    message: Option<u64>,
 }
 
 impl FailureKey {
-    pub(crate) fn of(diagnosis: &Diagnosis) -> FailureKey {
-        let Diagnosis { signature, identity, causes, known_as, .. } = diagnosis;
-        if causes.symptom.is_none() || known_as.is_some() {
-            return FailureKey::worded(diagnosis);
+    pub(crate) fn of(finding: &Finding, accepted: Option<&Acceptance>) -> FailureKey {
+        let Some(causes) = finding.causes.as_ref().filter(|_| accepted.is_none()) else {
+            return FailureKey::worded(finding, accepted);
+        };
+        FailureKey {
+            cause: Some(causes.likeliest()),
+            symptom: Some(causes.symptom),
+            message: message_hash(causes.symptom, finding.property(), &finding.message()),
+            ..FailureKey::new(&finding.signature, stable(&finding.identity()), "")
         }
-        let (cause, symptom, message) = (causes.likeliest, causes.symptom, diagnosis.message_hash());
-        FailureKey { cause, symptom, message, ..FailureKey::new(signature, normalized(identity), "") }
     }
 
-    /// Returns the key of a state machine's failure, which has the whole message. The first releases gave it to servers too.
-    pub(crate) fn worded(Diagnosis { signature, identity, message, known_as, .. }: &Diagnosis) -> FailureKey {
-        match known_as {
+    /// Returns a key with the whole message, as the failure of a state machine has it.
+    pub(crate) fn worded(finding: &Finding, accepted: Option<&Acceptance>) -> FailureKey {
+        match accepted {
             // Two exits can have the same message, and only one of them the known line in its log.
-            Some(line) => FailureKey::new(signature, line.clone(), ""),
-            None => FailureKey::new(signature, normalized(identity), &earlier_message(message)),
+            Some(acceptance) => FailureKey::new(&finding.signature, acceptance.to_string(), ""),
+            None => FailureKey::new(&finding.signature, stable(&finding.identity()), &finding.message()),
         }
     }
 
@@ -59,18 +65,24 @@ impl FailureKey {
         &self.signature
     }
 
-    pub(crate) fn has_cause(&self) -> bool {
-        self.cause.is_some()
-    }
-
     /// Returns the hash of the symptom. Only the failure of a server has one.
     pub(crate) fn symptom(&self) -> Option<u64> {
         self.symptom.map(|symptom| content_hash(&(&self.signature, &self.identity, symptom)))
     }
 
+    /// Returns the key of the incident that is the failure.
+    pub(crate) fn incident(&self) -> Option<u64> {
+        self.symptom?.error.filter(|_| self.signature == INCIDENT_FAILURE)
+    }
+
     /// Whether two failures of one symptom say the same, whatever other errors have come with them.
     pub(crate) fn has_message_of(&self, other: &FailureKey) -> bool {
         self.message == other.message
+    }
+
+    /// Whether two keys differ at most in their likeliest cause.
+    pub(super) fn has_all_but_cause_of(&self, other: &FailureKey) -> bool {
+        FailureKey { cause: other.cause, ..self.clone() } == *other
     }
 
     /// Returns the hashes of the levels below the symptom: the message, and the error of any service.
@@ -87,4 +99,18 @@ impl FailureKey {
     pub(crate) fn names_a_cause(&self) -> bool {
         !self.identity.is_empty() || self.likeliest_error().is_some()
     }
+}
+
+/// Returns one hash of the symptom and the message. Only the finding of a server has one.
+pub(crate) fn symptom_and_message(finding: &Finding) -> Option<u64> {
+    Some(joint_hash(finding.causes.as_ref()?.symptom, finding.property(), &finding.message()))
+}
+
+pub(super) fn joint_hash(symptom: ServiceError, property: &str, message: &str) -> u64 {
+    shortened(content_hash(&(symptom, message_hash(symptom, property, message))))
+}
+
+/// The wording of a failure with an error says little: each `exit(1)` has the same, and one crash loop has many.
+fn message_hash(symptom: ServiceError, property: &str, message: &str) -> Option<u64> {
+    symptom.error.is_none().then(|| shortened(hash_of_claim(property, message)))
 }

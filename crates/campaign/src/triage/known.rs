@@ -3,31 +3,62 @@
 //! Only what the file records counts, and not its run today. An edit can shift the timing so that the case passes, while other seeds
 //! still find its bug.
 
-use crate::diagnosis::Diagnosis;
+use std::fmt;
 
-/// A finding that the user has accepted.
-pub(crate) struct KnownFinding {
-    /// The name of its file.
+use sim::{Finding, Identity, ServerCauses, property_of};
+
+use super::key::joint_hash;
+use super::{INCIDENT_FAILURE, SuspectedFaults, shows, symptom_and_message};
+
+/// The pattern or the stored case by which a scenario accepts a failure.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Acceptance {
+    /// The name of the pattern, or of the file.
     pub(crate) name: String,
-    pub(crate) reason: String,
-    pub(crate) recorded: Diagnosis,
+    reason: String,
 }
 
-impl KnownFinding {
-    /// Whether a failure is this finding.
+impl Acceptance {
+    /// Creates it, with the reason in one line.
+    pub fn new(name: &str, reason: &str) -> Acceptance {
+        let words = reason.split(|it: char| it.is_whitespace() || it.is_control()).filter(|word| !word.is_empty());
+        Acceptance { name: name.to_owned(), reason: Vec::from_iter(words).join(" ") }
+    }
+}
+
+impl fmt::Display for Acceptance {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.name, self.reason)
+    }
+}
+
+/// What the file of an accepted case records of its finding.
+pub(crate) struct AcceptedCase {
+    pub(crate) acceptance: Acceptance,
+    pub(crate) signature: String,
+    pub(crate) identity: Identity,
+    pub(crate) causes: Option<ServerCauses>,
+    /// The [hash](symptom_and_message) that `accept` has added. A case that a person has marked lacks it.
+    pub(crate) kept_message: Option<u64>,
+    pub(crate) suspects: SuspectedFaults,
+}
+
+impl AcceptedCase {
+    /// Whether it covers the finding of a run with these faults.
     ///
     /// A test, an incident, a panic or an error tells the bug by itself. A lost write does not: the same message after a partition
     /// is another bug than after a crash.
-    pub(crate) fn covers(&self, today: &Diagnosis) -> bool {
-        let own = &self.recorded;
-        let has_own_error = own.causes.symptom.is_some_and(|it| it.error.is_some() && Some(it) == own.causes.likeliest);
-        today.shows(&own.signature, &own.identity)
-            && today.symptom_and_message() == own.kept_message.or_else(|| own.symptom_and_message())
-            && (!own.identity.is_empty() || has_own_error || own.suspects.may_explain(&today.suspects))
+    pub(crate) fn covers(&self, today: &Finding, suspects: &SuspectedFaults) -> bool {
+        let causes = self.causes.as_ref();
+        let has_own_error = causes.is_some_and(|it| it.symptom.error.is_some() && it.symptom == it.likeliest());
+        let without_message = || causes.map(|it| joint_hash(it.symptom, property_of(&self.signature), ""));
+        shows(today, &self.signature, &self.identity)
+            && symptom_and_message(today) == self.kept_message.or_else(without_message)
+            && (!self.identity.is_empty() || has_own_error || self.suspects.may_explain(suspects))
     }
 
-    /// Returns its name and its reason, as those of a pattern are printed.
-    pub(crate) fn line(&self) -> String {
-        format!("{}: {}", self.name, Vec::from_iter(self.reason.split_whitespace()).join(" "))
+    /// Returns the key of the incident that is its finding.
+    pub(crate) fn incident(&self) -> Option<u64> {
+        self.causes.as_ref()?.symptom.error.filter(|_| self.signature == INCIDENT_FAILURE)
     }
 }

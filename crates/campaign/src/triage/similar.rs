@@ -1,9 +1,9 @@
 //! Finds similar cases, so that the corpus keeps only one of them.
 
 use sim::model::{self, Cue};
-use sim::{Case, FaultKind, Item, Point, Seed};
+use sim::{Case, FaultKind, Identity, Item, Point, Seed};
 
-use crate::diagnosis::words::normalized;
+use super::words::stable;
 use crate::sorting::sort_by_key;
 
 /// The parts of a case that similar cases have in common. Times, knobs and the affected nodes do not matter.
@@ -40,7 +40,8 @@ impl SimilarityKey {
     /// Describes a case with the signature and the identity of its failure, and the document of a known one.
     pub(crate) fn new(
         case: &Case,
-        [signature, identity]: [&str; 2],
+        signature: &str,
+        identity: &Identity,
         finding: Option<&str>,
         is_shrunk: bool,
     ) -> SimilarityKey {
@@ -49,7 +50,7 @@ impl SimilarityKey {
         SimilarityKey {
             scenario: case.scenario.clone(),
             signature: signature.to_owned(),
-            identity: normalized(identity),
+            identity: stable(identity),
             finding: finding.map(str::to_owned),
             nodes: case.nodes.len(),
             clients: case.workload.clients.len(),
@@ -60,7 +61,7 @@ impl SimilarityKey {
         }
     }
 
-    /// Ignores the document of a known failure, and the recorded identity: that of a release can be vaguer than today's.
+    /// Ignores the document of a known failure, and the recorded identity, which a case that a person has written may lack.
     pub(crate) fn without_finding(self) -> SimilarityKey {
         SimilarityKey { finding: None, identity: String::new(), ..self }
     }

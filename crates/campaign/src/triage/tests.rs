@@ -1,12 +1,18 @@
 use std::collections::BTreeSet;
 
+use sim::{Claim, Class, Finding, ServerCauses, ServiceError, Time};
+
 use super::*;
-use crate::diagnosis::{CauseKey, Causes, Diagnosis, SuspectedFaults, TriggerClass};
 
 /// Describes the failure of a server with its own error, and with the error of any service.
-fn diagnosis(signature: &str, own_error: Option<u64>, error: Option<u64>, message: &str) -> Diagnosis {
-    let causes = Causes::new(CauseKey::new(None, error), [].into_iter(), CauseKey::new(None, own_error));
-    Diagnosis { signature: signature.into(), message: message.into(), causes, ..Diagnosis::default() }
+fn finding(signature: &str, own_error: Option<u64>, error: Option<u64>, message: &str) -> Finding {
+    let mut finding = Finding::new(Class::Safety, signature, Claim::Text(message.into()), Time::ZERO, 0);
+    finding.causes = Some(ServerCauses::new(ServiceError::new(None, own_error), error, [].into_iter()));
+    finding
+}
+
+fn check(error: Option<u64>, line: &str) -> Finding {
+    finding("s::check", None, error, &format!("the check printed {line:?}"))
 }
 
 /// Describes the failed run of a server: its own error, the error of any service, its explanation, its faults and their point.
@@ -18,7 +24,7 @@ fn run(
     point: Option<u64>,
 ) -> FailedRunKey {
     let suspects = SuspectedFaults { classes: classes.iter().copied().collect(), point };
-    FailedRunKey::of(&Diagnosis { suspects, ..diagnosis("s::check", own_error, error, explanation) })
+    FailedRunKey::new(FailureKey::of(&finding("s::check", own_error, error, explanation), None), suspects)
 }
 
 fn seed(message: &str, classes: &[TriggerClass]) -> FailedRunKey {
@@ -30,7 +36,7 @@ fn variant(message: &str, point: u64) -> FailedRunKey {
 }
 
 /// Returns the number of symptoms, and the findings of these runs.
-fn triage(runs: impl IntoIterator<Item = FailedRunKey>) -> (usize, Vec<Finding>) {
+fn triage(runs: impl IntoIterator<Item = FailedRunKey>) -> (usize, Vec<AlikeFailures>) {
     let mut members: Vec<DuplicateRuns> = Vec::new();
     for (index, run_key) in (0..).zip(runs) {
         match admit(&Vec::from_iter(members.iter().map(|it| it.run_key.clone())), &run_key) {
@@ -101,20 +107,6 @@ fn each_new_class_is_announced_under_the_name_of_its_final_finding() {
 }
 
 #[test]
-fn key_of_a_release_still_matches_its_case() {
-    let signature = "s::recovery";
-    let today = &diagnosis(signature, Some(7), Some(7), "n1 did not listen on port 80 again");
-    let released = |cause: u64| -> FailureKey {
-        let key = serde_json::json!({ "signature": signature, "identity": "", "explanation": "", "cause": cause });
-        serde_json::from_value(key).expect("a key")
-    };
-    assert_eq!([7, 8].map(|cause| compare(&released(cause), today)), [Similarity::Same, Similarity::SameProperty]);
-    // The release has taken the error of a neighbour for the cause. Without that error, the case shows another bug.
-    assert!(has_blamed_a_neighbour(&released(8), today, &|key| key == 8));
-    assert!(!has_blamed_a_neighbour(&released(8), today, &|_| false));
-}
-
-#[test]
 fn failure_explains_only_those_with_its_message_and_one_of_its_classes() {
     use TriggerClass::{Delay, Restart};
     for (own, other, explains) in [
@@ -130,48 +122,41 @@ fn failure_explains_only_those_with_its_message_and_one_of_its_classes() {
 
 #[test]
 fn comparison_returns_the_most_that_two_failures_share() {
-    let check = |error, line: &str| diagnosis("s::check", None, error, &format!("the check printed {line:?}"));
-    let earlier = FailureKey::of(&check(Some(7), "job 3 is lost"));
+    let (key, lost) = (|finding| FailureKey::of(&finding, None), check(Some(7), "job 3 is lost"));
+    let mut with_identity = lost.clone();
+    with_identity.claim = Claim::Refused { reason: "torn".into() };
     for (today, expected) in [
-        (check(Some(7), "job 41 is lost"), Similarity::Same),
-        (check(Some(8), "job 3 is lost"), Similarity::SameMessage),
-        (check(Some(7), "job 3 ran twice"), Similarity::SameSymptom),
-        (diagnosis("s::check", Some(7), Some(7), "job 3 is lost"), Similarity::SameProperty),
-        (Diagnosis { identity: "a.rs".into(), ..check(Some(7), "job 3 is lost") }, Similarity::Different),
-        (Diagnosis { known_as: Some("loss".into()), ..check(Some(7), "job 3 is lost") }, Similarity::Different),
-        (diagnosis("s::recovery", None, Some(7), "job 3 is lost"), Similarity::Different),
+        (key(check(Some(7), "job 41 is lost")), Similarity::Same),
+        (key(check(Some(8), "job 3 is lost")), Similarity::SameMessage),
+        (key(check(Some(7), "job 3 ran twice")), Similarity::SameSymptom),
+        (key(finding("s::check", Some(7), Some(7), "job 3 is lost")), Similarity::SameProperty),
+        (key(with_identity), Similarity::Different),
+        (FailureKey::of(&lost, Some(&Acceptance::new("loss", "why"))), Similarity::Different),
+        (key(finding("s::recovery", None, Some(7), "job 3 is lost")), Similarity::Different),
     ] {
-        assert_eq!(compare(&earlier, &today), expected, "{today:?}");
+        assert_eq!(compare(&key(lost.clone()), &today), expected, "{today:?}");
     }
 }
 
 #[test]
-fn edited_case_may_lose_errors_but_gain_none_and_keeps_a_pinned_message() {
-    let check = |error, line: &str| diagnosis("s::check", None, error, &format!("the check printed {line:?}"));
-    let causes = Causes::new(CauseKey::new(None, Some(7)), [7, 8].into_iter(), CauseKey::new(None, None));
-    let original = Diagnosis { causes, ..check(None, "lost") };
-    let errors = [Some(7), Some(8), None, Some(9)];
-    assert_eq!(errors.map(|error| may_replace(&original, &check(error, "repeated"))), [true, true, true, false]);
-    assert!(!may_replace(&original, &Diagnosis { known_as: Some("loss".into()), ..original.clone() }));
-    let pinned = Diagnosis { kept_message: original.symptom_and_message(), ..original };
-    assert_eq!(["lost", "repeated"].map(|line| may_replace(&pinned, &check(None, line))), [true, false]);
+fn digits_separate_tests_but_not_panics() {
+    let are_same = |claims: [Claim; 2]| {
+        let [one, other] = claims.map(|claim| Finding::new(Class::Safety, "sim::any", claim, Time::ZERO, 0));
+        let is_same = FailureKey::of(&one, None) == FailureKey::of(&other, None);
+        assert_eq!(shows(&one, &other.signature, &other.identity()), is_same);
+        is_same
+    };
+    let names = ["test_1", "test_2"].map(String::from);
+    assert!(!are_same(names.clone().map(|name| Claim::TestFailed { test: Some(name), has_hung: false })));
+    assert!(are_same(names.map(|message| Claim::Panicked { location: None, message })));
 }
 
 #[test]
-fn released_case_has_the_key_of_its_released_report() {
-    let read = |name: &str| {
-        let path = format!("{}/../../tests/released/605ddbae/suite/{name}", env!("CARGO_MANIFEST_DIR"));
-        serde_json::from_slice::<serde_json::Value>(&std::fs::read(path).expect("a file of the repository"))
-            .expect("JSON")
-    };
-    let (report, stored): (_, crate::StoredCase) =
-        (read("report.json"), serde_json::from_value(read("case.json")).expect("a case"));
-    let history = &report["scenarios"][0]["histories"][0];
-    let message = history["message"].as_str().expect("a text").to_owned();
-    let verdict =
-        Diagnosis { signature: "sim::incident".into(), identity: "suite".into(), message, ..Diagnosis::default() };
-    let diagnosis = verdict.with_case(&stored.case, &stored.case.plan.items);
-    assert_eq!(serde_json::json!(FailureKey::of(&diagnosis)), history["key"]);
-    assert_eq!(serde_json::json!(diagnosis.suspects.proven()), history["trigger"]);
-    assert!(diagnosis.incident.is_some_and(|it| it.key == 1_581_312_283));
+fn edited_case_may_lose_errors_but_gain_none_and_keeps_a_pinned_message() {
+    let mut original = check(None, "lost");
+    original.causes = Some(ServerCauses::new(ServiceError::new(None, None), Some(7), [7, 8].into_iter()));
+    let errors = [Some(7), Some(8), None, Some(9)];
+    assert_eq!(errors.map(|error| may_replace(&original, None, &check(error, "repeated"))), [true, true, true, false]);
+    let pinned = symptom_and_message(&original);
+    assert_eq!(["lost", "repeated"].map(|line| may_replace(&original, pinned, &check(None, line))), [true, false]);
 }

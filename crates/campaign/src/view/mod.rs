@@ -15,7 +15,7 @@ use std::sync::Arc;
 use std::{fs, io};
 
 use serde::Serialize;
-use sim::{Outcome, Part, Record, RunOptions, Seed, StateLog, StoryLine, Time, Violation};
+use sim::{Finding, Outcome, Part, Record, RunOptions, Seed, StateLog, StoryLine, Time};
 
 use self::recording::Recording;
 use crate::environment::outputs;
@@ -144,7 +144,7 @@ impl<'a> View<'a> {
     }
 
     /// Adds the violation that ended the run.
-    fn with_failure(mut self, violation: &'a Violation, report: Option<&'a FailureReport>) -> View<'a> {
+    fn with_failure(mut self, violation: &'a Finding, report: Option<&'a FailureReport>) -> View<'a> {
         let cause = report.and_then(|report| report.story.as_ref());
         let lines = cause.into_iter().flat_map(|cause| &cause.events.lines);
         let line = |line: &'a StoryLine| {
@@ -152,8 +152,8 @@ impl<'a> View<'a> {
             Some(Line { row, text: &line.text, is_evidence: line.part == Part::Evidence })
         };
         let story = lines.filter_map(line).collect();
-        let Violation { signature, explanation, event, .. } = violation;
-        let explanation = plain(&report.map_or_else(|| explanation.clone(), FailureReport::sentence));
+        let Finding { signature, event, .. } = violation;
+        let explanation = plain(&report.map_or_else(|| violation.message(), FailureReport::sentence));
         // The story of state machines is their cause.
         let opening = report.filter(|it| !it.opening().is_empty()).map_or(&[][..], |report| &report.cause);
         let fault = cause.and_then(|cause| cause.fault);

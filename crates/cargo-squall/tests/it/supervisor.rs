@@ -52,7 +52,8 @@ fn a_linked_program_that_closes_its_port_for_good_has_not_recovered() {
         .scenario(|it| it.safety(3 * SECOND..=3 * SECOND).faults(Faults::none()))
         .build();
     let report = Campaign::new(Base::new(1), 1).run(&scenario, &Watchdog::new(STEP_LIMIT), &false.into(), &|_| {});
-    let explanation = report.failures.first().map(|it| it.failure.explanation.split(" within").next().unwrap());
+    let message = report.failures.first().map(|it| it.failure.finding.message());
+    let explanation = message.as_deref().map(|it| it.split(" within").next().unwrap());
     assert_eq!((report.seeds, &report.error, explanation), (1, &None, Some("n1 did not listen on port 80 again")));
 }
 

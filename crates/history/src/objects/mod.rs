@@ -28,7 +28,7 @@ use crate::options::Options;
 use crate::place::Place;
 use crate::quote::{clipped, quoted};
 use crate::read::Events;
-use crate::report::{Finding, Report, SHOWN_MAX};
+use crate::report::{Conclusion, Report, SHOWN_MAX};
 
 /// All operations of a file, by object.
 struct Objects<'a, M: Recorded> {
@@ -60,20 +60,20 @@ pub(crate) fn judge<M: Recorded>(events: Events<'_>, has_keys: bool, options: &O
         has_read: false,
     };
     let counts = feed(events, Invocations::Recorded, &mut objects)?;
-    let (mut first, mut before, mut finding) = (None, Place::END, Finding::Holds(""));
+    let (mut first, mut before, mut conclusion) = (None, Place::END, Conclusion::Holds(""));
     for object in &objects.objects {
         // The first contradiction of the file counts.
         match object.judge(before) {
             Judged::Refuted(refutation) => (before, first) = (refutation.place, Some((object, refutation))),
-            Judged::Unjudged => finding = Finding::Unjudged("there are too many possible orders"),
+            Judged::Unjudged => conclusion = Conclusion::Unjudged("there are too many possible orders"),
             Judged::Linearizable => {}
         }
     }
     if let Some((object, refutation)) = first {
-        finding = object.explain(refutation, counts, options.view);
+        conclusion = object.explain(refutation, counts, options.view);
     }
     let keys = if objects.has_split_keys { objects.objects.len() } else { 0 };
-    Ok(Report { promise: "linearizable", counts, keys, has_read: objects.has_read, finding })
+    Ok(Report { promise: "linearizable", counts, keys, has_read: objects.has_read, conclusion })
 }
 
 impl<M: Recorded> Judge for Objects<'_, M> {

@@ -11,7 +11,7 @@ use crate::event::Client;
 use crate::page::{self, Bar, Role};
 use crate::place::Place;
 use crate::quote::clipped;
-use crate::report::{Finding, SHOWN_MAX};
+use crate::report::{Conclusion, SHOWN_MAX};
 
 /// The most earlier answers that an explanation names.
 const NAMED_MAX: usize = 12;
@@ -99,7 +99,7 @@ impl<M: Recorded> Object<M> {
         (history, judged)
     }
 
-    pub(super) fn explain(&self, refutation: Refutation, counts: Counts, view: bool) -> Finding {
+    pub(super) fn explain(&self, refutation: Refutation, counts: Counts, view: bool) -> Conclusion {
         let Refutation { place, last, others, reason } = refutation;
         let (hidden, named) = others.split_at(others.len().saturating_sub(NAMED_MAX));
         let hidden = (!hidden.is_empty()).then(|| format!("{} earlier responses, and", hidden.len()));
@@ -117,7 +117,7 @@ impl<M: Recorded> Object<M> {
                 roles.into_iter().enumerate().map(|(call, role)| self.bar(call, role, place, counts)).collect();
             page::timeline(&explanation, &bars, self.order(place))
         });
-        Finding::Violated { explanation, html }
+        Conclusion::Violated { explanation, html }
     }
 
     /// For example `lines 12 to 15: client 3 got 4 for read`.

@@ -11,7 +11,7 @@ use crate::error::Error;
 use crate::judge::judge;
 use crate::options::{Model, Options};
 use crate::read::decode;
-use crate::report::{Finding, Report};
+use crate::report::{Conclusion, Report};
 
 fn judged(bytes: impl Into<Vec<u8>>, options: &str) -> Result<(Model, Report), Error> {
     #[derive(Parser)]
@@ -25,8 +25,8 @@ fn judged(bytes: impl Into<Vec<u8>>, options: &str) -> Result<(Model, Report), E
 /// Returns the lines of the verdict and its explanation, or of the error.
 fn said(bytes: impl Into<Vec<u8>>, options: &str) -> Vec<String> {
     match judged(bytes, options) {
-        Ok((_, report)) => match &report.finding {
-            Finding::Violated { explanation, .. } => [&[report.verdict("")], &explanation[..]].concat(),
+        Ok((_, report)) => match &report.conclusion {
+            Conclusion::Violated { explanation, .. } => [&[report.verdict("")], &explanation[..]].concat(),
             _ => vec![report.verdict("")],
         },
         Err(error) => vec![error.to_string()],

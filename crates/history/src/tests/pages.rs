@@ -3,11 +3,11 @@
 use super::models::MODELS;
 use super::{in_turns, judged};
 use crate::page;
-use crate::report::Finding;
+use crate::report::Conclusion;
 
 fn body(text: &str, options: &str) -> String {
-    match judged(text, &format!("{options} --view")).map(|(_, report)| report.finding) {
-        Ok(Finding::Violated { html: Some(html), .. }) => html,
+    match judged(text, &format!("{options} --view")).map(|(_, report)| report.conclusion) {
+        Ok(Conclusion::Violated { html: Some(html), .. }) => html,
         other => panic!("{text}{other:?}"),
     }
 }

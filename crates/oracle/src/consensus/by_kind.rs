@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::mem::ManuallyDrop;
 use std::time::Duration;
 
-use sim::{Case, Caveats, Checks, Evaluated, Event, Finding, Observed, Recovery};
+use sim::{BrokenProperty, Case, Caveats, Checks, Evaluated, Event, Observed, Recovery};
 
 use super::fact::{LogFact, Replicated};
 
@@ -42,7 +42,7 @@ impl<C> ByKind<C> {
         &mut self,
         fact: &P::Fact,
         &Observed { time, event, node, incarnation, .. }: &Observed<'_, P>,
-        found: &mut Vec<Finding>,
+        found: &mut Vec<BrokenProperty>,
     ) where
         C: Checks<P>,
     {
@@ -52,7 +52,7 @@ impl<C> ByKind<C> {
     }
 
     #[inline(never)]
-    fn observe_any<P: Replicated>(&mut self, observed: &Observed<'_, P>, found: &mut Vec<Finding>)
+    fn observe_any<P: Replicated>(&mut self, observed: &Observed<'_, P>, found: &mut Vec<BrokenProperty>)
     where
         C: Checks<P>,
     {
@@ -66,7 +66,7 @@ impl<P: Replicated, C: Checks<P>> Checks<P> for ByKind<C> {
     }
 
     #[inline(always)]
-    fn observe(&mut self, observed: &Observed<'_, P>, found: &mut Vec<Finding>) {
+    fn observe(&mut self, observed: &Observed<'_, P>, found: &mut Vec<BrokenProperty>) {
         let Some(fact) = observed.fact() else { return self.observe_any(observed, found) };
         match kind::<P>(fact) {
             Some(APPENDED) => self.observe_kind::<APPENDED, P>(fact, observed, found),
@@ -87,7 +87,7 @@ impl<P: Replicated, C: Checks<P>> Checks<P> for ByKind<C> {
         self.0.bounds(bounds);
     }
 
-    fn overdue(&self, since_heal: Duration, found: &mut Vec<Finding>) {
+    fn overdue(&self, since_heal: Duration, found: &mut Vec<BrokenProperty>) {
         self.0.overdue(since_heal, found);
     }
 

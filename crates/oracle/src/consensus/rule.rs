@@ -1,6 +1,6 @@
 //! Rules are checkers that share one model of the cluster.
 
-use sim::{Case, Checks, Evaluated, Extent, Finding, Judgement, Observed};
+use sim::{BrokenProperty, Case, Checks, Evaluated, Extent, Judgement, Observed};
 
 use super::fact::Replicated;
 use super::model::Cluster;
@@ -41,7 +41,7 @@ impl<P: Replicated, L: List> Checks<P> for Rules<L> {
     }
 
     #[inline(always)]
-    fn observe(&mut self, observed: &Observed<'_, P>, found: &mut Vec<Finding>) {
+    fn observe(&mut self, observed: &Observed<'_, P>, found: &mut Vec<BrokenProperty>) {
         self.list.judge(&self.cluster, observed, found);
         // See `Listed::judge` for the copy.
         self.cluster.observe(&{ *observed });
@@ -54,7 +54,7 @@ impl<P: Replicated, L: List> Checks<P> for Rules<L> {
 
 /// Rules as one nested type, so that an event reaches them without dynamic dispatch.
 pub(crate) trait List: Clone + Send + Sync + 'static {
-    fn judge<P: Replicated>(&mut self, _: &Cluster, _: &Observed<'_, P>, _: &mut Vec<Finding>) {}
+    fn judge<P: Replicated>(&mut self, _: &Cluster, _: &Observed<'_, P>, _: &mut Vec<BrokenProperty>) {}
 
     fn properties(&self, _: &mut Vec<Evaluated>) {}
 }
@@ -70,13 +70,13 @@ struct Listed<L, R> {
 
 impl<L: List, R: Rule> List for Listed<L, R> {
     #[inline(always)]
-    fn judge<P: Replicated>(&mut self, cluster: &Cluster, observed: &Observed<'_, P>, found: &mut Vec<Finding>) {
+    fn judge<P: Replicated>(&mut self, cluster: &Cluster, observed: &Observed<'_, P>, found: &mut Vec<BrokenProperty>) {
         self.earlier.judge(cluster, observed, found);
         // A rule gets a copy. If the address of the original escaped, the compiler would forget the kind of its fact.
         let judgement = self.rule.judge(cluster, &{ *observed });
         self.evaluated += u64::from(!matches!(judgement, Judgement::Irrelevant));
         if let Judgement::Violated(flaw) = judgement {
-            found.push(Finding { property: R::NAME, flaw: *flaw });
+            found.push(BrokenProperty::new(R::NAME, *flaw));
         }
     }
 

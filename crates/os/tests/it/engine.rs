@@ -148,7 +148,7 @@ fn run_whose_replay_kills_the_process_is_made_again_without_the_memo() {
         unsafe { libc::sigaltstack(&none, ptr::null_mut()) };
         recurse(0);
     });
-    assert!(outcome.violation().is_some_and(|violation| violation.explanation.contains("SIGSEGV")), "{outcome:?}");
+    assert!(outcome.violation().is_some_and(|violation| violation.message().contains("SIGSEGV")), "{outcome:?}");
 }
 
 #[test]

@@ -64,7 +64,7 @@ impl Node {
         let mut options = RunOptions { trace: Some(&mut trace), ..RunOptions::default() };
         match self.scenario.run(&self.case, &mut options).expect("the case belongs to the scenario").end {
             End::Passed => Ok(()),
-            End::Failed(violation) => Err(violation.explanation.lines().next().unwrap_or_default().to_owned()),
+            End::Failed(violation) => Err(violation.message().lines().next().unwrap_or_default().to_owned()),
             end => Err(format!("{end:?}")),
         }
     }

@@ -30,7 +30,6 @@ use crate::launch::setup::Setup;
 use crate::supervision::health::HealthReaction;
 use crate::supervision::known::{self, KnownFailureRule};
 use crate::supervision::policy::NodePolicy;
-use crate::supervision::recovery::ShortfallReporter;
 use crate::supervision::reported::INIT;
 use crate::supervision::server::ServerMonitor;
 use crate::supervision::stages::GroupMember;
@@ -79,11 +78,7 @@ impl ClusterStartup {
 
     pub(super) fn add_checks(&self, mut builder: BoxedBuilder<Hosted, Hosted>) -> BoxedBuilder<Hosted, Hosted> {
         let has_init = self.executables().next().is_some();
-        let recovered = NodeRecoveryProperty {
-            groups: self.groups.len(),
-            run: RunState::default(),
-            reporter: ShortfallReporter::default(),
-        };
+        let recovered = NodeRecoveryProperty { groups: self.groups.len(), run: RunState::default() };
         let all = [
             has_init.then(|| BoxedChecks::new(Property::new(INIT.name, INIT))),
             (!self.known.is_empty()).then(|| BoxedChecks::new(known::listener(&self.known))),
@@ -274,7 +269,6 @@ impl Supervisor for NodeSupervisor {
 struct NodeRecoveryProperty {
     groups: usize,
     run: RunState<SharedStartupState>,
-    reporter: ShortfallReporter,
 }
 
 impl Liveness<Vocabulary> for NodeRecoveryProperty {
@@ -286,7 +280,6 @@ impl Liveness<Vocabulary> for NodeRecoveryProperty {
 
     fn share_state(&self, context: &mut RunContext) {
         context.share(&self.run);
-        self.reporter.attach(context);
     }
 
     fn readiness(&self) -> WarmUp {
@@ -305,8 +298,11 @@ impl Liveness<Vocabulary> for NodeRecoveryProperty {
     }
 
     fn missing(&self) -> String {
+        self.shortfall().map(|shortfall| shortfall.to_string()).unwrap_or_default()
+    }
+
+    fn shortfall(&self) -> Option<sim::Shortfall> {
         let startup = &self.run.lock().startup;
-        let shortfall = startup.shortfall(startup.core.iter().flatten()).or_else(|| startup.spinning());
-        self.reporter.state(shortfall).unwrap_or_default()
+        startup.shortfall(startup.core.iter().flatten()).or_else(|| startup.spinning())
     }
 }

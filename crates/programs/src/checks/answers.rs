@@ -6,7 +6,7 @@ use oracle::isolation::Reads;
 use oracle::linearizability::Answer;
 use oracle::{messages, replicated};
 use sim::labels::RECOVERY;
-use sim::{Caveats, Checks, Evaluated, Event, Extent, Finding, Gap, Observed, UNANSWERED};
+use sim::{BrokenProperty, Caveats, Checks, Evaluated, Event, Extent, Gap, Observed, UNANSWERED};
 
 use crate::record::{Recorded, is_returned};
 use crate::vocabulary::Vocabulary;
@@ -28,7 +28,7 @@ impl AnswerCounter {
 }
 
 impl Checks<Vocabulary> for AnswerCounter {
-    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<Finding>) {
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<BrokenProperty>) {
         let Event::Responded { reply, .. } = observed.what else { return };
         self.unanswered += u64::from(!is_returned(reply));
         if self.has_data != Some(true) {

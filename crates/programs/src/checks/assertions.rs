@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use sim::labels::RESERVED_PREFIX;
 use sim::sweep::{Passage, PointKey, PointKind, pass_point};
-use sim::{ASSERTION_PREFIX, Checks, Fact, Finding, Flaw, Io, OPERATOR_FACT, Observed, content_hash, interned};
+use sim::{ASSERTION_PREFIX, BrokenProperty, Checks, Fact, Flaw, Io, OPERATOR_FACT, Observed, content_hash, interned};
 
 use super::malformed;
 use super::records::{JsonSplitter, OutputChunk};
@@ -197,13 +197,13 @@ fn name_of(message: &str) -> String {
 pub(crate) struct AssertionChecker;
 
 impl Checks<Vocabulary> for AssertionChecker {
-    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, found: &mut Vec<Finding>) {
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, found: &mut Vec<BrokenProperty>) {
         let Some(fact) = observed.fact() else { return };
         if let Some(property) =
             fact.label().strip_prefix(RESERVED_PREFIX).filter(|name| name.starts_with(ASSERTION_PREFIX))
         {
             let (explanation, witnesses) = (format!("{} {fact:?}", observed.node), vec![observed.witness(0)]);
-            found.push(Finding { property, flaw: Flaw { explanation, witnesses } });
+            found.push(BrokenProperty::new(property, Flaw { explanation, witnesses }));
         }
     }
 }

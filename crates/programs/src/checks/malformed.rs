@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use sim::{Caveats, Checks, Class, End, Io, NOT_SIMULATED, NodeId, Outcome, RunContext, RunState, Violation};
+use sim::{Caveats, Checks, Claim, Class, End, Finding, Io, NOT_SIMULATED, NodeId, Outcome, RunContext, RunState};
 
 use crate::vocabulary::Vocabulary;
 
@@ -40,16 +40,9 @@ pub(super) fn suspect(refusal: Option<String>, io: &Io<'_, Vocabulary>) {
 pub(crate) fn settle(outcome: &mut Outcome) {
     let Some(refusal) = outcome.caveats.malformed_record.as_deref() else { return };
     if outcome.violation().is_none_or(|violation| violation.class == Class::Liveness) {
-        outcome.end = End::Failed(Box::new(Violation {
-            class: Class::Panic,
-            signature: NOT_SIMULATED.into(),
-            identity: refusal.into(),
-            node: None,
-            time: outcome.time,
-            event: outcome.events,
-            explanation: refusal.into(),
-            witnesses: Vec::new(),
-        }));
+        let claim = Claim::NotSimulated(refusal.into());
+        outcome.end =
+            End::Failed(Box::new(Finding::new(Class::Panic, NOT_SIMULATED, claim, outcome.time, outcome.events)));
     }
 }
 

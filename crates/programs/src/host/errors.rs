@@ -351,7 +351,7 @@ pub(super) fn end_at_spin(watch: Option<&ErrorWatch>, reason: &str, io: &Io<'_, 
     if AwaitedIncident::of_run(io).is_some_and(|awaited| awaited.key == incident.key) {
         fail(incident, io);
     }
-    sim::fail_with(kind.signature(), kind.name().into(), incident.sentence)
+    sim::fail_with(kind.signature(), sim::Claim::Incident { kind: kind.name(), sentence: incident.sentence })
 }
 
 /// The first line decides its key.
@@ -409,5 +409,8 @@ pub(super) fn fail_as_judged(io: &Io<'_, Vocabulary>) -> ! {
 pub(super) fn fail(error: ServerError, io: &Io<'_, Vocabulary>) -> ! {
     let kind = error.incident.expect("only an incident is awaited");
     let fails = IncidentRules::fails(io.context().get::<IncidentRules>().as_deref(), &error);
-    sim::fail_with(if fails { INCIDENT_FAILURE } else { kind.signature() }, kind.name().into(), error.sentence)
+    sim::fail_with(
+        if fails { INCIDENT_FAILURE } else { kind.signature() },
+        sim::Claim::Incident { kind: kind.name(), sentence: error.sentence },
+    )
 }

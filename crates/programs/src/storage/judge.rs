@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use sim::{
-    Case, Checks, Death, Evaluated, Event, Extent, Finding, Flaw, Observed, ProcessEvent, RunContext, RunState, Time,
-    Witness, interned,
+    BrokenProperty, Case, Checks, Death, Evaluated, Event, Extent, Flaw, Observed, ProcessEvent, RunContext, RunState,
+    Time, Witness, interned,
 };
 
 use super::history::{Anomaly, BatchHistory};
@@ -66,7 +66,7 @@ impl Checks<Vocabulary> for StorageChecker {
         context.share(&self.progress);
     }
 
-    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, found: &mut Vec<Finding>) {
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, found: &mut Vec<BrokenProperty>) {
         match observed.what {
             Event::Process(ProcessEvent::Booted { .. }) => self.is_down = false,
             Event::Process(ProcessEvent::Died(death)) => self.died(*death, observed.time),
@@ -87,11 +87,11 @@ impl Checks<Vocabulary> for StorageChecker {
         bounds.push(BOUND);
     }
 
-    fn overdue(&self, since_heal: Duration, found: &mut Vec<Finding>) {
+    fn overdue(&self, since_heal: Duration, found: &mut Vec<BrokenProperty>) {
         if since_heal >= BOUND && !self.met() {
             let what = self.pending.map_or("a read".to_owned(), |method| method.to_string());
             let explanation = format!("{what} has not returned within {BOUND:?} of the end of the faults");
-            found.push(self.named(finding(PROGRESS, explanation, Vec::new())));
+            found.push(self.named(broken(PROGRESS, explanation, Vec::new())));
         }
     }
 
@@ -126,7 +126,7 @@ impl StorageChecker {
         (self.is_down, self.is_finished, self.pending, self.ended) = (true, false, None, Some((death, time)));
     }
 
-    fn take(&mut self, step: Step, observed: &Observed<'_, Vocabulary>) -> Vec<Finding> {
+    fn take(&mut self, step: Step, observed: &Observed<'_, Vocabulary>) -> Vec<BrokenProperty> {
         let here = observed.witness(sim::Fact::subject(&step));
         match step {
             Step::Opens => self.pending = Some(Method::Open),
@@ -162,12 +162,12 @@ impl StorageChecker {
                 let property = if method == Method::Open { OPENS } else { NO_ERROR };
                 let text =
                     format!("{}{method} fails, although no disk call of this process has failed: {error}", self.when());
-                return vec![finding(property, text, vec![here])];
+                return vec![broken(property, text, vec![here])];
             }
             Step::Panicked { is_excused: true, .. } => {}
             Step::Panicked { text, .. } => {
                 let text = format!("{}the engine panics {text}; no disk call of this process has failed", self.when());
-                return vec![finding(NO_PANIC, text, vec![here])];
+                return vec![broken(NO_PANIC, text, vec![here])];
             }
             Step::Finished => {
                 self.is_finished = true;
@@ -177,18 +177,18 @@ impl StorageChecker {
         Vec::new()
     }
 
-    fn scanned(&mut self, entries: &[KeyChecksum], here: Witness) -> Vec<Finding> {
+    fn scanned(&mut self, entries: &[KeyChecksum], here: Witness) -> Vec<BrokenProperty> {
         let keys: Vec<String> = self.history.keys().map(str::to_owned).collect();
         let mut found: BTreeMap<&str, _> = keys.iter().map(|key| (key.as_str(), None)).collect();
         match entries.iter().find(|(key, value)| found.insert(key, *value).flatten().is_some()) {
             Some((key, _)) => {
-                vec![finding(INTEGRITY, format!("{}`scan` finds `{key}` twice", self.when()), vec![here])]
+                vec![broken(INTEGRITY, format!("{}`scan` finds `{key}` twice", self.when()), vec![here])]
             }
             None => self.read(Method::Scan, &found, here),
         }
     }
 
-    fn read(&mut self, method: Method, found: &BTreeMap<&str, Option<Checksum>>, here: Witness) -> Vec<Finding> {
+    fn read(&mut self, method: Method, found: &BTreeMap<&str, Option<Checksum>>, here: Witness) -> Vec<BrokenProperty> {
         self.count(&[DURABILITY, INTEGRITY]);
         let mut findings = Vec::new();
         while let Some(anomaly) = self.history.judge(found) {
@@ -208,7 +208,7 @@ impl StorageChecker {
         method: Method,
         found: &BTreeMap<&str, Option<Checksum>>,
         here: Witness,
-    ) -> Finding {
+    ) -> BrokenProperty {
         let (when, finds) = (self.when(), |key| self.described(key, found[key]));
         let witnesses = |batch| self.batches[&batch].iter().copied().chain([here]).collect();
         match *anomaly {
@@ -218,7 +218,7 @@ impl StorageChecker {
                     format!("batch {batch} {}", self.written(batch, key))
                 });
                 let text = format!("{when}{method} finds {} at `{key}`; {expected}", finds(key));
-                finding(INTEGRITY, text, last.map_or(vec![here], witnesses))
+                broken(INTEGRITY, text, last.map_or(vec![here], witnesses))
             }
             Anomaly::Lost { batch, key } => {
                 let (written, acknowledged) = (self.written(batch, key), self.batches[&batch][1].time);
@@ -228,7 +228,7 @@ impl StorageChecker {
                     "batch {batch} {written} and was acknowledged at {acknowledged}, but {when}{method} finds {}",
                     finds(key)
                 );
-                finding(DURABILITY, text, witnesses(batch))
+                broken(DURABILITY, text, witnesses(batch))
             }
             Anomaly::Torn { batch, present, absent } | Anomaly::TornOrLost { batch, present, absent } => {
                 let (one, other) = (self.written(batch, present), self.written(batch, absent));
@@ -237,10 +237,8 @@ impl StorageChecker {
                     finds(absent)
                 );
                 match anomaly {
-                    Anomaly::Torn { .. } => finding(ATOMICITY, text, witnesses(batch)),
-                    _ => {
-                        finding(DURABILITY, format!("{text}; or else an acknowledged batch is lost"), witnesses(batch))
-                    }
+                    Anomaly::Torn { .. } => broken(ATOMICITY, text, witnesses(batch)),
+                    _ => broken(DURABILITY, format!("{text}; or else an acknowledged batch is lost"), witnesses(batch)),
                 }
             }
         }
@@ -270,8 +268,8 @@ impl StorageChecker {
         }
     }
 
-    fn named(&self, found: Finding) -> Finding {
-        if self.is_first_start { Finding { property: at_first_start(found.property), ..found } } else { found }
+    fn named(&self, found: BrokenProperty) -> BrokenProperty {
+        if self.is_first_start { BrokenProperty { property: at_first_start(found.property), ..found } } else { found }
     }
 
     fn count(&mut self, properties: &[&'static str]) {
@@ -283,6 +281,6 @@ fn by_key(entries: &[KeyChecksum]) -> BTreeMap<&str, Option<Checksum>> {
     entries.iter().map(|(key, value)| (key.as_str(), *value)).collect()
 }
 
-fn finding(property: &'static str, explanation: String, witnesses: Vec<Witness>) -> Finding {
-    Finding { property, flaw: Flaw { explanation, witnesses } }
+fn broken(property: &'static str, explanation: String, witnesses: Vec<Witness>) -> BrokenProperty {
+    BrokenProperty::new(property, Flaw { explanation, witnesses })
 }

@@ -5,10 +5,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use campaign::{IncidentKind, IncidentRules, Scenario, ServerError, messages_to_match};
+use campaign::{Acceptance, IncidentKind, IncidentRules, Scenario, ServerError};
 use sim::{
-    ASSERTION_PREFIX, Caveats, Checks, Event, FaultKind, Finding, Io, NodeId, Observed, Outcome, ProcessEvent,
-    RunContext, RunState, property_of,
+    ASSERTION_PREFIX, BrokenProperty, Caveats, Checks, Event, FaultKind, Finding, Io, NodeId, Observed, Outcome,
+    ProcessEvent, RunContext, RunState, is_of_engine, property_of,
 };
 
 use super::pattern::TextPattern;
@@ -90,6 +90,11 @@ impl KnownFailure {
 impl KnownFailureRule {
     fn concerns(&self, node: NodeId) -> bool {
         self.nodes.as_ref().is_none_or(|nodes| nodes.contains(&node))
+    }
+
+    /// Whether a finding has its property and its message.
+    fn describes(&self, finding: &Finding) -> bool {
+        finding.property() == self.property && self.message.as_ref().is_none_or(|it| it.is_match(&finding.message()))
     }
 
     fn has_fault(&self, outcome: &Outcome) -> bool {
@@ -182,21 +187,26 @@ pub fn accept(scenario: Scenario, failures: &Arc<[KnownFailureRule]>, fail_on: V
         .with_constant(Arc::new(IncidentRules { fail_on, is_known }))
 }
 
-/// Returns the name and the reason of the first known failure that describes the failure of a run, as one line.
-fn find(failures: &[KnownFailureRule], outcome: &Outcome) -> Option<String> {
-    let violation = outcome.violation()?;
-    let messages = messages_to_match(violation, outcome);
+/// Returns the first known failure that describes the finding of a run.
+fn find(failures: &[KnownFailureRule], outcome: &Outcome) -> Option<Acceptance> {
+    let finding = outcome.violation()?;
     let known = failures.iter().find(|known| {
-        let describes = |(message, blamed): &(String, Option<NodeId>)| {
-            known.message.as_ref().is_none_or(|pattern| pattern.is_match(message))
-                && (known.output.is_none() || was_printed(&known.name, *blamed, outcome))
-        };
-        property_of(&violation.signature) == known.property
+        known.describes(finding)
             && known.has_fault(outcome)
-            && messages.iter().any(describes)
+            && (known.output.is_none() || was_printed(&known.name, blamed(finding), outcome))
     })?;
-    let reason = known.reason.replace(char::is_control, " ");
-    Some(format!("{}: {}", known.name, reason.split_whitespace().collect::<Vec<_>>().join(" ")))
+    Some(Acceptance::new(&known.name, &known.reason))
+}
+
+/// Returns the process whose output can excuse a finding. Without one, that of any server can.
+fn blamed(finding: &Finding) -> Option<NodeId> {
+    match (finding.node, finding.shortfall()) {
+        // A client that crashes has a bug of its own. One whose response breaks a property has only revealed another's.
+        (Some(node), _) => Some(node).filter(|_| !node.is_client() || is_of_engine(&finding.signature)),
+        (None, Some(shortfall)) => Some(shortfall.failed.node),
+        // A user's property returns only text, such as `n2 has no leader`.
+        (None, None) => finding.message().split(' ').next()?.parse().ok().filter(|id: &NodeId| !id.is_client()),
+    }
 }
 
 /// The line of one node must not excuse the exit of another. A failure of the whole cluster can have its cause in any node.
@@ -215,7 +225,7 @@ impl Checks<Vocabulary> for KnownOutputCheck {
     }
 
     /// A program prints nothing before the event of its boot.
-    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<Finding>) {
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<BrokenProperty>) {
         if let Event::Process(ProcessEvent::Booted { .. }) = observed.what {
             self.0.lock().matched.retain(|(id, _)| *id != observed.node);
         }
@@ -223,5 +233,55 @@ impl Checks<Vocabulary> for KnownOutputCheck {
 
     fn add_caveats(&self, caveats: &mut Caveats) {
         caveats.known_output.clone_from(&self.0.lock().matched);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Duration;
+
+    use sim::{Claim, Class, NodeCondition, RecoveryGap, Shortfall, Time, UnrecoveredNode};
+
+    use super::*;
+    use crate::supervision::sign::ReadySignal;
+
+    /// The messages of the properties `output` and `incident` quote a program, and the tests of `squall fuzz` match those.
+    #[test]
+    fn patterns_of_the_manual_and_the_examples_describe_their_findings() {
+        let bound = Duration::from_secs(60);
+        let silence = ReadySignal::Line(TextPattern::AnyOf(Vec::new())).missing();
+        let failed = UnrecoveredNode { node: NodeId::node(1), condition: NodeCondition::NotReady(silence) };
+        let shortfall = Box::new(Shortfall { failed, waiting: None, gap: RecoveryGap::Readiness, last_exit: None });
+        let table = [
+            ("s::recovery", "printed no line that matches `ready`", Claim::NotRecovered { shortfall, bound }),
+            ("s::recovery", "within", Claim::Overdue { missing: "c1 got no answer".into(), bound }),
+            ("sim::stopped", "exit", Claim::Stopped { reason: "called exit(1)".into(), had_disk_errors: false }),
+        ];
+        for (signature, text, claim) in table {
+            let finding = Finding::new(Class::Safety, signature, claim, Time::ZERO, 0);
+            let describes = |property, text| KnownFailure::new(property, "why").message(text).0.describes(&finding);
+            assert!(describes(signature, text), "{text}: {}", finding.message());
+            assert!(!describes("panic", text) && !describes(signature, "other words"));
+        }
+    }
+
+    #[test]
+    fn blamed_server_comes_from_the_shortfall_and_only_else_from_the_first_word() {
+        let [n1, n2] = [1, 2].map(NodeId::node);
+        let blamed = |node, claim| {
+            let mut finding = Finding::new(Class::Liveness, "s::recovery", claim, Time::ZERO, 0);
+            finding.node = node;
+            blamed(&finding)
+        };
+        let [failed, waiting] = [n1, n2].map(|node| UnrecoveredNode { node, condition: NodeCondition::NotBooted });
+        let shortfall = Shortfall { failed, waiting: Some(waiting), gap: RecoveryGap::Uptime, last_exit: None };
+        let text = |text: &str| Claim::Text(text.into());
+        assert_eq!(
+            blamed(None, Claim::NotRecovered { shortfall: Box::new(shortfall), bound: Duration::ZERO }),
+            Some(n1)
+        );
+        assert_eq!(blamed(None, text("n2 has no leader")), Some(n2));
+        assert_eq!(blamed(None, text("c1 got no answer")), None);
+        assert_eq!(blamed(Some(NodeId::client(1)), text("n2 has returned an old value")), None);
     }
 }

@@ -1,34 +1,8 @@
 //! The nodes' part of the property `recovery`.
 
-use std::sync::Arc;
-
-use campaign::{ErrorLog, NodeCondition, RecoveryGap, RunErrors, Shortfall, UnrecoveredNode};
-use sim::{NodeId, RunContext, RunState};
+use sim::{NodeCondition, NodeId, RecoveryGap, Shortfall, UnrecoveredNode};
 
 use super::startup::StartupProgress;
-
-/// Passes a [`Shortfall`] on to the campaign, because `Liveness::missing` can return only its sentence.
-#[derive(Clone, Default)]
-pub struct ShortfallReporter(RunState<Option<Arc<ErrorLog>>>);
-
-impl ShortfallReporter {
-    pub fn attach(&self, context: &RunContext) {
-        *self.0.lock() = context.get::<ErrorLog>();
-    }
-
-    /// Records a shortfall, and returns its message.
-    pub fn state(&self, shortfall: Option<Shortfall>) -> Option<String> {
-        let message = shortfall.as_ref().map(Shortfall::message);
-        self.with_errors(|errors| errors.shortfall = shortfall);
-        message
-    }
-
-    pub fn with_errors(&self, change: impl FnOnce(&mut RunErrors)) {
-        if let Some(log) = &*self.0.lock() {
-            change(&mut log.lock());
-        }
-    }
-}
 
 impl StartupProgress {
     /// Returns one of these healed nodes that is not ready, or has not recovered for good.
@@ -57,7 +31,7 @@ impl StartupProgress {
 
     /// Says why a node is not ready, or has not recovered.
     pub fn missing(&self, id: NodeId) -> String {
-        self.describe(id).message()
+        self.describe(id).to_string()
     }
 
     /// Names a node whose thread is in a spin loop.

@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use applications::suite::SUITE_FACT;
-use campaign::{Clues, Exit, inert, mistake_of};
+use campaign::{Clues, Exit, inert};
 use os::message::{Call, JobId, JobOutput, Output, Stream, signal_text};
 use programs::diagnostics::streams::LineBuffers;
 use programs::host::listener::{OutputEvent, OutputListener};
@@ -41,7 +41,7 @@ impl ScenarioFile {
             notes: self.description.notes.clone(),
             ..RunSummary::default()
         };
-        let CalmRun { case, outcome, diagnosis } =
+        let CalmRun { case, outcome } =
             self.run_calmly(seed, OutputListener { traces_calls, watch: Box::new(watch) }, &mut |record| {
                 summary.observe(record)
             });
@@ -50,13 +50,12 @@ impl ScenarioFile {
         if outcome.violation().is_some_and(|violation| violation.signature == HALTED) {
             return Exit::Interrupted;
         }
-        if let Some(line) = outcome.violation().and_then(mistake_of) {
-            eprintln!("sim: {}", shown(line));
+        if let Some(mistake) = outcome.violation().and_then(sim::Finding::mistake) {
+            eprintln!("sim: {}", shown(&mistake.to_string()));
             return Exit::Usage;
         }
         summary.answers = std::mem::take(&mut console.answers);
         summary.pages = std::mem::take(&mut console.learned);
-        summary.failure = diagnosis.map(|diagnosis| diagnosis.sentence()).unwrap_or_default();
         summary.print(&case, &outcome, has_model)
     }
 }
@@ -190,8 +189,6 @@ struct RunSummary {
     /// What the suite has done, and what the scenario has got by default.
     suite: Vec<String>,
     notes: Vec<String>,
-    /// The sentence of the diagnosis, if the run has failed.
-    failure: String,
     /// The goal of each action.
     actions: Vec<&'static str>,
     clues: Clues,
@@ -275,12 +272,12 @@ impl RunSummary {
 
         let (exit, verdict) = match outcome.violation() {
             Some(limit) if limit.signature == NOT_SIMULATED => {
-                (Exit::Bug, format!("a limit of the harness: {}", limit.explanation))
+                (Exit::Bug, format!("a limit of the harness: {}", limit.message()))
             }
             Some(violation) => {
                 let exit =
                     if matches!(violation.class, Class::Safety | Class::Panic) { Exit::Safety } else { Exit::Liveness };
-                (exit, format!("FAILED {}: {}", violation.signature, self.failure))
+                (exit, format!("FAILED {}: {}", violation.signature, violation.message()))
             }
             None if tries > 0 && contacts == 0 => (Exit::Missed, "no client has reached a node".into()),
             None if self.actions.iter().any(|goal| reached(goal) == 0) => {

@@ -11,7 +11,6 @@ pub(super) mod init;
 
 use std::sync::Arc;
 
-use campaign::{Diagnosis, run_diagnosed};
 use programs::host::listener::OutputListener;
 use sim::{Case, Outcome, Record, RunOptions, Seed};
 
@@ -23,8 +22,6 @@ use super::runtime::operator;
 struct CalmRun {
     case: Case,
     outcome: Outcome,
-    /// Only a failed run has one.
-    diagnosis: Option<Diagnosis>,
 }
 
 impl ScenarioFile {
@@ -36,8 +33,7 @@ impl ScenarioFile {
         let mut case = rehearsal::case(&scenario, seed);
         operator.rehearse(&mut case.plan, &case.nodes, seed);
         let mut options = RunOptions { trace: Some(trace), ..RunOptions::default() };
-        let (outcome, diagnosis) =
-            run_diagnosed(&scenario, &case, &mut options).expect("the case of a seed fits its scenario");
-        CalmRun { case, outcome, diagnosis }
+        let outcome = scenario.run(&case, &mut options).expect("the case of a seed fits its scenario");
+        CalmRun { case, outcome }
     }
 }

@@ -6,8 +6,8 @@ use std::time::Duration;
 use programs::checks::activity::{DiskEffect, RunActivity};
 use programs::vocabulary::Vocabulary;
 use sim::{
-    Case, Caveats, Checks, Event, Fact, Finding, Gap, NodeId, Observed, PlanEvent, ProcessEvent, RunContext, RunState,
-    Time,
+    BrokenProperty, Case, Caveats, Checks, Event, Fact, Gap, NodeId, Observed, PlanEvent, ProcessEvent, RunContext,
+    RunState, Time,
 };
 
 use super::properties::CHECK_PASSED;
@@ -101,7 +101,7 @@ impl Checks<Vocabulary> for VacuousRunCheck {
         context.share(&self.activity);
     }
 
-    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<Finding>) {
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, _: &mut Vec<BrokenProperty>) {
         let Observed { node, time, .. } = *observed;
         match observed.what {
             Event::Fact(fact) if fact.label() == SCRIPT_STARTED => {

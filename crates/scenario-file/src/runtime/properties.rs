@@ -10,7 +10,7 @@ use oracle::replicated::Replicas;
 use programs::checks::linearizability::Linearizable;
 use programs::supervision::reported::{INIT, SupervisorProperty};
 use programs::vocabulary::Vocabulary;
-use sim::{BoxedChecks, Case, Caveats, Checker, Checks, Evaluated, Finding, Observed, Property};
+use sim::{BoxedChecks, BrokenProperty, Case, Caveats, Checker, Checks, Evaluated, Observed, Property};
 
 use crate::model::ScenarioDescription;
 use crate::model::clients::Model;
@@ -99,7 +99,7 @@ impl Checks<Vocabulary> for Properties {
         self.0.iter_mut().for_each(|property| property.begin(case));
     }
 
-    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, found: &mut Vec<Finding>) {
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, found: &mut Vec<BrokenProperty>) {
         self.0.iter_mut().for_each(|property| property.observe(observed, found));
     }
 

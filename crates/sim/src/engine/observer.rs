@@ -11,8 +11,9 @@ use crate::engine::disk::{Blow, File};
 use crate::engine::process::HostState;
 use crate::engine::tally::Tally;
 use crate::event::{Caption, Causes, Event, FileNames, PlanEvent, Record, TracedEvent};
-use crate::judge::check::{Class, Violation};
-use crate::judge::property::Finding;
+use crate::judge::claim::Claim;
+use crate::judge::finding::{Class, Finding};
+use crate::judge::property::BrokenProperty;
 use crate::vocabulary::{Digest, Fact, NodeId, Payload, SegmentKind, Time};
 
 /// Observes a run.
@@ -21,10 +22,10 @@ pub(crate) struct Observer {
     pub(crate) step: Step,
     pub(crate) digest: Digest,
     pub(crate) tally: Tally,
-    pub(crate) violation: Option<Box<Violation>>,
+    pub(crate) violation: Option<Box<Finding>>,
     trace: Option<Trace>,
-    /// The violations of the current event.
-    pub(crate) findings: Vec<Finding>,
+    /// The properties that the current event has broken.
+    pub(crate) broken: Vec<BrokenProperty>,
     /// Whether the run has passed the moment of its [`Halt`](crate::Halt).
     pub(crate) is_halted: bool,
     suite: Arc<str>,
@@ -61,7 +62,7 @@ impl Observer {
             tally: Tally::default(),
             violation: None,
             trace: None,
-            findings: Vec::new(),
+            broken: Vec::new(),
             is_halted: false,
             suite: suite.into(),
             ignored: Arc::new(ignored),
@@ -126,22 +127,19 @@ impl Observer {
     }
 
     /// Fails the run. The first violation stands: later ones may be its consequences.
-    pub(crate) fn fail(&mut self, violation: Violation) {
+    pub(crate) fn fail(&mut self, violation: Finding) {
         self.violation.get_or_insert_with(|| Box::new(violation));
     }
 
-    /// Creates a violation in the current step.
-    pub(crate) fn violation(&self, class: Class, signature: &str, explanation: String) -> Violation {
-        let Step { time, number: event, .. } = self.step;
-        let (signature, identity, witnesses) = (signature.to_owned(), String::new(), Vec::new());
-        Violation { class, signature, identity, node: None, time, event, explanation, witnesses }
+    /// Creates a finding in the current step.
+    pub(crate) fn finding(&self, class: Class, signature: &str, claim: Claim) -> Finding {
+        Finding::new(class, signature, claim, self.step.time, self.step.number)
     }
 
-    /// Creates a violation of one of the scenario's own properties.
-    pub(crate) fn violation_of(&self, class: Class, finding: Finding) -> Violation {
-        let Finding { property, flaw } = finding;
-        let signature = self.signature(property);
-        Violation { witnesses: flaw.witnesses, ..self.violation(class, &signature, flaw.explanation) }
+    /// Creates the finding of one of the scenario's own properties.
+    pub(crate) fn finding_of(&self, class: Class, broken: BrokenProperty) -> Finding {
+        let BrokenProperty { property, claim, witnesses } = broken;
+        Finding { witnesses, ..self.finding(class, &self.signature(property), claim) }
     }
 
     /// Whether the run ignores violations of this property.
@@ -154,10 +152,10 @@ impl Observer {
     }
 
     #[cold]
-    pub(crate) fn fail_by_findings(&mut self, node: NodeId) {
-        let findings = mem::take(&mut self.findings);
-        if let Some(first) = findings.into_iter().find(|finding| !self.ignores(finding.property)) {
-            self.fail(Violation { node: Some(node), ..self.violation_of(Class::Safety, first) });
+    pub(crate) fn fail_by_properties(&mut self, node: NodeId) {
+        let broken = mem::take(&mut self.broken);
+        if let Some(first) = broken.into_iter().find(|it| !self.ignores(it.property)) {
+            self.fail(Finding { node: Some(node), ..self.finding_of(Class::Safety, first) });
         }
     }
 

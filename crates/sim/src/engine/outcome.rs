@@ -7,7 +7,7 @@ use crate::case::model::{self, Cue, Trigger};
 use crate::case::parts::{Fate, FaultKind, ItemOutcome, Target};
 use crate::case::stored::Plan;
 use crate::judge::caveats::Caveats;
-use crate::judge::check::Violation;
+use crate::judge::finding::Finding;
 use crate::judge::property::{Evaluated, Recovery};
 use crate::vocabulary::{Digest, NodeId, OperationId, Time};
 
@@ -90,7 +90,7 @@ pub enum End {
     /// All properties hold.
     Passed,
     /// One property does not hold.
-    Failed(Box<Violation>),
+    Failed(Box<Finding>),
     /// No progress was made, and none was possible.
     Unrecoverable(&'static str),
     /// No progress was made, and whether it was possible is not known.
@@ -140,8 +140,8 @@ impl Outcome {
         Time::from_duration(time - self.plan_origin)
     }
 
-    /// The violation, if the run failed.
-    pub fn violation(&self) -> Option<&Violation> {
+    /// The finding, if the run failed.
+    pub fn violation(&self) -> Option<&Finding> {
         match &self.end {
             End::Failed(violation) => Some(violation),
             End::Passed | End::Unrecoverable(_) | End::Undecided(_) => None,

@@ -6,7 +6,7 @@ use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
 use std::sync::Once;
 
-use crate::case::stored::labels::MISTAKE_IN_TEST;
+use crate::judge::claim::{Claim, Mistake};
 
 /// A panic of hosted code.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -16,8 +16,8 @@ pub(crate) struct Panicked {
     pub(crate) file: String,
     pub(crate) line: u32,
     pub(crate) message: String,
-    /// The signature and the identity, unless it is an ordinary panic. The message is the whole explanation then.
-    pub(crate) verdict: Option<(&'static str, String)>,
+    /// The signature and the claim, unless it is an ordinary panic.
+    pub(crate) verdict: Option<(&'static str, Claim)>,
 }
 
 /// The signature of a run that [`not_simulated`] has ended.
@@ -29,12 +29,8 @@ pub const DEADLOCK: &str = "sim::deadlock";
 /// The signature of a run that [`fail_by_sanitizer`] has ended.
 pub const SANITIZER: &str = "sim::sanitizer";
 
-/// The payload of [`not_simulated`], [`fail_by_deadlock`] and [`fail_by_sanitizer`].
-struct Verdict {
-    signature: &'static str,
-    identity: String,
-    message: String,
-}
+/// The payload of [`fail_with`].
+struct Verdict(&'static str, Claim);
 
 thread_local! {
     /// Whether this thread is in a call to hosted code. This is separate from `PLACE`, because it changes twice in
@@ -71,12 +67,14 @@ pub(crate) fn as_engine<T>(call: impl FnOnce() -> T) -> T {
 
 #[cold]
 pub(crate) fn panicked(payload: &(dyn Any + Send)) -> Panicked {
-    if let Some(Verdict { signature, identity, message }) = payload.downcast_ref() {
+    let mistake = payload.downcast_ref().map(|mistake: &Mistake| (NOT_SIMULATED, Claim::Mistake(mistake.clone())));
+    let verdict = payload.downcast_ref().map(|Verdict(signature, claim)| (*signature, claim.clone()));
+    if let Some((signature, claim)) = verdict.or(mistake) {
         return Panicked {
             file: String::new(),
             line: 0,
-            message: message.clone(),
-            verdict: Some((signature, identity.clone())),
+            message: claim.to_string(),
+            verdict: Some((signature, claim)),
         };
     }
     let text = payload.downcast_ref::<&str>().map(|text| (*text).to_owned());
@@ -135,47 +133,34 @@ pub fn keeps_backtrace() -> bool {
 pub fn not_simulated(explanation: &str, backtrace: &str) -> ! {
     let frames = frames_of_hosted_code(backtrace);
     let backtrace = if frames.is_empty() { frames } else { format!("\nbacktrace:\n{frames}") };
-    let message = format!("{explanation}{backtrace}");
-    panic::resume_unwind(Box::new(Verdict { signature: NOT_SIMULATED, identity: format!(": {message}"), message }))
+    fail_with(NOT_SIMULATED, Claim::NotSimulated(format!("{explanation}{backtrace}")))
 }
 
-/// Ends the run from within a process, because its scenario has a mistake.
-pub(crate) fn refuse_test(line: &str) -> ! {
-    not_simulated(&format!("{MISTAKE_IN_TEST}{line}"), "")
+/// Ends the run, because its scenario has a mistake. From a checker, the mistake unwinds as the payload of a panic to the caller of the run.
+pub fn refuse(mistake: Mistake) -> ! {
+    panic::resume_unwind(Box::new(mistake))
 }
 
 /// Fails the run, because no thread of this process can ever run again. `threads` tells what each one waits for, and `identity`
 /// separates this deadlock from others.
 pub fn fail_by_deadlock(threads: &str, identity: String) -> ! {
-    panic::resume_unwind(Box::new(Verdict {
-        signature: DEADLOCK,
-        identity,
-        message: format!("has a deadlock: {threads}"),
-    }))
+    fail_with(DEADLOCK, Claim::Deadlock { threads: threads.to_owned(), identity })
 }
 
-/// Ends the run with a violation by this process. `message` is a sentence without its subject.
-pub fn fail_with(signature: &'static str, identity: String, message: String) -> ! {
-    panic::resume_unwind(Box::new(Verdict { signature, identity, message }))
+/// Ends the run with a finding about this process.
+pub fn fail_with(signature: &'static str, claim: Claim) -> ! {
+    panic::resume_unwind(Box::new(Verdict(signature, claim)))
 }
 
 /// Ends the run without a verdict, because its observer has seen enough.
 pub fn halt() -> ! {
-    panic::resume_unwind(Box::new(Verdict {
-        signature: super::halt::HALTED,
-        identity: String::new(),
-        message: String::new(),
-    }))
+    fail_with(super::halt::HALTED, Claim::Text(String::new()))
 }
 
 /// Fails the run, because a sanitizer has found a bug in this process. Its `report` becomes the last note of the process.
 pub fn fail_by_sanitizer(summary: &str, identity: String, report: &str) -> ! {
     super::notes::note(report);
-    panic::resume_unwind(Box::new(Verdict {
-        signature: SANITIZER,
-        identity,
-        message: format!("has a report of {summary}"),
-    }))
+    fail_with(SANITIZER, Claim::Sanitizer { summary: summary.to_owned(), identity })
 }
 
 /// Returns the path of a published crate's file, such as `raft-0.7.0/src/raft.rs`. The directory above it differs between

@@ -21,8 +21,9 @@ use crate::engine::system::{System, Types};
 use crate::engine::world::{FoundDisks, Phase, Shell, State, Stuck, World};
 use crate::event::Record;
 use crate::judge::caveats::{Caveats, Obstacle};
-use crate::judge::check::Violation;
+use crate::judge::claim::Claim;
 use crate::judge::context::RunContext;
+use crate::judge::finding::Finding;
 use crate::judge::property::{Checks, Evaluated, Recovery};
 use crate::vocabulary::{Time, map_of};
 
@@ -269,18 +270,15 @@ fn pass_records(state: &mut State, trace: &mut dyn FnMut(&Record)) {
 /// A program has got an error that Linux would not have given it. It may cope, but if the run fails, that proves nothing.
 ///
 /// No refused `fork` explains a memory error, or answers that contradict each other. These have several witnesses.
-fn blame_fixed_limit(violation: &mut Violation, caveats: &Caveats) {
+fn blame_fixed_limit(violation: &mut Finding, caveats: &Caveats) {
     let limit = caveats.obstacles.iter().find_map(|(_, obstacle)| match obstacle {
         Obstacle::Limit { amount, key: None } => Some(amount),
         _ => None,
     });
     let stands = [panics::NOT_SIMULATED, panics::SANITIZER, HALTED].contains(&violation.signature.as_str());
     if let Some(limit) = limit.filter(|_| !stands && violation.witnesses.len() < 2) {
-        violation.explanation = format!(
-            "a program has reached the limit of {limit}, and the run has then failed: {}\nway out: configure fewer workers",
-            violation.explanation
-        );
-        (violation.signature, violation.identity) = (panics::NOT_SIMULATED.to_owned(), limit.to_owned());
+        violation.claim = Claim::AtFixedLimit { limit: limit.to_owned(), then: Box::new(violation.claim.clone()) };
+        panics::NOT_SIMULATED.clone_into(&mut violation.signature);
     }
 }
 

@@ -9,7 +9,7 @@ use crate::case::stored::Case;
 use crate::judge::caveats::Caveats;
 use crate::judge::check::{Observed, WarmUp};
 use crate::judge::context::RunContext;
-use crate::judge::property::{Checks, Evaluated, Finding, Recovery};
+use crate::judge::property::{BrokenProperty, Checks, Evaluated, Recovery};
 use crate::judge::survival::{Damage, Permission, Recoverable, Strike, Survival};
 use crate::vocabulary::{NodeId, Protocol};
 
@@ -83,10 +83,10 @@ macro_rules! forward {
 forward! {
     BoxedChecks: Checks as DynChecks;
     mut fn begin(case: &Case);
-    mut fn observe(observed: &Observed<'_, P>, found: &mut Vec<Finding>);
+    mut fn observe(observed: &Observed<'_, P>, found: &mut Vec<BrokenProperty>);
     fn met() -> bool;
     fn bounds(bounds: &mut Vec<Duration>);
-    fn overdue(since_heal: Duration, found: &mut Vec<Finding>);
+    fn overdue(since_heal: Duration, found: &mut Vec<BrokenProperty>);
     fn recoveries(recoveries: &mut Vec<Recovery>);
     fn properties(properties: &mut Vec<Evaluated>);
     fn reached(goals: &mut BTreeMap<&'static str, u64>);

@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::case::stored::Case;
 use crate::event::{Event, LiveEvent, ProcessEvent};
 use crate::judge::caveats::Caveats;
+use crate::judge::claim::Shortfall;
 use crate::judge::context::RunContext;
 use crate::vocabulary::{NodeId, Protocol, Time};
 
@@ -180,6 +181,11 @@ pub trait Liveness<P: Protocol>: Clone + Send + Sync + 'static {
     /// The missing progress, such as "no operation was acknowledged". The report adds "within 10s of the heal".
     fn missing(&self) -> String;
 
+    /// The server that has not recovered, if that is what is missing. It takes the place of [`missing`](Self::missing).
+    fn shortfall(&self) -> Option<Shortfall> {
+        None
+    }
+
     /// Returns a time that the bound of this case gets in addition.
     fn further_time(&self, case: &Case) -> Duration {
         let _ = case;
@@ -207,39 +213,4 @@ pub enum WarmUp {
     Unanswered,
     /// The faults can begin.
     Complete,
-}
-
-/// The class of a violation. It determines the exit code.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Class {
-    /// A safety property does not hold.
-    Safety,
-    /// Hosted code panicked.
-    Panic,
-    /// Demanded progress was not made.
-    Liveness,
-    /// The run exceeded a limit.
-    Limit,
-}
-
-/// The reason for a failed run.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Violation {
-    /// The class.
-    pub class: Class,
-    /// `suite::property`. A smaller case must fail with the same signature, and campaigns group failures by it.
-    pub signature: String,
-    /// The difference between failures with the same signature, such as file and message of a panic. It is mostly
-    /// empty.
-    pub identity: String,
-    /// The process, if the violation concerns a single one.
-    pub node: Option<NodeId>,
-    /// The time of its detection.
-    pub time: Time,
-    /// The step of its detection.
-    pub event: u64,
-    /// One sentence.
-    pub explanation: String,
-    /// The events that prove it.
-    pub witnesses: Vec<Witness>,
 }

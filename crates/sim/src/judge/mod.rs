@@ -1,4 +1,4 @@
-//! The properties of a run, its context, and its survival budget.
+//! The properties of a run, its context, its survival budget, and the finding of a failed run.
 
 pub(crate) mod boxed;
 pub(crate) mod calls;
@@ -6,6 +6,7 @@ pub(crate) mod caveats;
 pub(crate) mod check;
 pub(crate) mod claim;
 pub(crate) mod context;
+pub(crate) mod finding;
 pub(crate) mod property;
 pub(crate) mod steady;
 pub(crate) mod survival;

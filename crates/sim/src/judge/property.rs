@@ -6,8 +6,8 @@ use std::time::Duration;
 use crate::case::stored::Case;
 use crate::event::{Event, PlanEvent};
 use crate::judge::caveats::Caveats;
-use crate::judge::check::{Checker, Extent, Flaw, Judgement, Liveness, Observed, WarmUp};
-use crate::judge::claim::{ClaimLog, overdue_message};
+use crate::judge::check::{Checker, Extent, Flaw, Judgement, Liveness, Observed, WarmUp, Witness};
+use crate::judge::claim::Claim;
 use crate::judge::context::RunContext;
 use crate::vocabulary::{Protocol, Time};
 
@@ -20,7 +20,7 @@ pub trait Checks<P: Protocol>: Clone + Send + Sync + 'static {
     }
 
     /// Receives an event, and adds its violations.
-    fn observe(&mut self, observed: &Observed<'_, P>, found: &mut Vec<Finding>) {
+    fn observe(&mut self, observed: &Observed<'_, P>, found: &mut Vec<BrokenProperty>) {
         let _ = (observed, found);
     }
 
@@ -35,7 +35,7 @@ pub trait Checks<P: Protocol>: Clone + Send + Sync + 'static {
     }
 
     /// Adds the missing progress, if its bound has passed.
-    fn overdue(&self, since_heal: Duration, found: &mut Vec<Finding>) {
+    fn overdue(&self, since_heal: Duration, found: &mut Vec<BrokenProperty>) {
         let _ = (since_heal, found);
     }
 
@@ -82,7 +82,7 @@ macro_rules! checks_of_tuple {
             }
 
             #[inline(always)]
-            fn observe(&mut self, observed: &Observed<'_, P>, found: &mut Vec<Finding>) {
+            fn observe(&mut self, observed: &Observed<'_, P>, found: &mut Vec<BrokenProperty>) {
                 $(self.$at.observe(observed, found);)+
             }
 
@@ -94,7 +94,7 @@ macro_rules! checks_of_tuple {
                 $(self.$at.bounds(bounds);)+
             }
 
-            fn overdue(&self, since_heal: Duration, found: &mut Vec<Finding>) {
+            fn overdue(&self, since_heal: Duration, found: &mut Vec<BrokenProperty>) {
                 $(self.$at.overdue(since_heal, found);)+
             }
 
@@ -131,13 +131,27 @@ checks_of_tuple!(A 0, B 1, C 2, D 3);
 checks_of_tuple!(A 0, B 1, C 2, D 3, E 4);
 checks_of_tuple!(A 0, B 1, C 2, D 3, E 4, F 5);
 
-/// A violated property with the explanation.
+/// A violated property. The engine makes a [`Finding`](crate::Finding) of the first one.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Finding {
+pub struct BrokenProperty {
     /// The property's name, without its suite.
     pub property: &'static str,
-    /// The explanation.
-    pub flaw: Flaw,
+    /// What has gone wrong.
+    pub claim: Claim,
+    /// The events that prove it.
+    pub witnesses: Vec<Witness>,
+}
+
+impl BrokenProperty {
+    /// Creates it from the flaw that a checker has found.
+    pub fn new(property: &'static str, Flaw { explanation, witnesses }: Flaw) -> BrokenProperty {
+        BrokenProperty { property, claim: Claim::Text(explanation), witnesses }
+    }
+
+    /// Creates it for missing progress, which no event proves.
+    pub(crate) fn without_witness(property: &'static str, claim: Claim) -> BrokenProperty {
+        BrokenProperty { property, claim, witnesses: Vec::new() }
+    }
 }
 
 /// A property with the number of its evaluations.
@@ -180,8 +194,8 @@ impl<C> Property<C> {
     }
 
     #[cold]
-    fn report(&self, flaw: Flaw, found: &mut Vec<Finding>) {
-        found.push(Finding { property: self.name, flaw });
+    fn report(&self, flaw: Flaw, found: &mut Vec<BrokenProperty>) {
+        found.push(BrokenProperty::new(self.name, flaw));
     }
 }
 
@@ -191,7 +205,7 @@ impl<P: Protocol, C: Checker<P>> Checks<P> for Property<C> {
     }
 
     #[inline(always)]
-    fn observe(&mut self, observed: &Observed<'_, P>, found: &mut Vec<Finding>) {
+    fn observe(&mut self, observed: &Observed<'_, P>, found: &mut Vec<BrokenProperty>) {
         // With a copy, the compiler knows that the next checker sees the same fact.
         match self.checker.observe(&{ *observed }) {
             Judgement::Irrelevant => {}
@@ -286,7 +300,7 @@ impl<P: Protocol, L: Liveness<P>> Checks<P> for LivenessProperty<L> {
     }
 
     #[inline(always)]
-    fn observe(&mut self, observed: &Observed<'_, P>, _: &mut Vec<Finding>) {
+    fn observe(&mut self, observed: &Observed<'_, P>, _: &mut Vec<BrokenProperty>) {
         self.liveness.observe(observed);
         if matches!(observed.what, Event::Plan(PlanEvent::Healed { .. })) {
             self.evaluated += 1;
@@ -314,10 +328,14 @@ impl<P: Protocol, L: Liveness<P>> Checks<P> for LivenessProperty<L> {
         bounds.push(self.bound);
     }
 
-    fn overdue(&self, since_heal: Duration, found: &mut Vec<Finding>) {
+    fn overdue(&self, since_heal: Duration, found: &mut Vec<BrokenProperty>) {
         if since_heal >= self.bound && !self.is_met {
-            let explanation = overdue_message(&self.liveness.missing(), self.bound);
-            found.push(Finding { property: self.name, flaw: Flaw { explanation, witnesses: Vec::new() } });
+            let bound = self.bound;
+            let claim = match self.liveness.shortfall() {
+                Some(shortfall) => Claim::NotRecovered { shortfall: Box::new(shortfall), bound },
+                None => Claim::Overdue { missing: self.liveness.missing(), bound },
+            };
+            found.push(BrokenProperty::without_witness(self.name, claim));
         }
     }
 
@@ -345,7 +363,6 @@ impl<P: Protocol, L: Liveness<P>> Checks<P> for LivenessProperty<L> {
     }
 
     fn share_state(&self, context: &mut RunContext) {
-        ClaimLog::note_bound(context, self.name, self.bound);
         self.liveness.share_state(context);
     }
 }

@@ -172,6 +172,6 @@ mod tests {
         let (_, End::Failed(violation)) = run(u64::MAX / 1_000_000) else { panic!("expected a failure") };
         assert_eq!(violation.signature, "restless::steady_elections");
         let expected = "every interval of 1s had more than 0 facts `elected` within 10s of the heal";
-        assert_eq!(violation.explanation, expected);
+        assert_eq!(violation.message(), expected);
     }
 }

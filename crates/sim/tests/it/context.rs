@@ -5,7 +5,7 @@ use std::panic::UnwindSafe;
 use std::sync::Arc;
 
 use sim::{
-    Checks, Finding, Idle, Io, NodeId, Observed, Process, Refusal, RunContext, RunOptions, RunState, Spec,
+    BrokenProperty, Checks, Idle, Io, NodeId, Observed, Process, Refusal, RunContext, RunOptions, RunState, Spec,
     StaticMajority, System, Time, World,
 };
 
@@ -42,7 +42,7 @@ impl Process for Adds {
 struct Shifts(RunState<u64>);
 
 impl Checks<Numbers> for Shifts {
-    fn observe(&mut self, observed: &Observed<'_, Numbers>, _: &mut Vec<Finding>) {
+    fn observe(&mut self, observed: &Observed<'_, Numbers>, _: &mut Vec<BrokenProperty>) {
         if observed.fact().is_some() {
             *self.0.lock() *= 10;
         }

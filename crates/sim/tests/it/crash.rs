@@ -188,8 +188,8 @@ fn refusing_process_is_down_without_a_panic() {
     let outcome = run(&system, &case);
     let End::Failed(violation) = &outcome.end else { panic!("{:?}", outcome.end) };
     assert_eq!((violation.class, violation.signature.as_str()), (Class::Safety, "sim::refused"));
-    assert_eq!((violation.node, violation.identity.as_str()), (Some(n(1)), "once is enough"));
-    assert!(violation.explanation.ends_with("once is enough"), "{}", violation.explanation);
+    assert_eq!((violation.node, violation.identity().as_str()), (Some(n(1)), "once is enough"));
+    assert!(violation.message().ends_with("once is enough"), "{}", violation.message());
     assert!(matches!(outcome.items[..], [ItemOutcome::Fired(_)]));
 
     // The world can continue after the violation. n1 stays down.

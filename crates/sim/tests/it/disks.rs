@@ -211,8 +211,8 @@ impl Actor for Quitter {
 fn stop_without_a_failed_request_is_a_violation() {
     let outcome = run(&rig::<Quitter>(), &calm(3));
     let violation = outcome.violation().expect("a violation");
-    assert_eq!((violation.signature.as_str(), violation.identity.as_str()), ("sim::stopped", "enough"));
-    assert_eq!(violation.explanation, "n1 stopped unexpectedly: enough");
+    assert_eq!((violation.signature.as_str(), violation.identity().as_str()), ("sim::stopped", "enough"));
+    assert_eq!(violation.message(), "n1 stopped unexpectedly: enough");
 }
 
 /// n1 sends 1, 2 and 3 to n2, which notes them.

@@ -211,7 +211,7 @@ fn missing_progress_is_a_failure_after_its_bound() {
     let End::Failed(violation) = outcome.end else { panic!("{:?}", outcome.end) };
     assert_eq!((violation.class, violation.signature.as_str()), (Class::Liveness, "rig::progress"));
     assert_eq!(violation.time, ms(1_100));
-    assert_eq!(violation.explanation, "n2 received nothing within 100ms of the heal");
+    assert_eq!(violation.message(), "n2 received nothing within 100ms of the heal");
 }
 
 #[test]

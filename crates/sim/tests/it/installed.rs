@@ -127,7 +127,7 @@ impl<const AFTER_BOOT: bool> Actor for Late<AFTER_BOOT> {
 
 #[test]
 fn late_installation_panics() {
-    let explanation = |system| run(&system, &calm(1)).violation().expect("it panics").explanation.clone();
+    let explanation = |system| run(&system, &calm(1)).violation().expect("it panics").message();
     assert!(explanation(rig::<Late<true>>()).ends_with("a process can install a file only at boot"));
     assert!(explanation(rig::<Late<false>>()).ends_with("`conf` is installed after this boot has changed it"));
 }

@@ -63,7 +63,7 @@ fn shrinking_keeps_learned_knobs() {
     let (system, mut learned) = (system(), 0);
     let first = run(&system, &calm(3));
     let (violation, case) = (first.violation().unwrap(), calm(3).with_learned(&first));
-    let mut shrinker = Shrinker::new(&system.spec, &case, &violation.signature, &violation.identity, 10_000);
+    let mut shrinker = Shrinker::new(&system.spec, &case, &violation.signature, violation.identity().as_str(), 10_000);
     while let Some(candidate) = shrinker.next_candidate() {
         let outcome = system.run(&candidate.case, &mut candidate.options());
         learned += outcome.iter().flat_map(|outcome| outcome.learned_knobs()).count();

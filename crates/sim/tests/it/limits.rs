@@ -1,10 +1,10 @@
 //! Runs without an end, and panics in hosted code.
 
-use sim::{Class, Io, Limits, NodeId, Refusal, RunOptions, Time, Violation};
+use sim::{Class, Finding, Io, Limits, NodeId, Refusal, RunOptions, Time};
 
 use crate::rig::{Actor, MS, Number, Numbers, calm, ms, n, rig, run};
 
-fn violation<A: Actor>(limits: Limits) -> Violation {
+fn violation<A: Actor>(limits: Limits) -> Finding {
     let mut system = rig::<A>();
     system.spec.limits = limits;
     let outcome = run(&system, &calm(2));
@@ -28,7 +28,7 @@ impl Actor for Impatient {
 fn process_that_stops_time_makes_no_progress() {
     let found = violation::<Impatient>(Limits { events_at_once: 50, ..Limits::default() });
     assert_eq!((found.class, found.signature.as_str()), (Class::Limit, "sim::no_progress"));
-    assert_eq!((found.time, found.explanation.as_str()), (ms(3), "50 events at one moment of virtual time"));
+    assert_eq!((found.time, found.message().as_str()), (ms(3), "50 events at one moment of virtual time"));
 }
 
 /// Writes behind the first GiB of a file.
@@ -46,7 +46,7 @@ impl Actor for Hoarder {
 fn huge_file_is_a_limit_of_the_harness_and_no_panic() {
     let found = violation::<Hoarder>(Limits::default());
     assert_eq!(found.signature, sim::NOT_SIMULATED);
-    assert!(found.explanation.contains("1073741825 bytes: expected at most 1 GiB"), "{}", found.explanation);
+    assert!(found.message().contains("1073741825 bytes: expected at most 1 GiB"), "{}", found.message());
 }
 
 /// Has a deadline every microsecond.
@@ -70,7 +70,7 @@ impl Actor for Restless {
 fn endless_run_exceeds_the_event_limit() {
     let found = violation::<Restless>(Limits { events: 300, ..Limits::default() });
     assert_eq!((found.class, found.signature.as_str()), (Class::Limit, "sim::too_many_events"));
-    assert_eq!((found.event, found.explanation.as_str()), (300, "the run has not ended after 300 events"));
+    assert_eq!((found.event, found.message().as_str()), (300, "the run has not ended after 300 events"));
 }
 
 /// Answers every message with two.
@@ -92,7 +92,7 @@ impl Actor for Chain {
 fn multiplying_messages_are_a_storm() {
     let found = violation::<Chain>(Limits { messages_in_flight: 1_000, ..Limits::default() });
     assert_eq!((found.class, found.signature.as_str()), (Class::Limit, "sim::message_storm"));
-    assert!(found.explanation.contains("messages are in flight"), "{}", found.explanation);
+    assert!(found.message().contains("messages are in flight"), "{}", found.message());
 }
 
 /// Panics at its third deadline.
@@ -118,8 +118,8 @@ fn panic_is_identified_by_its_file_and_message() {
     let found = violation::<Brittle>(Limits::default());
     assert_eq!((found.class, found.signature.as_str(), found.node), (Class::Panic, "sim::panic", Some(n(1))));
     assert_eq!(found.time.as_nanos(), 3 * MS);
-    assert_eq!(found.identity, format!("{}: n1 broke in round 3", file!()));
-    assert!(found.explanation.starts_with(&format!("n1 panicked at {}:", file!())), "{}", found.explanation);
+    assert_eq!(found.identity().to_string(), format!("{}: n1 broke in round 3", file!()));
+    assert!(found.message().starts_with(&format!("n1 panicked at {}:", file!())), "{}", found.message());
 }
 
 #[test]
@@ -156,7 +156,10 @@ impl Actor for Fickle {
 #[test]
 fn panic_in_next_deadline_is_reported_like_any_other() {
     let found = violation::<Fickle>(Limits::default());
-    assert_eq!((found.class, found.identity), (Class::Panic, format!("{}: no deadline after round 2", file!())));
+    assert_eq!(
+        (found.class, found.identity().to_string()),
+        (Class::Panic, format!("{}: no deadline after round 2", file!()))
+    );
 }
 
 /// Reads an undeclared knob.
@@ -172,5 +175,5 @@ impl Actor for Misspelt {
 #[test]
 fn misuse_of_the_engine_is_reported_with_the_callers_file() {
     let found = violation::<Misspelt>(Limits::default());
-    assert_eq!(found.identity, format!("{}: the scenario declares no knob `retyr_ms`", file!()));
+    assert_eq!(found.identity().to_string(), format!("{}: the scenario declares no knob `retyr_ms`", file!()));
 }

@@ -266,7 +266,8 @@ fn shrinking_keeps_only_the_misread_and_one_crash() {
         case.plan.items.extend((0..40).map(other));
         let first = run(&system, &case);
         let violation = first.violation().unwrap_or_else(|| panic!("{fault:?} caused no violation: {:?}", first.end));
-        let mut shrinker = Shrinker::new(&system.spec, &case, &violation.signature, &violation.identity, 50_000_000);
+        let mut shrinker =
+            Shrinker::new(&system.spec, &case, &violation.signature, violation.identity().as_str(), 50_000_000);
         while !shrinker.is_finished() {
             let Some(candidate) = shrinker.next_candidate() else { continue };
             let options = &mut RunOptions { fates: true, ..RunOptions::default() };

@@ -29,7 +29,8 @@ fn shrink_with(
 ) -> (Case, Outcome, Shrunk) {
     let first = run(system, case);
     let violation = first.violation().expect("the case fails");
-    let mut shrinker = Shrinker::new(&system.spec, case, &violation.signature, &violation.identity, EVENTS_MAX);
+    let mut shrinker =
+        Shrinker::new(&system.spec, case, &violation.signature, violation.identity().as_str(), EVENTS_MAX);
     if let Some(runs) = patience {
         shrinker = sim::with_patience(shrinker, runs);
     }

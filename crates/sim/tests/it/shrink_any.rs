@@ -2,8 +2,8 @@
 //! necessary faults. Its result must not depend on the order of reports.
 
 use sim::{
-    Candidate, Case, Class, ClientLoad, End, Fate, Fates, Fault, Hex, Item, ItemOutcome, Network, NodeId, Outcome,
-    Point, Shrinker, Shrunk, Spec, Target, Time, Violation, When, content_hash, mix,
+    Candidate, Case, Class, ClientLoad, End, Fate, Fates, Fault, Finding, Hex, Item, ItemOutcome, Network, NodeId,
+    Outcome, Point, Shrinker, Shrunk, Spec, Target, Time, When, content_hash, mix,
 };
 
 use super::rig::{MS, at, calm, n, with_items};
@@ -65,16 +65,7 @@ impl Cause {
     fn run(&self, case: &Case) -> Outcome {
         let hash = content_hash(case);
         let time = Time::from_nanos(mix(hash, 3) % (900 * MS));
-        let violation = || Violation {
-            class: self.class,
-            signature: "any::fails".into(),
-            identity: String::new(),
-            node: None,
-            time,
-            event: hash % 100,
-            explanation: String::new(),
-            witnesses: Vec::new(),
-        };
+        let violation = || Finding::new(self.class, "any::fails", sim::Claim::Text(String::new()), time, hash % 100);
         let end = if self.fails(case) { End::Failed(Box::new(violation())) } else { End::Passed };
         let struck = |item: &Item| match mix(hash, u64::from(item.id)) % 4 {
             0 if !self.items.contains(&item.id) => ItemOutcome::Never,

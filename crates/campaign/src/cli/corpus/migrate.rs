@@ -51,9 +51,11 @@ impl Context<'_> {
             Migration::Unchanged(status) => {
                 let (reason, exit) = match status {
                     CaseStatus::Stale(reason) => (reason, Exit::Corpus),
-                    CaseStatus::Failed(failure) => (format!("it fails with {}", failure.signature), Exit::Corpus),
+                    CaseStatus::Failed(failure) => {
+                        (format!("it fails with {}", failure.finding.signature), Exit::Corpus)
+                    }
                     CaseStatus::Undecided(reason) => (format!("undecided: {reason}"), Exit::Undecided),
-                    CaseStatus::Bug(message) => (message.clone(), Exit::of_error(&message)),
+                    CaseStatus::Error(error) => (error.to_string(), Exit::of_error(&error)),
                     CaseStatus::AsExpected { .. } => unreachable!("a case with the expected result was updated"),
                 };
                 eprintln!("sim: UNCHANGED {shown}: {reason}");

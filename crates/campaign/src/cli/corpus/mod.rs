@@ -135,9 +135,9 @@ impl Context<'_> {
                 eprintln!("sim: UNDECIDED {shown}: {reason}");
                 Exit::Undecided
             }
-            CaseStatus::Bug(message) => {
-                eprintln!("sim: {shown}: {message}");
-                Exit::of_error(&message)
+            CaseStatus::Error(error) => {
+                eprintln!("sim: {shown}: {error}");
+                Exit::of_error(&error)
             }
         }
     }

@@ -61,7 +61,7 @@ impl Fuzzed<'_> {
     fn write_failure(&self, directory: &Path, scenario: &Scenario, group: &Group<'_>) -> Result<String, Error> {
         let handled @ HandledFailure { failure, replay, .. } = group.first;
         let name = view::file_name(&failure.stored.case);
-        let (mut signature, explanation) = (escaped(&failure.signature), lines(&handled.report.diagnosis.sentence()));
+        let (mut signature, explanation) = (escaped(&failure.finding.signature), lines(&failure.finding.message()));
         if let Some(page) =
             unless_interrupted(|| view::page(&self.pipeline.runs(scenario), &failure.stored, replay, None))
         {

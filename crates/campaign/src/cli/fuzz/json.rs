@@ -12,13 +12,14 @@ use super::super::{Exit, shell_line};
 use super::Fuzzed;
 use super::terminal::message;
 use crate::code_coverage::CodeCoverage;
-use crate::diagnosis::words::normalized;
 use crate::environment::{date, outputs};
 use crate::inert::inert_json;
 use crate::pipeline::groups::Group;
 use crate::pipeline::history::{Fixed, History};
 use crate::pipeline::incidents::{Incident, Listed};
-use crate::pipeline::{Cause, Error, Findings, HandledFailure, Problem, ScenarioResult, Standing, StoredResult};
+use crate::pipeline::{
+    Cause, Error, Findings, HandledFailure, Problem, REPORT_FORMAT, ScenarioResult, Standing, StoredResult,
+};
 use crate::report::extent::Extent;
 use crate::report::median_seed::MedianSeed;
 use crate::report::recovery::nanos;
@@ -28,9 +29,7 @@ use crate::run::Failure;
 use crate::run::errors::{IncidentKind, RouteCell};
 use crate::secrets::masked_json;
 use crate::sorting::{map_of, sort_by_key};
-
-/// The format number of the file.
-const FORMAT: u32 = 1;
+use crate::triage::words::stable;
 
 #[derive(Serialize)]
 struct Document<'a> {
@@ -260,13 +259,13 @@ struct FailureDocument<'a> {
     state: &'static str,
     /// The name and the reason of the known failure in a scenario file.
     #[serde(skip_serializing_if = "Option::is_none")]
-    known_as: Option<&'a str>,
+    known_as: Option<String>,
     first_seen: String,
-    message: &'a str,
+    message: String,
     /// The broken promise in plain words. A further trigger of a failure has none.
     #[serde(skip_serializing_if = "Option::is_none")]
     headline: Option<String>,
-    /// The words of the report, if they are not the message.
+    /// The message with the names of the hosts, if that differs.
     #[serde(skip_serializing_if = "Option::is_none")]
     sentence: Option<String>,
     /// The lines with which the report of a server's failure begins.
@@ -348,8 +347,8 @@ impl Fuzzed<'_> {
         Ok(())
     }
 
-    /// Reads the report as `cargo squall` reads that of a test, so both print the same summary. [`Results`] accepts each release, and
-    /// keeps unknown fields in sorted order, so it cannot write this file.
+    /// Reads the report as `cargo squall` reads that of a test, so both print the same summary. [`Results`] keeps
+    /// unknown fields in sorted order, so it cannot write this file.
     pub(super) fn results(&self, exit: Exit) -> Result<Results, Error> {
         Ok(serde_json::from_slice(self.json(exit, None)?.as_bytes())
             .expect("the results have the fields of the document"))
@@ -391,7 +390,7 @@ impl Fuzzed<'_> {
             self.selected.iter().map(move |it| results::Problem::new(it.name(), exit, message.clone()))
         });
         Document {
-            format: FORMAT,
+            format: REPORT_FORMAT,
             base: self.pipeline.campaign.base.number(),
             night: self.pipeline.campaign.base.night(),
             arguments: self.definition.words(),
@@ -413,7 +412,8 @@ impl Fuzzed<'_> {
         &self,
         StoredResult { scenario, path, failure, .. }: &'a StoredResult,
     ) -> StoredCaseDocument<'a> {
-        let fixed = failure.is_none() && self.pipeline.previous.first_seen(scenario, path).is_some();
+        let previous = &self.pipeline.previous;
+        let fixed = failure.is_none() && !previous.is_migrated && previous.first_seen(scenario, path).is_some();
         StoredCaseDocument { scenario, case: path, failure: failure.as_ref().map(failure_document), fixed }
     }
 
@@ -469,17 +469,17 @@ impl Fuzzed<'_> {
 
     fn accepted<'a>(&self, Failed { failure, seed, hits, .. }: &'a Failed) -> FailureDocument<'a> {
         FailureDocument {
-            signature: &failure.signature,
-            identity: normalized(&failure.identity),
+            signature: &failure.finding.signature,
+            identity: stable(&failure.finding.identity()),
             seed: seed.to_string(),
             case: None,
             replay: self.replay_accepted(failure).unwrap_or_default(),
             hits: *hits,
             known: true,
             state: "known",
-            known_as: failure.accepted(),
+            known_as: failure.accepted.as_ref().map(ToString::to_string),
             first_seen: self.pipeline.campaign.base.to_string(),
-            message: &failure.explanation,
+            message: failure.finding.message(),
             headline: None,
             sentence: None,
             cause: &[],
@@ -506,8 +506,8 @@ fn fixed_document(fixed: &Fixed) -> FixedDocument<'_> {
 fn failure_document(handled: &HandledFailure) -> FailureDocument<'_> {
     let HandledFailure { failure, replay, seed, hits, standing, first_seen, .. } = handled;
     FailureDocument {
-        signature: &failure.signature,
-        identity: normalized(&failure.identity),
+        signature: &failure.finding.signature,
+        identity: stable(&failure.finding.identity()),
         seed: seed.to_string(),
         case: handled.path(),
         replay: replay.clone(),
@@ -516,9 +516,9 @@ fn failure_document(handled: &HandledFailure) -> FailureDocument<'_> {
         state: if *standing == Standing::New { "new" } else { "known" },
         known_as: None,
         first_seen: first_seen.clone(),
-        message: &failure.explanation,
+        message: failure.finding.message(),
         headline: Some(handled.report.broken_promise.clone()),
-        sentence: Some(handled.report.sentence()).filter(|sentence| *sentence != failure.explanation),
+        sentence: Some(handled.report.sentence()).filter(|sentence| *sentence != failure.finding.message()),
         cause: handled.report.opening(),
         plan: failure.struck.iter().map(ToString::to_string).collect(),
         shrunk: shrunk(failure),

@@ -190,10 +190,10 @@ fn goals(out: &mut dyn Write, report: &Report) -> io::Result<()> {
 fn failure(out: &mut dyn Write, report: &Report, handled: &HandledFailure) -> io::Result<()> {
     let HandledFailure { failure, seed, hits, standing, .. } = handled;
     match hits {
-        0 => write!(out, "  {} failed only in its case", failure.signature)?,
-        _ => write!(out, "  {} failed {hits} of {}, the first {seed}", failure.signature, report.all_runs())?,
+        0 => write!(out, "  {} failed only in its case", failure.finding.signature)?,
+        _ => write!(out, "  {} failed {hits} of {}, the first {seed}", failure.finding.signature, report.all_runs())?,
     }
-    if *standing != Standing::New || failure.finding().is_some() {
+    if *standing != Standing::New || failure.is_known() {
         write!(out, ", {}", handled.state())?;
     }
     writeln!(out)

@@ -120,7 +120,10 @@ impl Fuzzed<'_> {
         for ScenarioResult { report, .. } in &self.findings.scenarios {
             for (known, Failed { failure, hits, .. }) in report.accepted() {
                 let (scenario, runs) = (&report.scenario, report.all_runs());
-                color::eprint(&format!("sim: KNOWN {scenario}  {}  {hits} of {runs}  {known}", failure.signature));
+                color::eprint(&format!(
+                    "sim: KNOWN {scenario}  {}  {hits} of {runs}  {known}",
+                    failure.finding.signature
+                ));
                 self.replay_accepted(failure).iter().for_each(|replay| eprintln!("  replay: {replay}"));
             }
         }
@@ -157,10 +160,10 @@ impl Fuzzed<'_> {
     /// Only a new failure gets its story, because the others would hide it.
     fn known_text(&self, handled: &HandledFailure) -> String {
         let HandledFailure { failure, replay, found, first_seen, .. } = handled;
-        let known = format!("sim: KNOWN {}  {}", failure.stored.case.scenario, failure.signature);
+        let known = format!("sim: KNOWN {}  {}", failure.stored.case.scenario, failure.finding.signature);
         match (handled.standing, handled.path()) {
             (Standing::Documented, Some(path)) => {
-                let (finding, found) = (failure.finding().unwrap_or_default(), found.as_deref().unwrap_or_default());
+                let (finding, found) = (failure.excuse().unwrap_or_default(), found.as_deref().unwrap_or_default());
                 format!("{known}  {finding}  {found}; same failure as {}", self.context.place.shown(path).display())
             }
             _ => format!("{known}  since base {first_seen}\n  replay: {replay}"),

@@ -2,6 +2,9 @@
 //!
 //! It turns JSON into JSON, and leaves a malformed value as it is. So the reader of the present format reports each mistake.
 
+mod finding;
+pub(crate) mod report;
+
 use serde_json::Value;
 
 /// The knobs by which a case kept the behaviour of its release. All cases have the same rules now.
@@ -15,6 +18,7 @@ pub(super) fn migrate(case: &mut Value) {
     if let Some(Value::Object(knobs)) = case.get_mut("knobs") {
         knobs.retain(|name, _| !RETIRED_KNOBS.contains(&name.as_str()));
     }
+    finding::migrate(case);
     // Each message has its own channel now.
     if let Some(Value::Object(network)) = case.get_mut("network") {
         network.remove("link");

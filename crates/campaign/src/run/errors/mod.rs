@@ -15,8 +15,7 @@ use std::mem;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use serde::{Deserialize, Serialize};
-use sim::labels::RECOVERY;
-use sim::{ClaimLog, NodeId, Outcome, Time, Violation, is_of_engine, property_of};
+use sim::{End, Finding, NodeId, Outcome, ServerCauses, ServiceError, Time};
 
 pub use self::connections::OpenConnection;
 pub use self::rhythms::{DependencyRequest, RequestId, RequestTimings};
@@ -28,12 +27,10 @@ pub use self::tally::{Excuse, TestTally};
 pub(crate) use self::verdict::BaselineErrors;
 pub(super) use self::verdict::doubt_spin;
 pub use self::verdict::{IncidentRules, first_fault, without_faults};
-use crate::diagnosis::{self, AwaitedIncident, CauseKey, Causes, Claim, Shortfall};
+use crate::diagnosis::AwaitedIncident;
 use crate::run::flaky::TestNews;
 use crate::sorting::sort_by_key;
-
-/// The signature of an incident that [fails its run](IncidentRules::fails).
-pub const INCIDENT_FAILURE: &str = diagnosis::INCIDENT_FAILURE;
+pub use crate::triage::INCIDENT_FAILURE;
 
 /// The different errors of one kind that a run keeps. A server can print a new one for each request.
 const KEPT_MAX: usize = 16;
@@ -83,7 +80,7 @@ pub struct ServerError {
     pub host: String,
     /// The time of the run.
     pub time: Time,
-    /// A sentence without its subject. It is a released form, which the patterns of known failures match.
+    /// A sentence without its subject. The patterns of known failures match it.
     pub sentence: String,
     /// The lines that it quotes, for the patterns of known failures.
     #[serde(skip)]
@@ -122,10 +119,6 @@ pub struct RunErrors {
     merged: Vec<ServerError>,
     /// Only a run with a trace has them. The key is the node, its boot, and the number of the connection.
     pub connections: BTreeMap<(NodeId, u32, u64), OpenConnection>,
-    /// Why the run has failed, if a node has not recovered.
-    pub shortfall: Option<Shortfall>,
-    /// The value behind the run's violation, unless a checker has worded that. Runs of state machines have one too.
-    pub(crate) claim: Option<Claim>,
     /// The tests of its suite.
     pub tests: TestTally,
     /// Only a run of `squall test` has any.
@@ -318,10 +311,6 @@ impl RunErrors {
         self.kept.iter().filter(is_new)
     }
 
-    pub(crate) fn has(&self, key: u64) -> bool {
-        self.kept.iter().chain(&self.merged).any(|error| error.has_key(key))
-    }
-
     /// Returns the incident at which a case with this key has ended.
     pub(crate) fn awaited(&self, key: u64) -> Option<&ServerError> {
         let all = || self.kept.iter().chain(&self.merged);
@@ -335,66 +324,45 @@ impl RunErrors {
 
     /// Returns the error that best explains a violation: the exit of the failed node, or else the last new incident or error. Those of
     /// the failed service come first, because its neighbours only complain of it.
-    pub(crate) fn behind(&self, violation: &Violation, first_fault: Time) -> Option<&ServerError> {
+    pub(crate) fn behind(&self, violation: &Finding, first_fault: Time) -> Option<&ServerError> {
         // A panic, a deadlock or a sanitizer has its cause in its identity.
-        let new = self.since(first_fault).filter(|error| violation.identity.is_empty() && error.is_telling());
+        let new = self.since(first_fault).filter(|error| violation.identity().is_empty() && error.is_telling());
         let rank = |error: &&ServerError| (self.is_of_failed_service(error, violation), error.incident.is_some());
         self.exit_behind(violation).or_else(|| new.max_by_key(rank))
     }
 
     /// Returns the exit that is this violation, or that keeps its node from recovering.
-    pub(crate) fn exit_behind(&self, violation: &Violation) -> Option<&ServerError> {
-        let exit = self.exits.get(&self.failed_node(violation)?)?;
-        let last_exit = self.shortfall_in(violation).and_then(|shortfall| shortfall.last_exit);
+    pub(crate) fn exit_behind(&self, violation: &Finding) -> Option<&ServerError> {
+        let exit = self.exits.get(&violation.failed_server()?)?;
+        let last_exit = violation.shortfall().and_then(|shortfall| shortfall.last_exit);
         (exit.time == violation.time || Some(exit.time) == last_exit).then_some(exit)
     }
 
     /// Adds the causes of its violation to the outcome of this run, which was to end at `incident`.
-    pub(super) fn label(&self, outcome: &mut Outcome, first_fault: Time, incident: Option<AwaitedIncident>) {
-        let Some(violation) = outcome.violation() else { return };
-        let causes = self.causes(violation, first_fault, incident.map(|it| it.key));
-        let shortfall = self.shortfall_in(violation);
-        diagnosis::stored::label(outcome, causes, shortfall);
+    pub(super) fn add_causes(&self, outcome: &mut Outcome, first_fault: Time, incident: Option<AwaitedIncident>) {
+        if let End::Failed(finding) = &mut outcome.end {
+            finding.causes = Some(self.causes(finding, first_fault, incident.map(|it| it.key)));
+        }
     }
 
-    fn causes(&self, violation: &Violation, first_fault: Time, incident: Option<u64>) -> Causes {
+    fn causes(&self, violation: &Finding, first_fault: Time, incident: Option<u64>) -> ServerCauses {
         let service = self.failed_service(violation);
         let behind = self.behind(violation, first_fault);
         let incident = incident.filter(|_| violation.signature.starts_with(INCIDENT_FAILURE));
         let incident = incident.map(|key| self.awaited(key).map_or(key, |error| error.key));
         let own_error = behind.filter(|error| self.is_of_failed_service(error, violation)).map(|error| error.key);
-        let gap = self.shortfall_in(violation).map(|shortfall| shortfall.gap as u64);
+        let gap = violation.shortfall().map(|shortfall| shortfall.gap as u64);
         // Shrinking may remove an error that has only come with another fault. It must not turn one exit into another.
         let others = self.since(first_fault).filter(|it| it.is_telling() && self.exit_behind(violation).is_none());
-        let cause = |error| CauseKey::new(service.map(String::as_str), error);
-        let symptom = cause(incident.or(own_error).or(gap));
-        Causes::new(cause(behind.map(|error| error.key)), others.map(|error| error.key), symptom)
+        let symptom = ServiceError::new(service.map(String::as_str), incident.or(own_error).or(gap));
+        ServerCauses::new(symptom, behind.map(|error| error.key), others.map(|error| error.key))
     }
 
-    /// Returns what the supervisors or the engine have said of a violation.
-    pub(super) fn claim_behind(&self, violation: &Violation, log: &ClaimLog) -> Option<Claim> {
-        let mut logged = log.lock();
-        match self.shortfall_in(violation) {
-            Some(shortfall) => Some(Claim::NotRecovered(shortfall.clone(), logged.recovery_bound?)),
-            None => logged.claim.take().map(Claim::OfEngine),
-        }
+    fn failed_service(&self, violation: &Finding) -> Option<&String> {
+        self.services.get(&violation.failed_server()?)
     }
 
-    fn shortfall_in(&self, violation: &Violation) -> Option<&Shortfall> {
-        self.shortfall.as_ref().filter(|_| property_of(&violation.signature) == RECOVERY)
-    }
-
-    /// Returns the server that has failed by itself.
-    fn failed_node(&self, violation: &Violation) -> Option<NodeId> {
-        let own = violation.node.filter(|_| is_of_engine(&violation.signature));
-        own.or(self.shortfall_in(violation).map(|shortfall| shortfall.failed.node)).filter(|node| !node.is_client())
-    }
-
-    fn failed_service(&self, violation: &Violation) -> Option<&String> {
-        self.services.get(&self.failed_node(violation)?)
-    }
-
-    fn is_of_failed_service(&self, error: &ServerError, violation: &Violation) -> bool {
+    fn is_of_failed_service(&self, error: &ServerError, violation: &Finding) -> bool {
         self.failed_service(violation).is_some_and(|failed| self.services.get(&error.node) == Some(failed))
     }
 }

@@ -1,7 +1,8 @@
-use sim::{Class, Violation};
+use std::time::Duration;
+
+use sim::{Claim, Class, NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode};
 
 use super::*;
-use crate::diagnosis::{NodeCondition, RecoveryGap, UnrecoveredNode};
 
 const DB: NodeId = NodeId::node(1);
 const API: NodeId = NodeId::node(2);
@@ -30,27 +31,20 @@ fn error(node: NodeId, key: u64, time_ns: u64) -> ServerError {
 }
 
 /// Returns the symptom of a run that has not recovered. The database may have exited at 5 ns, and a node may have logged an error later.
-fn symptom(shortfall: &Shortfall, exit: Option<u64>, logger: Option<NodeId>, explanation: &str) -> Option<CauseKey> {
+fn symptom(shortfall: &Shortfall, exit: Option<u64>, logger: Option<NodeId>, condition: NodeCondition) -> ServiceError {
     let log = ErrorLog::default();
     log.lock().watch(DB, "db");
     log.lock().watch(API, "api");
-    log.lock().shortfall = Some(shortfall.clone());
     if let Some(key) = exit {
         log.lock().add_exit(error(DB, key, 5), None, false);
     }
     if let Some(node) = logger {
         log.lock().add(error(node, COMPLAINT, 7));
     }
-    let violation = Violation {
-        class: Class::Liveness,
-        signature: format!("s::{RECOVERY}"),
-        identity: String::new(),
-        node: None,
-        time: Time::from_nanos(9),
-        event: 0,
-        explanation: explanation.to_owned(),
-        witnesses: Vec::new(),
-    };
+    let mut shortfall = Box::new(shortfall.clone());
+    shortfall.failed.condition = condition;
+    let claim = Claim::NotRecovered { shortfall, bound: Duration::ZERO };
+    let violation = Finding::new(Class::Liveness, "s::recovery", claim, Time::from_nanos(9), 0);
     log.take().causes(&violation, Time::ZERO, None).symptom
 }
 
@@ -74,9 +68,9 @@ fn shortfalls_are_grouped_by_their_values_and_not_by_their_wording() {
         ('g', lacks(API, RecoveryGap::Readiness), None, None),
     ];
     for (group, shortfall, exit, logger) in &table {
-        let own = symptom(shortfall, *exit, *logger, "n1 did not stay up (it last called exit(1))");
+        let own = symptom(shortfall, *exit, *logger, NodeCondition::NotBooted);
         for (other_group, shortfall, exit, logger) in &table {
-            let other = symptom(shortfall, *exit, *logger, "some other words about n2");
+            let other = symptom(shortfall, *exit, *logger, NodeCondition::NotReady("printed no line".into()));
             assert_eq!(own == other, group == other_group, "{group} and {other_group}");
         }
     }
@@ -90,5 +84,5 @@ fn flood_of_errors_is_bounded_and_hides_no_incident() {
     }
     log.lock().add(ServerError { incident: Some(IncidentKind::Thread), ..error(DB, 10_000, 10_000) });
     let errors = log.take();
-    assert_eq!((errors.all().len(), errors.has(10_000)), (KEPT_MAX + 1, true));
+    assert_eq!((errors.all().len(), errors.awaited(10_000).is_some()), (KEPT_MAX + 1, true));
 }

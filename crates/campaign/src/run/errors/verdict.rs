@@ -139,7 +139,7 @@ pub(in crate::run) fn doubt_spin(case: &Case, outcome: &mut Outcome) {
     if let Some(violation) = outcome.violation().filter(|it| it.signature == IncidentKind::Spin.signature())
         && AwaitedIncident::of_case(case).is_none()
     {
-        outcome.end = End::Undecided(violation.explanation.clone());
+        outcome.end = End::Undecided(violation.message());
     }
 }
 

@@ -54,10 +54,9 @@ fn fuzz(scenario: &Scenario, base: u64, seeds: u64) -> Verdict {
     let report =
         Campaign::new(Base::new(base), seeds).run(scenario, &Watchdog::new(STEP_LIMIT), &false.into(), &|_| {});
     assert_eq!((&report.error, &report.undecided, report.unrecoverable), (&None, &None, None));
-    let failure = report
-        .failures
-        .first()
-        .map(|it| (it.failure.signature.clone(), format!("seed {}: {}", it.seed, it.failure.explanation)));
+    let failure = report.failures.first().map(|it| {
+        (it.failure.finding.signature.clone(), format!("seed {}: {}", it.seed, it.failure.finding.message()))
+    });
     Verdict { failure, seeds: report.seeds, warnings: report.symptoms().map(|it| it.check.to_string()).collect() }
 }
 

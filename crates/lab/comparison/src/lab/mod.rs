@@ -39,7 +39,7 @@ pub(crate) fn run<C: Core<Message: Measured>>(case: &Case) -> Result<Timeline, S
     let scenario = builder.checks(broadcast_safety()).checker("recorder", recorder.clone()).build();
     let outcome = scenario.run(case, &mut RunOptions { until_heal: true, ..RunOptions::default() });
     match outcome.map_err(|error| error.to_string())?.violation() {
-        Some(violation) => Err(format!("{}: {}", violation.signature, violation.explanation)),
+        Some(violation) => Err(format!("{}: {}", violation.signature, violation.message())),
         None => Ok(recorder.take()),
     }
 }

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use scenarios::store::Sharded;
 use sim::{
-    Case, Checks, Damage, Evaluated, Event, Finding, LiveEvent, NodeId, Observed, Permission, Recoverable, Recovery,
-    Strike, Survival,
+    BrokenProperty, Case, Checks, Damage, Evaluated, Event, LiveEvent, NodeId, Observed, Permission, Recoverable,
+    Recovery, Strike, Survival,
 };
 use squall_async::Vocabulary;
 
@@ -34,7 +34,7 @@ impl<K: Checks<Sharded>> Checks<Vocabulary> for Translated<K> {
         self.0.begin(case);
     }
 
-    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, found: &mut Vec<Finding>) {
+    fn observe(&mut self, observed: &Observed<'_, Vocabulary>, found: &mut Vec<BrokenProperty>) {
         translate(observed, |observed| self.0.observe(observed, found));
     }
 
@@ -46,7 +46,7 @@ impl<K: Checks<Sharded>> Checks<Vocabulary> for Translated<K> {
         self.0.bounds(bounds);
     }
 
-    fn overdue(&self, since_heal: Duration, found: &mut Vec<Finding>) {
+    fn overdue(&self, since_heal: Duration, found: &mut Vec<BrokenProperty>) {
         self.0.overdue(since_heal, found);
     }
 

@@ -70,7 +70,7 @@ impl Run {
     #[track_caller]
     pub fn to_failure(&self) -> (String, Vec<String>) {
         let (outcome, lines) = self.outcome();
-        (outcome.violation().unwrap_or_else(|| panic!("the run passed: {lines:#?}")).explanation.clone(), lines)
+        (outcome.violation().unwrap_or_else(|| panic!("the run passed: {lines:#?}")).message(), lines)
     }
 }
 

@@ -7,9 +7,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::{NodeCondition, RecoveryGap};
 use os::message::{Child, Port};
 use sim::Time;
+use sim::{NodeCondition, RecoveryGap};
 
 use super::children::ChildProcesses;
 use super::moment::{EventContext, UPTIME};

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use campaign::mistake_of;
 use clients::{Dialect, Protocol};
 use os::message::Output;
 use programs::host::listener::{OutputEvent, OutputListener};
@@ -78,5 +77,5 @@ pub(super) fn pages(draft: &ScenarioDraft, port: u16) -> Result<(Vec<String>, BT
 pub(super) fn rehearse(draft: &ScenarioDraft) -> Result<Option<String>, Error> {
     let listener = OutputListener { traces_calls: false, watch: Box::new(|_, _, _| ()) };
     let CalmRun { outcome, .. } = draft.file()?.run_calmly(Hex(1), listener, &mut |_| ());
-    Ok(outcome.violation().map(|violation| mistake_of(violation).unwrap_or(&violation.explanation).replace('\n', " ")))
+    Ok(outcome.violation().map(|violation| violation.message().replace('\n', " ")))
 }

@@ -3,11 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use campaign::ErrorLog;
 use campaign::map_of;
 use programs::host::periodic::RESUMED;
 use programs::host::shared::SharedVolumes;
 use programs::record::is_sentence;
-use programs::supervision::recovery::ShortfallReporter;
 use programs::supervision::startup::StartupProgress;
 use programs::vocabulary::Vocabulary;
 use sim::knobs::PERIODIC_REQUEST;
@@ -32,7 +32,7 @@ pub(crate) struct RecoveryProperty {
     operator: Operator,
     progress: RunState<RunProgress>,
     volumes: RunState<SharedVolumes>,
-    reporter: ShortfallReporter,
+    errors: RunState<Option<Arc<ErrorLog>>>,
     /// Only a case that waits for a periodic request has it.
     wait: Option<PeriodicRequestWait>,
 }
@@ -56,7 +56,7 @@ impl RecoveryProperty {
             ledger,
             progress: RunState::default(),
             volumes: RunState::default(),
-            reporter: ShortfallReporter::default(),
+            errors: RunState::default(),
             wait: None,
         }
     }
@@ -75,7 +75,7 @@ impl RecoveryProperty {
         if !wait.has_recovered && self.has_recovered() {
             wait.has_recovered = true;
             let late_from = observed.time + (self.description.recover_within / 4).min(BACKLOG_MAX);
-            self.reporter.with_errors(|errors| errors.rhythms.late_from = Some(late_from));
+            self.errors.lock().iter().for_each(|log| log.lock().rhythms.late_from = Some(late_from));
         }
         self.wait = Some(wait);
     }
@@ -106,7 +106,7 @@ impl Liveness<Vocabulary> for RecoveryProperty {
     fn share_state(&self, context: &mut RunContext) {
         context.share(&self.progress);
         SharedVolumes::share(&self.volumes, context);
-        self.reporter.attach(context);
+        *self.errors.lock() = context.get();
     }
 
     /// Lets the faults wait for all nodes, for the set-up, and for a first answer.
@@ -151,25 +151,38 @@ impl Liveness<Vocabulary> for RecoveryProperty {
 
     fn missing(&self) -> String {
         if self.wait.is_some_and(|wait| wait.has_recovered) {
-            self.reporter.with_errors(|errors| errors.rhythms.has_waited_in_vain = true);
+            self.errors.lock().iter().for_each(|log| log.lock().rhythms.has_waited_in_vain = true);
             return "a periodic request did not come".into();
         }
         let progress = self.progress.lock();
-        if let Some(shortfall) = self.reporter.state(progress.startup.shortfall(progress.healed())) {
-            return shortfall;
+        progress
+            .missing_of_clients()
+            .or_else(|| progress.missing_of_operator())
+            .or_else(|| Some(format!("the check on {} did not end", progress.unchecked().next()?)))
+            .or_else(|| Some(progress.turns.open().next()?.missing().1))
+            .unwrap_or_else(|| "the clients did not begin".into())
+    }
+
+    /// A node that is not ready comes before a busy client, and a spin loop after it.
+    fn shortfall(&self) -> Option<sim::Shortfall> {
+        if self.wait.is_some_and(|wait| wait.has_recovered) {
+            return None;
         }
+        let progress = self.progress.lock();
+        let spinning = || progress.startup.spinning().filter(|_| progress.missing_of_clients().is_none());
+        progress.startup.shortfall(progress.healed()).or_else(spinning)
+    }
+}
+
+impl RunProgress {
+    fn missing_of_clients(&self) -> Option<String> {
         // Those that wait or rest depend on the others.
         let is_busy = |stage| {
             [ClientStage::SettingUp, ClientStage::Preparing, ClientStage::Working, ClientStage::Checking]
                 .contains(&stage)
         };
-        let busy = progress.clients.iter().filter(|(_, it)| is_busy(it.stage));
-        let busy = busy.min_by_key(|(_, it)| it.stage == ClientStage::Working && it.has_read);
-        busy.map(|(id, machine)| progress.missing_of_replicas(*id).unwrap_or_else(|| machine.missing(*id)))
-            .or_else(|| self.reporter.state(progress.startup.spinning()))
-            .or_else(|| progress.missing_of_operator())
-            .or_else(|| Some(format!("the check on {} did not end", progress.unchecked().next()?)))
-            .or_else(|| Some(progress.turns.open().next()?.missing().1))
-            .unwrap_or_else(|| "the clients did not begin".into())
+        let busy = self.clients.iter().filter(|(_, it)| is_busy(it.stage));
+        let (id, machine) = busy.min_by_key(|(_, it)| it.stage == ClientStage::Working && it.has_read)?;
+        Some(self.missing_of_replicas(*id).unwrap_or_else(|| machine.missing(*id)))
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim::{Checks, Event, Finding, Observed, PlanEvent, ProcessEvent};
+use sim::{BrokenProperty, Checks, Event, Observed, PlanEvent, ProcessEvent};
 use store::{GroupId, NodeId, Notice, Placement, Roster};
 
 use super::cluster::{Cluster, Group};
@@ -29,7 +29,7 @@ pub(super) struct Goals {
 }
 
 impl Checks<Sharded> for Goals {
-    fn observe(&mut self, observed: &Observed<'_, Sharded>, _: &mut Vec<Finding>) {
+    fn observe(&mut self, observed: &Observed<'_, Sharded>, _: &mut Vec<BrokenProperty>) {
         match observed.what {
             Event::Fact(Noticed(Notice::Reconfigured(group, roster))) => self.reconfigured(*group, roster),
             Event::Fact(Noticed(Notice::Placed(placement))) => self.placed(placement),

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sim::{Checks, Event, Finding, LiveEvent, Observed, PlanEvent, ProcessEvent, Time};
+use sim::{BrokenProperty, Checks, Event, LiveEvent, Observed, PlanEvent, ProcessEvent, Time};
 use store::{ClientId, GroupId, MemberState, NodeId, Notice, Placement, Profile, ReplicaId, Roster, Span, Ticket};
 
 use crate::store::{Noticed, Sharded};
@@ -56,7 +56,7 @@ fn judge(nodes: &[u16], notices: &[Notice]) -> String {
     if found.is_empty() {
         checks.overdue(Duration::ZERO, &mut found);
     }
-    found.iter().map(|Finding { property, flaw }| format!("{property}: {}", flaw.explanation)).collect()
+    found.iter().map(|BrokenProperty { property, claim, .. }| format!("{property}: {claim}")).collect()
 }
 
 #[track_caller]

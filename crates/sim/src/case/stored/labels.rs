@@ -34,9 +34,6 @@ pub const LIMIT_PREFIX: &str = "sim.limit.";
 /// Begins a label whose value is no count.
 pub const PROCESS_PREFIX: &str = "sim.on.";
 
-/// Begins the line about a mistake in a test, which ends a run without a verdict.
-pub const MISTAKE_IN_TEST: &str = "a mistake in the test: ";
-
 /// The property that a script runs to its end.
 pub const SCRIPT: &str = "script";
 

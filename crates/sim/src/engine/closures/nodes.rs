@@ -12,7 +12,8 @@ use super::{Denial, listed, minimal};
 use crate::engine::state_log::SMALL_CLUSTER_MAX;
 use crate::event::debug_text::abridged_state;
 use crate::judge::check::{Extent, Flaw, Witness};
-use crate::judge::property::{Evaluated, Finding, Recovery};
+use crate::judge::claim::Claim;
+use crate::judge::property::{BrokenProperty, Evaluated, Recovery};
 use crate::vocabulary::Time;
 
 /// The number of characters of a state that a failure shows at most.
@@ -72,7 +73,7 @@ impl NodeProperty {
 
     /// Names the nodes without which the closure would hold. If it fails without any, it misses something in all of them.
     #[cold]
-    fn finding(&self, nodes: &[Running<'_>], denial: &Denial, ceased_at: Option<Duration>) -> Finding {
+    fn broken(&self, nodes: &[Running<'_>], denial: &Denial, ceased_at: Option<Duration>) -> BrokenProperty {
         let fails = |nodes: &[Running<'_>]| denial.recurs(|| (self.holds)(nodes));
         let mut evidence = minimal(nodes.to_vec(), fails);
         // A liveness property may rely on seeing all nodes: each part of a ring is broken, however healthy its nodes are.
@@ -96,7 +97,7 @@ impl NodeProperty {
         }
         // A liveness property is violated by what has not happened.
         let witnesses = evidence.iter().filter(|_| self.within.is_none()).map(|node| node.last_step).collect();
-        Finding { property: self.name, flaw: Flaw { explanation, witnesses } }
+        BrokenProperty::new(self.name, Flaw { explanation, witnesses })
     }
 }
 
@@ -126,12 +127,12 @@ impl Inspection {
     }
 
     /// Judges the safety properties.
-    pub(crate) fn check(&mut self, nodes: &[Running<'_>], found: &mut Vec<Finding>) {
+    pub(crate) fn check(&mut self, nodes: &[Running<'_>], found: &mut Vec<BrokenProperty>) {
         for (property, results) in self.each_mut().filter(|(it, results)| it.within.is_none() && !results.has_failed) {
             results.evaluated += 1;
             if let Some(denial) = property.denial(nodes) {
                 results.has_failed = true;
-                found.push(property.finding(nodes, &denial, None));
+                found.push(property.broken(nodes, &denial, None));
             }
         }
     }
@@ -183,14 +184,19 @@ impl Inspection {
         );
     }
 
-    pub(crate) fn overdue(&self, healed: Option<&[Running<'_>]>, since_heal: Duration, found: &mut Vec<Finding>) {
+    pub(crate) fn overdue(
+        &self,
+        healed: Option<&[Running<'_>]>,
+        since_heal: Duration,
+        found: &mut Vec<BrokenProperty>,
+    ) {
         let unmet = self.demands().filter(|(_, bound, results)| since_heal >= *bound && results.met_at.is_none());
         found.extend(unmet.map(|(property, bound, results)| {
             healed
-                .and_then(|nodes| Some(property.finding(nodes, &property.denial(nodes)?, results.ceased_at)))
+                .and_then(|nodes| Some(property.broken(nodes, &property.denial(nodes)?, results.ceased_at)))
                 .unwrap_or_else(|| {
-                    let explanation = format!("the healed nodes did not all run within {bound:?} of the heal");
-                    Finding { property: property.name, flaw: Flaw { explanation, witnesses: Vec::new() } }
+                    let missing = "the healed nodes did not all run".to_owned();
+                    BrokenProperty::without_witness(property.name, Claim::Overdue { missing, bound })
                 })
         }));
     }

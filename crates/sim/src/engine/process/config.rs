@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use super::Io;
 use super::flag::Flag;
-use crate::engine::panics::refuse_test;
+use crate::engine::panics::refuse;
+use crate::judge::claim::Mistake;
 use crate::vocabulary::Protocol;
 
 /// The configurations of a scenario, at most one of each type. Each run has a copy in its context.
@@ -40,7 +41,11 @@ impl<'a, P: Protocol> Io<'a, P> {
     pub fn config<T: Any>(&self) -> &'a T {
         let mut configs = self.cluster.context.get_ref::<Configs>().into_iter().flat_map(|configs| &configs.0);
         let Some((value, config)) = configs.find_map(|config| Some((config.value.downcast_ref()?, config))) else {
-            refuse_test(&format!("{} reads a `{}`, and the scenario has no such `config`", self.id(), type_name::<T>()))
+            refuse(Mistake::InTest(format!(
+                "{} reads a `{}`, and the scenario has no such `config`",
+                self.id(),
+                type_name::<T>()
+            )))
         };
         config.was_read.set();
         value

@@ -6,12 +6,13 @@ use std::any::Any;
 use std::cell::RefCell;
 use std::panic::{self, AssertUnwindSafe, Location};
 
-use crate::case::stored::labels::{MISTAKE_IN_TEST, SCRIPT};
+use crate::case::stored::labels::SCRIPT;
 use crate::engine::panics::{self, NOT_SIMULATED, Panicked};
 use crate::engine::system::Types;
 use crate::engine::world::{Envelope, Pending, Shell, State, World};
-use crate::judge::check::{Class, Flaw, Violation};
-use crate::judge::property::Finding;
+use crate::judge::claim::{Claim, Mistake};
+use crate::judge::finding::Class;
+use crate::judge::property::BrokenProperty;
 use crate::vocabulary::{NodeId, Time};
 
 /// Drives a world for a script.
@@ -91,9 +92,7 @@ impl Driver<'_> {
         let violation = match exit {
             Exit::Violated => return,
             Exit::Bug(payload) => panic::resume_unwind(payload),
-            Exit::Mistake(line) => {
-                observer.violation(Class::Panic, NOT_SIMULATED, format!("{SCRIPT} {MISTAKE_IN_TEST}{line}"))
-            }
+            Exit::Mistake(line) => observer.finding(Class::Panic, NOT_SIMULATED, Claim::Mistake(Mistake::InTest(line))),
             Exit::Failed { .. } if observer.ignores(SCRIPT) => {
                 <dyn Shell>::heal_now(world);
                 return after_step(world.state_mut());
@@ -101,9 +100,8 @@ impl Driver<'_> {
             Exit::Failed { class, place, message } => {
                 // Missing progress has no event that proves it.
                 let witnesses = if class == Class::Liveness { Vec::new() } else { evidence };
-                let flaw = Flaw { explanation: format!("the script failed at {place}: {message}"), witnesses };
-                // A smaller case must fail at the same line.
-                Violation { identity: place, ..observer.violation_of(class, Finding { property: SCRIPT, flaw }) }
+                let claim = Claim::ScriptFailed { place, message };
+                observer.finding_of(class, BrokenProperty { property: SCRIPT, claim, witnesses })
             }
         };
         observer.fail(violation);

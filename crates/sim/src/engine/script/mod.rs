@@ -14,7 +14,7 @@ use self::driver::{Driver, Scripted};
 pub use self::messages::InFlight;
 use super::process::{MessageOf, Process};
 use super::world::State;
-use crate::judge::check::Class;
+use crate::judge::finding::Class;
 use crate::vocabulary::{NodeId, Time};
 
 /// The run of one seed, in the hands of a script. `N` is the type of the nodes.

@@ -27,9 +27,9 @@ impl State {
     pub(super) fn judge_calls(&mut self, slot: Slot, event: &LiveEvent<'_, AnyCalls>) {
         let (Step { time, number, .. }, host) = (self.observer.step, &self.hosts[slot].state);
         let observed = Observed::new(time, number, host.id, host.incarnation, event);
-        self.call_checks.iter_mut().for_each(|checks| checks.observe(&observed, &mut self.observer.findings));
-        if !self.observer.findings.is_empty() {
-            self.observer.fail_by_findings(host.id);
+        self.call_checks.iter_mut().for_each(|checks| checks.observe(&observed, &mut self.observer.broken));
+        if !self.observer.broken.is_empty() {
+            self.observer.fail_by_properties(host.id);
         }
     }
 

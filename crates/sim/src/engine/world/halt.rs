@@ -8,7 +8,8 @@ use crate::engine::halt::{HALTED, Halt};
 use crate::engine::probe::Probe;
 use crate::engine::process::Signal;
 use crate::engine::process::sharing::install_shared;
-use crate::judge::check::Class;
+use crate::judge::claim::Claim;
+use crate::judge::finding::Class;
 use crate::judge::survival::Service;
 
 impl Due {
@@ -52,7 +53,7 @@ impl State {
     }
 
     fn end_by_halt(&mut self, explanation: String) {
-        self.observer.fail(self.observer.violation(Class::Limit, HALTED, explanation));
+        self.observer.fail(self.observer.finding(Class::Limit, HALTED, Claim::Text(explanation)));
     }
 
     /// Keeps each disk as its process sees it, with the page cache.

@@ -5,10 +5,9 @@ use std::time::Duration;
 use super::{Host, Shell, State};
 use crate::case::stored::labels::RECOVERY;
 use crate::engine::disk::Condition;
-use crate::judge::check::Flaw;
-use crate::judge::claim::EngineClaim;
+use crate::judge::claim::Claim;
 use crate::judge::context::RunContext;
-use crate::judge::property::Finding;
+use crate::judge::property::BrokenProperty;
 use crate::judge::survival::NodeDamage;
 use crate::vocabulary::{NodeId, Time};
 
@@ -57,7 +56,6 @@ impl dyn Shell {
         let is_excused = |id| context.get_ref::<AwaitedClients>().is_some_and(|it| (it.is_excused)(id, context));
         let Some(client) = self.hung_clients(finish_by).find(|id| !is_excused(*id)) else { return };
         let bound = finish_by - self.cluster.heal_at + patience;
-        let explanation = self.state_claim(&EngineClaim::Hung { client, bound });
-        self.fail_by_progress(Finding { property: RECOVERY, flaw: Flaw { explanation, witnesses: Vec::new() } });
+        self.fail_by_progress(BrokenProperty::without_witness(RECOVERY, Claim::Hung { client, bound }));
     }
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::{Phase, Shell, Slot};
 use crate::engine::closures::Running;
 use crate::judge::check::Witness;
-use crate::judge::property::Finding;
+use crate::judge::property::BrokenProperty;
 use crate::vocabulary::Time;
 
 impl dyn Shell {
@@ -25,8 +25,8 @@ impl dyn Shell {
         let (mut inspection, mut found) = (self.inspection.take(), Vec::new());
         inspection.iter_mut().for_each(|inspection| inspection.check(&self.running(), &mut found));
         self.inspection = inspection;
-        self.observer.findings.append(&mut found);
-        self.observer.fail_by_findings(id);
+        self.observer.broken.append(&mut found);
+        self.observer.fail_by_properties(id);
         self.inspect_progress();
     }
 
@@ -58,7 +58,7 @@ impl dyn Shell {
     }
 
     /// Adds the closures whose bound has passed.
-    pub(super) fn find_overdue_closures(&self, since_heal: Duration, found: &mut Vec<Finding>) {
+    pub(super) fn find_overdue_closures(&self, since_heal: Duration, found: &mut Vec<BrokenProperty>) {
         self.inspection.iter().for_each(|inspection| inspection.overdue(self.healed().as_deref(), since_heal, found));
     }
 

@@ -91,8 +91,9 @@ use crate::engine::system::{System, Types};
 use crate::engine::tickets::{Ticket, Tickets};
 use crate::event::{Event, LiveEvent, Record};
 use crate::judge::calls::CallChecks;
-use crate::judge::check::{Observed, Violation};
+use crate::judge::check::Observed;
 use crate::judge::context::RunContext;
+use crate::judge::finding::Finding;
 use crate::judge::property::Checks;
 use crate::judge::survival::{Service, Survival};
 use crate::vocabulary::{
@@ -409,7 +410,7 @@ impl<S: Types> World<S> {
     }
 
     /// The violation, if there is one.
-    pub fn violation(&self) -> Option<&Violation> {
+    pub fn violation(&self) -> Option<&Finding> {
         self.state.observer.violation.as_deref()
     }
 
@@ -476,9 +477,9 @@ impl<S: Types> World<S> {
         let Step { time, number, .. } = observer.step;
         let observed = Observed::new(time, number, host.id, host.incarnation, event);
         self.survival.observe(&observed);
-        self.checks.observe(&observed, &mut observer.findings);
-        if !observer.findings.is_empty() {
-            observer.fail_by_findings(host.id);
+        self.checks.observe(&observed, &mut observer.broken);
+        if !observer.broken.is_empty() {
+            observer.fail_by_properties(host.id);
         }
         if matches!(self.state.phase, Phase::Liveness(_)) && self.checks.met() {
             self.body().look_for_progress();

@@ -14,7 +14,7 @@ use crate::engine::tickets::Ticket;
 use crate::event::Event;
 use crate::judge::caveats::Caveats;
 use crate::judge::check::WarmUp;
-use crate::judge::property::{Checks, Evaluated, Finding, Recovery};
+use crate::judge::property::{BrokenProperty, Checks, Evaluated, Recovery};
 use crate::judge::survival::{Damage, Permission, Recoverable, Strike, Survival};
 use crate::vocabulary::{DiskError, Fact, NodeId, Request, Time};
 
@@ -67,7 +67,7 @@ pub(crate) trait Shell {
     fn readiness(&self) -> WarmUp;
     fn met(&self) -> bool;
     fn bounds(&self, bounds: &mut Vec<Duration>);
-    fn find_overdue(&self, since_heal: Duration, found: &mut Vec<Finding>);
+    fn find_overdue(&self, since_heal: Duration, found: &mut Vec<BrokenProperty>);
     fn recoveries(&self, recoveries: &mut Vec<Recovery>);
     fn properties(&self, properties: &mut Vec<Evaluated>);
     fn reached(&self, goals: &mut BTreeMap<&'static str, u64>);
@@ -235,7 +235,7 @@ impl<S: Types> Shell for World<S> {
         self.state.inspection.iter().for_each(|inspection| inspection.bounds(bounds));
     }
 
-    fn find_overdue(&self, since_heal: Duration, found: &mut Vec<Finding>) {
+    fn find_overdue(&self, since_heal: Duration, found: &mut Vec<BrokenProperty>) {
         self.checks.overdue(since_heal, found);
         self.state.call_checks.iter().for_each(|checks| checks.overdue(since_heal, found));
         <dyn Shell>::find_overdue_closures(self, since_heal, found);

@@ -14,8 +14,9 @@ use crate::case::model::{Action, Aim, Cue, Item, Trigger};
 use crate::case::operator::Membership;
 use crate::case::parts::{Fault, Network};
 use crate::event::{Event, PlanEvent};
-use crate::judge::check::{Class, Violation, WarmUp};
-use crate::judge::claim::EngineClaim;
+use crate::judge::check::WarmUp;
+use crate::judge::claim::Claim;
+use crate::judge::finding::{Class, Finding};
 use crate::vocabulary::{Mixer, Salts, Seed, Time};
 
 /// The time between two looks at a cluster that warms up. It also keeps the origin in its place when shrinking changes a latency.
@@ -140,9 +141,9 @@ impl dyn Shell {
         match self.readiness() {
             WarmUp::Starting(id, missing) if self.now().as_duration() >= bound => {
                 self.note(0, &Event::Plan(PlanEvent::Demanded));
-                let explanation = self.state_claim(&EngineClaim::NotReady { bound, missing });
-                let violation = self.observer.violation(Class::Liveness, "sim::not_ready", explanation);
-                self.fail_with_threads(Violation { node: Some(id), ..violation });
+                let violation =
+                    self.observer.finding(Class::Liveness, "sim::not_ready", Claim::NotReady { missing, bound });
+                self.fail_with_threads(Finding { node: Some(id), ..violation });
             }
             WarmUp::Starting(..) => self.schedule_after(POLL_NS, Due::WarmUp(unanswered)),
             WarmUp::Unanswered if unanswered < UNANSWERED_POLLS_MAX => {

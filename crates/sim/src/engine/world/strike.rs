@@ -18,7 +18,7 @@ use crate::engine::process::Effect;
 use crate::engine::system::Types;
 use crate::event::{Event, PlanEvent};
 use crate::judge::check::WarmUp;
-use crate::judge::property::Finding;
+use crate::judge::property::BrokenProperty;
 use crate::judge::survival::{Permission, Service, Strike};
 use crate::vocabulary::{Address, Domain, Fact, Hex, NodeId, Request, Time};
 
@@ -422,8 +422,8 @@ impl dyn Shell {
 
     fn fail_if_overdue(&mut self, since_heal: Duration) {
         let (ignored, mut overdue) = self.overdue(since_heal);
-        if let Some(finding) = overdue.pop() {
-            self.fail_by_progress(finding);
+        if let Some(broken) = overdue.pop() {
+            self.fail_by_progress(broken);
         } else if !ignored.is_empty() && self.overdue(Duration::MAX).1.is_empty() && !self.is_watching() {
             // Only ignored progress is missing, and the run would wait for it for ever.
             self.phase = Phase::Over;
@@ -432,10 +432,10 @@ impl dyn Shell {
 
     /// Returns the progress that is missing at this time after the heal: first that of ignored properties, then all
     /// other.
-    fn overdue(&self, since_heal: Duration) -> (Vec<Finding>, Vec<Finding>) {
+    fn overdue(&self, since_heal: Duration) -> (Vec<BrokenProperty>, Vec<BrokenProperty>) {
         let mut overdue = Vec::new();
         self.find_overdue(since_heal, &mut overdue);
-        overdue.into_iter().partition(|finding| self.observer.ignores(finding.property))
+        overdue.into_iter().partition(|broken| self.observer.ignores(broken.property))
     }
 
     fn schedule_demands(&mut self) {

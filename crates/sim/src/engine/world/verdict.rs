@@ -7,9 +7,9 @@ use crate::case::spec::FaultClass;
 use crate::case::stored::labels::RECOVERY;
 use crate::engine::panics::Panicked;
 use crate::event::{Event, Remark};
-use crate::judge::check::{Class, Flaw, Violation};
-use crate::judge::claim::{ClaimLog, EngineClaim};
-use crate::judge::property::Finding;
+use crate::judge::claim::Claim;
+use crate::judge::finding::{Class, Finding};
+use crate::judge::property::BrokenProperty;
 use crate::judge::survival::{Recoverable, Service};
 use crate::vocabulary::{NodeId, Refusal, Time};
 
@@ -39,21 +39,19 @@ impl State {
     fn fail_by_limit(&mut self, in_flight: usize) {
         let limits = self.limits;
         let (signature, claim) = if self.events_now >= limits.events_at_once {
-            ("sim::no_progress", EngineClaim::Livelock { events: self.events_now })
+            ("sim::no_progress", Claim::Livelock { events: self.events_now })
         } else if in_flight >= limits.messages_in_flight {
-            ("sim::message_storm", EngineClaim::MessageStorm { messages: in_flight })
+            ("sim::message_storm", Claim::MessageStorm { messages: in_flight })
         } else {
-            ("sim::too_many_events", EngineClaim::Endless { events: self.observer.step.number })
+            ("sim::too_many_events", Claim::Endless { events: self.observer.step.number })
         };
-        self.observer.fail(self.observer.violation(Class::Limit, signature, self.state_claim(&claim)));
+        self.observer.fail(self.observer.finding(Class::Limit, signature, claim));
     }
 
-    /// Logs a claim, unless an earlier violation stands, and returns its message.
-    pub(super) fn state_claim(&self, claim: &EngineClaim) -> String {
-        if self.observer.violation.is_none() {
-            ClaimLog::note_claim(&self.cluster.context, claim);
-        }
-        claim.message()
+    /// Fails the run by a process that has failed by itself.
+    fn fail_by_process(&mut self, slot: Slot, class: Class, signature: &str, claim: Claim) {
+        let finding = self.observer.finding(class, signature, claim);
+        self.observer.fail(Finding { node: Some(self.id(slot)), ..finding });
     }
 
     /// A process may refuse to serve only after a fault that its scenario classes as detected.
@@ -62,9 +60,7 @@ impl State {
         if self.hosts[slot].suffered.iter().any(|kind| self.faults.class(kind) == FaultClass::Detected) {
             return;
         }
-        let explanation = self.state_claim(&EngineClaim::Refused { node: self.id(slot), reason: refusal.to_string() });
-        let violation = self.observer.violation(Class::Safety, "sim::refused", explanation);
-        self.observer.fail(Violation { identity: refusal.0.clone(), node: Some(self.id(slot)), ..violation });
+        self.fail_by_process(slot, Class::Safety, "sim::refused", Claim::Refused { reason: refusal.0.clone() });
     }
 
     /// A process stopped itself without an excuse.
@@ -73,12 +69,9 @@ impl State {
         if self.observer.is_halted {
             return;
         }
-        let id = self.id(slot);
         let had_disk_errors = self.hosts[slot].state.is_disk_excuse_over;
-        let explanation =
-            self.state_claim(&EngineClaim::Stopped { process: id, reason: reason.to_owned(), had_disk_errors });
-        let violation = self.observer.violation(Class::Safety, "sim::stopped", explanation);
-        self.observer.fail(Violation { identity: reason.to_owned(), node: Some(id), ..violation });
+        let claim = Claim::Stopped { reason: reason.to_owned(), had_disk_errors };
+        self.fail_by_process(slot, Class::Safety, "sim::stopped", claim);
     }
 
     /// Returns a client that has not finished, and has asked in vain since before this time. A client need not know how to avoid a node
@@ -106,22 +99,15 @@ impl dyn Shell {
     #[cold]
     pub(super) fn fail_by_panic(&mut self, slot: Slot, panicked: Panicked) {
         self.abandon();
-        let (id, Panicked { file, line, message, verdict }) = (self.id(slot), panicked);
-        let (signature, identity, explanation) = match verdict {
-            Some((signature, identity)) => (signature, identity, format!("{id} {message}")),
-            None => {
-                let identity = format!("{file}: {message}");
-                let location = (!file.is_empty()).then_some((file, line));
-                ("sim::panic", identity, self.state_claim(&EngineClaim::Panicked { process: id, location, message }))
-            }
-        };
-        let violation = self.observer.violation(Class::Panic, signature, explanation);
-        self.observer.fail(Violation { identity, node: Some(id), ..violation });
+        let Panicked { file, line, message, verdict } = panicked;
+        let location = (!file.is_empty()).then_some((file, line));
+        let (signature, claim) = verdict.unwrap_or(("sim::panic", Claim::Panicked { location, message }));
+        self.fail_by_process(slot, Class::Panic, signature, claim);
     }
 
     /// Handles overdue progress. It is a failure only if the healed core could have made it.
     #[cold]
-    pub(super) fn fail_by_progress(&mut self, finding: Finding) {
+    pub(super) fn fail_by_progress(&mut self, broken: BrokenProperty) {
         self.phase = Phase::Over;
         // The survival budget does not limit a script, so it cannot excuse one.
         match if self.faults.protocol.is_scripted { Recoverable::Yes } else { self.recoverable(&self.damage()) } {
@@ -132,11 +118,11 @@ impl dyn Shell {
                 self.stuck = Some(Stuck::Unrecoverable("a node of the healed core refused to serve"));
             }
             Recoverable::Yes => {
-                let violation = self.observer.violation_of(Class::Liveness, finding);
+                let violation = self.observer.finding_of(Class::Liveness, broken);
                 self.fail_with_threads(violation);
             }
             Recoverable::No(reason) => self.stuck = Some(Stuck::Unrecoverable(reason)),
-            Recoverable::Unknown => self.stuck = Some(Stuck::Unknown(finding.flaw.explanation)),
+            Recoverable::Unknown => self.stuck = Some(Stuck::Unknown(broken.claim.to_string())),
         }
     }
 
@@ -144,12 +130,11 @@ impl dyn Shell {
     pub(crate) fn fail_if_unserved(&mut self, finish_by: Time, patience: Duration) {
         let Some(client) = self.unserved(finish_by) else { return };
         let bound = finish_by - self.cluster.heal_at + patience;
-        let explanation = self.state_claim(&EngineClaim::Unserved { client, bound });
-        self.fail_by_progress(Finding { property: RECOVERY, flaw: Flaw { explanation, witnesses: Vec::new() } });
+        self.fail_by_progress(BrokenProperty::without_witness(RECOVERY, Claim::Unserved { client, bound }));
     }
 
     /// Fails a run without progress. Its trace tells what each thread waits for.
-    pub(super) fn fail_with_threads(&mut self, violation: Violation) {
+    pub(super) fn fail_with_threads(&mut self, violation: Finding) {
         self.observer.fail(violation);
         if !self.observer.is_tracing() {
             return;

@@ -16,7 +16,7 @@ use crate::case::stored::Case;
 use crate::case::stored::knobs::{INSTRUMENTED, THREAD_SCHEDULE, is_choice};
 use crate::case::stored::labels::SCRIPT;
 use crate::engine::outcome::Outcome;
-use crate::judge::check::Class;
+use crate::judge::finding::Class;
 use crate::vocabulary::property_of;
 
 /// The marks of one failure.
@@ -52,7 +52,7 @@ impl Cause {
     /// Whether a run fails with the same signature and identity.
     pub(super) fn is_shown_by(&self, outcome: &Outcome) -> bool {
         let shown = outcome.violation().filter(|shown| shown.signature == self.signature);
-        shown.is_some_and(|shown| comparable(&shown.signature, &shown.identity) == self.identity)
+        shown.is_some_and(|shown| comparable(&shown.signature, shown.identity().as_str()) == self.identity)
     }
 
     /// Demands the work of the original run from each candidate, because the property also fails without any.

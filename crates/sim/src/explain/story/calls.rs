@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use super::events::Events;
 use super::messages::Message;
 use crate::event::{Event, Input, Record};
-use crate::judge::check::Violation;
+use crate::judge::finding::Finding;
 use crate::vocabulary::{NodeId, OperationId, SegmentKind, Span};
 
 /// The number of calls with a retry that are shown besides the evidence. Their effect may show only in the answer to another call.
@@ -51,7 +51,7 @@ struct Attempt {
 }
 
 impl Calls {
-    pub(super) fn of(events: &Events, violation: &Violation) -> Calls {
+    pub(super) fn of(events: &Events, violation: &Finding) -> Calls {
         let (mut calls, mut all) = (Calls::default(), all_calls(events));
         let marks = violation.witnesses.iter().map(|it| (it.event, it.node));
         let marks: Vec<(u64, NodeId)> = marks.chain(violation.node.map(|node| (violation.event, node))).collect();

@@ -12,7 +12,7 @@ use super::messages::Message;
 use crate::engine::state_log::NodeState;
 use crate::event::debug_text::{Difference, Kind, differences};
 use crate::event::{Event, Record};
-use crate::judge::check::Violation;
+use crate::judge::finding::Finding;
 use crate::vocabulary::NodeId;
 
 /// The number of last steps whose changes are kept.
@@ -108,8 +108,9 @@ impl Changes {
     }
 
     /// Returns the steps by their event and node, the most telling first.
-    pub(super) fn ranked(&self, violation: &Violation) -> Vec<(u64, NodeId)> {
-        let named = self.named_values(violation);
+    pub(super) fn ranked(&self, violation: &Finding) -> Vec<(u64, NodeId)> {
+        let message = violation.message();
+        let named = self.named_values(&message);
         let (mut ages, mut ranked) = (BTreeMap::new(), BTreeSet::new());
         for (&(event, node), fields) in self.steps.iter().rev() {
             let cost = |index: usize| {
@@ -127,9 +128,9 @@ impl Changes {
     }
 
     /// Returns the values in the first line of the explanation that few changes have.
-    fn named_values<'a>(&self, violation: &'a Violation) -> BTreeSet<&'a str> {
+    fn named_values<'a>(&self, message: &'a str) -> BTreeSet<&'a str> {
         let mut mentions = BTreeMap::new();
-        mentions.extend(violation.explanation.lines().take(1).flat_map(values).map(|value| (value, 0)));
+        mentions.extend(message.lines().take(1).flat_map(values).map(|value| (value, 0)));
         for value in self.steps.values().flatten().flat_map(|field| values(&field.text)) {
             mentions.get_mut(value).into_iter().for_each(|count| *count += 1);
         }

@@ -13,7 +13,7 @@ use super::steps::{Recent, Steps};
 use super::{Part, Story, StoryLine, System};
 use crate::case::stored::labels::is_reserved;
 use crate::event::{DiskEvent, Event, Input, ProcessEvent, Record, Taken};
-use crate::judge::check::{Class, Violation};
+use crate::judge::finding::{Class, Finding};
 use crate::vocabulary::{NodeId, SegmentKind};
 
 /// A run is short if its story has at most so many lines.
@@ -37,7 +37,7 @@ const TEXTS_MAX: usize = 4;
 /// What the lines of a run are made from.
 pub(super) struct Detail<'a> {
     events: &'a Events,
-    violation: &'a Violation,
+    violation: &'a Finding,
     system: System,
     steps: Steps<'a>,
     calls: Calls,
@@ -45,7 +45,7 @@ pub(super) struct Detail<'a> {
 }
 
 impl<'a> Detail<'a> {
-    pub(super) fn new(events: &'a Events, violation: &'a Violation, system: System, changes: &'a Changes) -> Self {
+    pub(super) fn new(events: &'a Events, violation: &'a Finding, system: System, changes: &'a Changes) -> Self {
         let (steps, calls) = (Steps::new(events, violation, system), Calls::of(events, violation));
         Detail { events, violation, system, steps, calls, changes }
     }

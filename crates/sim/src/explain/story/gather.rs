@@ -10,7 +10,7 @@ use super::files::Files;
 use super::names::{NodeNames, wording};
 use crate::case::stored::labels::{OPERATOR_FACT, UNFINISHED_FACT};
 use crate::event::{DiskEvent, Event, PlanEvent, ProcessEvent, Record, TracedEvent};
-use crate::judge::check::Violation;
+use crate::judge::finding::Finding;
 use crate::vocabulary::{NodeId, OperationId, Time};
 
 /// The number of records to keep before each piece of evidence.
@@ -50,7 +50,7 @@ pub(super) struct Gathered {
 }
 
 impl Gathered {
-    pub(super) fn about(violation: &Violation) -> Gathered {
+    pub(super) fn about(violation: &Finding) -> Gathered {
         let witnesses = violation.witnesses.iter();
         Gathered {
             events: witnesses.clone().map(|witness| witness.event).chain([violation.event]).collect(),
@@ -215,7 +215,8 @@ fn is_state(event: &TracedEvent) -> bool {
 mod tests {
     use super::*;
     use crate::event::Stated;
-    use crate::judge::check::{Class, Witness};
+    use crate::judge::check::Witness;
+    use crate::judge::finding::Class;
     use crate::vocabulary::{Digest, Hex, Time};
 
     /// Records about other subjects and far from the evidence are dropped.
@@ -223,16 +224,8 @@ mod tests {
     fn memory_is_bounded_for_a_long_run() {
         let (first, last) = (100_000, 300_000);
         let witness = |event| Witness { node: NodeId::node(1), event, time: Time::ZERO, subject: 7 };
-        let violation = Violation {
-            class: Class::Safety,
-            signature: String::new(),
-            identity: String::new(),
-            node: None,
-            time: Time::ZERO,
-            event: last,
-            explanation: String::new(),
-            witnesses: vec![witness(first), witness(last)],
-        };
+        let found = Finding::new(Class::Safety, "", crate::Claim::Text(String::new()), Time::ZERO, last);
+        let violation = Finding { witnesses: vec![witness(first), witness(last)], ..found };
         let mut gathered = Gathered::about(&violation);
         for event in 1..=last {
             let what = Event::Fact(Stated { label: "has", subject: Hex(event % 8), fact: String::new() });

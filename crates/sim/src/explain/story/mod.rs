@@ -1,7 +1,7 @@
 //! The story of a failure: its explanation on one screen.
 //!
 //! A failed run has thousands of events, and nearly all of them are unrelated to the failure. A story shows the
-//! contradicting events that the [`Violation`] names and the messages that link them. It adds the faults that struck
+//! contradicting events that the [`Finding`] names and the messages that link them. It adds the faults that struck
 //! these nodes in between, and other facts about the same subject. It counts the lines that do not fit.
 //!
 //! The story of a report also has the inputs of the processes: all steps of a short run, or else those before the evidence.
@@ -55,7 +55,7 @@ use std::fmt;
 use crate::case::spec::{Spec, is_hosted};
 use crate::engine::state_log::NodeState;
 use crate::event::Record;
-use crate::judge::check::{Class, Violation};
+use crate::judge::finding::{Class, Finding};
 use crate::vocabulary::Time;
 
 use changes::Changes;
@@ -115,7 +115,7 @@ pub enum Part {
 
 /// Builds the story of a violation from the records of a run.
 pub struct StoryTeller {
-    violation: Violation,
+    violation: Finding,
     gathered: Gathered,
     /// The number of records so far.
     heard: u64,
@@ -145,7 +145,7 @@ enum System {
 
 impl StoryTeller {
     /// Creates a teller for this violation. It needs all records of the run with the violation, from the start.
-    pub fn about(violation: &Violation) -> StoryTeller {
+    pub fn about(violation: &Finding) -> StoryTeller {
         StoryTeller {
             violation: violation.clone(),
             gathered: Gathered::about(violation),
@@ -446,7 +446,7 @@ mod tests {
         record(event, None, Event::Plan(PlanEvent::Struck { item, nodes, withheld }))
     }
 
-    fn violation(class: Class, event: u64, witnesses: &[(u64, u64, u64)]) -> Violation {
+    fn violation(class: Class, event: u64, witnesses: &[(u64, u64, u64)]) -> Finding {
         let time = |event: u64| Time::from_nanos(event * 1_000_000);
         let witness = |(event, node, subject): &(u64, u64, u64)| Witness {
             node: n(*node),
@@ -454,19 +454,12 @@ mod tests {
             time: time(*event),
             subject: *subject,
         };
-        Violation {
-            class,
-            signature: "promise::once".into(),
-            identity: String::new(),
-            node: None,
-            time: time(event),
-            event,
-            explanation: "it was promised twice".into(),
-            witnesses: witnesses.iter().map(witness).collect(),
-        }
+        let claim = crate::Claim::Text("it was promised twice".into());
+        let found = Finding::new(class, "promise::once", claim, time(event), event);
+        Finding { witnesses: witnesses.iter().map(witness).collect(), ..found }
     }
 
-    fn story_of(violation: &Violation, records: &[Record]) -> Story {
+    fn story_of(violation: &Finding, records: &[Record]) -> Story {
         let mut teller = StoryTeller::about(violation);
         records.iter().for_each(|record| teller.hear(record));
         teller.tell()
@@ -697,7 +690,7 @@ sim: events that led to the failure; `>` marks the evidence
     fn long_operation_leaves_room_for_its_reply() {
         let (operation, reply) = (format!("put {} 5", "x".repeat(100)), format!("now {} 6", "y".repeat(100)));
         let witness = Witness { node: c(1), event: 2, time: Time::ZERO, subject: 0 };
-        let wrong = Violation { witnesses: vec![witness], ..violation(Class::Safety, 2, &[]) };
+        let wrong = Finding { witnesses: vec![witness], ..violation(Class::Safety, 2, &[]) };
         let story = story_of(&wrong, &[invoked(1, 1, 3, &operation), answered(2, 1, 3, &reply)]);
         assert!(story.lines[0].text.ends_with(&operation), "{story}");
         assert!(story.lines[1].text.ends_with(&format!("xxx (41 more characters) is answered {reply}")), "{story}");
@@ -738,13 +731,15 @@ sim: events that led to the failure; `>` marks the evidence
             sent(3, 2, 1, 1, "divide by 0"),
             arrived(4, 2, 1, 3, 2, Taken::Handled),
         ];
-        let panic = Violation { node: Some(n(1)), ..violation(Class::Panic, 4, &[]) };
+        let claim = crate::Claim::Panicked { location: None, message: "no quotient".into() };
+        let panic = Finding { node: Some(n(1)), claim, ..violation(Class::Panic, 4, &[]) };
         let texts: Vec<String> = story_of(&panic, &records).lines.into_iter().map(|line| line.text).collect();
         let expected = [
             "n3 -> n1  add 1, arrives 0.002s",
             "n1        has 1",
             "n2 -> n1  divide by 0, arrives 0.004s",
             "n1        from n2",
+            "n1        failed: no quotient",
         ];
         assert_eq!(texts, expected);
     }

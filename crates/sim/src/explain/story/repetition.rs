@@ -201,23 +201,13 @@ impl Repetition {
 mod tests {
     use super::*;
     use crate::event::TracedEvent;
-    use crate::judge::check::{Class, Violation};
+    use crate::judge::finding::{Class, Finding};
     use crate::vocabulary::Digest;
 
     /// Whether a client retries whose 20 calls after the heal have these operations, and all the same reply.
     fn retries(operation: fn(u32) -> String) -> bool {
         let (client, end) = (NodeId::client(1), Time::from_nanos(41));
-        let (signature, identity, explanation, witnesses) = Default::default();
-        let violation = Violation {
-            class: Class::Liveness,
-            signature,
-            identity,
-            node: None,
-            time: end,
-            event: 41,
-            explanation,
-            witnesses,
-        };
+        let violation = Finding::new(Class::Liveness, "", crate::Claim::Text(String::new()), end, 41);
         let call = |ordinal| -> [TracedEvent; 2] {
             let id = OperationId { client, ordinal };
             [Event::Invoked { id, operation: operation(ordinal) }, Event::Responded { id, reply: "same".into() }]

@@ -13,7 +13,7 @@ use super::{Draft, Rank, System};
 use crate::case::parts::{Family, FaultKind};
 use crate::case::stored::labels::UNFINISHED_FACT;
 use crate::event::{ClockEvent, Death, DiskEvent, Event, ProcessEvent, Record, SignalEvent, TracedEvent};
-use crate::judge::check::{Class, Violation};
+use crate::judge::finding::{Class, Finding};
 use crate::vocabulary::{NodeId, Time};
 
 /// The number of messages to follow back from the violation.
@@ -38,9 +38,9 @@ const LAST_ACTIONS: [usize; 2] = [8, 4];
 const LOSSES_FIRST: usize = 2;
 
 /// Returns the candidate lines for a safety violation or a panic, and the kept records.
-pub(super) fn drafts(violation: &Violation, gathered: Gathered, system: System) -> (Vec<Draft>, Events) {
+pub(super) fn drafts(violation: &Finding, gathered: Gathered, system: System) -> (Vec<Draft>, Events) {
     let (mut subjects, struck_writes) = (gathered.subjects().clone(), gathered.struck_writes().clone());
-    let explanation = (system == System::Executables).then(|| violation.explanation.clone());
+    let explanation = (system == System::Executables).then(|| violation.message());
     if system == System::Executables {
         // The facts of a supervisor, such as "is ready", share this subject and nothing else.
         subjects.remove(&0);
@@ -81,7 +81,7 @@ struct Mark {
 }
 
 /// Returns the witnesses of a violation, and the event of its detection.
-fn marks(violation: &Violation) -> BTreeSet<Mark> {
+fn marks(violation: &Finding) -> BTreeSet<Mark> {
     let witnesses = violation.witnesses.iter();
     let mut marks: BTreeSet<Mark> =
         witnesses.map(|it| Mark { event: it.event, node: Some(it.node), subject: Some(it.subject) }).collect();
@@ -317,10 +317,11 @@ impl Slice {
     }
 
     /// Returns the line of a panic. It has no record of its own.
-    fn panic(&self, violation: &Violation) -> Option<Draft> {
+    fn panic(&self, violation: &Finding) -> Option<Draft> {
         let node = violation.node.filter(|_| violation.class == Class::Panic)?;
         let (ordinal, _) = self.events.of(violation.event).next_back()?;
-        let text = violation.explanation.strip_prefix(&format!("{node} "))?.lines().next()?;
+        let claim = violation.claim.to_string();
+        let text = claim.lines().next()?;
         Some(self.draft_of_rank(
             ordinal,
             (Rank::Evidence, 0),

@@ -8,7 +8,7 @@ use super::events::{Events, Source};
 use super::messages::Message;
 use crate::case::stored::labels::{ASSERTION_PREFIX, is_reserved};
 use crate::event::{DiskEvent, Event, Input, ProcessEvent, Record};
-use crate::judge::check::{Class, Violation};
+use crate::judge::finding::{Class, Finding};
 use crate::vocabulary::{NodeId, SegmentKind, content_hash};
 
 /// A message counts as this many steps back. So the last inputs of a node come before those of their senders.
@@ -37,7 +37,7 @@ pub(super) struct Recent<'a> {
 }
 
 impl<'a> Steps<'a> {
-    pub(super) fn new(events: &'a Events, violation: &Violation, system: System) -> Steps<'a> {
+    pub(super) fn new(events: &'a Events, violation: &Finding, system: System) -> Steps<'a> {
         let mut records: BTreeMap<Key, Vec<u64>> = BTreeMap::new();
         let mut programs = BTreeMap::new();
         // The report has the output of a process that has failed by itself.
@@ -81,7 +81,7 @@ impl<'a> Steps<'a> {
     }
 
     /// Returns the steps before the evidence, the nearest first. A step that repeats, such as a heartbeat, comes once.
-    pub(super) fn recent(&self, violation: &Violation) -> Vec<Recent<'_>> {
+    pub(super) fn recent(&self, violation: &Finding) -> Vec<Recent<'_>> {
         let mut open = BTreeSet::new();
         open.extend(
             self.starts(violation).into_iter().map(|(distance, (node, event))| (distance, Reverse(event), node)),
@@ -112,7 +112,7 @@ impl<'a> Steps<'a> {
     }
 
     /// Returns the steps at which the search begins, each with its distance.
-    fn starts(&self, violation: &Violation) -> Vec<(u64, Key)> {
+    fn starts(&self, violation: &Finding) -> Vec<(u64, Key)> {
         let mut starts: Vec<(u64, Key)> = violation.witnesses.iter().map(|it| (1, (it.node, it.event))).collect();
         let has_evidence = |node| violation.node == Some(node) || violation.witnesses.iter().any(|it| it.node == node);
         starts.extend(violation.node.map(|node| (0, (node, violation.event))));
@@ -123,8 +123,7 @@ impl<'a> Steps<'a> {
         let mut nodes: Vec<NodeId> = self.records.keys().map(|(node, _)| *node).collect();
         nodes.dedup();
         for node in nodes.into_iter().filter(|node| is_stuck || !has_evidence(*node)) {
-            let is_named =
-                violation.explanation.split(|it: char| !it.is_alphanumeric()).any(|it| it == node.to_string());
+            let is_named = violation.message().split(|it: char| !it.is_alphanumeric()).any(|it| it == node.to_string());
             let distance = if is_named { 1 } else { (1 + u64::from(node.is_client())) * MESSAGE_DISTANCE + 1 };
             starts.extend((is_named || is_stuck || is_coarse).then_some((distance, (node, violation.event))));
             // The progress has ended there.

@@ -9,14 +9,14 @@ use super::phrase::{abridged_error, describe, phrase, phrase_text};
 use super::slice::{blocks_messages, phrase_alone};
 use super::{Draft, Rank, sort};
 use crate::event::{Event, PlanEvent, ProcessEvent, Record};
-use crate::judge::check::{Class, Violation};
+use crate::judge::finding::{Class, Finding};
 use crate::vocabulary::NodeId;
 
 /// The number of final events shown for a run that exceeded a limit.
 const LAST_EVENTS: usize = 12;
 
 /// Returns the candidate lines for a run that is stuck or does not end, and the kept records.
-pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> (Vec<Draft>, Events) {
+pub(super) fn drafts(violation: &Finding, gathered: Gathered) -> (Vec<Draft>, Events) {
     let mut drafts = Vec::new();
     let unanswered = gathered.unanswered();
     let last_facts: Vec<(u64, u64, Record)> = last_facts(&gathered);
@@ -56,7 +56,7 @@ pub(super) fn drafts(violation: &Violation, gathered: Gathered) -> (Vec<Draft>, 
             last.map(|(ordinal, record)| Draft::of(ordinal, record, Rank::Evidence, 0, phrase(&events, ordinal))),
         );
     } else if let Some((ordinal, record)) = events.of(violation.event).next() {
-        let explanation = events.wording.explanation(violation.explanation.lines().next().unwrap_or_default());
+        let explanation = events.wording.explanation(violation.message().lines().next().unwrap_or_default());
         let text = phrase_text(&events.wording, None, &abridged_error(&explanation));
         drafts.push(Draft::of(ordinal, record, Rank::Evidence, 0, text));
     }

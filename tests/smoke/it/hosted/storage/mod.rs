@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use effort::effort;
-use sim::{CrashModel, End, Expansion, FaultKind, Hex, Outcome, RunOptions, Violation};
+use sim::{CrashModel, End, Expansion, FaultKind, Finding, Hex, Outcome, RunOptions};
 use squall_async::Scenario;
 use squall_async::storage::{self, AsyncKeyValue, Batch, CrashTest, KeyValue, Result};
 use tokio::task::spawn_blocking;
@@ -47,7 +47,8 @@ fn assert_passes(test: CrashTest, seeds: u64) -> BTreeMap<&'static str, u64> {
 #[track_caller]
 fn assert_fails(test: CrashTest, property: &str, parts: &[&str]) {
     let failure = |outcome: Outcome| if let End::Failed(violation) = outcome.end { Some(violation) } else { None };
-    let Violation { signature, explanation, .. } = *outcomes(test, 200).find_map(failure).expect("a seed fails");
+    let finding: Box<Finding> = outcomes(test, 200).find_map(failure).expect("a seed fails");
+    let (signature, explanation) = (&finding.signature, finding.message());
     assert_eq!(signature.split_once("::").map(|(_, property)| property), Some(property), "{explanation}");
     assert!(parts.iter().all(|part| explanation.contains(part)), "expected {parts:?}; received {explanation}");
 }

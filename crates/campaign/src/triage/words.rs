@@ -1,21 +1,16 @@
 //! The parts of a message that are the same in all seeds. A checker returns only a sentence, and a user's check only a line, so their
-//! words must stand for values. Stored keys contain the results, so the rules here are a released form.
+//! words must stand for values. Accepted cases and reports contain the results, so a new rule makes their failures new.
 
 use std::collections::BTreeSet;
 
-use sim::content_hash;
 use sim::labels::RECOVERY;
-
-use super::message::with_location;
+use sim::{Identity, content_hash};
 
 /// Each `0` stands for a hex digit.
 const UUID: &[u8] = b"00000000-0000-0000-0000-000000000000";
 
 /// Hashes what the explanation of a server's failure claims. Ids, repeated words and the order within a list do not count.
 pub(super) fn hash_of_claim(property: &str, explanation: &str) -> u64 {
-    // A released case and a fresh seed must have one message.
-    let located = with_location(explanation);
-    let explanation = located.as_deref().unwrap_or(explanation);
     let claim = match explanation.contains('"') {
         // One lost write has as many forms as there are operations around it.
         _ if property == "linearizability" => "",
@@ -30,6 +25,19 @@ pub(super) fn hash_of_claim(property: &str, explanation: &str) -> u64 {
     let mut seen = BTreeSet::new();
     let names = lists(&normalized(&without_uuids(claim))).into_iter().flatten();
     content_hash(&Vec::from_iter(names.filter(|name| !name.is_empty() && seen.insert(name.clone()))))
+}
+
+/// Shortens a hash for a case or a report. JavaScript and `jq` round numbers of more than 53 bits.
+pub(super) fn shortened(hash: u64) -> u64 {
+    (hash >> 16).max(1)
+}
+
+/// Returns the part of an identity that is the same in all seeds.
+pub(crate) fn stable(identity: &Identity) -> String {
+    match identity {
+        Identity::Test { test } => crate::secrets::masked(test),
+        _ => normalized(identity.as_str()),
+    }
 }
 
 /// A group of a UUID can look like a word, as `face` does.

@@ -11,8 +11,7 @@ use std::collections::BTreeSet;
 
 use sim::content_hash;
 
-use super::FailureKey;
-use crate::diagnosis::{Diagnosis, INCIDENT_FAILURE, SuspectedFaults, Trigger, TriggerClass};
+use super::{FailureKey, INCIDENT_FAILURE, SuspectedFaults, Trigger, TriggerClass};
 use crate::sorting::sort_by_key;
 
 /// The most further symptoms of one property, and the most further messages, errors and triggers of one symptom. An error can have a
@@ -52,7 +51,7 @@ pub(crate) struct DuplicateRuns {
 
 /// The failures that get one case.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Finding {
+pub(crate) struct AlikeFailures {
     /// The position of the member with the simplest case.
     pub(crate) best: usize,
     pub(crate) hits: u64,
@@ -65,14 +64,10 @@ pub(crate) struct Finding {
 }
 
 impl FailedRunKey {
-    pub(crate) fn of(diagnosis: &Diagnosis) -> FailedRunKey {
-        let key = FailureKey::of(diagnosis);
+    pub(crate) fn new(key: FailureKey, suspects: SuspectedFaults) -> FailedRunKey {
         // The key of an incident has its place, so a further trigger is no news.
-        let has_triggers = key.symptom().is_some() && diagnosis.incident_key().is_none();
-        FailedRunKey {
-            suspects: if has_triggers { diagnosis.suspects.clone() } else { SuspectedFaults::default() },
-            key,
-        }
+        let has_triggers = key.symptom().is_some() && key.incident().is_none();
+        FailedRunKey { suspects: if has_triggers { suspects } else { SuspectedFaults::default() }, key }
     }
 
     /// Returns the name of the finding that a server's failure begins, if it is the first one with its key. It does not depend on the seed.
@@ -134,7 +129,7 @@ pub(crate) fn admit(known: &[FailedRunKey], new: &FailedRunKey) -> RunNovelty {
 }
 
 /// Returns the findings of members that are in the order of their first runs. Those of one symptom follow each other, the simplest first.
-pub(crate) fn findings(members: &[DuplicateRuns]) -> Vec<Finding> {
+pub(crate) fn findings(members: &[DuplicateRuns]) -> Vec<AlikeFailures> {
     let (mut findings, mut rest) = (Vec::new(), Vec::from_iter(0..members.len()));
     while let Some(first) = rest.first().map(|first| &members[*first].run_key) {
         let is_alike =
@@ -154,7 +149,7 @@ pub(crate) fn findings(members: &[DuplicateRuns]) -> Vec<Finding> {
 }
 
 /// Divides the seeds with one key.
-fn by_classes(members: &[DuplicateRuns], mut rest: Vec<usize>) -> Vec<Finding> {
+fn by_classes(members: &[DuplicateRuns], mut rest: Vec<usize>) -> Vec<AlikeFailures> {
     let (first, key) = (rest[0], &members[rest[0]].run_key.key);
     let classes = |member: usize| &members[member].run_key.suspects.classes;
     // A failure without a fault explains all others.
@@ -182,10 +177,10 @@ fn likeliest(members: &[&DuplicateRuns]) -> Option<TriggerClass> {
     all.max_by_key(|class| (is_enough(*class), hits(*class), Reverse(*class)))
 }
 
-fn joined(members: &[DuplicateRuns], alike: &[usize], trigger: Option<Trigger>, name: Option<u64>) -> Finding {
+fn joined(members: &[DuplicateRuns], alike: &[usize], trigger: Option<Trigger>, name: Option<u64>) -> AlikeFailures {
     let best = alike.iter().copied().min_by_key(|member| members[*member].rank()).expect("a finding has a member");
     let run_keys = alike.iter().map(|member| members[*member].run_key.clone()).collect();
-    Finding { best, hits: alike.iter().map(|member| members[*member].hits).sum(), trigger, name, run_keys }
+    AlikeFailures { best, hits: alike.iter().map(|member| members[*member].hits).sum(), trigger, name, run_keys }
 }
 
 impl DuplicateRuns {

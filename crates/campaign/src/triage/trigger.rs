@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use super::words::shortened;
 use serde::{Deserialize, Serialize};
 use sim::model::{Action, Item};
 use sim::sweep::is_swept;
-use sim::{Case, Family, FaultKind};
+use sim::{Case, Family, FaultKind, content_hash};
 
 /// The faults that do the same to a program. Finer classes would give one lost write a finding for each kind of crash.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -36,9 +37,12 @@ pub(crate) struct SuspectedFaults {
 }
 
 /// What a control run has shown about the fault that the sweep has added to a case.
-#[derive(Clone, Copy)]
-pub(super) enum SweptFault {
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum SweptFault {
     /// The case has had no control run, or has no such fault.
+    #[default]
     Untested,
     /// The case also fails without the fault.
     Needless,
@@ -47,14 +51,20 @@ pub(super) enum SweptFault {
 }
 
 impl SweptFault {
+    /// Describes a needed fault at this request or file.
+    pub(crate) fn needed_at(object: &str) -> SweptFault {
+        SweptFault::NeededAt(shortened(content_hash(object)))
+    }
+
     /// Returns the fault among the injected items, unless it is needless.
-    pub(super) fn needed_among(self, struck: &[sim::Item]) -> Option<&sim::Item> {
+    pub(crate) fn needed_among(self, struck: &[sim::Item]) -> Option<&sim::Item> {
         struck.iter().rfind(|item| is_swept(item)).filter(|_| !matches!(self, SweptFault::Needless))
     }
 }
 
 impl SuspectedFaults {
-    pub(super) fn of(case: &Case, struck: &[sim::Item], sweep: SweptFault) -> SuspectedFaults {
+    /// `struck` are the injected items of the case, in order.
+    pub(crate) fn of(case: &Case, struck: &[sim::Item], sweep: SweptFault) -> SuspectedFaults {
         if let Some(fault) = sweep.needed_among(struck) {
             let point = if let SweptFault::NeededAt(point) = sweep { Some(point) } else { None };
             return SuspectedFaults { classes: TriggerClass::of(fault).into_iter().collect(), point };
