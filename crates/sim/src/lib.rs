@@ -185,8 +185,8 @@ pub use explain::shrink::premise::{Premise, with_random_arrangement};
 pub use explain::shrink::{Candidate, Shrinker, Shrunk, Size, with_patience};
 pub use explain::story::starvation::{STARVATION_MIN, Starvations};
 pub use explain::story::{
-    NodeNames, Part, STORY_LINES_MAX, Story, StoryLine, StoryTeller, hear_state, inferring_changes, with_inputs,
-    wording,
+    NodeNames, Part, Phrase, STORY_LINES_MAX, Story, StoryLine, StoryTeller, hear_state, inferring_changes,
+    with_inputs, wording,
 };
 pub use judge::boxed::{BoxedChecks, BoxedSurvival};
 pub use judge::caveats::{Caveats, Gap, Obstacle};

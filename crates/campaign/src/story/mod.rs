@@ -414,7 +414,7 @@ fn story(
         *errors = runs.run_logging_states(&failure.stored.case, options, &log).ok()?.1;
     }
     let mut story = teller.tell();
-    story.lines.iter_mut().for_each(|line| line.text = plain(&line.text));
+    story.lines.iter_mut().for_each(|line| line.text.edit(plain));
     Some((story, output.into_lines()))
 }
 

@@ -5,7 +5,7 @@
 use std::fmt;
 use std::path::Path;
 
-use sim::{Part, Shrunk, Story, StoryLine};
+use sim::{Part, Phrase, Shrunk, Story, StoryLine};
 
 use super::block::{RunFacts, labelled};
 use super::opening::Line;
@@ -156,14 +156,13 @@ fn reduction(Shrunk { from, to, minimal, .. }: &Shrunk) -> Option<String> {
 /// If there is neither a fault nor evidence, the order of the last events is the cause, as when a program reads a half-written file.
 pub(super) fn add_evidence(lines: &mut Vec<Line>, story: &Story, sentence: &str) {
     let is_news = |line: &&StoryLine| {
-        let what = line.text.split_once("  ").map_or("", |(_, what)| what.trim());
-        let is_of_harness = line.text.starts_with('*');
-        let is_fault = lines.iter().any(|(time, title, _)| (*time, *title) == (Some(line.time), "fault"))
-            && what.contains("(item ");
+        let Phrase { what, brief, item, .. } = &line.text;
+        let is_fault =
+            lines.iter().any(|(time, title, _)| (*time, *title) == (Some(line.time), "fault")) && item.is_some();
         // For example `stops: called exit(1)`.
         let detail = what.rsplit(": ").next().unwrap_or(what);
         let restates = sentence.contains(detail) || sentence.lines().any(|own| what.contains(own));
-        !is_of_harness && !is_fault && !restates && what != TIMER
+        !line.text.is_of_cluster() && !is_fault && !restates && !brief.is_empty()
     };
     let first_fault = lines.iter().filter(|line| line.1 == "fault").filter_map(|line| line.0).min();
     let (mut evidence, context): (Vec<_>, Vec<_>) =
@@ -181,27 +180,12 @@ pub(super) fn add_evidence(lines: &mut Vec<Line>, story: &Story, sentence: &str)
             Some(_) => "then",
             None => "event",
         };
-        lines.push((Some(*time), title, event_in_words(text)));
+        lines.push((
+            Some(*time),
+            title,
+            format!("{} {}", text.who, text.brief).chars().take(EVIDENCE_CHARACTERS_MAX).collect(),
+        ));
     }
-}
-
-/// That a timer was due says nothing.
-const TIMER: &str = "deadline";
-
-/// For example, `c1   #4 read is answered 2; invokes #5 add 1` becomes `c1 gets 2 for read; calls add 1`.
-fn event_in_words(text: &str) -> String {
-    let (who, what) = text.split_once("  ").unwrap_or((text, ""));
-    let operation = |text: &str| Some(text.strip_prefix('#')?.split_once(' ')?.1.to_owned());
-    let step = |step: &str| {
-        let call = || Some(format!("calls {}", operation(step.strip_prefix("invokes ")?)?));
-        let answer = step.split_once(" is answered ").and_then(|(call, answer)| Some((operation(call)?, answer)));
-        answer
-            .map(|(call, answer)| format!("gets {answer} for {call}"))
-            .or_else(call)
-            .unwrap_or_else(|| step.to_owned())
-    };
-    let steps = Vec::from_iter(what.trim().split("; ").filter(|it| *it != TIMER).map(step));
-    format!("{who} {}", steps.join("; ")).chars().take(EVIDENCE_CHARACTERS_MAX).collect()
 }
 
 #[cfg(test)]
@@ -213,12 +197,5 @@ mod tests {
         let explained = |line| explained(line, &FINDING_WORDS);
         assert_eq!(explained("no answer within 5s of the heal"), "no answer within 5s after the faults ended");
         assert_eq!(explained("status of the health check"), "status of the health check");
-    }
-
-    #[test]
-    fn only_the_operations_of_an_event_get_other_words() {
-        assert_eq!(event_in_words("c1    #4 read is answered 2; invokes #5 add 1"), "c1 gets 2 for read; calls add 1");
-        assert_eq!(event_in_words("c1    deadline; invokes #5 get #b"), "c1 calls get #b");
-        assert_eq!(event_in_words("n1 -> n2  a ping is answered late"), "n1 -> n2 a ping is answered late");
     }
 }

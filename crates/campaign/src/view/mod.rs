@@ -125,14 +125,14 @@ struct Broken<'a> {
     /// The event of the fault at which the page opens.
     fault: Option<u64>,
     event: u64,
-    story: Vec<Line<'a>>,
+    story: Vec<Line>,
 }
 
 /// A line of the story.
 #[derive(Serialize)]
-struct Line<'a> {
+struct Line {
     row: u64,
-    text: &'a str,
+    text: String,
     is_evidence: bool,
 }
 
@@ -147,9 +147,9 @@ impl<'a> View<'a> {
     fn with_failure(mut self, violation: &'a Finding, report: Option<&'a FailureReport>) -> View<'a> {
         let cause = report.and_then(|report| report.story.as_ref());
         let lines = cause.into_iter().flat_map(|cause| &cause.events.lines);
-        let line = |line: &'a StoryLine| {
+        let line = |line: &StoryLine| {
             let row = self.run.row_of(line.record)?;
-            Some(Line { row, text: &line.text, is_evidence: line.part == Part::Evidence })
+            Some(Line { row, text: line.text.to_string(), is_evidence: line.part == Part::Evidence })
         };
         let story = lines.filter_map(line).collect();
         let Finding { signature, event, .. } = violation;

@@ -244,7 +244,7 @@ fn story_shows_the_signal_with_its_item_and_the_exit() {
     let mut teller = StoryTeller::about(outcome.violation().expect("it panics"));
     records.iter().for_each(|record| teller.hear(record));
     let story = teller.tell();
-    let lines: Vec<&str> = story.lines.iter().map(|line| line.text[2..].trim_start()).take(4).collect();
+    let lines: Vec<&str> = story.lines.iter().map(|line| line.text.what.as_str()).take(4).collect();
     assert_eq!(lines, ["gets SIGTERM  (item 1: at 0.010s stop n2 for 5ms)", "stops: a signal", "ends", "boots again"]);
 }
 

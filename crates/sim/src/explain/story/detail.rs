@@ -8,9 +8,9 @@ use super::changes::Changes;
 use super::disk::fate;
 use super::events::{Events, Source};
 use super::messages::Message;
-use super::phrase::{describe_actions, describe_step, joined, phrase, phrase_message, phrase_text};
+use super::phrase::{describe_actions, phrase, phrase_message, phrase_step, phrase_text};
 use super::steps::{Recent, Steps};
-use super::{Part, Story, StoryLine, System};
+use super::{Part, Phrase, Story, StoryLine, System};
 use crate::case::stored::labels::is_reserved;
 use crate::event::{DiskEvent, Event, Input, ProcessEvent, Record, Taken};
 use crate::judge::finding::{Class, Finding};
@@ -122,7 +122,7 @@ impl<'a> Detail<'a> {
             let has_effect = lines.get(index + 1).is_some_and(|next| next.event == line.event);
             if is_needed || !self.is_implied(line, has_effect, &shown) {
                 let remark = remark.map(|remark| format!("  ({remark})")).unwrap_or_default();
-                shown.push(StoryLine { text: format!("{}{remark}", line.text), ..line.clone() });
+                shown.push(StoryLine { text: line.text.clone().and(&remark), ..line.clone() });
                 shown.extend(change);
             }
         }
@@ -131,20 +131,21 @@ impl<'a> Detail<'a> {
 
     /// Adds a line for each of some records of one step, unless the story has it.
     fn add_step(&self, records: &[u64], lines: &mut Vec<StoryLine>) {
-        let Record { event, time, node, .. } = *self.events.record(records[0]);
+        let Record { event, time, .. } = *self.events.record(records[0]);
         let (messages, actions): (Vec<u64>, Vec<u64>) =
             records.iter().partition(|ordinal| Message::of(self.events.record(**ordinal)).is_some());
-        let line = |record, text: &str| StoryLine { time, event, record, part: Part::Context, text: text.to_owned() };
+        let line = |record, text| StoryLine { time, event, record, part: Part::Context, text };
         let known = lines.len();
         for (ordinal, text) in self.actions(&actions) {
             let is_joined = matches!(
                 self.events.record(ordinal).what,
                 Event::Fact(_) | Event::Invoked { .. } | Event::Responded { .. }
             );
-            let has_it =
-                |it: &StoryLine| it.record == ordinal || (is_joined && it.event == event && it.text.contains(&text));
+            let has_it = |it: &StoryLine| {
+                it.record == ordinal || (is_joined && it.event == event && it.text.what.contains(&text.what))
+            };
             if !lines[..known].iter().any(has_it) {
-                lines.push(line(ordinal, &phrase_text(&self.events.wording, node, &text)));
+                lines.push(line(ordinal, text));
             }
         }
         for (ordinal, text) in self.messages(&messages) {
@@ -152,14 +153,14 @@ impl<'a> Detail<'a> {
             let plain = phrase(self.events, ordinal);
             let is_it = |it: &&mut StoryLine| it.record == ordinal && (it.text == plain || it.part == Part::Context);
             match lines.iter_mut().find(is_it) {
-                Some(known) => known.text = line(ordinal, &text).text,
-                None => lines.push(line(ordinal, &text)),
+                Some(known) => known.text = text,
+                None => lines.push(line(ordinal, text)),
             }
         }
     }
 
     /// Describes the actions of a step. The writes to one file are one action.
-    fn actions(&self, records: &[u64]) -> Vec<(u64, String)> {
+    fn actions(&self, records: &[u64]) -> Vec<(u64, Phrase)> {
         let file = |ordinal: &u64| match self.events.record(*ordinal).what {
             Event::Disk(DiskEvent::Wrote { request, .. }) => Some(request.file),
             _ => None,
@@ -167,19 +168,20 @@ impl<'a> Detail<'a> {
         let (mut files, mut firsts) = (BTreeSet::new(), records.to_vec());
         firsts.retain(|ordinal| file(ordinal).is_none_or(|file| files.insert(file)));
         let omitted = omit_middle(&mut firsts);
+        let of_node = |ordinal, text: &str| phrase_text(&self.events.wording, self.events.record(ordinal).node, text);
         let text = |ordinal: u64| {
             let writes: Vec<u64> =
                 records.iter().copied().filter(|it| file(it).is_some() && file(it) == file(&ordinal)).collect();
-            let Some(last) = writes.last() else { return describe_step(self.events, ordinal) };
+            let Some(last) = writes.last() else { return phrase_step(self.events, ordinal) };
             let fate = fate(self.events, *last).map(|fate| format!(", {fate}")).unwrap_or_default();
-            describe_actions(self.events, &writes) + &fate
+            of_node(ordinal, &(describe_actions(self.events, &writes) + &fate))
         };
-        let omitted = omitted.map(|(ordinal, count)| (ordinal, format!("({count} more actions)")));
+        let omitted = omitted.map(|(ordinal, count)| (ordinal, of_node(ordinal, &format!("({count} more actions)"))));
         firsts.into_iter().map(|ordinal| (ordinal, text(ordinal))).chain(omitted).collect()
     }
 
     /// Returns the lines for the messages of a step. A broadcast has one.
-    fn messages(&self, records: &[u64]) -> Vec<(u64, String)> {
+    fn messages(&self, records: &[u64]) -> Vec<(u64, Phrase)> {
         let undisturbed = |ordinal: &u64| match &self.events.record(*ordinal).what {
             Event::Sent { to, message, struck, is_planned: false, .. } if struck.is_empty() => Some((to, message)),
             _ => None,
@@ -194,7 +196,7 @@ impl<'a> Detail<'a> {
             {
                 let others = Vec::from_iter(others.iter().filter_map(|it| Some(*undisturbed(it)?.0)));
                 let others = self.events.wording.nodes(&others, ", ");
-                lines.push((*first, format!("{}; also to {others}", phrase(self.events, *first))));
+                lines.push((*first, phrase(self.events, *first).and(&format!("; also to {others}"))));
             } else {
                 lines.extend(copies.iter().map(|it| (*it, phrase_message(self.events, *it, self.sending(*it)))));
             }
@@ -221,7 +223,7 @@ impl<'a> Detail<'a> {
             && is_action(later)
             && line.part == Part::Context
             && (next.part == Part::Context || (is_input && self.change_after(line).is_none()));
-        let Some(text) = joined(&line.text, &next.text).filter(|_| may_join) else { return false };
+        let Some(text) = line.text.joined(&next.text).filter(|_| may_join) else { return false };
         let kept = if next.part == Part::Evidence { next } else { &*line };
         *line = StoryLine { text, ..kept.clone() };
         true

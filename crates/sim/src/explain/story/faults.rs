@@ -8,7 +8,7 @@ use super::events::Events;
 use super::gather::is_of_operator;
 use super::phrase::{phrase, phrase_death, phrase_text};
 use super::slice::{phrase_alone, strike_behind};
-use super::{Draft, Part, Rank};
+use super::{Draft, Part, Phrase, Rank};
 use crate::case::parts::{Family, FaultKind, Target};
 use crate::case::stored::Item;
 use crate::event::{Death, DiskEvent, Event, PlanEvent, ProcessEvent, Record};
@@ -88,17 +88,17 @@ impl Faults<'_> {
         }
     }
 
-    fn phrase_strike(&self, ordinal: u64, item: &Item, nodes: &[NodeId]) -> String {
+    fn phrase_strike(&self, ordinal: u64, item: &Item, nodes: &[NodeId]) -> Phrase {
         let mut text = phrase(self.events, ordinal);
         // An item can leave the choice of its nodes to the run, as in `cut off the leader`.
         let (wording, is_chosen) = (&self.events.wording, item.target == Target::Subject);
         if is_chosen && nodes.len() > 1 && wording.hosts().next().is_some() {
-            text += &format!(" ({})", wording.nodes(nodes, " and "));
+            text = text.and(&format!(" ({})", wording.nodes(nodes, " and ")));
         }
         match self.cuts.lost.get(&item.id) {
             None => text,
-            Some(1) => format!("{text}: 1 message lost"),
-            Some(count) => format!("{text}: {count} messages lost"),
+            Some(1) => text.and(": 1 message lost"),
+            Some(count) => text.and(&format!(": {count} messages lost")),
         }
     }
 
@@ -164,7 +164,7 @@ impl Faults<'_> {
     }
 
     /// Adds a line that the story must have, in place of another one for its record.
-    fn show(&mut self, ordinal: u64, text: String) {
+    fn show(&mut self, ordinal: u64, text: Phrase) {
         let mut draft = Draft::of(ordinal, self.events.record(ordinal), Rank::Fault, 0, text).with_losses(self.events);
         // The line of a panic only borrows its record.
         let usual = phrase_alone(self.events, ordinal, |_| true);
@@ -184,7 +184,7 @@ impl Faults<'_> {
     }
 
     /// Adds a line that is shown if there is room.
-    fn offer(&mut self, ordinal: u64, text: String) {
+    fn offer(&mut self, ordinal: u64, text: Phrase) {
         if self.drafts.iter().all(|draft| draft.line.record != ordinal) {
             self.drafts.push(Draft::of(ordinal, self.events.record(ordinal), Rank::Disruption, 0, text));
         }

@@ -33,6 +33,7 @@
 
 mod calls;
 mod changes;
+mod columns;
 mod detail;
 mod disk;
 mod events;
@@ -59,12 +60,13 @@ use crate::judge::finding::{Class, Finding};
 use crate::vocabulary::Time;
 
 use changes::Changes;
+pub use columns::Phrase;
 use detail::Detail;
 use events::Events;
 use faults::{Cuts, Faults};
 use gather::Gathered;
 pub use names::{NodeNames, wording};
-use phrase::{phrase_losses, phrase_text, wrapped};
+use phrase::{phrase_losses, phrase_text};
 use repetition::Repetition;
 use starvation::Starvations;
 
@@ -101,7 +103,7 @@ pub struct StoryLine {
     /// The role of the line.
     pub part: Part,
     /// The node and the event. A printed story wraps a long text.
-    pub text: String,
+    pub text: Phrase,
 }
 
 /// The role of a line in its story.
@@ -279,7 +281,7 @@ struct Draft {
 }
 
 impl Draft {
-    fn of(ordinal: u64, record: &Record, rank: Rank, distance: u64, text: String) -> Draft {
+    fn of(ordinal: u64, record: &Record, rank: Rank, distance: u64, text: Phrase) -> Draft {
         let part = if rank == Rank::Evidence { Part::Evidence } else { Part::Context };
         let line = StoryLine { time: record.time, event: record.event, record: ordinal, part, text };
         Draft { rank, distance, line, losses: Vec::new() }
@@ -348,7 +350,7 @@ impl Story {
             // Without its death, the line of a file would belong to the line before it.
             let mut fits = true;
             for line in [line].into_iter().chain(losses) {
-                let height = wrapped(&line.text).len();
+                let height = line.text.wrapped().len();
                 fits &= height <= room;
                 if rank == Rank::Fault {
                     room = room.saturating_sub(height).max(REST_LINES_MIN);
@@ -368,7 +370,7 @@ impl Story {
 
     /// The number of its printed lines, without the frame.
     fn height(&self) -> usize {
-        self.lines.iter().map(|line| wrapped(&line.text).len()).sum()
+        self.lines.iter().map(|line| line.text.wrapped().len()).sum()
     }
 }
 
@@ -379,8 +381,8 @@ impl fmt::Display for Story {
         for StoryLine { time, part, text, .. } in &self.lines {
             let mark = if *part == Part::Evidence { '>' } else { ' ' };
             // A line without a node continues the one before.
-            let time = if text.starts_with(' ') { String::new() } else { time.to_string() };
-            write!(f, "\n{mark} {time:>9}  {}", wrapped(text).join(&format!("\n{:13}", "")))?;
+            let time = if text.who.is_empty() { String::new() } else { time.to_string() };
+            write!(f, "\n{mark} {time:>9}  {}", text.wrapped().join(&format!("\n{:13}", "")))?;
         }
         match self.left_out {
             0 => Ok(()),
@@ -530,7 +532,7 @@ sim: events that led to the failure; `>` marks the evidence
             }
             records.push(fact(1 + steps, 2, 7, "has another 7"));
             let story = story_of(&violation(Class::Safety, 1 + steps, &[(1, 1, 7), (1 + steps, 2, 7)]), &records);
-            assert_eq!(story.lines.iter().any(|line| line.text.contains("->")), linked, "{story}");
+            assert_eq!(story.lines.iter().any(|line| line.text.who.contains("->")), linked, "{story}");
         }
     }
 
@@ -556,7 +558,7 @@ sim: events that led to the failure; `>` marks the evidence
         let bytes = format!(r#""Q\x00\x0b\\x00{}COMMIT\n""#, r"\x00".repeat(40));
         let records = [sent(1, 1, 2, 1, &bytes), arrived(2, 1, 2, 1, 0, Taken::Handled), fact(2, 2, 7, "has 7")];
         let story = story_of(&violation(Class::Safety, 2, &[(2, 2, 7)]), &records);
-        assert_eq!(story.lines[0].text, r#"n1 -> n2  "Q··\\x00········…COMMIT\n", arrives 0.002s"#);
+        assert_eq!(story.lines[0].text.to_string(), r#"n1 -> n2  "Q··\\x00········…COMMIT\n", arrives 0.002s"#);
     }
 
     #[test]
@@ -692,8 +694,13 @@ sim: events that led to the failure; `>` marks the evidence
         let witness = Witness { node: c(1), event: 2, time: Time::ZERO, subject: 0 };
         let wrong = Finding { witnesses: vec![witness], ..violation(Class::Safety, 2, &[]) };
         let story = story_of(&wrong, &[invoked(1, 1, 3, &operation), answered(2, 1, 3, &reply)]);
-        assert!(story.lines[0].text.ends_with(&operation), "{story}");
-        assert!(story.lines[1].text.ends_with(&format!("xxx (41 more characters) is answered {reply}")), "{story}");
+        assert!(story.lines[0].text.what.ends_with(&operation), "{story}");
+        assert!(
+            story.lines[1].text.what.ends_with(&format!("xxx (41 more characters) is answered {reply}")),
+            "{story}"
+        );
+        assert_eq!(story.lines[0].text.brief, format!("calls {operation}"));
+        assert!(story.lines[1].text.brief.starts_with(&format!("gets {reply} for ")), "{story}");
     }
 
     #[test]
@@ -707,7 +714,7 @@ sim: events that led to the failure; `>` marks the evidence
         ] {
             let records = [fact(1, 2, 7, "has 7"), struck(2, 1, kind, nodes, None), fact(3, 2, 7, "has another 7")];
             let story = story_of(&violation(Class::Safety, 3, &[(1, 2, 7), (3, 2, 7)]), &records);
-            assert_eq!(story.lines.iter().any(|line| line.text.contains("item 1")), is_shown, "{kind:?}: {story}");
+            assert_eq!(story.lines.iter().any(|line| line.text.what.contains("item 1")), is_shown, "{kind:?}: {story}");
         }
     }
 
@@ -733,7 +740,8 @@ sim: events that led to the failure; `>` marks the evidence
         ];
         let claim = crate::Claim::Panicked { location: None, message: "no quotient".into() };
         let panic = Finding { node: Some(n(1)), claim, ..violation(Class::Panic, 4, &[]) };
-        let texts: Vec<String> = story_of(&panic, &records).lines.into_iter().map(|line| line.text).collect();
+        let texts: Vec<String> =
+            story_of(&panic, &records).lines.into_iter().map(|line| line.text.to_string()).collect();
         let expected = [
             "n3 -> n1  add 1, arrives 0.002s",
             "n1        has 1",

@@ -1,5 +1,6 @@
 //! The text of a story's line: node and event.
 
+use super::columns::{CLUSTER, Phrase, SEPARATOR, width};
 use super::disk::continues;
 use super::events::Events;
 use super::messages::Message;
@@ -8,21 +9,6 @@ use crate::case::parts::FaultKind;
 use crate::case::stored::Item;
 use crate::event::{Death, DiskEvent, Event, Loss, PlanEvent, ProcessEvent, RETRANSMISSION, Record, Taken, on_file};
 use crate::vocabulary::{NodeId, Time};
-
-/// The maximum width of a line without its time.
-const COLUMNS_MAX: usize = 96;
-
-/// The width of the first column, the node, with its space.
-const NODE_COLUMNS: usize = 10;
-
-/// The widest first column for the names of hosts. A longer sender and receiver push their text to the right.
-const NAME_COLUMNS_MAX: usize = 20;
-
-/// The maximum width of the text beside the node.
-const TEXT_COLUMNS_MAX: usize = COLUMNS_MAX - NODE_COLUMNS;
-
-/// Stands between the texts of one line.
-const SEPARATOR: &str = "; ";
 
 /// The number of characters shown of a value of the protocol, such as a message. It takes two lines at most.
 const VALUE_MAX: usize = 130;
@@ -34,19 +20,30 @@ const DOTS_MAX: &str = "········";
 const ITEMS_MAX: usize = 5;
 
 /// Returns the line of one record.
-pub(super) fn phrase(events: &Events, ordinal: u64) -> String {
+pub(super) fn phrase(events: &Events, ordinal: u64) -> Phrase {
     let record = events.record(ordinal);
     match &record.what {
         Event::Sent { to, .. } => {
             let wording = &events.wording;
-            line(wording, &format!("{} -> {}", name(wording, record.node), wording.node(*to)), &describe(record))
+            Phrase::new(wording, &format!("{} -> {}", name(wording, record.node), wording.node(*to)), &describe(record))
         }
+        Event::Deadline | Event::Invoked { .. } => phrase_record(&events.wording, record),
         _ => phrase_text(&events.wording, record.node, &describe_kept(events, ordinal)),
     }
 }
 
+/// Returns the line of a record without the help of other records.
+pub(super) fn phrase_record(wording: &Wording, record: &Record) -> Phrase {
+    let phrase = phrase_text(wording, record.node, &describe(record));
+    match &record.what {
+        Event::Deadline => phrase.in_brief(""),
+        Event::Invoked { operation, .. } => phrase.in_brief(&format!("calls {}", abridged(operation))),
+        _ => phrase,
+    }
+}
+
 /// Returns the line of a message at its sender or its receiver. `sent` is the sending of a delivered one.
-pub(super) fn phrase_message(events: &Events, ordinal: u64, sent: Option<u64>) -> String {
+pub(super) fn phrase_message(events: &Events, ordinal: u64, sent: Option<u64>) -> Phrase {
     let (record, sent) = (events.record(ordinal), sent.map(|sent| events.record(sent)));
     let Some(Message { peer, text, is_sent: false, .. }) = Message::of(record) else { return phrase(events, ordinal) };
     let mark = if sent.and_then(Record::repeated_segment).is_some() { RETRANSMISSION } else { "" };
@@ -57,7 +54,7 @@ pub(super) fn phrase_message(events: &Events, ordinal: u64, sent: Option<u64>) -
         (_, None) => String::new(),
     };
     let wording = &events.wording;
-    line(
+    Phrase::new(
         wording,
         &format!("{} <- {}", name(wording, record.node), wording.node(peer)),
         &format!("{}{mark}{fate}", abridged_message(text)),
@@ -65,24 +62,26 @@ pub(super) fn phrase_message(events: &Events, ordinal: u64, sent: Option<u64>) -
 }
 
 /// Returns the line of a node and a text.
-pub(super) fn phrase_text(wording: &Wording, node: Option<NodeId>, text: &str) -> String {
-    line(wording, &name(wording, node), text)
+pub(super) fn phrase_text(wording: &Wording, node: Option<NodeId>, text: &str) -> Phrase {
+    Phrase::new(wording, &name(wording, node), text)
 }
 
 /// Returns the line of a disruption, such as a crash or pause, with the plan item that caused it.
-pub(super) fn phrase_disruption(events: &Events, ordinal: u64, strike: &Record) -> String {
+pub(super) fn phrase_disruption(events: &Events, ordinal: u64, strike: &Record) -> Phrase {
     with_item(&events.wording, events.record(ordinal).node, &describe_kept(events, ordinal), Some(strike))
 }
 
 /// Returns the line of a process that a fault has ended, while its machine goes on.
-pub(super) fn phrase_death(wording: &Wording, record: &Record, strike: Option<&Record>) -> String {
+pub(super) fn phrase_death(wording: &Wording, record: &Record, strike: Option<&Record>) -> Phrase {
     with_item(wording, record.node, "ends: memory lost", strike)
 }
 
-fn with_item(wording: &Wording, node: Option<NodeId>, text: &str, strike: Option<&Record>) -> String {
+fn with_item(wording: &Wording, node: Option<NodeId>, text: &str, strike: Option<&Record>) -> Phrase {
     match strike.map(|strike| &strike.what) {
         Some(Event::Plan(PlanEvent::Struck { item, .. })) => {
-            phrase_text(wording, node, &format!("{text}  ({})", describe_item(wording, item)))
+            let mut phrase = phrase_text(wording, node, &format!("{text}  ({})", describe_item(wording, item)));
+            phrase.item = Some(item.id);
+            phrase
         }
         _ => phrase_text(wording, node, text),
     }
@@ -96,12 +95,12 @@ fn describe_item(wording: &Wording, item: &Item) -> String {
 }
 
 /// Returns the lines about the files that a death has struck, each with its record. Files with the same fate share a line.
-pub(super) fn phrase_losses(events: &Events, death: u64) -> Vec<(u64, String)> {
+pub(super) fn phrase_losses(events: &Events, death: u64) -> Vec<(u64, Phrase)> {
     let losses: Vec<(u64, &Loss)> = events.losses(death).collect();
     let phrase = |alike: &[(u64, &Loss)]| {
         let names = listed(alike.iter().map(|(_, loss)| format!("`{}`", loss.name)).collect(), ", ", "files");
         let (ordinal, Loss { fate, .. }) = alike[0];
-        (ordinal, line(&events.wording, "", &format!("{names}: {fate}")))
+        (ordinal, Phrase::new(&events.wording, "", &format!("{names}: {fate}")))
     };
     losses.chunk_by(|(_, one), (_, other)| one.fate == other.fate).map(phrase).collect()
 }
@@ -112,7 +111,7 @@ pub(super) fn phrase_restart(
     record: &Record,
     version: Option<&str>,
     fact: Option<&Record>,
-) -> String {
+) -> Phrase {
     let text = describe(record) + &version.map_or(String::new(), |version| format!(" in version {version}"));
     match fact {
         Some(fact) => phrase_text(wording, record.node, &format!("{text}: {}", describe(fact))),
@@ -120,35 +119,18 @@ pub(super) fn phrase_restart(
     }
 }
 
-/// Whether two texts fit into one line.
-pub(super) fn fit(text: &str, next: &str) -> bool {
-    width(text) + width(SEPARATOR) + width(next) <= TEXT_COLUMNS_MAX
-}
-
-/// Appends the text of the next line to a line of the same node, if it fits.
-pub(super) fn joined(line: &str, next: &str) -> Option<String> {
-    let ((_, text), (_, next)) = columns(line).zip(columns(next))?;
-    fit(text, next).then(|| format!("{line}{SEPARATOR}{next}"))
-}
-
-/// Joins the texts of one line.
-pub(super) fn join(texts: &[String]) -> String {
-    texts.join(SEPARATOR)
-}
-
-/// Describes the answer to an operation. The line of its invocation has room for a long operation.
-fn describe_answer(ordinal: u32, operation: &str, reply: &str) -> String {
-    format!("#{ordinal} {} is answered {}", beginning(operation, VALUE_MAX / 2), abridged(reply))
-}
-
-/// Describes one record of a step. An answer alone would explain nothing, so its operation comes first.
-pub(super) fn describe_step(events: &Events, ordinal: u64) -> String {
-    if let Event::Responded { id, reply } = &events.record(ordinal).what
+/// Returns the line of one action of a step. An answer alone would explain nothing, so its operation comes first.
+pub(super) fn phrase_step(events: &Events, ordinal: u64) -> Phrase {
+    let record = events.record(ordinal);
+    if let Event::Responded { id, reply } = &record.what
         && let Some((_, Record { what: Event::Invoked { operation, .. }, .. })) = events.invocation(*id)
     {
-        return describe_answer(id.ordinal, operation, reply);
+        // The line of its invocation has room for a long operation.
+        let (operation, reply) = (beginning(operation, VALUE_MAX / 2), abridged(reply));
+        return phrase_text(&events.wording, record.node, &format!("#{} {operation} is answered {reply}", id.ordinal))
+            .in_brief(&format!("gets {reply} for {operation}"));
     }
-    describe_kept(events, ordinal)
+    phrase(events, ordinal)
 }
 
 /// Describes actions on a disk. Consecutive writes to a file become one clause.
@@ -227,27 +209,7 @@ pub(super) fn invocation(ordinal: u32) -> String {
 }
 
 fn name(wording: &Wording, node: Option<NodeId>) -> String {
-    node.map_or_else(|| "*".to_owned(), |node| wording.node(node))
-}
-
-/// Joins the columns of a line. With the names of hosts, the first column has room for a sender and a receiver.
-pub(super) fn line(wording: &Wording, node: &str, text: &str) -> String {
-    let mut lengths = Vec::from_iter(wording.hosts().map(|(_, name)| name.len()));
-    lengths.sort_unstable();
-    let first = match lengths.pop() {
-        None => format!("{node:<width$}", width = NODE_COLUMNS - 1),
-        Some(longest) => {
-            let pair = longest + " -> ".len() + lengths.pop().unwrap_or("c1".len());
-            format!("{node:<width$} ", width = pair.min(NAME_COLUMNS_MAX).max(longest))
-        }
-    };
-    format!("{first} {}", text.replace('\n', " ")).trim_end().to_owned()
-}
-
-/// Splits a line into its node and its text, unless a sender and a receiver fill the first column.
-fn columns(line: &str) -> Option<(&str, &str)> {
-    let (node, text) = line.split_once("  ")?;
-    (node.split(' ').count() <= 3).then(|| (node, text.trim_start()))
+    node.map_or_else(|| CLUSTER.to_owned(), |node| wording.node(node))
 }
 
 /// Joins the first items of a list, and counts the others.
@@ -300,28 +262,6 @@ fn beginning(text: &str, columns_max: usize) -> String {
     // One long word, such as the bytes of a packet, would leave next to nothing.
     let (start, rest) = text.split_at(text[..end].rfind(' ').filter(|space| *space > end / 2).unwrap_or(end));
     format!("{start} ({} more characters)", width(rest))
-}
-
-/// Breaks a line between words. The further lines begin below its text.
-pub(super) fn wrapped(line: &str) -> Vec<String> {
-    let start = columns(line).map_or(NODE_COLUMNS, |(_, text)| line.len() - text.len());
-    let indent = " ".repeat(start + 2);
-    let mut lines = vec![String::new()];
-    for word in line.split_inclusive(' ') {
-        let last = lines.last_mut().expect("there is a first line");
-        if width(last) + width(word.trim_end()) > start + TEXT_COLUMNS_MAX && width(last) > indent.len() {
-            last.truncate(last.trim_end().len());
-            lines.push(format!("{indent}{}", word.trim_start()));
-        } else {
-            last.push_str(word);
-        }
-    }
-    lines
-}
-
-/// The width of a text in columns.
-fn width(text: &str) -> usize {
-    text.chars().count()
 }
 
 fn writes(count: u32) -> String {

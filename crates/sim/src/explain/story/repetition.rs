@@ -9,8 +9,8 @@ use std::time::Duration;
 use super::changes::Changes;
 use super::events::Events;
 use super::gather::Gathered;
-use super::phrase::{abridged, abridged_message, describe, invocation, line, phrase_text};
-use super::{Part, Story, StoryLine};
+use super::phrase::{abridged, abridged_message, invocation, phrase_record, phrase_text};
+use super::{Part, Phrase, Story, StoryLine};
 use crate::case::model::Wording;
 use crate::event::{Event, PlanEvent, Record};
 use crate::vocabulary::{NodeId, OperationId, Time, content_hash};
@@ -86,7 +86,7 @@ impl Repetition {
             event: record.event,
             record: ordinal,
             part: Part::Context,
-            text: String::new(),
+            text: Phrase::default(),
         };
         match (&record.what, record.node, self.healed_at) {
             (Event::Plan(PlanEvent::Healed { .. }), ..) => self.healed_at = Some(record.time),
@@ -94,15 +94,13 @@ impl Repetition {
                 if self.operations.len() == SHOWN_MAX {
                     self.operations.pop_front();
                 }
-                self.operations.push_back((
-                    *id,
-                    StoryLine { text: phrase_text(&Wording::default(), record.node, &describe(record)), ..here },
-                ));
+                self.operations
+                    .push_back((*id, StoryLine { text: phrase_record(&Wording::default(), record), ..here }));
             }
             (Event::Responded { id, reply }, ..)
                 if let Some((_, call)) = self.operations.iter_mut().find(|(known, _)| known == id) =>
             {
-                call.text += &format!("; its reply at {} is {}", record.time, abridged(reply));
+                call.text = call.text.clone().and(&format!("; its reply at {} is {}", record.time, abridged(reply)));
             }
             (Event::Invoked { id, operation }, _, Some(_)) => _ = self.open.insert(*id, content_hash(operation)),
             (Event::Responded { id, reply }, _, Some(_)) => self.add_reply(*id, reply, here, gathered, changes),
@@ -124,7 +122,7 @@ impl Repetition {
     pub(super) fn add_lines(&self, story: &mut Story, end: Time) {
         for (id, call) in &self.operations {
             let words = invocation(id.ordinal);
-            if !story.lines.iter().any(|line| line.event == call.event && line.text.contains(&words)) {
+            if !story.lines.iter().any(|line| line.event == call.event && line.text.what.contains(&words)) {
                 story.lines.push(call.clone());
             }
         }
@@ -147,7 +145,7 @@ impl Repetition {
             let text = format!("{}, sent {count} times since {}", abridged_message(message), first.time);
             story.lines.retain(|line| line.record != last.record || line.part == Part::Evidence);
             story.lines.push(StoryLine {
-                text: line(&Wording::default(), &format!("{from} -> {receivers}"), &text),
+                text: Phrase::new(&Wording::default(), &format!("{from} -> {receivers}"), &text),
                 ..last.clone()
             });
         }

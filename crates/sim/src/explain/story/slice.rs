@@ -7,9 +7,9 @@ use super::disk::{actions_before, made_durable};
 use super::events::Events;
 use super::gather::Gathered;
 use super::phrase::{
-    abridged_error, describe_actions, describe_step, fit, join, phrase, phrase_disruption, phrase_restart, phrase_text,
+    abridged_error, describe_actions, phrase, phrase_disruption, phrase_restart, phrase_step, phrase_text,
 };
-use super::{Draft, Rank, System};
+use super::{Draft, Phrase, Rank, System};
 use crate::case::parts::{Family, FaultKind};
 use crate::case::stored::labels::UNFINISHED_FACT;
 use crate::event::{ClockEvent, Death, DiskEvent, Event, ProcessEvent, Record, SignalEvent, TracedEvent};
@@ -398,38 +398,36 @@ impl Slice {
                 }
             }
         }
-        for ((_, node), ordinals) in steps {
-            let lines = self.lines_of_step(&ordinals);
-            drafts.extend(
-                lines.into_iter().map(|(ordinal, texts)| {
-                    self.draft(ordinal, phrase_text(&self.events.wording, node, &join(&texts)))
-                }),
-            );
-        }
+        let lines = steps.values().flat_map(|ordinals| self.lines_of_step(ordinals));
+        drafts.extend(lines.map(|(ordinal, text)| self.draft(ordinal, text)));
         drafts
     }
 
-    /// Joins the facts and operations of one step into as few lines as possible. Returns the most important record of
-    /// each line with its texts.
-    fn lines_of_step(&self, ordinals: &[u64]) -> Vec<(u64, Vec<String>)> {
-        let mut lines: Vec<(u64, Vec<String>)> = Vec::new();
+    /// Joins the facts and operations of one step into as few lines as possible. Returns each line with its most important record.
+    fn lines_of_step(&self, ordinals: &[u64]) -> Vec<(u64, Phrase)> {
+        let (mut lines, mut last) = (Vec::<(u64, Phrase)>::new(), None);
         for ordinal in ordinals {
-            let text = self.describe(*ordinal);
-            match lines.last_mut() {
-                Some((first, texts)) if texts.last() == Some(&text) || fit(&join(texts), &text) => {
-                    *first = if self.chosen[ordinal] < self.chosen[first] { *ordinal } else { *first };
-                    texts.push(text);
-                    texts.dedup();
-                }
-                _ => lines.push((*ordinal, vec![text])),
+            let next = self.phrase_action(*ordinal);
+            let is_repeated = last.replace(next.clone()).as_ref() == Some(&next);
+            if let Some((first, line)) = lines.last_mut()
+                && let Some(longer) = if is_repeated { Some(line.clone()) } else { line.joined(&next) }
+            {
+                *first = if self.chosen[ordinal] < self.chosen[first] { *ordinal } else { *first };
+                *line = longer;
+            } else {
+                lines.push((*ordinal, next));
             }
         }
         lines
     }
 
-    /// Describes a fact or an operation.
-    fn describe(&self, ordinal: u64) -> String {
-        self.quoted(self.events.record(ordinal)).map_or_else(|| describe_step(&self.events, ordinal), abridged_error)
+    /// Returns the line of a fact or an operation.
+    fn phrase_action(&self, ordinal: u64) -> Phrase {
+        let record = self.events.record(ordinal);
+        match self.quoted(record) {
+            Some(text) => phrase_text(&self.events.wording, record.node, &abridged_error(text)),
+            None => phrase_step(&self.events, ordinal),
+        }
     }
 
     /// Returns the lines of the disk writes that the evidence rests on: writes that a crash struck before their sync,
@@ -462,17 +460,17 @@ impl Slice {
         lines.into_iter().map(draft).collect()
     }
 
-    fn draft(&self, ordinal: u64, text: String) -> Draft {
+    fn draft(&self, ordinal: u64, text: Phrase) -> Draft {
         self.draft_of_rank(ordinal, self.chosen[&ordinal], text)
     }
 
-    fn draft_of_rank(&self, ordinal: u64, (rank, distance): (Rank, u64), text: String) -> Draft {
+    fn draft_of_rank(&self, ordinal: u64, (rank, distance): (Rank, u64), text: Phrase) -> Draft {
         Draft::of(ordinal, self.events.record(ordinal), rank, distance, text).with_losses(&self.events)
     }
 }
 
 /// Returns the line of a single record. `is_shown` is true for facts in other lines.
-pub(super) fn phrase_alone(events: &Events, ordinal: u64, is_shown: impl Fn(u64) -> bool) -> String {
+pub(super) fn phrase_alone(events: &Events, ordinal: u64, is_shown: impl Fn(u64) -> bool) -> Phrase {
     let record = events.record(ordinal);
     let of_step = events.of(record.event);
     match record.what {

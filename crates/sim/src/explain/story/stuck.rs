@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::events::Events;
 use super::gather::Gathered;
-use super::phrase::{abridged_error, describe, phrase, phrase_text};
+use super::phrase::{abridged_error, phrase, phrase_record, phrase_text};
 use super::slice::{blocks_messages, phrase_alone};
 use super::{Draft, Rank, sort};
 use crate::event::{Event, PlanEvent, ProcessEvent, Record};
@@ -22,7 +22,7 @@ pub(super) fn drafts(violation: &Finding, gathered: Gathered) -> (Vec<Draft>, Ev
     let last_facts: Vec<(u64, u64, Record)> = last_facts(&gathered);
     let events = gathered.into_events();
     for ((ordinal, record), turn) in unanswered.iter().zip(0..) {
-        let text = phrase_text(&events.wording, record.node, &format!("{}; not answered", describe(record)));
+        let text = phrase_record(&events.wording, record).and("; not answered");
         drafts.push(Draft::of(*ordinal, record, Rank::Link, turn, text));
     }
     let state = State::at_the_end(&events);
@@ -38,13 +38,7 @@ pub(super) fn drafts(violation: &Finding, gathered: Gathered) -> (Vec<Draft>, Ev
     for (turn, ordinal, record) in last_facts {
         let is_in = record.node.is_some_and(|node| core.contains(&node));
         let rank = if is_in && turn == 0 { Rank::Subject } else { Rank::Rest };
-        drafts.push(Draft::of(
-            ordinal,
-            &record,
-            rank,
-            turn,
-            phrase_text(&events.wording, record.node, &describe(&record)),
-        ));
+        drafts.push(Draft::of(ordinal, &record, rank, turn, phrase_record(&events.wording, &record)));
     }
     for (ordinal, turn) in last_sent(&events, &core).into_iter().zip(0..) {
         let record = events.record(ordinal);
