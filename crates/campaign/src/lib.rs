@@ -154,7 +154,7 @@ pub use quantity::Span;
 pub use report::flaky::count_tests;
 pub use report::{
     Behaviours, Closest, Count, Failed, FaultTotal, GoalState, GoalTotal, HEALTH_SEEDS, HarnessError, Recoveries,
-    Report, ShardReport, Sought, Symptom, Undecided, Unrecoverable,
+    Report, ShardReport, Sought, Undecided, Unrecoverable, Warning,
 };
 pub use run::boots::SuiteMemo;
 pub use run::command::{with_command, with_other_commands};

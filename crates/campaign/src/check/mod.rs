@@ -27,7 +27,7 @@ use crate::pipeline::groups::Group;
 use crate::pipeline::previous::Previous;
 use crate::pipeline::{
     Cause, Error, Findings, HandledFailure, Pipeline, Printer, Problem, Rules, ScenarioResult, Seeds, Sweeping,
-    Warning, catches_panics,
+    catches_panics,
 };
 use crate::quantity::Span;
 use crate::report::extent::{despite, row};
@@ -35,7 +35,7 @@ use crate::report::swept::Swept;
 use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, RunError, StoredCase};
 use crate::runner::Campaign;
-use crate::scenario::{Builder, Scenario, TestBudget};
+use crate::scenario::{Basis, Builder, HealthCheck, Scenario, TestBudget};
 use crate::story::{FailureReport, ReplayCommand, ShortReport};
 use crate::{corpus, view};
 
@@ -112,7 +112,7 @@ impl From<&Problem> for Red {
             Cause::Stale { is_for_a_knob: true, .. } => {
                 "\n  if this test varies its scenario, as in `proptest!`, delete the case and call `try_check`".into()
             }
-            Cause::Untested { warning, .. } if let Some(check) = warning.allowed_by() => {
+            Cause::Untested { warning, .. } if let Some(check) = warning.check.allowed_by() => {
                 format!("\n  if this is intended, add `.allow(HealthCheck::{check:?})` to the scenario")
             }
             _ => String::new(),
@@ -209,15 +209,14 @@ impl Check<'_> {
         let system = if self.is_verbose { report.system_lines() } else { report.obstacle_lines() };
         system.iter().for_each(|system| _ = write!(line, "\n  {system}"));
         for warning in warnings.iter().filter(|warning| {
-            matches!(
-                warning,
-                Warning::Health(_)
-                    | Warning::Gap(..)
-                    | Warning::UnreadWrites { .. }
-                    | Warning::MostlyKnown { .. }
-                    | Warning::Unrepeated(_)
-                    | Warning::Nondeterministic(_)
-            )
+            warning.check.basis() != Basis::Other
+                || matches!(
+                    warning.check,
+                    HealthCheck::UnreadWrites
+                        | HealthCheck::MostlyKnown
+                        | HealthCheck::UnrepeatedFailure
+                        | HealthCheck::Nondeterministic
+                )
         }) {
             let _ = write!(line, "\n  health: {warning}");
         }
@@ -346,9 +345,9 @@ impl Check<'_> {
     fn print_ignored(&self, findings: &Findings<'_>) {
         let warnings = findings.scenarios.iter().flat_map(|result| &result.warnings);
         for warning in warnings {
-            match warning {
-                Warning::Ignored(sentence) => self.warn(sentence),
-                Warning::FindingGone(_) | Warning::GapGone(_) => self.warn(&warning.to_string()),
+            match warning.check {
+                HealthCheck::Ignored => self.warn(&warning.seen),
+                HealthCheck::FindingGone | HealthCheck::GapGone => self.warn(&warning.to_string()),
                 _ => {}
             }
         }

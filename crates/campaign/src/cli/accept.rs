@@ -11,10 +11,11 @@ use crate::corpus::store::unused;
 use crate::corpus::{self, CaseStatus};
 use crate::environment::file;
 use crate::logs::plain;
-use crate::pipeline::{Error, Warning};
+use crate::pipeline::Error;
+use crate::report::Warning;
 use crate::run::flaky::CalmTests;
 use crate::run::{Expect, Failure, Runs};
-use crate::scenario::Scenario;
+use crate::scenario::{HealthCheck, Scenario};
 use crate::secrets::masked;
 
 impl Context<'_> {
@@ -142,9 +143,9 @@ impl Context<'_> {
 /// `always_fails` stands for the tests that fail today, and not for those that break later.
 fn names_of(gap: &str, scenario: &Scenario) -> Result<Vec<String>, Error> {
     let calm = scenario.constant::<CalmTests>();
-    let all = calm.iter().flat_map(|calm| Warning::possible_for(calm)).map(|it| (it.kind(), it.name()));
+    let all = calm.iter().flat_map(|calm| Warning::possible_for(calm)).map(|it| (it.check.name(), it.name()));
     let names = Vec::from_iter(all.filter(|(kind, name)| gap == *kind || gap == name).map(|(_, name)| name));
-    if names.is_empty() && !gap.starts_with(Warning::ALWAYS_FAILS) {
+    if names.is_empty() && !gap.starts_with(HealthCheck::AlwaysFails.name()) {
         return Ok(vec![gap.to_owned()]);
     }
     let problem = format!("expected a test that fails without delays; received `{gap}`");

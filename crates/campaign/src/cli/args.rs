@@ -12,7 +12,7 @@ use sim::{FaultKind, Seed, Time};
 use super::change::{Changes, fault_kind};
 use crate::environment::settings::count;
 use crate::environment::{Base, parse_seed};
-use crate::pipeline::Warning;
+use crate::report::Warning;
 use crate::runner::Shard;
 use crate::scenario::HealthCheck;
 
@@ -410,7 +410,7 @@ fn reason(text: &str) -> Result<String, &'static str> {
 }
 
 fn gap(name: &str) -> Result<String, String> {
-    let kinds = Warning::kinds_of_gap();
+    let kinds = Vec::from_iter(HealthCheck::ALL.iter().filter(|check| check.is_gap()).map(|check| check.name()));
     let is_known = kinds.contains(&Warning::parts_of(name).0);
     is_known.then(|| name.to_owned()).ok_or_else(|| format!("expected one of {}", kinds.join(", ")))
 }
@@ -561,8 +561,9 @@ pub(super) fn shard(text: &str) -> Result<Shard, String> {
 }
 
 fn health_check(text: &str) -> Result<HealthCheck, String> {
-    let check = HealthCheck::ALL.into_iter().find(|check| check.name() == text);
-    check.ok_or_else(|| format!("expected one of {}", HealthCheck::ALL.map(HealthCheck::name).join(", ")))
+    let check = HealthCheck::of_totals().find(|check| check.name() == text);
+    let names = || Vec::from_iter(HealthCheck::of_totals().map(HealthCheck::name)).join(", ");
+    check.ok_or_else(|| format!("expected one of {}", names()))
 }
 
 #[cfg(test)]

@@ -1,8 +1,8 @@
 //! Takes the accepted gaps out of a campaign's warnings, and tells which accepted findings and gaps are gone.
 
-use super::{Cause, Findings, Pipeline, Problem, StoredResult, Warning};
+use super::{Cause, Findings, Pipeline, Problem, StoredResult};
 use crate::corpus::{self, KnownGaps};
-use crate::report::{HEALTH_SEEDS, Report};
+use crate::report::{HEALTH_SEEDS, Report, Warning};
 use crate::run::flaky::CalmTests;
 use crate::scenario::{HealthCheck, Scenario};
 
@@ -26,9 +26,18 @@ impl Pipeline<'_> {
         warnings.retain(|warning| !needed.contains_key(&warning.name()));
         let file = self.place.shown(&path).display();
         let gone = others.keys().filter(|name| would_show(scenario, report, name));
-        warnings.extend(gone.map(|name| Warning::GapGone(format!("`{name}` in {file}"))));
+        warnings.extend(gone.map(|name| {
+            Warning::new(
+                HealthCheck::GapGone,
+                format!("the campaign no longer has the accepted gap `{name}` in {file}"),
+            )
+        }));
         let gone = findings.cases_of(scenario).filter(|stored| is_gone(stored, report));
-        warnings.extend(gone.map(|stored| Warning::FindingGone(self.place.shown(&stored.path).display().to_string())));
+        warnings.extend(gone.map(|stored| {
+            let file = self.place.shown(&stored.path).display();
+            Warning::new(HealthCheck::FindingGone, format!("no run has shown the accepted finding of {file}"))
+        }));
+        warnings.retain(|warning| !report.allows(warning.check));
         needed
     }
 }
@@ -50,7 +59,7 @@ fn would_show(scenario: &Scenario, report: &Report, name: &str) -> bool {
         Some(subject) => {
             scenario.constant::<CalmTests>().is_some_and(|calm| calm.runs_test(subject) || calm.command == subject)
         }
-        None if name == Warning::WRITES_NOT_JUDGED => report.incidents.routes.writes().judged > 0,
-        None => report.seeds >= HEALTH_SEEDS || HealthCheck::ALL.iter().all(|check| check.name() != name),
+        None if name == HealthCheck::WritesNotJudged.name() => report.incidents.routes.writes().judged > 0,
+        None => report.seeds >= HEALTH_SEEDS || HealthCheck::of_totals().all(|check| check.name() != name),
     }
 }

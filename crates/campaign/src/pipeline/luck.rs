@@ -5,11 +5,11 @@
 
 use std::sync::atomic::Ordering;
 
+use super::Pipeline;
 use super::seeds::run_time;
-use super::{Pipeline, Warning};
 use crate::environment::wall::Stopwatch;
 use crate::environment::within;
-use crate::report::Report;
+use crate::report::{Report, Warning};
 use crate::scenario::Scenario;
 
 /// Some seeds cannot judge a gap, and so bring no decision.
@@ -19,7 +19,7 @@ impl Pipeline<'_> {
     /// Returns the warnings about a report, without those that further seeds refute.
     pub(super) fn warnings(&self, scenario: &Scenario, report: &Report) -> Vec<Warning> {
         let mut warnings = Warning::all(scenario, report);
-        if !warnings.iter().any(|warning| warning.may_be_chance(report)) {
+        if !warnings.iter().any(|warning| report.may_be_chance(warning)) {
             return warnings;
         }
         let _phase = self.watchdog.progress().phase(format!("{}: confirming a warning", scenario.name()));
@@ -27,7 +27,7 @@ impl Pipeline<'_> {
         let run_time = run_time(self.seed_time, campaign.time);
         for index in report.seeds..report.seeds + FURTHER_SEEDS_MAX {
             if self.stop.load(Ordering::Relaxed) {
-                warnings.retain(|warning| !warning.may_be_chance(&longer));
+                warnings.retain(|warning| !longer.may_be_chance(warning));
                 break;
             }
             let case = self.case_of(scenario, campaign.seed(scenario, index));
@@ -37,9 +37,9 @@ impl Pipeline<'_> {
                 longer.take(run);
             }
             let still = Warning::all(scenario, &longer);
-            warnings.retain(|it| !it.may_be_chance(report) || still.iter().any(|other| other.kind() == it.kind()));
+            warnings.retain(|it| !report.may_be_chance(it) || still.iter().any(|other| other.check == it.check));
             let is_late = campaign.time.is_some_and(|time| started.elapsed() >= time);
-            if is_late || !warnings.iter().any(|warning| warning.may_be_chance(&longer)) {
+            if is_late || !warnings.iter().any(|warning| longer.may_be_chance(warning)) {
                 break;
             }
         }

@@ -55,16 +55,15 @@ pub(crate) use self::seeds::Sweeping;
 pub(crate) use self::seeds::run_time;
 use self::shards::Shards;
 pub(crate) use self::stored::StoredResult;
-pub(crate) use self::warning::Warning;
 use crate::corpus::{self, KnownGaps};
 use crate::environment::cores::Cores;
 use crate::environment::{Place, Watchdog};
-use crate::report::{Failed, HarnessError, Report};
+use crate::report::{Failed, HarnessError, Report, Warning};
 use crate::run::Runs;
 use crate::run::flaky::CalmTests;
 use crate::run::shrinking::ShrinkLimits;
 use crate::runner::Campaign;
-use crate::scenario::Scenario;
+use crate::scenario::{HealthCheck, Scenario};
 use crate::story::ReplayCommand;
 
 /// The settings of a campaign over several scenarios.
@@ -303,7 +302,7 @@ impl Findings<'_> {
     /// Returns the number of accepted findings and gaps that a scenario still has.
     pub(crate) fn accepted_in(&self, result: &ScenarioResult<'_>) -> u64 {
         let cases = self.cases_of(result.scenario).filter(|stored| stored.accepted.is_some()).count();
-        let gone = result.warnings.iter().filter(|it| matches!(it, Warning::FindingGone(_))).count();
+        let gone = result.warnings.iter().filter(|it| it.check == HealthCheck::FindingGone).count();
         // A shard runs no stored case.
         ((cases - gone).max(result.report.incidents.accepted.len()) + result.accepted_gaps.len()) as u64
     }

@@ -6,12 +6,12 @@ use std::{fmt, io};
 use sim::Seed;
 
 use super::shards::ShardFault;
-use super::{HandledFailure, Pipeline, Rules, ScenarioResult, Warning};
+use super::{HandledFailure, Pipeline, Rules, ScenarioResult};
 use crate::corpus::Unreadable;
 use crate::environment::Base;
-use crate::report::{GoalState, GoalTotal, Undecided};
+use crate::report::{GoalState, GoalTotal, Undecided, Warning};
 use crate::run::RunError;
-use crate::scenario::{HealthCheck, Scenario};
+use crate::scenario::{Basis, HealthCheck, Scenario};
 
 /// Another reason than a failure why a scenario has not passed, such as a stale case.
 pub(crate) struct Problem {
@@ -70,11 +70,11 @@ impl Pipeline<'_> {
     ) -> Vec<Problem> {
         let has_failed = failures.iter().any(HandledFailure::counts);
         // A failure ends runs early, and explains missing answers better. A broken test is broken in any case.
-        let is_gap = |it: &&Warning| it.is_gap() && (!has_failed || matches!(it, Warning::AlwaysFails { .. }));
+        let is_gap = |it: &&Warning| it.is_gap && (!has_failed || it.check == HealthCheck::AlwaysFails);
         // Whoever turns all faults off knows that the runs test little. A test in which nothing happens is still broken.
-        let is_idle = |it: &Warning| it.allowed_by() == Some(HealthCheck::NothingHappened) && !self.is_test();
+        let is_idle = |it: &Warning| it.check.allowed_by() == Some(HealthCheck::NothingHappened) && !self.is_test();
         let is_expected =
-            |it: &Warning| (matches!(it, Warning::Gap(..)) || is_idle(it)) && !report.health_data.has_faults;
+            |it: &Warning| (it.check.basis() == Basis::Runs || is_idle(it)) && !report.health_data.has_faults;
         let mut denied = Vec::from_iter(warnings.iter().filter(|it| is_gap(it) && !is_expected(it)));
         match self.rules {
             // The expected failure ends the seeds early.
@@ -87,10 +87,10 @@ impl Pipeline<'_> {
                         || goal.state == GoalState::ExemptHit
                         || self.campaign.seeds.is_none_or(|planned| planned >= goal.needs_seeds)
                 };
-                denied.extend(warnings.iter().find(|it| matches!(it, Warning::Goal(goal, _) if is_due(goal))));
+                denied.extend(warnings.iter().find(|it| it.goal.as_ref().is_some_and(is_due)));
             }
             Rules::Command { deny_miss: true } => {
-                let is_miss = |it: &&Warning| matches!(it, Warning::Goal(..) | Warning::Health(_)) || is_gap(it);
+                let is_miss = |it: &&Warning| it.goal.is_some() || it.check.basis() == Basis::Totals || is_gap(it);
                 denied = warnings.iter().filter(is_miss).collect();
             }
             Rules::Command { deny_miss: false } => {}

@@ -4,11 +4,11 @@ use std::sync::atomic::Ordering;
 
 use sim::{Case, Digest, FileNames, Record};
 
-use super::{Pipeline, Warning};
+use super::Pipeline;
 use crate::environment::unless_interrupted;
-use crate::report::Report;
+use crate::report::{Report, Warning};
 use crate::run::Runs;
-use crate::scenario::Scenario;
+use crate::scenario::{HealthCheck, Scenario};
 
 /// Keeps the cost at 5 %, apart from the first repeat.
 const SEEDS_PER_REPEAT: u64 = 20;
@@ -38,7 +38,7 @@ impl Pipeline<'_> {
             let (seed, place) =
                 (case.seed, unless_interrupted(|| first_difference(&runs, &case.with_learned(&again)))?);
             let place = place.unwrap_or_else(|| "but further ones agree: a real file may have changed".into());
-            Some(Warning::Nondeterministic(format!("two runs of seed {seed} differ {place}")))
+            Some(Warning::new(HealthCheck::Nondeterministic, format!("two runs of seed {seed} differ {place}")))
         })
     }
 }

@@ -12,17 +12,17 @@ use sim::sweep::Sweeps;
 use super::forecast::Forecast;
 use super::lines::found_line;
 use super::provisional::Provisional;
-use super::{Findings, Pipeline, Rules, Warning, share};
+use super::{Findings, Pipeline, Rules, share};
 use crate::environment::GRACE;
 use crate::environment::progress::{BRIEF, Phase};
 use crate::logs::plain;
-use crate::quantity::{Quantity, Span};
-use crate::report::Report;
+use crate::quantity::{Quantity, Span, in_words};
+use crate::report::{Report, Warning};
 use crate::run::Failure;
 use crate::run::errors::IncidentRules;
 use crate::run::flaky::CalmTests;
 use crate::runner::{Campaign, Control};
-use crate::scenario::{CoverageGoal, Scenario};
+use crate::scenario::{CoverageGoal, HealthCheck, Scenario};
 use crate::sweep::has_suite;
 use crate::triage::ALIKE_MAX;
 
@@ -154,7 +154,7 @@ impl Pipeline<'_> {
                         && (!report.coverage.has_open_label()
                             || (!has_known && report.unaccepted().next().is_some())
                             || report.lacks_contact()
-                            || report.symptoms().any(|it| it.is_vacuous()))
+                            || report.symptoms().any(|it| it.is_gap))
                 };
                 let longer = Campaign { seeds: Some(CoverageGoal::NEEDS_SEEDS), ..campaign };
                 run(&longer, scenario, Control { is_enough: &is_enough, ..control })
@@ -167,7 +167,13 @@ impl Pipeline<'_> {
     pub(super) fn unstarted_checks(&self, scenario: &Scenario, report: &Report) -> Option<Warning> {
         let kinds = IncidentRules::needing_sweep(scenario);
         let is_unstarted = !kinds.is_empty() && report.health_data.has_faults && !self.sweeping.applies(scenario);
-        is_unstarted.then_some(Warning::CheckNotStarted(kinds))
+        is_unstarted.then(|| {
+            let kinds = in_words(&Vec::from_iter(kinds.iter().map(|kind| format!("`{}`", kind.name()))));
+            Warning::new(
+                HealthCheck::CheckNotStarted,
+                format!("`fail_on_incidents` has {kinds}, and no run has looked for that"),
+            )
+        })
     }
 
     /// Whether a scenario would have had a sweep, but for the number of seeds or events.

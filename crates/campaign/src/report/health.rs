@@ -3,16 +3,15 @@
 //! Each check looks at the whole campaign. A single seed may well have no faults or operations.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use sim::protocol::protocol_spec;
-use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Expansion, FaultClass, FaultKind, Gap, Outcome, prescribes_faults};
+use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Expansion, FaultClass, FaultKind, Outcome, prescribes_faults};
 
 use crate::quantity::Quantity;
 use crate::report::gaps::{self, Gaps, SEEDS_MIN};
 use crate::report::ignored::Ignored;
-use crate::report::{FaultTotal, Report, Unrecoverable};
+use crate::report::{FaultTotal, Report, Unrecoverable, Warning};
 use crate::scenario::{HealthCheck, Scenario};
 
 /// The minimum number of seeds for health checks.
@@ -26,15 +25,6 @@ const UNANSWERED_SEEDS: u64 = 10;
 /// events.
 const EVENTS_MIN: u64 = 20;
 
-/// A failed health check.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Symptom {
-    /// The check.
-    pub check: HealthCheck,
-    /// The finding.
-    pub seen: String,
-}
-
 /// Additional data for the health checks.
 #[derive(Clone, Debug)]
 pub(crate) struct HealthData {
@@ -45,7 +35,7 @@ pub(crate) struct HealthData {
     kinds: Vec<FaultKind>,
     /// Whether the user has left any kind of fault on.
     pub(crate) has_faults: bool,
-    gap_of_faults: Option<Gap>,
+    gap_of_faults: Option<Warning>,
     clients_max: u16,
     processes_max: u16,
     allowed: Vec<HealthCheck>,
@@ -132,46 +122,49 @@ impl Judged {
 }
 
 impl Report {
-    /// Returns the failed health checks, without those accepted by the scenario or the campaign. With fewer than
+    /// Returns the warnings about the totals, without those that the scenario or the campaign allows. With fewer than
     /// [`HEALTH_SEEDS`] seeds there are none, except that ten seeds must have an answer.
-    pub fn symptoms(&self) -> impl Iterator<Item = Symptom> {
-        let judged = HealthCheck::ALL.into_iter().filter(|check| !self.health_data.allowed.contains(check));
-        let seen = |check| self.seen(check).map(|seen| Symptom { check, seen });
+    pub fn symptoms(&self) -> impl Iterator<Item = Warning> {
         let seeds_min = |check| if check == HealthCheck::AllOperationsFailed { UNANSWERED_SEEDS } else { HEALTH_SEEDS };
-        judged.filter(move |check| self.seeds >= seeds_min(*check)).filter_map(seen)
+        let judged = HealthCheck::of_totals().filter(move |check| self.seeds >= seeds_min(*check));
+        judged.filter_map(|check| self.symptom(check))
     }
 
-    /// Whether clients tried to reach the nodes, and never did. Whoever accepts a campaign without answers accepts this too.
+    /// Whether the scenario or the campaign allows the warnings of a check.
+    pub(crate) fn allows(&self, check: HealthCheck) -> bool {
+        self.health_data.allowed.iter().any(|allowed| *allowed == check || check.allowed_by() == Some(*allowed))
+    }
+
+    /// Whether clients tried to reach the nodes and never did, and nobody has allowed that.
     pub(crate) fn lacks_contact(&self) -> bool {
-        let is_allowed = self.health_data.allowed.contains(&HealthCheck::AllOperationsFailed);
-        self.total(CLIENT_ATTEMPTS) > 0 && self.total(CLIENT_CONTACTS) == 0 && !is_allowed
+        self.total(CLIENT_ATTEMPTS) > 0 && self.total(CLIENT_CONTACTS) == 0 && !self.allows(HealthCheck::NoContact)
     }
 
-    /// Returns the gaps that nobody has accepted, each with its finding.
-    pub(crate) fn gaps(&self) -> impl Iterator<Item = (Gap, String)> {
-        let HealthData { signs, gap_of_faults, allowed, .. } = &self.health_data;
-        signs
-            .gaps
-            .findings(*gap_of_faults, self.has_passed())
-            .filter(|(gap, _)| !allowed.contains(&gaps::relative(*gap)))
+    /// Returns the warnings about the gaps of runs and of faults that nobody has allowed.
+    pub(crate) fn gaps(&self) -> impl Iterator<Item = Warning> {
+        let HealthData { signs, gap_of_faults, .. } = &self.health_data;
+        signs.gaps.warnings(gap_of_faults.clone(), self.has_passed()).filter(|it| !self.allows(it.check))
     }
 
-    /// Returns the number of seeds with a gap, unless the settings alone show it.
-    pub(crate) fn seeds_with(&self, gap: Gap) -> Option<u64> {
-        self.health_data.signs.gaps.runs_with(gap)
+    /// Whether so few seeds show a warning that they may have been unlucky.
+    pub(crate) fn may_be_chance(&self, warning: &Warning) -> bool {
+        let seeds = match warning.check {
+            HealthCheck::NoContact | HealthCheck::AllOperationsFailed => Some(self.seeds),
+            check => self.health_data.signs.gaps.runs_with(check),
+        };
+        self.has_passed() && seeds.is_some_and(|seeds| seeds < SEEDS_MIN)
     }
 
-    /// Returns the finding of [`HealthCheck::AllOperationsFailed`] if the seeds are too few for this check.
-    pub(crate) fn unanswered_so_far(&self) -> Option<Symptom> {
-        let check = HealthCheck::AllOperationsFailed;
-        let is_judged = (1..UNANSWERED_SEEDS).contains(&self.seeds) && !self.health_data.allowed.contains(&check);
-        self.seen(check).filter(|_| is_judged && self.has_passed()).map(|seen| Symptom { check, seen })
+    /// Returns the warning of [`HealthCheck::AllOperationsFailed`] if the seeds are too few for it to be a symptom.
+    pub(crate) fn unanswered_so_far(&self) -> Option<Warning> {
+        let is_judged = (1..UNANSWERED_SEEDS).contains(&self.seeds) && self.has_passed();
+        self.symptom(HealthCheck::AllOperationsFailed).filter(|_| is_judged)
     }
 
     /// Whether a checker has given up in each of enough seeds, and nobody has allowed that.
     pub(crate) fn is_never_judged(&self) -> bool {
         let Judged { runs, unjudged } = self.health_data.signs.all_runs;
-        unjudged == runs && runs >= SEEDS_MIN && !self.health_data.allowed.contains(&HealthCheck::Unjudged)
+        unjudged == runs && runs >= SEEDS_MIN && !self.allows(HealthCheck::NeverJudged)
     }
 
     /// Whether each seed has run to its end without a new failure.
@@ -182,7 +175,11 @@ impl Report {
             && self.missing_seeds == 0
     }
 
-    /// Returns the finding of a check, or `None` if it passes.
+    fn symptom(&self, check: HealthCheck) -> Option<Warning> {
+        self.seen(check).filter(|_| !self.allows(check)).map(|seen| Warning::new(check, seen))
+    }
+
+    /// Returns the finding of a check of the totals, or `None` if it passes.
     fn seen(&self, check: HealthCheck) -> Option<String> {
         let seeds = self.seeds;
         let invoked = self.total("invoked");
@@ -235,12 +232,13 @@ impl Report {
             HealthCheck::Unjudged => {
                 all_runs.finding("runs").or_else(|| with_timeouts.finding("runs with unanswered operations"))
             }
+            _ => unreachable!("`{check}` is no check of the totals"),
         }
     }
 
     /// Returns the unrecoverable runs, unless the scenario expects them. Unlike a health check, this needs no minimum of seeds.
     pub(crate) fn unexpectedly_unrecoverable(&self) -> Option<Unrecoverable> {
-        let is_allowed = self.health_data.allowed.contains(&HealthCheck::BeyondHelp);
+        let is_allowed = self.allows(HealthCheck::BeyondHelp);
         self.unrecoverable
             .filter(|stuck| stuck.runs == self.seeds || (!is_allowed && self.unrecoverable_runs().is_some()))
     }
@@ -257,61 +255,6 @@ impl Report {
         let although = if has_withheld { ", although faults were withheld" } else { "" };
         (has_withheld || are_many)
             .then(|| format!("{runs} of {seeds} runs were unrecoverable{although}; the first is {seed}: {reason}"))
-    }
-}
-
-impl Symptom {
-    /// Whether the campaign tested nothing, so it must not pass.
-    pub fn is_vacuous(&self) -> bool {
-        match self.check {
-            HealthCheck::NothingHappened
-            | HealthCheck::AllOperationsFailed
-            | HealthCheck::PropertyNeverEvaluated
-            | HealthCheck::AllStuck
-            | HealthCheck::NoFaultFired => true,
-            HealthCheck::NoOperationOverlapped
-            | HealthCheck::TooMuchWithheld
-            | HealthCheck::BeyondHelp
-            | HealthCheck::Unjudged => false,
-        }
-    }
-
-    /// Returns advice for the user.
-    pub fn advice(&self) -> &'static str {
-        match self.check {
-            HealthCheck::NothingHappened => {
-                "let clients invoke operations, or nodes send messages, during the whole safety phase"
-            }
-            HealthCheck::NoFaultFired => "lengthen the safety phase, or define a `Survival` that allows more faults",
-            HealthCheck::AllOperationsFailed => {
-                "view one seed: the nodes may start too slowly or reject everything, or the client never records an answer"
-            }
-            HealthCheck::NoOperationOverlapped => {
-                "use more clients, more operations, or shorter pauses between operations"
-            }
-            HealthCheck::PropertyNeverEvaluated => {
-                "let the checker return `Holds` for relevant events, and let processes report the facts that it needs"
-            }
-            HealthCheck::AllStuck => {
-                "let `Survival` withhold fatal faults, or let `recoverable` answer `Yes` if progress is still possible"
-            }
-            HealthCheck::TooMuchWithheld => {
-                "use more nodes, or define a `Survival` that allows all faults that the system survives"
-            }
-            HealthCheck::BeyondHelp => {
-                "let `allows` forbid faults that make `recoverable` answer `No`; omit nodes from `core` that may refuse"
-            }
-            HealthCheck::Unjudged => {
-                "report the order of effects by `Modelled::effect`, use more objects, or let fewer operations time out"
-            }
-        }
-    }
-}
-
-/// For example `all_stuck: finding; advice`.
-impl fmt::Display for Symptom {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}; {}", self.check, self.seen, self.advice())
     }
 }
 

@@ -1,6 +1,6 @@
-//! Expectations of campaigns: coverage goals, exemptions, health checks and expected failures.
+//! Expectations of campaigns: coverage goals, exemptions and expected failures.
 
-use std::fmt;
+use super::HealthCheck;
 
 /// The requirements of a scenario for its campaigns. They do not change any run.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -56,64 +56,4 @@ pub struct Exemption {
     pub label: &'static str,
     /// The reason why it cannot be reached.
     pub reason: &'static str,
-}
-
-/// A check for campaigns that test nothing, or less than they seem to.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub enum HealthCheck {
-    /// Most runs ended after a few events, or processes sent no messages.
-    NothingHappened,
-    /// No fault struck in any run, although some kinds were possible.
-    NoFaultFired,
-    /// Clients invoked operations, and all of them were rejected or had no answer.
-    AllOperationsFailed,
-    /// Operations of different clients never overlapped. Such a history does not test concurrency.
-    NoOperationOverlapped,
-    /// A checker considered every event irrelevant.
-    PropertyNeverEvaluated,
-    /// All runs were unrecoverable or undecided.
-    AllStuck,
-    /// The survival budget withheld many due faults. Kinds that [strike at a boot](sim::FaultKind::strikes_at_boot) do
-    /// not count.
-    TooMuchWithheld,
-    /// Some runs were unrecoverable, although the survival budget withheld faults. Or more than a quarter of the runs were.
-    BeyondHelp,
-    /// A checker gave up in more than 1 % of the runs, or of the runs in which operations timed out.
-    Unjudged,
-}
-
-impl HealthCheck {
-    /// All checks.
-    pub const ALL: [HealthCheck; 9] = [
-        HealthCheck::NothingHappened,
-        HealthCheck::NoFaultFired,
-        HealthCheck::AllOperationsFailed,
-        HealthCheck::NoOperationOverlapped,
-        HealthCheck::PropertyNeverEvaluated,
-        HealthCheck::AllStuck,
-        HealthCheck::TooMuchWithheld,
-        HealthCheck::BeyondHelp,
-        HealthCheck::Unjudged,
-    ];
-
-    /// Returns the name for reports and the command line.
-    pub const fn name(self) -> &'static str {
-        match self {
-            HealthCheck::NothingHappened => "nothing_happened",
-            HealthCheck::NoFaultFired => "no_fault_fired",
-            HealthCheck::AllOperationsFailed => "all_operations_failed",
-            HealthCheck::NoOperationOverlapped => "no_operation_overlapped",
-            HealthCheck::PropertyNeverEvaluated => "property_never_evaluated",
-            HealthCheck::AllStuck => "all_stuck",
-            HealthCheck::TooMuchWithheld => "too_much_withheld",
-            HealthCheck::BeyondHelp => "beyond_help",
-            HealthCheck::Unjudged => "unjudged",
-        }
-    }
-}
-
-impl fmt::Display for HealthCheck {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(self.name())
-    }
 }

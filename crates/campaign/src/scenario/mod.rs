@@ -4,11 +4,13 @@
 //! |---|---|
 //! | here | the finished scenario |
 //! | `builder` | the scenario builder |
-//! | `expectations` | coverage goals, health checks and expected failures |
+//! | `expectations` | coverage goals and expected failures |
+//! | `health_check` | the table of health checks |
 //! | `judged` | a verdict that needs control runs |
 
 pub(crate) mod builder;
 mod expectations;
+mod health_check;
 pub(crate) mod judged;
 #[cfg(test)]
 pub(crate) mod silence;
@@ -21,7 +23,9 @@ use sim::file_system::ShowDisk;
 use sim::{ASSERTION_PREFIX, Case, CaseError, Outcome, RunContext, RunOptions, Spec, property_of};
 
 pub use self::builder::{Builder, scenario};
-pub use self::expectations::{CoverageGoal, DIVERGENCE, Exemption, Expectations, HealthCheck};
+pub use self::expectations::{CoverageGoal, DIVERGENCE, Exemption, Expectations};
+pub(crate) use self::health_check::Basis;
+pub use self::health_check::HealthCheck;
 use crate::code_coverage::Measure;
 use crate::triage::{Acceptance, AcceptedCase, SuspectedFaults};
 

@@ -33,6 +33,7 @@ pub struct Caveats {
 
 /// A way in which a run can test nothing.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
 pub enum Gap {
     /// The scripts exited early in the time with faults.
     ShortScript,
@@ -46,10 +47,6 @@ pub enum Gap {
     CheckWithoutWrite,
     /// The suite needs no server.
     SuiteWithoutRequests,
-    /// Crashes kept all writes. The settings of a campaign show this, and no run.
-    NoUnsyncedLoss,
-    /// The only kinds of fault need a crash. The settings show this too.
-    NoCrash,
 }
 
 /// Something that a program has asked of the simulation in vain.

@@ -19,7 +19,7 @@ impl Fuzzed<'_> {
         let failures = self.findings.failures().filter(is_own).filter(|_| is_hosted(scenario.spec()) && !self.is_shard);
         let cases = Vec::from_iter(failures.filter_map(HandledFailure::path));
         let gap = |problem: &Problem| match &problem.cause {
-            Cause::Untested { warning, .. } if warning.is_gap() => Some(warning.kind()),
+            Cause::Untested { warning, .. } if warning.is_gap => Some(warning.check.name()),
             _ => None,
         };
         let problems = self.findings.problems.iter().filter(|it| it.scenario == scenario.name());

@@ -421,7 +421,7 @@ impl Fuzzed<'_> {
         let message = message(problem, &self.context.place);
         let document = results::Problem::new(&problem.scenario, Exit::of_problem(problem), message);
         match &problem.cause {
-            Cause::Untested { warning, .. } => document.explained(warning.seen(), warning.advice()),
+            Cause::Untested { warning, .. } => document.explained(warning.seen.clone(), warning.check.advice()),
             _ => document,
         }
     }
@@ -559,11 +559,16 @@ fn scenario<'a>(
         let GoalTotal { sought, hits, seeds, needs_seeds, exempt, state } = *goal;
         (sought.to_string(), GoalDocument { hits, seeds, state: state.name(), needs_seeds, exempt })
     });
-    let health = report.symptoms().map(|symptom| {
-        let advice = symptom.advice();
-        SymptomDocument { check: symptom.check.name(), seen: symptom.seen, advice }
+    let health = report.symptoms().map(|it| SymptomDocument {
+        check: it.check.name(),
+        seen: it.seen,
+        advice: it.check.advice(),
     });
-    let warnings = warnings.iter().map(|it| WarningDocument { kind: it.kind(), seen: it.seen(), advice: it.advice() });
+    let warnings = warnings.iter().map(|it| WarningDocument {
+        kind: it.check.name(),
+        seen: it.seen.clone(),
+        advice: it.check.advice(),
+    });
     let histories =
         failures.iter().flat_map(|handled| &handled.histories).chain(fixed.iter().map(|fixed| &fixed.history));
     let (fresh_seeds, unique_seeds) = (report.behaviours.seeds(), report.behaviours.unique_seeds());

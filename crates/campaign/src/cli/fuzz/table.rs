@@ -3,11 +3,12 @@
 use std::io::{self, Write};
 
 use crate::environment::Base;
-use crate::pipeline::{HandledFailure, ScenarioResult, Standing, Warning};
+use crate::pipeline::{HandledFailure, ScenarioResult, Standing};
 use crate::quantity::{Quantity, ShortSpan, Span};
 use crate::report::labels::is_of_system;
 use crate::report::swept::Swept;
-use crate::report::{Closest, GoalState, GoalTotal, Report, Sought, Unrecoverable};
+use crate::report::{Closest, GoalState, GoalTotal, Report, Sought, Unrecoverable, Warning};
+use crate::scenario::{Basis, HealthCheck};
 use crate::sweep::SweptPoint;
 
 /// Prints one line per scenario, then the details of each one.
@@ -40,19 +41,16 @@ pub(super) fn print(out: &mut dyn Write, base: Base, results: &[ScenarioResult<'
         report.median_seed().iter().try_for_each(|median| writeln!(out, "{}: {median}", report.scenario))?;
         report.swept.iter().flat_map(Swept::lines).try_for_each(|line| writeln!(out, "{}: {line}", report.scenario))?;
         report.dense.line().iter().try_for_each(|dense| writeln!(out, "{}: {dense}", report.scenario))?;
-        // No table shows these warnings.
-        for warning in warnings.iter().filter(|it| {
-            matches!(
-                it,
-                Warning::NoContact
-                    | Warning::Unanswered(_)
-                    | Warning::Gap(..)
-                    | Warning::Ignored(_)
-                    | Warning::FindingGone(_)
-                    | Warning::GapGone(_)
-                    | Warning::Nondeterministic(_)
-            )
-        }) {
+        let has_no_table = |warning: &&Warning| match warning.check {
+            HealthCheck::AllOperationsFailed => report.unanswered_so_far().is_some(),
+            HealthCheck::NoContact
+            | HealthCheck::Ignored
+            | HealthCheck::FindingGone
+            | HealthCheck::GapGone
+            | HealthCheck::Nondeterministic => true,
+            check => check.basis() == Basis::Runs,
+        };
+        for warning in warnings.iter().filter(has_no_table) {
             writeln!(out, "{}: {warning}", report.scenario)?;
         }
     }

@@ -13,8 +13,8 @@ use super::{Fuzzed, table};
 use crate::corpus::Unreadable;
 use crate::environment::Place;
 use crate::pipeline::groups::Group;
-use crate::pipeline::{Cause, HandledFailure, Printer, Problem, ScenarioResult, Standing, Warning};
-use crate::report::{Failed, Report};
+use crate::pipeline::{Cause, HandledFailure, Printer, Problem, ScenarioResult, Standing};
+use crate::report::{Failed, Report, Warning};
 use crate::run::Failure;
 use crate::runner::Campaign;
 use crate::sorting::sort_by_key;
@@ -78,7 +78,7 @@ pub(super) fn message(problem: &Problem, place: &Place) -> String {
         Cause::Unreadable(it) => Unreadable { path: place.shown(&it.path).to_owned(), ..it.clone() }.to_string(),
         Cause::Bug { reason, .. } => reason.clone(),
         Cause::Undecided { undecided, .. } => format!("undecided seeds: {}", undecided.reason),
-        Cause::Untested { warning: Warning::Goal(goal, _), .. } => {
+        Cause::Untested { warning: Warning { goal: Some(goal), .. }, .. } => {
             format!("goal `{}`: {}", goal.sought, goal.state.name())
         }
         Cause::Untested { warning, .. } => warning.name(),

@@ -17,11 +17,11 @@ use self::findings::Incident;
 use super::Exit;
 use crate::environment::outputs;
 use crate::inert::{inert_json, without_commands};
-use crate::pipeline::Warning;
 use crate::quantity::counted;
 use crate::report::extent::Extent;
 use crate::report::median_seed::MedianSeed;
 use crate::run::errors::RouteCell;
+use crate::scenario::HealthCheck;
 use crate::sorting::sort_by_key;
 
 /// The JSON file of `fuzz`. Unlisted fields stay as they are.
@@ -315,7 +315,7 @@ impl Results {
             all.map(|warning| ["kind", "seen", "advice"].map(|field| warning[field].as_str().unwrap_or_default()));
         all.filter(|[kind, seen, _]| {
             let is_same = |it: &Problem| it.scenario == scenario.name && it.cause.as_deref() == Some(seen);
-            *kind != Warning::FewSeeds.kind() && !self.problems.iter().any(is_same)
+            *kind != HealthCheck::FewSeeds.name() && !self.problems.iter().any(is_same)
         })
     }
 

@@ -19,8 +19,8 @@ use sim::{
 };
 
 use self::protocol::{Method, ProtocolTest};
-use super::expectations::{CoverageGoal, Exemption, Expectations, HealthCheck};
-use super::{Run, Scenario, TestBudget, named};
+use super::expectations::{CoverageGoal, Exemption, Expectations};
+use super::{HealthCheck, Run, Scenario, TestBudget, named};
 use crate::environment::DEFAULT_SEEDS;
 
 /// Builds a [`Scenario`]; [`scenario`] creates it. The types are nodes `N`, clients `C`, checks `K` and survival budget

@@ -1,0 +1,56 @@
+//! A failed health check.
+
+use std::fmt;
+
+use super::GoalTotal;
+use crate::scenario::HealthCheck;
+use crate::secrets::masked;
+
+/// A sign that a campaign tested less than it seems to, or that an acceptance is out of date.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Warning {
+    /// The check.
+    pub check: HealthCheck,
+    /// What it has seen.
+    pub seen: String,
+    /// Whether the campaign has left untested what the user takes as tested, so that it must not pass.
+    pub is_gap: bool,
+    /// The test or the command that it is about.
+    pub(crate) subject: Option<String>,
+    /// The coverage goal that it is about.
+    pub(crate) goal: Option<GoalTotal>,
+}
+
+impl Warning {
+    pub(crate) fn new(check: HealthCheck, seen: impl Into<String>) -> Warning {
+        Warning { check, seen: seen.into(), is_gap: check.is_gap(), subject: None, goal: None }
+    }
+
+    /// Returns the name by which the user accepts it. Each test and each command has its own, so that the next broken one is news.
+    pub(crate) fn name(&self) -> String {
+        match &self.subject {
+            Some(subject) => masked(&format!("{}: {subject}", self.check)),
+            None => self.check.name().to_owned(),
+        }
+    }
+
+    /// Returns the name of the check in an accepted [name](Self::name), and its test or command.
+    pub(crate) fn parts_of(name: &str) -> (&str, Option<&str>) {
+        name.split_once(": ").map_or((name, None), |(check, subject)| (check, Some(subject)))
+    }
+}
+
+/// For example `all_stuck: finding; advice`.
+impl fmt::Display for Warning {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Warning { check, seen, .. } = self;
+        match check {
+            HealthCheck::MissedGoal | HealthCheck::OutdatedExemption => f.write_str(seen),
+            // The sentence has its own advice.
+            HealthCheck::Ignored => write!(f, "{check}: {seen}"),
+            HealthCheck::Unrecoverable | HealthCheck::FewSeeds => write!(f, "{check}: {}", check.advice()),
+            _ => write!(f, "{check}: {seen}; {}", check.advice()),
+        }
+    }
+}
