@@ -7,7 +7,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use crate::program::{Ended, command};
-use crate::sources::{Source, root, sources, tokens, without_comments, without_tests, words};
+use crate::sources::{Source, root, sources, without_comments, without_tests, words};
 
 /// The allowed dependencies of a crate. Each new crate needs a rule.
 struct Rule {
@@ -282,50 +282,6 @@ fn engine_code_names_no_protocol() {
         let code = without_comments(without_tests(&source.text));
         let found = words(&code).flat_map(parts).find(|part| OF_PROTOCOLS.contains(&part.as_str()));
         assert_eq!(found, None, "{}", source.path.display());
-    }
-}
-
-/// The only folder that knows how a case is stored.
-const STORED: &str = "crates/sim/src/case/stored";
-
-/// Returns the code of the sources below these folders, without their tests and without [`STORED`].
-fn outside_of_stored(folders: &[&str]) -> Vec<Source> {
-    let is_code = |path: &Path| {
-        let path = path.strip_prefix(root()).expect("a source is in the repository");
-        path.iter().any(|part| part == "src") && !path.ends_with("tests.rs") && !path.starts_with(STORED)
-    };
-    let all = folders.iter().flat_map(|folder| sources(folder)).filter(|source| is_code(&source.path));
-    all.map(|Source { path, text }| Source { path, text: without_comments(without_tests(&text)) }).collect()
-}
-
-#[test]
-fn only_the_stored_form_spells_reserved_names() {
-    let spells = |source: &Source| source.text.contains("\"sim.");
-    assert!(sources(STORED).iter().any(spells), "{STORED} has no reserved name");
-    for source in outside_of_stored(&["crates", "xtask", "tests"]) {
-        assert!(!spells(&source), "{}: take the name from {STORED}", source.path.display());
-    }
-}
-
-/// The fields `fault` and `when` of a stored item can be in disguise. The scenarios use them as any user does.
-#[test]
-fn harness_reads_items_only_through_their_model() {
-    let reads = |source: &Source| {
-        let tokens: Vec<&str> = tokens(&source.text).collect();
-        let is_raw =
-            |it: &[&str]| matches!(it, ["When", "::", ..] | ["item", ".", "fault" | "when", _]) && it[3] != "(";
-        tokens.windows(4).any(is_raw)
-    };
-    assert!(sources(STORED).iter().any(reads), "{STORED} reads no item");
-    for source in outside_of_stored(&[
-        "crates/sim",
-        "crates/campaign",
-        "crates/programs",
-        "crates/applications",
-        "crates/scenario-file",
-        "crates/cargo-squall",
-    ]) {
-        assert!(!reads(&source), "{}: decode the item first", source.path.display());
     }
 }
 

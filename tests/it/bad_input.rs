@@ -97,7 +97,11 @@ const FLAWED: [Flawed; 11] = [
     ("endless", |case| case["plan"]["heal"]["at_ns"] = json!(u64::MAX), ": plan.heal.at_ns: expected at most 3153"),
     ("newer", |case| case["format"] = json!(3), ": format 3 is too new: expected at most 2"),
     ("field", |case| case["plan"]["items"][0]["colour"] = json!(1), ": not a case: unknown field `colour`"),
-    ("kind", |case| case["plan"]["items"][0]["fault"] = json!("meteor"), ": not a case: unknown variant `meteor`"),
+    (
+        "kind",
+        |case| case["plan"]["items"][0]["action"] = json!({"inject": "meteor"}),
+        ": not a case: unknown variant `meteor`",
+    ),
     ("knob", |case| case["knobs"]["colour"] = json!(1), ": unknown knob `colour`"),
     ("knob_missing", |case| drop(object(&mut case["knobs"]).remove("office_ms")), ": knob `office_ms` is missing"),
     ("node", |case| case["plan"]["items"][0]["target"] = json!({"node": "n9"}), "names n9, which is not in the case"),
@@ -211,7 +215,7 @@ fn case_with_another_run_than_before_is_stale() {
     let case = passing_case(&desk);
     let fired = case["fired"][0].as_u64().expect("an item struck in this case");
     let position = fired as usize - 1;
-    let too_late = changed(&case, |case| case["plan"]["items"][position]["when"] = json!({"at": {"at_ns": u64::MAX}}));
+    let too_late = changed(&case, |case| case["plan"]["items"][position]["when"] = json!({"at_ns": u64::MAX}));
     let unknown = changed(&case, |case| case["reached"] = json!(["the_far_side"]));
     let must_fail = changed(&case, |case| case["expect"] = json!("canary::election_safety"));
     for (name, text, reason) in [

@@ -99,8 +99,8 @@ fn report(scenario: &Scenario) -> String {
 }
 
 fn cut_off(id: u32, node: u16, at_ms: u64, lasts_ms: u64) -> Item {
-    let (when, target) = (When::At { at_ns: Time::from_duration(ms(at_ms)) }, Target::Nodes(vec![NodeId::node(node)]));
-    Item { id, when, target, fault: Fault::Partition, lasts_ns: Some(lasts_ms * 1_000_000), outlasts_heal: false }
+    let (when, target) = (When::at(Time::from_duration(ms(at_ms))), Target::Nodes(vec![NodeId::node(node)]));
+    Item::new(when, Fault::Partition, target).lasting_ns(lasts_ms * 1_000_000).with_id(id)
 }
 
 fn expanded(scenario: &Scenario, seed: u64) -> Case {

@@ -11,7 +11,7 @@ fn desk(name: &str, crashes: &[u64]) -> Desk {
     let desk = Desk::new(name);
     desk.paste("ledger replay --scenario ledger --seed 1 --save case.json");
     let mut case: Value = serde_json::from_str(&desk.read("case.json")).expect("a case is JSON");
-    let crash = |(id, ms): (u32, &u64)| json!({"id": id, "when": {"at": {"at_ns": ms * 1_000_000}}, "target": {"node": "n1"}, "fault": "crash", "lasts_ns": 1_000_000});
+    let crash = |(id, ms): (u32, &u64)| json!({"id": id, "when": {"at_ns": ms * 1_000_000}, "target": {"node": "n1"}, "action": {"inject": "crash"}, "lasts_ns": 1_000_000});
     case["plan"] = json!({"heal": {"at_ns": 1_000_000_000}, "items": (1..).zip(crashes).map(crash).collect::<Value>()});
     case["knobs"]["sim.unsynced_kept_ppm"] = json!(0);
     case["fired"] = json!([]);

@@ -29,7 +29,7 @@ fn failure_that_ext4_allows_is_stored_and_shown_with_its_model() {
             let variables = format!("MODEL={model} BUGS=data");
             let found = desk.paste(&format!("{variables} {command}"));
             let case = stored(&desk);
-            assert_eq!((verdict(&found), &case["knobs"]["sim.crash_model"]), (Some(ALSO), &json!(1)), "{found:?}");
+            assert_eq!((verdict(&found), &case["settings"]["crash_model"]), (Some(ALSO), &json!("ext4")), "{found:?}");
             let shrunk = &case["shrunk"];
             assert!(shrunk["minimal"] == true && shrunk["from"]["faults"].as_u64() > Some(1), "{shrunk}");
             let replayed = desk.paste(&format!("{variables} ledger replay {}", desk.cases()[0]));
@@ -41,13 +41,13 @@ fn failure_that_ext4_allows_is_stored_and_shown_with_its_model() {
 
 #[test]
 fn failure_that_ext4_prevents_keeps_its_model() {
-    for (model, knob, line, again) in [
-        ("posix", 2, ONLY_POSIX, Some("this case has the POSIX model")),
-        ("default", 0, "not on ext4 in 64 variations; this case has the default model", None),
+    for (model, name, line, again) in [
+        ("posix", json!("posix"), ONLY_POSIX, Some("this case has the POSIX model")),
+        ("default", Value::Null, "not on ext4 in 64 variations; this case has the default model", None),
     ] {
         let desk = Desk::new("ext4/not");
         let found = desk.paste(&format!("MODEL={model} BUGS=name {FUZZ}"));
-        assert_eq!((verdict(&found), &stored(&desk)["knobs"]["sim.crash_model"]), (Some(line), &json!(knob)));
+        assert_eq!((verdict(&found), &stored(&desk)["settings"]["crash_model"]), (Some(line), &name));
         let path = &desk.cases()[0];
         assert!(desk.read(&path.replace(".json", ".txt")).contains(line));
         assert_eq!(verdict(&desk.paste(&format!("MODEL={model} BUGS=name ledger replay {path}"))), again);
@@ -63,11 +63,11 @@ fn variations_find_the_same_failure_and_no_other() {
     // Then the two pages differ only in a variation.
     case["knobs"]["sim.unsynced_kept_ppm"] = json!(0);
     desk.write("case.json", &case.to_string());
-    for (bugs, line, knob) in [("name,halves", ALSO, 1), ("name,other", OTHER, 2)] {
+    for (bugs, line, name) in [("name,halves", ALSO, "ext4"), ("name,other", OTHER, "posix")] {
         let shrunk = desk.paste(&format!("MODEL=posix BUGS={bugs} ledger shrink case.json --save small.json"));
         assert!(verdict(&shrunk) == Some(line) && shrunk.stderr.contains("the record is lost"), "{shrunk:?}");
         let small: Value = serde_json::from_str(&desk.read("small.json")).expect("a case is JSON");
-        assert_eq!(small["knobs"]["sim.crash_model"], knob);
+        assert_eq!(small["settings"]["crash_model"], name);
     }
 }
 
@@ -76,7 +76,7 @@ fn nothing_is_said_without_a_loss_or_without_a_model() {
     for variables in ["MODEL=posix BUGS=restart", "MODEL=ext4 BUGS=restart", "BUGS=data"] {
         let desk = Desk::new("ext4/silent");
         assert_eq!(verdict(&desk.paste(&format!("{variables} {FUZZ}"))), None, "{variables}");
-        assert_eq!(stored(&desk)["knobs"]["sim.crash_model"] == 1, variables.contains("ext4"));
+        assert_eq!(stored(&desk)["settings"]["crash_model"] == "ext4", variables.contains("ext4"));
     }
 }
 
@@ -93,7 +93,7 @@ fn power_loss_is_a_crash_too() {
     desk.paste(&format!("MODEL=ext4 BUGS=data {FUZZ}"));
     let (mut case, path) = (stored(&desk), desk.cases().remove(0));
     for item in case["plan"]["items"].as_array_mut().expect("a plan has items") {
-        (item["fault"], item["target"]) = (json!("power_loss"), json!({"nodes": ["n1"]}));
+        (item["action"], item["target"]) = (json!({"inject": "power_loss"}), json!({"nodes": ["n1"]}));
     }
     desk.write(&path, &case.to_string());
     let replayed = desk.paste(&format!("MODEL=ext4 BUGS=data ledger replay {path}"));

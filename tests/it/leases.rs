@@ -116,6 +116,7 @@ fn shrinker_rounds_no_drift_beyond_the_bound() {
         |percent| lease(Rule { percent, ..SAFE }).client_clock_faults(true).clock_drift_max_ppm(155_000).build();
     let error = bounded(77).try_check(0..200).unwrap_err();
     let failure = error.failure().expect("a violation");
-    let is_within = |item: &sim::Item| matches!(item.fault, sim::Fault::ClockRate { error_ppm: -155_000..=155_000 });
+    let is_within =
+        |item: &sim::Item| matches!(item.fault(), Some(sim::Fault::ClockRate { error_ppm: -155_000..=155_000 }));
     assert!(!failure.struck.is_empty() && failure.struck.iter().all(is_within), "{error}");
 }

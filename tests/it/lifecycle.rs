@@ -133,7 +133,7 @@ fn similar_cases_are_stored_once() {
         let case: Value = parse(&desk.read(&file));
         let items = case["plan"]["items"].as_array().expect("items").iter();
         let mut items: Vec<String> =
-            items.map(|item| format!("{} {}", item["fault"], trigger(&item["when"]))).collect();
+            items.map(|item| format!("{} {}", item["action"], trigger(&item["when"]))).collect();
         items.sort_unstable();
         shapes.push((items, case["nodes"].as_array().map(Vec::len)));
         assert!(desk.files().contains(&file.replace(".json", ".txt")), "{file} has no report");
@@ -390,7 +390,7 @@ fn parse(text: &str) -> Value {
 /// Returns `at`, or the trigger fact and whether the item strikes within its step.
 fn trigger(when: &Value) -> String {
     match when.get("on") {
-        Some(on) => format!("on {} {}", on["fact"], on["point"].get("effects").is_some()),
+        Some(on) => format!("on {} {}", on["event"], on["strikes"].get("after_effects").is_some()),
         None => "at".to_owned(),
     }
 }

@@ -5,8 +5,8 @@ use proptest::collection::{btree_map, btree_set, vec};
 use proptest::option;
 use proptest::prelude::*;
 use sim::{
-    Case, ClientLoad, Disks, Domain, Fate, Fault, Heal, Hex, Item, Network, NodeId, Plan, Point, RunOptions, Shrunk,
-    Size, Target, Time, When, Workload, sample,
+    Action, Case, ClientLoad, Cue, DependencyFault, Disks, Domain, Fate, Fault, Heal, Hex, Item, MemberStep, Network,
+    NodeId, ON_SYNC, Plan, Point, RunOptions, Shrunk, Size, Target, Time, Trigger, VersionStep, When, sample,
 };
 
 use crate::registered;
@@ -122,20 +122,11 @@ prop_compose! {
         plan in plan(any_node(), time()),
         (unbounded, ignored_properties) in (any::<bool>(), btree_set(label(), 0..3)),
     ) -> Case {
-        let workload = Workload { clients: workload };
-        Case {
-            scenario,
-            seed: Hex(seed),
-            salts,
-            knobs,
-            nodes,
-            network,
-            disks,
-            workload,
-            plan,
-            unbounded,
-            ignored_properties,
-        }
+        let mut case = Case::new(scenario, Hex(seed));
+        (case.salts, case.knobs, case.nodes, case.plan) = (salts, knobs, nodes, plan);
+        (case.network, case.disks, case.workload.clients) = (network, disks, workload);
+        (case.unbounded, case.ignored_properties) = (unbounded, ignored_properties);
+        case
     }
 }
 
@@ -162,15 +153,12 @@ prop_compose! {
         let (service, sync, kept) = knobs;
         let own = [("office_ms", 50), ("spread_ms", 10), ("retry_ms", 10)];
         let engine = [("sim.service_ns", service), ("sim.sync_ns", sync), ("sim.unsynced_kept_ppm", kept)];
-        Case {
-            scenario: "canary".into(),
-            knobs: own.into_iter().chain(engine).map(|(name, value)| (name.to_owned(), value)).collect(),
-            nodes: (1..=4).map(NodeId::node).collect(),
-            workload: Workload { clients: Vec::new() },
-            network,
-            plan,
-            ..case
-        }
+        let mut case = case;
+        case.knobs = own.into_iter().chain(engine).map(|(name, value)| (name.to_owned(), value)).collect();
+        case.nodes = (1..=4).map(NodeId::node).collect();
+        case.workload.clients.clear();
+        (case.scenario, case.network, case.plan) = ("canary".into(), network, plan);
+        case
     }
 }
 
@@ -220,7 +208,9 @@ fn plan(node: impl Strategy<Value = NodeId> + Clone, heal: impl Strategy<Value =
         for (index, item) in items.iter_mut().enumerate() {
             item.id = index as u32 + 1;
         }
-        Plan { heal, items }
+        let mut plan = Plan::new(Time::ZERO);
+        (plan.heal, plan.items) = (heal, items);
+        plan
     })
 }
 
@@ -272,41 +262,54 @@ fn item(node: impl Strategy<Value = NodeId> + Clone) -> impl Strategy<Value = It
     let message = (node.clone(), node.clone(), any::<u64>(), 0..3_u32)
         .prop_map(|(from, to, tag, occurrence)| Target::Message { from, to, tag: Hex(tag), occurrence });
     let reseed = (proptest::sample::select(&Domain::ALL[..]), any::<u64>())
-        .prop_map(|(domain, salt)| Fault::Reseed { domain, salt: Hex(salt) });
-    let what = prop_oneof![
-        20 => (struck, striking),
-        5 => between,
-        3 => (
-            (node.clone(), node.clone()).prop_map(|(from, to)| Target::Link { from, to }),
-            prop_oneof![Just(Fault::SessionReset), Just(Fault::Clog)],
-        ),
-        5 => (message, fate().prop_map(Fault::Message)),
-        1 => (Just(Target::All), reseed),
+        .prop_map(|(domain, salt)| Action::Reseed { domain, salt: Hex(salt) });
+    let faults = prop_oneof![
+    20 => (struck, striking),
+    5 => between,
+    3 => (
+        (node.clone(), node.clone()).prop_map(|(from, to)| Target::Link { from, to }),
+        prop_oneof![Just(Fault::SessionReset), Just(Fault::Clog)],
+    ),
+    5 => (message, fate().prop_map(Fault::Message)),
     ];
-    (any::<u32>(), when(node), what, option::of(number())).prop_map(|(id, when, (target, fault), lasts_ns)| Item {
-        id,
-        when,
-        target,
-        fault,
-        lasts_ns,
-        outlasts_heal: false,
+    let others = prop_oneof![
+        label().prop_map(Action::Run),
+        label().prop_map(Action::Hold),
+        Just(Action::StopGracefully),
+        Just(Action::ChangeVersion(VersionStep::Rollback)),
+        Just(Action::ChangeMember(MemberStep::Replace)),
+        Just(Action::FailDependency(DependencyFault::Loading)),
+    ];
+    let named = prop_oneof![node.clone().prop_map(Target::Node), label().prop_map(Target::Role)];
+    let what = prop_oneof![
+        33 => faults.prop_map(|(target, fault)| (target, Action::Inject(fault))),
+        1 => (Just(Target::All), reseed),
+        2 => (named, others),
+    ];
+    (any::<u32>(), when(node), what, option::of(number())).prop_map(|(id, when, (target, fault), lasts_ns)| {
+        Item::new(when, fault, target).lasting_ns(lasts_ns).with_id(id)
     })
 }
 
 fn when(node: impl Strategy<Value = NodeId>) -> impl Strategy<Value = When> {
     let point = prop_oneof![(0..5_u32).prop_map(Point::Effects), number().prop_map(Point::AfterNs)];
-    let fact = prop_oneof![Just("elected".to_owned()), Just("voted".to_owned()), label()];
+    let cue = prop_oneof![
+        6 => proptest::sample::select(&["elected", "voted", ON_SYNC][..]).prop_map(Cue::labelled),
+        1 => label().prop_map(Cue::Fact),
+        1 => label().prop_map(Cue::Point),
+        1 => option::of(label()).prop_map(Cue::Line),
+    ];
     prop_oneof![
-        time().prop_map(|at_ns| When::At { at_ns }),
-        (0..2_000_000_000_u64).prop_map(|nanos| When::At { at_ns: Time::from_nanos(nanos) }),
+        time().prop_map(When::at),
+        (0..2_000_000_000_u64).prop_map(|nanos| When::at(Time::from_nanos(nanos))),
         (
-            fact,
+            cue,
             option::of(node),
             prop_oneof![Just(Time::ZERO), time()],
             prop_oneof![1 => Just(0), 20 => 1..9_u32],
             point
         )
-            .prop_map(|(fact, node, from_ns, nth, point)| When::On { fact, node, from_ns, nth, point }),
+            .prop_map(|(cue, node, from_ns, nth, point)| When::on(Trigger { cue, node, nth, point }, from_ns)),
     ]
 }
 

@@ -1,7 +1,7 @@
 //! HTTP/1.0 and 1.1, with the lengths of bodies by RFC 9112, section 6.3.
 
 use httparse::{EMPTY_HEADER, Header, ParserConfig, Status};
-use sim::model::{DependencyFault, DependencyFaults};
+use sim::{DependencyFault, DependencyFaults};
 
 use super::framer::ExpectedFrame;
 use super::stand_in::head_len;

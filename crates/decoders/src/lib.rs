@@ -33,7 +33,7 @@ mod write;
 
 use std::collections::VecDeque;
 
-use sim::model::DependencyFaults;
+use sim::DependencyFaults;
 use sim::sweep::Purpose;
 
 use self::framer::{ExpectedFrame, Framer};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::mem;
 
-use sim::model::{DependencyFault, DependencyFaults};
+use sim::{DependencyFault, DependencyFaults};
 
 use super::commits::Commits;
 use super::framer::{ExpectedFrame, KEPT_MAX};

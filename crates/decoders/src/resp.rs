@@ -1,6 +1,6 @@
 //! RESP2 and RESP3, the protocols of Redis. A transaction is one request.
 
-use sim::model::{DependencyFault, DependencyFaults};
+use sim::{DependencyFault, DependencyFaults};
 
 use super::framer::ExpectedFrame;
 use super::resp_writes::{Reply, effect_of, key_of};

@@ -1,6 +1,6 @@
 //! The bytes by which a dependency fails a request. Each decoder says at which segments the real server could send them.
 
-use sim::model::DependencyFault;
+use sim::DependencyFault;
 
 /// What PostgreSQL 15 sends to each session in a fast shutdown, and after `pg_terminate_backend`.
 const SHUTDOWN: &[u8] = b"SFATAL\0VFATAL\0C57P01\0Mterminating connection due to administrator command\0\0";

@@ -8,11 +8,11 @@
 //! | `n1 boots`, `n1 crashes` | the process of n1 starts or dies |
 //! | `healed n1 n2` | the heal, with n1 and n2 as the core |
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use sim::{
-    Case, Checker, Checks, ClientLoad, Death, Disks, Event, Flaw, Heal, Hex, Judgement, LiveEvent, Liveness, Network,
-    NodeId, Observed, OperationId, Payload, Plan, PlanEvent, ProcessEvent, Protocol, Salts, Time, Workload, mix,
+    Case, Checker, Checks, ClientLoad, Death, Event, Flaw, Hex, Judgement, LiveEvent, Liveness, NodeId, Observed,
+    OperationId, Payload, PlanEvent, ProcessEvent, Protocol, Time, mix,
 };
 
 /// The message type of protocols without messages.
@@ -92,19 +92,10 @@ pub(crate) fn survives_random_events<V: Vocabulary>(mut checks: impl Checks<V>, 
 
 /// Returns a case with nodes n1 to n`nodes` and these clients.
 pub(crate) fn case(nodes: u16, clients: Vec<ClientLoad>) -> Case {
-    Case {
-        scenario: "history".into(),
-        seed: Hex(0),
-        salts: Salts::new(),
-        knobs: BTreeMap::new(),
-        nodes: (1..=nodes).map(NodeId::node).collect(),
-        network: Network::calm(1..=1),
-        disks: Disks::default(),
-        workload: Workload { clients },
-        plan: Plan { heal: Heal { at_ns: Time::ZERO, core: None }, items: Vec::new() },
-        unbounded: false,
-        ignored_properties: BTreeSet::new(),
-    }
+    let mut case = Case::new("history", Hex(0));
+    case.nodes = (1..=nodes).map(NodeId::node).collect();
+    case.workload.clients = clients;
+    case
 }
 
 /// Defines the assertions for one family. Checkers are generic over protocols, so each call would otherwise have to name one.

@@ -18,12 +18,11 @@ use programs::launch::setup::BootSettings;
 use programs::stock::DiskAssumption;
 use programs::supervision::known;
 use programs::vocabulary::Vocabulary;
-use sim::knobs::{
-    BULK_BYTES, BULK_BYTES_MAX, DATE_S, KEY_SUFFIX, MAP_KEYS, MAP_KEYS_MAX, OPERATION_MIX, SUITE_MS, WARM_UP_NS,
-};
+use sim::knobs::{BULK_BYTES, BULK_BYTES_MAX, DATE_S, KEY_SUFFIX, MAP_KEYS, MAP_KEYS_MAX, OPERATION_MIX, SUITE_MS};
 use sim::labels::RECOVERY;
-use sim::model::Wording;
-use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority, Time};
+use sim::{
+    AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority, Time, Wording,
+};
 
 use super::inputs::InputFiles;
 use super::model::clients::Model;
@@ -197,7 +196,7 @@ fn plan_load(case: &mut Case) {
 /// The wait for a port that never opens takes `recover_within`, and the set-up must still have its time after that.
 fn plan_with_ports(case: &mut Case) {
     plan_load(case);
-    case.knobs.get_mut(WARM_UP_NS).into_iter().for_each(|bound_ns| *bound_ns = bound_ns.saturating_mul(2));
+    case.settings.warm_up_ns.iter_mut().for_each(|bound_ns| *bound_ns = bound_ns.saturating_mul(2));
 }
 
 fn group(nodes: &NodeGroup) -> Group {

@@ -334,7 +334,7 @@ fn named(name: &str) -> Builder<Writer, Idle<Records>, impl Checks<Records> + us
 /// Removes the bit rot from three seeds in four. After it, the only node mostly refuses to start, and nothing is judged any more.
 fn spare_the_disk(case: &mut Case) {
     if sample::below(mix(case.seed.0, content_hash("bit rot")), 4) > 0 {
-        case.plan.items.retain(|item| item.fault != Fault::BitRot);
+        case.plan.items.retain(|item| item.fault() != Some(Fault::BitRot));
     }
 }
 

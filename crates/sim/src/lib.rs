@@ -112,7 +112,7 @@
 //! | `engine` | a run: the world and its event queue, network, disks, clocks, and the processes it hosts |
 //! | `judge` | checkers and their findings, the state that they share with processes, and the budget of faults that a system survives |
 //! | `event` | everything that can happen in a run, as one type, and the trace |
-//! | `case` | one run as data: its stored form, its model, and the expansion of a seed |
+//! | `case` | one run as data: its settings, its plan, and the expansion of a seed |
 //! | `vocabulary` | time, names, messages and facts, hashes, keyed randomness ([`sample`]) |
 
 use std::hint;
@@ -125,32 +125,35 @@ mod judge;
 mod vocabulary;
 
 pub use case::fit::{CaseError, is_refused_for_a_knob};
-pub use case::model::{Action as PlanAction, DependencyFault, MemberStep, VersionStep};
+pub use case::ids::FIRST_OF_BRANCH;
+pub use case::knobs::{
+    CHOICE_PREFIX, CRASH_MODEL, FINGERPRINT_PREFIX, GRACE_NS, HEAVY_INTERVAL_MS, INPUT_PREFIX, INSTRUMENTED,
+    KILL_CHILD_PPM, LASTING_STALLS, LEARNED_PREFIX, PROCESSOR_LEVEL, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM,
+    THREAD_SCHEDULE, VALUE_BYTES, VERSIONS_BEHIND, WRITEBACK, free_knobs,
+};
+pub use case::labels::{
+    ABSENT_PREFIX, ASSERTION_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LIMIT_PREFIX, MEMBER_GOALS, ON_RECOVERY,
+    ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, OPERATOR_FACT, PROCESS_PREFIX, RESTARTS, SWITCHES, UNANSWERED, UNREAD,
+};
+pub use case::model::{
+    Action, Case, Cue, DependencyFault, DependencyFaults, Item, MemberStep, Moment, Plan, READ_TIMEOUT_MAX, Settings,
+    Trigger, VersionStep, When, Wording,
+};
 pub use case::operator::{Membership, Operator, Pool, Site, Task};
 pub use case::parts::{
     ClientLoad, CrashModel, Disks, Family, Fate, Fault, FaultKind, FaultKinds, Heal, ItemOutcome, Network, Point,
-    Target, ThreadSchedule, Workload,
+    SwitchBuckets, Target, ThreadSchedule, Workload,
 };
 pub use case::spec::{
     Expansion, FaultClass, Faults, Knob, Limits, Scale, Spec, has_crash_models, is_hosted, is_instrumented,
     prescribes_faults,
 };
-pub use case::stored::ids::FIRST_OF_BRANCH;
-pub use case::stored::knobs::{
-    CHOICE_PREFIX, CRASH_MODEL, DROPPED_SWITCHES, FINGERPRINT_PREFIX, FREE_KNOBS, GRACE_NS, HEAVY_INTERVAL_MS,
-    INPUT_PREFIX, INSTRUMENTED, KILL_CHILD_PPM, LASTING_STALLS, LEARNED_PREFIX, PROCESSOR_LEVEL, SIGCONT_PPM,
-    SIGSTOP_PPM, SIGTERM_PPM, THREAD_SCHEDULE, VALUE_BYTES, VERSIONS_BEHIND, WRITEBACK, free_knobs,
-};
-pub use case::stored::labels::{
-    ABSENT_PREFIX, ASSERTION_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LIMIT_PREFIX, MEMBER_GOALS, ON_RECOVERY,
-    ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, OPERATOR_FACT, PROCESS_PREFIX, RESTARTS, SWITCHES, UNANSWERED, UNREAD,
-};
-pub use case::stored::{Case, Item, Names as ItemNames, Plan, When, diagnosis_names, knobs, labels, test_names};
 pub use case::style::{HeavyLoad, PlanStyle, Plans, after_warm_up, healing_all, with_graceful_stops, without_back_off};
 pub use case::swarm::arranged::order_before_boot;
 pub use case::template::{Prefix, TestCommand};
 pub use case::upgrades::{Rollback, Versions};
 pub use case::variant::is_disturbance;
+pub use case::{diagnosis_names, knobs, labels, test_names};
 pub use engine::closures::{EachFact, NodeProperty, Statement};
 pub use engine::disk::File;
 pub use engine::halt::{HALTED, Halt};
@@ -174,6 +177,7 @@ pub use engine::script::{InFlight, Script, ScriptedCall};
 pub use engine::state_log::{Describer, NodeState, SMALL_CLUSTER_MAX, StateLog};
 pub use engine::system::{System, Types};
 pub use engine::timers::Timers;
+pub use engine::world::fault::NamedMessage;
 pub use engine::world::{AwaitedClients, Pending, World};
 pub use event::debug_text::abridged_state;
 pub use event::{
@@ -205,14 +209,6 @@ pub use vocabulary::{
     Plain, PlainProtocol, Protocol, Refusal, Request, Salts, Seed, SegmentKind, Status, Time, content_hash,
     hash_printed, interned, is_of_engine, mix, property_of, sample,
 };
-
-/// The decoded form of a plan. Code that reads or edits items uses it, because a stored item can be in disguise.
-pub mod model {
-    pub use crate::case::model::{
-        Action, Cue, DependencyFault, DependencyFaults, Item, Moment, Onset, Plan, READ_TIMEOUT_MAX, Trigger, Wording,
-    };
-    pub use crate::engine::world::fault::NamedMessage;
-}
 
 /// The parts of a protocol test that its builder puts together.
 pub mod protocol {

@@ -97,8 +97,8 @@ pub use sim::{Checker, Checks, Event, Flaw, Judgement, Liveness, Observed, PlanE
 // Faults.
 #[doc(inline)]
 pub use sim::{
-    CrashModel, Fault, FaultClass, FaultKind, Faults, Item, ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, Plan,
-    PlanStyle, Plans, Target, When,
+    Action, CrashModel, Cue, Fault, FaultClass, FaultKind, Faults, Item, ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC,
+    ON_WRITE, Plan, PlanStyle, Plans, Point, Target, Trigger, When,
 };
 
 // Survival budgets.

@@ -12,7 +12,7 @@ use self::logs::{Files, Log, Wal};
 use sim::{
     AllReturn, Case, Checker, DiskError, End, Expansion, Fault, FaultKind, Flaw, Hex, Idle, Io, Item, Judgement,
     NodeId, Observed, Payload, Process, Property, Protocol, Refusal, Request, RunOptions, Spec, System, Target, Time,
-    When, sample,
+    sample,
 };
 
 struct Diary;
@@ -195,13 +195,10 @@ fn torn(spec: &Spec, seed: u64) -> Case {
     let mut case = spec.expand(Hex(seed), &Expansion::default());
     case.disks.torn_ppm = 500_000;
     case.knobs.insert("sim.unsynced_kept_ppm".into(), 500_000);
-    let item = |id, at_ms: u32, fault, lasts_ms: u64| Item {
-        id,
-        when: When::At { at_ns: Time::from_duration(Duration::from_millis(at_ms.into())) },
-        target: Target::Node(case.nodes[0]),
-        fault,
-        lasts_ns: Some(lasts_ms * 1_000_000),
-        outlasts_heal: false,
+    let item = |id, at_ms: u32, fault, lasts_ms: u64| {
+        Item::at(Time::from_duration(Duration::from_millis(at_ms.into())), fault, Target::Node(case.nodes[0]))
+            .lasting_ns(lasts_ms * 1_000_000)
+            .with_id(id)
     };
     let stalls = (0..4).map(|number| item(number + 1, number * 500, Fault::DiskStall, 250));
     let errors = (0..8).map(|number| item(number + 60, 260 + number / 2 * 500 + number % 2 * 120, Fault::IoError, 15));

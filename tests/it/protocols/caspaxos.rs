@@ -8,8 +8,9 @@ use hosting::Generator;
 use oracle::Calls;
 use oracle::linearizability::model::register::Operation;
 use oracle::linearizability::{Answer, Linearizability, Output, Register};
-use sim::model::Item;
-use sim::{Actor, ActorIo, Caller, FaultKind, Faults, NoFact, NodeId, OperationId, PlainProtocol, Process, RunOptions};
+use sim::{
+    Actor, ActorIo, Caller, FaultKind, Faults, Item, NoFact, NodeId, OperationId, PlainProtocol, Process, RunOptions,
+};
 
 use super::{MS, SECOND, decode, encode, first_violation, with_held_messages};
 
@@ -240,7 +241,7 @@ fn trigger_for_unsynced_data_fires_only_on_a_node_that_sends_before_its_sync() {
     let fires = |flaw| {
         let scenario = register(flaw).build();
         let mut case = with_held_messages(&scenario, 1);
-        case.plan.items = vec![item.clone().encode()];
+        case.plan.items = vec![item.clone()];
         let outcome = scenario.run(&case, &mut RunOptions::default()).expect("the case fits");
         outcome.faults.get(&FaultKind::Crash).is_some_and(|count| count.fired > 0)
     };

@@ -9,7 +9,6 @@ use effort::effort;
 use scenarios::raft;
 use sim::{
     Case, Class, End, Expansion, Fault, FaultClass, FaultKind, Faults, Hex, Item, Outcome, RunOptions, Target, Time,
-    When,
 };
 
 use crate::registered;
@@ -115,14 +114,7 @@ fn permanent_loss_of_a_majority_is_no_failure() {
     let raft = registered("raft");
     let mut case = raft.spec().expand(Hex(1), &Expansion { without: FaultKind::ALL.to_vec() });
     let at_ns = Time::from_nanos(1_000_000);
-    let crash = |nodes: &[_]| Item {
-        id: 1,
-        when: When::At { at_ns },
-        target: Target::Nodes(nodes.to_vec()),
-        fault: Fault::Crash,
-        lasts_ns: None,
-        outlasts_heal: false,
-    };
+    let crash = |nodes: &[_]| Item::at(at_ns, Fault::Crash, Target::Nodes(nodes.to_vec())).with_id(1);
     case.plan.items = vec![crash(&case.nodes[1..])];
     let bounded = run(&raft, &case);
     assert_eq!((bounded.end, bounded.faults[&FaultKind::Crash].withheld), (End::Passed, 1));

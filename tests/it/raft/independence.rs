@@ -61,7 +61,7 @@ fn run(case: &Case) -> Run {
         Event::Process(_) | Event::Clock(_) | Event::Disk(DiskEvent::Rotted { .. } | DiskEvent::Misread { .. }) => {
             Some((record.time, record.node?, record.what.to_string()))
         }
-        Event::Plan(PlanEvent::Struck { ref item, withheld: None, .. }) => match item.fault.kind()? {
+        Event::Plan(PlanEvent::Struck { ref item, withheld: None, .. }) => match item.kind()? {
             FaultKind::Slow | FaultKind::DiskStall | FaultKind::IoError | FaultKind::NoSpace => {
                 Some((record.time, record.node?, record.what.to_string()))
             }

@@ -11,8 +11,8 @@ use oracle::consensus::LogFact;
 use scenarios::raft::partial::{self, Topology};
 use scenarios::raft::{self, Client, Log, Node};
 use sim::{
-    Case, End, Event, Expansion, Fault, FaultKind, Hex, Item, Liveness, NodeId, Observed, Outcome, PlanEvent, Point,
-    RunOptions, Target, Time, When, mix,
+    Case, Cue, End, Event, Expansion, Fault, FaultKind, Hex, Item, Liveness, NodeId, Observed, Outcome, PlanEvent,
+    Point, RunOptions, Target, Time, Trigger, When, mix,
 };
 
 use crate::registered;
@@ -107,13 +107,14 @@ impl Left {
             // This harmless item strikes the leader, so the outcome names the leader.
             Left::All => {
                 let point = Point::Effects(0);
-                let elected = When::On { fact: "elected".into(), node: None, from_ns: Time::ZERO, nth: 1, point };
+                let elected =
+                    When::on(Trigger { cue: Cue::labelled("elected"), node: None, nth: 1, point }, Time::ZERO);
                 vec![item(1, elected, Target::Subject, Fault::WallJump { by_ns: 1 }, false)]
             }
             Left::Of(topology) => topology.items(&order, seed, just_before),
             Left::ConstrainedElection => {
-                let half = When::At { at_ns: Time::from_nanos(STRIKES.as_nanos() / 2) };
-                let end = When::At { at_ns: just_before };
+                let half = When::at(Time::from_nanos(STRIKES.as_nanos() / 2));
+                let end = When::at(just_before);
                 let mut items = vec![
                     item(1, half, Target::Node(order[0]), Fault::Partition, false),
                     item(2, end, Target::Node(order[1]), Fault::Partition, true),
@@ -126,7 +127,8 @@ impl Left {
 }
 
 fn item(id: u32, when: When, target: Target, fault: Fault, outlasts_heal: bool) -> Item {
-    Item { id, when, target, fault, lasts_ns: None, outlasts_heal }
+    let item = Item::new(when, fault, target).with_id(id);
+    if outlasts_heal { item.outlasting_heal() } else { item }
 }
 
 /// The time of the cut and the heal. The counters start here.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use campaign::{Builder, scenario};
 use sim::{
     Actor, ActorIo, Case, Expansion, Fact, Fault, FaultKind, Faults, Hex, Idle, Item, ItemOutcome, NodeId,
-    PlainProtocol, Plan, RunOptions, Statement, Target, Time, When,
+    PlainProtocol, Plan, RunOptions, Statement, Target, Time,
 };
 
 use crate::planted;
@@ -60,14 +60,11 @@ fn never_twice(new: &Statement<Given>, earlier: &[Statement<Given>]) -> bool {
 
 /// Crashes a node for 100 ms.
 fn crash(case: &mut Case, node: u16, at_ms: u64) {
-    case.plan.items.push(Item {
-        id: Plan::ARRANGED_IDS + u32::from(node),
-        when: When::At { at_ns: Time::from_duration(Duration::from_millis(at_ms)) },
-        target: Target::Node(NodeId::node(node)),
-        fault: Fault::Crash,
-        lasts_ns: Some(100_000_000),
-        outlasts_heal: false,
-    });
+    case.plan.items.push(
+        Item::at(Time::from_duration(Duration::from_millis(at_ms)), Fault::Crash, Target::Node(NodeId::node(node)))
+            .lasting_ns(100_000_000)
+            .with_id(Plan::ARRANGED_IDS + u32::from(node)),
+    );
 }
 
 #[test]

@@ -273,15 +273,14 @@ fn trace_of_a_script_is_stable_text() {
 #[test]
 fn arranged_partition_at_time_0_stops_the_messages_of_the_boots_and_an_older_case_keeps_its_run() {
     let cut_off = |case: &mut Case| {
-        let (when, target, fault) = (When::At { at_ns: Time::ZERO }, Target::Node(N3), Fault::Partition);
-        case.plan.items =
-            vec![Item { id: Plan::ARRANGED_IDS, when, target, fault, lasts_ns: None, outlasts_heal: false }];
+        let (when, target, fault) = (When::at(Time::ZERO), Target::Node(N3), Fault::Partition);
+        case.plan.items = vec![Item::new(when, fault, target).with_id(Plan::ARRANGED_IDS)];
     };
     let scenario = gossip(Flaw::None).faults(Faults::none().with(FaultKind::Partition)).arrange(cut_off);
     let scenario = scenario.always("apart", |nodes| nodes[0].largest < 3).build();
     scenario.try_check(0..20).unwrap();
     let mut older = scenario.run_seed(1).case;
-    older.knobs.remove("sim.faults_before_boot");
+    older.settings.faults_before_boot = false;
     assert!(scenario.run(&older, &mut RunOptions::default()).unwrap().violation().is_some());
 }
 

@@ -1,7 +1,7 @@
 //! The planted bug of `canary`: a campaign finds, explains, stores and replays it.
 
 use campaign::Scenario;
-use sim::{Case, Expansion, Finding, Hex, Part, RunOptions, STORY_LINES_MAX, Story, StoryTeller, When, mix};
+use sim::{Case, Cue, Expansion, Finding, Hex, Part, RunOptions, STORY_LINES_MAX, Story, StoryTeller, Trigger, mix};
 use tests::program::{Block, Desk};
 use tests::registered;
 
@@ -49,7 +49,7 @@ fn story_of_a_forgotten_vote() {
     let canary = registered("canary");
     let mut case = canary.spec().expand(Hex(0xec8b_c2cb_7a95_1517), &Expansion::default());
     // The aimed crashes of this seed lose nothing.
-    case.plan.items.retain(|item| !matches!(&item.when, When::On { fact, .. } if fact.starts_with("sim.")));
+    case.plan.items.retain(|item| !matches!(item.when.trigger, Some(Trigger { cue: Cue::Moment(_), .. })));
     let (violation, story) = story(&canary, &case).expect("the seed fails");
     insta::assert_snapshot!(format!("{story}\n\n{}", violation.message()));
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use campaign::StoredCase;
 use serde_json::Value;
 use tests::program::Desk;
 
@@ -45,13 +44,13 @@ fn cases_run_without_a_migration_and_keep_their_exit_codes() {
 }
 
 #[test]
-fn cases_lose_no_field_when_they_are_read_and_written() {
+fn cases_open_with_each_item_of_their_plan() {
     let paths = |folder| case_names(folder).into_iter().map(move |name| format!("{folder}/{name}"));
     for name in CASES.into_iter().flat_map(paths).chain(HOSTED_CASES.map(str::to_owned)) {
-        let text = read(&name);
-        let case: StoredCase = serde_json::from_str(&text).unwrap_or_else(|error| panic!("{name}: {error}"));
-        let released: Value = serde_json::from_str(&text).expect("a case is JSON");
-        assert_eq!(serde_json::to_value(&case).expect("a case is plain data"), released, "{name}");
+        let stored = campaign::read_case(format!("{RELEASED}/{name}").as_ref()).unwrap_or_else(|it| panic!("{it}"));
+        let file: Value = serde_json::from_str(&read(&name)).expect("a case is JSON");
+        let ids = file["plan"]["items"].as_array().expect("a plan has items").iter().map(|item| &item["id"]);
+        assert!(ids.eq(stored.case.plan.items.iter().map(|item| item.id).collect::<Vec<_>>().iter()), "{name}");
     }
 }
 

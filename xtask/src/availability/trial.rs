@@ -6,7 +6,7 @@ use campaign::Scenario;
 use scenarios::store::zone;
 use sim::knobs::{SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM};
 use sim::{
-    Case, ClientLoad, Disks, Event, Expansion, Fault, Heal, Hex, Item, Network, NodeId, OperationId, Plan, Record,
+    Case, ClientLoad, Disks, Event, Expansion, Fault, Hex, Item, Network, NodeId, OperationId, Plan, Record,
     RunOptions, Target, Time, When,
 };
 
@@ -60,7 +60,7 @@ impl<'a> Trial<'a> {
         calm.network = Network::calm(200_000..=1_000_000);
         calm.disks = Disks { torn_ppm: 500_000, ..Disks::default() };
         calm.workload.clients = (1..=CLIENTS).map(NodeId::client).map(load).collect();
-        calm.plan = Plan { heal: Heal { at_ns: HEAL, core: None }, items: Vec::new() };
+        calm.plan = Plan::new(HEAL);
         // Only leaders complete operations, so the victim is the last node to complete one before the strike.
         let (mut sender, mut victim) = (None, None);
         watch(scenario, &calm, |record| match record.what {
@@ -88,8 +88,8 @@ impl<'a> Trial<'a> {
         let (victim, home) = (Target::Node(self.victim), zone(self.victim, ZONES));
         let nodes_in = |number| self.calm.nodes.iter().copied().filter(|node| zone(*node, ZONES) == number).collect();
         let mut strike = |fault, target, lasts_ns| {
-            let (id, when) = (case.plan.items.len() as u32, When::At { at_ns: STRIKE });
-            case.plan.items.push(Item { id, when, target, fault, lasts_ns, outlasts_heal: false });
+            let (id, when) = (case.plan.items.len() as u32, When::at(STRIKE));
+            case.plan.items.push(Item::new(when, fault, target).lasting_ns(lasts_ns).with_id(id));
         };
         match trouble {
             Trouble::Node(fault) => strike(fault, victim, None),

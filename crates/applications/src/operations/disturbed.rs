@@ -7,8 +7,7 @@ use campaign::{AwaitedIncident, Examination, OperationNews, Reaction, Route, Rou
 use programs::host::experiment::has_gone_on;
 use programs::host::transcript::{Call, Transcript};
 use sim::knobs::EXAMINE;
-use sim::model::{Action, DependencyFault, Item};
-use sim::{Case, Fault, ItemOutcome, Outcome, Spec, Time, content_hash, is_disturbance};
+use sim::{Action, Case, DependencyFault, Fault, ItemOutcome, Outcome, Spec, Time, content_hash, is_disturbance};
 
 use super::operation::{Attribution, Damage, Disturbance, Operation, attribute};
 use super::writes::{has_uncertain_write, repetition_in_background, repetitions};
@@ -30,7 +29,7 @@ pub(super) fn only_fault(spec: &Spec, case: &Case) -> Option<usize> {
     let faults = Vec::from_iter((0..case.plan.items.len()).filter(|at| is_disturbance(spec, &case.plan.items[*at])));
     let [position] = faults[..] else { return None };
     let mut rest = case.clone();
-    let has_point = Item::decode(&rest.plan.items.remove(position)).point().is_some();
+    let has_point = rest.plan.items.remove(position).point().is_some();
     AwaitedIncident::clear(&mut rest);
     (has_point && rest == without_faults(spec, case)).then_some(position)
 }
@@ -38,7 +37,7 @@ pub(super) fn only_fault(spec: &Spec, case: &Case) -> Option<usize> {
 /// Finds the request at which the item at a position has struck.
 pub(super) fn locate(case: &Case, item: usize, outcome: &Outcome, calls: &[Call]) -> Option<Disturbance> {
     let ItemOutcome::Fired(time) = *outcome.items.get(item)? else { return None };
-    let item = Item::decode(&case.plan.items[item]);
+    let item = &case.plan.items[item];
     let point = item.point()?;
     let passage = |(position, call): (usize, &Call)| match call.points.each_ref().map(|it| it.as_deref() == Some(point))
     {
@@ -49,7 +48,7 @@ pub(super) fn locate(case: &Case, item: usize, outcome: &Outcome, calls: &[Call]
     // A retry on another connection of a pool can pass the point at the same time.
     let (_, Reverse(call), is_response) =
         calls.iter().enumerate().filter_map(passage).filter(|it| it.0 <= time).max()?;
-    let damage = match (item.action, is_response) {
+    let damage = match (&item.action, is_response) {
         (Action::Inject(Fault::Clog), true) => Damage::Delay,
         (Action::FailDependency(DependencyFault::Silence), true) => Damage::Silence,
         (Action::Inject(Fault::SessionReset) | Action::FailDependency(_), true) => Damage::LostResponse,
@@ -170,7 +169,7 @@ impl DisturbedRun {
     }
 
     fn end_of_delay(&self) -> Time {
-        self.fault.time + Duration::from_nanos(Item::decode(&self.case.plan.items[self.item]).lasts_ns.unwrap_or(0))
+        self.fault.time + Duration::from_nanos(self.case.plan.items[self.item].lasts_ns.unwrap_or(0))
     }
 }
 

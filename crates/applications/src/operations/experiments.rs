@@ -7,9 +7,8 @@ use campaign::{Reruns, without_faults};
 use programs::host::experiment::{Experiment, Script, Step};
 use programs::host::transcript::{SharedTranscript, Transcript};
 use sim::knobs::{BRIEF, SUITE_MS};
-use sim::model::{Action, Cue, Item, Onset, Trigger};
 use sim::sweep::{is_calm, make_calm};
-use sim::{Case, CaseError, Fault, ItemOutcome, Outcome, Point, Spec, Target, Time};
+use sim::{Case, CaseError, Cue, Fault, Item, ItemOutcome, Outcome, Point, Spec, Target, Time, Trigger, When};
 
 use super::disturbed::{DisturbedRun, locate};
 use super::leaks::has_grown;
@@ -96,8 +95,8 @@ impl Experiments<'_> {
         let (mut case, struck) = (self.run.case.clone(), self.run.struck());
         let is_at_request = matches!(self.run.fault.damage, Damage::LostRequest | Damage::Refusal);
         let (from, to) = if is_at_request { (struck.caller, struck.callee) } else { (struck.callee, struck.caller) };
-        let (action, target, lasts_ns) = (Action::Inject(Fault::Clog), Target::Link { from, to }, Some(NUDGE_NS));
-        case.plan.items[self.run.item] = Item { action, target, lasts_ns, ..self.item() }.encode();
+        let item = &mut case.plan.items[self.run.item];
+        (item.action, item.target, item.lasts_ns) = (Fault::Clog.into(), Target::Link { from, to }, Some(NUDGE_NS));
         Some(self.experiment(case, settle(time))?.1)
     }
 
@@ -106,8 +105,8 @@ impl Experiments<'_> {
         let (mut case, item, point) = (self.run.case.clone(), self.item(), calm.calls[position].points[0].as_ref()?);
         let nth = calm.calls[..=position].iter().filter(|it| it.points[0].as_ref() == Some(point)).count() as u32;
         let trigger = Trigger { cue: Cue::Point(point.clone()), node: None, nth, point: Point::Effects(0) };
-        let reset = Item::inject(Fault::SessionReset, Onset::on(trigger, Time::ZERO), Target::Subject, None);
-        case.plan.items[self.run.item] = Item { id: item.id, ..reset }.encode();
+        let reset = Item::new(When::on(trigger, Time::ZERO), Fault::SessionReset, Target::Subject);
+        case.plan.items[self.run.item] = reset.with_id(item.id);
         self.with_whole_load(case)
     }
 
@@ -125,10 +124,10 @@ impl Experiments<'_> {
     /// What does the service hold while the fault strikes the same request again and again? Also returns the times of these faults.
     pub(super) fn repeated(&self) -> Option<(Transcript, Vec<Time>)> {
         let (mut case, item) = (self.run.case.clone(), self.item());
-        let trigger = item.onset.trigger.clone()?;
+        let trigger = item.when.trigger.clone()?;
         case.plan.items.extend((1..=REPETITIONS as u32).map(|more| {
-            let onset = Onset::on(Trigger { nth: trigger.nth + more, ..trigger.clone() }, item.onset.time);
-            Item { id: FIRST_ID + more, onset, ..item.clone() }.encode()
+            let when = When::on(Trigger { nth: trigger.nth + more, ..trigger.clone() }, item.when.time);
+            item.clone().with_id(FIRST_ID + more).with_when(when)
         }));
         let (outcome, transcript) = self.with_fault(case, Box::new(repeat))?;
         let times =
@@ -141,8 +140,8 @@ impl Experiments<'_> {
         Some(self.experiment(without_faults(self.spec, &self.run.case), Box::new(repeat))?.1)
     }
 
-    fn item(&self) -> Item {
-        Item::decode(&self.run.case.plan.items[self.run.item])
+    fn item(&self) -> &Item {
+        &self.run.case.plan.items[self.run.item]
     }
 
     fn with_fault(&self, case: Case, script: Box<Script>) -> Option<(Outcome, Transcript)> {

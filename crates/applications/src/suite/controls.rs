@@ -8,9 +8,8 @@ use std::time::Duration;
 use campaign::{AwaitedIncident, Reruns, map_of, sort_by_key, without_faults};
 use programs::host::restart::ScheduledRestarts;
 use programs::stock::Durability;
-use sim::model::{Action, Item};
 use sim::sweep::is_calm;
-use sim::{Case, Family, Fault, NodeId, Spec, Target, Time};
+use sim::{Case, Family, Fault, Item, NodeId, Spec, Target, Time};
 
 use super::baseline::Baseline;
 use super::evidence::Suspect;
@@ -193,7 +192,7 @@ impl Original<'_> {
     /// Would the test fail alike if only the time moved? The clocks keep their faults, and each pass and request ends no sooner than it did.
     pub(super) fn only_time(&self, suspect: &Suspect) -> ControlCase {
         let mut case = without_faults(self.spec, self.case);
-        let is_kept = |item: &&sim::Item| is_of_clock(&Item::decode(item)) || case.plan.items.contains(item);
+        let is_kept = |item: &&Item| is_of_clock(item) || case.plan.items.contains(item);
         case.plan.items = self.case.plan.items.iter().filter(is_kept).cloned().collect();
         let pass = &self.log.passes[suspect.pass];
         let seen = &pass.exchanges[..pass.tests[self.last_of_group(suspect)].exchanges.end];
@@ -252,9 +251,8 @@ impl Original<'_> {
         for Strike { item, nodes, .. } in self.restarts().filter(|it| it.nodes.iter().any(|node| lossy.contains(node)))
         {
             case.plan.items.retain(|it| it.id != item.id);
-            let mut add = |fault, target, lasts_ns| {
-                let when = item.clone().encode().when;
-                case.plan.add(Action::Inject(fault).item(when, target, lasts_ns));
+            let mut add = |fault: Fault, target: Target, lasts_ns: Option<u64>| {
+                case.plan.add(Item::new(item.when.clone(), fault, target).lasting_ns(lasts_ns));
             };
             for &node in nodes {
                 let (fault, others) = match lossy.contains(&node) {

@@ -198,9 +198,8 @@ fn is_of_fixture(test: &Test) -> bool {
 #[cfg(test)]
 mod tests {
     use programs::host::transcript::Protocol;
-    use sim::model::{Item, Onset};
     use sim::sweep::Purpose;
-    use sim::{Fault, Target};
+    use sim::{Fault, Item, Target};
 
     use super::*;
     use crate::suite::pass::tests::pass;
@@ -222,7 +221,7 @@ mod tests {
         let baseline = &Baseline::new(calm.clone(), &calls(&calm), None);
         let (calls, struck) = (&calls(&variant), variant.exchanges.iter().position(|it| !it.has_response()).unwrap());
         let strike = Strike {
-            item: Item::inject(Fault::SessionReset, Onset::at(Time::ZERO), Target::All, None),
+            item: Item::at(Time::ZERO, Fault::SessionReset, Target::All),
             nodes: Vec::new(),
             time: Time::ZERO,
             call: Some(struck),

@@ -2,8 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use sim::model::Item;
-use sim::{Fault, NodeId, Time};
+use sim::{Fault, Item, NodeId, Time};
 
 use super::pass::SuitePass;
 use super::verdict::Loss;

@@ -5,11 +5,10 @@ use std::sync::Arc;
 use programs::host::transcript::{Call, SharedTranscript, Transcript};
 use programs::vocabulary::Vocabulary;
 use sim::knobs::BRIEF;
-use sim::model::{Action, DependencyFault, Item};
 use sim::sweep::is_calm;
 use sim::{
-    BrokenProperty, Case, Checks, Event, Family, FaultKind, NodeId, Observed, PlanEvent, RunContext, RunState,
-    StrikeListener, Time,
+    Action, BrokenProperty, Case, Checks, DependencyFault, Event, Family, FaultKind, Item, NodeId, Observed, PlanEvent,
+    RunContext, RunState, StrikeListener, Time,
 };
 
 use super::log::{SharedLog, Strike, SuiteLog};
@@ -61,7 +60,7 @@ impl Checks<Vocabulary> for SuiteRecorder {
         *self.log.lock().lock() = SuiteLog {
             is_swept: is_calm(case),
             is_brief: case.knobs.get(BRIEF) == Some(&1),
-            has_point: case.plan.items.iter().any(|item| Item::decode(item).point().is_some()),
+            has_point: case.plan.items.iter().any(|item| item.point().is_some()),
             pending: case.plan.items.iter().map(|item| item.id).collect(),
             quiet_from: Some(Time::ZERO),
             ..SuiteLog::default()

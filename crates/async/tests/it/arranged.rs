@@ -4,7 +4,7 @@ use std::io;
 use std::time::Duration;
 
 use sim::Premise;
-use squall_async::{Case, Fault, Faults, Item, NodeId, Plan, ProgramContext, Target, Time, When, program};
+use squall_async::{Case, Fault, Faults, Item, NodeId, Plan, ProgramContext, Target, Time, program};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -26,14 +26,11 @@ async fn client(_: ProgramContext) -> io::Result<()> {
 }
 
 fn crash(case: &mut Case) {
-    case.plan.items.push(Item {
-        id: Plan::ARRANGED_IDS,
-        when: When::At { at_ns: Time::from_duration(Duration::from_millis(600)) },
-        target: Target::Node(NodeId::node(1)),
-        fault: Fault::Crash,
-        lasts_ns: Some(1_000_000),
-        outlasts_heal: false,
-    });
+    case.plan.items.push(
+        Item::at(Time::from_duration(Duration::from_millis(600)), Fault::Crash, Target::Node(NodeId::node(1)))
+            .lasting_ns(1_000_000)
+            .with_id(Plan::ARRANGED_IDS),
+    );
 }
 
 #[test]

@@ -24,8 +24,8 @@ fn agreement(name: &str, color: fn(&ProgramContext) -> Option<u32>) -> Run {
     let scenario =
         blocking_program(name, node).nodes(3..=3).eventually("agreed", Duration::from_secs(5), agree).build();
     let mut case = run::calm_case(&scenario);
-    let (when, target) = (When::At { at_ns: Time::from_nanos(500_000_000) }, Target::Node(NodeId::node(3)));
-    case.plan.items.push(Item { id: 1, when, fault: Fault::Crash, target, lasts_ns: None, outlasts_heal: false });
+    let (when, target) = (When::at(Time::from_nanos(500_000_000)), Target::Node(NodeId::node(3)));
+    case.plan.items.push(Item::new(when, Fault::Crash, target).with_id(1));
     case.plan.heal.core = Some(vec![NodeId::node(1), NodeId::node(2)]);
     run::case(&scenario, &case)
 }

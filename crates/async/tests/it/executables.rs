@@ -5,7 +5,7 @@ use std::process::{self, Command};
 use std::{env, fs, thread};
 
 use sim::{End, Expansion, Faults, Hex};
-use squall_async::{AllReturn, Fault, Group, Item, Program, Setup, Target, Time, When, cluster, executable};
+use squall_async::{AllReturn, Fault, Group, Item, Program, Setup, Target, Time, cluster, executable};
 
 use crate::run::{self, Run, calmly};
 
@@ -145,13 +145,10 @@ fn a_crash_loses_what_an_executable_has_not_synced() {
     };
     let scenario = cluster("boots", [group("careful", "SYNC"), group("careless", "OTHER")]).build();
     let mut case = run::calm_case(&scenario);
-    case.plan.items.extend((0..).zip(case.nodes.clone()).map(|(id, node)| Item {
-        id,
-        when: When::At { at_ns: Time::from_nanos(case.plan.heal.at_ns.as_nanos() / 2) },
-        target: Target::Node(node),
-        fault: Fault::Crash,
-        lasts_ns: Some(1_000_000),
-        outlasts_heal: false,
+    case.plan.items.extend((0..).zip(case.nodes.clone()).map(|(id, node)| {
+        Item::at(Time::from_nanos(case.plan.heal.at_ns.as_nanos() / 2), Fault::Crash, Target::Node(node))
+            .lasting_ns(1_000_000)
+            .with_id(id)
     }));
     let last_boots = |seed| {
         case.seed = Hex(seed);
@@ -260,14 +257,10 @@ fn after_stop(function: &'static str, chance: u64) -> Run {
     let scenario = probe(&guest("family", &["-pthread"]), function).survival(AllReturn).build();
     let mut case = run::calm_case(&scenario);
     case.plan.heal.at_ns = Time::from_nanos(10_000_000_000);
-    case.plan.items.push(Item {
-        id: 0,
-        when: When::At { at_ns: Time::from_nanos(case.plan.heal.at_ns.as_nanos() / 2) },
-        target: Target::Node(case.nodes[0]),
-        fault: Fault::Stop,
-        lasts_ns: Some(1_000_000),
-        outlasts_heal: false,
-    });
+    case.plan.items.push(
+        Item::at(Time::from_nanos(case.plan.heal.at_ns.as_nanos() / 2), Fault::Stop, Target::Node(case.nodes[0]))
+            .lasting_ns(1_000_000),
+    );
     case.knobs.insert(sim::KILL_CHILD_PPM.into(), chance);
     run::case(&scenario, &case)
 }

@@ -41,10 +41,11 @@ fn struck_with(
     setup: fn() -> Setup,
 ) -> (Scenario, Case) {
     let scenario = blocking_program(name, main).setup(move |_| setup()).nodes(1..=1).survival(AllReturn).build();
-    let mut case = Case { unbounded: true, ..run::calm_case(&scenario) };
+    let mut case = run::calm_case(&scenario);
+    case.unbounded = true;
     case.knobs.extend([("sim.unsynced_kept_ppm".into(), 0), ("sim.sync_ns".into(), 0), ("sim.service_ns".into(), 0)]);
-    let (when, target) = (When::At { at_ns: Time::from_nanos(100_000_000) }, Target::Node(NodeId::node(1)));
-    case.plan.items = vec![Item { id: 1, when, target, fault, lasts_ns: Some(1_000_000), outlasts_heal: false }];
+    let (when, target) = (When::at(Time::from_nanos(100_000_000)), Target::Node(NodeId::node(1)));
+    case.plan.items = vec![Item::new(when, fault, target).lasting_ns(1_000_000).with_id(1)];
     case.plan.heal.at_ns = Time::from_nanos(1_000_000_000);
     (scenario, case)
 }
@@ -102,8 +103,8 @@ fn harmless_restarts_do_not_push_the_crash_out_of_a_story() {
     };
     let (scenario, mut case) = struck("late_failure", late, Fault::Crash);
     for id in 2..30 {
-        let when = When::At { at_ns: Time::from_nanos(u64::from(100 + 10 * id) * 1_000_000) };
-        case.plan.items.push(Item { id, when, fault: Fault::Stop, ..case.plan.items[0].clone() });
+        let when = When::at(Time::from_nanos(u64::from(100 + 10 * id) * 1_000_000));
+        case.plan.items.push(Item::new(when, Fault::Stop, NodeId::node(1)).lasting_ns(1_000_000).with_id(id));
     }
     let story = story(&scenario, &case);
     assert!(story.contains("`/db`: gone") && story.contains("more lines are omitted"), "{story}");

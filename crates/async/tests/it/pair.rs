@@ -62,7 +62,8 @@ pub fn pair(
         }
     };
     let scenario = blocking_program(name, main).nodes(2..=2).survival(AllReturn).build();
-    let mut case = Case { unbounded: true, network: Network::calm(1_000_000..=1_000_000), ..run::calm_case(&scenario) };
+    let mut case = run::calm_case(&scenario);
+    (case.unbounded, case.network) = (true, Network::calm(1_000_000..=1_000_000));
     case.knobs.retain(|name, _| !name.starts_with(CHOICE_PREFIX) && name != "sim.service_ns");
     case.plan.heal.at_ns = at(3_600_000);
     Pair { scenario: scenario.into(), case }
@@ -76,20 +77,20 @@ impl Pair {
     /// Adds an item to the plan.
     pub fn with(mut self, when: When, target: Target, fault: Fault, lasts_ms: Option<u64>) -> Pair {
         let (id, lasts_ns) = (self.case.plan.items.len() as u32, lasts_ms.map(|millis| at(millis).as_nanos()));
-        self.case.plan.items.push(Item { id, when, target, fault, lasts_ns, outlasts_heal: false });
+        self.case.plan.items.push(Item::new(when, fault, target).lasting_ns(lasts_ns).with_id(id));
         self
     }
 
     /// Strikes the server.
     pub fn strike(self, fault: Fault, at_ms: u64, lasts_ms: Option<u64>) -> Pair {
-        self.with(When::At { at_ns: at(at_ms) }, Target::Node(SERVER), fault, lasts_ms)
+        self.with(When::at(at(at_ms)), Target::Node(SERVER), fault, lasts_ms)
     }
 
     /// Decides about one packet of port 80.
     pub fn fate(self, from: NodeId, kind: Kind, occurrence: u32, fate: Fate) -> Pair {
         let to = if from == SERVER { CLIENT } else { SERVER };
         let tag = Hex((kind as u64) << 32 | 80 << 1 | u64::from(from == CLIENT));
-        self.with(When::At { at_ns: at(0) }, Target::Message { from, to, tag, occurrence }, Fault::Message(fate), None)
+        self.with(When::at(at(0)), Target::Message { from, to, tag, occurrence }, Fault::Message(fate), None)
     }
 
     /// Loses the first packet of a kind.

@@ -8,7 +8,7 @@ use std::thread;
 use std::time::Duration;
 
 use nix::sys::signal::{SigSet, Signal};
-use sim::{Fault, Hex, Point, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, Target, Time, When};
+use sim::{Cue, Fault, Hex, Point, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, Target, Time, Trigger, When};
 use socket2::{SockRef, TcpKeepalive};
 use squall_async::{ProgramContext, fact};
 
@@ -122,7 +122,7 @@ fn held_answer_is_never_retransmitted() {
     let pair = pair("paused_between", store, ask).knob(SIGSTOP_PPM, ALWAYS).strike(Fault::Stop, 10_000, Some(5_000));
     let results = (0..8).map(|effects| {
         let point = Point::Effects(effects);
-        let when = When::On { fact: "received".into(), node: None, from_ns: Time::ZERO, nth: 1, point };
+        let when = When::on(Trigger { cue: Cue::labelled("received"), node: None, nth: 1, point }, Time::ZERO);
         pair.clone().with(when, Target::Subject, Fault::Pause, None).run().lines.join(", ")
     });
     let results: BTreeSet<String> = results.collect();

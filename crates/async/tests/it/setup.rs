@@ -11,7 +11,7 @@ use std::{env, fs, io, thread};
 use effort::effort;
 use sim::{
     Damage, Event, Expansion, Hex, Item, ItemOutcome, NOT_SIMULATED, Observed, Permission, Recoverable, Strike,
-    Survival, Target, When,
+    Survival, Target,
 };
 use squall_async::{
     AllReturn, Case, EachGroup, Fault, FaultKind, Faults, Group, HealthCheck, Host, NodeId, Program, ProgramContext,
@@ -133,13 +133,10 @@ fn idle(name: &str, count: std::ops::RangeInclusive<u16>) -> Group {
 fn case_with(scenario: &Scenario, lasts_ms: u64, faults: &[(Fault, u16)]) -> Case {
     let mut case = run::calm_case(scenario);
     case.plan.heal.at_ns = Time::from_nanos(5_000_000_000);
-    let item = |((fault, node), id): (&(Fault, u16), u32)| Item {
-        id,
-        when: When::At { at_ns: Time::from_nanos(u64::from(id) * 200_000_000) },
-        target: Target::Node(NodeId::node(*node)),
-        fault: *fault,
-        lasts_ns: Some(lasts_ms * 1_000_000),
-        outlasts_heal: false,
+    let item = |((fault, node), id): (&(Fault, u16), u32)| {
+        Item::at(Time::from_nanos(u64::from(id) * 200_000_000), *fault, Target::Node(NodeId::node(*node)))
+            .lasting_ns(lasts_ms * 1_000_000)
+            .with_id(id)
     };
     case.plan.items = faults.iter().zip(1..).map(item).collect();
     case
@@ -350,7 +347,9 @@ fn resolved(name: &str) -> Vec<String> {
 
 /// Returns a case without faults that has these nodes.
 fn case_of(scenario: &Scenario, nodes: &[u16]) -> Case {
-    Case { nodes: nodes.iter().copied().map(NodeId::node).collect(), ..run::calm_case(scenario) }
+    let mut case = run::calm_case(scenario);
+    case.nodes = nodes.iter().copied().map(NodeId::node).collect();
+    case
 }
 
 #[test]

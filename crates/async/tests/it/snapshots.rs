@@ -11,7 +11,7 @@ use campaign::Memo;
 use effort::effort;
 use sim::{Case, Expansion, Hex};
 use squall_async::{
-    AllReturn, Fault, Item, ProgramContext, Scenario, Setup, Target, Time, When, blocking_program, executable,
+    AllReturn, Fault, Item, ProgramContext, Scenario, Setup, Target, Time, blocking_program, executable,
 };
 
 use crate::executables::{guest, scratch};
@@ -26,14 +26,10 @@ fn assert_same(shared: &Run, alone: &Run, what: &str) {
 fn paused(scenario: &Scenario, at_ms: u64) -> Case {
     let mut case = run::calm_case(scenario);
     case.plan.heal.at_ns = Time::from_duration(Duration::from_secs(1));
-    case.plan.items = vec![Item {
-        id: 0,
-        when: When::At { at_ns: Time::from_duration(Duration::from_millis(at_ms)) },
-        target: Target::Node(case.nodes[0]),
-        fault: Fault::Pause,
-        lasts_ns: Some(5_000_000),
-        outlasts_heal: false,
-    }];
+    case.plan.items = vec![
+        Item::at(Time::from_duration(Duration::from_millis(at_ms)), Fault::Pause, Target::Node(case.nodes[0]))
+            .lasting_ns(5_000_000),
+    ];
     case
 }
 

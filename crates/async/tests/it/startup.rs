@@ -9,7 +9,7 @@ use effort::effort;
 use sim::{Expansion, Hex};
 use squall_async::{
     AllReturn, Case, Fault, FaultKind, Group, HealthCheck, Item, KnownFailure, PlanStyle, Plans, Program,
-    ProgramContext, Scenario, Setup, Target, Time, When, blocking_program, cluster, executable,
+    ProgramContext, Scenario, Setup, Target, Time, blocking_program, cluster, executable,
 };
 
 use crate::{report, run};
@@ -39,13 +39,10 @@ fn database(name: &str) -> Program<(), AllReturn> {
 fn with_faults(scenario: &Scenario, faults: &[Fault]) -> Case {
     let mut case = run::calm_case(scenario);
     case.plan.heal.at_ns = Time::from_duration(10 * SECOND);
-    let item = |(id, fault): (u32, &Fault)| Item {
-        id,
-        when: When::At { at_ns: Time::from_duration(id * SECOND) },
-        target: Target::Node(case.nodes[0]),
-        fault: *fault,
-        lasts_ns: Some(1_000_000),
-        outlasts_heal: false,
+    let item = |(id, fault): (u32, &Fault)| {
+        Item::at(Time::from_duration(id * SECOND), *fault, Target::Node(case.nodes[0]))
+            .lasting_ns(1_000_000)
+            .with_id(id)
     };
     case.plan.items = (1..).zip(faults).map(item).collect();
     case

@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime};
 
 use nix::sys::signal::{SigSet, Signal};
 use rustix::time::{ClockId, clock_gettime};
-use sim::{AllReturn, Fault, FaultKind, Faults, Item, Point, SIGTERM_PPM, Target, Time, When};
+use sim::{AllReturn, Cue, Fault, FaultKind, Faults, Item, Point, SIGTERM_PPM, Target, Time, Trigger, When};
 use squall_async::{ProgramContext, blocking_program, fact};
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -81,7 +81,7 @@ fn answer_never_outlives_the_write_before_it() {
     let pair = pair("cut_short", server, client);
     let results = (0..6).map(|effects| {
         let point = Point::Effects(effects);
-        let when = When::On { fact: "received".into(), node: None, from_ns: Time::ZERO, nth: 1, point };
+        let when = When::on(Trigger { cue: Cue::labelled("received"), node: None, nth: 1, point }, Time::ZERO);
         pair.clone().with(when, Target::Subject, Fault::Stop, Some(5_000)).run().lines.join(", ")
     });
     let mut results: Vec<String> = results.collect();
@@ -140,8 +140,8 @@ fn shutdown<T: Termination + 'static>(name: &str, has_bad_disk: bool, end: fn() 
     case.plan.heal.at_ns = Time::from_nanos(5_000_000_000);
     let faults = has_bad_disk.then_some(Fault::IoError).into_iter().chain([Fault::Stop]);
     let item = |(fault, id): (Fault, u32)| {
-        let when = When::At { at_ns: Time::from_nanos(u64::from(id) * 1_000_000) };
-        Item { id, when, target: Target::Node(SERVER), fault, lasts_ns: Some(1_000_000_000), outlasts_heal: false }
+        let when = When::at(Time::from_nanos(u64::from(id) * 1_000_000));
+        Item::new(when, fault, Target::Node(SERVER)).lasting_ns(1_000_000_000).with_id(id)
     };
     case.plan.items = faults.zip(1..).map(item).collect();
     let outcome = run::case(&scenario, &case).outcome;

@@ -7,8 +7,10 @@ use std::sync::{Barrier, Condvar, Mutex, mpsc};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
-use sim::{AllReturn, DEADLOCK, Expansion, FaultKind, Faults, Hex, INSTRUMENTED, Liveness, Observed, RunOptions};
-use sim::{THREAD_SCHEDULE, ThreadSchedule};
+use sim::{
+    AllReturn, DEADLOCK, Expansion, FaultKind, Faults, Hex, INSTRUMENTED, Liveness, Observed, RunOptions,
+    ThreadSchedule,
+};
 use squall_async::{HealthCheck, Program, Vocabulary, blocking_program};
 
 use crate::{report, run};
@@ -231,7 +233,7 @@ fn a_lost_wake_up_is_a_deadlock_unless_the_case_has_no_schedule() {
     assert!(
         run::case(&scenario, &case).violation().message().contains("`main` waits for the condition variable or lock")
     );
-    case.knobs.remove(THREAD_SCHEDULE);
+    case.settings.thread_schedule = None;
     run::case(&scenario, &case).assert_passed();
 }
 

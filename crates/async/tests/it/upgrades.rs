@@ -99,7 +99,7 @@ fn a_stop_with_the_id_of_an_upgrade_strikes_in_a_scenario_without_versions() {
     let plain =
         cluster("plain", [plain.survival(AllReturn)]).scenario(|builder| builder.faults(Faults::none())).build();
     let mut case = seeds(&plain).next().unwrap();
-    items[0].when = sim::When::At { at_ns: sim::Time::from_nanos(1_000_000) };
+    items[0].when = sim::When::at(sim::Time::from_nanos(1_000_000));
     case.plan.items = items;
     assert_eq!(run::case(&plain, &case).lines.iter().filter(|line| line.ends_with("boots")).count(), 4);
 }

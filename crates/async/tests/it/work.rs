@@ -102,8 +102,8 @@ fn late_crash(name: &str, final_read: FinalRead) -> Outcome {
     let scenario = program.scenario(|builder| builder.faults(Faults::none())).build();
     let mut case = scenario.spec().expand(Hex(1), &Expansion::default());
     let second = |seconds| Time::from_duration(Duration::from_secs(seconds));
-    let (when, target) = (When::At { at_ns: second(5) }, Target::Node(case.nodes[0]));
-    case.plan.items.push(Item { id: 1, when, target, fault: Fault::Crash, lasts_ns: None, outlasts_heal: false });
+    let (when, target) = (When::at(second(5)), Target::Node(case.nodes[0]));
+    case.plan.items.push(Item::new(when, Fault::Crash, target).with_id(1));
     case.plan.heal.at_ns = second(6);
     case.knobs.insert("sim.unsynced_kept_ppm".into(), 0);
     outcome(&scenario, &case)

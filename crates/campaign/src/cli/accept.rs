@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use sim::model::Wording;
+use sim::Wording;
 
 use super::args::Accept;
 use super::{CommandResult, Context, Exit};

@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use clap::Args;
-use sim::model::{self, Cue, NamedMessage, Onset, Trigger, Wording};
-use sim::{Case, Event, FaultKind, Item, NodeNames, Record, RunOptions, Time, is_hosted, order_before_boot, wording};
+use sim::{
+    Case, Event, FaultKind, Item, NamedMessage, NodeNames, Record, RunOptions, Time, Trigger, When, Wording, is_hosted,
+    order_before_boot, wording,
+};
 
 use crate::environment::shell_quoted;
 use crate::logs::plain;
@@ -76,7 +78,7 @@ impl Changes {
             let items = resolve(runs, case, once, &mut wording).and_then(|item| repeated(item, count));
             for item in items.map_err(|it| format!("--with `{words}`: {it}"))? {
                 let last = case.plan.items.iter().map(|item| item.id).max().unwrap_or(0);
-                order_before_boot(&item, &mut case.knobs);
+                order_before_boot(&item, &mut case.settings);
                 case.plan.add(item).ok_or_else(|| format!("--with: no id is left after that of item {last}"))?;
             }
         }
@@ -119,16 +121,14 @@ fn repetitions(words: &str) -> (&str, u32) {
 
 /// Returns an item for each of the next occurrences of its trigger.
 fn repeated(item: Item, count: u32) -> Result<Vec<Item>, String> {
-    let first = model::Item::decode(&item);
-    match &first.onset.trigger {
+    match &item.when.trigger {
         _ if count == 1 => Ok(vec![item]),
         _ if !(1..=REPETITIONS_MAX).contains(&count) => Err(format!("expected 1 to {REPETITIONS_MAX} times")),
         None => Err("only an item that waits for something can be repeated, and this one has a time".to_owned()),
         Some(trigger) => {
-            let onset = |more| {
-                Onset::on(Trigger { nth: trigger.nth.saturating_add(more), ..trigger.clone() }, first.onset.time)
-            };
-            Ok((0..count).map(|more| model::Item { onset: onset(more), ..first.clone() }.encode()).collect())
+            let when =
+                |more| When::on(Trigger { nth: trigger.nth.saturating_add(more), ..trigger.clone() }, item.when.time);
+            Ok((0..count).map(|more| item.clone().with_when(when(more))).collect())
         }
     }
 }
@@ -150,15 +150,13 @@ fn resolve(runs: &Runs<'_>, case: &Case, words: &str, known: &mut Option<Wording
 }
 
 fn parse(words: &str, wording: &Wording) -> Option<What> {
-    NamedMessage::parse(words, wording)
-        .map(What::Message)
-        .or_else(|| Some(What::Item(wording.parse_item(words)?.encode())))
+    NamedMessage::parse(words, wording).map(What::Message).or_else(|| Some(What::Item(wording.parse_item(words)?)))
 }
 
 impl What {
     fn is_at_point(&self) -> bool {
         let What::Item(item) = self else { return false };
-        model::Item::decode(item).onset.trigger.is_some_and(|trigger| matches!(trigger.cue, Cue::Point(_)))
+        item.point().is_some()
     }
 }
 
@@ -206,7 +204,7 @@ fn find_in(runs: &Runs<'_>, case: &Case, wanted: &NamedMessage, is_decoded: bool
     // A printed time lacks the rest of its millisecond.
     let printed = |time: Time| Duration::from_millis(outcome.plan_time(time).as_duration().as_millis() as u64);
     let closest = sent.into_iter().min_by_key(|(time, _)| printed(*time).abs_diff(wanted.time.as_duration()));
-    closest.map(|(_, item)| item.encode()).ok_or_else(|| "the run sends no such message".to_owned())
+    closest.map(|(_, item)| item).ok_or_else(|| "the run sends no such message".to_owned())
 }
 
 #[cfg(test)]
@@ -242,7 +240,7 @@ mod tests {
             "before db:80's answer to api's request (step 2 of \"GET /\") of up to 64 bytes, drop its connection silently",
             "at 2.000s flip a bit on the disk of n1",
         ] {
-            assert_eq!(model::Item::parse(text).map(|item| item.encode().to_string()).as_deref(), Some(text));
+            assert_eq!(Item::parse(text).map(|item| item.to_string()).as_deref(), Some(text));
         }
     }
 
@@ -279,7 +277,7 @@ mod tests {
                 "before db's sync of `n1.wal` on db1 the 2nd time from run time 2.300s, crash it",
             ),
         ] {
-            let item = model::Item::parse(stored).expect(stored);
+            let item = Item::parse(stored).expect(stored);
             assert_eq!(wording.item(&item), printed);
             assert_eq!([stored, printed].map(|words| wording.parse_item(words)), [Some(item.clone()), Some(item)]);
         }

@@ -36,9 +36,15 @@ fn print(case: &Case) {
     if !case.ignored_properties.is_empty() {
         print_line!("  ignores:  {}", names(&mut case.ignored_properties.iter().cloned()));
     }
-    if let Some(style) = case.plan_style() {
+    if let Some(style) = case.settings.style {
         let warm_up = case.warm_up().map_or("", |_| "; all times count from the end of the warm-up");
         print_line!("  style:    {style}{warm_up}");
+    }
+    if let Some(model) = case.settings.crash_model {
+        print_line!("  crashes:  as on {model}");
+    }
+    if let Some(schedule) = case.settings.thread_schedule {
+        print_line!("  threads:  {schedule}");
     }
     print_line!("  heal:     at {}", case.plan.heal.at_ns);
     print_line!("  faults:   {}", or_none(&names(&mut case.fault_kinds().into_iter().map(|kind| kind.to_string()))));

@@ -5,7 +5,6 @@ use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 
-use sim::model::{self, Cue, Trigger};
 use sim::sweep::PointLog;
 use sim::{Case, End, FaultKind, ItemOutcome, Outcome, Time, is_hosted};
 
@@ -284,7 +283,7 @@ fn warn_of_idle_items(runs: &Runs<'_>, which: &WhichCase, stored: &StoredCase, o
             ItemOutcome::Never => "its time or its trigger did not come before the heal",
         };
         eprintln!("{}", plain(&format!("sim: warning: the item `{item}` never fired: {reason}")));
-        if let Some(Trigger { cue: Cue::Point(name), .. }) = model::Item::decode(item).onset.trigger
+        if let Some(name) = item.point()
             && *result == ItemOutcome::Never
             && !points.iter().any(|point| *point == *name)
         {

@@ -33,12 +33,12 @@ pub(super) mod tests {
             "reordering_hold_ns": 0,
         });
         let crash = json!({
-            "id": 3, "when": { "on": { "fact": "voted", "nth": 1, "point": { "effects": 2 } } },
-            "target": "subject", "fault": "crash", "lasts_ns": 5,
+            "id": 3, "when": { "on": { "event": { "fact": "voted" }, "nth": 1, "strikes": { "after_effects": 2 } } },
+            "target": "subject", "action": { "inject": "crash" }, "lasts_ns": 5,
         });
         let size = json!({ "faults": 1, "nodes": 2, "operations": 0, "virtual_ns": 7 });
         let mut case = json!({
-            "format": 1, "scenario": "toy", "seed": "0x0000000000000001", "salts": {}, "expect": "pass",
+            "format": 2, "scenario": "toy", "seed": "0x0000000000000001", "salts": {}, "expect": "pass",
             "knobs": {}, "nodes": ["n1", "n2"], "network": network, "workload": { "clients": [] },
             "plan": { "heal": { "at_ns": 9 }, "items": [crash] },
             "found": {
@@ -66,9 +66,9 @@ pub(super) mod tests {
         let changes: [(&str, Change); 8] = [
             ("signature", |case| case["found"]["signature"] = json!("toy::live")),
             ("panic", |case| case["found"]["identity"] = json!("node.rs: out of range")),
-            ("kind", |case| case["plan"]["items"][0]["fault"] = json!("pause")),
-            ("trigger", |case| case["plan"]["items"][0]["when"] = json!({ "at": { "at_ns": 4 } })),
-            ("fact", |case| case["plan"]["items"][0]["when"]["on"]["fact"] = json!("elected")),
+            ("kind", |case| case["plan"]["items"][0]["action"]["inject"] = json!("pause")),
+            ("trigger", |case| case["plan"]["items"][0]["when"] = json!({ "at_ns": 4 })),
+            ("fact", |case| case["plan"]["items"][0]["when"]["on"]["event"]["fact"] = json!("elected")),
             ("nodes", |case| case["nodes"] = json!(["n1", "n2", "n3"])),
             ("loss", |case| case["network"]["loss_ppm"] = json!(1)),
             ("finding", |case| case["expect"] = json!({ "known": "toy::safe", "finding": "findings.md" })),

@@ -222,7 +222,7 @@ pub(crate) fn is_numbered(file: &Path, path: &Path) -> bool {
 
 /// The rank of a case; lower is better. Shrunk cases come first, then those on ext4, then cases with few events.
 pub(super) fn rank(stored: &StoredCase) -> (bool, bool, u64) {
-    let is_on_ext4 = stored.case.crash_model() == Some(CrashModel::Ext4);
+    let is_on_ext4 = stored.case.settings.crash_model == Some(CrashModel::Ext4);
     (stored.shrunk.is_none(), !is_on_ext4, stored.found.as_ref().map_or(u64::MAX, |found| found.event))
 }
 

@@ -9,9 +9,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use std::{fs, io};
 
-use sim::model::{Action, Plan};
 use sim::{
-    Case, DROPPED_SWITCHES, Domain, Expansion, FINGERPRINT_PREFIX, Hex, Outcome, Premise, RunOptions, Spec, Time,
+    Action, Case, Domain, Expansion, FINGERPRINT_PREFIX, Hex, Outcome, Premise, RunOptions, Spec, SwitchBuckets, Time,
     is_hosted, mix,
 };
 
@@ -222,28 +221,27 @@ fn variation(spec: &Spec, mut case: Case, number: u64) -> Case {
 fn with_other_timing(mut case: Case, number: u64) -> Case {
     let renew = |salt: &mut Hex| salt.0 = mix(salt.0, number);
     DOMAINS.into_iter().for_each(|domain| renew(case.salts.entry(domain).or_insert(Hex(0))));
-    let mut plan = Plan::decode(&case.plan);
-    for item in &mut plan.items {
-        if let Action::Reseed(domain, salt) = &mut item.action
+    for item in &mut case.plan.items {
+        if let Action::Reseed { domain, salt } = &mut item.action
             && DOMAINS.contains(domain)
         {
             renew(salt);
         }
     }
-    Case { plan: plan.encode(), ..case }
+    case
 }
 
 /// Moves the faults and their end. A trigger follows the program by itself.
-fn with_moved_faults(case: Case, moved: impl Fn(Time) -> Time) -> Case {
-    let mut plan = Plan::decode(&case.plan);
+fn with_moved_faults(mut case: Case, moved: impl Fn(Time) -> Time) -> Case {
+    let plan = &mut case.plan;
     plan.heal.at_ns = moved(plan.heal.at_ns);
     for item in &mut plan.items {
-        let renews_timing = matches!(&item.action, Action::Reseed(domain, _) if DOMAINS.contains(domain));
-        if item.onset.trigger.is_none() && !renews_timing {
-            item.onset.time = moved(item.onset.time);
+        let renews_timing = matches!(&item.action, Action::Reseed { domain, .. } if DOMAINS.contains(domain));
+        if item.when.trigger.is_none() && !renews_timing {
+            item.when.time = moved(item.when.time);
         }
     }
-    Case { plan: plan.encode(), ..case }
+    case
 }
 
 /// Another timeout moves the work and leaves the decisions alone. So all variations move the faults, and only every second one has
@@ -273,10 +271,10 @@ fn of_state_machine(spec: &Spec, mut case: Case, number: u64) -> Case {
 fn of_hosted_program(case: Case, number: u64) -> Case {
     let mut case = with_other_timing(case, number);
     // The shrinker has chosen them for one schedule. In any other they only remove switches that the race needs.
-    case.knobs.remove(DROPPED_SWITCHES);
+    case.settings.dropped_switches = SwitchBuckets::default();
     let random = mix(case.seed.0, number);
     let bits = SHIFT_BITS.start + random % (SHIFT_BITS.end - SHIFT_BITS.start);
     let shift = Duration::from_nanos(if number.is_multiple_of(2) { random >> (64 - bits) } else { 0 });
     let seed = if number % 4 == 3 { Hex(random) } else { case.seed };
-    Case { seed, ..with_moved_faults(case, |time| time + shift) }
+    with_moved_faults(case, |time| time + shift).with_seed(seed)
 }

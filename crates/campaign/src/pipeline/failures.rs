@@ -191,7 +191,7 @@ impl Pipeline<'_> {
             let shows_it = |HandledFailure { failure, .. }: &HandledFailure| {
                 let case = &failure.stored.case;
                 case.scenario == scenario.name()
-                    && case.crash_model() == Some(CrashModel::Ext4)
+                    && case.settings.crash_model == Some(CrashModel::Ext4)
                     && failure.key() == other.key()
             };
             if !of_stored.iter().copied().chain(&*failures).any(shows_it) {

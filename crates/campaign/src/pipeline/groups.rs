@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use sim::model::Wording;
+use sim::Wording;
 
 use super::{HandledFailure, Standing};
 use crate::corpus::SHOULD_PASS;

@@ -5,9 +5,8 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use sim::Seed;
-use sim::model::Wording;
 use sim::sweep::Sweeps;
+use sim::{Seed, Wording};
 
 use super::forecast::Forecast;
 use super::lines::found_line;

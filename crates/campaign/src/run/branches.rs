@@ -10,9 +10,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-use sim::model::{Action, Item, Onset, Plan};
 use sim::{
-    Case, Domain, FIRST_OF_BRANCH, Finding, Hex, ItemOutcome, Outcome, RunOptions, Seed, Spec, Target, Time, mix,
+    Action, Case, Domain, FIRST_OF_BRANCH, Finding, Hex, Item, ItemOutcome, Outcome, RunOptions, Seed, Spec, Target,
+    Time, mix,
 };
 
 use super::{Memo, RunError, Runs};
@@ -199,27 +199,27 @@ impl Redraw {
         let Redraw { begin, origin, seed } = *self;
         let mut has_struck =
             outcomes.iter().map(|outcome| matches!(outcome, ItemOutcome::Fired(time) if *time <= begin));
-        let mut plan = Plan::decode(&case.plan);
+        let drawn = spec.redraw(&case, seed);
+        let plan = &mut case.plan;
         plan.items.retain(|item| {
             // No other seed has upgrades or changes of members that fit those so far.
             has_struck.next().unwrap_or(false)
-                || matches!(item.action, Action::ChangeVersion(_) | Action::ChangeMember(_) | Action::Run)
+                || matches!(item.action, Action::ChangeVersion(_) | Action::ChangeMember(_) | Action::Run(_))
         });
         let next = begin + Duration::from_nanos(1);
         let next_in_plan = Time::from_duration(next - origin);
-        let drawn = spec.redraw(&case, seed);
-        let redrawn = drawn.iter().map(Item::decode).filter_map(|mut item| {
-            let is_past = item.onset.trigger.is_none() && item.onset.time < next_in_plan;
-            item.onset.time = item.onset.time.max(next_in_plan);
+
+        let redrawn = drawn.into_iter().filter_map(|mut item| {
+            let is_past = item.when.trigger.is_none() && item.when.time < next_in_plan;
+            item.when.time = item.when.time.max(next_in_plan);
             (!is_past).then_some(item)
         });
-        let reseed = |domain| Item::new(Action::Reseed(domain, seed), Onset::at(next), Target::All, None);
+        let reseed = |domain| Item::at(next, Action::Reseed { domain, salt: seed }, Target::All);
         let reseeded = Domain::ALL.into_iter().map(reseed);
 
         // The case may have had such a change before.
         let first_id = plan.items.iter().map(|item| item.id + 1).fold(FIRST_OF_BRANCH, u32::max);
-        plan.items.extend((first_id..).zip(reseeded.chain(redrawn)).map(|(id, item)| Item { id, ..item }));
-        case.plan = plan.encode();
+        plan.items.extend((first_id..).zip(reseeded.chain(redrawn)).map(|(id, item)| item.with_id(id)));
         case
     }
 }

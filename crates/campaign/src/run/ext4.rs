@@ -1,10 +1,8 @@
 //! Whether a failure also happens on ext4. Maintainers doubt a failure that only the letter of POSIX allows.
 
 use sim::knobs::{DELAYED_APPENDS, UNSYNCED_KEPT_PPM};
-use sim::model::{Action, Plan};
 use sim::{
-    CRASH_MODEL, Case, CrashModel, Domain, Fault, Hex, NOT_SIMULATED, Outcome, RunOptions, WRITEBACK, has_crash_models,
-    mix,
+    Action, Case, CrashModel, Domain, Fault, Hex, NOT_SIMULATED, Outcome, RunOptions, WRITEBACK, has_crash_models, mix,
 };
 
 use super::Runs;
@@ -38,7 +36,7 @@ pub(crate) struct NotOnExt4 {
 /// Whether it is an open question if this failure happens on ext4. The answer can take one run.
 pub(super) fn is_open(runs: &Runs<'_>, failure: &Failure) -> bool {
     let has_models = has_crash_models(runs.scenario.spec());
-    let applies = failure.stored.case.crash_model().map_or(has_models, |model| model != CrashModel::Ext4);
+    let applies = failure.stored.case.settings.crash_model.map_or(has_models, |model| model != CrashModel::Ext4);
     applies && needs_loss(runs, failure)
 }
 
@@ -49,12 +47,12 @@ pub(crate) fn needs_loss(runs: &Runs<'_>, failure: &Failure) -> bool {
 
 /// Whether a crash has struck that can lose unsynced data.
 pub(crate) fn may_lose(failure: &Failure) -> bool {
-    let has_crash = failure.struck.iter().any(|item| is_crash(item.action()));
+    let has_crash = failure.struck.iter().any(|item| is_crash(&item.action));
     has_crash && failure.stored.case.knobs.get(UNSYNCED_KEPT_PPM).is_some_and(|kept| *kept < ALL_PPM)
 }
 
 /// Whether an action can lose unsynced data.
-pub(super) fn is_crash(action: Action) -> bool {
+pub(super) fn is_crash(action: &Action) -> bool {
     matches!(action, Action::Inject(Fault::Crash | Fault::PowerLoss))
 }
 
@@ -88,7 +86,7 @@ pub(super) fn find(runs: &Runs<'_>, failure: &Failure, goes_on: &dyn Fn() -> boo
 /// The plan and the workload stay. So the same failure is unlikely to have another cause.
 fn variation(case: &Case, number: u32) -> Case {
     let mut case = case.clone();
-    case.knobs.insert(CRASH_MODEL.to_owned(), CrashModel::Ext4.to_knob());
+    case.settings.crash_model = Some(CrashModel::Ext4);
     // The real ext4 has the clock and delays appends, even if the failing case does not.
     case.knobs.extend([WRITEBACK, DELAYED_APPENDS].map(|knob| (knob.to_owned(), 1)));
     let loses_all = case.knobs[UNSYNCED_KEPT_PPM] == 0;
@@ -99,14 +97,12 @@ fn variation(case: &Case, number: u32) -> Case {
     }
     let renew = |salt: &mut Hex| salt.0 = mix(salt.0, u64::from(number));
     DOMAINS.into_iter().for_each(|domain| renew(case.salts.entry(domain).or_insert(Hex(0))));
-    let mut plan = Plan::decode(&case.plan);
-    for item in &mut plan.items {
+    for item in &mut case.plan.items {
         match &mut item.action {
-            Action::Reseed(domain, salt) if DOMAINS.contains(domain) => renew(salt),
+            Action::Reseed { domain, salt } if DOMAINS.contains(domain) => renew(salt),
             _ => {}
         }
     }
-    case.plan = plan.encode();
     // A salt changes little if nothing survives.
     match KEPT_PPM[number as usize % KEPT_PPM.len()].or(loses_all.then_some(ALL_PPM / 2)) {
         Some(ppm) => keeping(case, ppm),

@@ -6,7 +6,7 @@ use std::time::Duration;
 use sim::labels::is_reserved;
 use sim::{
     Case, Claim, Class, Digest, FaultKind, Finding, Identity, Item, ItemOutcome, Outcome, Record, RunOptions, Seed,
-    Time, is_hosted, model,
+    Time, is_hosted,
 };
 
 use super::errors::{IncidentKind, RunErrors, ServerError, is_incident};
@@ -271,7 +271,7 @@ impl Failure {
     pub(crate) fn cost(&self) -> u64 {
         let is_restart =
             |kind| [FaultKind::Crash, FaultKind::PowerLoss, FaultKind::Stop, FaultKind::Wipe].contains(&kind);
-        let restarts = self.struck.iter().filter(|item| model::Item::decode(item).kind().is_some_and(is_restart));
+        let restarts = self.struck.iter().filter(|item| item.kind().is_some_and(is_restart));
         self.finding.event + RESTART_EVENTS * restarts.count() as u64
     }
 

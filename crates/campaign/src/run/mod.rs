@@ -24,7 +24,6 @@ use std::sync::Arc;
 #[cfg(feature = "cli")]
 use sim::LiveTrace;
 use sim::file_system::ShowDisk;
-use sim::knobs::WARM_UP_NS;
 use sim::sweep::PointLog;
 use sim::{
     Case, CaseError, Finding, HALTED, Mistake, NOT_SIMULATED, Outcome, Record, RunContext, RunOptions, StateLog, Time,
@@ -298,7 +297,7 @@ fn mistake_in(outcome: &Outcome) -> Option<Mistake> {
 fn with_warm_up(case: &Case) -> Case {
     const MINUTE_NS: u64 = 60_000_000_000;
     let mut warm = case.clone();
-    warm.knobs.insert(WARM_UP_NS.to_owned(), MINUTE_NS);
+    warm.settings.warm_up_ns = Some(MINUTE_NS);
     warm
 }
 

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use sim::labels::STARVATIONS;
-use sim::model::{Action, Item, Plan};
 use sim::{
-    Case, CrashModel, Event, Family, Fault, FaultKind, KILL_CHILD_PPM, Outcome, PlanEvent, Premise, Record, SIGTERM_PPM,
+    Action, Case, CrashModel, Event, Family, Fault, FaultKind, Item, KILL_CHILD_PPM, Outcome, PlanEvent, Premise,
+    Record, SIGTERM_PPM,
 };
 
 use super::ext4::{self, NotOnExt4};
@@ -58,7 +58,7 @@ impl Needs {
             (Event::Fact(fact), Some(node)) if fact.label == "ready" => _ = ready.insert(node),
             // The end of `init` is a death too, but no fault.
             (Event::Plan(PlanEvent::Struck { item, nodes, withheld: None }), _)
-                if matches!(Item::decode(item).fault(), Some(Fault::Crash | Fault::PowerLoss | Fault::Stop)) =>
+                if matches!(item.fault(), Some(Fault::Crash | Fault::PowerLoss | Fault::Stop)) =>
             {
                 died_unready |= nodes.iter().any(|node| !ready.contains(node));
             }
@@ -66,12 +66,12 @@ impl Needs {
         };
         let outcome = runs.run_traced(&failure.stored.case, &mut observe).ok()?;
         let mut needs = Needs::without_restarts(failure, &outcome);
-        let must_crash = failure.struck.iter().any(|item| premise.has_item(item.id) && ext4::is_crash(item.action()));
+        let must_crash = failure.struck.iter().any(|item| premise.has_item(item.id) && ext4::is_crash(&item.action));
         // A kill closes connections and so shifts the timing. The failure may then come after the heal, which the shrinker has moved close.
         let with_kills = with_kills(failure.stored.case.clone()).into();
         // A kill is no milder than a stop by SIGTERM for a server that saves its data at that signal.
         let must_terminate =
-            premise.has_graceful_stops() && !failure.struck.iter().any(|it| ext4::is_crash(it.action()));
+            premise.has_graceful_stops() && !failure.struck.iter().any(|it| ext4::is_crash(&it.action));
         let is_kill_enough =
             || !must_crash && !must_terminate && runs.today(&with_kills).is_some_and(|found| found.repeats(failure));
         if let Some(restart) = restart(failure, &outcome, tried, &is_kill_enough, &|| ext4::needs_loss(runs, failure)) {
@@ -90,16 +90,15 @@ impl Needs {
 
     fn without_restarts(failure: &Failure, outcome: &Outcome) -> Needs {
         let fired = outcome.faults.iter().filter(|(_, count)| count.fired > 0).map(|(kind, _)| *kind);
-        let is_error =
-            |item: &&sim::Item| matches!(item.action(), Action::FailDependency(it) if it.is_error_response());
+        let is_error = |item: &&Item| matches!(item.action, Action::FailDependency(it) if it.is_error_response());
         // An error response counts as a reset, but needs no fault of the network.
         let has_error = failure.struck.iter().any(|item| is_error(&item));
         let fired = fired.filter(|kind| !has_error || *kind != FaultKind::SessionReset);
-        let planned = failure.struck.iter().filter(|item| !is_error(item)).filter_map(|item| Item::decode(item).kind());
+        let planned = failure.struck.iter().filter(|item| !is_error(item)).filter_map(|item| item.kind());
         let mut all: BTreeSet<Need> = fired.chain(planned).filter_map(Need::of_kind).collect();
         all.extend(has_error.then_some(Need::ErrorResponse));
-        all.extend(failure.struck.iter().filter_map(|item| match item.action() {
-            Action::Run => Some(Need::Action),
+        all.extend(failure.struck.iter().filter_map(|item| match item.action {
+            Action::Run(_) => Some(Need::Action),
             Action::ChangeMember(_) => Some(Need::Members),
             Action::ChangeVersion(_) => Some(Need::Upgrade),
             Action::StopGracefully => Some(Need::Sigterm),
@@ -132,13 +131,13 @@ fn restart(
     needs_loss: &dyn Fn() -> bool,
 ) -> Option<Need> {
     let case = &failure.stored.case;
-    let has = |fault| failure.struck.iter().any(|item| item.action() == Action::Inject(fault));
+    let has = |fault| failure.struck.iter().any(|item| item.action == Action::Inject(fault));
     if !has(Fault::Crash) && !has(Fault::PowerLoss) {
         let signals = [(KILL_CHILD_PPM, Need::KilledChild), (SIGTERM_PPM, Need::Sigterm)];
         let signal = signals.into_iter().find(|(label, _)| outcome.reached.contains_key(label));
         return has(Fault::Stop).then(|| signal.filter(|_| !is_kill_enough()).map_or(Need::Kill, |(_, need)| need));
     }
-    Some(match case.crash_model() {
+    Some(match case.settings.crash_model {
         _ if is_kill_enough() => Need::Kill,
         _ if tried.is_none() && !needs_loss() => Need::CleanCrash,
         Some(CrashModel::Ext4) => Need::PowerLossOnExt4,
@@ -149,10 +148,8 @@ fn restart(
 
 /// Turns each crash and each stop into a `SIGKILL` of the whole node.
 fn with_kills(mut case: Case) -> Case {
-    let mut plan = Plan::decode(&case.plan);
-    let crashes = plan.items.iter_mut().filter(|item| ext4::is_crash(item.action));
+    let crashes = case.plan.items.iter_mut().filter(|item| ext4::is_crash(&item.action));
     crashes.for_each(|item| item.action = Action::Inject(Fault::Stop));
-    case.plan = plan.encode();
     case.knobs.retain(|name, _| name != SIGTERM_PPM && name != KILL_CHILD_PPM);
     case
 }
@@ -222,7 +219,6 @@ impl fmt::Display for Needs {
 
 #[cfg(test)]
 mod tests {
-    use sim::model::Onset;
     use sim::{Expansion, Hex, NodeId, Spec, Target, Time, VersionStep};
 
     use super::*;
@@ -232,10 +228,10 @@ mod tests {
         let mut case = Spec::new("upgraded").expand(Hex(1), &Expansion::default());
         case.plan.items.clear();
         let upgrade = Action::ChangeVersion(VersionStep::Upgrade);
-        for action in [upgrade, Action::Inject(Fault::Crash)] {
-            case.plan.add(Item::new(action, Onset::at(Time::ZERO), Target::Node(NodeId::node(1)), None).encode());
+        for action in [upgrade.clone(), Action::Inject(Fault::Crash)] {
+            case.plan.add(Item::at(Time::ZERO, action, Target::Node(NodeId::node(1))));
         }
-        let actions: Vec<Action> = with_kills(case).plan.items.iter().map(|item| item.action()).collect();
+        let actions: Vec<Action> = with_kills(case).plan.items.into_iter().map(|item| item.action).collect();
         assert_eq!(actions, [upgrade, Action::Inject(Fault::Stop)]);
     }
 }

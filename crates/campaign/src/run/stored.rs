@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::de::{self, Deserializer};
 use serde::{Deserialize, Serialize, Serializer};
-use sim::{Case, Disks, Identity, Network, NodeId, Plan, Salts, Seed, ServerCauses, Shrunk, Workload};
+use sim::{Case, Disks, Identity, Network, NodeId, Plan, Salts, Seed, ServerCauses, Settings, Shrunk, Workload};
 
 use super::TestCommand;
 use crate::triage::SweptFault;
@@ -153,6 +153,8 @@ struct Document {
     seed: Seed,
     salts: Salts,
     expect: Expect,
+    #[serde(default, skip_serializing_if = "is_default")]
+    settings: Settings,
     knobs: BTreeMap<String, u64>,
     nodes: Vec<NodeId>,
     network: Network,
@@ -186,22 +188,13 @@ fn is_default<T: Default + PartialEq>(value: &T) -> bool {
 
 impl From<Document> for StoredCase {
     fn from(document: Document) -> StoredCase {
-        let Document { scenario, seed, salts, knobs, nodes, network, disks, workload, plan, .. } = document;
-        let Document {
-            unbounded,
-            ignored_properties,
-            expect,
-            found,
-            kept_message,
-            swept_fault,
-            shrunk,
-            fired,
-            reached,
-            note,
-            ..
-        } = document;
-        let case =
-            Case { scenario, seed, salts, knobs, nodes, network, disks, workload, plan, unbounded, ignored_properties };
+        let mut case = Case::new(document.scenario, document.seed);
+        (case.salts, case.settings, case.knobs) = (document.salts, document.settings, document.knobs);
+        (case.nodes, case.network, case.disks) = (document.nodes, document.network, document.disks);
+        (case.workload, case.plan) = (document.workload, document.plan);
+        (case.unbounded, case.ignored_properties) = (document.unbounded, document.ignored_properties);
+        let Document { expect, found, kept_message, swept_fault, shrunk, fired, reached, note, .. } = document;
+
         StoredCase {
             case,
             command: document.command,
@@ -222,7 +215,7 @@ impl From<StoredCase> for Document {
         let StoredCase { case, command, expect, found, kept_message, swept_fault, shrunk, fired, reached, note } =
             stored;
         let Case { scenario, seed, salts, knobs, nodes, network, disks, workload, plan, .. } = case;
-        let Case { unbounded, ignored_properties, .. } = case;
+        let Case { settings, unbounded, ignored_properties, .. } = case;
         let format = CASE_FORMAT;
         Document {
             format,
@@ -231,6 +224,7 @@ impl From<StoredCase> for Document {
             seed,
             salts,
             expect,
+            settings,
             knobs,
             nodes,
             network,

@@ -211,8 +211,9 @@ impl Campaign {
     }
 
     /// Returns the case with the options of this campaign.
-    pub(crate) fn with_options(&self, case: Case) -> Case {
-        Case { unbounded: self.unbounded, ignored_properties: self.ignored_properties.clone(), ..case }
+    pub(crate) fn with_options(&self, mut case: Case) -> Case {
+        (case.unbounded, case.ignored_properties) = (self.unbounded, self.ignored_properties.clone());
+        case
     }
 
     /// Runs a case that comes from the seed at an index. With a log, the run has a survey for the sweep.

@@ -33,7 +33,18 @@ use crate::sorting::sort_by_key;
 pub(crate) const MASK: &str = "***";
 
 /// The fields of JSON that a later run compares with its own labels and points. A mask would keep a stored fault from striking.
-const EXACT_FIELDS: [&str; 4] = ["fact", "point", "reached", "fault"];
+const EXACT_FIELDS: [&str; 10] = [
+    "fact",
+    "point",
+    "reached",
+    "fault",
+    "inject",
+    "fail_dependency",
+    "run_command",
+    "hold_work",
+    "role",
+    "output_line",
+];
 
 /// One list for the process, because the macros that print have no scenario at hand.
 static VALUES: LazyLock<RwLock<Values>> = LazyLock::new(|| {

@@ -4,9 +4,8 @@ use std::cmp::Reverse;
 use std::time::Duration;
 use std::{fmt, mem};
 
-use sim::model::Wording;
 use sim::sweep::is_swept;
-use sim::{Item, Shrunk, Story, Time};
+use sim::{Item, Shrunk, Story, Time, Wording};
 
 use super::strike::is_repeated_by;
 use super::{ReplayCommand, Strikes};

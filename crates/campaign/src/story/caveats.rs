@@ -1,8 +1,7 @@
 //! Reasons why a failure may be a mistake of the test, and no bug of the system.
 
-use sim::model::{Action, Plan};
 use sim::protocol::protocol_spec;
-use sim::{Case, Fault, FaultClass, FaultKind, Outcome, Spec, is_hosted};
+use sim::{Action, Case, Fault, FaultClass, FaultKind, Outcome, Spec, is_hosted};
 
 use crate::run::StoredCase;
 
@@ -18,9 +17,9 @@ pub(super) fn lines(spec: &Spec, stored: &StoredCase, outcome: &Outcome) -> Vec<
 fn excluded_faults(spec: &Spec, case: &Case, outcome: &Outcome) -> Option<String> {
     let has_struck = |kind: &FaultKind| outcome.faults.get(kind).is_some_and(|count| count.fired > 0);
     // An upgrade or an action of the operator counts as a stop, although the scenario has asked for it.
-    let plan = Plan::decode(&case.plan);
+    let plan = &case.plan;
     let is_planned = |kind: &FaultKind| {
-        plan.items.iter().any(|item| matches!(item.action, Action::Inject(fault) if fault.kind() == Some(*kind)))
+        plan.items.iter().any(|item| matches!(item.action, Action::Inject(fault) if fault.kind() == *kind))
     };
     let excluded = case.fault_kinds().into_iter().filter(|kind| spec.faults.class(*kind) == FaultClass::Excluded);
     let names: Vec<&str> = excluded
@@ -36,7 +35,7 @@ fn excluded_faults(spec: &Spec, case: &Case, outcome: &Outcome) -> Option<String
 
 /// No lease survives a clock that stops. A stored case keeps its drift, whatever bound its scenario has today.
 fn drift(spec: &Spec, stored: &StoredCase) -> Option<String> {
-    let fired = Plan::decode(&stored.case.plan).items.into_iter().filter(|item| stored.fired.contains(&item.id));
+    let fired = stored.case.plan.items.iter().filter(|item| stored.fired.contains(&item.id));
     let errors = fired.filter_map(|item| match item.fault()? {
         Fault::ClockRate { error_ppm } => Some(error_ppm.unsigned_abs()),
         _ => None,

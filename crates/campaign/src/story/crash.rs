@@ -11,7 +11,7 @@ pub(super) fn model_line(
     tried: Option<NotOnExt4>,
     needs_loss: impl FnOnce() -> bool,
 ) -> Option<String> {
-    match (failure.stored.case.crash_model(), tried) {
+    match (failure.stored.case.settings.crash_model, tried) {
         (Some(CrashModel::Ext4), _) => needs_loss().then(|| "also on ext4; this case has the ext4 model".to_owned()),
         (model, Some(NotOnExt4 { variations, other, failed })) => {
             let model = model.map_or("default".to_owned(), |model| model.to_string());

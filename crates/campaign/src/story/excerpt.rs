@@ -3,8 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use sim::model::Wording;
-use sim::{NodeId, Time};
+use sim::{NodeId, Time, Wording};
 
 use crate::logs::{Kind, Kinds};
 use crate::sorting::sort_by_key;

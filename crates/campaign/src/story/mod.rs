@@ -26,12 +26,11 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use sim::model::{self, Wording};
 use sim::protocol::protocol_spec;
 use sim::sweep::is_swept;
 use sim::{
     Class, Describer, Event, Item, NodeNames, Outcome, PlanEvent, Record, RunOptions, ScriptEvent, StateLog, Story,
-    StoryTeller, Target, Time, hear_state, is_disturbance, is_hosted, wording,
+    StoryTeller, Target, Time, Wording, hear_state, is_disturbance, is_hosted, wording,
 };
 
 use self::block::{Block, RunFacts};
@@ -477,10 +476,10 @@ impl<'a> Strikes<'a> {
 
     /// Formats an item, with the content of its message if known.
     pub(crate) fn describe(&self, item: &Item) -> String {
-        let (wording, decoded) = (&self.wording, model::Item::decode(item));
+        let wording = &self.wording;
         match self.message(item) {
-            Some(sent) => wording.message(&decoded, Time::from_duration(sent.time - wording.origin), &sent.message),
-            None => wording.item(&decoded),
+            Some(sent) => wording.message(item, Time::from_duration(sent.time - wording.origin), &sent.message),
+            None => wording.item(item),
         }
     }
 

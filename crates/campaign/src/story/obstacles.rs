@@ -1,7 +1,6 @@
 //! The absent calls, the limits and the outside names that the processes of a failure have met. They may be its cause, but most are harmless.
 
-use sim::model::Wording;
-use sim::{Case, Finding, NodeId, Obstacle, Outcome, is_of_engine};
+use sim::{Case, Finding, NodeId, Obstacle, Outcome, Wording, is_of_engine};
 
 /// Returns the lines for the block of a failed run.
 pub(super) fn lines(case: &Case, outcome: &Outcome, wording: &Wording) -> Vec<String> {

@@ -6,9 +6,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use sim::model::Wording;
 use sim::sweep::is_swept;
-use sim::{Death, Event, Finding, NodeId, PlanEvent, ProcessEvent, Record, SignalEvent, Spec, Time, is_disturbance};
+use sim::{
+    Death, Event, Finding, NodeId, PlanEvent, ProcessEvent, Record, SignalEvent, Spec, Time, Wording, is_disturbance,
+};
 
 use super::excerpt::{is_alarm, most_telling};
 use super::routine::Routine;

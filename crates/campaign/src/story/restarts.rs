@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use sim::model::Wording;
-use sim::{Death, Event, NodeId, ProcessEvent, Record, Time};
+use sim::{Death, Event, NodeId, ProcessEvent, Record, Time, Wording};
 
 /// Follows the records of a run.
 #[derive(Default)]

@@ -3,8 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use sim::model::{Cue, Item, Moment, Wording};
-use sim::{Loss, NodeId, Target, Time};
+use sim::{Cue, Item, Loss, Moment, NodeId, Target, Time, Wording};
 
 use super::work::Change;
 use crate::sorting::sort_by_key;
@@ -17,9 +16,9 @@ const CHANGES_MAX: usize = 3;
 pub(super) struct Strike {
     pub(super) time: Time,
     pub(super) event: u64,
-    pub(super) item: sim::Item,
+    pub(super) item: Item,
     /// The items that have followed it at once, with the same fault at the same point.
-    pub(super) repetitions: Vec<sim::Item>,
+    pub(super) repetitions: Vec<Item>,
     pub(super) nodes: Vec<NodeId>,
     pub(super) kills: BTreeMap<NodeId, Kill>,
     losses: Vec<Damage>,
@@ -69,7 +68,7 @@ impl Strike {
     pub(super) fn new(
         time: Time,
         event: u64,
-        item: &sim::Item,
+        item: &Item,
         nodes: &[NodeId],
         request: Option<&(NodeId, String)>,
     ) -> Strike {
@@ -80,7 +79,7 @@ impl Strike {
     }
 
     /// Each restart has its own losses, so it keeps its own line.
-    pub(super) fn is_repeated_by(&self, next: &sim::Item) -> bool {
+    pub(super) fn is_repeated_by(&self, next: &Item) -> bool {
         !self.is_restart() && is_repeated_by(self.repetitions.last().unwrap_or(&self.item), next)
     }
 
@@ -157,21 +156,21 @@ impl Strike {
 }
 
 /// Whether the next item is the same fault, at the next occurrence of the same point.
-pub(super) fn is_repeated_by(item: &sim::Item, next: &sim::Item) -> bool {
-    let mut expected = Item { id: next.id, ..Item::decode(item) };
-    expected.onset.trigger.iter_mut().for_each(|trigger| trigger.nth += 1);
-    expected.point().is_some() && expected == Item::decode(next)
+pub(super) fn is_repeated_by(item: &Item, next: &Item) -> bool {
+    let mut expected = item.clone().with_id(next.id);
+    expected.when.trigger.iter_mut().for_each(|trigger| trigger.nth += 1);
+    expected.point().is_some() && expected == *next
 }
 
 /// Describes an item that has struck these nodes, without the time of the plan.
-pub(crate) fn action(item: &sim::Item, nodes: &[NodeId], wording: &Wording) -> String {
-    let mut item = Item::decode(item);
-    item.onset.time = Time::ZERO;
-    if let (Target::Subject, [node], None) = (&item.target, nodes, &item.role) {
+pub(crate) fn action(item: &Item, nodes: &[NodeId], wording: &Wording) -> String {
+    let mut item = item.clone();
+    item.when.time = Time::ZERO;
+    if let (Target::Subject, [node]) = (&item.target, nodes) {
         item.target = Target::Node(*node);
     }
     match wording.untimed(&item) {
-        text if item.target == Target::Subject && !nodes.is_empty() => {
+        text if matches!(item.target, Target::Subject | Target::Role(_)) && !nodes.is_empty() => {
             format!("{text} ({})", wording.nodes(nodes, " and "))
         }
         text => text,
@@ -179,6 +178,6 @@ pub(crate) fn action(item: &sim::Item, nodes: &[NodeId], wording: &Wording) -> S
 }
 
 /// Returns the kind of disk request or message that an item waits for.
-fn moment(item: &sim::Item) -> Option<Moment> {
-    if let Cue::Moment(moment) = Item::decode(item).onset.trigger?.cue { Some(moment) } else { None }
+fn moment(item: &Item) -> Option<Moment> {
+    if let Cue::Moment(moment) = item.when.trigger.as_ref()?.cue { Some(moment) } else { None }
 }

@@ -1,7 +1,6 @@
 //! The threads of hosted programs in a failing run.
 
-use sim::model::Wording;
-use sim::{Case, NodeId, Outcome, Record, Remark, SWITCHES, Starvations};
+use sim::{Case, NodeId, Outcome, Record, Remark, SWITCHES, Starvations, Wording};
 
 /// What a report says about threads.
 #[derive(Default)]
@@ -26,7 +25,7 @@ impl Threads {
 
     /// For example `PCT with depth 2, 1 switch`.
     pub(super) fn schedule(&self, case: &Case) -> Option<String> {
-        let schedule = case.thread_schedule().filter(|_| self.switches > 0)?;
+        let schedule = case.settings.thread_schedule.filter(|_| self.switches > 0)?;
         Some(format!("{schedule}, {} {}", self.switches, if self.switches == 1 { "switch" } else { "switches" }))
     }
 

@@ -127,7 +127,7 @@ pub fn calm_case(spec: &Spec, expansion: &Expansion, first: Seed) -> Option<Case
     let is_fixed = spec.knobs.iter().any(|knob| knob.name == SUITE_MS);
     let first = if is_fixed { Hex(1) } else { first };
     let expand = |number| spec.expand(spec.share_boot(Hex(mix(first.0, number)), first), expansion);
-    let is_warm = |case: &Case| matches!(case.plan_style(), Some(PlanStyle::Long | PlanStyle::Storm));
+    let is_warm = |case: &Case| matches!(case.settings.style, Some(PlanStyle::Long | PlanStyle::Storm));
     let mut case = without_faults(spec, &(0..CALM_TRIES).map(expand).find(is_warm)?);
     make_calm(spec, &mut case);
     // Preemption holds threads back, which costs time and can change the requests.

@@ -1,7 +1,6 @@
 //! Finds similar cases, so that the corpus keeps only one of them.
 
-use sim::model::{self, Cue};
-use sim::{Case, FaultKind, Identity, Item, Point, Seed};
+use sim::{Action, Case, Cue, FaultKind, Identity, Item, Point, Seed};
 
 use super::words::stable;
 use crate::sorting::sort_by_key;
@@ -29,7 +28,7 @@ pub(crate) struct SimilarityKey {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct ItemKey {
     kind: Option<FaultKind>,
-    of_dependency: Option<model::DependencyFault>,
+    of_dependency: Option<sim::DependencyFault>,
     /// What it waits for, and whether it strikes within the step of that event.
     trigger: Option<(Cue, bool)>,
     command: Option<String>,
@@ -69,10 +68,11 @@ impl SimilarityKey {
 
 impl ItemKey {
     fn of(item: &Item) -> ItemKey {
-        let item = model::Item::decode(item);
         let kind = item.kind();
-        let trigger = item.onset.trigger.map(|trigger| (trigger.cue, matches!(trigger.point, Point::Effects(_))));
-        let of_dependency = if let model::Action::FailDependency(fault) = item.action { Some(fault) } else { None };
-        ItemKey { kind, of_dependency, trigger, command: item.command, role: item.role }
+        let trigger =
+            item.when.trigger.clone().map(|trigger| (trigger.cue, matches!(trigger.point, Point::Effects(_))));
+        let of_dependency = if let Action::FailDependency(fault) = item.action { Some(fault) } else { None };
+        let command = if let Action::Run(name) | Action::Hold(name) = &item.action { Some(name.clone()) } else { None };
+        ItemKey { kind, of_dependency, trigger, command, role: item.role().map(str::to_owned) }
     }
 }

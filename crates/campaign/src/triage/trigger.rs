@@ -5,9 +5,8 @@ use std::fmt;
 
 use super::words::shortened;
 use serde::{Deserialize, Serialize};
-use sim::model::{Action, Item};
 use sim::sweep::is_swept;
-use sim::{Case, Family, FaultKind, content_hash};
+use sim::{Action, Case, Family, FaultKind, Item, content_hash};
 
 /// The faults that do the same to a program. Finer classes would give one lost write a finding for each kind of crash.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -57,14 +56,14 @@ impl SweptFault {
     }
 
     /// Returns the fault among the injected items, unless it is needless.
-    pub(crate) fn needed_among(self, struck: &[sim::Item]) -> Option<&sim::Item> {
+    pub(crate) fn needed_among(self, struck: &[Item]) -> Option<&Item> {
         struck.iter().rfind(|item| is_swept(item)).filter(|_| !matches!(self, SweptFault::Needless))
     }
 }
 
 impl SuspectedFaults {
     /// `struck` are the injected items of the case, in order.
-    pub(crate) fn of(case: &Case, struck: &[sim::Item], sweep: SweptFault) -> SuspectedFaults {
+    pub(crate) fn of(case: &Case, struck: &[Item], sweep: SweptFault) -> SuspectedFaults {
         if let Some(fault) = sweep.needed_among(struck) {
             let point = if let SweptFault::NeededAt(point) = sweep { Some(point) } else { None };
             return SuspectedFaults { classes: TriggerClass::of(fault).into_iter().collect(), point };
@@ -101,12 +100,12 @@ impl Trigger {
 }
 
 impl TriggerClass {
-    pub(crate) fn of(item: &sim::Item) -> Option<TriggerClass> {
+    pub(crate) fn of(item: &Item) -> Option<TriggerClass> {
         use FaultKind as K;
-        if matches!(item.action(), Action::Run | Action::ChangeMember(_)) {
+        if matches!(item.action, Action::Run(_) | Action::ChangeMember(_)) {
             return Some(TriggerClass::Operator);
         }
-        let kind = Item::decode(item).kind()?;
+        let kind = item.kind()?;
         Some(match (kind, kind.family()) {
             (K::Pause | K::Slow | K::DiskStall, _) => TriggerClass::Delay,
             (_, Family::Process) => TriggerClass::Restart,

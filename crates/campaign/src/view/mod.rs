@@ -64,7 +64,7 @@ pub(crate) fn page(
     if let Some(violation) = outcome.violation() {
         view = view.with_failure(violation, report.as_ref());
         if let Some((cause, report)) = cause.zip(report.as_ref()) {
-            let items = case.plan.items.iter().map(|item| report.wording.item(&sim::model::Item::decode(item)));
+            let items = case.plan.items.iter().map(|item| report.wording.item(item));
             view.plan = items.chain(cause.starvations.iter().cloned()).collect();
         }
         if let Some(search) = why {

@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use std::mem;
 
 use serde::Serialize;
-use sim::model::Item;
 use sim::{
     Case, ClockEvent, Death, DiskEvent, Epoch, Event, FaultKind, FaultKinds, FileNames, Hex, NodeId, NodeNames,
     NodeState, OperationId, PlanEvent, ProcessEvent, Record, Status, abridged_state,
@@ -359,7 +358,7 @@ impl Recording {
     fn strike(&mut self, row: u32, event: &PlanEvent) {
         match event {
             PlanEvent::Struck { item, nodes, withheld: None } if item.lasts_ns.is_some() => {
-                let text = Item::decode(item).kind().map_or("fault", FaultKind::name).replace('_', " ");
+                let text = item.kind().map_or("fault", FaultKind::name).replace('_', " ");
                 for node in nodes {
                     let lane = self.lane(*node);
                     let span = OpenSpan { lane, from: row, kind: "fault", text: text.clone() };

@@ -178,7 +178,7 @@ nodes.db.command = ['sh', '-c', 'test -d half && exit 1; sleep 2; mkdir half; ec
     );
     let found = folder.fuzz(100);
     found.shows(1, "line \"receiving snapshot #\" of any node");
-    folder.run("cat found/s/*.json").shows(0, "sim.line:receiving snapshot #");
+    folder.run("cat found/s/*.json").shows(0, "\"output_line\": \"receiving snapshot #");
     folder.run(found.after("replay:")).shows(1, "sim::stopped");
     let plans = folder.run("sed -i 's/only/at_lines = false, only/' s.toml; for seed in $(seq 9); do squall explain s.toml --seed $seed; done");
     assert!(!plans.shows(0, "crash").text.contains("line"));
@@ -282,7 +282,7 @@ check.command = ['./service', 'check', '10.0.0.1']
     folder.run(&format!("squall replay s.toml --seed {seed} --save case.json")).shows(0, "");
     let case: serde_json::Value = serde_json::from_str(&folder.run("cat case.json").text).unwrap();
     let others =
-        case["plan"]["items"].as_array().unwrap().iter().filter(|item| !item.to_string().contains("sim.synced_answer"));
+        case["plan"]["items"].as_array().unwrap().iter().filter(|item| !item.to_string().contains("synced_answer"));
     let options: String = others.map(|item| format!(" --without-item {}", item["id"])).collect();
     let text = folder
         .run(&format!("squall replay s.toml --seed {seed}{options} --trace text"))

@@ -170,8 +170,8 @@ fn campaign_shrinks_to_the_commands_that_matter() {
     let ended = squall(&folder, "fuzz --base 1 --seeds 20 --jobs 1 --without crash,stop --out found");
     ended.shows(1, "c::command");
     assert_eq!(
-        folder.run("grep -rho 'sim.at:[^@]*' found").text,
-        "sim.at:t/parallel_driver_p\n".repeat(2),
+        folder.run("grep -rho 'run_command.: .[a-z_/]*' found").text,
+        "run_command\": \"t/parallel_driver_p\n".repeat(2),
         "{}",
         ended.text
     );

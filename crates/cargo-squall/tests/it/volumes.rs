@@ -281,7 +281,8 @@ x-squall: { duration: 5s, faults: { only: [stop], max_restarts: 0 }, knobs: { si
     let mut stored: Value = serde_json::from_slice(&fs::read(folder.0.join("case.json")).unwrap()).unwrap();
     for (nth, found) in [(1, "found note\n"), (2, "found note 1\n")] {
         let item = stored["plan"]["items"].as_array_mut().unwrap().last_mut().unwrap();
-        item["when"] = json!({"on": {"fact": "sim.write", "node": "n1", "nth": nth, "point": {"effects": 1}}});
+        item["when"] =
+            json!({"on": {"event": {"moment": "write"}, "node": "n1", "nth": nth, "strikes": {"after_effects": 1}}});
         folder.write("case.json", stored.to_string());
         squall(&folder, "replay case.json --trace text").shows(0, found);
     }

@@ -1,12 +1,10 @@
 //! One run: the cluster, its clients and its faults. All contenders get the same case, apart from their settings.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap};
 use std::time::Duration;
 
 use sim::knobs::{SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM};
-use sim::{
-    Case, ClientLoad, Disks, Fault, Heal, Item, Network, NodeId, Plan, Salts, Seed, Target, Time, When, Workload, mix,
-};
+use sim::{Case, ClientLoad, Fault, Item, Network, NodeId, Seed, Target, Time, When, mix};
 
 use crate::contender::{Contender, Detector, Protocol, Rule};
 use crate::lab::{self, LOAD, Timeline};
@@ -58,20 +56,12 @@ impl Trial {
             ("longest_log", (contender.rule == Rule::LongestLog).into()),
         ];
         let latency_ns = LATENCY.as_nanos() as u64;
-        let case = Case {
-            scenario: "comparison".into(),
-            seed,
-            salts: Salts::new(),
-            knobs: KNOBS.into_iter().chain(settings).map(|(name, value)| (name.into(), value)).collect(),
-            nodes: (1..=nodes).map(NodeId::node).collect(),
-            // With one latency, datagrams keep their order like the streams of omnipaxos.
-            network: Network::calm(latency_ns..=latency_ns),
-            disks: Disks { torn_ppm: 500_000, ..Disks::default() },
-            workload: Workload { clients: Vec::new() },
-            plan: Plan { heal: Heal { at_ns: Time::ZERO, core: None }, items: Vec::new() },
-            unbounded: false,
-            ignored_properties: BTreeSet::new(),
-        };
+        let mut case = Case::new("comparison", seed);
+        case.knobs = KNOBS.into_iter().chain(settings).map(|(name, value)| (name.into(), value)).collect();
+        case.nodes = (1..=nodes).map(NodeId::node).collect();
+        // With one latency, datagrams keep their order like the streams of omnipaxos.
+        case.network = Network::calm(latency_ns..=latency_ns);
+        case.disks.torn_ppm = 500_000;
         Trial { contender, case }
     }
 
@@ -109,9 +99,9 @@ impl Trial {
 
     /// Adds a fault. Without `lasts`, it lasts to the end.
     pub(crate) fn strike(&mut self, fault: Fault, target: Target, at: Duration, lasts: Option<Duration>) {
-        let (id, when) = (self.case.plan.items.len() as u32, When::At { at_ns: Time::from_duration(at) });
+        let (id, when) = (self.case.plan.items.len() as u32, When::at(Time::from_duration(at)));
         let lasts_ns = lasts.map(|lasts| lasts.as_nanos() as u64);
-        self.case.plan.items.push(Item { id, when, target, fault, lasts_ns, outlasts_heal: false });
+        self.case.plan.items.push(Item::new(when, fault, target).lasting_ns(lasts_ns).with_id(id));
     }
 
     /// Breaks all links between two groups of nodes.

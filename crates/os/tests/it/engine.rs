@@ -12,7 +12,7 @@ use std::{env, fs, mem, ptr, thread};
 
 use campaign::Memo;
 use sim::{Expansion, Hex, RunOptions};
-use squall_async::{AllReturn, Fault, FaultKind, Item, Outcome, Scenario, Target, Time, When, blocking_program};
+use squall_async::{AllReturn, Fault, FaultKind, Item, Outcome, Scenario, Target, Time, blocking_program};
 
 use crate::node::{self, Node};
 
@@ -103,14 +103,12 @@ fn overflow_of_the_stack_during_a_run_has_its_usual_message() {
 fn run(scenario: &Scenario, is_paused: bool) -> Outcome {
     let mut case = scenario.spec().expand(Hex(1), &Expansion { without: FaultKind::ALL.to_vec() });
     case.plan.heal.at_ns = Time::from_duration(Duration::from_secs(1));
-    case.plan.items.extend(is_paused.then_some(Item {
-        id: 0,
-        when: When::At { at_ns: Time::from_duration(Duration::from_millis(450)) },
-        target: Target::Node(case.nodes[0]),
-        fault: Fault::Pause,
-        lasts_ns: Some(200_000_000),
-        outlasts_heal: false,
-    }));
+    case.plan.items.extend(
+        is_paused.then_some(
+            Item::at(Time::from_duration(Duration::from_millis(450)), Fault::Pause, Target::Node(case.nodes[0]))
+                .lasting_ns(200_000_000),
+        ),
+    );
     scenario.run(&case, &mut RunOptions::default()).unwrap()
 }
 

@@ -45,7 +45,9 @@ impl Survival<Vocabulary> for EachGroup {
             let nodes = self.members(group, &case.nodes);
             // The first boot refuses a case with an empty group, and a budget need not expect one.
             if !nodes.is_empty() {
-                self.budgets[group].begin(&Case { nodes, ..case.clone() });
+                let mut own = case.clone();
+                own.nodes = nodes;
+                self.budgets[group].begin(&own);
             }
         }
     }

@@ -10,8 +10,8 @@ use sim::knobs::{
     SPURIOUS_WAKE_PPM, TIMER_SLACK_NS, WAKE_ORDER_PPM,
 };
 use sim::{
-    CHOICE_PREFIX, CRASH_MODEL, Checks, CrashModel, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, PROCESSOR_LEVEL, Process,
-    Protocol, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, Survival, THREAD_SCHEDULE, ThreadSchedule, WRITEBACK,
+    CHOICE_PREFIX, Checks, CrashModel, INSTRUMENTED, Io, KILL_CHILD_PPM, Knob, PROCESSOR_LEVEL, Process, Protocol,
+    SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, Survival, THREAD_SCHEDULE, ThreadSchedule, WRITEBACK,
 };
 
 use super::threads;
@@ -79,7 +79,7 @@ pub(crate) fn behaviour<P: Protocol>(io: &mut Io<'_, P>) -> Behaviour {
         choices: Choice::ALL.map(|choice| value(knob(choice).0)),
         schedule: threads::schedule(io),
         preemption_ppm: value(PREEMPTION_PPM),
-        is_ext4: value(CRASH_MODEL) == CrashModel::Ext4.to_knob(),
+        is_ext4: io.settings().crash_model == Some(CrashModel::Ext4) && !io.follows_boot_seed(),
     }
 }
 

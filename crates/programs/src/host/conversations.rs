@@ -9,9 +9,8 @@ use campaign::ForReport;
 use decoders::{ConnectionDecoder, DecodedMessage, Side};
 use os::message::{Message as Write, Turn};
 use os::packet::{Connection, Content, Segment};
-use sim::model::DependencyFaults;
 use sim::sweep::{FaultPlace, watches_points};
-use sim::{Caption, Checks, Io, RunContext, SegmentKind, Time};
+use sim::{Caption, Checks, DependencyFaults, Io, RunContext, SegmentKind, Time};
 
 use super::calls::SharedCallGraph;
 use super::transcript::SharedTranscript;

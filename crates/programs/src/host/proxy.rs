@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use decoders::InjectedBytes;
 use os::message::StandIn;
 use os::packet::{Content, Segment};
-use sim::model::DependencyFault;
+use sim::DependencyFault;
 use sim::sweep::FaultPlace;
 
 /// Stands between the network and the kernel.

@@ -4,9 +4,7 @@ use std::time::Duration;
 
 use os::schedule::{Point, Policy, Schedule, Successor, Switch, Waiter};
 use sim::labels::STARVATIONS;
-use sim::{
-    DROPPED_SWITCHES, INSTRUMENTED, Io, Protocol, Remark, STARVATION_MIN, SWITCHES, THREAD_SCHEDULE, ThreadSchedule,
-};
+use sim::{INSTRUMENTED, Io, Protocol, Remark, STARVATION_MIN, SWITCHES, ThreadSchedule};
 
 use crate::diagnostics::ending::innermost_function;
 use crate::diagnostics::lines::line_of;
@@ -14,7 +12,7 @@ use crate::inspector;
 
 /// Returns the schedule of this process in this case.
 pub(crate) fn schedule<P: Protocol>(io: &Io<'_, P>) -> Option<Schedule> {
-    let policy = match ThreadSchedule::from_knob(io.find_knob(THREAD_SCHEDULE)?)? {
+    let policy = match io.settings().thread_schedule? {
         _ if io.follows_boot_seed() => Policy::RandomWalk,
         ThreadSchedule::Pct2 => Policy::Pct { depth: 2 },
         ThreadSchedule::Pct3 => Policy::Pct { depth: 3 },
@@ -22,8 +20,7 @@ pub(crate) fn schedule<P: Protocol>(io: &Io<'_, P>) -> Option<Schedule> {
         ThreadSchedule::Starvation if !io.id().is_client() => Policy::Starvation,
         _ => Policy::RandomWalk,
     };
-    let [dropped @ .., _, _] =
-        io.find_knob(DROPPED_SWITCHES).filter(|_| !io.follows_boot_seed()).unwrap_or(0).to_le_bytes();
+    let dropped = if io.follows_boot_seed() { [0; 6] } else { io.settings().dropped_switches.bytes() };
     Some(Schedule { policy, uses_probes: io.find_knob(INSTRUMENTED).is_some_and(|value| value > 0), dropped })
 }
 

@@ -3,8 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 
-use sim::model::READ_TIMEOUT_MAX;
-use sim::{Io, NodeId, Time};
+use sim::{Io, NodeId, READ_TIMEOUT_MAX, Time};
 
 use crate::vocabulary::Vocabulary;
 

@@ -1,8 +1,7 @@
 //! The faults of a seed: those of the engine's swarm, fitted to one machine that nobody waits for.
 
 use sim::knobs::{SERVICE_NS, SYNC_NS};
-use sim::model::{Cue, Item, Moment, Onset, Plan, Trigger};
-use sim::{Case, Fault, FaultKind, Faults, Point, Target, Time};
+use sim::{Case, Cue, Fault, FaultKind, Faults, Item, Moment, Point, Time, Trigger, When};
 
 use super::step::OPENS;
 use super::workload::{SCALE, SplittableRandom};
@@ -55,34 +54,32 @@ pub(super) fn with_first_start(case: &mut Case) {
 fn arrange(case: &mut Case, is_first_start: bool) {
     let dice = SplittableRandom(case.seed.0).of("plan", 0);
     case.knobs.insert(EMPTY_FOLDER.to_owned(), is_first_start.into());
-    let mut plan = Plan::decode(&case.plan);
-    for item in &mut plan.items {
+    for item in &mut case.plan.items {
         let longest = if matches!(item.fault(), Some(Fault::Crash | Fault::Stop)) { DOWN_NS } else { DISK_FAULT_NS };
         item.lasts_ns = item.lasts_ns.map(|lasts_ns| lasts_ns.min(longest));
     }
     if is_first_start {
         let heal = Time::from_nanos(FIRST_START_NS);
-        plan.heal.at_ns = heal;
-        plan.items.retain(|item| item.onset.time < heal);
-        strike_first_open(&mut plan, case, dice);
+        case.plan.heal.at_ns = heal;
+        case.plan.items.retain(|item| item.when.time < heal);
+        strike_first_open(case, dice);
     } else {
         // More data comes from more time with the same faults. Each boot reads all data, so more boots would cost their square.
         let (scale, created_ns) = (case.knobs[SCALE], CREATION_SYNCS * sync_ns(case) + RESTART_NS);
-        for time in plan.items.iter_mut().map(|item| &mut item.onset.time).chain([&mut plan.heal.at_ns]) {
+        for time in case.plan.items.iter_mut().map(|item| &mut item.when.time).chain([&mut case.plan.heal.at_ns]) {
             *time = Time::from_nanos(created_ns + time.as_nanos() * scale);
         }
-        strike_resizes(&mut plan, case, dice);
+        strike_resizes(case, dice);
     }
     // A last crash shows each loss that is still hidden in the page cache. But it would also end a call that hangs.
     if dice.of("last crash", 0).below(4) > 0 {
-        let onset = Onset::at(Time::from_nanos(plan.heal.at_ns.as_nanos() - 1));
-        add(&mut plan, case, onset, Fault::Crash, None);
+        let when = When::at(Time::from_nanos(case.plan.heal.at_ns.as_nanos() - 1));
+        add(case, when, Fault::Crash, None);
     }
-    case.plan = plan.encode();
 }
 
 /// Adds a fault within the first calls of the engine. Few faults of the swarm come that early.
-fn strike_first_open(plan: &mut Plan, case: &Case, dice: SplittableRandom) {
+fn strike_first_open(case: &mut Case, dice: SplittableRandom) {
     let faults = [Fault::Crash, Fault::Crash, Fault::Crash, Fault::Stop, Fault::IoError, Fault::NoSpace];
     let fault = faults[dice.of("fault", 0).below(faults.len() as u64) as usize];
     let point = match dice.of("point", 0).below(4) {
@@ -90,17 +87,17 @@ fn strike_first_open(plan: &mut Plan, case: &Case, dice: SplittableRandom) {
         _ => Point::AfterNs(dice.of("delay", 0).size(16 * sync_ns(case))),
     };
     let trigger = Trigger { cue: Cue::Fact(OPENS.to_owned()), node: None, nth: 1, point };
-    add(plan, case, Onset::on(trigger, Time::ZERO), fault, Some(DOWN_NS));
+    add(case, When::on(trigger, Time::ZERO), fault, Some(DOWN_NS));
 }
 
 /// Adds crashes in the first sync after a file has grown or shrunk, in half of the seeds. Like a rename, that is a rare change of
 /// metadata: a file that doubles its length does so ten times in its life, and a crash in a random sync nearly never meets one.
-fn strike_resizes(plan: &mut Plan, case: &Case, dice: SplittableRandom) {
+fn strike_resizes(case: &mut Case, dice: SplittableRandom) {
     let mut nth = 0;
     for index in 0..dice.of("resizes", 0).below(2 * RESIZES_MAX).saturating_sub(RESIZES_MAX - 1) {
         nth += 1 + dice.of("resize", index).size(3) as u32;
         let trigger = Trigger { cue: Cue::Moment(Moment::Resize), node: None, nth, point: Point::AfterNs(0) };
-        add(plan, case, Onset::on(trigger, Time::from_nanos(RESTART_NS)), Fault::Crash, Some(DOWN_NS));
+        add(case, When::on(trigger, Time::from_nanos(RESTART_NS)), Fault::Crash, Some(DOWN_NS));
     }
 }
 
@@ -109,7 +106,6 @@ fn sync_ns(case: &Case) -> u64 {
     case.knobs[SYNC_NS] + case.knobs[SERVICE_NS]
 }
 
-fn add(plan: &mut Plan, case: &Case, onset: Onset, fault: Fault, lasts_ns: Option<u64>) {
-    let id = plan.items.iter().map(|item| item.id + 1).fold(sim::Plan::ARRANGED_IDS, u32::max);
-    plan.items.push(Item { id, ..Item::inject(fault, onset, Target::Node(case.nodes[0]), lasts_ns) });
+fn add(case: &mut Case, when: When, fault: Fault, lasts_ns: Option<u64>) {
+    case.plan.add(Item::new(when, fault, case.nodes[0]).lasting_ns(lasts_ns));
 }

@@ -67,7 +67,7 @@ fn slots(case: &Case, interval_ns: u64) -> Vec<OperationSlot> {
     let (seed, heal_ns) = (case.seed, case.plan.heal.at_ns.as_nanos());
     let mut edges_ns: Vec<u64> = case.plan.outages().flat_map(|it| [it.start, it.end]).map(Time::as_nanos).collect();
     let mut slots = bursts(case, &edges_ns);
-    let is_long = case.plan_style() == Some(PlanStyle::Long);
+    let is_long = case.settings.style == Some(PlanStyle::Long);
     if !is_long {
         edges_ns = (1..STORM_STRETCHES).map(|index| below(draw(seed, "stretch", index), heal_ns)).collect();
     }
@@ -131,7 +131,7 @@ mod tests {
             Spec { faults, knobs, arrange: Some(plan), ..Spec::new("load") }.expand(Hex(1), &Expansion::default());
         let mut planned_again = case.clone();
         plan(&mut planned_again);
-        assert!(case.plan.items.iter().any(|item| item.version_step().is_some()));
+        assert!(case.plan.items.iter().any(|item| matches!(item.action, sim::Action::ChangeVersion(_))));
         assert_eq!(case, planned_again);
     }
 

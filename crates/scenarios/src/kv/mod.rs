@@ -116,7 +116,7 @@ pub fn members() -> Builder<Node, Client, impl Checks<Kv>, AllReturn> {
 /// Replaces clocks that stand still by slow ones. A lease on such a clock never ends.
 fn without_stopped_clocks(case: &mut Case) {
     for item in &mut case.plan.items {
-        if let Fault::ClockRate { error_ppm, .. } = &mut item.fault {
+        if let sim::Action::Inject(Fault::ClockRate { error_ppm }) = &mut item.action {
             *error_ppm = (*error_ppm).max(-100_000);
         }
     }

@@ -15,7 +15,7 @@ use campaign::{BoxedBuilder, HealthCheck, boxed};
 use oracle::consensus::{self, Entry, LogFact, Progress};
 use sim::{
     Case, Damage, DurableMajority, Event, Fault, FaultKind, Item, NodeId, Observed, Permission, Plan, ProcessEvent,
-    Recoverable, Strike, Survival, Target, Time, When, mix, sample,
+    Recoverable, Strike, Survival, Target, Time, mix, sample,
 };
 
 use super::{Client, Log, Node, PROGRESS_BOUND};
@@ -70,14 +70,11 @@ impl Topology {
             let mut other: Vec<NodeId> = later.filter(is_cut).map(|(_, id)| *id).collect();
             other.sort_unstable();
             if !other.is_empty() {
-                items.push(Item {
-                    id: Plan::ARRANGED_IDS + items.len() as u32,
-                    when: When::At { at_ns },
-                    target: Target::Between { one: vec![*one], other },
-                    fault: Fault::PartialPartition,
-                    lasts_ns: None,
-                    outlasts_heal: true,
-                });
+                items.push(
+                    Item::at(at_ns, Fault::PartialPartition, Target::Between { one: vec![*one], other })
+                        .with_id(Plan::ARRANGED_IDS + items.len() as u32)
+                        .outlasting_heal(),
+                );
             }
         }
         items

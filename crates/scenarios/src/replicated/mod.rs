@@ -130,8 +130,8 @@ where
 pub(crate) fn stall_for_good(case: &mut Case) {
     if case.knobs[LASTING_STALLS] > 0 {
         let place = sample::below(mix(case.seed.0, content_hash(LASTING_STALLS)), case.nodes.len() as u64);
-        let when = When::At { at_ns: Time::from_nanos(case.plan.heal.at_ns.as_nanos() / 100 * 99) };
+        let when = When::at(Time::from_nanos(case.plan.heal.at_ns.as_nanos() / 100 * 99));
         let (id, target, fault) = (Plan::ARRANGED_IDS, Target::Node(case.nodes[place as usize]), Fault::DiskStall);
-        case.plan.items.push(Item { id, when, target, fault, lasts_ns: None, outlasts_heal: false });
+        case.plan.items.push(Item::new(when, fault, target).with_id(id));
     }
 }

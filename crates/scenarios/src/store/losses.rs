@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use sim::{
-    Case, Damage, Fault, FaultKind, Item, NodeDamage, NodeId, Observed, Permission, Plan, Point, Recoverable, Service,
-    Strike, Survival, Target, Time, When, content_hash, mix, sample,
+    Case, Cue, Damage, Fault, FaultKind, Item, NodeDamage, NodeId, Observed, Permission, Plan, Point, Recoverable,
+    Service, Strike, Survival, Target, Time, Trigger, When, content_hash, mix, sample,
 };
 use store::Notice;
 
@@ -26,11 +26,11 @@ pub fn plan_losses(case: &mut Case) {
     let when = match ["split", "reconfigured", "released"].get(below(5, "trigger") as usize) {
         Some(fact) => {
             let (nth, point) = (1 + below(6, "nth") as u32, Point::AfterNs(below(100_000_000, "delay")));
-            When::On { fact: (*fact).into(), node: None, from_ns: Time::ZERO, nth, point }
+            When::on(Trigger { cue: Cue::labelled(fact), node: None, nth, point }, Time::ZERO)
         }
-        None => When::At { at_ns: Time::from_nanos(below(case.plan.heal.at_ns.as_nanos(), "time")) },
+        None => When::at(Time::from_nanos(below(case.plan.heal.at_ns.as_nanos(), "time"))),
     };
-    case.plan.items.push(Item { id: Plan::ARRANGED_IDS, when, target, fault, lasts_ns: None, outlasts_heal: false });
+    case.plan.items.push(Item::new(when, fault, target).with_id(Plan::ARRANGED_IDS));
 }
 
 /// The budget of the store: any nodes may be down for a while, and a minority of each group for good.

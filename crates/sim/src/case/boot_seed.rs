@@ -5,10 +5,10 @@
 
 use std::ops::RangeInclusive;
 
+use crate::case::knobs;
+use crate::case::labels::is_reserved;
 use crate::case::model::Speed;
 use crate::case::spec::Spec;
-use crate::case::stored::knobs;
-use crate::case::stored::labels::is_reserved;
 use crate::case::style::Plans;
 use crate::vocabulary::{Hex, Seed};
 

@@ -5,13 +5,12 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::RangeInclusive;
 
-use crate::case::model;
-use crate::case::spec::Spec;
-use crate::case::stored::Case;
-use crate::case::stored::knobs::{
-    self, CRASH_MODEL, DATE_S, INSTRUMENTED, PLAN_STYLE, Row, Scope, free_knobs, is_fingerprint, is_recorded,
+use crate::case::knobs::{
+    self, CRASH_MODEL, DATE_S, INSTRUMENTED, Row, Scope, THREAD_SCHEDULE, free_knobs, is_fingerprint, is_recorded,
 };
-use crate::case::stored::labels::is_reserved;
+use crate::case::labels::is_reserved;
+use crate::case::model::{Case, Item, Settings};
+use crate::case::spec::Spec;
 use crate::vocabulary::NodeId;
 
 /// The reason for rejecting a case. The message names the field.
@@ -42,24 +41,20 @@ impl fmt::Display for CaseError {
 impl std::error::Error for CaseError {}
 
 impl Spec {
-    /// Returns a case with the knobs that it may lack, and its model.
+    /// Returns a case with the knobs that it may lack.
     ///
     /// # Errors
     /// Returns a [`CaseError`] with the first mismatch.
-    pub(crate) fn admit<'a>(&self, case: &'a Case) -> Result<(Cow<'a, Case>, model::Case), CaseError> {
+    pub(crate) fn admit<'a>(&self, case: &'a Case) -> Result<Cow<'a, Case>, CaseError> {
         if case.scenario != self.name {
             return Err(CaseError::OtherScenario { expected: self.name.clone(), received: case.scenario.clone() });
         }
         let knobs = Knobs::of(self);
-        if let Some(reason) = case.oversize_for_a_run().or_else(|| misfit(case, &knobs)) {
-            return Err(CaseError::Misfit(reason));
-        }
-        let case = knobs.complete(case);
-        let decoded = model::Case::decode(&case);
-        let refusal = |item: &model::Item| item.refusal().or_else(|| self.faults.operator.refusal(item));
-        match decoded.plan.items.iter().find_map(refusal) {
+        let of_item = |item: &Item| item.refusal().or_else(|| self.faults.operator.refusal(item));
+        let reason = case.oversize_for_a_run().or_else(|| misfit(case, &knobs));
+        match reason.or_else(|| case.plan.items.iter().find_map(of_item)) {
             Some(reason) => Err(CaseError::Misfit(reason)),
-            None => Ok((case, decoded)),
+            None => Ok(knobs.complete(case)),
         }
     }
 }
@@ -113,11 +108,15 @@ pub(crate) struct Knobs<'a>(Vec<Declared<'a>>);
 impl<'a> Knobs<'a> {
     /// Layers above the engine declare their knobs in the `Spec`. 0 turns each of them off.
     pub(crate) fn of(spec: &'a Spec) -> Knobs<'a> {
-        let own = spec.knobs.iter().filter(|knob| !is_fingerprint(&knob.name)).map(|knob| Declared {
-            name: &knob.name,
-            values: knobs::max(&knob.name).map_or(knob.values.clone(), |max| 0..=max),
-            off: is_reserved(&knob.name).then_some(0),
-        });
+        let own = spec
+            .knobs
+            .iter()
+            .filter(|knob| !is_fingerprint(&knob.name) && !Settings::KNOBS.contains(&&*knob.name))
+            .map(|knob| Declared {
+                name: &knob.name,
+                values: knobs::max(&knob.name).map_or(knob.values.clone(), |max| 0..=max),
+                off: is_reserved(&knob.name).then_some(0),
+            });
         Knobs(own.chain(knobs::with_scope(Scope::Every).map(Declared::of)).collect())
     }
 
@@ -125,7 +124,9 @@ impl<'a> Knobs<'a> {
     fn refusal(&self, values: &BTreeMap<String, u64>) -> Option<String> {
         // The search is slow, and shrinking validates thousands of short runs.
         let is_suspect = self.absent(values).next().is_some() || values.len() > self.0.len();
-        let is_free = |name: &str| free_knobs().any(|free| free == name) || is_recorded(name);
+        // The expansion leaves a value that selects no setting, and the check of the ranges names it.
+        let is_unselected = |name: &str| Settings::KNOBS.contains(&name) && Some(values[name]) > knobs::max(name);
+        let is_free = |name: &str| free_knobs().any(|free| free == name) || is_recorded(name) || is_unselected(name);
         let unknown =
             values.keys().find(|name| is_suspect && !is_free(name) && self.0.iter().all(|knob| knob.name != *name));
         let lacks = |name: &str| {
@@ -153,7 +154,9 @@ impl<'a> Knobs<'a> {
             .map(|knob| format!("knob `{}` is missing", knob.name))
             .or_else(|| self.0.iter().find_map(outside))
             .or_else(|| {
-                [CRASH_MODEL, DATE_S, PLAN_STYLE].into_iter().find_map(|name| outside(&Declared::of(knobs::row(name)?)))
+                [CRASH_MODEL, DATE_S, THREAD_SCHEDULE]
+                    .into_iter()
+                    .find_map(|name| outside(&Declared::of(knobs::row(name)?)))
             })
     }
 

@@ -1,8 +1,8 @@
 //! What the operator of a cluster knows and does: roles, commands, and changes of members.
 
-use crate::case::model::{Action, Item, MemberStep, Onset, Plan};
+use crate::case::ids;
+use crate::case::model::{Action, Item, MemberStep, Plan, When};
 use crate::case::parts::Target;
-use crate::case::stored;
 use crate::case::stream::Stream;
 use crate::case::template::{Prefix, TestCommand};
 use crate::vocabulary::{NodeId, Seed, Time};
@@ -86,11 +86,25 @@ impl Site {
 
     /// Returns the item that runs a command here. `choose` selects among processes.
     pub(super) fn item(&self, command: &str, time: Time, choose: impl FnOnce(&[NodeId]) -> NodeId) -> Item {
-        let (role, target) = match self {
-            Site::OneOf(ids) | Site::Test(TestCommand { nodes: ids, .. }) => (None, Target::Node(choose(ids))),
-            Site::Role(role) => (Some(role.clone()), Target::Subject),
+        let target = match self {
+            Site::OneOf(ids) | Site::Test(TestCommand { nodes: ids, .. }) => Target::Node(choose(ids)),
+            Site::Role(role) => Target::Role(role.clone()),
         };
-        Item { command: Some(command.to_owned()), role, ..Item::new(Action::Run, Onset::at(time), target, None) }
+        Item::at(time, Action::Run(command.to_owned()), target)
+    }
+}
+
+impl Plan {
+    /// Adds a command or a change of members, unless the ids of its kind are used up.
+    pub(super) fn add_of_operator(&mut self, item: Item) {
+        let mut ids = match item.action {
+            Action::ChangeMember(MemberStep::Add) => ids::ADDITIONS,
+            Action::ChangeMember(MemberStep::Remove) => ids::REMOVALS,
+            Action::ChangeMember(MemberStep::Replace) => ids::REPLACEMENTS,
+            _ => ids::COMMANDS,
+        };
+        let id = ids.find(|id| self.items.iter().all(|item| item.id != *id));
+        self.items.extend(id.map(|id| item.with_id(id)));
     }
 }
 
@@ -101,8 +115,8 @@ impl Operator {
     }
 
     /// Returns the test command that an item runs, with its position.
-    pub fn test_of(&self, item: &stored::Item) -> Option<(usize, &TestCommand)> {
-        self.test_named(item.command()?)
+    pub fn test_of(&self, item: &Item) -> Option<(usize, &TestCommand)> {
+        self.test_named(item.action.command()?)
     }
 
     pub(super) fn test_named(&self, command: &str) -> Option<(usize, &TestCommand)> {
@@ -131,23 +145,22 @@ impl Operator {
     }
 
     /// Replaces the items of a plan: each command runs once, and then each group changes a member. The seed selects among test commands.
-    pub fn rehearse(&self, plan: &mut stored::Plan, nodes: &[NodeId], seed: Seed) {
+    pub fn rehearse(&self, plan: &mut Plan, nodes: &[NodeId], seed: Seed) {
         let tests = self.select_tests(seed).into_iter().map(|(position, _)| &self.commands[position]);
         let commands = Vec::from_iter(self.commands.iter().filter(|(_, site)| site.test().is_none()).chain(tests));
         let gap_ns = plan.heal.at_ns.as_nanos() / (commands.len() as u64 + 2);
         let time = |position: usize| Time::from_nanos((position as u64 + 1) * gap_ns);
-        let mut rehearsal = Plan { heal: plan.heal.clone(), items: Vec::new() };
+        plan.items.clear();
         for (position, (command, site)) in commands.iter().enumerate() {
-            rehearsal.add(site.item(command, time(position), |ids| ids[0]));
+            plan.add_of_operator(site.item(command, time(position), |ids| ids[0]));
         }
         for (members, spares) in self.pools.iter().map(|pool| pool.split(nodes)) {
             // Two members cannot do without one.
             let (step, node) =
                 members.get(2).map_or((MemberStep::Add, spares[0]), |third| (MemberStep::Replace, *third));
-            let onset = Onset::at(time(commands.len()));
-            rehearsal.add(Item::new(Action::ChangeMember(step), onset, Target::Node(node), None));
+            let when = When::at(time(commands.len()));
+            plan.add_of_operator(Item::new(when, Action::ChangeMember(step), Target::Node(node)));
         }
-        *plan = rehearsal.encode();
     }
 
     pub(super) fn spare_count(&self) -> usize {
@@ -164,7 +177,7 @@ impl Operator {
 
     /// Returns why an item does not fit. A stored case must not pass just because its command has a new name.
     pub(crate) fn refusal(&self, item: &Item) -> Option<String> {
-        let (command, role) = (item.command.as_deref().filter(|_| item.action == Action::Run), item.role.as_deref());
+        let (command, role) = (item.action.command(), item.role());
         let missing = if let Some(command) = command.filter(|command| self.position_of(command).is_none()) {
             format!("action {command:?}")
         } else if let Some(role) = role.filter(|role| self.roles.iter().all(|(name, _)| name != role)) {

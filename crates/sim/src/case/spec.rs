@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use crate::case::model;
+use crate::case::knobs::{CRASH_MODEL, FINISH_NS, INSTRUMENTED, THREAD_SCHEDULE, is_fingerprint};
+use crate::case::model::Case;
 use crate::case::operator::Operator;
 use crate::case::parts::{FaultKind, Harm};
 use crate::case::protocol::ProtocolSpec;
-use crate::case::stored::knobs::{CRASH_MODEL, FINISH_NS, INSTRUMENTED, THREAD_SCHEDULE, is_fingerprint};
-use crate::case::stored::{Case, PROCESSES_MAX, too_long, too_many, too_many_nanos};
+use crate::case::size::{PROCESSES_MAX, too_long, too_many, too_many_nanos};
 use crate::case::style::Plans;
 use crate::case::upgrades::{self, Versions};
 use crate::vocabulary::{Channel, NodeId, nanos};
@@ -52,7 +52,7 @@ pub struct Spec {
     /// topology.
     ///
     /// The result must depend on the case alone. Take random values from [`mix`](crate::mix), with the case's seed and
-    /// a constant. New items have ids from [`Plan::ARRANGED_IDS`](crate::Plan::ARRANGED_IDS) on.
+    /// a constant. Add an [`Item`](crate::Item) with [`Plan::add`](crate::Plan::add).
     ///
     /// Such an item strikes even if [`faults`](Self::faults) excludes its kind, and the heal waits for its time. The survival budget
     /// withholds it only while a drawn fault harms a node. A kind that the [`Expansion`] disables stays off.
@@ -389,8 +389,8 @@ pub struct Limits {
 impl Limits {
     /// Returns the limits for a case. They are made for runs of 20 s, and faults of 5 s. A clog of a minute holds far more messages of a
     /// correct server, and releases them at once.
-    pub(crate) fn scaled_for(self, case: &model::Case) -> Limits {
-        if case.settings.warm_up.is_none() {
+    pub(crate) fn scaled_for(self, case: &Case) -> Limits {
+        if case.warm_up().is_none() {
             return self;
         }
         let by_run = case.plan.heal.at_ns.as_duration().as_secs().div_ceil(20).max(1);
@@ -423,7 +423,7 @@ mod tests {
         let long = Plans::weighted([(PlanStyle::Long, 1)]).longest_timeout(minute).with_open_end(true);
         let limits = |plans| {
             let spec = Spec { faults: Faults::swarm().with_plans(plans), ..Spec::new("long") };
-            usual.scaled_for(&model::Case::decode(&spec.expand(Hex(1), &Expansion::default())))
+            usual.scaled_for(&spec.expand(Hex(1), &Expansion::default()))
         };
         let grown = limits(long.with_warm_up(minute));
         assert!(grown.events > 3 * usual.events && grown.messages_in_flight >= 12 * usual.messages_in_flight);

@@ -4,10 +4,13 @@ use std::fmt;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
+
 use crate::case::stream::Stream;
 
 /// The kind of plan that a seed has drawn.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum PlanStyle {
     /// Many short faults, from the first boot on.
@@ -38,14 +41,6 @@ impl HeavyLoad {
 
 impl PlanStyle {
     const ALL: [PlanStyle; 4] = [PlanStyle::Cold, PlanStyle::Storm, PlanStyle::Long, PlanStyle::Heavy];
-
-    pub(crate) const fn to_knob(self) -> u64 {
-        self as u64 + 1
-    }
-
-    pub(crate) fn from_knob(value: u64) -> Option<PlanStyle> {
-        PlanStyle::ALL.into_iter().find(|style| style.to_knob() == value)
-    }
 }
 
 /// Its name in a scenario file.

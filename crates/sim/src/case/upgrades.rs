@@ -2,9 +2,10 @@
 
 use std::ops::RangeInclusive;
 
-use crate::case::model::{Action, Item, Onset, VersionStep};
+use crate::case::ids;
+use crate::case::labels::{ROLLED_BACK, UPGRADED, UPGRADED_ALL};
+use crate::case::model::{Action, Item, VersionStep, When};
 use crate::case::parts::Target;
-use crate::case::stored::labels::{ROLLED_BACK, UPGRADED, UPGRADED_ALL};
 use crate::case::stream::Stream;
 use crate::vocabulary::{NodeId, PPM, Time};
 
@@ -110,7 +111,7 @@ pub(super) fn versions_behind(stream: &mut Stream, values: &RangeInclusive<u64>)
 
 /// Draws the steps of all groups. Each node is back before the next one of its group stops.
 pub(super) fn items(groups: &[Versions], mut stream: Stream, nodes: &[NodeId], knob: u64, safety_ns: u64) -> Vec<Item> {
-    let (mut ids, mut items) = (VersionStep::ALL.map(VersionStep::ids), Vec::new());
+    let (mut ids, mut items) = ([ids::UPGRADES, ids::ROLLBACKS], Vec::new());
     for group in groups {
         let steps = group.steps(&mut stream, nodes, group.first(knob));
         // The old version needs time to write some data.
@@ -118,9 +119,9 @@ pub(super) fn items(groups: &[Versions], mut stream: Stream, nodes: &[NodeId], k
         let widest_ns = (safety_ns - start_ns) / steps.len().max(1) as u64;
         let gap_ns = stream.between(&(widest_ns / 4..=widest_ns));
         for (position, (step, node)) in (0..).zip(steps) {
-            let onset = Onset::at(Time::from_nanos(start_ns + position * gap_ns));
+            let when = When::at(Time::from_nanos(start_ns + position * gap_ns));
             let lasts_ns = Some(stream.octaves(&DOWN_NS).min(gap_ns / 2).max(1));
-            let item = Item::new(Action::ChangeVersion(step), onset, Target::Node(node), lasts_ns);
+            let item = Item::new(when, Action::ChangeVersion(step), Target::Node(node)).lasting_ns(lasts_ns);
             items.extend(ids[step as usize].next().map(|id| Item { id, ..item }));
         }
     }

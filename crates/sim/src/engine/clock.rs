@@ -1,6 +1,6 @@
 //! The clocks of one machine. The monotonic clock has its own rate, and the wall clock can jump.
 
-use crate::case::stored::knobs::{DATE_DEFAULT_S, DATE_LAG_MAX_S};
+use crate::case::knobs::{DATE_DEFAULT_S, DATE_LAG_MAX_S};
 use crate::vocabulary::{PPM, Time};
 
 const SECOND_NS: i64 = 1_000_000_000;
@@ -171,7 +171,7 @@ mod tests {
     #[test]
     fn no_jumps_put_a_clock_more_than_an_hour_behind_its_date() {
         let seconds = |clock: &Clock| clock.wall(Time::ZERO).as_duration().as_secs();
-        for date_s in [40_000_000, 1_900_000_000, crate::case::stored::knobs::DATE_MAX_S] {
+        for date_s in [40_000_000, 1_900_000_000, crate::case::knobs::DATE_MAX_S] {
             let mut clock = Clock::at_date(date_s);
             assert_eq!(seconds(&clock), date_s);
             let jumps = [-3_000, -3_000, -1, 7_200].map(|by_s| clock.jump_wall(by_s * SECOND_NS) / SECOND_NS);

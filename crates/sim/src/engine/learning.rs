@@ -5,8 +5,8 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use crate::case::fit::CaseError;
-use crate::case::stored::Case;
-use crate::case::stored::knobs::is_learned;
+use crate::case::knobs::is_learned;
+use crate::case::model::Case;
 use crate::engine::outcome::Outcome;
 use crate::engine::panics::not_simulated;
 

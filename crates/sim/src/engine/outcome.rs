@@ -3,9 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::case::model::{self, Cue, Trigger};
+use crate::case::model::{Cue, Plan, Trigger};
 use crate::case::parts::{Fate, FaultKind, ItemOutcome, Target};
-use crate::case::stored::Plan;
 use crate::judge::caveats::Caveats;
 use crate::judge::finding::Finding;
 use crate::judge::property::{Evaluated, Recovery};
@@ -125,12 +124,10 @@ impl Outcome {
 
     /// Gives each item that a rare line has set off the template and the occurrence of this line. The run stays the same.
     pub fn name_lines(&self, plan: &mut Plan) {
-        for stored in &mut plan.items {
-            let mut item = model::Item::decode(stored);
-            let Some(Trigger { cue: Cue::Line(wanted @ None), nth, .. }) = &mut item.onset.trigger else { continue };
+        for item in &mut plan.items {
+            let Some(Trigger { cue: Cue::Line(wanted @ None), nth, .. }) = &mut item.when.trigger else { continue };
             if let Some((template, occurrence)) = self.trigger_lines.get(&item.id) {
                 (*wanted, *nth) = (Some(template.to_owned()), *occurrence);
-                *stored = item.encode();
             }
         }
     }

@@ -4,11 +4,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use crate::case::fit::CaseError;
+use crate::case::knobs::is_learned;
+use crate::case::labels::{ASSERTION_PREFIX, RESTARTS};
+use crate::case::model::Case;
 use crate::case::parts::FaultKind;
 use crate::case::spec::Spec;
-use crate::case::stored::Case;
-use crate::case::stored::knobs::is_learned;
-use crate::case::stored::labels::{ASSERTION_PREFIX, RESTARTS};
 use crate::engine::halt::HALTED;
 use crate::engine::learning::{is_asked, settle};
 use crate::engine::outcome::{Activity, End, Outcome};

@@ -39,7 +39,7 @@ impl Tally {
             Event::Disk(DiskEvent::Syncing { is_delayed, .. }) => self.fired_if(FaultKind::DiskDelay, *is_delayed),
             Event::Disk(DiskEvent::Misread { from: None, .. }) => self.fired_if(FaultKind::StaleRead, true),
             Event::Disk(DiskEvent::Misread { from: Some(_), .. }) => self.fired_if(FaultKind::MisdirectedRead, true),
-            Event::Plan(PlanEvent::Struck { item, nodes, withheld }) => match item.action().kind() {
+            Event::Plan(PlanEvent::Struck { item, nodes, withheld }) => match item.kind() {
                 // If there was no target, the budget did not withhold the fault.
                 Some(kind) if withheld.is_some() => self.faults[kind as usize].withheld += u64::from(!nodes.is_empty()),
                 Some(kind) => self.fired_if(kind, !kind.strikes_at_boot()),

@@ -2,9 +2,9 @@
 
 use serde::Serialize;
 
+use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
+use crate::case::model::Item;
 use crate::case::parts::FaultKind;
-use crate::case::stored::Item;
-use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
 use crate::vocabulary::{DiskError, NodeId, Request, content_hash};
 
 /// The life of a process.
@@ -325,7 +325,7 @@ impl PlanEvent {
     /// Returns the fault kind and the processes, if an item struck.
     pub(crate) fn strike(&self) -> Option<(FaultKind, &[NodeId])> {
         match self {
-            PlanEvent::Struck { item, nodes, withheld: None } => Some((item.action().kind()?, nodes)),
+            PlanEvent::Struck { item, nodes, withheld: None } => Some((item.kind()?, nodes)),
             _ => None,
         }
     }

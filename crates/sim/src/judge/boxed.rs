@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::case::stored::Case;
+use crate::case::model::Case;
 use crate::judge::caveats::Caveats;
 use crate::judge::check::{Observed, WarmUp};
 use crate::judge::context::RunContext;

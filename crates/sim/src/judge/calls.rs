@@ -16,7 +16,7 @@ use std::time::Duration;
 use super::boxed::BoxedChecks;
 use super::check::{Checker, Extent, Judgement, Liveness, Observed};
 use super::property::{Checks, Property};
-use crate::case::stored::Case;
+use crate::case::model::Case;
 use crate::event::{Event, PlanEvent, ProcessEvent};
 use crate::judge::caveats::Caveats;
 use crate::vocabulary::{NoFact, NodeId, Plain, Protocol, Time, content_hash};

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use crate::case::stored::labels::{ABSENT_PREFIX, LIMIT_PREFIX};
+use crate::case::labels::{ABSENT_PREFIX, LIMIT_PREFIX};
 use crate::vocabulary::{NodeId, interned};
 
 /// What a reader of a verdict should also know. Processes add to it by [`Io::caveats`](crate::Io::caveats), and checkers by

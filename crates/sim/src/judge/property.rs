@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::case::stored::Case;
+use crate::case::model::Case;
 use crate::event::{Event, PlanEvent};
 use crate::judge::caveats::Caveats;
 use crate::judge::check::{Checker, Extent, Flaw, Judgement, Liveness, Observed, WarmUp, Witness};

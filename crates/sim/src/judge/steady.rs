@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::case::stored::Case;
+use crate::case::model::Case;
 use crate::event::{Event, PlanEvent};
 use crate::judge::check::{Liveness, Observed};
 use crate::judge::context::RunContext;

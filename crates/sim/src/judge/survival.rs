@@ -4,8 +4,8 @@
 //! knows no protocol. A scenario with more conditions, such as a changing configuration, has its own [`Survival`] and
 //! feeds it with facts.
 
+use crate::case::model::Case;
 use crate::case::parts::{FaultKind, Harm};
-use crate::case::stored::Case;
 use crate::judge::check::Observed;
 use crate::vocabulary::{NodeId, Protocol, below};
 

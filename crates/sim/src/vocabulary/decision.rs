@@ -93,7 +93,7 @@ impl fmt::Display for Domain {
 
 /// The salts of a case. A missing domain has salt 0.
 ///
-/// A new salt changes the decisions of its domain only. The shrinker and [`Fault::Reseed`](crate::Fault::Reseed) use
+/// A new salt changes the decisions of its domain only. The shrinker and [`Action::Reseed`](crate::Action::Reseed) use
 /// this.
 pub type Salts = BTreeMap<Domain, Hex>;
 

@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use sim::file_system::{Kind, ROOT, Scope};
 use sim::{
-    AllReturn, Case, Event, Expansion, Fault, FaultKind, Faults, Hex, Idle, Io, Item, ItemOutcome, NodeId, ON_RECOVERY,
-    ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, Point, Process, Refusal, Request, Spec, System, Target, Time, When,
+    AllReturn, Case, Cue, Event, Expansion, Fault, FaultKind, Faults, Hex, Idle, Io, Item, ItemOutcome, NodeId,
+    ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, Point, Process, Refusal, Request, Spec, System, Target, Time,
+    Trigger, When,
 };
 
 use crate::rig::{
@@ -37,8 +38,8 @@ impl Actor for Replaces {
 }
 
 fn on(label: &str, nth: u32, point: Point, fault: Fault) -> Item {
-    let when = When::On { fact: label.into(), node: Some(n(1)), from_ns: Time::ZERO, nth, point };
-    Item { id: 1, when, target: Target::Subject, fault, lasts_ns: Some(5 * MS), outlasts_heal: false }
+    let when = When::on(Trigger { cue: Cue::labelled(label), node: Some(n(1)), nth, point }, Time::ZERO);
+    Item::new(when, fault, Target::Subject).lasting_ns(5 * MS).with_id(1)
 }
 
 /// Returns a letter for each request (create, write, sync, rename), completed sync (`.`), death (`!`) and pause (`-`).
@@ -105,8 +106,8 @@ fn a_request_that_a_pause_holds_counts_once() {
 #[test]
 fn only_requests_of_the_named_node_and_from_the_given_time_count() {
     let subject = |node, from_ns| {
-        let when = When::On { fact: ON_SYNC.into(), node, from_ns, nth: 2, point: Point::Effects(1) };
-        let item = Item { when, ..on(ON_SYNC, 1, Point::Effects(1), Fault::Crash) };
+        let when = When::on(Trigger { cue: Cue::labelled(ON_SYNC), node, nth: 2, point: Point::Effects(1) }, from_ns);
+        let item = on(ON_SYNC, 1, Point::Effects(1), Fault::Crash).with_when(when);
         run(&rig::<Replaces>(), &with_items(calm(3), [item])).subjects[0]
     };
     assert_eq!(subject(None, Time::ZERO), Some(n(2)));
@@ -212,7 +213,7 @@ fn items_are_printed_without_their_labels() {
 }
 
 pub fn is_aimed(item: &Item) -> bool {
-    matches!(&item.when, When::On { fact, .. } if fact.starts_with("sim."))
+    matches!(item.when.trigger, Some(Trigger { cue: Cue::Moment(_), .. }))
 }
 
 /// Returns the percentage of seeds with an aimed item that matches.
@@ -228,23 +229,24 @@ fn spec(nodes: RangeInclusive<u16>) -> Spec {
 
 #[test]
 fn most_seeds_of_a_single_node_and_some_of_a_cluster_have_aimed_crashes() {
-    let [lone, cluster] = [1..=1, 3..=5].map(|nodes| percent(&spec(nodes), &[], |item| item.fault == Fault::Crash));
+    let [lone, cluster] =
+        [1..=1, 3..=5].map(|nodes| percent(&spec(nodes), &[], |item| item.fault() == Some(Fault::Crash)));
     assert!((55..75).contains(&lone) && (20..40).contains(&cluster), "{lone} % and {cluster} %");
 }
 
 #[test]
 fn seeds_aim_only_the_allowed_kinds() {
     let lone = spec(1..=1);
-    assert_eq!(percent(&lone, &[FaultKind::Crash], |item| item.fault != Fault::Stop), 0);
-    assert_eq!(percent(&lone, &[FaultKind::Stop], |item| item.fault != Fault::Crash), 0);
+    assert_eq!(percent(&lone, &[FaultKind::Crash], |item| item.fault() != Some(Fault::Stop)), 0);
+    assert_eq!(percent(&lone, &[FaultKind::Stop], |item| item.fault() != Some(Fault::Crash)), 0);
     assert_eq!(percent(&lone, &[FaultKind::Crash, FaultKind::Stop], |_| true), 0);
     let full = Spec { faults: Faults::none().with(FaultKind::NoSpace), ..spec(1..=1) };
-    assert!(percent(&full, &[], |item| item.fault == Fault::NoSpace) > 50);
+    assert!(percent(&full, &[], |item| item.fault() == Some(Fault::NoSpace)) > 50);
 }
 
 #[test]
 fn seeds_cut_only_the_steps_of_sequential_nodes() {
-    let cuts = |item: &Item| matches!(item.when, When::On { point: Point::Effects(_), .. });
+    let cuts = |item: &Item| matches!(item.when.trigger, Some(Trigger { point: Point::Effects(_), .. }));
     assert_eq!(percent(&spec(1..=1), &[], cuts), 0);
     assert!(percent(&Spec { faults: Faults::swarm().with_sequential_nodes(true), ..spec(1..=1) }, &[], cuts) > 50);
 }

@@ -112,15 +112,16 @@ fn only_a_partition_that_outlasts_the_heal_remains_in_the_core() {
     let system = demanding(Recoverable::Yes);
     let partitioned = |outlasts_heal| {
         let between = Target::Between { one: vec![n(2)], other: vec![n(1), n(3)] };
-        let item = at(5 * MS, between, Fault::PartialPartition, FOREVER);
-        with_items(calm(3), [Item { outlasts_heal, ..item }, at(6 * MS, Target::Node(n(1)), Fault::Partition, FOREVER)])
+        let mut item = at(5 * MS, between, Fault::PartialPartition, FOREVER);
+        item.outlasts_heal = outlasts_heal;
+        with_items(calm(3), [item, at(6 * MS, Target::Node(n(1)), Fault::Partition, FOREVER)])
     };
     assert_eq!(run(&system, &partitioned(false)).end, End::Passed);
     let End::Failed(violation) = run(&system, &partitioned(true)).end else { panic!("n2 cannot receive") };
     assert_eq!((violation.class, violation.signature.as_str()), (Class::Liveness, "rig::progress"));
     // n1 is not part of this partition and still reaches n2.
     let between = Target::Between { one: vec![n(2)], other: vec![n(3)] };
-    let kept = Item { outlasts_heal: true, ..at(5 * MS, between, Fault::PartialPartition, FOREVER) };
+    let kept = at(5 * MS, between, Fault::PartialPartition, FOREVER).outlasting_heal();
     assert_eq!(run(&system, &with_items(calm(3), [kept])).end, End::Passed);
 }
 
@@ -224,7 +225,7 @@ fn impossible_progress_is_unrecoverable_and_unknown_progress_undecided() {
 
 #[test]
 fn unbounded_run_demands_no_progress() {
-    let case = Case { unbounded: true, ..stuck() };
+    let case = unbounded(stuck());
     let outcome = run(&demanding(Recoverable::Yes), &case);
     assert_eq!((outcome.end, outcome.recoveries), (End::Passed, Vec::new()));
 }
@@ -236,7 +237,7 @@ fn budget_withholds_the_crash_of_a_majority_unless_unbounded() {
     let case = with_items(calm(3), [crash(1), crash(2)]);
     let withheld = ItemOutcome::Withheld("it would leave no majority serving");
     assert_eq!(run(&system, &case).items, [ItemOutcome::Fired(ms(5)), withheld]);
-    let outcome = run(&system, &Case { unbounded: true, ..case });
+    let outcome = run(&system, &unbounded(case));
     assert_eq!(outcome.items, [ItemOutcome::Fired(ms(5)); 2]);
 }
 
@@ -325,4 +326,9 @@ impl Liveness<Numbers> for Never {
     fn missing(&self) -> String {
         "this property is never met".into()
     }
+}
+
+fn unbounded(mut case: Case) -> Case {
+    case.unbounded = true;
+    case
 }

@@ -22,7 +22,9 @@ impl Checker<Numbers> for FactsBelow {
 }
 
 fn ignoring(signatures: &[&str]) -> Case {
-    Case { ignored_properties: signatures.iter().map(|signature| (*signature).to_owned()).collect(), ..calm(3) }
+    let mut case = calm(3);
+    case.ignored_properties = signatures.iter().map(|signature| (*signature).to_owned()).collect();
+    case
 }
 
 /// Returns the signature and the virtual time in milliseconds of the violation, if there is one.

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use sim::{Case, Domain, Event, Fate, Fault, FaultKind, FaultKinds, Hex, Item, NodeId, Record, Target, Time};
+use sim::{Action, Case, Domain, Event, Fate, Fault, FaultKind, FaultKinds, Hex, Item, NodeId, Record, Target, Time};
 
 use crate::lively::{faulty, lively};
 use crate::rig::{MS, at, traced};
@@ -119,7 +119,7 @@ fn lost_message_changes_only_its_causal_future() {
         let (target, to, arrives) = one_that_arrives(&records(&without), Time::from_nanos(100 * MS));
         let mut with = without.clone();
         let id = with.plan.items.len() as u32 + 1;
-        with.plan.items.push(Item { id, ..at(0, target, Fault::Message(Fate::Lose), None) });
+        with.plan.items.push(at(0, target, Fault::Message(Fate::Lose), None).with_id(id));
         assert_ne!(records(&with).last(), records(&without).last(), "the lost message changed nothing");
         let same = compare(&with, &without, to, arrives);
         outside += same.0;
@@ -137,7 +137,7 @@ fn crash_changes_only_its_causal_future() {
         let others = |item: &Item| !matches!(&item.target, Target::Node(id) if *id == node);
         with.plan.items.retain(others);
         let without = with.clone();
-        with.plan.items.push(Item { id: 999, ..at(100 * MS, Target::Node(node), Fault::Crash, Some(20 * MS)) });
+        with.plan.items.push(at(100 * MS, Target::Node(node), Fault::Crash, Some(20 * MS)).with_id(999));
         compared += compare(&with, &without, node, Time::from_nanos(100 * MS)).0;
     }
     assert!(compared > 5_000, "{compared} records");
@@ -199,7 +199,9 @@ fn reseed_changes_only_later_decisions_of_its_own_domain() {
     let reseeded = |seed, domain| {
         let mut case = faulty(seed);
         let id = case.plan.items.len() as u32 + 1;
-        case.plan.items.push(Item { id, ..at(100 * MS, Target::All, Fault::Reseed { domain, salt: Hex(7) }, None) });
+        case.plan.items.push(
+            Item::at(Time::from_nanos(100 * MS), Action::Reseed { domain, salt: Hex(7) }, Target::All).with_id(id),
+        );
         case
     };
     for seed in SEEDS {

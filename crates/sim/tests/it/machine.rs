@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use sim::knobs::SIGSTOP_PPM;
 use sim::{
-    Case, ClientLoad, Event, Fault, Hex, Io, Item, Knob, NodeId, Point, Refusal, StaticMajority, Stop, System, Target,
-    Time, When,
+    Case, ClientLoad, Cue, Event, Fault, Hex, Io, Item, Knob, NodeId, Point, Refusal, StaticMajority, Stop, System,
+    Target, Time, Trigger, When,
 };
 
 use crate::rig::{
@@ -140,7 +140,7 @@ impl Actor for Writes {
 
 fn after_effects(count: u32, item: Item) -> Item {
     let point = Point::Effects(count);
-    Item { when: When::On { fact: "begins".into(), node: None, from_ns: Time::ZERO, nth: 1, point }, ..item }
+    item.with_when(When::on(Trigger { cue: Cue::labelled("begins"), node: None, nth: 1, point }, Time::ZERO))
 }
 
 #[test]

@@ -102,7 +102,7 @@ fn misread_is_recorded_and_counted_at_the_boot() {
         let of_boot = |what: &TracedEvent| matches!(what, Event::Disk(DiskEvent::Misread { .. }));
         let lines: Vec<String> =
             records.iter().map(|it| &it.what).filter(|it| of_boot(it)).map(<_>::to_string).collect();
-        (outcome.faults[&fault.kind().expect("a fault of the world")].fired, lines)
+        (outcome.faults[&fault.kind()].fired, lines)
     };
     let stale = "reads an earlier version of sector 1 of `log`".to_owned();
     assert_eq!(reads(Fault::StaleRead), (1, vec![stale]));
@@ -118,7 +118,7 @@ fn misread_needs_another_boot() {
         case.plan.items.truncate(1);
         let outcome = run(&system(), &case);
         assert!(matches!(outcome.items[0], ItemOutcome::Fired(_)));
-        assert_eq!(outcome.faults[&fault.kind().expect("a fault of the world")].fired, 0);
+        assert_eq!(outcome.faults[&fault.kind()].fired, 0);
     }
 }
 
@@ -156,7 +156,7 @@ fn misread_waits_for_a_boot_that_reads_the_file() {
         let read = records[misread..].iter().find(|record| matches!(record.what, Event::Fact(_)));
         assert_eq!(read.expect("a fact").event, records[misread].event, "the misread precedes the facts of the boot");
         assert!(!records[misread].is_first(), "its event is the boot");
-        let kind = fault.kind().expect("a fault of the world");
+        let kind = fault.kind();
         assert_eq!(outcome.faults[&kind].fired, 1);
         assert!(!transcript(&system, &case).contains(&"61000us n1 Report(\"read\", 1234)".to_owned()), "{fault:?}");
         // Without the later crashes, no boot reads `log` again.
@@ -179,7 +179,7 @@ fn misread_changes_nothing_before_the_affected_boot() {
         for fault in [Fault::StaleRead, Fault::MisdirectedRead] {
             let without = faulty(seed);
             let mut with = without.clone();
-            with.plan.items.push(Item { id: 999, ..at(50 * MS, Target::Node(with.nodes[0]), fault, None) });
+            with.plan.items.push(at(50 * MS, Target::Node(with.nodes[0]), fault, None).with_id(999));
             let [one, other] = [&with, &without].map(|case| traced(&lively(), case).1);
             let misread = one.iter().find(|record| matches!(record.what, Event::Disk(DiskEvent::Misread { .. })));
             let until = misread.map_or(Time::MAX, |record| record.time);
@@ -220,9 +220,9 @@ impl Actor for Careful {
 #[test]
 fn detected_misread_may_be_refused_and_the_next_boot_serves() {
     for fault in [Fault::StaleRead, Fault::MisdirectedRead] {
-        let kind = fault.kind().expect("a fault of the world");
+        let kind = fault.kind();
         let mut case = with_fault(fault);
-        case.plan.items.push(Item { id: 99, ..at(45 * MS, Target::Node(n(2)), fault, None) });
+        case.plan.items.push(at(45 * MS, Target::Node(n(2)), fault, None).with_id(99));
         let mut system = rig::<Careful>();
         assert_eq!(run(&system, &case).violation().expect("a violation").signature, "sim::refused");
         system.spec.faults = Faults::swarm().classed(kind, FaultClass::Detected);
@@ -261,7 +261,7 @@ fn shrinking_keeps_only_the_misread_and_one_crash() {
         let others = [Fault::Pause, Fault::Stop, Fault::DiskStall, Fault::Partition];
         let other = |index: u64| {
             let target = Target::Node(n(index as u16 % 3 + 1));
-            Item { id: 100 + index as u32, ..at(72 * MS + index * MS, target, others[index as usize % 4], Some(MS)) }
+            at(72 * MS + index * MS, target, others[index as usize % 4], Some(MS)).with_id(100 + index as u32)
         };
         case.plan.items.extend((0..40).map(other));
         let first = run(&system, &case);
@@ -274,8 +274,8 @@ fn shrinking_keeps_only_the_misread_and_one_crash() {
             shrinker.report(&candidate, system.run(&candidate.case, options));
         }
         let (least, _) = shrinker.best().expect("the case failed again");
-        let left: BTreeSet<FaultKind> = least.plan.items.iter().filter_map(|item| item.fault.kind()).collect();
-        assert_eq!(left, BTreeSet::from([fault.kind().expect("a fault of the world"), FaultKind::Crash]));
+        let left: BTreeSet<FaultKind> = least.plan.items.iter().filter_map(|item| item.kind()).collect();
+        assert_eq!(left, BTreeSet::from([fault.kind(), FaultKind::Crash]));
         assert_eq!(least.plan.items.len(), 2, "{:?}", least.plan.items);
     }
 }

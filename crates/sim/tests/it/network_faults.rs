@@ -157,7 +157,7 @@ fn clog_does_not_delay_messages_in_flight_or_deliver_lost_ones() {
     let later = at(0, message(2), Fault::Message(Fate::Deliver { latency_ns: 7 * MS }), None);
     let case = with_items(calm(2), [lose, later, clog(10, Target::Node(n(1)), 25)]);
     assert_eq!(received::<Count>(&case), [(36_000, 1), (41_000, 4), (42_000, 2), (51_000, 5), (61_000, 6)]);
-    let early = Item { when: When::At { at_ns: Time::from_nanos(10 * MS + 1) }, ..before };
+    let early = before.with_when(When::at(Time::from_nanos(10 * MS + 1)));
     assert_eq!(received::<Count>(&with_items(calm(2), [early]))[0], (11_000, 1));
 }
 
@@ -281,7 +281,7 @@ fn seeds_have_each_network_fault_unless_it_is_excluded() {
     };
     let with = |seed| {
         let Case { network, plan, .. } = expanded_without(seed, &[]);
-        let items = plan.items.iter().filter(|item| item.fault != Fault::Clog);
+        let items = plan.items.iter().filter(|item| item.fault() != Some(Fault::Clog));
         (network.loss_ppm, network.delay_ppm, items.map(|item| item.when.clone()).collect::<Vec<_>>())
     };
     assert!(seeds.clone().all(|seed| others(seed) == with(seed)), "the exclusion changed another kind");

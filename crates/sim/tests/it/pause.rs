@@ -1,6 +1,6 @@
 //! Paused processes and their waiting input.
 
-use sim::{Event, Fault, Io, Item, NodeId, Point, Refusal, Request, Target, Time, When};
+use sim::{Cue, Event, Fault, Io, NodeId, Point, Refusal, Request, Target, Time, Trigger, When};
 
 use crate::rig::{Actor, MS, Number, Numbers, Report, at, calm, ms, n, rig, traced, transcript, with_items, with_knob};
 
@@ -123,8 +123,9 @@ impl Actor for Stops {
 
 #[test]
 fn message_released_during_a_pause_does_not_follow_a_stop() {
-    let when = When::On { fact: "stopping".into(), node: None, from_ns: Time::ZERO, nth: 1, point: Point::Effects(0) };
-    let pause = Item { when, ..at(0, Target::Node(n(1)), Fault::Pause, Some(20 * MS)) };
+    let when =
+        When::on(Trigger { cue: Cue::labelled("stopping"), node: None, nth: 1, point: Point::Effects(0) }, Time::ZERO);
+    let pause = at(0, Target::Node(n(1)), Fault::Pause, Some(20 * MS)).with_when(when);
     let case = with_items(with_knob(calm(3), "sim.sync_ns", 2 * MS), [pause]);
     let (_, records) = traced(&rig::<Stops>(), &case);
     let receiver = |record: &sim::Record| if let Event::Sent { to, .. } = record.what { Some(to) } else { None };

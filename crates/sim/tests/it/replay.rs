@@ -2,7 +2,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
-use sim::{Case, Digest, Domain, Expansion, Fault, FaultKind, Hex, Item, Outcome, RunOptions, Target, World};
+use sim::{Case, Digest, Domain, Expansion, Fault, FaultKind, Hex, Outcome, RunOptions, Target, World};
 
 use crate::lively::{faulty, lively};
 use crate::rig::{MS, at, n, run, traced};
@@ -82,9 +82,9 @@ fn cloned_world_continues_like_the_original() {
 #[test]
 fn withheld_item_changes_the_digest() {
     let mut case = faulty(3);
-    case.plan.items = vec![Item { id: 1, ..at(5 * MS, Target::Node(n(1)), Fault::Crash, None) }];
+    case.plan.items = vec![at(5 * MS, Target::Node(n(1)), Fault::Crash, None).with_id(1)];
     let once = run(&lively(), &case).digest;
-    case.plan.items.push(Item { id: 2, ..at(6 * MS, Target::Node(n(1)), Fault::Crash, None) });
+    case.plan.items.push(at(6 * MS, Target::Node(n(1)), Fault::Crash, None).with_id(2));
     assert_ne!(run(&lively(), &case).digest, once);
 }
 
@@ -97,8 +97,8 @@ fn expansion_without_a_fault_kind_keeps_the_others() {
         let network = sim::Network { loss_ppm: with.network.loss_ppm, ..without.network };
         assert_eq!(network, with.network, "seed {seed}");
         let kept = |case: &Case| {
-            let items = case.plan.items.iter().filter(|item| item.fault != Fault::Crash);
-            items.map(|item| Item { id: 0, ..item.clone() }).collect::<Vec<_>>()
+            let items = case.plan.items.iter().filter(|item| item.fault() != Some(Fault::Crash));
+            items.map(|item| item.clone().with_id(0)).collect::<Vec<_>>()
         };
         assert_eq!(without.plan.items.len(), kept(&without).len());
         assert_eq!(kept(&without), kept(&with), "seed {seed}");

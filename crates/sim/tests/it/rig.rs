@@ -2,14 +2,12 @@
 //! transcripts of runs.
 
 use std::cell::Cell;
-use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use sim::{
-    Case, Checks, ClientLoad, Damage, DiskError, Disks, Event, Expansion, Fact, Fault, Heal, Hex, Idle, Io, Item, Link,
-    Network, NodeId, Outcome, Payload, Permission, Plan, Process, Protocol, Record, Recoverable, Refusal, Request,
-    RunOptions, Salts, Signal, Spec, StaticMajority, Stop, Strike, Survival, System, Target, Time, Types, When,
-    Workload,
+    Case, Checks, Damage, DiskError, Event, Expansion, Fact, Fault, Hex, Idle, Io, Item, Link, Network, NodeId,
+    Outcome, Payload, Permission, Process, Protocol, Record, Recoverable, Refusal, Request, RunOptions, Signal, Spec,
+    StaticMajority, Stop, Strike, Survival, System, Target, Time, Types,
 };
 
 pub const MS: u64 = 1_000_000;
@@ -205,19 +203,12 @@ pub fn n(number: u16) -> NodeId {
 /// crash loses all unsynced writes. The heal comes after a second.
 pub fn calm(nodes: u16) -> Case {
     let knobs = [("sim.service_ns", 0), ("sim.sync_ns", 0), ("sim.unsynced_kept_ppm", 0)];
-    Case {
-        scenario: "rig".into(),
-        seed: Hex(1),
-        salts: Salts::new(),
-        knobs: BTreeMap::from(knobs.map(|(name, value)| (name.to_owned(), value))),
-        nodes: (1..=nodes).map(NodeId::node).collect(),
-        network: Network::calm(LATENCY..=LATENCY),
-        disks: Disks::default(),
-        workload: Workload { clients: Vec::<ClientLoad>::new() },
-        plan: Plan { heal: Heal { at_ns: Time::from_nanos(1_000 * MS), core: None }, items: Vec::new() },
-        unbounded: false,
-        ignored_properties: BTreeSet::new(),
-    }
+    let mut case = Case::new("rig", Hex(1));
+    case.knobs = knobs.map(|(name, value)| (name.to_owned(), value)).into();
+    case.nodes = (1..=nodes).map(NodeId::node).collect();
+    case.network = Network::calm(LATENCY..=LATENCY);
+    case.plan.heal.at_ns = Time::from_nanos(1_000 * MS);
+    case
 }
 
 /// Sets a knob of the case.
@@ -228,13 +219,13 @@ pub fn with_knob(mut case: Case, name: &str, value: u64) -> Case {
 
 /// Sets the items of the case, numbered from 1.
 pub fn with_items(mut case: Case, items: impl IntoIterator<Item = Item>) -> Case {
-    case.plan.items = items.into_iter().enumerate().map(|(i, item)| Item { id: i as u32 + 1, ..item }).collect();
+    case.plan.items = items.into_iter().enumerate().map(|(i, item)| item.with_id(i as u32 + 1)).collect();
     case
 }
 
 /// Returns an item that strikes at a given time.
 pub fn at(at_ns: u64, target: Target, fault: Fault, lasts_ns: Option<u64>) -> Item {
-    Item { id: 0, when: When::At { at_ns: Time::from_nanos(at_ns) }, target, fault, lasts_ns, outlasts_heal: false }
+    Item::at(Time::from_nanos(at_ns), fault, target).lasting_ns(lasts_ns)
 }
 
 /// Runs a valid case.

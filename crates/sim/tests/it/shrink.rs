@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use sim::{
-    Candidate, Case, Checker, ClientLoad, Event, Fate, Fault, FaultKind, Flaw, Io, Item, Judgement, NodeId, Observed,
-    Outcome, Point, Process, ProcessEvent, Property, Recoverable, Refusal, RunOptions, Shrinker, Shrunk, Spec, System,
-    Target, Time, Types, When,
+    Action, Candidate, Case, Checker, ClientLoad, Cue, Event, Fate, Fault, FaultKind, Flaw, Io, Item, Judgement,
+    NodeId, Observed, Outcome, Point, Process, ProcessEvent, Property, Recoverable, Refusal, RunOptions, Shrinker,
+    Shrunk, Spec, System, Target, Time, Trigger, Types, When,
 };
 
 use super::rig::{
@@ -113,8 +113,8 @@ fn crash_rig(needed: &[(u16, u32)]) -> Rig<Property<CrashCounts>, Lenient> {
 
 /// Returns the nodes that the items of a case crash.
 fn crashed(case: &Case) -> Vec<NodeId> {
-    let target = |item: &Item| match (&item.target, item.fault) {
-        (Target::Node(id), Fault::Crash) => *id,
+    let target = |item: &Item| match (&item.target, item.fault()) {
+        (Target::Node(id), Some(Fault::Crash)) => *id,
         _ => panic!("not a crash of a node: {item}"),
     };
     let mut crashed: Vec<NodeId> = case.plan.items.iter().map(target).collect();
@@ -157,7 +157,7 @@ fn numbers_become_short_and_round() {
     let case = with_items(calm(20), two_hundred_items());
     let (least, _) = shrink_in_any_order(&crash_rig(&[(5, 1)]), &case);
     let [item] = &least.plan.items[..] else { panic!("one item is enough") };
-    assert_eq!(item.when, When::At { at_ns: Time::ZERO });
+    assert_eq!(item.when, When::at(Time::ZERO));
     assert!(item.lasts_ns.is_some_and(|nanos| nanos < MS && nanos.to_string().trim_end_matches('0').len() == 1));
 }
 
@@ -247,17 +247,11 @@ fn crash_within_a_step_keeps_its_trigger() {
     rig.spec.nodes = 2..=20;
     let mut items: Vec<Item> = two_hundred_items();
     // Only the triggered crash hits n1. Between two steps, a crash cannot separate counting from sending.
-    items.retain(|item| item.fault != Fault::Crash || item.target != Target::Node(n(1)));
-    items.retain(|item| item.fault != Fault::Partition);
-    let when = When::On { fact: "counted".into(), node: None, from_ns: Time::ZERO, nth: 1, point: Point::Effects(0) };
-    items.push(Item {
-        id: 0,
-        when,
-        target: Target::Subject,
-        fault: Fault::Crash,
-        lasts_ns: Some(3 * MS),
-        outlasts_heal: false,
-    });
+    items.retain(|item| item.fault() != Some(Fault::Crash) || item.target != Target::Node(n(1)));
+    items.retain(|item| item.fault() != Some(Fault::Partition));
+    let when =
+        When::on(Trigger { cue: Cue::labelled("counted"), node: None, nth: 1, point: Point::Effects(0) }, Time::ZERO);
+    items.push(Item::new(when, Fault::Crash, Target::Subject).lasting_ns(3 * MS));
     let rig = rig.survival(Lenient(Recoverable::Yes));
     let (least, shrunk) = shrink_in_any_order(&rig, &with_items(calm(20), items));
     let [item] = &least.plan.items[..] else { panic!("expected one item; received {:?}", least.plan.items) };
@@ -274,13 +268,18 @@ fn lost_message_is_the_only_remaining_fault() {
     case.network.delay_mean_ns = 3 * MS;
     case.network.duplication_ppm = 100_000;
     case.network.duplication_gap_ns = MS;
-    let fails = |seed: &u64| run(&rig, &Case { seed: sim::Hex(*seed), ..case.clone() }).violation().is_some();
+    let fails = |seed: &u64| run(&rig, &case.clone().with_seed(sim::Hex(*seed))).violation().is_some();
     let seed = (1..100).find(fails).expect("a fifth of all seeds lose it");
-    let (least, shrunk) = shrink_in_any_order(&rig, &Case { seed: sim::Hex(seed), ..case });
+    let (least, shrunk) = shrink_in_any_order(&rig, &case.with_seed(sim::Hex(seed)));
     assert!(shrunk.from.faults == 3 && shrunk.to.faults == 1);
     assert!(least.fault_kinds().iter().all(|kind| *kind == FaultKind::Loss));
-    let [Item { target: Target::Message { from, to, tag, occurrence: 0 }, fault: Fault::Message(Fate::Lose), .. }] =
-        &least.plan.items[..]
+    let [
+        Item {
+            target: Target::Message { from, to, tag, occurrence: 0 },
+            action: Action::Inject(Fault::Message(Fate::Lose)),
+            ..
+        },
+    ] = &least.plan.items[..]
     else {
         panic!("expected one lost message; received {:?}", least.plan.items)
     };
@@ -292,11 +291,13 @@ fn damaged_message_is_the_only_remaining_fault() {
     let rig = rig::<Counts>().checks(Property::new("skips", Skipped { only: Some(7), ..Skipped::default() }));
     let mut case = calm(2);
     case.network.corruption_ppm = 200_000;
-    let fails = |seed: &u64| run(&rig, &Case { seed: sim::Hex(*seed), ..case.clone() }).violation().is_some();
+    let fails = |seed: &u64| run(&rig, &case.clone().with_seed(sim::Hex(*seed))).violation().is_some();
     let seed = (1..100).find(fails).expect("a fifth of all seeds damage it");
-    let (least, shrunk) = shrink_in_any_order(&rig, &Case { seed: sim::Hex(seed), ..case });
+    let (least, shrunk) = shrink_in_any_order(&rig, &case.with_seed(sim::Hex(seed)));
     assert_eq!((shrunk.to.faults, least.fault_kinds()), (1, vec![FaultKind::Corruption]));
-    let [Item { target: Target::Message { tag, occurrence: 0, .. }, fault, .. }] = &least.plan.items[..] else {
+    let [Item { target: Target::Message { tag, occurrence: 0, .. }, action: Action::Inject(fault), .. }] =
+        &least.plan.items[..]
+    else {
         panic!("expected one damaged message; received {:?}", least.plan.items)
     };
     assert!(tag.0 == 7 && matches!(fault, Fault::Message(Fate::Corrupt { .. })), "{fault:?}");
@@ -310,7 +311,8 @@ fn message_dropped_by_a_full_queue_is_the_only_remaining_fault() {
     (case.network.bandwidth_bytes_per_s, case.network.queue_max_bytes) = (50, 2);
     let (least, shrunk) = shrink_in_any_order(&rig, &case);
     assert_eq!((shrunk.from.faults, shrunk.to.faults), (2, 1));
-    let [Item { target: Target::Message { tag, .. }, fault: Fault::Message(Fate::Lose), .. }] = &least.plan.items[..]
+    let [Item { target: Target::Message { tag, .. }, action: Action::Inject(Fault::Message(Fate::Lose)), .. }] =
+        &least.plan.items[..]
     else {
         panic!("expected one lost message; received {:?}", least.plan.items)
     };
@@ -323,13 +325,18 @@ fn latency_of_one_reordered_message_becomes_an_item() {
     let rig = rig::<Counts>().checks(Property::new("skips", Skipped { only: Some(7), ..Skipped::default() }));
     let mut case = calm(2);
     case.network.latency_max_ns = 30 * MS;
-    let fails = |seed: &u64| run(&rig, &Case { seed: sim::Hex(*seed), ..case.clone() }).violation().is_some();
+    let fails = |seed: &u64| run(&rig, &case.clone().with_seed(sim::Hex(*seed))).violation().is_some();
     let seed = (1..100).find(fails).expect("some seed reorders it");
-    let (least, shrunk) = shrink_in_any_order(&rig, &Case { seed: sim::Hex(seed), ..case });
+    let (least, shrunk) = shrink_in_any_order(&rig, &case.with_seed(sim::Hex(seed)));
     assert_eq!((shrunk.from.faults, shrunk.to.faults), (0, 1));
     assert_eq!(least.network.latency_min_ns, least.network.latency_max_ns);
-    let [Item { target: Target::Message { tag, .. }, fault: Fault::Message(Fate::Deliver { latency_ns }), .. }] =
-        &least.plan.items[..]
+    let [
+        Item {
+            target: Target::Message { tag, .. },
+            action: Action::Inject(Fault::Message(Fate::Deliver { latency_ns })),
+            ..
+        },
+    ] = &least.plan.items[..]
     else {
         panic!("expected one message that is quick or slow; received {:?}", least.plan.items)
     };
@@ -394,9 +401,9 @@ fn another_search_finds_a_simpler_failure_than_twenty_crashes() {
     let crash = |index: u64| at((900 + index * 4) * MS, Target::Node(n(1)), Fault::Crash, Some(MS));
     let mut case = with_items(calm(1), (0..20).map(crash));
     case.plan.heal.at_ns = ms(1_000);
-    let time = |seed: &u64| run(&rig, &Case { seed: sim::Hex(*seed), ..case.clone() }).time;
+    let time = |seed: &u64| run(&rig, &case.clone().with_seed(sim::Hex(*seed))).time;
     let seed = (1..100).find(|seed| time(seed) > ms(970)).expect("most processes are not fragile");
-    let (_, shrunk) = shrink_in_any_order(&rig, &Case { seed: sim::Hex(seed), ..case });
+    let (_, shrunk) = shrink_in_any_order(&rig, &case.with_seed(sim::Hex(seed)));
     assert_eq!((shrunk.from.faults, shrunk.to.faults), (20, 1));
 }
 
@@ -436,7 +443,7 @@ impl Actor for StartsOnce {
 fn panics_with_different_numbers_count_as_the_same() {
     let rig = rig::<StartsOnce>().survival(Lenient(Recoverable::Yes));
     let (least, _) = shrink_in_any_order(&rig, &with_items(calm(20), two_hundred_items()));
-    let [Item { when: When::At { at_ns: Time::ZERO }, .. }] = &least.plan.items[..] else {
+    let [Item { when: When { time: Time::ZERO, trigger: None }, .. }] = &least.plan.items[..] else {
         panic!("expected one crash at the start; received {:?}", least.plan.items)
     };
 }

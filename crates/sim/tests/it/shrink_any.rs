@@ -2,8 +2,8 @@
 //! necessary faults. Its result must not depend on the order of reports.
 
 use sim::{
-    Candidate, Case, Class, ClientLoad, End, Fate, Fates, Fault, Finding, Hex, Item, ItemOutcome, Network, NodeId,
-    Outcome, Point, Shrinker, Shrunk, Spec, Target, Time, When, content_hash, mix,
+    Candidate, Case, Class, ClientLoad, Cue, End, Fate, Fates, Fault, Finding, Hex, Item, ItemOutcome, Network, NodeId,
+    Outcome, Point, Shrinker, Shrunk, Spec, Target, Time, Trigger, When, content_hash, mix,
 };
 
 use super::rig::{MS, at, calm, n, with_items};
@@ -54,8 +54,7 @@ impl Cause {
 
     fn fails(&self, case: &Case) -> bool {
         let is_there = |id: &u32| case.plan.items.iter().any(|item| item.id == *id);
-        let matters =
-            |item: &&Item| matches!(item.fault, Fault::Message(Fate::Deliver { latency_ns }) if latency_ns % 3 == 0);
+        let matters = |item: &&Item| matches!(item.fault(), Some(Fault::Message(Fate::Deliver { latency_ns })) if latency_ns % 3 == 0);
         let is_drawn = case.network.latency_min_ns < case.network.latency_max_ns;
         let is_timed = is_drawn || case.plan.items.iter().filter(matters).count() >= self.latencies;
         let is_lucky = self.luck > 0 && mix(self.seed, content_hash(case)).is_multiple_of(self.luck);
@@ -71,7 +70,7 @@ impl Cause {
             0 if !self.items.contains(&item.id) => ItemOutcome::Never,
             _ => ItemOutcome::Fired(time),
         };
-        let subject = |item: &Item| matches!(item.when, When::On { .. }).then(|| n(1));
+        let subject = |item: &Item| item.when.trigger.is_some().then(|| n(1));
         let mut outcome = Outcome::new(end);
         (outcome.events, outcome.time) = (1 + hash % 50, time);
         outcome.items = case.plan.items.iter().map(struck).collect();
@@ -127,8 +126,10 @@ fn drawn_item(draws: &mut Draws, index: u64) -> Item {
     if draws.coin() {
         let point = if draws.coin() { Point::AfterNs(draws.below(MS)) } else { Point::Effects(draws.below(5) as u32) };
         let node = draws.coin().then(|| n(2));
-        item.when =
-            When::On { fact: "stepped".into(), node, from_ns: Time::ZERO, nth: 1 + draws.below(9) as u32, point };
+        item.when = When::on(
+            Trigger { cue: Cue::labelled("stepped"), node, nth: 1 + draws.below(9) as u32, point },
+            Time::ZERO,
+        );
         item.target = if draws.coin() { Target::Subject } else { Target::Nodes(vec![n(1), n(3)]) };
     }
     item
@@ -165,7 +166,7 @@ fn search_ends_with_the_same_result_for_any_order_of_reports() {
             continue;
         }
         minimal += 1;
-        stated += u32::from(least.plan.items.iter().any(|item| matches!(item.fault, Fault::Message(_))));
+        stated += u32::from(least.plan.items.iter().any(|item| matches!(item.fault(), Some(Fault::Message(_)))));
         // A smaller case without progress may fail for another reason.
         if cause.class == Class::Liveness {
             continue;

@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use sim::{
-    Case, DiskError, Event, Fault, FaultKind, Faults, GRACE_NS, Io, Item, ItemOutcome, Knob, NodeId, PlanEvent, Point,
-    ProcessEvent, Refusal, Request, SIGCONT_PPM, SIGTERM_PPM, Signal, Stop, StoryTeller, Target, Time, When,
+    Case, Cue, DiskError, Event, Fault, FaultKind, Faults, GRACE_NS, Io, Item, ItemOutcome, Knob, NodeId, PlanEvent,
+    Point, ProcessEvent, Refusal, Request, SIGCONT_PPM, SIGTERM_PPM, Signal, Stop, StoryTeller, Target, Time, Trigger,
+    When,
 };
 
 use crate::rig::{
@@ -205,8 +206,8 @@ fn budget_counts_the_node_as_down_from_the_signal_on() {
 #[test]
 fn signal_comes_after_the_effects_of_the_step_that_triggers_it() {
     let (fact, point) = ("greets".to_owned(), Point::Effects(0));
-    let when = When::On { fact, node: Some(n(2)), from_ns: Time::ZERO, nth: 1, point };
-    let lines = event_lines(&with_signals::<Drains>(), &case(0, &[Item { when, ..strike(Fault::Stop, 0, 5) }]));
+    let when = When::on(Trigger { cue: Cue::labelled(&fact), node: Some(n(2)), nth: 1, point }, Time::ZERO);
+    let lines = event_lines(&with_signals::<Drains>(), &case(0, &[strike(Fault::Stop, 0, 5).with_when(when)]));
     let position = |start: &str| lines.iter().position(|line| line.starts_with(start)).expect("it happens");
     assert!(position("100000us n2 -> n2") < position("100000us n2 gets SIGTERM"));
 }

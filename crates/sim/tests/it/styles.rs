@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use sim::{Case, Expansion, Fault, FaultKind, Faults, Hex, Item, PlanStyle, Plans, Spec, Target, When};
+use sim::{Case, Expansion, Fault, FaultKind, Faults, Hex, Item, PlanStyle, Plans, Spec, Target};
 
 const SECOND_NS: u64 = 1_000_000_000;
 
@@ -37,7 +37,7 @@ fn classic_and_cold_seeds_have_the_plans_of_a_state_machine() {
 #[test]
 fn styles_follow_their_weights_and_each_storm_has_crashes() {
     let mut storms = cases(&spec(Plans::weighted([(PlanStyle::Long, 2), (PlanStyle::Storm, 1)])));
-    storms.retain(|case| case.plan_style() != Some(PlanStyle::Long));
+    storms.retain(|case| case.settings.style != Some(PlanStyle::Long));
     assert!((75..125).contains(&storms.len()), "{}", storms.len());
     assert!(storms.iter().all(|case| case.fault_kinds().contains(&FaultKind::Crash)));
 }
@@ -63,7 +63,7 @@ fn long_faults_are_few_and_most_leave_time_to_recover() {
 #[test]
 fn long_faults_last_up_to_a_minute_or_else_beyond_the_named_timeout() {
     let lengths = |plans: Plans, is_aimed: bool| {
-        let is_chosen = |item: &Item| item.fault == Fault::Crash && matches!(item.when, When::On { .. }) == is_aimed;
+        let is_chosen = |item: &Item| item.fault() == Some(Fault::Crash) && item.when.trigger.is_some() == is_aimed;
         let all = items(plans.with_open_end(true)).into_iter().filter(is_chosen).filter_map(|item| item.lasts_ns);
         Vec::from_iter(BTreeSet::from_iter(all))
     };
@@ -92,7 +92,7 @@ fn long_plans_have_each_kind_and_a_disabled_one_changes_no_other_item() {
     let seen: BTreeSet<FaultKind> = cases(&spec).iter().flat_map(Case::fault_kinds).collect();
     assert_eq!(Vec::from_iter(seen), spec.fault_kinds(&Expansion::default()));
     for mut case in cases(&spec) {
-        case.plan.items.retain(|item| item.fault != Fault::Crash);
+        case.plan.items.retain(|item| item.fault() != Some(Fault::Crash));
         assert_eq!(spec.expand(case.seed, &Expansion { without: vec![FaultKind::Crash] }).plan, case.plan);
     }
 }
@@ -101,10 +101,10 @@ fn long_plans_have_each_kind_and_a_disabled_one_changes_no_other_item() {
 fn clients_are_on_either_side_of_a_partition_and_suffer_only_pauses() {
     let struck = |plans| {
         let of_clients = items(plans).into_iter().filter(|it| matches!(it.target, Target::Node(id) if id.is_client()));
-        of_clients.filter_map(|item| item.fault.kind()).collect::<BTreeSet<_>>()
+        of_clients.filter_map(|item| item.kind()).collect::<BTreeSet<_>>()
     };
     assert_eq!((struck(long()), struck(long().with_client_pauses(true))), ([].into(), [FaultKind::Pause].into()));
-    let has_client = |item: Item| match (item.fault, item.target) {
+    let has_client = |item: Item| match (item.fault()?, item.target) {
         (Fault::Partition, Target::Nodes(side)) => Some(side.iter().any(|id| id.is_client())),
         _ => None,
     };
@@ -127,9 +127,9 @@ fn the_nodes_take_turns() {
 
 #[test]
 fn no_seed_exceeds_the_limit_of_restarts() {
-    let restarts = |item: &Item| match (item.fault, &item.target) {
-        (Fault::Crash | Fault::PowerLoss, Target::Nodes(ids)) => ids.len(),
-        (Fault::Crash | Fault::Stop, _) => 1,
+    let restarts = |item: &Item| match (item.fault(), &item.target) {
+        (Some(Fault::Crash | Fault::PowerLoss), Target::Nodes(ids)) => ids.len(),
+        (Some(Fault::Crash | Fault::Stop), _) => 1,
         _ => 0,
     };
     for most in [0, 4] {

@@ -1,6 +1,6 @@
 //! The expansion of seeds: sequences of faults, and ranges of latencies.
 
-use sim::{Case, Channel, DurableMajority, Family, Fault, FaultKind, Io, Item, ItemOutcome, Refusal, Target, When};
+use sim::{Case, Channel, DurableMajority, Family, Fault, FaultKind, Io, Item, ItemOutcome, Refusal, Target};
 
 use crate::rig::{Actor, MS, Numbers, Refit, at, calm, expanded, n, rig, run, with_items};
 
@@ -16,8 +16,8 @@ impl Actor for Idle {
 /// Returns the start and end of each clog, if the case clogs several nodes at overlapping times.
 fn swizzle(case: &Case) -> Option<Vec<(u64, u64)>> {
     let clogs = case.plan.items.iter().rev().skip_while(|item| is_blackout(case, item)).map_while(|item| {
-        match (&item.when, item.fault, &item.target) {
-            (When::At { at_ns }, Fault::Clog, Target::Node(_)) => Some((at_ns.as_nanos(), item.lasts_ns?)),
+        match (item.time(), item.fault()?, &item.target) {
+            (Some(at_ns), Fault::Clog, Target::Node(_)) => Some((at_ns.as_nanos(), item.lasts_ns?)),
             _ => None,
         }
     });
@@ -45,8 +45,8 @@ fn some_seeds_crash_one_node_repeatedly() {
         let case = expanded(&rig::<Idle>(), seed);
         let row = case.plan.items.iter().filter(|item| (10_001..10_101).contains(&item.id));
         let row: Vec<(u64, u64, &Target)> = row
-            .map(|item| match (&item.when, item.lasts_ns) {
-                (When::At { at_ns }, Some(lasts)) => (at_ns.as_nanos(), at_ns.as_nanos() + lasts, &item.target),
+            .map(|item| match (item.time(), item.lasts_ns) {
+                (Some(at_ns), Some(lasts)) => (at_ns.as_nanos(), at_ns.as_nanos() + lasts, &item.target),
                 other => panic!("{other:?} is not part of a crash loop"),
             })
             .collect();
@@ -82,10 +82,11 @@ fn some_seeds_reset_sessions_within_milliseconds() {
     rig.spec.channels = &[Channel::Stream];
     let mut frequent = 0;
     for seed in 0..300 {
-        let resets = expanded(&rig, seed).plan.items.into_iter().filter_map(|item| match (item.fault, item.when) {
-            (Fault::SessionReset, When::At { at_ns }) => Some(at_ns.as_nanos()),
-            _ => None,
-        });
+        let resets =
+            expanded(&rig, seed).plan.items.into_iter().filter_map(|item| match (item.fault()?, item.time()) {
+                (Fault::SessionReset, Some(at_ns)) => Some(at_ns.as_nanos()),
+                _ => None,
+            });
         let mut resets: Vec<u64> = resets.collect();
         resets.sort_unstable();
         frequent += u32::from(resets.windows(4).any(|row| row[3] - row[0] < 60 * MS));
@@ -94,7 +95,7 @@ fn some_seeds_reset_sessions_within_milliseconds() {
 }
 
 fn is_blackout(case: &Case, item: &Item) -> bool {
-    item.fault == Fault::Crash && item.target == Target::Nodes(case.nodes.clone())
+    item.fault() == Some(Fault::Crash) && item.target == Target::Nodes(case.nodes.clone())
 }
 
 #[test]
@@ -128,7 +129,7 @@ fn a_single_node_gets_mostly_faults_of_its_process_and_its_disk() {
         let mut rig = rig::<Idle>();
         rig.spec.nodes = nodes..=nodes;
         let items = (0..300).flat_map(|seed| expanded(&rig, seed).plan.items);
-        let families: Vec<Family> = items.filter_map(|item| item.fault.kind()).map(FaultKind::family).collect();
+        let families: Vec<Family> = items.filter_map(|item| item.kind()).map(FaultKind::family).collect();
         families.iter().filter(|family| matches!(family, Family::Process | Family::Disk)).count() * 100 / families.len()
     };
     assert!((80..95).contains(&local_percent(1)), "{} %", local_percent(1));
@@ -138,8 +139,8 @@ fn a_single_node_gets_mostly_faults_of_its_process_and_its_disk() {
 /// Returns the share of the safety phase in which any planned fault lasts, in percent.
 fn troubled_percent(case: &Case) -> u64 {
     let heal_ns = case.plan.heal.at_ns.as_nanos();
-    let lasts_at = |time_ns: u64, item: &Item| match (&item.when, item.lasts_ns) {
-        (When::At { at_ns }, Some(lasts_ns)) => (at_ns.as_nanos()..at_ns.as_nanos() + lasts_ns).contains(&time_ns),
+    let lasts_at = |time_ns: u64, item: &Item| match (item.time(), item.lasts_ns) {
+        (Some(at_ns), Some(lasts_ns)) => (at_ns.as_nanos()..at_ns.as_nanos() + lasts_ns).contains(&time_ns),
         _ => false,
     };
     let is_troubled = |step: &u64| case.plan.items.iter().any(|item| lasts_at(heal_ns * step / 1_000, item));
@@ -153,7 +154,7 @@ fn bursts_keep_all_faults_and_leave_most_seeds_calm_for_half_of_the_time() {
     let mut unchanged = 0;
     for seed in 0..200 {
         let (plain, gathered) = (expanded(&plain, seed), expanded(&bursting, seed));
-        let faults = |case: &Case| case.plan.items.iter().map(|it| (it.fault, it.target.clone())).collect::<Vec<_>>();
+        let faults = |case: &Case| case.plan.items.iter().map(|it| (it.fault(), it.target.clone())).collect::<Vec<_>>();
         assert_eq!(faults(&plain), faults(&gathered));
         unchanged += u32::from(plain == gathered);
         assert!(plain == gathered || troubled_percent(&gathered) < 50, "seed {seed}");

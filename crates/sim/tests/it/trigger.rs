@@ -1,8 +1,8 @@
 //! Plan items that strike within a step.
 
 use sim::{
-    Event, Fault, FaultKind, Io, Item, ItemOutcome, NodeId, PlanEvent, Point, ProcessEvent, Recoverable, Refusal,
-    Request, Target, Time, When,
+    Cue, Event, Fault, FaultKind, Io, Item, ItemOutcome, NodeId, PlanEvent, Point, ProcessEvent, Recoverable, Refusal,
+    Request, Target, Time, Trigger, When,
 };
 
 use crate::rig::{
@@ -52,8 +52,8 @@ impl Actor for Steps {
 }
 
 fn on(nth: u32, point: Point, fault: Fault) -> Item {
-    let when = When::On { fact: "stepped".into(), node: Some(n(1)), from_ns: Time::ZERO, nth, point };
-    Item { id: 1, when, target: Target::Subject, fault, lasts_ns: Some(5 * MS), outlasts_heal: false }
+    let when = When::on(Trigger { cue: Cue::labelled("stepped"), node: Some(n(1)), nth, point }, Time::ZERO);
+    Item::new(when, fault, Target::Subject).lasting_ns(5 * MS).with_id(1)
 }
 
 /// Returns the transcript of n1 and n2 for their first step.
@@ -115,9 +115,8 @@ fn delayed_strike_comes_after_the_whole_step() {
 fn item_waits_for_the_nth_fact_of_its_node() {
     let system = rig::<Steps>();
     let when = |node, nth| {
-        let when = When::On { fact: "stepped".into(), node, from_ns: Time::ZERO, nth, point: Point::Effects(0) };
-        let item =
-            Item { id: 1, when, target: Target::Node(n(3)), fault: Fault::Crash, lasts_ns: None, outlasts_heal: false };
+        let when = When::on(Trigger { cue: Cue::labelled("stepped"), node, nth, point: Point::Effects(0) }, Time::ZERO);
+        let item = Item::new(when, Fault::Crash, Target::Node(n(3))).with_id(1);
         run(&system, &with_items(calm(3), [item])).items[0]
     };
     // The nodes step at 10, 20 and 30 ms, in the order n1, n2, n3. n3 is down after the strike.
@@ -132,8 +131,8 @@ fn facts_before_the_start_time_do_not_count() {
     let system = rig::<Steps>();
     let struck = |from: u64, nth| {
         let point = Point::Effects(0);
-        let when = When::On { fact: "stepped".into(), node: None, from_ns: Time::from_nanos(from), nth, point };
-        let item = Item { when, ..on(1, point, Fault::Pause) };
+        let when = When::on(Trigger { cue: Cue::labelled("stepped"), node: None, nth, point }, Time::from_nanos(from));
+        let item = on(1, point, Fault::Pause).with_when(when);
         run(&system, &with_items(calm(3), [item])).items[0]
     };
     // There are three facts each at 10, 20 and 30 ms.
@@ -179,7 +178,7 @@ fn item_restarts_only_the_nodes_that_it_crashed() {
 fn strikes_within_a_step_are_recorded_even_if_withheld() {
     let items = [
         on(1, Point::Effects(1), Fault::Crash),
-        Item { target: Target::Node(n(2)), ..on(1, Point::Effects(2), Fault::Crash) },
+        on(1, Point::Effects(2), Fault::Crash).with_target(Target::Node(n(2))),
     ];
     let (_, records) = traced(&rig::<Steps>(), &with_items(calm(3), items));
     let lines = records.iter().filter(|record| {

@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
-use sim::{Case, ClientLoad, End, Fault, Io, Knob, NodeId, Point, Refusal, RunOptions, Spec, Target, Time, When};
+use sim::{
+    Case, ClientLoad, Cue, End, Fault, Io, Knob, NodeId, Point, Refusal, RunOptions, Spec, Target, Time, Trigger, When,
+};
 
 use crate::rig::{Actor, MS, Numbers, Refit, at, calm, n, rig, with_items};
 
@@ -41,7 +43,8 @@ fn impossible_item_is_rejected() {
     assert_eq!(absent, "item 1 names n4, which is not in the case");
     let subject = rejection(|case| case.plan.items[1].target = Target::Subject);
     assert_eq!(subject, "item 2: Crash of Subject is not supported");
-    let zeroth = When::On { fact: "any".into(), node: None, from_ns: Time::ZERO, nth: 0, point: Point::Effects(0) };
+    let zeroth =
+        When::on(Trigger { cue: Cue::labelled("any"), node: None, nth: 0, point: Point::Effects(0) }, Time::ZERO);
     let zeroth = rejection(|case| case.plan.items[0].when = zeroth);
     assert_eq!(zeroth, "item 1: nth is 0: expected at least 1");
 }
@@ -72,11 +75,10 @@ fn unknown_and_invalid_knobs_are_rejected() {
 fn any_case_may_name_a_crash_model() {
     let system = rig::<Inert>();
     let mut case = system.spec.expand(sim::Hex(1), &sim::Expansion::default());
-    assert!(!case.knobs.contains_key(sim::CRASH_MODEL));
+    assert_eq!(case.settings.crash_model, None);
     case.knobs.remove("sim.sync_ns");
-    for (value, name) in [(0, None), (1, Some("ext4")), (2, Some("POSIX"))] {
-        case.knobs.insert(sim::CRASH_MODEL.into(), value);
-        assert_eq!(case.crash_model().map(|model| model.to_string()).as_deref(), name);
+    for model in [None, Some(sim::CrashModel::Ext4), Some(sim::CrashModel::Posix)] {
+        case.settings.crash_model = model;
         assert_eq!(system.run(&case, &mut RunOptions::default()).expect("the case fits").end, End::Passed);
     }
     let unknown = rejection(|case| _ = case.knobs.insert(sim::CRASH_MODEL.into(), 3));
@@ -146,9 +148,9 @@ fn oversize_case_is_rejected() {
         assert_eq!(rejection(change), expected);
     };
     too_late("plan.heal.at_ns", |case| case.plan.heal.at_ns = LATE);
-    too_late("item 2: at_ns", |case| case.plan.items[1].when = When::At { at_ns: LATE });
+    too_late("item 2: at_ns", |case| case.plan.items[1].when = When::at(LATE));
     too_late("item 1: lasts_ns", |case| case.plan.items[0].lasts_ns = Some(LATE_NS));
-    too_late("item 1: service_ns", |case| case.plan.items[0].fault = Fault::Slow { service_ns: LATE_NS });
+    too_late("item 1: service_ns", |case| case.plan.items[0].action = Fault::Slow { service_ns: LATE_NS }.into());
     too_late("network.latency_max_ns", |case| case.network.latency_max_ns = LATE_NS);
     too_late("disks.delay_mean_ns", |case| case.disks.delay_mean_ns = LATE_NS);
 

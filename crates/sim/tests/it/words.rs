@@ -4,14 +4,16 @@ use std::time::Duration;
 
 use proptest::prelude::*;
 use proptest::sample::select;
-use sim::model::{Action, Cue, Item, Moment, NamedMessage, Onset, Trigger, Wording};
-use sim::{Domain, Expansion, Fate, Fault, Faults, Hex, NodeId, PlanStyle, Plans, Point, Spec, Target, Time};
+use sim::{
+    Action, Cue, Domain, Expansion, Fate, Fault, Faults, Hex, Item, Moment, NamedMessage, NodeId, PlanStyle, Plans,
+    Point, Spec, Target, Time, Trigger, When, Wording,
+};
 
 #[track_caller]
 fn reads_again(item: &Item) -> Item {
     let printed = item.to_string();
     let parsed = Item::parse(&printed).unwrap_or_else(|| panic!("`{printed}` is refused"));
-    assert_eq!(parsed.clone().encode().to_string(), printed);
+    assert_eq!(parsed.to_string(), printed);
     parsed
 }
 
@@ -23,7 +25,7 @@ fn items_of_fresh_seeds_are_read_again() {
     for faults in [Faults::swarm(), hosted] {
         let spec = Spec { faults, triggers: vec!["elected"], ..Spec::new("words") };
         let items = (0..60).flat_map(|seed| spec.expand(Hex(seed), &Expansion::default()).plan.items);
-        let read = Vec::from_iter(items.map(|item| reads_again(&Item::decode(&item))));
+        let read = Vec::from_iter(items.map(|item| reads_again(&item)));
         assert!(read.len() > 100);
     }
 }
@@ -64,18 +66,18 @@ fn cue() -> impl Strategy<Value = Cue> {
     ]
 }
 
-fn onset(cue: impl Strategy<Value = Cue>) -> impl Strategy<Value = Onset> {
+fn when(cue: impl Strategy<Value = Cue>) -> impl Strategy<Value = When> {
     let from = prop_oneof![Just(0), nanos()].prop_map(Time::from_nanos);
     (cue, prop::option::of(node()), 1..30u32, point(), from)
-        .prop_map(|(cue, node, nth, point, from)| Onset::on(Trigger { cue, node, nth, point }, from))
+        .prop_map(|(cue, node, nth, point, from)| When::on(Trigger { cue, node, nth, point }, from))
 }
 
 fn triggered(cue: impl Strategy<Value = Cue>) -> impl Strategy<Value = Item> {
     use Fault::{Crash, DiskStall, IoError, Partition, Pause, Stop};
     let faults = select(vec![Crash, Stop, Pause, Partition, DiskStall, IoError, Fault::Slow { service_ns: 5_000 }]);
     let target = prop_oneof![Just(Target::Subject), node().prop_map(Target::Node)];
-    (faults, onset(cue), target, prop::option::of(nanos()))
-        .prop_map(|(fault, onset, target, lasts_ns)| Item::inject(fault, onset, target, lasts_ns))
+    (faults, when(cue), target, prop::option::of(nanos()))
+        .prop_map(|(fault, when, target, lasts_ns)| Item::new(when, fault, target).lasting_ns(lasts_ns))
 }
 
 fn fate() -> impl Strategy<Value = Fate> {
@@ -100,25 +102,25 @@ proptest! {
     }
 
     #[test]
-    fn reset_and_action_at_a_point_are_the_same_items(onset in onset(key())) {
-        let reset = Item::inject(Fault::SessionReset, onset.clone(), Target::Subject, None);
-        let action = Item { command: Some("compact".into()), ..Item::new(Action::Run, onset, Target::Subject, None) };
+    fn reset_and_action_at_a_point_are_the_same_items(when in when(key())) {
+        let reset = Item::new(when.clone(), Fault::SessionReset, Target::Subject);
+        let action = Item::new(when, Action::Run("compact".into()), Target::Subject);
         prop_assert_eq!([reads_again(&reset), reads_again(&action)], [reset, action]);
     }
 
     #[test]
     fn fate_is_read_by_address_and_by_text(fate in fate(), tag: u64, occurrence: u32, sent in nanos(), text in text()) {
         let target = Target::Message { from: NodeId::client(1), to: NodeId::node(2), tag: Hex(tag), occurrence };
-        let item = reads_again(&Item::inject(Fault::Message(fate), Onset::at(Time::ZERO), target, None));
+        let item = reads_again(&Item::at(Time::ZERO, Fault::Message(fate), target));
         let (sent, text) = (Time::from_nanos(sent), format!("tcp 80 \"{text}\""));
-        let named = NamedMessage::parse(&item.clone().encode().with_message(sent, &text), &Wording::default()).expect("a printed item");
+        let named = NamedMessage::parse(&Wording::default().message(&item, sent, &text), &Wording::default()).expect("a printed item");
         prop_assert_eq!((named.item(Hex(tag), occurrence), named.time, named.text), (item, sent, text));
     }
 }
 
 #[test]
 fn reseed_and_endless_partition_are_read_again() {
-    let (at, node) = (Onset::at(Time::from_nanos(5_000_000)), Target::Node(NodeId::node(1)));
-    reads_again(&Item::new(Action::Reseed(Domain::DiskDelay, Hex(7)), at.clone(), Target::All, None));
-    assert!(reads_again(&Item { outlasts_heal: true, ..Item::inject(Fault::Partition, at, node, None) }).outlasts_heal);
+    let (at, node) = (When::at(Time::from_nanos(5_000_000)), Target::Node(NodeId::node(1)));
+    reads_again(&Item::new(at.clone(), Action::Reseed { domain: Domain::DiskDelay, salt: Hex(7) }, Target::All));
+    assert!(reads_again(&Item::new(at, Fault::Partition, node).outlasting_heal()).outlasts_heal);
 }

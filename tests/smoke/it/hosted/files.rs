@@ -4,8 +4,7 @@ use std::fs::{self, File};
 use std::io::{self, Write};
 use std::thread;
 
-use sim::model::Item;
-use sim::{AllReturn, End, Expansion, FaultKind, Hex, RunOptions};
+use sim::{AllReturn, End, Expansion, FaultKind, Hex, Item, RunOptions};
 use squall_async::{ProgramContext, blocking_program, reached};
 
 const EXPECTED: [(&str, &str); 4] = [("appended", "abcd"), ("cut", "a"), ("moved", "abc"), ("overwritten", "xbc")];
@@ -43,7 +42,7 @@ fn main(node: ProgramContext) -> io::Result<()> {
 fn synced_changes_survive_a_crash() {
     let scenario = blocking_program("files", main).nodes(1..=1).survival(AllReturn).build();
     let mut case = scenario.spec().expand(Hex(1), &Expansion { without: FaultKind::ALL.to_vec() });
-    case.plan.items.push(Item::parse("at 0.5s crash n1 for 1ms").expect("a plan item").encode());
+    case.plan.items.push(Item::parse("at 0.5s crash n1 for 1ms").expect("a plan item"));
     let outcome = scenario.run(&case, &mut RunOptions::default()).expect("the case fits");
     assert_eq!((outcome.end, outcome.reached.get("compared")), (End::Passed, Some(&2)));
 }

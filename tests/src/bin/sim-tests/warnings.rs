@@ -7,8 +7,8 @@ use oracle::Calls;
 use oracle::linearizability::Counter;
 use oracle::linearizability::model::counter::Operation;
 use sim::{
-    Actor, ActorIo, Caller, Case, Fact, Fault, FaultKind, Faults, Idle, Item, NodeId, OperationId, PlainProtocol, Plan,
-    Point, Steady, Target, Time, When,
+    Actor, ActorIo, Caller, Case, Cue, Fact, Fault, FaultKind, Faults, Idle, Item, NodeId, OperationId, PlainProtocol,
+    Plan, Point, Steady, Target, Time, Trigger, When,
 };
 
 const SAFETY: Duration = Duration::from_millis(100);
@@ -59,8 +59,8 @@ fn ticking(name: &str) -> Builder<Ticker, Idle<PlainProtocol<(), Ticked>>, ()> {
 }
 
 fn crash_all(case: &mut Case) {
-    let (when, target, fault) = (When::At { at_ns: Time::ZERO }, Target::Nodes(case.nodes.clone()), Fault::Crash);
-    case.plan.items = vec![Item { id: Plan::ARRANGED_IDS, when, target, fault, lasts_ns: None, outlasts_heal: false }];
+    let (when, target, fault) = (When::at(Time::ZERO), Target::Nodes(case.nodes.clone()), Fault::Crash);
+    case.plan.items = vec![Item::new(when, fault, target).with_id(Plan::ARRANGED_IDS)];
 }
 
 pub(super) fn main() {
@@ -75,8 +75,8 @@ pub(super) fn main() {
     ticking("calm").faults(Faults::none()).clock_drift_max_ppm(1).check();
     let untriggered = ticking("untriggered").arrange(|case| {
         crash_all(case);
-        let (fact, point) = ("tocked".into(), Point::AfterNs(0));
-        case.plan.items[0].when = When::On { fact, node: None, from_ns: Time::ZERO, nth: 1, point };
+        let (fact, point) = ("tocked", Point::AfterNs(0));
+        case.plan.items[0].when = When::on(Trigger { cue: Cue::labelled(fact), node: None, nth: 1, point }, Time::ZERO);
     });
     untriggered.check();
     // A branch of `why` has drawn such an item, and not `arrange`.

@@ -1,7 +1,6 @@
 //! Three Raft nodes elect n2, and a client proposes two commands.
 
-use sim::model::Item;
-use sim::{Case, Event, PlanEvent, Record};
+use sim::{Case, Event, Item, PlanEvent, Record};
 
 use super::{outline, process, run};
 
@@ -11,7 +10,7 @@ fn calm(seed: u64) -> Case {
 
 fn with_fault(fault: &str) -> Case {
     let mut case = calm(2);
-    case.plan.items.push(Item::parse(fault).expect("a plan item").encode());
+    case.plan.items.push(Item::parse(fault).expect("a plan item"));
     case
 }
 

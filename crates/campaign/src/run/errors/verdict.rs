@@ -5,10 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use sim::knobs::PERIODIC_REQUEST;
 use sim::labels::STARVATIONS;
-use sim::{
-    Case, End, FaultKind, ItemOutcome, Network, Outcome, RunOptions, Spec, THREAD_SCHEDULE, ThreadSchedule, Time,
-    is_disturbance,
-};
+use sim::{Case, End, FaultKind, ItemOutcome, Network, Outcome, RunOptions, Spec, Time, is_disturbance};
 
 use super::{IncidentKind, RunErrors, ServerError};
 use crate::diagnosis::AwaitedIncident;
@@ -173,9 +170,7 @@ pub fn without_faults(spec: &Spec, case: &Case) -> Case {
         ..case.network
     };
     case.disks.delay_ppm = 0;
-    if case.thread_schedule() == Some(ThreadSchedule::Starvation) {
-        case.knobs.insert(THREAD_SCHEDULE.to_owned(), ThreadSchedule::RandomWalk.to_knob());
-    }
+    case.settings.forbid_starvation();
     AwaitedIncident::clear(&mut case);
     case
 }

@@ -1,13 +1,10 @@
 //! The workload on our engine, hosted like any other system: with digest, faults, facts and a checker.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap};
 use std::sync::{Arc, Mutex};
 
 use sim::knobs::{SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM};
-use sim::{
-    Case, Checker, Disks, Fact, Heal, Hex, Idle, Io, Judgement, Knob, Limits, Network, NodeId, Observed, Payload, Plan,
-    Process, Property, Protocol, Refusal, Salts, Spec, StaticMajority, System, Time, Workload, World,
-};
+use sim::{Case, Checker, Fact, Hex, Idle, Io, Judgement, Knob, Limits, Network, NodeId, Observed, Payload, Process, Property, Protocol, Refusal, Spec, StaticMajority, System, Time, World};
 
 use super::workload::{self, Answer, Counts, Direction, Host, Packet, Runs, SCAN_EVERY_NS};
 
@@ -71,22 +68,12 @@ fn case(hosts: u16, queue: u32, seed: u64) -> Case {
     let engine_knobs = [SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM].map(|name| (name.to_owned(), 0));
     let mut knobs = BTreeMap::from(engine_knobs);
     knobs.insert(KNOB_SLOTS.to_owned(), u64::from(queue / u32::from(hosts)));
-    Case {
-        scenario: NAME.to_owned(),
-        seed: Hex(seed),
-        salts: Salts::new(),
-        knobs,
-        nodes: (1..=hosts).map(NodeId::node).collect(),
-        disks: Disks::default(),
-        network: Network {
-            loss_ppm: workload::LOSS_PPM,
-            ..Network::calm(workload::LATENCY_MIN_NS..=workload::LATENCY_MAX_NS)
-        },
-        workload: Workload { clients: Vec::new() },
-        plan: Plan { heal: Heal { at_ns: Time::MAX, core: None }, items: Vec::new() },
-        unbounded: false,
-        ignored_properties: BTreeSet::new(),
-    }
+    let mut case = Case::new(NAME, Hex(seed));
+    (case.knobs, case.nodes) = (knobs, (1..=hosts).map(NodeId::node).collect());
+    case.network = Network::calm(workload::LATENCY_MIN_NS..=workload::LATENCY_MAX_NS);
+    case.network.loss_ppm = workload::LOSS_PPM;
+    case.plan.heal.at_ns = Time::MAX;
+    case
 }
 
 struct Words;

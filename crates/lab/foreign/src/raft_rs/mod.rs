@@ -32,7 +32,7 @@ use campaign::{Builder, Scenario};
 use hosting::Client;
 use oracle::consensus;
 use oracle::linearizability::Linearizability;
-use sim::{AllReturn, Case, Checks, Fault, Item, Plan, Target, Time, When};
+use sim::{AllReturn, Case, Checks, Fault, Item, Plan, Target, Time};
 
 pub use client::Operations;
 pub use message::{Message, Protocol, Reply, Request, Stated};
@@ -95,14 +95,7 @@ fn isolate_in_turn(case: &mut Case) {
     let seconds = case.plan.heal.at_ns.as_nanos() / 1_000_000_000;
     for (second, node) in (0..seconds).zip(case.nodes.iter().cycle()) {
         let other = case.nodes.iter().copied().filter(|other| other != node).collect();
-        case.plan.items.push(Item {
-            id: Plan::ARRANGED_IDS + second as u32,
-            when: When::At { at_ns: Time::from_nanos(second * 1_000_000_000 + 500_000_000) },
-            target: Target::Between { one: vec![*node], other },
-            fault: Fault::PartialPartition,
-            lasts_ns: Some(500_000_000),
-            outlasts_heal: false,
-        });
+        case.plan.items.push(Item::at(Time::from_nanos(second * 1_000_000_000 + 500_000_000), Fault::PartialPartition, Target::Between { one: vec![*node], other }).lasting_ns(500_000_000).with_id(Plan::ARRANGED_IDS + second as u32));
     }
 }
 

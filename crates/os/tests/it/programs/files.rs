@@ -8,7 +8,7 @@ use std::os::unix::fs::{FileExt, MetadataExt, OpenOptionsExt, PermissionsExt, sy
 use std::time::{Duration, Instant, UNIX_EPOCH};
 use std::{env, mem, process, ptr, thread};
 
-use sim::{CRASH_MODEL, Point};
+use sim::{Cue, Point, Trigger};
 use squall_async::{CrashModel, Fault, Item, ON_SYNC, Time, When};
 
 use super::run::{FAULT_AT, Run, checked, on_both};
@@ -56,7 +56,7 @@ fn across(name: &str, fault: Fault, first: fn(), second: fn()) -> Run {
             thread::park();
         }
     });
-    run.with_fault(fault, SOON).with_knob(CRASH_MODEL, CrashModel::Posix.to_knob());
+    run.with_fault(fault, SOON).case.settings.crash_model = Some(CrashModel::Posix);
     run.with_knob("sim.unsynced_kept_ppm", 0).with_knob("sim.os.sigterm_ppm", 0);
     run
 }
@@ -359,9 +359,9 @@ fn full_ext4_takes_only_what_fits_into_its_blocks() {
         assert_eq!([error(file.write(b"x")), error(File::create("/other"))], [Some(libc::ENOSPC); 2]);
         file.write_all_at(b"overwritten", 0).and(file.sync_all()).and(fs::remove_file("/file")).unwrap();
     };
-    in_trouble("full_ext4", Fault::NoSpace, [ALWAYS, 0], act)
-        .with_knob(CRASH_MODEL, CrashModel::Ext4.to_knob())
-        .to_end();
+    let mut run = in_trouble("full_ext4", Fault::NoSpace, [ALWAYS, 0], act);
+    run.case.settings.crash_model = Some(CrashModel::Ext4);
+    run.to_end();
 }
 
 #[test]
@@ -487,9 +487,12 @@ fn stop_does_not_part_a_write_from_its_sync() {
     let mut run = across("dsync_stop", Fault::Crash, first, || println!("{:?}", fs::read_to_string("/file").unwrap()));
     let crash = run.case.plan.items[0].clone();
     for effects in [0, 1] {
-        let when =
-            When::On { fact: ON_SYNC.into(), node: None, from_ns: Time::ZERO, nth: 3, point: Point::Effects(effects) };
-        run.case.plan.items = vec![crash.clone(), Item { id: 2, when, fault: Fault::Stop, ..crash.clone() }];
+        let when = When::on(
+            Trigger { cue: Cue::labelled(ON_SYNC), node: None, nth: 3, point: Point::Effects(effects) },
+            Time::ZERO,
+        );
+        let stop = Item::new(when, Fault::Stop, crash.target.clone()).lasting_ns(crash.lasts_ns).with_id(2);
+        run.case.plan.items = vec![crash.clone(), stop];
         let (_, lines) = run.outcome();
         assert_eq!(lines, [r#""kept""#, "ends"].repeat(2));
     }

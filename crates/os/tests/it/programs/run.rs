@@ -8,7 +8,7 @@ use std::{env, io, mem, panic, ptr, thread};
 use sim::RunOptions;
 use sim::{Expansion, Hex};
 use squall_async::{AllReturn, Case, End, Fault, FaultKind, Item, NodeId, Outcome, Record};
-use squall_async::{Scenario, Target, Time, When, blocking_program};
+use squall_async::{Scenario, Target, Time, blocking_program};
 
 /// The time of the fault in [`Run::with_fault`].
 pub const FAULT_AT: Duration = Duration::from_secs(1);
@@ -36,8 +36,7 @@ impl Run {
     pub fn with_fault(&mut self, fault: Fault, lasts: Option<Duration>) -> &mut Run {
         let (at_ns, target) = (Time::from_nanos(FAULT_AT.as_nanos() as u64), Target::Node(NodeId::node(1)));
         let lasts_ns = lasts.map(|lasts| lasts.as_nanos() as u64);
-        self.case.plan.items =
-            vec![Item { id: 1, when: When::At { at_ns }, target, fault, lasts_ns, outlasts_heal: false }];
+        self.case.plan.items = vec![Item::at(at_ns, fault, target).lasting_ns(lasts_ns).with_id(1)];
         self
     }
 

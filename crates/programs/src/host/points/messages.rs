@@ -10,9 +10,8 @@ use campaign::DependencyRequest;
 use decoders::{DecodedMessage, MessageKind, ResponseStatus};
 use os::message::{Message as Write, Turn};
 use os::packet::{Content, Datagram, Payload, Segment, host_of};
-use sim::model::{DependencyFault, DependencyFaults};
 use sim::sweep::{Passage, PointKey, PointKind, Purpose, Shape, pass_point};
-use sim::{Io, NodeId};
+use sim::{DependencyFault, DependencyFaults, Io, NodeId};
 
 use super::words::{gist_of_text, is_binary, size_class};
 use super::{CLIENT, InjectionPoints};

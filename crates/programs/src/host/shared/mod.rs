@@ -19,9 +19,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use os::disk::DiskOutput;
 use os::message::{Input, MountPoint};
 use os::shared::{Act, Report, Source, VolumeId, events};
-use sim::model::Moment;
 use sim::sharing::{SharedFiles, publish, wake};
-use sim::{Io, NodeId, RunContext, RunState};
+use sim::{Io, Moment, NodeId, RunContext, RunState};
 
 use self::facts::UnclosedFiles;
 use self::uses::KernelLocalFileUses;

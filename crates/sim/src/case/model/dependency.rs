@@ -2,32 +2,44 @@
 
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
+
 /// The usual servers wait at most this long for the request of a client.
 pub const READ_TIMEOUT_MAX: Duration = Duration::from_secs(60);
 
 /// A fault of one request between an application and what it calls. Each one counts as a `session_reset`.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum DependencyFault {
     /// HTTP's 503. The server never sees the request.
+    #[serde(rename = "http_503_response")]
     Unavailable,
     /// HTTP's 429. The server never sees the request.
+    #[serde(rename = "http_429_response")]
     TooManyRequests,
     /// HTTP's 504, in place of the response. The server has carried out the request.
+    #[serde(rename = "http_504_response")]
     GatewayTimeout,
     /// PostgreSQL ends the session, as in a fast shutdown.
+    #[serde(rename = "postgres_shutdown_error")]
     Shutdown,
     /// PostgreSQL aborts the statement and its transaction.
+    #[serde(rename = "postgres_deadlock_error")]
     Deadlock,
     /// Redis refuses the commands, because it loads its data.
+    #[serde(rename = "redis_loading_error")]
     Loading,
     /// The connection ends within the body of a response of HTTP.
+    #[serde(rename = "truncated_response")]
     Truncation,
     /// A NAT forgets the connection, and drops its segments.
+    #[serde(rename = "silent_connection")]
     Silence,
     /// The sender gives up its connection, and the server hears nothing more, as when a phone changes its network.
+    #[serde(rename = "vanishing_client")]
     Vanishing,
     /// The same, but the server gets the first segment of the request without its last byte.
+    #[serde(rename = "vanishing_client_within_request")]
     LateVanishing,
 }
 

@@ -1,14 +1,13 @@
 //! The fault kinds, each declared once, and the planned faults.
 //!
-//! Programs match on [`Fault`] and [`FaultKind`], so neither can grow. A new fault is an `Action` of the model. The behaviour of a
-//! planned fault is in the file of its family in `engine/world/fault`.
+//! The behaviour of a planned fault is in the file of its family in `engine/world/fault`.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize, Serializer};
 
 use crate::case::stream::Stream;
-use crate::vocabulary::{Domain, Hex, PPM};
+use crate::vocabulary::PPM;
 
 const MILLISECOND: u64 = 1_000_000;
 
@@ -74,16 +73,15 @@ macro_rules! fault_kinds {
         }
 
         impl Fault {
-            /// The kind of this fault. A reseed has none, because it is not a fault of the cluster.
-            pub const fn kind(self) -> Option<FaultKind> {
-                Some(match self {
+            /// The kind of this fault.
+            pub const fn kind(self) -> FaultKind {
+                match self {
                     $(Fault::$kind { .. } => FaultKind::$kind,)*
                     Fault::Message(Fate::Lose) => FaultKind::Loss,
                     Fault::Message(Fate::Deliver { .. }) => FaultKind::Delay,
                     Fault::Message(Fate::Duplicate { .. }) => FaultKind::Duplication,
                     Fault::Message(Fate::Corrupt { .. }) => FaultKind::Corruption,
-                    Fault::Reseed { .. } => return None,
-                })
+                }
             }
         }
     };
@@ -279,6 +277,7 @@ impl fmt::Display for FaultKind {
 /// A planned fault.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
+#[non_exhaustive]
 pub enum Fault {
     /// The machine dies, and its process with it. Unsynced writes may be lost.
     Crash,
@@ -337,13 +336,6 @@ pub enum Fault {
     MisdirectedRead,
     /// One message gets this fate in place of a random one.
     Message(Fate),
-    /// Changes the salt of one domain from this moment on. So a run can branch without a change of its beginning.
-    Reseed {
-        /// The domain.
-        domain: Domain,
-        /// Its new salt.
-        salt: Hex,
-    },
 }
 
 /// The fate of one message.
@@ -374,17 +366,17 @@ pub enum Fate {
 impl Fault {
     /// Whether it lasts until something ends it. Other faults end immediately.
     pub const fn lasts(self) -> bool {
-        matches!(self.kind(), Some(kind) if matches!(kind.duration(), Duration::Lasting))
+        matches!(self.kind().duration(), Duration::Lasting)
     }
 
-    /// The target of its plan items. A message's fate and a reseed have none.
+    /// The target of its plan items. A message's fate has none.
     pub(crate) const fn target_shape(self) -> Option<TargetShape> {
-        if let Some(kind) = self.kind() { kind.target_shape() } else { None }
+        self.kind().target_shape()
     }
 
     /// Whether it cuts links until it ends.
     pub(crate) const fn cuts_links(self) -> bool {
-        matches!(self.kind(), Some(kind) if kind.cuts_links())
+        self.kind().cuts_links()
     }
 
     /// Creates a fault of a planned kind with a random size. One clock fault in eight stops the clock, and the others

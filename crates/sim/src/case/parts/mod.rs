@@ -1,4 +1,4 @@
-//! The values that are the same in a stored case and in its model. They are released, so no type here gets a new field or fault.
+//! The faults, the network, the disks and the workload of a case.
 
 mod crash_model;
 mod environment;
@@ -12,6 +12,5 @@ pub use self::environment::{Disks, Network};
 pub use self::fault::{Family, Fate, Fault, FaultKind, FaultKinds};
 pub(crate) use self::fault::{Harm, TargetShape};
 pub use self::plan::{Heal, ItemOutcome, Point, Target};
-pub(crate) use self::schedule::ALL_SWITCHES;
-pub use self::schedule::ThreadSchedule;
+pub use self::schedule::{SwitchBuckets, ThreadSchedule};
 pub use self::workload::{ClientLoad, Workload};

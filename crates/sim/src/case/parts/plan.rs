@@ -24,6 +24,7 @@ pub enum Point {
     ///
     /// If a disk request is the trigger, only the disk requests of its process count, from that one on, and also in later steps. So 0
     /// is just before the request, and 1 is just after it: a sync is then under way.
+    #[serde(rename = "after_effects")]
     Effects(u32),
     /// This many nanoseconds after the step.
     AfterNs(u64),
@@ -32,6 +33,7 @@ pub enum Point {
 /// The target of an item.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", deny_unknown_fields)]
+#[non_exhaustive]
 pub enum Target {
     /// One node.
     Node(NodeId),
@@ -48,7 +50,9 @@ pub enum Target {
     AllBut(Vec<NodeId>),
     /// The process of the trigger fact.
     Subject,
-    /// The whole run, for a reseed.
+    /// The node that has this role when the item is due.
+    Role(String),
+    /// The whole run for a reseed, and all machines for a jump of the wall clock.
     All,
     /// The session or the links between two processes. The order of the two does not matter.
     Link {
@@ -68,6 +72,12 @@ pub enum Target {
         /// The number of earlier messages with this tag on this link.
         occurrence: u32,
     },
+}
+
+impl From<NodeId> for Target {
+    fn from(node: NodeId) -> Target {
+        Target::Node(node)
+    }
 }
 
 /// The outcome of an item.

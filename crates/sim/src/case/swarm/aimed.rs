@@ -3,7 +3,7 @@
 //! The expansion knows neither how many requests a workload makes, nor how long it works. So half of the faults wait for a random
 //! time, which suits a long workload. The others wait for a random number of requests, which suits a short one.
 
-use crate::case::model::{Cue, Item, Moment, Onset, Trigger};
+use crate::case::model::{Cue, Item, Moment, Trigger, When};
 use crate::case::parts::{Fault, Point, Target};
 use crate::case::stream::Stream;
 use crate::vocabulary::{NodeId, PPM, Time};
@@ -101,9 +101,9 @@ impl<'a> Series<'a> {
     }
 
     /// Draws a moment in the first commit of a node from this time on.
-    pub(super) fn next_commit(mut self, node: NodeId, from: Time) -> Onset {
+    pub(super) fn next_commit(mut self, node: NodeId, from: Time) -> When {
         let moment = [Moment::Sync, Moment::Sync, Moment::Write][self.stream.below(3) as usize];
-        Onset::on(Trigger { cue: Cue::Moment(moment), node: Some(node), nth: 1, point: self.point(moment) }, from)
+        When::on(Trigger { cue: Cue::Moment(moment), node: Some(node), nth: 1, point: self.point(moment) }, from)
     }
 
     fn request(&mut self, moment: Moment) -> Request {
@@ -146,7 +146,7 @@ impl<'a> Series<'a> {
 
     fn push(&mut self, request: Request, point: Point, fault: Fault, lasts_ns: u64) {
         let Request { moment, node, from_ns, nth } = request;
-        let onset = Onset::on(Trigger { cue: Cue::Moment(moment), node: Some(node), nth, point }, from_ns);
-        self.items.push(Item::inject(fault, onset, Target::Subject, Some(lasts_ns)));
+        let when = When::on(Trigger { cue: Cue::Moment(moment), node: Some(node), nth, point }, from_ns);
+        self.items.push(Item::new(when, fault, Target::Subject).lasting_ns(lasts_ns));
     }
 }

@@ -1,6 +1,6 @@
 //! Gathers the planned faults of a seed in bursts, so that clients get answers in between.
 
-use crate::case::model::{Item, Onset};
+use crate::case::model::{Item, When};
 use crate::case::stream::Stream;
 use crate::vocabulary::Time;
 
@@ -34,7 +34,7 @@ impl Bursts {
     /// Nobody knows when a trigger will come. Such an item only gets as short as the others.
     pub(super) fn gather(&self, item: &mut Item) {
         let mut room_ns = self.burst_ns;
-        if let Onset { time, trigger: None } = &mut item.onset {
+        if let When { time, trigger: None } = &mut item.when {
             let shifted_ns = time.as_nanos() + self.phase_ns;
             let (start_ns, into_ns) = (shifted_ns - shifted_ns % self.period_ns, shifted_ns % self.period_ns);
             let into_ns = self.compressed(into_ns);

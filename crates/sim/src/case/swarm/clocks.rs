@@ -1,9 +1,9 @@
 //! The clock faults that a scenario asks for: those of clients, and a bounded drift.
 
 use super::Draw;
-use crate::case::model::{Action, Item, Onset, Plan};
+use crate::case::ids;
+use crate::case::model::{Action, Item, Plan};
 use crate::case::parts::{Fault, FaultKind, Target};
-use crate::case::stored::ids;
 use crate::vocabulary::{Hex, NodeId, PPM, Time};
 
 /// The share of seeds in which all clocks drift all the time, among those with a bounded drift.
@@ -25,9 +25,8 @@ impl Draw<'_> {
         let is_on = self.spec.faults.protocol.drift_max_ppm.is_some()
             && self.spec.allows(FaultKind::ClockRate, self.expansion)
             && self.stream("clocks", "steady").chance(STEADY_PPM);
-        let drift = |(id, process): (u32, &NodeId)| Item {
-            id,
-            ..Item::inject(Fault::ClockRate { error_ppm: 0 }, Onset::at(Time::ZERO), Target::Node(*process), None)
+        let drift = |(id, process): (u32, &NodeId)| {
+            Item::at(Time::ZERO, Fault::ClockRate { error_ppm: 0 }, Target::Node(*process)).with_id(id)
         };
         if is_on { ids::STEADY_DRIFTS.zip(nodes.iter().chain(clients)).map(drift).collect() } else { Vec::new() }
     }

@@ -8,11 +8,11 @@ use std::ops::RangeInclusive;
 
 use super::targets::{between, side};
 use super::{Draw, MICROSECOND, MILLISECOND, SECOND};
-use crate::case::model::{Cue, Item, Moment, Onset, Trigger};
+use crate::case::model::{Case, Cue, Item, Moment, Trigger, When};
 use crate::case::parts::{Fault, FaultKind, Point, Target};
 use crate::case::spec::{Expansion, Spec, is_hosted};
-use crate::case::stored::{Case, ids, knobs};
 use crate::case::stream::Stream;
+use crate::case::{ids, knobs};
 use crate::vocabulary::{NodeId, PPM, Seed, Time};
 
 /// The smallest cluster whose majorities differ. In a larger one, more faults must coincide to overcome a majority.
@@ -142,8 +142,8 @@ impl Draw<'_> {
                     Fault::PartialPartition => between(&mut stream, nodes),
                     _ => side(&mut stream, nodes, clients),
                 };
-                let onset = Onset { time: Time::from_nanos(at_ns), trigger };
-                cuts.push(Item::inject(fault, onset, target, Some(period_ns.min(CUT_MAX_NS))));
+                let when = When { time: Time::from_nanos(at_ns), trigger };
+                cuts.push(Item::new(when, fault, target).lasting_ns(period_ns.min(CUT_MAX_NS)));
             }
             at_ns += period_ns;
         }
@@ -154,10 +154,10 @@ impl Draw<'_> {
         let mut stream = self.stream("dense", "restarts");
         let count = if stream.chance(RESTARTS_PPM) { stream.between(&RESTARTS) } else { 0 };
         let restart = |_| {
-            let onset = Onset::at(Time::from_nanos(stream.below(safety_ns)));
+            let when = When::at(Time::from_nanos(stream.below(safety_ns)));
             let (target, down_ns) = (any_node(&mut stream, nodes), stream.octaves(&DOWN_NS));
             let fault = self.one_fault(&mut stream, &[(Fault::Crash, 7), (Fault::Stop, 1)])?;
-            Some(Item::inject(fault, onset, target, Some(down_ns)))
+            Some(Item::new(when, fault, target).lasting_ns(down_ns))
         };
         (0..count).filter_map(restart).collect()
     }

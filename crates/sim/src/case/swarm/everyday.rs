@@ -1,12 +1,12 @@
 //! The faults that a server meets each day, although nothing is broken: a client vanishes, or an operator restarts it.
 
 use super::{Draw, MILLISECOND, SECOND};
-use crate::case::model::{Action, Cue, DependencyFault, Item, Onset, Trigger};
+use crate::case::ids;
+use crate::case::knobs::{SIGTERM_PPM, SUITE_MS, WITHOUT_VANISHING_CLIENT};
+use crate::case::model::{Action, Cue, DependencyFault, Item, Trigger, When};
 use crate::case::parts::{Fault, FaultKind, Point, Target};
 use crate::case::point::{FIRST_REQUEST, REQUEST_OF_CLIENT};
 use crate::case::spec::{Expansion, Spec};
-use crate::case::stored::ids;
-use crate::case::stored::knobs::{SIGTERM_PPM, SUITE_MS, WITHOUT_VANISHING_CLIENT};
 use crate::case::stream::Stream;
 use crate::vocabulary::{NodeId, PPM, Time};
 
@@ -33,13 +33,11 @@ impl Spec {
 
 /// Returns an item for each next connection of the clients. A client that has vanished connects again, and so meets the next item.
 pub(in crate::case) fn vanishings(fault: DependencyFault, from: Time) -> impl Iterator<Item = Item> {
-    (1..).map(move |nth| {
-        Item::new(Action::FailDependency(fault), before(FIRST_REQUEST, nth, from), Target::Subject, None)
-    })
+    (1..).map(move |nth| Item::new(before(FIRST_REQUEST, nth, from), Action::FailDependency(fault), Target::Subject))
 }
 
-fn before(point: &str, nth: u32, from: Time) -> Onset {
-    Onset::on(Trigger { cue: Cue::Point(point.into()), node: None, nth, point: Point::Effects(0) }, from)
+fn before(point: &str, nth: u32, from: Time) -> When {
+    When::on(Trigger { cue: Cue::Point(point.into()), node: None, nth, point: Point::Effects(0) }, from)
 }
 
 impl Draw<'_> {
@@ -50,7 +48,7 @@ impl Draw<'_> {
         let from = Time::from_nanos(stream.below(heal.as_nanos()));
         let fault = if stream.chance(PPM / 2) { DependencyFault::Vanishing } else { DependencyFault::LateVanishing };
         let count = stream.between(&(1..=ids::VANISHINGS.count() as u64 - 1)) as usize;
-        let reset = Item::inject(Fault::SessionReset, before(REQUEST_OF_CLIENT, 1, from), Target::Subject, None);
+        let reset = Item::new(before(REQUEST_OF_CLIENT, 1, from), Fault::SessionReset, Target::Subject);
         let items = [reset].into_iter().chain(vanishings(fault, from).take(count));
         items.zip(ids::VANISHINGS).map(|(item, id)| Item { id, ..item }).collect()
     }
@@ -61,9 +59,9 @@ impl Draw<'_> {
         let count = stream.between(&(1..=ids::GRACEFUL_STOPS.count() as u64)) as usize;
         let item = |id| {
             // The heal would kill a process that still shuts down.
-            let onset = Onset::at(Time::from_nanos(stream.below(heal.as_nanos().div_ceil(2))));
+            let when = When::at(Time::from_nanos(stream.below(heal.as_nanos().div_ceil(2))));
             let (target, down_ns) = (Target::Node(stream.one_of(nodes)?), stream.octaves(&(10 * MILLISECOND..=SECOND)));
-            Some(Item { id, ..Item::new(Action::StopGracefully, onset, target, Some(down_ns)) })
+            Some(Item::new(when, Action::StopGracefully, target).lasting_ns(down_ns).with_id(id))
         };
         ids::GRACEFUL_STOPS.take(count).filter_map(item).collect()
     }

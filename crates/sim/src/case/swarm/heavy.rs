@@ -1,11 +1,11 @@
 //! Heavy seeds. A replica that has missed thousands of writes catches up by other code than one that has missed ten.
 
 use super::{Draw, MILLISECOND, SECOND};
-use crate::case::model::{Item, Onset};
+use crate::case::ids;
+use crate::case::knobs::{HEAVY_INTERVAL_MS, VALUE_BYTES};
+use crate::case::model::{Item, When};
 use crate::case::parts::{Fault, Target};
 use crate::case::spec::Spec;
-use crate::case::stored::ids;
-use crate::case::stored::knobs::{HEAVY_INTERVAL_MS, VALUE_BYTES};
 use crate::case::style::{HeavyLoad, PlanStyle};
 use crate::vocabulary::{NodeId, Time, nanos};
 
@@ -55,8 +55,8 @@ impl Draw<'_> {
         let (mut stream, twentieth_ns) = (self.stream("heavy", "fault"), heal_ns / 20);
         let weights = [(Fault::Crash, 1), (Fault::Stop, 1), (Fault::Pause, 1), (Fault::Partition, 3)];
         let (weights, at, lasts) = if nodes.len() > 1 { (&weights[..], 1, 14) } else { (&weights[..2], 14, 1) };
-        let onset = Onset::at(Time::from_nanos(at * twentieth_ns));
-        let item = |(node, fault)| Item::inject(fault, onset, Target::Node(node), Some(lasts * twentieth_ns));
+        let when = When::at(Time::from_nanos(at * twentieth_ns));
+        let item = |(node, fault)| Item::new(when, fault, Target::Node(node)).lasting_ns(lasts * twentieth_ns);
         Vec::from_iter(
             stream
                 .one_of(nodes)

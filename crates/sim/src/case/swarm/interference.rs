@@ -3,10 +3,10 @@
 use std::ops::RangeInclusive;
 
 use super::{Draw, SECOND};
-use crate::case::model::{Action, Cue, Item, Onset, Trigger};
+use crate::case::ids;
+use crate::case::model::{Action, Cue, Item, Trigger, When};
 use crate::case::parts::{Fault, FaultKind, Point, Target};
 use crate::case::point::{ANY_MESSAGE, CHILD_WORK, THREAD_WORK};
-use crate::case::stored::ids;
 use crate::case::stream::Stream;
 use crate::vocabulary::{NodeId, PPM, Time};
 
@@ -21,15 +21,12 @@ impl Draw<'_> {
         let resets = self.some_items(FaultKind::SessionReset, ids::RESETS, |stream| {
             let nth = stream.octaves(&(1..=15)) as u32;
             let trigger = Trigger { cue: Cue::Point(ANY_MESSAGE.into()), node: None, nth, point: Point::Effects(0) };
-            Some(Item::inject(Fault::SessionReset, Onset::on(trigger, time(stream)), Target::Subject, None))
+            Some(Item::new(When::on(trigger, time(stream)), Fault::SessionReset, Target::Subject))
         });
         let holds = self.some_items(FaultKind::Pause, ids::HOLDS, |stream| {
             let (node, work) = (stream.one_of(nodes)?, stream.one_of(&[CHILD_WORK, THREAD_WORK]));
-            let (onset, lasts_ns) = (Onset::at(time(stream)), Some(stream.octaves(&HOLD_NS)));
-            Some(Item {
-                command: work.map(str::to_owned),
-                ..Item::new(Action::Hold, onset, Target::Node(node), lasts_ns)
-            })
+            let (when, lasts_ns) = (When::at(time(stream)), Some(stream.octaves(&HOLD_NS)));
+            Some(Item::new(when, Action::Hold(work?.to_owned()), node).lasting_ns(lasts_ns))
         });
         [resets, holds].concat()
     }

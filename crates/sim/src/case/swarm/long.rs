@@ -6,10 +6,10 @@ use super::Draw;
 use super::aimed::{Series, Setting};
 use super::targets::{bridge, link, majorities, members, rack, split};
 use super::timeline::Timeline;
-use crate::case::model::{Item, Onset};
+use crate::case::ids;
+use crate::case::model::{Item, When};
 use crate::case::parts::{Fault, FaultKind, Harm, Target};
 use crate::case::spec::{Expansion, Spec};
-use crate::case::stored::ids;
 use crate::case::stream::Stream;
 use crate::vocabulary::{NodeId, PPM, Time};
 
@@ -103,24 +103,24 @@ impl Round<'_> {
         let (start, lasts_ns) = (Time::from_nanos(self.period_ns.start), self.period_ns.end - self.period_ns.start);
         // A crash at a random time seldom finds anything unsynced.
         let is_aimed = matches!(kind.harm(), Harm::Reboot | Harm::Restart) && self.stream.chance(PPM / 2);
-        let item = |onset, target, lasts_ns| Item::inject(fault, onset, target, Some(lasts_ns));
+        let item = |when, target, lasts_ns| Item::new(when, fault, target).lasting_ns(lasts_ns);
         match targets[..] {
             [Target::Node(node)] if is_aimed => {
                 // A server that never syncs must not escape. The second item finds nothing to strike if the first one has struck.
                 let wait_ns = COMMIT_WAIT_NS.min(lasts_ns / 2);
                 vec![
                     item(Series::new(self.setting, self.stream).next_commit(node, start), Target::Node(node), lasts_ns),
-                    item(Onset::at(start.plus_nanos(wait_ns)), Target::Node(node), lasts_ns - wait_ns),
+                    item(When::at(start.plus_nanos(wait_ns)), Target::Node(node), lasts_ns - wait_ns),
                 ]
             }
-            _ => targets.into_iter().map(|target| item(Onset::at(start), target, lasts_ns)).collect(),
+            _ => targets.into_iter().map(|target| item(When::at(start), target, lasts_ns)).collect(),
         }
     }
 
     fn minor(&mut self, kind: FaultKind) -> Item {
         let time = Time::from_nanos(self.stream.between(&(self.period_ns.start..=self.period_ns.end)));
         let (fault, target) = (self.fault(kind), self.targets(kind).remove(0));
-        Item::inject(fault, Onset::at(time), target, fault.lasts().then(|| self.stream.octaves(&MINOR_NS)))
+        Item::at(time, fault, target).lasting_ns(fault.lasts().then(|| self.stream.octaves(&MINOR_NS)))
     }
 
     fn fault(&mut self, kind: FaultKind) -> Fault {

@@ -40,7 +40,6 @@ mod targets;
 mod template;
 mod timeline;
 
-use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
@@ -49,18 +48,15 @@ use self::dense::{Attack, Cues};
 use self::restarts::limit_restarts;
 use self::timeline::Timeline;
 use crate::case::boot_seed;
-use crate::case::model::{Action, Item, Plan};
+use crate::case::ids;
+use crate::case::knobs::{SERVICE_NS, SYNC_NS, THREAD_SCHEDULE, UNSYNCED_KEPT_PPM, VERSIONS_BEHIND, is_choice};
+use crate::case::model::{Action, Case, Item, Plan, Settings};
 use crate::case::parts::{ClientLoad, Disks, Family, Fault, FaultKind, Heal, Network, ThreadSchedule, Workload};
 use crate::case::spec::{Expansion, Knob, Scale, Spec};
-use crate::case::stored::knobs::{
-    BOOT_SEED, PLAN_STYLE, SERVICE_NS, SYNC_NS, THREAD_SCHEDULE, UNSYNCED_KEPT_PPM, VERSIONS_BEHIND, WARM_UP_NS,
-    is_choice,
-};
-use crate::case::stored::{self, Case, ids};
 use crate::case::stream::Stream;
 use crate::case::style::{PlanStyle, Plans};
 use crate::case::upgrades;
-use crate::vocabulary::{Channel, NodeId, PPM, Salts, Seed, Time, map_of, nanos};
+use crate::vocabulary::{Channel, NodeId, PPM, Seed, Time, map_of, nanos};
 
 /// The share of seeds without a given fault kind.
 const OFF_PPM: u32 = 300_000;
@@ -104,13 +100,13 @@ impl Spec {
             let is_own = self.has_own_arrangement();
             let kinds = self.fault_kinds(expansion);
             let is_on = |kind| if is_own { !expansion.without.contains(&kind) } else { kinds.contains(&kind) };
-            case.plan.items.retain(|item| match item.action() {
+            case.plan.items.retain(|item| match &item.action {
                 Action::ChangeVersion(_) if upgrades_first => true,
                 // A server without TCP has no connection, so resets are no kind that a campaign must see.
                 _ if ids::RESETS.contains(&item.id) || ids::VANISHINGS.contains(&item.id) => true,
                 action => action.kind().is_none_or(is_on),
             });
-            case.plan.items.iter().for_each(|item| arranged::order_before_boot(item, &mut case.knobs));
+            case.plan.items.iter().for_each(|item| arranged::order_before_boot(item, &mut case.settings));
             if is_own {
                 arranged::prescribe(&mut case);
             }
@@ -124,20 +120,20 @@ impl Spec {
     fn add_upgrades(&self, case: &mut Case, seed: Seed, expansion: &Expansion) {
         if let (groups @ [_, ..], Some(behind)) = (self.versions(expansion), case.knobs.get(VERSIONS_BEHIND)) {
             let (stream, safety_ns) = (Stream::new(seed, "upgrades", "steps"), case.plan.heal.at_ns.as_nanos());
-            let at = case.plan.items.partition_point(|item| item.id < stored::Plan::ARRANGED_IDS);
+            let at = case.plan.items.partition_point(|item| item.id < Plan::ARRANGED_IDS);
             let steps = upgrades::items(groups, stream, &case.nodes, *behind, safety_ns);
-            case.plan.items.splice(at..at, steps.into_iter().map(Item::encode));
+            case.plan.items.splice(at..at, steps);
         }
     }
 
     /// Draws the planned faults of another seed for the processes of a case, until its heal.
-    pub fn redraw(&self, case: &Case, seed: Seed) -> Vec<stored::Item> {
+    pub fn redraw(&self, case: &Case, seed: Seed) -> Vec<Item> {
         let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();
         let expansion = Expansion::default();
         let targets = self.faults.targets(&operator::in_service(self, &case.nodes, &[]));
         let mut draw = Draw::new(self, seed, &expansion, targets.len());
-        (draw.style, draw.plans.is_open_ended) = (case.plan_style(), false);
-        draw.plan(&targets, &clients, case.plan.heal.at_ns.as_nanos(), |_| Vec::new()).encode().items
+        (draw.style, draw.plans.is_open_ended) = (case.settings.style, false);
+        draw.plan(&targets, &clients, case.plan.heal.at_ns.as_nanos(), |_| Vec::new()).items
     }
 }
 
@@ -155,27 +151,20 @@ fn drawn(spec: &Spec, seed: Seed, expansion: &Expansion, dense: Option<&Cues>) -
     let draw = Draw { dense, ..Draw::new(spec, seed, expansion, targets.len()) };
     let safety = if reorders { reordering::safety_ns(spec) } else { nanos_range(&spec.safety) };
     let safety_ns = draw.stream("phase", "safety").between(&safety);
+    let own = spec.knobs.iter().map(|knob| draw.knob(knob));
+    let mut knobs = map_of(own.chain(draw.engine_knobs()).chain(draw.heavy_knobs(safety_ns)));
+    let mut settings = draw.settings();
+    knobs.retain(|name, value| !settings.select(name, *value));
     let mut case = Case {
-        scenario: spec.name.clone(),
-        seed,
-        salts: Salts::new(),
-        knobs: map_of(
-            spec.knobs
-                .iter()
-                .map(|knob| draw.knob(knob))
-                .chain(draw.engine_knobs())
-                .chain(draw.style_knobs())
-                .chain(draw.heavy_knobs(safety_ns)),
-        ),
+        settings,
+        knobs,
         network: draw.network(),
         disks: draw.disks(),
         workload: Workload { clients: clients.iter().map(|id| draw.load(*id)).collect() },
         plan: draw
-            .plan(&targets, &clients, safety_ns, |faults| draw.operator_items(&in_service, &clients, &changes, faults))
-            .encode(),
+            .plan(&targets, &clients, safety_ns, |faults| draw.operator_items(&in_service, &clients, &changes, faults)),
         nodes,
-        unbounded: false,
-        ignored_properties: BTreeSet::new(),
+        ..Case::new(&spec.name, seed)
     };
     if reorders {
         draw.hold_messages(&mut case);
@@ -265,11 +254,10 @@ impl<'a> Draw<'a> {
         ]
     }
 
-    fn style_knobs(&self) -> impl Iterator<Item = (String, u64)> {
+    fn settings(&self) -> Settings {
         let warm_up = self.plans.warm_up.filter(|_| self.style.is_some_and(|style| style != PlanStyle::Cold));
-        let boot_seed = boot_seed(self.spec, self.seed).map(|seed| (BOOT_SEED.into(), seed.0));
-        let style = self.style.map(|style| (PLAN_STYLE.into(), style.to_knob()));
-        style.into_iter().chain(warm_up.map(|bound| (WARM_UP_NS.into(), nanos(bound)))).chain(boot_seed)
+        let warm_up_ns = warm_up.map(nanos).filter(|bound_ns| *bound_ns > 0);
+        Settings { style: self.style, warm_up_ns, boot_seed: boot_seed(self.spec, self.seed), ..Settings::default() }
     }
 
     fn sync_ns(&self) -> u64 {
@@ -430,8 +418,7 @@ impl<'a> Draw<'a> {
 
     /// Draws one of these faults, by the weights of those that the scenario has. A disabled one is drawn and then removed.
     fn one_fault(&self, stream: &mut Stream, weights: &[(Fault, u64)]) -> Option<Fault> {
-        let allows =
-            |fault: Fault, expansion: &Expansion| fault.kind().is_some_and(|kind| self.spec.allows(kind, expansion));
+        let allows = |fault: Fault, expansion: &Expansion| self.spec.allows(fault.kind(), expansion);
         let (fault, _) = stream
             .weighted(weights, |(fault, weight)| if allows(fault, &Expansion::default()) { weight } else { 0 })?;
         allows(fault, self.expansion).then_some(fault)

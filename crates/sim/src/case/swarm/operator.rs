@@ -3,7 +3,7 @@
 use std::ops::RangeInclusive;
 
 use super::{Draw, OFF_PPM};
-use crate::case::model::{Action, Item, MemberStep, Onset, Plan};
+use crate::case::model::{Action, Item, MemberStep, Plan, When};
 use crate::case::operator::Pool;
 use crate::case::parts::Target;
 use crate::case::spec::Spec;
@@ -65,11 +65,11 @@ impl Draw<'_> {
         faults: &Plan,
     ) -> Vec<Item> {
         let (mut plan, heal_ns) = (Plan { heal: faults.heal.clone(), items: Vec::new() }, faults.heal.at_ns.as_nanos());
-        self.test_commands(faults).into_iter().for_each(|item| plan.add(item));
+        self.test_commands(faults).into_iter().for_each(|item| plan.add_of_operator(item));
         for (command, site) in self.spec.faults.operator.commands.iter().filter(|(_, site)| site.test().is_none()) {
             let mut stream = self.stream("command", command);
             for _ in 0..if stream.chance(OFF_PPM) { 0 } else { stream.octaves(&RUNS) } {
-                plan.add(site.item(command, Time::from_nanos(stream.below(heal_ns)), |ids| {
+                plan.add_of_operator(site.item(command, Time::from_nanos(stream.below(heal_ns)), |ids| {
                     stream
                         .weighted(ids, |id| (nodes.contains(&id) || clients.contains(&id)).into())
                         .expect("each case has the first process of a site")
@@ -81,8 +81,8 @@ impl Draw<'_> {
             // Each change begins in the first half of its own period, so that it can end before the next one.
             let period_ns = heal_ns / group.len().max(1) as u64;
             for (position, (step, node)) in (0..).zip(group) {
-                let onset = Onset::at(Time::from_nanos(position * period_ns + stream.below(period_ns / 2)));
-                plan.add(Item::new(Action::ChangeMember(*step), onset, Target::Node(*node), None));
+                let when = When::at(Time::from_nanos(position * period_ns + stream.below(period_ns / 2)));
+                plan.add_of_operator(Item::new(when, Action::ChangeMember(*step), Target::Node(*node)));
             }
         }
         plan.items.sort_by_key(|item| item.id);

@@ -10,10 +10,10 @@ use std::ops::RangeInclusive;
 
 use super::dense::Cues;
 use super::{Draw, MICROSECOND, MILLISECOND, nanos_range};
-use crate::case::model::{Cue, Item, Moment, Onset, Trigger};
+use crate::case::model::{Case, Cue, Item, Moment, Trigger, When};
 use crate::case::parts::{Fault, FaultKind, Network, Point, Target};
 use crate::case::spec::Spec;
-use crate::case::stored::{Case, ids, knobs};
+use crate::case::{ids, knobs};
 use crate::vocabulary::{Channel, NodeId, PPM, Time};
 
 /// What a variant looks for.
@@ -93,9 +93,9 @@ impl Draw<'_> {
         let restart = |id| {
             let (nth, point) = (stream.between(&(1..=3)) as u32, Point::AfterNs(stream.between(&after_ns)));
             let trigger = is_aimed.then_some(Trigger { cue: Cue::Moment(moment), node: Some(node), nth, point });
-            let onset = Onset { time: Time::from_nanos(stream.below(safety_ns)), trigger };
+            let when = When { time: Time::from_nanos(stream.below(safety_ns)), trigger };
             let fault = self.one_fault(&mut stream, &[(Fault::Crash, 31), (Fault::Stop, 1)])?;
-            Some(Item { id, ..Item::inject(fault, onset, Target::Node(node), Some(DOWN_NS)) })
+            Some(Item::new(when, fault, Target::Node(node)).lasting_ns(DOWN_NS).with_id(id))
         };
         ids::SINGLE.take(count as usize).filter_map(restart).collect()
     }

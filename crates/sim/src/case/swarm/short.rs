@@ -6,9 +6,9 @@ use super::aimed::Series;
 use super::bursts::Bursts;
 use super::targets::{between, link, rack, side};
 use super::{Draw, MICROSECOND, MILLISECOND, SECOND};
-use crate::case::model::{Cue, Item, Onset, Trigger};
+use crate::case::ids;
+use crate::case::model::{Cue, Item, Trigger, When};
 use crate::case::parts::{Fault, FaultKind, Harm, Point, Target, TargetShape};
-use crate::case::stored::ids;
 use crate::case::stream::Stream;
 use crate::vocabulary::{NodeId, PPM, Time};
 
@@ -101,8 +101,8 @@ impl Draw<'_> {
         let strike = |index: u64| {
             let mut stream = self.stream(kind.name(), &index.to_string());
             let lasts_ns = stream.octaves(&(10 * MILLISECOND..=longest_ns));
-            let onset = self.onset(&mut stream, safety_ns);
-            let target = match (kind.target_shape(), &onset.trigger) {
+            let when = self.when(&mut stream, safety_ns);
+            let target = match (kind.target_shape(), &when.trigger) {
                 (Some(TargetShape::Rack), _) => rack(&mut stream, nodes),
                 (Some(TargetShape::Groups), _) => between(&mut stream, nodes),
                 (Some(TargetShape::Session), _) => link(&mut stream, nodes, clients),
@@ -114,7 +114,7 @@ impl Draw<'_> {
                 (_, None) => Target::Node(nodes[stream.below(nodes.len() as u64) as usize]),
             };
             let fault = Fault::drawn(kind, &mut stream).expect("`FaultKind::PLANNED` has only planned kinds");
-            Item::inject(fault, onset, target, Some(lasts_ns).filter(|_| fault.lasts()))
+            Item::new(when, fault, target).lasting_ns(Some(lasts_ns).filter(|_| fault.lasts()))
         };
         (0..count).map(strike).collect()
     }
@@ -202,19 +202,19 @@ impl Draw<'_> {
         }
         let count = 1 + stream.below(BLACKOUTS_MAX);
         let blackout = |_| {
-            let (onset, down_ns) = (self.onset(&mut stream, safety_ns), stream.octaves(&(MILLISECOND..=SECOND)));
-            Item::inject(Fault::Crash, onset, Target::Nodes(nodes.to_vec()), Some(down_ns))
+            let (when, down_ns) = (self.when(&mut stream, safety_ns), stream.octaves(&(MILLISECOND..=SECOND)));
+            Item::new(when, Fault::Crash, Target::Nodes(nodes.to_vec())).lasting_ns(down_ns)
         };
         (0..count).map(blackout).collect()
     }
 
-    fn onset(&self, stream: &mut Stream, safety_ns: u64) -> Onset {
+    fn when(&self, stream: &mut Stream, safety_ns: u64) -> When {
         let triggers = &self.spec.triggers;
         let time = Time::from_nanos(stream.below(safety_ns));
         if triggers.is_empty() || !stream.chance(TRIGGERED_PPM) {
-            return Onset::at(time);
+            return When::at(time);
         }
-        let cue = Cue::Fact(triggers[stream.below(triggers.len() as u64) as usize].to_owned());
+        let cue = Cue::labelled(triggers[stream.below(triggers.len() as u64) as usize]);
         // Most runs have few elections and hardly a log truncation, so an item for the fortieth one would never strike.
         // Half of the items start to count at a random time, so late facts are struck as well.
         let from = if stream.chance(PPM / 2) { time } else { Time::ZERO };
@@ -224,12 +224,12 @@ impl Draw<'_> {
         } else {
             Point::AfterNs(stream.octaves(&(MICROSECOND..=50 * MILLISECOND)))
         };
-        Onset::on(Trigger { cue, node: None, nth, point }, from)
+        When::on(Trigger { cue, node: None, nth, point }, from)
     }
 }
 
 fn at(at_ns: u64, target: Target, fault: Fault, lasts_ns: Option<u64>) -> Item {
-    Item::inject(fault, Onset::at(Time::from_nanos(at_ns)), target, lasts_ns)
+    Item::at(Time::from_nanos(at_ns), fault, target).lasting_ns(lasts_ns)
 }
 
 /// Draws `count` increasing times with random gaps. The first one is below `bound_ns`.

@@ -8,9 +8,9 @@ use std::ops::RangeInclusive;
 
 use super::targets::members;
 use super::{Draw, MICROSECOND, MILLISECOND, SECOND};
-use crate::case::model::{Aim, Cue, Item, Moment, Onset, Plan, Trigger};
+use crate::case::ids;
+use crate::case::model::{Aim, Cue, Item, Moment, Plan, Trigger, When};
 use crate::case::parts::{Fault, Point, Target};
-use crate::case::stored::ids;
 use crate::case::stream::Stream;
 use crate::vocabulary::{NodeId, PPM, Time};
 
@@ -36,12 +36,12 @@ const TESTS_MAX: u64 = 8;
 impl Draw<'_> {
     /// Gives a third of the timed faults of one node a role of its group as their target.
     pub(super) fn aim_at_role(&self, item: &mut Item) {
-        let (None, Aim::Processes([node])) = (&item.onset.trigger, item.aim()) else { return };
+        let (None, Aim::Processes([node])) = (&item.when.trigger, item.aim()) else { return };
         let roles = self.spec.faults.operator.roles.iter().filter(|(_, nodes)| nodes.contains(node));
         let roles: Vec<&str> = roles.map(|(role, _)| role.as_str()).collect();
         let mut stream = self.stream("role", &item.id.to_string());
         if let Some(role) = stream.one_of(&roles).filter(|_| stream.chance(PPM / 3)) {
-            (item.role, item.target) = (Some(role.to_owned()), Target::Subject);
+            item.target = Target::Role(role.to_owned());
         }
     }
 
@@ -58,8 +58,8 @@ impl Draw<'_> {
         stream.choose(&mut starts, AT_LINES_MAX);
         starts.insert(0, Time::from_nanos(stream.below(main.heal.at_ns.as_nanos())));
         let draw = |(id, from)| {
-            let onset = rare_line(&mut stream, None, from, 15);
-            self.aimed_fault(&mut stream, id, onset, Target::Subject)
+            let when = rare_line(&mut stream, None, from, 15);
+            self.aimed_fault(&mut stream, id, when, Target::Subject)
         };
         ids::AT_LINES.zip(starts).take(AT_LINES_MAX).filter_map(draw).collect()
     }
@@ -81,7 +81,7 @@ impl Draw<'_> {
             let (down_ns, cut_ns) = (stream.octaves(&LASTS_NS), stream.octaves(&CUT_NS));
             let fault = self.one_fault(&mut stream, &[(Fault::Crash, 1), (Fault::Partition, 1)])?;
             let lasts_ns = if fault == Fault::Partition { cut_ns } else { down_ns };
-            Some(Item { id, ..Item::inject(fault, Onset::on(trigger, from), Target::Subject, Some(lasts_ns)) })
+            Some(Item::new(When::on(trigger, from), fault, Target::Subject).lasting_ns(lasts_ns).with_id(id))
         };
         ids::AT_ANSWERS.zip(nodes).filter_map(draw).collect()
     }
@@ -91,7 +91,7 @@ impl Draw<'_> {
         let mut stream = self.stream("swarm", "interruptions");
         let is_on = stream.chance(PPM / 2);
         // A seed can have dozens of test commands.
-        let commands = of_operator.iter().filter_map(|item| item.command.as_deref());
+        let commands = of_operator.iter().filter_map(|item| item.action.command());
         let tests = commands.filter_map(|command| self.spec.faults.operator.test_named(command)).count() as u64;
         let draw = |(id, item): (u32, &Item)| {
             if !is_on || stream.chance(PPM / 2) {
@@ -102,47 +102,47 @@ impl Draw<'_> {
             }
             // A command can also make other nodes work.
             let own = if let Target::Node(node) = item.target { Some(node) } else { None };
-            let (node, from) = (own.filter(|node| nodes.contains(node) && stream.chance(PPM / 3 * 2)), item.onset.time);
+            let (node, from) = (own.filter(|node| nodes.contains(node) && stream.chance(PPM / 3 * 2)), item.when.time);
             // A partition would strike a spared node too.
             let spared = &self.spec.faults.spared;
             let node = if spared.is_empty() { node } else { node.or_else(|| stream.one_of(nodes)) };
             let is_spared = |role: &str| {
                 self.spec.faults.operator.roles.iter().any(|(name, ids)| name == role && spared.contains(&ids[0]))
             };
-            let (onset, target, role) = match stream.below(3) {
+            let (when, target) = match stream.below(3) {
                 0 => {
-                    let onset = Onset::at(from.plus_nanos(stream.octaves(&(MILLISECOND..=SECOND))));
-                    match item.role.clone().filter(|role| !is_spared(role)) {
-                        Some(role) => (onset, Target::Subject, Some(role)),
-                        None => (onset, Target::Node(node.or_else(|| stream.one_of(nodes))?), None),
+                    let when = When::at(from.plus_nanos(stream.octaves(&(MILLISECOND..=SECOND))));
+                    match item.role().filter(|role| !is_spared(role)) {
+                        Some(_) => (when, item.target.clone()),
+                        None => (when, Target::Node(node.or_else(|| stream.one_of(nodes))?)),
                     }
                 }
-                1 if self.plans.strikes_at_lines => (rare_line(&mut stream, node, from, 7), Target::Subject, None),
-                _ => (disk_request(&mut stream, node, from), Target::Subject, None),
+                1 if self.plans.strikes_at_lines => (rare_line(&mut stream, node, from, 7), Target::Subject),
+                _ => (disk_request(&mut stream, node, from), Target::Subject),
             };
-            Some(Item { role, ..self.aimed_fault(&mut stream, id, onset, target)? })
+            self.aimed_fault(&mut stream, id, when, target)
         };
         ids::INTERRUPTIONS.zip(of_operator).filter_map(draw).collect()
     }
 
-    fn aimed_fault(&self, stream: &mut Stream, id: u32, onset: Onset, target: Target) -> Option<Item> {
+    fn aimed_fault(&self, stream: &mut Stream, id: u32, when: When, target: Target) -> Option<Item> {
         let lasts_ns = Some(stream.octaves(&LASTS_NS));
-        Some(Item { id, ..Item::inject(self.one_fault(stream, &WEIGHTS)?, onset, target, lasts_ns) })
+        Some(Item::new(when, self.one_fault(stream, &WEIGHTS)?, target).lasting_ns(lasts_ns).with_id(id))
     }
 }
 
 /// A line either reports what is done, or announces it. So most faults strike a little later.
-fn rare_line(stream: &mut Stream, node: Option<NodeId>, from: Time, nth_max: u64) -> Onset {
+fn rare_line(stream: &mut Stream, node: Option<NodeId>, from: Time, nth_max: u64) -> When {
     let point = match stream.chance(PPM / 4) {
         true => Point::AfterNs(stream.octaves(&(100 * MICROSECOND..=100 * MILLISECOND))),
         false => Point::Effects(stream.octaves(&(0..=7)) as u32),
     };
-    Onset::on(Trigger { cue: Cue::Line(None), node, nth: stream.octaves(&(1..=nth_max)) as u32, point }, from)
+    When::on(Trigger { cue: Cue::Line(None), node, nth: stream.octaves(&(1..=nth_max)) as u32, point }, from)
 }
 
-fn disk_request(stream: &mut Stream, node: Option<NodeId>, from: Time) -> Onset {
+fn disk_request(stream: &mut Stream, node: Option<NodeId>, from: Time) -> When {
     let (moment, nth_max) =
         [(Moment::Sync, 15), (Moment::Sync, 15), (Moment::Write, 31), (Moment::Rename, 3)][stream.below(4) as usize];
     let (nth, point) = (stream.octaves(&(1..=nth_max)) as u32, Point::Effects(stream.below(3) as u32));
-    Onset::on(Trigger { cue: Cue::Moment(moment), node, nth, point }, from)
+    When::on(Trigger { cue: Cue::Moment(moment), node, nth, point }, from)
 }

@@ -5,7 +5,7 @@
 
 use std::ops::{Range, RangeInclusive};
 
-use crate::case::stored::ids;
+use crate::case::ids;
 use crate::case::stream::Stream;
 use crate::vocabulary::PPM;
 

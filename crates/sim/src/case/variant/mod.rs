@@ -10,13 +10,13 @@ use std::ops::RangeInclusive;
 use self::load::{renew_load, thin_load};
 pub use self::strike::Strike;
 use self::strike::{AFTER, BEFORE, Blow, Length};
-use super::model::{Action, Cue, DependencyFault, Item, Onset, Plan, Trigger};
+use super::ids;
+use super::knobs::{BRIEF, BULK_BYTES, CALM, OPERATION_MIX, PERIODIC_REQUEST, SUITE_MS, VERSIONS_BEHIND};
+use super::model::{Action, Case, Cue, DependencyFault, Item, Trigger, When};
 use super::operator::Site;
 use super::parts::{Fault, FaultKind, ItemOutcome, Point, Target};
 use super::point::Occurrence;
 use super::spec::Spec;
-use super::stored::knobs::{BRIEF, BULK_BYTES, CALM, OPERATION_MIX, PERIODIC_REQUEST, SUITE_MS, VERSIONS_BEHIND};
-use super::stored::{Case, ids};
 use super::stream::Stream;
 use super::style::Plans;
 use super::swarm::everyday::vanishings;
@@ -147,9 +147,9 @@ pub fn make_calm(spec: &Spec, case: &mut Case) {
 }
 
 /// Whether an item disturbs the system. A reseed does not, and a test command is the load.
-pub fn is_disturbance(spec: &Spec, item: &super::stored::Item) -> bool {
-    let is_test = item.command().is_some_and(|command| spec.faults.operator.test_named(command).is_some());
-    !is_test && !matches!(item.action(), Action::Reseed(..))
+pub fn is_disturbance(spec: &Spec, item: &Item) -> bool {
+    let is_test = item.action.command().is_some_and(|command| spec.faults.operator.test_named(command).is_some());
+    !is_test && !matches!(item.action, Action::Reseed { .. })
 }
 
 /// Whether each node of a case must go on with its periodic requests after the heal.
@@ -157,11 +157,9 @@ pub fn is_disturbance(spec: &Spec, item: &super::stored::Item) -> bool {
 /// Nobody can call a node that stays down. An operator may stop a schedule or change its requests, and a schedule by the wall clock may
 /// rightly wait after a jump.
 pub fn demands_periodic_requests(spec: &Spec, case: &Case) -> bool {
-    let is_excuse = |stored: &super::stored::Item| match Item::decode(stored) {
-        Item { action: Action::Run | Action::ChangeMember(_) | Action::ChangeVersion(_), .. } => {
-            is_disturbance(spec, stored)
-        }
-        item => item.outlasts_heal || item.kind() == Some(FaultKind::WallJump),
+    let is_excuse = |item: &Item| match item.action {
+        Action::Run(_) | Action::ChangeMember(_) | Action::ChangeVersion(_) => is_disturbance(spec, item),
+        _ => item.outlasts_heal || item.kind() == Some(FaultKind::WallJump),
     };
     let heals_all = case.plan.heal.core.as_ref() == Some(&case.nodes) && spec.faults.operator.pools.is_empty();
     // Only a scenario file has a property that can wait for a request.
@@ -169,15 +167,15 @@ pub fn demands_periodic_requests(spec: &Spec, case: &Case) -> bool {
 }
 
 /// Whether the sweep has added an item to its case.
-pub fn is_swept(item: &super::stored::Item) -> bool {
+pub fn is_swept(item: &Item) -> bool {
     ids::SWEPT.contains(&item.id)
 }
 
 /// Returns the points at which the sweep has added faults to a case.
 pub fn struck_points(case: &Case) -> Vec<String> {
-    let added = case.plan.items.iter().filter(|item| is_swept(item)).map(Item::decode);
-    let point = |item: Item| match item.action {
-        Action::Hold => Some(format!("the start of {}", item.command?)),
+    let added = case.plan.items.iter().filter(|item| is_swept(item));
+    let point = |item: &Item| match &item.action {
+        Action::Hold(work) => Some(format!("the start of {work}")),
         _ => item.point().map(str::to_owned),
     };
     added.filter_map(point).collect()
@@ -190,7 +188,7 @@ impl Base {
             ItemOutcome::Fired(time) => Some(Time::from_duration(*time - origin)),
             ItemOutcome::Withheld(_) | ItemOutcome::Never => None,
         };
-        let items = case.plan.items.iter().map(Item::decode).zip(outcomes.iter().map(strike)).collect();
+        let items = case.plan.items.iter().cloned().zip(outcomes.iter().map(strike)).collect();
         Base { case, items }
     }
 
@@ -241,11 +239,11 @@ impl Base {
         let (added, effect_ns) = self.items_of(spec, at, strike, &mut Stream::new(seed, "sweep", "lengths"));
         let sequel = strike.sequel(spec, sequel);
         let end = |item: &Item| {
-            let delay_ns = match item.onset.trigger {
+            let delay_ns = match item.when.trigger {
                 Some(Trigger { point: Point::AfterNs(delay_ns), .. }) => delay_ns,
                 _ => 0,
             };
-            item.onset.time.max(at.time).plus_nanos(delay_ns).plus_nanos(item.lasts_ns.unwrap_or(0))
+            item.when.time.max(at.time).plus_nanos(delay_ns).plus_nanos(item.lasts_ns.unwrap_or(0))
         };
         let fault = at.time..added.iter().map(end).fold(at.time.plus_nanos(effect_ns), Time::max);
         let later = match strike.blow {
@@ -266,10 +264,10 @@ impl Base {
         items.extend(added.into_iter().map(|item| Item { id: free.next().expect("the base admits it"), ..item }));
         let free = ids::SEQUELS.filter(|id| self.before(at).all(|item| item.id != *id));
         items.extend(
-            later.into_iter().filter(|item| item.onset.time < heal).zip(free).map(|(item, id)| Item { id, ..item }),
+            later.into_iter().filter(|item| item.when.time < heal).zip(free).map(|(item, id)| Item { id, ..item }),
         );
         case.plan.heal.at_ns = heal;
-        case.plan = Plan { heal: case.plan.heal, items }.encode();
+        case.plan.items = items;
         // An operation at the very time of the point may be the one that passes it.
         let end_of_load = match (sequel, tail) {
             (Sequel::Quiet, Tail::Short) => at.time.plus_nanos(1),
@@ -289,7 +287,7 @@ impl Base {
     fn sequel(&self, spec: &Spec, at: &Occurrence, fault: &[Item], end: Time, sequel: Sequel) -> Vec<Item> {
         let mut items = Vec::new();
         match (sequel, fault, fault.iter().find(|item| restarts(item) > 0)) {
-            (Sequel::Repeat, [item @ Item { onset: Onset { trigger: Some(trigger), time }, .. }], _) => {
+            (Sequel::Repeat, [item @ Item { when: When { trigger: Some(trigger), time }, .. }], _) => {
                 // One replica that retries at once would otherwise take all repetitions.
                 let replicas = at.passage.replicas.iter().flat_map(|all| all.iter().copied());
                 let present = Vec::from_iter(replicas.filter(|id| self.case.nodes.contains(id)).take(REPLICAS_MAX));
@@ -297,8 +295,8 @@ impl Base {
                 for more in 1..if restarts(item) > 0 { REPEATED_RESTARTS } else { REPETITIONS } {
                     for &node in &nodes {
                         let nth = if node.is_some_and(|it| it != at.subject) { more } else { trigger.nth + more };
-                        let onset = Onset::on(Trigger { node, nth, ..trigger.clone() }, *time);
-                        items.push(Item { onset, ..item.clone() });
+                        let when = When::on(Trigger { node, nth, ..trigger.clone() }, *time);
+                        items.push(Item { when, ..item.clone() });
                     }
                 }
             }
@@ -309,7 +307,7 @@ impl Base {
                 let choose = |ids: &[NodeId]| if ids.contains(&node) { node } else { ids[0] };
                 items.extend(commands.zip(&mut times).map(|((command, site), time)| site.item(command, time, choose)));
                 items.extend(times.next().map(|time| Item {
-                    onset: Onset::at(time),
+                    when: When::at(time),
                     target: Target::Node(node),
                     ..restart.clone()
                 }));
@@ -339,18 +337,17 @@ impl Base {
     fn later_tests(&self, spec: &Spec, at: &Occurrence, heal: Time) -> impl Iterator<Item = Item> {
         let later = self.items.iter().filter(|(_, struck)| struck.is_none_or(|time| time > at.time));
         later.filter_map(move |(item, _)| {
-            let (_, test) = spec.faults.operator.test_named(item.command.as_deref()?)?;
-            let time = if test.prefix.is_last() { Time::from_nanos(heal.as_nanos() - 1) } else { item.onset.time };
-            (at.time < time && time < heal).then(|| Item { onset: Onset::at(time), ..item.clone() })
+            let (_, test) = spec.faults.operator.test_named(item.action.command()?)?;
+            let time = if test.prefix.is_last() { Time::from_nanos(heal.as_nanos() - 1) } else { item.when.time };
+            (at.time < time && time < heal).then(|| Item { when: When::at(time), ..item.clone() })
         })
     }
 
     /// Returns the items of a fault, and the time that a fault without a duration needs before the heal.
     fn items_of(&self, spec: &Spec, at: &Occurrence, strike: &Strike, stream: &mut Stream) -> (Vec<Item>, u64) {
         // Any process may pass the point, so that the item stays right if the shrinker lets another node lead.
-        let on = |point| {
-            Onset::on(Trigger { cue: Cue::Point(at.key().to_owned()), node: None, nth: at.nth, point }, at.from)
-        };
+        let on =
+            |point| When::on(Trigger { cue: Cue::Point(at.key().to_owned()), node: None, nth: at.nth, point }, at.from);
         let long_ns = stream.between(&match (strike.length, plans(spec).longest_timeout.map(nanos)) {
             (Length::Second, _) => SECOND_NS,
             (Length::Timeout, Some(ns)) => ns.saturating_add(ns / 4)..=ns.saturating_mul(2),
@@ -359,55 +356,54 @@ impl Base {
         });
         let long_ns = long_ns.min(self.latest_heal(spec).as_nanos().saturating_sub(at.time.as_nanos()).max(2));
         let (down_ns, error_ns) = (stream.between(&DOWN_NS), stream.octaves(&ERROR_NS));
-        let inject = |fault, onset, target| {
+        let inject = |fault, when, target| {
             let lasts_ns = match fault {
                 Fault::Crash | Fault::Stop => down_ns,
                 // A sync takes at most one and a half times the mean.
-                Fault::IoError => error_ns.max(2 * self.case.settings().speed.sync_ns),
+                Fault::IoError => error_ns.max(2 * self.case.speed().sync_ns),
                 _ => long_ns,
             };
-            Item::inject(fault, onset, target, Some(lasts_ns))
+            Item::new(when, fault, target).lasting_ns(lasts_ns)
         };
         // The node must know of a hold before its thread gets there, so this item has a time. At the very time of the point, the event
         // that wakes the thread would come first, and the hold would take the next occurrence.
-        let just_before = Onset::at(Time::from_nanos(at.time.as_nanos().saturating_sub(1)));
-        let hold = |lasts_ns| Item {
-            command: Some(at.object().to_owned()),
-            ..Item::new(Action::Hold, just_before.clone(), Target::Node(at.subject), Some(lasts_ns))
+        let just_before = When::at(Time::from_nanos(at.time.as_nanos().saturating_sub(1)));
+        let hold = |lasts_ns: u64| {
+            Item::new(just_before.clone(), Action::Hold(at.object().to_owned()), at.subject).lasting_ns(lasts_ns)
         };
         let items = match strike.blow {
             Blow::Own(fault, point) => vec![inject(fault, on(point), Target::Subject)],
             Blow::Peer(fault) => vec![inject(fault, on(BEFORE), Target::Node(at.passage.peer.expect("it is allowed")))],
             Blow::StopGracefully { is_of_peer } => {
-                let (onset, target) = match at.passage.peer.filter(|_| is_of_peer) {
+                let (when, target) = match at.passage.peer.filter(|_| is_of_peer) {
                     Some(peer) => (on(BEFORE), Target::Node(peer)),
                     None => (on(AFTER), Target::Subject),
                 };
-                vec![Item::new(Action::StopGracefully, onset, target, Some(down_ns))]
+                vec![Item::new(when, Action::StopGracefully, target).lasting_ns(down_ns)]
             }
-            Blow::Reset | Blow::Vanish(_) => vec![Item::inject(Fault::SessionReset, on(BEFORE), Target::Subject, None)],
+            Blow::Reset | Blow::Vanish(_) => vec![Item::new(on(BEFORE), Fault::SessionReset, Target::Subject)],
             Blow::Dependency(fault) => {
-                vec![Item::new(Action::FailDependency(fault), on(BEFORE), Target::Subject, None)]
+                vec![Item::new(on(BEFORE), Action::FailDependency(fault), Target::Subject)]
             }
-            Blow::StepClocks(by_ns) => vec![Item::inject(Fault::WallJump { by_ns }, on(BEFORE), Target::All, None)],
+            Blow::StepClocks(by_ns) => vec![Item::new(on(BEFORE), Fault::WallJump { by_ns }, Target::All)],
             Blow::Delay => {
                 let link = Target::Link { from: at.subject, to: at.passage.peer.expect("a connection has a peer") };
                 vec![inject(Fault::Clog, on(BEFORE), link)]
             }
             Blow::ThenCrash(fault) => {
-                let first = Item::inject(fault, on(BEFORE), Target::Subject, Some(long_ns / 2 + 1));
+                let first = Item::new(on(BEFORE), fault, Target::Subject).lasting_ns(long_ns / 2 + 1);
                 vec![first, inject(Fault::Crash, on(Point::AfterNs(long_ns / 2)), Target::Subject)]
             }
             Blow::Hold => vec![hold(long_ns)],
             Blow::HoldAndCrash => {
-                let crash = Onset::at(at.time.plus_nanos(long_ns / 2));
+                let crash = When::at(at.time.plus_nanos(long_ns / 2));
                 vec![hold(long_ns / 2 + 1), inject(Fault::Crash, crash, Target::Node(at.subject))]
             }
             Blow::Run(position) => {
                 let (command, site) = &spec.faults.operator.commands[position];
                 let item = site.item(command, at.time, |ids| ids[0]);
                 let runs_here = matches!(site, Site::OneOf(ids) if ids.contains(&at.subject));
-                vec![Item { onset: on(AFTER), target: if runs_here { Target::Subject } else { item.target }, ..item }]
+                vec![Item { when: on(AFTER), target: if runs_here { Target::Subject } else { item.target }, ..item }]
             }
         };
         let effect_ns = match strike.blow {

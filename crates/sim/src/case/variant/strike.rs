@@ -1,14 +1,14 @@
 //! The faults that a variant can have at each kind of point.
 
 use super::{MINUTE_NS, SECOND, Sequel, plans};
+use crate::case::knobs::{
+    SIGTERM_PPM, WITHOUT_CLOCK_STEP, WITHOUT_ERROR_RESPONSE, WITHOUT_LONG_DELAY, WITHOUT_REPETITION,
+    WITHOUT_SHORT_DELAY, WITHOUT_SILENT_CONNECTION, WITHOUT_TRUNCATED_RESPONSE,
+};
 use crate::case::model::DependencyFault;
 use crate::case::parts::{Fault, FaultKind, Point};
 use crate::case::point::{Occurrence, PointKind};
 use crate::case::spec::{Expansion, Spec};
-use crate::case::stored::knobs::{
-    SIGTERM_PPM, WITHOUT_CLOCK_STEP, WITHOUT_ERROR_RESPONSE, WITHOUT_LONG_DELAY, WITHOUT_REPETITION,
-    WITHOUT_SHORT_DELAY, WITHOUT_SILENT_CONNECTION, WITHOUT_TRUNCATED_RESPONSE,
-};
 use crate::vocabulary::nanos;
 
 /// What a [`Strike`] does at its point.
@@ -303,8 +303,8 @@ impl Blow {
     /// The faults of the subject and of its peer.
     pub(super) fn kinds(self) -> [Option<FaultKind>; 2] {
         match self {
-            Blow::Own(fault, _) => [fault.kind(), None],
-            Blow::Peer(fault) => [None, fault.kind()],
+            Blow::Own(fault, _) => [Some(fault.kind()), None],
+            Blow::Peer(fault) => [None, Some(fault.kind())],
             Blow::StopGracefully { is_of_peer: false } => [Some(FaultKind::Stop), None],
             Blow::StopGracefully { is_of_peer: true } => [None, Some(FaultKind::Stop)],
             Blow::Reset | Blow::Dependency(_) | Blow::Vanish(_) => [Some(FaultKind::SessionReset); 2],
@@ -312,7 +312,7 @@ impl Blow {
             Blow::StepClocks(_) => [Some(FaultKind::WallJump), None],
             Blow::Hold => [Some(FaultKind::Pause), None],
             // Both faults strike the subject.
-            Blow::ThenCrash(fault) => [fault.kind(), Some(FaultKind::Crash)],
+            Blow::ThenCrash(fault) => [Some(fault.kind()), Some(FaultKind::Crash)],
             Blow::HoldAndCrash => [Some(FaultKind::Pause), Some(FaultKind::Crash)],
             Blow::Run(_) => [None; 2],
         }

@@ -43,20 +43,23 @@ fn with_tail(restarts_max: u32, name: &str, sequel: Sequel, tail: Tail) -> Case 
 }
 
 fn actions(case: &Case) -> Vec<Action> {
-    case.plan.items.iter().map(|item| item.action()).collect()
+    case.plan.items.iter().map(|item| item.action.clone()).collect()
 }
 
 #[test]
 fn second_restart_follows_each_command_and_precedes_the_heal() {
     let (case, crash) = (variant(2, "crash", Sequel::Restart), Action::Inject(Fault::Crash));
-    assert_eq!(actions(&case), [crash, Action::Run, crash]);
-    let last = Item::decode(&case.plan.items[2]);
-    assert_eq!(last.onset.time.plus_nanos(last.lasts_ns.unwrap() + RECOVERY_NS), case.plan.heal.at_ns);
+    assert_eq!(actions(&case), [crash.clone(), Action::Run("backup".into()), crash]);
+    let last = &case.plan.items[2];
+    assert_eq!(last.when.time.plus_nanos(last.lasts_ns.unwrap() + RECOVERY_NS), case.plan.heal.at_ns);
 }
 
 #[test]
 fn sequels_keep_to_the_limit_for_restarts() {
-    assert_eq!(actions(&variant(1, "crash", Sequel::Restart)), [Action::Inject(Fault::Crash), Action::Run]);
+    assert_eq!(
+        actions(&variant(1, "crash", Sequel::Restart)),
+        [Action::Inject(Fault::Crash), Action::Run("backup".into())]
+    );
     assert_eq!([2, 20].map(|most| variant(most, "crash", Sequel::Repeat).plan.items.len()), [2, 3]);
 }
 
@@ -81,8 +84,8 @@ fn calm_run_has_the_newest_version() {
 #[test]
 fn crash_comes_within_its_stall() {
     let case = variant(1, "stall and crash", Sequel::None);
-    let [stall, crash] = [0, 1].map(|at| Item::decode(&case.plan.items[at]));
-    let Point::AfterNs(delay_ns) = crash.onset.trigger.unwrap().point else { panic!("the crash waits") };
+    let [stall, crash] = [0, 1].map(|at| case.plan.items[at].clone());
+    let Point::AfterNs(delay_ns) = crash.when.trigger.unwrap().point else { panic!("the crash waits") };
     assert!(delay_ns < stall.lasts_ns.unwrap() && Time::from_nanos(SECOND + delay_ns) < case.plan.heal.at_ns);
 }
 

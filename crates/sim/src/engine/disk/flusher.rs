@@ -6,7 +6,8 @@ use std::collections::VecDeque;
 
 use super::Disk;
 use super::stamp::Stamp;
-use crate::case::model::Settings;
+use crate::case::knobs::WRITEBACK;
+use crate::case::model::Case;
 use crate::case::parts::CrashModel;
 use crate::vocabulary::{Request, Time};
 
@@ -26,8 +27,9 @@ pub(crate) struct Flusher {
 
 impl Flusher {
     /// Returns none if the case has no writeback clock.
-    pub(crate) fn of(settings: &Settings) -> Option<Flusher> {
-        (settings.has_writeback && settings.crash_model != Some(CrashModel::Posix)).then(Flusher::default)
+    pub(crate) fn of(case: &Case) -> Option<Flusher> {
+        (case.knob_if_on(WRITEBACK).is_some() && case.settings.crash_model != Some(CrashModel::Posix))
+            .then(Flusher::default)
     }
 
     pub(crate) fn record(&mut self, change: Stamp, now: Time) {

@@ -56,7 +56,8 @@ use self::misread::Misreading;
 pub(crate) use self::misread::{Misread, ReadTrap};
 pub(crate) use self::stamp::Stamp;
 pub(crate) use self::tree::{Action, DIRECTORY, Edit, Entry};
-use crate::case::model::Settings;
+use crate::case::knobs::DELAYED_APPENDS;
+use crate::case::model::Case;
 use crate::case::parts::CrashModel;
 use crate::engine::panics::not_simulated;
 use crate::event::NameChange;
@@ -165,8 +166,8 @@ impl<F> CrashLosses<F> {
 }
 
 impl<F> Disk<F> {
-    pub(crate) fn of(settings: &Settings) -> Disk<F> {
-        Disk { delays_appends: settings.delays_appends, ..Disk::new(settings.crash_model) }
+    pub(crate) fn of(case: &Case) -> Disk<F> {
+        Disk { delays_appends: case.knob_if_on(DELAYED_APPENDS).is_some(), ..Disk::new(case.settings.crash_model) }
     }
 
     pub(crate) fn new(model: Option<CrashModel>) -> Disk<F> {

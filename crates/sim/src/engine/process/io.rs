@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use super::effects::{Effect, Effects, Rare};
 use super::host::{Cluster, HostState};
-use crate::case::stored::knobs::is_learned;
+use crate::case::knobs::is_learned;
+use crate::case::model::Settings;
 use crate::engine::clock::Clock;
 use crate::engine::disk::Condition;
 use crate::engine::flight::Flights;
@@ -112,6 +113,11 @@ impl<P: Protocol> Io<'_, P> {
     /// The virtual time until the heal; zero after that. Like [`is_healed`](Self::is_healed), this is for clients.
     pub fn until_heal(&self) -> Duration {
         self.cluster.heal_at.as_duration().saturating_sub(self.clock.1.as_duration())
+    }
+
+    /// The rules under which the case runs.
+    pub fn settings(&self) -> &Settings {
+        &self.cluster.settings
     }
 
     /// The value of one of the scenario's knobs.

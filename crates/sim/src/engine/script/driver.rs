@@ -6,7 +6,7 @@ use std::any::Any;
 use std::cell::RefCell;
 use std::panic::{self, AssertUnwindSafe, Location};
 
-use crate::case::stored::labels::SCRIPT;
+use crate::case::labels::SCRIPT;
 use crate::engine::panics::{self, NOT_SIMULATED, Panicked};
 use crate::engine::system::Types;
 use crate::engine::world::{Envelope, Pending, Shell, State, World};

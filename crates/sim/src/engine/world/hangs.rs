@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{Host, Shell, State};
-use crate::case::stored::labels::RECOVERY;
+use crate::case::labels::RECOVERY;
 use crate::engine::disk::Condition;
 use crate::judge::claim::Claim;
 use crate::judge::context::RunContext;

@@ -14,8 +14,8 @@ impl State {
     }
 
     /// Whether an item is such a fault.
-    pub(super) fn is_interference(&self, action: Action) -> bool {
-        action == Action::Hold || (action.fault() == Some(Fault::SessionReset) && self.has_connections())
+    pub(super) fn is_interference(&self, action: &Action) -> bool {
+        matches!(action, Action::Hold(_)) || (action.fault() == Some(Fault::SessionReset) && self.has_connections())
     }
 
     /// Lets an item reach these processes. That takes an event of its own, because the item may strike between two effects. A reset
@@ -30,10 +30,9 @@ impl dyn Shell {
     pub(super) fn interfere(&mut self, slot: Slot, index: usize) {
         let (item, state) = (&self.case.plan.items[index], &self.items[index]);
         let interference = match item.action {
-            Action::Hold => Interference::Hold {
-                work: item.command.clone().expect("a hold names its work"),
-                lasts_ns: self.clamp_hold(item.lasts_ns.unwrap_or(u64::MAX)),
-            },
+            Action::Hold(ref work) => {
+                Interference::Hold { work: work.clone(), lasts_ns: self.clamp_hold(item.lasts_ns.unwrap_or(u64::MAX)) }
+            }
             // A sender that vanishes gets the reset below.
             Action::FailDependency(fault)
                 if let Message { receiver, connection, place, .. } =

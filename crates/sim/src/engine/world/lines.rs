@@ -51,7 +51,7 @@ impl State {
         let mut all = mem::take(&mut self.lines.waiting);
         all.retain_mut(|waiting| {
             let item = &case.plan.items[waiting.item];
-            let Some(Trigger { cue: Cue::Line(ref wanted), node, nth, point }) = item.onset.trigger else {
+            let Some(Trigger { cue: Cue::Line(ref wanted), node, nth, point }) = item.when.trigger else {
                 unreachable!("the item waits for a line")
             };
             if self.now() < waiting.from || node.is_some_and(|node| node != self.id(slot)) {

@@ -76,7 +76,7 @@ use crate::case::fit::CaseError;
 use crate::case::model::{Case, Speed};
 use crate::case::parts::{FaultKinds, ItemOutcome};
 use crate::case::spec::{Faults, Limits};
-use crate::case::stored;
+
 use crate::engine::by_name::ByName;
 use crate::engine::clock::Clock;
 use crate::engine::closures::Inspection;
@@ -365,18 +365,14 @@ impl<S: Types> World<S> {
     ///
     /// # Errors
     /// Returns a [`CaseError`] if the case does not fit the scenario.
-    pub fn new(system: &System<S>, case: &stored::Case) -> Result<World<S>, CaseError> {
+    pub fn new(system: &System<S>, case: &Case) -> Result<World<S>, CaseError> {
         World::with_context(system, case, RunContext::default())
     }
 
-    pub(crate) fn with_context(
-        system: &System<S>,
-        case: &stored::Case,
-        context: RunContext,
-    ) -> Result<World<S>, CaseError> {
+    pub(crate) fn with_context(system: &System<S>, case: &Case, context: RunContext) -> Result<World<S>, CaseError> {
         let has_streams = <MessageOf<S>>::CHANNELS.contains(&Channel::Stream);
-        let (case, decoded) = system.spec.admit(case)?;
-        let mut state = State::new(&system.spec, decoded, case.backoff_allowance(), context, has_streams);
+        let case = Arc::new(system.spec.admit(case)?.into_owned());
+        let mut state = State::new(&system.spec, Arc::clone(&case), context, has_streams);
         let (mut checks, mut survival) = (system.checks.clone(), system.survival.clone());
         checks.begin(&case);
         state.call_checks.iter_mut().for_each(|checks| checks.begin(&case));

@@ -9,10 +9,10 @@
 use std::sync::Arc;
 
 use super::{Due, Input, Phase, Shell, Slot, State};
+use crate::case::labels::{ADDED, REMOVED, REPLACED};
 use crate::case::model::{Action, MemberStep};
 use crate::case::operator::{Membership, Pool, Task};
 use crate::case::parts::{FaultKind, FaultKinds, ItemOutcome};
-use crate::case::stored::labels::{ADDED, REMOVED, REPLACED};
 use crate::engine::process::Signal;
 use crate::judge::survival::{NodeDamage, Permission, Service};
 use crate::vocabulary::NodeId;
@@ -89,9 +89,9 @@ impl dyn Shell {
         let case = Arc::clone(&self.case);
         let item = &case.plan.items[index];
         let slots = self.targets(index, subject);
-        let objection = match (slots.first(), item.action) {
+        let objection = match (slots.first(), &item.action) {
             (None, _) => Some("no node has this role"),
-            (Some(slot), Action::ChangeMember(step)) => self.objection_to_change(step, *slot),
+            (Some(slot), Action::ChangeMember(step)) => self.objection_to_change(*step, *slot),
             (Some(slot), _) => (!self.can_take_task(*slot)).then_some("its machine is out of service"),
         };
         let outcome = objection.map_or(ItemOutcome::Fired(self.now()), ItemOutcome::Withheld);
@@ -101,7 +101,7 @@ impl dyn Shell {
             _ if objection.is_some() => {}
             Action::ChangeMember(step) => self.begin_change(step, slots[0]),
             _ => {
-                let position = item.command.as_ref().and_then(|command| self.faults.operator.position_of(command));
+                let position = item.action.command().and_then(|command| self.faults.operator.position_of(command));
                 self.give_task(slots[0], Task::Run(position.expect("the case fits its scenario")));
             }
         }

@@ -53,7 +53,7 @@ impl dyn Shell {
         let (case, now, id) = (Arc::clone(&self.case), self.now(), self.id(slot));
         let mut all = std::mem::take(&mut self.awaiting);
         all.retain_mut(|awaiting| {
-            let Some(Trigger { cue: Cue::Point(key), node, point, .. }) = &case.plan.items[awaiting.item].onset.trigger
+            let Some(Trigger { cue: Cue::Point(key), node, point, .. }) = &case.plan.items[awaiting.item].when.trigger
             else {
                 unreachable!("the item waits for a point")
             };

@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use super::strike::ItemState;
 use super::{Due, MessageOf, Pending, Phase, Shell, Slot, State, World};
+use crate::case::ids;
 use crate::case::model::Item;
 use crate::case::parts::{Fault, FaultKind, ItemOutcome};
-use crate::case::stored::ids;
 use crate::case::swarm::arranged::{EFFECT_NS, effect_ends};
 use crate::engine::disk::Condition;
 use crate::engine::system::Types;
@@ -78,7 +78,7 @@ impl dyn Shell {
         let mut item = Item::parse_from(words, self.now())
             .ok_or("expected a fault such as `cut off n1`, `part n1 from n2+n3` or `crash n2 for 50ms`")?;
         self.refuse_impossible(&item)?;
-        let (index, time) = (self.items.len(), item.onset.time);
+        let (index, time) = (self.items.len(), item.when.time);
         let is_due = time == self.now() && (self.have_booted() || item.precedes_boot());
         item.id = ids::FIRST_SCRIPTED + (index - self.planned_count) as u32;
         Arc::make_mut(&mut self.case).plan.items.push(item);
@@ -94,7 +94,7 @@ impl dyn Shell {
     }
 
     fn refuse_impossible(&self, item: &Item) -> Result<(), String> {
-        self.refuse_unknown(item.clone().encode().processes())?;
+        self.refuse_unknown(item.processes())?;
         if !item.is_plain_fault() {
             return Err("expected a fault of state machines, and the ids of a target that fits it".into());
         }
@@ -104,7 +104,7 @@ impl dyn Shell {
         if item.lasts_ns.is_some() && !item.lasts() {
             return Err("this fault has no duration".into());
         }
-        if item.onset.time < self.now() {
+        if item.when.time < self.now() {
             return Err(format!("that time has passed: the run is at {}", self.now()));
         }
         if self.phase != Phase::Safety {
@@ -135,7 +135,7 @@ impl dyn Shell {
     pub(crate) fn end_one(&mut self, words: &str) -> Result<(), String> {
         let (sought, items) = (Item::parse_from(words, self.now()), &self.case.plan.items);
         let is_it =
-            |item: &Item| sought.as_ref().is_some_and(|it| (it.action, &it.target) == (item.action, &item.target));
+            |item: &Item| sought.as_ref().is_some_and(|it| (&it.action, &it.target) == (&item.action, &item.target));
         let in_force =
             (self.planned_count..items.len()).filter(|index| self.phase == Phase::Safety && self.is_in_force(*index));
         let Some(index) = in_force.clone().find(|index| is_it(&items[*index])) else {

@@ -13,6 +13,7 @@
 //! | another stop | it finds nothing to strike |
 
 use super::{Due, Input, Shell, Slot, State};
+use crate::case::knobs::{DEFAULT_GRACE_NS, GRACE_NS};
 use crate::case::model::Action;
 use crate::case::parts::FaultKind;
 use crate::engine::process::Signal;
@@ -51,15 +52,15 @@ impl State {
     }
 
     /// Whether this action must stop a process gracefully, although that process is paused and cannot handle SIGTERM.
-    pub(super) fn would_skip_sigterm(&self, action: Action, slot: Slot) -> bool {
-        let must_be_graceful = action == Action::StopGracefully
+    pub(super) fn would_skip_sigterm(&self, action: &Action, slot: Slot) -> bool {
+        let must_be_graceful = *action == Action::StopGracefully
             || (action.kind() == Some(FaultKind::Stop) && self.faults.heal_delay().is_some());
         must_be_graceful && self.hosts[slot].service == Service::Paused
     }
 
     /// The time from the stop signal of a process to its kill.
     pub(super) fn grace_ns(&self, slot: Slot) -> u64 {
-        self.hosts[slot].state.grace_ns.unwrap_or(self.case.settings.grace_ns)
+        self.hosts[slot].state.grace_ns.or_else(|| self.case.knob_if_on(GRACE_NS)).unwrap_or(DEFAULT_GRACE_NS)
     }
 
     /// Begins a graceful stop. The signal has an event of its own, because the item may strike between two effects.

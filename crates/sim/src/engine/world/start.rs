@@ -28,7 +28,7 @@ const UNANSWERED_POLLS_MAX: u32 = 300;
 impl State {
     /// Schedules the boots, the first sessions, and the plan or the warm-up.
     pub(super) fn schedule_start(&mut self) {
-        let has_early_faults = self.case.settings.has_faults_before_boot && self.case.settings.warm_up.is_none();
+        let has_early_faults = self.case.settings.faults_before_boot && self.case.warm_up().is_none();
         if has_early_faults {
             self.schedule_items(Item::precedes_boot);
         }
@@ -45,10 +45,10 @@ impl State {
                 }
             }
         }
-        if self.case.settings.warm_up.is_none() {
+        if self.case.warm_up().is_none() {
             return self.start_plan(if has_early_faults { |item| !item.precedes_boot() } else { |_| true });
         }
-        if let Some(seed) = self.case.settings.boot_seed {
+        if let Some(seed) = self.case.boot_seed() {
             self.follow_boot_seed(seed);
         }
         self.network.calm();
@@ -90,8 +90,8 @@ impl State {
     fn schedule_items(&mut self, is_included: fn(&Item) -> bool) {
         let case = Arc::clone(&self.case);
         for (index, item) in case.plan.items.iter().enumerate().filter(|(_, item)| is_included(item)) {
-            let from = self.now().plus_nanos(item.onset.time.as_nanos());
-            match (&item.onset.trigger, item.aim()) {
+            let from = self.now().plus_nanos(item.when.time.as_nanos());
+            match (&item.when.trigger, item.aim()) {
                 (_, Aim::Message { from, to, tag, occurrence }) => {
                     if let (Some(from), Some(to), Some(Fault::Message(fate))) =
                         (self.slot(from), self.slot(to), item.fault())
@@ -122,7 +122,7 @@ impl State {
             cluster.mixer = *mixer;
             self.network.forget_fates();
         }
-        self.speed = self.case.settings.speed;
+        self.speed = self.case.speed();
         self.start_plan(waits_for_warm_up);
         self.resume_chances();
     }
@@ -132,12 +132,8 @@ impl dyn Shell {
     /// Looks at a cluster that warms up. `unanswered` is the number of looks that have found it ready.
     pub(super) fn warm_up(&mut self, unanswered: u32) {
         // A stored case must pass once its scenario allows more time.
-        let bound = self
-            .case
-            .settings
-            .warm_up
-            .max(self.faults.plans.and_then(|plans| plans.warm_up))
-            .expect("the case has a warm-up");
+        let bound =
+            self.case.warm_up().max(self.faults.plans.and_then(|plans| plans.warm_up)).expect("the case has a warm-up");
         match self.readiness() {
             WarmUp::Starting(id, missing) if self.now().as_duration() >= bound => {
                 self.note(0, &Event::Plan(PlanEvent::Demanded));
@@ -156,5 +152,5 @@ impl dyn Shell {
 
 /// A reseed does not wait, because a branch can begin within the warm-up. The fate of a message has no time.
 fn waits_for_warm_up(item: &Item) -> bool {
-    !matches!(item.action, Action::Reseed(..) | Action::Inject(Fault::Message(_)))
+    !matches!(item.action, Action::Reseed { .. } | Action::Inject(Fault::Message(_)))
 }

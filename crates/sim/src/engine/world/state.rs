@@ -10,11 +10,11 @@ use super::disk::DiskChances;
 use super::lines::Lines;
 use super::strike::ItemState;
 use super::{Due, Host, Input, Pending, Phase, PlainEvent, Queued, Slot, State, Stuck, Waiting, Which};
+use crate::case::knobs::{DATE_S, FINISH_NS, PERIODIC_REQUEST};
 use crate::case::model::{Case, Cue, Moment};
 use crate::case::operator::Membership;
 use crate::case::parts::{FaultKind, FaultKinds, Harm, ItemOutcome};
 use crate::case::spec::Spec;
-use crate::case::stored::knobs::PERIODIC_REQUEST;
 use crate::engine::by_name::ByName;
 use crate::engine::clock::Clock;
 use crate::engine::closures::Inspection;
@@ -33,8 +33,9 @@ use crate::judge::survival::{Damage, NodeDamage, Service};
 use crate::vocabulary::{Chance, Mixer, NodeId, OperationId, Status, Time, map_of};
 
 impl State {
-    pub(super) fn new(spec: &Spec, case: Case, backoff: Duration, mut context: RunContext, has_streams: bool) -> State {
-        let settings = case.settings;
+    pub(super) fn new(spec: &Spec, case: Arc<Case>, mut context: RunContext, has_streams: bool) -> State {
+        let with_backoff = |bound_ns| Duration::from_nanos(bound_ns) + case.backoff_allowance();
+        let finish_within = case.knob_if_on(FINISH_NS).map(with_backoff);
         let clients: Vec<NodeId> = case.workload.clients.iter().map(|client| client.id).collect();
         let ids: Vec<NodeId> = case.nodes.iter().chain(&clients).copied().collect();
         let ignored = &spec.ignored_properties | &case.ignored_properties;
@@ -61,6 +62,7 @@ impl State {
                 mixer: Mixer::new(case.seed, &case.salts),
                 later_mixer: None,
                 nodes: case.nodes.clone(),
+                settings: case.settings,
                 clients,
                 knobs: case.knobs.iter().map(|(name, value)| (name.clone(), *value)).collect(),
                 origin: None,
@@ -74,7 +76,7 @@ impl State {
                     .collect(),
                 quiet_until: None,
                 awaits_output: case.plan.items.iter().any(|item| {
-                    matches!(item.onset.cue(), Some(Cue::Line(_) | Cue::Moment(Moment::Answer | Moment::SyncedAnswer)))
+                    matches!(item.when.cue(), Some(Cue::Line(_) | Cue::Moment(Moment::Answer | Moment::SyncedAnswer)))
                 }),
                 watches_points: point_log.is_some()
                     || case.knobs.contains_key(PERIODIC_REQUEST)
@@ -82,9 +84,9 @@ impl State {
                 point_log,
                 context,
             }),
-            speed: settings.speed,
+            speed: case.speed(),
             disk_chances: DiskChances {
-                kept: Chance::from_ppm(u32::try_from(settings.unsynced_kept_ppm).expect("a knob in its range")),
+                kept: Chance::from_ppm(u32::try_from(case.unsynced_kept_ppm()).expect("a knob in its range")),
                 torn: Chance::from_ppm(case.disks.torn_ppm),
                 delay: Chance::from_ppm(case.disks.delay_ppm),
                 delay_mean_ns: case.disks.delay_mean_ns,
@@ -109,8 +111,8 @@ impl State {
             bounded: !case.unbounded,
             break_at: u64::MAX,
             found_disks: None,
-            case: Arc::new(case),
-            finish_within: settings.finish_ns.map(|bound_ns| Duration::from_nanos(bound_ns) + backoff),
+            case,
+            finish_within,
         };
         state.install_first_versions();
         state.schedule_start();
@@ -442,7 +444,7 @@ impl Host {
                 incarnation: 0,
                 version: 0,
                 last_step: 0,
-                disk: Disk::of(&case.settings),
+                disk: Disk::of(case),
                 draws: Vec::new(),
                 load: load.map(Load::new).unwrap_or_default(),
                 stopping: None,
@@ -476,12 +478,12 @@ impl Host {
             called_at: Time::ZERO,
             wanted: Time::MAX,
             service: Service::Down,
-            clock: case.settings.date_s.map_or(Clock::RIGHT, Clock::at_date),
+            clock: case.knob_if_on(DATE_S).map_or(Clock::RIGHT, Clock::at_date),
             busy_until: Time::ZERO,
             inbox: VecDeque::new(),
             ready_queued: false,
             disk_busy_until: Time::ZERO,
-            flusher: Flusher::of(&case.settings),
+            flusher: Flusher::of(case),
             withheld: Vec::new(),
             stalled: Vec::new(),
             failed_requests: 0,

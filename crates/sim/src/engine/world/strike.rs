@@ -6,10 +6,10 @@ use std::time::Duration;
 use super::aim::{Aims, request_of};
 use super::points::Message;
 use super::{Due, Phase, Shell, Slot, State, World};
-use crate::case::model::{Action, Aim, Item, Trigger};
+use crate::case::knobs::LASTING_STALLS;
+use crate::case::model::{Action, Aim, Item, Plan, Trigger};
 use crate::case::operator::Membership;
 use crate::case::parts::{Fault, FaultKind, Harm, ItemOutcome, Point};
-use crate::case::stored::Plan;
 use crate::engine::by_name::ByName;
 use crate::engine::disk::Condition;
 use crate::engine::network::Route;
@@ -141,7 +141,7 @@ impl State {
                 state.subject = Some(slot);
                 set_off.push((*index, point));
             } else {
-                armed.from = armed.from.min(item.onset.time.plus_nanos(origin_ns));
+                armed.from = armed.from.min(item.when.time.plus_nanos(origin_ns));
             }
             point.is_none()
         });
@@ -165,8 +165,8 @@ impl State {
 
     /// Whether a user's `arrange` has added the item at this position.
     pub(super) fn is_arranged(&self, index: usize) -> bool {
-        let ids = u64::from(Plan::ARRANGED_IDS)..=self.case.settings.last_arranged_id;
-        !self.is_of_script(index) && ids.contains(&self.case.plan.items[index].id.into())
+        let ids = Plan::ARRANGED_IDS..=self.case.settings.last_arranged_id.unwrap_or(0);
+        !self.is_of_script(index) && ids.contains(&self.case.plan.items[index].id)
     }
 
     /// Whether an item strikes although the survival budget objects.
@@ -207,11 +207,11 @@ impl dyn Shell {
     /// Handles a scheduled item.
     pub(super) fn item_due(&mut self, index: usize) {
         let item = self.case.plan.items[index].clone();
-        if let Some(role) = &item.role {
+        if let Some(role) = item.role() {
             self.items[index].subject = self.holder_of(role);
         }
         let subject = self.items[index].subject;
-        self.emit(0, Event::Plan(PlanEvent::ItemDue { item: item.encode() }));
+        self.emit(0, Event::Plan(PlanEvent::ItemDue { item }));
         self.strike(index, subject);
     }
 
@@ -230,25 +230,25 @@ impl dyn Shell {
         let case = std::sync::Arc::clone(&self.case);
         let item = &case.plan.items[index];
         let step = match item.action {
-            Action::Reseed(domain, salt) => return self.reseed(index, domain, salt),
+            Action::Reseed { domain, salt } => return self.reseed(index, domain, salt),
             _ if self.awaits_shutdowns() => return,
             Action::ChangeVersion(step) => Some(step).filter(|_| !self.faults.versions.is_empty()),
-            Action::Run | Action::ChangeMember(_) => return self.operate(index, subject),
-            Action::Inject(_) | Action::Hold | Action::FailDependency(_) | Action::StopGracefully => None,
+            Action::Run(_) | Action::ChangeMember(_) => return self.operate(index, subject),
+            Action::Inject(_) | Action::Hold(_) | Action::FailDependency(_) | Action::StopGracefully => None,
         };
         let Some((fault, kind)) = item.fault().zip(item.kind()) else { return };
         let mut slots = self.targets(index, subject);
         // At its end, this item restarts or resumes only the processes it struck. The others belong to another item.
         let objection = step.and_then(|step| slots.iter().find_map(|slot| self.objection(step, *slot)));
         let objection = objection.or(self.is_quiet().then_some("a process has stopped the faults"));
-        let objection = objection.or(match (item.action, self.items[index].message) {
-            (Action::FailDependency(fault), message) if !message.is_some_and(|it| it.faults.contains(fault)) => {
+        let objection = objection.or(match (&item.action, self.items[index].message) {
+            (Action::FailDependency(fault), message) if !message.is_some_and(|it| it.faults.contains(*fault)) => {
                 Some("no server or proxy could do that to this message")
             }
             _ => None,
         });
-        let is_spared = slots.iter().any(|slot| self.would_skip_sigterm(item.action, *slot));
-        slots.retain(|slot| !self.would_skip_sigterm(item.action, *slot));
+        let is_spared = slots.iter().any(|slot| self.would_skip_sigterm(&item.action, *slot));
+        slots.retain(|slot| !self.would_skip_sigterm(&item.action, *slot));
         slots.retain(|slot| objection.is_none() && (item.steps_all_clocks() || self.can_strike(kind, *slot)));
         slots.sort_unstable();
         slots.dedup();
@@ -267,7 +267,7 @@ impl dyn Shell {
         if matches!(outcome, ItemOutcome::Withheld(_)) {
             return;
         }
-        if self.is_interference(item.action) {
+        if self.is_interference(&item.action) {
             return self.begin_interference(index, &slots);
         }
         if let Some(step) = step {
@@ -364,7 +364,7 @@ impl dyn Shell {
     ///    stream with three replicas needs three nodes.
     /// 2. A closure demands progress. It could not tell a node that stays cut off from a sound leader outside of the core.
     fn with_all_if_needed(&self, mut core: Vec<NodeId>) -> Vec<NodeId> {
-        let is_cold = self.case.settings.warm_up.is_none() && self.readiness() != WarmUp::Complete;
+        let is_cold = self.case.warm_up().is_none() && self.readiness() != WarmUp::Complete;
         let has_closure = self.inspection.as_ref().is_some_and(|inspection| inspection.demands_progress())
             || self.faults.plans.is_some_and(|plans| plans.heals_all);
         if is_cold || has_closure {
@@ -381,7 +381,7 @@ impl dyn Shell {
     /// has a durable entry to apply and answer. A system that replaces such a leader sets
     /// [`LASTING_STALLS`](crate::LASTING_STALLS).
     fn unblock_all(&mut self) {
-        let ends_stalls = !self.case.settings.has_lasting_stalls;
+        let ends_stalls = self.case.knob_if_on(LASTING_STALLS).is_none();
         for slot in 0..self.hosts.len() {
             if self.hosts[slot].clock.rate_error_ppm() != 0 {
                 self.set_clock_rate(slot, 0);
@@ -472,7 +472,7 @@ impl dyn Shell {
         if let Some(listener) = self.cluster.context.get::<StrikeListener>() {
             listener.0(item, withheld.is_none().then_some(&nodes), self.now());
         }
-        self.emit(at, Event::Plan(PlanEvent::Struck { item: item.clone().encode(), nodes, withheld }));
+        self.emit(at, Event::Plan(PlanEvent::Struck { item: item.clone(), nodes, withheld }));
     }
 
     fn reseed(&mut self, index: usize, domain: Domain, salt: Hex) {
@@ -488,8 +488,8 @@ impl dyn Shell {
 
 /// Counts a fact for an item that waits for its label. If the fact triggers the item, returns the point of the strike.
 fn due(item: &Item, id: NodeId, now: Time, seen: &mut u32) -> Option<Point> {
-    let Trigger { node, nth, point, .. } = item.onset.trigger.as_ref()?;
-    if now < item.onset.time || node.is_some_and(|node| node != id) {
+    let Trigger { node, nth, point, .. } = item.when.trigger.as_ref()?;
+    if now < item.when.time || node.is_some_and(|node| node != id) {
         return None;
     }
     *seen += 1;

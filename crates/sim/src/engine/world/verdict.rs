@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use super::{Phase, Shell, Slot, State};
+use crate::case::labels::RECOVERY;
 use crate::case::spec::FaultClass;
-use crate::case::stored::labels::RECOVERY;
 use crate::engine::panics::Panicked;
 use crate::event::{Event, Remark};
 use crate::judge::claim::Claim;

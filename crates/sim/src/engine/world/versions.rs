@@ -1,9 +1,10 @@
 //! The version that each node boots.
 
 use super::{Slot, State};
+use crate::case::knobs::VERSIONS_BEHIND;
+use crate::case::labels::{ROLLED_BACK, UPGRADED, UPGRADED_ALL};
 use crate::case::model::VersionStep;
 use crate::case::operator::Membership;
-use crate::case::stored::labels::{ROLLED_BACK, UPGRADED, UPGRADED_ALL};
 use crate::case::upgrades::Versions;
 use crate::event::Event;
 
@@ -13,7 +14,7 @@ impl State {
     }
 
     fn first_version(&self, group: &Versions) -> usize {
-        group.first(self.case.settings.versions_behind)
+        group.first(self.case.knob_if_on(VERSIONS_BEHIND).unwrap_or(0))
     }
 
     /// Returns the version of each node of a group, except for the spare ones.

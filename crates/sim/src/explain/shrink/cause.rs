@@ -11,10 +11,10 @@
 use std::collections::BTreeSet;
 
 use super::premise::Premise;
-use crate::case::parts::{Disks, Network, ThreadSchedule, Workload};
-use crate::case::stored::Case;
-use crate::case::stored::knobs::{INSTRUMENTED, THREAD_SCHEDULE, is_choice};
-use crate::case::stored::labels::SCRIPT;
+use crate::case::knobs::{INSTRUMENTED, is_choice};
+use crate::case::labels::SCRIPT;
+use crate::case::model::Case;
+use crate::case::parts::{Disks, Network, Workload};
 use crate::engine::outcome::Outcome;
 use crate::judge::finding::Class;
 use crate::vocabulary::property_of;
@@ -93,9 +93,7 @@ pub(super) fn without_faults(case: &Case, premise: &Premise) -> Case {
         .iter_mut()
         .filter(|(name, _)| is_choice(name) && *name != INSTRUMENTED)
         .for_each(|(_, value)| *value = 0);
-    if case.thread_schedule() == Some(ThreadSchedule::Starvation) {
-        calm.knobs.insert(THREAD_SCHEDULE.to_owned(), ThreadSchedule::RandomWalk.to_knob());
-    }
+    calm.settings.forbid_starvation();
     calm
 }
 

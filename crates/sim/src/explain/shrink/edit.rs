@@ -7,18 +7,16 @@ use std::ops::{Range, RangeInclusive};
 use super::number::{is_simpler, is_step, rounded_up};
 use super::size::Size;
 use super::splice::Splice;
-use crate::case::model::{Action, Case, Cue, Item, Moment, Onset, Trigger, VersionStep};
-use crate::case::parts::{ALL_SWITCHES, ClientLoad, Fate, Fault, FaultKind, ItemOutcome, Network, Point, Target};
-use crate::case::stored;
-use crate::case::stored::knobs::{DROPPED_SWITCHES, UNSYNCED_KEPT_PPM, VERSIONS_BEHIND};
-use crate::case::stored::labels::SWITCHES;
+use crate::case::model::{Action, Case, Cue, Item, Moment, Trigger, VersionStep, When};
+use crate::case::parts::{ClientLoad, Fate, Fault, FaultKind, ItemOutcome, Network, Point, SwitchBuckets, Target};
+
+use crate::case::knobs::{UNSYNCED_KEPT_PPM, VERSIONS_BEHIND};
+use crate::case::labels::SWITCHES;
 use crate::engine::outcome::{Fates, Outcome};
 use crate::vocabulary::{Domain, Hex, NodeId, OperationId, PPM, Time};
 
 /// The smallest failing case so far.
 pub(super) struct Best {
-    pub(super) stored: stored::Case,
-    /// Its model. The passes read this, and the edits change a copy of it.
     pub(super) case: Case,
     /// The outcome of its run, or nothing before the first run.
     pub(super) outcome: Option<Outcome>,
@@ -69,7 +67,9 @@ pub(super) enum Edit {
     Knob(String, u64),
     /// Turns a choice of the operating system off.
     DropChoice(String),
-    /// Removes these [buckets](DROPPED_SWITCHES) of the switches between threads.
+    /// Replaces starvation by the random walk that it contains.
+    NoStarvation,
+    /// Removes these [buckets](SwitchBuckets) of the switches between threads.
     DropSwitches(u64),
     /// Keeps one switch in 2 to this power, whichever were removed before. It leaves two switches alone: a race needs one or two.
     ThinSwitches(u32),
@@ -118,10 +118,6 @@ pub(super) enum NetworkNumber {
 }
 
 impl Best {
-    pub(super) fn new(stored: stored::Case, outcome: Option<Outcome>) -> Best {
-        Best { case: Case::decode(&stored), stored, outcome }
-    }
-
     /// Returns the case with these edits.
     pub(super) fn edited<'a>(&self, edits: impl Iterator<Item = &'a Edit>) -> Case {
         let mut case = self.case.clone();
@@ -156,7 +152,7 @@ impl Best {
 
     /// Returns the size of the case, or nothing before its first run.
     pub(super) fn size(&self) -> Option<Size> {
-        self.outcome.as_ref().map(|outcome| Size::of(&self.stored, outcome.time))
+        self.outcome.as_ref().map(|outcome| Size::of(&self.case, outcome.time))
     }
 
     /// Returns whether the case fails before its heal, or nothing before its first run.
@@ -224,7 +220,7 @@ impl Edit {
             Edit::Splice(splice) => apply_splice(case, *splice, best),
             // A rounder time is not worth a longer run of a server.
             Edit::Cut(nanos) | Edit::Heal(nanos)
-                if case.settings.warm_up.is_some() && *nanos > case.plan.heal.at_ns.as_nanos() => {}
+                if case.warm_up().is_some() && *nanos > case.plan.heal.at_ns.as_nanos() => {}
             Edit::Cut(nanos) if is_simpler(*nanos, case.plan.heal.at_ns.as_nanos()) => {
                 case.plan.heal.at_ns = Time::from_nanos(*nanos);
             }
@@ -261,7 +257,7 @@ impl Edit {
             }
             Edit::TimeForCount { item, after_ns } => {
                 let counts =
-                    |known: &Item| known.id == *item && matches!(known.onset.trigger, Some(Trigger { nth: 2.., .. }));
+                    |known: &Item| known.id == *item && matches!(known.when.trigger, Some(Trigger { nth: 2.., .. }));
                 if case.plan.items.iter().any(counts) {
                     Edit::Time { item: *item, after_ns: *after_ns }.apply(case, best);
                 }
@@ -280,10 +276,11 @@ impl Edit {
                 case.knobs.get_mut(name).into_iter().for_each(|knob| simplify(knob, *value));
             }
             Edit::DropChoice(name) => case.knobs.get_mut(name).into_iter().for_each(|knob| *knob = 0),
+            Edit::NoStarvation => case.settings.forbid_starvation(),
             Edit::DropSwitches(buckets) => drop_switches(case, *buckets, best),
             Edit::ThinSwitches(power) if best.switches() > 2 => {
                 let halves = (0..*power).fold(0, |halves, byte| halves | 0x0f << (8 * byte));
-                case.knobs.insert(DROPPED_SWITCHES.to_owned(), halves);
+                case.settings.dropped_switches = SwitchBuckets(halves);
             }
             Edit::ThinSwitches(_) => {}
             Edit::BeginLater => begin_later(case, best),
@@ -306,7 +303,7 @@ pub(super) fn switches(outcome: &Outcome) -> u64 {
 }
 
 /// Returns the case with other salts for latencies, disks and the draws of processes.
-pub(super) fn salted(mut case: stored::Case, times: u32) -> stored::Case {
+pub(super) fn salted(mut case: Case, times: u32) -> Case {
     if times == 0 {
         return case;
     }
@@ -318,8 +315,8 @@ pub(super) fn salted(mut case: stored::Case, times: u32) -> stored::Case {
 }
 
 fn strike_from(item: &mut Item, at: Time) {
-    item.onset.time = at;
-    if let Some(Trigger { cue, nth, .. }) = &mut item.onset.trigger {
+    item.when.time = at;
+    if let Some(Trigger { cue, nth, .. }) = &mut item.when.trigger {
         *nth = 1;
         // Without another item there is no recovery, and the failure may need only its sync.
         if *cue == Cue::Moment(Moment::Recovery) {
@@ -332,9 +329,9 @@ fn strike_from(item: &mut Item, at: Time) {
 fn advance(case: &mut Case, by_ns: u64) {
     let advanced = |time: Time| Time::from_nanos(time.as_nanos().saturating_sub(by_ns));
     for item in &mut case.plan.items {
-        item.onset.time = advanced(item.onset.time);
+        item.when.time = advanced(item.when.time);
     }
-    if case.settings.warm_up.is_none() {
+    if case.warm_up().is_none() {
         return;
     }
     case.plan.heal.at_ns = advanced(case.plan.heal.at_ns);
@@ -396,11 +393,11 @@ fn begin_later(case: &mut Case, best: &Best) {
 }
 
 fn drop_switches(case: &mut Case, buckets: u64, best: &Best) {
-    let dropped = case.knobs.get(DROPPED_SWITCHES).unwrap_or(&0) | buckets;
+    let dropped = case.settings.dropped_switches.0 | buckets;
     // A full byte removes all switches, and so does the removal of the last one. The first edit of the pass tries that.
     let leaves_some = !dropped.to_le_bytes().contains(&u8::MAX) && best.switches() > 1;
-    if leaves_some || (buckets == ALL_SWITCHES && best.switches() > 0) {
-        case.knobs.insert(DROPPED_SWITCHES.to_owned(), dropped);
+    if leaves_some || (buckets == SwitchBuckets::ALL.0 && best.switches() > 0) {
+        case.settings.dropped_switches = SwitchBuckets(dropped);
     }
 }
 
@@ -431,14 +428,14 @@ pub(super) fn drop_process(items: &mut Vec<Item>, id: NodeId) {
         !ids.is_empty()
     };
     items.retain_mut(|item| {
-        let waits_for_it = item.onset.trigger.as_ref().is_some_and(|trigger| trigger.node == Some(id));
+        let waits_for_it = item.when.trigger.as_ref().is_some_and(|trigger| trigger.node == Some(id));
         !waits_for_it
             && match &mut item.target {
                 Target::Node(node) => *node != id,
                 Target::Nodes(ids) | Target::AllBut(ids) => without(ids),
                 Target::Between { one, other } => without(one) && without(other),
                 Target::Link { from, to } | Target::Message { from, to, .. } => *from != id && *to != id,
-                Target::Subject | Target::All => true,
+                Target::Subject | Target::Role(_) | Target::All => true,
             }
     });
 }
@@ -462,7 +459,7 @@ fn drop_unstarted(load: &mut ClientLoad, best: &Best) {
     // The client of a scenario file takes all operations at its boot, and then waits for their times.
     let end = best
         .failed_at()
-        .filter(|_| best.case.settings.warm_up.is_some())
+        .filter(|_| best.case.warm_up().is_some())
         .map_or(Time::MAX, |end| end.min(best.case.plan.heal.at_ns));
     let was_due = |ordinal: &u32| load.starts_ns.get(ordinal).is_none_or(|start| *start <= end);
     let started =
@@ -515,9 +512,8 @@ fn state_latencies(case: &mut Case, best: &Best) {
 fn add_fates<'a>(case: &mut Case, fates: impl Iterator<Item = &'a (Target, Fate)>) {
     let next = case.plan.items.iter().map(|item| item.id).max().unwrap_or(0).saturating_add(1);
     // The fate of a message is decided when it is sent, so its time has no meaning.
-    let item = |(id, (target, fate)): (u32, &(Target, Fate))| Item {
-        id,
-        ..Item::inject(Fault::Message(*fate), Onset::at(Time::ZERO), target.clone(), None)
+    let item = |(id, (target, fate)): (u32, &(Target, Fate))| {
+        Item::at(Time::ZERO, Fault::Message(*fate), target.clone()).with_id(id)
     };
     case.plan.items.extend((next..).zip(fates).map(item));
 }
@@ -527,21 +523,21 @@ fn set_latency(network: &mut Network, nanos: u64) {
 }
 
 fn replace_trigger(item: &mut Item, struck: Option<(Time, Option<NodeId>)>, after_ns: u64) {
-    let (Some(_), Some((at, subject))) = (&item.onset.trigger, struck) else { return };
+    let (Some(_), Some((at, subject))) = (&item.when.trigger, struck) else { return };
     match (&item.target, subject) {
         (Target::Subject, None) => return,
         (Target::Subject, Some(subject)) => item.target = Target::Node(subject),
         _ => {}
     }
-    item.onset = Onset::at(at.plus_nanos(after_ns));
+    item.when = When::at(at.plus_nanos(after_ns));
 }
 
 /// Counts facts from the one that triggered the item. Omitted operations then cannot change the count.
 fn count_from_strike(item: &mut Item, struck: Option<(Time, Option<NodeId>)>) {
-    let (Some(Trigger { nth, point, .. }), Some((at, _))) = (&mut item.onset.trigger, struck) else { return };
+    let (Some(Trigger { nth, point, .. }), Some((at, _))) = (&mut item.when.trigger, struck) else { return };
     if *nth > 1 {
         let waited_ns = if let Point::AfterNs(nanos) = point { *nanos } else { 0 };
-        (item.onset.time, *nth) = (Time::from_nanos(at.as_nanos().saturating_sub(waited_ns)), 1);
+        (item.when.time, *nth) = (Time::from_nanos(at.as_nanos().saturating_sub(waited_ns)), 1);
     }
 }
 
@@ -560,9 +556,9 @@ impl ItemNumber {
     /// Returns the number, if the item has it.
     pub(super) fn get(self, item: &Item) -> Option<u64> {
         let is_message = matches!(item.action, Action::Inject(Fault::Message(_)));
-        match (self, &item.onset.trigger) {
-            (ItemNumber::At, None) if !is_message => Some(item.onset.time.as_nanos()),
-            (ItemNumber::From, Some(_)) => Some(item.onset.time.as_nanos()),
+        match (self, &item.when.trigger) {
+            (ItemNumber::At, None) if !is_message => Some(item.when.time.as_nanos()),
+            (ItemNumber::From, Some(_)) => Some(item.when.time.as_nanos()),
             (ItemNumber::Nth, Some(Trigger { nth, .. })) => Some(u64::from(*nth)),
             (ItemNumber::Effects, Some(Trigger { point: Point::Effects(count), .. })) => Some(u64::from(*count)),
             (ItemNumber::After, Some(Trigger { point: Point::AfterNs(nanos), .. })) => Some(*nanos),
@@ -577,8 +573,8 @@ impl ItemNumber {
         if !self.get(item).is_some_and(|current| is_step(value, current)) {
             return;
         }
-        match (self, &mut item.onset.trigger) {
-            (ItemNumber::At | ItemNumber::From, _) => item.onset.time = Time::from_nanos(value),
+        match (self, &mut item.when.trigger) {
+            (ItemNumber::At | ItemNumber::From, _) => item.when.time = Time::from_nanos(value),
             (ItemNumber::Nth, Some(Trigger { nth, .. })) => *nth = u32::try_from(value).unwrap_or(*nth).max(1),
             (ItemNumber::Effects, Some(Trigger { point, .. })) => {
                 *point = u32::try_from(value).map_or(*point, Point::Effects);

@@ -10,7 +10,7 @@ use super::edit::drop_process;
 use crate::case::model::Case;
 use crate::case::parts::{ClientLoad, FaultKind, Network};
 use crate::case::spec::{Expansion, Spec};
-use crate::case::stored;
+
 use crate::case::stream::Stream;
 use crate::vocabulary::{Domain, Hex, PPM, Time, mix};
 
@@ -40,8 +40,8 @@ pub(super) struct Miniatures {
 }
 
 impl Miniatures {
-    pub(super) fn of(spec: &Spec, original: &stored::Case) -> Miniatures {
-        let mut case = Case::decode(original);
+    pub(super) fn of(spec: &Spec, original: &Case) -> Miniatures {
+        let mut case = original.clone();
         let least = usize::from(*spec.nodes.start()).max(1).min(case.nodes.len());
         case.nodes.drain(least..).for_each(|id| drop_process(&mut case.plan.items, id));
         case.plan.heal.core = None;
@@ -49,9 +49,9 @@ impl Miniatures {
     }
 
     /// Returns the next one, unless the earlier ones have used up the budget with these events.
-    pub(super) fn next(&mut self, events: u64) -> Option<stored::Case> {
+    pub(super) fn next(&mut self, events: u64) -> Option<Case> {
         self.count += 1;
-        (self.count <= COUNT_MAX && events < EVENTS_MAX).then(|| self.draw().encode())
+        (self.count <= COUNT_MAX && events < EVENTS_MAX).then(|| self.draw())
     }
 
     fn draw(&self) -> Case {
@@ -64,7 +64,7 @@ impl Miniatures {
         let kept_ppm = stream.octaves(&(u64::from(PPM) / 64..=u64::from(PPM))) as u32;
         case.plan.items.retain(|_| stream.chance(kept_ppm));
         for item in &mut case.plan.items {
-            item.onset.time = Time::from_nanos(item.onset.time.as_nanos() / speedup);
+            item.when.time = Time::from_nanos(item.when.time.as_nanos() / speedup);
             item.lasts_ns = item.lasts_ns.map(|lasts_ns| lasts_ns.div_ceil(speedup));
         }
         case.plan.heal.at_ns = Time::from_nanos(heal_ns / speedup);
@@ -86,7 +86,7 @@ impl Miniatures {
 }
 
 /// Returns the network of a case, and harsh ones with the same kinds of fault. They come from seeds, so the system must survive them.
-fn harsh_networks(spec: &Spec, case: &stored::Case) -> Vec<Network> {
+fn harsh_networks(spec: &Spec, case: &Case) -> Vec<Network> {
     let is_absent = |kind: &FaultKind| case.network.kinds().all(|own| own != *kind);
     let expansion = Expansion { without: FaultKind::ALL.into_iter().filter(is_absent).collect() };
     // `arrange` may fit the network to the knobs of its seed.

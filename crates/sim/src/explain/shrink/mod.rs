@@ -50,8 +50,8 @@ use self::search::{CaseHash, Search};
 use self::size::READABLE_FAULTS;
 pub use self::size::Size;
 use crate::case::fit::CaseError;
+use crate::case::model::Case;
 use crate::case::spec::{Spec, is_hosted};
-use crate::case::stored::Case;
 use crate::engine::outcome::Outcome;
 use crate::engine::run::RunOptions;
 

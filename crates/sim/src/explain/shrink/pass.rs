@@ -8,10 +8,10 @@ use super::size::READABLE_FAULTS;
 use super::splice::Splice;
 use super::sweep::Sweep;
 use crate::case::fit::Knobs;
-use crate::case::model::{Action, Case, Cue, Item, Moment, Onset, Trigger};
-use crate::case::parts::{ALL_SWITCHES, ClientLoad, Fate, Fault, FaultKind, Network, Point, ThreadSchedule};
+use crate::case::knobs::{INSTRUMENTED, UNSYNCED_KEPT_PPM, is_shrunk};
+use crate::case::model::{Action, Case, Cue, Item, Moment, Trigger, When};
+use crate::case::parts::{ClientLoad, Fate, Fault, FaultKind, Network, Point, SwitchBuckets, ThreadSchedule};
 use crate::case::spec::Spec;
-use crate::case::stored::knobs::{INSTRUMENTED, THREAD_SCHEDULE, UNSYNCED_KEPT_PPM, is_shrunk};
 use crate::vocabulary::{NodeId, PPM, Time};
 
 /// One way of making a case smaller.
@@ -114,7 +114,7 @@ impl Pass {
             Pass::Calm => vec![calm(case)],
             Pass::Choices => choices(best),
             Pass::Versions => vec![Edit::BeginLater],
-            Pass::NoSwitches => vec![Edit::DropSwitches(ALL_SWITCHES)],
+            Pass::NoSwitches => vec![Edit::DropSwitches(SwitchBuckets::ALL.0)],
             Pass::OtherSwitches => [3, 5, 1].map(Edit::ThinSwitches).into(),
             Pass::Switches => switches(),
             Pass::Probes => vec![Edit::DropChoice(INSTRUMENTED.to_owned())],
@@ -183,7 +183,7 @@ pub(super) fn stated_latencies(case: &Case) -> impl Iterator<Item = &Item> {
 /// Cuts off the end: all at once, or else part by part. The heal follows the violation, or the last strike if the violation came
 /// after the heal.
 fn idle(best: &Best) -> Vec<Edit> {
-    let has_warm_up = best.case.settings.warm_up.is_some();
+    let has_warm_up = best.case.warm_up().is_some();
     let end = match best.fails_before_heal() {
         Some(true) => best.failed_at(),
         // A server needs the whole fault to notice it.
@@ -209,20 +209,19 @@ fn calm(case: &Case) -> Edit {
 
 /// Turns the choices off: all at once, then one by one. Starvation becomes the random walk that it contains.
 fn choices(best: &Best) -> Vec<Edit> {
-    let names = best.stored.choices().map(|(name, _)| name).filter(|name| *name != INSTRUMENTED);
+    let names = best.case.choices().map(|(name, _)| name).filter(|name| *name != INSTRUMENTED);
     let each: Vec<Edit> = names.map(|name| Edit::DropChoice(name.to_owned())).collect();
     let all = (each.len() > 1).then(|| Edit::All(each.clone()));
-    let walk = Edit::Knob(THREAD_SCHEDULE.to_owned(), ThreadSchedule::RandomWalk.to_knob());
-    let starves = best.stored.thread_schedule() == Some(ThreadSchedule::Starvation);
-    all.into_iter().chain(each).chain(starves.then_some(walk)).collect()
+    let starves = best.case.settings.thread_schedule == Some(ThreadSchedule::Starvation);
+    all.into_iter().chain(each).chain(starves.then_some(Edit::NoStarvation)).collect()
 }
 
-/// Removes all switches, and then for each byte of the knob its halves and its single buckets.
+/// Removes all switches, and then for each part of the hash its halves and its single buckets.
 fn switches() -> Vec<Edit> {
     let of_byte =
         |shift| [0x0f, 0xf0].into_iter().chain((0..8).map(|bit| 1 << bit)).map(move |bits: u64| bits << shift);
-    let buckets = (0..ALL_SWITCHES.count_ones()).step_by(8).flat_map(of_byte);
-    [ALL_SWITCHES].into_iter().chain(buckets).map(Edit::DropSwitches).collect()
+    let buckets = (0..SwitchBuckets::ALL.0.count_ones()).step_by(8).flat_map(of_byte);
+    [SwitchBuckets::ALL.0].into_iter().chain(buckets).map(Edit::DropSwitches).collect()
 }
 
 /// Returns an excerpt for each moment at which outages begin, the latest first. A failure before the heal mostly has a recent cause.
@@ -303,9 +302,9 @@ fn first(best: &Best) -> Vec<Edit> {
 }
 
 fn kinds(best: &Best) -> Vec<Edit> {
-    let possible = best.stored.fault_kinds();
+    let possible = best.case.fault_kinds();
     let is_there = |kind: &FaultKind| match kind {
-        FaultKind::UnsyncedLoss => best.case.settings.unsynced_kept_ppm < u64::from(PPM),
+        FaultKind::UnsyncedLoss => best.case.unsynced_kept_ppm() < u64::from(PPM),
         _ => possible.contains(kind),
     };
     FaultKind::ALL.into_iter().filter(is_there).map(Edit::DropKind).collect()
@@ -357,7 +356,7 @@ fn operations(best: &Best) -> Vec<Edit> {
 fn triggers(case: &Case) -> Vec<Edit> {
     /// It is longer than a sync of a fresh seed.
     const LATER_NS: u64 = 20_000_000;
-    let edits = |&Item { id: item, onset: Onset { time, ref trigger }, action, .. }: &Item| match trigger {
+    let edits = |&Item { id: item, when: When { time, ref trigger }, ref action, .. }: &Item| match trigger {
         // An item with a role keeps it, because it stays right when an edit lets another node lead.
         None => Vec::new(),
         // Only its point tells which connection it strikes.
@@ -375,7 +374,7 @@ fn triggers(case: &Case) -> Vec<Edit> {
             vec![Edit::Time { item, after_ns: 0 }, Edit::Time { item, after_ns: 1 }, Edit::FirstFact(item)]
         }
     };
-    let recoveries = case.plan.items.iter().filter(|item| item.onset.cue() == Some(&Cue::Moment(Moment::Recovery)));
+    let recoveries = case.plan.items.iter().filter(|item| item.when.cue() == Some(&Cue::Moment(Moment::Recovery)));
     let alone = recoveries.map(|item| Edit::Alone { item: item.id, at: Time::ZERO });
     alone.chain(case.plan.items.iter().flat_map(edits)).collect()
 }

@@ -43,7 +43,7 @@ impl Patience {
 
 impl Outline {
     fn of(best: &Best) -> Option<Outline> {
-        let ingredients = best.stored.fault_kinds().len() + best.stored.choices().count();
+        let ingredients = best.case.fault_kinds().len() + best.case.choices().count();
         Some(Outline { size: best.size()?, ingredients, switches: switches(best.outcome.as_ref()?) })
     }
 

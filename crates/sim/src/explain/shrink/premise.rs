@@ -5,11 +5,10 @@
 
 use std::collections::BTreeSet;
 
-use crate::case::model;
+use crate::case::knobs::SIGTERM_PPM;
+use crate::case::model::{Case, Item, Plan};
 use crate::case::parts::ItemOutcome;
 use crate::case::spec::{Expansion, Faults, Spec};
-use crate::case::stored::knobs::SIGTERM_PPM;
-use crate::case::stored::{Case, Item, Plan};
 use crate::case::swarm::dense::{self, Attack, Cues};
 use crate::engine::outcome::Outcome;
 use crate::vocabulary::{map_of, nanos};
@@ -45,7 +44,7 @@ impl Premise {
                 None => spec.expand(case.seed, &Expansion::default()).plan.items,
             };
             let is_arranged = |item: &&Item| {
-                item.id >= Plan::ARRANGED_IDS && fresh.iter().any(|it| it.id == item.id && it.action() == item.action())
+                item.id >= Plan::ARRANGED_IDS && fresh.iter().any(|it| it.id == item.id && it.action == item.action)
             };
             items.extend(case.plan.items.iter().filter(is_arranged).map(|item| item.id));
         }
@@ -75,7 +74,7 @@ impl Premise {
     }
 
     /// Undoes what an edit has done to the premise. Returns nothing if the edit has removed a process that must stay.
-    pub(super) fn restored(&self, mut case: model::Case, before: &model::Case) -> Option<model::Case> {
+    pub(super) fn restored(&self, mut case: Case, before: &Case) -> Option<Case> {
         if self.has_graceful_stops {
             case.knobs.extend(before.knobs.get(SIGTERM_PPM).map(|ppm| (SIGTERM_PPM.to_owned(), *ppm)));
         }

@@ -3,7 +3,7 @@
 use super::edit::Best;
 use super::pass::Pass;
 use super::size::READABLE_FAULTS;
-use crate::case::stored::Case;
+use crate::case::model::Case;
 use crate::case::style::PlanStyle;
 
 /// A list of passes.
@@ -30,7 +30,8 @@ const SINGLE_NODE_RETRIES_MAX: u32 = 2;
 impl Round {
     /// Returns the first round for a case.
     pub(super) fn sketch_of(case: &Case) -> Round {
-        let is_long = matches!(case.plan_style(), Some(PlanStyle::Long | PlanStyle::Heavy)) && case.warm_up().is_some();
+        let is_long =
+            matches!(case.settings.style, Some(PlanStyle::Long | PlanStyle::Heavy)) && case.warm_up().is_some();
         if is_long { Round::LongSketch } else { Round::Sketch }
     }
 

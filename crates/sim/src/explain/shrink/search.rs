@@ -14,8 +14,8 @@ use super::size::Size;
 use super::walk::{Next, Walk};
 use super::{Candidate, Shrunk};
 use crate::case::fit::CaseError;
+use crate::case::model::Case;
 use crate::case::spec::Spec;
-use crate::case::stored::Case;
 use crate::engine::outcome::Outcome;
 use crate::vocabulary::content_hash;
 
@@ -108,7 +108,7 @@ impl Search {
             patience: None,
             from: None,
             walk: Walk::start(Round::sketch_of(&case)),
-            best: Best::new(case, None),
+            best: Best { case, outcome: None },
             before_latencies: None,
             pending: VecDeque::new(),
             numbers: 0,
@@ -137,7 +137,7 @@ impl Search {
         loop {
             let case = match &self.state {
                 State::Asking(question) if self.pending.is_empty() => {
-                    question.case(&self.best.stored, &self.cause.premise)
+                    question.case(&self.best.case, &self.cause.premise)
                 }
                 State::Searching => self.next_edited()?,
                 _ => return None,
@@ -196,7 +196,7 @@ impl Search {
     /// Returns the smallest failing case so far and its outcome, or nothing before the original case has failed.
     pub(super) fn best(&self) -> Option<(&Case, &Outcome)> {
         let best = self.smallest();
-        best.outcome.as_ref().map(|outcome| (&best.stored, outcome))
+        best.outcome.as_ref().map(|outcome| (&best.case, outcome))
     }
 
     /// Returns the result of the search so far, or nothing before the original case has failed.
@@ -321,7 +321,7 @@ impl Search {
                 if lacks_progress(&outcome) {
                     self.state = State::Asking(Question::OriginalWithoutFaults);
                 }
-                self.best = Best::new(case, Some(outcome));
+                self.best = Best { case, outcome: Some(outcome) };
                 self.from = self.best.size();
             }
             (Question::Original, _) => self.state = State::NotReproduced,
@@ -335,7 +335,7 @@ impl Search {
             }
             (Question::OriginalWithoutWork, failed) => {
                 if let (Some(_), Some(outcome)) = (failed, &self.best.outcome) {
-                    self.cause.demand_work(&self.best.stored, outcome);
+                    self.cause.demand_work(&self.best.case, outcome);
                 }
             }
             (Question::WithoutFaults(_), Some(_)) => self.walk.passed(),
@@ -348,7 +348,7 @@ impl Search {
         if !self.walk.accepts(&self.best, &outcome) || !self.cause.is_kept_by(&case, &outcome) {
             return self.walk.passed();
         }
-        let candidate = Best::new(case, Some(outcome));
+        let candidate = Best { case, outcome: Some(outcome) };
         match self.cause.needs_faults {
             true => self.state = State::Asking(Question::WithoutFaults(Box::new(candidate))),
             false => self.take(candidate),
@@ -383,7 +383,7 @@ impl Question {
             Question::Original => best.clone(),
             Question::OriginalWithoutFaults => without_faults(best, premise),
             Question::OriginalWithoutWork => without_work(best, premise),
-            Question::WithoutFaults(candidate) => without_faults(&candidate.stored, premise),
+            Question::WithoutFaults(candidate) => without_faults(&candidate.case, premise),
         }
     }
 }

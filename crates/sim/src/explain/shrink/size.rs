@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::case::model::Case;
 use crate::case::parts::ClientLoad;
-use crate::case::stored::Case;
 use crate::vocabulary::Time;
 
 /// A reader can follow this many faults.

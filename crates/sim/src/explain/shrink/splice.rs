@@ -74,12 +74,12 @@ impl Cut {
     /// Removes the faults within the period, shortens those that reach into it, and moves all later times.
     pub(super) fn apply(&self, case: &mut Case) {
         case.plan.items.retain_mut(|item| {
-            let start = item.onset.time;
+            let start = item.when.time;
             let end = item.lasts_ns.map(|lasts_ns| start.plus_nanos(lasts_ns));
-            item.onset.time = self.moved(start);
-            item.lasts_ns = end.map(|end| self.moved(end).as_nanos() - item.onset.time.as_nanos());
+            item.when.time = self.moved(start);
+            item.lasts_ns = end.map(|end| self.moved(end).as_nanos() - item.when.time.as_nanos());
             rotate(item, &case.nodes, self.rotation);
-            !(item.onset.trigger.is_none() && self.contains(start) && end.is_some_and(|end| self.contains(end)))
+            !(item.when.trigger.is_none() && self.contains(start) && end.is_some_and(|end| self.contains(end)))
         });
         let starts = case.workload.clients.iter_mut().flat_map(|load| load.starts_ns.values_mut());
         starts.for_each(|start| *start = self.moved(*start));
@@ -101,12 +101,12 @@ fn rotate(item: &mut Item, nodes: &[NodeId], by: usize) {
         ids.iter_mut().for_each(one);
         ids.sort_unstable();
     };
-    item.onset.trigger.iter_mut().flat_map(|trigger| &mut trigger.node).for_each(one);
+    item.when.trigger.iter_mut().flat_map(|trigger| &mut trigger.node).for_each(one);
     match &mut item.target {
         Target::Node(id) => one(id),
         Target::Nodes(ids) | Target::AllBut(ids) => all(ids),
         Target::Between { one, other } => [one, other].into_iter().for_each(all),
         Target::Link { from, to } | Target::Message { from, to, .. } => [from, to].into_iter().for_each(one),
-        Target::Subject | Target::All => {}
+        Target::Subject | Target::Role(_) | Target::All => {}
     }
 }

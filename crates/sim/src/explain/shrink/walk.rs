@@ -6,8 +6,8 @@ use super::premise::Premise;
 use super::round::Round;
 use super::size::Size;
 use super::sweep::Sweep;
+use crate::case::model::Case;
 use crate::case::spec::Spec;
-use crate::case::stored::Case;
 use crate::engine::outcome::Outcome;
 
 /// A position in a search.
@@ -114,12 +114,12 @@ impl Walk {
                 continue;
             };
             return Next::Try(Box::new(match pass {
-                Pass::Operations if self.tries == 0 => best.with_starts(case).encode(),
-                Pass::Operations => case.encode(),
+                Pass::Operations if self.tries == 0 => best.with_starts(case),
+                Pass::Operations => case,
                 // A smaller cluster has no snapshot to lose, and only its boot seed can change its first leader.
-                Pass::Nodes => salted(case.encode().with_later_boot_seed(self.tries), self.tries),
-                Pass::Recent => salted(best.with_starts(case).encode(), self.tries),
-                _ => salted(case.encode(), self.tries),
+                Pass::Nodes => salted(case.with_later_boot_seed(self.tries), self.tries),
+                Pass::Recent => salted(best.with_starts(case), self.tries),
+                _ => salted(case, self.tries),
             }));
         }
     }

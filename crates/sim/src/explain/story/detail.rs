@@ -11,7 +11,7 @@ use super::messages::Message;
 use super::phrase::{describe_actions, phrase, phrase_message, phrase_step, phrase_text};
 use super::steps::{Recent, Steps};
 use super::{Part, Phrase, Story, StoryLine, System};
-use crate::case::stored::labels::is_reserved;
+use crate::case::labels::is_reserved;
 use crate::event::{DiskEvent, Event, Input, ProcessEvent, Record, Taken};
 use crate::judge::finding::{Class, Finding};
 use crate::vocabulary::{NodeId, SegmentKind};

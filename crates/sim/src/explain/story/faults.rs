@@ -9,8 +9,8 @@ use super::gather::is_of_operator;
 use super::phrase::{phrase, phrase_death, phrase_text};
 use super::slice::{phrase_alone, strike_behind};
 use super::{Draft, Part, Phrase, Rank};
+use crate::case::model::Item;
 use crate::case::parts::{Family, FaultKind, Target};
-use crate::case::stored::Item;
 use crate::event::{Death, DiskEvent, Event, PlanEvent, ProcessEvent, Record};
 use crate::vocabulary::NodeId;
 
@@ -29,7 +29,7 @@ impl Cuts {
     pub(super) fn observe(&mut self, record: &Record) {
         match (&record.what, record.node) {
             (Event::Plan(event @ PlanEvent::Struck { item, .. }), _)
-                if item.action().kind().is_some_and(FaultKind::cuts_links) =>
+                if item.kind().is_some_and(FaultKind::cuts_links) =>
             {
                 self.open.extend(event.strike().map(|(kind, nodes)| (item.id, (kind, nodes.to_vec()))));
             }
@@ -91,7 +91,7 @@ impl Faults<'_> {
     fn phrase_strike(&self, ordinal: u64, item: &Item, nodes: &[NodeId]) -> Phrase {
         let mut text = phrase(self.events, ordinal);
         // An item can leave the choice of its nodes to the run, as in `cut off the leader`.
-        let (wording, is_chosen) = (&self.events.wording, item.target == Target::Subject);
+        let (wording, is_chosen) = (&self.events.wording, matches!(item.target, Target::Subject | Target::Role(_)));
         if is_chosen && nodes.len() > 1 && wording.hosts().next().is_some() {
             text = text.and(&format!(" ({})", wording.nodes(nodes, " and ")));
         }

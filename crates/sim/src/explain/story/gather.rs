@@ -8,7 +8,7 @@ use super::disk::Unsynced;
 use super::events::Events;
 use super::files::Files;
 use super::names::{NodeNames, wording};
-use crate::case::stored::labels::{OPERATOR_FACT, UNFINISHED_FACT};
+use crate::case::labels::{OPERATOR_FACT, UNFINISHED_FACT};
 use crate::event::{DiskEvent, Event, PlanEvent, ProcessEvent, Record, TracedEvent};
 use crate::judge::finding::Finding;
 use crate::vocabulary::{NodeId, OperationId, Time};
@@ -190,7 +190,7 @@ impl Gathered {
 /// Whether a record shows the start or the result of a command or a change of members.
 pub(super) fn is_of_operator(record: &Record) -> bool {
     match &record.what {
-        Event::Plan(PlanEvent::Struck { item, withheld: None, .. }) => item.action().is_of_operator(),
+        Event::Plan(PlanEvent::Struck { item, withheld: None, .. }) => item.action.is_of_operator(),
         Event::Fact(stated) => stated.label == OPERATOR_FACT,
         _ => false,
     }

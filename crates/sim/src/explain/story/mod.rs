@@ -397,8 +397,8 @@ mod tests {
     use std::fmt::Write as _;
 
     use super::*;
+    use crate::case::model::{Item, When};
     use crate::case::parts::{Fault, FaultKinds, Target};
-    use crate::case::stored::{Item, When};
     use crate::event::{Causes, Death, DiskEvent, Event, Input, PlanEvent, ProcessEvent, Stated, Taken, TracedEvent};
     use crate::judge::check::Witness;
     use crate::vocabulary::{Digest, Hex, NodeId, OperationId, Request, below, mix};
@@ -443,8 +443,8 @@ mod tests {
 
     fn struck(event: u64, id: u32, fault: Fault, nodes: &[u64], withheld: Option<&'static str>) -> Record {
         let nodes = nodes.iter().map(|node| n(*node)).collect();
-        let when = When::At { at_ns: Time::from_nanos(event * 1_000_000) };
-        let item = Item { id, when, target: Target::Subject, fault, lasts_ns: None, outlasts_heal: false };
+        let when = When::at(Time::from_nanos(event * 1_000_000));
+        let item = Item::new(when, fault, Target::Subject).with_id(id);
         record(event, None, Event::Plan(PlanEvent::Struck { item, nodes, withheld }))
     }
 

@@ -4,9 +4,8 @@ use super::columns::{CLUSTER, Phrase, SEPARATOR, width};
 use super::disk::continues;
 use super::events::Events;
 use super::messages::Message;
-use crate::case::model::{self, Wording};
+use crate::case::model::{Item, Wording};
 use crate::case::parts::FaultKind;
-use crate::case::stored::Item;
 use crate::event::{Death, DiskEvent, Event, Loss, PlanEvent, ProcessEvent, RETRANSMISSION, Record, Taken, on_file};
 use crate::vocabulary::{NodeId, Time};
 
@@ -89,8 +88,7 @@ fn with_item(wording: &Wording, node: Option<NodeId>, text: &str, strike: Option
 
 /// After a warm-up, the time of an item is not that of its line. The line has the right one.
 fn describe_item(wording: &Wording, item: &Item) -> String {
-    let decoded = model::Item::decode(item);
-    let words = if wording.origin == Time::ZERO { wording.item(&decoded) } else { wording.untimed(&decoded) };
+    let words = if wording.origin == Time::ZERO { wording.item(item) } else { wording.untimed(item) };
     format!("item {}: {words}", item.id)
 }
 

@@ -10,8 +10,8 @@ use super::phrase::{
     abridged_error, describe_actions, phrase, phrase_disruption, phrase_restart, phrase_step, phrase_text,
 };
 use super::{Draft, Phrase, Rank, System};
+use crate::case::labels::UNFINISHED_FACT;
 use crate::case::parts::{Family, FaultKind};
-use crate::case::stored::labels::UNFINISHED_FACT;
 use crate::event::{ClockEvent, Death, DiskEvent, Event, ProcessEvent, Record, SignalEvent, TracedEvent};
 use crate::judge::finding::{Class, Finding};
 use crate::vocabulary::{NodeId, Time};

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::System;
 use super::events::{Events, Source};
 use super::messages::Message;
-use crate::case::stored::labels::{ASSERTION_PREFIX, is_reserved};
+use crate::case::labels::{ASSERTION_PREFIX, is_reserved};
 use crate::event::{DiskEvent, Event, Input, ProcessEvent, Record};
 use crate::judge::finding::{Class, Finding};
 use crate::vocabulary::{NodeId, SegmentKind, content_hash};

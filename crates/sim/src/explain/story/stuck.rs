@@ -109,7 +109,7 @@ impl State {
                 ProcessEvent::Stopped { .. } | ProcessEvent::Supervised { .. } => {}
             },
             (Event::Plan(PlanEvent::Struck { item, withheld: None, .. }), _)
-                if item.action().kind().is_some_and(blocks_messages) =>
+                if item.kind().is_some_and(blocks_messages) =>
             {
                 self.partitions.insert(item.id, ordinal);
             }

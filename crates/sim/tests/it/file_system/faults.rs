@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use sim::file_system::{Kind, ROOT, Scope};
-use sim::{CrashModel, DiskError, End, Fault, Io, Item, Point, Target, Time, When};
+use sim::{CrashModel, Cue, DiskError, End, Fault, Io, Point, Target, Time, Trigger, When};
 
 use super::Step::{Create, Do, FailedSync, Folder, Install, Mode, Rename, Resize, Sync, Until, Write};
 use super::{MODELS, STAGE, Stage, Step, case, crash, durable, left_by, play, play_on, strike, system};
@@ -117,8 +117,9 @@ fn dropped_effects_leave_no_trace() {
     let changes = [Folder("d"), Rename("f", "d/g"), Mode("d/g", 7), Write("d/g", 0, vec![2]), Sync("", Scope::Disk)];
     let script =
         [&durable("f", vec![1]), &[Until(20), Do(|io| io.fact(crate::rig::Report("now", 0)))][..], &changes].concat();
-    let when = When::On { fact: "now".into(), node: None, from_ns: Time::ZERO, nth: 1, point: Point::Effects(1) };
-    let stop = Item { when, target: Target::Subject, ..strike(0, Fault::Stop, 1) };
+    let when =
+        When::on(Trigger { cue: Cue::labelled("now"), node: None, nth: 1, point: Point::Effects(1) }, Time::ZERO);
+    let stop = strike(0, Fault::Stop, 1).with_when(when).with_target(Target::Subject);
     let files = left_by(&script, &case(None, 1, 0, [stop]));
     assert_eq!(files.keys().collect::<Vec<_>>(), ["d", "f"]);
     assert_eq!((files["f"].mode, files["f"].bytes()), (0, vec![1]));

@@ -13,8 +13,7 @@ use std::ops::Range;
 
 use sim::file_system::{FileSystem, Kind, ROOT, Scope, Stored};
 use sim::{
-    CRASH_MODEL, Case, CrashModel, DiskError, End, Fault, File, Hex, Io, Item, Record, Recoverable, Refusal, Request,
-    Target, Time,
+    Case, CrashModel, DiskError, End, Fault, File, Hex, Io, Item, Record, Recoverable, Refusal, Request, Target, Time,
 };
 
 use crate::rig::{Actor, Lenient, MS, Numbers, Refit, Rig, at, calm, ms, n, rig, run, traced, with_items, with_knob};
@@ -218,8 +217,8 @@ fn strike(millis: u64, fault: Fault, lasts_ms: u64) -> Item {
 /// Returns a case in which a crash keeps an unsynced change with this chance.
 fn case(model: Option<CrashModel>, seed: u64, kept_ppm: u64, items: impl IntoIterator<Item = Item>) -> Case {
     let mut case = with_knob(with_items(calm(1), items), "sim.unsynced_kept_ppm", kept_ppm);
-    case.knobs.extend(model.map(|model| (CRASH_MODEL.to_owned(), model.to_knob())));
-    Case { seed: Hex(seed), ..case }
+    case.settings.crash_model = model;
+    case.with_seed(Hex(seed))
 }
 
 fn delaying_appends(mut case: Case, is_on: bool) -> Case {

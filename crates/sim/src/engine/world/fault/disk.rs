@@ -58,6 +58,6 @@ impl State {
             }
             _ => unreachable!("{NOT_A_DISK_FAULT}: {fault:?}"),
         }
-        fault.kind().into_iter().for_each(|kind| self.hosts[slot].suffered.insert(kind));
+        self.hosts[slot].suffered.insert(fault.kind());
     }
 }

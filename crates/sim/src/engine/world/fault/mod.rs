@@ -15,7 +15,7 @@ use std::fmt;
 
 pub use self::words::NamedMessage;
 use super::{Shell, Slot};
-use crate::case::model::{Action, Cue, Item, Onset, Trigger, Wording};
+use crate::case::model::{Action, Cue, Item, Trigger, When, Wording};
 use crate::case::operator::Membership;
 use crate::case::parts::{Family, Fault, FaultKind, Point, Target};
 use crate::judge::survival::Service;
@@ -39,22 +39,21 @@ impl dyn Shell {
 
     /// Carries out the fault of a plan item on these processes.
     pub(super) fn strike_all(&mut self, index: usize, item: &Item, fault: Fault, slots: &[Slot]) {
-        match fault.kind().map(FaultKind::family) {
-            Some(Family::Process) => slots.iter().for_each(|slot| self.strike_process(fault, *slot, index)),
-            Some(Family::Clock) => slots.iter().for_each(|slot| self.strike_clock(fault, *slot)),
-            Some(Family::Link) => self.strike_links(index, item, fault, slots),
-            Some(Family::Disk) => slots.iter().for_each(|slot| self.strike_disk(fault, *slot, item.id)),
-            None => unreachable!("a reseed has no target"),
+        match fault.kind().family() {
+            Family::Process => slots.iter().for_each(|slot| self.strike_process(fault, *slot, index)),
+            Family::Clock => slots.iter().for_each(|slot| self.strike_clock(fault, *slot)),
+            Family::Link => self.strike_links(index, item, fault, slots),
+            Family::Disk => slots.iter().for_each(|slot| self.strike_disk(fault, *slot, item.id)),
         }
     }
 
     /// Ends a fault of a process. `same_life` is true if the process has not restarted since the fault.
     pub(super) fn end_fault(&mut self, fault: Fault, slot: Slot, same_life: bool) {
-        match fault.kind().map(FaultKind::family) {
-            Some(Family::Process) => self.end_process_fault(fault, slot, same_life),
-            Some(Family::Clock) => self.end_clock_fault(slot),
-            Some(Family::Disk) => self.mend_disk(slot),
-            Some(Family::Link) | None => {}
+        match fault.kind().family() {
+            Family::Process => self.end_process_fault(fault, slot, same_life),
+            Family::Clock => self.end_clock_fault(slot),
+            Family::Disk => self.mend_disk(slot),
+            Family::Link => {}
         }
     }
 }
@@ -62,7 +61,7 @@ impl dyn Shell {
 impl Fault {
     /// The size of the fault, if it has one. The shrinker simplifies this number.
     pub(crate) fn size(self) -> Option<u64> {
-        match self.kind()?.family() {
+        match self.kind().family() {
             Family::Process => process::size(self),
             Family::Clock => clock::size(self),
             Family::Link => link::size(self),
@@ -73,24 +72,26 @@ impl Fault {
     /// The fault with another size.
     #[must_use]
     pub(crate) fn resized(self, size: u64) -> Fault {
-        match self.kind().map(FaultKind::family) {
-            Some(Family::Process) => process::resized(self, size),
-            Some(Family::Clock) => clock::resized(self, size),
-            Some(Family::Link) => link::resized(self, size),
-            Some(Family::Disk) | None => self,
+        match self.kind().family() {
+            Family::Process => process::resized(self, size),
+            Family::Clock => clock::resized(self, size),
+            Family::Link => link::resized(self, size),
+            Family::Disk => self,
         }
     }
 
     fn write(self, f: &mut fmt::Formatter<'_>, target: &dyn fmt::Display) -> fmt::Result {
-        match self.kind().map(FaultKind::family) {
-            Some(Family::Process) => process::write(self, f, target),
-            Some(Family::Clock) => clock::write(self, f, target),
-            Some(Family::Link) => link::write(self, f, target),
-            Some(Family::Disk) | None => disk::write(self, f, target),
+        match self.kind().family() {
+            Family::Process => process::write(self, f, target),
+            Family::Clock => clock::write(self, f, target),
+            Family::Link => link::write(self, f, target),
+            Family::Disk => disk::write(self, f, target),
         }
     }
 }
 
+/// Prints `at 1.250s crash n2 for 43ms`, `on elected(n3)#1 crash n2 before effects` or `in the 3rd sync of n1 crash it`. All reports
+/// use this form.
 impl fmt::Display for Item {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.write(f, &Wording::default(), true)
@@ -123,6 +124,7 @@ impl Wording {
             Target::Between { one, other } => format!("{} from {}", list(one), list(other)),
             Target::AllBut(ids) => format!("all but {}", list(ids)),
             Target::Subject => "it".to_owned(),
+            Target::Role(role) => format!("the {role}"),
             Target::All => "all".to_owned(),
             Target::Link { from, to } => self.nodes(&[*from, *to], "->"),
             Target::Message { from, to, tag, occurrence } => {
@@ -136,11 +138,11 @@ impl Item {
     fn write(&self, f: &mut fmt::Formatter<'_>, wording: &Wording, is_timed: bool) -> fmt::Result {
         // The name of a point can be a long phrase.
         let comma = if self.point().is_some() { "," } else { "" };
-        match &self.onset {
+        match &self.when {
             // A message gets its fate when it is sent, so the time of the item has no meaning.
-            Onset { trigger: None, .. } if !is_timed || matches!(self.target, Target::Message { .. }) => {}
-            Onset { trigger: None, time } => write!(f, "at {} ", wording.time(*time))?,
-            Onset { trigger: Some(trigger), time } => {
+            When { trigger: None, .. } if !is_timed || matches!(self.target, Target::Message { .. }) => {}
+            When { trigger: None, time } => write!(f, "at {} ", wording.time(*time))?,
+            When { trigger: Some(trigger), time } => {
                 trigger.write(f, wording)?;
                 if *time > Time::ZERO {
                     write!(f, " from {}", wording.time(*time))?;
@@ -148,11 +150,8 @@ impl Item {
                 write!(f, "{comma} ")?;
             }
         }
-        match &self.role {
-            Some(role) => self.write_action(f, &format_args!("the {role}"))?,
-            None => self.write_action(f, &wording.target(&self.target))?,
-        }
-        if let Some(Trigger { cue: Cue::Fact(_), point, .. }) = &self.onset.trigger {
+        self.write_action(f, &wording.target(&self.target))?;
+        if let Some(Trigger { cue: Cue::Fact(_), point, .. }) = &self.when.trigger {
             match point {
                 Point::Effects(0) => f.write_str(" before effects")?,
                 Point::Effects(1) => f.write_str(" after 1 effect")?,
@@ -168,24 +167,23 @@ impl Item {
         }
     }
 
-    pub(crate) fn with_message(&self, sent: Time, message: &str) -> String {
-        Wording::default().message(self, sent, message)
-    }
-
     fn write_action(&self, f: &mut fmt::Formatter<'_>, target: &dyn fmt::Display) -> fmt::Result {
-        let verb = || self.action.verb().expect("each other action has a verb");
-        let is_at_point = self.target == Target::Subject && self.point().is_some() && self.role.is_none();
-        match (self.action, &self.command) {
-            (Action::Inject(fault), _)
-                if let Some((_, phrase)) = words::AT_POINTS.iter().find(|(own, _)| *own == fault && is_at_point) =>
+        let is_at_point = self.target == Target::Subject && self.point().is_some();
+        match &self.action {
+            Action::Inject(fault)
+                if let Some((_, phrase)) = words::AT_POINTS.iter().find(|(own, _)| own == fault && is_at_point) =>
             {
                 f.write_str(phrase)
             }
-            (Action::Inject(fault), _) => fault.write(f, target),
-            (Action::FailDependency(fault), _) => f.write_str(fault.phrase()),
-            (Action::Reseed(domain, _), _) => write!(f, "reseed {domain}"),
-            (_, Some(command)) => write!(f, "{} {command} on {target}", verb()),
-            (_, None) => write!(f, "{} {target}", verb()),
+            Action::Inject(fault) => fault.write(f, target),
+            Action::FailDependency(fault) => f.write_str(fault.phrase()),
+            Action::Reseed { domain, .. } => write!(f, "reseed {domain}"),
+            Action::Run(command) => write!(f, "run {command} on {target}"),
+            Action::Hold(work) => write!(f, "hold {work} on {target}"),
+            action => {
+                let verb = Action::VERBS.into_iter().find_map(|(own, verb)| (own == *action).then_some(verb));
+                write!(f, "{} {target}", verb.expect("each other action has a verb"))
+            }
         }
     }
 }

@@ -2,9 +2,9 @@
 
 use std::{fmt, mem};
 
+use crate::case::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
 use crate::case::model::Action;
 use crate::case::parts::{Fault, FaultKind};
-use crate::case::stored::knobs::{KILL_CHILD_PPM, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM};
 use crate::engine::world::{Due, Shell, Slot};
 use crate::event::{Event, ProcessEvent, SignalEvent};
 use crate::judge::survival::Service;
@@ -36,7 +36,7 @@ impl dyn Shell {
     pub(super) fn can_strike_process(&self, kind: FaultKind, slot: Slot) -> bool {
         let host = &self.hosts[slot];
         match kind {
-            FaultKind::Stop if self.would_skip_sigterm(Action::Inject(Fault::Stop), slot) => false,
+            FaultKind::Stop if self.would_skip_sigterm(&Action::Inject(Fault::Stop), slot) => false,
             FaultKind::Pause => host.service == Service::Up,
             FaultKind::Slow => host.slowed_by_ns == 0,
             FaultKind::Stop if host.termination.is_some() => false,
@@ -46,7 +46,7 @@ impl dyn Shell {
 
     pub(super) fn strike_process(&mut self, fault: Fault, slot: Slot, item: usize) {
         let is_running = self.hosts[slot].service == Service::Up;
-        let action = self.case.plan.items[item].action;
+        let action = self.case.plan.items[item].action.clone();
         let may_spare = is_running && self.hosts[slot].state.has_children && matches!(action, Action::Inject(_));
         match fault {
             Fault::Crash | Fault::PowerLoss => self.crash(slot),

@@ -1,11 +1,11 @@
 //! Reads the time or the trigger with which a printed item begins.
 
-use crate::case::model::{Cue, Moment, Onset, RUN_TIME, Trigger, Wording};
+use crate::case::model::{Cue, Moment, RUN_TIME, Trigger, When, Wording};
 use crate::case::parts::Point;
 use crate::vocabulary::Time;
 
 /// Returns each way to read these words as an onset and the words of an action. The name of a point can contain any text.
-pub(super) fn readings<'a>(words: &'a str, wording: &Wording) -> Vec<(Onset, &'a str)> {
+pub(super) fn readings<'a>(words: &'a str, wording: &Wording) -> Vec<(When, &'a str)> {
     let at_points =
         words.rmatch_indices(", ").filter_map(|(at, _)| Some((at_point(&words[..at], wording)?, &words[at + 2..])));
     [at_time(words, wording), on_fact(words, wording), at_moment(words, wording)]
@@ -16,13 +16,13 @@ pub(super) fn readings<'a>(words: &'a str, wording: &Wording) -> Vec<(Onset, &'a
 }
 
 /// `at 1.250s`
-fn at_time<'a>(words: &'a str, wording: &Wording) -> Option<(Onset, &'a str)> {
+fn at_time<'a>(words: &'a str, wording: &Wording) -> Option<(When, &'a str)> {
     let (time, action) = leading_time(words.strip_prefix("at ")?, wording)?;
-    Some((Onset::at(time), action))
+    Some((When::at(time), action))
 }
 
 /// `on elected(n3)#1 from 2.000s ACTION after 2 effects`
-fn on_fact<'a>(words: &'a str, wording: &Wording) -> Option<(Onset, &'a str)> {
+fn on_fact<'a>(words: &'a str, wording: &Wording) -> Option<(When, &'a str)> {
     let (fact, rest) = words.strip_prefix("on ")?.rsplit_once('#')?;
     let (nth, rest) = rest.split_once(' ')?;
     let of_node = fact.strip_suffix(')').and_then(|fact| fact.rsplit_once('('));
@@ -37,11 +37,11 @@ fn on_fact<'a>(words: &'a str, wording: &Wording) -> Option<(Onset, &'a str)> {
         let (action, count) = rest.trim_end_matches('s').strip_suffix(" effect")?.rsplit_once(" after ")?;
         (action, Point::Effects(count.parse().ok()?))
     };
-    Some((Onset::on(Trigger { cue: Cue::Fact(fact.into()), node, nth: nth.parse().ok()?, point }, from), action))
+    Some((When::on(Trigger { cue: Cue::labelled(fact), node, nth: nth.parse().ok()?, point }, from), action))
 }
 
 /// `in the 3rd sync of n1 from 2.000s`, or `after the 2nd line "saved #" of any node`
-fn at_moment<'a>(words: &'a str, wording: &Wording) -> Option<(Onset, &'a str)> {
+fn at_moment<'a>(words: &'a str, wording: &Wording) -> Option<(When, &'a str)> {
     let (at, nth, rest) = words.match_indices(" the ").find_map(|(at, the)| {
         let (number, rest) = words[at + the.len()..].split_once(' ')?;
         Some((at, ordinal(number)?, rest))
@@ -61,7 +61,7 @@ fn at_moment<'a>(words: &'a str, wording: &Wording) -> Option<(Onset, &'a str)> 
         None => rest.split_once(' ').and_then(|(id, rest)| Some((Some(wording.parse_node(id)?), rest)))?,
     };
     let (point, (from, action)) = (point_of_moment(&words[..at], &cue)?, without_start(rest, wording));
-    Some((Onset::on(Trigger { cue, node, nth, point }, from), action))
+    Some((When::on(Trigger { cue, node, nth, point }, from), action))
 }
 
 fn point_of_moment(words: &str, cue: &Cue) -> Option<Point> {
@@ -80,7 +80,7 @@ fn point_of_moment(words: &str, cue: &Cue) -> Option<Point> {
 }
 
 /// ``before db's sync of `#.snap` on n1 the 2nd time from 2.000s``
-fn at_point(words: &str, wording: &Wording) -> Option<Onset> {
+fn at_point(words: &str, wording: &Wording) -> Option<When> {
     let (words, from) = without_end(words, " from ", |rest| time(rest, wording));
     let (words, nth) = without_end(words, " the ", |rest| ordinal(rest.strip_suffix(" time")?));
     let (words, node) = without_end(words, " on ", |id| wording.parse_node(id));
@@ -92,7 +92,7 @@ fn at_point(words: &str, wording: &Wording) -> Option<Onset> {
             Some((key, delay(distance).or_else(by_requests)?))
         })?;
     let trigger = Trigger { cue: Cue::Point(key.into()), node, nth: nth.unwrap_or(1), point };
-    Some(Onset::on(trigger, from.unwrap_or(Time::ZERO)))
+    Some(When::on(trigger, from.unwrap_or(Time::ZERO)))
 }
 
 /// Removes an optional last part, which begins with this word.

@@ -4,7 +4,7 @@ use serde::Deserialize;
 use serde::de::value::{Error, StrDeserializer};
 
 use super::triggers::{leading_time, nanos, readings};
-use crate::case::model::{Action, DependencyFault, Item, Onset, Wording};
+use crate::case::model::{Action, DependencyFault, Item, When, Wording};
 use crate::case::parts::{Fate, Fault, FaultKind, Target};
 use crate::vocabulary::{Domain, Hex, NodeId, PPM, Time};
 
@@ -38,7 +38,7 @@ impl NamedMessage {
     /// Returns the item for the message with this address.
     pub fn item(&self, tag: Hex, occurrence: u32) -> Item {
         let target = Target::Message { from: self.from, to: self.to, tag, occurrence };
-        Item::inject(Fault::Message(self.fate), Onset::at(Time::ZERO), target, None)
+        Item::at(Time::ZERO, Fault::Message(self.fate), target)
     }
 }
 
@@ -47,7 +47,7 @@ impl Wording {
     pub fn parse_item(&self, text: &str) -> Option<Item> {
         let text = text.trim();
         let (words, lasts_ns, outlasts_heal) = without_duration(text);
-        let with_onset = || readings(words, self).into_iter().find_map(|(onset, rest)| item(onset, rest, self));
+        let with_onset = || readings(words, self).into_iter().find_map(|(when, rest)| item(when, rest, self));
         Some(Item { lasts_ns, outlasts_heal, ..of_message(text, self).or_else(with_onset)? })
     }
 }
@@ -61,7 +61,7 @@ impl Item {
     /// Parses an item that begins `now`, unless it has a time. A script is its own trigger, and ends its own faults.
     pub(crate) fn parse_from(text: &str, now: Time) -> Option<Item> {
         let item = Item::parse(text).or_else(|| Item::parse(&format!("at {now:?} {}", text.trim())))?;
-        let is_timed = item.onset.trigger.is_none() && !matches!(item.target, Target::Message { .. });
+        let is_timed = item.when.trigger.is_none() && !matches!(item.target, Target::Message { .. });
         (is_timed && !item.outlasts_heal).then_some(item)
     }
 }
@@ -77,38 +77,36 @@ fn without_duration(text: &str) -> (&str, Option<u64>, bool) {
     }
 }
 
-fn item(onset: Onset, words: &str, wording: &Wording) -> Option<Item> {
+fn item(when: When, words: &str, wording: &Wording) -> Option<Item> {
     if let Some(name) = words.strip_prefix("reseed ") {
         let domain = Domain::ALL.into_iter().find(|domain| domain.name() == name)?;
         // The salt is not printed, and each one is as good as another.
-        return Some(Item::new(Action::Reseed(domain, Hex(onset.time.as_nanos())), onset, Target::All, None));
+        let salt = Hex(when.time.as_nanos());
+        return Some(Item::new(when, Action::Reseed { domain, salt }, Target::All));
     }
     if let Some(fault) = DependencyFault::ALL.into_iter().find(|fault| fault.phrase() == words) {
-        return Some(Item::new(Action::FailDependency(fault), onset, Target::Subject, None));
+        return Some(Item::new(when, Action::FailDependency(fault), Target::Subject));
     }
     let at_point = AT_POINTS.into_iter().filter(|(_, phrase)| *phrase == words).map(|(fault, _)| (fault, "it"));
     let injected = at_point.chain(sized_fault(words)).map(|(fault, object)| (Action::Inject(fault), object));
     let of_verb = |(action, verb)| Some((action, words.strip_prefix(verb)?.strip_prefix(' ')?));
     let of_kinds = FaultKind::ALL.into_iter().filter_map(|kind| fault(kind, words));
-    injected.chain(Action::verbs().filter_map(of_verb)).chain(of_kinds).find_map(|(action, object)| {
-        let (command, object) = match action {
-            Action::Run | Action::Hold => {
-                object.rsplit_once(" on ").map(|(command, object)| (Some(command), object))?
-            }
-            _ => (None, object),
+    let with_name = |verb: &str, action: fn(String) -> Action| {
+        let (name, object) = words.strip_prefix(verb)?.rsplit_once(" on ")?;
+        Some((action(name.to_owned()), object))
+    };
+    let named = with_name("run ", Action::Run).or_else(|| with_name("hold ", Action::Hold));
+    let mut readings = injected.chain(Action::VERBS.into_iter().filter_map(of_verb)).chain(named).chain(of_kinds);
+    readings.find_map(|(action, object)| {
+        let target = match object.strip_prefix("the ").filter(|role| !role.contains(' ')) {
+            Some(role) => Target::Role(role.to_owned()),
+            None if object == "it" && when.trigger.is_some() => Target::Subject,
+            None if object == "all" && action.kind() == Some(FaultKind::WallJump) => Target::All,
+            None => target(object, wording)?,
         };
-        let role = object.strip_prefix("the ").filter(|role| !role.contains(' '));
-        let is_subject = role.is_some() || (object == "it" && onset.trigger.is_some());
-        let target = match object {
-            _ if is_subject => Target::Subject,
-            "all" if action.kind() == Some(FaultKind::WallJump) => Target::All,
-            _ => target(object, wording)?,
-        };
-        let (command, role) = (command.map(str::to_owned), role.map(str::to_owned));
-        // No stored case can have such an item.
-        let has_names = command.is_some() || role.is_some();
-        let item = Item { command, role, ..Item::new(action, onset.clone(), target, None) };
-        (!has_names || onset.trigger.is_none() || item.point().is_some()).then_some(item)
+        let item = Item::new(when.clone(), action, target);
+        let has_name = item.role().is_some() || matches!(item.action, Action::Run(_) | Action::Hold(_));
+        (!has_name || when.trigger.is_none() || item.point().is_some()).then_some(item)
     })
 }
 
@@ -154,7 +152,7 @@ fn fault(kind: FaultKind, words: &str) -> Option<(Action, &str)> {
     let action = Action::Inject(Fault::deserialize(StrDeserializer::<Error>::new(kind.name())).ok()?);
     // The words stand around the target. So a printed example shows them.
     let example = NodeId::node(NodeId::NUMBER_MAX);
-    let printed = Item::new(action, Onset::at(Time::ZERO), Target::Node(example), None).to_string();
+    let printed = Item::at(Time::ZERO, action.clone(), example).to_string();
     let (before, after) = printed.split_once(&example.to_string())?;
     let (_, before) = before.strip_prefix("at ")?.split_once(' ')?;
     Some((action, words.strip_prefix(before)?.strip_suffix(after)?))

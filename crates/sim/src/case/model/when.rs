@@ -2,13 +2,17 @@
 
 use std::fmt;
 
-use super::Wording;
+use serde::{Deserialize, Serialize};
+
+use super::{Wording, is_default};
+use crate::case::labels::{ON_RECOVERY, ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE};
 use crate::case::parts::Point;
 use crate::vocabulary::{NodeId, Span, Time};
 
 /// The time or the trigger of an item.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Onset {
+#[derive(Clone, PartialEq, Eq, Debug, Hash, Serialize, Deserialize)]
+#[serde(from = "WhenForm", into = "WhenForm")]
+pub struct When {
     /// The item is due at this time, or its trigger counts from then on.
     pub time: Time,
     /// What the item waits for, besides its time.
@@ -16,7 +20,7 @@ pub struct Onset {
 }
 
 /// The event that sets an item off.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Hash)]
 pub struct Trigger {
     /// The kind of the events that count.
     pub cue: Cue,
@@ -29,20 +33,25 @@ pub struct Trigger {
 }
 
 /// A kind of event that an item can wait for.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
 pub enum Cue {
     /// A fact with this label.
     Fact(String),
     /// A disk request or a message.
     Moment(Moment),
     /// A line of output with this template, or else a rare one.
+    #[serde(rename = "output_line")]
     Line(Option<String>),
     /// A [point](crate::sweep::Passage) with this key.
     Point(String),
 }
 
 /// A kind of disk request or message that a plan item can wait for.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
 pub enum Moment {
     /// A write to a file.
     Write,
@@ -62,20 +71,75 @@ pub enum Moment {
     UnsyncedSend,
 }
 
-impl Onset {
+impl When {
     /// At a time.
-    pub fn at(time: Time) -> Onset {
-        Onset { time, trigger: None }
+    pub fn at(time: Time) -> When {
+        When { time, trigger: None }
     }
 
     /// On a trigger that counts from a time on.
-    pub fn on(trigger: Trigger, from: Time) -> Onset {
-        Onset { time: from, trigger: Some(trigger) }
+    pub fn on(trigger: Trigger, from: Time) -> When {
+        When { time: from, trigger: Some(trigger) }
     }
 
     /// What it waits for, besides its time.
     pub(crate) fn cue(&self) -> Option<&Cue> {
         self.trigger.as_ref().map(|trigger| &trigger.cue)
+    }
+}
+
+impl Cue {
+    /// Returns the event with this label: a moment such as [`ON_SYNC`], or else a fact.
+    pub fn labelled(label: &str) -> Cue {
+        Cue::Moment(match label {
+            ON_WRITE => Moment::Write,
+            ON_RESIZE => Moment::Resize,
+            ON_SYNC => Moment::Sync,
+            ON_RENAME => Moment::Rename,
+            ON_RECOVERY => Moment::Recovery,
+            "sim.answer" => Moment::Answer,
+            "sim.synced_answer" => Moment::SyncedAnswer,
+            "sim.unsynced_send" => Moment::UnsyncedSend,
+            _ => return Cue::Fact(label.to_owned()),
+        })
+    }
+}
+
+/// In a file, the name of the time tells what it means.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", deny_unknown_fields)]
+enum WhenForm {
+    AtNs(Time),
+    On {
+        event: Cue,
+        #[serde(default, skip_serializing_if = "is_default")]
+        node: Option<NodeId>,
+        #[serde(default, skip_serializing_if = "is_default")]
+        from_ns: Time,
+        nth: u32,
+        strikes: Point,
+    },
+}
+
+impl From<When> for WhenForm {
+    fn from(When { time, trigger }: When) -> WhenForm {
+        match trigger {
+            None => WhenForm::AtNs(time),
+            Some(Trigger { cue, node, nth, point }) => {
+                WhenForm::On { event: cue, node, from_ns: time, nth, strikes: point }
+            }
+        }
+    }
+}
+
+impl From<WhenForm> for When {
+    fn from(form: WhenForm) -> When {
+        match form {
+            WhenForm::AtNs(time) => When::at(time),
+            WhenForm::On { event, node, from_ns, nth, strikes } => {
+                When::on(Trigger { cue: event, node, nth, point: strikes }, from_ns)
+            }
+        }
     }
 }
 

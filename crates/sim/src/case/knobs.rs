@@ -5,7 +5,6 @@
 
 use super::labels::is_reserved;
 use crate::case::parts::{CrashModel, ThreadSchedule};
-use crate::case::style::PlanStyle;
 use crate::vocabulary::PPM;
 
 /// The description of one knob.
@@ -78,9 +77,9 @@ knobs! {
     SYNC_NS = "sim.sync_ns" { scope: Scope::Every, max: Some(MINUTE_NS), is_shrunk: true }
     /// The chance that an unsynced write survives a crash.
     UNSYNCED_KEPT_PPM = "sim.unsynced_kept_ppm" { scope: Scope::Every, off: ALWAYS, max: Some(ALWAYS), is_shrunk: true }
-    /// The crash model: 1 is ext4, and 2 is POSIX. At 0, changes of names survive in order, a sync of any directory syncs all names, and
+    /// Selects `settings.crash_model`: 1 is ext4, and 2 is POSIX. At 0, changes of names survive in order, a sync of any directory syncs all names, and
     /// a sync of a file does not sync its name.
-    CRASH_MODEL = "sim.crash_model" { scope: Scope::Free, max: Some(CrashModel::Posix.to_knob()) }
+    CRASH_MODEL = "sim.crash_model" { max: Some(CrashModel::Posix.to_knob()) }
     /// At 1, names are durable after 5 s without a sync, and data after 35 s. The crash model of POSIX ignores it.
     WRITEBACK = "sim.writeback" { scope: Scope::Free, max: Some(1) }
     /// At 1, a commit of the journal of ext4 saves no append: neither one to the last block of a file, nor one to a truncated file that
@@ -89,11 +88,6 @@ knobs! {
     /// The wall clock at the start of the run, in seconds since 1970. No jump then puts a clock more than an hour behind. At 0 the run
     /// begins on 14 November 2023.
     DATE_S = "sim.date_s" { scope: Scope::Free, max: Some(DATE_MAX_S), is_of_boot: true }
-    /// At 1, the faults of links, clocks and disks at time 0 precede the first boots. A case gets it with such an item of `arrange` or `--with`.
-    FAULTS_BEFORE_BOOT = "sim.faults_before_boot" { scope: Scope::Free, max: Some(1) }
-    /// The highest id of the items that the test's `arrange` has added. The survival budget withholds these only while a drawn fault
-    /// harms a node.
-    LAST_ARRANGED_ID = "sim.last_arranged_id" { scope: Scope::Free }
     /// At 1, the heal ends the stalls of disks only in its core. The system must then replace a leader that is alive and cannot write.
     LASTING_STALLS = "sim.lasting_stalls" { is_shrunk: true }
     /// The time from `SIGTERM` to the kill. At 0 it is 2 s.
@@ -102,12 +96,6 @@ knobs! {
     FINISH_NS = "sim.finish_ns" { max: Some(u64::MAX) }
     /// The version in which the nodes begin, counted back from the newest one.
     VERSIONS_BEHIND = "sim.versions_behind" { is_of_boot: true }
-    /// The style of the plan: 1 is `cold`, 2 is `storm`, 3 is `long`, and 4 is `heavy`.
-    PLAN_STYLE = "sim.plan_style" { scope: Scope::Free, max: Some(PlanStyle::Heavy.to_knob()) }
-    /// The faults wait until the cluster is ready, for at most this time. The times of the plan then count from that moment.
-    WARM_UP_NS = "sim.warm_up_ns" { scope: Scope::Free }
-    /// The seed of the warm-up. At 0, the seed and the settings of the case also decide the warm-up.
-    BOOT_SEED = "sim.boot_seed" { scope: Scope::Free }
     /// In a heavy seed, the time between two operations of a client.
     HEAVY_INTERVAL_MS = "sim.heavy_interval_ms" { scope: Scope::Free }
     /// In a heavy seed, the size of the values.
@@ -154,12 +142,9 @@ knobs! {
     DENSE = "sim.dense" { scope: Scope::Free, max: Some(2) }
     /// At 1, the case comes from the calm run of a sweep, to which no seed expands. A suite may then end early.
     CALM = "sim.calm" { scope: Scope::Free, max: Some(1) }
-    /// The policy for switches between threads: 1 is a random walk, 2 and 3 are PCT with that depth, and 4 is starvation. At 0, a
+    /// Selects `settings.thread_schedule`: 1 is a random walk, 2 and 3 are PCT with that depth, and 4 is starvation. At 0, a
     /// thread gives way at one of eight system calls, and no switch is recorded.
     THREAD_SCHEDULE = "sim.schedule" { max: Some(ThreadSchedule::Starvation.to_knob()) }
-    /// The switches between threads that the shrinker has removed. Each of the six lowest bytes sorts all switches into eight buckets,
-    /// by other bits of their hash. A set bit removes a bucket.
-    DROPPED_SWITCHES = "sim.dropped_switches" { scope: Scope::Free }
     /// The virtual processor of executables: 3 is x86-64-v3. At 0 they see the real one.
     PROCESSOR_LEVEL = "sim.processor_level" { max: Some(4), is_of_boot: true }
 
@@ -213,9 +198,6 @@ pub const CHOICE_PREFIX: &str = "sim.os.";
 
 /// Real supervisors wait for 10 to 90 s between SIGTERM and SIGKILL, but few runs are that long.
 pub const DEFAULT_GRACE_NS: u64 = 2_000_000_000;
-
-/// Some of the [`free_knobs`]. Its length is a part of its released type.
-pub const FREE_KNOBS: [&str; 3] = [CRASH_MODEL, DROPPED_SWITCHES, INSTRUMENTED];
 
 /// Returns the knobs that a case may have although its scenario does not declare them.
 pub fn free_knobs() -> impl Iterator<Item = &'static str> {

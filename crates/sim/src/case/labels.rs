@@ -10,19 +10,19 @@ pub fn is_reserved(name: &str) -> bool {
     name.starts_with(RESERVED_PREFIX)
 }
 
-/// The label for [`When::On`](crate::When::On) of a write to a file, or a change of its length.
+/// The label for [`Cue::labelled`](crate::Cue::labelled) of a write to a file, or a change of its length.
 pub const ON_WRITE: &str = "sim.write";
 
-/// The label for [`When::On`](crate::When::On) of a change of a file's length without a write.
+/// The label for [`Cue::labelled`](crate::Cue::labelled) of a change of a file's length without a write.
 pub const ON_RESIZE: &str = "sim.resize";
 
-/// The label for [`When::On`](crate::When::On) of the start of a sync, of a file or a directory.
+/// The label for [`Cue::labelled`](crate::Cue::labelled) of the start of a sync, of a file or a directory.
 pub const ON_SYNC: &str = "sim.sync";
 
-/// The label for [`When::On`](crate::When::On) of a rename or a removal.
+/// The label for [`Cue::labelled`](crate::Cue::labelled) of a rename or a removal.
 pub const ON_RENAME: &str = "sim.rename";
 
-/// The label for [`When::On`](crate::When::On) of the first disk request of a process that has restarted.
+/// The label for [`Cue::labelled`](crate::Cue::labelled) of the first disk request of a process that has restarted.
 pub const ON_RECOVERY: &str = "sim.recovery";
 
 /// Begins the [counted](crate::Io::count) label of a system call that a program tried, and that the simulated kernel lacks.

@@ -4,10 +4,8 @@
 
 use std::time::Duration;
 
-use super::Case;
-use super::knobs::{FINISH_NS, WARM_UP_NS};
-use super::onset::When;
-use super::plan::Item;
+use crate::case::knobs::FINISH_NS;
+use crate::case::model::{Case, Item, Trigger};
 use crate::case::parts::{ClientLoad, Fate, Fault, Point};
 use crate::vocabulary::Time;
 
@@ -38,7 +36,7 @@ impl Case {
             ("network.reordering_hold_ns", network.reordering_hold_ns),
             ("disks.delay_mean_ns", disks.delay_mean_ns),
             (FINISH_NS, self.knobs.get(FINISH_NS).copied().unwrap_or_default()),
-            (WARM_UP_NS, self.knobs.get(WARM_UP_NS).copied().unwrap_or_default()),
+            ("settings.warm_up_ns", self.settings.warm_up_ns.unwrap_or_default()),
         ];
         too_many("nodes", nodes.len() as u64, PROCESSES_MAX)
             .or_else(|| too_many("workload.clients", workload.clients.len() as u64, PROCESSES_MAX))
@@ -54,14 +52,15 @@ fn of_load(load: &ClientLoad) -> Option<String> {
 }
 
 fn of_item(item: &Item) -> Option<String> {
-    let when = match item.when {
-        When::At { at_ns } => too_many_nanos("at_ns", at_ns.as_nanos()),
-        When::On { from_ns, point, .. } => too_many_nanos("from_ns", from_ns.as_nanos()).or_else(|| match point {
+    let time_ns = item.when.time.as_nanos();
+    let when = match item.when.trigger {
+        None => too_many_nanos("at_ns", time_ns),
+        Some(Trigger { point, .. }) => too_many_nanos("from_ns", time_ns).or_else(|| match point {
             Point::AfterNs(nanos) => too_many_nanos("after_ns", nanos),
             Point::Effects(_) => None,
         }),
     };
-    when.or_else(|| too_many_nanos("lasts_ns", item.lasts_ns?)).or_else(|| match item.fault {
+    when.or_else(|| too_many_nanos("lasts_ns", item.lasts_ns?)).or_else(|| match item.fault()? {
         Fault::Slow { service_ns } => too_many_nanos("service_ns", service_ns),
         Fault::Message(Fate::Deliver { latency_ns } | Fate::Corrupt { latency_ns }) => {
             too_many_nanos("latency_ns", latency_ns)
