@@ -1,12 +1,14 @@
-//! Adapts old cases to the current knobs of their scenario.
+//! Adapts old cases to the current knobs of their scenario, and finds the failure of a hosted one again.
 
 use std::collections::BTreeMap;
 
 use sim::knobs::SUITE_MS;
 use sim::labels::is_reserved;
-use sim::{Expansion, INPUT_PREFIX, LEARNED_PREFIX, Outcome, free_knobs};
+use sim::{Expansion, INPUT_PREFIX, LEARNED_PREFIX, Outcome, free_knobs, is_hosted};
 
+use super::search::Search;
 use super::status::{lost, status_of};
+use super::variations::may_pass_by_chance;
 use super::{CaseStatus, RUSTC, commit};
 use crate::run::failure::{fired, reached_labels};
 use crate::run::{Failure, RunError, Runs, StoredCase};
@@ -17,7 +19,7 @@ pub(crate) enum Migration {
     Updated {
         /// The case to write.
         stored: Box<StoredCase>,
-        /// The changed knobs. Updates of recorded results are not listed.
+        /// The changed knobs, and the origin of a new run. Updates of recorded results are not listed.
         changes: Vec<String>,
         /// Whether the case still fails.
         fails: bool,
@@ -28,7 +30,10 @@ pub(crate) enum Migration {
 
 /// Updates a case. New knobs of the system get their value from the case's seed, and removed knobs are dropped. The new case must
 /// still have the expected result, or the original failure with all recorded items and labels.
-pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase) -> Migration {
+///
+/// Otherwise another run with that failure replaces a hosted case. One of an older format needs such a run even if it passes as
+/// expected, because today's rules may only hide its bug.
+pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase, has_older_format: bool) -> Migration {
     let mut updated = stored.clone();
     let today = runs.scenario.spec().expand(stored.case.seed, &Expansion::default()).knobs;
     // Without this knob, the case would pass and test something else.
@@ -39,14 +44,27 @@ pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase) -> Migration {
     let changes = adopt_knobs(&mut updated.case.knobs, &today);
     let outcome = match runs.run(&updated.case) {
         Ok(outcome) => outcome,
-        Err(RunError::Case(error)) => return Migration::Unchanged(CaseStatus::Stale(error.to_string())),
+        Err(RunError::Case(error)) => {
+            return replace(runs, &updated, None, changes, CaseStatus::Stale(error.to_string()));
+        }
         Err(error) => return Migration::Unchanged(CaseStatus::Error(error)),
     };
     let failure = Failure::of(runs.scenario, &updated, &outcome);
+    let may_hide_bug =
+        has_older_format && is_hosted(runs.scenario.spec()) && may_pass_by_chance(runs.scenario, &updated, &outcome);
     match status_of(runs.scenario, &updated, &outcome) {
+        CaseStatus::AsExpected { .. } if may_hide_bug => {
+            let reason =
+                "it passes, and no other run has shown its failure; if that is fixed, run `replay CASE --save CASE`";
+            return replace(runs, &updated, Some(&outcome), changes, CaseStatus::Stale(reason.into()));
+        }
         CaseStatus::AsExpected { .. } => {}
-        CaseStatus::Failed(failure) if is_original_failure(&updated, &failure, &outcome) => {}
-        status => return Migration::Unchanged(status),
+        CaseStatus::Failed(failure) if is_recorded(&updated, &failure) && lost(&updated, &outcome).is_none() => {}
+        // A replacement would hide this other failure.
+        CaseStatus::Failed(other) if !is_recorded(&updated, &other) => {
+            return Migration::Unchanged(CaseStatus::Failed(other));
+        }
+        status => return replace(runs, &updated, Some(&outcome), changes, status),
     }
     updated.case.knobs.extend(outcome.learned_knobs());
     updated.command = updated.command.or_else(|| runs.scenario.command().filter(|_| had_suite == has_suite));
@@ -57,12 +75,32 @@ pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase) -> Migration {
     Migration::Updated { stored: Box::new(updated), changes, fails }
 }
 
+/// Replaces a hosted case by another run with its failure. Any other case keeps its status. It has no outcome if it could not run.
+fn replace(
+    runs: &Runs<'_>,
+    stored: &StoredCase,
+    outcome: Option<&Outcome>,
+    mut changes: Vec<String>,
+    status: CaseStatus,
+) -> Migration {
+    let Some(found) = stored.found.as_ref().filter(|_| is_hosted(runs.scenario.spec())) else {
+        return Migration::Unchanged(status);
+    };
+    let search = Search { runs, stored, found };
+    let varied = outcome.and_then(|outcome| search.in_variations(outcome)).map(|it| (it, "a variation"));
+    let Some((again, origin)) = varied.or_else(|| Some((search.in_campaign()?, "a further campaign"))) else {
+        return Migration::Unchanged(status);
+    };
+    changes.push(format!("found {} again in {origin}", found.signature));
+    Migration::Updated { stored: Box::new(again), changes, fails: true }
+}
+
 /// Adopts the current set of knobs and returns the changes.
 fn adopt_knobs(knobs: &mut BTreeMap<String, u64>, today: &BTreeMap<String, u64>) -> Vec<String> {
     let mut changes = Vec::new();
     knobs.retain(|name, value| {
-        let is_recorded = name.starts_with(LEARNED_PREFIX) || name.starts_with(INPUT_PREFIX);
-        let stays = today.contains_key(name) || free_knobs().any(|free| free == name) || is_recorded;
+        let is_of_run = name.starts_with(LEARNED_PREFIX) || name.starts_with(INPUT_PREFIX);
+        let stays = today.contains_key(name) || free_knobs().any(|free| free == name) || is_of_run;
         if !stays {
             changes.push(format!("removed knob `{name}` (was {value})"));
         }
@@ -78,9 +116,8 @@ fn adopt_knobs(knobs: &mut BTreeMap<String, u64>, today: &BTreeMap<String, u64>)
     changes
 }
 
-fn is_original_failure(stored: &StoredCase, failure: &Failure, outcome: &Outcome) -> bool {
-    let found = stored.found.as_ref();
-    found.is_some_and(|found| failure.shows(&found.signature, &found.identity)) && lost(stored, outcome).is_none()
+fn is_recorded(stored: &StoredCase, failure: &Failure) -> bool {
+    stored.found.as_ref().is_some_and(|found| failure.shows(&found.signature, &found.identity))
 }
 
 /// Updates the recorded causes, digest and event of a failing case. The commit changes only with the run.

@@ -9,6 +9,7 @@
 //! | `store` | storage of new failures |
 //! | `variations` | the search for a failure whose case passes by chance |
 //! | `known` | the findings and gaps that the user has accepted |
+//! | `search` | feature `cli`: the search for a failure that a migrated case has lost |
 //! | `migrate`, `prune` | feature `cli`: updates of old cases, and removal of useless ones |
 
 pub(crate) mod format1;
@@ -17,6 +18,8 @@ mod known;
 pub(crate) mod migrate;
 #[cfg(feature = "cli")]
 pub(crate) mod prune;
+#[cfg(feature = "cli")]
+mod search;
 mod similar;
 pub(crate) mod status;
 pub(crate) mod store;
@@ -86,7 +89,6 @@ pub fn command_of(path: &Path) -> Option<crate::run::TestCommand> {
 
 /// Whether a file is a case of an older format.
 #[cfg(feature = "cli")]
-#[expect(dead_code, reason = "`corpus migrate` will use it")]
 pub(crate) fn has_older_format(path: &Path) -> bool {
     let header = fs::read(path).ok().and_then(|text| serde_json::from_slice::<Header>(&text).ok());
     header.is_some_and(|header| header.format < CASE_FORMAT)

@@ -80,7 +80,7 @@ fn run<'a>(runs: &Runs<'a>, path: &Path) -> Result<(CaseStatus, Ran<'a>), String
         (status, Some(outcome)) => {
             Ok((status, Ran { runs, path: path.to_owned(), stored, outcome, took: started.elapsed() }))
         }
-        (CaseStatus::Stale(reason), None) => Err(repair(&migrate(&runs, &stored), &reason).unwrap_or(reason)),
+        (CaseStatus::Stale(reason), None) => Err(repair(&migrate(&runs, &stored, false), &reason).unwrap_or(reason)),
         (CaseStatus::Error(error), None) => Err(error.to_string()),
         (status, None) => unreachable!("a case without an outcome is not {status:?}"),
     }
@@ -102,7 +102,7 @@ impl Ran<'_> {
 
 /// Decides about a stale case that has run.
 fn stale(runs: &Runs<'_>, stored: &StoredCase, reason: String) -> Decision {
-    match (repair(&migrate(runs, stored), &reason), &stored.expect) {
+    match (repair(&migrate(runs, stored, false), &reason), &stored.expect) {
         (Some(advice), _) => Decision::Review(advice),
         // If a third-party bug is gone, its finding needs an update first. The case may also guard against its return.
         (_, Expect::Known { finding, .. }) => Decision::Review(format!("{reason}; update {finding} first")),

@@ -22,6 +22,7 @@ use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, GRACE, Place, file, within};
 use crate::run::flaky::{self, TestId};
 use crate::run::{Expect, Failure, Found, Memo, Runs, StoredCase};
+use crate::scenario::Scenario;
 
 /// The number of variations. They miss a race that shows in one run of 100 less often than once in 100 times.
 const VARIATIONS: u64 = 500;
@@ -97,7 +98,7 @@ impl Variations<'_> {
     /// Looks for the recorded failure, if the case at `path` has passed and may have done so by chance. It goes on where the last search
     /// has ended.
     pub(crate) fn search(&self, path: &Path, place: &Place) -> Verdict {
-        let Some(found) = self.stored.found.as_ref().filter(|found| self.are_needed(&found.signature)) else {
+        let Some(found) = self.stored.found.as_ref().filter(|_| self.are_needed()) else {
             return Verdict::Clean;
         };
         let scratch = self.scratch(path, place);
@@ -112,8 +113,7 @@ impl Variations<'_> {
 
     /// Whether a [search](Self::search) would run any.
     pub(crate) fn are_due(&self, path: &Path, place: &Place) -> bool {
-        self.stored.found.as_ref().is_some_and(|found| self.are_needed(&found.signature))
-            && self.tally(&self.scratch(path, place)).clean < self.count()
+        self.are_needed() && self.tally(&self.scratch(path, place)).clean < count(self.outcome.events)
     }
 
     /// The name of the case outside of the corpus.
@@ -125,14 +125,10 @@ impl Variations<'_> {
         Tally::read(scratch.with_extension("variations"), self.stored, self.outcome)
     }
 
-    fn count(&self) -> u64 {
-        (EVENTS_MAX / self.outcome.events.max(1)).clamp(VARIATIONS_MIN, VARIATIONS)
-    }
-
     /// Runs the variations after the `clean` ones, and counts them in.
     fn run_rest(&self, found: &Found, shown: &Path, scratch: &Path, place: &Place, clean: &mut u64) -> Verdict {
         let Variations { runs, stored, outcome, took, seed_time, time, stop } = *self;
-        let (count, shown) = (self.count(), shown.display());
+        let (count, shown) = (count(self.outcome.events), shown.display());
         let text = |done| format!("{shown} passes; {done} of its {count} variations");
         let (phase, memo) = (runs.watchdog.progress().phase(text(*clean)), Memo::shared_by(1, false));
         phase.notice(SLOW, "if the failure is fixed, `replay CASE --save CASE` spares its case the variations".into());
@@ -175,12 +171,8 @@ impl Variations<'_> {
         Verdict::Clean
     }
 
-    fn are_needed(&self, signature: &str) -> bool {
-        let Variations { runs, stored, outcome, .. } = self;
-        stored.expect == Expect::Pass
-            && outcome.violation().is_none()
-            && !runs.scenario.ignored(&stored.case).contains(signature)
-            && !diagnosis::stored::is_accepted_fix(&stored.case, outcome)
+    fn are_needed(&self) -> bool {
+        may_pass_by_chance(self.runs.scenario, self.stored, self.outcome)
     }
 }
 
@@ -207,7 +199,20 @@ impl Tally {
     }
 }
 
-fn variation(spec: &Spec, mut case: Case, number: u64) -> Case {
+/// Returns the number of variations for a run with these events.
+pub(super) fn count(events: u64) -> u64 {
+    (EVENTS_MAX / events.max(1)).clamp(VARIATIONS_MIN, VARIATIONS)
+}
+
+/// Whether a case of a failure passes, and nothing says that this is due to a fix.
+pub(super) fn may_pass_by_chance(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> bool {
+    stored.expect == Expect::Pass
+        && outcome.violation().is_none()
+        && stored.found.as_ref().is_some_and(|found| !scenario.ignored(&stored.case).contains(&found.signature))
+        && !diagnosis::stored::is_accepted_fix(&stored.case, outcome)
+}
+
+pub(super) fn variation(spec: &Spec, mut case: Case, number: u64) -> Case {
     // It was never recorded, so it needs no warning about other versions of the files.
     case.knobs.retain(|name, _| !name.starts_with(FINGERPRINT_PREFIX));
     match TestId::of_case(&case) {

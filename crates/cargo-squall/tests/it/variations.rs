@@ -49,6 +49,25 @@ fn race_that_passes_by_chance_fails_in_a_variation_that_replays() {
 }
 
 #[test]
+fn migration_finds_the_race_of_an_old_case_again_or_keeps_its_file() {
+    let (folder, migrate) = (with_stored_race(), "squall corpus migrate s.toml");
+    let age = r#"sed -i 's/"format": 2/"format": 1/' sim-seeds/s/*.json; cp sim-seeds/s/*.json old.json"#;
+    hide_race(&folder);
+    folder.run(age).shows(0, "");
+    folder.run(migrate).shows(0, "found sim::panic again in a variation");
+    folder.run("squall replay s.toml sim-seeds/s/*.json").shows(1, "SIGABRT");
+    folder.run(migrate).shows(0, "up to date; it still fails");
+
+    build(&folder, 0, true);
+
+    folder.run("cp old.json sim-seeds/s/*.json").shows(0, "");
+    folder.run(migrate).shows(6, "no other run has shown its failure");
+    folder.run("cmp old.json sim-seeds/s/*.json").shows(0, "");
+    folder.run("squall replay s.toml sim-seeds/s/*.json --save sim-seeds/s/*.json").shows(0, "");
+    folder.run(migrate).shows(0, "sim-seeds/s/");
+}
+
+#[test]
 fn variation_with_another_failure_does_not_count() {
     let folder = with_stored_race();
     folder.run("sed -i 's/sim::panic/s::output/' sim-seeds/s/*.json").shows(0, "");

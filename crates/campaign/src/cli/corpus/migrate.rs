@@ -31,7 +31,9 @@ impl Context<'_> {
             }
         };
         let migration = match scenario.for_command(stored.command.as_ref()) {
-            Ok(scenario) => migrate(&Runs { scenario, watchdog: &self.watchdog }, &stored),
+            Ok(scenario) => {
+                migrate(&Runs { scenario, watchdog: &self.watchdog }, &stored, corpus::has_older_format(path))
+            }
             Err(reason) => Migration::Unchanged(CaseStatus::Stale(reason)),
         };
         match migration {
