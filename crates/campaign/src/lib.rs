@@ -88,10 +88,11 @@
 //! | `export` | the files that the restarts of one run have found |
 //! | `halt` | a run as far as one moment |
 //! | `story` | the report of a failure |
-//! | `logs` | the lines that the processes of one run print |
 //! | `runner` | many seeds on several threads |
 //! | `report` | the merged results: failures, incidents, coverage, health, recovery times, behaviours |
 //! | `sweep` | the variants that strike the points of seeds |
+//! | `rows` | text for a terminal, with the tones of its first words |
+//! | `logs` | the lines that the processes of one run print |
 //! | `run` | one run: its case, its inputs, the errors of its servers, its failure, its flaky tests, and the shrinker |
 //! | `scenario` | a system under test with its expectations |
 //! | `triage` | whether two failures are the same |
@@ -125,6 +126,7 @@ mod pipeline;
 mod promise;
 mod quantity;
 mod report;
+mod rows;
 mod run;
 mod runner;
 mod scenario;
@@ -156,6 +158,7 @@ pub use report::{
     Behaviours, Closest, Count, Failed, FaultTotal, GoalState, GoalTotal, HEALTH_SEEDS, HarnessError, Recoveries,
     Report, ShardReport, Sought, Undecided, Unrecoverable, Warning,
 };
+pub use rows::Rows;
 pub use run::boots::SuiteMemo;
 pub use run::command::{with_command, with_other_commands};
 pub use run::errors::{

@@ -321,8 +321,8 @@ fn fuzz(session: &Session, command: &Command, typed: &Words, cargo: &CargoOption
     // A wrong command line has its one line already.
     let has_run = report.exit() != Exit::Usage || tests.iter().any(|test| report.has(&test.scenario));
     if !is_verbose && has_run {
-        let below_tables = if report.exit() == Exit::Clean { "" } else { "\n" };
-        campaign::cli::print(&format!("{below_tables}{}", report.summary()));
+        let summary = report.summary();
+        campaign::cli::print(&if report.exit() == Exit::Clean { summary } else { summary.after_gap() });
     }
     // The exit code of a failure outranks that of a file.
     let refuse = |line: String, report: &mut Results| {

@@ -189,7 +189,7 @@ impl Check<'_> {
         if let Some(expected) = self.scenario.expected.must_fail {
             let number = report.failures[0].index + 1;
             return Ok(format!(
-                "PASS {name}: seed {number} of base {base} failed with {expected}, as expected{tested}"
+                "PASS {name}: seed {number} of base {base} failed with {expected}, as expected\n{tested}"
             ));
         }
         let mut line = String::new();
@@ -228,7 +228,7 @@ impl Check<'_> {
         let headline = format!("PASS {name}: {held}{}", despite(accepted, result.incidents.count()));
         let left = row("left", format_args!("{}: raise SIM_SEEDS", extent.left()));
         let repeat = row("repeat", self.test.replay(&format!("SIM_BASE={base}")));
-        Ok(format!("{line}\n{headline}{tested}{left}{repeat}").trim_start_matches('\n').to_owned())
+        Ok(format!("{line}\n{headline}\n{tested}\n{left}\n{repeat}").trim_start_matches('\n').to_owned())
     }
 
     fn run_case(&self, path: &Path) -> Result<String, Red> {
@@ -335,8 +335,8 @@ impl Check<'_> {
             false => group.short_report(place),
         };
         self.print_trace(&handled.failure.stored.case);
-        print!("{context}");
-        let Err(error) = &handled.case else { return Red(block) };
+        print!("{}", String::from_iter(context.0.iter().map(|row| format!("{row}\n"))));
+        let Err(error) = &handled.case else { return Red(block.to_string()) };
         let (directory, case) = (self.pipeline.directory.display(), handled.case_text(&self.pipeline.finder));
         Red(format!("sim: cannot write a case to {directory}: {error}\n{case}{block}"))
     }

@@ -1,4 +1,4 @@
-//! Color on a terminal. It is added last, by the first word of a line, so no report, file or pattern has it.
+//! Color on a terminal. It is added last, by the tone of each row.
 
 use std::io::{self, Write};
 
@@ -6,6 +6,7 @@ use clap::{Arg, ArgMatches, ColorChoice, value_parser};
 use console::Style;
 
 use crate::inert::inert;
+use crate::rows::{Row, Rows, Tone};
 
 const OPTION: &str = "color";
 
@@ -34,31 +35,28 @@ pub(super) fn is_ci() -> bool {
     std::env::var_os("CI").is_some_and(|value| !["", "0", "false"].iter().any(|off| value == *off))
 }
 
-/// Prints whole lines to stdout. A closed pipe, such as that of `head`, does not fail a campaign.
-pub fn print(text: &str) {
+/// Prints rows to stdout. A closed pipe, such as that of `head`, does not fail a campaign.
+pub fn print(rows: &Rows) {
     let mut out = io::stdout();
-    let _ = out.write_all(painted(&inert(text), &Style::new()).as_bytes()).and_then(|()| out.flush());
+    let _ = out.write_all(painted(&rows.0, &Style::new()).as_bytes()).and_then(|()| out.flush());
 }
 
-/// Prints a text and a line end to stderr.
-pub(super) fn eprint(text: &str) {
-    let _ = writeln!(io::stderr(), "{}", painted(&inert(text), &Style::new().for_stderr()));
+/// Prints rows to stderr.
+pub(super) fn eprint(rows: &[Row]) {
+    let _ = io::stderr().write_all(painted(rows, &Style::new().for_stderr()).as_bytes());
 }
 
-fn painted(text: &str, plain: &Style) -> String {
-    let bold = || plain.clone().bold();
-    let styles = [
-        (&["PASS", "  ok "][..], bold().green()),
-        (&["FAIL", "UNTESTED", "sim: FAILED", "  failed ", "  untested "], bold().red()),
-        (&["INTERRUPTED", "sim: INCIDENT", "sim: KNOWN", "warning:", "incident"], bold().yellow()),
-        (&["  fault:", "  faults:"], plain.clone().yellow()),
-        (&["  replay:", "  repeat", "  tested", "  left", "  note", "  remedy", "  accept"], bold()),
-    ];
-    let paint = |line: &str| {
-        let mut words = styles.iter().flat_map(|(words, style)| words.iter().map(move |word| (word, style)));
-        let painted =
-            words.find_map(|(word, style)| Some(format!("{}{}", style.apply_to(word), line.strip_prefix(word)?)));
-        painted.unwrap_or_else(|| line.to_owned())
+fn painted(rows: &[Row], plain: &Style) -> String {
+    let style = |tone| match tone {
+        Tone::Good => plain.clone().bold().green(),
+        Tone::Bad => plain.clone().bold().red(),
+        Tone::Doubt => plain.clone().bold().yellow(),
+        Tone::Fault => plain.clone().yellow(),
+        Tone::Label => plain.clone().bold(),
     };
-    text.split_inclusive('\n').map(paint).collect()
+    let line = |row: &Row| match row.parts() {
+        (Some((tone, lead)), rest) => format!("{}{rest}\n", style(tone).apply_to(lead)),
+        (None, text) => format!("{text}\n"),
+    };
+    inert(&String::from_iter(rows.iter().map(line)))
 }

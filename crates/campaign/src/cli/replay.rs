@@ -106,7 +106,7 @@ impl Context<'_> {
             if is_hosted(scenario.spec()) {
                 eprintln!("{}\n", plain(&format!("sim: verdict: {}", failure.verdict())));
             }
-            color::eprint(&FailureReport::of(&runs, &failure, original_run(stored, &outcome), &line).to_string());
+            color::eprint(&FailureReport::of(&runs, &failure, original_run(stored, &outcome), &line).with_lines(&[]).0);
             return Ok(Exit::of_failure(&failure));
         }
         // The saved case records this run, so it is no longer stale.

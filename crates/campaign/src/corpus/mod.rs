@@ -194,7 +194,7 @@ pub(crate) fn is_same_run(one: &StoredCase, other: &StoredCase) -> bool {
     one.is_some() && one == other
 }
 
-pub(crate) const SHOULD_PASS: &str = "this case should pass";
+const SHOULD_PASS: &str = "this case should pass";
 
 /// Describes a stored case that should pass and fails. It is a regression if the commit has changed.
 pub(crate) fn history(stored: &StoredCase) -> String {

@@ -5,9 +5,9 @@ use std::cmp::Reverse;
 use sim::Wording;
 
 use super::{HandledFailure, Standing};
-use crate::corpus::SHOULD_PASS;
 use crate::environment::Place;
 use crate::logs::plain;
+use crate::rows::Rows;
 use crate::run::Failure;
 use crate::run::needs::Needs;
 use crate::sorting::sort_by_key;
@@ -100,12 +100,12 @@ impl<'a> Group<'a> {
         let file = self.first.report_file.as_deref().map(|path| place.shown(path));
         // The verdict has the base of a fresh run.
         let found = self.first.found.clone().filter(|_| self.first.was_stored);
-        let found = found.map(|it| ("found", explained_origin(it)));
+        let found = found.map(|it| ("found", it));
         self.first.report.short(&Vec::from_iter(found.into_iter().chain(self.lines(place))), file)
     }
 
     /// Returns the whole report of the first failure, with the others.
-    pub(crate) fn report(&self, place: &Place) -> String {
+    pub(crate) fn report(&self, place: &Place) -> Rows {
         self.first.report.with_lines(&self.lines(place))
     }
 
@@ -161,12 +161,6 @@ impl<'a> Group<'a> {
                 }
             }
     }
-}
-
-/// A regression has passed before, so its words are clear.
-fn explained_origin(found: String) -> String {
-    let rest = found.strip_prefix(SHOULD_PASS);
-    rest.map(|rest| format!("a stored case, which passes once its bug is fixed{rest}")).unwrap_or(found)
 }
 
 /// Describes the fault that a failure needs, as far as runs have shown it.

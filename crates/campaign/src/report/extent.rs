@@ -8,6 +8,7 @@ use super::Report;
 use super::silence::RULE_OF_THREE;
 use crate::promise;
 use crate::quantity::{Quantity, counted, in_words};
+use crate::rows::{Row, Tone};
 
 /// The kinds of fault that a line names.
 const KINDS_MAX: usize = 3;
@@ -138,6 +139,6 @@ pub(crate) fn despite(accepted: u64, incidents: u64) -> String {
 }
 
 /// Returns a line below the headline of a verdict.
-pub(crate) fn row(label: &str, text: impl std::fmt::Display) -> String {
-    format!("\n  {label:8} {text}")
+pub(crate) fn row(label: &str, text: impl std::fmt::Display) -> Row {
+    Row::labelled(Some(Tone::Label), label, 8, text)
 }

@@ -1,13 +1,10 @@
 //! The kinds of reserved label that a report treats differently.
 
-use sim::{
-    ABSENT_PREFIX, CHOICE_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LEARNED_PREFIX, LIMIT_PREFIX, PROCESS_PREFIX,
-    RESTARTS,
-};
+use sim::{ABSENT_PREFIX, CHOICE_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LEARNED_PREFIX, LIMIT_PREFIX, RESTARTS};
 
 /// Whether a report adds up the values of a label.
 pub(super) fn is_summed(label: &str) -> bool {
-    ![PROCESS_PREFIX, LEARNED_PREFIX].iter().any(|prefix| label.starts_with(prefix))
+    !label.starts_with(LEARNED_PREFIX)
 }
 
 /// Whether a label tells how the tested program behaved. The knobs and the plan of a seed decide most of the others.

@@ -309,18 +309,19 @@ impl Failure {
         (self.diverged(&second, if has_settled { FILE_HINT } else { TWIN_HINT }), Some(rerun))
     }
 
-    /// Returns the line that begins with `FAILED`. Scripts read it.
-    pub(crate) fn first_line(&self) -> String {
+    /// Returns the word for it, and the rest of the line that this word begins. Scripts read that line.
+    pub(crate) fn first_line(&self) -> (&'static str, String) {
         let Failure { finding: Finding { signature, time, event, .. }, digest, stored, .. } = self;
         let Case { scenario, seed, .. } = &stored.case;
-        let verdict = if self.is_incident() { "INCIDENT" } else { "FAILED" };
-        format!("{verdict} {scenario}  {signature}  seed {seed}  at {time}  event {event}  digest {digest}")
+        let word = if self.is_incident() { "INCIDENT" } else { "FAILED" };
+        (word, format!(" {scenario}  {signature}  seed {seed}  at {time}  event {event}  digest {digest}"))
     }
 
     /// Returns that line, and below it the message.
     pub(crate) fn verdict(&self) -> String {
+        let (word, facts) = self.first_line();
         let known = self.accepted.as_ref().map(|it| format!("\n  known:  {it}")).unwrap_or_default();
-        format!("{}\n  {}{known}", self.first_line(), self.finding.message().replace('\n', "\n  "))
+        format!("{word}{facts}\n  {}{known}", self.finding.message().replace('\n', "\n  "))
     }
 
     /// Begins a phase of the work on this failure, such as `explaining`.

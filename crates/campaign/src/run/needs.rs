@@ -108,6 +108,16 @@ impl Needs {
         Needs { all, is_minimal: failure.stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal) }
     }
 
+    /// Lists them for a reader who has not seen the whole report.
+    pub(crate) fn in_words(&self) -> String {
+        let words = Vec::from_iter(self.all.iter().map(|need| need.words())).join(" and ");
+        match self.is_minimal {
+            _ if self.all.is_empty() => self.to_string(),
+            true => words,
+            false => format!("{words}, or less: the case is not fully shrunk"),
+        }
+    }
+
     /// Sorts the most ordinary failures first.
     pub(crate) fn rank(&self) -> impl Ord + use<> {
         (self.all.last().copied(), self.all.len(), !self.is_minimal)

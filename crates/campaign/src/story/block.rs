@@ -9,9 +9,9 @@ use sim::{Item, Shrunk, Story, Time, Wording};
 
 use super::strike::is_repeated_by;
 use super::{ReplayCommand, Strikes};
-use crate::logs::plain;
 use crate::quantity::Span;
 use crate::report::choices::CHOICES;
+use crate::rows::{Row, Rows, Tone};
 use crate::run::Failure;
 use crate::run::needs::Needs;
 use crate::sorting::sort_by_key;
@@ -19,6 +19,8 @@ use crate::triage::Acceptance;
 
 /// The number of faults shown for a case that is not minimal. Most of its faults have nothing to do with the failure.
 const ITEMS_SHOWN: usize = 10;
+
+pub(super) const LABEL_WIDTH: usize = 7;
 
 const SCRIPT_STEPS_SHOWN: usize = 40;
 
@@ -30,7 +32,7 @@ pub(super) fn items_shown(failure: &Failure) -> usize {
 /// The verdict of a failure, and the lines below it. The last line is the replay command.
 pub(crate) struct Block {
     /// The line `sim: FAILED`.
-    pub(super) head: String,
+    pub(super) head: Row,
     /// The finding, with the names of the hosts.
     pub(super) sentence: String,
     pub(super) known_as: Option<Acceptance>,
@@ -38,7 +40,7 @@ pub(crate) struct Block {
     found: Option<String>,
     /// What the runs of the failure have shown.
     pub(super) facts: Option<RunFacts>,
-    pub(super) needs: Option<String>,
+    pub(super) needs: Option<Needs>,
     pub(super) replay: ReplayCommand,
 }
 
@@ -81,8 +83,10 @@ pub(super) struct RunFacts {
 
 impl Block {
     pub(super) fn new(failure: &Failure, wording: &Wording, found: Option<String>, replay: &ReplayCommand) -> Block {
+        let (word, facts) = failure.first_line();
+        let tone = if failure.is_incident() { Tone::Doubt } else { Tone::Bad };
         Block {
-            head: format!("sim: {}", failure.first_line()),
+            head: Row::new(tone, &format!("sim: {word}"), facts),
             sentence: Vec::from_iter(failure.finding.message().lines().map(|line| wording.explanation(line)))
                 .join("\n"),
             known_as: failure.accepted.clone(),
@@ -94,13 +98,17 @@ impl Block {
     }
 
     pub(super) fn set_needs(&mut self, needs: Option<&Needs>) {
-        self.needs = needs.map(Needs::to_string);
+        self.needs = needs.cloned();
+    }
+
+    pub(super) fn sentence_rows(&self) -> impl Iterator<Item = Row> {
+        self.sentence.lines().map(|line| format!("  {line}").into())
     }
 
     /// Returns the text, with further lines above the commands. Each of them has a label and a text.
-    pub(crate) fn with_lines(&self, further: &[(&str, String)]) -> String {
+    pub(crate) fn with_lines(&self, further: &[(&str, String)]) -> Rows {
         let mut lines = Lines(vec![self.head.clone()]);
-        lines.0.extend(self.sentence.lines().map(|line| format!("  {line}")));
+        lines.0.extend(self.sentence_rows());
         lines.add("known", &self.known_as);
         if let Some(facts) = &self.facts {
             lines.0.extend([facts.output_lines(), facts.state_lines(), facts.clue_lines()].concat());
@@ -119,41 +127,41 @@ impl Block {
         if let Some(facts) = &self.facts {
             facts.add_commands(&mut lines, &self.replay);
         }
-        lines.add("replay", [&self.replay]);
-        plain(&lines.0.join("\n"))
+        lines.0.push(replay_row(&self.replay));
+        Rows(lines.0)
     }
 }
 
 impl fmt::Display for Block {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.with_lines(&[]))
+        self.with_lines(&[]).fmt(f)
     }
 }
 
 impl RunFacts {
-    pub(super) fn output_lines(&self) -> Vec<String> {
+    pub(super) fn output_lines(&self) -> Vec<Row> {
         column("output", &self.output)
     }
 
-    pub(super) fn state_lines(&self) -> Vec<String> {
+    pub(super) fn state_lines(&self) -> Vec<Row> {
         column("states", &self.states)
     }
 
-    pub(super) fn clue_lines(&self) -> Vec<String> {
+    pub(super) fn clue_lines(&self) -> Vec<Row> {
         let clues = self.clues.iter().map(|(title, text)| format!("{title:7} {text}"));
         let all = self.obstacles.iter().cloned().chain(clues).map(|text| format!("  {text}"));
-        all.flat_map(|text| Vec::from_iter(text.lines().map(str::to_owned))).collect()
+        all.flat_map(|text| Vec::from_iter(text.lines().map(|line| Row::from(line.to_owned())))).collect()
     }
 
     /// A script does little, and each of its steps has a purpose. Only a loop makes more than a screen.
-    pub(super) fn script_lines(&self) -> Vec<String> {
+    pub(super) fn script_lines(&self) -> Vec<Row> {
         let (earlier, last) = self.scripted.split_at(self.scripted.len().saturating_sub(SCRIPT_STEPS_SHOWN));
         let earlier = if earlier.is_empty() { String::new() } else { format!("{} earlier steps · ", earlier.len()) };
         labelled("script", joined(last, " · ").map(|last| earlier + &last))
     }
 
     /// The shrinker has turned off all that the failure does not need, so the rest is a part of its cause.
-    pub(super) fn needed_choices(&self) -> Vec<String> {
+    pub(super) fn needed_choices(&self) -> Vec<Row> {
         if !self.shrunk.as_ref().is_some_and(|(shrunk, _)| shrunk.minimal) {
             return Vec::new();
         }
@@ -164,7 +172,7 @@ impl RunFacts {
     fn add_circumstances(&self, lines: &mut Lines) {
         lines.add("shrunk", self.shrunk.as_ref().map(|(shrunk, time)| ShrinkSummary { shrunk, time: *time }));
         for (title, text) in &self.settings {
-            lines.0.push(format!("  {title}: {text}"));
+            lines.0.push(format!("  {title}: {text}").into());
         }
         lines.add("knobs", &self.knobs);
         lines.add("threads", &self.schedule);
@@ -193,7 +201,7 @@ impl RunFacts {
 }
 
 /// The lines of a block so far.
-struct Lines(Vec<String>);
+struct Lines(Vec<Row>);
 
 impl Lines {
     fn add(&mut self, label: &str, texts: impl IntoIterator<Item = impl fmt::Display>) {
@@ -201,15 +209,24 @@ impl Lines {
     }
 }
 
-/// Returns each text with the label. A line break stays as it is, because a command can have one within quotes.
-pub(super) fn labelled(label: &str, texts: impl IntoIterator<Item = impl fmt::Display>) -> Vec<String> {
-    Vec::from_iter(texts.into_iter().map(|text| format!("  {:7} {text}", format!("{label}:"))))
+/// Returns the last row of each report.
+pub(crate) fn replay_row(command: impl fmt::Display) -> Row {
+    Row::labelled(Some(Tone::Label), "replay:", LABEL_WIDTH, command)
+}
+
+/// Returns each text with the label.
+pub(super) fn labelled(label: &str, texts: impl IntoIterator<Item = impl fmt::Display>) -> Vec<Row> {
+    Vec::from_iter(texts.into_iter().map(|text| Row::labelled(None, &format!("{label}:"), LABEL_WIDTH, text)))
 }
 
 /// Returns the lines of the texts. The first one has the label, and the others stand below it.
-fn column(label: &str, texts: &[String]) -> Vec<String> {
+fn column(label: &str, texts: &[String]) -> Vec<Row> {
     let mut label = format!("{label}:");
-    texts.iter().flat_map(|text| text.lines()).map(|line| format!("  {:7} {line}", mem::take(&mut label))).collect()
+    texts
+        .iter()
+        .flat_map(|text| text.lines())
+        .map(|line| Row::labelled(None, &mem::take(&mut label), LABEL_WIDTH, line))
+        .collect()
 }
 
 fn joined(parts: &[String], separator: &str) -> Option<String> {

@@ -3,16 +3,16 @@
 use sim::{Record, Remark};
 
 use super::block::RunFacts;
+use super::opening::Account;
 use super::{FailureReport, ReplayCommand};
-use crate::logs::plain;
 use crate::run::Failure;
 use crate::run::failure::Rerun;
 
 impl FailureReport {
     /// Completes a brief report.
     pub(super) fn of_test(mut self, failure: &Failure, rerun: &Rerun, replay: &ReplayCommand) -> FailureReport {
-        self.opening = rerun.errors.test_news.story.iter().map(|line| plain(line)).collect();
-        self.cause = self.opening.iter().filter(|line| !line.starts_with("failure:")).cloned().collect();
+        let account = || Account { lines: Vec::new(), details: rerun.errors.test_news.story.clone() };
+        (self.opening, self.cause) = (account(), account());
         let shrunk = failure.stored.shrunk.clone();
         let is_delay = |record: &&Record| matches!(record.remark(), Some(Remark::Delay { .. }));
         let first = rerun.records.iter().flatten().find(is_delay).filter(|_| shrunk.is_some());

@@ -33,10 +33,12 @@ use sim::{
     StoryTeller, Target, Time, Wording, hear_state, is_disturbance, is_hosted, wording,
 };
 
+#[cfg(feature = "cli")]
+pub(crate) use self::block::replay_row;
 use self::block::{Block, RunFacts};
 pub use self::clues::Clues;
 pub(crate) use self::command::ReplayCommand;
-use self::opening::{Facts, Opening};
+use self::opening::{Account, FAULT, FAULTS, Facts, Opening};
 use self::output::LastLines;
 pub(crate) use self::restarts::Restarts;
 pub(crate) use self::short::ShortReport;
@@ -46,6 +48,7 @@ use self::threads::Threads;
 use crate::diagnosis::AwaitedIncident;
 use crate::environment::{unless_interrupted, unless_slow, wants_backtraces};
 use crate::logs::{Kinds, plain};
+use crate::rows::{Row, Rows};
 use crate::run::errors::{RunErrors, first_fault};
 use crate::run::ext4::{NotOnExt4, may_lose, needs_loss};
 use crate::run::failure::Rerun;
@@ -64,9 +67,9 @@ pub(crate) struct FailureReport {
     /// What its property has promised, in plain words.
     pub(crate) broken_promise: String,
     /// The cause and the finding in a few lines. Only the failure of a server has them.
-    opening: Vec<String>,
+    pub(crate) opening: Account,
     /// The faults and the evidence in a few lines, without the finding.
-    pub(crate) cause: Vec<String>,
+    pub(crate) cause: Account,
     /// The sentence about the error of a server that best explains the failure.
     pub(crate) error: Option<String>,
     /// The events that led to the violation. `None` if the case does not fail again, because no run of it is reliable
@@ -156,13 +159,13 @@ impl FailureReport {
     ) -> FailureReport {
         let spec = runs.scenario.spec();
         let wording = runs.scenario.constant::<Wording>().map(Arc::unwrap_or_clone).unwrap_or_default();
-        let cause = Vec::from_iter(opening::without_run(spec, failure, &wording).into_iter().map(opening::format));
-        let finding = opening::failure_line(&failure.finding, &wording).map(opening::format);
+        let lines = opening::without_run(spec, failure, &wording);
+        let with_finding = lines.iter().cloned().chain(opening::failure_line(&failure.finding, &wording));
         FailureReport {
             has_own_error: has_own_error(failure),
             broken_promise: failure.broken_promise(spec),
-            opening: cause.iter().cloned().chain(finding).filter(|_| is_hosted(spec)).collect(),
-            cause,
+            opening: Account { lines: with_finding.filter(|_| is_hosted(spec)).collect(), details: Vec::new() },
+            cause: Account { lines, details: Vec::new() },
             error: failure.exit.as_deref().map(|exit| opening::sentence(exit, &wording)),
             story: None,
             backtrace: None,
@@ -179,17 +182,25 @@ impl FailureReport {
     }
 
     /// Returns the report with further lines above its commands. Each line has a label, such as `alike`, and a text.
-    pub(crate) fn with_lines(&self, lines: &[(&str, String)]) -> String {
-        self.paragraphs(true) + &self.block.with_lines(lines)
+    pub(crate) fn with_lines(&self, lines: &[(&str, String)]) -> Rows {
+        self.paragraphs(true).followed_by(self.block.with_lines(lines))
     }
 
     /// Returns all that precedes the block. An empty line ends each paragraph.
-    pub(crate) fn paragraphs(&self, has_backtrace: bool) -> String {
-        let opening =
-            (!self.opening.is_empty()).then(|| format!("sim: what happened\n  {}", self.opening.join("\n  ")));
-        let backtrace = self.backtrace.clone().filter(|_| has_backtrace);
-        let all = [opening, self.story.as_ref().map(Cause::to_string), backtrace, self.waits.clone()];
-        all.into_iter().flatten().map(|paragraph| paragraph + "\n\n").collect()
+    pub(crate) fn paragraphs(&self, has_backtrace: bool) -> Rows {
+        let mut rows = Rows::default();
+        if !self.opening.is_empty() {
+            rows.add_paragraph(
+                [Row::from("sim: what happened".to_owned())].into_iter().chain(self.opening.rows(Account::TITLE_WIDTH)),
+            );
+        }
+        let all = [
+            self.story.as_ref().map(Cause::to_string),
+            self.backtrace.clone().filter(|_| has_backtrace),
+            self.waits.clone(),
+        ];
+        all.into_iter().flatten().for_each(|text| rows.add_paragraph([text.into()]));
+        rows
     }
 
     /// Says what has gone wrong, with the names of the hosts.
@@ -201,11 +212,6 @@ impl FailureReport {
     pub(crate) fn telling_line(&self) -> String {
         let error = self.error.as_deref().filter(|_| self.has_own_error);
         plain(error.or(self.block.sentence.lines().next()).unwrap_or_default())
-    }
-
-    /// Returns the lines with its cause.
-    pub(crate) fn opening(&self) -> &[String] {
-        &self.opening
     }
 
     fn tell(
@@ -278,7 +284,8 @@ impl FailureReport {
             has_files: restarts.follow_a_crash_with_files(),
         });
 
-        let (mut error, mut suspect, mut opening_lines, mut cause) = (None, None, Vec::new(), Vec::new());
+        let (mut error, mut suspect, mut opening_lines, mut cause) =
+            (None, None, Account::default(), Account::default());
         if let Some(((outcome, violation), story)) = outcome.zip(violation).zip(story.as_ref()) {
             let (first_fault, usual) = (first_fault(spec, case, outcome), usual.to_usual());
             let behind = errors.behind(violation, first_fault).and_then(|error| usual.news(error));
@@ -298,16 +305,16 @@ impl FailureReport {
             let mut lines = opening.lines(&facts);
             if errors.are_watched() {
                 let finding = opening::failure_line(&failure.finding, &wording);
-                opening_lines = facts.formatted(lines.iter().cloned().chain(finding));
+                opening_lines = facts.account(lines.iter().cloned().chain(finding));
             }
             // A script has a line of its own.
-            lines.retain(|(_, title, _)| strikes.scripted.is_empty() || !title.starts_with("fault"));
+            lines.retain(|(_, title, _)| strikes.scripted.is_empty() || ![FAULT, FAULTS].contains(title));
             // The line about an incident is the finding.
             lines.retain(|(_, title, _)| incident.is_none() || *title != "incident");
             short::add_evidence(&mut lines, story, &block.sentence);
             opening::sort(&mut lines);
             cause =
-                facts.formatted(lines.into_iter().map(|(time, title, text)| (time, title, wording.explanation(&text))));
+                facts.account(lines.into_iter().map(|(time, title, text)| (time, title, wording.explanation(&text))));
         }
         let broken_promise = failure.broken_promise(spec);
         let backtrace = backtrace.map(|frames| format!("sim: backtrace of the panic\n{frames}"));
@@ -343,7 +350,7 @@ fn has_own_error(failure: &Failure) -> bool {
 /// The alternate form is for files. It has no backtrace, because this contains paths of the machine.
 impl fmt::Display for FailureReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}{}", self.paragraphs(!f.alternate()), self.block)
+        self.paragraphs(!f.alternate()).followed_by(self.block.with_lines(&[])).fmt(f)
     }
 }
 

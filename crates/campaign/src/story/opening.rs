@@ -13,16 +13,24 @@ use sim::{
 
 use super::excerpt::{is_alarm, most_telling};
 use super::routine::Routine;
-use super::strike::{Kill, Strike, action};
+use super::strike::{Kill, Strike, action, gloss};
 use super::transcript::{Printed, Transcript};
 use super::work::Work;
 use crate::logs::{Kind, plain};
+use crate::rows::{Row, Tone};
 use crate::run::Failure;
 use crate::run::errors::{RunErrors, ServerError};
 use crate::sorting::sort_by_key;
 
 /// The title of a log line that precedes the faults. It stands before one with the same time.
 const BEFORE: &str = "before";
+
+/// The titles of one fault, and of the line about all others.
+pub(super) const FAULT: &str = "fault";
+pub(super) const FAULTS: &str = "faults";
+
+/// What that line says of a run without any.
+pub(super) const NO_FAULT: &str = "none";
 
 const FAULTS_MAX: usize = 3;
 const ERRORS_MAX: usize = 3;
@@ -72,11 +80,47 @@ pub(super) struct Facts<'a> {
 /// A time, a title and a text.
 pub(super) type Line = (Option<Time>, &'static str, String);
 
+/// What has happened, in a few lines.
+#[derive(Default)]
+pub(crate) struct Account {
+    pub(super) lines: Vec<Line>,
+    /// The lines without a title below them: the two runs of an operation side by side, or the story of a flaky test.
+    pub(super) details: Vec<String>,
+}
+
+impl Account {
+    /// Leaves room for the title `incident`.
+    pub(super) const TITLE_WIDTH: usize = 9;
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.lines.is_empty() && self.details.is_empty()
+    }
+
+    /// Returns its lines for a file or a page.
+    pub(crate) fn texts(&self) -> Vec<String> {
+        let text = |line: &Line| format!("{:1$} {2}", format!("{}:", line.1), Account::TITLE_WIDTH, timed(line));
+        self.lines.iter().map(text).chain(self.details.iter().cloned()).map(|text| plain(&text)).collect()
+    }
+
+    /// Returns its lines below a heading, with the titles in a column of this width.
+    pub(super) fn rows(&self, width: usize) -> Vec<Row> {
+        let row = |line @ (_, title, _): &Line| {
+            Row::labelled(
+                [FAULT, FAULTS].contains(title).then_some(Tone::Fault),
+                &format!("{title}:"),
+                width,
+                timed(line),
+            )
+        };
+        self.lines.iter().map(row).chain(self.details.iter().map(|line| format!("  {line}").into())).collect()
+    }
+}
+
 impl Facts<'_> {
-    /// Formats lines. If the failure is an incident of one operation, the comparison of its two runs follows.
-    pub(super) fn formatted(&self, lines: impl Iterator<Item = Line>) -> Vec<String> {
+    /// If the failure is an incident of one operation, the comparison of its two runs follows the lines.
+    pub(super) fn account(&self, lines: impl Iterator<Item = Line>) -> Account {
         let awaited = self.incident.and_then(|key| self.errors.awaited(key));
-        lines.map(format).chain(awaited.into_iter().flat_map(|it| it.comparison.clone())).collect()
+        Account { lines: lines.collect(), details: awaited.map(|it| it.comparison.clone()).unwrap_or_default() }
     }
 }
 
@@ -176,8 +220,8 @@ impl Opening {
         }
         let mut strikes = strikes;
         sort_by_key(&mut strikes, |strike| strike.event);
-        lines.splice(..0, strikes.iter().map(|strike| (Some(strike.time), "fault", strike.describe(wording))));
-        lines.extend(others.map(|text| (None, "faults", text)));
+        lines.splice(..0, strikes.iter().map(|strike| (Some(strike.time), FAULT, strike.describe(wording))));
+        lines.extend(others.map(|text| (None, FAULTS, text)));
         sort(&mut lines);
         lines
     }
@@ -248,7 +292,7 @@ impl Opening {
         others.extend((strikes.len() > shown).then(|| count_of_faults(strikes.len())));
         strikes.truncate(shown);
         let others = match &others[..] {
-            [] if strikes.is_empty() => Some("none".to_owned()),
+            [] if strikes.is_empty() => Some(NO_FAULT.to_owned()),
             [] => None,
             _ => Some(others.join(" · ")),
         };
@@ -288,8 +332,8 @@ pub(super) fn without_run(spec: &Spec, failure: &Failure, wording: &Wording) -> 
     sort_by_key(&mut shown, |(_, item)| (!is_swept(item), Strike::new(*time, 0, item, &[], None).mildness()));
     shown.truncate(FAULTS_MAX);
     sort_by_key(&mut shown, |(order, _)| *order);
-    let others = (all.len() > shown.len()).then(|| (None, "faults", count_of_faults(all.len())));
-    let faults = shown.iter().map(|(_, item)| (None, "fault", action(item, &[], wording)));
+    let others = (all.len() > shown.len()).then(|| (None, FAULTS, count_of_faults(all.len())));
+    let faults = shown.iter().map(|(_, item)| (None, FAULT, action(item, &[], wording) + gloss(item)));
     let exit = exit.as_deref().map(|exit| (Some(exit.time), "then", sentence(exit, wording)));
     others.into_iter().chain(faults).chain(exit).collect()
 }
@@ -309,9 +353,8 @@ fn count_of_faults(count: usize) -> String {
     format!("{count} faults, such as those below")
 }
 
-pub(super) fn format((time, title, text): Line) -> String {
-    let time = time.map(|time| format!("at {time}, ")).unwrap_or_default();
-    plain(&format!("{:9} {time}{}", format!("{title}:"), abridged(&text)))
+fn timed((time, _, text): &Line) -> String {
+    time.map(|time| format!("at {time}, ")).unwrap_or_default() + &abridged(text)
 }
 
 /// Selects the error behind the failure, the first one, and the most serious incidents. An outage counts only if it is all there is.

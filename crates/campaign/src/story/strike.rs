@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use sim::{Cue, Item, Loss, Moment, NodeId, Target, Time, Wording};
+use sim::{Action, Cue, DependencyFault, Fault, Item, Loss, Moment, NodeId, Target, Time, Wording};
 
 use super::work::Change;
 use crate::sorting::sort_by_key;
@@ -131,6 +131,7 @@ impl Strike {
         if !self.repetitions.is_empty() {
             text += &format!(", {} times", self.repetitions.len() + 1);
         }
+        text += gloss(&self.item);
         for (node, kill) in &self.kills {
             text += &format!("; {}", kill.describe(&wording.node(*node)));
         }
@@ -174,6 +175,18 @@ pub(crate) fn action(item: &Item, nodes: &[NodeId], wording: &Wording) -> String
             format!("{text} ({})", wording.nodes(nodes, " and "))
         }
         text => text,
+    }
+}
+
+/// Explains the words of a plan that a reader cannot guess.
+pub(super) fn gloss(item: &Item) -> &'static str {
+    match item.action {
+        Action::Inject(Fault::OneWayPartition) => "; a one-way partition drops all messages that leave it",
+        Action::FailDependency(DependencyFault::Vanishing) => "; the client disappears without closing the connection",
+        Action::FailDependency(DependencyFault::LateVanishing) => {
+            "; the client disappears midway without closing the connection"
+        }
+        _ => "",
     }
 }
 

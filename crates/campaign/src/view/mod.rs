@@ -121,7 +121,7 @@ struct Broken<'a> {
     signature: &'a str,
     explanation: String,
     /// The cause in a few lines.
-    opening: &'a [String],
+    opening: Vec<String>,
     /// The event of the fault at which the page opens.
     fault: Option<u64>,
     event: u64,
@@ -155,7 +155,7 @@ impl<'a> View<'a> {
         let Finding { signature, event, .. } = violation;
         let explanation = plain(&report.map_or_else(|| violation.message(), FailureReport::sentence));
         // The story of state machines is their cause.
-        let opening = report.filter(|it| !it.opening().is_empty()).map_or(&[][..], |report| &report.cause);
+        let opening = report.filter(|it| !it.opening.is_empty()).map(|it| it.cause.texts()).unwrap_or_default();
         let fault = cause.and_then(|cause| cause.fault);
         self.failure = Some(Broken { signature, explanation, opening, fault, event: *event, story });
         self

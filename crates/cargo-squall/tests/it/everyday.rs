@@ -16,8 +16,8 @@ fn doorman(keys: &str, limits: [u32; 2]) -> Folder {
 #[test]
 fn sweep_finds_a_server_that_waits_for_a_vanished_client_for_ever() {
     let fuzz = |keys, limits| doorman(keys, limits).run(&format!("{FUZZ} --seeds 3 --sweep --no-shrink"));
-    fuzz("", [0, 1]).shows(2, ", the client disappears without closing the connection");
-    fuzz("", [1, 0]).shows(2, ", the client disappears midway without closing the connection");
+    fuzz("", [0, 1]).shows(2, "; the client disappears without closing the connection");
+    fuzz("", [1, 0]).shows(2, "; the client disappears midway without closing the connection");
     // It waits for twenty clients in turn, and then serves again.
     fuzz("", [30, 30]).shows(0, "");
     fuzz(", without = ['vanishing_client']", [0, 0]).shows(0, "");

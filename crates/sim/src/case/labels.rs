@@ -31,9 +31,6 @@ pub const ABSENT_PREFIX: &str = "sim.absent.";
 /// Begins the counted label of a limit at which a call of a program has failed. The rest describes the limit.
 pub const LIMIT_PREFIX: &str = "sim.limit.";
 
-/// Begins a label whose value is no count.
-pub const PROCESS_PREFIX: &str = "sim.on.";
-
 /// The property that a script runs to its end.
 pub const SCRIPT: &str = "script";
 

@@ -66,13 +66,13 @@ impl FileFate {
     /// Describes the fate without the offsets of the writes: `unsynced writes lost`.
     pub fn summary(&self) -> String {
         let worst = self.writes.as_ref().and_then(|writes| writes.filled().next());
-        self.after_name(worst.map(|(verb, _)| verb.to_owned()))
+        self.after_name("its rename was undone", worst.map(|(verb, _)| verb.to_owned()))
     }
 
-    fn after_name(&self, writes: Option<String>) -> String {
+    fn after_name(&self, renamed: &str, writes: Option<String>) -> String {
         let name = self.of_name.map(|fate| match fate {
             NameFate::Gone => "gone",
-            NameFate::Renamed => "has this name again",
+            NameFate::Renamed => renamed,
             NameFate::Back => "is back",
         });
         let name = name.map(|words| format!("{words}{}", self.reason));
@@ -96,7 +96,7 @@ impl fmt::Display for Loss {
 
 impl fmt::Display for FileFate {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.after_name(self.writes.as_ref().map(Writes::to_string)))
+        f.write_str(&self.after_name("has this name again", self.writes.as_ref().map(Writes::to_string)))
     }
 }
 

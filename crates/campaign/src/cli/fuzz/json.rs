@@ -269,8 +269,8 @@ struct FailureDocument<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     sentence: Option<String>,
     /// The lines with which the report of a server's failure begins.
-    #[serde(skip_serializing_if = "<[_]>::is_empty")]
-    cause: &'a [String],
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    cause: Vec<String>,
     /// The items that have struck, in the words of `--with`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     plan: Vec<String>,
@@ -482,7 +482,7 @@ impl Fuzzed<'_> {
             message: failure.finding.message(),
             headline: None,
             sentence: None,
-            cause: &[],
+            cause: Vec::new(),
             plan: Vec::new(),
             shrunk: None,
             triggers: Vec::new(),
@@ -519,7 +519,7 @@ fn failure_document(handled: &HandledFailure) -> FailureDocument<'_> {
         message: failure.finding.message(),
         headline: Some(handled.report.broken_promise.clone()),
         sentence: Some(handled.report.sentence()).filter(|sentence| *sentence != failure.finding.message()),
-        cause: handled.report.opening(),
+        cause: handled.report.opening.texts(),
         plan: failure.struck.iter().map(ToString::to_string).collect(),
         shrunk: shrunk(failure),
         triggers: Vec::new(),

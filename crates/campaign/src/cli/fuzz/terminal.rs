@@ -15,10 +15,12 @@ use crate::environment::Place;
 use crate::pipeline::groups::Group;
 use crate::pipeline::{Cause, HandledFailure, Printer, Problem, ScenarioResult, Standing};
 use crate::report::{Failed, Report, Warning};
+use crate::rows::{Row, Rows, Tone};
 use crate::run::Failure;
 use crate::runner::Campaign;
 use crate::sorting::sort_by_key;
 use crate::story::ReplayCommand;
+use crate::story::replay_row;
 
 pub(super) struct Terminal<'a> {
     context: &'a Context<'a>,
@@ -93,14 +95,14 @@ impl Fuzzed<'_> {
         if self.handling.verbose || results.is_none() {
             table::print(&mut tables, self.pipeline.campaign.base, &self.findings.scenarios)
                 .expect("memory has no errors");
-            tables.push(b'\n');
         }
         let summary = match results {
             Some(results) if self.handling.verbose => results.verdict(),
             Some(results) if !self.context.program.has_summary_elsewhere() => results.summary(),
-            _ => String::new(),
+            _ => Rows::default(),
         };
-        color::print(&(String::from_utf8_lossy(&tables).into_owned() + &summary));
+        let tables = (!tables.is_empty()).then(|| Row::from(String::from_utf8_lossy(&tables).into_owned()));
+        color::print(&Rows(Vec::from_iter(tables)).followed_by(summary));
     }
 
     /// Prints the cases that could not be written.
@@ -119,16 +121,13 @@ impl Fuzzed<'_> {
     pub(super) fn print_known(&self) {
         for ScenarioResult { report, .. } in &self.findings.scenarios {
             for (known, Failed { failure, hits, .. }) in report.accepted() {
-                let (scenario, runs) = (&report.scenario, report.all_runs());
-                color::eprint(&format!(
-                    "sim: KNOWN {scenario}  {}  {hits} of {runs}  {known}",
-                    failure.finding.signature
-                ));
-                self.replay_accepted(failure).iter().for_each(|replay| eprintln!("  replay: {replay}"));
+                let runs = report.all_runs();
+                let head = known_head(failure, &format!("{hits} of {runs}  {known}"));
+                color::eprint(&Vec::from_iter([head].into_iter().chain(self.replay_accepted(failure).map(replay_row))));
             }
         }
         let documented = self.findings.failures().filter(|handled| !handled.counts());
-        documented.for_each(|handled| color::eprint(&self.known_text(handled)));
+        documented.for_each(|handled| color::eprint(&self.known_rows(handled)));
     }
 
     /// Prints the failures of earlier campaigns, and then the new ones.
@@ -136,15 +135,15 @@ impl Fuzzed<'_> {
         let is_grouped = |it: &&HandledFailure| it.standing == Standing::New || it.has_symptom();
         let (grouped, single): (Vec<_>, Vec<_>) =
             self.findings.failures().filter(|it| it.counts()).partition(is_grouped);
-        single.into_iter().for_each(|handled| color::eprint(&self.known_text(handled)));
+        single.into_iter().for_each(|handled| color::eprint(&self.known_rows(handled)));
         let (mut groups, place) = (Group::all(grouped), &self.context.place);
         sort_by_key(&mut groups, |group| group.first.standing);
         for group in groups.iter().flat_map(Group::by_message) {
             match group.first.standing {
-                Standing::New if self.handling.verbose => color::eprint(&format!("\n{}", group.report(place))),
-                Standing::New => color::eprint(&format!("\n{}", group.short_report(place))),
+                Standing::New if self.handling.verbose => color::eprint(&group.report(place).after_gap().0),
+                Standing::New => color::eprint(&group.short_report(place).rows().after_gap().0),
                 Standing::Old | Standing::Documented => {
-                    color::eprint(&self.known_text(group.first));
+                    color::eprint(&self.known_rows(group.first));
                     group.lines(place).iter().for_each(|(label, line)| eprintln!("  {label}:   {line}"));
                 }
             }
@@ -158,15 +157,20 @@ impl Fuzzed<'_> {
     }
 
     /// Only a new failure gets its story, because the others would hide it.
-    fn known_text(&self, handled: &HandledFailure) -> String {
+    fn known_rows(&self, handled: &HandledFailure) -> Vec<Row> {
         let HandledFailure { failure, replay, found, first_seen, .. } = handled;
-        let known = format!("sim: KNOWN {}  {}", failure.stored.case.scenario, failure.finding.signature);
         match (handled.standing, handled.path()) {
             (Standing::Documented, Some(path)) => {
                 let (finding, found) = (failure.excuse().unwrap_or_default(), found.as_deref().unwrap_or_default());
-                format!("{known}  {finding}  {found}; same failure as {}", self.context.place.shown(path).display())
+                let path = self.context.place.shown(path).display();
+                vec![known_head(failure, &format!("{finding}  {found}; same failure as {path}"))]
             }
-            _ => format!("{known}  since base {first_seen}\n  replay: {replay}"),
+            _ => vec![known_head(failure, &format!("since base {first_seen}")), replay_row(replay)],
         }
     }
+}
+
+fn known_head(failure: &Failure, details: &str) -> Row {
+    let (scenario, signature) = (&failure.stored.case.scenario, &failure.finding.signature);
+    Row::new(Tone::Doubt, "sim: KNOWN", format_args!(" {scenario}  {signature}  {details}"))
 }

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::{Failure, Scenario};
+use crate::rows::{Row, Tone};
 
 /// A longer plan has mostly faults that do not matter.
 const ITEMS_MAX: usize = 10;
@@ -39,7 +40,7 @@ impl Incident {
 }
 
 impl Failure {
-    /// Returns its explanation, the lines with its cause, its plan, and its further triggers. A failure of a release has only the first.
+    /// Returns its explanation, the lines with its cause, its plan, and its further triggers.
     pub(super) fn text(&self) -> String {
         let lines = |name: &str| {
             let all = self.rest.get(name).and_then(Value::as_array).into_iter().flatten();
@@ -66,17 +67,23 @@ impl Scenario {
     }
 
     /// Returns the lines about its incidents, for a terminal.
-    pub(super) fn incident_lines(&self) -> Vec<String> {
+    pub(super) fn incident_rows(&self) -> Vec<Row> {
         let mut lines = Vec::new();
         for incident @ Incident { message, replay, .. } in &self.incidents {
-            lines.push(format!("incident in {} ({}): {message}", self.name, incident.heading()));
+            lines.push(Row::new(
+                Tone::Doubt,
+                "incident",
+                format_args!(" in {} ({}): {message}", self.name, incident.heading()),
+            ));
             // The message of any other incident names its service.
             let fault = incident.plan.last().filter(|_| incident.kind == "suite");
-            lines.extend(fault.map(|fault| format!("  last fault: {fault}")));
-            lines.extend(replay.iter().map(|replay| format!("  to see it: {replay}")));
+            lines.extend(fault.map(|fault| format!("  last fault: {fault}").into()));
+            lines.extend(replay.iter().map(|replay| format!("  to see it: {replay}").into()));
         }
         if let more @ 1.. = self.unlisted_incidents() {
-            lines.push(format!("{}: {more} less serious incidents are not listed; `known` can silence one", self.name));
+            lines.push(
+                format!("{}: {more} less serious incidents are not listed; `known` can silence one", self.name).into(),
+            );
         }
         lines
     }

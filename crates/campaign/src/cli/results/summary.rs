@@ -1,23 +1,22 @@
 //! The results on one screen: a line for each of several scenarios, their notes, warnings and incidents, and the [verdict](super::verdict).
 
 use std::borrow::Cow;
-use std::fmt::Write;
 
 use serde_json::Value;
 
 use super::{Results, Scenario};
-use crate::inert::inert;
-use crate::logs::plain;
 use crate::report::choices::{ABSENT_CALLS, REACHED_LIMITS};
+use crate::rows::{Row, Rows, Tone};
 
 /// The limit for the summary together with the lines about known failures. It leaves two of 40 lines to `cargo squall`.
 const LINES_MAX: usize = 38;
 
 /// The warnings of one kind, the fixed failures, the absent calls, or the reached limits.
 struct Group<'a> {
-    /// For example `warning: unjudged`.
-    heading: String,
-    advice: &'a str,
+    /// The kind of a warning, or the words of any other group.
+    heading: &'a str,
+    /// Only a warning has it.
+    advice: Option<&'a str>,
     /// Each scenario with its details.
     items: Vec<(&'a str, Cow<'a, str>)>,
     /// Whether it takes one line, without the details.
@@ -26,36 +25,33 @@ struct Group<'a> {
 
 impl Results {
     /// Returns the summary for a terminal. Warnings of one kind share a line if the text would not fit on a screen.
-    pub fn summary(&self) -> String {
-        let mut text = String::new();
-        for scenario in self.scenarios.iter().filter(|_| self.scenarios.len() > 1) {
-            let _ = writeln!(text, "{}", self.line_of(scenario));
-        }
+    pub fn summary(&self) -> Rows {
+        let mut rows =
+            Vec::from_iter(self.scenarios.iter().filter(|_| self.scenarios.len() > 1).map(|it| self.line_of(it)));
         for Scenario { name, rest, .. } in &self.scenarios {
-            for note in rest.get("notes").and_then(|notes| notes.as_array()).into_iter().flatten() {
-                let _ = writeln!(text, "{name}: {}", plain(note.as_str().unwrap_or_default()));
-            }
+            let notes = rest.get("notes").and_then(Value::as_array).into_iter().flatten();
+            rows.extend(notes.map(|note| Row::from(format!("{name}: {}", note.as_str().unwrap_or_default()))));
         }
         let known = self.scenarios.iter().flat_map(|scenario| &scenario.failures).filter(|it| it.known).count();
-        let mut groups = self.groups();
-        let incidents: Vec<String> = self.scenarios.iter().flat_map(Scenario::incident_lines).collect();
-        let verdict = self.verdict();
-        let taken = text.lines().count() + incidents.len() + known + verdict.lines().count() + 1;
-        fold(&mut groups, LINES_MAX.saturating_sub(taken));
-        groups.iter().for_each(|group| group.write(&mut text, self.scenarios.len()));
-        incidents.iter().for_each(|line| _ = writeln!(text, "{}", plain(line)));
-        let gap = if text.is_empty() { "" } else { "\n" };
-        inert(&format!("{text}{gap}{verdict}"))
+        let incidents = Vec::from_iter(self.scenarios.iter().flat_map(Scenario::incident_rows));
+        let (mut groups, verdict) = (self.groups(), self.verdict());
+        let taken: usize =
+            rows.iter().chain(&incidents).chain(&verdict.0).map(|row| row.to_string().lines().count()).sum();
+        fold(&mut groups, LINES_MAX.saturating_sub(taken + known + 1));
+        rows.extend(groups.iter().flat_map(|group| group.rows(self.scenarios.len())).chain(incidents));
+        rows.extend((!rows.is_empty()).then(Row::default));
+        Rows(rows).followed_by(verdict)
     }
 
     fn groups<'a>(&'a self) -> Vec<Group<'a>> {
         let mut groups: Vec<Group<'a>> = Vec::new();
-        let mut add =
-            |heading: String, advice, item: (_, Cow<'a, str>)| match groups.iter_mut().find(|it| it.heading == heading)
-            {
-                Some(group) => group.items.push(item),
-                None => groups.push(Group { heading, advice, is_folded: item.1.is_empty(), items: vec![item] }),
-            };
+        let mut add = |heading, advice: Option<&'a str>, item: (_, Cow<'a, str>)| match groups
+            .iter_mut()
+            .find(|it| it.heading == heading)
+        {
+            Some(group) => group.items.push(item),
+            None => groups.push(Group { heading, advice, is_folded: item.1.is_empty(), items: vec![item] }),
+        };
         for Scenario { name, rest, .. } in &self.scenarios {
             let [absent, limits] = ["absent_calls", "reached_limits"].map(|key| {
                 let entries = rest.get(key).and_then(Value::as_array).into_iter().flatten();
@@ -63,15 +59,15 @@ impl Results {
             });
             for (heading, list) in [(ABSENT_CALLS, absent), (REACHED_LIMITS, limits)] {
                 if !list.is_empty() {
-                    add(heading.to_owned(), "", (name.as_str(), list.into()));
+                    add(heading, None, (name.as_str(), list.into()));
                 }
             }
         }
         for scenario @ Scenario { name, fixed, .. } in &self.scenarios {
             for [kind, seen, advice] in self.warnings(scenario) {
-                add(format!("warning: {kind}"), advice, (name.as_str(), seen.into()));
+                add(kind, Some(advice), (name.as_str(), seen.into()));
             }
-            fixed.iter().for_each(|fixed| add("fixed: failure".to_owned(), "", (name, fixed.evidence.as_str().into())));
+            fixed.iter().for_each(|fixed| add("fixed: failure", None, (name, fixed.evidence.as_str().into())));
         }
         groups
     }
@@ -83,9 +79,9 @@ impl Group<'_> {
     }
 
     /// The advice is the same for all items, so only the last line has it.
-    fn write(&self, text: &mut String, scenario_count: usize) {
+    fn rows(&self, scenario_count: usize) -> Vec<Row> {
         let Group { heading, advice, items, is_folded } = self;
-        let lines: Vec<String> = if *is_folded {
+        let mut lines: Vec<String> = if *is_folded {
             let mut names: Vec<&str> = items.iter().map(|(name, _)| *name).collect();
             names.dedup();
             let is_everywhere = scenario_count > 1 && names.len() == scenario_count;
@@ -93,7 +89,11 @@ impl Group<'_> {
         } else {
             items.iter().map(|(name, seen)| format!("{heading} in {name}: {seen}")).collect()
         };
-        let _ = writeln!(text, "{}{}{advice}", lines.join("\n"), if advice.is_empty() { "" } else { "; " });
+        let Some(advice) = advice else { return lines.into_iter().map(Row::from).collect() };
+        if let Some(last) = lines.last_mut().filter(|_| !advice.is_empty()) {
+            *last += &format!("; {advice}");
+        }
+        lines.iter().map(|line| Row::new(Tone::Doubt, "warning:", format_args!(" {line}"))).collect()
     }
 }
 
@@ -124,7 +124,7 @@ mod tests {
         let scenarios: Vec<Value> = (0..scenario_count).map(scenario).collect();
         let results =
             json!({ "exit": 0, "exit_otherwise": 0, "problems": [], "scenarios": scenarios, "stored_cases": [] });
-        serde_json::from_str::<Results>(&results.to_string()).expect("a report").summary()
+        serde_json::from_str::<Results>(&results.to_string()).expect("a report").summary().to_string()
     }
 
     #[test]

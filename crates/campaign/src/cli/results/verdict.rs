@@ -6,35 +6,48 @@ use serde_json::Value;
 
 use super::super::Exit;
 use super::{Failure, Results, Scenario, Simulation};
-use crate::inert::inert;
-use crate::logs::plain;
 use crate::quantity::{Span, counted, in_words};
 use crate::report::extent::{Extent, despite, row};
+use crate::rows::{Row, Rows, Tone};
 use crate::sorting::sort_by_key;
 
 /// A suite can have hundreds of tests that never pass.
 const GAPS_MAX: usize = 10;
 
-/// The first word of a line that says why a campaign has not passed. The one that decides the exit code comes first.
+/// The first word of a headline. Among those of a campaign that has not passed, the one that decides the exit code comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Word {
     Fail,
     Untested,
+    Interrupted,
+    Pass,
+}
+
+impl Word {
+    fn before(self, rest: &str) -> Row {
+        let (tone, word) = match self {
+            Word::Fail => (Tone::Bad, "FAIL"),
+            Word::Untested => (Tone::Bad, "UNTESTED"),
+            Word::Interrupted => (Tone::Doubt, "INTERRUPTED"),
+            Word::Pass => (Tone::Good, "PASS"),
+        };
+        Row::new(tone, word, rest)
+    }
 }
 
 impl Results {
     /// Returns the last lines of the [summary](Self::summary).
-    pub(in crate::cli) fn verdict(&self) -> String {
+    pub(in crate::cli) fn verdict(&self) -> Rows {
         let extent = self.extent();
         let mut lines = if self.exit() == Exit::Clean { vec![self.pass(&extent)] } else { self.reasons() };
-        lines[0] += &despite(extent.accepted, self.scenarios.iter().map(Scenario::incident_count).sum());
-        let mut text = lines.join("\n");
+        lines[0].1 += &despite(extent.accepted, self.scenarios.iter().map(Scenario::incident_count).sum());
+        let mut rows = Vec::from_iter(lines.into_iter().map(|(word, rest)| word.before(&rest)));
         let mut remedies =
             Vec::from_iter(self.problems.iter().filter(|it| it.counts()).filter_map(|it| it.remedy.as_ref()));
         remedies.dedup();
-        text.extend(remedies.into_iter().map(|remedy| row("remedy", remedy)));
+        rows.extend(remedies.into_iter().map(|remedy| row("remedy", remedy)));
         let wall = Span(Duration::from_nanos(self.scenarios.iter().map(|scenario| scenario.wall_ns).sum()));
-        text += &row("tested", format_args!("{}, in {wall}", self.tested(&extent)));
+        rows.push(row("tested", format_args!("{}, in {wall}", self.tested(&extent))));
         // A test that dies leaves no command.
         let repeat = self.heading.get("repeat").and_then(Value::as_str);
         // After a failure or a gap, the user needs a fix, and no more seeds.
@@ -43,24 +56,25 @@ impl Results {
             let limits = Vec::from_iter(["--seeds", "--events", "--time"].into_iter().filter(is_given));
             let limits = if limits.is_empty() { "--time".to_owned() } else { in_words(&limits) };
             let sweep = if extent.lacks_sweep { ", and add --sweep for targeted faults" } else { "" };
-            text += &row("left", format_args!("{}: raise {limits}{sweep}", extent.left()));
+            rows.push(row("left", format_args!("{}: raise {limits}{sweep}", extent.left())));
         }
-        text.extend(self.remarks().map(|remarks| row("note", remarks)));
+        rows.extend(self.remarks().map(|remarks| row("note", remarks)));
         let accept = self.accept.iter().filter(|_| self.exit() != Exit::Clean);
-        text.extend(accept.map(|command| row("accept", format_args!("{command} --reason WHY"))));
-        text.extend(repeat.map(|command| row("repeat", command)));
-        inert(&plain(&text)) + "\n"
+        rows.extend(accept.map(|command| row("accept", format_args!("{command} --reason WHY"))));
+        rows.extend(repeat.map(|command| row("repeat", command)));
+        Rows(rows)
     }
 
     /// Returns the line of one scenario among several.
-    pub(super) fn line_of(&self, scenario: &Scenario) -> String {
+    pub(super) fn line_of(&self, scenario: &Scenario) -> Row {
         let (name, extent) = (&scenario.name, scenario.extent());
         let own = self.simulations().into_iter().find(|it| it.name == name);
         match own.and_then(|it| it.reasons().into_iter().map(|(word, _)| word).min()) {
-            Some(Word::Fail) => format!("  failed {name}"),
-            Some(Word::Untested) => format!("  untested {name}"),
+            Some(Word::Untested) => Row::labelled(Some(Tone::Bad), "untested", 6, name),
+            Some(_) => Row::labelled(Some(Tone::Bad), "failed", 6, name),
             None => {
-                plain(&format!("  ok     {name}: {}, in {}", extent.held, counted(extent.random_runs, "random run")))
+                let text = format!("{name}: {}, in {}", extent.held, counted(extent.random_runs, "random run"));
+                Row::labelled(Some(Tone::Good), "ok", 6, text)
             }
         }
     }
@@ -84,30 +98,28 @@ impl Results {
         }
     }
 
-    fn pass(&self, extent: &Extent) -> String {
+    fn pass(&self, extent: &Extent) -> (Word, String) {
         let held = if self.known_failures() + extent.accepted > 0 { "there was no new failure" } else { &extent.held };
         match &self.scenarios[..] {
-            [only] => format!("PASS {}: {held}", only.name),
-            all => format!("PASS {} scenarios: {held}", all.len()),
+            [only] => (Word::Pass, format!(" {}: {held}", only.name)),
+            all => (Word::Pass, format!(" {} scenarios: {held}", all.len())),
         }
     }
 
     /// Returns a line for each reason why the campaign has not passed.
-    fn reasons(&self) -> Vec<String> {
-        let line = |name: &str, (word, reason)| match word {
-            Word::Fail => (word, format!("FAIL {name}: {reason}")),
-            Word::Untested => (word, format!("UNTESTED {name}: {reason}")),
-        };
+    fn reasons(&self) -> Vec<(Word, String)> {
+        let line = |name: &str, (word, reason)| (word, format!(" {name}: {reason}"));
         let simulations = self.simulations();
         let mut all =
             Vec::from_iter(simulations.iter().flat_map(|it| it.reasons().into_iter().map(|own| line(it.name, own))));
         sort_by_key(&mut all, |(word, _)| *word);
         let shown = all.iter().filter(|(word, _)| *word == Word::Fail).count() + GAPS_MAX;
-        let more = (all.len() > shown).then(|| format!("UNTESTED: {} more, which --json lists", all.len() - shown));
-        let mut lines = Vec::from_iter(all.into_iter().take(shown).map(|(_, line)| line).chain(more));
+        let more =
+            (all.len() > shown).then(|| (Word::Untested, format!(": {} more, which --json lists", all.len() - shown)));
+        let mut lines = Vec::from_iter(all.into_iter().take(shown).chain(more));
         lines.extend(lines.is_empty().then(|| match self.exit() {
-            Exit::Interrupted => "INTERRUPTED: no run has failed so far".to_owned(),
-            exit => format!("FAIL: no run has failed, but an error above gives the exit code {}", exit as u8),
+            Exit::Interrupted => (Word::Interrupted, ": no run has failed so far".to_owned()),
+            exit => (Word::Fail, format!(": no run has failed, but an error above gives the exit code {}", exit as u8)),
         }));
         lines
     }
@@ -147,7 +159,7 @@ impl Simulation<'_> {
 }
 
 impl Failure {
-    /// A further trigger of one failure has none, and neither has the report of an older release.
+    /// A further trigger of one failure has none.
     fn headline(&self) -> Option<&str> {
         self.rest.get("headline")?.as_str()
     }
