@@ -4,9 +4,11 @@ use campaign::{Expect, Found, StoredCase};
 use proptest::collection::{btree_map, btree_set, vec};
 use proptest::option;
 use proptest::prelude::*;
+use sim::dense::Attack;
 use sim::{
-    Action, Case, ClientLoad, Cue, DependencyFault, Disks, Domain, Fate, Fault, Heal, Hex, Item, MemberStep, Network,
-    NodeId, ON_SYNC, Plan, Point, RunOptions, Shrunk, Size, Target, Time, Trigger, VersionStep, When, sample,
+    Action, Case, ClientLoad, CrashModel, Cue, Delay, DelayAmount, DependencyFault, Disks, Domain, Examination, Fate,
+    Fault, Heal, Hex, Item, Learned, MemberStep, Mode, Network, NodeId, ON_SYNC, Plan, PlanStyle, Point, RequestId,
+    RunOptions, Settings, Shrunk, Size, SpinLoop, Target, ThreadSchedule, Time, Trigger, VersionStep, When, sample,
 };
 
 use crate::registered;
@@ -137,8 +139,66 @@ prop_compose! {
         (found, shrunk) in (option::of(found()), option::of(shrunk())),
         fired in vec(any::<u32>(), 0..4),
         (reached, note) in (vec(label(), 0..3), label()),
+        (settings, mode, learned) in (settings(), mode(), learned()),
+        (versions, inputs) in (btree_map(label(), any::<u64>(), 0..3), btree_map(label(), any::<u64>(), 0..3)),
+        (accepted_digest, command_hash) in (option::of(label()), any::<Option<u64>>()),
     ) -> StoredCase {
-        StoredCase { case, command: None, expect, found, kept_message: None, swept_fault: campaign::SweptFault::Untested, shrunk, fired, reached, note }
+        let mut stored = StoredCase::from(case);
+        (stored.expect, stored.found, stored.shrunk) = (expect, found, shrunk);
+        (stored.fired, stored.reached, stored.note) = (fired, reached, note);
+        (stored.case.settings, stored.case.mode, stored.case.learned) = (settings, mode, learned);
+        (stored.files.versions, stored.files.inputs) = (versions, inputs);
+        (stored.accepted_digest, stored.command_hash) = (accepted_digest, command_hash);
+        stored
+    }
+}
+
+prop_compose! {
+    fn settings()(
+        style in option::of(proptest::sample::select(&[PlanStyle::Cold, PlanStyle::Heavy][..])),
+        (warm_up_ns, boot_seed, last_arranged_id) in any::<(Option<u64>, Option<u64>, Option<u32>)>(),
+        (model, schedule, faults_before_boot) in (0..3_u64, 0..5_u64, any::<bool>()),
+        buckets in vec(0..48_u32, 0..4),
+    ) -> Settings {
+        let mut settings = Settings::default();
+        (settings.style, settings.warm_up_ns, settings.boot_seed) = (style, warm_up_ns, boot_seed.map(Hex));
+        settings.crash_model = CrashModel::from_knob(model);
+        settings.thread_schedule = ThreadSchedule::from_knob(schedule);
+        settings.dropped_switches = serde_json::from_value(serde_json::json!({"buckets": buckets})).expect("buckets");
+        (settings.faults_before_boot, settings.last_arranged_id) = (faults_before_boot, last_arranged_id);
+        settings
+    }
+}
+
+prop_compose! {
+    fn mode()(
+        (is_dense, is_calm, is_brief, is_examined) in any::<(bool, bool, bool, bool)>(),
+        request in option::of((any_node(), label())),
+        delays in option::of(vec((label(), any::<(bool, u64, u64, u32)>()), 0..3)),
+        variation in number(),
+    ) -> Mode {
+        let delay = |(kind, (has_time, value, test_hash, place_hash))| {
+            let amount = if has_time { DelayAmount::TimeNs(value) } else { DelayAmount::Seed(value) };
+            Delay { kind, amount, test_hash, place_hash }
+        };
+        let mut mode = Mode::default();
+        (mode.dense, mode.examination) = (is_dense.then_some(Attack::Reordering), is_examined.then_some(Examination::Leak));
+        (mode.is_calm, mode.is_brief, mode.delay_variation) = (is_calm, is_brief, variation);
+        mode.awaited_request = request.map(|(node, object)| RequestId::new(node, &object));
+        mode.delays = delays.map(|delays| delays.into_iter().map(delay).collect());
+        mode
+    }
+}
+
+prop_compose! {
+    fn learned()(
+        loops in vec((any::<u64>(), label(), any::<u32>()), 0..3),
+        (test, incident) in any::<(Option<u64>, Option<u64>)>(),
+    ) -> Learned {
+        let mut learned = Learned::default();
+        learned.spin_loops.extend(loops.into_iter().map(|(file_hash, address, offset)| SpinLoop { file_hash, address, offset }));
+        (learned.test, learned.incident) = (test, incident);
+        learned
     }
 }
 

@@ -1,16 +1,14 @@
 //! The incident `periodic`: a node no longer makes a request that it makes regularly without faults.
 //!
-//! A case with the knob [`PERIODIC_REQUEST`] counts as recovered only once that request has come again. If it never does, a control run
+//! A case that [awaits a request](sim::Mode::awaited_request) counts as recovered only once that request has come again. If it never does, a control run
 //! without the faults decides between an incident and nothing.
 
 use std::sync::Arc;
 
 use campaign::{
-    AwaitedIncident, ErrorLog, INCIDENT_FAILURE, IncidentKind, JudgedRun, RequestId, RequestTimings, Reruns, Scenario,
-    judged_by, without_faults,
+    ErrorLog, INCIDENT_FAILURE, IncidentKind, JudgedRun, RequestTimings, Reruns, Scenario, judged_by, without_faults,
 };
 use programs::host::periodic::ControlRunSettings;
-use sim::knobs::PERIODIC_REQUEST;
 use sim::sweep::demands_periodic_requests;
 use sim::{Case, CaseError, End, Outcome, Spec, content_hash};
 
@@ -35,7 +33,7 @@ pub fn with_judge(scenario: Scenario, application: Arc<Application>) -> Scenario
 
 impl PeriodicRequestJudge {
     fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
-        let Some(id) = case.knobs.get(PERIODIC_REQUEST).copied().map(RequestId) else { return run(&|_| {}) };
+        let Some(id) = case.mode.awaited_request else { return run(&|_| {}) };
         let log = reruns.constant::<ErrorLog>().unwrap_or_default();
         let mut outcome = run(&|context| context.insert(Arc::clone(&log)))?;
         let Some(mut violation) = outcome.violation().filter(|_| log.lock().rhythms.has_waited_in_vain).cloned() else {
@@ -58,7 +56,7 @@ impl PeriodicRequestJudge {
             "stopped its periodic {words}: it made none within {within:?} of the heal, although it goes on without the faults"
         );
         let error = self.application.incident(kind, key, node, violation.time, sentence);
-        if AwaitedIncident::of_case(case).is_some_and(|awaited| awaited.key == error.key) {
+        if case.learned.incident == Some(error.key) {
             let fails = self.application.fail_on_incidents.contains(&kind);
             violation.signature = if fails { INCIDENT_FAILURE } else { kind.signature() }.to_owned();
             violation.node = Some(node);

@@ -97,7 +97,6 @@
 //! | `scenario` | a system under test with its expectations |
 //! | `triage` | whether two failures are the same |
 //! | `promise` | the plain words for each property of Squall |
-//! | `diagnosis` | the incident that a case awaits |
 //! | `code_coverage` | the lines and functions that a campaign has run |
 //! | `environment` | variables, files, wall time |
 //! | `inert` | text that the runner of a CI job does not take for a command |
@@ -115,7 +114,6 @@ mod check;
 pub mod cli;
 pub mod code_coverage;
 mod corpus;
-mod diagnosis;
 mod environment;
 mod exit;
 mod export;
@@ -140,7 +138,6 @@ mod view;
 
 pub use check::{CheckError, SeedRun};
 pub use corpus::{Unreadable, read as read_case};
-pub use diagnosis::AwaitedIncident;
 pub use environment::date::{parse as parse_date, resolve as resolve_date};
 pub use environment::wall::Stopwatch;
 pub use environment::{
@@ -162,13 +159,13 @@ pub use rows::Rows;
 pub use run::boots::SuiteMemo;
 pub use run::command::{with_command, with_other_commands};
 pub use run::errors::{
-    DependencyRequest, ErrorLog, Examination, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection,
-    OperationNews, Reaction, RequestId, RequestTimings, Route, RouteEntry, RouteTally, RunErrors, ServerError,
-    TestTally, first_fault, without_faults,
+    DependencyRequest, ErrorLog, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection, OperationNews,
+    Reaction, RequestTimings, Route, RouteEntry, RouteTally, RunErrors, ServerError, TestTally, first_fault,
+    without_faults,
 };
 pub use run::flaky::{CalmFailure, CalmTests, EndsAtResult, ListedDelay, TEST_FAILED, TEST_HUNG, TestId, TestNews};
 pub use run::{
-    CASE_FORMAT, CONTENT_MARK, Expect, Failure, FailureClass, ForReport, Found, Memo, RealInputs, RunError,
+    CASE_FORMAT, CONTENT_MARK, Expect, Failure, FailureClass, ForReport, Found, Memo, RealFiles, RealInputs, RunError,
     SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking, StoredCase, TIMED_BITS, TestCommand, refuse_mistake,
 };
 pub use runner::{Campaign, Shard, VariantEvents};

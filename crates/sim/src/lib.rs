@@ -127,17 +127,17 @@ mod vocabulary;
 pub use case::fit::{CaseError, is_refused_for_a_knob};
 pub use case::ids::FIRST_OF_BRANCH;
 pub use case::knobs::{
-    CHOICE_PREFIX, CRASH_MODEL, FINGERPRINT_PREFIX, GRACE_NS, HEAVY_INTERVAL_MS, INPUT_PREFIX, INSTRUMENTED,
-    KILL_CHILD_PPM, LASTING_STALLS, LEARNED_PREFIX, PROCESSOR_LEVEL, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM,
-    THREAD_SCHEDULE, VALUE_BYTES, VERSIONS_BEHIND, WRITEBACK, free_knobs,
+    CHOICE_PREFIX, CRASH_MODEL, GRACE_NS, HEAVY_INTERVAL_MS, INSTRUMENTED, KILL_CHILD_PPM, LASTING_STALLS,
+    PROCESSOR_LEVEL, SIGCONT_PPM, SIGSTOP_PPM, SIGTERM_PPM, THREAD_SCHEDULE, VALUE_BYTES, VERSIONS_BEHIND, WRITEBACK,
+    free_knobs,
 };
 pub use case::labels::{
     ABSENT_PREFIX, ASSERTION_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LIMIT_PREFIX, MEMBER_GOALS, ON_RECOVERY,
     ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, OPERATOR_FACT, RESTARTS, SWITCHES, UNANSWERED, UNREAD,
 };
 pub use case::model::{
-    Action, Case, Cue, DependencyFault, DependencyFaults, Item, MemberStep, Moment, Plan, READ_TIMEOUT_MAX, Settings,
-    Trigger, VersionStep, When, Wording,
+    Action, Case, Cue, Delay, DelayAmount, DependencyFault, DependencyFaults, Examination, Item, Learned, MemberStep,
+    Mode, Moment, Plan, READ_TIMEOUT_MAX, RequestId, Settings, SpinLoop, Trigger, VersionStep, When, Wording,
 };
 pub use case::operator::{Membership, Operator, Pool, Site, Task};
 pub use case::parts::{
@@ -153,11 +153,11 @@ pub use case::swarm::arranged::order_before_boot;
 pub use case::template::{Prefix, TestCommand};
 pub use case::upgrades::{Rollback, Versions};
 pub use case::variant::is_disturbance;
-pub use case::{diagnosis_names, knobs, labels, test_names};
+pub use case::{knobs, labels};
 pub use engine::closures::{EachFact, NodeProperty, Statement};
 pub use engine::disk::File;
 pub use engine::halt::{HALTED, Halt};
-pub use engine::learning::repeat_with_knob;
+pub use engine::learning::repeat_with_loop;
 pub use engine::notes::{note, remark, takes_notes};
 pub use engine::outcome::{Activity, End, Fates, FaultCount, Outcome};
 pub use engine::panics::{
@@ -212,8 +212,6 @@ pub use vocabulary::{
 
 /// The parts of a protocol test that its builder puts together.
 pub mod protocol {
-    pub use crate::case::protocol::ProtocolSpec;
-    pub use crate::case::spec::{protocol_spec, set_protocol_spec};
     pub use crate::engine::process::caller::{Calling, FinalCallCount};
     pub use crate::engine::process::config::Configs;
     pub use crate::engine::process::kinds::{Either, FirstNumbers};
@@ -224,7 +222,8 @@ pub mod protocol {
 
 /// The dense variants of the seeds of state machines.
 pub mod dense {
-    pub use crate::case::swarm::dense::{Attack, Cues, is_dense, variant};
+    pub use crate::case::model::Attack;
+    pub use crate::case::swarm::dense::{Cues, is_dense, variant};
 }
 
 /// The files that several processes share.
@@ -240,7 +239,7 @@ pub mod sweep {
     };
     pub use crate::case::shape::Shape;
     pub use crate::case::variant::{
-        Base, HEAL_HORIZON_NS, REPETITIONS, Sequel, Strike, Sweeps, Tail, demands_periodic_requests, is_calm, is_swept,
+        Base, HEAL_HORIZON_NS, REPETITIONS, Sequel, Strike, Sweeps, Tail, demands_periodic_requests, is_swept,
         is_variant, make_calm, struck_points,
     };
     pub use crate::engine::point_log::PointLog;

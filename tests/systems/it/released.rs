@@ -2,9 +2,12 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::path::{Path, PathBuf};
 
-use serde_json::Value;
-use tests::program::Desk;
+use serde_json::{Value, json};
+use sim::labels::is_reserved;
+use sim::{Action, Cue, Target, Trigger, knobs};
+use tests::program::{Desk, root};
 
 use crate::PROGRAM;
 
@@ -21,20 +24,6 @@ const CASES: [&str; 7] = [
     "ff8a4bd4/cases",
 ];
 
-/// Their programs need Python, BusyBox or Redis, so `.ci/slow released` runs them.
-const HOSTED_CASES: [&str; 10] = [
-    "42ff58bf/counter/case.json",
-    "51900de0/compose/case.json",
-    "51900de0/counter/case.json",
-    "51900de0/counter/items.json",
-    "b6068290/redis/case.json",
-    "b6068290/redis/two-points.json",
-    "2b1b3309/suite/case.json",
-    "605ddbae/suite/case.json",
-    "ff8a4bd4/flaky/case.json",
-    "ff8a4bd4/writes/case.json",
-];
-
 /// Its scenario is in the async tutorial, so the test of that tutorial runs it.
 const TUTORIAL_CASE: &str = "votes.json";
 
@@ -44,14 +33,25 @@ fn cases_run_without_a_migration_and_keep_their_exit_codes() {
 }
 
 #[test]
-fn cases_open_with_each_item_of_their_plan() {
-    let paths = |folder| case_names(folder).into_iter().map(move |name| format!("{folder}/{name}"));
-    for name in CASES.into_iter().flat_map(paths).chain(HOSTED_CASES.map(str::to_owned)) {
-        let stored = campaign::read_case(format!("{RELEASED}/{name}").as_ref()).unwrap_or_else(|it| panic!("{it}"));
-        let file: Value = serde_json::from_str(&read(&name)).expect("a case is JSON");
-        let ids = file["plan"]["items"].as_array().expect("a plan has items").iter().map(|item| &item["id"]);
-        assert!(ids.eq(stored.case.plan.items.iter().map(|item| item.id).collect::<Vec<_>>().iter()), "{name}");
+fn each_stored_case_opens_with_each_item_of_its_plan() {
+    let mut opened = 0;
+    for path in ["tests/released", "sim-seeds"].into_iter().flat_map(|folder| json_files(&root().join(folder))) {
+        let file: Value = serde_json::from_slice(&fs::read(&path).expect("a file")).expect("JSON");
+        let Some(items) = file["plan"]["items"].as_array() else { continue };
+        let stored = campaign::read_case(&path).unwrap_or_else(|error| panic!("{error}"));
+        let (plan, name) = (&stored.case.plan, path.display());
+        let found = plan.items.iter().map(|item| json!([item.id, item.lasts_ns]));
+        assert!(found.eq(items.iter().map(|item| json!([item["id"], item["lasts_ns"]]))), "{name}");
+        for item in &plan.items {
+            let hides_action = matches!(item.action, Action::Reseed { .. }) && item.target != Target::All;
+            let hides_event = matches!(&item.when.trigger, Some(Trigger { cue: Cue::Fact(it), .. }) if is_reserved(it));
+            assert!(!hides_action && !hides_event, "{name}: {item}");
+        }
+        let is_known = |knob: &&String| !is_reserved(knob) || knobs::TABLE.iter().any(|row| row.name == *knob);
+        assert_eq!(stored.case.knobs.keys().find(|knob| !is_known(knob)), None, "{name}");
+        opened += 1;
     }
+    assert!(opened > 80, "{opened}");
 }
 
 #[test]
@@ -96,4 +96,11 @@ fn read(name: &str) -> String {
 fn case_names(folder: &str) -> BTreeSet<String> {
     let entries = fs::read_dir(format!("{RELEASED}/{folder}")).expect("the cases are in the repository");
     entries.map(|entry| entry.expect("an entry can be read").file_name().to_string_lossy().into_owned()).collect()
+}
+
+fn json_files(path: &Path) -> Vec<PathBuf> {
+    match fs::read_dir(path) {
+        Ok(entries) => entries.flat_map(|entry| json_files(&entry.expect("an entry can be read").path())).collect(),
+        Err(_) => Vec::from_iter(path.extension().filter(|it| *it == "json").map(|_| path.to_owned())),
+    }
 }

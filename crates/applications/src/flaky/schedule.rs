@@ -1,13 +1,12 @@
-//! The delays of each period: those that a seed draws, or those that a case lists as `sim.learned.delay.PERIOD.KIND.KEY`.
+//! The delays of each period: those that a seed draws, or those that a case lists.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use campaign::{ListedDelay, TestId};
 use os::delay::{Delay, DelayKind, DelayPlan, DelaySource, Moment};
-use sim::knobs::{LISTED_DELAYS, MAX_STALL_NS, RARE_DELAYS};
-use sim::test_names::DELAY_PREFIX;
-use sim::{Case, content_hash, mix};
+use sim::knobs::{MAX_STALL_NS, RARE_DELAYS};
+use sim::{Case, DelayAmount, content_hash, mix};
 
 use super::record::TestRecord;
 
@@ -39,7 +38,7 @@ pub(super) struct Schedule {
     seed: u64,
     max_stall_ns: u64,
     has_rare: bool,
-    /// The value of [`LISTED_DELAYS`].
+    /// 0 draws all delays, 1 has only the listed ones, and a higher number varies these.
     listing: u64,
     /// By the ids of their periods.
     listed: BTreeMap<u64, Vec<Delay>>,
@@ -49,11 +48,15 @@ impl Schedule {
     pub(super) fn of(case: &Case, calm: Option<Arc<TestRecord>>) -> Schedule {
         let knob = |name| case.knobs.get(name).copied().unwrap_or(0);
         let mut listed = BTreeMap::<u64, Vec<Delay>>::new();
-        for (period, delay) in case.knobs.iter().filter_map(|(name, value)| read(name, *value)) {
+        for (period, delay) in case.mode.delays.iter().flatten().filter_map(read) {
             listed.entry(period).or_default().push(delay);
         }
         Schedule {
-            listing: if calm.is_some() { knob(LISTED_DELAYS) } else { 1 },
+            listing: if calm.is_some() {
+                case.mode.delays.as_ref().map_or(0, |_| case.mode.delay_variation.saturating_add(1))
+            } else {
+                1
+            },
             calm,
             test: TestId::of_case(case),
             boot_seed: case.boot_seed().unwrap_or(case.seed).0,
@@ -95,11 +98,12 @@ impl Schedule {
         DelayPlan { calm_seed: content_hash(&(period, salt)), site_seed: self.boot_seed, source, shown }
     }
 
-    /// Returns the knob with which a case repeats a delay.
+    /// Returns the form in which a case repeats a delay.
     pub(super) fn list(&self, period: usize, Delay { kind, key, value }: Delay) -> ListedDelay {
         let (_, word) = DelayKind::NAMES.into_iter().find(|(own, _)| *own == kind).expect("each kind has a name");
-        let name = format!("{DELAY_PREFIX}{:x}.{word}.{key:x}", self.id_of(period));
-        ListedDelay { name, value, has_time: kind.has_time(), period }
+        let amount = if kind.has_time() { DelayAmount::TimeNs(value) } else { DelayAmount::Seed(value) };
+        let delay = sim::Delay { kind: word.to_owned(), amount, test_hash: self.id_of(period), place_hash: key };
+        ListedDelay { delay, period }
     }
 
     fn id_of(&self, period: usize) -> u64 {
@@ -109,10 +113,10 @@ impl Schedule {
 }
 
 /// Returns the id of the period, and the delay. A time in an edited case must not overflow the clock.
-fn read(name: &str, value: u64) -> Option<(u64, Delay)> {
+fn read(listed: &sim::Delay) -> Option<(u64, Delay)> {
     const TIME_MAX_NS: u64 = 3_600_000_000_000;
-    let [period, word, key] = Vec::from_iter(name.strip_prefix(DELAY_PREFIX)?.split('.'))[..] else { return None };
-    let (kind, _) = DelayKind::NAMES.into_iter().find(|(_, own)| *own == word)?;
+    let value = listed.amount.value();
+    let (kind, _) = DelayKind::NAMES.into_iter().find(|(_, own)| *own == listed.kind)?;
     let value = if kind.has_time() { value.min(TIME_MAX_NS) } else { value };
-    Some((u64::from_str_radix(period, 16).ok()?, Delay { kind, key: u32::from_str_radix(key, 16).ok()?, value }))
+    Some((listed.test_hash, Delay { kind, key: listed.place_hash, value }))
 }

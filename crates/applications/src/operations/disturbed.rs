@@ -3,11 +3,12 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use campaign::{AwaitedIncident, Examination, OperationNews, Reaction, Route, RouteEntry, without_faults};
+use campaign::{OperationNews, Reaction, Route, RouteEntry, without_faults};
 use programs::host::experiment::has_gone_on;
 use programs::host::transcript::{Call, Transcript};
-use sim::knobs::EXAMINE;
-use sim::{Action, Case, DependencyFault, Fault, ItemOutcome, Outcome, Spec, Time, content_hash, is_disturbance};
+use sim::{
+    Action, Case, DependencyFault, Examination, Fault, ItemOutcome, Outcome, Spec, Time, content_hash, is_disturbance,
+};
 
 use super::operation::{Attribution, Damage, Disturbance, Operation, attribute};
 use super::writes::{has_uncertain_write, repetition_in_background, repetitions};
@@ -30,7 +31,7 @@ pub(super) fn only_fault(spec: &Spec, case: &Case) -> Option<usize> {
     let [position] = faults[..] else { return None };
     let mut rest = case.clone();
     let has_point = rest.plan.items.remove(position).point().is_some();
-    AwaitedIncident::clear(&mut rest);
+    rest.learned.incident = None;
     (has_point && rest == without_faults(spec, case)).then_some(position)
 }
 
@@ -64,7 +65,7 @@ impl DisturbedRun {
         let item = only_fault(spec, case)?;
         let fault = locate(case, item, outcome, &transcript.calls)?;
         let (mut case, attribution) = (case.clone().with_learned(outcome), attribute(&transcript.calls, fault.call));
-        case.knobs.remove(EXAMINE);
+        case.mode.examination = None;
         Some(DisturbedRun { case, item, transcript, fault, attribution, end: outcome.time })
     }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use campaign::{Examination, Reaction, ServerError};
+use campaign::{Reaction, ServerError};
 use programs::host::experiment::has_gone_on;
 use programs::host::transcript::Transcript;
 
@@ -13,6 +13,7 @@ use super::leaks::{Samples, grows_anyway, leaked};
 use super::operation::{Attribution, Committed, Operation, committed};
 use super::writes::{Comparison, Sequel, compare, is_caught_up, names, repetition_in_background, sequel};
 use crate::Application;
+use sim::Examination;
 
 /// An incident, or else what the operation has done.
 type IncidentOrReaction = Result<ServerError, Reaction>;

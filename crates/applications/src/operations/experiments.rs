@@ -6,8 +6,8 @@ use std::time::Duration;
 use campaign::{Reruns, without_faults};
 use programs::host::experiment::{Experiment, Script, Step};
 use programs::host::transcript::{SharedTranscript, Transcript};
-use sim::knobs::{BRIEF, SUITE_MS};
-use sim::sweep::{is_calm, make_calm};
+use sim::knobs::SUITE_MS;
+use sim::sweep::make_calm;
 use sim::{Case, CaseError, Cue, Fault, Item, ItemOutcome, Outcome, Point, Spec, Target, Time, Trigger, When};
 
 use super::disturbed::{DisturbedRun, locate};
@@ -52,9 +52,9 @@ impl Experiments<'_> {
     /// What happens without the fault?
     pub(super) fn calm(&self) -> Option<Arc<Transcript>> {
         let mut case = without_faults(self.spec, &self.run.case);
-        if is_calm(&case) && case.knobs.contains_key(SUITE_MS) {
+        if case.mode.is_calm && case.knobs.contains_key(SUITE_MS) {
             make_calm(self.spec, &mut case);
-            case.knobs.insert(BRIEF.to_owned(), 1);
+            case.mode.is_brief = true;
         }
         let calm = self.calm.get_or_find(&case, || Ok(Arc::new(self.transcribe(ControlRun::new(&case))?.1)));
         calm.ok().filter(|calm| self.begins_alike(calm))
@@ -117,7 +117,7 @@ impl Experiments<'_> {
 
     /// A brief run of a suite ends at the first request that works again.
     fn with_whole_load(&self, mut case: Case) -> Option<Transcript> {
-        case.knobs.remove(BRIEF);
+        case.mode.is_brief = false;
         Some(self.transcribe(ControlRun::new(&case)).ok()?.1)
     }
 

@@ -1,7 +1,7 @@
 //! Finds repeated, lost and half-done writes, hangs and leaks, without a written check.
 //!
 //! A variant with one fault at a request to a dependency only *suspects*, from its own traffic. The sweep then repeats one variant for each
-//! suspicion with the knob `sim.examine`, and further runs of that case decide. So the verdict depends on the case alone.
+//! suspicion with an examination in its mode, and further runs of that case decide. So the verdict depends on the case alone.
 //!
 //! | module | holds |
 //! |---|---|
@@ -31,13 +31,13 @@ mod writes;
 use std::sync::Arc;
 
 use campaign::{
-    AwaitedIncident, ErrorLog, Examination, IncidentKind, JudgedRun, OperationNews, Reaction, Reruns, RouteEntry,
-    Scenario, ServerError, TestTally, judged_by,
+    ErrorLog, IncidentKind, JudgedRun, OperationNews, Reaction, Reruns, RouteEntry, Scenario, ServerError, TestTally,
+    judged_by,
 };
 use programs::host::errors::JudgedIncident;
 use programs::host::transcript::{SharedTranscript, Transcript};
 use sim::sweep::PointLog;
-use sim::{Case, CaseError, Outcome, Spec};
+use sim::{Case, CaseError, Examination, Outcome, Spec};
 
 use self::disturbed::{DisturbedRun, only_fault};
 use self::experiments::Experiments;
@@ -64,14 +64,14 @@ pub fn with_judge(scenario: Scenario, application: Arc<Application>) -> Scenario
 
 impl OperationJudge {
     fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
-        let examination = Examination::of_case(case);
+        let examination = case.mode.examination;
         let is_wanted = examination.is_some() || reruns.constant::<PointLog>().is_some();
         if !is_wanted || only_fault(&self.spec, case).is_none() {
             return run(&|_| {});
         }
-        if let (Some(examination), Some(awaited)) = (examination, AwaitedIncident::of_case(case)) {
+        if let (Some(examination), Some(awaited)) = (examination, case.learned.incident) {
             // The run must end at its incident, so the verdict comes first.
-            let incident = self.incident(case, examination, reruns)?.filter(|it| it.has_key(awaited.key));
+            let incident = self.incident(case, examination, reruns)?.filter(|it| it.has_key(awaited));
             let incident = incident.map(|it| Arc::new(JudgedIncident(it)));
             return run(&|context| incident.iter().for_each(|it| context.insert(Arc::clone(it))));
         }
@@ -115,7 +115,7 @@ impl OperationJudge {
     ) -> Result<Option<ServerError>, CaseError> {
         self.incidents.get_or_find(&without_learned(case), || {
             let mut whole = case.clone();
-            AwaitedIncident::clear(&mut whole);
+            whole.learned.incident = None;
             let (outcome, transcript) = ControlRun::new(&whole).record::<SharedTranscript>(reruns)?;
             let run = DisturbedRun::new(&self.spec, &whole, &outcome, transcript.take());
             Ok(run.and_then(|run| self.examine(&run, examination, reruns).1))
@@ -136,9 +136,9 @@ impl OperationJudge {
     }
 }
 
-/// A finding fails its run, so its case runs again with the knobs that it has learned. That needs no second examination.
+/// A finding fails its run, so its case runs again with what it has learned. That needs no second examination.
 fn without_learned(case: &Case) -> Case {
     let mut case = case.clone();
-    case.knobs.retain(|name, _| !name.starts_with(sim::LEARNED_PREFIX));
+    case.learned = sim::Learned::default();
     case
 }

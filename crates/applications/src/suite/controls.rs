@@ -5,10 +5,9 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::{AwaitedIncident, Reruns, map_of, sort_by_key, without_faults};
+use campaign::{Reruns, map_of, sort_by_key, without_faults};
 use programs::host::restart::ScheduledRestarts;
 use programs::stock::Durability;
-use sim::sweep::is_calm;
 use sim::{Case, Family, Fault, Item, NodeId, Spec, Target, Time};
 
 use super::baseline::Baseline;
@@ -101,7 +100,7 @@ impl<'a> Controls<'a> {
 impl Original<'_> {
     fn same_case(&self) -> Case {
         let mut case = self.case.clone();
-        AwaitedIncident::clear(&mut case);
+        case.learned.incident = None;
         case
     }
 
@@ -199,7 +198,8 @@ impl Original<'_> {
         // A retry shifts the turns of its test. Before the first fault nothing is held, so the run resumes from the original's snapshots.
         let shifted = suspect.breakage.map(|it| seen[it.first].turn);
         let is_shifted = |turn: Turn| shifted.is_some_and(|first| first.tests == turn.tests && first <= turn);
-        let calm_until = self.log.strikes.first().filter(|_| is_calm(self.case)).map_or(Time::ZERO, |first| first.time);
+        let calm_until =
+            self.log.strikes.first().filter(|_| self.case.mode.is_calm).map_or(Time::ZERO, |first| first.time);
         let is_held =
             |it: &&Exchange| it.name != CONNECTION && !is_shifted(it.turn) && pass.began + it.ended >= calm_until;
         let mut ends = map_of(seen.iter().filter(is_held).map(|it| (it.turn, it.ended)));

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use campaign::{AwaitedIncident, ErrorLog, JudgedRun, Reruns, Scenario, first_fault, judged_by};
+use campaign::{ErrorLog, JudgedRun, Reruns, Scenario, first_fault, judged_by};
 use sim::labels::RECOVERY;
 use sim::{Case, CaseError, End, Outcome, RunContext, Spec, property_of};
 
@@ -42,7 +42,7 @@ impl SuiteJudge {
             Ok(baseline) => Arc::new(BaselineOfRun(baseline)),
             Err(abandoned) => return Ok(*abandoned),
         };
-        let awaited = AwaitedIncident::of_case(case).map(|it| it.key).filter(|it| KeyMark::Suite.is_in(*it));
+        let awaited = case.learned.incident.filter(|it| KeyMark::Suite.is_in(*it));
         let (log, known) = (Arc::<SharedLog>::default(), self.verdicts.get(case));
         let add_constants = |context: &mut RunContext| {
             context.insert(Arc::clone(&log));

@@ -4,8 +4,6 @@ use std::sync::Arc;
 
 use programs::host::transcript::{Call, SharedTranscript, Transcript};
 use programs::vocabulary::Vocabulary;
-use sim::knobs::BRIEF;
-use sim::sweep::is_calm;
 use sim::{
     Action, BrokenProperty, Case, Checks, DependencyFault, Event, Family, FaultKind, Item, NodeId, Observed, PlanEvent,
     RunContext, RunState, StrikeListener, Time,
@@ -58,8 +56,8 @@ impl Checks<Vocabulary> for SuiteRecorder {
 
     fn begin(&mut self, case: &Case) {
         *self.log.lock().lock() = SuiteLog {
-            is_swept: is_calm(case),
-            is_brief: case.knobs.get(BRIEF) == Some(&1),
+            is_swept: case.mode.is_calm,
+            is_brief: case.mode.is_brief,
             has_point: case.plan.items.iter().any(|item| item.point().is_some()),
             pending: case.plan.items.iter().map(|item| item.id).collect(),
             quiet_from: Some(Time::ZERO),

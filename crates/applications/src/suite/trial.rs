@@ -9,8 +9,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use campaign::{Reruns, Scenario, SuiteMemo, first_run, plain};
 use programs::host::SnapshotRequests;
-use sim::knobs::BRIEF;
-use sim::sweep::{PointLog, is_calm};
+use sim::sweep::PointLog;
 use sim::{Case, HALTED, Outcome, Time};
 
 use super::Suite;
@@ -135,9 +134,9 @@ impl Baselines {
         has_own_code: bool,
         reruns: &Reruns<'_>,
     ) -> Result<SharedTrial, Abandoned> {
-        let has_one_pass = is_calm(case)
+        let has_one_pass = case.mode.is_calm
             && case.workload.clients.last().is_some_and(|suite| suite.operations == 1)
-            && (!has_own_code || case.knobs.get(BRIEF) == Some(&1));
+            && (!has_own_code || case.mode.is_brief);
         if has_one_pass { Ok(self.suite.trial.calm.clone()) } else { self.repeated(reruns) }
     }
 

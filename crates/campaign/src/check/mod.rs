@@ -15,7 +15,6 @@ use sim::{Case, Checks, End, Expansion, Process, Seed, Survival};
 use self::printer::Test;
 use self::seeds::trace_of;
 pub use self::seeds::{CheckError, SeedRun};
-use crate::diagnosis::AwaitedIncident;
 use crate::environment::cores::Cores;
 use crate::environment::outputs::{self, Form, Output, note_input};
 use crate::environment::progress::Audience;
@@ -240,7 +239,7 @@ impl Check<'_> {
             return Ok(line);
         }
         let runs = self.pipeline.runs(self.scenario);
-        if AwaitedIncident::of_case(&stored.case).is_some()
+        if stored.case.learned.incident.is_some()
             && let Some(incident) = runs.today(&stored).filter(Failure::is_incident)
         {
             let report = FailureReport::of(&runs, &incident, None, &self.test.replay_case(path, &BTreeSet::new()));

@@ -500,7 +500,7 @@ pub(super) struct WhichSeeds {
 #[derive(Args, Debug)]
 pub struct TwinSeeds {
     pub(super) scenario: String,
-    /// Take the knobs that the other process has learned
+    /// Take what the other process has learned
     #[arg(long)]
     pub(super) follows: bool,
     #[command(flatten)]

@@ -26,7 +26,6 @@ fn print(case: &Case) {
         case.workload.clients.iter().map(|client| format!("{} ({} operations)", client.id, client.operations));
     print_line!("  clients:  {}", or_none(&names(&mut clients.into_iter())));
     let knobs = case.knobs.iter().filter(|(name, _)| !name.starts_with(CHOICE_PREFIX));
-    let knobs = knobs.filter(|(name, _)| !name.starts_with(sim::FINGERPRINT_PREFIX));
     print_line!("  knobs:    {}", names(&mut knobs.map(|(name, value)| format!("{name} {value}"))));
     if case.choices().next().is_some() {
         print_line!("  choices:  {}", names(&mut case.choices().map(|(name, value)| format!("{name} {value}"))));

@@ -66,7 +66,7 @@ fn entry(scenario: &Scenario) -> Entry {
         let classed = FaultKind::ALL.into_iter().filter(|kind| spec.faults.class(*kind) == class);
         classed.map(FaultKind::name).collect()
     };
-    let knobs = spec.knobs.iter().filter(|knob| !knob.name.starts_with(sim::FINGERPRINT_PREFIX));
+    let knobs = spec.knobs.iter();
     let knobs =
         knobs.map(|knob| KnobEntry { name: knob.name.clone(), min: *knob.values.start(), max: *knob.values.end() });
     Entry {

@@ -12,7 +12,6 @@ use super::args::{Replay, TraceForm, WhichCase};
 use super::{CommandResult, Context, Exit, Program, color, trace};
 use crate::corpus::status::{lost, status_of};
 use crate::corpus::{self, CaseStatus, command_of, variations};
-use crate::diagnosis::AwaitedIncident;
 use crate::environment::{date, shell_quoted};
 use crate::export::{Export, ExportError};
 use crate::logs::{LogFiles, plain};
@@ -81,7 +80,13 @@ impl Context<'_> {
             None => trace::run(&runs, case, arguments.trace, logs),
         };
         let mut saved = stored.clone();
-        let ran = if arguments.save.is_some() { runs.recording_inputs(&mut saved.case, run) } else { run(case) };
+        let ran = if arguments.save.is_some() {
+            let (ran, files) = runs.recording_files(|| run(case));
+            saved.files = files;
+            ran
+        } else {
+            run(case)
+        };
         let (outcome, errors) = match ran {
             Ok(ran) => ran,
             Err(RunError::Case(error)) => return Err(format!("{name}: {error}").into()),
@@ -92,7 +97,7 @@ impl Context<'_> {
         };
         runs.warn_of_inputs(stored, &outcome);
         warn_of_idle_items(&runs, which, stored, &outcome);
-        stored.case.knobs.extend(outcome.learned_knobs());
+        stored.case.learned.extend(&outcome.learned);
         if let Some(path) = &arguments.save {
             save(&self.program.path(path), scenario, &saved, &outcome)?;
         }
@@ -246,7 +251,7 @@ fn print_result(
             let ignored: Vec<String> = scenario.ignored(&stored.case).into_iter().collect();
             let ignored = if ignored.is_empty() { String::new() } else { format!("; ignored: {}", ignored.join(", ")) };
             print(format!("  all properties hold{ignored}"));
-            if ignored.is_empty() && (stored.found.is_some() || AwaitedIncident::of_case(&stored.case).is_some()) {
+            if ignored.is_empty() && (stored.found.is_some() || stored.case.learned.incident.is_some()) {
                 print("  this case now passes".to_owned());
             }
             Exit::Clean
@@ -271,7 +276,7 @@ fn print_incidents(runs: &Runs<'_>, case: &Case, outcome: &Outcome, errors: &Run
 fn warn_of_idle_items(runs: &Runs<'_>, which: &WhichCase, stored: &StoredCase, outcome: &Outcome) {
     let (items, added) = (&stored.case.plan.items, which.changes.added_count());
     let is_written = which.case.is_some() && !which.changes.concern_items() && stored.fired.is_empty();
-    let is_written = is_written && stored.found.is_none() && AwaitedIncident::of_case(&stored.case).is_none();
+    let is_written = is_written && stored.found.is_none() && stored.case.learned.incident.is_none();
     let first = if is_written && items.len() <= WRITTEN_MAX { 0 } else { items.len() - added };
     let points = LazyCell::new(|| point_names(runs, &stored.case));
     for (item, result) in items.iter().zip(&outcome.items).skip(first) {

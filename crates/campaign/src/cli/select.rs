@@ -130,12 +130,13 @@ impl Context<'_> {
             _ if self.only_scenario().is_some() => return Err(format!("{command}: expected a case, or --seed").into()),
             _ => return Err(format!("{command}: expected a case, or --scenario and --seed").into()),
         };
+        Runs { scenario, watchdog: &self.watchdog }.warn_of_versions(&stored);
         stored.case.ignored_properties.append(&mut which.ignored.of(&[scenario])?);
         stored.case.unbounded |= which.changes.unbounded;
         if which.changes.concern_items() {
             which.changes.apply(&Runs { scenario, watchdog: &self.watchdog }, &mut stored.case)?;
             // The recorded failure belongs to the unchanged case.
-            stored = stored.case.into();
+            stored = StoredCase { files: stored.files, ..stored.case.into() };
         }
         Ok((stored, scenario))
     }
@@ -146,7 +147,7 @@ impl Context<'_> {
         if which.case.is_none()
             && let Ok(outcome) = (Runs { scenario, watchdog: &self.watchdog }).run(&stored.case)
         {
-            stored.case.knobs.extend(outcome.learned_knobs());
+            stored.case.learned.extend(&outcome.learned);
         }
         Ok((stored, scenario))
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use sim::knobs::SUITE_MS;
 use sim::labels::is_reserved;
-use sim::{Expansion, INPUT_PREFIX, LEARNED_PREFIX, Outcome, free_knobs, is_hosted};
+use sim::{Expansion, Outcome, free_knobs, is_hosted};
 
 use super::search::Search;
 use super::status::{lost, status_of};
@@ -66,7 +66,7 @@ pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase, has_older_format: bo
         }
         status => return replace(runs, &updated, Some(&outcome), changes, status),
     }
-    updated.case.knobs.extend(outcome.learned_knobs());
+    updated.case.learned.extend(&outcome.learned);
     updated.command = updated.command.or_else(|| runs.scenario.command().filter(|_| had_suite == has_suite));
     updated.fired = fired(&updated.case, &outcome);
     updated.reached = reached_labels(&outcome);
@@ -99,8 +99,7 @@ fn replace(
 fn adopt_knobs(knobs: &mut BTreeMap<String, u64>, today: &BTreeMap<String, u64>) -> Vec<String> {
     let mut changes = Vec::new();
     knobs.retain(|name, value| {
-        let is_of_run = name.starts_with(LEARNED_PREFIX) || name.starts_with(INPUT_PREFIX);
-        let stays = today.contains_key(name) || free_knobs().any(|free| free == name) || is_of_run;
+        let stays = today.contains_key(name) || free_knobs().any(|free| free == name);
         if !stays {
             changes.push(format!("removed knob `{name}` (was {value})"));
         }

@@ -30,6 +30,7 @@ pub enum CaseStatus {
 /// Runs a stored case in [its scenario](Scenario::for_command), and returns its status. It has no outcome if the case could not run, and so
 /// may still fail.
 pub(crate) fn judge(runs: &Runs<'_>, stored: &StoredCase) -> (CaseStatus, Option<Outcome>) {
+    runs.warn_of_versions(stored);
     let outcome = match runs.run(&stored.case) {
         Ok(outcome) => outcome,
         Err(RunError::Case(error)) => return (CaseStatus::Stale(error.to_string()), None),

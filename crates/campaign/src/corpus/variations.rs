@@ -10,13 +10,11 @@ use std::time::Duration;
 use std::{fs, io};
 
 use sim::{
-    Action, Case, Domain, Expansion, FINGERPRINT_PREFIX, Hex, Outcome, Premise, RunOptions, Spec, SwitchBuckets, Time,
-    is_hosted, mix,
+    Action, Case, Domain, Expansion, Hex, Outcome, Premise, RunOptions, Spec, SwitchBuckets, Time, is_hosted, mix,
 };
 
 use super::known::is_known;
 use super::{CaseStatus, render, with_origin, write};
-use crate::diagnosis;
 use crate::environment::progress::SLOW;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{Abandoned, GRACE, Place, file, within};
@@ -76,7 +74,7 @@ pub(crate) struct Varied {
 #[cfg(feature = "cli")]
 pub(crate) fn accept(stored: &mut StoredCase, outcome: &Outcome) {
     if stored.found.is_some() {
-        diagnosis::stored::record_fix(&mut stored.case, outcome);
+        stored.accepted_digest = Some(outcome.digest.to_string());
     }
 }
 
@@ -209,12 +207,10 @@ pub(super) fn may_pass_by_chance(scenario: &Scenario, stored: &StoredCase, outco
     stored.expect == Expect::Pass
         && outcome.violation().is_none()
         && stored.found.as_ref().is_some_and(|found| !scenario.ignored(&stored.case).contains(&found.signature))
-        && !diagnosis::stored::is_accepted_fix(&stored.case, outcome)
+        && stored.accepted_digest != Some(outcome.digest.to_string())
 }
 
-pub(super) fn variation(spec: &Spec, mut case: Case, number: u64) -> Case {
-    // It was never recorded, so it needs no warning about other versions of the files.
-    case.knobs.retain(|name, _| !name.starts_with(FINGERPRINT_PREFIX));
+pub(super) fn variation(spec: &Spec, case: Case, number: u64) -> Case {
     match TestId::of_case(&case) {
         Some(_) => flaky::variation(case, number),
         None if is_hosted(spec) => of_hosted_program(case, number),

@@ -80,12 +80,12 @@ pub(crate) fn command_prefix(case: &Case) -> String {
     assignment(case).map_or(String::new(), |assignment| format!("env {assignment} "))
 }
 
-/// Returns the date of `today` as a knob, if a scenario uses it. The merge of a shard may run on another day.
+/// Returns the date of `today`, if a scenario uses it. The merge of a shard may run on another day.
 #[cfg(feature = "cli")]
-pub(crate) fn as_knob(spec: &sim::Spec) -> Option<(String, u64)> {
+pub(crate) fn today_of(spec: &sim::Spec) -> Option<u64> {
     let knob =
         spec.knobs.iter().find(|knob| knob.name == DATE_S).filter(|knob| TODAY_S.get() == Some(knob.values.start()))?;
-    Some((knob.name.clone(), *knob.values.start()))
+    Some(*knob.values.start())
 }
 
 #[expect(clippy::disallowed_methods, reason = "the user has asked for the real date, and each case records it")]

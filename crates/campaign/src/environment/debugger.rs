@@ -15,7 +15,7 @@ pub(crate) fn is_attached() -> bool {
 
 /// Returns a command that runs this program again in a debugger, up to the breakpoint.
 pub(crate) fn command(spec: &Spec) -> String {
-    let debugger = if spec.has_executables() {
+    let debugger = if spec.has_executables {
         // A program that runs executables has an embedded gdb script that attaches to the node handling the event.
         r#"gdb -ex 'set language c' -ex 'python exec(gdb.parse_and_eval("(char *) &squall_gdb").string())' --args"#
     } else if cfg!(target_os = "linux") {

@@ -7,8 +7,6 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use sim::knobs::BRIEF;
-
 use super::Pipeline;
 use crate::corpus;
 use crate::environment::{Place, unless_interrupted, within};
@@ -88,7 +86,7 @@ impl Announcer<'_> {
 
     fn usual_errors(&self, seen: &Seen, time: Duration) -> Option<BaselineErrors> {
         let (case, until) = (&seen.case.case, seen.control_until());
-        let covers = |calm: &Control| until <= calm.until && calm.is_brief == case.knobs.contains_key(BRIEF);
+        let covers = |calm: &Control| until <= calm.until && calm.is_brief == case.mode.is_brief;
         let calm = self.state().calm.clone().filter(|calm| calm.seed == case.seed && covers(calm));
         let run = || within(move |age| age >= time, || self.runs.usual_errors(case, until)).ok()?.ok();
         calm.map(|calm| calm.usual).or_else(run)

@@ -27,11 +27,11 @@ impl Pipeline<'_> {
             return None;
         }
         let _phase = self.watchdog.progress().phase(format!("{}: running a few seeds twice", scenario.name()));
-        let goes_on = || scenario.spec().has_executables() && !self.stop.load(Ordering::Relaxed);
+        let goes_on = || scenario.spec().has_executables && !self.stop.load(Ordering::Relaxed);
         let (runs, count) = (self.runs(scenario), (report.seeds / SEEDS_PER_REPEAT).max(1));
         report.first_passed.iter().take(count as usize).take_while(|_| goes_on()).find_map(|sample| {
             let mut case = self.case_of(scenario, self.campaign.seed(scenario, sample.index));
-            case.knobs.extend(sample.learned.iter().cloned());
+            case.learned.extend(&sample.learned);
             let again = unless_interrupted(|| runs.run(&case))?
                 .ok()
                 .filter(|again| again.digest.as_u64() != sample.digest.0)?;

@@ -4,8 +4,6 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::fmt;
 
-use sim::knobs::DATE_S;
-
 use crate::environment::date;
 use crate::report::ShardReport;
 use crate::runner::Shard;
@@ -37,8 +35,7 @@ impl Shards {
     /// Returns the dates for which `today` has stood in the shards of a scenario.
     pub(crate) fn days(&self, scenario: &str) -> BTreeSet<u64> {
         let own = self.parts.iter().filter(|(name, ..)| name == scenario);
-        let knobs = own.flat_map(|(.., part)| &part.samples).flat_map(|sample| &sample.learned);
-        knobs.filter(|(name, _)| name == DATE_S).map(|(_, date_s)| *date_s).collect()
+        own.flat_map(|(.., part)| &part.samples).filter_map(|sample| sample.today_s).collect()
     }
 
     /// Returns one part for each shard with results for this scenario, and the faults of the others.

@@ -1,7 +1,7 @@
 //! Judges whether the seeds of a scenario tested enough.
 
 use sim::UNREAD;
-use sim::test_names::PASSED_LABEL;
+use sim::labels::PASSED_LABEL;
 
 use crate::promise::judges_data;
 use crate::quantity::counted;

@@ -1,8 +1,7 @@
 //! What a campaign has shown, how much it has tested, and what it has left: the lines of its verdict.
 
 use serde::{Deserialize, Serialize};
-use sim::labels::RECOVERY;
-use sim::test_names::DELAYS_LABEL;
+use sim::labels::{DELAYS_LABEL, RECOVERY};
 
 use super::Report;
 use super::silence::RULE_OF_THREE;

@@ -1,6 +1,6 @@
 //! What the seeds of a campaign have shown of the tests of `squall test`.
 
-use sim::test_names::{DELAYS_LABEL, PASSED_LABEL};
+use sim::labels::{DELAYS_LABEL, PASSED_LABEL};
 use sim::{Outcome, interned};
 
 use super::{Failed, Report};

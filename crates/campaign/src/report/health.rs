@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use sim::protocol::protocol_spec;
 use sim::{CLIENT_ATTEMPTS, CLIENT_CONTACTS, Expansion, FaultClass, FaultKind, Outcome, prescribes_faults};
 
 use crate::quantity::Quantity;
@@ -45,7 +44,7 @@ impl HealthData {
     pub(crate) fn new(scenario: &Scenario, expansion: &Expansion, allowed: &[HealthCheck]) -> HealthData {
         let spec = scenario.spec();
         let kinds = spec.fault_kinds(expansion);
-        let is_scripted = protocol_spec(spec).is_scripted;
+        let is_scripted = spec.is_scripted;
         HealthData {
             signs: Signs::default(),
             ignored: Ignored::default(),

@@ -4,11 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 
 use serde::{Deserialize, Serialize};
-use sim::knobs::BRIEF;
-use sim::sweep::is_calm;
 use sim::{Case, ItemOutcome, Outcome, Seed, Time, is_disturbance};
 
-use crate::diagnosis::AwaitedIncident;
 use crate::run::StoredCase;
 use crate::run::errors::{BaselineErrors, IncidentRules, RouteTally, RunErrors, ServerError, TestTally, first_fault};
 use crate::scenario::Scenario;
@@ -64,8 +61,8 @@ pub(crate) struct Seen {
 
 impl Incidents {
     pub(crate) fn of_run(scenario: &Scenario, case: &Case, outcome: &Outcome, errors: &RunErrors) -> Incidents {
-        let is_control = is_calm(case) && case.plan.items.is_empty() && outcome.violation().is_none();
-        let (until, is_brief) = (case.plan.heal.at_ns, case.knobs.contains_key(BRIEF));
+        let is_control = case.mode.is_calm && case.plan.items.is_empty() && outcome.violation().is_none();
+        let (until, is_brief) = (case.plan.heal.at_ns, case.mode.is_brief);
         let control = is_control.then(|| Control { seed: case.seed, until, is_brief, usual: errors.to_usual() });
         let (tests, routes) = (errors.tests.clone(), errors.operation.routes.clone());
         if errors.all().iter().all(|error| error.incident.is_none()) {
@@ -73,7 +70,7 @@ impl Incidents {
         }
         let seen = |error: &ServerError| {
             let mut case = case.clone().with_learned(outcome);
-            AwaitedIncident::set(&mut case, error.key);
+            case.learned.incident = Some(error.key);
             let before = |(item, outcome): (&sim::Item, &ItemOutcome)| match *outcome {
                 ItemOutcome::Fired(time) if time <= error.time && is_disturbance(scenario.spec(), item) => {
                     Some((time, item.to_string()))
@@ -139,7 +136,7 @@ impl Seen {
     pub(crate) fn beyond(mut self, usual: &BaselineErrors) -> Option<Seen> {
         let news = usual.news(&self.error)?;
         if news.key != self.error.key {
-            AwaitedIncident::set(&mut self.case.case, news.key);
+            self.case.case.learned.incident = Some(news.key);
             self.error = news.clone();
         }
         Some(self)

@@ -1,15 +1,10 @@
 //! The kinds of reserved label that a report treats differently.
 
-use sim::{ABSENT_PREFIX, CHOICE_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LEARNED_PREFIX, LIMIT_PREFIX, RESTARTS};
-
-/// Whether a report adds up the values of a label.
-pub(super) fn is_summed(label: &str) -> bool {
-    !label.starts_with(LEARNED_PREFIX)
-}
+use sim::{ABSENT_PREFIX, CHOICE_PREFIX, CLIENT_ATTEMPTS, CLIENT_CONTACTS, LIMIT_PREFIX, RESTARTS};
 
 /// Whether a label tells how the tested program behaved. The knobs and the plan of a seed decide most of the others.
 pub(super) fn is_behaviour(label: &str) -> bool {
-    !is_of_system(label) && is_summed(label) && ![RESTARTS, CLIENT_ATTEMPTS, CLIENT_CONTACTS].contains(&label)
+    !is_of_system(label) && ![RESTARTS, CLIENT_ATTEMPTS, CLIENT_CONTACTS].contains(&label)
 }
 
 /// Whether a label counts what the simulated operating system did.

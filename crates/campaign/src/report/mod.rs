@@ -324,7 +324,7 @@ impl Report {
         self.digest = Digest::from_u64(self.digest.as_u64().wrapping_add(mix(outcome.digest.as_u64(), index)));
         // A fact and a label can have the same name, and the seed must count once.
         let facts = outcome.counts.keys().filter(|name| !outcome.reached.contains_key(**name));
-        for label in facts.chain(outcome.reached.keys().filter(|label| labels::is_summed(label))) {
+        for label in facts.chain(outcome.reached.keys()) {
             let times = [&outcome.counts, &outcome.reached].into_iter().filter_map(|seen| seen.get(label)).sum();
             self.counts.entry(label).or_default().add(times);
         }
@@ -363,8 +363,8 @@ impl Report {
         match failure {
             Some(failure) => self.take_failure(failure, index, 1),
             None if is_fresh && self.first_passed.len() < PASSED_SAMPLES => {
-                let (digest, learned) = (Hex(outcome.digest.as_u64()), outcome.learned_knobs().collect());
-                self.first_passed.push(Sample { index, digest, failure: None, learned, variant: None });
+                let (digest, learned) = (Hex(outcome.digest.as_u64()), outcome.learned.clone());
+                self.first_passed.push(Sample { index, digest, failure: None, learned, today_s: None, variant: None });
             }
             None => {}
         }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use sim::sweep::is_variant;
-use sim::{Digest, FaultKind, Hex};
+use sim::{Digest, FaultKind, Hex, Learned};
 
 use super::coverage::Reached;
 use super::health::Signs;
@@ -63,9 +63,11 @@ pub(crate) struct Sample {
     pub(crate) digest: Hex,
     /// The signature of a failure, and the number of seeds with this failure.
     pub(crate) failure: Option<(String, u64)>,
-    /// The knobs that the run has learned, and the date of `today`.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) learned: Vec<(String, u64)>,
+    #[serde(default, skip_serializing_if = "Learned::is_empty")]
+    pub(crate) learned: Learned,
+    /// The date for which `today` has stood, if the scenario uses it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) today_s: Option<u64>,
     /// The case of a variant, to which no seed expands.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) variant: Option<Box<StoredCase>>,
@@ -75,7 +77,7 @@ impl ShardReport {
     /// Lets the merge repeat the samples at the date for which `today` has stood in this shard.
     #[cfg(feature = "cli")]
     pub(crate) fn with_today(mut self, spec: &sim::Spec) -> ShardReport {
-        self.samples.iter_mut().for_each(|sample| sample.learned.extend(crate::environment::date::as_knob(spec)));
+        self.samples.iter_mut().for_each(|sample| sample.today_s = crate::environment::date::today_of(spec));
         self
     }
 }
@@ -87,7 +89,8 @@ impl Report {
             index: failed.index,
             digest: Hex(failed.failure.digest.as_u64()),
             failure: Some((failed.failure.finding.signature.clone(), failed.hits)),
-            learned: failed.failure.learned_knobs(),
+            learned: failed.failure.stored.case.learned.clone(),
+            today_s: None,
             variant: is_variant(&failed.failure.stored.case).then(|| failed.failure.stored.clone()),
         });
         let unrecoverable =

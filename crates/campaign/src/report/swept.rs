@@ -5,7 +5,7 @@ use std::fmt::Write;
 
 use serde::{Deserialize, Serialize};
 use sim::dense::is_dense;
-use sim::sweep::{PointClass, Strike, is_calm, struck_points};
+use sim::sweep::{PointClass, Strike, struck_points};
 use sim::{End, Hex, Outcome};
 
 use super::Failed;
@@ -56,14 +56,14 @@ pub(crate) struct FirstRound {
 impl Failed {
     /// Returns the origin of its seed, and names the variant if it is one.
     pub(crate) fn origin(&self, of_seed: String) -> String {
-        let of_seed = if is_calm(&self.failure.stored.case) {
+        let of_seed = if self.failure.stored.case.mode.is_calm {
             format!("the run without faults before {of_seed}")
         } else {
             of_seed
         };
         match struck_points(&self.failure.stored.case).join(", and then at ") {
             _ if is_dense(&self.failure.stored.case) => format!("by the dense variant of {of_seed}"),
-            points if points.is_empty() && is_calm(&self.failure.stored.case) => format!("by {of_seed}"),
+            points if points.is_empty() && self.failure.stored.case.mode.is_calm => format!("by {of_seed}"),
             points if points.is_empty() => of_seed,
             points => format!("by the sweep of {of_seed}, at {points}"),
         }

@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use sim::sweep::is_calm;
 use sim::{Case, Seed, Spec};
 
 use super::Memo;
@@ -63,7 +62,7 @@ impl Boots {
 
     /// Returns the memo for a run of the sweep: the one that has recorded its base, or else the latest one.
     pub(crate) fn memo_of_variant(&self, case: &Case, index: u64) -> Memo {
-        if let Some(of_suite) = self.of_suite.as_ref().filter(|_| is_calm(case)) {
+        if let Some(of_suite) = self.of_suite.as_ref().filter(|_| case.mode.is_calm) {
             return if case.plan.items.is_empty() { of_suite.0.clone() } else { of_suite.0.without_recording() };
         }
         let memos = self.memos();

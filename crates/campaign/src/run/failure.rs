@@ -15,10 +15,10 @@ use super::stored::{Expect, StoredCase};
 use super::{RealInputs, RunError, Runs};
 use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
+use crate::promise;
 use crate::scenario::{DIVERGENCE, Scenario};
 use crate::sorting::sort_by_key;
 use crate::triage::{self, Acceptance, FailedRunKey, FailureKey, GroupKey, Similarity, SuspectedFaults, SweptFault};
-use crate::{diagnosis, promise};
 
 const TWIN_HINT: &str = "`twin` finds the first difference";
 const FILE_HINT: &str =
@@ -64,7 +64,7 @@ impl Rerun {
     /// Runs a failing case for its report. Executables keep their trace, which saves a slow run. That of a state machine can have
     /// millions of records.
     pub(crate) fn for_report(runs: &Runs<'_>, case: &Case) -> Result<Rerun, RunError> {
-        if !runs.scenario.spec().has_executables() {
+        if !runs.scenario.spec().has_executables {
             return runs.run(case).map(Rerun::from);
         }
         let (mut records, mut backtrace) = (Vec::new(), None);
@@ -204,11 +204,6 @@ impl Failure {
         triage::compare(earlier, &self.key())
     }
 
-    /// Returns the knobs that its case has from a run, and not from the seed.
-    pub(crate) fn learned_knobs(&self) -> Vec<(String, u64)> {
-        diagnosis::stored::learned_knobs(&self.stored.case)
-    }
-
     /// Whether its case has ended at an incident that is no failure.
     pub(crate) fn is_incident(&self) -> bool {
         is_incident(&self.finding.signature)
@@ -292,9 +287,9 @@ impl Failure {
         run: impl FnOnce(&Case) -> Result<Rerun, RunError>,
     ) -> (Failure, Option<Rerun>) {
         let _phase = self.phase(runs, "confirming");
-        let mut case = self.stored.case.clone();
-        let Some(rerun) = unless_interrupted(|| runs.recording_inputs(&mut case, run)) else { return (self, None) };
-        self.stored.case = case;
+        let confirm = || runs.recording_files(|| run(&self.stored.case));
+        let Some((rerun, files)) = unless_interrupted(confirm) else { return (self, None) };
+        self.stored.files = files;
         let Ok(rerun) = rerun else { return (self.diverged("the second was refused", TWIN_HINT), None) };
         let again = &rerun.outcome;
         let shown = again.violation().map(|violation| &violation.signature);
@@ -350,13 +345,13 @@ pub(crate) fn accepted(scenario: &Scenario, case: &Case, swept: SweptFault, outc
     scenario.accepted(outcome, || SuspectedFaults::of(case, &struck(case, outcome), swept))
 }
 
-/// Returns the case with the results of its run: the learned knobs, the healed core, the lines behind faults, the fired items and the reached labels.
+/// Returns the case with the results of its run: what it has learned, the healed core, the lines behind faults, the fired items and the reached labels.
 pub(crate) fn with_results(scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> StoredCase {
     let mut with_results = stored.clone();
     with_results.command = scenario.command().or(with_results.command);
     with_results.expect = expected(scenario, stored, outcome);
     with_results.case.plan.heal.core = with_results.case.plan.heal.core.or_else(|| outcome.core.clone());
-    with_results.case.knobs.extend(outcome.learned_knobs());
+    with_results.case.learned.extend(&outcome.learned);
     with_results.kept_message = stored.kept_message.and(outcome.violation()).and_then(triage::symptom_and_message);
     outcome.name_lines(&mut with_results.case.plan);
     with_results.fired = fired(&stored.case, outcome);

@@ -8,9 +8,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use sim::knobs::{LISTED_DELAYS, MAX_STALL_NS};
-use sim::test_names::DELAY_PREFIX;
-use sim::{Case, Outcome, RunOptions, Shrunk, Size};
+use sim::knobs::MAX_STALL_NS;
+use sim::{Case, DelayAmount, Outcome, RunOptions, Shrunk, Size};
 
 use super::flaky::{EndsAtResult, ListedDelay};
 use super::{Failure, Memo, Runs, StoredCase};
@@ -69,9 +68,7 @@ fn repeats(failure: &Failure, outcome: &Outcome) -> bool {
 
 fn with_delays(case: &Case, delays: &[ListedDelay]) -> Case {
     let mut case = case.clone();
-    case.knobs.retain(|name, _| !name.starts_with(DELAY_PREFIX));
-    case.knobs.extend(delays.iter().map(|it| (it.name.clone(), it.value)));
-    case.knobs.insert(LISTED_DELAYS.to_owned(), 1);
+    (case.mode.delays, case.mode.delay_variation) = (Some(delays.iter().map(|it| it.delay.clone()).collect()), 0);
     case
 }
 
@@ -119,12 +116,12 @@ fn without_needless(mut delays: Vec<ListedDelay>, fails: &mut Trial<'_>) -> Vec<
 fn merged(mut delays: Vec<ListedDelay>, max_stall_ns: u64, fails: &mut Trial<'_>) -> Vec<ListedDelay> {
     let mut position = 0;
     while position < delays.len() {
-        let is_timed = |delay: &ListedDelay| delay.has_time && delay.value > 0;
-        let next = (position + 1..delays.len()).find(|next| is_timed(&delays[position]) && is_timed(&delays[*next]));
-        let next = next.filter(|next| delays[position].value + delays[*next].value <= max_stall_ns);
+        let time_ns = |position: usize| time_ns(&delays[position]);
+        let next = (position + 1..delays.len()).find(|next| time_ns(position) > 0 && time_ns(*next) > 0);
+        let next = next.filter(|next| time_ns(position) + time_ns(*next) <= max_stall_ns);
         let mut joined = |[from, to]: [usize; 2]| {
             let mut fewer = delays.clone();
-            fewer[to].value += fewer[from].value;
+            fewer[to].delay.amount = DelayAmount::TimeNs(time_ns(from) + time_ns(to));
             fewer.remove(from);
             fails(&fewer)
         };
@@ -136,11 +133,16 @@ fn merged(mut delays: Vec<ListedDelay>, max_stall_ns: u64, fails: &mut Trial<'_>
     delays
 }
 
+/// A kind with a seed takes no time.
+fn time_ns(listed: &ListedDelay) -> u64 {
+    if let DelayAmount::TimeNs(time_ns) = listed.delay.amount { time_ns } else { 0 }
+}
+
 /// Bisects the number of digits first, and then the time.
 fn shorten(delays: &mut [ListedDelay], position: usize, fails: &mut Trial<'_>) {
-    let ListedDelay { value: mut enough_ns @ 1.., has_time: true, .. } = delays[position] else { return };
+    let mut enough_ns @ 1.. = time_ns(&delays[position]) else { return };
     let mut suffices = |time_ns: u64| {
-        delays[position].value = time_ns;
+        delays[position].delay.amount = DelayAmount::TimeNs(time_ns);
         fails(delays).is_some()
     };
     let mut too_short_ns = SHORTEST_NS;
@@ -151,40 +153,40 @@ fn shorten(delays: &mut [ListedDelay], position: usize, fails: &mut Trial<'_>) {
         let middle_ns = (u128::from(enough_ns) * u128::from(too_short_ns)).isqrt() as u64;
         *if suffices(middle_ns) { &mut enough_ns } else { &mut too_short_ns } = middle_ns;
     }
-    delays[position].value = enough_ns;
+    delays[position].delay.amount = DelayAmount::TimeNs(enough_ns);
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn wait(place_hash: u32, time_ns: u64, period: usize) -> ListedDelay {
+        let amount = DelayAmount::TimeNs(time_ns);
+        ListedDelay { delay: sim::Delay { kind: "wait".into(), amount, test_hash: 0, place_hash }, period }
+    }
+
     #[test]
     fn only_the_needed_delays_stay_and_get_short() {
-        let delay = |number: usize| ListedDelay {
-            name: number.to_string(),
-            value: 800_000_000,
-            has_time: true,
-            period: number / 10,
-        };
+        let delay = |number: u32| wait(number, 800_000_000, number as usize / 10);
         let mut runs = 0;
         let few = fewest((0..1_000).map(delay).collect(), 800_000_000, &mut |delays| {
             runs += 1;
-            let has = |name: &str, time_ns| delays.iter().any(|it| it.name == name && it.value >= time_ns);
-            (has("975", 0) && has("993", 20_000_000)).then(|| delays.to_vec())
+            let has = |place, least_ns| delays.iter().any(|it| it.delay.place_hash == place && time_ns(it) >= least_ns);
+            (has(975, 0) && has(993, 20_000_000)).then(|| delays.to_vec())
         });
         let [first, second] = &few[..] else { panic!("{few:?}") };
-        assert_eq!((first.name.as_str(), first.value, second.name.as_str()), ("975", 0, "993"));
-        assert!((20_000_000..=22_500_000).contains(&second.value), "{second:?}");
+        assert_eq!((first.delay.place_hash, time_ns(first), second.delay.place_hash), (975, 0, 993));
+        assert!((20_000_000..=22_500_000).contains(&time_ns(second)), "{second:?}");
         assert!(runs < 50, "{runs}");
     }
 
     #[test]
     fn delays_that_add_up_become_one() {
-        let delay = |number: usize| ListedDelay { name: number.to_string(), value: 30_000, has_time: true, period: 0 };
-        let fails = |delays: &[ListedDelay]| delays.iter().map(|it| it.value).sum::<u64>() >= 100_000;
+        let delay = |number: u32| wait(number, 30_000, 0);
+        let fails = |delays: &[ListedDelay]| delays.iter().map(time_ns).sum::<u64>() >= 100_000;
         let within = |limit| fewest((0..9).map(delay).collect(), limit, &mut |it| fails(it).then(|| it.to_vec()));
         let few = within(200_000);
         assert_eq!(within(60_000).len(), 2);
-        assert!(matches!(few[..], [ListedDelay { value: 100_000..=112_500, .. }]), "{few:?}");
+        assert!(matches!(&few[..], [one] if (100_000..=112_500).contains(&time_ns(one))), "{few:?}");
     }
 }

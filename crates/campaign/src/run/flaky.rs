@@ -2,9 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim::knobs::LISTED_DELAYS;
-use sim::test_names::{COMMAND_KNOB, TEST_KNOB};
-use sim::{Case, End, Finding, Outcome};
+use sim::{Case, Delay, End, Finding, Outcome};
 
 use super::StoredCase;
 
@@ -14,7 +12,7 @@ pub const TEST_FAILED: &str = "sim::test_failed";
 /// The signature of a test that has not ended.
 pub const TEST_HUNG: &str = "sim::test_hung";
 
-/// Stands for a test in a case, which holds only numbers.
+/// Stands for a test in a case.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct TestId(u64);
 
@@ -29,7 +27,7 @@ impl TestId {
 
     /// Returns the test that a case is about. A fresh seed has none.
     pub fn of_case(case: &Case) -> Option<TestId> {
-        case.knobs.get(TEST_KNOB).copied().map(TestId)
+        case.learned.test.map(TestId)
     }
 
     /// Returns its number.
@@ -40,7 +38,7 @@ impl TestId {
     /// Lets a run fail by this test.
     pub fn fail(self, violation: Finding, outcome: &mut Outcome) {
         outcome.end = End::Failed(Box::new(violation));
-        outcome.reached.insert(TEST_KNOB, self.0);
+        outcome.learned.test = Some(self.0);
     }
 }
 
@@ -57,15 +55,11 @@ pub struct TestNews {
     pub story: Vec<String>,
 }
 
-/// A delay that has taken place, as a knob.
+/// A delay that has taken place.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ListedDelay {
-    /// The name of the knob.
-    pub name: String,
-    /// Its value.
-    pub value: u64,
-    /// Whether that is a time, and no seed.
-    pub has_time: bool,
+    /// The form in which a case repeats it.
+    pub delay: Delay,
     /// The number of tests that had ended before it.
     pub period: usize,
 }
@@ -110,14 +104,18 @@ impl CalmTests {
 
     /// Returns why it proves nothing if a stored case passes. Without names, only the same command gives its delays to the same tests,
     /// and an older case has only a hash of that.
-    pub(crate) fn objection(&self, StoredCase { case, command, .. }: &StoredCase, end: &End) -> Option<&'static str> {
+    pub(crate) fn objection(
+        &self,
+        StoredCase { case, command, command_hash, .. }: &StoredCase,
+        end: &End,
+    ) -> Option<&'static str> {
         let has_names = self.names_all && TestId::of_case(case) != Some(TestId::COMMAND);
-        match case.knobs.get(COMMAND_KNOB).filter(|_| command.is_none() && !has_names) {
+        match command_hash.filter(|_| command.is_none() && !has_names) {
             _ if self.lacks_test_of(case) => {
                 Some("the command does not run its test; if that was renamed or removed, delete the case")
             }
             _ if matches!(end, End::Undecided(reason) if reason == CalmTests::REPLACED) => Some(CalmTests::REPLACED),
-            Some(hash) if *hash != TestId::of_name(&self.command).0 => {
+            Some(hash) if hash != TestId::of_name(&self.command).0 => {
                 Some("another command has found it; store that with `replay CASE --command COMMAND --save CASE`")
             }
             _ => None,
@@ -137,6 +135,7 @@ impl CalmTests {
 
 /// Returns a case that draws new delays for its test, and for the others in which it lists any.
 pub(crate) fn variation(mut case: Case, number: u64) -> Case {
-    case.knobs.insert(LISTED_DELAYS.to_owned(), 1 + number);
+    case.mode.delays.get_or_insert_default();
+    case.mode.delay_variation = number;
     case
 }

@@ -1,18 +1,20 @@
-//! The real files that the run of a case has read, as knobs of that case.
+//! The real files that the run of a case has read.
 //!
 //! Only the run that confirms or saves a case lists them, so other runs pay nothing.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Mutex;
 
-use sim::{Case, FINGERPRINT_PREFIX, INPUT_PREFIX, Outcome};
+use sim::{Case, Outcome};
 
+use super::stored::RealFiles;
 use super::{Runs, StoredCase};
 
 /// The most files that a warning names.
 const NAMED_MAX: usize = 5;
 
-/// The low bits of a fingerprint also depend on the modification time. The releases have no [`CONTENT_MARK`], and only such bits.
+/// The low bits of a fingerprint also depend on the modification time. Without [`CONTENT_MARK`], no other bit counts.
 pub const TIMED_BITS: u32 = 24;
 
 /// Marks a fingerprint whose bits above [`TIMED_BITS`] depend on the content alone.
@@ -25,6 +27,10 @@ thread_local! {
 
 /// The [constant](crate::Scenario::with_constant) of a scenario whose runs read real files.
 pub struct RealInputs {
+    /// By the name of the file, because another machine may have it in another folder.
+    versions: BTreeMap<String, u64>,
+    /// A campaign can judge a case several times.
+    warned: Mutex<BTreeSet<String>>,
     select: Box<Select>,
     fingerprint: Box<Fingerprint>,
 }
@@ -33,12 +39,15 @@ type Select = dyn Fn(BTreeSet<String>) -> Vec<String> + Send + Sync;
 type Fingerprint = dyn Fn(&str) -> u64 + Send + Sync;
 
 impl RealInputs {
+    /// `versions` has the hashes of the executables, their libraries and the copied files.
+    ///
     /// `select` turns the paths of a run into the names for its case. `fingerprint` takes such a name, and returns 0 for a missing file.
     pub fn new(
+        versions: BTreeMap<String, u64>,
         select: impl Fn(BTreeSet<String>) -> Vec<String> + Send + Sync + 'static,
         fingerprint: impl Fn(&str) -> u64 + Send + Sync + 'static,
     ) -> RealInputs {
-        RealInputs { select: Box::new(select), fingerprint: Box::new(fingerprint) }
+        RealInputs { versions, warned: Mutex::default(), select: Box::new(select), fingerprint: Box::new(fingerprint) }
     }
 
     /// Whether the run of this thread lists the files that it reads.
@@ -53,27 +62,36 @@ impl RealInputs {
 }
 
 impl Runs<'_> {
-    /// Makes a run of a case, and replaces the inputs that the case has recorded.
-    pub(crate) fn recording_inputs<T>(&self, case: &mut Case, run: impl FnOnce(&Case) -> T) -> T {
-        let Some(inputs) = self.scenario.constant::<RealInputs>() else { return run(case) };
+    /// Makes a run, and also returns the real files that it has used.
+    pub(crate) fn recording_files<T>(&self, run: impl FnOnce() -> T) -> (T, RealFiles) {
+        let Some(real) = self.scenario.constant::<RealInputs>() else { return (run(), RealFiles::default()) };
         READ.set(Some(BTreeSet::new()));
-        let outcome = run(case);
-        case.knobs.retain(|name, _| !name.starts_with(INPUT_PREFIX) && !name.starts_with(FINGERPRINT_PREFIX));
-        let fingerprints = self.scenario.spec().knobs.iter().filter(|knob| knob.name.starts_with(FINGERPRINT_PREFIX));
-        case.knobs.extend(fingerprints.map(|knob| (knob.name.clone(), *knob.values.start())));
-        for name in (inputs.select)(READ.take().unwrap_or_default()) {
-            case.knobs.insert(format!("{INPUT_PREFIX}{name}"), (inputs.fingerprint)(&name));
+        let outcome = run();
+        let names = (real.select)(READ.take().unwrap_or_default());
+        let inputs = names.into_iter().map(|name| (name.clone(), (real.fingerprint)(&name))).collect();
+        (outcome, RealFiles { versions: real.versions.clone(), inputs })
+    }
+
+    /// Prints a line if a case was stored with other executables, libraries or copied files.
+    pub(crate) fn warn_of_versions(&self, StoredCase { case, files, .. }: &StoredCase) {
+        let Some(real) = self.scenario.constant::<RealInputs>() else { return };
+        let changed = files.versions.iter().filter(|(name, hash)| real.versions.get(*name) != Some(hash));
+        let others = Vec::from_iter(changed.map(|(name, _)| name));
+        let Case { scenario, seed, .. } = case;
+        let line = format!(
+            "{scenario}  seed {seed}: the case was recorded with other versions of {others:?}, so its run can differ"
+        );
+        if !others.is_empty() && real.warned.lock().is_ok_and(|mut warned| warned.insert(line.clone())) {
+            self.watchdog.progress().print(&line);
         }
-        outcome
     }
 
     /// Describes each real file that has changed since a case was stored. A checkout touches each file, so the modification times
     /// count only if nothing else has changed.
-    pub(crate) fn changed_inputs(&self, case: &Case) -> Vec<String> {
+    pub(crate) fn changed_inputs(&self, files: &RealFiles) -> Vec<String> {
         let Some(inputs) = self.scenario.constant::<RealInputs>() else { return Vec::new() };
         let (mut changed, mut touched) = (Vec::new(), Vec::new());
-        for (name, then) in case.knobs.iter().filter_map(|(knob, then)| Some((knob.strip_prefix(INPUT_PREFIX)?, *then)))
-        {
+        for (name, &then) in &files.inputs {
             let (now, has_content) = ((inputs.fingerprint)(name), then & CONTENT_MARK != 0);
             let has_same_time = (then ^ now).trailing_zeros() >= TIMED_BITS;
             match (then, now) {
@@ -96,7 +114,7 @@ impl Runs<'_> {
         if stored.found.as_ref().is_some_and(|found| found.digest == outcome.digest.to_string()) {
             return;
         }
-        let mut changes = self.changed_inputs(&stored.case);
+        let mut changes = self.changed_inputs(&stored.files);
         if changes.is_empty() {
             return;
         }

@@ -37,8 +37,7 @@ pub use self::failure::{Failure, FailureClass};
 pub use self::inputs::{CONTENT_MARK, RealInputs, TIMED_BITS};
 pub use self::memo::Memo;
 pub use self::shrinking::{SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking};
-pub use self::stored::{CASE_FORMAT, Expect, Found, StoredCase};
-use crate::diagnosis::AwaitedIncident;
+pub use self::stored::{CASE_FORMAT, Expect, Found, RealFiles, StoredCase};
 use crate::environment::{Watchdog, debugger, unless_interrupted};
 use crate::scenario::Scenario;
 use crate::triage::SweptFault;
@@ -200,8 +199,7 @@ impl Runs<'_> {
         let outcome = self.unless_at_limit(case, outcome)?;
         // A known failure must not hide a finding that precedes it.
         let is_known = || {
-            AwaitedIncident::of_case(case).is_none()
-                && accepted(self.scenario, case, SweptFault::Untested, &outcome).is_some()
+            case.learned.incident.is_none() && accepted(self.scenario, case, SweptFault::Untested, &outcome).is_some()
         };
         if outcome.violation().is_some() && !is_known() {
             return Ok((outcome, errors));
@@ -283,7 +281,7 @@ impl Runs<'_> {
         if errors.are_watched() && !errors.test_news.has_failed {
             let first_fault = first_fault(self.scenario.spec(), case, &outcome);
             errors.forget_routine(first_fault);
-            errors.add_causes(&mut outcome, first_fault, AwaitedIncident::of_case(case));
+            errors.add_causes(&mut outcome, first_fault, case.learned.incident);
         }
         Ok((outcome, errors))
     }

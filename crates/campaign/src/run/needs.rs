@@ -169,9 +169,7 @@ fn with_kills(mut case: Case) -> Case {
 fn needs_cold_start(runs: &Runs<'_>, failure: &Failure) -> bool {
     let case = &failure.stored.case;
     let is_gone = |outcome: Outcome| outcome.counts.contains_key("ready") && outcome.violation().is_none();
-    case.warm_up().is_none()
-        && runs.scenario.spec().has_executables()
-        && runs.run(&with_warm_up(case)).is_ok_and(is_gone)
+    case.warm_up().is_none() && runs.scenario.spec().has_executables && runs.run(&with_warm_up(case)).is_ok_and(is_gone)
 }
 
 impl Need {

@@ -127,7 +127,7 @@ impl ShrinkLimits {
         let (stored, signature, identity) = (&failure.stored, &failure.finding.signature, failure.finding.identity());
         let spec = runs.scenario.spec();
         let mut shrinker = Shrinker::new(spec, &stored.case, signature, identity.as_str(), self.usual.events_max);
-        if let Some(patience) = self.patience.filter(|_| spec.has_executables()) {
+        if let Some(patience) = self.patience.filter(|_| spec.has_executables) {
             shrinker = with_patience(shrinker, patience);
         }
         let search = Search {

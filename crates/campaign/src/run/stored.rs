@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::de::{self, Deserializer};
 use serde::{Deserialize, Serialize, Serializer};
-use sim::{Case, Disks, Identity, Network, NodeId, Plan, Salts, Seed, ServerCauses, Settings, Shrunk, Workload};
+use sim::{
+    Case, Disks, Identity, Learned, Mode, Network, NodeId, Plan, Salts, Seed, ServerCauses, Settings, Shrunk, Workload,
+};
 
 use super::TestCommand;
 use crate::triage::SweptFault;
@@ -15,6 +17,7 @@ pub const CASE_FORMAT: u32 = 2;
 /// A case with its expected result and origin. It is stored as JSON.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(from = "Document", into = "Document")]
+#[non_exhaustive]
 pub struct StoredCase {
     /// The run as data.
     pub case: Case,
@@ -37,6 +40,23 @@ pub struct StoredCase {
     pub reached: Vec<String>,
     /// A remark by a person.
     pub note: String,
+    /// The digest of a passing run that the user has accepted as a fix.
+    pub accepted_digest: Option<String>,
+    /// The hash of the command that has found it, if it lacks the [command](Self::command) itself.
+    pub command_hash: Option<u64>,
+    /// The real files that its run has used.
+    pub files: RealFiles,
+}
+
+/// The hashes of the real files that a run has used. They change no run, and only explain why a later one differs.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+#[non_exhaustive]
+pub struct RealFiles {
+    /// The executables, their libraries and the copied files, by their names.
+    pub versions: BTreeMap<String, u64>,
+    /// The files and directories that the executables have looked at, by their paths. A missing one has 0.
+    pub inputs: BTreeMap<String, u64>,
 }
 
 /// Wraps a case that was only expanded from a seed.
@@ -46,6 +66,9 @@ impl From<Case> for StoredCase {
         StoredCase {
             case,
             command: None,
+            accepted_digest: None,
+            command_hash: None,
+            files: RealFiles::default(),
             expect,
             found: None,
             kept_message: None,
@@ -155,6 +178,10 @@ struct Document {
     expect: Expect,
     #[serde(default, skip_serializing_if = "is_default")]
     settings: Settings,
+    #[serde(default, skip_serializing_if = "is_default")]
+    mode: Mode,
+    #[serde(default, skip_serializing_if = "is_default")]
+    learned: Learned,
     knobs: BTreeMap<String, u64>,
     nodes: Vec<NodeId>,
     network: Network,
@@ -180,6 +207,12 @@ struct Document {
     reached: Vec<String>,
     #[serde(default, skip_serializing_if = "is_default")]
     note: String,
+    #[serde(default, skip_serializing_if = "is_default")]
+    accepted_digest: Option<String>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    command_hash: Option<u64>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    files: RealFiles,
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {
@@ -192,12 +225,17 @@ impl From<Document> for StoredCase {
         (case.salts, case.settings, case.knobs) = (document.salts, document.settings, document.knobs);
         (case.nodes, case.network, case.disks) = (document.nodes, document.network, document.disks);
         (case.workload, case.plan) = (document.workload, document.plan);
+        (case.mode, case.learned) = (document.mode, document.learned);
         (case.unbounded, case.ignored_properties) = (document.unbounded, document.ignored_properties);
         let Document { expect, found, kept_message, swept_fault, shrunk, fired, reached, note, .. } = document;
 
+        let Document { command, accepted_digest, command_hash, files, .. } = document;
         StoredCase {
             case,
-            command: document.command,
+            command,
+            accepted_digest,
+            command_hash,
+            files,
             expect,
             found,
             kept_message,
@@ -212,10 +250,23 @@ impl From<Document> for StoredCase {
 
 impl From<StoredCase> for Document {
     fn from(stored: StoredCase) -> Document {
-        let StoredCase { case, command, expect, found, kept_message, swept_fault, shrunk, fired, reached, note } =
-            stored;
+        let StoredCase {
+            case,
+            command,
+            accepted_digest,
+            command_hash,
+            files,
+            expect,
+            found,
+            kept_message,
+            swept_fault,
+            shrunk,
+            fired,
+            reached,
+            note,
+        } = stored;
         let Case { scenario, seed, salts, knobs, nodes, network, disks, workload, plan, .. } = case;
-        let Case { settings, unbounded, ignored_properties, .. } = case;
+        let Case { settings, mode, learned, unbounded, ignored_properties, .. } = case;
         let format = CASE_FORMAT;
         Document {
             format,
@@ -225,6 +276,8 @@ impl From<StoredCase> for Document {
             salts,
             expect,
             settings,
+            mode,
+            learned,
             knobs,
             nodes,
             network,
@@ -240,6 +293,9 @@ impl From<StoredCase> for Document {
             fired,
             reached,
             note,
+            accepted_digest,
+            command_hash,
+            files,
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Fresh seeds: each case is the expansion of its seed.
 
+use sim::Learned;
 use sim::sweep::PointLog;
 
 use super::Campaign;
@@ -7,16 +8,16 @@ use crate::report::Run;
 use crate::run::{RunError, Runs};
 
 impl Campaign {
-    /// `learned` has the knobs from an earlier run of this seed.
+    /// `learned` comes from an earlier run of this seed.
     pub(super) fn run_fresh(
         &self,
         runs: Runs<'_>,
         index: u64,
-        learned: &[(String, u64)],
+        learned: &Learned,
         log: Option<PointLog>,
     ) -> Result<Run, RunError> {
         let mut case = runs.scenario.spec().expand(self.seed(runs.scenario, index), &self.expansion);
-        case.knobs.extend(learned.iter().cloned());
+        case.learned.extend(learned);
         Ok(Run { is_fresh: true, ..self.run_case(runs, self.with_options(case), index, log)? })
     }
 }

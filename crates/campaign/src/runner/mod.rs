@@ -179,11 +179,11 @@ impl Campaign {
         let mut report = queue.into_inner().unwrap_or_else(PoisonError::into_inner).into_report();
         drop(boots);
         if let Some(witness) = witness.get() {
-            let again = |index, learned: &[_]| self.run_fresh(runs, index, learned, None);
+            let again = |index, learned: &_| self.run_fresh(runs, index, learned, None);
             let repeats = |Failed { failure, index, .. }: &Failed| {
                 let again = match &failure.stored.case {
                     case if is_variant(case) => self.run_case(runs, case.clone(), *index, None),
-                    _ => again(*index, &failure.learned_knobs()),
+                    case => again(*index, &case.learned),
                 };
                 again.is_ok_and(|run| run.failure.is_some_and(|it| it.digest == failure.digest))
             };

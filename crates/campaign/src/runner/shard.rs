@@ -6,10 +6,11 @@ use std::sync::atomic::Ordering;
 use super::Campaign;
 use crate::environment::progress::INTERRUPTED;
 use crate::environment::{Watchdog, unless_interrupted};
-use crate::report::{Report, Sample, ShardReport, Undecided};
+use crate::report::{Report, Run, Sample, ShardReport, Undecided};
 use crate::run::Runs;
 use crate::scenario::Scenario;
 use crate::sorting::sort_by_key;
+use sim::knobs::DATE_S;
 
 /// One of several equal parts of the seeds.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -63,7 +64,8 @@ impl Campaign {
         sort_by_key(&mut samples, |sample| sample.index);
         let text = |done| format!("{}: repeating {done} of {} seeds of the shards", scenario.name(), samples.len());
         let phase = watchdog.progress().phase(text(0));
-        for (done, sample @ Sample { index, digest, failure, learned, variant }) in samples.iter().copied().enumerate()
+        for (done, sample @ Sample { index, digest, failure, learned, today_s, variant }) in
+            samples.iter().copied().enumerate()
         {
             phase.update(|| text(done));
             // After a signal, the remaining time belongs to the failures.
@@ -72,7 +74,14 @@ impl Campaign {
             }
             let again = || match variant {
                 Some(stored) => self.run_case(Runs { scenario, watchdog }, stored.case.clone(), *index, None),
-                None => self.run_fresh(Runs { scenario, watchdog }, *index, learned, None),
+                None => {
+                    let mut case = scenario.spec().expand(self.seed(scenario, *index), &self.expansion);
+                    case.learned.extend(learned);
+                    // The merge may run on another day.
+                    case.knobs.extend(today_s.map(|date_s| (DATE_S.to_owned(), date_s)));
+                    let run = self.run_case(Runs { scenario, watchdog }, self.with_options(case), *index, None)?;
+                    Ok(Run { is_fresh: true, ..run })
+                }
             };
             let Some(again) = unless_interrupted(again) else {
                 let (name, seed) = (scenario.name(), self.seed(scenario, *index));

@@ -1,6 +1,6 @@
 //! Checks that the help of idle cores has changed no result. A checker may read a thread-local of its test, or share a static with another run.
 
-use sim::{Digest, Evaluated};
+use sim::{Digest, Evaluated, Learned};
 
 use crate::report::Run;
 use crate::run::RunError;
@@ -8,13 +8,13 @@ use crate::run::RunError;
 /// What a run on an idle core has tested. The thread of the test must see the same.
 pub(super) struct Witness {
     index: u64,
-    learned: Vec<(String, u64)>,
+    learned: Learned,
     seen: Option<(Digest, Vec<Evaluated>)>,
 }
 
 impl Witness {
     pub(super) fn of(index: u64, run: &Result<Run, RunError>) -> Witness {
-        let learned = run.iter().flat_map(|run| run.outcome.learned_knobs()).collect();
+        let learned = run.as_ref().map(|run| run.outcome.learned.clone()).unwrap_or_default();
         Witness {
             index,
             learned,
@@ -22,8 +22,8 @@ impl Witness {
         }
     }
 
-    /// Whether the seed tests the same when `run` repeats it, with its index and its learned knobs.
-    pub(super) fn repeats(&self, run: impl FnOnce(u64, &[(String, u64)]) -> Result<Run, RunError>) -> bool {
+    /// Whether the seed tests the same when `run` repeats it, with its index and what it has learned.
+    pub(super) fn repeats(&self, run: impl FnOnce(u64, &Learned) -> Result<Run, RunError>) -> bool {
         self.seen == Witness::of(self.index, &run(self.index, &self.learned)).seen
     }
 }

@@ -125,7 +125,7 @@ impl<'b> Worker<'_, 'b> {
             return campaign.run_dense_variant(runs, index, cues);
         }
         let log = || self.sweeps.then(|| PointLog::new(campaign.seed(runs.scenario, index), Time::ZERO));
-        let run = || campaign.run_fresh(runs, index, &[], log());
+        let run = || campaign.run_fresh(runs, index, &sim::Learned::default(), log());
         if self.sweeps || runs.scenario.spec().has_boot_seeds() { boots.memo(index).run(run) } else { run() }
     }
 

@@ -253,7 +253,7 @@ fn unquoted(word: &str) -> &str {
 enum JsonStringKind {
     /// One of [`EXACT_FIELDS`], or a label that is the key of an object.
     Exact,
-    /// The knob of a real file, in a case that a report embeds.
+    /// The path of a real file, in a case that a report embeds.
     Input,
     Other,
 }
@@ -261,10 +261,12 @@ enum JsonStringKind {
 /// Replaces the strings of a JSON text, and keeps its layout and the names of its fields. A broken text stays broken for its parser.
 fn edit_strings(json: &str, edit: impl Fn(JsonStringKind, &str) -> String) -> String {
     let (mut edited, mut end, mut field) = (String::with_capacity(json.len()), 0, "");
+    let mut is_in_inputs = false;
     while let Some(range) = next_string(json, end) {
         let (literal, is_key) = (&json[range.clone()], json[range.end..].trim_start().starts_with(':'));
+        is_in_inputs &= !json[end..range.start].contains('}');
         let place = match is_key {
-            true if literal[1..].starts_with(sim::INPUT_PREFIX) => Some(JsonStringKind::Input),
+            true if is_in_inputs => Some(JsonStringKind::Input),
             true => literal.contains(' ').then_some(JsonStringKind::Exact),
             false if EXACT_FIELDS.contains(&field) => Some(JsonStringKind::Exact),
             false => Some(JsonStringKind::Other),
@@ -276,6 +278,8 @@ fn edit_strings(json: &str, edit: impl Fn(JsonStringKind, &str) -> String) -> St
         let changed = changed.map(|text| serde_json::to_string(&text).expect("a string is plain data"));
         edited.extend([&json[end..range.start], changed.as_deref().unwrap_or(literal)]);
         field = if is_key { literal.trim_matches('"') } else { field };
+        is_in_inputs |=
+            is_key && field == "inputs" && json[range.end..].trim_start_matches([':', ' ', '\n']).starts_with('{');
         end = range.end;
     }
     edited + &json[end..]

@@ -1,6 +1,5 @@
 //! Reasons why a failure may be a mistake of the test, and no bug of the system.
 
-use sim::protocol::protocol_spec;
 use sim::{Action, Case, Fault, FaultClass, FaultKind, Outcome, Spec, is_hosted};
 
 use crate::run::StoredCase;
@@ -41,7 +40,7 @@ fn drift(spec: &Spec, stored: &StoredCase) -> Option<String> {
         _ => None,
     });
     let (error_ppm, is_needed) = (errors.max()?, stored.shrunk.as_ref().is_some_and(|shrunk| shrunk.minimal));
-    match protocol_spec(spec).drift_max_ppm {
+    match spec.drift_max_ppm {
         Some(bound) if error_ppm > bound => Some(format!(
             "the scenario bounds the drift at {bound} ppm, but this case has {error_ppm}; delete the case if the system need not survive that"
         )),

@@ -26,7 +26,6 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use sim::protocol::protocol_spec;
 use sim::sweep::is_swept;
 use sim::{
     Class, Describer, Event, Item, NodeNames, Outcome, PlanEvent, Record, RunOptions, ScriptEvent, StateLog, Story,
@@ -45,7 +44,6 @@ pub(crate) use self::short::ShortReport;
 use self::states::States;
 pub(crate) use self::strike::action;
 use self::threads::Threads;
-use crate::diagnosis::AwaitedIncident;
 use crate::environment::{unless_interrupted, unless_slow, wants_backtraces};
 use crate::logs::{Kinds, plain};
 use crate::rows::{Row, Rows};
@@ -242,7 +240,7 @@ impl FailureReport {
         let compare = || printed.unusual(runs, case, !errors.all().is_empty());
         let (unusual, usual) = story.as_ref().and_then(|_| unless_slow(compare)).unwrap_or_default();
 
-        let incident = AwaitedIncident::of_case(case).map(|it| it.key);
+        let incident = case.learned.incident;
         let violation = outcome.and_then(Outcome::violation);
         let explanation = violation.map(sim::Finding::message).unwrap_or_default();
         let mut states =
@@ -380,14 +378,14 @@ fn story(
     let violation = outcome.violation().filter(|violation| violation.signature == failure.finding.signature)?;
     let mut teller = sim::with_inputs(StoryTeller::about(violation), runs.scenario.spec());
     // The messages of hosted programs are segments of TCP.
-    let has_callers = !is_hosted(runs.scenario.spec()) && !protocol_spec(runs.scenario.spec()).client_kinds.is_empty();
+    let has_callers = !is_hosted(runs.scenario.spec()) && !runs.scenario.spec().client_kinds.is_empty();
     if has_callers && runs.scenario.constant::<Describer>().is_none() {
         teller = sim::inferring_changes(teller);
     }
     if failure.struck.len() <= block::items_shown(failure) {
         teller = teller.with_each_fault();
     }
-    let has_executables = runs.scenario.spec().has_executables();
+    let has_executables = runs.scenario.spec().has_executables;
     let mut output = LastLines::before(violation);
     threads.count(outcome);
     let log = Arc::new(StateLog::new(outcome.events));

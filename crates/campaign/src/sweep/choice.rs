@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use sim::knobs::BRIEF;
 use sim::sweep::{Occurrence, PointClass, Sequel, Tail};
 use sim::{Hex, Seed, content_hash, mix};
 
@@ -257,8 +256,7 @@ impl Sweep<'_> {
         let [(case, item), whole] = [Tail::Short, Tail::Whole].map(|tail| {
             let (mut case, item) = base.variant(self.spec, at, &self.strikes[*strike], seed, sequel, tail);
             // A base can be a variant itself.
-            case.knobs.remove(BRIEF);
-            case.knobs.extend((aim.is_brief && tail == Tail::Short).then(|| (BRIEF.to_owned(), 1)));
+            case.mode.is_brief = aim.is_brief && tail == Tail::Short;
             if let Some((load, passes)) = case.workload.clients.last_mut().zip(aim.passes_max) {
                 load.operations = load.operations.min(passes);
                 load.starts_ns.split_off(&passes);

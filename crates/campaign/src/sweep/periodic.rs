@@ -5,10 +5,10 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use sim::{Hex, Spec, Time};
+use sim::{Hex, RequestId, Spec, Time};
 
 use super::variant::{RunObservations, TargetedFault, Variant, VariantKind};
-use crate::run::errors::{RequestId, RequestTimings};
+use crate::run::errors::RequestTimings;
 
 /// A request is overdue after twice its longest gap, and this time.
 const MARGIN: Duration = Duration::from_secs(1);
@@ -46,11 +46,11 @@ impl PeriodicRequests {
         let mut suspicions = suspects.map(|(id, is_struck)| (id, strike.map(|(aim, _)| aim.strike), is_struck));
         // One dead task can have had several requests, and one wait shows them all.
         if let Some(suspicion @ (id, ..)) = suspicions.find(|it| !self.suspicions.contains(it))
-            && let Some(case) = base.awaiting(spec, id.0)
+            && let Some(case) = base.awaiting(spec, id)
         {
             self.suspicions.insert(suspicion);
             let role = VariantKind::Wait(id, strike.map(|(aim, _)| Box::new(aim.clone())));
-            self.waits.push_back((id, Variant { case, index, seed: Hex(id.0), role }));
+            self.waits.push_back((id, Variant { case, index, seed: Hex(sim::content_hash(&id)), role }));
         }
     }
 

@@ -4,10 +4,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim::knobs::EXAMINE;
-
 use super::variant::{TargetedFault, Variant, VariantKind};
-use crate::run::errors::{Examination, OperationNews, Route};
+use crate::run::errors::{OperationNews, Route};
+use sim::Examination;
 
 /// Each request to a dependency asks for a search for leaks, and few have one. There is one such search for this many variants, and this
 /// many follow each generation of seeds.
@@ -29,7 +28,7 @@ impl Suspicions {
                 continue;
             }
             let (mut case, role) = (variant.case.clone(), VariantKind::Examination(Box::new(aim.clone())));
-            case.knobs.insert(EXAMINE.to_owned(), *examination as u64);
+            case.mode.examination = Some(*examination);
             let run = Variant { case, index: variant.index, seed: variant.seed, role };
             match examination {
                 Examination::Operation => self.operations.push(run),

@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use sim::knobs::{BRIEF, PREEMPTION_PPM, SUITE_MS};
+use sim::knobs::{PREEMPTION_PPM, SUITE_MS};
 use sim::sweep::{Base, Occurrence, PointLog, Sighting, make_calm};
-use sim::{CHOICE_PREFIX, Case, End, Expansion, Hex, Outcome, PlanStyle, Seed, Spec, Time, content_hash, mix};
+use sim::{
+    CHOICE_PREFIX, Case, End, Expansion, Hex, Outcome, PlanStyle, RequestId, Seed, Spec, Time, content_hash, mix,
+};
 
 use super::budget::{AccountKey, CostEstimate};
 use super::settings;
-use crate::run::errors::{OperationNews, RequestId, RequestTimings, without_faults};
+use crate::run::errors::{OperationNews, RequestTimings, without_faults};
 
 /// The usual length of a variant after its point.
 const TAIL_MS: u64 = 6_000;
@@ -135,7 +137,7 @@ pub fn calm_case(spec: &Spec, expansion: &Expansion, first: Seed) -> Option<Case
     if is_fixed {
         let choices = spec.knobs.iter().filter(|knob| knob.name.starts_with(CHOICE_PREFIX));
         case.knobs.extend(choices.map(|choice| (choice.name.clone(), *choice.values.start())));
-        case.knobs.insert(BRIEF.to_owned(), 1);
+        case.mode.is_brief = true;
     }
     Some(case)
 }

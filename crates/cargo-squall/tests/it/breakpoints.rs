@@ -58,7 +58,7 @@ fn spin_loops_give_way_and_the_case_stores_their_heads() {
     folder.run("diff -r first logs").shows(0, "");
     // These logs are written during each attempt.
     folder.run("squall replay s.toml --seed 1 --logs live && diff -r live logs").shows(0, "");
-    folder.run("grep -c sim.learned.spin case.json").shows(0, "3");
+    folder.run("grep -c file_hash case.json").shows(0, "3");
 }
 
 #[test]
@@ -79,7 +79,7 @@ fn two_builds_with_one_name_each_learn_their_loop() {
         "'poll_under_mutex'",
     );
     trace(&folder, 1).shows(0, "");
-    folder.run("grep -c sim.learned.spin case.json").shows(0, "2");
+    folder.run("grep -c file_hash case.json").shows(0, "2");
 }
 
 #[test]
@@ -96,7 +96,7 @@ fn the_watchdog_leaves_a_long_computation_as_it_is() {
     let folder = machine();
     describe(&folder, "knobs.'sim.os.preemption_ppm' = 0\nknobs.'sim.schedule' = 1", "'compute'");
     trace(&folder, 1).shows(0, "hash c83fd26fb1cccd01, flag 0");
-    folder.run("grep -c sim.learned case.json").shows(1, "0");
+    folder.run("grep -c file_hash case.json").shows(1, "0");
 }
 
 #[test]
@@ -131,7 +131,7 @@ fn spin_loop_with_long_rounds_and_pushf_gives_way() {
     let folder = machine();
     describe(&folder, "", "'retry_slowly'");
     trace(&folder, 1).shows(0, "done");
-    folder.run("grep -c sim.learned.spin case.json").shows(0, "1");
+    folder.run("grep -c file_hash case.json").shows(0, "1");
 }
 
 #[test]

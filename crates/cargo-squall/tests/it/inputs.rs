@@ -60,7 +60,10 @@ fn stored_failure_that_passes_with_other_inputs_says_so() {
 #[test]
 fn case_with_many_inputs_records_their_folder() {
     let folder = with_script("for name in *; do [ -s $name ]; done");
-    is_quiet(&folder, &format!("(cd data; touch $(seq 600)); {SAVE} && [ $(grep -c sim.input case.json) -lt 100 ]"));
+    is_quiet(
+        &folder,
+        &format!("(cd data; touch $(seq 600)); {SAVE} && [ $(sed -n '/\"inputs\"/,$p' case.json | wc -l) -lt 100 ]"),
+    );
     folder.run("echo 1 > data/7; squall replay s.toml case.json").shows(0, "data/*\" has changed");
 }
 

@@ -40,7 +40,7 @@ use crate::host::errors::ErrorLogReset;
 use crate::host::first_start::FirstStartTracker;
 use crate::host::stranded::{ClientConnectionsReset, is_stranded};
 use crate::host::{Hosted, choices, real_files};
-use crate::launch::fingerprints::Fingerprints;
+use crate::launch::fingerprints;
 use crate::launch::layout::ClusterLayout;
 use crate::launch::nurseries::{self, RelaunchCommand};
 use crate::launch::setup::Setup;
@@ -460,8 +460,8 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         // With this knob, the report of a failure tells whether it also happens on ext4.
         let builder = builder.default_knob(CRASH_MODEL, 0..=0).plans(plans);
         let copies = setups.supervised.as_ref().map(|supervised| supervised.copies.clone()).unwrap_or_default();
-        let fingerprints = Fingerprints::of(mains.executables().chain(supervised), &copies);
-        let builder = fingerprints.declare(choices::declare(builder, has_executables));
+        let versions = fingerprints::versions(mains.executables().chain(supervised), &copies);
+        let builder = choices::declare(builder, has_executables).with_executables(has_executables);
         let has_linked_clients = matches!(mains.client, EntryPoint::Linked(_));
         // A warm-up brings its own property `recovery`.
         let answers = AnswerCounter::new(has_linked_clients && !starts.has_warm_up());
@@ -470,9 +470,8 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
             ContainerTracker::default(),
             (ErrorLogReset, ConnectionTableReset, ClientConnectionsReset(has_linked_clients)),
         );
-        let scenario = builder
-            .checks((answers, fingerprints, AssertionChecker, (MalformedRecordCheck::default(), first_starts)))
-            .build();
+        let scenario =
+            builder.checks((answers, AssertionChecker, (MalformedRecordCheck::default(), first_starts))).build();
         let awaited = Arc::new(AwaitedClients { is_excused: is_stranded });
         let scenario = if has_linked_clients { scenario.with_constant(awaited) } else { scenario };
         let scenario = match starts.accept(scenario) {
@@ -482,7 +481,7 @@ impl Program<BoxedChecks<Vocabulary>, BoxedSurvival<Vocabulary>> {
         };
         let from_path = setups.supervised.as_ref().map(|supervised| supervised.from_path.clone()).unwrap_or_default();
         let scenario = if has_executables {
-            real_files::attach(scenario, folders.unwrap_or_default(), from_path)
+            real_files::attach(scenario, versions, folders.unwrap_or_default(), from_path)
         } else {
             scenario
         };

@@ -5,12 +5,10 @@ use std::sync::{LazyLock, Once};
 use os::code::{Breakpoints, Location, Suspect};
 use os::message::Behaviour;
 use os::schedule::Policy;
-use sim::{Io, LEARNED_PREFIX, PROCESSOR_LEVEL, Protocol};
+use sim::{Io, PROCESSOR_LEVEL, Protocol, SpinLoop};
 
 use crate::inspector::{self, stored_identity};
 
-/// A learned knob has the name `spin.IDENTITY.FILE+0xOFFSET`, and the identity also as its value. Two versions have one name.
-const SPIN: &str = "spin.";
 /// Each one repeats the run.
 const LOOPS_MAX: usize = 32;
 
@@ -40,11 +38,7 @@ fn runnable_level(wanted: u8) -> u8 {
 }
 
 fn loops<P: Protocol>(io: &Io<'_, P>) -> Vec<Location> {
-    let read = |(name, file): (&str, u64)| {
-        let (_, offset) = name.strip_prefix(LEARNED_PREFIX)?.strip_prefix(SPIN)?.rsplit_once("+0x")?;
-        Some(Location { file, offset: u32::from_str_radix(offset, 16).ok()? })
-    };
-    io.learned_knobs().filter_map(read).collect()
+    io.case().learned.spin_loops.iter().map(|spin| Location { file: spin.file_hash, offset: spin.offset }).collect()
 }
 
 /// Repeats the run so that a loop gives way. If that cannot help, returns the reason of the failure.
@@ -56,10 +50,11 @@ pub(super) fn learn<P: Protocol>(Suspect { head, body, is_alone, .. }: Suspect, 
     let head = inspector::cheapest_site(head, body);
     let stored = Location { file: stored_identity(head.file), ..head };
     if !is_alone && !known.contains(&stored) && known.len() < LOOPS_MAX {
-        sim::repeat_with_knob(
-            &format!("{LEARNED_PREFIX}{SPIN}{:012x}.{}", stored.file, inspector::address(head)),
-            stored.file,
-        );
+        sim::repeat_with_loop(SpinLoop {
+            file_hash: stored.file,
+            address: inspector::address(head),
+            offset: head.offset,
+        });
     }
     format!("a thread spins without end in {}{doubt}", inspector::place(head))
 }

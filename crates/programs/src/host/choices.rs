@@ -79,7 +79,7 @@ pub(crate) fn behaviour<P: Protocol>(io: &mut Io<'_, P>) -> Behaviour {
         choices: Choice::ALL.map(|choice| value(knob(choice).0)),
         schedule: threads::schedule(io),
         preemption_ppm: value(PREEMPTION_PPM),
-        is_ext4: io.settings().crash_model == Some(CrashModel::Ext4) && !io.follows_boot_seed(),
+        is_ext4: io.case().settings.crash_model == Some(CrashModel::Ext4) && !io.follows_boot_seed(),
     }
 }
 

@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::{AwaitedIncident, ErrorLog, INCIDENT_FAILURE, IncidentKind, IncidentRules, ServerError};
+use campaign::{ErrorLog, INCIDENT_FAILURE, IncidentKind, IncidentRules, ServerError};
 use os::message::{Child, Exit, ExitKind, Stream, is_crash_signal, signal_text};
 use sim::{Checks, Io, RunContext, Signal, Time, content_hash};
 
@@ -109,7 +109,7 @@ pub(super) struct ErrorWatch {
     /// When a fault has last killed one of its children.
     child_killed: Option<Time>,
     /// The incident at which this case ends, and its entry once it has come.
-    awaited: Option<AwaitedIncident>,
+    awaited: Option<u64>,
     due: Option<ServerError>,
 }
 
@@ -117,7 +117,7 @@ impl ErrorWatch {
     pub(super) fn new(service: String, host: String, io: &Io<'_, Vocabulary>) -> Option<ErrorWatch> {
         let log = io.context().get::<ErrorLog>()?;
         log.lock().watch(io.id(), &service);
-        let awaited = AwaitedIncident::of_run(io);
+        let awaited = io.case().learned.incident;
         Some(ErrorWatch {
             log,
             service,
@@ -327,7 +327,7 @@ impl ErrorWatch {
     }
 
     fn look_for_awaited(&mut self, error: &ServerError) {
-        if self.awaited.is_some_and(|it| it.key == error.key) && error.incident.is_some() {
+        if self.awaited == Some(error.key) && error.incident.is_some() {
             self.due = Some(error.clone());
         }
     }
@@ -348,7 +348,7 @@ pub(super) fn end_at_spin(watch: Option<&ErrorWatch>, reason: &str, io: &Io<'_, 
     let mut incident = incident_without_error(kind, format!("cannot go on: {reason}"), vec![reason.to_owned()], io);
     watch.iter().for_each(|watch| incident.host.clone_from(&watch.host));
     report_of_suite(incident.clone(), io);
-    if AwaitedIncident::of_run(io).is_some_and(|awaited| awaited.key == incident.key) {
+    if io.case().learned.incident == Some(incident.key) {
         fail(incident, io);
     }
     sim::fail_with(kind.signature(), sim::Claim::Incident { kind: kind.name(), sentence: incident.sentence })
@@ -387,7 +387,7 @@ pub fn report_of_suite(error: ServerError, io: &Io<'_, Vocabulary>) {
 
 /// Returns the incident that a suite has just reported, if the case ends there.
 pub(super) fn due_of_suite(io: &Io<'_, Vocabulary>) -> Option<ServerError> {
-    let key = AwaitedIncident::of_run(io).filter(|_| io.id().is_client())?.key;
+    let key = io.case().learned.incident.filter(|_| io.id().is_client())?;
     io.context().get::<ErrorLog>()?.lock().last_of(io.id()).filter(|error| error.has_key(key)).cloned()
 }
 

@@ -2,15 +2,14 @@
 
 use std::sync::Arc;
 
-use campaign::{DependencyRequest, ErrorLog, RequestId};
-use sim::Io;
-use sim::knobs::PERIODIC_REQUEST;
+use campaign::{DependencyRequest, ErrorLog};
+use sim::{Io, RequestId};
 
 use crate::record::{ProgramFact, Recorded};
 use crate::vocabulary::Vocabulary;
 
 /// The label of the fact that the awaited request has come again after the heal.
-pub const RESUMED: &str = PERIODIC_REQUEST;
+pub const RESUMED: &str = "sim.periodic_request";
 
 /// The late requests from which a control run knows their pace.
 const CONTROL_REQUESTS: u32 = 4;
@@ -27,11 +26,7 @@ pub(super) struct RequestRecorder {
 impl RequestRecorder {
     pub(super) fn new(io: &Io<'_, Vocabulary>) -> Option<RequestRecorder> {
         let late_min = if io.context().get::<ControlRunSettings>().is_some() { CONTROL_REQUESTS } else { 0 };
-        Some(RequestRecorder {
-            log: io.context().get()?,
-            awaited: io.find_knob(PERIODIC_REQUEST).map(RequestId),
-            late_min,
-        })
+        Some(RequestRecorder { log: io.context().get()?, awaited: io.case().mode.awaited_request, late_min })
     }
 
     pub(super) fn record(&mut self, request: &DependencyRequest<'_>, io: &mut Io<'_, Vocabulary>) {

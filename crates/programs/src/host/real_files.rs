@@ -1,6 +1,6 @@
 //! What executables do with real files: a case records their reads, and a write among real data gets a warning.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -30,10 +30,15 @@ struct RealFileWatch {
 }
 
 /// Watches the executables of a scenario. A scenario file has [folders](RealSettings::folders).
-pub(crate) fn attach(scenario: Scenario, folders: Vec<String>, from_path: Vec<PathBuf>) -> Scenario {
+pub(crate) fn attach(
+    scenario: Scenario,
+    versions: BTreeMap<String, u64>,
+    folders: Vec<String>,
+    from_path: Vec<PathBuf>,
+) -> Scenario {
     let tree = RealFileTree { folders, from_path };
     let (selects, hashes) = (tree.clone(), tree.clone());
-    let inputs = RealInputs::new(move |paths| selects.select(&paths), move |name| hashes.fingerprint(name));
+    let inputs = RealInputs::new(versions, move |paths| selects.select(&paths), move |name| hashes.fingerprint(name));
     scenario.with_constant(Arc::new(inputs)).with_constant(Arc::new(RealFileWatch { tree, warned: Mutex::default() }))
 }
 

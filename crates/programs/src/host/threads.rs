@@ -12,7 +12,7 @@ use crate::inspector;
 
 /// Returns the schedule of this process in this case.
 pub(crate) fn schedule<P: Protocol>(io: &Io<'_, P>) -> Option<Schedule> {
-    let policy = match io.settings().thread_schedule? {
+    let policy = match io.case().settings.thread_schedule? {
         _ if io.follows_boot_seed() => Policy::RandomWalk,
         ThreadSchedule::Pct2 => Policy::Pct { depth: 2 },
         ThreadSchedule::Pct3 => Policy::Pct { depth: 3 },
@@ -20,7 +20,7 @@ pub(crate) fn schedule<P: Protocol>(io: &Io<'_, P>) -> Option<Schedule> {
         ThreadSchedule::Starvation if !io.id().is_client() => Policy::Starvation,
         _ => Policy::RandomWalk,
     };
-    let dropped = if io.follows_boot_seed() { [0; 6] } else { io.settings().dropped_switches.bytes() };
+    let dropped = if io.follows_boot_seed() { [0; 6] } else { io.case().settings.dropped_switches.bytes() };
     Some(Schedule { policy, uses_probes: io.find_knob(INSTRUMENTED).is_some_and(|value| value > 0), dropped })
 }
 

@@ -1,14 +1,12 @@
-//! The hashes of a scenario's executables and libraries, as knobs. They are inputs of a run, like its seed.
+//! The hashes of a scenario's executables and libraries. They are inputs of a run, like its seed.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::sync::{Arc, Mutex, PoisonError};
 use std::{env, fs};
 
-use campaign::Builder;
-use sim::{Case, Checks, FINGERPRINT_PREFIX, Process, Protocol, Survival, content_hash};
+use sim::content_hash;
 
 use super::{nurseries, setup};
 
@@ -18,66 +16,29 @@ pub(super) const BITS: u32 = 48;
 /// The content of files, by their relative paths.
 pub type CopiedFiles = BTreeMap<String, Vec<u8>>;
 
-/// Warns of a case that was recorded with other files.
-#[derive(Clone, Default)]
-pub(crate) struct Fingerprints {
-    /// By the name of the file, because another machine may have it in another folder.
-    hashes: Arc<BTreeMap<String, u64>>,
-    /// Shrinking runs a case many times.
-    printed: Arc<Mutex<BTreeSet<String>>>,
-}
-
-impl Fingerprints {
-    /// Reads these executables, the interpreters of scripts, and the libraries that they load at their start. It skips what it cannot read:
-    /// the first boot reports that. `copies` are further files with their content.
-    pub(crate) fn of<'a>(executables: impl Iterator<Item = &'a PathBuf>, copies: &CopiedFiles) -> Fingerprints {
-        if nurseries::program_of_copy().is_some() {
-            return Fingerprints::default();
-        }
-        let found = |name: &Path| find(name, setup::PATH.as_ref());
-        let mut files: BTreeSet<PathBuf> = executables.filter_map(|name| found(name)).collect();
-        let interpreters = files.iter().filter_map(|file| found(&interpreter(&start_of(file))?));
-        files.extend(interpreters.collect::<Vec<_>>());
-        files.extend(files.iter().flat_map(|file| libraries(file)).collect::<Vec<_>>());
-        let mut hashes = BTreeMap::<String, u64>::new();
-        let mut add = |file: &Path, content: &[u8]| {
-            // Two versions of a server have one name.
-            let hash = hashes.entry(file.file_name().unwrap_or_default().to_string_lossy().into_owned()).or_default();
-            *hash = content_hash(&(*hash, content)) >> (u64::BITS - BITS);
-        };
-        files.iter().for_each(|file| add(file, &fs::read(file).unwrap_or_default()));
-        copies.iter().for_each(|(name, content)| add(name.as_ref(), content));
-        Fingerprints { hashes: Arc::new(hashes), ..Fingerprints::default() }
+/// Hashes these executables, the interpreters of scripts, and the libraries that they load at their start. It skips what it cannot read:
+/// the first boot reports that. `copies` are further files with their content.
+pub(crate) fn versions<'a>(
+    executables: impl Iterator<Item = &'a PathBuf>,
+    copies: &CopiedFiles,
+) -> BTreeMap<String, u64> {
+    if nurseries::program_of_copy().is_some() {
+        return BTreeMap::new();
     }
-
-    pub(crate) fn declare<N, C, K, V>(&self, builder: Builder<N, C, K, V>) -> Builder<N, C, K, V>
-    where
-        N: Process,
-        C: Process<Protocol = N::Protocol>,
-        K: Checks<N::Protocol>,
-        V: Survival<N::Protocol>,
-    {
-        let knobs = self.hashes.iter().map(|(name, hash)| (format!("{FINGERPRINT_PREFIX}{name}"), *hash));
-        knobs.fold(builder, |builder, (name, hash)| builder.knob(&name, hash..=hash))
-    }
-}
-
-impl<P: Protocol> Checks<P> for Fingerprints {
-    fn begin(&mut self, case: &Case) {
-        let recorded =
-            case.knobs.iter().filter_map(|(name, hash)| Some((name.strip_prefix(FINGERPRINT_PREFIX)?, hash)));
-        let others: Vec<&str> =
-            recorded.filter(|(name, hash)| self.hashes.get(*name) != Some(hash)).map(|(name, _)| name).collect();
-        if !others.is_empty() {
-            let line = format!(
-                "sim: {}  seed {}: the case was recorded with other versions of {others:?}, so its run can differ",
-                case.scenario, case.seed
-            );
-            if self.printed.lock().unwrap_or_else(PoisonError::into_inner).insert(line.clone()) {
-                eprintln!("{line}");
-            }
-        }
-    }
+    let found = |name: &Path| find(name, setup::PATH.as_ref());
+    let mut files: BTreeSet<PathBuf> = executables.filter_map(|name| found(name)).collect();
+    let interpreters = files.iter().filter_map(|file| found(&interpreter(&start_of(file))?));
+    files.extend(interpreters.collect::<Vec<_>>());
+    files.extend(files.iter().flat_map(|file| libraries(file)).collect::<Vec<_>>());
+    let mut hashes = BTreeMap::<String, u64>::new();
+    let mut add = |file: &Path, content: &[u8]| {
+        // Two versions of a server have one name.
+        let hash = hashes.entry(file.file_name().unwrap_or_default().to_string_lossy().into_owned()).or_default();
+        *hash = content_hash(&(*hash, content)) >> (u64::BITS - BITS);
+    };
+    files.iter().for_each(|file| add(file, &fs::read(file).unwrap_or_default()));
+    copies.iter().for_each(|(name, content)| add(name.as_ref(), content));
+    hashes
 }
 
 /// Returns the file of a command. A name without a slash is searched in `folders`, a list like `PATH`.

@@ -5,9 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::ops::RangeInclusive;
 
-use crate::case::knobs::{
-    self, CRASH_MODEL, DATE_S, INSTRUMENTED, Row, Scope, THREAD_SCHEDULE, free_knobs, is_fingerprint, is_recorded,
-};
+use crate::case::knobs::{self, CRASH_MODEL, DATE_S, INSTRUMENTED, Row, Scope, THREAD_SCHEDULE, free_knobs};
 use crate::case::labels::is_reserved;
 use crate::case::model::{Case, Item, Settings};
 use crate::case::spec::Spec;
@@ -108,15 +106,11 @@ pub(crate) struct Knobs<'a>(Vec<Declared<'a>>);
 impl<'a> Knobs<'a> {
     /// Layers above the engine declare their knobs in the `Spec`. 0 turns each of them off.
     pub(crate) fn of(spec: &'a Spec) -> Knobs<'a> {
-        let own = spec
-            .knobs
-            .iter()
-            .filter(|knob| !is_fingerprint(&knob.name) && !Settings::KNOBS.contains(&&*knob.name))
-            .map(|knob| Declared {
-                name: &knob.name,
-                values: knobs::max(&knob.name).map_or(knob.values.clone(), |max| 0..=max),
-                off: is_reserved(&knob.name).then_some(0),
-            });
+        let own = spec.knobs.iter().filter(|knob| !Settings::KNOBS.contains(&&*knob.name)).map(|knob| Declared {
+            name: &knob.name,
+            values: knobs::max(&knob.name).map_or(knob.values.clone(), |max| 0..=max),
+            off: is_reserved(&knob.name).then_some(0),
+        });
         Knobs(own.chain(knobs::with_scope(Scope::Every).map(Declared::of)).collect())
     }
 
@@ -126,7 +120,7 @@ impl<'a> Knobs<'a> {
         let is_suspect = self.absent(values).next().is_some() || values.len() > self.0.len();
         // The expansion leaves a value that selects no setting, and the check of the ranges names it.
         let is_unselected = |name: &str| Settings::KNOBS.contains(&name) && Some(values[name]) > knobs::max(name);
-        let is_free = |name: &str| free_knobs().any(|free| free == name) || is_recorded(name) || is_unselected(name);
+        let is_free = |name: &str| free_knobs().any(|free| free == name) || is_unselected(name);
         let unknown =
             values.keys().find(|name| is_suspect && !is_free(name) && self.0.iter().all(|knob| knob.name != *name));
         let lacks = |name: &str| {

@@ -10,7 +10,7 @@ use crate::vocabulary::PPM;
 /// The description of one knob.
 #[derive(Clone, Copy, Debug)]
 pub struct Row {
-    /// The name, or its beginning if the knob is [recorded](Scope::Recorded).
+    /// The name.
     pub name: &'static str,
     /// The text of its doc comment, in Markdown. Each line begins with a space.
     pub meaning: &'static str,
@@ -35,8 +35,6 @@ pub enum Scope {
     Free,
     /// Only the cases of a scenario that declares it.
     Declared,
-    /// Any case may have knobs with this prefix. Their values come from a file or a run, and not from the seed.
-    Recorded,
 }
 
 const DEFAULT: Row =
@@ -114,14 +112,6 @@ knobs! {
     MAX_STALL_NS = "sim.max_stall_ns" { max: Some(u64::MAX) }
     /// At 1, these delays include what Linux hardly ever does: split writes on loopback, and spurious wake-ups.
     RARE_DELAYS = "sim.rare_delays" { max: Some(1) }
-    /// At 1, a run of `squall test` has only the delays that its case lists. A higher value selects a variation of these.
-    LISTED_DELAYS = "sim.listed_delays" { scope: Scope::Free }
-    /// At 1, a run of the sweep has no pass of its suite after the heal, and may end early.
-    BRIEF = "sim.brief" { scope: Scope::Free, max: Some(1) }
-    /// The node and the hash of a request that the node has made regularly. The run goes on after the heal until it makes that request again.
-    PERIODIC_REQUEST = "sim.periodic_request" { scope: Scope::Free }
-    /// At 1, further runs examine the operation that the only fault has disturbed. At 2, they repeat that fault, and look for a leak.
-    EXAMINE = "sim.examine" { scope: Scope::Free, max: Some(2) }
     /// At 1, the sweep injects no error responses.
     WITHOUT_ERROR_RESPONSE = "sim.without.error_response" { max: Some(1), is_of_boot: true }
     /// At 1, the sweep truncates no response.
@@ -138,10 +128,6 @@ knobs! {
     WITHOUT_LONG_DELAY = "sim.without.long_delay" { max: Some(1), is_of_boot: true }
     /// At 1, the sweep does not step all wall clocks together.
     WITHOUT_CLOCK_STEP = "sim.without.clock_step" { max: Some(1), is_of_boot: true }
-    /// At 1, the case comes from the variant of its seed with dense faults, and at 2 from that with held messages. It does not change a run.
-    DENSE = "sim.dense" { scope: Scope::Free, max: Some(2) }
-    /// At 1, the case comes from the calm run of a sweep, to which no seed expands. A suite may then end early.
-    CALM = "sim.calm" { scope: Scope::Free, max: Some(1) }
     /// Selects `settings.thread_schedule`: 1 is a random walk, 2 and 3 are PCT with that depth, and 4 is starvation. At 0, a
     /// thread gives way at one of eight system calls, and no switch is recorded.
     THREAD_SCHEDULE = "sim.schedule" { max: Some(ThreadSchedule::Starvation.to_knob()) }
@@ -178,13 +164,6 @@ knobs! {
     FAILED_PAGES_PPM = "sim.os.failed_pages_ppm" {}
     /// At 1, threads also switch within the code of a program. Only an instrumented build can run such a case.
     INSTRUMENTED = "sim.os.instrumented" { scope: Scope::Free }
-
-    /// Begins a knob with the hash of an executable, a library or a copied file.
-    FINGERPRINT_PREFIX = "sim.fingerprint." { scope: Scope::Recorded }
-    /// Begins a knob with the hash of a real file that the run has read, or 0 if it was missing. It does not change a run.
-    INPUT_PREFIX = "sim.input." { scope: Scope::Recorded }
-    /// Begins a knob that a run has learned, such as the place of a spin loop or the cause of its failure.
-    LEARNED_PREFIX = "sim.learned." { scope: Scope::Recorded }
 }
 
 /// Begins the name of a knob that removes some faults from the sweep. The rest of the name is their word in `faults.without`.
@@ -208,7 +187,7 @@ pub(crate) fn with_scope(scope: Scope) -> impl Iterator<Item = &'static Row> {
     TABLE.iter().filter(move |row| row.scope == scope)
 }
 
-/// Returns the row of a knob, unless it belongs to the tested system or is recorded.
+/// Returns the row of a knob, unless it belongs to the tested system.
 pub(crate) fn row(name: &str) -> Option<&'static Row> {
     if is_reserved(name) { TABLE.iter().find(|row| row.name == name) } else { None }
 }
@@ -224,25 +203,10 @@ pub(crate) fn max(name: &str) -> Option<u64> {
 
 /// Whether the shrinker tries simpler values of a knob.
 pub(crate) fn is_shrunk(name: &str) -> bool {
-    !is_choice(name) && !is_recorded(name) && row(name).is_none_or(|row| row.is_shrunk)
+    !is_choice(name) && row(name).is_none_or(|row| row.is_shrunk)
 }
 
 /// Whether a knob is a [choice](CHOICE_PREFIX).
 pub(crate) fn is_choice(name: &str) -> bool {
     name.starts_with(CHOICE_PREFIX)
-}
-
-/// Whether a knob is a [fingerprint](FINGERPRINT_PREFIX).
-pub(crate) fn is_fingerprint(name: &str) -> bool {
-    name.starts_with(FINGERPRINT_PREFIX)
-}
-
-/// Whether a run has [learned](LEARNED_PREFIX) a knob.
-pub(crate) fn is_learned(name: &str) -> bool {
-    name.starts_with(LEARNED_PREFIX)
-}
-
-/// Whether a knob is [recorded](Scope::Recorded).
-pub(crate) fn is_recorded(name: &str) -> bool {
-    is_fingerprint(name) || is_learned(name) || name.starts_with(INPUT_PREFIX)
 }

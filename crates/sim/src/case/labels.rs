@@ -83,3 +83,9 @@ pub const CLIENT_ATTEMPTS: &str = "sim.client_attempts";
 
 /// The connections and datagrams that got through between clients and nodes, in either direction.
 pub const CLIENT_CONTACTS: &str = "sim.client_contacts";
+
+/// The label that counts the passed tests of a run. With the hash of a test behind it, it tells that this one has passed.
+pub const PASSED_LABEL: &str = "sim.tests.passed";
+
+/// The label that counts the delays of a run.
+pub const DELAYS_LABEL: &str = "sim.tests.delays";

@@ -5,7 +5,7 @@
 //! | `variant` | the case of an earlier run with one more fault, at a point |
 //! | `swarm` | the expansion of a seed |
 //! | `fit` | whether a case fits its scenario |
-//! | `spec`, `protocol`, `style`, `boot_seed` | what a scenario says about its seeds |
+//! | `spec`, `style`, `boot_seed` | what a scenario says about its seeds |
 //! | `operator`, `template`, `upgrades` | what it says about commands, members and versions |
 //! | `knobs`, `ids`, `size` | the knobs of the harness, the numbers of drawn items, and the largest case |
 //! | `point` | the moments at which a sweep strikes |
@@ -15,7 +15,6 @@
 //! | `stream` | random words for the expansion |
 
 pub(crate) mod boot_seed;
-pub mod diagnosis_names;
 pub(crate) mod fit;
 pub(crate) mod ids;
 pub mod knobs;
@@ -24,7 +23,6 @@ pub(crate) mod model;
 pub(crate) mod operator;
 pub(crate) mod parts;
 pub(crate) mod point;
-pub(crate) mod protocol;
 pub(crate) mod shape;
 mod size;
 pub(crate) mod spec;
@@ -32,6 +30,5 @@ pub(crate) mod stream;
 pub(crate) mod style;
 pub(crate) mod swarm;
 pub(crate) mod template;
-pub mod test_names;
 pub(crate) mod upgrades;
 pub(crate) mod variant;

@@ -4,11 +4,10 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use crate::case::knobs::{CRASH_MODEL, FINISH_NS, INSTRUMENTED, THREAD_SCHEDULE, is_fingerprint};
+use crate::case::knobs::{CRASH_MODEL, FINISH_NS, INSTRUMENTED, THREAD_SCHEDULE};
 use crate::case::model::Case;
 use crate::case::operator::Operator;
 use crate::case::parts::{FaultKind, Harm};
-use crate::case::protocol::ProtocolSpec;
 use crate::case::size::{PROCESSES_MAX, too_long, too_many, too_many_nanos};
 use crate::case::style::Plans;
 use crate::case::upgrades::{self, Versions};
@@ -57,6 +56,16 @@ pub struct Spec {
     /// Such an item strikes even if [`faults`](Self::faults) excludes its kind, and the heal waits for its time. The survival budget
     /// withholds it only while a drawn fault harms a node. A kind that the [`Expansion`] disables stays off.
     pub arrange: Option<fn(&mut Case)>,
+    /// Whether a script drives each run, and decides the time of its heal.
+    pub is_scripted: bool,
+    /// The number of clients of each kind.
+    pub client_kinds: Vec<RangeInclusive<u16>>,
+    /// Whether seeds draw clock faults for clients.
+    pub has_client_clock_faults: bool,
+    /// The highest error of a clock's rate.
+    pub drift_max_ppm: Option<u32>,
+    /// Whether its hosted programs are executables, such as servers, and not linked into a test.
+    pub has_executables: bool,
 }
 
 impl Spec {
@@ -77,6 +86,11 @@ impl Spec {
             limits: Limits::default(),
             ignored_properties: BTreeSet::new(),
             arrange: None,
+            is_scripted: false,
+            client_kinds: Vec::new(),
+            has_client_clock_faults: false,
+            drift_max_ppm: None,
+            has_executables: false,
         }
     }
 
@@ -102,9 +116,14 @@ impl Spec {
             .or_else(|| too_many_nanos(FINISH_NS, *self.knob(FINISH_NS)?.values.end()))
     }
 
-    /// Whether the scenario runs executables.
-    pub fn has_executables(&self) -> bool {
-        self.knobs.iter().any(|knob| is_fingerprint(&knob.name))
+    /// Returns each kind's count, with the numbers of the clients that it owns. These depend on no seed, so a client keeps its type when
+    /// the shrinker removes others.
+    pub fn client_numbers(&self) -> impl Iterator<Item = (&RangeInclusive<u16>, RangeInclusive<u16>)> {
+        self.client_kinds.iter().scan(0u16, |taken, count| {
+            let first = taken.saturating_add(1);
+            *taken = taken.saturating_add(*count.end());
+            Some((count, first..=*taken))
+        })
     }
 
     /// Returns the coverage goals that show upgrades and rollbacks.
@@ -159,8 +178,6 @@ impl Spec {
     }
 }
 
-// A `Spec` cannot get a field, so only its knobs tell these facts. They are no methods, because a public method is promised for ever.
-
 /// Whether the processes of a scenario are hosted programs, and not state machines.
 pub fn is_hosted(spec: &Spec) -> bool {
     spec.knob(THREAD_SCHEDULE).is_some()
@@ -173,22 +190,12 @@ pub fn is_instrumented(spec: &Spec) -> bool {
 
 /// Whether the scenario prescribes faults, by a script or by `arrange`. Its seeds then need not draw any.
 pub fn prescribes_faults(spec: &Spec) -> bool {
-    spec.faults.protocol.is_scripted || spec.has_own_arrangement()
+    spec.is_scripted || spec.has_own_arrangement()
 }
 
 /// Whether the fresh cases of a scenario select a crash model, even if it is the default one.
 pub fn has_crash_models(spec: &Spec) -> bool {
     spec.knob(CRASH_MODEL).is_some()
-}
-
-/// Returns the further settings of a protocol test.
-pub fn protocol_spec(spec: &Spec) -> &ProtocolSpec {
-    &spec.faults.protocol
-}
-
-/// Sets these settings. They are a part of the faults, so set those first.
-pub fn set_protocol_spec(spec: &mut Spec, protocol: ProtocolSpec) {
-    spec.faults.protocol = protocol;
 }
 
 /// A setting of the system. Each seed has its own value.
@@ -251,7 +258,6 @@ pub struct Faults {
     pub(crate) versions: Vec<Versions>,
     pub(crate) spared: Vec<NodeId>,
     pub(crate) operator: Operator,
-    pub(crate) protocol: ProtocolSpec,
     /// Only hosted programs have them.
     pub(crate) plans: Option<Plans>,
 }
@@ -276,7 +282,6 @@ impl Faults {
             has_sequential_nodes: false,
             versions: Vec::new(),
             spared: Vec::new(),
-            protocol: ProtocolSpec::default(),
             operator: Operator::default(),
             plans: None,
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::case::model::{Cue, Plan, Trigger};
+use crate::case::model::{Cue, Learned, Plan, Trigger};
 use crate::case::parts::{Fate, FaultKind, ItemOutcome, Target};
 use crate::judge::caveats::Caveats;
 use crate::judge::finding::Finding;
@@ -50,6 +50,8 @@ pub struct Outcome {
     pub properties: Vec<Evaluated>,
     /// The recovery time of each liveness property. It is empty unless all of them hold.
     pub recoveries: Vec<Recovery>,
+    /// What it has found out, without what its case had.
+    pub learned: Learned,
     /// The healed nodes.
     pub core: Option<Vec<NodeId>>,
 }
@@ -118,6 +120,7 @@ impl Outcome {
             reached: BTreeMap::new(),
             properties: Vec::new(),
             recoveries: Vec::new(),
+            learned: Learned::default(),
             core: None,
         }
     }

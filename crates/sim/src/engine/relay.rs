@@ -1,4 +1,4 @@
-//! Passes on the trace of a run that may [start again](crate::repeat_with_knob).
+//! Passes on the trace of a run that may [start again](crate::repeat_with_loop).
 
 use crate::event::Record;
 

@@ -4,9 +4,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use crate::case::fit::CaseError;
-use crate::case::knobs::is_learned;
 use crate::case::labels::{ASSERTION_PREFIX, RESTARTS};
-use crate::case::model::Case;
+use crate::case::model::{Case, Learned};
 use crate::case::parts::FaultKind;
 use crate::case::spec::Spec;
 use crate::engine::halt::HALTED;
@@ -133,7 +132,7 @@ impl<T: Types> System<T> {
 
 type Attempt<'a> = dyn FnMut(&Case, &mut RunOptions<'_>) -> Result<Outcome, CaseError> + 'a;
 
-/// Runs a case until it [learns](crate::repeat_with_knob) nothing more. A debugger sees only that attempt, and so does a trace
+/// Runs a case until it [learns](crate::repeat_with_loop) nothing more. A debugger sees only that attempt, and so does a trace
 /// unless it is [live](LiveTrace).
 fn last_attempt(
     spec: &Spec,
@@ -142,7 +141,7 @@ fn last_attempt(
     options: &mut RunOptions<'_>,
     attempt: &mut Attempt<'_>,
 ) -> Result<Outcome, CaseError> {
-    if options.trace.is_none() && options.break_at.is_none() || !spec.has_executables() {
+    if options.trace.is_none() && options.break_at.is_none() || !spec.has_executables {
         return settle(case, &mut |case| attempt(case, options));
     }
     let RunOptions { pulse, fates, until_heal, .. } = *options;
@@ -150,7 +149,7 @@ fn last_attempt(
         let mut plain = RunOptions { pulse, until_heal, ..RunOptions::default() };
         let first = settle(case, &mut |case| attempt(case, &mut plain))?;
         let mut outcome = attempt(&case.clone().with_learned(&first), options)?;
-        outcome.reached.extend(first.reached.into_iter().filter(|(name, _)| is_learned(name)));
+        outcome.learned = first.learned;
         return Ok(outcome);
     }
     let RunOptions { trace: Some(trace), backtrace, .. } = options else { unreachable!("it has no debugger") };
@@ -343,6 +342,7 @@ fn finish(world: &mut (dyn Shell + 'static), mut recoveries: Vec<Recovery>, opti
         reached,
         properties,
         recoveries,
+        learned: Learned::default(),
         core: world.core().map(<[_]>::to_vec),
     }
 }

@@ -4,11 +4,7 @@ use sim::CHOICE_PREFIX;
 use sim::knobs::{Row, Scope, TABLE};
 
 fn heading(row: &Row) -> &'static str {
-    match row.scope {
-        Scope::Recorded => "Recorded knobs",
-        _ if row.name.starts_with(CHOICE_PREFIX) => "Choices of Linux",
-        _ => "Settings",
-    }
+    if row.name.starts_with(CHOICE_PREFIX) { "Choices of Linux" } else { "Settings" }
 }
 
 fn line(Row { name, meaning, scope, off, .. }: &Row) -> String {
@@ -16,7 +12,6 @@ fn line(Row { name, meaning, scope, off, .. }: &Row) -> String {
         Scope::Every => format!("| `{name}` |{meaning} | {off} | all |\n"),
         Scope::Free => format!("| `{name}` |{meaning} | {off} | any |\n"),
         Scope::Declared => format!("| `{name}` |{meaning} | {off} | declared |\n"),
-        Scope::Recorded => format!("| `{name}*` |{meaning} | | any |\n"),
     }
 }
 

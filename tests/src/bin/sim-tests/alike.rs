@@ -20,8 +20,8 @@ static RUNS: AtomicU64 = AtomicU64::new(0);
 
 pub(super) fn main() -> ExitCode {
     let scenario = campaign::scenario::<Sleeper>("alike").nodes(2..=2).faults(Faults::none()).safety(LENGTH..=LENGTH);
-    let prefix = if variable("EXECUTABLES").is_some() { sim::FINGERPRINT_PREFIX } else { "" };
-    let scenario = scenario.knob(&format!("{prefix}server"), 1..=1).checker("linearizability", Reader::default());
+    let scenario =
+        scenario.with_executables(variable("EXECUTABLES").is_some()).checker("linearizability", Reader::default());
     campaign::cli::main("alike", &[scenario.build()], env::args_os().skip(1))
 }
 

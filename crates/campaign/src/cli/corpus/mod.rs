@@ -8,7 +8,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-use sim::{FINGERPRINT_PREFIX, Size, Time};
+use sim::{Size, Time};
 
 use super::args::Ignored;
 use super::replay::ignoring;
@@ -52,16 +52,16 @@ impl Context<'_> {
     pub(super) fn unclaimed_by(&self, names: &[String]) -> CommandResult {
         let mut unclaimed: BTreeMap<PathBuf, (u64, bool)> = BTreeMap::new();
         for path in corpus::list_all(&self.place.corpus).map_err(|error| self.describe_error("", &error))? {
-            let case = corpus::read(&path).ok().map(|stored| stored.case);
+            let stored = corpus::read(&path).ok();
             // `corpus check` without a scenario file runs such a case.
-            if case.as_ref().is_some_and(|case| case.scenario == "tests" && TestId::of_case(case).is_some()) {
+            if stored.as_ref().is_some_and(|it| it.case.scenario == "tests" && TestId::of_case(&it.case).is_some()) {
                 continue;
             }
             let directory = path.parent().unwrap_or(&self.place.corpus);
             let (cases, is_of_rust) = unclaimed.entry(directory.to_owned()).or_default();
             *cases += 1;
             // A scenario file runs executables, so its cases have their fingerprints.
-            *is_of_rust |= case.is_some_and(|case| !case.knobs.keys().any(|name| name.starts_with(FINGERPRINT_PREFIX)));
+            *is_of_rust |= stored.is_some_and(|stored| stored.files.versions.is_empty());
         }
         let mut exit = Exit::Clean;
         for (directory, (cases, is_of_rust)) in unclaimed {

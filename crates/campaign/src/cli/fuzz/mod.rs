@@ -157,7 +157,7 @@ impl Context<'_> {
         let coverage = measuring.map(|finish| finish());
         let days = selected.iter().flat_map(|scenario| match seeds {
             Seeds::Merged(shards) => shards.days(scenario.name()),
-            Seeds::All | Seeds::Shard => date::as_knob(scenario.spec()).into_iter().map(|(_, date_s)| date_s).collect(),
+            Seeds::All | Seeds::Shard => date::today_of(scenario.spec()).into_iter().collect(),
         });
         let days = days.collect();
         Ok(Fuzzed { context: self, selected, definition, time, handling, is_shard, days, pipeline, findings, coverage }

@@ -3,7 +3,7 @@
 //! | output | answer |
 //! |---|---|
 //! | `seed N`: a seed begins | |
-//! | `learned`, with executables; the first process adds a line with its learned knobs | to the second process: that line |
+//! | `learned`, with executables; the first process adds a line with what it has learned | to the second process: that line |
 //! | `block COUNT HASH` | `go`, or `show` |
 //! | after `show`: a line for each record, then `shown` | |
 //! | `ended EVENTS DIGEST …`: the result of the run | |
@@ -12,7 +12,7 @@
 use std::hash::{Hash, Hasher};
 use std::io::{self, BufRead, Write};
 
-use sim::{ContentHasher, Expansion, Outcome, Record, Seed, Time};
+use sim::{ContentHasher, Expansion, Learned, Outcome, Record, Seed, Time};
 
 use super::BLOCK;
 use crate::cli::args::{TwinSeeds, WhichSeeds};
@@ -43,7 +43,7 @@ impl Context<'_> {
         end_with_parent();
         let scenario = self.scenario(&arguments.scenario)?;
         let runs = Runs { scenario, watchdog: &self.watchdog };
-        let learns = scenario.spec().has_executables();
+        let learns = scenario.spec().has_executables;
         let cases = seeds(&arguments.which, scenario.spec())?
             .into_iter()
             .map(|seed| scenario.spec().expand(seed, &Expansion::default()));
@@ -68,7 +68,7 @@ impl Context<'_> {
                     outcome
                 })
             } else {
-                case.knobs.extend(learns.then(receive_learned).unwrap_or_default());
+                case.learned.extend(&learns.then(receive_learned).unwrap_or_default());
                 runs.run_traced(&case, &mut add)
             };
             let outcome = outcome.map_err(|error| format!("{}  seed {seed}: {error}", scenario.name()))?;
@@ -89,10 +89,10 @@ fn seeds(which: &WhichSeeds, spec: &sim::Spec) -> Result<Vec<Seed>, String> {
 }
 
 fn send_learned(outcome: &Outcome) {
-    println!("learned\n{}", serde_json::json!(Vec::from_iter(outcome.learned_knobs())));
+    println!("learned\n{}", serde_json::json!(outcome.learned));
 }
 
-fn receive_learned() -> Vec<(String, u64)> {
+fn receive_learned() -> Learned {
     println!("learned");
     let line = io::stdin().lines().next().and_then(Result::ok);
     line.and_then(|line| serde_json::from_str(&line).ok()).unwrap_or_default()

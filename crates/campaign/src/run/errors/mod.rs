@@ -18,16 +18,15 @@ use serde::{Deserialize, Serialize};
 use sim::{End, Finding, NodeId, Outcome, ServerCauses, ServiceError, Time};
 
 pub use self::connections::OpenConnection;
-pub use self::rhythms::{DependencyRequest, RequestId, RequestTimings};
+pub use self::rhythms::{DependencyRequest, RequestTimings};
 pub(crate) use self::routes::JudgedWrites;
 #[cfg(feature = "cli")]
 pub(crate) use self::routes::RouteCell;
-pub use self::routes::{Examination, OperationNews, Reaction, Route, RouteEntry, RouteTally};
+pub use self::routes::{OperationNews, Reaction, Route, RouteEntry, RouteTally};
 pub use self::tally::{Excuse, TestTally};
 pub(crate) use self::verdict::BaselineErrors;
 pub(super) use self::verdict::doubt_spin;
 pub use self::verdict::{IncidentRules, first_fault, without_faults};
-use crate::diagnosis::AwaitedIncident;
 use crate::run::flaky::TestNews;
 use crate::sorting::sort_by_key;
 pub use crate::triage::INCIDENT_FAILURE;
@@ -339,9 +338,9 @@ impl RunErrors {
     }
 
     /// Adds the causes of its violation to the outcome of this run, which was to end at `incident`.
-    pub(super) fn add_causes(&self, outcome: &mut Outcome, first_fault: Time, incident: Option<AwaitedIncident>) {
+    pub(super) fn add_causes(&self, outcome: &mut Outcome, first_fault: Time, incident: Option<u64>) {
         if let End::Failed(finding) = &mut outcome.end {
-            finding.causes = Some(self.causes(finding, first_fault, incident.map(|it| it.key)));
+            finding.causes = Some(self.causes(finding, first_fault, incident));
         }
     }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use sim::{NodeId, Time, content_hash};
+use sim::{RequestId, Time, content_hash};
 
 /// A program with more different requests sends random names.
 const RHYTHMS_MAX: usize = 1_024;
@@ -14,10 +14,6 @@ const REQUESTS_MIN: u32 = 3;
 
 /// With a single late request in the control run, the period may exceed the whole wait.
 const LATE_MIN: u32 = 2;
-
-/// One kind of request of one node: the value of the knob [`PERIODIC_REQUEST`](sim::knobs::PERIODIC_REQUEST).
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct RequestId(pub u64);
 
 /// A request of an application to a dependency.
 pub struct DependencyRequest<'a> {
@@ -55,23 +51,6 @@ struct RequestTiming {
     /// The numbers of the requests that no caller has caused, and of those after `late_from`.
     unprompted: u32,
     late: u32,
-}
-
-impl RequestId {
-    /// Takes the sender, and the object of the request's point.
-    pub fn new(node: NodeId, object: &str) -> RequestId {
-        RequestId(u64::from(node.number()) << 32 | content_hash(object) >> 32)
-    }
-
-    /// Whether two nodes make the same request.
-    pub(crate) fn is_like(self, other: RequestId) -> bool {
-        self.0 as u32 == other.0 as u32
-    }
-
-    /// The sender.
-    pub fn node(self) -> NodeId {
-        NodeId::node(((self.0 >> 32) as u16).clamp(1, NodeId::NUMBER_MAX))
-    }
 }
 
 impl RequestTimings {
@@ -135,6 +114,8 @@ impl RequestTimings {
 
 #[cfg(test)]
 mod tests {
+    use sim::NodeId;
+
     use super::*;
 
     fn id(node: u16) -> RequestId {

@@ -3,22 +3,12 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use sim::Case;
-use sim::knobs::EXAMINE;
+use sim::Examination;
 
 use super::IncidentKind;
 
 /// A path can have random words. The lowest entries are kept, so that the order of the runs does not matter.
 const ENTRIES_MAX: usize = 16_384;
-
-/// The further runs that a variant can ask for. Each has its value of the knob [`EXAMINE`].
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Examination {
-    /// They compare the disturbed operation with the same one without the fault.
-    Operation = 1,
-    /// They repeat the fault, and look for a leak.
-    Leak = 2,
-}
 
 /// What one run tells about the operation that its only fault has disturbed.
 #[derive(Clone, Default, Debug)]
@@ -93,15 +83,6 @@ pub(crate) struct RouteCell {
     not_judged: u64,
     /// By the kind of incident.
     findings: BTreeMap<String, u64>,
-}
-
-impl Examination {
-    /// Returns the one that a case asks for.
-    pub fn of_case(case: &Case) -> Option<Examination> {
-        [Examination::Operation, Examination::Leak]
-            .into_iter()
-            .find(|it| case.knobs.get(EXAMINE) == Some(&(*it as u64)))
-    }
 }
 
 impl RouteTally {

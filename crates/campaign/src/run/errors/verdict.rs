@@ -3,12 +3,10 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use sim::knobs::PERIODIC_REQUEST;
 use sim::labels::STARVATIONS;
 use sim::{Case, End, FaultKind, ItemOutcome, Network, Outcome, RunOptions, Spec, Time, is_disturbance};
 
 use super::{IncidentKind, RunErrors, ServerError};
-use crate::diagnosis::AwaitedIncident;
 use crate::run::{RunError, Runs};
 use crate::scenario::Scenario;
 
@@ -93,7 +91,7 @@ impl Runs<'_> {
     /// Returns the errors of a case without its faults. That run lasts at least until this time of the plan, for the timers of a server.
     pub(crate) fn usual_errors(&self, case: &Case, until: Time) -> Result<BaselineErrors, RunError> {
         let mut calm = without_faults(self.scenario.spec(), case);
-        calm.knobs.remove(PERIODIC_REQUEST);
+        calm.mode.awaited_request = None;
         calm.plan.heal.at_ns = calm.plan.heal.at_ns.max(until);
         let (_, errors) = self.run_watched(&calm, RunOptions::default(), None, &|_| {})?;
         Ok(errors.to_usual())
@@ -119,14 +117,13 @@ impl Runs<'_> {
         let usual = if until == Time::ZERO { BaselineErrors::default() } else { self.usual_errors(&case, until)? };
         // `due` also has the incidents that exits stand for.
         let Some(error) = due.iter().find(|error| usual.news(error) == Some(error)) else { return Ok(passed) };
-        AwaitedIncident::set(&mut case, error.key);
+        case.learned.incident = Some(error.key);
         let (mut failed, mut until_incident) = self.run_watched(&case, RunOptions::default(), None, &|_| {})?;
         // Only the whole run has judged the routes and the tests.
         (until_incident.operation, until_incident.tests) = (errors.operation.clone(), errors.tests.clone());
-        // The stored case gets these knobs, so each further run of it ends at the incident by itself.
-        let learned = outcome.reached.iter().filter(|(name, _)| name.starts_with(sim::LEARNED_PREFIX));
-        failed.reached.extend(learned.map(|(name, value)| (*name, *value)));
-        AwaitedIncident::teach(&mut failed, error.key);
+        // The stored case gets what both runs have learned, so each further run of it ends at the incident by itself.
+        failed.learned.extend(&outcome.learned);
+        failed.learned.incident = Some(error.key);
         Ok((failed, until_incident))
     }
 }
@@ -134,7 +131,7 @@ impl Runs<'_> {
 /// Takes the verdict from a run that a spin loop has ended, unless its case is that of this incident.
 pub(in crate::run) fn doubt_spin(case: &Case, outcome: &mut Outcome) {
     if let Some(violation) = outcome.violation().filter(|it| it.signature == IncidentKind::Spin.signature())
-        && AwaitedIncident::of_case(case).is_none()
+        && case.learned.incident.is_none()
     {
         outcome.end = End::Undecided(violation.message());
     }
@@ -171,6 +168,6 @@ pub fn without_faults(spec: &Spec, case: &Case) -> Case {
     };
     case.disks.delay_ppm = 0;
     case.settings.forbid_starvation();
-    AwaitedIncident::clear(&mut case);
+    case.learned.incident = None;
     case
 }

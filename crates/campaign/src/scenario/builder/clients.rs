@@ -5,8 +5,8 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use sim::protocol::{CallChecks, Calling, Either, FinalCallCount, FinalCalls, FirstNumbers, ProtocolSpec};
-use sim::{Caller, Checker, Checks, Evaluated, LivenessProperty, PlainProtocol, Process, RunContext, Survival};
+use sim::protocol::{CallChecks, Calling, Either, FinalCallCount, FinalCalls, FirstNumbers};
+use sim::{Caller, Checker, Checks, Evaluated, LivenessProperty, PlainProtocol, Process, RunContext, Spec, Survival};
 
 use super::Builder;
 
@@ -126,15 +126,15 @@ impl Clients {
     }
 
     /// Adds what runs need to the context, and returns the properties of the callers.
-    pub(super) fn install(mut self, protocol: &ProtocolSpec, context: &mut RunContext) -> Vec<Evaluated> {
-        let kinds = || self.kinds.iter().zip(protocol.kinds().map(|(_, numbers)| numbers));
+    pub(super) fn install(mut self, spec: &Spec, context: &mut RunContext) -> Vec<Evaluated> {
+        let kinds = || self.kinds.iter().zip(spec.client_numbers().map(|(_, numbers)| numbers));
         context
             .insert(Arc::new(FirstNumbers(kinds().map(|(kind, numbers)| (kind.process, *numbers.start())).collect())));
         if let Some((count, bound)) = self.final_calls {
             let callers = kinds().filter(|(kind, _)| kind.calls.is_some()).map(|(_, numbers)| numbers);
             self.checks.add(LivenessProperty::new("final_calls", bound, FinalCalls::new(count, callers.collect())));
             context.insert(Arc::new(FinalCallCount(count)));
-        } else if !protocol.is_scripted {
+        } else if !spec.is_scripted {
             context.insert(Arc::new(FinalCallCount(DEFAULT_FINAL_CALLS)));
         }
         let mut properties = Vec::new();

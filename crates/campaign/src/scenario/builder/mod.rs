@@ -205,6 +205,11 @@ where
         self.knob(CRASH_MODEL, model.to_knob()..=model.to_knob())
     }
 
+    /// Sets whether the scenario [runs executables](Spec::has_executables).
+    pub fn with_executables(self, has_executables: bool) -> Self {
+        self.specified(|spec| spec.has_executables = has_executables)
+    }
+
     fn with_knob(self, knob: Knob) -> Self {
         self.specified(|spec| match spec.knobs.iter_mut().find(|known| known.name == knob.name) {
             Some(known) => *known = knob,

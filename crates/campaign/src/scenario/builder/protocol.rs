@@ -4,7 +4,7 @@ use std::fmt::Debug;
 use std::sync::Arc;
 
 use sim::labels::{RECOVERY, SCRIPT, is_reserved};
-use sim::protocol::{Configs, Explicit, ProtocolSpec, ScriptFn, set_protocol_spec};
+use sim::protocol::{Configs, Explicit, ScriptFn};
 use sim::{
     AwaitedClients, CHOICE_PREFIX, Checks, Describer, Expansion, FaultClass, FaultKind, Faults, Process, RunContext,
     Script, Spec, Survival, has_crash_models, is_hosted, knobs, with_random_arrangement,
@@ -189,12 +189,10 @@ impl ProtocolTest {
 
     /// Adds the settings to the `Spec` and the context. Returns the names of the properties that they bring.
     pub(super) fn install(self, spec: &mut Spec, context: &mut RunContext) -> Vec<&'static str> {
-        let protocol = ProtocolSpec {
-            is_scripted: self.script.is_some(),
-            client_kinds: self.clients.counts(),
-            has_client_clock_faults: self.has_client_clock_faults == Some(true),
-            drift_max_ppm: self.drift_max_ppm,
-        };
+        spec.is_scripted = self.script.is_some();
+        spec.client_kinds = self.clients.counts();
+        spec.has_client_clock_faults = self.has_client_clock_faults == Some(true);
+        spec.drift_max_ppm = self.drift_max_ppm;
         if !is_hosted(spec) {
             context.insert(Arc::new(Explicit {
                 operations: self.has(Method::Operations),
@@ -204,7 +202,7 @@ impl ProtocolTest {
         }
         context.insert(Arc::new(self.configs));
         self.describer.into_iter().for_each(|describer| context.insert(Arc::new(describer)));
-        let mut names: Vec<_> = self.clients.install(&protocol, context).iter().map(|it| it.property).collect();
+        let mut names: Vec<_> = self.clients.install(spec, context).iter().map(|it| it.property).collect();
         if let Some(script) = self.script {
             context.insert(Arc::new(script));
             names.push(SCRIPT);
@@ -212,7 +210,6 @@ impl ProtocolTest {
             context.insert(Arc::new(AwaitedClients { is_excused: |_, _| false }));
             names.push(RECOVERY);
         }
-        set_protocol_spec(spec, protocol);
         names
     }
 
@@ -227,7 +224,5 @@ impl ProtocolTest {
 
 /// An adapter may declare choices of its own.
 fn is_unknown_knob(name: &str) -> bool {
-    let is_known =
-        |row: &knobs::Row| row.name == name || row.scope == knobs::Scope::Recorded && name.starts_with(row.name);
-    is_reserved(name) && !name.starts_with(CHOICE_PREFIX) && !knobs::TABLE.iter().any(is_known)
+    is_reserved(name) && !name.starts_with(CHOICE_PREFIX) && knobs::TABLE.iter().all(|row| row.name != name)
 }

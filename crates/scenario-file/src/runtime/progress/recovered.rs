@@ -10,7 +10,6 @@ use programs::host::shared::SharedVolumes;
 use programs::record::is_sentence;
 use programs::supervision::startup::StartupProgress;
 use programs::vocabulary::Vocabulary;
-use sim::knobs::PERIODIC_REQUEST;
 use sim::{
     Case, Event, Fact, Liveness, OPERATOR_FACT, Observed, Operator, PlanEvent, ProcessEvent, RunContext, RunState,
     WarmUp,
@@ -83,7 +82,7 @@ impl RecoveryProperty {
 
 impl Liveness<Vocabulary> for RecoveryProperty {
     fn begin(&mut self, case: &Case) {
-        self.wait = case.knobs.get(PERIODIC_REQUEST).map(|_| PeriodicRequestWait::default());
+        self.wait = case.mode.awaited_request.map(|_| PeriodicRequestWait::default());
         let machine = |load| ClientState::new(case, load);
         let ScenarioDescription { nodes, setup, turn_rules, .. } = &*self.description;
         *self.progress.lock() = RunProgress {

@@ -3,6 +3,8 @@
 mod action;
 mod dependency;
 mod item;
+mod learned;
+mod mode;
 mod plan;
 mod settings;
 mod when;
@@ -15,6 +17,8 @@ pub use self::action::{Action, MemberStep, VersionStep};
 pub use self::dependency::{DependencyFault, DependencyFaults, READ_TIMEOUT_MAX};
 pub(crate) use self::item::Aim;
 pub use self::item::Item;
+pub use self::learned::{Learned, SpinLoop};
+pub use self::mode::{Attack, Delay, DelayAmount, Examination, Mode, RequestId};
 pub use self::plan::Plan;
 pub use self::settings::Settings;
 pub use self::when::{Cue, Moment, Trigger, When};
@@ -37,6 +41,10 @@ pub struct Case {
     pub salts: Salts,
     /// The rules under which it runs.
     pub settings: Settings,
+    /// How Squall has derived it from the case of its seed.
+    pub mode: Mode,
+    /// What earlier runs have found out.
+    pub learned: Learned,
     /// The numbers that its seed has drawn from ranges. The names of the harness's own knobs begin with `sim.`.
     pub knobs: BTreeMap<String, u64>,
     /// The nodes.
@@ -71,6 +79,8 @@ impl Case {
             seed,
             salts: Salts::new(),
             settings: Settings::default(),
+            mode: Mode::default(),
+            learned: Learned::default(),
             knobs: BTreeMap::new(),
             nodes: Vec::new(),
             network: Network::calm(0..=0),

@@ -12,7 +12,7 @@ const STEADY_PPM: u32 = PPM / 3;
 impl Draw<'_> {
     /// Leaves the plan as it is, unless the scenario has asked for these faults.
     pub(super) fn add_clock_faults(&self, plan: &mut Plan, nodes: &[NodeId], clients: &[NodeId]) {
-        let clients = if self.spec.faults.protocol.has_client_clock_faults { clients } else { &[] };
+        let clients = if self.spec.has_client_clock_faults { clients } else { &[] };
         let mut added = self.steady_drifts(nodes, clients);
         added.extend(self.client_clock_faults(clients, plan.heal.at_ns.as_nanos()));
         let position = plan.items.partition_point(|item| item.id < *ids::STEADY_DRIFTS.start());
@@ -22,7 +22,7 @@ impl Draw<'_> {
 
     /// Lets each clock drift until the heal, as real ones do. Short drifts of two clocks seldom overlap for a whole timeout.
     fn steady_drifts(&self, nodes: &[NodeId], clients: &[NodeId]) -> Vec<Item> {
-        let is_on = self.spec.faults.protocol.drift_max_ppm.is_some()
+        let is_on = self.spec.drift_max_ppm.is_some()
             && self.spec.allows(FaultKind::ClockRate, self.expansion)
             && self.stream("clocks", "steady").chance(STEADY_PPM);
         let drift = |(id, process): (u32, &NodeId)| {
@@ -52,7 +52,7 @@ impl Draw<'_> {
     /// Draws the size of each drift within the bound. Most get the bound itself, because a margin that is slightly too small
     /// fails only if two clocks are at opposite limits.
     fn bound_drift(&self, items: &mut [Item]) {
-        let Some(max_ppm) = self.spec.faults.protocol.drift_max_ppm else { return };
+        let Some(max_ppm) = self.spec.drift_max_ppm else { return };
         for item in items.iter_mut().filter(|item| item.kind() == Some(FaultKind::ClockRate)) {
             let mut stream = self.stream("drift", &item.id.to_string());
             let size =

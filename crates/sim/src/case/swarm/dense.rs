@@ -8,11 +8,11 @@ use std::ops::RangeInclusive;
 
 use super::targets::{between, side};
 use super::{Draw, MICROSECOND, MILLISECOND, SECOND};
-use crate::case::model::{Case, Cue, Item, Moment, Trigger, When};
+use crate::case::ids;
+use crate::case::model::{Attack, Case, Cue, Item, Moment, Trigger, When};
 use crate::case::parts::{Fault, FaultKind, Point, Target};
 use crate::case::spec::{Expansion, Spec, is_hosted};
 use crate::case::stream::Stream;
-use crate::case::{ids, knobs};
 use crate::vocabulary::{NodeId, PPM, Seed, Time};
 
 /// The smallest cluster whose majorities differ. In a larger one, more faults must coincide to overcome a majority.
@@ -32,16 +32,6 @@ const RESTARTS: RangeInclusive<u64> = 32..=64;
 /// The node returns before its peers give up on it, and the survival budget is free for the next restart.
 const DOWN_NS: RangeInclusive<u64> = 100 * MICROSECOND..=20 * MILLISECOND;
 
-/// What a dense variant has much of. The number is the value of its knob.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum Attack {
-    /// Link faults and restarts.
-    #[default]
-    Faults = 1,
-    /// Messages that are held back.
-    Reordering = 2,
-}
-
 impl Attack {
     const ALL: [Attack; 2] = [Attack::Faults, Attack::Reordering];
 
@@ -54,11 +44,6 @@ impl Attack {
             Attack::Reordering => kinds.contains(&FaultKind::Reordering) || kinds.contains(&FaultKind::Delay),
         };
         Attack::ALL.into_iter().filter(is_allowed).collect()
-    }
-
-    /// Returns the attack of a dense variant, or of a case that was shrunk from one.
-    pub fn of(case: &Case) -> Option<Attack> {
-        Attack::ALL.into_iter().find(|attack| case.knobs.get(knobs::DENSE) == Some(&(*attack as u64)))
     }
 }
 
@@ -76,13 +61,13 @@ pub struct Cues {
 /// Expands a seed to its dense variant.
 pub fn variant(spec: &Spec, seed: Seed, expansion: &Expansion, cues: &Cues) -> Case {
     let mut case = spec.expand_with(seed, expansion, Some(cues));
-    case.knobs.insert(knobs::DENSE.into(), cues.attack as u64);
+    case.mode.dense = Some(cues.attack);
     case
 }
 
 /// Whether a case is a dense variant, or was shrunk from one.
 pub fn is_dense(case: &Case) -> bool {
-    Attack::of(case).is_some()
+    case.mode.dense.is_some()
 }
 
 pub(super) fn cluster_sizes(spec: &Spec, seed: Seed, attack: Attack) -> RangeInclusive<u16> {

@@ -44,13 +44,13 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use self::aimed::Setting;
-use self::dense::{Attack, Cues};
+use self::dense::Cues;
 use self::restarts::limit_restarts;
 use self::timeline::Timeline;
 use crate::case::boot_seed;
 use crate::case::ids;
 use crate::case::knobs::{SERVICE_NS, SYNC_NS, THREAD_SCHEDULE, UNSYNCED_KEPT_PPM, VERSIONS_BEHIND, is_choice};
-use crate::case::model::{Action, Case, Item, Plan, Settings};
+use crate::case::model::{Action, Attack, Case, Item, Plan, Settings};
 use crate::case::parts::{ClientLoad, Disks, Family, Fault, FaultKind, Heal, Network, ThreadSchedule, Workload};
 use crate::case::spec::{Expansion, Knob, Scale, Spec};
 use crate::case::stream::Stream;
@@ -189,14 +189,14 @@ fn members(seed: Seed, entity: &str, count: &RangeInclusive<u16>, name: fn(u16) 
 }
 
 fn clients(spec: &Spec, seed: Seed, count: &RangeInclusive<u16>) -> Vec<NodeId> {
-    if spec.faults.protocol.client_kinds.len() < 2 {
+    if spec.client_kinds.len() < 2 {
         return members(seed, "clients", count, NodeId::client);
     }
     let of_kind = |(count, numbers): (_, RangeInclusive<u16>)| {
         let drawn = members(seed, &format!("clients from {}", numbers.start()), count, NodeId::client);
         numbers.take(drawn.len()).map(NodeId::client)
     };
-    spec.faults.protocol.kinds().flat_map(of_kind).collect()
+    spec.client_numbers().flat_map(of_kind).collect()
 }
 
 struct Draw<'a> {

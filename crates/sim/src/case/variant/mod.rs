@@ -11,8 +11,8 @@ use self::load::{renew_load, thin_load};
 pub use self::strike::Strike;
 use self::strike::{AFTER, BEFORE, Blow, Length};
 use super::ids;
-use super::knobs::{BRIEF, BULK_BYTES, CALM, OPERATION_MIX, PERIODIC_REQUEST, SUITE_MS, VERSIONS_BEHIND};
-use super::model::{Action, Case, Cue, DependencyFault, Item, Trigger, When};
+use super::knobs::{BULK_BYTES, OPERATION_MIX, SUITE_MS, VERSIONS_BEHIND};
+use super::model::{Action, Case, Cue, DependencyFault, Item, RequestId, Trigger, When};
 use super::operator::Site;
 use super::parts::{Fault, FaultKind, ItemOutcome, Point, Target};
 use super::point::Occurrence;
@@ -111,14 +111,9 @@ impl Sweeps {
 /// Whether a case is a dense variant or has a fault that the sweep has added, so that its seed does not expand to it.
 pub fn is_variant(case: &Case) -> bool {
     is_dense(case)
-        || is_calm(case)
-        || case.knobs.contains_key(PERIODIC_REQUEST)
+        || case.mode.is_calm
+        || case.mode.awaited_request.is_some()
         || case.plan.items.iter().any(|item| is_swept(item) || ids::SEQUELS.contains(&item.id))
-}
-
-/// Whether a case is a calm run, or a variant of one.
-pub fn is_calm(case: &Case) -> bool {
-    case.knobs.get(CALM) == Some(&1)
 }
 
 /// Gives a case without faults little load, and a length that reveals slow timers, as far as its scenario allows that.
@@ -137,7 +132,7 @@ pub fn make_calm(spec: &Spec, case: &mut Case) {
     }
     let heal = case.plan.heal.at_ns;
     case.workload.clients.iter_mut().for_each(|load| thin_load(load, &(Time::ZERO..Time::MAX), heal));
-    case.knobs.insert(CALM.to_owned(), 1);
+    case.mode.is_calm = true;
     // The first round must see each kind of operation, and must stay cheap.
     for name in [OPERATION_MIX, BULK_BYTES] {
         case.knobs.get_mut(name).into_iter().for_each(|value| *value = 0);
@@ -192,18 +187,18 @@ impl Base {
         Base { case, items }
     }
 
-    /// Returns its case with a wait for a [periodic request](PERIODIC_REQUEST), if that wait [proves anything](demands_periodic_requests).
-    pub fn awaiting(&self, spec: &Spec, request: u64) -> Option<Case> {
+    /// Returns its case with a wait for a periodic request, if that wait [proves anything](demands_periodic_requests).
+    pub fn awaiting(&self, spec: &Spec, request: RequestId) -> Option<Case> {
         let mut case = self.case.clone();
-        case.knobs.remove(BRIEF);
-        case.knobs.insert(PERIODIC_REQUEST.to_owned(), request);
+        case.mode.is_brief = false;
+        case.mode.awaited_request = Some(request);
         case.plan.heal.core = Some(case.nodes.clone());
         demands_periodic_requests(spec, &case).then_some(case)
     }
 
     /// Whether it is the calm run of a scenario file. Only a variant of that has an operation with exactly one fault.
     pub fn is_calm_run_of_file(&self, spec: &Spec) -> bool {
-        is_calm(&self.case) && self.items.is_empty() && plans(spec).moves_heal
+        self.case.mode.is_calm && self.items.is_empty() && plans(spec).moves_heal
     }
 
     /// Whether its faults begin with the first boot.

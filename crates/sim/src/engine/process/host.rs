@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use super::flag::Flag;
 use super::journal::Journal;
-use crate::case::model::{DependencyFault, Settings};
+use crate::case::model::{Case, DependencyFault};
 use crate::case::operator::{Membership, Task};
 use crate::case::parts::ClientLoad;
 use crate::case::point::FaultPlace;
@@ -247,7 +247,7 @@ pub(crate) struct Cluster {
     pub(crate) later_mixer: Option<Box<Mixer>>,
     pub(crate) nodes: Vec<NodeId>,
     pub(crate) clients: Vec<NodeId>,
-    pub(crate) settings: Settings,
+    pub(crate) case: Arc<Case>,
     pub(crate) knobs: ByName<String, u64>,
     /// The moment from which the times of the plan count. During the warm-up there is none, and the heal is at the end of time.
     pub(crate) origin: Option<Time>,

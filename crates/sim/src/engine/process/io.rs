@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use super::effects::{Effect, Effects, Rare};
 use super::host::{Cluster, HostState};
-use crate::case::knobs::is_learned;
-use crate::case::model::Settings;
+use crate::case::model::Case;
 use crate::engine::clock::Clock;
 use crate::engine::disk::Condition;
 use crate::engine::flight::Flights;
@@ -115,9 +114,9 @@ impl<P: Protocol> Io<'_, P> {
         self.cluster.heal_at.as_duration().saturating_sub(self.clock.1.as_duration())
     }
 
-    /// The rules under which the case runs.
-    pub fn settings(&self) -> &Settings {
-        &self.cluster.settings
+    /// The case of this run. It is for the hosts of programs: a real node cannot know it.
+    pub fn case(&self) -> &Case {
+        &self.cluster.case
     }
 
     /// The value of one of the scenario's knobs.
@@ -135,12 +134,6 @@ impl<P: Protocol> Io<'_, P> {
     /// The value of a knob, or none if the scenario does not declare it.
     pub fn find_knob(&self, name: &str) -> Option<u64> {
         self.cluster.knobs.get(name).copied()
-    }
-
-    /// The [learned](crate::repeat_with_knob) knobs of the case, sorted by their names. These include the prefix.
-    pub fn learned_knobs(&self) -> impl Iterator<Item = (&str, u64)> {
-        let knobs = self.cluster.knobs.entries().iter();
-        knobs.filter(|(name, _)| is_learned(name)).map(|(name, value)| (name.as_str(), *value))
     }
 
     /// A knob in milliseconds, as a duration.

@@ -145,6 +145,7 @@ pub(crate) struct State {
     disk_chances: DiskChances,
     limits: Limits,
     faults: Faults,
+    is_scripted: bool,
     items: Vec<ItemState>,
     /// The number of items in the case. Those of a script follow them.
     planned_count: usize,

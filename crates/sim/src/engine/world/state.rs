@@ -10,7 +10,7 @@ use super::disk::DiskChances;
 use super::lines::Lines;
 use super::strike::ItemState;
 use super::{Due, Host, Input, Pending, Phase, PlainEvent, Queued, Slot, State, Stuck, Waiting, Which};
-use crate::case::knobs::{DATE_S, FINISH_NS, PERIODIC_REQUEST};
+use crate::case::knobs::{DATE_S, FINISH_NS};
 use crate::case::model::{Case, Cue, Moment};
 use crate::case::operator::Membership;
 use crate::case::parts::{FaultKind, FaultKinds, Harm, ItemOutcome};
@@ -48,7 +48,7 @@ impl State {
             // A script needs the last step of each node too.
             inspection: context
                 .get()
-                .or_else(|| spec.faults.protocol.is_scripted.then(Arc::default))
+                .or_else(|| spec.is_scripted.then(Arc::default))
                 .map(|properties| Box::new(Inspection::new(properties))),
             call_checks: context.get_ref().cloned().unwrap_or_default(),
             queue: Queue::new(),
@@ -62,7 +62,7 @@ impl State {
                 mixer: Mixer::new(case.seed, &case.salts),
                 later_mixer: None,
                 nodes: case.nodes.clone(),
-                settings: case.settings,
+                case: Arc::clone(&case),
                 clients,
                 knobs: case.knobs.iter().map(|(name, value)| (name.clone(), *value)).collect(),
                 origin: None,
@@ -79,7 +79,7 @@ impl State {
                     matches!(item.when.cue(), Some(Cue::Line(_) | Cue::Moment(Moment::Answer | Moment::SyncedAnswer)))
                 }),
                 watches_points: point_log.is_some()
-                    || case.knobs.contains_key(PERIODIC_REQUEST)
+                    || case.mode.awaited_request.is_some()
                     || case.plan.items.iter().any(|item| item.point().is_some()),
                 point_log,
                 context,
@@ -93,6 +93,7 @@ impl State {
             },
             limits: spec.limits.scaled_for(&case),
             faults: spec.faults.clone(),
+            is_scripted: spec.is_scripted,
             items: case.plan.items.iter().map(|_| ItemState::default()).collect(),
             planned_count: case.plan.items.len(),
             unknown_receiver: None,

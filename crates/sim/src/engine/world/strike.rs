@@ -304,7 +304,7 @@ impl dyn Shell {
         let address = Address::new(0, 0, 0);
         let draw = self.cluster.mixer.decide(Domain::Heal, address);
         let core = match &self.case.plan.heal.core {
-            _ if self.faults.protocol.is_scripted => self.cluster.nodes.clone(),
+            _ if self.is_scripted => self.cluster.nodes.clone(),
             // After an edit or a fix, the members can differ from those that a stored core was chosen from.
             _ if !self.faults.operator.pools.is_empty() => {
                 self.with_changing_groups(self.heal_core(&self.damage(), draw))

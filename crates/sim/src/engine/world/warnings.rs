@@ -83,7 +83,7 @@ impl State {
         }
         let has_waited = self.observer.violation.is_none() && self.finish_by().is_some();
         // Without a script, such a call violates `recovery`. A script may have dropped its messages on purpose.
-        if has_waited && self.faults.protocol.is_scripted && clients().any(|client| client.actor.open_call.is_some()) {
+        if has_waited && self.is_scripted && clients().any(|client| client.actor.open_call.is_some()) {
             caveats.warn("a call never ended, so its caller made no further ones; let it retransmit or give up, or demand an end with `final_calls`");
         }
     }

@@ -107,9 +107,7 @@ impl Pass {
         let case = &best.case;
         match self {
             // A script keeps its operations, and has many.
-            Pass::Operations | Pass::Recent | Pass::Excerpt | Pass::Splices if spec.faults.protocol.is_scripted => {
-                Vec::new()
-            }
+            Pass::Operations | Pass::Recent | Pass::Excerpt | Pass::Splices if spec.is_scripted => Vec::new(),
             Pass::Idle => idle(best),
             Pass::Calm => vec![calm(case)],
             Pass::Choices => choices(best),
@@ -313,7 +311,7 @@ fn kinds(best: &Best) -> Vec<Edit> {
 /// Removes the last clients first, down to the minimum of each kind.
 fn clients(case: &Case, spec: &Spec) -> Vec<Edit> {
     let drop = |id: NodeId| {
-        let own = spec.faults.protocol.kinds().find(|(_, numbers)| numbers.contains(&id.number()));
+        let own = spec.client_numbers().find(|(_, numbers)| numbers.contains(&id.number()));
         let (count, kind) = own.unwrap_or((&spec.clients, 1..=u16::MAX));
         Edit::DropClient { id, kind, least: usize::from(*count.start()) }
     };
@@ -392,7 +390,7 @@ fn numbers(case: &Case, spec: &Spec) -> Vec<Edit> {
             let mut values = what.get(item).map(simpler).unwrap_or_default();
             // A rounder drift can be a larger one, which the system need not survive.
             let is_drift = matches!(what, ItemNumber::Size) && item.kind() == Some(FaultKind::ClockRate);
-            if let Some(max_ppm) = spec.faults.protocol.drift_max_ppm.filter(|_| is_drift) {
+            if let Some(max_ppm) = spec.drift_max_ppm.filter(|_| is_drift) {
                 values.retain(|value| *value <= max_ppm.into());
             }
             edits.extend(values.into_iter().map(|value| Edit::Number { item: item.id, what, value }));

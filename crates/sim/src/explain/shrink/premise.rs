@@ -9,7 +9,7 @@ use crate::case::knobs::SIGTERM_PPM;
 use crate::case::model::{Case, Item, Plan};
 use crate::case::parts::ItemOutcome;
 use crate::case::spec::{Expansion, Faults, Spec};
-use crate::case::swarm::dense::{self, Attack, Cues};
+use crate::case::swarm::dense::{self, Cues};
 use crate::engine::outcome::Outcome;
 use crate::vocabulary::{map_of, nanos};
 
@@ -35,7 +35,7 @@ impl Premise {
         let mut items = BTreeSet::new();
         if spec.has_own_arrangement() {
             // The id alone does not tell, because `--with`, branches and the shrinker take the next free one.
-            let fresh = match Attack::of(case) {
+            let fresh = match case.mode.dense {
                 Some(attack) => {
                     dense::variant(spec, case.seed, &Expansion::default(), &Cues { attack, ..Cues::default() })
                         .plan
@@ -49,7 +49,7 @@ impl Premise {
             items.extend(case.plan.items.iter().filter(is_arranged).map(|item| item.id));
         }
         let latency_max_ns = nanos(*spec.latency.end()).max(case.network.latency_max_ns);
-        let (is_scripted, has_graceful_stops) = (spec.faults.protocol.is_scripted, spec.faults.heal_delay().is_some());
+        let (is_scripted, has_graceful_stops) = (spec.is_scripted, spec.faults.heal_delay().is_some());
         Premise { items, is_scripted, has_graceful_stops, latency_max_ns }
     }
 

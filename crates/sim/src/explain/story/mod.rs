@@ -250,7 +250,7 @@ impl StoryTeller {
 /// Lets a story show all steps of a short run, or else those before the evidence. It omits no line only in the first case.
 pub fn with_inputs(teller: StoryTeller, spec: &Spec) -> StoryTeller {
     let system = match is_hosted(spec) {
-        _ if spec.has_executables() => System::Executables,
+        _ if spec.has_executables => System::Executables,
         true => System::Linked,
         false => System::StateMachines,
     };
