@@ -1,6 +1,6 @@
 //! What differs between test runners, and the reader of their output.
 //!
-//! Each runner has one [`RunnerFormat`]. A script may call several runners, so each line is offered to all of them.
+//! Each runner has one `RunnerFormat`. A script may call several runners, so each line is offered to all of them.
 //!
 //! | module | holds |
 //! |---|---|
