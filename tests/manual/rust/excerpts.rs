@@ -9,6 +9,7 @@ mod state_machines {
     use squall::oracle::messages::{Delivery, Messages, Messaging};
     use squall::oracle::versions::{BoundedStaleness, ReadYourWrites, Versioned};
     use squall::{AllReturn, Damage, Io, Limits, NodeId, Process, Protocol, Recoverable, Steady};
+    use squall::{Fault, Item, Target, Time};
 
     #[derive(Clone, Debug, Hash)]
     enum Fact {
@@ -51,6 +52,10 @@ mod state_machines {
             .finish_within(Duration::from_secs(30))
             .survival(AllReturn)
             .knob("sim.lasting_stalls", 1..=1)
+            .arrange(|case| {
+                let side = Target::Nodes(vec![NodeId::node(1)]);
+                case.plan.add(Item::at(Time::ZERO, Fault::Partition, side).outlasting_heal());
+            })
             .liveness("steady_elections", Duration::from_secs(60), Steady::new("elected", 0, |_| Duration::from_secs(5)))
             .limits(Limits { messages_in_flight: 10_000, ..Limits::default() });
     }
