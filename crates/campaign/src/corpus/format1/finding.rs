@@ -48,7 +48,7 @@ mod tests {
     use crate::corpus::{known, of_any_format};
     use crate::triage::{AcceptedCase, SuspectedFaults, TriggerClass};
 
-    /// Returns a released case with the mark, the knobs and the origin that `accept` of commit ff8a4bd4 adds to it.
+    /// Returns a released case with the mark, the knobs and the origin that `accept` adds in format 1.
     fn accepted(path: &str, knobs: &[(&str, u64)], found: Option<Value>) -> AcceptedCase {
         let text = std::fs::read(format!("{}/../../tests/released/{path}", env!("CARGO_MANIFEST_DIR")));
         let mut case: Value = serde_json::from_slice(&text.expect("a file of the repository")).expect("JSON");
