@@ -6,8 +6,8 @@ use std::mem;
 use serde::{Deserialize, Serialize};
 use sim::{Case, ItemOutcome, Outcome, Seed, Time, is_disturbance};
 
-use crate::run::StoredCase;
 use crate::run::errors::{BaselineErrors, IncidentRules, RouteTally, RunErrors, ServerError, TestTally, first_fault};
+use crate::run::{RealFiles, StoredCase};
 use crate::scenario::Scenario;
 use crate::sorting::sort_by_key;
 
@@ -83,7 +83,13 @@ impl Incidents {
             // A known failure can silence the quoted incident alone.
             let mut error = error.clone();
             error.stands_for.take_if(|quoted| IncidentRules::knows(scenario, quoted, outcome));
-            Seen { error, runs: 1, plan_time, plan, case: StoredCase { command: scenario.command(), ..case.into() } }
+            Seen {
+                error,
+                runs: 1,
+                plan_time,
+                plan,
+                case: StoredCase { command: scenario.command(), files: RealFiles::of(scenario), ..case.into() },
+            }
         };
         let first_fault = first_fault(scenario.spec(), case, outcome);
         let usual = errors.all().iter().filter(|error| error.incident.is_some() && error.time < first_fault);

@@ -10,6 +10,7 @@ use sim::{Case, Outcome};
 
 use super::stored::RealFiles;
 use super::{Runs, StoredCase};
+use crate::scenario::Scenario;
 
 /// The most files that a warning names.
 const NAMED_MAX: usize = 5;
@@ -61,6 +62,14 @@ impl RealInputs {
     }
 }
 
+impl RealFiles {
+    /// Returns those that each run of a scenario uses.
+    pub(crate) fn of(scenario: &Scenario) -> RealFiles {
+        let versions = scenario.constant::<RealInputs>().map(|real| real.versions.clone());
+        RealFiles { versions: versions.unwrap_or_default(), inputs: BTreeMap::new() }
+    }
+}
+
 impl Runs<'_> {
     /// Makes a run, and also returns the real files that it has used.
     pub(crate) fn recording_files<T>(&self, run: impl FnOnce() -> T) -> (T, RealFiles) {
@@ -69,7 +78,7 @@ impl Runs<'_> {
         let outcome = run();
         let names = (real.select)(READ.take().unwrap_or_default());
         let inputs = names.into_iter().map(|name| (name.clone(), (real.fingerprint)(&name))).collect();
-        (outcome, RealFiles { versions: real.versions.clone(), inputs })
+        (outcome, RealFiles { inputs, ..RealFiles::of(self.scenario) })
     }
 
     /// Prints a line if a case was stored with other executables, libraries or copied files.

@@ -228,7 +228,6 @@ impl From<Document> for StoredCase {
         (case.mode, case.learned) = (document.mode, document.learned);
         (case.unbounded, case.ignored_properties) = (document.unbounded, document.ignored_properties);
         let Document { expect, found, kept_message, swept_fault, shrunk, fired, reached, note, .. } = document;
-
         let Document { command, accepted_digest, command_hash, files, .. } = document;
         StoredCase {
             case,

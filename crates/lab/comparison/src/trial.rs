@@ -1,6 +1,6 @@
 //! One run: the cluster, its clients and its faults. All contenders get the same case, apart from their settings.
 
-use std::collections::{BTreeMap};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use sim::knobs::{SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM};

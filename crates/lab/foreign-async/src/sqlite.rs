@@ -23,7 +23,10 @@ use axum::routing::get;
 use rusqlite::{Connection, OptionalExtension};
 use squall_async::oracle::linearizability::model::map::{Action, Operation};
 use squall_async::oracle::linearizability::{Answer, Map, Output};
-use squall_async::{AllReturn, Case, Checks, Fault, Item, Plan, Program, ProgramContext, Scenario, Survival, Target, Time, Vocabulary, program, reached};
+use squall_async::{
+    AllReturn, Case, Checks, Fault, Item, Plan, Program, ProgramContext, Scenario, Survival, Target, Time, Vocabulary,
+    program, reached,
+};
 use tokio::net::TcpListener;
 use tokio::time::{sleep, timeout};
 
@@ -64,7 +67,11 @@ const FORGOTTEN: &str = "foreign-async::linearizability";
 fn end_during_syncs(case: &mut Case) {
     let heal_ms = case.plan.heal.at_ns.as_nanos() / 1_000_000;
     for (start_ms, id) in (0..heal_ms).step_by(500).zip((Plan::ARRANGED_IDS..).step_by(3)) {
-        let item = |id, after_ms, fault, lasts_ms: u64| Item::at(Time::from_nanos((start_ms + after_ms) * 1_000_000), fault, Target::Node(case.nodes[0])).lasting_ns(lasts_ms * 1_000_000).with_id(id);
+        let item = |id, after_ms, fault, lasts_ms: u64| {
+            Item::at(Time::from_nanos((start_ms + after_ms) * 1_000_000), fault, Target::Node(case.nodes[0]))
+                .lasting_ns(lasts_ms * 1_000_000)
+                .with_id(id)
+        };
         case.plan.items.extend([
             item(id, 0, Fault::DiskStall, 150),
             item(id + 1, 100, Fault::Stop, 1),

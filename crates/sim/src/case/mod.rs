@@ -7,10 +7,11 @@
 //! | `fit` | whether a case fits its scenario |
 //! | `spec`, `style`, `boot_seed` | what a scenario says about its seeds |
 //! | `operator`, `template`, `upgrades` | what it says about commands, members and versions |
-//! | `knobs`, `ids`, `size` | the knobs of the harness, the numbers of drawn items, and the largest case |
+//! | `size` | the largest case |
 //! | `point` | the moments at which a sweep strikes |
 //! | `shape` | what tells binary messages apart |
-//! | `model` | a case, its settings, and the items of its plan |
+//! | `model` | a case: its settings, its mode, what its runs have learned, and the items of its plan |
+//! | `knobs`, `labels`, `ids` | the names that the harness owns, and the numbers of drawn items |
 //! | `parts` | the faults, the network, the disks and the workload of a case |
 //! | `stream` | random words for the expansion |
 

@@ -1,10 +1,13 @@
 //! The workload on our engine, hosted like any other system: with digest, faults, facts and a checker.
 
-use std::collections::{BTreeMap};
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use sim::knobs::{SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM};
-use sim::{Case, Checker, Fact, Hex, Idle, Io, Judgement, Knob, Limits, Network, NodeId, Observed, Payload, Process, Property, Protocol, Refusal, Spec, StaticMajority, System, Time, World};
+use sim::{
+    Case, Checker, Fact, Hex, Idle, Io, Judgement, Knob, Limits, Network, NodeId, Observed, Payload, Process, Property,
+    Protocol, Refusal, Spec, StaticMajority, System, Time, World,
+};
 
 use super::workload::{self, Answer, Counts, Direction, Host, Packet, Runs, SCAN_EVERY_NS};
 

@@ -95,7 +95,15 @@ fn isolate_in_turn(case: &mut Case) {
     let seconds = case.plan.heal.at_ns.as_nanos() / 1_000_000_000;
     for (second, node) in (0..seconds).zip(case.nodes.iter().cycle()) {
         let other = case.nodes.iter().copied().filter(|other| other != node).collect();
-        case.plan.items.push(Item::at(Time::from_nanos(second * 1_000_000_000 + 500_000_000), Fault::PartialPartition, Target::Between { one: vec![*node], other }).lasting_ns(500_000_000).with_id(Plan::ARRANGED_IDS + second as u32));
+        case.plan.items.push(
+            Item::at(
+                Time::from_nanos(second * 1_000_000_000 + 500_000_000),
+                Fault::PartialPartition,
+                Target::Between { one: vec![*node], other },
+            )
+            .lasting_ns(500_000_000)
+            .with_id(Plan::ARRANGED_IDS + second as u32),
+        );
     }
 }
 
