@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use sim::{Event, Finding, NodeId, NodeState, ProcessEvent, Record, SMALL_CLUSTER_MAX, abridged_state};
+use sim::{Claim, Event, Finding, NodeId, NodeState, ProcessEvent, Record, SMALL_CLUSTER_MAX, abridged_state};
 
 /// The number of characters shown of a state.
 const STATE_WIDTH: usize = 400;
@@ -33,13 +33,12 @@ impl States {
         }
     }
 
-    /// Returns a line for each node that the explanation does not describe. In a large cluster, only those with evidence get one.
+    /// Returns a line for each node that the claim does not describe. In a large cluster, only those with evidence get one.
     pub(super) fn lines(&self, nodes: &[NodeId], violation: &Finding) -> Vec<String> {
         let has_evidence = |node| violation.node == Some(node) || violation.witnesses.iter().any(|it| it.node == node);
+        let is_described = |node| matches!(&violation.claim, Claim::OfStates { states, .. } if states.iter().any(|(own, _)| *own == node));
         let is_shown = |node: &&NodeId| {
-            !self.last.is_empty()
-                && (nodes.len() <= SMALL_CLUSTER_MAX || has_evidence(**node))
-                && !violation.message().contains(&format!("\n{node} is "))
+            !self.last.is_empty() && (nodes.len() <= SMALL_CLUSTER_MAX || has_evidence(**node)) && !is_described(**node)
         };
         let line = |node: &NodeId| {
             let state = self.last.get(node).map(|state| abridged_state(state, STATE_WIDTH).replace('\n', " "));

@@ -1,6 +1,6 @@
 //! The properties of callers.
 //!
-//! The protocol of an actor is released, and has no operations. So calls pass through the engine without their types, and have checks
+//! The protocol of an actor has no operations. So calls pass through the engine without their types, and have checks
 //! of their own, which restore the types.
 
 use std::any::{Any, TypeId};

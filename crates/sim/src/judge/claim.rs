@@ -16,6 +16,8 @@ use crate::vocabulary::{NodeId, Time};
 pub enum Claim {
     /// The explanation of a checker.
     Text(String),
+    /// A closure has refused these states of nodes.
+    OfStates { sentence: String, states: Vec<(NodeId, String)> },
     /// A script has failed at this file and line.
     ScriptFailed { place: String, message: String },
     /// One of a project's own tests has failed or hung. Without a name, their command has.
@@ -160,6 +162,9 @@ impl Claim {
         let overdue = |missing: &dyn fmt::Display, bound| format!("{missing} within {bound:?} of the heal");
         f.write_str(&match self {
             Claim::Text(text) => text.clone(),
+            Claim::OfStates { sentence, states } => {
+                sentence.clone() + &String::from_iter(states.iter().map(|(node, state)| format!("\n{node} is {state}")))
+            }
             Claim::ScriptFailed { place, message } => format!("the script failed at {place}: {message}"),
             Claim::TestFailed { test, has_hung } => {
                 let test = test.as_ref().map_or(COMMAND.to_owned(), |name| format!("test `{name}`"));

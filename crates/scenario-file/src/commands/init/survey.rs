@@ -83,7 +83,7 @@ impl BootObservations {
         survey.absent =
             outcome.reached.keys().filter_map(|label| label.strip_prefix(ABSENT_PREFIX)).map(Into::into).collect();
         let violation = outcome.violation().filter(|violation| violation.signature != HALTED);
-        let violation = violation.map(|violation| violation.message().trim_start_matches("n1 ").replace('\n', " "));
+        let violation = violation.map(|violation| violation.claim.to_string().replace('\n', " "));
         let silence = survey.sockets.is_empty().then(|| format!("did not listen on any port within {PATIENCE:?}"));
         let failure = survey.failure.take().or(violation).or(silence);
         Ok(BootObservations {

@@ -3,7 +3,7 @@
 //! [`Checks`](crate::Checks) see only events. So these properties reach a world through its context, and it asks them after each call.
 
 use std::any::Any;
-use std::fmt::{Debug, Write};
+use std::fmt::Debug;
 use std::panic::AssertUnwindSafe;
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use std::time::Duration;
 use super::{Denial, listed, minimal};
 use crate::engine::state_log::SMALL_CLUSTER_MAX;
 use crate::event::debug_text::abridged_state;
-use crate::judge::check::{Extent, Flaw, Witness};
+use crate::judge::check::{Extent, Witness};
 use crate::judge::claim::Claim;
 use crate::judge::property::{BrokenProperty, Evaluated, Recovery};
 use crate::vocabulary::Time;
@@ -91,13 +91,12 @@ impl NodeProperty {
             Some(bound) => format!("the property did not hold for {names} within {bound:?} of the heal"),
         };
         explanation += &denial.detail();
-        for Running { last_step, state } in &evidence {
-            let state = (self.describe)(*state);
-            let _ = write!(explanation, "\n{} is {}", last_step.node, abridged_state(&state, STATE_SHOWN));
-        }
+        let state =
+            |node: &Running<'_>| (node.last_step.node, abridged_state(&(self.describe)(node.state), STATE_SHOWN));
+        let claim = Claim::OfStates { sentence: explanation, states: evidence.iter().map(state).collect() };
         // A liveness property is violated by what has not happened.
         let witnesses = evidence.iter().filter(|_| self.within.is_none()).map(|node| node.last_step).collect();
-        BrokenProperty::new(self.name, Flaw { explanation, witnesses })
+        BrokenProperty { property: self.name, claim, witnesses }
     }
 }
 
