@@ -39,6 +39,21 @@ fn failure_that_no_fresh_seed_hits_is_not_fixed() {
 }
 
 #[test]
+fn migrated_failure_is_fixed_only_after_it_has_failed_again() {
+    let desk = Desk::new("nights/migrated");
+    night(&desk, "one", "--night 1 --seeds 1000");
+    let mut last: Value = serde_json::from_str(&desk.read("last.json")).expect("a report is JSON");
+    let history = &mut last["scenarios"][0]["histories"][0];
+    (history["is_migrated"], history["key"]["explanation"]) = (json!(true), json!("an outdated key"));
+    desk.write("last.json", &last.to_string());
+    let (ended, report) = night(&desk, "", "--night 2 --seeds 10");
+    assert_eq!((ended.exit, states(&report)), (Some(0), Vec::new()));
+    assert!(ended.stdout.contains("was not reproduced since the upgrade: 10 seeds have passed"), "{ended:?}");
+    assert_eq!(states(&night(&desk, "one", "--night 3 --seeds 1000").1), ["one known"]);
+    assert_eq!(states(&night(&desk, "", "--night 4 --seeds 10").1), ["one fixed"]);
+}
+
+#[test]
 fn failure_behind_another_one_is_not_fixed() {
     let desk = Desk::new("nights/hidden");
     night(&desk, "one", "--night 1 --seeds 1000");

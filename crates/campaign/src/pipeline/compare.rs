@@ -8,7 +8,7 @@ use crate::environment::unless_interrupted;
 use crate::report::Report;
 use crate::run::{Failure, FailureClass, StoredCase};
 use crate::scenario::Scenario;
-use crate::triage::{AlikeFailures, FailedRunKey};
+use crate::triage::{AlikeFailures, FailedRunKey, FailureKey};
 
 /// A finding before it is shrunk and stored.
 pub(super) struct Pending {
@@ -76,12 +76,16 @@ impl Pipeline<'_> {
         compared
     }
 
-    /// Gives a migrated history the key of the failure that its case shows today, unless a fresh failure still has its own.
+    /// Gives a migrated history the key of today: that of a fresh failure with its key or its words, or else that of its case's failure.
     fn with_present_key(&self, scenario: &Scenario, report: &Report, mut old: History) -> History {
-        if old.is_migrated
-            && report.failures.iter().all(|failed| failed.failure.key() != old.key)
-            && let Some(today) = self.runs(scenario).today(&old.case).filter(|today| old.persists_in(today))
-        {
+        let mut fresh = report.failures.iter().map(|failed| &failed.failure).filter(|it| it.accepted.is_none());
+        if !old.is_migrated || fresh.clone().any(|failure| failure.key() == old.key) {
+            return old;
+        }
+        let of_case = || self.runs(scenario).today(&old.case).filter(|today| old.persists_in(today));
+        let today =
+            fresh.find(|failure| FailureKey::worded(&failure.finding, None) == old.key).cloned().or_else(of_case);
+        if let Some(today) = today {
             old.trigger = old.trigger.filter(|_| today.key() == old.key);
             old.key = today.key();
             old.keep(&today);

@@ -147,9 +147,9 @@ impl History {
     /// Returns the line about a migrated history that this campaign has not seen again.
     #[cfg(feature = "cli")]
     pub(crate) fn unreproduced(&self) -> Option<String> {
-        let (signature, since, clean) = (self.key.signature(), &self.first_seen, self.clean_seeds());
+        let (signature, seed, clean) = (self.key.signature(), self.seed, self.clean_seeds());
         self.is_migrated.then(|| {
-            format!("{signature} of base {since} was not reproduced since the upgrade: {clean} seeds have passed")
+            format!("{signature} of seed {seed} was not reproduced since the upgrade: {clean} seeds have passed")
         })
     }
 
