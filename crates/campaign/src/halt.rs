@@ -4,11 +4,11 @@ use std::io::{self, IsTerminal, Write};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use sim::file_system::ShowDisk;
-use sim::{Case, HALTED, Halt, Outcome, RunContext, RunOptions};
+use sim::{Case, HALTED, Halt, Outcome, RunContext, RunOptions, Time};
 
 use crate::inert::{inert_bytes, is_line_end};
 use crate::logs::plain;
-use crate::run::Runs;
+use crate::run::{RunError, Runs};
 
 /// A command for the node that a [`Halt`] visits. It is a constant of the same run.
 pub struct Visit {
@@ -85,31 +85,37 @@ fn pass_on(text: &[u8], mut out: impl Write + IsTerminal) -> io::Result<()> {
     out.flush()
 }
 
+/// The reason why a run does not reach its halt.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum HaltError {
+    #[error(transparent)]
+    Run(#[from] RunError),
+    #[error("--at {halt}: the run ends before, at {end}")]
+    Ended { halt: Time, end: Time },
+    #[error("the run has failed at {end}: {}", plain(&message.replace('\n', " ")))]
+    Failed { end: Time, message: String },
+}
+
 #[cfg_attr(not(feature = "cli"), expect(dead_code, reason = "only commands halt a run"))]
 impl Runs<'_> {
-    /// Runs a case as far as its halt. An error is one line.
+    /// Runs a case as far as its halt.
     pub(crate) fn run_halted(
         &self,
         case: &Case,
         (halt, visit): (Halt, Option<Arc<Visit>>),
         mut options: RunOptions<'_>,
         show: Option<&mut ShowDisk<'_>>,
-    ) -> Result<Outcome, String> {
+    ) -> Result<Outcome, HaltError> {
         let add = |context: &mut RunContext| {
             context.insert(Arc::new(halt));
             visit.into_iter().for_each(|visit| context.insert(visit));
         };
-        let outcome =
-            self.scenario.run_with_constants(add, case, &mut options, show).map_err(|error| error.to_string())?;
+        let outcome = self.scenario.run_with_constants(add, case, &mut options, show).map_err(RunError::Case)?;
         if outcome.time < halt.at {
-            return Err(format!("--at {}: the run ends before, at {}", halt.at, outcome.time));
+            return Err(HaltError::Ended { halt: halt.at, end: outcome.time });
         }
         match outcome.violation().filter(|violation| violation.signature != HALTED) {
-            Some(violation) => Err(format!(
-                "the run has failed at {}: {}",
-                outcome.time,
-                plain(&violation.message().replace('\n', " "))
-            )),
+            Some(violation) => Err(HaltError::Failed { end: outcome.time, message: violation.message() }),
             None => Ok(outcome),
         }
     }

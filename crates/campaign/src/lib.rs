@@ -102,6 +102,7 @@
 //! | `inert` | text that the runner of a CI job does not take for a command |
 //! | `secrets` | text without passwords and tokens |
 //! | `template` | a line without its numbers, times and ids |
+//! | `expected` | the error of each parser |
 //! | `quantity` | readable numbers and times |
 //! | `sorting` | one sort for all cold code |
 
@@ -116,6 +117,7 @@ pub mod code_coverage;
 mod corpus;
 mod environment;
 mod exit;
+mod expected;
 mod export;
 mod first_run;
 mod halt;
@@ -138,13 +140,14 @@ mod view;
 
 pub use check::{CheckError, SeedRun};
 pub use corpus::{Unreadable, read as read_case};
-pub use environment::date::{parse as parse_date, resolve as resolve_date};
+pub use environment::date::{WrongDate, parse as parse_date, resolve as resolve_date};
 pub use environment::wall::Stopwatch;
 pub use environment::{
-    Base, DEFAULT_SEEDS, Only, Place, STEP_LIMIT, Settings, Watchdog, file, halt_if_abandoned, on_this_machine,
-    outputs, parse_seed, shell_line, shell_quoted,
+    Base, DEFAULT_SEEDS, Place, STEP_LIMIT, Watchdog, WrongVariable, file, halt_if_abandoned, on_this_machine, outputs,
+    parse_seed, shell_line, shell_quoted,
 };
 pub use exit::Exit;
+pub use expected::Expected;
 pub use first_run::{LastLines, first_run};
 pub use halt::Visit;
 pub use inert::inert;
@@ -175,7 +178,7 @@ pub use scenario::{
     Builder, CoverageGoal, DIVERGENCE, Exemption, Expectations, HealthCheck, Notes, Scenario, refusing_given_seeds,
     scenario, settled_by,
 };
-pub use secrets::{Origin, note_arguments, note_dotenv, note_public, note_variable};
+pub use secrets::{MissingSecret, Origin, note_arguments, note_dotenv, note_public, note_variable};
 pub use sorting::{map_of, sort_by_key, try_map_of};
 pub use story::Clues;
 pub use sweep::calm_case;

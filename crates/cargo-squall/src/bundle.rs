@@ -7,6 +7,7 @@ use std::{env, fs, io};
 use campaign::cli::Exit;
 use serde::{Deserialize, Serialize};
 
+use crate::error::Error;
 use crate::project::{Program, Project};
 use crate::session::Session;
 use crate::test::{Output, Test};
@@ -31,21 +32,20 @@ struct Listed {
 }
 
 /// Runs the command `campaign` in one test, and adds the programs to their folder in its bundle.
-pub fn write(session: &Session, arguments: &[String], programs: Option<PathBuf>) -> Result<Exit, String> {
+pub fn write(session: &Session, arguments: &[String], programs: Option<PathBuf>) -> Result<Exit, Error> {
     let exit = session.run(session.concerned(arguments)?[0], arguments, 1, Output::Shown)?;
     if let Some(programs) = programs.filter(|_| exit == Exit::Clean) {
-        copy(session, &programs).map_err(|error| format!("{}: {error}", programs.display()))?;
+        copy(session, &programs).map_err(|error| Error::file(&programs, error))?;
     }
     Ok(exit)
 }
 
 /// Returns the tests beside this program, if it is part of a bundle.
-pub fn shipped() -> Result<Option<Session>, String> {
+pub fn shipped() -> Result<Option<Session>, Error> {
     let Ok(path) = env::current_exe().map(|program| program.with_file_name(LIST)) else { return Ok(None) };
     let Ok(text) = fs::read(&path) else { return Ok(None) };
-    let List { program, tests } =
-        serde_json::from_slice(&text).map_err(|error| format!("{}: {error}", path.display()))?;
-    let directory = env::current_dir().map_err(|error| format!("the current directory: {error}"))?;
+    let List { program, tests } = serde_json::from_slice(&text).map_err(|error| Error::file(&path, error))?;
+    let directory = env::current_dir().map_err(Error::current_directory)?;
     let test = |Listed { scenario, name, package, file }| {
         let (path, directory) = (path.with_file_name(file), directory.clone());
         Test { scenario, name, program: Program { path, package, directory, variables: BTreeMap::new() } }

@@ -11,6 +11,7 @@ use campaign::cli::{Handover, MARKER};
 use serde::{Deserialize, Serialize};
 
 use crate::child;
+use crate::error::Error;
 use crate::project::{Program, Project};
 use crate::test::{Test, command};
 
@@ -36,7 +37,7 @@ struct Found {
 const RUNNER_ENDS: [Option<i32>; 2] = [Some(0), Some(101)];
 
 /// Returns all tests that call `check()`, and the names of the scenarios and programs that are left out.
-pub fn tests(project: &Project) -> Result<(Vec<Test>, Vec<String>), String> {
+pub fn tests(project: &Project) -> Result<(Vec<Test>, Vec<String>), Error> {
     let file = project.scratch.join("tests.json");
     let mut known: Known = fs::read(&file).ok().and_then(|text| serde_json::from_slice(&text).ok()).unwrap_or_default();
     let (mut tests, mut left_out) = (Vec::new(), Vec::new());
@@ -45,7 +46,7 @@ pub fn tests(project: &Project) -> Result<(Vec<Test>, Vec<String>), String> {
         let built = fs::metadata(&program.path).and_then(|file| file.modified()).ok();
         let found = match known.0.get(&name) {
             Some(found) if found.built.is_some() && found.built == built => found.clone(),
-            _ => search(program, built, &project.scratch).map_err(|error| format!("{name}: {error}"))?,
+            _ => search(program, built, &project.scratch).map_err(|error| Error::about(&name, error))?,
         };
         if found.has_died {
             left_out.push(format!("tests of {}", program.package));
@@ -62,7 +63,7 @@ pub fn tests(project: &Project) -> Result<(Vec<Test>, Vec<String>), String> {
         known.0.insert(name, found);
     }
     if tests.is_empty() {
-        return Err("no test here calls `check()`: see the documentation of `squall` for an example".into());
+        return Err(Error::NoTest);
     }
     // Another test can have the same scenario.
     left_out.retain(|name| tests.iter().all(|test| test.scenario != *name));

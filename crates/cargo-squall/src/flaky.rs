@@ -10,6 +10,7 @@ use campaign::cli;
 use campaign::cli::shell_line;
 use clap::{Arg, ArgAction, ArgMatches};
 
+use crate::error::Error;
 use crate::options::CargoOptions;
 use crate::project;
 
@@ -69,16 +70,16 @@ impl DelayOptions {
 
 /// Returns the [`script`] for the tests of the command line. The process starts again with it, so that no node builds the tests.
 #[expect(clippy::disallowed_methods, reason = "the variable selects the scenario")]
-pub fn own_script(filter: &str, cargo: &CargoOptions) -> Result<String, String> {
+pub fn own_script(filter: &str, cargo: &CargoOptions) -> Result<String, Error> {
     env::var(SCRIPT).or_else(|_| {
-        let mut again = process::Command::new(env::current_exe().map_err(|error| error.to_string())?);
+        let mut again = process::Command::new(env::current_exe()?);
         Err(replace_by(again.args(env::args_os().skip(1)).env(SCRIPT, script(filter, cargo)?)))
     })
 }
 
 /// Builds the tests, and returns a script that runs each program as cargo does.
 #[expect(clippy::disallowed_methods, reason = "the script sets only the variables that cargo adds")]
-pub fn script(filter: &str, cargo: &CargoOptions) -> Result<String, String> {
+pub fn script(filter: &str, cargo: &CargoOptions) -> Result<String, Error> {
     let line = |(program, mut variables): (PathBuf, BTreeMap<String, String>)| {
         let [folder, package] = ["CARGO_MANIFEST_DIR", "CARGO_PKG_NAME"].map(|name| variables.get(name).cloned());
         let title = format!("# program {}", program_name(&program, &package.unwrap_or_default()));
@@ -107,11 +108,11 @@ fn program_name(path: &Path, package: &str) -> String {
 
 /// Replaces this process. Returns only the reason why it cannot.
 #[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
-pub fn replace_by(command: &mut process::Command) -> String {
-    format!("cannot start again: {}", std::os::unix::process::CommandExt::exec(command))
+pub fn replace_by(command: &mut process::Command) -> Error {
+    Error::about("cannot start again", std::os::unix::process::CommandExt::exec(command))
 }
 
 #[cfg(not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]
-pub fn replace_by(_: &mut process::Command) -> String {
-    format!("only Linux on x86-64 with glibc can run executables; {}", scenario_file::OTHER_MACHINES)
+pub fn replace_by(_: &mut process::Command) -> Error {
+    Error::OtherMachine
 }

@@ -9,6 +9,8 @@ use std::{env, fs, io};
 
 use serde_json::Value;
 
+use crate::error::Error;
+
 /// The option that asks for this build.
 pub const OPTION: &str = "--instrument";
 
@@ -53,12 +55,12 @@ pub struct Build(PathBuf);
 
 impl Build {
     /// Compiles the runtime with the compiler of the project in `directory`, unless the folder has it. `cargo` is the version of cargo.
-    pub fn prepare(scratch: &Path, directory: &Path, cargo: &str) -> Result<Build, String> {
+    pub fn prepare(scratch: &Path, directory: &Path, cargo: &str) -> Result<Build, Error> {
         if !cfg!(target_os = "linux") {
-            return Err(format!("{OPTION}: expected Linux"));
+            return Err(Error::expected(OPTION, "Linux"));
         }
         let build = Build(scratch.join("instrumented"));
-        let describe = |error: io::Error| format!("{}: {error}", build.0.display());
+        let describe = |error: io::Error| Error::file(&build.0, error);
         // Cargo does not see what a wrapper adds, and would keep the programs of another version.
         let (stamp, version) = (build.0.join("version"), [cargo, include_str!("instrument.rs"), SOURCE].concat());
         if fs::read_to_string(&stamp).is_ok_and(|known| known == version) {
@@ -72,17 +74,20 @@ impl Build {
         let mut rustc = Command::new(env::var_os("RUSTC").unwrap_or("rustc".into()));
         rustc.args(["--edition=2024", "--crate-type=lib", "--emit=obj", "--cap-lints=allow", "-Ccodegen-units=1"]);
         rustc.args(["-Copt-level=3", "-Cpanic=abort", "-Cforce-frame-pointers", "-o"]).args([build.runtime(), source]);
-        if !crate::child::run(rustc.current_dir(directory)).map_err(|error| format!("rustc: {error}"))?.status.success()
+        if !crate::child::run(rustc.current_dir(directory))
+            .map_err(|error| Error::about("rustc", error))?
+            .status
+            .success()
         {
-            return Err(format!("{OPTION}: the runtime does not build: see the errors above"));
+            return Err(Error::RuntimeDoesNotBuild);
         }
         fs::write(&stamp, version).map_err(describe)?;
         Ok(build)
     }
 
     /// Lets `cargo test` make this build. Only with a target does rustc tell the tests from build scripts and macros.
-    pub fn apply(&self, test: &mut Command, target: Option<&str>) -> Result<(), String> {
-        let wrapper = env::current_exe().map_err(|error| format!("{OPTION}: {error}"))?;
+    pub fn apply(&self, test: &mut Command, target: Option<&str>) -> Result<(), Error> {
+        let wrapper = env::current_exe().map_err(|error| Error::about(OPTION, error))?;
         // A build directory from the configuration has the files of the ordinary build, and cargo would take them.
         test.envs(VARIABLES.into_iter().zip([self.runtime(), wrapper, self.0.clone()]))
             .arg("--target-dir")

@@ -26,11 +26,13 @@
 //! | `options` | the options for cargo |
 //! | `instrument` | the build with probes |
 //! | `child` | child processes that a signal ends |
+//! | `error` | the one error of both programs |
 //! | `fake` | shell scripts in place of test programs, for this crate's tests |
 
 mod bundle;
 mod child;
 mod coverage;
+mod error;
 #[cfg(test)]
 mod fake;
 mod finding;
@@ -58,9 +60,10 @@ use std::process::ExitCode;
 
 use campaign::cli::results::Results;
 use campaign::cli::{self, Command, Exit, is_interrupted};
-use campaign::{Base, TestCommand, outputs};
+use campaign::{Base, Expected, Place, TestCommand, outputs};
 
 use self::coverage::{Blocks, Coverage};
+use self::error::Error;
 use self::flaky::DelayOptions;
 use self::line::Line;
 use self::options::CargoOptions;
@@ -93,7 +96,7 @@ pub fn main() -> ExitCode {
     }
     let (mut cargo, arguments) = match CargoOptions::split(arguments) {
         Ok(parts) => parts,
-        Err(line) => return refuse(line).into(),
+        Err(error) => return refuse(error).into(),
     };
     // The build can take minutes, so look for mistakes first.
     let (command, words) = match Line::parse(arguments.clone()) {
@@ -106,7 +109,7 @@ pub fn main() -> ExitCode {
             return run_tests(*command, filter, delays, &cargo).unwrap_or_else(refuse).into();
         }
         Ok((Line { delays, .. }, _)) if delays != DelayOptions::default() => {
-            return refuse("--max-stall and --rare: expected --filter beside them".into()).into();
+            return refuse(Error::expected("--max-stall and --rare", "--filter beside them")).into();
         }
         Ok((Line { command: line::Command::Common(command), instrument, .. }, words)) => {
             let has_instrumented_input = || command.inputs().iter().any(|file| instrument::is_needed_by(file));
@@ -142,13 +145,14 @@ pub fn main() -> ExitCode {
     if words.has("bisect") { bisect(command.inputs(), run) } else { run().into() }
 }
 
-fn refuse(line: String) -> Exit {
-    eprintln!("sim: {}", campaign::inert(&line));
+#[expect(clippy::needless_pass_by_value, reason = "`unwrap_or_else` passes it")]
+fn refuse(error: Error) -> Exit {
+    eprintln!("sim: {}", campaign::inert(&error.to_string()));
     Exit::Usage
 }
 
 /// Carries out a command for the test programs of the project. `filter` has their arguments, as a shell takes them.
-fn run_tests(command: Command, filter: String, delays: DelayOptions, cargo: &CargoOptions) -> Result<Exit, String> {
+fn run_tests(command: Command, filter: String, delays: DelayOptions, cargo: &CargoOptions) -> Result<Exit, Error> {
     workload::shippable(&command)?;
     command.limit_runs();
     let workload = Workload { file: None, delays, out: command.out().map(Path::to_owned) };
@@ -157,7 +161,7 @@ fn run_tests(command: Command, filter: String, delays: DelayOptions, cargo: &Car
 }
 
 /// Carries out `corpus` for the cases of `test`, and then for those of the scenarios. A project may have only the former.
-fn corpus(command: &Command, words: &Words, cargo: &CargoOptions, arguments: Vec<OsString>) -> Result<Exit, String> {
+fn corpus(command: &Command, words: &Words, cargo: &CargoOptions, arguments: Vec<OsString>) -> Result<Exit, Error> {
     let workload = Workload::default();
     let Some(tests) = workload.scenario_of_corpus()? else { return run(command, words, cargo) };
     let Ok((Line { command: line::Command::Common(again), .. }, _)) = Line::parse(arguments) else {
@@ -170,7 +174,7 @@ fn corpus(command: &Command, words: &Words, cargo: &CargoOptions, arguments: Vec
 
 /// Returns all stored cases. The command itself reports a corpus that it cannot read.
 fn stored_cases() -> Vec<PathBuf> {
-    workload::place().ok().and_then(|place| cli::all_cases(&place.corpus).ok()).unwrap_or_default()
+    Place::from_env().ok().and_then(|place| cli::all_cases(&place.corpus).ok()).unwrap_or_default()
 }
 
 /// Runs a case for `git bisect`, which would take most exit codes for a failure.
@@ -187,21 +191,21 @@ fn bisect(files: &[impl AsRef<Path>], run: impl FnOnce() -> Exit) -> ExitCode {
     }
 }
 
-fn run(command: &Command, words: &Words, cargo: &CargoOptions) -> Result<Exit, String> {
+fn run(command: &Command, words: &Words, cargo: &CargoOptions) -> Result<Exit, Error> {
     if !words.is_utf8() {
-        return Err("expected arguments in UTF-8".into());
+        return Err(Expected::new("arguments in UTF-8").into());
     }
-    let place = workload::place()?;
+    let place = Place::from_env()?;
     // The build reads the project, and so do the tests.
     outputs::note_input(&place.root);
     command.check_outputs(Path::new(""), &place, &[])?;
     if matches!(command, Command::Campaign(_)) && words.has("coverage") {
-        return Err("--coverage: the bundle of a project has no sources; use `fuzz --shard` and `merge`".into());
+        return Err(Error::BundleWithoutSources);
     }
     let session = match bundle::shipped()? {
-        Some(_) if words.has("coverage") => return Err("--coverage: expected a project, and not a bundle".into()),
+        Some(_) if words.has("coverage") => return Err(Error::expected("--coverage", "a project, and not a bundle")),
         Some(session) if cargo.instruments && !session.is_instrumented() => {
-            return Err(format!("expected a bundle of `cargo squall {} campaign`", instrument::OPTION));
+            return Err(Expected::new(format!("a bundle of `cargo squall {} campaign`", instrument::OPTION)).into());
         }
         Some(session) => session,
         None => Session::start(cargo.directory(), &cargo.variables()?, cargo)?,
@@ -218,7 +222,7 @@ fn run(command: &Command, words: &Words, cargo: &CargoOptions) -> Result<Exit, S
 }
 
 /// Runs a command in all tests that it concerns, and combines the results.
-fn run_all(session: &Session, arguments: &[String]) -> Result<Exit, String> {
+fn run_all(session: &Session, arguments: &[String]) -> Result<Exit, Error> {
     let tests = session.concerned(arguments)?;
     Ok(run_each(&tests, is_interrupted, |test| session.run(test, arguments, tests.len(), Output::Shown)))
 }
@@ -226,7 +230,7 @@ fn run_all(session: &Session, arguments: &[String]) -> Result<Exit, String> {
 fn run_each(
     tests: &[&Test],
     is_interrupted: impl Fn() -> bool,
-    mut run: impl FnMut(&Test) -> Result<Exit, String>,
+    mut run: impl FnMut(&Test) -> Result<Exit, Error>,
 ) -> Exit {
     // After Ctrl-C, the running test still prints its results.
     campaign::cli::interruption();
@@ -236,8 +240,8 @@ fn run_each(
             return exit.and(Exit::Interrupted);
         }
         // One test can die, for example because its stack overflows. The others still run.
-        exit = exit.and(run(test).unwrap_or_else(|line| {
-            eprintln!("sim: {line}");
+        exit = exit.and(run(test).unwrap_or_else(|error| {
+            eprintln!("sim: {error}");
             Exit::Bug
         }));
         // The command line is wrong for all tests.
@@ -249,25 +253,26 @@ fn run_each(
 }
 
 /// Prints the stored cases that no test runs.
-fn print_unclaimed(session: &Session, cargo: &CargoOptions) -> Result<Exit, String> {
+fn print_unclaimed(session: &Session, cargo: &CargoOptions) -> Result<Exit, Error> {
     // Other tests can have stored cases too.
     if cargo.select_everything() { session.print_unclaimed() } else { Ok(Exit::Clean) }
 }
 
 /// Prints one list for all tests.
-fn list_json(session: &Session, arguments: &[String]) -> Result<Exit, String> {
+fn list_json(session: &Session, arguments: &[String]) -> Result<Exit, Error> {
     let mut scenarios: Vec<serde_json::Value> = Vec::new();
     for test in session.concerned(arguments)? {
         let mut text = Vec::new();
         session.run(test, arguments, 1, Output::Kept(&mut text))?;
-        let listed: Vec<serde_json::Value> = serde_json::from_slice(&text).map_err(|error| format!("list: {error}"))?;
+        let listed: Vec<serde_json::Value> =
+            serde_json::from_slice(&text).map_err(|error| Error::about("list", error))?;
         scenarios.extend(listed);
     }
     println!("{}", serde_json::to_string_pretty(&scenarios).expect("a list is plain data"));
     Ok(Exit::Clean)
 }
 
-fn fuzz(session: &Session, command: &Command, typed: &Words, cargo: &CargoOptions) -> Result<Exit, String> {
+fn fuzz(session: &Session, command: &Command, typed: &Words, cargo: &CargoOptions) -> Result<Exit, Error> {
     let mut words = typed.clone().without(&REPORTS).without(&["against"]);
     let tests = session.concerned(&words.to_vec())?;
     let has_lost_cases = print_unclaimed(session, cargo)? == Exit::Corpus && !words.has("shard");
@@ -302,7 +307,7 @@ fn fuzz(session: &Session, command: &Command, typed: &Words, cargo: &CargoOption
         report.insert(instrument::FIELD, true.into());
     }
     for name in session.missed_by(command) {
-        report.add(name, &Ok(Exit::Incomplete), Path::new(""), &session.project.root);
+        report.add(name, Ok(Exit::Incomplete), Path::new(""), &session.project.root);
     }
     let is_verbose = words.has("verbose");
     if let Some(commit) = &commit {
@@ -312,7 +317,7 @@ fn fuzz(session: &Session, command: &Command, typed: &Words, cargo: &CargoOption
         report.excuse();
     }
     if has_lost_cases {
-        report.add("the stored cases without a scenario", &Ok(Exit::Corpus), Path::new(""), &session.project.root);
+        report.add("the stored cases without a scenario", Ok(Exit::Corpus), Path::new(""), &session.project.root);
     }
     // Ctrl-C between two tests is in no file of theirs.
     if is_interrupted() {
@@ -325,18 +330,18 @@ fn fuzz(session: &Session, command: &Command, typed: &Words, cargo: &CargoOption
         campaign::cli::print(&if report.exit() == Exit::Clean { summary } else { summary.after_gap() });
     }
     // The exit code of a failure outranks that of a file.
-    let refuse = |line: String, report: &mut Results| {
-        eprintln!("sim: {line}");
+    let refuse = |error: Error, report: &mut Results| {
+        eprintln!("sim: {error}");
         report.exit = if report.exit() == Exit::Clean { Exit::Usage as u8 } else { report.exit };
     };
     if let (Some(coverage), Some(file)) = (coverage.filter(|_| has_run), typed.value("coverage"))
-        && let Err(line) =
+        && let Err(error) =
             write_coverage(coverage, blocks.values(), file, &session.project.root, is_verbose, &mut report)
     {
-        refuse(line, &mut report);
+        refuse(error, &mut report);
     }
-    if let Err(line) = report.write(typed.value("json"), typed.value("junit"), typed.value("markdown")) {
-        refuse(line, &mut report);
+    if let Err(error) = report.write(typed.value("json"), typed.value("junit"), typed.value("markdown")) {
+        refuse(error.into(), &mut report);
     }
     let is_cut_short = typed.has("shard") && is_interrupted();
     Ok(if is_cut_short { Exit::Interrupted } else { report.exit() })
@@ -350,15 +355,16 @@ fn write_coverage<'a>(
     root: &Path,
     is_verbose: bool,
     report: &mut Results,
-) -> Result<(), String> {
+) -> Result<(), Error> {
     blocks.try_for_each(|blocks| blocks.read(root).map(|read| coverage.add(read)))?;
     drop(write!(io::stdout(), "\n{}", coverage.summary(root, is_verbose)));
     report.insert(coverage::FIELD, serde_json::to_value(&coverage).expect("coverage is plain data"));
-    outputs::write(file, &coverage.lcov()).map_err(|error| format!("--coverage {}: {error}", file.display()))
+    outputs::write(file, &coverage.lcov())
+        .map_err(|error| Error::about(format!("--coverage {}", file.display()), error))
 }
 
 /// Adds up the coverage in the files of `merge`. That of `fuzz` begins empty.
-fn coverage_of_shards(files: &[PathBuf]) -> Result<Coverage, String> {
+fn coverage_of_shards(files: &[PathBuf]) -> Result<Coverage, Error> {
     // The merge reports a missing file.
     files.iter().filter(|file| file.is_file()).try_fold(Coverage::default(), |mut all, file| {
         all.add(Coverage::of_shard(file)?);
@@ -378,7 +384,7 @@ mod tests {
             panic!("expected a common command");
         };
         let expected = "--markdown no/such/folder/a.md: expected a file in an existing directory";
-        assert_eq!(run(&command, &words, &CargoOptions::default()), Err(expected.to_owned()));
+        assert_eq!(run(&command, &words, &CargoOptions::default()).expect_err("no folder").to_string(), expected);
     }
 
     #[test]

@@ -5,6 +5,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use crate::error::Error;
 use crate::options::CargoOptions;
 use crate::project::Project;
 use crate::session::Session;
@@ -14,12 +15,9 @@ use campaign::cli::cases_of;
 use campaign::cli::results::{Problem, Results, Verdict};
 
 /// Returns the merge base of `HEAD` and a revision.
-pub fn find(revision: &str, project: &Project) -> Result<String, String> {
-    git(&project.root, &["merge-base", "HEAD", revision]).map_err(|line| {
-        format!(
-            "--against {revision}: found no merge base; fetch the whole history, for example with `fetch-depth: 0` ({line})"
-        )
-    })
+pub fn find(revision: &str, project: &Project) -> Result<String, Error> {
+    git(&project.root, &["merge-base", "HEAD", revision])
+        .map_err(|cause| Error::NoMergeBase { revision: revision.to_owned(), cause: Box::new(cause) })
 }
 
 /// Runs the new failures on the merge base too, and prints the differences. Their `campaign` has these arguments.
@@ -37,7 +35,7 @@ pub fn compare(report: &mut Results, session: &Session, commit: &str, options: &
             judge_cases(report, &base, &session.project.root);
             repeat_campaigns(report, &base, campaign);
         }
-        Err(line) => eprintln!("sim: the merge base: {line}"),
+        Err(error) => eprintln!("sim: the merge base: {error}"),
     }
     differences(report).iter().for_each(|line| eprintln!("sim: {}", campaign::plain(line)));
 }
@@ -108,12 +106,12 @@ fn place(verdict: Verdict) -> &'static str {
 /// Builds the tests of a commit.
 ///
 /// Its files go to a directory in `target`, with an index of their own. Neither the clone nor its list of worktrees changes.
-fn build(commit: &str, project: &Project, options: &CargoOptions) -> Result<Session, String> {
+fn build(commit: &str, project: &Project, options: &CargoOptions) -> Result<Session, Error> {
     eprintln!("sim: building the tests of the merge base {}", &commit[..commit.len().min(12)]);
     let repository = git(&project.root, &["rev-parse", "--absolute-git-dir"])?;
     let below_root = git(&project.root, &["rev-parse", "--show-prefix"])?;
     let files = project.scratch.join("merge-base");
-    fs::create_dir_all(&files).map_err(|error| format!("{}: {error}", files.display()))?;
+    fs::create_dir_all(&files).map_err(|error| Error::file(&files, error))?;
     let mut checkout = Command::new("git");
     checkout.env("GIT_INDEX_FILE", project.scratch.join("merge-base.index")).current_dir(&files);
     checkout.arg("--git-dir").arg(repository).arg("--work-tree").arg(&files).args([
@@ -130,14 +128,14 @@ fn build(commit: &str, project: &Project, options: &CargoOptions) -> Result<Sess
     Session::start(&files.join(below_root), &variables, options)
 }
 
-fn git(directory: &Path, arguments: &[&str]) -> Result<String, String> {
+fn git(directory: &Path, arguments: &[&str]) -> Result<String, Error> {
     text_of(Command::new("git").args(arguments).current_dir(directory))
 }
 
-fn text_of(git: &mut Command) -> Result<String, String> {
-    let output = git.output().map_err(|error| format!("git: {error}"))?;
+fn text_of(git: &mut Command) -> Result<String, Error> {
+    let output = git.output().map_err(|error| Error::about("git", error))?;
     if !output.status.success() {
-        return Err(format!("git: {}", String::from_utf8_lossy(&output.stderr).trim()));
+        return Err(Error::Git(String::from_utf8_lossy(&output.stderr).trim().to_owned()));
     }
     Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
 }

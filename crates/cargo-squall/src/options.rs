@@ -4,8 +4,10 @@ use std::env;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use campaign::Expected;
 use campaign::cli::shell_quoted;
 
+use crate::error::Error;
 use crate::instrument;
 
 /// Environment variables for cargo.
@@ -82,8 +84,8 @@ pub fn selects_targets(options: &[String]) -> bool {
 
 impl CargoOptions {
     /// Takes these options from the start of the arguments, and returns the rest. Clap would refuse those of a newer cargo.
-    pub fn split(arguments: Vec<OsString>) -> Result<(CargoOptions, Vec<OsString>), String> {
-        let text = |word: OsString| word.into_string().map_err(|_| "expected arguments in UTF-8");
+    pub fn split(arguments: Vec<OsString>) -> Result<(CargoOptions, Vec<OsString>), Error> {
+        let text = |word: OsString| word.into_string().map_err(|_| Expected::new("arguments in UTF-8"));
         let (mut options, mut rest) = (CargoOptions::default(), Vec::new());
         let mut arguments = arguments.into_iter().peekable();
         while let Some(option) = arguments.next_if(|argument| argument.as_encoded_bytes().starts_with(b"-")) {
@@ -95,7 +97,7 @@ impl CargoOptions {
             let mut words = vec![option.clone()];
             let (name, mut value) = parted(&option);
             if value.is_none() && WITH_VALUE.contains(&name) {
-                value = Some(text(arguments.next().ok_or_else(|| format!("{name}: expected a value"))?)?);
+                value = Some(text(arguments.next().ok_or_else(|| Error::expected(name, "a value"))?)?);
                 words.extend(value.clone());
             }
             options.typed.extend(words.iter().cloned());
@@ -120,9 +122,9 @@ impl CargoOptions {
     }
 
     /// Returns the variables for cargo in this directory.
-    pub fn variables(&self) -> Result<Variables, String> {
+    pub fn variables(&self) -> Result<Variables, Error> {
         let Some(target) = &self.target else { return Ok(Vec::new()) };
-        let here = env::current_dir().map_err(|error| format!("the current directory: {error}"))?;
+        let here = env::current_dir().map_err(Error::current_directory)?;
         Ok(vec![("CARGO_TARGET_DIR", here.join(target))])
     }
 
@@ -178,7 +180,7 @@ mod tests {
         let selects_everything =
             |line: &str| CargoOptions::split(words(line)).is_ok_and(|(options, _)| options.select_everything());
         assert!(selects_everything("--locked --release fuzz") && !selects_everything("--test=lock fuzz"));
-        assert_eq!(CargoOptions::split(words("-p")).expect_err("no value"), "-p: expected a value");
+        assert_eq!(CargoOptions::split(words("-p")).expect_err("no value").to_string(), "-p: expected a value");
     }
 
     #[test]
@@ -186,7 +188,7 @@ mod tests {
         let line = ["--manifest-path", "my lock/Cargo.toml", "--target-dir=/built", "list"].map(OsString::from);
         let (options, _) = CargoOptions::split(line.into()).expect("valid");
         assert_eq!((options.directory(), options.others.len()), (Path::new("my lock"), 0));
-        assert_eq!(options.variables(), Ok(vec![("CARGO_TARGET_DIR", "/built".into())]));
+        assert_eq!(options.variables().expect("a current directory"), vec![("CARGO_TARGET_DIR", "/built".into())]);
         assert_eq!(options.program(), "cargo squall --manifest-path 'my lock/Cargo.toml' --target-dir=/built");
         let (options, _) = CargoOptions::split(words("--manifest-path Cargo.toml list")).expect("valid");
         assert_eq!(options.directory(), Path::new("."));

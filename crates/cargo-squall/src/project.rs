@@ -11,6 +11,7 @@ use std::{env, fs, io, process};
 use serde::Deserialize;
 
 use crate::child;
+use crate::error::Error;
 use crate::instrument::{self, Build};
 use crate::options::{CargoOptions, Variables, selects_targets};
 use crate::users::{Package, Target, users};
@@ -61,7 +62,7 @@ struct Profile {
 
 impl Project {
     /// Builds the tests of all packages that reach `squall`, or of the selected ones.
-    pub fn build(directory: &Path, variables: &Variables, options: &CargoOptions) -> Result<Project, String> {
+    pub fn build(directory: &Path, variables: &Variables, options: &CargoOptions) -> Result<Project, Error> {
         let cargo = || cargo_in(directory, variables);
         let Metadata { packages, target_directory, workspace_root } = metadata(cargo())?;
         let version = output(cargo().arg("-vV"))?.unwrap_or_default();
@@ -78,7 +79,7 @@ impl Project {
         let mut test = cargo_test()?;
         test.args(["--no-run", "--message-format=json-render-diagnostics"]);
         test.args(packages.iter().flat_map(|package| ["--package", &package.name]));
-        let messages = output(&mut test)?.ok_or("the tests do not build: see the errors above")?;
+        let messages = output(&mut test)?.ok_or(Error::TestsDoNotBuild)?;
         let artifacts = messages.lines().filter_map(|line| serde_json::from_slice::<Artifact>(line.as_bytes()).ok());
         let artifacts: Vec<Artifact> = artifacts.collect();
         if !selects_targets(&options.others) {
@@ -103,7 +104,7 @@ impl Project {
 type StartedPrograms = BTreeMap<PathBuf, BTreeMap<String, String>>;
 
 /// Builds the test programs that `cargo test` would run with these options, whether or not they use simulations.
-pub fn test_programs(options: &CargoOptions) -> Result<StartedPrograms, String> {
+pub fn test_programs(options: &CargoOptions) -> Result<StartedPrograms, Error> {
     let variables = options.variables()?;
     let cargo = || cargo_in(options.directory(), &variables);
     let scratch = metadata(cargo())?.target_directory.join("squall");
@@ -112,7 +113,7 @@ pub fn test_programs(options: &CargoOptions) -> Result<StartedPrograms, String> 
         test.arg("test").args(&options.others).args(options.packages.iter().flat_map(|name| ["--package", name]));
         test
     };
-    output(test().arg("--no-run"))?.ok_or("the tests do not build: see the errors above")?;
+    output(test().arg("--no-run"))?.ok_or(Error::TestsDoNotBuild)?;
     started(test(), host_in(&output(cargo().arg("-vV"))?.unwrap_or_default()), &options.others, &scratch)
 }
 
@@ -122,10 +123,10 @@ fn cargo_in(directory: &Path, variables: &Variables) -> Command {
     cargo
 }
 
-fn metadata(mut cargo: Command) -> Result<Metadata, String> {
+fn metadata(mut cargo: Command) -> Result<Metadata, Error> {
     let text = output(cargo.args(["metadata", "--no-deps", "--format-version=1"]))?;
-    let text = text.ok_or("found no project here: see the error of cargo above")?;
-    serde_json::from_slice(text.as_bytes()).map_err(|error| format!("cargo metadata: {error}"))
+    let text = text.ok_or(Error::NoProject)?;
+    serde_json::from_slice(text.as_bytes()).map_err(|error| Error::about("cargo metadata", error))
 }
 
 /// Finds the platform in the output of `cargo -vV`.
@@ -135,13 +136,13 @@ fn host_in(version: &str) -> &str {
 
 /// Returns the variables of each test program. Only cargo knows all of them, such as those in its configuration and the path of
 /// dynamic libraries. So it starts this program in front of each test program.
-fn started(mut test: Command, host: &str, options: &[String], scratch: &Path) -> Result<StartedPrograms, String> {
-    let describe = |error: io::Error| format!("the variables of the tests: {error}");
+fn started(mut test: Command, host: &str, options: &[String], scratch: &Path) -> Result<StartedPrograms, Error> {
+    let describe = |error: io::Error| Error::about("the variables of the tests", error);
     fs::create_dir_all(scratch).map_err(describe)?;
     let file = scratch.join(format!("variables-{}.txt", process::id()));
     fs::write(&file, "").map_err(describe)?;
     let runner = [env::current_exe().map_err(describe)?, RECORDS.into(), file.clone()];
-    let runner = serde_json::to_string(&runner).map_err(|error| format!("the variables of the tests: {error}"))?;
+    let runner = serde_json::to_string(&runner).map_err(|error| describe(error.into()))?;
     for target in [host, "'cfg(all())'"] {
         test.args(["--config", &format!("target.{target}.runner={runner}")]);
     }
@@ -196,9 +197,9 @@ fn program(artifact: Artifact, packages: &[Package]) -> Option<Program> {
 }
 
 /// Returns the standard output of a command, or `None` if the command fails. Its errors go to the terminal.
-fn output(command: &mut Command) -> Result<Option<String>, String> {
-    let ended =
-        child::run(command.stdin(Stdio::null()).stdout(Stdio::piped())).map_err(|error| format!("cargo: {error}"))?;
-    let text = String::from_utf8(ended.stdout).map_err(|error| format!("cargo: {error}"))?;
+fn output(command: &mut Command) -> Result<Option<String>, Error> {
+    let ended = child::run(command.stdin(Stdio::null()).stdout(Stdio::piped()))
+        .map_err(|error| Error::about("cargo", error))?;
+    let text = String::from_utf8(ended.stdout).map_err(|error| Error::about("cargo", io::Error::other(error)))?;
     Ok(ended.status.success().then_some(text))
 }

@@ -6,6 +6,7 @@ use std::{env, fs, process};
 
 use campaign::cli::{Command, Exit, Handover, Request};
 
+use crate::error::Error;
 use crate::finding;
 use crate::options::{CargoOptions, Variables};
 use crate::project::Project;
@@ -27,19 +28,19 @@ pub struct Session {
 
 impl Session {
     /// Builds the tests in a directory.
-    pub fn start(directory: &Path, variables: &Variables, options: &CargoOptions) -> Result<Session, String> {
+    pub fn start(directory: &Path, variables: &Variables, options: &CargoOptions) -> Result<Session, Error> {
         Session::of(Project::build(directory, variables, options)?, options.program())
     }
 
     /// Finds the tests of a built project.
-    pub fn of(project: Project, program: String) -> Result<Session, String> {
+    pub fn of(project: Project, program: String) -> Result<Session, Error> {
         let (tests, left_out) = finding::tests(&project)?;
-        let directory = env::current_dir().map_err(|error| format!("the current directory: {error}"))?;
+        let directory = env::current_dir().map_err(Error::current_directory)?;
         Ok(Session { project, tests, left_out, program, directory })
     }
 
     /// Returns the tests that the command concerns. Each scenario belongs to one of them.
-    pub fn concerned(&self, arguments: &[String]) -> Result<Vec<&Test>, String> {
+    pub fn concerned(&self, arguments: &[String]) -> Result<Vec<&Test>, Error> {
         let mut concerned: Vec<&Test> = Vec::new();
         let mut complaints: Option<BTreeSet<String>> = None;
         for test in &self.tests {
@@ -54,10 +55,8 @@ impl Session {
                 continue;
             }
             if let Some(other) = concerned.iter().find(|other| other.scenario == test.scenario) {
-                return Err(format!(
-                    "scenario `{}` is in two tests, `{}` and `{}`: rename it in one of them",
-                    test.scenario, other.name, test.name
-                ));
+                let [scenario, one, other] = [&test.scenario, &other.name, &test.name].map(String::clone);
+                return Err(Error::TwoTests { scenario, one, other });
             }
             concerned.push(test);
         }
@@ -65,7 +64,7 @@ impl Session {
         let complaint = complaints.and_then(|complaints| complaints.into_iter().next());
         let complaint = complaint.or_else(|| concerned.is_empty().then(|| "no scenario matches".to_owned()));
         match complaint {
-            Some(complaint) => Err(format!("{complaint}; the tests have {}", self.scenarios().join(", "))),
+            Some(complaint) => Err(Error::NoMatch { complaint, scenarios: self.scenarios() }),
             None => Ok(concerned),
         }
     }
@@ -82,7 +81,7 @@ impl Session {
     }
 
     /// Runs a command in one of the tests that share the time of a campaign.
-    pub fn run(&self, test: &Test, arguments: &[String], sharing: usize, output: Output<'_>) -> Result<Exit, String> {
+    pub fn run(&self, test: &Test, arguments: &[String], sharing: usize, output: Output<'_>) -> Result<Exit, Error> {
         test.run(&Handover::Run(self.request(test, arguments, sharing)), output)
     }
 
@@ -94,11 +93,11 @@ impl Session {
         sharing: usize,
         output: Output<'_>,
         report: &mut Results,
-    ) -> Result<Exit, String> {
+    ) -> Result<Exit, Error> {
         let file = self.project.scratch.join(format!("report-{}.json", process::id()));
         let arguments = words.clone().with("json", &file).to_vec();
         let exit = self.run(test, &arguments, sharing, output);
-        report.add(&test.scenario, &exit, &file, &self.project.root);
+        report.add(&test.scenario, exit.as_ref().copied().map_err(|error| error as _), &file, &self.project.root);
         // Without results there is no file.
         let _ = fs::remove_file(&file);
         exit
@@ -128,7 +127,7 @@ impl Session {
     }
 
     /// Prints the stored cases without a test, for example because somebody renamed their scenario.
-    pub fn print_unclaimed(&self) -> Result<Exit, String> {
+    pub fn print_unclaimed(&self) -> Result<Exit, Error> {
         let Some(test) = self.tests.first() else { return Ok(Exit::Clean) };
         let arguments = [vec!["corpus".to_owned(), "unclaimed".to_owned()], self.scenarios()].concat();
         self.run(test, &arguments, 1, Output::Shown)

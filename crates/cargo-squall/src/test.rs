@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 use campaign::cli::{Exit, Handover, SUMMARY_VARIABLE, is_interrupted, skip_to_marker};
 
 use crate::child::passing_on_signals;
+use crate::error::Error;
 use crate::project::Program;
 
 /// A test that calls `check()`.
@@ -51,12 +52,12 @@ impl Test {
     /// Runs the test, and copies the output of the command.
     ///
     /// # Errors
-    /// Returns one line if the test has no result, for example because its stack overflowed.
-    pub fn run(&self, handover: &Handover, output: Output<'_>) -> Result<Exit, String> {
+    /// If the test has no result, for example because its stack overflowed.
+    pub fn run(&self, handover: &Handover, output: Output<'_>) -> Result<Exit, Error> {
         if is_interrupted() {
             return Ok(Exit::Interrupted);
         }
-        let describe = |error: io::Error| format!("{}: {error}", self.name);
+        let describe = |error: io::Error| Error::about(&self.name, error);
         let mut command = command(&self.program, Some(&self.name), handover);
         if let Output::Hidden = output {
             command.stderr(Stdio::null());
@@ -81,11 +82,8 @@ impl Test {
         match exit {
             Some(exit) if has_begun => Ok(exit),
             _ if is_interrupted() => Ok(Exit::Interrupted),
-            _ if has_begun => Err(format!("test `{}` ended with {status}, and has no results", self.name)),
-            _ => Err(format!(
-                "test `{}` did not reach its `check()`: fix the test, or install the `cargo-squall` of the project's `squall`",
-                self.name
-            )),
+            _ if has_begun => Err(Error::TestDied { test: self.name.clone(), status }),
+            _ => Err(Error::NoCheck(self.name.clone())),
         }
     }
 }

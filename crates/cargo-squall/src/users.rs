@@ -3,7 +3,10 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use campaign::Expected;
 use serde::Deserialize;
+
+use crate::error::Error;
 
 /// The packages with `check()`.
 const OURS: [&str; 3] = ["squall", "squall-async", "squall-campaign"];
@@ -42,7 +45,7 @@ pub fn users(
     mut members: Vec<Package>,
     selected: &[String],
     all: impl FnOnce() -> Option<Vec<Package>>,
-) -> Result<Vec<Package>, String> {
+) -> Result<Vec<Package>, Error> {
     let is_selected = |package: &Package| selected.is_empty() || selected.contains(&package.name);
     let near = providers(&members);
     let is_member = |it: &Dependency| members.iter().any(|member| member.name == it.name);
@@ -54,12 +57,10 @@ pub fn users(
     }
     let names: Vec<&str> = members.iter().map(|package| package.name.as_str()).collect();
     if names.is_empty() {
-        return Err(
-            "no package here depends on `squall`: add it to the dev-dependencies, and call `check()` in a test".into(),
-        );
+        return Err(Error::NoPackage);
     }
     if let Some(stranger) = selected.iter().find(|name| !names.contains(&name.as_str())) {
-        return Err(format!("--package: expected one of {}; received `{stranger}`", names.join(", ")));
+        return Err(Error::about("--package", Expected::one_of(names).received(stranger)));
     }
     members.retain(is_selected);
     Ok(members)
@@ -95,7 +96,7 @@ mod tests {
         vec![package("app", "kit", Some("dev")), package("lock", "squall", Some("dev")), package("tool", "lock", None)]
     }
 
-    fn names(users: Result<Vec<Package>, String>) -> Vec<String> {
+    fn names(users: Result<Vec<Package>, Error>) -> Vec<String> {
         users.expect("there are users").into_iter().map(|package| package.name).collect()
     }
 

@@ -8,11 +8,12 @@ use std::sync::Arc;
 use applications::flaky::{MAX_STALL, TestRunner, with_judge};
 use campaign::cli::{Exit, shell_line, shell_quoted};
 use campaign::{
-    Place, Scenario, Settings, TestCommand, cli, inert, note_dotenv, outputs, resolve_date, with_command,
+    Expected, Place, Scenario, TestCommand, cli, inert, note_dotenv, outputs, resolve_date, with_command,
     with_other_commands,
 };
 use scenario_file::{ScenarioFile, name_of_tests, scenario_of_tests};
 
+use crate::error::Error;
 use crate::flaky::{DelayOptions, own_script, script};
 use crate::options::CargoOptions;
 
@@ -39,7 +40,7 @@ enum Chooser {
 
 impl Workload {
     /// Returns the scenario of the command line, and its command with placeholders. It runs each stored case with the command of that.
-    pub fn scenario(&self, command: &TestCommand) -> Result<(Scenario, TestCommand), String> {
+    pub fn scenario(&self, command: &TestCommand) -> Result<(Scenario, TestCommand), Error> {
         Ok((self.with_other_commands(self.build(command, Chooser::Line)?), command.with_placeholders()))
     }
 
@@ -52,9 +53,11 @@ impl Workload {
     }
 
     /// Returns a scenario for the stored cases of `test`, if there are any. Each runs with its own command.
-    pub fn scenario_of_corpus(&self) -> Result<Option<Scenario>, String> {
+    pub fn scenario_of_corpus(&self) -> Result<Option<Scenario>, Error> {
         let servers = self.file.as_ref().and_then(|file| file.file_stem()?.to_str());
-        if cli::cases_of_scenario(&place()?.corpus, &name_of_tests(servers)).is_ok_and(|cases| cases.is_empty()) {
+        if cli::cases_of_scenario(&Place::from_env()?.corpus, &name_of_tests(servers))
+            .is_ok_and(|cases| cases.is_empty())
+        {
             return Ok(None);
         }
         // Without its judge it cannot run a case, but it has the name, and a copy of this program serves it.
@@ -76,9 +79,9 @@ impl Workload {
     }
 
     /// Returns the scenario file, if there is one.
-    pub fn read(&self, suite: Option<String>) -> Result<Option<ScenarioFile>, String> {
-        let read = |path| ScenarioFile::read_with_suite(path, suite).map_err(|error| error.to_string());
-        self.file.as_deref().map(read).transpose()
+    pub fn read(&self, suite: Option<String>) -> Result<Option<ScenarioFile>, Error> {
+        let read = |path| ScenarioFile::read_with_suite(path, suite);
+        Ok(self.file.as_deref().map(read).transpose()?)
     }
 
     fn with_other_commands(&self, scenario: Scenario) -> Scenario {
@@ -88,9 +91,9 @@ impl Workload {
         })
     }
 
-    fn build(&self, command: &TestCommand, chooser: Chooser) -> Result<Scenario, String> {
+    fn build(&self, command: &TestCommand, chooser: Chooser) -> Result<Scenario, Error> {
         let command = self.with_secrets(command)?;
-        let of_file = |suite| Ok::<_, String>(self.read(suite)?.ok_or("expected its scenario file")?.build());
+        let of_file = |suite| Ok::<_, Error>(self.read(suite)?.ok_or(Expected::new("its scenario file"))?.build());
         let scenario = match &command {
             TestCommand::Suite(suite) => of_file(Some(suite.clone()))?,
             TestCommand::Test { line, directory } => {
@@ -109,71 +112,64 @@ impl Workload {
     }
 
     /// Fills the placeholders of a command in. No message about the result shows one of its secrets.
-    pub fn with_secrets(&self, command: &TestCommand) -> Result<TestCommand, String> {
+    pub fn with_secrets(&self, command: &TestCommand) -> Result<TestCommand, Error> {
         let folder = self.file.as_deref().and_then(|file| std::path::absolute(file).ok());
         folder.as_deref().and_then(Path::parent).into_iter().for_each(note_dotenv);
         // The scenario file may have the variable.
-        let command = command.with_secrets().or_else(|_| self.read(None).and_then(|_| command.with_secrets()))?;
+        let command = command.with_secrets().or_else(|_| self.read(None).and_then(|_| Ok(command.with_secrets()?)))?;
         drop(command.with_placeholders());
         Ok(command)
     }
 
-    fn runner(&self, line: &str, folder: &Path) -> Result<TestRunner, String> {
+    fn runner(&self, line: &str, folder: &Path) -> Result<TestRunner, Error> {
         note_dotenv(folder);
         // Nothing tells which files of their project the tests read.
         outputs::note_input(folder);
         let DelayOptions { max_stall, has_rare } = self.delays;
-        let runner = TestRunner::new(line, folder, max_stall.unwrap_or(MAX_STALL), has_rare);
-        let runner = runner.map_err(|error| error.to_string())?;
+        let runner = TestRunner::new(line, folder, max_stall.unwrap_or(MAX_STALL), has_rare)?;
         Ok(self.out.iter().fold(runner, |runner, out| runner.with_cases_in(out)))
     }
 }
 
 /// Returns the command of `squall test` for a line that runs in the current directory.
-pub fn test_here(line: String) -> Result<TestCommand, String> {
+pub fn test_here(line: String) -> Result<TestCommand, Error> {
     Ok(TestCommand::Test { line, directory: root()?.1 })
 }
 
 /// Returns the command that the case on a command line holds.
 pub fn command_of(case: &Path) -> Option<TestCommand> {
-    cli::command_of(&place().ok()?.resolve(case))
+    cli::command_of(&Place::from_env().ok()?.resolve(case))
 }
 
 /// Refuses `campaign` for the tests of `test`.
-pub fn shippable(command: &cli::Command) -> Result<(), String> {
+pub fn shippable(command: &cli::Command) -> Result<(), Error> {
     match command {
-        cli::Command::Campaign(_) => {
-            Err("`campaign` cannot ship a project's tests; run `test --shard` in each job".into())
-        }
+        cli::Command::Campaign(_) => Err(Error::Unshippable),
         _ => Ok(()),
     }
 }
 
-pub fn place() -> Result<Place, String> {
-    Place::find(Settings::from_env()?.dir.as_deref())
-}
-
 /// Returns the scenario of a command, after its run without delays.
-fn judged(runner: TestRunner, file: Option<ScenarioFile>) -> Result<Scenario, String> {
+fn judged(runner: TestRunner, file: Option<ScenarioFile>) -> Result<Scenario, Error> {
     let runner = Arc::new(runner);
-    with_judge(scenario_of_tests(&runner, file, resolve_date("today")?), runner).map_err(|error| error.to_string())
+    Ok(with_judge(scenario_of_tests(&runner, file, resolve_date("today")?), runner)?)
 }
 
-fn trusted(command: &TestCommand) -> Result<(), String> {
+fn trusted(command: &TestCommand) -> Result<(), Error> {
     let TestCommand::Cargo { options, .. } = command else { return Ok(()) };
     let refused = UNTRUSTED.iter().find(|name| options.iter().any(|option| option.starts_with(*name)));
-    refused.map_or(Ok(()), |name| Err(format!("its command has {name}: pass the options of cargo, and --filter")))
+    refused.map_or(Ok(()), |name| Err(Error::Untrusted(name)))
 }
 
 /// Returns the root of the project, and the way from there to the current directory.
-fn root() -> Result<(PathBuf, String), String> {
-    let (root, current) = (place()?.root, current_directory()?);
+fn root() -> Result<(PathBuf, String), Error> {
+    let (root, current) = (Place::from_env()?.root, current_directory()?);
     Ok(match current.strip_prefix(&root).ok().and_then(Path::to_str) {
         Some(way) => (root, way.to_owned()),
         None => (current, String::new()),
     })
 }
 
-fn current_directory() -> Result<PathBuf, String> {
-    env::current_dir().map_err(|error| format!("the current directory: {error}"))
+fn current_directory() -> Result<PathBuf, Error> {
+    env::current_dir().map_err(Error::current_directory)
 }

@@ -74,7 +74,7 @@ pub(crate) fn main(scenarios: &[Scenario], arguments: Arguments) -> ExitCode {
 fn compare(scenarios: &[Scenario], arguments: &Arguments) -> Result<(), String> {
     let selected = select(scenarios, &arguments.scenarios)?;
     let commit = arguments.commit.as_deref().expect("clap requires a commit without --cases");
-    let other = Other::build(&campaign::Place::find(None)?.root, commit)?;
+    let other = Other::build(&campaign::Place::find(None).map_err(|error| error.to_string())?.root, commit)?;
     let base = arguments.base.unwrap_or_else(Base::from_os);
     println!("base {base}, {} cases for each scenario; `there` is {commit}", arguments.seeds);
     for scenario in selected {

@@ -82,7 +82,7 @@ pub(crate) fn main(scenarios: &[Scenario], arguments: Arguments) -> ExitCode {
 }
 
 fn run(scenarios: &[Scenario], arguments: &Arguments) -> Result<Exit, String> {
-    let root = campaign::Place::find(None)?.root;
+    let root = campaign::Place::find(None).map_err(|error| error.to_string())?.root;
     let catalogue = Catalogue::read(&root, scenarios)?;
     let to_run = arguments.run.as_ref().map(|id| catalogue.mutant(id)).transpose()?;
     let mut selected = catalogue.select(&arguments.names)?;

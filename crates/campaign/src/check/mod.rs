@@ -5,8 +5,10 @@ mod seeds;
 
 use std::any::Any;
 use std::collections::BTreeSet;
+use std::error::Error;
 use std::fmt::Write;
-use std::path::{Path, PathBuf};
+use std::num::NonZeroUsize;
+use std::path::Path;
 use std::sync::atomic::AtomicBool;
 use std::{env, io, panic, thread};
 
@@ -16,16 +18,16 @@ use self::printer::Test;
 use self::seeds::trace_of;
 pub use self::seeds::{CheckError, SeedRun};
 use crate::environment::cores::Cores;
+use crate::environment::file::FileError;
 use crate::environment::outputs::{self, Form, Output, note_input};
 use crate::environment::progress::Audience;
-use crate::environment::settings::{ShrinkVariables, export_folder, is_on};
-use crate::environment::{Base, Only, Place, STEP_LIMIT, Settings, Watchdog, has_seed_count};
-use crate::export::{Export, ExportError};
+use crate::environment::{Base, Only, Place, STEP_LIMIT, Settings, Watchdog};
+use crate::export::Export;
 use crate::inert::inert;
 use crate::pipeline::groups::Group;
 use crate::pipeline::previous::Previous;
 use crate::pipeline::{
-    Cause, Error, Findings, HandledFailure, Pipeline, Printer, Problem, Rules, ScenarioResult, Seeds, Sweeping,
+    Cause, Findings, HandledFailure, Pipeline, Printer, Problem, Rules, ScenarioResult, Seeds, Sweeping, Unfit,
     catches_panics,
 };
 use crate::quantity::Span;
@@ -93,15 +95,16 @@ where
 /// The panic message of a failed test.
 struct Red(String);
 
-impl From<Error> for Red {
-    fn from(error: Error) -> Red {
-        Red(format!("sim: {error}"))
+impl Red {
+    /// Names the variable behind an error.
+    fn of(variable: &str, error: impl Error) -> Red {
+        Red(format!("sim: {variable}: {error}"))
     }
 }
 
-impl From<ExportError> for Red {
-    fn from(error: ExportError) -> Red {
-        Red(format!("sim: SIM_EXPORT_DISK: {error}"))
+impl<E: Error> From<E> for Red {
+    fn from(error: E) -> Red {
+        Red(format!("sim: {error}"))
     }
 }
 
@@ -123,37 +126,36 @@ impl From<&Problem> for Red {
 /// Returns the last lines of a passed test.
 #[expect(clippy::disallowed_methods, reason = "cargo passes the name of the tested package in a variable")]
 fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
-    let settings = &Settings::from_env().map_err(Error::Line)?;
-    let place = &Place::find(settings.dir.as_deref()).map_err(Error::Line)?;
-    let export = export_folder(&settings.only).map_err(Error::Line)?.map(|folder| place.root.join(folder));
-    let wants_trace = is_on("SIM_TRACE").map_err(Error::Line)?;
-    let is_verbose = is_on("SIM_VERBOSE").map_err(Error::Line)?;
+    let settings = &Settings::from_env()?;
+    let place = &Place::find(settings.dir.as_deref())?;
     catches_panics()?;
-    Error::if_oversize(scenario)?;
+    Unfit::if_oversize(scenario)?;
     let test = &Test { scenario, place, package: env::var("CARGO_PKG_NAME").ok(), name };
     let base = settings.base.unwrap_or_else(Base::from_os);
     let _own_core = Cores::of_process().take();
     // A state machine may read thread-locals of its test, or share statics with another run. A hosted program has its own processes.
     let is_hosted = sim::is_hosted(scenario.spec());
-    let budget = if has_seed_count() { TestBudget { seeds: settings.seeds, time: None } } else { scenario.budget };
+    let budget = settings.seeds.map_or(scenario.budget, |seeds| TestBudget { seeds, time: None });
     let seeds = budget.time.is_none().then_some(budget.seeds);
+    let (jobs, shrinks_stored) =
+        (settings.jobs.unwrap_or(NonZeroUsize::MIN), settings.shrink.is_some_and(|time| !time.is_zero()));
     let pipeline = &Pipeline {
-        idle_cores: (is_hosted && ShrinkVariables::from_env().jobs.is_none()).then(Cores::of_process),
-        rules: Rules::Test { shrinks_stored: settings.shrink.is_some(), seeks_goals: !has_seed_count() },
+        idle_cores: (is_hosted && settings.jobs.is_none()).then(Cores::of_process),
+        rules: Rules::Test { shrinks_stored, seeks_goals: settings.seeds.is_none() },
         printer: test,
         place,
         watchdog: &Watchdog::with_audience(STEP_LIMIT, Audience::Test),
         sweeping: Sweeping::IfAsked,
         seed_time: None,
         stop: &AtomicBool::new(false),
-        campaign: Campaign { jobs: settings.jobs, seeds, time: budget.time, ..Campaign::new(base, budget.seeds) },
+        campaign: Campaign { jobs, seeds, time: budget.time, ..Campaign::new(base, budget.seeds) },
         directory: if settings.persist { &place.corpus } else { &place.scratch }.clone(),
         finder: test.name.as_ref().map_or_else(|| "a test".to_owned(), |name| format!("test {name}")),
-        shrink_time: ShrinkLimits::of_test(),
+        shrink_time: ShrinkLimits::of_test(settings),
         previous: Previous::default(),
         options: Vec::new(),
     };
-    let check = Check { scenario, settings, export, wants_trace, is_verbose, test, pipeline };
+    let check = Check { scenario, settings, test, pipeline };
     let line = match &settings.only {
         Only::Everything => return check.run_everything(),
         Only::Case(path) => check.run_case(&place.resolve(path)),
@@ -165,9 +167,6 @@ fn check(scenario: &Scenario, name: Option<String>) -> Result<String, Red> {
 struct Check<'a> {
     scenario: &'a Scenario,
     settings: &'a Settings,
-    export: Option<PathBuf>,
-    wants_trace: bool,
-    is_verbose: bool,
     test: &'a Test<'a>,
     pipeline: &'a Pipeline<'a>,
 }
@@ -175,7 +174,7 @@ struct Check<'a> {
 impl Check<'_> {
     fn run_everything(&self) -> Result<String, Red> {
         if self.scenario.expected.must_diverge() {
-            return Err(Error::NeedsTwin { scenario: self.scenario.name().to_owned(), program: None }.into());
+            return Err(Unfit::NeedsTwin { scenario: self.scenario.name().to_owned(), program: None }.into());
         }
         let findings = self.pipeline.run(&[self.scenario], Seeds::All);
         self.print_ignored(&findings);
@@ -199,13 +198,13 @@ impl Check<'_> {
             let _ = write!(line, "\n  known in {} of {}: {known}", failed.hits, report.all_runs());
         }
         let has_known = !line.is_empty();
-        if self.is_verbose {
+        if self.settings.is_verbose {
             let swept = report.swept.iter().flat_map(Swept::lines);
             let counts =
                 report.median_seed().map(|it| it.to_string()).into_iter().chain(swept).chain(report.dense.line());
             counts.for_each(|counts| _ = write!(line, "\n{name}: {counts}"));
         }
-        let system = if self.is_verbose { report.system_lines() } else { report.obstacle_lines() };
+        let system = if self.settings.is_verbose { report.system_lines() } else { report.obstacle_lines() };
         system.iter().for_each(|system| _ = write!(line, "\n  {system}"));
         for warning in warnings.iter().filter(|warning| {
             warning.check.basis() != Basis::Other
@@ -231,7 +230,7 @@ impl Check<'_> {
     }
 
     fn run_case(&self, path: &Path) -> Result<String, Red> {
-        let stored = corpus::read(path).map_err(|unreadable| Error::Case(unreadable).of("SIM_CASE"))?;
+        let stored = corpus::read(path).map_err(|unreadable| Red::of("SIM_CASE", unreadable))?;
         if stored.case.scenario != self.scenario.name() {
             return Ok(format!("skipped, because SIM_CASE is a case of scenario `{}`", stored.case.scenario));
         }
@@ -287,8 +286,10 @@ impl Check<'_> {
                 None => Ok(Some(format!("seed {seed} did not fail, {} events", outcome.events))),
             };
         }
-        if let Some(folder) = &self.export {
-            let lines = Export::to(folder.clone())?.write(&runs, &stored.case)?;
+        if let Some(folder) = &self.settings.export {
+            let export = Export::to(self.pipeline.place.root.join(folder));
+            let lines = export.and_then(|export| export.write(&runs, &stored.case));
+            let lines = lines.map_err(|error| Red::of("SIM_EXPORT_DISK", error))?;
             // Test runners hide the output of `eprintln!` if the test passes.
             let _ = io::Write::write_all(&mut io::stderr(), inert(&(lines.join("\n") + "\n")).as_bytes());
         }
@@ -297,10 +298,10 @@ impl Check<'_> {
             let Place { root, corpus, .. } = self.pipeline.place;
             [root, corpus].into_iter().for_each(|folder| note_input(folder));
             let output = Output { option: "SIM_VIEW", path: path.clone(), form: Form::Page, is_named: true };
-            outputs::check(&[output]).map_err(|refusal| Error::Line(refusal.to_string()))?;
+            outputs::check(&[output])?;
             let (page, _) =
                 view::page(&runs, stored, &replay.to_string(), None).map_err(|error| self.bug(seed, &error))?;
-            view::write(&path, &page).map_err(|error| Error::io(&path, error).of("SIM_VIEW"))?;
+            view::write(&path, &page).map_err(|error| Red::of("SIM_VIEW", FileError::new(&path, error)))?;
             eprintln!("sim: {} shows the run", path.display());
         }
         Ok(None)
@@ -326,7 +327,7 @@ impl Check<'_> {
     fn failed(&self, group: &Group<'_>) -> Red {
         let (handled, place) = (group.first, self.pipeline.place);
         // Whoever replays one run wants to study it.
-        let ShortReport { context, block } = match self.is_verbose || self.settings.only != Only::Everything {
+        let ShortReport { context, block } = match self.settings.is_verbose || self.settings.only != Only::Everything {
             true => ShortReport {
                 context: handled.report.paragraphs(true),
                 block: handled.report.block.with_lines(&group.lines(place)),
@@ -365,7 +366,7 @@ impl Check<'_> {
 
     /// Serves `SIM_TRACE`.
     fn print_trace(&self, case: &Case) {
-        if !self.wants_trace {
+        if !self.settings.wants_trace {
             return;
         }
         let trace = match self.pipeline.runs(self.scenario).run_recorded(case) {

@@ -5,10 +5,10 @@ use std::sync::atomic::AtomicBool;
 
 use sim::{Case, End, Expansion, FileNames, Hex, Outcome, Record};
 
-use crate::environment::{STEP_LIMIT, Watchdog};
+use crate::environment::{STEP_LIMIT, Settings, Watchdog};
 use crate::inert::inert;
 use crate::logs::plain;
-use crate::pipeline::{Error, catches_panics};
+use crate::pipeline::{Unfit, catches_panics};
 use crate::run::needs::Needs;
 use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, Runs};
@@ -68,7 +68,7 @@ impl Scenario {
         if let Some(reason) = self.refusal {
             return Err(CheckError::without_failure(format_args!("{}: {reason}", self.name())));
         }
-        catches_panics().and_then(|()| Error::if_oversize(self)).map_err(CheckError::without_failure)?;
+        catches_panics().and_then(|()| Unfit::if_oversize(self)).map_err(CheckError::without_failure)?;
         let runs = Runs { scenario: self, watchdog: &Watchdog::new(STEP_LIMIT) };
         let mut seeds = seeds.peekable();
         if seeds.peek().is_none() {
@@ -89,7 +89,7 @@ fn try_seed(runs: &Runs<'_>, seed: u64) -> Result<(), CheckError> {
     }
     let failure = Failure::of(scenario, &case.into(), &outcome).filter(|failure| failure.accepted.is_none());
     let Some(failure) = failure.map(|failure| failure.confirmed(runs)) else { return Ok(()) };
-    let (failure, tried) = match ShrinkLimits::of_test() {
+    let (failure, tried) = match ShrinkLimits::of_test(&Settings::from_env_or_default()) {
         Some(limits) => limits.shrink(runs, failure, &AtomicBool::new(false)),
         None => (failure, None),
     };

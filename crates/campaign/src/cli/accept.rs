@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 use sim::Wording;
 
 use super::args::Accept;
-use super::{CommandResult, Context, Exit};
+use super::{CommandResult, Context, Error, Exit};
 use crate::corpus::store::unused;
 use crate::corpus::{self, CaseStatus};
 use crate::environment::file;
+use crate::expected::Expected;
 use crate::logs::plain;
-use crate::pipeline::Error;
 use crate::report::Warning;
 use crate::run::flaky::CalmTests;
 use crate::run::{Expect, Failure, Runs};
@@ -66,8 +66,7 @@ impl Context<'_> {
         }
         // Another test of the project may have one.
         if failing.is_empty() && self.program.host.is_none() {
-            let corpus = self.place.shown(&self.place.corpus).display();
-            return Err(format!("no case in {corpus} fails: expected the file of a failing case, or --gap").into());
+            return Err(Error::NoFailingCase(self.place.shown(&self.place.corpus).to_owned()));
         }
         Ok(failing)
     }
@@ -83,7 +82,7 @@ impl Context<'_> {
                 CaseStatus::Stale(reason) | CaseStatus::Undecided(reason) => reason,
                 CaseStatus::Error(error) => error.to_string(),
             };
-            Err(Error::Content { path: case.clone(), problem: format!("expected a case that fails, but {problem}") })
+            Err(Error::expected(case.display(), format!("a case that fails, but {problem}")))
         };
         cases.iter().filter(|case| !self.is_elsewhere(case)).map(failing).collect()
     }
@@ -92,7 +91,7 @@ impl Context<'_> {
         let stored = corpus::read(path)?;
         let scenario = match self.scenario(&stored.case.scenario)?.for_command(stored.command.as_ref()) {
             Ok(scenario) => scenario,
-            Err(reason) => return Ok(CaseStatus::Stale(reason)),
+            Err(error) => return Ok(CaseStatus::Stale(error.to_string())),
         };
         let _phase = self.watchdog.progress().main_phase(format!("running {}", self.place.shown(path).display()));
         Ok(corpus::judge(&Runs { scenario, watchdog: &self.watchdog }, &stored).0)
@@ -120,9 +119,7 @@ impl Context<'_> {
         let scenario = match scenario {
             Some(name) if self.program.host.is_some() && self.scenario(name).is_err() => return Ok(()),
             Some(name) => self.scenario(name)?,
-            None => self
-                .only_scenario()
-                .ok_or(Error::Argument { option: "--gap", problem: "expected --scenario too".into() })?,
+            None => self.only_scenario().ok_or_else(|| Error::expected("--gap", "--scenario too"))?,
         };
         let path = corpus::gaps_path(&self.place.corpus, scenario.name());
         let (mut all, mut names) = (corpus::read_gaps(&path)?, Vec::new());
@@ -148,6 +145,6 @@ fn names_of(gap: &str, scenario: &Scenario) -> Result<Vec<String>, Error> {
     if names.is_empty() && !gap.starts_with(HealthCheck::AlwaysFails.name()) {
         return Ok(vec![gap.to_owned()]);
     }
-    let problem = format!("expected a test that fails without delays; received `{gap}`");
-    if names.is_empty() { Err(Error::Argument { option: "--gap", problem }) } else { Ok(names) }
+    let expected = Expected::new("a test that fails without delays").received(gap);
+    if names.is_empty() { Err(Error::about("--gap", expected)) } else { Ok(names) }
 }

@@ -9,10 +9,10 @@ use std::time::Duration;
 use clap::{Args, FromArgMatches, Parser, Subcommand, ValueEnum};
 use sim::{FaultKind, Seed, Time};
 
-use super::change::{Changes, fault_kind};
+use super::change::Changes;
+use super::values::{compact, duration, fault_kind, gap, health_check, moment, reason, shard};
 use crate::environment::settings::count;
 use crate::environment::{Base, parse_seed};
-use crate::report::Warning;
 use crate::runner::Shard;
 use crate::scenario::HealthCheck;
 
@@ -271,11 +271,6 @@ impl Definition {
     }
 }
 
-/// Returns a duration as one word.
-pub(super) fn compact(time: Duration) -> String {
-    humantime::format_duration(time).to_string().replace(' ', "")
-}
-
 /// The options of `fuzz` and `merge` for the handling of the results.
 #[derive(Args, Debug)]
 pub(super) struct Handling {
@@ -405,16 +400,6 @@ pub struct Accept {
     pub(super) scenario: Option<String>,
 }
 
-fn reason(text: &str) -> Result<String, &'static str> {
-    Some(text.trim().to_owned()).filter(|text| !text.is_empty()).ok_or("expected a reason that is not empty")
-}
-
-fn gap(name: &str) -> Result<String, String> {
-    let kinds = Vec::from_iter(HealthCheck::ALL.iter().filter(|check| check.is_gap()).map(|check| check.name()));
-    let is_known = kinds.contains(&Warning::parts_of(name).0);
-    is_known.then(|| name.to_owned()).ok_or_else(|| format!("expected one of {}", kinds.join(", ")))
-}
-
 /// The arguments of `why`.
 #[derive(Args, Debug)]
 pub struct Why {
@@ -537,48 +522,9 @@ pub enum Corpus {
 /// The default number of runs for each moment of `why`.
 pub(super) const BRANCHES: NonZeroU32 = NonZeroU32::new(200).expect("it is more than 0");
 
-/// Parses a time, in seconds if it has no unit.
-///
-/// # Errors
-/// Returns one line with examples.
-pub fn duration(text: &str) -> Result<Duration, String> {
-    let seconds = text.parse().ok().map(Duration::from_secs);
-    let parsed = seconds.or_else(|| humantime::parse_duration(text).ok()).filter(|time| !time.is_zero());
-    parsed.ok_or_else(|| "expected a time such as 90s, 5m, 500ms".to_owned())
-}
-
-/// A bare number is one of seconds.
-pub(super) fn moment(text: &str) -> Result<Time, &'static str> {
-    let unit = if text.ends_with(|last: char| last.is_ascii_digit()) { "s" } else { "" };
-    let nanos =
-        humantime::parse_duration(&format!("{text}{unit}")).ok().and_then(|time| i64::try_from(time.as_nanos()).ok());
-    nanos.map(|nanos| Time::from_nanos(nanos.cast_unsigned())).ok_or("expected a moment of the run, such as 3.404s")
-}
-
-pub(super) fn shard(text: &str) -> Result<Shard, String> {
-    let parts = text.split_once('/').and_then(|(number, of)| Shard::new(number.parse().ok()?, of.parse().ok()?));
-    parts.ok_or_else(|| "expected I/N with I from 1 to N, such as 2/4".to_owned())
-}
-
-fn health_check(text: &str) -> Result<HealthCheck, String> {
-    let check = HealthCheck::of_totals().find(|check| check.name() == text);
-    let names = || Vec::from_iter(HealthCheck::of_totals().map(HealthCheck::name)).join(", ");
-    check.ok_or_else(|| format!("expected one of {}", names()))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn durations_have_units_or_are_seconds() {
-        assert_eq!(duration("90"), Ok(Duration::from_secs(90)));
-        assert_eq!(duration("500ms"), Ok(Duration::from_millis(500)));
-        assert_eq!(duration("1m 30s"), Ok(Duration::from_secs(90)));
-        for wrong in ["", "0", "soon", "-1s", "5 parsecs"] {
-            assert!(duration(wrong).is_err(), "{wrong}");
-        }
-    }
 
     #[test]
     fn definition_survives_as_words() {
@@ -587,13 +533,5 @@ mod tests {
         let typed = Definition::parse(&line.split(' ').map(str::to_owned).collect::<Vec<_>>()).expect("valid options");
         let read = Definition::parse(&typed.words()).expect("valid words");
         assert_eq!(format!("{read:?}"), format!("{typed:?}"));
-    }
-
-    #[test]
-    fn shards_start_at_1() {
-        assert_eq!(shard("1/1"), Ok(Shard::WHOLE));
-        for wrong in ["0/2", "3/2", "1", "a/b", "1/0"] {
-            assert!(shard(wrong).is_err(), "{wrong}");
-        }
     }
 }

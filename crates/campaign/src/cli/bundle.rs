@@ -7,9 +7,10 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 use super::args::{BUNDLE, Engine, Jobs};
-use super::{CommandResult, Context, Exit, shell_line, shell_quoted};
+use super::{CommandResult, Context, Error, Exit, shell_line, shell_quoted};
 use crate::corpus;
 use crate::environment::{Base, date};
+use crate::expected::Expected;
 
 /// The name of a file, and its text with places such as `@SHARDS@`.
 type Template = (&'static str, &'static str);
@@ -45,6 +46,17 @@ const MATRIX_MAX: u64 = 256;
 /// The highest index of a job array with the highest `MaxArraySize` of Slurm. `submit` checks that of the cluster.
 const ARRAY_MAX: u64 = 4_000_000;
 
+/// A place to which the jobs must not go.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum BundleError {
+    #[error("{}: Squall has not written this workflow; rename it", WORKFLOW.0)]
+    ForeignWorkflow,
+    #[error("--dir: the workflow always uses {BUNDLE}")]
+    WorkflowElsewhere,
+    #[error("--dir {}: this would replace the stored cases; name another directory", shell_quoted(.0))]
+    HasCorpus(PathBuf),
+}
+
 impl Context<'_> {
     pub(super) fn write_jobs(&self, jobs: &Jobs) -> CommandResult {
         self.ignored(&jobs.definition.ignored, &self.select_for_campaign(&jobs.definition)?)?;
@@ -57,7 +69,7 @@ impl Context<'_> {
             Engine::Github => {
                 let text = fs::read_to_string(self.place.root.join(WORKFLOW.0));
                 if text.is_ok_and(|text| !text.contains(WORKFLOW_MARK)) {
-                    return Err(format!("{}: Squall has not written this workflow; rename it", WORKFLOW.0).into());
+                    return Err(BundleError::ForeignWorkflow.into());
                 }
                 self.write_template(&self.place.root, WORKFLOW, jobs)?;
                 print_line!("wrote {}: commit it, and it runs each night", WORKFLOW.0);
@@ -79,19 +91,19 @@ impl Context<'_> {
         let is_empty = fs::read_dir(&directory).map_or(true, |mut entries| entries.next().is_none());
         let is_bundle = directory.join("common.sh").is_file() && directory.join("shard").is_file();
         if !is_empty && !is_bundle {
-            return Err(format!("--dir {shown}: expected a new directory, or that of an earlier `campaign`").into());
+            return Err(Error::expected(format!("--dir {shown}"), "a new directory, or that of an earlier `campaign`"));
         }
         let real = |path: &Path| fs::canonicalize(path).ok();
         if real(&self.place.corpus).zip(real(&directory)).is_some_and(|(corpus, bundle)| corpus.starts_with(bundle)) {
-            return Err(format!("--dir {shown}: this would replace the stored cases; name another directory").into());
+            return Err(BundleError::HasCorpus(jobs.dir.clone()).into());
         }
         SCRIPTS.iter().chain(own).try_for_each(|template| self.write_template(&directory, *template, jobs))?;
-        self.copy_inputs(&directory).map_err(|error| format!("--dir {shown}: {error}"))?;
+        self.copy_inputs(&directory).map_err(|error| Error::about(format!("--dir {shown}"), error))?;
         print_line!("wrote {shown}; to run the campaign:\n  {next}");
         Ok(Exit::Clean)
     }
 
-    fn write_template(&self, directory: &Path, (name, template): Template, jobs: &Jobs) -> Result<(), String> {
+    fn write_template(&self, directory: &Path, (name, template): Template, jobs: &Jobs) -> Result<(), Error> {
         let numbers: Vec<String> = (1..=jobs.shards.get().min(MATRIX_MAX)).map(|number| number.to_string()).collect();
         let install = if self.program.host.is_some() { INSTALL } else { "" };
         let text = template
@@ -105,7 +117,7 @@ impl Context<'_> {
             .replace("@PROGRAM@", &self.program.start())
             .replace("@ARGUMENTS@", &shell_line(&jobs.definition.words()));
         let path = directory.join(name);
-        write(&path, &text).map_err(|error| format!("{}: {error}", path.display()))
+        write(&path, &text).map_err(|error| Error::io(&path, error))
     }
 
     /// Replaces the program and the stored cases. The results of earlier nights stay.
@@ -130,7 +142,7 @@ impl Context<'_> {
     }
 }
 
-fn check(Jobs { engine, definition, shards, dir, image, .. }: &Jobs, program: &str) -> Result<(), String> {
+fn check(Jobs { engine, definition, shards, dir, image, .. }: &Jobs, program: &str) -> Result<(), Error> {
     let seeds = definition.seeds.map_or(0, |seeds| seeds.get());
     let shards_max = match engine {
         Engine::Github => seeds.min(MATRIX_MAX),
@@ -141,16 +153,19 @@ fn check(Jobs { engine, definition, shards, dir, image, .. }: &Jobs, program: &s
     // GitHub evaluates an expression before the shell sees the quotes around it.
     let command = format!("{program} {}", shell_line(&definition.words()));
     let breaks_workflow = command.contains("${{") || command.contains(char::is_control);
+    let at_most = |max, number| Expected::new(format!("at most {max}")).received_value(number);
     if seeds > Base::NIGHT_SEEDS {
-        Err(format!("--seeds: expected at most {}; received {seeds}", Base::NIGHT_SEEDS))
+        Err(Error::about("--seeds", at_most(Base::NIGHT_SEEDS, seeds)))
     } else if shards.get() > shards_max {
-        Err(format!("--shards: expected at most {shards_max}; received {shards}"))
+        Err(Error::about("--shards", at_most(shards_max, shards.get())))
     } else if *engine == Engine::Github && dir != Path::new(BUNDLE) {
-        Err(format!("--dir: the workflow always uses {BUNDLE}"))
+        Err(BundleError::WorkflowElsewhere.into())
     } else if *engine == Engine::Github && breaks_workflow {
-        Err(format!("expected a command without `${{{{` and line breaks for the workflow; received {command:?}"))
+        let expected = Expected::new("a command without `${{` and line breaks for the workflow");
+        Err(expected.received_value(format_args!("{command:?}")).into())
     } else if let Some(image) = image.as_ref().filter(|image| image.is_empty() || !image.chars().all(is_in_image)) {
-        Err(format!("--image: expected a name such as example.org/sim:1; received {image:?}"))
+        let expected = Expected::new("a name such as example.org/sim:1");
+        Err(Error::about("--image", expected.received_value(format_args!("{image:?}"))))
     } else {
         Ok(())
     }

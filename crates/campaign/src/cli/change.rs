@@ -8,7 +8,10 @@ use sim::{
     order_before_boot, wording,
 };
 
+use super::Error;
+use super::values::fault_kind;
 use crate::environment::shell_quoted;
+use crate::expected::Expected;
 use crate::logs::plain;
 use crate::run::Runs;
 
@@ -29,6 +32,21 @@ pub(super) struct Changes {
     /// Inject more faults than the system must survive, like `fuzz --unbounded`
     #[arg(long)]
     pub(super) unbounded: bool,
+}
+
+/// A change that does not fit its case.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ChangeError {
+    #[error("--without-item {id}: the case has no such item; its items are: {}", if ids.is_empty() { "none".into() } else { ids.join(", ") })]
+    NoItem { id: u32, ids: Vec<String> },
+    #[error("--with: no id is left after that of item {0}")]
+    NoId(u32),
+    #[error("the printed plan lacks these items, so replay its case")]
+    Abridged,
+    #[error("only an item that waits for something can be repeated, and this one has a time")]
+    RepeatedTime,
+    #[error("the run sends no such message")]
+    NoMessage,
 }
 
 /// The meaning of the words of `--with`.
@@ -57,29 +75,27 @@ impl Changes {
     /// Changes a case. A message that is named by its text takes a run, and so do the names of hosts and run times.
     ///
     /// # Errors
-    /// Returns one line if the case has no such item or message, or no id for a new item.
-    pub(super) fn apply(&self, runs: &Runs<'_>, case: &mut Case) -> Result<(), String> {
+    /// If the case has no such item or message, or no id for a new item.
+    pub(super) fn apply(&self, runs: &Runs<'_>, case: &mut Case) -> Result<(), Error> {
         let items = &mut case.plan.items;
         for id in &self.without_items {
             let position = items.iter().position(|item| item.id == *id);
-            let position = position.ok_or_else(|| {
-                let known: Vec<String> = items.iter().map(|item| item.id.to_string()).collect();
-                let known = if known.is_empty() { "none".into() } else { known.join(", ") };
-                format!("--without-item {id}: the case has no such item; its items are: {known}")
-            })?;
+            let ids = || items.iter().map(|item| item.id.to_string()).collect();
+            let position = position.ok_or_else(|| ChangeError::NoItem { id: *id, ids: ids() })?;
             items.remove(position);
         }
         let mut wording = None;
         for words in self.items() {
+            let refuse = |error: Error| Error::about(format!("--with `{words}`"), error);
             if words.ends_with(" more injected") {
-                return Err(format!("--with `{words}`: the printed plan lacks these items, so replay its case"));
+                return Err(refuse(ChangeError::Abridged.into()));
             }
             let (once, count) = repetitions(words);
             let items = resolve(runs, case, once, &mut wording).and_then(|item| repeated(item, count));
-            for item in items.map_err(|it| format!("--with `{words}`: {it}"))? {
+            for item in items.map_err(refuse)? {
                 let last = case.plan.items.iter().map(|item| item.id).max().unwrap_or(0);
                 order_before_boot(&item, &mut case.settings);
-                case.plan.add(item).ok_or_else(|| format!("--with: no id is left after that of item {last}"))?;
+                case.plan.add(item).ok_or(ChangeError::NoId(last))?;
             }
         }
         Ok(())
@@ -91,12 +107,6 @@ impl Changes {
         let with = self.with.iter().map(|words| format!(" --with {}", shell_quoted(words.trim().as_ref())));
         without.chain(with).collect()
     }
-}
-
-/// Parses the name of a fault kind.
-pub(super) fn fault_kind(text: &str) -> Result<FaultKind, String> {
-    let kind = FaultKind::ALL.into_iter().find(|kind| kind.name() == text);
-    kind.ok_or_else(|| format!("expected one of {}", FaultKind::ALL.map(FaultKind::name).join(", ")))
 }
 
 /// Splits a printed plan. The text of a message can have the same dots, within its quotes.
@@ -120,11 +130,13 @@ fn repetitions(words: &str) -> (&str, u32) {
 }
 
 /// Returns an item for each of the next occurrences of its trigger.
-fn repeated(item: Item, count: u32) -> Result<Vec<Item>, String> {
+fn repeated(item: Item, count: u32) -> Result<Vec<Item>, Error> {
     match &item.when.trigger {
         _ if count == 1 => Ok(vec![item]),
-        _ if !(1..=REPETITIONS_MAX).contains(&count) => Err(format!("expected 1 to {REPETITIONS_MAX} times")),
-        None => Err("only an item that waits for something can be repeated, and this one has a time".to_owned()),
+        _ if !(1..=REPETITIONS_MAX).contains(&count) => {
+            Err(Expected::new(format!("1 to {REPETITIONS_MAX} times")).into())
+        }
+        None => Err(ChangeError::RepeatedTime.into()),
         Some(trigger) => {
             let when =
                 |more| When::on(Trigger { nth: trigger.nth.saturating_add(more), ..trigger.clone() }, item.when.time);
@@ -134,7 +146,7 @@ fn repeated(item: Item, count: u32) -> Result<Vec<Item>, String> {
 }
 
 /// Returns the item that these words describe. `known` keeps the wording of the last run for further items.
-fn resolve(runs: &Runs<'_>, case: &Case, words: &str, known: &mut Option<Wording>) -> Result<Item, String> {
+fn resolve(runs: &Runs<'_>, case: &Case, words: &str, known: &mut Option<Wording>) -> Result<Item, Error> {
     let what = match parse(words, known.as_ref().unwrap_or(&Wording::default())) {
         // The name of a point can be any text, so it would swallow the words `on db1`.
         Some(what) if known.is_some() || !what.is_at_point() => Some(what),
@@ -145,7 +157,7 @@ fn resolve(runs: &Runs<'_>, case: &Case, words: &str, known: &mut Option<Wording
     match what {
         Some(What::Item(item)) => Ok(item),
         Some(What::Message(message)) => find(runs, case, &message),
-        None => Err(expectation(known.as_ref().unwrap_or(&Wording::default()))),
+        None => Err(expectation(known.as_ref().unwrap_or(&Wording::default())).into()),
     }
 }
 
@@ -161,16 +173,16 @@ impl What {
 }
 
 /// Runs a case for the names of its hosts, and for the end of its warm-up.
-fn wording_of(runs: &Runs<'_>, case: &Case) -> Result<Wording, String> {
+fn wording_of(runs: &Runs<'_>, case: &Case) -> Result<Wording, Error> {
     let mut names = NodeNames::default();
     let options = RunOptions { trace: Some(&mut |record: &Record| names.follow(record)), ..RunOptions::default() };
-    let (outcome, _) = runs.run_with_errors(case, options).map_err(|error| error.to_string())?;
+    let (outcome, _) = runs.run_with_errors(case, options)?;
     Ok(wording(&names, outcome.plan_origin))
 }
 
-fn expectation(wording: &Wording) -> String {
+fn expectation(wording: &Wording) -> Expected {
     let mut text =
-        "expected an item as in the printed plan, such as `at 1.2s crash n2 for 50ms` or `at 3s cut off n1+n2 for 1s`"
+        "an item as in the printed plan, such as `at 1.2s crash n2 for 50ms` or `at 3s cut off n1+n2 for 1s`"
             .to_owned();
     let hosts = Vec::from_iter(wording.hosts().map(|(_, name)| name));
     if !hosts.is_empty() {
@@ -179,16 +191,16 @@ fn expectation(wording: &Wording) -> String {
     if wording.origin > Time::ZERO {
         text += &format!("; the faults begin at run time {}", wording.origin);
     }
-    text
+    Expected::new(text)
 }
 
 /// Returns the item for the message with this text that a run of the case sends closest to its time.
-fn find(runs: &Runs<'_>, case: &Case, wanted: &NamedMessage) -> Result<Item, String> {
+fn find(runs: &Runs<'_>, case: &Case, wanted: &NamedMessage) -> Result<Item, Error> {
     // A report shows decoded messages, and a trace their bytes.
     find_in(runs, case, wanted, true).or_else(|_| find_in(runs, case, wanted, false))
 }
 
-fn find_in(runs: &Runs<'_>, case: &Case, wanted: &NamedMessage, is_decoded: bool) -> Result<Item, String> {
+fn find_in(runs: &Runs<'_>, case: &Case, wanted: &NamedMessage, is_decoded: bool) -> Result<Item, Error> {
     let mut sent = Vec::new();
     let mut observe = |record: &Record| match &record.what {
         Event::Sent { to, tag, occurrence, message, .. }
@@ -200,11 +212,11 @@ fn find_in(runs: &Runs<'_>, case: &Case, wanted: &NamedMessage, is_decoded: bool
     };
     let options = RunOptions { trace: Some(&mut observe), ..RunOptions::default() };
     let ran = if is_decoded { runs.run_for_report(case, options) } else { runs.run_with_errors(case, options) };
-    let (outcome, _) = ran.map_err(|error| error.to_string())?;
+    let (outcome, _) = ran?;
     // A printed time lacks the rest of its millisecond.
     let printed = |time: Time| Duration::from_millis(outcome.plan_time(time).as_duration().as_millis() as u64);
     let closest = sent.into_iter().min_by_key(|(time, _)| printed(*time).abs_diff(wanted.time.as_duration()));
-    closest.map(|(_, item)| item).ok_or_else(|| "the run sends no such message".to_owned())
+    closest.map(|(_, item)| item).ok_or(ChangeError::NoMessage.into())
 }
 
 #[cfg(test)]

@@ -2,19 +2,18 @@
 
 use std::path::{Path, PathBuf};
 
+use super::Error;
 use crate::code_coverage::{CodeCoverage, Measure};
 use crate::environment::{file, outputs};
-use crate::pipeline::Error;
 use crate::scenario::Scenario;
 
 pub(super) const OPTION: &str = "--coverage";
 
 /// Returns the way to measure these scenarios.
 pub(super) fn measure(selected: &[&Scenario]) -> Result<Measure, Error> {
-    let problem =
-        "expected the executables of a scenario file; for Rust tests, use `cargo squall fuzz --coverage FILE`";
+    let what = "the executables of a scenario file; for Rust tests, use `cargo squall fuzz --coverage FILE`";
     let measure = selected.iter().find_map(|scenario| scenario.measure);
-    measure.ok_or_else(|| Error::Argument { option: OPTION, problem: problem.to_owned() })
+    measure.ok_or_else(|| Error::expected(OPTION, what))
 }
 
 /// Starts to measure. The returned function adds the runs of this process to those in the reports of the shards.
@@ -52,8 +51,6 @@ pub(super) fn report(coverage: &CodeCoverage, path: &Path, is_verbose: bool) -> 
 
 fn of_shard(path: &Path) -> Result<CodeCoverage, Error> {
     let text = file::read(path, file::REPORT_MAX_MIB).map_err(|error| Error::io(path, error))?;
-    serde_json::from_slice(text.as_bytes()).map_err(|error| Error::Content {
-        path: path.to_owned(),
-        problem: format!("expected the report of a shard with {OPTION}: {error}"),
-    })
+    serde_json::from_slice(text.as_bytes())
+        .map_err(|error| Error::expected(path.display(), format!("the report of a shard with {OPTION}: {error}")))
 }

@@ -7,10 +7,11 @@ use std::time::Duration;
 use clap::Parser;
 use sim::{Case, Halt, NodeId, NodeNames, Record, RunOptions, Time};
 
-use super::args::{WhichCase, moment};
-use super::{Exit, Program, context};
+use super::args::WhichCase;
+use super::values::moment;
+use super::{Error, Exit, Program, context};
+use crate::expected::Expected;
 use crate::halt::Visit;
-use crate::pipeline::Error;
 use crate::run::Runs;
 use crate::scenario::Scenario;
 
@@ -63,22 +64,20 @@ impl Exec {
         runs.warn_of_inputs(&stored, &outcome);
         match (visit.code.get(), outcome.violation().filter(|end| end.node.is_none())) {
             (Some(code), _) => Ok((*code).into()),
-            (None, Some(end)) => Err(format!("{} {}", self.node, end.message()).into()),
-            (None, None) => {
-                Err(format!("{} has stopped at {}, before the end of the command", self.node, outcome.time).into())
-            }
+            (None, Some(end)) => Err(Error::NodeRefuses { node: self.node, reason: end.message() }),
+            (None, None) => Err(Error::NodeStopped { node: self.node, time: outcome.time }),
         }
     }
 }
 
 /// Returns the process with a name or an id. Each node tells its name when it boots.
-fn find(name: &str, runs: &Runs<'_>, case: &Case, until: Time) -> Result<NodeId, String> {
+fn find(name: &str, runs: &Runs<'_>, case: &Case, until: Time) -> Result<NodeId, Error> {
     let mut names = NodeNames::default();
     let options = RunOptions { trace: Some(&mut |record: &Record| names.follow(record)), ..RunOptions::default() };
     runs.run_halted(case, (Halt::new(until, None), None), options, None)?;
     let all = case.nodes.iter().copied().chain(case.workload.clients.iter().map(|client| client.id));
     all.clone().find(|id| id.to_string() == name || names.of(*id) == Some(name)).ok_or_else(|| {
-        let known: Vec<String> = all.map(|id| names.of(id).map_or_else(|| id.to_string(), String::from)).collect();
-        format!("--node {name:?}: expected one of {}", known.join(", "))
+        let known = all.map(|id| names.of(id).map_or_else(|| id.to_string(), String::from));
+        Error::about(format!("--node {name:?}"), Expected::one_of(known))
     })
 }

@@ -28,6 +28,7 @@ pub(crate) mod color;
 mod columns;
 mod corpus;
 mod coverage;
+mod error;
 mod exec;
 mod exit;
 mod explain;
@@ -43,6 +44,7 @@ mod shrink;
 mod trace;
 pub(crate) mod tree;
 mod twin;
+mod values;
 mod view;
 mod why;
 
@@ -56,9 +58,9 @@ use sim::Case;
 
 pub use self::args::{
     BUNDLE, Command, Corpus, Explain, Fuzz, Ignored, Jobs, List, Merge, Replay, Shrink, Twin, TwinSeeds, View, Why,
-    duration,
 };
 pub use self::color::print;
+use self::error::Error;
 pub use self::exec::Exec;
 use self::handover::Host;
 pub(crate) use self::handover::take_over;
@@ -66,17 +68,19 @@ pub use self::handover::{Handover, MARKER, Request, SUMMARY_VARIABLE, skip_to_ma
 pub use self::progress::{deferring_signals, interruption, is_interrupted};
 pub use self::results::cases_of;
 pub use self::tree::{assert_examples, examples, parse, refuse, with_examples};
+pub use self::values::duration;
 pub use crate::corpus::{command_of, list as cases_of_scenario, list_all as all_cases};
 use crate::environment::{Place, STEP_LIMIT, Settings, Watchdog, limit_runs, within};
 pub use crate::environment::{shell_line, shell_quoted};
 pub use crate::exit::Exit;
-use crate::pipeline::{Error, catches_panics, run_time};
+use crate::pipeline::{Unfit, catches_panics, run_time};
 use crate::scenario::Scenario;
 
 /// The inputs of all commands.
 struct Context<'a> {
     program: Program<'a>,
     scenarios: &'a [Scenario],
+    settings: Settings,
     place: Place,
     watchdog: Watchdog,
 }
@@ -164,7 +168,7 @@ impl Command {
 
     fn run_in(self, program: Program<'_>, scenarios: &[Scenario]) -> Exit {
         self.limit_runs();
-        let ended = catches_panics().and_then(|()| context(program, scenarios)?.carry_out(self));
+        let ended = catches_panics().map_err(Error::from).and_then(|()| context(program, scenarios)?.carry_out(self));
         ended.unwrap_or_else(|error| {
             eprintln!("sim: {error}");
             Exit::Usage
@@ -175,7 +179,13 @@ impl Command {
 fn context<'a>(program: Program<'a>, scenarios: &'a [Scenario]) -> Result<Context<'a>, Error> {
     let settings = Settings::from_env()?;
     let place = Place::find(settings.dir.as_deref())?;
-    Ok(Context { program, scenarios, place, watchdog: Watchdog::with_audience(STEP_LIMIT, progress::audience()) })
+    Ok(Context {
+        program,
+        scenarios,
+        settings,
+        place,
+        watchdog: Watchdog::with_audience(STEP_LIMIT, progress::audience()),
+    })
 }
 
 impl Context<'_> {
@@ -210,7 +220,7 @@ impl Context<'_> {
     }
 
     fn carry_out(&self, command: Command) -> CommandResult {
-        self.scenarios.iter().try_for_each(Error::if_oversize)?;
+        self.scenarios.iter().try_for_each(Unfit::if_oversize)?;
         command.check_outputs(&self.program.path("".as_ref()), &self.place, self.scenarios)?;
         match command {
             Command::Fuzz(arguments) => self.fuzz(&arguments),

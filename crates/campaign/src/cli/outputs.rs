@@ -5,16 +5,17 @@ use std::path::{Path, PathBuf};
 use super::args::{Command, Fuzz, Handling, Merge};
 use super::coverage;
 use super::fuzz::report_pages;
-use crate::environment::outputs::{self, Form, Output, is_plain, is_same_file, note_input};
+use crate::environment::outputs::{self, Conflict, Form, Output, Refusal, is_plain, is_same_file, note_input};
 use crate::environment::{Place, file};
+use crate::expected::Expected;
 use crate::scenario::Scenario;
 
 impl Command {
     /// Checks the files that the command is going to write. Relative paths start in `directory`.
     ///
     /// # Errors
-    /// Returns one line if a file cannot be written, or would replace an input or another output.
-    pub fn check_outputs(&self, directory: &Path, place: &Place, scenarios: &[Scenario]) -> Result<(), String> {
+    /// If a file cannot be written, or would replace an input or another output.
+    pub fn check_outputs(&self, directory: &Path, place: &Place, scenarios: &[Scenario]) -> Result<(), Refusal> {
         let named = |option, path: &Option<PathBuf>, form| {
             Vec::from_iter(path.iter().map(|path| Output { option, path: directory.join(path), form, is_named: true }))
         };
@@ -29,7 +30,7 @@ impl Command {
                     named(coverage::OPTION, coverage, Form::Lcov),
                 ];
                 let mut outputs = Vec::from_iter(reports.into_iter().flatten());
-                outputs.iter().try_for_each(|output| writable(output.option, &output.path))?;
+                outputs.iter().try_for_each(writable)?;
                 let pages = html
                     .iter()
                     .flat_map(|html| report_pages(scenarios).map(move |page| directory.join(html).join(page)));
@@ -48,25 +49,18 @@ impl Command {
             .for_each(|path| note_input(&path));
         // The report of a merge has the form of a shard's, but no later merge could use it.
         let shards = if let Command::Merge(merge) = self { &merge.files[..] } else { &[] };
-        match outputs
-            .iter()
-            .find(|output| shards.iter().any(|shard| is_same_file(&directory.join(shard), &output.path)))
-        {
-            Some(Output { option, path, .. }) => {
-                Err(format!("{option} {}: this would replace a shard; name another file", path.display()))
-            }
-            None => outputs::check(&outputs).map_err(|refusal| refusal.to_string()),
-        }
+        let is_shard = |output: &&Output| shards.iter().any(|shard| is_same_file(&directory.join(shard), &output.path));
+        outputs.iter().find(is_shard).map_or_else(|| outputs::check(&outputs), |output| output.refuse(Conflict::Shard))
     }
 }
 
 /// Checks before a campaign whether the file of an option can be written.
-fn writable(option: &str, path: &Path) -> Result<(), String> {
+fn writable(output @ Output { path, .. }: &Output) -> Result<(), Refusal> {
     let directory = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     if path.is_dir() || !directory.is_dir() {
-        return Err(format!("{option} {}: expected a file in an existing directory", path.display()));
+        return output.refuse(Conflict::Unwritable(Expected::new("a file in an existing directory").into()));
     }
     // A link or a device needs no draft beside it.
     let probed = if is_plain(path) { file::probe(path) } else { Ok(()) };
-    probed.map_err(|error| format!("{option} {}: {error}", path.display()))
+    probed.or_else(|error| output.refuse(Conflict::Unwritable(error)))
 }

@@ -9,13 +9,12 @@ use sim::sweep::PointLog;
 use sim::{Case, End, FaultKind, ItemOutcome, Outcome, Time, is_hosted};
 
 use super::args::{Replay, TraceForm, WhichCase};
-use super::{CommandResult, Context, Exit, Program, color, trace};
+use super::{CommandResult, Context, Error, Exit, Program, color, trace};
 use crate::corpus::status::{lost, status_of};
 use crate::corpus::{self, CaseStatus, command_of, variations};
 use crate::environment::{date, shell_quoted};
-use crate::export::{Export, ExportError};
+use crate::export::Export;
 use crate::logs::{LogFiles, plain};
-use crate::pipeline::Error;
 use crate::pipeline::incidents::LISTED_MAX;
 use crate::run::errors::{RunErrors, ServerError};
 use crate::run::failure::with_results;
@@ -36,14 +35,13 @@ impl Context<'_> {
         if arguments.bisect {
             return Ok(self.bisect(&arguments));
         }
-        let refuse = |error: ExportError| format!("--export-disk {error}");
         let export = arguments.export_disk.as_ref().map(|folder| Export::to(self.program.path(folder)));
-        let export = export.transpose().map_err(refuse)?;
+        let export = export.transpose()?;
         if let (Some(export), Some(at)) = (&export, arguments.at) {
             let (stored, scenario) = self.case_for_halt("replay", &arguments.which)?;
             eprintln!(
                 "{}",
-                export.write_at(at, &Runs { scenario, watchdog: &self.watchdog }, &stored.case)?.join("\n")
+                export.write_at::<Error>(at, &Runs { scenario, watchdog: &self.watchdog }, &stored.case)?.join("\n")
             );
             return Ok(Exit::Clean);
         }
@@ -57,7 +55,7 @@ impl Context<'_> {
             eprintln!("\nsim: {} has {}", folder.display(), files.join(", "));
         }
         if let Some(export) = export.filter(|_| !matches!(exit, Exit::Bug | Exit::Usage)) {
-            let lines = export.write(&Runs { scenario, watchdog: &self.watchdog }, &stored.case).map_err(refuse)?;
+            let lines = export.write(&Runs { scenario, watchdog: &self.watchdog }, &stored.case)?;
             eprintln!("\n{}", lines.join("\n"));
         }
         Ok(exit)
@@ -89,7 +87,7 @@ impl Context<'_> {
         };
         let (outcome, errors) = match ran {
             Ok(ran) => ran,
-            Err(RunError::Case(error)) => return Err(format!("{name}: {error}").into()),
+            Err(error @ RunError::Case(_)) => return Err(Error::about(name, error)),
             Err(error) => {
                 eprintln!("sim: {}  seed {}: {error}", case.scenario, case.seed);
                 return Ok(Exit::of_error(&error));
@@ -203,7 +201,7 @@ pub(super) fn ignoring<'a>(properties: impl IntoIterator<Item = &'a String>) -> 
     properties.into_iter().map(|property| format!(" --ignore-property {}", shell_quoted(property.as_ref()))).collect()
 }
 
-fn save(path: &Path, scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Result<(), String> {
+fn save(path: &Path, scenario: &Scenario, stored: &StoredCase, outcome: &Outcome) -> Result<(), Error> {
     let stored = match Failure::of(scenario, stored, outcome) {
         Some(failure) => corpus::with_origin(&failure, "replay"),
         None => {
@@ -212,7 +210,7 @@ fn save(path: &Path, scenario: &Scenario, stored: &StoredCase, outcome: &Outcome
             passed
         }
     };
-    corpus::write(path, &stored).map_err(|error| format!("--save {}: {error}", path.display()))
+    corpus::write(path, &stored).map_err(|error| Error::io(path, error).of("--save"))
 }
 
 /// Prints the result of a run without a violation.

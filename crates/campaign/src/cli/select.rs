@@ -6,12 +6,11 @@ use std::path::{Path, PathBuf};
 use sim::Expansion;
 use wildmatch::WildMatch;
 
-use super::Context;
 use super::args::{Command, Corpus, Fuzz, Ignored, Jobs, WhichCase};
+use super::{Context, Error};
 use crate::corpus;
-use crate::pipeline::Error;
 use crate::run::{Runs, StoredCase};
-use crate::scenario::{Scenario, named};
+use crate::scenario::{Scenario, UnknownProperty, named};
 
 /// The maximum edit distance for the suggestion of a similar name.
 const SLIP_MAX: usize = 4;
@@ -87,8 +86,7 @@ impl Context<'_> {
     /// # Errors
     /// Returns an error if there is none.
     pub(super) fn scenario_of_seed(&self, name: Option<&str>) -> Result<&Scenario, Error> {
-        let missing =
-            || Error::Argument { option: "--seed", problem: "expected --scenario too; `list` has the names".into() };
+        let missing = || Error::expected("--seed", "--scenario too; `list` has the names");
         name.map_or_else(|| self.only_scenario().ok_or_else(missing), |name| self.scenario(name))
     }
 
@@ -115,20 +113,19 @@ impl Context<'_> {
         let (mut stored, scenario) = match (&which.case, &which.scenario, which.seed) {
             // Clap drops the demand for `--seed`, which conflicts with a case.
             (Some(_), ..) if !which.changes.without.is_empty() => {
-                let problem = "expected --seed; a stored case takes --without-item".into();
-                return Err(Error::Argument { option: "--without", problem });
+                return Err(Error::expected("--without", "--seed; a stored case takes --without-item"));
             }
             (Some(path), ..) => {
                 let stored = corpus::read(&self.resolve(path))?;
                 let scenario = self.scenario(&stored.case.scenario);
-                (stored, scenario.map_err(|error| Error::Content { path: path.clone(), problem: error.to_string() })?)
+                (stored, scenario.map_err(|error| Error::about(path.display(), error))?)
             }
             (None, name, Some(seed)) => {
                 let scenario = self.scenario_of_seed(name.as_deref())?;
                 (scenario.spec().expand(seed, &Expansion { without: which.changes.without.clone() }).into(), scenario)
             }
-            _ if self.only_scenario().is_some() => return Err(format!("{command}: expected a case, or --seed").into()),
-            _ => return Err(format!("{command}: expected a case, or --scenario and --seed").into()),
+            _ if self.only_scenario().is_some() => return Err(Error::expected(command, "a case, or --seed")),
+            _ => return Err(Error::expected(command, "a case, or --scenario and --seed")),
         };
         Runs { scenario, watchdog: &self.watchdog }.warn_of_versions(&stored);
         stored.case.ignored_properties.append(&mut which.ignored.of(&[scenario])?);
@@ -173,8 +170,7 @@ impl Ignored {
     /// # Errors
     /// Returns an error if none of the scenarios has a property of this name.
     pub(super) fn of(&self, scenarios: &[&Scenario]) -> Result<BTreeSet<String>, Error> {
-        named_in(&self.properties, scenarios)
-            .map_err(|problem| Error::Argument { option: "--ignore-property", problem })
+        Ok(named_in(&self.properties, scenarios)?)
     }
 
     /// Returns the names that no property of the scenarios has.
@@ -183,7 +179,7 @@ impl Ignored {
     }
 }
 
-fn named_in(names: &[String], scenarios: &[&Scenario]) -> Result<BTreeSet<String>, String> {
+fn named_in(names: &[String], scenarios: &[&Scenario]) -> Result<BTreeSet<String>, UnknownProperty> {
     let known = scenarios.iter().flat_map(|scenario| scenario.signatures()).cloned().collect();
     named(names, &known, &scenarios.iter().map(|scenario| scenario.spec().suite()).collect::<Vec<_>>())
 }

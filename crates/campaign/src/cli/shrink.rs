@@ -6,7 +6,7 @@ use sim::End;
 
 use super::args::Shrink;
 use super::progress::interruption;
-use super::{CommandResult, Context, Exit, in_time, jobs};
+use super::{CommandResult, Context, Error, Exit, in_time, jobs};
 use crate::corpus;
 use crate::corpus::store::CaseStore;
 use crate::environment::unless_slow;
@@ -28,7 +28,7 @@ impl Context<'_> {
         let Some(ran) = in_time(case, || runs.run(case)) else { return Ok(Exit::Undecided) };
         let outcome = match ran {
             Ok(outcome) => outcome,
-            Err(RunError::Case(error)) => return Err(format!("{name}: {error}").into()),
+            Err(error @ RunError::Case(_)) => return Err(Error::about(name, error)),
             Err(error) => {
                 eprintln!("sim: {}  seed {}: {error}", case.scenario, case.seed);
                 return Ok(Exit::of_error(&error));

@@ -27,8 +27,7 @@ impl Context<'_> {
         let selected = self.select(&arguments.scenarios)?;
         let base = arguments.which.base.unwrap_or_else(Base::from_os);
         for scenario in selected {
-            let mut pair =
-                Pair::start(self.program, scenario.name(), base, arguments.which).map_err(|error| error.to_string())?;
+            let mut pair = Pair::start(self.program, scenario.name(), base, arguments.which)?;
             match pair.compare() {
                 Ok(Ok(Identical { seeds, events })) => {
                     print_line!(

@@ -3,8 +3,7 @@
 use std::path::PathBuf;
 
 use super::args::{BRANCHES, View as Arguments};
-use super::{CommandResult, Context, Exit, jobs};
-use crate::pipeline::Error;
+use super::{CommandResult, Context, Error, Exit, jobs};
 use crate::run::branches::Search;
 use crate::run::{Runs, StoredCase};
 use crate::view;
@@ -17,7 +16,7 @@ impl Context<'_> {
         let runs = Runs { scenario, watchdog: &self.watchdog };
         let why = arguments.why.then(|| Search { branches: BRANCHES.get(), jobs: jobs(None), time: None });
         let (page, outcome) =
-            view::page(&runs, &stored, &replay, why).map_err(|error| format!("{}: {error}", which.name()))?;
+            view::page(&runs, &stored, &replay, why).map_err(|error| Error::about(which.name(), error))?;
         let path = arguments.out.as_ref().map_or_else(|| self.page_path(&stored), |path| self.program.path(path));
         view::write(&path, &page).map_err(|error| Error::io(&path, error))?;
         print_line!("{} shows {} events", self.place.shown(&path).display(), outcome.events);

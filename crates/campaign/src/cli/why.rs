@@ -6,7 +6,7 @@ use sim::{Event, FileNames, Record, RunOptions};
 
 use super::args::Why;
 use super::progress::interruption;
-use super::{CommandResult, Context, Exit, in_time, jobs};
+use super::{CommandResult, Context, Error, Exit, in_time, jobs};
 use crate::logs::plain;
 use crate::run::Runs;
 use crate::run::branches::{Branches, Likelihood, Rate, Search};
@@ -25,15 +25,15 @@ impl Context<'_> {
         let mut records = Vec::new();
         let options = RunOptions { trace: Some(&mut |record| records.push(record.clone())), ..RunOptions::default() };
         let Some(ran) = in_time(case, || runs.run_with(case, options)) else { return Ok(Exit::Undecided) };
-        let outcome = ran.map_err(|error| format!("{name}: {error}"))?;
-        let Some(violation) = outcome.violation() else { return Err(format!("{name}: this run does not fail").into()) };
+        let outcome = ran.map_err(|error| Error::about(&name, error))?;
+        let Some(violation) = outcome.violation() else { return Err(Error::about(name, Error::NoFailure)) };
         let case = &case.clone().with_learned(&outcome);
         print_line!("{}  {}", violation.signature, plain(&violation.message()));
         let interrupted = interruption();
         let search = Search { branches: arguments.branches.get(), jobs: jobs(arguments.jobs), time: arguments.time };
         let branches = Branches { runs, case, violation, outcome: &outcome, search };
         let times = records.iter().map(|record| record.time);
-        let likelihood = branches.search(times.collect()).map_err(|error| format!("{name}: {error}"))?;
+        let likelihood = branches.search(times.collect()).map_err(|error| Error::about(&name, error))?;
         print(&likelihood, &records);
         Ok(if interrupted.load(Ordering::Relaxed) { Exit::Interrupted } else { Exit::Clean })
     }

@@ -9,6 +9,7 @@ use sim::Finding;
 use super::similar::similarity;
 use super::{GAPS, Unreadable, list, read};
 use crate::environment::file;
+use crate::run::command::Unrunnable;
 use crate::run::flaky::TestId;
 use crate::run::{Expect, Failure, Found, Runs, StoredCase};
 use crate::scenario::Scenario;
@@ -34,7 +35,7 @@ pub(crate) fn scenario_of<'a>(
     corpus: &Path,
     scenario: &'a Scenario,
     stored: &StoredCase,
-) -> Result<&'a Scenario, String> {
+) -> Result<&'a Scenario, Unrunnable> {
     let own = scenario.for_command(stored.command.as_ref())?;
     if !std::ptr::eq(own, scenario) {
         read_known_findings(corpus, own);

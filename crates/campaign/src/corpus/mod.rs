@@ -28,7 +28,7 @@ pub(crate) mod variations;
 use std::cmp::Ordering;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::{fmt, fs, io};
+use std::{fs, io};
 
 use serde::{Deserialize, Deserializer, de};
 use serde_json::Value;
@@ -50,7 +50,8 @@ pub(crate) const INCIDENTS: &str = "incidents";
 const GAPS: &str = "known/gaps.json";
 
 /// The reason why a file cannot be used as a case.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("{}{}: {reason}", path.display(), line.map_or(String::new(), |line| format!(":{line}")))]
 pub struct Unreadable {
     /// The file.
     pub path: PathBuf,
@@ -58,16 +59,6 @@ pub struct Unreadable {
     pub line: Option<usize>,
     /// The mistake.
     pub reason: String,
-}
-
-impl fmt::Display for Unreadable {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", self.path.display())?;
-        if let Some(line) = self.line {
-            write!(f, ":{line}")?;
-        }
-        write!(f, ": {}", self.reason)
-    }
 }
 
 /// Reads a case.

@@ -46,8 +46,8 @@ pub(crate) fn decisions(runs: &Runs<'_>, place: &Place) -> io::Result<Vec<(PathB
     for path in list(&place.corpus, runs.scenario.name())? {
         let (status, ran) = match run(runs, &path) {
             Ok(judged) => judged,
-            Err(reason) => {
-                decisions.push((path, Decision::Review(reason)));
+            Err(review) => {
+                decisions.push((path, review));
                 continue;
             }
         };
@@ -71,17 +71,20 @@ pub(crate) fn decisions(runs: &Runs<'_>, place: &Place) -> io::Result<Vec<(PathB
     Ok(decisions)
 }
 
-/// Runs a case, or returns why it cannot run. Another version, machine or option may be able to run it.
-fn run<'a>(runs: &Runs<'a>, path: &Path) -> Result<(CaseStatus, Ran<'a>), String> {
-    let stored = read(path).map_err(|unreadable| unreadable.reason)?;
-    let runs = Runs { scenario: runs.scenario.for_command(stored.command.as_ref())?, ..*runs };
+/// Runs a case, or leaves it to the user. Another version, machine or option may be able to run it.
+fn run<'a>(runs: &Runs<'a>, path: &Path) -> Result<(CaseStatus, Ran<'a>), Decision> {
+    let stored = read(path).map_err(|unreadable| Decision::Review(unreadable.reason))?;
+    let scenario = runs.scenario.for_command(stored.command.as_ref());
+    let runs = Runs { scenario: scenario.map_err(|error| Decision::Review(error.to_string()))?, ..*runs };
     let started = Stopwatch::start();
     match judge(&runs, &stored) {
         (status, Some(outcome)) => {
             Ok((status, Ran { runs, path: path.to_owned(), stored, outcome, took: started.elapsed() }))
         }
-        (CaseStatus::Stale(reason), None) => Err(repair(&migrate(&runs, &stored, false), &reason).unwrap_or(reason)),
-        (CaseStatus::Error(error), None) => Err(error.to_string()),
+        (CaseStatus::Stale(reason), None) => {
+            Err(Decision::Review(repair(&migrate(&runs, &stored, false), &reason).unwrap_or(reason)))
+        }
+        (CaseStatus::Error(error), None) => Err(Decision::Review(error.to_string())),
         (status, None) => unreachable!("a case without an outcome is not {status:?}"),
     }
 }

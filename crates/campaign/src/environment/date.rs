@@ -7,6 +7,9 @@ use std::time::{Duration, SystemTime};
 use sim::Case;
 use sim::knobs::{DATE_DEFAULT_S, DATE_LAG_MAX_S, DATE_MAX_S, DATE_S};
 
+use crate::environment::WrongVariable;
+use crate::expected::Expected;
+
 /// The variable that fixes `today`.
 const VARIABLE: &str = "SIM_TODAY";
 
@@ -20,15 +23,29 @@ const DATES_S: RangeInclusive<u64> = 365 * 24 * HOUR_S..=DATE_MAX_S;
 /// What `today` means in this process, once a scenario has asked.
 static TODAY_S: OnceLock<u64> = OnceLock::new();
 
+/// The reason why a text gives no date.
+#[derive(Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum WrongDate {
+    /// The text has another form.
+    #[error(transparent)]
+    Text(#[from] Expected),
+    /// It is `today`, and `SIM_TODAY` has another form.
+    #[error(transparent)]
+    Today(#[from] WrongVariable),
+}
+
 /// Returns the seconds since 1970 of a date, of a date with a time, or of `today`.
 ///
 /// # Errors
-/// Returns one line with the expected form.
-pub fn resolve(text: &str) -> Result<u64, String> {
+/// Returns the expected form.
+pub fn resolve(text: &str) -> Result<u64, WrongDate> {
     if text.trim().eq_ignore_ascii_case("today") {
-        return today_s().map(|today_s| *TODAY_S.get_or_init(|| today_s));
+        let today_s = today_s()?;
+        return Ok(*TODAY_S.get_or_init(|| today_s));
     }
-    parse(text).ok_or_else(|| format!("expected \"today\", or {EXPECTED}; received {text:?}"))
+    let refused = || Expected::new(format!("\"today\", or {EXPECTED}")).received_value(format_args!("{text:?}"));
+    Ok(parse(text).ok_or_else(refused)?)
 }
 
 /// Parses RFC 3339. The time, its seconds and its offset may be missing, and then are 0.
@@ -89,14 +106,14 @@ pub(crate) fn today_of(spec: &sim::Spec) -> Option<u64> {
 }
 
 #[expect(clippy::disallowed_methods, reason = "the user has asked for the real date, and each case records it")]
-pub(crate) fn today_s() -> Result<u64, String> {
+pub(crate) fn today_s() -> Result<u64, WrongVariable> {
     if let Some(today_s) = TODAY_S.get() {
         return Ok(*today_s);
     }
     match std::env::var_os(VARIABLE).filter(|value| !value.is_empty()) {
-        Some(value) => {
-            value.to_str().and_then(parse).ok_or_else(|| format!("{VARIABLE}: expected {EXPECTED}; received {value:?}"))
-        }
+        Some(value) => value.to_str().and_then(parse).ok_or_else(|| {
+            WrongVariable::Value(VARIABLE, Expected::new(EXPECTED).received_value(format_args!("{value:?}")))
+        }),
         None => Ok(after(SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs())),
     }
 }

@@ -9,6 +9,21 @@ pub(crate) const CASE_MAX_MIB: u64 = 64;
 /// The size of the largest report, in MiB. It has a case for each failure.
 pub(crate) const REPORT_MAX_MIB: u64 = 1_024;
 
+/// A file that cannot be read or written, or has the wrong content.
+#[derive(Debug, thiserror::Error)]
+#[error("{}: {error}", path.display())]
+pub struct FileError {
+    path: PathBuf,
+    error: io::Error,
+}
+
+impl FileError {
+    /// Also takes an error of JSON, and what was [expected](crate::Expected).
+    pub fn new(path: &Path, error: impl Into<io::Error>) -> FileError {
+        FileError { path: path.to_owned(), error: error.into() }
+    }
+}
+
 /// Reads a text of at most this size.
 pub(crate) fn read(path: &Path, max_mib: u64) -> io::Result<String> {
     let invalid = |problem: String| io::Error::new(io::ErrorKind::InvalidData, problem);

@@ -36,8 +36,8 @@ mod watchdog;
 pub(crate) use self::hint::replay_command;
 pub use self::place::Place;
 pub use self::seed::{Base, parse_seed};
-pub use self::settings::{DEFAULT_SEEDS, Only, Settings};
-pub(crate) use self::settings::{has_seed_count, wants_backtraces};
+pub use self::settings::{DEFAULT_SEEDS, WrongVariable};
+pub(crate) use self::settings::{Only, Settings, wants_backtraces};
 pub use self::shell::{shell_line, shell_quoted};
 pub use self::speed::on_this_machine;
 #[cfg(feature = "cli")]

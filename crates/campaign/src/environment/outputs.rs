@@ -96,32 +96,43 @@ pub struct Refusal {
 }
 
 #[derive(Debug, thiserror::Error)]
-enum Conflict {
+pub(crate) enum Conflict {
     #[error("this would replace a file that Squall has not written; choose another place")]
     ForeignFile,
     #[error("this would replace an input; name another file")]
     Input,
     #[error("{0} writes this file too; name another one")]
     Output(&'static str),
+    #[cfg(feature = "cli")]
+    #[error("this would replace a shard; name another file")]
+    Shard,
+    #[cfg(feature = "cli")]
+    #[error(transparent)]
+    Unwritable(io::Error),
+}
+
+impl Output {
+    pub(crate) fn refuse(&self, conflict: Conflict) -> Result<(), Refusal> {
+        Err(Refusal { option: self.option, path: self.path.clone(), conflict })
+    }
 }
 
 /// Checks the outputs of a command before it begins.
 ///
 /// # Errors
-/// Returns one line if an output would replace an input, or another output.
+/// If an output would replace an input, or another output.
 pub fn check(outputs: &[Output]) -> Result<(), Refusal> {
-    for (position, Output { option, path, form, is_named }) in outputs.iter().enumerate() {
-        let refuse = |conflict| Err(Refusal { option, path: path.clone(), conflict });
+    for (position, output @ Output { path, form, is_named, .. }) in outputs.iter().enumerate() {
         // A writer would create the missing folder of `new/../input`.
         if form.would_destroy(&resolved(path, LINKS_MAX)) {
             if !is_named {
-                return refuse(Conflict::ForeignFile);
+                return output.refuse(Conflict::ForeignFile);
             } else if is_input(path) {
-                return refuse(Conflict::Input);
+                return output.refuse(Conflict::Input);
             }
         }
         if let Some(other) = outputs[..position].iter().find(|other| is_same_file(&other.path, path)) {
-            return refuse(Conflict::Output(other.option));
+            return output.refuse(Conflict::Output(other.option));
         }
     }
     Ok(())

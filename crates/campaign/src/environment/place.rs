@@ -3,6 +3,9 @@
 use std::env;
 use std::path::{Path, PathBuf};
 
+use crate::environment::{Settings, WrongVariable};
+use crate::expected::Expected;
+
 /// The folders of one workspace.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Place {
@@ -15,19 +18,27 @@ pub struct Place {
 }
 
 impl Place {
+    /// [Finds](Self::find) the folders with the corpus of `SIM_DIR`.
+    ///
+    /// # Errors
+    /// If any `SIM_*` variable is wrong.
+    pub fn from_env() -> Result<Place, WrongVariable> {
+        Place::find(Settings::from_env()?.dir.as_deref())
+    }
+
     /// Finds the folders of the running package, or of the current directory without cargo.
     ///
     /// # Errors
-    /// Returns one line with `SIM_DIR` if `corpus` or a parent of it is not a directory. A missing folder is valid.
+    /// Blames `SIM_DIR` if `corpus` or a parent of it is not a directory. A missing folder is valid.
     #[expect(clippy::disallowed_methods, reason = "cargo passes the folder of the running package in a variable")]
-    pub fn find(corpus: Option<&Path>) -> Result<Place, String> {
+    pub fn find(corpus: Option<&Path>) -> Result<Place, WrongVariable> {
         let package = env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from);
         let start = package.or_else(|| env::current_dir().ok()).unwrap_or_else(|| ".".into());
         let target = env::var_os("CARGO_TARGET_DIR").map(PathBuf::from);
         let place = Place::above(&start, corpus, target.as_deref());
         match place.corpus.ancestors().find(|path| path.exists()) {
             Some(file) if corpus.is_some() && !file.is_dir() => {
-                Err(format!("SIM_DIR: expected a directory; received `{}`", file.display()))
+                Err(WrongVariable::Value("SIM_DIR", Expected::new("a directory").received(file.display())))
             }
             _ => Ok(place),
         }

@@ -4,6 +4,8 @@ use std::fmt;
 
 use sim::{Hex, Seed};
 
+use crate::expected::Expected;
+
 /// The source of a campaign's seeds. Seed *i* is `mix(base, i)`, for all threads and shards. A scenario with a warm-up replaces its
 /// lower half by a [boot seed](sim::Case::boot_seed) that other seeds share.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -29,13 +31,12 @@ impl Base {
     /// Parses `0x…`, a decimal number, or a commit hash of 40 hex digits. Only the first 16 digits of a hash count.
     ///
     /// # Errors
-    /// Returns one line with the expected and the received text.
-    pub fn parse(text: &str) -> Result<Base, String> {
-        if text.len() == 40 && text.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-            return u64::from_str_radix(&text[..16], 16).map(Base::new).map_err(|error| error.to_string());
-        }
-        let refused = || format!("expected 0x… or decimal, or a commit hash of 40 hex digits; received `{text}`");
-        number(text).map(Base::new).ok_or_else(refused)
+    /// Returns the expected and the received text.
+    pub fn parse(text: &str) -> Result<Base, Expected> {
+        let is_commit = text.len() == 40 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let number = if is_commit { u64::from_str_radix(&text[..16], 16).ok() } else { number(text) };
+        let refused = || Expected::new("0x… or decimal, or a commit hash of 40 hex digits").received(text);
+        number.map(Base::new).ok_or_else(refused)
     }
 
     /// Returns the same base, with the seeds from `night` times [`NIGHT_SEEDS`](Self::NIGHT_SEEDS) on.
@@ -73,9 +74,9 @@ impl fmt::Display for Base {
 /// Parses a seed: `0x…` or a decimal number.
 ///
 /// # Errors
-/// Returns one line with the expected and the received text.
-pub fn parse_seed(text: &str) -> Result<Seed, String> {
-    number(text).map(Hex).ok_or_else(|| format!("expected 0x… or decimal, of 64 bits; received `{text}`"))
+/// Returns the expected and the received text.
+pub fn parse_seed(text: &str) -> Result<Seed, Expected> {
+    number(text).map(Hex).ok_or_else(|| Expected::new("0x… or decimal, of 64 bits").received(text))
 }
 
 fn number(text: &str) -> Option<u64> {
@@ -112,6 +113,6 @@ mod tests {
     fn only_the_first_16_digits_of_a_commit_count() {
         let commit = "98667cf000000000ffffffffffffffffffffffff";
         assert_eq!(Base::parse(commit), Base::parse("0x98667cf000000000"));
-        assert!(Base::parse(&commit[..39]).unwrap_err().contains("40 hex digits"));
+        assert!(Base::parse(&commit[..39]).unwrap_err().to_string().contains("40 hex digits"));
     }
 }

@@ -11,7 +11,7 @@ mod tree;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::{fmt, fs, io};
+use std::{fs, io};
 
 use sim::file_system::{Kind, Stored};
 use sim::{Case, NodeId, Record, RunOptions};
@@ -23,9 +23,14 @@ use crate::story::Restarts;
 pub(crate) struct Export(PathBuf);
 
 /// The reason why an export is missing or incomplete.
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum ExportError {
+    #[error("{}: expected a new or an empty directory", .0.display())]
     Occupied(PathBuf),
+    /// The program has chosen a part of the path.
+    #[error("{}: {error}", .0.to_string_lossy().replace(char::is_control, "?"), error = .1)]
     Io(PathBuf, io::Error),
+    #[error(transparent)]
     Run(RunError),
 }
 
@@ -69,14 +74,19 @@ impl Export {
 
     /// Runs a case as far as a moment, and gives each process a folder with the files that it sees then.
     #[cfg(feature = "cli")]
-    pub(crate) fn write_at(&self, at: sim::Time, runs: &Runs<'_>, case: &Case) -> Result<Vec<String>, String> {
+    pub(crate) fn write_at<E: From<ExportError> + From<crate::halt::HaltError>>(
+        &self,
+        at: sim::Time,
+        runs: &Runs<'_>,
+        case: &Case,
+    ) -> Result<Vec<String>, E> {
         let (mut lines, mut error) = (Vec::new(), None);
         let mut write = |node: NodeId, _: u32, files: &[Stored<'_>]| match self.write_disk(&node.to_string(), files) {
             Ok(Written { folder, notes }) => {
                 lines.push(format!("sim: {} has the files of {node} at {at}", folder.display()));
                 lines.extend(notes.iter().map(|note| format!("  {note}")));
             }
-            Err(cause) => error = Some(format!("--export-disk {cause}")),
+            Err(cause) => error = Some(cause.into()),
         };
         runs.run_halted(case, (sim::Halt::new(at, None), None), RunOptions::default(), Some(&mut write))?;
         error.map_or(Ok(lines), Err)
@@ -111,19 +121,5 @@ impl Export {
             lines.push("sim: no node restarts in this run, so there are no files to export".to_owned());
         }
         Ok(lines)
-    }
-}
-
-/// One line.
-impl fmt::Display for ExportError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            ExportError::Occupied(folder) => write!(f, "{}: expected a new or an empty directory", folder.display()),
-            // The program has chosen a part of the path.
-            ExportError::Io(path, error) => {
-                write!(f, "{}: {error}", path.to_string_lossy().replace(char::is_control, "?"))
-            }
-            ExportError::Run(error) => error.fmt(f),
-        }
     }
 }

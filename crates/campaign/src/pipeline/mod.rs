@@ -15,7 +15,6 @@
 mod accepted;
 mod compare;
 mod effort;
-mod error;
 pub(crate) mod failures;
 mod forecast;
 pub(crate) mod groups;
@@ -31,6 +30,7 @@ mod repeats;
 mod seeds;
 pub(crate) mod shards;
 mod stored;
+mod unfit;
 mod warning;
 
 use std::collections::BTreeSet;
@@ -41,7 +41,6 @@ use std::time::Duration;
 
 use sim::Case;
 
-pub(crate) use self::error::{Error, catches_panics};
 pub(crate) use self::failures::{HandledFailure, Standing};
 use self::history::{Fixed, History};
 use self::incidents::Listed;
@@ -55,6 +54,7 @@ pub(crate) use self::seeds::Sweeping;
 pub(crate) use self::seeds::run_time;
 use self::shards::Shards;
 pub(crate) use self::stored::StoredResult;
+pub(crate) use self::unfit::{Unfit, catches_panics};
 use crate::corpus::{self, KnownGaps};
 use crate::environment::cores::Cores;
 use crate::environment::{Place, Watchdog};

@@ -1,14 +1,14 @@
 //! The file of `--previous`.
 
 use std::cmp::Ordering;
+use std::io;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
-use super::Error;
 use super::history::History;
 use crate::corpus::format1;
-use crate::environment::file;
+use crate::environment::file::{self, FileError};
 use crate::secrets::restored_json;
 use crate::sweep::SweptPoint;
 
@@ -65,9 +65,9 @@ struct Failure {
 }
 
 impl Previous {
-    pub(crate) fn read(path: &Path) -> Result<Previous, Error> {
-        let refuse = |problem: String| Error::Content { path: path.to_owned(), problem };
-        let text = file::read(path, file::REPORT_MAX_MIB).map_err(|error| Error::io(path, error))?;
+    pub(crate) fn read(path: &Path) -> Result<Previous, FileError> {
+        let refuse = |problem: String| FileError::new(path, io::Error::other(problem));
+        let text = file::read(path, file::REPORT_MAX_MIB).map_err(|error| FileError::new(path, error))?;
         let broken = |error| refuse(format!("expected the file of `fuzz --json` or `merge --json`: {error}"));
         let text = restored_json(&text);
         let Header { format } = serde_json::from_slice(text.as_bytes()).map_err(broken)?;

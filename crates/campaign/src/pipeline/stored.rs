@@ -128,8 +128,11 @@ impl Pipeline<'_> {
         let scenario = match corpus::scenario_of(&self.place.corpus, scenario, &stored) {
             Ok(scenario) => scenario,
             Err(_) if self.stop.load(Ordering::Relaxed) => return None,
-            Err(reason) => {
-                self.add(Problem::of(scenario, Cause::Stale { case, reason, is_for_a_knob: false }), findings);
+            Err(error) => {
+                self.add(
+                    Problem::of(scenario, Cause::Stale { case, reason: error.to_string(), is_for_a_knob: false }),
+                    findings,
+                );
                 return None;
             }
         };

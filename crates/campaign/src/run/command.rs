@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
+use std::error::Error;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use serde::{Deserialize, Serialize};
 
 use crate::environment::within;
 use crate::scenario::Scenario;
-use crate::secrets;
+use crate::secrets::{self, MissingSecret};
 
 /// The tests that a command line has chosen. In a case, each secret is a placeholder such as `[secret:API_TOKEN]`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
@@ -36,13 +37,24 @@ pub enum TestCommand {
     },
 }
 
-type Build = dyn Fn(&TestCommand) -> Result<Scenario, String> + Send + Sync;
+type Build = dyn Fn(&TestCommand) -> Result<Scenario, Unrunnable> + Send + Sync;
+
+/// The reason why the command of a case gives no scenario.
+#[derive(Clone, Debug, thiserror::Error)]
+pub(crate) enum Unrunnable {
+    #[error("it is too old to hold its command: pass that with --command")]
+    NoCommand,
+    #[error("the first run of its command was {0}")]
+    Abandoned(String),
+    #[error(transparent)]
+    Build(Arc<dyn Error + Send + Sync>),
+}
 
 /// The constant of a scenario that can be built again for the command of a case.
 struct OtherCommands {
     build: Box<Build>,
     /// Each build runs the tests once, so its result serves all cases of the process.
-    built: Mutex<BTreeMap<TestCommand, Result<&'static Scenario, String>>>,
+    built: Mutex<BTreeMap<TestCommand, Result<&'static Scenario, Unrunnable>>>,
 }
 
 impl TestCommand {
@@ -56,8 +68,8 @@ impl TestCommand {
     /// Replaces each placeholder by its secret.
     ///
     /// # Errors
-    /// Returns one line with the variable that is missing.
-    pub fn with_secrets(&self) -> Result<TestCommand, String> {
+    /// Returns the variable that is missing.
+    pub fn with_secrets(&self) -> Result<TestCommand, MissingSecret> {
         self.edited(secrets::filled)
     }
 
@@ -101,10 +113,11 @@ pub fn with_command(scenario: Scenario, command: &TestCommand) -> Scenario {
 }
 
 /// Lets a scenario run the stored cases of other commands. If it has no [own one](with_command), it runs no case itself.
-pub fn with_other_commands(
+pub fn with_other_commands<E: Error + Send + Sync + 'static>(
     scenario: Scenario,
-    build: impl Fn(&TestCommand) -> Result<Scenario, String> + Send + Sync + 'static,
+    build: impl Fn(&TestCommand) -> Result<Scenario, E> + Send + Sync + 'static,
 ) -> Scenario {
+    let build = move |command: &TestCommand| build(command).map_err(|error| Unrunnable::Build(Arc::new(error)));
     scenario.with_constant(Arc::new(OtherCommands { build: Box::new(build), built: Mutex::default() }))
 }
 
@@ -120,21 +133,17 @@ impl Scenario {
     }
 
     /// Returns this scenario with the command of a case. An older case has none, and takes the present one.
-    ///
-    /// # Errors
-    /// Returns why the case cannot run.
-    pub(crate) fn for_command(&self, of_case: Option<&TestCommand>) -> Result<&Scenario, String> {
+    pub(crate) fn for_command(&self, of_case: Option<&TestCommand>) -> Result<&Scenario, Unrunnable> {
         let Some(others) = self.constant::<OtherCommands>() else { return Ok(self) };
         let command = match (of_case, self.command()) {
-            (None, None) => return Err("it is too old to hold its command: pass that with --command".into()),
+            (None, None) => return Err(Unrunnable::NoCommand),
             (None, Some(_)) => return Ok(self),
             (Some(command), Some(own)) if command.is_like(&own) => return Ok(self),
             (Some(command), _) => command,
         };
         let build = || {
             let built = within(|_| false, || (others.build)(command));
-            let scenario =
-                built.map_err(|abandoned| format!("the first run of its command was {}", abandoned.reason))??;
+            let scenario = built.map_err(|abandoned| Unrunnable::Abandoned(abandoned.reason))??;
             Ok(&*Box::leak(Box::new(scenario)))
         };
         let mut built = others.built.lock().unwrap_or_else(PoisonError::into_inner);

@@ -5,7 +5,7 @@ use std::cell::RefCell;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use crate::environment::settings::snapshot_bytes;
+use crate::environment::Settings;
 use crate::environment::show_progress;
 
 /// A place in which hosted programs keep the beginnings of their runs. The default one serves a search through similar cases.
@@ -32,7 +32,7 @@ thread_local! {
 
 impl Default for Memo {
     fn default() -> Memo {
-        Memo::with_budget(snapshot_bytes())
+        Memo::with_budget(Settings::from_env_or_default().snapshot_bytes())
     }
 }
 
@@ -44,7 +44,7 @@ impl Memo {
 
     /// Returns a memo for the seeds of one boot. `count` such memos share the budget. Only a search records more than warm-ups.
     pub(crate) fn shared_by(count: u64, is_search: bool) -> Memo {
-        Memo::new(snapshot_bytes() / count, is_search)
+        Memo::new(Settings::from_env_or_default().snapshot_bytes() / count, is_search)
     }
 
     fn new(bytes_max: u64, is_search: bool) -> Memo {

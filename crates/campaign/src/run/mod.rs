@@ -15,7 +15,6 @@ pub(crate) mod shrinking;
 mod stored;
 
 use std::any::Any;
-use std::fmt;
 use std::io::{self, Write};
 use std::num::NonZeroU64;
 use std::panic::{self, AssertUnwindSafe};
@@ -50,34 +49,25 @@ pub(crate) struct Runs<'a> {
 }
 
 /// The reason why a run has no outcome.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum RunError {
     /// The case does not fit the scenario, so it did not run.
+    #[error("{0}")]
     Case(CaseError),
     /// The run has shown a mistake in its test.
+    #[error("{0}")]
     Mistake(Mistake),
     /// Hosted code made a call that is [not simulated](sim::not_simulated).
+    #[error("a limit of the harness, and no bug of the program\n  {}", .0.replace('\n', "\n  "))]
     Limit(String),
     /// The engine or this crate panicked. Panics of hosted code are normal failures.
+    #[error("a bug of the harness: {0}")]
     Bug(String),
 }
 
 /// The constant in the context of a run whose trace has decoded messages. Other traces keep the bytes, because users have snapshots of them.
 pub struct ForReport;
-
-impl fmt::Display for RunError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            RunError::Case(error) => error.fmt(f),
-            RunError::Mistake(mistake) => mistake.fmt(f),
-            RunError::Limit(limit) => {
-                write!(f, "a limit of the harness, and no bug of the program\n  {}", limit.replace('\n', "\n  "))
-            }
-            RunError::Bug(message) => write!(f, "a bug of the harness: {message}"),
-        }
-    }
-}
 
 impl RunError {
     /// Whether the user can fix it in the test or the scenario file.

@@ -12,8 +12,8 @@ use super::ext4::{self, NotOnExt4};
 use super::failure::{Failure, FailureClass, accepted};
 use super::stored::StoredCase;
 use super::{Memo, RunError, Runs, fewest_delays};
+use crate::environment::Settings;
 use crate::environment::progress::Phase;
-use crate::environment::settings::ShrinkVariables;
 use crate::environment::threads::spawn_in;
 use crate::environment::wall::Stopwatch;
 use crate::environment::{unless_slow, within};
@@ -68,18 +68,18 @@ impl From<Shrinking> for ShrinkLimits {
 
 impl ShrinkLimits {
     /// Returns the limits of a test, or nothing if shrinking is off. It has failed, so it may take all cores from other tests.
-    pub(crate) fn of_test() -> Option<ShrinkLimits> {
-        let jobs = ShrinkVariables::from_env().jobs.or_else(|| thread::available_parallelism().ok());
-        ShrinkLimits::of(jobs.unwrap_or(NonZeroUsize::MIN), None)
+    pub(crate) fn of_test(settings: &Settings) -> Option<ShrinkLimits> {
+        let jobs = settings.jobs.or_else(|| thread::available_parallelism().ok());
+        ShrinkLimits::of(jobs.unwrap_or(NonZeroUsize::MIN), settings.shrink)
     }
 
-    /// Returns the limits with the time of an option, or else that of `SIM_SHRINK`, or else the default.
-    pub(crate) fn of(jobs: NonZeroUsize, option: Option<Duration>) -> Option<ShrinkLimits> {
+    /// Returns the limits with the time that the user has asked for, or else the default. No time turns shrinking off.
+    pub(crate) fn of(jobs: NonZeroUsize, time: Option<Duration>) -> Option<ShrinkLimits> {
         let usual = Shrinking::new(jobs);
-        match (option, ShrinkVariables::from_env().time) {
-            (None, None) => Some(ShrinkLimits::by_default(usual)),
-            (None, Some(Duration::ZERO)) => None,
-            (Some(time), _) | (None, Some(time)) => Some(Shrinking { time, ..usual }.into()),
+        match time {
+            None => Some(ShrinkLimits::by_default(usual)),
+            Some(Duration::ZERO) => None,
+            Some(time) => Some(Shrinking { time, ..usual }.into()),
         }
     }
 

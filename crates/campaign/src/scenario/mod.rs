@@ -27,6 +27,7 @@ pub use self::expectations::{CoverageGoal, DIVERGENCE, Exemption, Expectations};
 pub(crate) use self::health_check::Basis;
 pub use self::health_check::HealthCheck;
 use crate::code_coverage::Measure;
+use crate::expected::Expected;
 use crate::triage::{Acceptance, AcceptedCase, SuspectedFaults};
 
 /// A named system under test with its expectations. [`scenario`](crate::scenario()) builds one.
@@ -198,23 +199,24 @@ pub fn settled_by(scenario: Scenario, settle: fn(&mut Outcome)) -> Scenario {
     Scenario { run, ..scenario }
 }
 
+/// A name that is none of the known signatures.
+#[derive(Debug, thiserror::Error)]
+#[error("no property is called `{0}`: {1}")]
+pub(crate) struct UnknownProperty(String, Expected);
+
 /// Returns the signatures with these names. The name of `raft::log_matching` is the signature itself or `log_matching`.
-///
-/// # Errors
-/// Returns one line with all known signatures if a name is unknown.
 pub(crate) fn named<'a>(
     names: impl IntoIterator<Item = &'a String>,
     known: &BTreeSet<String>,
     suites: &[&str],
-) -> Result<BTreeSet<String>, String> {
+) -> Result<BTreeSet<String>, UnknownProperty> {
     let mut named = BTreeSet::new();
     for name in names {
         let is_named = |signature: &&String| *signature == name || property_of(signature) == name;
         let assertions = suites.iter().filter_map(|suite| assertion(name, suite));
         let mut found = known.iter().filter(is_named).cloned().chain(assertions).peekable();
         if found.peek().is_none() {
-            let known: Vec<&str> = known.iter().map(String::as_str).collect();
-            return Err(format!("no property is called `{name}`: expected one of {}", known.join(", ")));
+            return Err(UnknownProperty(name.clone(), Expected::one_of(known)));
         }
         named.extend(found);
     }

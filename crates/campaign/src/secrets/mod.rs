@@ -25,6 +25,7 @@ use std::ops::Range;
 use std::path::Path;
 use std::sync::{LazyLock, Once, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
+pub use self::placeholders::MissingSecret;
 pub(crate) use self::placeholders::unnamed;
 pub use self::values::Origin;
 use self::values::Values;
@@ -96,8 +97,8 @@ pub(crate) fn with_placeholders(command: &str) -> String {
     values_mut().with_placeholders(command)
 }
 
-/// Returns a command with the secret for each placeholder, or one line about a missing one.
-pub(crate) fn filled(command: &str) -> Result<String, String> {
+/// Returns a command with the secret for each placeholder.
+pub(crate) fn filled(command: &str) -> Result<String, MissingSecret> {
     values().filled(command)
 }
 

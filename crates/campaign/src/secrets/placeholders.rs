@@ -14,6 +14,11 @@ const UNNAMED: &str = "PASSWORD";
 const SHORT_OPTIONS: [(&str, &str); 5] =
     [("curl", "-u"), ("curl", "--user"), ("mysql", "-p"), ("redis-cli", "-a"), ("valkey-cli", "-a")];
 
+/// The variable for a placeholder is not set.
+#[derive(PartialEq, Eq, Debug, thiserror::Error)]
+#[error("its command needs a secret: set the variable {0}, or pass the command itself")]
+pub struct MissingSecret(String);
+
 impl Values {
     /// Notes the secrets of a command, and replaces each by `[secret:NAME]`.
     pub(super) fn with_placeholders(&mut self, command: &str) -> String {
@@ -44,11 +49,11 @@ impl Values {
     }
 
     /// Replaces each placeholder by its secret.
-    pub(super) fn filled(&self, command: &str) -> Result<String, String> {
+    pub(super) fn filled(&self, command: &str) -> Result<String, MissingSecret> {
         let (mut filled, mut end) = (String::new(), 0);
         for range in places(command) {
             let name = &command[range.start + REFERENCE.len()..range.end - 1];
-            let missing = || format!("its command needs a secret: set the variable {name}, or pass the command itself");
+            let missing = || MissingSecret(name.to_owned());
             filled.extend([&command[end..range.start], self.named.get(name).ok_or_else(missing)?]);
             end = range.end;
         }

@@ -1,14 +1,14 @@
 //! The file in which the processes of a test mark their basic blocks, and the way from those to lines.
 
 use std::collections::BTreeMap;
-use std::error::Error;
-use std::fs;
 use std::path::{Component, Path, PathBuf};
+use std::{error, fs, io};
 
 use addr2line::Loader;
 use object::{Object, ObjectSection, ObjectSymbol, ReadCache, SymbolKind};
 
 use super::Coverage;
+use crate::error::Error;
 use crate::instrument::HARNESS;
 
 /// The variable with the file. The runtime reads it.
@@ -34,16 +34,17 @@ struct Block {
 
 impl Blocks {
     /// Creates the file in `scratch`, without a block that has run.
-    pub fn create(program: &Path, scratch: &Path) -> Result<Blocks, String> {
+    pub fn create(program: &Path, scratch: &Path) -> Result<Blocks, Error> {
         let name = program.file_name().unwrap_or_default().display();
         // A node keeps only the shared maps of files with this extension.
         let file = scratch.join(format!("{name}-{}.squall-blocks", std::process::id()));
-        let create = || -> Result<(), Box<dyn Error>> {
+        let create = || -> Result<(), Box<dyn error::Error>> {
             let bytes = ReadCache::new(fs::File::open(program)?);
             let table = object::File::parse(&bytes)?.section_by_name("__sancov_pcs").map(|table| table.size());
             Ok(fs::File::create(&file)?.set_len(table.ok_or("the program has no probes")? / ENTRY_LEN * BLOCK_LEN)?)
         };
-        create().map_err(|error| format!("--coverage: {}: {error}", program.display()))?;
+        create()
+            .map_err(|error| Error::about("--coverage", Error::file(program, io::Error::other(error.to_string()))))?;
         Ok(Blocks { program: program.to_owned(), file })
     }
 
@@ -53,11 +54,13 @@ impl Blocks {
     }
 
     /// Returns the coverage of the project's own files. `root` is the folder of the workspace.
-    pub fn read(&self, root: &Path) -> Result<Coverage, String> {
-        self.lines(root).map_err(|error| format!("--coverage: {}: {error}", self.program.display()))
+    pub fn read(&self, root: &Path) -> Result<Coverage, Error> {
+        self.lines(root).map_err(|error| {
+            Error::about("--coverage", Error::file(&self.program, io::Error::other(error.to_string())))
+        })
     }
 
-    fn lines(&self, root: &Path) -> Result<Coverage, Box<dyn Error>> {
+    fn lines(&self, root: &Path) -> Result<Coverage, Box<dyn error::Error>> {
         let (dwarf, mut coverage) = (Loader::new(&self.program)?, Coverage::default());
         let mut sources: BTreeMap<&str, Option<String>> = BTreeMap::new();
         for Block { start, end, has_run } in self.ranges()? {
@@ -81,7 +84,7 @@ impl Blocks {
     }
 
     /// Returns all blocks. Each ends with the next one, or with its function.
-    fn ranges(&self) -> Result<Vec<Block>, Box<dyn Error>> {
+    fn ranges(&self) -> Result<Vec<Block>, Box<dyn error::Error>> {
         let bytes = ReadCache::new(fs::File::open(&self.program)?);
         let program = object::File::parse(&bytes)?;
         let functions = program.symbols().filter(|symbol| symbol.kind() == SymbolKind::Text && symbol.size() > 0);

@@ -10,6 +10,8 @@ use std::path::Path;
 use campaign::code_coverage::SourceFile;
 use serde::{Deserialize, Serialize};
 
+use crate::error::Error;
+
 pub use self::blocks::Blocks;
 
 /// The field of a report with its coverage.
@@ -24,15 +26,14 @@ pub struct Coverage(BTreeMap<String, SourceFile>);
 
 impl Coverage {
     /// Reads the coverage in the report of a shard.
-    pub fn of_shard(report: &Path) -> Result<Coverage, String> {
+    pub fn of_shard(report: &Path) -> Result<Coverage, Error> {
         #[derive(Deserialize)]
         struct Report {
             coverage: Option<Coverage>,
         }
-        let refuse = |problem: String| format!("{}: {problem}", report.display());
-        let text = fs::read(report).map_err(|error| refuse(error.to_string()))?;
-        let Report { coverage } = serde_json::from_slice(&text).map_err(|error| refuse(error.to_string()))?;
-        coverage.ok_or_else(|| refuse("expected the report of a shard with --coverage".into()))
+        let text = fs::read(report).map_err(|error| Error::file(report, error))?;
+        let Report { coverage } = serde_json::from_slice(&text).map_err(|error| Error::file(report, error))?;
+        coverage.ok_or_else(|| Error::expected(report.display(), "the report of a shard with --coverage"))
     }
 
     pub fn add(&mut self, other: Coverage) {

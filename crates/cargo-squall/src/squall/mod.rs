@@ -9,10 +9,11 @@ use std::process::{self, ExitCode};
 use std::{env, fs};
 
 use campaign::cli::Exit;
-use campaign::{TestCommand, cli, with_command, with_other_commands};
+use campaign::{Expected, TestCommand, cli, with_command, with_other_commands};
 use scenario_file::{Init, SUITE, ScenarioFile};
 
 use self::line::{Command, Line, OnFile};
+use crate::error::Error;
 use crate::flaky::{DelayOptions, replace_by};
 use crate::project;
 use crate::workload::{Workload, command_of, shippable, test_here};
@@ -29,7 +30,7 @@ const RARE: &str = "SIM_RARE";
 /// The scenario of a bundle, beside its program `sim`.
 const PACKED: &str = "scenario";
 
-const NO_FILE: &str = "expected a scenario file, as in `squall fuzz etcd.toml`, or --command for the tests of `test`";
+const NO_FILE: &str = "a scenario file, as in `squall fuzz etcd.toml`, or --command for the tests of `test`";
 
 /// Runs the program with the arguments of the process.
 #[expect(clippy::disallowed_methods, reason = "the variable selects the scenario")]
@@ -42,8 +43,8 @@ pub fn main() -> ExitCode {
     }
     let bisects = arguments.iter().take_while(|word| *word != "--").any(|word| word == "--bisect");
     let exit = match Line::parse(arguments, inherited.is_some()) {
-        Ok(line) => run(line, inherited.as_deref()).unwrap_or_else(|line| {
-            eprintln!("sim: {}", campaign::inert(&line));
+        Ok(line) => run(line, inherited.as_deref()).unwrap_or_else(|error| {
+            eprintln!("sim: {}", campaign::inert(&error.to_string()));
             Exit::Usage.into()
         }),
         Err(error) => return cli::refuse(&error).into(),
@@ -60,25 +61,25 @@ pub fn main() -> ExitCode {
 fn run(
     Line { command, file, suite, tests, delays, others }: Line,
     inherited: Option<&Path>,
-) -> Result<ExitCode, String> {
+) -> Result<ExitCode, Error> {
     let of_tests = Vec::from_iter(tests.iter().flat_map(|tests| variables_of(tests, delays)));
     let has_news = of_tests.iter().any(|(name, value)| env::var_os(name).as_ref() != Some(value));
     match (command, file) {
         (Command::Init { file, nodes, client, words }, _) => {
-            eprintln!("{}", campaign::inert(&Init { file, words, nodes, client }.run()?));
+            eprintln!("{}", campaign::inert(&Init { file, words, nodes, client }.run().map_err(Error::Init)?));
             Ok(ExitCode::SUCCESS)
         }
         (Command::OnFile(_), _) if suite.is_some() && tests.is_some() => {
-            Err("--suite: expected no further command for the tests".into())
+            Err(Error::expected("--suite", "no further command for the tests"))
         }
         (Command::OnFile(_), _) if tests.is_none() && delays != DelayOptions::default() => {
-            Err(format!("--max-stall and --rare: expected --{} beside them", line::COMMAND))
+            Err(Error::expected("--max-stall and --rare", format!("--{} beside them", line::COMMAND)))
         }
         (Command::OnFile(_), None) if suite.is_some() => {
-            Err("--suite: expected a scenario file or a Compose file beside it; `squall test` needs none".into())
+            Err(Error::expected("--suite", "a scenario file or a Compose file beside it; `squall test` needs none"))
         }
         (Command::OnFile(_), file) if file.is_some() || has_news => {
-            let mut again = process::Command::new(env::current_exe().map_err(|error| error.to_string())?);
+            let mut again = process::Command::new(env::current_exe()?);
             again.args(others).envs(file.map(|path| (FILE, path))).envs(suite.map(|suite| (SUITE, suite)));
             Err(replace_by(again.envs(of_tests)))
         }
@@ -94,7 +95,7 @@ fn run(
 
 /// Carries out a command with the tests that its line names. Without any, it takes those of its case, or else of its file.
 #[expect(clippy::disallowed_methods, reason = "the variables belong to the scenario")]
-fn run_on_scenario(command: OnFile, file: Option<&Path>) -> Result<ExitCode, String> {
+fn run_on_scenario(command: OnFile, file: Option<&Path>) -> Result<ExitCode, Error> {
     if let OnFile::Common(command) = &command {
         command.limit_runs();
     }
@@ -132,7 +133,7 @@ fn run_on_scenario(command: OnFile, file: Option<&Path>) -> Result<ExitCode, Str
     run_on_file(command, &workload, suite)
 }
 
-fn run_on_file(command: OnFile, workload: &Workload, suite: Option<String>) -> Result<ExitCode, String> {
+fn run_on_file(command: OnFile, workload: &Workload, suite: Option<String>) -> Result<ExitCode, Error> {
     let of_tests = match &command {
         OnFile::Common(command) if command.takes_whole_corpus() => workload.scenario_of_corpus()?,
         _ => None,
@@ -141,11 +142,11 @@ fn run_on_file(command: OnFile, workload: &Workload, suite: Option<String>) -> R
     let read = || {
         workload
             .read(if let TestCommand::Suite(suite) = &tests { Some(suite.clone()) } else { None })?
-            .ok_or(NO_FILE.to_owned())
+            .ok_or(Error::from(Expected::new(NO_FILE)))
     };
     match command {
         OnFile::Common(command) if workload.file.is_none() => {
-            Ok(workload.run(command, "squall", &tests, &[of_tests.ok_or(NO_FILE)?]).into())
+            Ok(workload.run(command, "squall", &tests, &[of_tests.ok_or(Expected::new(NO_FILE))?]).into())
         }
         OnFile::Run { calls, seed } => Ok(read()?.run_aloud(seed, calls).into()),
         OnFile::Test { .. } => unreachable!("its command is in a variable"),
@@ -163,10 +164,10 @@ fn run_on_file(command: OnFile, workload: &Workload, suite: Option<String>) -> R
     }
 }
 
-fn pack(file: &ScenarioFile, programs: &Path) -> Result<(), String> {
+fn pack(file: &ScenarioFile, programs: &Path) -> Result<(), Error> {
     fs::write(programs.join(PACKED), file.pack())
         .and_then(|()| file.copy_executables(programs))
-        .map_err(|error| format!("{}: {error}", programs.display()))
+        .map_err(|error| Error::file(programs, error))
 }
 
 /// A bundle has the files for one suite only.
@@ -179,7 +180,7 @@ fn run_in_bundle(command: OnFile, file: ScenarioFile) -> ExitCode {
         OnFile::Test { .. } => unreachable!("its command is in a variable"),
         OnFile::Exec(exec) => exec.main("squall", file.build()),
         OnFile::Common(command) => {
-            let refuse = |_: &TestCommand| Err("it needs another --suite than that of this bundle".to_owned());
+            let refuse = |_: &TestCommand| Err(Error::OtherSuite);
             let scenario = with_other_commands(with_command(file.build(), &tests), refuse);
             workload.run(command, "squall", &shown, &[scenario]).into()
         }
@@ -191,15 +192,19 @@ fn variables_of(tests: &str, DelayOptions { max_stall, has_rare }: DelayOptions)
     [(TESTS, tests.into()), (MAX_STALL, stall.into()), (RARE, u8::from(has_rare).to_string().into())]
 }
 
-fn run_on_tests(command: OnFile, workload: Workload, tests: &TestCommand) -> Result<Exit, String> {
+fn run_on_tests(command: OnFile, workload: Workload, tests: &TestCommand) -> Result<Exit, Error> {
     let command = match command {
         OnFile::Common(command) => command,
         OnFile::Test { mut fuzz, .. } => match &fuzz.take_operands()[..] {
             [] => cli::Command::Fuzz(fuzz),
-            [word, ..] => return Err(format!("expected a scenario file before `--`; received {word:?}")),
+            [word, ..] => {
+                return Err(Expected::new("a scenario file before `--`")
+                    .received_value(format_args!("{word:?}"))
+                    .into());
+            }
         },
         OnFile::Run { .. } | OnFile::Exec(_) => {
-            return Err(format!("--{}: expected another command, such as `replay`", line::COMMAND));
+            return Err(Error::expected(format!("--{}", line::COMMAND), "another command, such as `replay`"));
         }
     };
     shippable(&command)?;
@@ -210,9 +215,8 @@ fn run_on_tests(command: OnFile, workload: Workload, tests: &TestCommand) -> Res
 }
 
 /// Returns the scenario beside this program, if that is part of a bundle.
-fn bundled_file() -> Result<Option<ScenarioFile>, String> {
+fn bundled_file() -> Result<Option<ScenarioFile>, Error> {
     let Some(program) = env::current_exe().ok().filter(|program| program.ends_with("bin/sim")) else { return Ok(None) };
-    let unpack =
-        |packed: Vec<u8>| ScenarioFile::unpack_in(&packed, program.parent()).map_err(|error| error.to_string());
-    fs::read(program.with_file_name(PACKED)).ok().map(unpack).transpose()
+    let unpack = |packed: Vec<u8>| ScenarioFile::unpack_in(&packed, program.parent());
+    Ok(fs::read(program.with_file_name(PACKED)).ok().map(unpack).transpose()?)
 }

@@ -186,7 +186,7 @@ impl ValueParser for Date {
         let (SyntaxValue::Date(text) | SyntaxValue::Plain(text) | SyntaxValue::Quoted(text)) = &node.value else {
             return Err(node.instead_of("\"today\", or a date such as 2026-03-01"));
         };
-        resolve_date(text).map_err(|line| node.at.refuse(Problem::Refused(line)))
+        resolve_date(text).map_err(|error| node.at.refuse(Problem::Refused(error.to_string())))
     }
 }
 

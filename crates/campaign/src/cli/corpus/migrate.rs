@@ -4,6 +4,7 @@ use std::fs;
 use std::path::Path;
 
 use super::super::{CommandResult, Context, Exit};
+use crate::cli::Error;
 use crate::corpus::migrate::{Migration, migrate};
 use crate::corpus::{self, CaseStatus};
 use crate::run::{Expect, Runs};
@@ -34,7 +35,7 @@ impl Context<'_> {
             Ok(scenario) => {
                 migrate(&Runs { scenario, watchdog: &self.watchdog }, &stored, corpus::has_older_format(path))
             }
-            Err(reason) => Migration::Unchanged(CaseStatus::Stale(reason)),
+            Err(error) => Migration::Unchanged(CaseStatus::Stale(error.to_string())),
         };
         match migration {
             Migration::Updated { stored, mut changes, fails } => {
@@ -43,7 +44,7 @@ impl Context<'_> {
                     print_line!("{shown}: up to date{still}");
                     return Ok(Exit::Clean);
                 }
-                corpus::write(path, &stored).map_err(|error| format!("{shown}: {error}"))?;
+                corpus::write(path, &stored).map_err(|error| Error::about(&shown, error))?;
                 if changes.is_empty() {
                     changes.push("updated the recorded results".into());
                 }

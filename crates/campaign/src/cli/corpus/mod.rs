@@ -12,7 +12,7 @@ use sim::{Size, Time};
 
 use super::args::Ignored;
 use super::replay::ignoring;
-use super::{CommandResult, Context, Exit};
+use super::{CommandResult, Context, Error, Exit};
 use crate::corpus::variations::{Variations, Varied, Verdict};
 use crate::corpus::{self, CaseStatus};
 use crate::environment::wall::Stopwatch;
@@ -51,7 +51,7 @@ impl Context<'_> {
     /// Rust. For any other program, the cases of an unknown suite may belong to a neighbour, so they do not change the exit code.
     pub(super) fn unclaimed_by(&self, names: &[String]) -> CommandResult {
         let mut unclaimed: BTreeMap<PathBuf, (u64, bool)> = BTreeMap::new();
-        for path in corpus::list_all(&self.place.corpus).map_err(|error| self.describe_error("", &error))? {
+        for path in corpus::list_all(&self.place.corpus).map_err(|error| self.unlisted("", error))? {
             let stored = corpus::read(&path).ok();
             // `corpus check` without a scenario file runs such a case.
             if stored.as_ref().is_some_and(|it| it.case.scenario == "tests" && TestId::of_case(&it.case).is_some()) {
@@ -97,7 +97,7 @@ impl Context<'_> {
         };
         let scenario = match corpus::scenario_of(&self.place.corpus, scenario, &stored) {
             Ok(scenario) => scenario,
-            Err(reason) => return stale(reason),
+            Err(error) => return stale(error.to_string()),
         };
         stored.case.ignored_properties.extend(ignored.iter().cloned());
         let runs = Runs { scenario, watchdog: &self.watchdog };
@@ -161,12 +161,12 @@ impl Context<'_> {
         Ok(exit)
     }
 
-    fn stored(&self, scenario: &Scenario) -> Result<Vec<PathBuf>, String> {
-        corpus::list(&self.place.corpus, scenario.name()).map_err(|error| self.describe_error(scenario.name(), &error))
+    fn stored(&self, scenario: &Scenario) -> Result<Vec<PathBuf>, Error> {
+        corpus::list(&self.place.corpus, scenario.name()).map_err(|error| self.unlisted(scenario.name(), error))
     }
 
-    fn describe_error(&self, directory: &str, error: &io::Error) -> String {
-        format!("{}: {error}", self.place.corpus.join(directory).display())
+    fn unlisted(&self, directory: &str, error: io::Error) -> Error {
+        Error::io(&self.place.corpus.join(directory), error)
     }
 }
 

@@ -1,6 +1,7 @@
 //! The command `corpus prune` removes useless cases.
 
 use super::super::{CommandResult, Context, Exit};
+use crate::cli::Error;
 use crate::corpus::prune::{Decision, decisions};
 use crate::corpus::store::remove;
 use crate::run::Runs;
@@ -13,13 +14,13 @@ impl Context<'_> {
         for scenario in self.scenarios {
             let name = scenario.name();
             let runs = Runs { scenario, watchdog: &self.watchdog };
-            let decisions = decisions(&runs, &self.place).map_err(|error| self.describe_error(name, &error))?;
+            let decisions = decisions(&runs, &self.place).map_err(|error| self.unlisted(name, error))?;
             for (path, decision) in decisions {
                 let shown = self.place.shown(&path).display();
                 match decision {
                     Decision::Keep => kept += 1,
                     Decision::Remove(reason) => {
-                        remove(&path).map_err(|error| format!("{shown}: {error}"))?;
+                        remove(&path).map_err(|error| Error::about(&shown, error))?;
                         removed += 1;
                         print_line!("{shown}: removed, because {reason}");
                     }

@@ -12,10 +12,11 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use super::super::Exit;
 use super::super::results::text::{self, printable};
 use super::{Fuzzed, table};
+use crate::cli::Error;
 use crate::environment::unless_interrupted;
 use crate::pipeline::groups::Group;
 use crate::pipeline::history::Fixed;
-use crate::pipeline::{Error, HandledFailure, ScenarioResult};
+use crate::pipeline::{HandledFailure, ScenarioResult};
 use crate::run::errors::RouteCell;
 use crate::scenario::Scenario;
 use crate::secrets::masked;
@@ -65,7 +66,7 @@ impl Fuzzed<'_> {
         if let Some(page) =
             unless_interrupted(|| view::page(&self.pipeline.runs(scenario), &failure.stored, replay, None))
         {
-            write(&directory.join(&name), &page.map_err(Error::Run)?.0)?;
+            write(&directory.join(&name), &page?.0)?;
             signature = format!("<a href=\"{}\">{signature}</a>", link(&name));
         }
         let (state, replay) = (escaped(&handled.state()), escaped(replay));

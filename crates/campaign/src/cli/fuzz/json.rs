@@ -6,11 +6,13 @@ use std::path::Path;
 use serde::{Serialize, Serializer};
 use sim::{Hex, Shrunk, Size, is_hosted};
 
-use super::super::args::{Handling, compact};
+use super::super::args::Handling;
 use super::super::results::{self, Results};
+use super::super::values::compact;
 use super::super::{Exit, shell_line};
 use super::Fuzzed;
 use super::terminal::message;
+use crate::cli::Error;
 use crate::code_coverage::CodeCoverage;
 use crate::environment::{date, outputs};
 use crate::inert::inert_json;
@@ -18,7 +20,7 @@ use crate::pipeline::groups::Group;
 use crate::pipeline::history::{Fixed, History};
 use crate::pipeline::incidents::{Incident, Listed};
 use crate::pipeline::{
-    Cause, Error, Findings, HandledFailure, Problem, REPORT_FORMAT, ScenarioResult, Standing, StoredResult,
+    Cause, Findings, HandledFailure, Problem, REPORT_FORMAT, ScenarioResult, Standing, StoredResult,
 };
 use crate::report::extent::Extent;
 use crate::report::median_seed::MedianSeed;

@@ -1,15 +1,19 @@
 //! The command `merge`, and the files that it reads.
 
 use std::collections::BTreeSet;
+use std::fmt;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
-use super::super::args::{Definition, Merge, shard};
+use super::super::args::{Definition, Merge};
+use super::super::values::shard;
 use super::super::{CommandResult, Context, shell_line};
+use crate::cli::Error;
 use crate::environment::{Base, file};
+use crate::expected::Expected;
+use crate::pipeline::Seeds;
 use crate::pipeline::shards::Shards;
-use crate::pipeline::{Error, Seeds};
 use crate::report::ShardReport;
 use crate::runner::Shard;
 use crate::secrets::restored_json;
@@ -36,7 +40,7 @@ impl Context<'_> {
         let selected = self.select_for_campaign(&definition)?;
         // A test has only one of the scenarios. `cargo squall` has asked all tests for their complaints.
         if let (None, Some(complaint)) = (self.program.host, self.left_out(&definition, &shards).pop_first()) {
-            return Err(complaint.into());
+            return Err(Error::LeftOut(complaint));
         }
         let campaign = self.campaign(&definition, base, &arguments.handling, &selected)?;
         self.run_pipeline(
@@ -75,14 +79,13 @@ impl Context<'_> {
         };
         let (first, expected) = (paths[0].display(), campaign(&files[0]));
         if let Some((path, received)) = paths.iter().zip(files.iter().map(campaign)).find(|(_, it)| *it != expected) {
-            let problem = format!("expected the campaign of {first}, {expected}; received {received}");
-            return Err(Error::Content { path: path.clone(), problem });
+            let expected = Expected::new(format!("the campaign of {first}, {expected}"));
+            return Err(Error::about(path.display(), expected.received_value(received)));
         }
         let (count, File { arguments, night, .. }) = (files[0].0.count(), &files[0].1);
         let Some(definition @ Definition { base: Some(base), seeds: Some(_), .. }) = Definition::parse(arguments)
         else {
-            let problem = format!("expected a campaign of this version; received {expected}");
-            return Err(Error::Content { path: paths[0].clone(), problem });
+            return Err(Error::about(first, Expected::new("a campaign of this version").received_value(expected)));
         };
         let (base, mut parts) = (base.in_night(*night), Vec::new());
         for (shard, file) in files {
@@ -94,11 +97,9 @@ impl Context<'_> {
 
 fn read(path: &Path) -> Result<(Shard, File), Error> {
     let text = file::read(path, file::REPORT_MAX_MIB).map_err(|error| Error::io(path, error))?;
-    let refuse = |problem: String| {
-        let problem = format!("expected the file of `fuzz --shard I/N --json FILE`: {problem}");
-        Error::Content { path: path.to_owned(), problem }
+    let refuse = |error: &dyn fmt::Display| {
+        Error::expected(path.display(), format!("the file of `fuzz --shard I/N --json FILE`: {error}"))
     };
-    let file: File =
-        serde_json::from_slice(restored_json(&text).as_bytes()).map_err(|error| refuse(error.to_string()))?;
-    Ok((shard(&file.shard).map_err(refuse)?, file))
+    let file: File = serde_json::from_slice(restored_json(&text).as_bytes()).map_err(|error| refuse(&error))?;
+    Ok((shard(&file.shard).map_err(|error| refuse(&error))?, file))
 }

@@ -26,12 +26,11 @@ pub(super) use self::html::report_pages;
 use self::terminal::Terminal;
 use super::args::{Definition, Fuzz, Handling};
 use super::progress::interruption;
-use super::{CommandResult, Context, Exit, coverage, jobs};
+use super::{CommandResult, Context, Error, Exit, coverage, jobs};
 use crate::code_coverage::CodeCoverage;
-use crate::environment::settings::check_budgets;
 use crate::environment::{Base, date};
 use crate::pipeline::previous::Previous;
-use crate::pipeline::{Error, Findings, Pipeline, Rules, Seeds, Sweeping};
+use crate::pipeline::{Findings, Pipeline, Rules, Seeds, Sweeping, Unfit};
 use crate::run::shrinking::ShrinkLimits;
 use crate::runner::{Campaign, Shard};
 use crate::scenario::Scenario;
@@ -60,8 +59,7 @@ impl Context<'_> {
             ..self.campaign(definition, base(arguments)?, handling, &selected)?
         };
         if night.is_some() && definition.seeds.is_some_and(|seeds| seeds.get() > Base::NIGHT_SEEDS) {
-            let problem = format!("expected at most {} in one night", Base::NIGHT_SEEDS);
-            return Err(Error::Argument { option: "--seeds", problem });
+            return Err(Error::expected("--seeds", format!("at most {} in one night", Base::NIGHT_SEEDS)));
         }
         let seeds = if shard.is_some() { Seeds::Shard } else { Seeds::All };
         self.run_pipeline(&selected, campaign, seeds, definition, handling, &[])
@@ -80,7 +78,7 @@ impl Context<'_> {
         let selected = self.select(&definition.scenarios)?;
         if let Some(scenario) = selected.iter().find(|scenario| scenario.expected.must_diverge()) {
             let (scenario, program) = (scenario.name().to_owned(), Some(self.program.name.to_owned()));
-            return Err(Error::NeedsTwin { scenario, program });
+            return Err(Unfit::NeedsTwin { scenario, program }.into());
         }
         Ok(selected)
     }
@@ -118,7 +116,7 @@ impl Context<'_> {
         let Context { program, place, watchdog, .. } = self;
         // The merge base is tested in another directory, and needs the same cases.
         let out = handling.out.as_ref().map(|out| path::absolute(program.path(out)));
-        let out = out.transpose().map_err(|error| Error::Argument { option: "--out", problem: error.to_string() })?;
+        let out = out.transpose().map_err(|error| Error::about("--out", error))?;
         let previous = handling.previous.as_ref().map(|path| Previous::read(&program.path(path)));
         let measuring = handling.coverage.as_ref().map(|_| coverage::start(selected, shard_files)).transpose()?;
         let is_shard = matches!(seeds, Seeds::Shard);
@@ -128,8 +126,7 @@ impl Context<'_> {
         let is_default =
             |time: &Duration| *time == DEFAULT_TIME && definition.seeds.is_none() && campaign.events.is_none();
         let time = campaign.time.map(|share| share * self.sharing()).filter(|time| !is_default(time));
-        check_budgets().map_err(Error::Line)?;
-        let shrink_time = ShrinkLimits::of(campaign.jobs, handling.shrink_time);
+        let shrink_time = ShrinkLimits::of(campaign.jobs, handling.shrink_time.or(self.settings.shrink));
         let pipeline = Pipeline {
             rules: Rules::Command { deny_miss: definition.deny_miss },
             idle_cores: None,
@@ -144,7 +141,7 @@ impl Context<'_> {
             directory: out.unwrap_or_else(|| if is_shard { &place.scratch } else { &place.corpus }.clone()),
             finder: "fuzz".to_owned(),
             shrink_time: shrink_time.filter(|_| !definition.no_shrink && !is_shard),
-            previous: previous.transpose().map_err(|error| error.of("--previous"))?.unwrap_or_default(),
+            previous: previous.transpose().map_err(|error| Error::from(error).of("--previous"))?.unwrap_or_default(),
             options: definition.run_words(),
         };
         let findings = pipeline.run(selected, seeds);
@@ -176,15 +173,15 @@ fn sweeping(definition: &Definition, campaign: &Campaign) -> Sweeping {
 
 /// Returns the source of the seeds. Shards and nights must repeat, so their base is never random.
 fn base(Fuzz { definition, night, shard, .. }: &Fuzz) -> Result<Base, Error> {
-    let refuse = |problem: &str| Err(Error::Argument { option: "--shard", problem: problem.to_owned() });
+    let refuse = |what| Err(Error::expected("--shard", what));
     if shard.is_some() && definition.seeds.is_none() {
-        return refuse("expected --seeds, the number of seeds of all shards together");
+        return refuse("--seeds, the number of seeds of all shards together");
     }
     match (definition.base, night, shard) {
         (base, Some(night), _) => Ok(base.unwrap_or(Base::new(0)).in_night(*night)),
         (Some(base), None, _) => Ok(base),
         (None, None, None) => Ok(Base::from_os()),
-        (None, None, Some(_)) => refuse("expected --base or --night, so that all shards have the same seeds"),
+        (None, None, Some(_)) => refuse("--base or --night, so that all shards have the same seeds"),
     }
 }
 

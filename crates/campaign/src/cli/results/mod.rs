@@ -7,6 +7,7 @@ mod summary;
 pub(super) mod text;
 mod verdict;
 
+use std::error::Error;
 use std::fs;
 use std::path::Path;
 
@@ -15,6 +16,7 @@ use serde_json::{Map, Value};
 
 use self::findings::Incident;
 use super::Exit;
+use crate::environment::file::FileError;
 use crate::environment::outputs;
 use crate::inert::{inert_json, without_commands};
 use crate::quantity::counted;
@@ -187,7 +189,7 @@ struct Simulation<'a> {
 
 impl Results {
     /// Adds the file of one test, or the reason why there is none. Paths of cases become relative to `root`.
-    pub fn add(&mut self, scenario: &str, ended: &Result<Exit, String>, file: &Path, root: &Path) {
+    pub fn add(&mut self, scenario: &str, ended: Result<Exit, &dyn Error>, file: &Path, root: &Path) {
         let written = fs::read(file).ok().and_then(|text| serde_json::from_slice::<Results>(&text).ok());
         let mut added = written.unwrap_or_else(|| Results::without_results(scenario, ended));
         let files = added.scenarios.iter_mut().flat_map(|scenario| &mut scenario.failures);
@@ -212,12 +214,12 @@ impl Results {
         self.stored_cases.extend(added.stored_cases);
     }
 
-    fn without_results(scenario: &str, ended: &Result<Exit, String>) -> Results {
+    fn without_results(scenario: &str, ended: Result<Exit, &dyn Error>) -> Results {
         let (exit, message) = match ended {
             // Hosted code can call `exit(0)`.
             Ok(Exit::Clean) => (Exit::Bug, "the test ended without results".to_owned()),
-            Ok(exit) => (*exit, format!("no results, exit code {}", *exit as u8)),
-            Err(line) => (Exit::Bug, line.clone()),
+            Ok(exit) => (exit, format!("no results, exit code {}", exit as u8)),
+            Err(error) => (Exit::Bug, error.to_string()),
         };
         let problem = Problem::new(scenario, exit, message);
         Results { exit: problem.exit, exit_otherwise: problem.exit, problems: vec![problem], ..Results::default() }
@@ -261,8 +263,8 @@ impl Results {
     /// Writes the requested files.
     ///
     /// # Errors
-    /// Returns one line with the file.
-    pub fn write(&self, json: Option<&Path>, junit: Option<&Path>, markdown: Option<&Path>) -> Result<(), String> {
+    /// Returns the first one that cannot be written.
+    pub fn write(&self, json: Option<&Path>, junit: Option<&Path>, markdown: Option<&Path>) -> Result<(), FileError> {
         write(json, || inert_json(&serde_json::to_string_pretty(self).expect("a report is plain data")) + "\n")?;
         // A job may print these files. Their texts were masked before they were escaped.
         write(junit, || without_commands(&self.junit()))?;
@@ -439,9 +441,9 @@ fn is_false(value: &bool) -> bool {
     !value
 }
 
-fn write(path: Option<&Path>, text: impl FnOnce() -> String) -> Result<(), String> {
+fn write(path: Option<&Path>, text: impl FnOnce() -> String) -> Result<(), FileError> {
     let Some(path) = path else { return Ok(()) };
-    outputs::write(path, &text()).map_err(|error| format!("{}: {error}", path.display()))
+    outputs::write(path, &text()).map_err(|error| FileError::new(path, error))
 }
 
 #[cfg(test)]
@@ -493,12 +495,12 @@ mod tests {
     #[test]
     fn test_without_results_has_not_passed() {
         let mut report = report();
-        report.add("dead", &Err("it died".to_owned()), Path::new("/no/file"), Path::new("/"));
+        report.add("dead", Err(&std::io::Error::other("it died")), Path::new("/no/file"), Path::new("/"));
         assert_eq!(report.exit(), Exit::Bug);
         assert!(report.junit().contains("tests=\"3\" failures=\"2\" errors=\"2\""), "{}", report.junit());
         assert!(report.markdown().contains("| dead | 0 | it died |\n"), "{}", report.markdown());
         let mut report = Results::default();
-        report.add("gone", &Ok(Exit::Clean), Path::new("/no/file"), Path::new("/"));
+        report.add("gone", Ok(Exit::Clean), Path::new("/no/file"), Path::new("/"));
         assert_eq!(report.exit(), Exit::Bug, "hosted code has called `exit(0)`");
     }
 }

@@ -16,7 +16,7 @@ use sim::{ContentHasher, Expansion, Learned, Outcome, Record, Seed, Time};
 
 use super::BLOCK;
 use crate::cli::args::{TwinSeeds, WhichSeeds};
-use crate::cli::{CommandResult, Context, Exit};
+use crate::cli::{CommandResult, Context, Error, Exit};
 use crate::environment::threads::end_with_parent;
 use crate::run::{Runs, boots};
 
@@ -71,7 +71,7 @@ impl Context<'_> {
                 case.learned.extend(&learns.then(receive_learned).unwrap_or_default());
                 runs.run_traced(&case, &mut add)
             };
-            let outcome = outcome.map_err(|error| format!("{}  seed {seed}: {error}", scenario.name()))?;
+            let outcome = outcome.map_err(|error| Error::about(format!("{}  seed {seed}", scenario.name()), error))?;
             compare(&mut block);
             println!("{}", ended(&outcome));
         }
@@ -80,11 +80,11 @@ impl Context<'_> {
     }
 }
 
-fn seeds(which: &WhichSeeds, spec: &sim::Spec) -> Result<Vec<Seed>, String> {
+fn seeds(which: &WhichSeeds, spec: &sim::Spec) -> Result<Vec<Seed>, Error> {
     match (which.seed, which.base) {
         (Some(seed), _) => Ok(vec![seed]),
         (None, Some(base)) => Ok((0..which.seeds.get()).map(|index| boots::seed(base, spec, index)).collect()),
-        (None, None) => Err("twin-side: expected --seed or --base".into()),
+        (None, None) => Err(Error::expected("twin-side", "--seed or --base")),
     }
 }
 
