@@ -106,7 +106,7 @@ const RULES: [Rule; 36] = [
     Rule {
         name: "applications",
         inside: &["campaign", "decoders", "os", "programs", "sim"],
-        outside: Only(&["roxmltree", "serde_json", "shlex", "thiserror"]),
+        outside: Only(&["parking_lot", "roxmltree", "serde_json", "shlex", "thiserror"]),
     },
     Rule {
         name: "scenario-file",
@@ -115,6 +115,7 @@ const RULES: [Rule; 36] = [
             "flate2",
             "humantime",
             "libyaml-safer",
+            "parking_lot",
             "percent-encoding",
             "postcard",
             "regex-lite",

@@ -1,9 +1,10 @@
 //! Control runs: the further runs by which a judge reaches its verdict. Whoever has asked for the judged run does not see them.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use campaign::Reruns;
+use parking_lot::{Mutex, MutexGuard};
 use sim::sweep::PointLog;
 use sim::{Case, CaseError, Outcome, RunContext, Time, content_hash};
 
@@ -59,7 +60,7 @@ impl<'a> ControlRun<'a> {
 
 impl<T: Default> Shared<T> {
     pub(crate) fn lock(&self) -> MutexGuard<'_, T> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(crate) fn take(&self) -> T {

@@ -104,7 +104,6 @@
 //! | `template` | a line without its numbers, times and ids |
 //! | `expected` | the error of each parser |
 //! | `quantity` | readable numbers and times |
-//! | `sorting` | one sort for all cold code |
 
 // It comes first, so that its macros apply to all other modules.
 #[macro_use]
@@ -131,7 +130,6 @@ mod run;
 mod runner;
 mod scenario;
 mod secrets;
-mod sorting;
 mod story;
 mod sweep;
 mod template;
@@ -179,7 +177,6 @@ pub use scenario::{
     scenario, settled_by,
 };
 pub use secrets::{MissingSecret, Origin, note_arguments, note_dotenv, note_public, note_variable};
-pub use sorting::{map_of, sort_by_key, try_map_of};
 pub use story::Clues;
 pub use sweep::calm_case;
 pub use triage::{Acceptance, SweptFault};

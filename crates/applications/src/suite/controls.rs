@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::{Reruns, map_of, sort_by_key, without_faults};
+use campaign::{Reruns, without_faults};
 use programs::host::restart::ScheduledRestarts;
 use programs::stock::Durability;
 use sim::{Case, Family, Fault, Item, NodeId, Spec, Target, Time};
@@ -184,7 +184,7 @@ impl Original<'_> {
         };
         let (exchanges, broken) = (&pass.exchanges[..end], self.baseline.broken_requests(&pass.exchanges[..end]));
         let mut script = Vec::from_iter(exchanges.iter().enumerate().filter(|(it, _)| broken[*it]).filter_map(repeat));
-        sort_by_key(&mut script, |(turn, _)| *turn);
+        script.sort_by_key(|(turn, _)| *turn);
         script
     }
 
@@ -202,7 +202,7 @@ impl Original<'_> {
             self.log.strikes.first().filter(|_| self.case.mode.is_calm).map_or(Time::ZERO, |first| first.time);
         let is_held =
             |it: &&Exchange| it.name != CONNECTION && !is_shifted(it.turn) && pass.began + it.ended >= calm_until;
-        let mut ends = map_of(seen.iter().filter(is_held).map(|it| (it.turn, it.ended)));
+        let mut ends = BTreeMap::from_iter(seen.iter().filter(is_held).map(|it| (it.turn, it.ended)));
         // The retries take their time as well.
         if let Some(breakage) = suspect.breakage {
             let last = seen[breakage.last..].iter().find(|it| it.has_response()).unwrap_or(&seen[breakage.last]);
@@ -241,7 +241,9 @@ impl Original<'_> {
             );
             Some((node, note))
         };
-        map_of(self.restarts().flat_map(|it| it.nodes.iter().map(|node| (&it.item, *node))).filter_map(describe))
+        BTreeMap::from_iter(
+            self.restarts().flat_map(|it| it.nodes.iter().map(|node| (&it.item, *node))).filter_map(describe),
+        )
     }
 
     /// Would the suite fail if these databases had kept their data? Each of their restarts becomes a pause that resets the connections.
@@ -276,8 +278,10 @@ impl Original<'_> {
             let service = self.application.service_of(*node).filter(|service| service.has_own_code)?;
             Some((*node, first + START * service.depth))
         };
-        let settings =
-            ControlSettings { restarts: map_of(self.case.nodes.iter().filter_map(time)), ..ControlSettings::default() };
+        let settings = ControlSettings {
+            restarts: BTreeMap::from_iter(self.case.nodes.iter().filter_map(time)),
+            ..ControlSettings::default()
+        };
         ControlCase { case: self.same_case(), settings }
     }
 }

@@ -2,7 +2,8 @@
 //!
 //! A pass takes little virtual time and much CPU time. So a seed has only a few, and each one is under way when a fault begins.
 
-use campaign::{map_of, sort_by_key};
+use std::collections::BTreeMap;
+
 use sim::knobs::SUITE_MS;
 use sim::sample::below;
 use sim::{Case, Time, content_hash, mix};
@@ -15,7 +16,7 @@ pub fn plan(case: &mut Case) {
     let Some(length_ns) = case.knobs.get(SUITE_MS).map(|ms| ms.saturating_mul(1_000_000)) else { return };
     let draw = |label, index| mix(mix(case.seed.0, content_hash(label)), index);
     let mut onsets_ns = Vec::from_iter(case.plan.outages().map(|outage| outage.start.as_nanos()));
-    sort_by_key(&mut onsets_ns, |onset_ns| draw("onset", *onset_ns));
+    onsets_ns.sort_by_key(|onset_ns| draw("onset", *onset_ns));
     onsets_ns.truncate(PLANNED_MAX - 1);
     // Some faults wait for a request, and some last for the whole run.
     onsets_ns.push(below(draw("any", 0), case.plan.heal.at_ns.as_nanos().max(1)));
@@ -24,6 +25,6 @@ pub fn plan(case: &mut Case) {
     starts_ns.sort_unstable();
     if let Some(client) = case.workload.clients.last_mut() {
         client.operations = starts_ns.len() as u32;
-        client.starts_ns = map_of((0..).zip(starts_ns.into_iter().map(Time::from_nanos)));
+        client.starts_ns = BTreeMap::from_iter((0..).zip(starts_ns.into_iter().map(Time::from_nanos)));
     }
 }

@@ -5,7 +5,6 @@ use sim::{CHOICE_PREFIX, Case, Disks, Expansion, FaultKind, Item, Network};
 use super::args::Explain;
 use super::{CommandResult, Context, Exit};
 use crate::quantity::Percent;
-use crate::sorting::sort_by_key;
 
 impl Context<'_> {
     pub(super) fn explain(&self, arguments: &Explain) -> CommandResult {
@@ -48,7 +47,7 @@ fn print(case: &Case) {
     print_line!("  heal:     at {}", case.plan.heal.at_ns);
     print_line!("  faults:   {}", or_none(&names(&mut case.fault_kinds().into_iter().map(|kind| kind.to_string()))));
     let mut items: Vec<&Item> = case.plan.items.iter().collect();
-    sort_by_key(&mut items, |item| item.time().unwrap_or(sim::Time::MAX));
+    items.sort_by_key(|item| item.time().unwrap_or(sim::Time::MAX));
     for item in items {
         print_line!("    {item}");
     }

@@ -21,7 +21,6 @@ use crate::run::failure::with_results;
 use crate::run::{Failure, Found, RunError, Runs, StoredCase};
 use crate::scenario::Scenario;
 use crate::secrets;
-use crate::sorting::sort_by_key;
 use crate::story::{FailureReport, ReplayCommand};
 
 /// A longer plan in a file comes from a seed.
@@ -263,7 +262,7 @@ fn print_incidents(runs: &Runs<'_>, case: &Case, outcome: &Outcome, errors: &Run
     let Some(last) = incidents.last() else { return };
     let usual = runs.usual_errors(case, outcome.plan_time(last.time)).unwrap_or_default();
     let mut incidents = Vec::from_iter(incidents.into_iter().filter_map(|error| usual.news(error)));
-    sort_by_key(&mut incidents, |error| error.incident);
+    incidents.sort_by_key(|error| error.incident);
     incidents.dedup_by(|later, first| later.repeats_outage(first));
     for ServerError { time, host, sentence, .. } in incidents.into_iter().take(LISTED_MAX) {
         eprintln!("{}", plain(&format!("  incident: at {time}, {host} {sentence}")));
@@ -291,7 +290,7 @@ fn warn_of_idle_items(runs: &Runs<'_>, which: &WhichCase, stored: &StoredCase, o
             && !points.iter().any(|point| *point == *name)
         {
             let mut nearest = Vec::from_iter(points.iter());
-            sort_by_key(&mut nearest, |point| strsim::levenshtein(point, &name));
+            nearest.sort_by_key(|point| strsim::levenshtein(point, &name));
             for point in nearest.into_iter().take(NEAREST_MAX) {
                 eprintln!("{}", plain(&format!("  a similar point of this run: {point}")));
             }

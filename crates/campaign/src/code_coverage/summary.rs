@@ -7,7 +7,6 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::{CodeCoverage, Executable, Function};
-use crate::sorting::sort_by_key;
 
 const EXECUTABLES_MAX: usize = 3;
 const MODULES_MAX: usize = 8;
@@ -28,7 +27,7 @@ impl CodeCoverage {
         let [executables_max, modules_max] = if is_verbose { [usize::MAX; 2] } else { [EXECUTABLES_MAX, MODULES_MAX] };
         let mut ranked: Vec<_> = self.executables.iter().map(|(path, it)| (path, it, modules(it))).collect();
         // The user's own build has lines, and the shell of its start script has none.
-        sort_by_key(&mut ranked, |(_, executable, modules)| {
+        ranked.sort_by_key(|(_, executable, modules)| {
             Reverse((executable.has_lines, modules.iter().map(|module| module.entered_blocks).sum::<u64>()))
         });
         let mut lines = Vec::new();
@@ -59,7 +58,7 @@ fn modules<'a>(executable: &'a Executable) -> Vec<Module<'a>> {
     };
     let mut modules: Vec<_> = executable.modules.iter().map(module).collect();
     modules.retain(|module| module.entered_count + module.missed.len() > 0);
-    sort_by_key(&mut modules, |module| Reverse(module.entered_blocks));
+    modules.sort_by_key(|module| Reverse(module.entered_blocks));
     modules
 }
 
@@ -87,7 +86,7 @@ fn gaps(modules: &[Module<'_>], modules_max: usize) -> Vec<String> {
 }
 
 fn largest(mut sizes: Vec<(&str, u64)>) -> String {
-    sort_by_key(&mut sizes, |(_, size)| Reverse(*size));
+    sizes.sort_by_key(|(_, size)| Reverse(*size));
     let names = sizes.iter().take(NAMES_MAX).map(|(name, _)| *name).collect::<Vec<_>>().join(", ");
     if sizes.len() > NAMES_MAX { format!("{names} and {} more", sizes.len() - NAMES_MAX) } else { names }
 }

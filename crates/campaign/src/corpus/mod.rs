@@ -40,7 +40,6 @@ use crate::environment::outputs::Form;
 use crate::environment::{file, wall};
 use crate::run::{CASE_FORMAT, Expect, Failure, Found, StoredCase};
 use crate::secrets::{home, masked, masked_json, restored_json};
-use crate::sorting::sort_by_key;
 use crate::story::FailureReport;
 
 /// The folder for the cases of a scenario's incidents. They are no stored cases, even within a corpus.
@@ -253,7 +252,7 @@ pub fn list(directory: &Path, scenario: &str) -> io::Result<Vec<PathBuf>> {
             paths.push(path);
         }
     }
-    sort_by_key(&mut paths, PathBuf::clone);
+    paths.sort();
     Ok(paths)
 }
 
@@ -277,6 +276,6 @@ pub fn list_all(directory: &Path) -> io::Result<Vec<PathBuf>> {
             }
         }
     }
-    sort_by_key(&mut paths, PathBuf::clone);
+    paths.sort();
     Ok(paths)
 }

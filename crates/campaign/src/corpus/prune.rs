@@ -15,7 +15,6 @@ use super::{CaseStatus, judge, list, read};
 use crate::environment::Place;
 use crate::environment::wall::Stopwatch;
 use crate::run::{Expect, Failure, Runs, StoredCase};
-use crate::sorting::sort_by_key;
 use crate::triage::FailureKey;
 
 /// The decision about a stored case.
@@ -67,7 +66,7 @@ pub(crate) fn decisions(runs: &Runs<'_>, place: &Place) -> io::Result<Vec<(PathB
             *decision = Decision::Review(doubt);
         }
     }
-    sort_by_key(&mut decisions, |(path, _)| path.clone());
+    decisions.sort_by_key(|(path, _)| path.clone());
     Ok(decisions)
 }
 
@@ -130,7 +129,7 @@ fn repair(migration: &Migration, reason: &str) -> Option<String> {
 
 /// Keeps the best of several similar cases with the same command and the same failure today, and every case with a note.
 fn decide_copies(mut usable: Vec<(PathBuf, StoredCase, Option<FailureKey>)>) -> Vec<(PathBuf, Decision)> {
-    sort_by_key(&mut usable, |(path, stored, _)| (rank(stored), stored.note.is_empty(), path.clone()));
+    usable.sort_by_key(|(path, stored, _)| (rank(stored), stored.note.is_empty(), path.clone()));
     let mut kept: Vec<(_, Option<FailureKey>, PathBuf)> = Vec::new();
     let mut decisions = Vec::new();
     for (path, stored, failure) in usable {

@@ -13,7 +13,6 @@ use super::{Earlier, is_same_run, list, path, read, with_origin, write};
 use crate::run::ext4::NotOnExt4;
 use crate::run::shrinking::ShrinkLimits;
 use crate::run::{Failure, Runs, StoredCase};
-use crate::sorting::sort_by_key;
 use crate::triage::Similarity;
 
 /// Stores failures of one scenario.
@@ -188,7 +187,7 @@ impl CaseStore<'_> {
                 .filter(|today| today.compare(&failure_key) == Similarity::Same && !(path == own && is_rival(today)));
             similar.extend(equal.map(|failure| SimilarCase { path, stored: other, failure }));
         }
-        sort_by_key(&mut similar, |similar| (rank(&similar.stored), similar.path.clone()));
+        similar.sort_by_key(|similar| (rank(&similar.stored), similar.path.clone()));
         Ok(similar)
     }
 }

@@ -8,7 +8,6 @@ use super::template;
 use super::text::plain;
 use crate::run::Runs;
 use crate::run::errors::{RunErrors, without_faults};
-use crate::sorting::sort_by_key;
 
 /// The lines of a run, by template.
 #[derive(Default)]
@@ -66,7 +65,7 @@ impl Kinds {
 
     pub(crate) fn in_order(&self) -> Vec<&Kind> {
         let mut kinds: Vec<&Kind> = self.0.values().collect();
-        sort_by_key(&mut kinds, |kind| kind.order);
+        kinds.sort_by_key(|kind| kind.order);
         kinds
     }
 }

@@ -18,7 +18,6 @@ use crate::run::needs::Needs;
 use crate::run::shrinking::{ShrinkBudget, ShrinkLimits};
 use crate::run::{Failure, ext4};
 use crate::scenario::Scenario;
-use crate::sorting::sort_by_key;
 use crate::story::FailureReport;
 use crate::triage::{self, ALIKE_MAX, FURTHER_MAX, FailureKey, GroupKey, Similarity};
 
@@ -114,7 +113,7 @@ impl Pipeline<'_> {
             seen.push((class, pending.failure.key()));
         }
         let mut all = Vec::from_iter(levels.into_iter().zip(all));
-        sort_by_key(&mut all, |(level, _)| *level);
+        all.sort_by_key(|(level, _)| *level);
         let count = |wanted| all.iter().filter(|(level, _)| *level == wanted).count();
         let (reports, messages) = (count(Level::Report), count(Level::Message));
         let (budget, total) = (shrink_time.map(ShrinkBudget::of), all.len());

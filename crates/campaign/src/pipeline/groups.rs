@@ -10,7 +10,6 @@ use crate::logs::plain;
 use crate::rows::Rows;
 use crate::run::Failure;
 use crate::run::needs::Needs;
-use crate::sorting::sort_by_key;
 use crate::story::{ShortReport, action};
 use crate::triage::{FURTHER_MAX, TriggerClass};
 
@@ -26,7 +25,7 @@ pub(crate) struct Group<'a> {
 impl<'a> Group<'a> {
     /// Returns the groups, the most ordinary one first.
     pub(crate) fn all(mut failures: Vec<&'a HandledFailure>) -> Vec<Group<'a>> {
-        sort_by_key(&mut failures, |it| (Reverse(it.standing), it.is_brief, it.needs.as_ref().map(Needs::rank)));
+        failures.sort_by_key(|it| (Reverse(it.standing), it.is_brief, it.needs.as_ref().map(Needs::rank)));
         let mut groups: Vec<Group<'a>> = Vec::new();
         for handled in failures {
             match groups.iter_mut().find(|group| group.takes(handled)) {
@@ -38,7 +37,7 @@ impl<'a> Group<'a> {
         }
         for Group { first, others } in &mut groups {
             let keys = Vec::from_iter([&*first].into_iter().chain(&*others).map(|it| it.key.clone()));
-            sort_by_key(others, |other| other.has_symptom().then(|| keys.iter().position(|key| *key == other.key)));
+            others.sort_by_key(|other| other.has_symptom().then(|| keys.iter().position(|key| *key == other.key)));
         }
         groups
     }
@@ -49,7 +48,7 @@ impl<'a> Group<'a> {
         let (of_servers, others): (Vec<_>, Vec<_>) = failures.iter().partition(|it| it.has_symptom());
         let mut groups = Group::all(of_servers);
         groups.extend(others.into_iter().map(|first| Group { first, others: Vec::new() }));
-        sort_by_key(&mut groups, |group| failures.iter().position(|it| std::ptr::eq(*it, group.first)));
+        groups.sort_by_key(|group| failures.iter().position(|it| std::ptr::eq(*it, group.first)));
         groups
     }
 

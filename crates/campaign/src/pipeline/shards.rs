@@ -7,7 +7,6 @@ use std::fmt;
 use crate::environment::date;
 use crate::report::ShardReport;
 use crate::runner::Shard;
-use crate::sorting::sort_by_key;
 
 /// The results of the shards of one campaign.
 pub(crate) struct Shards {
@@ -43,7 +42,7 @@ impl Shards {
         let own = self.parts.iter().filter(|(name, ..)| name == scenario);
         let mut all: Vec<(Shard, &ShardReport)> = own.map(|(_, shard, part)| (*shard, part)).collect();
         // An interrupted shard may have run again, so the copy with most seeds counts.
-        sort_by_key(&mut all, |(shard, part)| (*shard, Reverse(part.seeds), part.digest));
+        all.sort_by_key(|(shard, part)| (*shard, Reverse(part.seeds), part.digest));
         let (mut parts, mut faults, mut present) = (Vec::new(), Vec::new(), Vec::new());
         for copies in all.chunk_by(|(one, _), (other, _)| one == other) {
             let ((shard, part), times) = (copies[0], copies.len());

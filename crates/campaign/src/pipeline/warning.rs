@@ -10,7 +10,6 @@ use crate::report::{GoalState, GoalTotal, HEALTH_SEEDS, Report, Warning};
 use crate::run::errors::JudgedWrites;
 use crate::run::flaky::{CalmFailure, CalmTests};
 use crate::scenario::{HealthCheck, Scenario};
-use crate::sorting::sort_by_key;
 
 /// In a short campaign, the first few faults may be beyond judgement by chance.
 const UNJUDGED_MIN: u64 = 16;
@@ -69,7 +68,7 @@ impl Warning {
     /// No fault strikes the scenario of `squall test`, so the usual health checks say nothing.
     fn of_tests(calm: &CalmTests, report: &Report) -> Vec<Warning> {
         let (mut failing, [none_passed, not_run]) = (calm.lasting_failures(report), Warning::of_command(calm));
-        sort_by_key(&mut failing, |it| it.name.clone());
+        failing.sort_by_key(|it| it.name.clone());
         let gap = match report.total(PASSED_LABEL) {
             _ if report.seeds == 0 || report.unaccepted().next().is_some() => None,
             0 if report.failures.is_empty() => Some(none_passed),

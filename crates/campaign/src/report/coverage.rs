@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 use sim::{ASSERTION_PREFIX, Expansion, FaultKind, Outcome, Spec};
 
 use crate::scenario::{CoverageGoal, Exemption, Expectations};
-use crate::sorting::map_of;
 
 /// A coverage goal and its current state.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -137,7 +136,7 @@ impl Coverage {
 
     pub(super) fn reached(&self) -> Reached {
         let goals = self.goals.iter().map(|goal| (goal.sought.to_string(), (goal.hits, goal.seeds)));
-        Reached { goals: map_of(goals), uses_disks: self.uses_disks }
+        Reached { goals: BTreeMap::from_iter(goals), uses_disks: self.uses_disks }
     }
 
     /// Adds a shard. `seeds` is the number of runs so far, including those of the shard.

@@ -9,7 +9,6 @@ use sim::{Case, ItemOutcome, Outcome, Seed, Time, is_disturbance};
 use crate::run::errors::{BaselineErrors, IncidentRules, RouteTally, RunErrors, ServerError, TestTally, first_fault};
 use crate::run::{RealFiles, StoredCase};
 use crate::scenario::Scenario;
-use crate::sorting::sort_by_key;
 
 /// The most incidents that a report keeps. A server can print a new error for each request.
 const KEPT_MAX: usize = 32;
@@ -78,7 +77,7 @@ impl Incidents {
                 _ => None,
             };
             let mut plan: Vec<_> = case.plan.items.iter().zip(&outcome.items).filter_map(before).collect();
-            sort_by_key(&mut plan, |(time, _)| *time);
+            plan.sort_by_key(|(time, _)| *time);
             let (plan, plan_time) = (plan.into_iter().map(|(_, item)| item).collect(), outcome.plan_time(error.time));
             // A known failure can silence the quoted incident alone.
             let mut error = error.clone();
@@ -118,7 +117,7 @@ impl Incidents {
                 None => self.seen.push(new),
             }
         }
-        sort_by_key(&mut self.seen, |seen| (seen.error.incident, std::cmp::Reverse(seen.runs), seen.error.key));
+        self.seen.sort_by_key(|seen| (seen.error.incident, std::cmp::Reverse(seen.runs), seen.error.key));
         self.seen.retain(within_quota(KEPT_MAX));
     }
 

@@ -15,7 +15,6 @@ use super::median_seed::SeedFigures;
 use super::swept::Swept;
 use super::{Behaviours, Count, FaultTotal, HarnessError, Recoveries, Report, Undecided, Unrecoverable};
 use crate::run::StoredCase;
-use crate::sorting::map_of;
 
 /// The results of one shard for one scenario. [`Campaign::merge`](crate::Campaign::merge) adds them up. Only the same version of this crate
 /// can read the serialized form.
@@ -159,7 +158,7 @@ impl Report {
 }
 
 fn owned<T: Clone>(values: &BTreeMap<&'static str, T>) -> BTreeMap<String, T> {
-    map_of(values.iter().map(|(name, value)| ((*name).to_owned(), value.clone())))
+    BTreeMap::from_iter(values.iter().map(|(name, value)| ((*name).to_owned(), value.clone())))
 }
 
 /// Adds values by their names. The names in a report are static, so each one leaks once.

@@ -11,7 +11,6 @@ use sim::{End, Hex, Outcome};
 use super::Failed;
 use crate::quantity::{counted, in_words};
 use crate::run::Failure;
-use crate::sorting::sort_by_key;
 use crate::sweep::{SweptPoint, UntestedValues};
 
 /// The results of the variants of a campaign. The other figures of its report are those of the fresh seeds, except for the failures.
@@ -93,7 +92,7 @@ impl Swept {
     /// Takes the union with further points.
     pub(crate) fn add_points(&mut self, points: impl Iterator<Item = SweptPoint>) {
         self.points.extend(points);
-        sort_by_key(&mut self.points, |point| (point.class, point.point.clone()));
+        self.points.sort_by_key(|point| (point.class, point.point.clone()));
         self.points.dedup_by(|later, first| {
             let is_same = (later.class, &later.point) == (first.class, &first.point);
             if is_same {
@@ -114,7 +113,7 @@ impl Swept {
             }
             is_same
         });
-        sort_by_key(&mut self.points, |point| (point.class, point.seen, point.point.clone()));
+        self.points.sort_by_key(|point| (point.class, point.seen, point.point.clone()));
     }
 
     pub(crate) fn classes(&self) -> BTreeMap<PointClass, ClassTotal> {

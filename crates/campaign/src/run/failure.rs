@@ -17,7 +17,6 @@ use crate::environment::progress::Phase;
 use crate::environment::{unless_interrupted, wants_backtraces};
 use crate::promise;
 use crate::scenario::{DIVERGENCE, Scenario};
-use crate::sorting::sort_by_key;
 use crate::triage::{self, Acceptance, FailedRunKey, FailureKey, GroupKey, Similarity, SuspectedFaults, SweptFault};
 
 const TWIN_HINT: &str = "`twin` finds the first difference";
@@ -376,7 +375,7 @@ fn struck(case: &Case, outcome: &Outcome) -> Vec<Item> {
         ItemOutcome::Withheld(_) | ItemOutcome::Never => None,
     };
     let mut struck: Vec<(Time, Item)> = case.plan.items.iter().zip(&outcome.items).filter_map(time).collect();
-    sort_by_key(&mut struck, |(time, item)| (*time, item.id));
+    struck.sort_by_key(|(time, item)| (*time, item.id));
     struck.into_iter().map(|(_, item)| item).collect()
 }
 

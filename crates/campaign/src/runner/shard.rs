@@ -9,7 +9,6 @@ use crate::environment::{Watchdog, unless_interrupted};
 use crate::report::{Report, Run, Sample, ShardReport, Undecided};
 use crate::run::Runs;
 use crate::scenario::Scenario;
-use crate::sorting::sort_by_key;
 use sim::knobs::DATE_S;
 
 /// One of several equal parts of the seeds.
@@ -61,7 +60,7 @@ impl Campaign {
         parts.iter().for_each(|part| report.add_totals(part));
         report.missing_seeds = self.seeds.map_or(0, |seeds| seeds.saturating_sub(report.seeds));
         let mut samples: Vec<&Sample> = parts.iter().flat_map(|part| &part.samples).collect();
-        sort_by_key(&mut samples, |sample| sample.index);
+        samples.sort_by_key(|sample| sample.index);
         let text = |done| format!("{}: repeating {done} of {} seeds of the shards", scenario.name(), samples.len());
         let phase = watchdog.progress().phase(text(0));
         for (done, sample @ Sample { index, digest, failure, learned, today_s, variant }) in

@@ -29,7 +29,6 @@ pub use self::placeholders::MissingSecret;
 pub(crate) use self::placeholders::unnamed;
 pub use self::values::Origin;
 use self::values::Values;
-use crate::sorting::sort_by_key;
 
 pub(crate) const MASK: &str = "***";
 
@@ -143,7 +142,7 @@ impl Values {
         for placeholder in placeholders::places(text) {
             ranges.retain(|range| !placeholder.contains(&range.start));
         }
-        sort_by_key(&mut ranges, |range| range.start);
+        ranges.sort_by_key(|range| range.start);
         let (mut shown, mut end) = (String::with_capacity(text.len()), 0);
         for range in ranges {
             if range.start > end || shown.is_empty() {

@@ -5,7 +5,6 @@ use std::path::Path;
 
 use super::values::{Origin, REFERENCE, Values, is_common};
 use super::{is_variable, names, secrets_of, secrets_of_command, shell_words, syntax, unquoted};
-use crate::sorting::sort_by_key;
 
 /// The name of a secret whose place has none.
 const UNNAMED: &str = "PASSWORD";
@@ -30,7 +29,7 @@ impl Values {
         all.extend(self.find(command).into_iter().map(|found| (found.range, UNNAMED.to_owned())));
         let present = Vec::from_iter(places(command));
         all.retain(|(range, _)| !present.iter().any(|it| it.start < range.end && range.start < it.end));
-        sort_by_key(&mut all, |(range, _)| range.start);
+        all.sort_by_key(|(range, _)| range.start);
         all.dedup_by(|(later, _), (first, _)| {
             let overlaps = later.start < first.end;
             first.end = if overlaps { first.end.max(later.end) } else { first.end };

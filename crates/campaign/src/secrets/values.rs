@@ -6,7 +6,6 @@ use std::ops::Range;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 use super::syntax::is_cut;
-use crate::sorting::sort_by_key;
 use crate::template;
 
 /// Begins a reference, such as `[secret:PASSWORD:3fa2]`. That of a piece also has its range, as in `[secret:TOKEN:3fa2:0:40]`.
@@ -112,7 +111,7 @@ impl Values {
                 }
             }
         }
-        sort_by_key(&mut all, |found| (found.range.start, usize::MAX - found.range.end));
+        all.sort_by_key(|found| (found.range.start, usize::MAX - found.range.end));
         all
     }
 

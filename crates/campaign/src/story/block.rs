@@ -14,7 +14,6 @@ use crate::report::choices::CHOICES;
 use crate::rows::{Row, Rows, Tone};
 use crate::run::Failure;
 use crate::run::needs::Needs;
-use crate::sorting::sort_by_key;
 use crate::triage::Acceptance;
 
 /// The number of faults shown for a case that is not minimal. Most of its faults have nothing to do with the failure.
@@ -241,9 +240,9 @@ pub(super) fn plan(failure: &Failure, strikes: &Strikes<'_>, story: Option<&Stor
     };
     let (struck, all) = (&failure.struck, failure.stored.case.plan.items.len());
     let mut relevant: Vec<(usize, &[Item])> = struck.chunk_by(is_repeated_by).enumerate().collect();
-    sort_by_key(&mut relevant, |(order, same)| (!is_swept(&same[0]), !same.iter().any(is_in_story), Reverse(*order)));
+    relevant.sort_by_key(|(order, same)| (!is_swept(&same[0]), !same.iter().any(is_in_story), Reverse(*order)));
     relevant.truncate(items_shown(failure));
-    sort_by_key(&mut relevant, |(order, _)| *order);
+    relevant.sort_by_key(|(order, _)| *order);
     let describe = |(_, same): &(usize, &[Item])| match same.len() {
         1 => strikes.describe(&same[0]),
         count => format!("{}, {count} times", strikes.describe(&same[0])),

@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use sim::{NodeId, Time, Wording};
 
 use crate::logs::{Kind, Kinds};
-use crate::sorting::sort_by_key;
 
 const LINES_MIN: usize = 4;
 const LINES_MAX: usize = 12;
@@ -57,9 +56,9 @@ pub(super) fn most_telling<'a>(kinds: &[&'a Kind], suspect: Option<NodeId>, coun
         (kind.node.is_client(), is_frame, !is_alarm(&kind.text), Some(kind.node) != suspect, Reverse(silence(kind)))
     };
     let mut ranked: Vec<_> = kinds.iter().map(|kind| (rank(kind), *kind)).collect();
-    sort_by_key(&mut ranked, |(rank, _)| *rank);
+    ranked.sort_by_key(|(rank, _)| *rank);
     ranked.truncate(count);
-    sort_by_key(&mut ranked, |(_, kind)| kind.order);
+    ranked.sort_by_key(|(_, kind)| kind.order);
     ranked.into_iter().map(|(_, kind)| kind).collect()
 }
 

@@ -20,7 +20,6 @@ use crate::logs::{Kind, plain};
 use crate::rows::{Row, Tone};
 use crate::run::Failure;
 use crate::run::errors::{RunErrors, ServerError};
-use crate::sorting::sort_by_key;
 
 /// The title of a log line that precedes the faults. It stands before one with the same time.
 const BEFORE: &str = "before";
@@ -125,7 +124,7 @@ impl Facts<'_> {
 }
 
 pub(super) fn sort(lines: &mut [Line]) {
-    sort_by_key(lines, |(time, title, _)| (*time, *title != BEFORE));
+    lines.sort_by_key(|(time, title, _)| (*time, *title != BEFORE));
 }
 
 impl Opening {
@@ -219,7 +218,7 @@ impl Opening {
             }
         }
         let mut strikes = strikes;
-        sort_by_key(&mut strikes, |strike| strike.event);
+        strikes.sort_by_key(|strike| strike.event);
         lines.splice(..0, strikes.iter().map(|strike| (Some(strike.time), FAULT, strike.describe(wording))));
         lines.extend(others.map(|text| (None, FAULTS, text)));
         sort(&mut lines);
@@ -276,7 +275,7 @@ impl Opening {
         let last_damage = |time: Time| self.strikes.iter().rfind(|strike| strike.time <= time && strike.has_damaged());
         let damaging = Vec::from_iter(wrong.iter().filter_map(|line| Some(last_damage(line.0?)?.event)));
         let mut strikes: Vec<&Strike> = self.strikes.iter().rev().collect();
-        sort_by_key(&mut strikes, |strike| {
+        strikes.sort_by_key(|strike| {
             let is_damaging = strike.has_damaged() && damaging.contains(&strike.event);
             (
                 !is_swept(&strike.item),
@@ -329,9 +328,9 @@ pub(super) fn without_run(spec: &Spec, failure: &Failure, wording: &Wording) -> 
     let Failure { finding: Finding { time, .. }, struck, exit, .. } = failure;
     let all = Vec::from_iter(struck.iter().filter(|item| is_disturbance(spec, item)).enumerate());
     let mut shown = Vec::from_iter(all.iter().rev());
-    sort_by_key(&mut shown, |(_, item)| (!is_swept(item), Strike::new(*time, 0, item, &[], None).mildness()));
+    shown.sort_by_key(|(_, item)| (!is_swept(item), Strike::new(*time, 0, item, &[], None).mildness()));
     shown.truncate(FAULTS_MAX);
-    sort_by_key(&mut shown, |(order, _)| *order);
+    shown.sort_by_key(|(order, _)| *order);
     let others = (all.len() > shown.len()).then(|| (None, FAULTS, count_of_faults(all.len())));
     let faults = shown.iter().map(|(_, item)| (None, FAULT, action(item, &[], wording) + gloss(item)));
     let exit = exit.as_deref().map(|exit| (Some(exit.time), "then", sentence(exit, wording)));
@@ -362,7 +361,7 @@ fn errors(facts: &Facts<'_>) -> Vec<Line> {
     let mut telling: Vec<&ServerError> = facts.unusual.iter().copied().filter(|error| error.is_telling()).collect();
     let first = telling.first().or(facts.unusual.first().filter(|_| facts.behind.is_none())).copied();
     telling.retain(|error| error.incident.is_some());
-    sort_by_key(&mut telling, |error| error.incident);
+    telling.sort_by_key(|error| error.incident);
     let mut chosen: Vec<&ServerError> = Vec::new();
     for error in facts.behind.into_iter().chain(first).chain(telling) {
         if chosen.len() < ERRORS_MAX && chosen.iter().all(|other| other.key != error.key) {

@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use sim::{Action, Cue, DependencyFault, Fault, Item, Loss, Moment, NodeId, Target, Time, Wording};
 
 use super::work::Change;
-use crate::sorting::sort_by_key;
 use crate::triage::TriggerClass;
 
 const LOSSES_MAX: usize = 2;
@@ -137,7 +136,7 @@ impl Strike {
         }
         // The largest files have the data, and a small one is a lock file. The offsets of the lost writes follow in the events.
         let mut losses = Vec::from_iter(&self.losses);
-        sort_by_key(&mut losses, |loss| Reverse(loss.len));
+        losses.sort_by_key(|loss| Reverse(loss.len));
         for Damage { file, summary, .. } in losses.iter().take(LOSSES_MAX) {
             text += &format!("; `{file}`: {summary}");
         }

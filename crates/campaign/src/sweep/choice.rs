@@ -12,7 +12,6 @@ use super::suspicions::LEAK_SHARE;
 use super::variant::{PlannedInjection, TargetedFault, Variant, VariantKind, subject};
 use super::{AMBIGUOUS_TRIES, InjectionPoint, PointOccurrence, Sweep};
 use crate::run::boots;
-use crate::sorting::sort_by_key;
 
 /// The variants that are planned at once. The first results correct the estimates soon, and later batches keep many jobs busy.
 const BATCH_MIN: u64 = 8;
@@ -103,7 +102,7 @@ impl Sweep<'_> {
             offers.retain(|other, _| other.strike != payer.strike);
             offers.extend(self.offers(payer.strike..payer.strike + 1, &batch));
         }
-        sort_by_key(&mut batch.planned, |it| (it.index, it.struck().map(|it| it.aim.at.time())));
+        batch.planned.sort_by_key(|it| (it.index, it.struck().map(|it| it.aim.at.time())));
         batch.planned
     }
 

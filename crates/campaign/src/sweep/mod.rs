@@ -47,7 +47,6 @@ use self::variant::{PlannedInjection, TargetedFault, VariantKind, subject};
 pub(crate) use self::variant::{RunObservations, Variant};
 use crate::run::boots;
 use crate::run::errors::{IncidentKind, ServerError};
-use crate::sorting::{map_of, sort_by_key};
 
 /// The occurrences of a point that are kept from fresh seeds. The latest ones still have their snapshots.
 const PLACES_OF_SEEDS: usize = 2;
@@ -210,10 +209,10 @@ impl<'a> Sweep<'a> {
             shard,
             strikes,
             budget: WorkBudget::default(),
-            keys: map_of([(PointClass::Messages, PointKeyTrie::of_messages())]),
+            keys: BTreeMap::from([(PointClass::Messages, PointKeyTrie::of_messages())]),
             shapes: BinaryMessageShapes::default(),
             points: BTreeMap::new(),
-            previous: map_of(previous.iter().map(|point| (point.point.as_str(), point))),
+            previous: BTreeMap::from_iter(previous.iter().map(|point| (point.point.as_str(), point))),
             databases: BTreeSet::new(),
             applications: BTreeSet::new(),
             database_nodes: BTreeSet::new(),
@@ -419,7 +418,7 @@ impl<'a> Sweep<'a> {
         self.has_services |= points.iter().any(|sighting| sighting.at.is_between_services());
         self.has_certificates |= points.iter().any(|sighting| sighting.at.is_encrypted());
         // The short keys show which names are random.
-        sort_by_key(&mut points, |sighting| sighting.name.len());
+        points.sort_by_key(|sighting| sighting.name.len());
         for Sighting { name, count, at, spread } in points {
             if let Some(database) = at.database() {
                 self.databases.insert(database.to_owned());
@@ -436,7 +435,7 @@ impl<'a> Sweep<'a> {
             point.is_ambiguous |= at.kind() == PointKind::Answer && (is_merged || (at.is_opaque() && count > 1));
             if is_calm {
                 point.spread.extend(if spread.is_empty() && is_merged { vec![at.clone()] } else { spread });
-                sort_by_key(&mut point.spread, Occurrence::time);
+                point.spread.sort_by_key(Occurrence::time);
             }
             let Some(base) = &base else { continue };
             let admits = |it: &Strike| base.admits(self.spec, &at, it) && !(self.has_certificates && it.steps_back());
@@ -457,8 +456,9 @@ impl<'a> Sweep<'a> {
         let points = self.points.iter().flat_map(|(kind, all)| all.iter().map(move |point| (*kind, point)));
         points.filter(|(_, (_, point))| !point.tries.is_empty()).map(|(kind, (key, point))| {
             let tries = || point.tries.iter().map(|(strike, tries)| (self.strikes[*strike].name.clone(), tries));
-            let faults = map_of(tries().map(|(name, tries)| (name, tries.struck)));
-            let earlier = map_of(tries().map(|(name, tries)| (name, tries.earlier)).filter(|(_, count)| *count > 0));
+            let faults = BTreeMap::from_iter(tries().map(|(name, tries)| (name, tries.struck)));
+            let earlier =
+                BTreeMap::from_iter(tries().map(|(name, tries)| (name, tries.earlier)).filter(|(_, count)| *count > 0));
             let (seen, ambiguous) = (point.seen, point.is_ambiguous);
             let unfinished = tries().filter(|(_, tries)| !tries.lacking.is_empty()).map(|(name, _)| name).collect();
             SweptPoint { class: kind.class(), point: key.clone(), seen, ambiguous, faults, earlier, unfinished }

@@ -2,8 +2,6 @@
 
 use sim::Time;
 
-use crate::sorting::sort_by_key;
-
 /// The most tests in which the round loses the response to one write. If a third of them check the write, 12 tries miss it once in 130.
 pub(super) const TRIES_MAX: usize = 12;
 
@@ -44,14 +42,14 @@ pub(super) struct RankedFault<T> {
 /// Each of these parts is in the order of time. A variant then resumes from the snapshots of the one before, and a part costs one pass
 /// beyond its variants. So the other senders have only one part each.
 pub(super) fn order<T>(mut faults: Vec<RankedFault<T>>) -> Vec<T> {
-    sort_by_key(&mut faults, |it| (it.sender, (it.sender == Sender::Application).then_some(it.attempt), it.time));
+    faults.sort_by_key(|it| (it.sender, (it.sender == Sender::Application).then_some(it.attempt), it.time));
     faults.into_iter().map(|it| it.fault).collect()
 }
 
 /// Returns the occurrences of a point in the order in which to try them. Each one lies far from those before, since neighbouring tests are alike.
 pub(super) fn spread(count: usize, random: u64) -> Vec<usize> {
     let mut all = Vec::from_iter(0..count);
-    sort_by_key(&mut all, |at| at.reverse_bits());
+    all.sort_by_key(|at| at.reverse_bits());
     all.into_iter().take(TRIES_MAX).map(|at| (at + (random % count as u64) as usize) % count).collect()
 }
 

@@ -11,7 +11,6 @@ use super::order::{Attempt, RankedFault, Sender, TRIES_MAX, order, spread};
 use super::schedule::SuiteSchedule;
 use super::variant::TargetedFault;
 use super::{AMBIGUOUS_TRIES, InjectionPoint, PointOccurrence, Sweep};
-use crate::sorting::{map_of, sort_by_key};
 
 impl InjectionPoint {
     /// Only the first calm run has further occurrences.
@@ -37,7 +36,7 @@ impl Sweep<'_> {
         let costly = [self.repetitions(), self.restarts(), self.recoveries()].concat();
         let [first_round, further, costly] = [order(first_round), order(further), costly].map(|mut faults| {
             faults.retain(|aim| content_hash(&aim.key) % self.shard.1 == self.shard.0);
-            sort_by_key(&mut faults, |aim| self.points[&aim.at.kind()][&aim.key].tries[&aim.strike].earlier > 0);
+            faults.sort_by_key(|aim| self.points[&aim.at.kind()][&aim.key].tries[&aim.strike].earlier > 0);
             faults
         });
         // The servers idle for a minute after the pass.
@@ -67,8 +66,10 @@ impl Sweep<'_> {
 
     /// The same, with one place for each setting of the knobs.
     fn places_of_settings(&self, strike: usize) -> impl Iterator<Item = CandidateOccurrence<'_>> {
-        map_of(self.candidates(strike).map(|candidate @ (key, _, place)| ((key, place.setting), candidate)))
-            .into_values()
+        BTreeMap::from_iter(
+            self.candidates(strike).map(|candidate @ (key, _, place)| ((key, place.setting), candidate)),
+        )
+        .into_values()
     }
 
     /// Returns the cheap variants of one strike at one point. Only some tests check a write, so it loses its response in many.
@@ -102,7 +103,7 @@ impl Sweep<'_> {
     fn repetitions(&self) -> Vec<TargetedFault> {
         let Some(strike) = self.strikes.iter().position(Strike::is_repeated) else { return Vec::new() };
         let mut all = Vec::from_iter(self.places(strike).filter(|(.., place)| place.at.is_between_services()));
-        sort_by_key(&mut all, |(_, point, place)| (place.at.is_setup(), Reverse(point.seen)));
+        all.sort_by_key(|(_, point, place)| (place.at.is_setup(), Reverse(point.seen)));
         let mut first = BTreeMap::new();
         for (key, point, place) in all {
             // The first pass may have few occurrences left.
@@ -128,9 +129,9 @@ impl Sweep<'_> {
         }
         // The services may go on talking after the pass, so only the responses to the suite tell its middle.
         let mut times = Vec::from_iter(all.iter().filter(|(.., at)| at.concerns_a_client()).map(|(.., at)| at.time()));
-        sort_by_key(&mut times, |time| *time);
+        times.sort();
         let middle_ns = times.get(times.len() / 2).map_or(0, |time| time.as_nanos());
-        sort_by_key(&mut all, |(.., at)| (at.is_setup(), at.time().as_nanos().abs_diff(middle_ns)));
+        all.sort_by_key(|(.., at)| (at.is_setup(), at.time().as_nanos().abs_diff(middle_ns)));
 
         let (strike, mut restarts) = (self.strikes.iter().position(|it| it.restarts_server()), BTreeMap::new());
         for (key, place, at) in all {

@@ -12,7 +12,6 @@ use std::collections::BTreeSet;
 use sim::content_hash;
 
 use super::{FailureKey, INCIDENT_FAILURE, SuspectedFaults, Trigger, TriggerClass};
-use crate::sorting::sort_by_key;
 
 /// The most further symptoms of one property, and the most further messages, errors and triggers of one symptom. An error can have a
 /// random word. Each level has its own room, so a hundred triggers of one bug cannot displace the message of another.
@@ -140,7 +139,7 @@ pub(crate) fn findings(members: &[DuplicateRuns]) -> Vec<AlikeFailures> {
             trigger => findings.push(joined(members, &alike, trigger, first.name())),
         }
     }
-    sort_by_key(&mut findings, |finding| {
+    findings.sort_by_key(|finding| {
         let symptom = members[finding.best].run_key.key.symptom();
         let first = symptom.and_then(|_| members.iter().position(|it| it.run_key.key.symptom() == symptom));
         (first.unwrap_or(finding.best), members[finding.best].rank())

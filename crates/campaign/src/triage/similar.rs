@@ -3,7 +3,6 @@
 use sim::{Action, Case, Cue, FaultKind, Identity, Item, Point, Seed};
 
 use super::words::stable;
-use crate::sorting::sort_by_key;
 
 /// The parts of a case that similar cases have in common. Times, knobs and the affected nodes do not matter.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -45,7 +44,7 @@ impl SimilarityKey {
         is_shrunk: bool,
     ) -> SimilarityKey {
         let mut items: Vec<_> = case.plan.items.iter().map(ItemKey::of).collect();
-        sort_by_key(&mut items, Clone::clone);
+        items.sort();
         SimilarityKey {
             scenario: case.scenario.clone(),
             signature: signature.to_owned(),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::env;
 use std::path::{Path, PathBuf};
 
-use campaign::{CONTENT_MARK, TIMED_BITS, sort_by_key};
+use campaign::{CONTENT_MARK, TIMED_BITS};
 use os::inputs::{SCENARIO_FOLDER, from_scenario};
 use sim::content_hash;
 
@@ -54,7 +54,7 @@ impl RealFileTree {
         }
         let mut count: usize = by_folder.values().map(Vec::len).sum();
         let mut by_folder = Vec::from_iter(by_folder);
-        sort_by_key(&mut by_folder, |(_, names)| Reverse(names.len()));
+        by_folder.sort_by_key(|(_, names)| Reverse(names.len()));
         let mut selected = Vec::from_iter(self.from_path.iter().map(|program| path_name(program)));
         for (folder, mut names) in by_folder {
             let before = names.len();

@@ -8,7 +8,6 @@ use std::fmt;
 use std::net::Ipv4Addr;
 use std::ops::RangeInclusive;
 
-use campaign::sort_by_key;
 use os::zone::Zone;
 use sim::NodeId;
 
@@ -84,7 +83,7 @@ impl ClusterLayout {
         let all = groups.iter().enumerate();
         let mut members: Vec<(usize, u16)> =
             all.flat_map(|(group, (_, count))| (1..=*count.end()).map(move |number| (group, number))).collect();
-        sort_by_key(&mut members, |(group, number)| number.saturating_sub(*groups[*group].1.start()));
+        members.sort_by_key(|(group, number)| number.saturating_sub(*groups[*group].1.start()));
         Ok(ClusterLayout { groups, members, ..ClusterLayout::default() })
     }
 

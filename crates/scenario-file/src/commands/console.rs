@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use applications::suite::SUITE_FACT;
 use campaign::{Clues, Exit, inert};
 use os::message::{Call, JobId, JobOutput, Output, Stream, signal_text};
+use parking_lot::Mutex;
 use programs::diagnostics::streams::LineBuffers;
 use programs::host::listener::{OutputEvent, OutputListener};
 use programs::launch::layout::ClusterLayout;
@@ -32,9 +33,7 @@ impl ScenarioFile {
         let layout = &self.description.layout;
         let console = Arc::new(Mutex::new(Console::new(layout.clone())));
         let shared = Arc::clone(&console);
-        let watch = move |id, time, event: OutputEvent<'_>| {
-            shared.lock().unwrap_or_else(PoisonError::into_inner).show(id, time, event)
-        };
+        let watch = move |id, time, event: OutputEvent<'_>| shared.lock().show(id, time, event);
         let mut summary = RunSummary {
             layout: layout.clone(),
             actions: self.description.actions.iter().map(OperatorAction::goal).collect(),
@@ -45,7 +44,7 @@ impl ScenarioFile {
             self.run_calmly(seed, OutputListener { traces_calls, watch: Box::new(watch) }, &mut |record| {
                 summary.observe(record)
             });
-        let mut console = console.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut console = console.lock();
         console.flush_all(outcome.time);
         if outcome.violation().is_some_and(|violation| violation.signature == HALTED) {
             return Exit::Interrupted;

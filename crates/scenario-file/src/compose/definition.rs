@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use campaign::{map_of, try_map_of};
 use os::message::{Confinement, Port};
 
 use super::extension::ServiceKeys;
@@ -224,13 +223,13 @@ fn environment(
     }
     // A file can refer to these, even if it sets them too.
     let mut values = VariableValues::new();
-    let known = map_of(own.clone().into_iter().filter_map(|(name, value)| Some((name, value?))));
+    let known = BTreeMap::from_iter(own.clone().into_iter().filter_map(|(name, value)| Some((name, value?))));
     let outer = variables.defaults.clone();
-    variables.defaults = map_of(known.into_iter().chain(outer.clone()));
+    variables.defaults = BTreeMap::from_iter(known.into_iter().chain(outer.clone()));
     let read =
         keys.take("env_file").one_or_more().into_iter().try_for_each(|node| env_file(node, &mut values, variables));
     variables.defaults = outer;
-    read.map(|()| map_of(values.into_iter().map(|(name, value)| (name, Some(value))).chain(own)))
+    read.map(|()| BTreeMap::from_iter(values.into_iter().map(|(name, value)| (name, Some(value))).chain(own)))
 }
 
 fn env_file(node: SyntaxNode, values: &mut VariableValues, variables: &mut Variables<'_>) -> Result<(), Mistake> {
@@ -301,7 +300,7 @@ fn dependencies(node: SyntaxNode, attachment: &NetworkAttachment) -> Result<BTre
             Dependency { at, condition: condition.unwrap_or(DependsOnCondition::Started), is_required },
         )))
     };
-    try_map_of(links.chain(node.pairs(&[])?).map(read))
+    links.chain(node.pairs(&[])?).map(read).collect()
 }
 
 pub(super) fn condition(text: &str) -> Option<DependsOnCondition> {

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use campaign::{map_of, sort_by_key};
 use os::disk::Owner;
 use os::image::{Content, Entry};
 use os::message::MountPoint;
@@ -113,7 +112,7 @@ fn mounts(service: &ServiceDefinition, base: &Image) -> Result<Vec<Mount>, Mista
         target: target.clone(),
         is_read_only: false,
     });
-    let mounts = map_of(
+    let mounts = BTreeMap::from_iter(
         anonymous.chain(service.mounts.clone()).map(|mount| (base.resolve(&format!("/{}", mount.target)), mount)),
     );
     if mounts.len() > MOUNTS_MAX {
@@ -161,7 +160,7 @@ impl MountContents<'_> {
     /// Adds the shared volumes of these mounts. Each service gets the same files for a volume, whichever part it mounts.
     fn add_volumes(&self, mounts: &[Mount], layer: &mut MountLayer<'_>) -> Result<(), Mistake> {
         let own = mounts.iter().filter_map(|mount| Some((self.sharing.place(&mount.source)?.volume, &mount.at)));
-        for (volume, at) in map_of(own) {
+        for (volume, at) in BTreeMap::from_iter(own) {
             let mut users = Vec::new();
             for (service, base) in self.project.order.iter().map(|it| (self.project.definition(it), &self.bases[it])) {
                 let places = service.mounts.iter().filter_map(|it| Some((self.sharing.place(&it.source)?, it)));
@@ -171,7 +170,7 @@ impl MountContents<'_> {
             // A real folder has one owner, and root can use it in any case.
             let ordinary = users.iter().filter(|(.., user)| user[0] != 0);
             let owner = ordinary.min_by_key(|(_, mount, ..)| mount.is_read_only).map_or(ROOT, |(.., user)| *user);
-            sort_by_key(&mut users, |(place, ..)| place.path.len());
+            users.sort_by_key(|(place, ..)| place.path.len());
             for (place, mount, base, _) in users {
                 layer.make_folder(&place.root()).map_err(|error| at.refuse(error))?;
                 // The node creates a missing folder when it starts. An inner source can be one that a copy leaves out.

@@ -2,8 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use campaign::map_of;
-
 use super::mounts::absolute;
 use crate::keys::tree::{SyntaxNode, SyntaxValue};
 use crate::mistake::Mistake;
@@ -84,9 +82,9 @@ fn untagged(SyntaxNode { at, value }: SyntaxNode) -> Option<SyntaxNode> {
         SyntaxValue::Reset => return None,
         SyntaxValue::Override(node) => untagged(*node)?.value,
         SyntaxValue::List(nodes) => SyntaxValue::List(nodes.into_iter().filter_map(untagged).collect()),
-        SyntaxValue::Map(entries) => {
-            SyntaxValue::Map(map_of(entries.into_iter().filter_map(|(name, node)| Some((name, untagged(node)?)))))
-        }
+        SyntaxValue::Map(entries) => SyntaxValue::Map(BTreeMap::from_iter(
+            entries.into_iter().filter_map(|(name, node)| Some((name, untagged(node)?))),
+        )),
         value => value,
     };
     Some(SyntaxNode { at, value })
@@ -132,7 +130,7 @@ fn identity(node: &SyntaxNode, path: &[&str]) -> Option<String> {
 
 fn pairs(node: SyntaxNode, separators: &[char]) -> Result<BTreeMap<String, SyntaxNode>, Mistake> {
     let node = if let SyntaxValue::List(_) = node.value { untagged(node).unwrap_or_default() } else { node };
-    node.pairs(separators).map(map_of)
+    node.pairs(separators).map(BTreeMap::from_iter)
 }
 
 /// A dependency in a list waits only for the start, whatever an earlier file says.

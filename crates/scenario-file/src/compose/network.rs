@@ -5,7 +5,6 @@ use std::net::{IpAddr, Ipv4Addr};
 use std::ops::Range;
 use std::sync::Arc;
 
-use campaign::map_of;
 use os::zone::Zone;
 use programs::launch::layout::{ClusterLayout, HostTable, HostTables};
 use programs::vocabulary::addresses::AddressOverrides;
@@ -166,7 +165,7 @@ impl Networks {
         };
         let zone = self.zone(None, services, layout);
         let of_clients = HostTable { local: Vec::new(), zone };
-        layout.hosts = Some(HostTables { of_nodes: map_of(nodes.iter().map(of_node)), of_clients });
+        layout.hosts = Some(HostTables { of_nodes: BTreeMap::from_iter(nodes.iter().map(of_node)), of_clients });
         Ok(())
     }
 
@@ -186,7 +185,7 @@ impl Networks {
         }
         // A program may still ask for the names that it would have in this folder.
         let zone = of(UNNAMED);
-        Zone { addresses: map_of(of(&self.project).addresses.into_iter().chain(zone.addresses)), ..zone }
+        Zone { addresses: BTreeMap::from_iter(of(&self.project).addresses.into_iter().chain(zone.addresses)), ..zone }
     }
 
     /// Returns the networks of a service with their containers. A client is on all networks.
@@ -237,7 +236,7 @@ impl Networks {
             owners.insert(wanted.find(|address| !owners.contains_key(address)).expect("there are few processes"), id);
         }
         let moved = owners.into_iter().filter(|(address, id)| *address != address_of(*id));
-        Ok(AddressOverrides(Arc::new(map_of(moved.map(|(address, id)| (id, address))))))
+        Ok(AddressOverrides(Arc::new(BTreeMap::from_iter(moved.map(|(address, id)| (id, address))))))
     }
 }
 

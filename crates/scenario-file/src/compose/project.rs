@@ -2,8 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use campaign::map_of;
-
 use super::definition::{DependsOnCondition, ServiceDefinition, refuse_other_files};
 use super::mounts::{TopLevelDeclarations, absolute};
 use super::network::{Networks, host_name};
@@ -65,7 +63,7 @@ impl Project {
         if !(1..=COUNT_MAX.into()).contains(&containers) {
             return Err(at.unexpected(containers, format!("1 to {COUNT_MAX} containers in the active profiles")));
         }
-        let absent = map_of(services.extract_if(.., |_, service| service.replicas == 0));
+        let absent = BTreeMap::from_iter(services.extract_if(.., |_, service| service.replicas == 0));
         let names = BTreeSet::from_iter(services.keys().cloned());
         for service in services.values_mut().chain(suite.as_mut().map(|(_, service)| service)) {
             service.dependencies.retain(|name, dependency| {
@@ -135,5 +133,5 @@ fn start_order(services: &BTreeMap<String, ServiceDefinition>) -> Result<Vec<Str
     let waits = services.iter().map(|(name, service)| {
         (name.as_str(), service.dependencies.iter().map(|(other, it)| Located::new(&it.at, other.as_str())).collect())
     });
-    order::of(map_of(waits))
+    order::of(BTreeMap::from_iter(waits))
 }

@@ -1,9 +1,8 @@
 //! Turns one service into a group. Its `x-squall` comes first, then its keys of Compose, and then its image.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use campaign::map_of;
 use os::message::{Port, Runtime};
 use programs::launch::container::{ContainerSettings, MEMORY_DEFAULT_BYTES};
 use programs::launch::keys::SettingLocations;
@@ -196,11 +195,11 @@ impl<'a> ServiceParts<'a> {
         };
 
         let set = service.environment.iter().filter_map(|(name, value)| Some((name.clone(), value.clone()?)));
-        let mut env = map_of(set);
+        let mut env = BTreeMap::from_iter(set);
         antithesis::add_variables(&self.files.image, &mut env);
         Ok(MachineSettings {
             image: Some(Located::new(&service.image.at, self.files.key.clone())),
-            env: map_of(
+            env: BTreeMap::from_iter(
                 env.into_iter().map(|(name, text)| (name, Located::new(&service.at, Template::literal(&text)))),
             ),
             container: ContainerSettings { runtime, ..container },

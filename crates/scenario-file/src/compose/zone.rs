@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::net::{IpAddr, Ipv4Addr};
 
-use campaign::sort_by_key;
 use os::packet::v6_of;
 use os::zone::{SERVER, Zone};
 
@@ -35,7 +34,7 @@ type DnsTable = BTreeMap<String, Vec<IpAddr>>;
 
 /// Returns what a container on these networks finds. Docker takes the first network that has a name, and prefers links.
 pub(super) fn of(mut domains: Vec<DnsNetwork>, search: &DnsSearchSettings) -> Zone {
-    sort_by_key(&mut domains, |domain| domain.name.clone());
+    domains.sort_by_key(|domain| domain.name.clone());
     let mut zone = Zone { resolver_file: search.file(), ..Zone::default() };
     let links = domains.iter().map(|domain| (domain, domain.table(|member| &member.links)));
     let tables = Vec::from_iter(links.chain(domains.iter().map(|domain| (domain, domain.table(|it| &it.names)))));

@@ -8,7 +8,6 @@ use std::fs::{self, File, Metadata};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use campaign::{map_of, sort_by_key, try_map_of};
 use os::image::{Content, Entry, Listing};
 
 use super::streams::{digest_of, digest_of_file};
@@ -84,11 +83,11 @@ impl MountLayer<'_> {
                 entry.file_type().is_ok_and(|kind| kind.is_file() || kind.is_dir() || kind.is_symlink())
             });
             entries.retain(|entry| entry.path() != hidden && SKIPPED.iter().all(|name| entry.file_name() != *name));
-            sort_by_key(&mut entries, fs::DirEntry::file_name);
+            entries.sort_by_key(fs::DirEntry::file_name);
             let copy = |entry: fs::DirEntry| {
                 Ok((entry.file_name().into_encoded_bytes(), self.real(&entry.path(), owner, hidden)?))
             };
-            let listing = try_map_of::<_, _, io::Error>(entries.into_iter().map(copy))?;
+            let listing = entries.into_iter().map(copy).collect::<Result<BTreeMap<_, _>, io::Error>>()?;
             self.add_listing(listing)
         } else {
             return Err(io::Error::other("a run cannot use a socket or a device of this machine"));
@@ -100,8 +99,9 @@ impl MountLayer<'_> {
     pub(crate) fn of_image(&mut self, image: &Image, entry: Entry) -> Entry {
         let content = match entry.content {
             Content::Folder(number) => {
-                let listing =
-                    map_of(image.listing(number).into_iter().map(|(name, entry)| (name, self.of_image(image, entry))));
+                let listing = BTreeMap::from_iter(
+                    image.listing(number).into_iter().map(|(name, entry)| (name, self.of_image(image, entry))),
+                );
                 self.add_listing(listing)
             }
             Content::File(number, len) if image.digest != self.base.digest => {
@@ -121,7 +121,8 @@ impl MountLayer<'_> {
     /// Returns an entry with the same files in folders of its own, so that a mount within one does not show in the other.
     pub(crate) fn copy(&mut self, entry: Entry) -> Entry {
         let Content::Folder(number) = entry.content else { return entry };
-        let listing = map_of(self.listing(number).clone().into_iter().map(|(name, entry)| (name, self.copy(entry))));
+        let listing =
+            BTreeMap::from_iter(self.listing(number).clone().into_iter().map(|(name, entry)| (name, self.copy(entry))));
         Entry { content: self.add_listing(listing), ..entry }
     }
 

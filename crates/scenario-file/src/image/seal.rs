@@ -7,7 +7,6 @@ use std::fs::{self, Metadata};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use campaign::sort_by_key;
 use sha2::{Digest, Sha256};
 
 use super::streams::{digest_of_file, finish};
@@ -82,7 +81,7 @@ fn files(entry: &Path) -> io::Result<Vec<(String, PathBuf, Metadata)>> {
         let file = file?;
         files.push((file.file_name().to_string_lossy().into_owned(), file.path(), file.metadata()?));
     }
-    sort_by_key(&mut files, |(name, ..)| name.clone());
+    files.sort_by_key(|(name, ..)| name.clone());
     Ok(files)
 }
 

@@ -4,7 +4,6 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{fs, io};
 
-use campaign::sort_by_key;
 use programs::launch::nurseries;
 
 use super::archive::Archive;
@@ -63,7 +62,7 @@ fn has_ending(name: &str) -> bool {
 
 /// Returns the one image for this platform. It can have several tags.
 fn only(mut images: Vec<ListedImage>) -> io::Result<Manifest> {
-    sort_by_key(&mut images, |image| image.manifest.is_err());
+    images.sort_by_key(|image| image.manifest.is_err());
     let mut manifests = images.into_iter().map(|image| image.manifest);
     let first = manifests.next().ok_or_else(|| io::Error::other("the archive has no image"))??;
     match manifests.flatten().all(|other| other.config == first.config) {

@@ -1,10 +1,9 @@
 //! The files that a scenario names by relative paths. Nodes see them at a fixed place, and a bundle carries them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
-use campaign::map_of;
 use os::inputs::{SCENARIO_FOLDER, SCENARIO_TOP, real_path};
 use programs::launch::fingerprints::libraries;
 use serde::{Deserialize, Serialize};
@@ -56,7 +55,7 @@ impl LocalFiles {
         let steps = paths.iter().filter_map(|path| self.trail(path)).flat_map(|trail| trail.steps);
         let mut checksum = 0;
         // A folder sorts before its files.
-        for (path, real) in map_of(steps.filter_map(|path| self.real(&path).map(|real| (path, real)))) {
+        for (path, real) in BTreeMap::from_iter(steps.filter_map(|path| self.real(&path).map(|real| (path, real)))) {
             copy(&real, &within(bin, &path))?;
             checksum = content_hash(&(checksum, fs::read(real).ok()));
         }

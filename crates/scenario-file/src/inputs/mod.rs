@@ -8,7 +8,6 @@ use std::io::Read;
 use std::path::{Component, Path, PathBuf};
 use std::{env, fs, io};
 
-use campaign::map_of;
 use campaign::outputs::note_input;
 use os::inputs::{SCENARIO_FOLDER, WORKING_FOLDER};
 use programs::launch::fingerprints::{CopiedFiles, find, start_of};
@@ -146,7 +145,7 @@ impl InputFiles {
             1 => (image.digest.clone(), Vec::new()),
             _ => (key.clone(), image.digest.clone().into()),
         };
-        map_of(self.copies.clone().into_iter().chain(self.images.iter().map(named)))
+        BTreeMap::from_iter(self.copies.clone().into_iter().chain(self.images.iter().map(named)))
     }
 
     /// Returns a date at which the certificates of all images are valid, however a clock jumps. None is the default date.
@@ -204,7 +203,7 @@ impl InputFiles {
     pub(crate) fn links(&self) -> BTreeMap<String, String> {
         let exists = |name: &&str| self.has_folder(name);
         let link = |name| (format!("{WORKING_FOLDER}/{name}"), format!("{SCENARIO_FOLDER}/{name}"));
-        map_of(PACKAGES.into_iter().filter(exists).map(link))
+        BTreeMap::from_iter(PACKAGES.into_iter().filter(exists).map(link))
     }
 
     /// Whether a word names a file behind one of these links.
@@ -225,7 +224,7 @@ impl InputFiles {
             }
         }
         let inside = self.copies.iter().filter(|(path, _)| Path::new(path).starts_with(name));
-        Ok(map_of(inside.map(|(path, content)| (path.clone(), content.clone()))))
+        Ok(BTreeMap::from_iter(inside.map(|(path, content)| (path.clone(), content.clone()))))
     }
 
     fn add(&mut self, name: &str, path: &Path) -> Result<(), Problem> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use campaign::{Origin, map_of, note_arguments, note_variable};
+use campaign::{Origin, note_arguments, note_variable};
 use os::inputs::{GENERATED_SETTINGS, SCENARIO_FOLDER, SETTINGS_OF_IMAGE};
 use programs::context::made_up_client;
 use programs::launch::container::ContainerSettings;
@@ -145,7 +145,7 @@ impl PlaceholderScope<'_> {
         let words = Vec::from_iter(given.iter().map(|word| word.fill(&place)));
         note_arguments(words.iter().map(String::as_str), Origin::Scenario);
         let texts = |table: &BTreeMap<String, CommandWord>| {
-            map_of(table.iter().map(|(name, text)| (name.clone(), text.value.clone())))
+            BTreeMap::from_iter(table.iter().map(|(name, text)| (name.clone(), text.value.clone())))
         };
         let mut resolved = Command {
             env: texts(env),

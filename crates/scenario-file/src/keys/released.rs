@@ -1,6 +1,6 @@
 //! Spellings that the releases accept, although neither the manual nor the schema has them. They stay valid, and new keys get none.
 
-use campaign::map_of;
+use std::collections::BTreeMap;
 
 use super::tree::{SyntaxNode, SyntaxValue};
 
@@ -28,7 +28,7 @@ pub(super) fn table_of_list(table: &str, node: &SyntaxNode) -> Option<SyntaxNode
     let (_, fewest, keys) = LISTS.into_iter().find(|(name, ..)| *name == table)?;
     let entries = keys.split(' ').map(String::from).zip(values.iter().cloned());
     let fits = (fewest..=keys.split(' ').count()).contains(&values.len());
-    fits.then(|| SyntaxNode { at: node.at.clone(), value: SyntaxValue::Map(map_of(entries)) })
+    fits.then(|| SyntaxNode { at: node.at.clone(), value: SyntaxValue::Map(BTreeMap::from_iter(entries)) })
 }
 
 /// For example `model.map = {}`.

@@ -8,7 +8,6 @@ use std::mem;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use campaign::map_of;
 use os::inputs::SCENARIO_FOLDER;
 use programs::context::ProgramContext;
 use programs::launch::container::ContainerSettings;
@@ -95,7 +94,7 @@ impl Command {
         boot.executable = Some(self.path_in_node().to_owned());
         boot.container = container.clone();
         boot.keys = SettingLocations { jobs: mem::take(&mut boot.keys.jobs), ..self.keys.clone() };
-        let variables = map_of(env.iter().map(|(name, value)| (name.as_str(), value.fill(place))));
+        let variables = BTreeMap::from_iter(env.iter().map(|(name, value)| (name.as_str(), value.fill(place))));
         setup.args(self.arguments.iter().map(|word| word.fill(place))).envs(variables)
     }
 

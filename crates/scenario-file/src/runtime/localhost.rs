@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::net::SocketAddrV4;
 
-use campaign::sort_by_key;
 use os::message::Port;
 use programs::vocabulary::Vocabulary;
 use sim::Io;
@@ -28,7 +27,7 @@ pub(super) fn servers(description: &ScenarioDescription, io: &Io<'_, Vocabulary>
     let mut nodes =
         Vec::from_iter(io.nodes().iter().filter_map(|id| Some((*id, &description.nodes[layout.group_of(*id)?]))));
     // A standby has the port of its primary, and starts after it.
-    sort_by_key(&mut nodes, |(_, group)| !group.after.is_empty());
+    nodes.sort_by_key(|(_, group)| !group.after.is_empty());
     for (id, group) in nodes {
         let pairs = match &group.service {
             Some(service) => service.published.clone(),

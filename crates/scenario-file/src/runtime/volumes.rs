@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use campaign::map_of;
 use os::disk::{Attributes, Owner, whiteout};
 use programs::diagnostics::ending::give_up;
 use programs::host::disk::{decode, encode, kind};
@@ -31,7 +30,7 @@ impl ChangedVolumeFiles {
     /// Reads the disk of a service that has completed.
     pub(crate) fn take(&mut self, volumes: &[SharedMount], io: &mut Io<'_, Vocabulary>) {
         let disk = io.file_system();
-        let stored = map_of(disk.surviving().into_iter().map(|stored| (stored.file, stored)));
+        let stored = BTreeMap::from_iter(disk.surviving().into_iter().map(|stored| (stored.file, stored)));
         self.0.retain(|key, _| volumes.iter().all(|volume| !key.starts_with(&names(&volume.source))));
         for SharedMount { source, target, inner, owner } in volumes {
             let top = target.split('/').skip(1).try_fold(ROOT, |folder, name| disk.find(folder, name));

@@ -1,6 +1,7 @@
 //! Parses TOML into a tree with positions.
 
-use campaign::try_map_of;
+use std::collections::BTreeMap;
+
 use toml::de::{DeTable, DeValue};
 
 use crate::keys::tree::{SyntaxNode, SyntaxValue};
@@ -53,7 +54,7 @@ impl LineIndex {
                     let at = at.below(key.get_ref()).on_line(self.at(key.span().start));
                     Ok((key.get_ref().to_string(), self.node(value.get_ref(), at, depth + 1)?))
                 });
-                SyntaxValue::Map(try_map_of::<_, _, Mistake>(entries)?)
+                SyntaxValue::Map(entries.collect::<Result<BTreeMap<_, _>, Mistake>>()?)
             }
         };
         Ok(SyntaxNode { at, value })

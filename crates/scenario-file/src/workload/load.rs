@@ -3,9 +3,9 @@
 //! After a cold start and in a heavy seed they come at a steady pace. Otherwise the pace follows the faults. A case with a warm-up lists the time of each
 //! operation, so that it stays when the shrinker removes a fault.
 
+use std::collections::BTreeMap;
 use std::iter;
 
-use campaign::map_of;
 use sim::sample::{below, octaves};
 use sim::{Case, HEAVY_INTERVAL_MS, PlanStyle, Seed, Time, content_hash, mix};
 
@@ -49,7 +49,7 @@ pub(crate) fn plan(case: &mut Case) {
             let word = mix(draw(case.seed, "start", ordinal.into()), client.id.number().into());
             (ordinal, Time::from_nanos(slot.at_ns + delay_ns(word, slot.gap_ns)))
         };
-        client.starts_ns = map_of((WARM_UP_OPERATIONS..OPERATIONS_MAX).zip(&slots).map(start));
+        client.starts_ns = BTreeMap::from_iter((WARM_UP_OPERATIONS..OPERATIONS_MAX).zip(&slots).map(start));
         client.operations = WARM_UP_OPERATIONS + client.starts_ns.len() as u32;
     }
 }

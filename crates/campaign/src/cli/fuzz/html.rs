@@ -20,7 +20,6 @@ use crate::pipeline::{HandledFailure, ScenarioResult};
 use crate::run::errors::RouteCell;
 use crate::scenario::Scenario;
 use crate::secrets::masked;
-use crate::sorting::sort_by_key;
 use crate::view;
 
 const PAGE: &str = include_str!("../../../viewer/report.html");
@@ -54,7 +53,7 @@ impl Fuzzed<'_> {
         let mut commands = BTreeSet::new();
         let own = self.findings.failures().filter(|handled| handled.failure.stored.case.scenario == scenario.name());
         let mut failures: Vec<&HandledFailure> = own.filter(|handled| commands.insert(&handled.replay)).collect();
-        sort_by_key(&mut failures, |handled| Reverse(handled.standing));
+        failures.sort_by_key(|handled| Reverse(handled.standing));
         failures
     }
 
@@ -127,7 +126,7 @@ fn write(path: &Path, page: &str) -> Result<(), Error> {
 
 fn write_index(directory: &Path) -> io::Result<()> {
     let mut files: Vec<PathBuf> = fs::read_dir(directory)?.map(|entry| Ok(entry?.path())).collect::<io::Result<_>>()?;
-    sort_by_key(&mut files, PathBuf::clone);
+    files.sort();
     let mut links = String::new();
     for file in files.iter().filter(|file| !file.ends_with(INDEX)) {
         let text = fs::read_to_string(file).unwrap_or_default();

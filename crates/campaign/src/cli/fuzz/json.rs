@@ -30,7 +30,6 @@ use crate::report::{Closest, Failed, GoalTotal, Recoveries, ShardReport};
 use crate::run::Failure;
 use crate::run::errors::{IncidentKind, RouteCell};
 use crate::secrets::masked_json;
-use crate::sorting::{map_of, sort_by_key};
 use crate::triage::words::stable;
 
 #[derive(Serialize)]
@@ -324,7 +323,7 @@ struct Object<V>(Vec<(String, V)>);
 
 impl<V> Object<V> {
     fn of(mut entries: Vec<(String, V)>) -> Object<V> {
-        sort_by_key(&mut entries, |(key, _)| key.clone());
+        entries.sort_by_key(|(key, _)| key.clone());
         Object(entries)
     }
 }
@@ -589,7 +588,7 @@ fn scenario<'a>(
         sweep: report.swept.as_ref().map(SweepDocument::of),
         notes: result.notes(),
         counts: Object::of(counts.collect()),
-        choices: map_of(report.choices()),
+        choices: BTreeMap::from_iter(report.choices()),
         absent_calls: report.absent_calls().collect(),
         reached_limits: report.reached_limits().collect(),
         faults: Object::of(faults.collect()),

@@ -18,7 +18,6 @@ use crate::report::{Failed, Report, Warning};
 use crate::rows::{Row, Rows, Tone};
 use crate::run::Failure;
 use crate::runner::Campaign;
-use crate::sorting::sort_by_key;
 use crate::story::ReplayCommand;
 use crate::story::replay_row;
 
@@ -137,7 +136,7 @@ impl Fuzzed<'_> {
             self.findings.failures().filter(|it| it.counts()).partition(is_grouped);
         single.into_iter().for_each(|handled| color::eprint(&self.known_rows(handled)));
         let (mut groups, place) = (Group::all(grouped), &self.context.place);
-        sort_by_key(&mut groups, |group| group.first.standing);
+        groups.sort_by_key(|group| group.first.standing);
         for group in groups.iter().flat_map(Group::by_message) {
             match group.first.standing {
                 Standing::New if self.handling.verbose => color::eprint(&group.report(place).after_gap().0),

@@ -5,7 +5,6 @@ use std::fmt::Write;
 use super::findings::Incident;
 use super::text::{escaped, line, printable};
 use super::{Results, Simulation};
-use crate::sorting::sort_by_key;
 
 /// The limit for one message. libxml2 refuses a text or an attribute of more than 10,000,000 bytes.
 const MESSAGE_MAX: usize = 1 << 20;
@@ -36,7 +35,7 @@ fn test_case(simulation: &Simulation<'_>, message_max: usize) -> String {
     let mut text = format!("  <testcase name=\"{name}\" classname=\"simulations\" time=\"{seconds}.{millis:03}\">\n");
     // Many servers show only the first failure of a test.
     let mut failures: Vec<_> = failures.iter().filter(|failure| failure.counts()).collect();
-    sort_by_key(&mut failures, |failure| !failure.is_new());
+    failures.sort_by_key(|failure| !failure.is_new());
     for failure in failures {
         let (signature, age) = (attribute(&failure.signature), attribute(&failure.age()));
         let ((message, body), replay) = (both(&failure.text()), escaped(&failure.replay));

@@ -7,7 +7,6 @@ use serde_json::Value;
 use super::text::{LINE_MAX, line, printable};
 use super::{Problem, Results, Simulation};
 use crate::run::errors::RouteCell;
-use crate::sorting::sort_by_key;
 
 /// The limit for all but the last lines. GitHub drops a summary of more than 1 MiB, and a workflow may add to this one.
 const SIZE_MAX: usize = 1_000_000;
@@ -46,7 +45,7 @@ impl Results {
         };
         let failures = simulations.iter().flat_map(|it| it.failures.iter().map(|failure| (it.name, failure)));
         let mut failures: Vec<_> = failures.collect();
-        sort_by_key(&mut failures, |(_, failure)| !failure.is_new());
+        failures.sort_by_key(|(_, failure)| !failure.is_new());
         for (name, failure) in failures {
             parts.push(section(name, &failure.signature, &failure.age(), &failure.text(), &failure.replay));
         }

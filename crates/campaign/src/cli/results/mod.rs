@@ -24,7 +24,6 @@ use crate::report::extent::Extent;
 use crate::report::median_seed::MedianSeed;
 use crate::run::errors::RouteCell;
 use crate::scenario::HealthCheck;
-use crate::sorting::sort_by_key;
 
 /// The JSON file of `fuzz`. Unlisted fields stay as they are.
 #[derive(Serialize, Deserialize, Default)]
@@ -335,7 +334,7 @@ impl Simulation<'_> {
         let (failed, new) = (count(Failure::counts), count(Failure::is_new));
         let mut parts = Vec::from_iter((failed > 0).then(|| format!("{failed} failed, {new} new")));
         let mut problems = self.problems.clone();
-        sort_by_key(&mut problems, |it| (!it.counts(), it.is_gap()));
+        problems.sort_by_key(|it| (!it.counts(), it.is_gap()));
         let is_red = failed > 0 || problems.iter().any(|it| it.counts());
         parts.extend((!is_red).then(|| "passed".to_owned()));
         parts.extend(problems.iter().map(|it| {

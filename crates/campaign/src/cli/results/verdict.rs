@@ -9,7 +9,6 @@ use super::{Failure, Results, Scenario, Simulation};
 use crate::quantity::{Span, counted, in_words};
 use crate::report::extent::{Extent, despite, row};
 use crate::rows::{Row, Rows, Tone};
-use crate::sorting::sort_by_key;
 
 /// A suite can have hundreds of tests that never pass.
 const GAPS_MAX: usize = 10;
@@ -112,7 +111,7 @@ impl Results {
         let simulations = self.simulations();
         let mut all =
             Vec::from_iter(simulations.iter().flat_map(|it| it.reasons().into_iter().map(|own| line(it.name, own))));
-        sort_by_key(&mut all, |(word, _)| *word);
+        all.sort_by_key(|(word, _)| *word);
         let shown = all.iter().filter(|(word, _)| *word == Word::Fail).count() + GAPS_MAX;
         let more =
             (all.len() > shown).then(|| (Word::Untested, format!(": {} more, which --json lists", all.len() - shown)));

@@ -28,7 +28,6 @@ pub(crate) use self::verdict::BaselineErrors;
 pub(super) use self::verdict::doubt_spin;
 pub use self::verdict::{IncidentRules, first_fault, without_faults};
 use crate::run::flaky::TestNews;
-use crate::sorting::sort_by_key;
 pub use crate::triage::INCIDENT_FAILURE;
 
 /// The different errors of one kind that a run keeps. A server can print a new one for each request.
@@ -142,7 +141,7 @@ impl ErrorLog {
     pub fn take(&self) -> RunErrors {
         let mut errors = mem::take(&mut *self.lock());
         mem::take(&mut errors.open).into_values().for_each(|error| errors.keep(error));
-        sort_by_key(&mut errors.kept, |error| error.time);
+        errors.kept.sort_by_key(|error| error.time);
         errors
     }
 }

@@ -204,7 +204,7 @@ impl RouteCell {
 
 impl From<Vec<((Route, RouteEntry), u64)>> for RouteTally {
     fn from(entries: Vec<((Route, RouteEntry), u64)>) -> RouteTally {
-        RouteTally(crate::sorting::map_of(entries))
+        RouteTally(BTreeMap::from_iter(entries))
     }
 }
 

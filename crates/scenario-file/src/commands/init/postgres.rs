@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use campaign::map_of;
 use programs::postgres::{INITDB_OPTIONS, newest_with};
 use programs::stock::POSTGRES;
 
@@ -196,7 +195,7 @@ fn settings(draft: &ScenarioDraft) -> BTreeMap<String, String> {
     let line =
         regex_lite::Regex::new(r"(?m)^[ \t]*([\w.]+)[ \t=]+(?:'([^']*)'|([^\s#]+))").expect("the pattern is valid");
     let of_file = line.captures_iter(&file).filter_map(|it| Some(setting(&it[1], it.get(2).or(it.get(3))?.as_str())));
-    map_of(of_file.chain(given))
+    BTreeMap::from_iter(of_file.chain(given))
 }
 
 #[cfg(test)]

@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::mem;
 use std::net::SocketAddr;
 use std::ops::RangeInclusive;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use os::message::{Output, PathUse};
+use parking_lot::Mutex;
 use programs::diagnostics::ending::{after_line, shortened};
 use programs::diagnostics::streams::LineBuffers;
 use programs::host::listener::{OutputEvent, OutputListener};
@@ -73,12 +74,10 @@ impl BootObservations {
         let file = ScenarioDraft { settings: format!("duration = \"{PATIENCE:?}\"\n"), ..draft.clone() }.file()?;
         let survey = Arc::new(Mutex::new(BootObservations::default()));
         let shared = Arc::clone(&survey);
-        let watch = move |id, time, event: OutputEvent<'_>| {
-            shared.lock().unwrap_or_else(PoisonError::into_inner).note(id, time, event)
-        };
+        let watch = move |id, time, event: OutputEvent<'_>| shared.lock().note(id, time, event);
         let CalmRun { outcome, .. } =
             file.run_calmly(Hex(1), OutputListener { traces_calls: true, watch: Box::new(watch) }, &mut |_| ());
-        let mut survey = mem::take(&mut *survey.lock().unwrap_or_else(PoisonError::into_inner));
+        let mut survey = mem::take(&mut *survey.lock());
         survey.logs.values_mut().for_each(|RecentLog { begun, lines }| begun.flush(|_, line| remember(lines, line)));
         survey.absent =
             outcome.reached.keys().filter_map(|label| label.strip_prefix(ABSENT_PREFIX)).map(Into::into).collect();

@@ -1,10 +1,11 @@
 //! The runs with a client: the probe for a protocol, the search for pages, and the test of the result.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use clients::{Dialect, Protocol};
 use os::message::Output;
+use parking_lot::Mutex;
 use programs::host::listener::{OutputEvent, OutputListener};
 use sim::{Hex, NodeId};
 
@@ -38,14 +39,14 @@ pub(super) fn probe(draft: &ScenarioDraft, survey: &BootObservations) -> Result<
     let shared = Arc::clone(&printed);
     let watch = move |id: NodeId, _, event: OutputEvent<'_>| match event {
         OutputEvent::Output(Output::Print(_, text)) if id.is_client() => {
-            shared.lock().unwrap_or_else(PoisonError::into_inner).push_str(&String::from_utf8_lossy(text))
+            shared.lock().push_str(&String::from_utf8_lossy(text))
         }
         OutputEvent::Output(Output::Exited(_)) if id.is_client() => sim::halt(),
         _ => {}
     };
     file.run_calmly(Hex(1), OutputListener { traces_calls: false, watch: Box::new(watch) }, &mut |_| ());
 
-    let printed = printed.lock().unwrap_or_else(PoisonError::into_inner);
+    let printed = printed.lock();
     // A database often has a further port of HTTP, for its metrics.
     let best =
         printed.lines().filter_map(Dialect::parse).min_by_key(|(port, it)| (*it == Dialect::Http, *port != likely));
@@ -60,7 +61,7 @@ pub(super) fn pages(draft: &ScenarioDraft, port: u16) -> Result<(Vec<String>, BT
     let found = Arc::new(Mutex::new((Vec::new(), BTreeSet::new())));
     let shared = Arc::clone(&found);
     let watch = move |_, _, event: OutputEvent<'_>| {
-        let (paths, hidden) = &mut *shared.lock().unwrap_or_else(PoisonError::into_inner);
+        let (paths, hidden) = &mut *shared.lock();
         match event {
             OutputEvent::Hidden(name) => _ = hidden.insert(name.to_owned()),
             OutputEvent::Learned { working_path: Some(path), .. } if paths.iter().all(|it| it != path) => {
@@ -70,7 +71,7 @@ pub(super) fn pages(draft: &ScenarioDraft, port: u16) -> Result<(Vec<String>, BT
         }
     };
     file.run_calmly(Hex(1), OutputListener { traces_calls: false, watch: Box::new(watch) }, &mut |_| ());
-    Ok(std::mem::take(&mut *found.lock().unwrap_or_else(PoisonError::into_inner)))
+    Ok(std::mem::take(&mut *found.lock()))
 }
 
 /// Runs the finished scenario as `squall run` does, and returns its failure.

@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use campaign::map_of;
 use clients::{Scheme, Url};
 use oracle::isolation::Level;
 use oracle::messages::Delivery;
@@ -184,7 +183,7 @@ impl ClientKeys {
             self.replicas.at.require(!self.replicas.is_given && (of_url.is_some() || groups.len() == 1), expected)?;
             replicas = of_url.unwrap_or_else(|| layout.members(0).collect());
         }
-        Ok(map_of(replicas.into_iter().map(|id| (id, layout.host_name(id)))))
+        Ok(BTreeMap::from_iter(replicas.into_iter().map(|id| (id, layout.host_name(id)))))
     }
 }
 

@@ -1,10 +1,10 @@
 //! The liveness property of a scenario file. It owns the progress of a run, and keeps it up to date with the events.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::ErrorLog;
-use campaign::map_of;
 use programs::host::periodic::RESUMED;
 use programs::host::shared::SharedVolumes;
 use programs::record::is_sentence;
@@ -93,7 +93,7 @@ impl Liveness<Vocabulary> for RecoveryProperty {
             awaits_setup: turn_rules.awaits_setup,
             turns: TestCommandScheduler::new(case, &self.operator, turn_rules.is_rehearsal),
             ledger: self.ledger.clone(),
-            clients: map_of(case.workload.clients.iter().map(|load| (load.id, machine(load)))),
+            clients: BTreeMap::from_iter(case.workload.clients.iter().map(|load| (load.id, machine(load)))),
             ..RunProgress::default()
         };
     }
