@@ -5,8 +5,8 @@ use std::fmt;
 /// A server's text can have any length.
 const TEXT_CHARACTERS_MAX: usize = 300;
 
-/// The ends of the sentences whose cause matters to a caller. They are a released form: a client prints them, and facts and the
-/// messages of failures quote its lines.
+/// The ends of the sentences whose cause matters to a caller. A client prints them, and facts and the messages of failures
+/// quote its lines.
 pub(super) const LATE: &str = "did not answer in time";
 pub(super) const REFUSED: &str = "refused the connection";
 pub(super) const RESET: &str = "reset the connection";

@@ -128,7 +128,7 @@ fn passage_of(group: &str, kind: PointKind, action: &str, object: &str) -> Passa
 /// The points in the output of one boot.
 pub struct LogLinePoints(ErrorLogParser);
 
-/// The items of stored cases count these points, so the reader must group lines as it always has.
+/// The items of stored cases count these points, so another grouping of lines would move their faults.
 impl Default for LogLinePoints {
     fn default() -> LogLinePoints {
         LogLinePoints(ErrorLogParser::new(LogFormats::Plain))

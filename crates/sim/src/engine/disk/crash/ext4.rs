@@ -86,7 +86,7 @@ impl Wreck<'_> {
             if !is_written || end <= sized_len {
                 continue;
             }
-            // Older cases save an append to an allocated block with the journal.
+            // Without delayed appends, the journal saves an append to an allocated block.
             if !delays_appends && page * PAGE_LEN < sized_len && (*is_in_place || writes[0] < allocated) {
                 lengths.clear();
             }
