@@ -48,6 +48,11 @@ const RETIRED: [&str; 7] = [
 pub(super) fn migrate(case: &mut Map<String, Value>) {
     let Some(Value::Object(mut knobs)) = case.get("knobs").cloned() else { return };
     knobs.retain(|knob, _| !RETIRED.contains(&knob.as_str()));
+    // A suite's files also had versions. No scenario has those any more, and each such file is an input too.
+    let in_project = knobs.keys().filter_map(|knob| knob.strip_prefix("sim.input../")?.rsplit('/').next());
+    for version in Vec::from_iter(in_project.map(|name| format!("sim.fingerprint.{name}"))) {
+        knobs.remove(&version);
+    }
     knobs.retain(|knob, value| value.as_u64().and_then(|value| take(case, knob, value)).is_none());
     case.insert("knobs".into(), knobs.into());
     // The reader of a file puts secrets back only into paths that are in their present place.
@@ -136,7 +141,7 @@ mod tests {
             "batch": 3, "sim.rules": 2, "sim.crash_model": 0, "sim.schedule": 3, "sim.plan_style": 9, "sim.dropped_switches": 0x101,
             "sim.calm": 1, "sim.periodic_request": 2_u64 << 32 | 7, "sim.learned.incident": 1_u64 << 32 | 5,
             "sim.learned.spin.0a.libc.so.6+0x10": 10, "sim.learned.delay.b.wait.c": 500, "sim.listed_delays": 3,
-            "sim.fingerprint.db": 1, "sim.input./etc/a.b": 0,
+            "sim.fingerprint.db": 1, "sim.input./etc/a.b": 0, "sim.fingerprint.t.py": 2, "sim.input../tests/t.py": 3,
         }});
         migrate(case.as_object_mut().unwrap());
         let expected = json!({
@@ -148,7 +153,7 @@ mod tests {
                 "delays": [{"kind": "wait", "amount": {"time_ns": 500}, "test_hash": 11, "place_hash": 12}],
             },
             "learned": {"incident_key": 5, "spin_loops": [{"file_hash": 10, "address": "libc.so.6+0x10", "offset": 16}]},
-            "files": {"versions": {"db": 1}, "inputs": {"/etc/a.b": 0}},
+            "files": {"versions": {"db": 1}, "inputs": {"/etc/a.b": 0, "./tests/t.py": 3}},
         });
         assert_eq!(case, expected);
         let (settings, mode, learned) = (&case["settings"], &case["mode"], &case["learned"]);
