@@ -122,9 +122,9 @@ pub enum Event<M, F, O, R> {
     },
     /// The warm-up ended. Its record has no process.
     WarmedUp,
-    /// The death in the record before struck a file. Its record has no process.
+    /// The last death struck a file. Its record has no process.
     FileStruck(Box<Loss>),
-    /// The boot in the record before installed a file. Its record has no process.
+    /// The process of the record before has a file that its set-up installed. Its record has no process.
     FileInstalled {
         /// The number of the file.
         file: u16,

@@ -73,7 +73,11 @@ impl Events {
 
     /// Returns the effects on files of the death with this ordinal.
     pub(super) fn losses(&self, death: u64) -> impl Iterator<Item = (u64, &Loss)> {
-        (death + 1..).map_while(|ordinal| Some((ordinal, self.records.get(&ordinal)?.loss()?)))
+        (death + 1..)
+            .map_while(|ordinal| Some((ordinal, self.records.get(&ordinal)?)))
+            // A death first names the installed folders that its losses may concern.
+            .skip_while(|(_, record)| matches!(record.what, Event::FileInstalled { .. }))
+            .map_while(|(ordinal, record)| Some((ordinal, record.loss()?)))
     }
 
     /// Returns all records, in their original order.
