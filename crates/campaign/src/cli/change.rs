@@ -258,21 +258,8 @@ mod tests {
 
     /// The hosts `db1` and `web-api`, after a warm-up of 0.3 s.
     fn of_servers() -> Wording {
-        let mut names = NodeNames::default();
-        for (node, name) in [(sim::NodeId::node(1), "db1"), (sim::NodeId::node(2), "web-api")] {
-            let what = Event::Remark(sim::Remark::HostName { node, name: name.into() });
-            let digest = sim::Digest::START;
-            names.follow(&Record {
-                event: 1,
-                time: Time::ZERO,
-                node: Some(node),
-                causes: None,
-                what,
-                digest,
-                segment: None,
-            });
-        }
-        wording(&names, Time::from_nanos(300_000_000))
+        let hosts = [(1, "db1"), (2, "web-api")].map(|(number, name)| (sim::NodeId::node(number), name.to_owned()));
+        Wording::new(&hosts.into(), Time::from_nanos(300_000_000))
     }
 
     #[test]

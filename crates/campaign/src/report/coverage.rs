@@ -10,6 +10,7 @@ use crate::scenario::{CoverageGoal, Exemption, Expectations};
 
 /// A coverage goal and its current state.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub struct GoalTotal {
     /// The event or fault kind.
     pub sought: Sought,
@@ -27,6 +28,7 @@ pub struct GoalTotal {
 
 /// The subject of a goal.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[non_exhaustive]
 pub enum Sought {
     /// A fact, or a label of `Io::reached`.
     Label(&'static str),
@@ -36,6 +38,7 @@ pub enum Sought {
 
 /// The state of a goal.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub enum GoalState {
     /// Reached.
     Hit,

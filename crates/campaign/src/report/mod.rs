@@ -51,6 +51,7 @@ const PASSED_SAMPLES: usize = 3;
 
 /// The results of a campaign for one scenario.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Report {
     /// The name of the scenario.
     pub scenario: String,
@@ -106,6 +107,7 @@ pub struct Report {
 
 /// The number of occurrences of a fact, operation or label.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Count {
     /// The total over all seeds.
     pub total: u64,
@@ -117,6 +119,7 @@ pub struct Count {
 
 /// The numbers of one fault kind.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct FaultTotal {
     /// The number of faults that struck.
     pub fired: u64,
@@ -130,6 +133,7 @@ pub struct FaultTotal {
 
 /// A failure and its frequency.
 #[derive(Clone, Debug)]
+#[non_exhaustive]
 pub struct Failed {
     /// The failure with the lowest seed.
     pub failure: Failure,
@@ -143,6 +147,7 @@ pub struct Failed {
 
 /// An error of the harness that ended a campaign.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct HarnessError {
     /// The scenario.
     pub scenario: String,
@@ -156,6 +161,7 @@ pub struct HarnessError {
 
 /// Runs for which it is unknown whether progress was possible.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Undecided {
     /// The number of runs.
     pub runs: u64,
@@ -169,6 +175,7 @@ pub struct Undecided {
 
 /// Unrecoverable runs: they made no progress, and none was possible.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub struct Unrecoverable {
     /// The number of runs.
     pub runs: u64,

@@ -10,6 +10,7 @@ use super::histogram::Histogram;
 
 /// The recovery times of one liveness property.
 #[derive(Clone, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Recoveries {
     /// The number of runs with this progress.
     pub runs: u64,
@@ -21,6 +22,7 @@ pub struct Recoveries {
 
 /// The run closest to its bound.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+#[non_exhaustive]
 pub struct Closest {
     /// Its recovery time.
     pub took: Duration,

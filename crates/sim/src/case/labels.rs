@@ -1,6 +1,6 @@
-//! The reserved labels. Stored cases, traces, digests and reports contain them, so no spelling may change.
+//! The labels of the harness: the triggers of plan items, and the names of its facts and counters.
 //!
-//! A label of the form `sim.NAME_ns` is a time of one run, and no count. A choice is also counted under the name of its knob.
+//! Stored cases and reports contain them. A choice is also counted, under the name of its knob.
 
 /// Begins each knob of the harness, and most of its labels.
 pub const RESERVED_PREFIX: &str = "sim.";

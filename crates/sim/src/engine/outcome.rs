@@ -58,6 +58,7 @@ pub struct Outcome {
 
 /// The activity of processes that faults can affect.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
 pub struct Activity {
     /// Sent messages, including lost ones.
     pub messages: u64,
@@ -151,6 +152,7 @@ impl Outcome {
 
 /// The number of faults of one kind.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[non_exhaustive]
 pub struct FaultCount {
     /// Struck faults. A kind that [strikes at a boot](FaultKind::strikes_at_boot) counts at the boot, not when its item
     /// fires.

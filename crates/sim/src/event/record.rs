@@ -17,6 +17,7 @@ use crate::vocabulary::{Digest, Epoch, Hex, NodeId, SegmentKind, Span, Status, T
 ///
 /// As JSON it is `{event, time_ns, node, causes, what, …, digest}`. The fields between `what` and `digest` depend on `what`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[non_exhaustive]
 pub struct Record {
     /// The number of its step, counted from 1. A step is the arrival of one message, one deadline, one completed sync,
     /// or one step of the plan, with all immediate consequences.
@@ -70,6 +71,7 @@ pub(crate) const RETRANSMISSION: &str = " (retransmission)";
 
 /// The causes of a step.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
+#[non_exhaustive]
 pub struct Causes {
     /// The step that scheduled it. For an input from the inbox, the step of its arrival.
     pub scheduled: u64,
@@ -79,6 +81,7 @@ pub struct Causes {
 
 /// A fact as a trace holds it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize)]
+#[non_exhaustive]
 pub struct Stated {
     /// [`Fact::label`](crate::Fact::label).
     pub label: &'static str,

@@ -293,3 +293,12 @@ fn graceful_stops_under_the_swarm_pass_and_keep_a_majority() {
     }
     assert_eq!(seen, ["sim.killed", "sim.killed_at_heal", SIGCONT_PPM, SIGTERM_PPM, "stops"].into());
 }
+
+#[test]
+fn signal_has_its_own_kind_of_record_in_json() {
+    let system = with_signals::<Drains>();
+    let records = (0..20).flat_map(|seed| traced(&system, &expanded(&system, seed)).1);
+    let signal = records.into_iter().find(|it| it.what == Event::Signal(sim::SignalEvent::Terminate));
+    let json = serde_json::to_value(signal.expect("a graceful stop")).unwrap();
+    assert_eq!([&json["what"], &json["signal"]], ["signal", "terminate"]);
+}

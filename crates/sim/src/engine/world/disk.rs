@@ -88,7 +88,7 @@ impl State {
                 let (at, len) = (range.start, range.end - range.start);
                 host.state.disk.punch(request, range);
                 self.date_change(slot, Stamp::after(request));
-                // `DiskEvent` cannot grow, and a reader finds the same bytes after a write of zeros.
+                // A trace shows a hole as a write, because a reader finds the same bytes after a write of zeros.
                 self.emit_plain(slot, Event::Disk(DiskEvent::Wrote { request, at, len, content: 0 }));
             }
             FileEffect::Attributes { file, stamp, attributes } => {

@@ -84,6 +84,7 @@ const REST_LINES_MIN: usize = 14;
 
 /// The events that led to a violation, in order of time.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub struct Story {
     /// The lines to show.
     pub lines: Vec<StoryLine>,
@@ -93,6 +94,7 @@ pub struct Story {
 
 /// A line of a story.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub struct StoryLine {
     /// The virtual time of the event.
     pub time: Time,
@@ -108,6 +110,7 @@ pub struct StoryLine {
 
 /// The role of a line in its story.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[non_exhaustive]
 pub enum Part {
     /// The violation rests on this event.
     Evidence,

@@ -10,7 +10,6 @@ use crate::vocabulary::{NodeId, Time};
 const NAME_BYTES_MAX: usize = 63;
 
 /// The host names in a run, such as `db2`. A node of a group remarks on its name when it boots.
-#[doc(hidden)] // Only hosted programs have them.
 #[derive(Clone, Default, Debug)]
 pub struct NodeNames(BTreeMap<NodeId, String>);
 
