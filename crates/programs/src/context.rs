@@ -1,6 +1,6 @@
 //! What a hosted program knows about the cluster, and the calls of a client.
 
-use std::fmt::{self, Debug};
+use std::fmt::Debug;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
@@ -43,7 +43,7 @@ pub struct ProgramContext {
 }
 
 /// One operation of a client. The shrinker removes those that do not matter for a failure.
-#[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ClientCall {
     pub(crate) client: u16,
     pub(crate) ordinal: u32,
@@ -107,18 +107,6 @@ impl ClientCall {
         let answer = answer.await;
         record::responded(self.ordinal, &answer);
         answer
-    }
-}
-
-/// A digest includes the text of each recorded value, so this shows the released name.
-impl Debug for ClientCall {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Call")
-            .field("client", &self.client)
-            .field("ordinal", &self.ordinal)
-            .field("random", &self.random)
-            .field("is_final", &self.is_final)
-            .finish()
     }
 }
 

@@ -3,7 +3,6 @@
 //! The program serialises them in its own process. Checkers read them in the engine's process.
 
 use std::any::type_name;
-use std::borrow::Cow;
 use std::fmt::{self, Debug};
 
 use oracle::linearizability::Answer;
@@ -40,7 +39,7 @@ impl Recorded {
     /// Returns the value, or `None` if it has another type.
     pub fn read<T: DeserializeOwned>(&self) -> Option<T> {
         // A reference has the bytes of its value.
-        let is_same = self.kind.trim_start_matches('&') == released_name(type_name::<T>());
+        let is_same = self.kind.trim_start_matches('&') == type_name::<T>();
         is_same.then(|| postcard::from_bytes(&self.bytes).ok()).flatten()
     }
 
@@ -66,7 +65,7 @@ impl Recorded {
 pub fn recorded<T: Serialize + Debug>(value: &T) -> Recorded {
     let bytes = postcard::to_allocvec(value);
     let bytes = bytes.unwrap_or_else(|error| panic!("cannot serialise {}: {error}", type_name::<T>()));
-    Recorded { kind: released_name(type_name::<T>()).into(), text: format!("{value:?}"), bytes }
+    Recorded { kind: type_name::<T>().into(), text: format!("{value:?}"), bytes }
 }
 
 /// Whether a recorded [`Answer`] has an output. `postcard` puts the variant first, so the type of the output does not matter.
@@ -77,21 +76,6 @@ pub fn is_returned(answer: &Recorded) -> bool {
 /// Whether a supervisor has stated a fact, with this label. A linked program may use the same label for a fact of its own type.
 pub fn is_sentence(fact: &ProgramFact, label: &str) -> bool {
     fact.label == label && fact.value.kind == type_name::<String>()
-}
-
-/// Each type of this crate that a program can record, with its name in the releases.
-const RELEASED_NAMES: [(&str, &str); 5] = [
-    (concat!(env!("CARGO_CRATE_NAME"), "::context::ClientCall"), "squall_async::place::Call"),
-    (concat!(env!("CARGO_CRATE_NAME"), "::context::Host"), "squall_async::place::Host"),
-    (concat!(env!("CARGO_CRATE_NAME"), "::context::ProgramContext"), "squall_async::place::ProgramContext"),
-    (concat!(env!("CARGO_CRATE_NAME"), "::record::Recorded"), "squall_async::record::Recorded"),
-    (concat!(env!("CARGO_CRATE_NAME"), "::storage::step::Step"), "squall_async::storage::step::Step"),
-];
-
-/// A digest includes the type name of each recorded value, so a type that has moved keeps its released name.
-pub(crate) fn released_name(name: &str) -> Cow<'_, str> {
-    let moved = RELEASED_NAMES.iter().filter(|(today, _)| name.contains(today));
-    moved.fold(name.into(), |name, (today, released)| name.replace(today, released).into())
 }
 
 /// Returns `Option<Vec<u8>>` for `core::option::Option<alloc::vec::Vec<u8>>`.

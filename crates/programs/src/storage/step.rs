@@ -163,21 +163,3 @@ impl Debug for Step {
         }
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use std::any::type_name;
-
-    use super::Step;
-    use crate::context::{ClientCall, Host, ProgramContext};
-    use crate::record::{Recorded, released_name};
-
-    #[test]
-    fn digests_see_the_released_name_of_each_type_that_a_program_can_record() {
-        assert_eq!(
-            released_name(type_name::<(Step, Vec<ClientCall>, Host, ProgramContext, Recorded)>()),
-            "(squall_async::storage::step::Step, alloc::vec::Vec<squall_async::place::Call>, squall_async::place::Host, \
-             squall_async::place::ProgramContext, squall_async::record::Recorded)"
-        );
-    }
-}
