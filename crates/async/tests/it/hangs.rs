@@ -124,7 +124,7 @@ fn client_without_a_timeout_passes_although_crashes_kill_its_connection_silently
     let is_stranded = |seed: &u64| {
         let run = run::case(&scenario, &scenario.spec().expand(Hex(*seed), &Expansion::default()));
         run.assert_passed();
-        run.outcome.reached.keys().any(|label| label.contains("killed its connection silently"))
+        run.outcome.caveats.warnings.iter().any(|it| it.contains("killed its connection silently"))
     };
     assert!((0..effort::effort(40, 1_000)).filter(is_stranded).count() > 0);
 }

@@ -100,13 +100,9 @@ fn script_needs_only_the_message_and_the_condition_of_an_assertion() {
 }
 
 #[test]
-fn assertion_without_a_location_has_one_only_for_patterns() {
+fn assertion_without_a_location_shows_none() {
     let folder = with_tool(&format!("faults.only = []\n{CHECK}"), &always("kept", false, "7"));
     folder.run("squall replay s.toml --seed 1").shows(1, r#"Always("kept"), with {"got":"7"}"#);
-
-    let known = r"known.old = { reason = 'r', property = 'assert.kept', message = '\) at :0, with' }";
-    let folder = with_tool(&format!("faults.only = []\n{CHECK}\n{known}"), &always("kept", false, "7"));
-    folder.fuzz(2).shows(0, "sim: KNOWN");
 }
 
 #[test]

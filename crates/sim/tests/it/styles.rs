@@ -29,8 +29,8 @@ fn classic_and_cold_seeds_have_the_plans_of_a_state_machine() {
     let classic = Plans::classic().with_warm_up(Duration::from_secs(1)).with_open_end(true).with_client_pauses(true);
     assert_eq!(cases(&spec(classic)), plain);
     let mut cold = cases(&spec(Plans::weighted([(PlanStyle::Cold, 1)]).with_warm_up(Duration::from_secs(1))));
-    // Only hosted programs have resets and holds.
-    cold.iter_mut().for_each(|case| case.plan.items.retain(|item| !(11_821..=11_840).contains(&item.id)));
+    // Only hosted programs have vanishing clients, graceful stops, resets and holds.
+    cold.iter_mut().for_each(|case| case.plan.items.retain(|item| !matches!(item.id, 3_201..=3_212 | 11_821..=11_840)));
     assert!(cold.iter().zip(&plain).all(|(cold, plain)| cold.plan == plain.plan && cold.warm_up().is_none()));
 }
 
