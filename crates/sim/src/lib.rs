@@ -195,9 +195,9 @@ pub use explain::story::{
 pub use judge::boxed::{BoxedChecks, BoxedSurvival};
 pub use judge::caveats::{Caveats, Gap, Obstacle};
 pub use judge::check::{Checker, Extent, Flaw, Judgement, Liveness, Observed, WarmUp, Witness};
-pub use judge::claim::{Claim, Mistake, NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode};
+pub use judge::claim::{Claim, Identity, Mistake, NodeCondition, RecoveryGap, Shortfall, UnrecoveredNode};
 pub use judge::context::{RunContext, RunState};
-pub use judge::finding::{Class, Finding, Identity, ServerCauses, ServiceError};
+pub use judge::finding::{Class, Finding, ServerCauses, ServiceError};
 pub use judge::property::{BrokenProperty, Checks, Evaluated, LivenessProperty, Property, Recovery};
 pub use judge::steady::Steady;
 pub use judge::survival::{

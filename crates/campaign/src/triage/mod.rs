@@ -12,9 +12,11 @@
 //! | `known` | the failures that an accepted case covers |
 //! | `compare` | how much two failures have in common |
 //! | `key` | the symptom and the message, which reports pass on to the next campaign |
+//! | `acceptance` | the reason why a failure does not count |
 //! | `trigger` | the faults that can have caused a failure |
 //! | `words` | the parts of a message that are the same in all seeds |
 
+mod acceptance;
 mod alike;
 mod compare;
 mod group;
@@ -26,12 +28,12 @@ mod tests;
 mod trigger;
 pub(crate) mod words;
 
+pub use self::acceptance::Acceptance;
 pub(crate) use self::alike::{AlikeFailures, DuplicateRuns, FURTHER_MAX, FailedRunKey, RunNovelty, admit, findings};
 pub(crate) use self::compare::{Similarity, compare, may_replace, shows};
 pub(crate) use self::group::{ALIKE_MAX, GroupKey};
 pub use self::key::INCIDENT_FAILURE;
 pub(crate) use self::key::{FailureKey, symptom_and_message};
-pub use self::known::Acceptance;
 pub(crate) use self::known::AcceptedCase;
 pub(crate) use self::similar::SimilarityKey;
 pub use self::trigger::SweptFault;

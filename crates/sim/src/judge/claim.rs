@@ -6,7 +6,8 @@
 use std::fmt;
 use std::time::Duration;
 
-use crate::judge::finding::Identity;
+use serde::{Deserialize, Serialize};
+
 use crate::vocabulary::{NodeId, Time};
 
 /// The statement of a [`Finding`](crate::Finding). "The process" is the node of that finding.
@@ -62,6 +63,20 @@ pub enum Claim {
     AtFixedLimit { limit: String, then: Box<Claim> },
     /// The test itself is wrong.
     Mistake(Mistake),
+}
+
+/// What separates the findings of one signature.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+#[serde(untagged, deny_unknown_fields)]
+#[non_exhaustive]
+pub enum Identity {
+    /// Words whose numbers differ between seeds, such as the file and the message of a panic. Most findings have none.
+    Text(String),
+    /// One of a project's own tests.
+    Test {
+        /// Its name. `test_1` and `test_2` are two tests.
+        test: String,
+    },
 }
 
 /// A mistake that only a run can show, such as a program that an image lacks. Each text is one line.
@@ -153,12 +168,12 @@ impl Claim {
     }
 
     /// Returns its words, with this process as their subject.
-    pub(super) fn about(&self, process: Option<NodeId>) -> impl fmt::Display {
-        fmt::from_fn(move |f| self.write(process, f))
+    pub(super) fn about(&self, node: Option<NodeId>) -> impl fmt::Display {
+        fmt::from_fn(move |f| self.write(node, f))
     }
 
-    fn write(&self, process: Option<NodeId>, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let subject = process.map(|id| format!("{id} ")).unwrap_or_default();
+    fn write(&self, node: Option<NodeId>, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let subject = node.map(|id| format!("{id} ")).unwrap_or_default();
         let overdue = |missing: &dyn fmt::Display, bound| format!("{missing} within {bound:?} of the heal");
         f.write_str(&match self {
             Claim::Text(text) => text.clone(),
@@ -176,7 +191,7 @@ impl Claim {
             Claim::Panicked { location: Some((file, line)), message } => {
                 format!("{subject}panicked at {file}:{line}: {message}")
             }
-            Claim::Stopped { reason, .. } if process.is_some_and(NodeId::is_client) => {
+            Claim::Stopped { reason, .. } if node.is_some_and(NodeId::is_client) => {
                 format!("{subject}stopped: {reason}")
             }
             Claim::Stopped { reason, had_disk_errors: false } => format!("{subject}stopped unexpectedly: {reason}"),
@@ -201,7 +216,7 @@ impl Claim {
                 overdue(&format_args!("{client} did not end, and got no further answer"), bound)
             }
             Claim::NeedsRestart(claim) => {
-                format!("{}; the service works again only after a restart", claim.about(process))
+                format!("{}; the service works again only after a restart", claim.about(node))
             }
 
             Claim::Livelock { events } => format!("{events} events at one moment of virtual time"),
@@ -210,7 +225,7 @@ impl Claim {
 
             Claim::AtFixedLimit { limit, then } => format!(
                 "a program has reached the limit of {limit}, and the run has then failed: {}\nway out: configure fewer workers",
-                then.about(process)
+                then.about(node)
             ),
             Claim::Mistake(mistake) => mistake.to_string(),
         })
@@ -221,6 +236,31 @@ impl Claim {
 impl fmt::Display for Claim {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.write(None, f)
+    }
+}
+
+impl Identity {
+    /// Whether it separates nothing.
+    pub fn is_empty(&self) -> bool {
+        self.as_str().is_empty()
+    }
+
+    /// Returns its words, or the name of its test.
+    pub fn as_str(&self) -> &str {
+        let (Identity::Text(text) | Identity::Test { test: text }) = self;
+        text
+    }
+}
+
+impl Default for Identity {
+    fn default() -> Identity {
+        Identity::Text(String::new())
+    }
+}
+
+impl fmt::Display for Identity {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.as_str())
     }
 }
 

@@ -1,13 +1,12 @@
 //! What a failed run has found, as one value.
 
 use std::collections::BTreeSet;
-use std::fmt;
 use std::hash::{Hash, Hasher};
 
 use serde::{Deserialize, Serialize};
 
 use crate::judge::check::Witness;
-use crate::judge::claim::{Claim, Mistake, Shortfall};
+use crate::judge::claim::{Claim, Identity, Mistake, Shortfall};
 use crate::vocabulary::{NodeId, Time, content_hash, is_of_engine, property_of};
 
 /// The violation that has ended a run.
@@ -43,20 +42,6 @@ pub enum Class {
     Liveness,
     /// The run exceeded a limit.
     Limit,
-}
-
-/// What separates the findings of one signature.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
-#[serde(untagged, deny_unknown_fields)]
-#[non_exhaustive]
-pub enum Identity {
-    /// Words whose numbers differ between seeds, such as the file and the message of a panic. Most findings have none.
-    Text(String),
-    /// One of a project's own tests.
-    Test {
-        /// Its name. `test_1` and `test_2` are two tests.
-        test: String,
-    },
 }
 
 /// The service and the errors behind the failure of a server. Each error is a key, which is the same in all runs.
@@ -124,31 +109,6 @@ impl Finding {
     pub fn failed_server(&self) -> Option<NodeId> {
         let own = self.node.filter(|_| is_of_engine(&self.signature));
         own.or(self.shortfall().map(|shortfall| shortfall.failed.node)).filter(|node| !node.is_client())
-    }
-}
-
-impl Identity {
-    /// Whether it separates nothing.
-    pub fn is_empty(&self) -> bool {
-        self.as_str().is_empty()
-    }
-
-    /// Returns its words, or the name of its test.
-    pub fn as_str(&self) -> &str {
-        let (Identity::Text(text) | Identity::Test { test: text }) = self;
-        text
-    }
-}
-
-impl Default for Identity {
-    fn default() -> Identity {
-        Identity::Text(String::new())
-    }
-}
-
-impl fmt::Display for Identity {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.as_str())
     }
 }
 
