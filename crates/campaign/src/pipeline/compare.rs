@@ -76,15 +76,16 @@ impl Pipeline<'_> {
         compared
     }
 
-    /// Gives a migrated history the key of today: that of a fresh failure with its key or its words, or else that of its case's failure.
+    /// Replaces the key of a migrated history, unless a fresh failure has it: by that of its case today, or else by that of a fresh
+    /// failure with its words. Several bugs can have one wording, so the case comes first.
     fn with_present_key(&self, scenario: &Scenario, report: &Report, mut old: History) -> History {
         let mut fresh = report.failures.iter().map(|failed| &failed.failure).filter(|it| it.accepted.is_none());
         if !old.is_migrated || fresh.clone().any(|failure| failure.key() == old.key) {
             return old;
         }
-        let of_case = || self.runs(scenario).today(&old.case).filter(|today| old.persists_in(today));
+        let of_case = self.runs(scenario).today(&old.case).filter(|today| old.persists_in(today));
         let today =
-            fresh.find(|failure| FailureKey::worded(&failure.finding, None) == old.key).cloned().or_else(of_case);
+            of_case.or_else(|| fresh.find(|failure| FailureKey::worded(&failure.finding, None) == old.key).cloned());
         if let Some(today) = today {
             old.trigger = old.trigger.filter(|_| today.key() == old.key);
             old.key = today.key();

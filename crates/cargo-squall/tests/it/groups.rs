@@ -77,15 +77,16 @@ fn groups_survive_a_merge_and_the_next_campaign() {
 }
 
 #[test]
-fn case_of_a_release_continues_in_the_group_of_its_own_cause() {
+fn migrated_history_continues_in_the_group_of_its_own_cause() {
     let folder = server(4);
     folder.run(&format!("{FUZZ} --no-shrink --out first --json first.json")).shows(1, "");
-    // A release has one history for this wording, and no causes.
+    // An older report has one history for this wording, and no causes.
     let mut report = folder.report("first.json").unwrap();
     let mut last = report["scenarios"][0]["histories"][3].take();
-    let explanation = "n# stopped, although none of its disk requests had failed: called exit(#)";
+    let explanation = "n# stopped unexpectedly: called exit(#)";
     last["key"] =
         json!({ "signature": "sim::stopped", "identity": last["key"]["identity"], "explanation": explanation });
+    last["is_migrated"] = json!(true);
     last["case_key"] = last["key"].clone();
     report["scenarios"][0]["histories"] = json!([last]);
     folder.write("first.json", report.to_string());
