@@ -154,7 +154,10 @@ fn failure_of_a_passing_case_on_another_commit_is_a_regression() {
     let (file, case) = stored(&desk, &[]);
     for (commit, expected) in [
         (json!("0".repeat(40)), "REGRESSION: this case should pass; found on 2026-01-02 by fuzz"),
-        (case["found"]["commit"].clone(), "this case should pass; found on 2026-01-02 by fuzz"),
+        (
+            case["found"]["commit"].clone(),
+            "a stored case, which passes once its bug is fixed; found on 2026-01-02 by fuzz",
+        ),
     ] {
         let mut case = case.clone();
         case["expect"] = json!("pass");

@@ -184,15 +184,14 @@ pub(crate) fn is_same_run(one: &StoredCase, other: &StoredCase) -> bool {
     one.is_some() && one == other
 }
 
-const SHOULD_PASS: &str = "this case should pass";
-
 /// Describes a stored case that should pass and fails. It is a regression if the commit has changed.
 pub(crate) fn history(stored: &StoredCase) -> String {
-    let Some(found) = &stored.found else { return SHOULD_PASS.into() };
+    const UNFIXED: &str = "a stored case, which passes once its bug is fixed";
+    let Some(found) = &stored.found else { return UNFIXED.into() };
     let now = commit();
     let known = [&now, &found.commit].iter().all(|commit| **commit != UNKNOWN);
-    let regression = if known && now != found.commit { "REGRESSION: " } else { "" };
-    format!("{regression}{SHOULD_PASS}; {}", origin(found))
+    let state = if known && now != found.commit { "REGRESSION: this case should pass" } else { UNFIXED };
+    format!("{state}; {}", origin(found))
 }
 
 /// Describes a new failure equal to that of a stored case. `found` is the origin of the new one.

@@ -87,7 +87,7 @@ fn stored_case_is_known_only_while_its_table_exists() {
     folder.run("squall corpus check s.toml").shows(0, "known failure");
     folder.fuzz(1).shows(0, "sim: KNOWN");
     folder.write("s.toml", scenario("echo old bug; exit 1", ""));
-    folder.run("squall corpus check s.toml").shows(1, "this case should pass");
+    folder.run("squall corpus check s.toml").shows(1, "a stored case, which passes once its bug is fixed");
 }
 
 #[test]
