@@ -237,21 +237,8 @@ fn campaign_without_its_feature_cli_has_no_command_line_dependencies() {
 
 /// Forbidden words in cores, engine and checkers. Clippy forbids single functions, such as `std::thread::spawn`. This
 /// list forbids whole modules.
-const NONDETERMINISTIC: [&str; 13] = [
-    "unsafe",
-    "f32",
-    "f64",
-    "Instant",
-    "SystemTime",
-    "env",
-    "fs",
-    "net",
-    "thread",
-    "stdin",
-    "HashMap",
-    "HashSet",
-    "RandomState",
-];
+const NONDETERMINISTIC: [&str; 12] =
+    ["unsafe", "f32", "f64", "Instant", "SystemTime", "env", "fs", "net", "stdin", "HashMap", "HashSet", "RandomState"];
 
 /// The only module that may use files.
 const FILE_MODULE: &str = "crates/wal/src/files.rs";
@@ -260,8 +247,9 @@ const FILE_MODULE: &str = "crates/wal/src/files.rs";
 fn deterministic_crates_use_no_clock_file_thread_or_float() {
     for name in ["raft", "paxos", "zab", "election", "ring", "sessions", "store", "wal", "sim", "oracle", "hosting"] {
         for source in sources(&format!("crates/{name}/src")) {
-            // This string names a point of a hosted program.
-            let code = without_comments(&source.text).replace("\"a thread\"", "");
+            let code = without_comments(&source.text);
+            // The word alone also names the thread of a hosted program.
+            assert!(!code.contains("thread::") && !code.contains("thread as "), "{}", source.path.display());
             let allowed: &[&str] = if source.path.ends_with(FILE_MODULE) { &["fs"] } else { &[] };
             let found = words(&code).find(|word| NONDETERMINISTIC.contains(word) && !allowed.contains(word));
             assert_eq!(found, None, "{}", source.path.display());

@@ -262,7 +262,10 @@ fn load() -> impl Strategy<Value = ClientLoad> {
 }
 
 /// Generates plans with all kinds of items. Most items are valid.
-fn plan(node: impl Strategy<Value = NodeId> + Clone, heal: impl Strategy<Value = Time>) -> impl Strategy<Value = Plan> {
+fn plan(
+    node: impl Strategy<Value = NodeId> + Clone + 'static,
+    heal: impl Strategy<Value = Time>,
+) -> impl Strategy<Value = Plan> {
     let heal = (heal, option::of(vec(node.clone(), 0..4))).prop_map(|(at_ns, core)| Heal { at_ns, core });
     (heal, vec(item(node), 0..6)).prop_map(|(heal, mut items)| {
         for (index, item) in items.iter_mut().enumerate() {
@@ -294,7 +297,7 @@ fn disks(ppm: impl Strategy<Value = u32> + Clone) -> impl Strategy<Value = Disks
     })
 }
 
-fn item(node: impl Strategy<Value = NodeId> + Clone) -> impl Strategy<Value = Item> {
+fn item(node: impl Strategy<Value = NodeId> + Clone + 'static) -> impl Strategy<Value = Item> {
     let nodes = vec(node.clone(), 0..4);
     let striking = prop_oneof![
         Just(Fault::Crash),
@@ -342,7 +345,8 @@ fn item(node: impl Strategy<Value = NodeId> + Clone) -> impl Strategy<Value = It
     ];
     let named = prop_oneof![node.clone().prop_map(Target::Node), label().prop_map(Target::Role)];
     let what = prop_oneof![
-        33 => faults.prop_map(|(target, fault)| (target, Action::Inject(fault))),
+        // Without the box, the nested generators overflow the stack of an unoptimised test.
+        33 => faults.prop_map(|(target, fault)| (target, Action::Inject(fault))).boxed(),
         1 => (Just(Target::All), reseed),
         2 => (named, others),
     ];

@@ -15,6 +15,7 @@
 //! | `stand_in` | the bytes by which a dependency fails a request |
 //! | `sql` | the name of a statement |
 //! | `text` | bytes for a reader, and names without their data |
+//! | `tests` | whole conversations, split in each way |
 
 #![expect(missing_docs, reason = "only other crates of Squall use these names")]
 

@@ -254,7 +254,7 @@ impl Original<'_> {
         {
             case.plan.items.retain(|it| it.id != item.id);
             let mut add = |fault: Fault, target: Target, lasts_ns: Option<u64>| {
-                case.plan.add(Item::new(item.when.clone(), fault, target).lasting_ns(lasts_ns));
+                case.plan.append(Item::new(item.when.clone(), fault, target).lasting_ns(lasts_ns));
             };
             for &node in nodes {
                 let (fault, others) = match lossy.contains(&node) {

@@ -95,7 +95,7 @@ impl Changes {
             for item in items.map_err(refuse)? {
                 let last = case.plan.items.iter().map(|item| item.id).max().unwrap_or(0);
                 order_before_boot(&item, &mut case.settings);
-                case.plan.add(item).ok_or(ChangeError::NoId(last))?;
+                case.plan.append(item).ok_or(ChangeError::NoId(last))?;
             }
         }
         Ok(())

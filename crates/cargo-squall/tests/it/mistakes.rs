@@ -118,7 +118,7 @@ fn lists_for_tables_and_tables_for_words_stay_valid() {
 
 #[test]
 fn a_command_without_its_file_gets_one_line() {
-    let folder = Folder::with([0xff, 0xfe, b'a', 0]);
+    let folder = Folder::with([b'a', 0xff]);
     folder.run("squall fuzz").shows(64, "expected a scenario file");
     folder.run("squall fuzz other.toml").shows(64, "other.toml: No such file");
     folder.run("squall fuzz s.toml").shows(64, "s.toml: expected UTF-8");

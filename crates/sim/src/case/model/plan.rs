@@ -35,7 +35,16 @@ impl Plan {
 
     /// Adds an item under an id above all others, and from [`ARRANGED_IDS`](Self::ARRANGED_IDS) on. Returns this id, unless none is left.
     pub fn add(&mut self, item: Item) -> Option<u32> {
-        let id = self.items.iter().map(|item| item.id).fold(Plan::ARRANGED_IDS - 1, u32::max).checked_add(1)?;
+        self.add_above(Plan::ARRANGED_IDS - 1, item)
+    }
+
+    /// Adds an item that is no part of the test, such as one of `--with`, under the next id.
+    pub fn append(&mut self, item: Item) -> Option<u32> {
+        self.add_above(0, item)
+    }
+
+    fn add_above(&mut self, id: u32, item: Item) -> Option<u32> {
+        let id = self.items.iter().map(|item| item.id).fold(id, u32::max).checked_add(1)?;
         self.items.push(item.with_id(id));
         Some(id)
     }
