@@ -3,7 +3,7 @@
 //! For `check_without_write`, only the writes between a request and its response count, and only syncs if the script caused syncs.
 //! For a check inside a node, `check_without_data` ignores the files of clients: the nodes must have written or got data during the faults.
 
-use serde::{Deserialize, Deserializer, Serialize};
+use serde::{Deserialize, Serialize};
 use sim::{FaultClass, FaultKind, Gap, Outcome, Spec};
 
 use super::Warning;
@@ -58,17 +58,9 @@ pub(super) fn of_faults(spec: &Spec, kinds: &[FaultKind], are_narrowed: bool) ->
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub(super) struct Gaps {
     /// For each of [`OF_RUNS`], the runs that have judged it, and those of them that have it.
-    #[serde(deserialize_with = "padded")]
     judged: [u64; OF_RUNS.len()],
-    #[serde(deserialize_with = "padded")]
     open: [u64; OF_RUNS.len()],
     uses_disks: bool,
-}
-
-/// The shards of earlier versions know fewer gaps.
-fn padded<'de, D: Deserializer<'de>>(deserializer: D) -> Result<[u64; OF_RUNS.len()], D::Error> {
-    let counts = Vec::<u64>::deserialize(deserializer)?;
-    Ok(std::array::from_fn(|position| counts.get(position).copied().unwrap_or(0)))
 }
 
 impl Gaps {

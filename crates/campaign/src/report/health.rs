@@ -71,8 +71,6 @@ pub(super) struct Signs {
     all_runs: Judged,
     /// The runs in which an operation had no answer.
     with_timeouts: Judged,
-    /// The shards of earlier versions lack it.
-    #[serde(default)]
     gaps: Gaps,
 }
 

@@ -39,17 +39,11 @@ pub struct ShardReport {
     error: Option<HarnessError>,
     reached: Reached,
     signs: Signs,
-    /// The shards of earlier versions lack it.
-    #[serde(default)]
     ignored: Ignored,
     behaviours: Behaviours,
-    /// The shards of earlier versions lack it.
-    #[serde(default)]
     figures: SeedFigures,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     swept: Option<Swept>,
-    /// The shards of earlier versions lack them.
-    #[serde(default)]
     incidents: Incidents,
     /// The first run without a failure, and one run of each finding.
     pub(crate) samples: Vec<Sample>,

@@ -66,7 +66,7 @@ fn plain_copy(path: &Path) -> io::Result<PathBuf> {
         key = sim::content_hash(&(key, &part));
         part.clear();
     }
-    cache::entry(&format!("{key:016x}.tar"), Path::is_file, |copy| {
+    cache::entry(&format!("{key:016x}.tar"), |copy| {
         let len = io::copy(&mut decompressed(File::open(path)?)?.take(BYTES_MAX + 1), &mut File::create(copy)?)?;
         if len > BYTES_MAX { Err(too_large()) } else { Ok(()) }
     })

@@ -13,13 +13,7 @@ use super::seal::{self, CacheIntegrity};
 const FOLDER: &str = "images-1";
 
 /// Returns the path of an entry. If it is missing or damaged, `create` first makes a file or a folder at another path.
-///
-/// The entries of earlier versions have no seal. Such an entry stays if it `is_worth_keeping`.
-pub(super) fn entry(
-    name: &str,
-    is_worth_keeping: impl Fn(&Path) -> bool,
-    create: impl FnOnce(&Path) -> io::Result<()>,
-) -> io::Result<PathBuf> {
+pub(super) fn entry(name: &str, create: impl FnOnce(&Path) -> io::Result<()>) -> io::Result<PathBuf> {
     let cache = user_cache::folder(FOLDER)
         .ok_or_else(|| io::Error::other("expected an absolute path for the cache in XDG_CACHE_HOME or HOME"))?;
     let [path, partial, lock] = ["", ".partial", ".lock"].map(|end| cache.join(format!("{name}{end}")));
@@ -27,27 +21,17 @@ pub(super) fn entry(
     if (nurseries::program_of_copy().is_some() && path.exists()) || is_intact(&path) {
         return Ok(path);
     }
-    let lock = fs::create_dir_all(&cache).and_then(|()| File::create(lock));
-    let lock = match lock {
-        Ok(lock) => lock,
-        // Nobody can seal an entry in a cache that is read-only.
-        Err(_) if !seal::path_of(&path).exists() && path.exists() => return Ok(path),
-        Err(error) => {
-            return Err(io::Error::other(format!(
-                "the cache {cache:?}: {error}; set XDG_CACHE_HOME to another directory"
-            )));
-        }
-    };
+    let lock = fs::create_dir_all(&cache).and_then(|()| File::create(lock)).map_err(|error| {
+        io::Error::other(format!("the cache {cache:?}: {error}; set XDG_CACHE_HOME to another directory"))
+    })?;
     lock.lock()?;
     let make = || {
-        // Without its seal, the rest of a damaged entry would look like one of an earlier version.
         [&path, &seal::path_of(&path), &partial].into_iter().for_each(|rest| remove(rest));
         create(&partial).and_then(|()| fs::rename(&partial, &path)).inspect_err(|_| remove(&partial))?;
         seal::write(&path)
     };
     match seal::condition(&path) {
         CacheIntegrity::Untouched | CacheIntegrity::Touched => {}
-        CacheIntegrity::Unsealed if is_worth_keeping(&path) => seal::write(&path)?,
         CacheIntegrity::Unsealed => make()?,
         CacheIntegrity::Damaged => {
             eprintln!("sim: repairing {path:?} in the cache, because its content has changed");

@@ -69,20 +69,16 @@ impl Image {
     pub(crate) fn open(name: &str, beside: &Path, pull: PullPolicy) -> io::Result<Image> {
         let (archive, manifest) = sources::find(name, beside, pull)?;
         let (digest, Configuration { created, config, rootfs, .. }) = manifest.configuration(&archive)?;
-        let folder = cache::entry(
-            &folder_name(&digest),
-            |_| false,
-            |folder| {
-                eprintln!("sim: unpacking the image {name:?}");
-                let mut tree = UnpackedTree::create(folder)?;
-                for (number, (layer, digest)) in (1..).zip(manifest.layers.iter().zip(&rootfs.diff_ids)) {
-                    let applied = archive.open(layer).and_then(|layer| tree.apply(layer, digest));
-                    applied.map_err(|error| io::Error::other(format!("layer {number}: {error}")))?;
-                }
-                let summary = Summary { passwd: tree.text("/etc/passwd"), files: tree.finish()? };
-                fs::write(folder.join(SUMMARY), serde_json::to_vec(&summary)?)
-            },
-        )?;
+        let folder = cache::entry(&folder_name(&digest), |folder| {
+            eprintln!("sim: unpacking the image {name:?}");
+            let mut tree = UnpackedTree::create(folder)?;
+            for (number, (layer, digest)) in (1..).zip(manifest.layers.iter().zip(&rootfs.diff_ids)) {
+                let applied = archive.open(layer).and_then(|layer| tree.apply(layer, digest));
+                applied.map_err(|error| io::Error::other(format!("layer {number}: {error}")))?;
+            }
+            let summary = Summary { passwd: tree.text("/etc/passwd"), files: tree.finish()? };
+            fs::write(folder.join(SUMMARY), serde_json::to_vec(&summary)?)
+        })?;
         Ok(Image {
             digest,
             created_s: created.and_then(|time| parse_date(time.as_str()?)).filter(|time_s| *time_s >= FIRST_IMAGE_S),

@@ -153,7 +153,7 @@ impl MountLayer<'_> {
         let digests = Vec::from_iter(self.files.values().map(|(digest, _)| digest));
         let digest =
             digest_of(&postcard::to_allocvec(&(&self.base.digest, &self.listings, digests)).expect("it is plain data"));
-        let folder = cache::entry(&folder_name(&digest), |_| false, |folder| self.write(folder))?;
+        let folder = cache::entry(&folder_name(&digest), |folder| self.write(folder))?;
         let folders = [folder.display().to_string()].into_iter().chain(self.base.folders.clone()).collect();
         Ok(Image { digest, folders, ..self.base.clone() })
     }

@@ -97,16 +97,14 @@ fn in_folder(name: ImageName<'_>, folder: &Path) -> io::Result<Option<FoundImage
 fn from_tool(name: &str, pull: PullPolicy) -> io::Result<PathBuf> {
     let missing =
         |reason: &str| io::Error::other(format!("no archive in the directory `{FOLDER}` has this image, and {reason}"));
-    let cached = |key: &str, ending: &str, is_whole: fn(&Path) -> bool, save: &dyn Fn(&str) -> io::Result<String>| {
-        cache::entry(&format!("{}.{ending}", digest_of(key.as_bytes()).replace(':', "-")), is_whole, |path| {
+    let cached = |key: &str, ending: &str, save: &dyn Fn(&str) -> io::Result<String>| {
+        cache::entry(&format!("{}.{ending}", digest_of(key.as_bytes()).replace(':', "-")), |path| {
             save(&path.to_string_lossy()).map(drop)
         })
     };
     let id = |tool, name| output(tool, &["image", "inspect", "--format", "{{.Id}}", name]);
     // With a name that has no tag, `save` would write all tags.
-    let save = |tool, id: String| {
-        cached(&id, "tar", Path::is_file, &|path| output(tool, &["save", "--output", path, id.trim()]))
-    };
+    let save = |tool, id: String| cached(&id, "tar", &|path| output(tool, &["save", "--output", path, id.trim()]));
     let engines = ["docker", "podman"];
     if let Some((tool, id)) = engines.into_iter().find_map(|tool| Some((tool, id(tool, name).ok()?))) {
         return save(tool, id);
@@ -123,11 +121,7 @@ fn from_tool(name: &str, pull: PullPolicy) -> io::Result<PathBuf> {
             .and_then(|_| save(tool, id(tool, name)?))
     };
     // Only this format keeps the configuration as it is. That of OCI has no health check.
-    let copy = || {
-        cached(name, "dir", |path| path.join("manifest.json").is_file(), &|path| {
-            output("skopeo", &["copy", remote, &format!("dir:{path}")])
-        })
-    };
+    let copy = || cached(name, "dir", &|path| output("skopeo", &["copy", remote, &format!("dir:{path}")]));
     let mut reason = None;
     for result in engines.into_iter().map(pull).chain(std::iter::once_with(copy)) {
         match result {

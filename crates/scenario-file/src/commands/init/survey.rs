@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use programs::diagnostics::ending::{after_line, shortened};
 use programs::diagnostics::streams::LineBuffers;
 use programs::host::listener::{OutputEvent, OutputListener};
-use sim::{ABSENT_PREFIX, HALTED, Hex, NodeId, Time};
+use sim::{HALTED, Hex, NodeId, Obstacle, Time};
 
 use super::draft::ScenarioDraft;
 use crate::commands::CalmRun;
@@ -48,7 +48,7 @@ pub(super) struct BootObservations {
     /// Why it is of no use, as a sentence without its subject.
     pub(super) failure: Option<String>,
     /// The calls that the simulated Linux lacks.
-    absent: Vec<String>,
+    absent: BTreeSet<String>,
     logs: BTreeMap<NodeId, RecentLog>,
     /// The node whose program has ended last.
     ended: Option<NodeId>,
@@ -79,8 +79,8 @@ impl BootObservations {
             file.run_calmly(Hex(1), OutputListener { traces_calls: true, watch: Box::new(watch) }, &mut |_| ());
         let mut survey = mem::take(&mut *survey.lock());
         survey.logs.values_mut().for_each(|RecentLog { begun, lines }| begun.flush(|_, line| remember(lines, line)));
-        survey.absent =
-            outcome.reached.keys().filter_map(|label| label.strip_prefix(ABSENT_PREFIX)).map(Into::into).collect();
+        let absent = outcome.caveats.obstacles.iter().filter(|(_, it)| matches!(it, Obstacle::Absent(_)));
+        survey.absent = absent.map(|(_, it)| it.to_string()).collect();
         let violation = outcome.violation().filter(|violation| violation.signature != HALTED);
         let violation = violation.map(|violation| violation.claim.to_string().replace('\n', " "));
         let silence = survey.sockets.is_empty().then(|| format!("did not listen on any port within {PATIENCE:?}"));
@@ -95,7 +95,11 @@ impl BootObservations {
     pub(super) fn clues(&self) -> Vec<String> {
         let log =
             self.log().filter(|_| self.log().count() > 1).map(|line| format!("log:     {}", shortened(line.clone())));
-        log.chain((!self.absent.is_empty()).then(|| format!("absent:  {}", self.absent.join(", ")))).collect()
+        log.chain(
+            (!self.absent.is_empty())
+                .then(|| format!("absent:  {}", Vec::from_iter(self.absent.iter().cloned()).join(", "))),
+        )
+        .collect()
     }
 
     fn log(&self) -> impl Iterator<Item = &String> {
