@@ -74,7 +74,7 @@ pub(crate) struct Varied {
 #[cfg(feature = "cli")]
 pub(crate) fn accept(stored: &mut StoredCase, outcome: &Outcome) {
     if stored.found.is_some() {
-        stored.accepted_digest = Some(outcome.digest.to_string());
+        stored.accepted_digest = Some(short_digest(outcome));
     }
 }
 
@@ -207,7 +207,12 @@ pub(super) fn may_pass_by_chance(scenario: &Scenario, stored: &StoredCase, outco
     stored.expect == Expect::Pass
         && outcome.violation().is_none()
         && stored.found.as_ref().is_some_and(|found| !scenario.ignored(&stored.case).contains(&found.signature))
-        && stored.accepted_digest != Some(outcome.digest.to_string())
+        && stored.accepted_digest != Some(short_digest(outcome))
+}
+
+/// Returns the first 12 digits of the digest of a run.
+fn short_digest(outcome: &Outcome) -> String {
+    format!("{:012x}", outcome.digest.as_u64() >> 16)
 }
 
 pub(super) fn variation(spec: &Spec, case: Case, number: u64) -> Case {

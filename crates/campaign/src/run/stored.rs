@@ -40,7 +40,7 @@ pub struct StoredCase {
     pub reached: Vec<String>,
     /// A remark by a person.
     pub note: String,
-    /// The digest of a passing run that the user has accepted as a fix.
+    /// The first 12 digits of the digest of a passing run that the user has accepted as a fix.
     pub accepted_digest: Option<String>,
     /// The hash of the command that has found it, if it lacks the [command](Self::command) itself.
     pub command_hash: Option<u64>,

@@ -34,16 +34,9 @@ const FIELDS: &[(&str, &str, &str, Convert)] = &[
     ("sim.learned.incident", "learned", "incident_key", |it| number((it as u32).into())),
 ];
 
-/// The first six have selected the rules of a release. The last has accepted a digest, and no run has a digest of format 1 any more.
-const RETIRED: [&str; 7] = [
-    "sim.rules",
-    "sim.recovery_rules",
-    "sim.verdict_rules",
-    "sim.dns",
-    "sim.full_vdso",
-    "sim.fixed_folder",
-    "sim.learned.passed",
-];
+/// These have selected the rules of a release.
+const RETIRED: [&str; 6] =
+    ["sim.rules", "sim.recovery_rules", "sim.verdict_rules", "sim.dns", "sim.full_vdso", "sim.fixed_folder"];
 
 pub(super) fn migrate(case: &mut Map<String, Value>) {
     let Some(Value::Object(mut knobs)) = case.get("knobs").cloned() else { return };
@@ -79,6 +72,8 @@ fn take(case: &mut Map<String, Value>, knob: &str, value: u64) -> Option<()> {
             list(object(case, "mode")?, "delays")?;
             object(case, "mode")?.insert("delay_variation".into(), variation.into());
         }
+    } else if knob == "sim.learned.passed" {
+        case.insert("accepted_digest".into(), format!("{value:012x}").into());
     } else if knob == "sim.learned.command" {
         case.insert("command_hash".into(), value.into());
     } else {
@@ -139,6 +134,7 @@ mod tests {
     fn each_knob_that_is_no_number_becomes_its_field() {
         let mut case = json!({"knobs": {
             "batch": 3, "sim.rules": 2, "sim.crash_model": 0, "sim.schedule": 3, "sim.plan_style": 9, "sim.dropped_switches": 0x101,
+            "sim.learned.passed": 0x0311_5ded_c16b_u64,
             "sim.calm": 1, "sim.periodic_request": 2_u64 << 32 | 7, "sim.learned.incident": 1_u64 << 32 | 5,
             "sim.learned.spin.0a.libc.so.6+0x10": 10, "sim.learned.delay.b.wait.c": 500, "sim.listed_delays": 3,
             "sim.fingerprint.db": 1, "sim.input./etc/a.b": 0, "sim.fingerprint.t.py": 2, "sim.input../tests/t.py": 3,
@@ -147,6 +143,7 @@ mod tests {
         let expected = json!({
             // The scenario refuses the style 9, as it did.
             "knobs": {"batch": 3, "sim.plan_style": 9},
+            "accepted_digest": "03115dedc16b",
             "settings": {"thread_schedule": "pct_depth_3", "dropped_switches": {"buckets": [0, 8]}},
             "mode": {
                 "from_calm_run": true, "awaited_request": {"node": "n2", "hash": 7}, "delay_variation": 2,
