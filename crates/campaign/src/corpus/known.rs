@@ -11,7 +11,7 @@ use super::{GAPS, Unreadable, list, read};
 use crate::environment::file;
 use crate::run::command::Unrunnable;
 use crate::run::flaky::TestId;
-use crate::run::{Expect, Failure, Found, Runs, StoredCase};
+use crate::run::{Expect, Failure, Runs, StoredCase};
 use crate::scenario::Scenario;
 use crate::triage::{self, Acceptance, AcceptedCase, FailureKey, SimilarityKey, SuspectedFaults};
 
@@ -57,9 +57,13 @@ fn concerns(scenario: &Scenario, stored: &StoredCase) -> bool {
 /// Returns what the file of a known failure records. Only that of a test or a server is enough to know the failure again. For a state
 /// machine, [`KnownCase`] compares the shrunk cases.
 pub(super) fn recorded(name: &str, stored: &StoredCase) -> Option<AcceptedCase> {
+    accepted_in(name, stored).filter(|it| it.causes.is_some() || TestId::of_case(&stored.case).is_some())
+}
+
+/// Returns that record, however little it tells.
+pub(super) fn accepted_in(name: &str, stored: &StoredCase) -> Option<AcceptedCase> {
     let Expect::Known { known, finding: reason } = &stored.expect else { return None };
-    let is_enough = |found: &&Found| found.causes.is_some() || TestId::of_case(&stored.case).is_some();
-    let found = stored.found.as_ref().filter(|found| found.signature == *known).filter(is_enough)?;
+    let found = stored.found.as_ref().filter(|found| found.signature == *known)?;
     let struck = Vec::from_iter(stored.case.plan.items.iter().filter(|it| stored.fired.contains(&it.id)).cloned());
     Some(AcceptedCase {
         acceptance: Acceptance::new(name, reason),

@@ -11,7 +11,7 @@ use super::status::{lost, status_of};
 use super::variations::may_pass_by_chance;
 use super::{CaseStatus, RUSTC, commit};
 use crate::run::failure::{fired, reached_labels};
-use crate::run::{Failure, RunError, Runs, StoredCase};
+use crate::run::{Expect, Failure, RunError, Runs, StoredCase};
 
 /// The result of a migration.
 pub(crate) enum Migration {
@@ -59,11 +59,11 @@ pub(crate) fn migrate(runs: &Runs<'_>, stored: &StoredCase, has_older_format: bo
             return replace(runs, &updated, Some(&outcome), changes, CaseStatus::Stale(reason.into()));
         }
         CaseStatus::AsExpected { .. } => {}
-        CaseStatus::Failed(failure) if is_recorded(&updated, &failure) && lost(&updated, &outcome).is_none() => {}
-        // A replacement would hide this other failure.
-        CaseStatus::Failed(other) if !is_recorded(&updated, &other) => {
+        // A replacement would hide this other failure. A known case only fails by another one.
+        CaseStatus::Failed(other) if is_known(&updated) || !is_recorded(&updated, &other) => {
             return Migration::Unchanged(CaseStatus::Failed(other));
         }
+        CaseStatus::Failed(_) if lost(&updated, &outcome).is_none() => {}
         status => return replace(runs, &updated, Some(&outcome), changes, status),
     }
     updated.case.learned.extend(&outcome.learned);
@@ -115,15 +115,23 @@ fn adopt_knobs(knobs: &mut BTreeMap<String, u64>, today: &BTreeMap<String, u64>)
     changes
 }
 
+fn is_known(stored: &StoredCase) -> bool {
+    matches!(stored.expect, Expect::Known { .. })
+}
+
 fn is_recorded(stored: &StoredCase, failure: &Failure) -> bool {
     stored.found.as_ref().is_some_and(|found| failure.shows(&found.signature, &found.identity))
 }
 
 /// Updates the recorded causes, digest and event of a failing case. The commit changes only with the run.
 fn refresh(stored: &mut StoredCase, failure: Option<&Failure>) {
+    let is_known = is_known(stored);
     let (Some(found), Some(failure)) = (&mut stored.found, failure) else { return };
     let digest = failure.digest.to_string();
-    found.causes.clone_from(&failure.finding.causes);
+    // The causes of a known case say what the user has accepted.
+    if !is_known {
+        found.causes.clone_from(&failure.finding.causes);
+    }
     if (&found.digest, found.event) != (&digest, failure.finding.event) {
         (found.digest, found.event) = (digest, failure.finding.event);
         (found.commit, found.rustc) = (commit(), RUSTC.into());

@@ -163,7 +163,7 @@ pub(crate) fn with_origin(failure: &Failure, by: &str) -> StoredCase {
     };
     stored.found = Some(Found {
         signature: failure.finding.signature.clone(),
-        identity: failure.finding.identity(),
+        identity: crate::triage::words::storable(failure.finding.identity()),
         causes: failure.finding.causes.clone(),
         digest: failure.digest.to_string(),
         event: failure.finding.event,

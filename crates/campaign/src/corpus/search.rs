@@ -7,13 +7,14 @@ use std::sync::atomic::AtomicBool;
 use sim::sweep::Sweeps;
 use sim::{Case, Outcome, RunOptions};
 
-use super::known::shows_another;
+use super::known::{accepted_in, shows_another};
 use super::variations::{self, variation};
 use super::with_origin;
 use crate::environment::Base;
 use crate::report::Report;
 use crate::run::{Expect, Failure, Found, Memo, Runs, StoredCase};
 use crate::runner::{Campaign, Control};
+use crate::triage::{SuspectedFaults, SweptFault, TriggerClass};
 
 /// The seeds of the campaign. The first round of its sweep does not count.
 const SEEDS: u64 = 8;
@@ -34,7 +35,7 @@ impl Search<'_> {
         let varied = |number| variation(runs.scenario.spec(), case.clone(), number);
         let mut cases = [case.clone()].into_iter().chain((1..=variations::count(outcome.events)).map(varied));
         let memo = Memo::shared_by(1, false);
-        cases.find_map(|case| self.if_failing(case, &memo))
+        cases.find_map(|case| self.if_failing(case, stored.swept_fault, &memo))
     }
 
     /// Runs a short campaign that begins at the seed of the case, and sweeps if the scenario can.
@@ -50,14 +51,15 @@ impl Search<'_> {
         let stop = AtomicBool::new(false);
         let control = Control {
             sweeps: Sweeps::of(runs.scenario.spec()) != Sweeps::Never,
-            is_enough: &|report| self.failed_cases(report).next().is_some(),
+            // A known case refuses many runs with its signature.
+            is_enough: &|report| !self.is_known() && self.failed_cases(report).next().is_some(),
             ..Control::new(runs.watchdog, &stop)
         };
         let report = campaign.run_with(runs.scenario, control);
         // An incident fails no run of a campaign. Its own case ends there, and so shows it.
         let of_incidents = report.incidents.all().iter().map(|seen| &seen.case.case);
         let (mut cases, memo) = (self.failed_cases(&report).chain(of_incidents), Memo::default());
-        let again = cases.find_map(|case| self.if_failing(case.clone(), &memo))?;
+        let again = cases.find_map(|case| self.if_failing(self.narrowed(case), SweptFault::Untested, &memo))?;
         Some(StoredCase { shrunk: None, ..again })
     }
 
@@ -66,21 +68,40 @@ impl Search<'_> {
         failures.filter(|failure| self.is_recorded(failure)).map(|failure| &failure.stored.case)
     }
 
+    /// Removes the faults of the classes that the acceptance of a known case does not cover.
+    fn narrowed(&self, case: &Case) -> Case {
+        let (mut case, accepted) = (case.clone(), accepted_in("", self.stored));
+        if let Some(classes) = accepted.as_ref().and_then(|it| it.needed_classes()) {
+            case.plan.items.retain(|item| TriggerClass::of(item).is_none_or(|class| classes.contains(&class)));
+        }
+        case
+    }
+
+    fn is_known(&self) -> bool {
+        matches!(self.stored.expect, Expect::Known { .. })
+    }
+
+    /// The user has accepted one finding, and not each failure of its property.
+    fn has_accepted_finding(&self, failure: &Failure) -> bool {
+        let suspects = SuspectedFaults::of(&failure.stored.case, &failure.struck, failure.stored.swept_fault);
+        accepted_in("", self.stored).is_some_and(|it| it.may_move_to(&failure.finding, &suspects))
+    }
+
     fn is_recorded(&self, failure: &Failure) -> bool {
         failure.shows(&self.found.signature, &self.found.identity)
     }
 
     /// Returns what replaces the stored case, if this one has the recorded failure in two runs.
-    fn if_failing(&self, case: Case, memo: &Memo) -> Option<StoredCase> {
+    fn if_failing(&self, case: Case, swept_fault: SweptFault, memo: &Memo) -> Option<StoredCase> {
         let Search { runs, stored, found } = *self;
         let outcome = memo.run(|| runs.run_variant(&case, RunOptions::default())).ok()?;
-        let failure = Failure::of(runs.scenario, &StoredCase { case, ..stored.clone() }, &outcome)?;
-        // The user has accepted one finding, and not each failure of its property.
-        if !self.is_recorded(&failure) || shows_another(stored, &failure.finding) {
+        let failure = Failure::of(runs.scenario, &StoredCase { case, swept_fault, ..stored.clone() }, &outcome)?;
+        let is_same = if self.is_known() { self.has_accepted_finding(&failure) } else { self.is_recorded(&failure) };
+        if !is_same || shows_another(stored, &failure.finding) {
             return None;
         }
         let failure = Some(failure.confirmed(runs)).filter(|it| self.is_recorded(it))?;
-        let failure = if matches!(stored.expect, Expect::Known { .. }) { failure.keeping_message() } else { failure };
+        let failure = if self.is_known() { failure.keeping_message() } else { failure };
         Some(StoredCase { expect: stored.expect.clone(), ..with_origin(&failure, &found.by) })
     }
 }

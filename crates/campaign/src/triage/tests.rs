@@ -148,6 +148,8 @@ fn digits_separate_tests_but_not_panics() {
     };
     let names = ["test_1", "test_2"].map(String::from);
     assert!(!are_same(names.clone().map(|name| Claim::TestFailed { test: Some(name), has_hung: false })));
+    let urls = ["Right9pass", "Wrong7pass"].map(|password| format!("test[postgres://app:{password}@db/x]"));
+    assert!(!are_same(urls.map(|name| Claim::TestFailed { test: Some(name), has_hung: false })));
     assert!(are_same(names.map(|message| Claim::Panicked { location: None, message })));
 }
 

@@ -6,11 +6,14 @@ use std::collections::BTreeSet;
 use sim::labels::RECOVERY;
 use sim::{Identity, content_hash};
 
+use crate::secrets::masked;
+
 /// Each `0` stands for a hex digit.
 const UUID: &[u8] = b"00000000-0000-0000-0000-000000000000";
 
 /// Hashes what the explanation of a server's failure claims. Ids, repeated words and the order within a list do not count.
 pub(super) fn hash_of_claim(property: &str, explanation: &str) -> u64 {
+    let explanation = &*with_location(explanation);
     let claim = match explanation.contains('"') {
         // One lost write has as many forms as there are operations around it.
         _ if property == "linearizability" => "",
@@ -27,6 +30,14 @@ pub(super) fn hash_of_claim(property: &str, explanation: &str) -> u64 {
     content_hash(&Vec::from_iter(names.filter(|name| !name.is_empty() && seen.insert(name.clone()))))
 }
 
+/// In the hash that accepted cases hold, an assertion without a location is at line 0 of a file without a name.
+fn with_location(explanation: &str) -> String {
+    let end = explanation.find("\"), with ").map_or(explanation.len(), |at| at + 2);
+    let (assertion, details) = explanation.split_at(end);
+    let lacks_location = assertion.contains(" broke the assertion ") && assertion.ends_with("\")");
+    format!("{assertion}{}{details}", if lacks_location { " at :0" } else { "" })
+}
+
 /// Shortens a hash for a case or a report. JavaScript and `jq` round numbers of more than 53 bits.
 pub(super) fn shortened(hash: u64) -> u64 {
     (hash >> 16).max(1)
@@ -35,9 +46,24 @@ pub(super) fn shortened(hash: u64) -> u64 {
 /// Returns the part of an identity that is the same in all seeds.
 pub(crate) fn stable(identity: &Identity) -> String {
     match identity {
-        Identity::Test { test } => crate::secrets::masked(test),
+        Identity::Test { test } => match masked(test) {
+            shown if shown == *test => shown,
+            // The names of two tests can differ only in a secret.
+            shown => format!("{shown} [{}]", hash_in_letters(test)),
+        },
         _ => normalized(identity.as_str()),
     }
+}
+
+/// Returns an identity as a case stores it. The file masks the name of a test, so it could not become [stable] later.
+pub(crate) fn storable(identity: Identity) -> Identity {
+    if matches!(identity, Identity::Test { .. }) { Identity::Test { test: stable(&identity) } } else { identity }
+}
+
+/// Spells 32 bits of the hash of a name.
+pub(crate) fn hash_in_letters(name: &str) -> String {
+    let hash = content_hash(name) >> 17;
+    String::from_iter((0..8).map(|digit| char::from(b'k' + (hash >> (4 * digit) & 15) as u8)))
 }
 
 /// A group of a UUID can look like a word, as `face` does.
@@ -86,7 +112,7 @@ fn before<'a>(text: &'a str, end: &str) -> &'a str {
 /// letters before the first digit of a word stay, so nodes and clients remain different.
 pub(crate) fn normalized(text: &str) -> String {
     // A stored text has no secrets, and must still equal that of today's run.
-    let text = crate::secrets::masked(text);
+    let text = masked(text);
     let mut sentence = String::new();
     let mut word = String::new();
     let mut characters = text.chars().peekable();

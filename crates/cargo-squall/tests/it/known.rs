@@ -108,6 +108,28 @@ fn stored_case_with_a_document_covers_each_trigger_of_its_bug() {
 }
 
 #[test]
+fn migration_leaves_a_known_case_with_the_error_that_was_accepted() {
+    let with_error = |error: &str| scenario(&format!("echo ERROR: {error}; exit 1"), "");
+    let folder = Folder::with(with_error("lock is stale"));
+    let found = folder.fuzz(1);
+    let file = found.shows(1, "FAILED").after("replay:").rsplit(' ').next().unwrap();
+    let read = || serde_json::from_str::<Value>(&folder.run(&format!("cat {file}")).text).unwrap();
+    let mut case = read();
+    case["expect"] = json!({ "known": case["found"]["signature"], "finding": "why" });
+    folder.write(file, case.to_string());
+
+    folder.write("s.toml", with_error("disk is full"));
+    folder.run("squall corpus migrate s.toml").shows(0, "updated the recorded results");
+    assert_eq!(read()["found"]["causes"], case["found"]["causes"]);
+
+    case["kept_message"] = json!(1);
+    case["found"].as_object_mut().unwrap().remove("causes");
+    folder.write(file, case.to_string());
+    folder.run("squall corpus migrate s.toml").shows(6, "sim::stopped");
+    assert_eq!(read(), case);
+}
+
+#[test]
 fn mistake_in_a_table_gets_one_line() {
     for (right, wrong, line) in [
         ("reason = 'see bug 7'", "", "known.old.reason: this key is missing"),

@@ -2,6 +2,9 @@
 
 use serde_json::{Map, Value, json};
 
+use crate::secrets::MASK;
+use crate::triage::words::hash_in_letters;
+
 const PREFIX: &str = "sim.learned.";
 
 /// Moves the finding of a case from its knobs to its fields.
@@ -34,10 +37,13 @@ pub(super) fn service_error(packed: u64) -> Value {
     json!({ "service": service, "error": error })
 }
 
-/// Returns the name in an identity such as `test_add [urzyutzy]`, if the signature beside it is that of a test.
+/// Returns the name in an identity such as `test_add [urzyutzy]`, if the signature beside it is that of a test. A name that has
+/// lost a secret keeps its hash.
 pub(super) fn test_of(failure: &Map<String, Value>) -> Option<String> {
     failure.get("signature").filter(|it| **it == "sim::test_failed" || **it == "sim::test_hung")?;
-    Some(failure.get("identity")?.as_str()?.rsplit_once(" [")?.0.to_owned())
+    let identity = failure.get("identity")?.as_str()?;
+    let (name, letters) = identity.strip_suffix(']')?.rsplit_once(" [")?;
+    Some(if name.contains(MASK) && letters != hash_in_letters(name) { identity } else { name }.to_owned())
 }
 
 #[cfg(test)]
@@ -81,6 +87,22 @@ mod tests {
     }
 
     #[test]
+    fn acceptance_moves_to_no_case_with_another_class_of_fault() {
+        use TriggerClass::{Delay, Restart};
+        let text = "write 7 was acknowledged to c2 at 0.3s, but 46s after the heal it is missing on each replica that has answered (n1)";
+        let today = finding("redis::replicated", Claim::Text(text.into()), Some(ServiceError::new(None, None)));
+        // A person has marked the second one.
+        for knobs in [&[("symptom", 0), ("message", 177_663_370_902_583)][..], &[("symptom", 0)]] {
+            let accepted = accepted("b6068290/redis/case.json", knobs, None);
+            let may_move = |classes: &[TriggerClass]| {
+                accepted
+                    .may_move_to(&today, &SuspectedFaults { classes: classes.iter().copied().collect(), point: None })
+            };
+            assert_eq!([&[Restart][..], &[Delay], &[Restart, Delay], &[]].map(may_move), [true, false, false, false]);
+        }
+    }
+
+    #[test]
     fn accepted_incident_covers_only_its_key() {
         let knobs =
             [("cause", 127_423_089_737_728), ("symptom", 127_424_692_276_937), ("message", 187_824_874_077_245)];
@@ -106,5 +128,33 @@ mod tests {
             accepted.covers(&finding("sim::test_failed", claim, None), &SuspectedFaults::default())
         };
         assert_eq!(["test_reads_in_time", "test_reads"].map(covers), [true, false]);
+    }
+
+    #[test]
+    fn accepted_test_covers_none_whose_name_differs_only_in_a_secret() {
+        let identity = "test_a.py::test_login[postgres://app:***@db/x] [llkyxzxo]";
+        let found = json!({
+            "signature": "sim::test_failed", "identity": identity, "digest": "", "event": 1, "commit": "", "rustc": "", "date": "",
+        });
+        let accepted = accepted("ff8a4bd4/flaky/case.json", &[], Some(found));
+        let covers = |password: &str| {
+            let test = Some(format!("test_a.py::test_login[postgres://app:{password}@db/x]"));
+            let today = finding("sim::test_failed", Claim::TestFailed { test, has_hung: false }, None);
+            let is_covered = accepted.covers(&today, &SuspectedFaults::default());
+            assert_eq!(is_covered, crate::triage::words::storable(today.identity()) == accepted.identity);
+            is_covered
+        };
+        assert_eq!(["Wrong7pass", "Right9pass"].map(covers), [true, false]);
+    }
+
+    #[test]
+    fn accepted_assertion_without_a_location_covers_only_itself() {
+        let accepted = accepted("b6068290/redis/case.json", &[("symptom", 0), ("message", 138_074_436_541_743)], None);
+        let has_message = |name: &str| {
+            let claim = Claim::Text(format!("n1 broke the assertion Always({name:?})"));
+            let today = finding("s::assert", claim, Some(ServiceError::new(None, None)));
+            crate::triage::symptom_and_message(&today) == accepted.kept_message
+        };
+        assert_eq!(["no job is lost", "other"].map(has_message), [true, false]);
     }
 }
