@@ -60,8 +60,10 @@ impl Context<'_> {
             let directory = path.parent().unwrap_or(&self.place.corpus);
             let (cases, is_of_rust) = unclaimed.entry(directory.to_owned()).or_default();
             *cases += 1;
-            // A scenario file runs executables, so its cases have their fingerprints.
-            *is_of_rust |= stored.is_some_and(|stored| stored.files.versions.is_empty());
+            // The case of a scenario file has its command. If it is too old for that, it has the versions of executables.
+            let may_lack_command =
+                |stored: &StoredCase| !stored.files.versions.is_empty() && corpus::has_older_format(&path);
+            *is_of_rust |= stored.is_some_and(|stored| stored.command.is_none() && !may_lack_command(&stored));
         }
         let mut exit = Exit::Clean;
         for (directory, (cases, is_of_rust)) in unclaimed {
