@@ -1,5 +1,7 @@
 //! Text for a terminal, as values. Only the printer of the commands turns a tone into a colour, so no file or pattern has one.
 
+#![cfg_attr(not(feature = "cli"), expect(dead_code, reason = "only the commands print colours"))]
+
 use std::fmt;
 
 use crate::logs::plain;

@@ -290,7 +290,7 @@ fn warn_of_idle_items(runs: &Runs<'_>, which: &WhichCase, stored: &StoredCase, o
             && !points.iter().any(|point| *point == *name)
         {
             let mut nearest = Vec::from_iter(points.iter());
-            nearest.sort_by_key(|point| strsim::levenshtein(point, &name));
+            nearest.sort_by_key(|point| strsim::levenshtein(point, name));
             for point in nearest.into_iter().take(NEAREST_MAX) {
                 eprintln!("{}", plain(&format!("  a similar point of this run: {point}")));
             }

@@ -89,10 +89,13 @@ impl Gaps {
     /// count only if the campaign `has_passed`, because a failure cuts its run short.
     pub(super) fn warnings(self, of_faults: Option<Warning>, has_passed: bool) -> impl Iterator<Item = Warning> {
         let runs = OF_RUNS.into_iter().zip(self.open.into_iter().zip(self.judged));
-        let usual = runs.filter_map(move |((gap, check, finding), (open, judged))| {
-            (is_usual(gap, open, judged) && (open >= SEEDS_MIN || has_passed))
-                .then(|| Warning::new(check, format!("in {open} of {judged} seeds, {finding}")))
-        });
+        let usual = runs
+            .filter(move |&((gap, ..), (open, judged))| {
+                is_usual(gap, open, judged) && (open >= SEEDS_MIN || has_passed)
+            })
+            .map(|((_, check, finding), (open, judged))| {
+                Warning::new(check, format!("in {open} of {judged} seeds, {finding}"))
+            });
         // A program without files has nothing to lose.
         usual.chain(of_faults.filter(|it| self.uses_disks || it.check == HealthCheck::NoCrash))
     }

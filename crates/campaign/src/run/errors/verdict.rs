@@ -149,7 +149,7 @@ pub fn first_fault(spec: &Spec, case: &Case, outcome: &Outcome) -> Time {
     let by_chance = of_network.chain([FaultKind::DiskDelay, FaultKind::QueueOverflow]).any(|kind| has_struck(&kind))
         || outcome.reached.contains_key(STARVATIONS);
     let strikes = case.plan.items.iter().zip(&outcome.items).filter_map(strike);
-    strikes.chain(by_chance.then(|| outcome.plan_origin)).min().unwrap_or(Time::MAX)
+    strikes.chain(by_chance.then_some(outcome.plan_origin)).min().unwrap_or(Time::MAX)
 }
 
 /// Returns a case without its faults. All else stays, so both runs are the same up to the first fault.
