@@ -111,7 +111,7 @@ fn stored_case_with_a_document_covers_each_trigger_of_its_bug() {
 fn migration_leaves_a_known_case_with_the_error_that_was_accepted() {
     let with_error = |error: &str| scenario(&format!("echo ERROR: {error}; exit 1"), "");
     let folder = Folder::with(with_error("lock is stale"));
-    let found = folder.fuzz(1);
+    let found = folder.run("squall fuzz s.toml --base 1 --seeds 1");
     let file = found.shows(1, "FAILED").after("replay:").rsplit(' ').next().unwrap();
     let read = || serde_json::from_str::<Value>(&folder.run(&format!("cat {file}")).text).unwrap();
     let mut case = read();
