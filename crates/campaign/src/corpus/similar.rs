@@ -28,7 +28,7 @@ pub(super) mod tests {
 
     fn changed(change: impl FnOnce(&mut serde_json::Value)) -> StoredCase {
         let network = json!({
-            "link": "datagram", "latency_min_ns": 1, "latency_max_ns": 2, "loss_ppm": 0, "delay_ppm": 0,
+            "latency_min_ns": 1, "latency_max_ns": 2, "loss_ppm": 0, "delay_ppm": 0,
             "delay_mean_ns": 0, "duplication_ppm": 0, "duplication_gap_ns": 0, "reordering_ppm": 0,
             "reordering_hold_ns": 0,
         });
