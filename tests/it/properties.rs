@@ -134,12 +134,12 @@ prop_compose! {
 
 prop_compose! {
     fn any_stored_case()(
-        case in any_case(),
+        case in any_case().boxed(),
         expect in expect(),
         (found, shrunk) in (option::of(found()), option::of(shrunk())),
         fired in vec(any::<u32>(), 0..4),
         (reached, note) in (vec(label(), 0..3), label()),
-        (settings, mode, learned) in (settings(), mode(), learned()),
+        (settings, mode, learned) in (settings().boxed(), mode().boxed(), learned().boxed()),
         (versions, inputs) in (btree_map(label(), any::<u64>(), 0..3), btree_map(label(), any::<u64>(), 0..3)),
         (accepted_digest, command_hash) in (option::of(label()), any::<Option<u64>>()),
     ) -> StoredCase {
@@ -205,7 +205,7 @@ prop_compose! {
 prop_compose! {
     /// Generates cases with arbitrary content, but with existing nodes and a short safety phase.
     fn runnable_case()(
-        case in any_case(),
+        case in any_case().boxed(),
         network in network(0..=1_000_000_u32),
         plan in plan((1..=4_u16).prop_map(NodeId::node), (0..2_000_000_000_u64).prop_map(Time::from_nanos)),
         knobs in (number(), number(), 0..=1_000_000_u64),
@@ -267,7 +267,7 @@ fn plan(
     heal: impl Strategy<Value = Time>,
 ) -> impl Strategy<Value = Plan> {
     let heal = (heal, option::of(vec(node.clone(), 0..4))).prop_map(|(at_ns, core)| Heal { at_ns, core });
-    (heal, vec(item(node), 0..6)).prop_map(|(heal, mut items)| {
+    (heal, vec(item(node).boxed(), 0..6)).prop_map(|(heal, mut items)| {
         for (index, item) in items.iter_mut().enumerate() {
             item.id = index as u32 + 1;
         }
@@ -345,7 +345,7 @@ fn item(node: impl Strategy<Value = NodeId> + Clone + 'static) -> impl Strategy<
     ];
     let named = prop_oneof![node.clone().prop_map(Target::Node), label().prop_map(Target::Role)];
     let what = prop_oneof![
-        // Without the box, the nested generators overflow the stack of an unoptimised test.
+        // Without boxes, the nested generators overflow the stack of an unoptimised test.
         33 => faults.prop_map(|(target, fault)| (target, Action::Inject(fault))).boxed(),
         1 => (Just(Target::All), reseed),
         2 => (named, others),
