@@ -41,7 +41,9 @@ fn verdict_has_a_command_that_repeats_the_campaign() {
         (ended, report["scenarios"][0]["digest"].as_str().expect("a digest").to_owned())
     };
     let (first, expected) = digest("sim-tests fuzz wal --seeds 5 --without crash");
-    assert!(first.stdout.lines().count() <= 6, "{first:?}");
+    // Some bases get a warning above the verdict.
+    let verdict = first.stdout.lines().skip_while(|line| line.is_empty() || line.starts_with("warning: "));
+    assert!(verdict.count() <= 6, "{first:?}");
     assert_eq!(digest(first.stdout.split("  repeat   ").nth(1).expect("a command").trim()).1, expected);
 }
 

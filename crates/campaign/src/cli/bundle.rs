@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
 use super::args::{BUNDLE, Engine, Jobs};
+use super::error::BundleError;
 use super::{CommandResult, Context, Error, Exit, shell_line, shell_quoted};
 use crate::corpus;
 use crate::environment::{Base, date};
@@ -46,17 +47,6 @@ const MATRIX_MAX: u64 = 256;
 /// The highest index of a job array with the highest `MaxArraySize` of Slurm. `submit` checks that of the cluster.
 const ARRAY_MAX: u64 = 4_000_000;
 
-/// A place to which the jobs must not go.
-#[derive(Debug, thiserror::Error)]
-pub(super) enum BundleError {
-    #[error("{}: Squall has not written this workflow; rename it", WORKFLOW.0)]
-    ForeignWorkflow,
-    #[error("--dir: the workflow always uses {BUNDLE}")]
-    WorkflowElsewhere,
-    #[error("--dir {}: this would replace the stored cases; name another directory", shell_quoted(.0))]
-    HasCorpus(PathBuf),
-}
-
 impl Context<'_> {
     pub(super) fn write_jobs(&self, jobs: &Jobs) -> CommandResult {
         self.ignored(&jobs.definition.ignored, &self.select_for_campaign(&jobs.definition)?)?;
@@ -69,7 +59,7 @@ impl Context<'_> {
             Engine::Github => {
                 let text = fs::read_to_string(self.place.root.join(WORKFLOW.0));
                 if text.is_ok_and(|text| !text.contains(WORKFLOW_MARK)) {
-                    return Err(BundleError::ForeignWorkflow.into());
+                    return Err(BundleError::ForeignWorkflow(WORKFLOW.0).into());
                 }
                 self.write_template(&self.place.root, WORKFLOW, jobs)?;
                 print_line!("wrote {}: commit it, and it runs each night", WORKFLOW.0);
@@ -159,7 +149,7 @@ fn check(Jobs { engine, definition, shards, dir, image, .. }: &Jobs, program: &s
     } else if shards.get() > shards_max {
         Err(Error::about("--shards", at_most(shards_max, shards.get())))
     } else if *engine == Engine::Github && dir != Path::new(BUNDLE) {
-        Err(BundleError::WorkflowElsewhere.into())
+        Err(BundleError::WorkflowElsewhere(BUNDLE).into())
     } else if *engine == Engine::Github && breaks_workflow {
         let expected = Expected::new("a command without `${{` and line breaks for the workflow");
         Err(expected.received_value(format_args!("{command:?}")).into())

@@ -8,7 +8,7 @@ use sim::{
     order_before_boot, wording,
 };
 
-use super::Error;
+use super::error::{ChangeError, Error};
 use super::values::fault_kind;
 use crate::environment::shell_quoted;
 use crate::expected::Expected;
@@ -32,21 +32,6 @@ pub(super) struct Changes {
     /// Inject more faults than the system must survive, like `fuzz --unbounded`
     #[arg(long)]
     pub(super) unbounded: bool,
-}
-
-/// A change that does not fit its case.
-#[derive(Debug, thiserror::Error)]
-pub(super) enum ChangeError {
-    #[error("--without-item {id}: the case has no such item; its items are: {}", if ids.is_empty() { "none".into() } else { ids.join(", ") })]
-    NoItem { id: u32, ids: Vec<String> },
-    #[error("--with: no id is left after that of item {0}")]
-    NoId(u32),
-    #[error("the printed plan lacks these items, so replay its case")]
-    Abridged,
-    #[error("only an item that waits for something can be repeated, and this one has a time")]
-    RepeatedTime,
-    #[error("the run sends no such message")]
-    NoMessage,
 }
 
 /// The meaning of the words of `--with`.

@@ -6,12 +6,10 @@ use std::{fmt, io};
 
 use sim::Time;
 
-use super::bundle::BundleError;
-use super::change::ChangeError;
 use crate::corpus::Unreadable;
-use crate::environment::WrongVariable;
 use crate::environment::file::FileError;
 use crate::environment::outputs::Refusal;
+use crate::environment::{WrongVariable, shell_quoted};
 use crate::expected::Expected;
 use crate::export::ExportError;
 use crate::halt::HaltError;
@@ -74,6 +72,32 @@ pub(super) enum Error {
     Unfit(#[from] Unfit),
     #[error(transparent)]
     Variable(#[from] WrongVariable),
+}
+
+/// A change that does not fit its case.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ChangeError {
+    #[error("--without-item {id}: the case has no such item; its items are: {}", if ids.is_empty() { "none".into() } else { ids.join(", ") })]
+    NoItem { id: u32, ids: Vec<String> },
+    #[error("--with: no id is left after that of item {0}")]
+    NoId(u32),
+    #[error("the printed plan lacks these items, so replay its case")]
+    Abridged,
+    #[error("only an item that waits for something can be repeated, and this one has a time")]
+    RepeatedTime,
+    #[error("the run sends no such message")]
+    NoMessage,
+}
+
+/// A place to which the jobs must not go.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum BundleError {
+    #[error("{0}: Squall has not written this workflow; rename it")]
+    ForeignWorkflow(&'static str),
+    #[error("--dir: the workflow always uses {0}")]
+    WorkflowElsewhere(&'static str),
+    #[error("--dir {}: this would replace the stored cases; name another directory", shell_quoted(.0))]
+    HasCorpus(PathBuf),
 }
 
 impl Error {
