@@ -22,7 +22,7 @@ pub enum Error {
     NoPackage,
     #[error("the tests do not build: see the errors above")]
     TestsDoNotBuild,
-    #[error("{}: the runtime does not build: see the errors above", crate::instrument::OPTION)]
+    #[error("--instrument: the runtime does not build: see the errors above")]
     RuntimeDoesNotBuild,
     #[error("no test here calls `check()`: see the documentation of `squall` for an example")]
     NoTest,
