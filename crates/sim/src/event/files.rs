@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use super::record::installation;
 use super::{DiskEvent, Event, Input, Loss, NameChange, NameFate, Record, TracedEvent};
 use crate::vocabulary::{NodeId, Request};
 
@@ -137,11 +138,6 @@ impl Names {
             self.remove(&loss.name);
         }
     }
-}
-
-/// Describes an [`Event::FileInstalled`].
-pub(super) fn installation(name: &str, len: Option<u64>) -> String {
-    format!("`{name}`: installed{}", len.map_or(String::new(), |len| format!(" with {len} bytes")))
 }
 
 /// Whether a name is the path of a folder. The names of [`Io::open`](crate::Io::open) need not be paths.

@@ -9,8 +9,6 @@ use super::{
     ClockEvent, Death, DiskEvent, Event, Input, Loss, NameChange, PlanEvent, ProcessEvent, Remark, ScriptEvent,
     SessionEvent, SignalEvent, Taken, TracedEvent,
 };
-
-use super::files::installation;
 use crate::vocabulary::{Digest, Epoch, Hex, NodeId, SegmentKind, Span, Status, Time};
 
 /// One line of a trace.
@@ -335,4 +333,9 @@ impl fmt::Display for PlanEvent {
             PlanEvent::Demanded => f.write_str("progress is due"),
         }
     }
+}
+
+/// Describes an [`Event::FileInstalled`].
+pub(super) fn installation(name: &str, len: Option<u64>) -> String {
+    format!("`{name}`: installed{}", len.map_or(String::new(), |len| format!(" with {len} bytes")))
 }
