@@ -2,7 +2,7 @@
 
 use crate::inert::without_commands;
 
-/// Removes colours and the `\r` at the end of a line, and spells out other control characters, as in `\u{1b}`. The result has no [command](without_commands).
+/// Removes colours and the `\r` at the end of a line, and spells out other control characters, as in `\u{1b}`. The result has no command for the runner of a CI job.
 pub fn plain(mut text: &str) -> String {
     let mut plain = String::with_capacity(text.len());
     while let Some((at, control)) = text.char_indices().find(|(_, character)| is_control(*character)) {

@@ -167,7 +167,7 @@ impl Group {
 
     /// Sets the faults that this group must survive. The budget sees only the nodes of this group.
     ///
-    /// By default a majority of them stays up; of one or two nodes, one at a time goes down. With [`AllReturn`](sim::AllReturn), all
+    /// By default a majority of them stays up; of one or two nodes, one at a time goes down. With [`AllReturn`], all
     /// may crash at once. That suits a proxy without state.
     pub fn survival(self, survival: impl Survival<Vocabulary>) -> Group {
         Group { budget: GroupSurvivalBudget::new(survival), ..self }

@@ -42,7 +42,7 @@ pub trait Process: Sized + 'static {
     type Protocol: Protocol;
 
     /// Whether the actions of a call happen one after the other, like the system calls of a program. A fault that strikes at a
-    /// [disk request](crate::When::On) then holds back or drops the later facts too.
+    /// [disk request](crate::Trigger) then holds back or drops the later facts too.
     ///
     /// Otherwise these facts are stated: a state machine changes its memory first, and acts afterwards.
     const IS_SEQUENTIAL: bool = false;
