@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use campaign::{Expect, StoredCase};
+use campaign::Expect;
 use sim::{Case, RunOptions};
 
 #[test]
@@ -11,9 +11,7 @@ fn stored_cases_of_findings_still_show_their_bugs() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
     let mut findings = Vec::new();
     for path in cases(&root.join("sim-seeds/foreign")) {
-        let text = fs::read_to_string(&path).expect("a listed file can be read");
-        let stored: StoredCase =
-            serde_json::from_str(&text).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+        let stored = campaign::read_case(&path).unwrap_or_else(|error| panic!("{error}"));
         let Expect::Known { known, finding } = &stored.expect else { continue };
         assert_eq!(
             violation_of(&stored.case),
