@@ -253,6 +253,15 @@ pub enum Input {
         /// That time.
         lasts_ns: u64,
     },
+    /// Keeps the write lock of the last [`Output::Transaction`] from the program for this time, as another process would.
+    LockDatabase {
+        /// That time.
+        lasts_ns: u64,
+    },
+    /// Fails the next write to a file of that database with `ENOSPC`.
+    FillDatabase,
+    /// Asks for the [`Output::Database`] at this path.
+    ReadDatabase(String),
     /// Starts a further process beside an executable.
     StartJob(Job),
     /// Kills all processes of a job.
@@ -269,6 +278,15 @@ pub enum Input {
     Delay(Box<DelayPlan>),
     /// Asks such a node for its [`Output::Stacks`]. Each Python then gets `SIGABRT`, at which it prints the lines of its own threads.
     ShowThreads,
+}
+
+/// The files of a database of SQLite. A missing one is empty.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct DatabaseFiles {
+    /// The path of the first one.
+    pub path: String,
+    /// The database, its write-ahead log, and its rollback journal. None if they are too large, or cannot be read.
+    pub contents: Option<[serde_bytes::ByteBuf; 3]>,
 }
 
 /// A command from outside, as that of `docker exec`. It has the user, the variables and the working folder with which the node has started.
@@ -393,6 +411,10 @@ pub enum Output {
     Message(Message),
     /// A child process or a background thread begins to work after a rest. This is the name of the work.
     Work(String),
+    /// SQLite is about to take the write lock of the database at this path. The step ends here, so a fault can come first.
+    Transaction(String),
+    /// The files of a database of SQLite, as its program would read them.
+    Database(Box<DatabaseFiles>),
     /// An action on the disk.
     Disk(DiskOutput),
     /// An action on a shared volume.

@@ -3,10 +3,11 @@
 //! Both ends share one decoder, and each gives it the segments that it sends for the first time. So the bytes come in order, and a request before its response.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::net::Ipv4Addr;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use campaign::ForReport;
-use decoders::{ConnectionDecoder, DecodedMessage, Side};
+use decoders::{ConnectionDecoder, DecodedMessage, Session, Side};
 use os::message::{Message as Write, Turn};
 use os::packet::{Connection, Content, Segment};
 use sim::sweep::{FaultPlace, watches_points};
@@ -36,11 +37,14 @@ impl Checks<Vocabulary> for ConnectionTableReset {
     }
 }
 
-/// By the opener, its boot, and the number of the connection.
 #[derive(Default)]
-struct ConnectionTable(Mutex<BTreeMap<(u32, u32, u64), TrackedConnection>>);
+struct ConnectionTable(Mutex<BTreeMap<Connection, TrackedConnection>>);
 
 struct TrackedConnection {
+    server: Ipv4Addr,
+    /// The boot of that server, and the number of its bytes modulo 2³².
+    acceptor: u32,
+    served: u32,
     conversation: ConnectionDecoder,
     sides: [SentSegments; 2],
     /// The last write of the client that has begun a message, and its length.
@@ -66,6 +70,19 @@ pub(super) struct SegmentMessages {
     pub(super) place: FaultPlace,
     pub(super) is_http: bool,
     pub(super) is_in_transaction: bool,
+    /// Only the last segment of a response from a database has one.
+    pub(super) session: Option<Session>,
+}
+
+/// A connection on which a client has logged in to a database, and has no open request.
+pub(super) struct IdleConnection {
+    pub(super) connection: Connection,
+    pub(super) acceptor: u32,
+    /// The numbers of the last segments of the client and of the server.
+    pub(super) last: [u32; 2],
+    /// The number of the server's bytes, modulo 2³².
+    pub(super) served: u32,
+    pub(super) session: Session,
 }
 
 pub(super) struct ConnectionTracker {
@@ -80,13 +97,17 @@ impl ConnectionTracker {
         Some(ConnectionTracker { shared, is_for_report })
     }
 
+    fn all(&self) -> MutexGuard<'_, BTreeMap<Connection, TrackedConnection>> {
+        self.shared.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     /// Takes a write before its segments. Unless a decoder will name its message, returns the bytes that do, with the length of all.
     ///
     /// A server can answer the first segment of a long request, so an answer has the name of the client's whole write.
     pub(super) fn undecoded(&self, write: &Write) -> Option<(Vec<u8>, u32)> {
-        let mut all = self.shared.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.all();
         let own = (write.head.clone(), write.len);
-        let Some(TrackedConnection { conversation, request, .. }) = all.get_mut(&key(&write.connection)) else {
+        let Some(TrackedConnection { conversation, request, .. }) = all.get_mut(&write.connection) else {
             return Some(own);
         };
         match write.turn {
@@ -101,33 +122,68 @@ impl ConnectionTracker {
 
     /// Whether the opener has sent no byte before this write.
     pub(super) fn is_first_request(&self, write: &Write) -> bool {
-        let all = self.shared.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = self.all();
         let is_unused = |it: &TrackedConnection| it.sides[Side::Client as usize].last == 0;
-        write.turn == Turn::Request && all.get(&key(&write.connection)).is_some_and(is_unused)
+        write.turn == Turn::Request && all.get(&write.connection).is_some_and(is_unused)
+    }
+
+    /// Stops following an idle connection to a server whose session fits, and returns it.
+    pub(super) fn take_over(
+        &self,
+        server: Ipv4Addr,
+        port: u16,
+        fits: impl Fn(&Session) -> bool,
+    ) -> Option<IdleConnection> {
+        let mut all = self.all();
+        let idle = all.iter().find_map(|(connection, it)| {
+            let is_open = (it.server, connection.port) == (server, port) && !it.sides.iter().any(|it| it.has_finished);
+            let session = it.conversation.session().filter(|session| is_open && fits(session))?;
+            let (acceptor, served, last) = (it.acceptor, it.served, it.sides.each_ref().map(|side| side.last));
+            Some(IdleConnection { connection: *connection, acceptor, last, served, session })
+        })?;
+        all.remove(&idle.connection);
+        Some(idle)
+    }
+
+    /// Returns a reset for each connection of a client that is unused, or has the status of its last HTTP request.
+    pub(super) fn hang_up(&self, client: Ipv4Addr) -> Vec<(Ipv4Addr, Segment)> {
+        let is_served = |TrackedConnection { conversation, sides, .. }: &TrackedConnection| match conversation.is_http() {
+            true => !conversation.owes_response() || conversation.is_within_response(),
+            false => sides[Side::Client as usize].last == 0,
+        };
+        let reset = |(&connection, it): (&Connection, &TrackedConnection)| {
+            let (acceptor, content) = (it.acceptor, Content::Reset);
+            (it.server, Segment { connection, from_opener: true, number: 0, expects: 0, acceptor, content })
+        };
+        self.all().iter().filter(|(connection, it)| connection.opener == client && is_served(it)).map(reset).collect()
     }
 
     /// Takes a segment right before it is sent.
-    pub(super) fn on_send(&self, segment: &Segment, io: &mut Io<'_, Vocabulary>) -> SegmentMessages {
+    pub(super) fn on_send(&self, peer: Ipv4Addr, segment: &Segment, io: &mut Io<'_, Vocabulary>) -> SegmentMessages {
         let Segment { connection, from_opener, number, content, .. } = segment;
-        let mut all = self.shared.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let (key, side) = (key(connection), if *from_opener { Side::Client } else { Side::Server });
+        let mut all = self.all();
+        let side = if *from_opener { Side::Client } else { Side::Server };
         if let Content::Open { .. } = content {
             let conversation = ConnectionDecoder::new(connection.port);
-            all.entry(key).or_insert(TrackedConnection {
+            all.entry(*connection).or_insert(TrackedConnection {
+                server: peer,
+                acceptor: 0,
+                served: 0,
                 conversation,
                 sides: Default::default(),
                 request: None,
                 start: (0, Time::ZERO),
             });
         }
-        let Some(TrackedConnection { conversation, sides, start, .. }) = all.get_mut(&key) else {
+        let Some(TrackedConnection { conversation, sides, start, acceptor, served, .. }) = all.get_mut(connection) else {
             return SegmentMessages::default();
         };
+        *acceptor = segment.acceptor.max(*acceptor);
         let sent = &mut sides[side as usize];
         sent.has_finished |= *content == Content::Finish;
         let Content::Bytes(bytes) = content else {
             if *content == Content::Reset || sides.iter().all(|sent| sent.has_finished) {
-                all.remove(&key);
+                all.remove(connection);
             }
             return SegmentMessages::default();
         };
@@ -136,6 +192,7 @@ impl ConnectionTracker {
             if side == Side::Client && conversation.is_idle() {
                 *start = (*number, io.run_time());
             }
+            *served = served.wrapping_add(if side == Side::Server { bytes.len() as u32 } else { 0 });
             (sent.last, messages) = (*number, conversation.hear(side, bytes));
             if self.is_for_report && (conversation.is_decoded() || !messages.is_empty()) {
                 sent.texts.truncate(TEXTS_MAX - 1);
@@ -152,13 +209,10 @@ impl ConnectionTracker {
             (Side::Client, (first, _)) => (DependencyFaults::NONE, first),
         };
         let (is_http, is_in_transaction) = (conversation.is_http(), conversation.is_in_transaction());
-        let is_of_head = conversation.is_at_head();
-        SegmentMessages { messages, faults, place: FaultPlace { segment, is_of_head }, is_http, is_in_transaction }
+        let place = FaultPlace { segment, is_of_head: conversation.is_at_head() };
+        let session = (side == Side::Server && !messages.is_empty()).then(|| conversation.session()).flatten();
+        SegmentMessages { messages, faults, place, is_http, is_in_transaction, session }
     }
-}
-
-fn key(connection: &Connection) -> (u32, u32, u64) {
-    (connection.opener.to_bits(), connection.boot, connection.number)
 }
 
 fn caption(port: u16, messages: &[DecodedMessage]) -> Caption {

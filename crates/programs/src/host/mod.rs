@@ -83,7 +83,7 @@ use os::Ended;
 use os::inputs::Access;
 use os::message::{Exit, Input, Output, Panic, Pause};
 use sim::sweep::{Interference, add_work, take_interference};
-use sim::{Io, NodeId, Process, Refusal, Request, Signal, Stop, Time};
+use sim::{Io, NodeId, Process, Refusal, Request, Signal, Stop, Time, TransactionFault};
 
 use self::alarm::Alarm;
 use self::captions::SegmentAnnotator;
@@ -94,7 +94,7 @@ use self::disk::Disk;
 use self::errors::{ErrorWatch, ServerStatus};
 use self::event::ServerEvent;
 use self::exit::{ExitPolicy, ExitVerdict};
-use self::experiment::Participant;
+use self::experiment::{Arrival, Participant};
 use self::hidden_files::HiddenFileWatch;
 use self::listener::{OutputEvent, OutputListener};
 use self::points::InjectionPoints;
@@ -185,8 +185,11 @@ impl Process for Hosted {
         let incoming = wire::incoming(from, self.own, packet.clone(), &self.addresses);
         let (peer, arrival) = match &incoming {
             os::packet::Packet::Segment(peer, segment) => {
-                if let Some(reply) = self.experiment.as_mut().and_then(|it| it.on_receive(segment)) {
-                    return reply.into_iter().for_each(|it| self.transmit(os::packet::Packet::Segment(*peer, it), io));
+                if let Some(experiment) = &mut self.experiment
+                    && let Arrival::Taken(reply) = experiment.on_receive(*peer, segment, self.supervision.is_some(), io)
+                {
+                    reply.into_iter().for_each(|it| self.transmit(os::packet::Packet::Segment(*peer, it), io));
+                    return self.take_part_in_experiment(io);
                 }
                 let is_healed = is_healed(io) || self.experiment.as_ref().is_some_and(|it| it.has_ended_silence(io));
                 (*peer, self.proxy.take(segment, is_healed))
@@ -263,6 +266,10 @@ impl Process for Hosted {
                     }
                     return self.proxy.expect(fault, connection, place);
                 }
+                Interference::FailTransaction { fault: TransactionFault::BusyDatabase, lasts_ns } => {
+                    Input::LockDatabase { lasts_ns }
+                }
+                Interference::FailTransaction { .. } => Input::FillDatabase,
                 Interference::Hold { work, lasts_ns } => {
                     Input::Hold { work, lasts_ns: lasts_ns.min(io.until_heal().as_nanos() as u64) }
                 }
@@ -302,7 +309,7 @@ impl Process for Hosted {
             .chain(supervisor)
             .chain(report)
             .chain(self.restart.filter(|_| supervision.is_some()).map(|it| it.deadline))
-            .chain(self.experiment.iter().filter_map(|it| it.alarm).chain(self.incident).map(|it| it.deadline))
+            .chain(self.experiment.iter().filter_map(Participant::alarm).chain(self.incident).map(|it| it.deadline))
             .chain(self.has_urgent_news().then_some(Time::ZERO))
             .min()
     }
@@ -324,9 +331,10 @@ impl Hosted {
         let news =
             [self.share.as_ref().and_then(VolumeHandle::news), self.presence.as_mut().and_then(|it| it.news(io))];
         let stand_in = self.proxy.news.take().map(|it| Input::StandIn(Box::new(it)));
-        let count = self.experiment.as_ref().is_some_and(|it| it.is_counted(io)).then_some(Input::Count);
+        let of_experiment = self.experiment.as_mut().map(|it| it.news(io)).unwrap_or_default();
         self.transport.is_stopped = self.is_stopped(io);
-        let answer = self.transport.step(news.into_iter().flatten().chain(stand_in).chain(count), input, io);
+        let news = news.into_iter().chain([stand_in]).chain(of_experiment).flatten();
+        let answer = self.transport.step(news, input, io);
         self.on_answer(answer, io);
         self.supervise(io);
     }
@@ -375,13 +383,26 @@ impl Hosted {
         }
     }
 
+    fn take_part_in_experiment(&mut self, io: &mut Io<'_, Vocabulary>) {
+        while let Some((experiment, connections)) = self.experiment.as_mut().zip(self.conversations.as_ref()) {
+            if let Some(input) = experiment.next_input(connections, self.addresses.of(self.own)) {
+                // What a reading asks depends on the earlier ones, so no other run could use the answers.
+                self.transport.leave_recording();
+                return self.run(Some(input), io);
+            }
+            let segments = experiment.act(connections, &self.addresses, io);
+            if segments.is_empty() {
+                return;
+            }
+            segments.into_iter().for_each(|(peer, it)| self.transmit(os::packet::Packet::Segment(peer, it), io));
+        }
+    }
+
     fn supervise(&mut self, io: &mut Io<'_, Vocabulary>) {
         if let Some(alarm) = self.incident {
             self.incident = Some(alarm.unless_due(io).unwrap_or_else(|| errors::fail_as_judged(io)));
         }
-        while let Some((peer, segment)) = self.experiment.as_mut().and_then(|it| it.act(&self.addresses, io)) {
-            self.transmit(os::packet::Packet::Segment(peer, segment), io);
-        }
+        self.take_part_in_experiment(io);
         if io.is_suspended() || self.is_stopped(io) {
             return;
         }

@@ -42,6 +42,8 @@ impl Hosted {
                 }
             }
             Output::Work(work) => self.points.iter().for_each(|points| points.on_work(&work, io)),
+            Output::Transaction(path) => self.points.iter().for_each(|points| points.on_transaction(&path, io)),
+            Output::Database(files) => self.experiment.iter().for_each(|it| it.on_database(&files, io)),
             Output::Absent(feature) => io.meet(Obstacle::Absent(feature)),
             Output::OutsideName(name) => io.meet(Obstacle::OutsideName(name)),
             Output::Exhausted(quota) => io.meet(obstacles::of_limit(quota)),
@@ -190,6 +192,11 @@ impl Hosted {
     }
 
     fn send(&mut self, packet: os::packet::Packet, io: &mut Io<'_, Vocabulary>) {
+        if let (os::packet::Packet::Segment(_, segment), Some(experiment)) = (&packet, &mut self.experiment)
+            && experiment.intercepts(segment)
+        {
+            return;
+        }
         if let (os::packet::Packet::Segment(peer, segment), Some(supervision)) = (&packet, &mut self.supervision) {
             if supervision.supervisor.intercepts(*peer, segment, true, io) {
                 return;
@@ -209,14 +216,13 @@ impl Hosted {
         }
         let mut decoded = SegmentMessages::default();
         if let (os::packet::Packet::Segment(peer, segment), Some(conversations)) = (&packet, &self.conversations) {
-            decoded = conversations.on_send(segment, io);
+            decoded = conversations.on_send(*peer, segment, io);
             if matches!(segment.content, os::packet::Content::Finish | os::packet::Content::Reset) {
                 super::vanished::on_close(segment.connection.fingerprint(), io);
             }
             if let Some(points) = &mut self.points {
                 points.on_segment(*peer, segment, &decoded, io);
             }
-            self.experiment.iter_mut().for_each(|it| it.on_send(segment, decoded.place.segment, io));
         }
         if contacts::is_answer(&packet) {
             io.answers(std::mem::take(&mut self.has_synced));

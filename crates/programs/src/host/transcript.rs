@@ -3,14 +3,19 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use decoders::{DecodedMessage, MessageKind, ResponseStatus, Write};
+use decoders::{DecodedMessage, MessageKind, ResponseStatus, Session, Write};
 use sim::sweep::{Passage, PointKind, Purpose};
 use sim::{NodeId, Time, content_hash};
+
+use super::experiment::Reading;
 
 /// A fault after this many requests is not judged.
 const CALLS_MAX: usize = 100_000;
 
-const RESPONSE_MAX: usize = 16 << 10;
+/// The bytes that are kept of one HTTP request or response, and of all of them.
+const MESSAGE_MAX: usize = 1 << 20;
+const RESPONSE_MAX: usize = 64 << 10;
+const BYTES_MAX: usize = 128 << 20;
 
 /// A constant that receives the transcript of its run.
 #[derive(Default)]
@@ -27,18 +32,36 @@ pub struct Transcript {
     pub last_signs: BTreeMap<NodeId, Time>,
     /// The number of tests of a suite that have a result.
     pub tests: usize,
+    /// The stores to which a service may have written. Each server has the session of such a write.
+    pub stores: BTreeMap<Store, Option<Session>>,
     /// What an experiment has counted.
     pub samples: Vec<Sample>,
-    /// The positions of the requests that it has sent.
-    pub resent: Vec<usize>,
+    /// The positions of the requests that it has sent before it read the data.
+    pub sent: Vec<usize>,
+    /// The time at which it has begun to read them, with the number of requests until then.
+    pub read_at: Option<(Time, usize)>,
+    pub readings: BTreeMap<Store, Reading>,
     /// Whether it has taken all its steps, and no request is missing.
     pub is_complete: bool,
     connections: BTreeMap<u64, OpenConnection>,
     next_ordinal: usize,
+    bytes: usize,
+    /// The time of each node's last write to a file, and the position of its transaction of SQLite that has made none yet.
+    last_writes: BTreeMap<NodeId, Time>,
+    transactions: BTreeMap<NodeId, usize>,
     /// The position of the request with the last message at each point, by the hash of its name.
     last_at_point: BTreeMap<u64, usize>,
     /// The last numbers of sockets and threads of the node that it counts.
     pub(super) counts: (u32, u32),
+}
+
+/// A place with the data of a service.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum Store {
+    /// Only a session of PostgreSQL is confined to one database.
+    Server { node: NodeId, port: u16, database: String },
+    /// A database of SQLite.
+    File { node: NodeId, path: String },
 }
 
 /// A request.
@@ -53,7 +76,11 @@ pub struct Call {
     pub text: String,
     pub protocol: Protocol,
     pub purpose: Purpose,
+    /// The times of its first byte and of its last one.
+    pub began: Time,
     pub time: Time,
+    /// All of an HTTP request, or nothing if it is too large.
+    pub bytes: Vec<u8>,
     /// [`Transcript::tests`] at that time.
     pub tests: usize,
     /// Whether an application has sent it to a service that it depends on.
@@ -71,8 +98,10 @@ pub struct Call {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Protocol {
     Http,
-    /// Redis or PostgreSQL.
+    /// Redis, PostgreSQL or MySQL.
     Database,
+    /// A transaction that writes. Its caller is its callee.
+    Sqlite,
     Undecoded,
 }
 
@@ -85,10 +114,13 @@ pub struct CallEnd {
     /// None if the server has only closed the connection.
     pub status: Option<ResponseStatus>,
     pub text: String,
-    /// The first bytes of an HTTP response from the last segment of its head on, and the number of all.
+    /// The first bytes of an HTTP response.
     pub bytes: Vec<u8>,
-    pub len: usize,
+    /// What the statements look like that it has committed.
     pub writes: Vec<Write>,
+    /// Whether the server has written to a file since the request, and whether it has left a transaction open.
+    pub has_written: bool,
+    pub is_in_transaction: bool,
 }
 
 /// What one node holds at one time.
@@ -107,10 +139,18 @@ struct OpenConnection {
     answered: Option<usize>,
     /// The caller, while it has a transaction open.
     transaction: Option<NodeId>,
-    /// The number of the server's last segment.
-    last_segment: u32,
+    /// What the client and the server have sent.
+    sides: [Unfinished; 2],
     /// A server that closes after its client has not given up by itself.
     has_client_left: bool,
+}
+
+/// The bytes of one side that belong to no request or response yet.
+#[derive(Default)]
+struct Unfinished {
+    bytes: Vec<u8>,
+    began: Option<Time>,
+    last_segment: u32,
 }
 
 /// Where and when a message is sent.
@@ -148,6 +188,17 @@ impl Transcript {
         self.last_at_point.get(&content_hash(point)).copied().filter(|_| !self.is_full())
     }
 
+    /// Returns the time at which the request at a position has ended.
+    pub fn end_of(&self, position: usize) -> Option<Time> {
+        Some(self.calls.get(position)?.end.as_ref()?.time)
+    }
+
+    /// Whether the program of a client has sent a request after this time, or has printed something or exited since.
+    pub fn has_gone_on(&self, client: NodeId, since: Time) -> bool {
+        let mut later = self.calls.iter().rev().take_while(|call| call.time > since);
+        later.any(|call| call.caller == client) || self.last_signs.get(&client).is_some_and(|time| *time >= since)
+    }
+
     pub(super) fn on_message(&mut self, envelope: Envelope, message: &DecodedMessage) {
         let DecodedMessage { role, text, writes } = message;
         let end = |status| CallEnd { status: Some(status), text: text.clone(), ..CallEnd::default() };
@@ -162,21 +213,71 @@ impl Transcript {
                 }
             }
             MessageKind::Fatal => _ = self.end_oldest(envelope, end(ResponseStatus::Error)),
+            // What precedes the head of a response is one such as `100 Continue`.
+            MessageKind::Data if let Some(connection) = self.connections.get_mut(&envelope.connection) => {
+                connection.sides[1].bytes.clear();
+            }
             MessageKind::Data => {}
         }
     }
 
-    /// Takes a segment of a server, after its messages. No decoder follows a body without a length.
+    /// Takes a segment before its messages. No decoder follows a body without a length.
     pub(super) fn on_bytes(&mut self, envelope: Envelope, number: u32, bytes: &[u8], is_in_transaction: bool) {
-        let Some(connection) = self.connections.get_mut(&envelope.connection).filter(|it| number > it.last_segment)
-        else {
+        let Envelope { is_of_client, time, .. } = envelope;
+        if self.is_full() {
             return;
+        }
+        let connection = self.connections.entry(envelope.connection).or_default();
+        let side = &mut connection.sides[usize::from(!is_of_client)];
+        if number <= side.last_segment {
+            return;
+        }
+        side.last_segment = number;
+        side.began.get_or_insert(time);
+        if !is_of_client {
+            connection.transaction = is_in_transaction.then_some(envelope.receiver);
+        }
+        let last = connection.waiting.back().copied().or(connection.answered).map(|it| &mut self.calls[it]);
+        let (kept, len_max) = match last {
+            Some(call) if call.protocol != Protocol::Http => return,
+            _ if is_of_client => (&mut side.bytes, MESSAGE_MAX),
+            Some(Call { end: Some(end), .. }) => (&mut end.bytes, RESPONSE_MAX),
+            _ => (&mut side.bytes, RESPONSE_MAX),
         };
-        (connection.last_segment, connection.transaction) = (number, is_in_transaction.then_some(envelope.receiver));
-        let answered = connection.answered.filter(|_| connection.waiting.is_empty()).map(|it| &mut self.calls[it]);
-        if let Some(end) = answered.filter(|call| call.protocol == Protocol::Http).and_then(|call| call.end.as_mut()) {
-            end.bytes.extend(bytes.iter().take(RESPONSE_MAX - end.bytes.len()));
-            end.len += bytes.len();
+        let more = &bytes[..bytes.len().min(len_max - kept.len())];
+        if self.bytes < BYTES_MAX {
+            kept.extend_from_slice(more);
+            self.bytes += more.len();
+        }
+    }
+
+    /// Takes the session of a server that has just responded.
+    pub(super) fn on_session(&mut self, envelope: Envelope, session: &Session) {
+        let answered = self.connections.get(&envelope.connection).and_then(|it| it.answered);
+        if answered.is_some_and(|it| self.calls[it].is_of_dependency && self.calls[it].may_commit()) {
+            self.stores.insert(Store::of(envelope.sender, envelope.port, session), Some(session.clone()));
+        }
+    }
+
+    /// Takes a transaction of SQLite on a file with this name. It counts as a request, which ends with its first write.
+    pub(super) fn on_transaction(&mut self, store: Store, connection: u64, file: &str, point: &str, time: Time) {
+        let (sender, receiver, position, protocol) = (store.node(), store.node(), self.calls.len(), Protocol::Sqlite);
+        let envelope = Envelope { sender, receiver, connection, port: 0, is_of_client: true, protocol, time };
+        self.on_request(envelope, file, &format!("a transaction on {file}"), Purpose::Write);
+        self.connections.remove(&connection);
+        if let Some(call) = self.calls.get_mut(position) {
+            (call.points[0], call.is_of_dependency) = (Some(point.to_owned()), true);
+            self.transactions.insert(sender, position);
+            self.stores.insert(store, None);
+        }
+    }
+
+    pub(super) fn on_disk_write(&mut self, node: NodeId, time: Time) {
+        self.last_writes.insert(node, time);
+        if let Some(position) = self.transactions.remove(&node) {
+            let (calls, status, text) = (self.calls.len(), Some(ResponseStatus::Done), "written".to_owned());
+            let end = CallEnd { time, calls, status, text, has_written: true, ..CallEnd::default() };
+            self.calls[position].end = Some(end);
         }
     }
 
@@ -247,7 +348,12 @@ impl Transcript {
             self.connections.remove(&connection);
             return;
         }
-        self.connections.entry(connection).or_default().waiting.push_back(self.calls.len());
+        let open = self.connections.entry(connection).or_default();
+        open.waiting.push_back(self.calls.len());
+        let (began, mut bytes) = (open.sides[0].began.take().unwrap_or(time), std::mem::take(&mut open.sides[0].bytes));
+        if protocol != Protocol::Http || bytes.len() == MESSAGE_MAX || self.bytes >= BYTES_MAX {
+            bytes = Vec::new();
+        }
         let (name, text, is_of_dependency, points) = (name.to_owned(), text.to_owned(), false, [None, None]);
         self.calls.push(Call {
             caller,
@@ -258,7 +364,9 @@ impl Transcript {
             text,
             protocol,
             purpose,
+            began,
             time,
+            bytes,
             tests: self.tests,
             is_of_dependency,
             ordinal: None,
@@ -272,16 +380,33 @@ impl Transcript {
         let connection = self.connections.get_mut(&envelope.connection)?;
         let position = connection.waiting.pop_front()?;
         connection.answered = Some(position);
-        self.calls[position].end = Some(CallEnd { time: envelope.time, calls: self.calls.len(), ..end });
+        let (calls, call) = (self.calls.len(), &self.calls[position]);
+        let has_written = self.last_writes.get(&call.callee).is_some_and(|time| *time > call.time);
+        let bytes = Some(std::mem::take(&mut connection.sides[1].bytes)).filter(|_| call.protocol == Protocol::Http);
+        let (time, bytes, is_in_transaction) = (envelope.time, bytes.unwrap_or_default(), connection.transaction.is_some());
+        self.calls[position].end = Some(CallEnd { time, calls, bytes, has_written, is_in_transaction, ..end });
         Some(&mut self.calls[position])
     }
 }
 
-impl CallEnd {
-    /// Returns the beginning of the body of an HTTP response, and the number of its further bytes.
-    pub fn body(&self) -> (&[u8], usize) {
-        let start = self.bytes.windows(4).position(|it| it == b"\r\n\r\n").map_or(0, |at| at + 4);
-        (&self.bytes[start..], self.len - self.bytes.len())
+impl Store {
+    pub(super) fn of(node: NodeId, port: u16, session: &Session) -> Store {
+        let database = if let Session::Postgres { database } = session { database.clone() } else { String::new() };
+        Store::Server { node, port, database }
+    }
+
+    pub fn node(&self) -> NodeId {
+        let (Store::Server { node, .. } | Store::File { node, .. }) = self;
+        *node
+    }
+
+    /// Whether a request may have gone to it.
+    pub fn serves(&self, call: &Call) -> bool {
+        self.node() == call.callee
+            && match self {
+                Store::Server { port, .. } => *port == call.port,
+                Store::File { .. } => call.protocol == Protocol::Sqlite,
+            }
     }
 }
 
@@ -299,6 +424,18 @@ impl Call {
     /// Whether its server has sent a response.
     pub fn is_answered(&self) -> bool {
         self.points[1].is_some()
+    }
+
+    /// Whether it may have changed data for good. A `SELECT` can call a function that writes, but a commit shows in the server's files.
+    pub fn may_commit(&self) -> bool {
+        match (self.protocol, self.purpose, &self.end) {
+            (Protocol::Undecoded, ..) => true,
+            (_, Purpose::Handshake, _) => false,
+            (Protocol::Database, purpose, Some(end)) => {
+                end.has_written || (purpose == Purpose::Write && !end.is_in_transaction)
+            }
+            (_, purpose, _) => purpose == Purpose::Write,
+        }
     }
 
     pub fn writes(&self) -> &[Write] {

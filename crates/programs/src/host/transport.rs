@@ -95,6 +95,10 @@ impl ProcessChannel {
         None
     }
 
+    pub(super) fn leave_recording(&mut self) {
+        self.process.leave_recording();
+    }
+
     /// Whether the node needs a step even without an input.
     pub(super) fn is_due(&self, io: &Io<'_, Vocabulary>) -> bool {
         let pause_begins_or_ends = self.was_suspended != (io.is_suspended() || self.is_stopped);

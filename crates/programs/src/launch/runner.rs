@@ -30,6 +30,8 @@ pub(crate) struct BootRunner {
     ends_warm_up: bool,
     /// Whether the process should leave a snapshot before the next message.
     wants_snapshot: bool,
+    /// Whether another run may send the same further messages.
+    is_recorded: bool,
 }
 
 impl BootRunner {
@@ -37,7 +39,7 @@ impl BootRunner {
         let recordings = Memo::current::<BootRecordings>().filter(|_| is_warming_up || Memo::is_search());
         let position = recordings.map(|recordings| recordings.root());
         let process = position.is_none().then(|| boot(nursery).with_memory_limit(memory_limit));
-        BootRunner { nursery, memory_limit, process, position, age: None, ends_warm_up: false, wants_snapshot: false }
+        BootRunner { nursery, memory_limit, process, position, age: None, ends_warm_up: false, wants_snapshot: false, is_recorded: true }
     }
 
     /// Announces that other runs will part from this one at its next message.
@@ -48,6 +50,11 @@ impl BootRunner {
     /// Announces that later runs will resume near its next message.
     pub(crate) fn request_snapshot(&mut self) {
         self.wants_snapshot = true;
+    }
+
+    /// Announces that no other run will send its next messages.
+    pub(crate) fn leave_recording(&mut self) {
+        self.is_recorded = false;
     }
 
     /// Returns the answer to a message in a buffer.
@@ -65,6 +72,7 @@ impl BootRunner {
             wants_snapshot |= self.age.is_some() && is_long;
         }
         let process = self.process.as_mut().expect("only a recorded path needs no process");
+        self.position.take_if(|_| !self.is_recorded);
         if let Some(position) = self.position.as_ref().filter(|_| wants_snapshot) {
             position.keep(process, self.age.map_or(Duration::ZERO, Stopwatch::elapsed));
         }

@@ -43,6 +43,8 @@ pub enum PointKind {
     Request,
     /// A message from the other side.
     Answer,
+    /// SQLite begins a transaction that writes. It is the request to a database without a connection.
+    Transaction,
     /// A child process or a background thread begins to work.
     Work,
     /// A coverage goal.
@@ -57,7 +59,7 @@ pub enum PointKind {
 pub enum PointClass {
     /// Operations on files.
     Files,
-    /// Requests and answers.
+    /// Requests and answers, and the transactions of SQLite.
     Messages,
     /// The starts of background work.
     Background,
@@ -170,7 +172,7 @@ impl PointKind {
     pub fn class(self) -> PointClass {
         match self {
             PointKind::Sync | PointKind::Wait | PointKind::Change => PointClass::Files,
-            PointKind::Request | PointKind::Answer => PointClass::Messages,
+            PointKind::Request | PointKind::Answer | PointKind::Transaction => PointClass::Messages,
             PointKind::Work => PointClass::Background,
             PointKind::Goal | PointKind::Line => PointClass::Logs,
         }

@@ -10,23 +10,31 @@ use super::waiting::{Patience, holding};
 use crate::disk::FileId;
 use crate::linux::kernel::Kernel;
 use crate::linux::kernel::base::Id;
-use crate::linux::kernel::error::{EBADF, EINVAL, EOVERFLOW, Error};
+use crate::linux::kernel::error::{EAGAIN, EBADF, EINVAL, EOVERFLOW, Error};
 use crate::linux::kernel::files::locks::{Lock, Owner, WHOLE};
 use crate::linux::kernel::machine::Kind;
-use crate::linux::node::with;
+use crate::linux::kernel::scheduler::Turn;
+use crate::linux::node::{go_on, with};
 use crate::shared::Use;
 
 /// Takes a lock, or frees these bytes if `is_exclusive` is none.
 fn set(object: Id, owner: Owner, bytes: Range<u64>, is_exclusive: Option<bool>, waits: bool) -> Result<(), Error> {
+    let Some(file) = with(|kernel| kernel.machine.object(object).inode()) else { return Ok(()) };
+    let Some(is_exclusive) = is_exclusive else {
+        with(|kernel| kernel.machine.files.locks.release(file, owner, &bytes, &mut kernel.machine.base));
+        return Ok(());
+    };
+    let lock = Lock { file, owner, bytes, is_exclusive };
+    // SQLite never waits for a lock: it sleeps, and asks again.
+    if !waits && with(|kernel| kernel.begins_transaction(&lock)) {
+        go_on(true, Turn::Continues);
+    }
     Patience::new(object, waits).retry(|kernel| {
-        let Some(file) = kernel.machine.object(object).inode() else { return Ok(()) };
-        announce(kernel, file, is_exclusive);
-        let (locks, base) = (&mut kernel.machine.files.locks, &mut kernel.machine.base);
-        let Some(is_exclusive) = is_exclusive else {
-            locks.release(file, owner, &bytes, base);
-            return Ok(());
-        };
-        locks.take(Lock { file, owner, bytes: bytes.clone(), is_exclusive }, waits.then_some(object), base)
+        announce(kernel, file, Some(is_exclusive));
+        if !waits && kernel.is_database_busy(&lock) {
+            return Err(EAGAIN);
+        }
+        kernel.machine.files.locks.take(lock.clone(), waits.then_some(object), &mut kernel.machine.base)
     })
 }
 

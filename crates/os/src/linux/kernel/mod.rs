@@ -7,6 +7,7 @@
 //! | here | the passing of time, and the exchange with the engine |
 //! | `vfs` | paths, mounts, and the files of `/proc`, `/sys` and `/dev` |
 //! | `sharing` | the end of the locks, maps, pipes and sockets on shared volumes |
+//! | `sqlite` | the transactions of SQLite, and their faults |
 //! | `suspension` | a kernel whose processes are paused |
 //! | `background` | the start of background work, and its hold |
 //! | `delays` | the delays of a machine under load |
@@ -70,6 +71,7 @@ mod sharing;
 mod signalling;
 pub mod socket;
 mod spins;
+mod sqlite;
 mod suspension;
 pub mod unix;
 pub mod unsupported;
@@ -167,6 +169,7 @@ pub struct Kernel {
     holds: Vec<Hold>,
     has_held: bool,
     forks: Forks,
+    transactions: sqlite::Transactions,
     /// The calls since the last pause.
     calls: u32,
     /// The open ports, as the engine knows them.
@@ -259,6 +262,7 @@ impl Kernel {
             holds: Vec::new(),
             has_held: false,
             forks: Forks::default(),
+            transactions: Default::default(),
             calls: 0,
             ports: Vec::new(),
         };
@@ -643,6 +647,9 @@ impl Kernel {
             Input::Reset { peer, connection } => self.machine.tcp.reset(peer, connection, &mut self.machine.base),
             Input::StandIn(stand_in) => self.machine.tcp.expect(*stand_in),
             Input::Hold { work, lasts_ns } => self.expect_work(work, lasts_ns),
+            Input::LockDatabase { lasts_ns } => self.lock_database(lasts_ns),
+            Input::FillDatabase => self.fill_database(),
+            Input::ReadDatabase(path) => self.read_database(path),
             Input::StartJob(job) => self.start_job(job),
             Input::KillJob(job) => self.kill_job(job),
             Input::EndWarmUp(behaviour) => self.end_warm_up(*behaviour),

@@ -84,7 +84,7 @@ impl InjectionPoints {
         &mut self,
         to: Ipv4Addr,
         segment: &Segment,
-        SegmentMessages { messages, faults, place, is_http, is_in_transaction }: &SegmentMessages,
+        SegmentMessages { messages, faults, place, is_http, is_in_transaction, session }: &SegmentMessages,
         io: &mut Io<'_, Vocabulary>,
     ) {
         let Some(peer) = self.addresses.owner(to) else { return };
@@ -100,6 +100,9 @@ impl InjectionPoints {
         let protocol = if *is_http { Protocol::Http } else { Protocol::Database };
         let (sender, is_of_client, time) = (io.id(), segment.from_opener, io.run_time());
         let envelope = Envelope { sender, receiver: peer, connection, port, is_of_client, protocol, time };
+        if let Content::Bytes(bytes) = &segment.content {
+            self.record(io, |transcript| transcript.on_bytes(envelope, segment.number, bytes, *is_in_transaction));
+        }
         for message in messages {
             self.record(io, |transcript| transcript.on_message(envelope, message));
             let (turn, name, purpose, is_query, is_of_database) = match &message.role {
@@ -132,10 +135,7 @@ impl InjectionPoints {
         }
         self.record(io, |transcript| match &segment.content {
             Content::Reset | Content::Finish => transcript.on_close(envelope, segment.content == Content::Reset),
-            Content::Bytes(bytes) if !is_of_client => {
-                transcript.on_bytes(envelope, segment.number, bytes, *is_in_transaction)
-            }
-            _ => {}
+            _ => session.iter().for_each(|session| transcript.on_session(envelope, session)),
         });
     }
 

@@ -6,11 +6,13 @@
 //! |---|---|
 //! | here | the keys of background work and lines |
 //! | `messages` | the keys of requests and responses |
+//! | `transactions` | the keys of SQLite's transactions |
 //! | `files` | the keys of operations on files |
 //! | `words` | what all messages of one kind have in common |
 
 mod files;
 mod messages;
+mod transactions;
 mod words;
 
 use std::collections::BTreeMap;
@@ -97,6 +99,9 @@ impl InjectionPoints {
     }
 
     pub(super) fn on_disk(&mut self, output: &DiskOutput, io: &mut Io<'_, Vocabulary>) {
+        if let DiskOutput::Write(..) = output {
+            self.record(io, |transcript| transcript.on_disk_write(io.id(), io.run_time()));
+        }
         // No fault strikes the disk of a client.
         if !io.id().is_client() {
             self.files.take(output, &self.own, io);

@@ -34,6 +34,19 @@ pub enum Action {
     FailDependency(DependencyFault),
     /// Sends a node its stop signal, and kills it only after its grace period. For a plain stop, choices decide on that.
     StopGracefully,
+    /// Fails the transaction of SQLite that is about to begin at its point.
+    FailTransaction(TransactionFault),
+}
+
+/// What keeps SQLite from a write.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum TransactionFault {
+    /// Another process holds the write lock, for as long as the item lasts.
+    BusyDatabase,
+    /// The next write to a file of the database fails with `ENOSPC`.
+    FullDisk,
 }
 
 /// A change of a group's members.
@@ -68,13 +81,15 @@ impl From<Fault> for Action {
 
 impl Action {
     /// The actions that need only a target, each with its words in a printed plan.
-    pub(crate) const VERBS: [(Action, &str); 6] = [
+    pub(crate) const VERBS: [(Action, &str); 8] = [
         (Action::ChangeVersion(VersionStep::Upgrade), "upgrade"),
         (Action::ChangeVersion(VersionStep::Rollback), "roll back"),
         (Action::ChangeMember(MemberStep::Add), "add"),
         (Action::ChangeMember(MemberStep::Remove), "remove"),
         (Action::ChangeMember(MemberStep::Replace), "replace"),
         (Action::StopGracefully, "gracefully stop"),
+        (Action::FailTransaction(TransactionFault::BusyDatabase), "lock the database of"),
+        (Action::FailTransaction(TransactionFault::FullDisk), "fill the database of"),
     ];
 
     /// The fault that the cluster suffers. The survival budget, `--without` and reports treat the action as this fault.
@@ -84,6 +99,8 @@ impl Action {
             Action::ChangeVersion(_) | Action::StopGracefully => Some(Fault::Stop),
             Action::Hold(_) => Some(Fault::Pause),
             Action::FailDependency(_) => Some(Fault::SessionReset),
+            Action::FailTransaction(TransactionFault::BusyDatabase) => Some(Fault::DiskStall),
+            Action::FailTransaction(TransactionFault::FullDisk) => Some(Fault::NoSpace),
             Action::Reseed { .. } | Action::Run(_) | Action::ChangeMember(_) => None,
         }
     }

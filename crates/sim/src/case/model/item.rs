@@ -219,6 +219,8 @@ impl Item {
             Action::FailDependency(_) => {
                 return Some(format!("item {id}: expected `before` and a request or a response, and no duration"));
             }
+            Action::FailTransaction(_) if self.precedes_point() => return None,
+            Action::FailTransaction(_) => return Some(format!("item {id}: expected `before` and a transaction")),
             Action::Run(_) | Action::ChangeMember(_) if self.fits_operator() => return None,
             Action::Run(_) | Action::ChangeMember(_) => {
                 return Some(format!("item {id}: expected a time, one process or role, and no duration"));

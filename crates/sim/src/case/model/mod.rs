@@ -13,7 +13,7 @@ mod wording;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-pub use self::action::{Action, MemberStep, VersionStep};
+pub use self::action::{Action, MemberStep, TransactionFault, VersionStep};
 pub use self::dependency::{DependencyFault, DependencyFaults, READ_TIMEOUT_MAX};
 pub(crate) use self::item::Aim;
 pub use self::item::Item;

@@ -12,7 +12,7 @@ pub use self::strike::Strike;
 use self::strike::{AFTER, BEFORE, Blow, Length};
 use super::ids;
 use super::knobs::{BULK_BYTES, OPERATION_MIX, SUITE_MS, VERSIONS_BEHIND};
-use super::model::{Action, Case, Cue, DependencyFault, Item, RequestId, Trigger, When};
+use super::model::{Action, Case, Cue, DependencyFault, Item, RequestId, TransactionFault, Trigger, When};
 use super::operator::Site;
 use super::parts::{Fault, FaultKind, ItemOutcome, Point, Target};
 use super::point::Occurrence;
@@ -379,6 +379,10 @@ impl Base {
             Blow::Reset | Blow::Vanish(_) => vec![Item::new(on(BEFORE), Fault::SessionReset, Target::Subject)],
             Blow::Dependency(fault) => {
                 vec![Item::new(on(BEFORE), Action::FailDependency(fault), Target::Subject)]
+            }
+            Blow::Transaction(fault) => {
+                let lasts_ns = if fault == TransactionFault::BusyDatabase { long_ns } else { MILLISECOND };
+                vec![Item::new(on(BEFORE), Action::FailTransaction(fault), Target::Subject).lasting_ns(lasts_ns)]
             }
             Blow::StepClocks(by_ns) => vec![Item::new(on(BEFORE), Fault::WallJump { by_ns }, Target::All)],
             Blow::Delay => {

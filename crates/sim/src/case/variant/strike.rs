@@ -5,7 +5,7 @@ use crate::case::knobs::{
     SIGTERM_PPM, WITHOUT_CLOCK_STEP, WITHOUT_ERROR_RESPONSE, WITHOUT_LONG_DELAY, WITHOUT_REPETITION,
     WITHOUT_SHORT_DELAY, WITHOUT_SILENT_CONNECTION, WITHOUT_TRUNCATED_RESPONSE,
 };
-use crate::case::model::DependencyFault;
+use crate::case::model::{Action, DependencyFault, TransactionFault};
 use crate::case::parts::{Fault, FaultKind, Point};
 use crate::case::point::{Occurrence, PointKind};
 use crate::case::spec::{Expansion, Spec};
@@ -23,6 +23,7 @@ pub(super) enum Blow {
     /// Holds the messages to the receiver.
     Delay,
     Dependency(DependencyFault),
+    Transaction(TransactionFault),
     /// Resets the connection of a client, and lets the clients vanish on their next connections.
     Vanish(DependencyFault),
     /// Sends the stop signal to the process after its message, or to the receiver before that arrives.
@@ -59,7 +60,7 @@ const RESET: &str = "reset";
 const DELAY: &str = "delay";
 
 /// Each fault of each kind of point, with its name and its weight. As in fresh seeds, crashes weigh most.
-const BLOWS: [(PointKind, Blow, &str, u64); 31] = [
+const BLOWS: [(PointKind, Blow, &str, u64); 34] = [
     (PointKind::Sync, Blow::Own(Fault::Crash, BEFORE), "crash", 12),
     (PointKind::Sync, Blow::Own(Fault::Stop, BEFORE), "kill", 1),
     (PointKind::Sync, Blow::Own(Fault::IoError, BEFORE), "disk error", 4),
@@ -85,6 +86,9 @@ const BLOWS: [(PointKind, Blow, &str, u64); 31] = [
     (PointKind::Answer, Blow::Dependency(DependencyFault::GatewayTimeout), "504", 1),
     (PointKind::Answer, Blow::Dependency(DependencyFault::Truncation), "truncate", 1),
     (PointKind::Answer, Blow::Dependency(DependencyFault::Silence), "drop silently", 1),
+    (PointKind::Transaction, Blow::Own(Fault::Stop, BEFORE), "kill before it", 2),
+    (PointKind::Transaction, Blow::Transaction(TransactionFault::BusyDatabase), "busy database", 1),
+    (PointKind::Transaction, Blow::Transaction(TransactionFault::FullDisk), "full disk", 1),
     (PointKind::Work, Blow::Hold, "hold", 2),
     (PointKind::Work, Blow::HoldAndCrash, "hold and crash", 1),
     (PointKind::Goal, Blow::Own(Fault::Crash, BEFORE), "crash", 1),
@@ -219,13 +223,14 @@ impl Strike {
         }
     }
 
-    /// Returns its rank in the first round, which has the faults that restart nothing. A lost answer hides the most from a sender.
+    /// Returns its rank in the first round, which has the faults of single requests. A lost answer hides the most from a sender.
     pub fn first_round(&self) -> Option<u8> {
         match (self.blow, self.kind) {
             _ if self.is_repeated || self.length != Length::Timeout => None,
             (Blow::Reset, PointKind::Answer) => Some(0),
             (Blow::Reset, _) => Some(1),
             (Blow::Dependency(_), _) if self.switch() == Some(WITHOUT_ERROR_RESPONSE) => Some(2),
+            (_, PointKind::Transaction) => Some(2),
             (Blow::Delay, _) => Some(3),
             _ => None,
         }
@@ -308,6 +313,7 @@ impl Blow {
             Blow::StopGracefully { is_of_peer: false } => [Some(FaultKind::Stop), None],
             Blow::StopGracefully { is_of_peer: true } => [None, Some(FaultKind::Stop)],
             Blow::Reset | Blow::Dependency(_) | Blow::Vanish(_) => [Some(FaultKind::SessionReset); 2],
+            Blow::Transaction(fault) => [Action::FailTransaction(fault).kind(), None],
             Blow::Delay => [Some(FaultKind::Clog), None],
             Blow::StepClocks(_) => [Some(FaultKind::WallJump), None],
             Blow::Hold => [Some(FaultKind::Pause), None],

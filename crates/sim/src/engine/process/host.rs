@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 
 use super::flag::Flag;
 use super::journal::Journal;
-use crate::case::model::{Case, DependencyFault};
+use crate::case::model::{Case, DependencyFault, TransactionFault};
 use crate::case::operator::{Membership, Task};
 use crate::case::parts::ClientLoad;
 use crate::case::point::FaultPlace;
@@ -134,6 +134,13 @@ pub enum Interference {
         connection: u64,
         /// Only the end that will receive the message gets this.
         place: Option<FaultPlace>,
+    },
+    /// Fails the transaction of SQLite that waits at its point.
+    FailTransaction {
+        /// What happens to it.
+        fault: TransactionFault,
+        /// The time from now until a busy database is free again.
+        lasts_ns: u64,
     },
     /// Holds the next child process or thread that begins some work.
     Hold {

@@ -1,4 +1,4 @@
-//! Faults that the kernel of a hosted program carries out: the faults of TCP connections, and the holding of background work.
+//! Faults that the kernel of a hosted program carries out: the faults of TCP connections and of SQLite, and the holding of background work.
 
 use super::points::Message;
 use super::{Due, Input, Shell, Slot, State};
@@ -15,7 +15,7 @@ impl State {
 
     /// Whether an item is such a fault.
     pub(super) fn is_interference(&self, action: &Action) -> bool {
-        matches!(action, Action::Hold(_)) || (action.fault() == Some(Fault::SessionReset) && self.has_connections())
+        matches!(action, Action::Hold(_) | Action::FailTransaction(_)) || (action.fault() == Some(Fault::SessionReset) && self.has_connections())
     }
 
     /// Lets an item reach these processes. That takes an event of its own, because the item may strike between two effects. A reset
@@ -32,6 +32,9 @@ impl dyn Shell {
         let interference = match item.action {
             Action::Hold(ref work) => {
                 Interference::Hold { work: work.clone(), lasts_ns: self.clamp_hold(item.lasts_ns.unwrap_or(u64::MAX)) }
+            }
+            Action::FailTransaction(fault) => {
+                Interference::FailTransaction { fault, lasts_ns: self.clamp_hold(item.lasts_ns.unwrap_or(u64::MAX)) }
             }
             // A sender that vanishes gets the reset below.
             Action::FailDependency(fault)

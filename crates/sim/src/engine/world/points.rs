@@ -10,7 +10,7 @@ use crate::judge::survival::Permission;
 use crate::vocabulary::Time;
 
 /// The faults that a variant can have.
-const KINDS: [FaultKind; 9] = [
+const KINDS: [FaultKind; 10] = [
     FaultKind::Crash,
     FaultKind::Stop,
     FaultKind::Pause,
@@ -19,6 +19,7 @@ const KINDS: [FaultKind; 9] = [
     FaultKind::Clog,
     FaultKind::DiskStall,
     FaultKind::IoError,
+    FaultKind::NoSpace,
     FaultKind::WallJump,
 ];
 

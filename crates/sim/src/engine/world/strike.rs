@@ -234,7 +234,11 @@ impl dyn Shell {
             _ if self.awaits_shutdowns() => return,
             Action::ChangeVersion(step) => Some(step).filter(|_| !self.faults.versions.is_empty()),
             Action::Run(_) | Action::ChangeMember(_) => return self.operate(index, subject),
-            Action::Inject(_) | Action::Hold(_) | Action::FailDependency(_) | Action::StopGracefully => None,
+            Action::Inject(_)
+            | Action::Hold(_)
+            | Action::FailDependency(_)
+            | Action::FailTransaction(_)
+            | Action::StopGracefully => None,
         };
         let Some((fault, kind)) = item.fault().zip(item.kind()) else { return };
         let mut slots = self.targets(index, subject);

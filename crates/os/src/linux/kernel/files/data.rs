@@ -100,6 +100,19 @@ impl Files {
         }
     }
 
+    /// Returns all bytes of the file at a path without links, unless they are too many. A missing file has none.
+    pub fn content(&mut self, path: &str, len_max: u64) -> Option<Vec<u8>> {
+        let Some(file) = self.find_file(path) else { return Some(Vec::new()) };
+        let inode = self.inode(file);
+        let len = Some(inode.len()).filter(|len| *len <= len_max)? as usize;
+        if let Some(real) = inode.real_content() {
+            let mut bytes = vec![0; len];
+            return (real.read_at(0, &mut bytes).ok()? == len).then_some(bytes);
+        }
+        let mut all = Collected { bytes: Vec::with_capacity(len), len };
+        inode.pages.read(0, &mut all).ok().map(|_| all.bytes)
+    }
+
     /// Returns the place of the bytes.
     pub fn write(
         &mut self,
@@ -157,6 +170,10 @@ impl Files {
 
     /// Returns the end of the bytes that a write gets into the page cache. A disk in trouble takes only some, or none.
     fn admit(&mut self, file: FileId, bytes: Range<u64>, base: &mut Base) -> Result<u64, Error> {
+        if self.full_prefix.as_ref().is_some_and(|prefix| self.path(file).starts_with(prefix)) {
+            self.full_prefix = None;
+            return Err(self.fail(file, DiskError::NoSpace, base));
+        }
         let first = match self.trouble.filter(|_| self.is_on_disk(file)) {
             None => None,
             Some(DiskError::Io) => Some(bytes.start),

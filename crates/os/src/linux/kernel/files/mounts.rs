@@ -130,7 +130,7 @@ impl Files {
         }
     }
 
-    fn find_file(&mut self, path: &str) -> Option<FileId> {
+    pub(super) fn find_file(&mut self, path: &str) -> Option<FileId> {
         path.split('/')
             .filter(|name| !name.is_empty())
             .try_fold(ROOT, |folder, name| self.lookup((folder, name)).ok()?)

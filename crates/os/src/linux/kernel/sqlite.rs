@@ -1,0 +1,70 @@
+//! The transactions of SQLite, which show in its locks, and their faults.
+//!
+//! A writer first takes one byte: `RESERVED_BYTE` of the database (`os.h`), or in WAL mode `WAL_WRITE_LOCK` of its `-shm` file (`wal.c`).
+
+use std::ops::Range;
+
+use super::Kernel;
+use super::files::locks::Lock;
+use crate::message::{DatabaseFiles, Output};
+
+const RESERVED: Range<u64> = 0x4000_0001..0x4000_0002;
+const WAL_WRITE: Range<u64> = 120..121;
+
+/// The largest file that the engine gets.
+const FILE_MAX: u64 = 256 << 20;
+
+#[derive(Default)]
+pub(super) struct Transactions {
+    /// The database of the last one.
+    last: String,
+    /// A database whose write lock seems taken, and the monotonic time until which it does.
+    busy: Option<(String, u64)>,
+}
+
+impl Kernel {
+    /// Returns the path of the database, if this is its write lock.
+    fn database_of(&self, lock: &Lock) -> Option<String> {
+        let path = || self.machine.files.path(lock.file);
+        match &lock.bytes {
+            _ if !lock.is_exclusive => None,
+            &RESERVED => Some(path()),
+            &WAL_WRITE => path().strip_suffix("-shm").map(str::to_owned),
+            _ => None,
+        }
+    }
+
+    /// Reports a lock that would begin a transaction, and returns whether it is one. No fault strikes a project's own tests.
+    pub fn begins_transaction(&mut self, lock: &Lock) -> bool {
+        let Some(path) = self.database_of(lock).filter(|_| self.delays.is_none()) else { return false };
+        let is_free = self.machine.files.locks.conflict(lock).is_none() && !self.is_database_busy(lock);
+        if is_free {
+            self.transactions.last.clone_from(&path);
+            self.output(Output::Transaction(path));
+        }
+        is_free
+    }
+
+    pub fn is_database_busy(&self, lock: &Lock) -> bool {
+        let busy = self.transactions.busy.as_ref().filter(|(_, until_ns)| self.machine.base.now() < *until_ns);
+        busy.is_some_and(|(path, _)| self.database_of(lock).as_ref() == Some(path))
+    }
+
+    pub(super) fn lock_database(&mut self, lasts_ns: u64) {
+        let until_ns = self.machine.base.now().saturating_add(lasts_ns);
+        self.transactions.busy = Some((self.transactions.last.clone(), until_ns));
+    }
+
+    pub(super) fn fill_database(&mut self) {
+        self.machine.files.full_prefix = Some(self.transactions.last.clone());
+    }
+
+    pub(super) fn read_database(&mut self, path: String) {
+        let files = ["", "-wal", "-journal"].map(|end| self.machine.files.content(&format!("{path}{end}"), FILE_MAX));
+        let contents = match files {
+            [Some(database), Some(log), Some(journal)] => Some([database, log, journal].map(Into::into)),
+            _ => None,
+        };
+        self.output(Output::Database(Box::new(DatabaseFiles { path, contents })));
+    }
+}
