@@ -1,4 +1,4 @@
-//! Follows the statements of one connection to PostgreSQL, and tells which of their writes are committed.
+//! Follows the statements of one connection to a server of SQL, and tells which of their writes are committed.
 
 use std::collections::VecDeque;
 use std::mem;
@@ -30,11 +30,11 @@ impl Commits {
         self.running.push_back(None);
     }
 
-    /// Takes the tag of a statement, such as `INSERT 0 2`. A portal that stops at its limit of rows has none.
-    pub(super) fn on_result(&mut self, tag: Option<&str>) {
+    /// Takes the success of the next statement. PostgreSQL answers the `COMMIT` of a failed transaction with a rollback.
+    pub(super) fn on_result(&mut self, is_rollback: bool) {
         let statement = self.running.pop_front_if(|it| it.is_some()).flatten();
         let (effect, writes) = statement.unwrap_or((TransactionEffect::None, Vec::new()));
-        match (effect, tag) {
+        match (effect, is_rollback) {
             (TransactionEffect::Savepoint(name), _) if self.savepoints.len() < PENDING_MAX => {
                 self.savepoints.push((name, self.open.len()));
             }
@@ -42,22 +42,13 @@ impl Commits {
                 let savepoint = self.savepoints.iter().rfind(|(other, _)| *other == name);
                 self.open.truncate(savepoint.map_or(0, |(_, writes)| *writes));
             }
-            // A `COMMIT` of a failed transaction has the tag `ROLLBACK`.
-            (_, Some("COMMIT")) => self.end_transaction(true),
-            (_, Some("ROLLBACK")) => self.end_transaction(false),
-            (_, tag) => {
-                let rows = tag.map_or(Some(1), |tag| tag.rsplit(' ').next()?.parse().ok()).filter(|rows| *rows > 0);
-                let room = PENDING_MAX - self.open.len();
-                let done = |write: Write| {
-                    let is_main = tag.is_some_and(|tag| tag.starts_with(&write.verb));
-                    Some(Write { rows: rows.map(|rows| if is_main { rows } else { 1 })?, ..write })
-                };
-                self.open.extend(writes.into_iter().filter_map(done).take(room));
-            }
+            (TransactionEffect::Rollback, _) | (_, true) => self.end_transaction(false),
+            (TransactionEffect::Commit, _) => self.end_transaction(true),
+            _ => self.open.extend(writes.into_iter().take(PENDING_MAX - self.open.len())),
         }
     }
 
-    /// Takes `ReadyForQuery`, and returns what its request has committed.
+    /// Takes the end of a response, and returns what its request has committed.
     pub(super) fn on_ready(&mut self, is_in_transaction: bool, has_error: bool) -> Vec<Write> {
         while let Some(Some(_)) = self.running.pop_front() {}
         self.is_in_transaction = is_in_transaction;
@@ -67,8 +58,9 @@ impl Commits {
         mem::take(&mut self.committed)
     }
 
-    fn end_transaction(&mut self, commits: bool) {
-        self.committed.extend(mem::take(&mut self.open).into_iter().filter(|_| commits));
+    pub(super) fn end_transaction(&mut self, commits: bool) {
+        let room = if commits { PENDING_MAX - self.committed.len() } else { 0 };
+        self.committed.extend(mem::take(&mut self.open).into_iter().take(room));
         self.savepoints.clear();
     }
 }

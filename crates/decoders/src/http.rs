@@ -6,9 +6,7 @@ use sim::{DependencyFault, DependencyFaults};
 use super::framer::ExpectedFrame;
 use super::stand_in::head_len;
 use super::text::{TEXT_MAX, masked, shown};
-use super::{
-    DecodedMessage, DecodedSegment, Effect, MessageKind, PendingRequests, ProtocolDecoder, Purpose, Side, Write,
-};
+use super::{DecodedMessage, DecodedSegment, MessageKind, PendingRequests, ProtocolDecoder, Purpose, Side};
 
 const METHODS: [&str; 7] = ["GET", "POST", "PUT", "DELETE", "PATCH", "HEAD", "OPTIONS"];
 
@@ -29,11 +27,6 @@ struct HttpDecoder {
 struct Request {
     name: String,
     purpose: Purpose,
-    text: String,
-    /// The hash of its target, and of the beginning of its body.
-    content: u64,
-    /// Whether it names an idempotency key, which lets the server recognise a repetition.
-    has_key: bool,
 }
 
 enum ParseState {
@@ -87,7 +80,7 @@ impl ProtocolDecoder for HttpDecoder {
             }
             ParseState::Body(len) => {
                 self.end_request(side, messages);
-                messages.extend((len > 0).then(|| self.data(side, part)));
+                messages.extend((len > 0).then(|| DecodedMessage::data(shown(part, TEXT_MAX))));
                 ParseState::default()
             }
             ParseState::ChunkSize => match httparse::parse_chunk_size(&[part, b"\r\n"].concat()).ok()? {
@@ -96,7 +89,7 @@ impl ProtocolDecoder for HttpDecoder {
                 Status::Partial => return None,
             },
             ParseState::Chunk(_) => {
-                messages.push(self.data(side, part));
+                messages.push(DecodedMessage::data(shown(part, TEXT_MAX)));
                 ParseState::ChunkEnd
             }
             ParseState::ChunkEnd => part.is_empty().then_some(ParseState::ChunkSize)?,
@@ -157,10 +150,9 @@ impl HttpDecoder {
         let path = target.split('?').next().unwrap_or(target);
         let name = format!("{} {}", masked(method.as_bytes()), masked(path.as_bytes()));
         let purpose = if READS.contains(&method) { Purpose::Other } else { Purpose::Write };
-        let (text, content) = (shown(format!("{method} {target}").as_bytes(), TEXT_MAX), sim::content_hash(target));
-        let has_key = names_key(head);
+        let text = shown(format!("{method} {target}").as_bytes(), TEXT_MAX);
         self.is_at_head = method == "HEAD";
-        let pending = Request { name: name.clone(), purpose, text: text.clone(), content, has_key };
+        let pending = Request { name: name.clone(), purpose };
         self.pending.push(pending).filter(|()| method != "CONNECT")?;
         self.unfinished = Some((name, purpose, text));
         Some(body_of(request.headers)?.unwrap_or(ParseState::Body(0)))
@@ -180,11 +172,13 @@ impl HttpDecoder {
             return Some(ParseState::default());
         }
         let request = self.pending.0.pop_front()?;
-        let writes = Vec::from_iter(request.to_write(status));
         self.is_at_head = request.name.starts_with("HEAD ");
-        let message =
-            DecodedMessage::response(request.name, request.purpose, super::ResponseStatus::Http(status), text);
-        messages.push(DecodedMessage { writes, ..message });
+        messages.push(DecodedMessage::response(
+            request.name,
+            request.purpose,
+            super::ResponseStatus::Http(status),
+            text,
+        ));
         match status {
             101 => None,
             _ if self.is_at_head || [204, 304].contains(&status) => Some(ParseState::default()),
@@ -197,35 +191,6 @@ impl HttpDecoder {
         if let Some((name, purpose, text)) = self.unfinished.take_if(|_| side == Side::Client) {
             messages.push(DecodedMessage::request(&name, purpose, false, text));
         }
-    }
-
-    /// Takes the beginning of a body or a chunk.
-    fn data(&mut self, side: Side, bytes: &[u8]) -> DecodedMessage {
-        if let Some(request) = self.pending.0.back_mut().filter(|_| side == Side::Client) {
-            request.content = sim::content_hash(&(request.content, bytes));
-            request.has_key |= names_key(bytes);
-        }
-        DecodedMessage::data(shown(bytes, TEXT_MAX))
-    }
-}
-
-fn names_key(bytes: &[u8]) -> bool {
-    bytes.windows(b"idempoten".len()).any(|it| it.eq_ignore_ascii_case(b"idempoten"))
-}
-
-impl Request {
-    /// Only the status 201 shows that a `POST` has added something. A search is a `POST` too.
-    fn to_write(&self, status: u16) -> Option<Write> {
-        let (verb, path) = self.name.split_once(' ').filter(|_| self.purpose == Purpose::Write)?;
-        let effect = match (verb, status) {
-            _ if !(200..300).contains(&status) => return None,
-            ("POST", 201) if !self.has_key => Effect::Adds,
-            ("POST", 201) | ("PUT" | "PATCH", _) => Effect::Sets,
-            ("DELETE", _) => Effect::Clears,
-            _ => Effect::Unknown,
-        };
-        let (verb, object) = (verb.to_owned(), path.to_owned());
-        Some(Write { verb, object, text: self.text.clone(), content: self.content, effect, rows: 1 })
     }
 }
 

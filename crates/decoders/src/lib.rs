@@ -10,21 +10,29 @@
 //! |---|---|
 //! | here | the conversation on one connection |
 //! | `framer` | cuts a stream into the parts that a protocol asks for |
-//! | `http`, `resp`, `postgres` | one protocol each |
-//! | `write`, `resp_writes`, `commits` | what a request has changed, in general, in Redis and in PostgreSQL |
+//! | `http`, `resp`, `postgres`, `mysql` | one protocol each |
+//! | `mysql_wire`, `mysql_response` | the packets of MySQL, and their order in a response |
+//! | `http_parts` | the headers and the body of a recorded message |
+//! | `write`, `commits` | the name of a write, and the response of SQL that commits it |
+//! | `session` | what a reader of a store must know about a connection |
 //! | `stand_in` | the bytes by which a dependency fails a request |
-//! | `sql` | the name of a statement |
+//! | `sql`, `batch` | the name of a statement, and that of a request with several |
 //! | `text` | bytes for a reader, and names without their data |
 //! | `tests` | whole conversations, split in each way |
 
 #![expect(missing_docs, reason = "only other crates of Squall use these names")]
 
+mod batch;
 mod commits;
 mod framer;
 mod http;
+mod http_parts;
+mod mysql;
+mod mysql_response;
+pub mod mysql_wire;
 mod postgres;
 mod resp;
-mod resp_writes;
+mod session;
 mod sql;
 mod stand_in;
 #[cfg(test)]
@@ -38,15 +46,22 @@ use sim::DependencyFaults;
 use sim::sweep::Purpose;
 
 use self::framer::{ExpectedFrame, Framer};
+pub use self::http_parts::{body, header};
+pub use self::session::Session;
 pub use self::stand_in::InjectedBytes;
-pub use self::text::wording;
-pub use self::write::{Effect, Write};
+pub use self::text::{masked, wording};
+pub use self::write::Write;
 
-/// Returns its decoder if the first bytes of a client on this port are those of a protocol. More bytes must not change a yes.
+/// Returns its decoder if the first bytes on this port are those of a protocol. More bytes must not change a yes.
 type ProtocolDetector = fn(&[u8], u16) -> Option<Box<dyn ProtocolDecoder>>;
 
-/// One that needs fewer bytes comes first. Otherwise the split of the first bytes could select the protocol.
-const PROTOCOLS: [ProtocolDetector; 3] = [resp::recognise, http::recognise, postgres::recognise];
+/// Each with the side that speaks first. One that needs fewer bytes comes first. Otherwise the split of the first bytes could select the protocol.
+const PROTOCOLS: [(Side, ProtocolDetector); 4] = [
+    (Side::Client, resp::recognise),
+    (Side::Client, http::recognise),
+    (Side::Client, postgres::recognise),
+    (Side::Server, mysql::recognise),
+];
 
 /// Each protocol shows within this many bytes.
 const START_MAX: usize = 16;
@@ -108,6 +123,15 @@ trait ProtocolDecoder: Send + Sync {
     /// Returns what the real server or a usual proxy could do in place of delivering the segment that it has just taken.
     fn faults(&self, heard: &DecodedSegment<'_>) -> DependencyFaults;
 
+    /// Whether it can follow a write that begins with these bytes.
+    fn will_decode(&self, _side: Side, _head: &[u8]) -> bool {
+        true
+    }
+
+    fn session(&self) -> Option<Session> {
+        None
+    }
+
     /// Whether a response has been counted, and its body has not ended.
     fn is_within_response(&self) -> bool {
         false
@@ -149,8 +173,9 @@ pub struct ConnectionDecoder {
 }
 
 enum DecoderState {
-    /// The first bytes of the client.
-    Starting(Vec<u8>),
+    Unused,
+    /// The side that has spoken first, and its bytes.
+    Starting(Side, Vec<u8>),
     Decoding(Box<dyn ProtocolDecoder>, [Framer; 2]),
     /// An unknown protocol, TLS, an upgrade, or a message beyond the limits.
     Opaque,
@@ -158,17 +183,24 @@ enum DecoderState {
 
 impl ConnectionDecoder {
     pub fn new(port: u16) -> ConnectionDecoder {
-        ConnectionDecoder { port, state: DecoderState::Starting(Vec::new()), faults: DependencyFaults::NONE }
+        ConnectionDecoder { port, state: DecoderState::Unused, faults: DependencyFaults::NONE }
     }
 
     /// Takes the next bytes of one side, and returns the messages that they complete.
     pub fn hear(&mut self, side: Side, bytes: &[u8]) -> Vec<DecodedMessage> {
         let (was_idle, mut rest, mut start) = (self.is_idle(), bytes, Vec::new());
+        if matches!(self.state, DecoderState::Unused) && !bytes.is_empty() {
+            self.state = DecoderState::Starting(side, Vec::new());
+        }
         match &mut self.state {
-            DecoderState::Starting(_) if side == Side::Server => self.state = DecoderState::Opaque,
-            DecoderState::Starting(first) => {
+            DecoderState::Starting(speaker, _) if side != *speaker => self.state = DecoderState::Opaque,
+            DecoderState::Starting(_, first) => {
                 first.extend_from_slice(rest.split_off(..rest.len().min(START_MAX - first.len())).unwrap_or_default());
-                match PROTOCOLS.iter().find_map(|recognise| recognise(first, self.port)) {
+                match PROTOCOLS
+                    .iter()
+                    .filter(|(speaker, _)| *speaker == side)
+                    .find_map(|(_, recognise)| recognise(first, self.port))
+                {
                     Some(protocol) => {
                         start = std::mem::take(first);
                         self.state = DecoderState::Decoding(protocol, Default::default());
@@ -177,7 +209,7 @@ impl ConnectionDecoder {
                     None => {}
                 }
             }
-            DecoderState::Decoding(..) | DecoderState::Opaque => {}
+            DecoderState::Unused | DecoderState::Decoding(..) | DecoderState::Opaque => {}
         }
         self.faults = DependencyFaults::NONE;
         let DecoderState::Decoding(protocol, framers) = &mut self.state else { return Vec::new() };
@@ -196,9 +228,9 @@ impl ConnectionDecoder {
 
     pub fn is_idle(&self) -> bool {
         match &self.state {
-            DecoderState::Starting(first) => first.is_empty(),
+            DecoderState::Unused => true,
             DecoderState::Decoding(protocol, framers) => protocol.is_idle() && framers.iter().all(Framer::is_empty),
-            DecoderState::Opaque => false,
+            DecoderState::Starting(..) | DecoderState::Opaque => false,
         }
     }
 
@@ -206,12 +238,25 @@ impl ConnectionDecoder {
         matches!(self.state, DecoderState::Decoding(..))
     }
 
-    /// Whether it will decode a write that begins with these bytes. Only the first write of a client is in doubt.
+    /// Whether it will decode a write that begins with these bytes. Only the first write of each side is in doubt.
     pub fn will_decode(&self, side: Side, head: &[u8]) -> bool {
-        let DecoderState::Starting(_) = self.state else { return self.is_decoded() };
-        let mut trial = ConnectionDecoder::new(self.port);
-        trial.hear(side, head);
-        trial.is_decoded()
+        match &self.state {
+            DecoderState::Starting(speaker, _) if side != *speaker => false,
+            DecoderState::Unused | DecoderState::Starting(..) => {
+                let mut trial = ConnectionDecoder::new(self.port);
+                trial.hear(side, head);
+                trial.is_decoded()
+            }
+            DecoderState::Decoding(protocol, _) => protocol.will_decode(side, head),
+            DecoderState::Opaque => false,
+        }
+    }
+
+    /// Returns how to read the data of its server. A connection of SQL must be ready for the reader's own queries.
+    pub fn session(&self) -> Option<Session> {
+        let DecoderState::Decoding(protocol, framers) = &self.state else { return None };
+        let is_between_messages = framers.iter().all(Framer::is_empty);
+        protocol.session().filter(|session| is_between_messages || matches!(session, Session::Redis { .. }))
     }
 
     pub fn is_within_response(&self) -> bool {
@@ -242,6 +287,11 @@ impl DecodedMessage {
 
     fn request(name: &str, purpose: Purpose, is_query: bool, text: String) -> DecodedMessage {
         DecodedMessage::new(MessageKind::Request { name: name.to_owned(), purpose, is_query }, text)
+    }
+
+    fn of_sql(name: &str, purpose: Purpose, text: String) -> DecodedMessage {
+        let is_query = ["SELECT", "INSERT", "UPDATE", "DELETE", "WITH"].iter().any(|verb| name.contains(verb));
+        DecodedMessage::request(name, purpose, is_query || name.starts_with("REPLACE "), text)
     }
 
     fn response(name: String, purpose: Purpose, status: ResponseStatus, text: String) -> DecodedMessage {

@@ -5,12 +5,13 @@ use std::mem;
 
 use sim::{DependencyFault, DependencyFaults};
 
+use super::batch::{Batch, NAMED_MAX, Written, may_hold_lock};
 use super::commits::Commits;
-use super::framer::{ExpectedFrame, KEPT_MAX};
-use super::sql::{Statement, TransactionEffect};
+use super::framer::ExpectedFrame;
+use super::sql::{Dialect, Statement};
 use super::text::{TEXT_MAX, shown};
 use super::{
-    DecodedMessage, DecodedSegment, Effect, MessageKind, PendingRequests, ProtocolDecoder, Purpose, ResponseStatus,
+    DecodedMessage, DecodedSegment, MessageKind, PendingRequests, ProtocolDecoder, Purpose, ResponseStatus, Session,
     Side,
 };
 
@@ -22,9 +23,6 @@ const LOGIN: &str = "login";
 /// The prepared statements and the portals of a connection.
 const NAMES_MAX: usize = 1_024;
 
-/// The statements that name a request, and the writes that name a commit.
-const STATEMENTS_MAX: usize = 3;
-
 #[derive(Default)]
 struct PostgresDecoder {
     /// The type and the length of the message whose body comes next. The first messages of a client have the type 0.
@@ -35,15 +33,12 @@ struct PostgresDecoder {
     pending: PendingRequests<(String, Purpose)>,
     /// By the kind of a name, which is `S` or `P`, and the name.
     named: BTreeMap<(u8, Vec<u8>), Statement>,
-    /// The names and the texts of the first different statements that have run since the last request.
-    batch: Vec<(String, String)>,
-    /// The foremost purpose of all these statements.
-    purpose: Option<Purpose>,
+    /// The statements that have run since the last request.
+    batch: Batch,
     /// The last statement that was only prepared in this time.
     prepared: Option<Statement>,
-    /// What the open transaction has written.
-    writes: Option<Vec<String>>,
-    /// Whether it had written anything before the last batch.
+    written: Written,
+    /// Whether the transaction had written anything before the last batch.
     had_written: bool,
     /// The server ignores a `Sync` during `COPY`, so the one after it belongs to the same request.
     has_copied: bool,
@@ -53,6 +48,10 @@ struct PostgresDecoder {
     /// Whether the server has said that it is a primary of PostgreSQL 14 or later. Other servers of this protocol may lack `DO`.
     is_primary: bool,
     commits: Commits,
+    /// The database of a session that takes queries. One for replication has none, and neither has one that has ended.
+    database: Option<String>,
+    /// Whether the server waits for the `Sync` after a message of the extended protocol.
+    lacks_sync: bool,
 }
 
 pub(super) fn recognise(start: &[u8], _port: u16) -> Option<Box<dyn ProtocolDecoder>> {
@@ -99,6 +98,13 @@ impl ProtocolDecoder for PostgresDecoder {
         self.commits.is_in_transaction
     }
 
+    fn session(&self) -> Option<Session> {
+        self.database
+            .clone()
+            .filter(|_| self.is_idle() && !self.lacks_sync)
+            .map(|database| Session::Postgres { database })
+    }
+
     fn faults(&self, DecodedSegment { side, bytes, messages, is_whole }: &DecodedSegment<'_>) -> DependencyFaults {
         let [DecodedMessage { role: MessageKind::Request { name, .. }, .. }] = messages else {
             return DependencyFaults::NONE;
@@ -106,9 +112,7 @@ impl ProtocolDecoder for PostgresDecoder {
         let is_whole = *is_whole && *side == Side::Client && self.headers == [None; 2] && name != LOGIN;
         // The first statement fails, and the server skips the rest until `Sync`. It can wait for a lock from `Parse` on.
         let is_one_batch = self.pending.0.len() == 1 && self.batch.is_empty() && b"QPB".contains(&bytes[0]);
-        // A victim holds a lock that its rival wants. A first `INSERT` holds none, while the others can lock several rows.
-        let may_hold_lock = ["UPDATE ", "DELETE ", "MERGE "].iter().any(|verb| name.starts_with(verb))
-            || (name.starts_with("INSERT ") && self.had_written);
+        let may_hold_lock = may_hold_lock(name, self.had_written);
         DependencyFaults::NONE
             .with_if(DependencyFault::Shutdown, is_whole)
             .with_if(DependencyFault::Deadlock, is_whole && is_one_batch && may_hold_lock && self.is_primary)
@@ -119,30 +123,29 @@ impl PostgresDecoder {
     fn of_client(&mut self, kind: u8, body: &[u8], messages: &mut Vec<DecodedMessage>) -> Option<()> {
         let mut strings = body.split(|byte| *byte == 0);
         let (first, second) = (strings.next()?, strings.next().unwrap_or_default());
+        self.lacks_sync |= b"PBDECH".contains(&kind);
         match kind {
             0 if ENCRYPTIONS.contains(body.first_chunk()?) => {
                 self.negotiates = true;
                 messages.push(DecodedMessage::data("asks for encryption".to_owned()));
             }
             0 => {
-                self.is_started = true;
+                (self.is_started, self.database) = (true, database_of(body));
                 messages.push(DecodedMessage::request(LOGIN, Purpose::Handshake, false, LOGIN.to_owned()));
                 self.commits.on_end_of_request();
                 self.pending.push((LOGIN.to_owned(), Purpose::Handshake))?;
             }
             b'Q' => {
-                statements(first, body).iter().for_each(|statement| self.run(statement));
+                Statement::all(first, Dialect::Postgres).iter().for_each(|statement| self.run(statement));
                 self.request(messages)?;
             }
             b'P' => {
-                let statement = statements(second, body).into_iter().next().unwrap_or_default();
+                let statement = Statement::all(second, Dialect::Postgres).into_iter().next().unwrap_or_default();
                 self.prepared = Some(statement.clone());
                 self.name(b'S', first, statement);
             }
             b'B' => {
-                let mut statement = self.named.get(&(b'S', second.to_vec())).cloned().unwrap_or_default();
-                let values = body.get(first.len() + second.len() + 2..);
-                statement.writes.iter_mut().for_each(|it| it.content = sim::content_hash(&(it.content, values)));
+                let statement = self.named.get(&(b'S', second.to_vec())).cloned().unwrap_or_default();
                 self.name(b'P', first, statement);
             }
             b'E' => {
@@ -157,7 +160,10 @@ impl PostgresDecoder {
             b'S' | b'F' => self.request(messages)?,
             // The response has no marked end, and the statements still belong to the next `Sync`.
             b'H' => messages.push(self.describe("flush")),
-            b'X' => messages.push(DecodedMessage::data("logout".to_owned())),
+            b'X' => {
+                self.database = None;
+                messages.push(DecodedMessage::data("logout".to_owned()));
+            }
             _ => {}
         }
         Some(())
@@ -171,50 +177,19 @@ impl PostgresDecoder {
         }
     }
 
-    /// The commit of a read and that of a write are different requests.
-    fn run(&mut self, statement @ Statement { name, text, effect, .. }: &Statement) {
+    fn run(&mut self, statement: &Statement) {
         self.commits.on_statement(statement);
         if self.batch.is_empty() {
-            self.had_written = self.writes.as_ref().is_some_and(|writes| !writes.is_empty());
+            self.had_written = self.written.is_any();
         }
-        let mut name = name.clone();
-        let purpose = match effect {
-            TransactionEffect::Write(_) => Purpose::Write,
-            TransactionEffect::Commit if self.writes.as_ref().is_some_and(|writes| !writes.is_empty()) => {
-                Purpose::Write
-            }
-            TransactionEffect::Setting => Purpose::Handshake,
-            TransactionEffect::None
-            | TransactionEffect::Begin
-            | TransactionEffect::Commit
-            | TransactionEffect::Rollback
-            | TransactionEffect::Savepoint(_)
-            | TransactionEffect::RollbackTo(_) => Purpose::Other,
-        };
-        self.purpose = Some(self.purpose.map_or(purpose, |other| other.min(purpose)));
-        match (effect, &mut self.writes) {
-            (TransactionEffect::Begin, writes) => *writes = Some(Vec::new()),
-            (TransactionEffect::Write(write), Some(writes))
-                if writes.len() < STATEMENTS_MAX && !writes.contains(write) =>
-            {
-                writes.push(write.clone());
-            }
-            (TransactionEffect::Commit | TransactionEffect::Rollback, writes) => {
-                let writes = writes.take().filter(|writes| !writes.is_empty());
-                name.extend(writes.map(|writes| format!(" after {}", writes.join(", "))));
-            }
-            _ => {}
-        }
-        if self.batch.len() < STATEMENTS_MAX && self.batch.iter().all(|(other, _)| *other != name) {
-            self.batch.push((name, text.clone()));
-        }
+        self.batch.add(statement, &mut self.written);
     }
 
     fn request(&mut self, messages: &mut Vec<DecodedMessage>) -> Option<()> {
         let message = self.describe("sync");
         let MessageKind::Request { name, purpose, .. } = &message.role else { unreachable!("it is a request") };
         let request = (name.clone(), *purpose);
-        (self.batch, self.purpose, self.has_copied) = (Vec::new(), None, false);
+        (self.batch, self.has_copied, self.lacks_sync) = (Batch::default(), false, false);
         messages.push(message);
         self.commits.on_end_of_request();
         self.pending.push(request)
@@ -222,16 +197,14 @@ impl PostgresDecoder {
 
     /// Returns the request with the statements so far, or else one with this name.
     fn describe(&mut self, empty: &str) -> DecodedMessage {
-        let (names, texts): (Vec<String>, Vec<String>) = self.batch.iter().cloned().unzip();
-        // A statement is prepared once for each connection.
-        let purpose = self.purpose.unwrap_or(if self.prepared.is_some() { Purpose::Handshake } else { Purpose::Other });
-        let (name, text) = match self.prepared.take() {
-            _ if !names.is_empty() => (names.join("; "), texts.join("; ")),
-            Some(Statement { name, text, .. }) => (format!("prepare {name}"), format!("prepare {text}")),
-            None => (empty.to_owned(), empty.to_owned()),
-        };
-        let is_query = ["SELECT", "INSERT", "UPDATE", "DELETE", "WITH"].iter().any(|verb| name.contains(verb));
-        DecodedMessage::request(&name, purpose, is_query, text)
+        let prepared = self.prepared.take();
+        self.batch.to_request().unwrap_or_else(|| match prepared {
+            // A statement is prepared once for each connection.
+            Some(Statement { name, text, .. }) => {
+                DecodedMessage::of_sql(&format!("prepare {name}"), Purpose::Handshake, format!("prepare {text}"))
+            }
+            None => DecodedMessage::of_sql(empty, Purpose::Other, empty.to_owned()),
+        })
     }
 
     fn of_server(&mut self, kind: u8, body: &[u8], messages: &mut Vec<DecodedMessage>) -> Option<()> {
@@ -240,12 +213,12 @@ impl PostgresDecoder {
         let result = match kind {
             b'C' => {
                 let tag = shown(field(b"")?, TEXT_MAX);
-                self.commits.on_result(Some(&tag));
+                self.commits.on_result(tag == "ROLLBACK");
                 tag
             }
             // A suspended portal, and an empty query.
             b's' | b'I' => {
-                self.commits.on_result(None);
+                self.commits.on_result(false);
                 return Some(());
             }
             b'E' => shown(&[field(b"S")?, b": ", field(b"M")?].concat(), TEXT_MAX),
@@ -271,19 +244,20 @@ impl PostgresDecoder {
             _ => return Some(()),
         };
         if kind == b'E' && matches!(field(b"V").or(field(b"S")), Some(b"FATAL" | b"PANIC")) {
+            self.database = None;
             messages.push(DecodedMessage::new(MessageKind::Fatal, result));
-        } else if self.results.len() < STATEMENTS_MAX || kind == b'E' {
-            self.results.truncate(STATEMENTS_MAX);
+        } else if self.results.len() < NAMED_MAX || kind == b'E' {
+            self.results.truncate(NAMED_MAX);
             self.results.push(result);
         }
         Some(())
     }
 }
 
-/// Returns the statements in the body of a message. The end of a long one is missing, and may be an `ON CONFLICT`.
-fn statements(sql: &[u8], body: &[u8]) -> Vec<Statement> {
-    let mut all = Statement::all(sql);
-    let cut = all.last_mut().filter(|_| body.len() == KEPT_MAX).into_iter().flat_map(|last| &mut last.writes);
-    cut.filter(|write| write.effect.is_cumulative()).for_each(|write| write.effect = Effect::Sets);
-    all
+/// Takes the first message of a client. Returns none if it asks for replication.
+fn database_of(body: &[u8]) -> Option<String> {
+    let strings = Vec::from_iter(body.get(4..)?.split(|byte| *byte == 0));
+    let value = |name: &[u8]| strings.chunks_exact(2).find(|it| it[0] == name && !it[1].is_empty()).map(|it| it[1]);
+    let is_plain = matches!(value(b"replication"), None | Some(b"0" | b"false" | b"no" | b"off"));
+    value(b"database").or(value(b"user")).filter(|_| is_plain).map(|name| String::from_utf8_lossy(name).into_owned())
 }

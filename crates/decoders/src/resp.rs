@@ -3,11 +3,10 @@
 use sim::{DependencyFault, DependencyFaults};
 
 use super::framer::ExpectedFrame;
-use super::resp_writes::{Reply, effect_of, key_of};
 use super::stand_in::replies_while_loading;
 use super::text::{TEXT_MAX, VALUE_MAX, masked, shown, tag, varies};
 use super::{
-    DecodedMessage, DecodedSegment, Effect, PENDING_MAX, PendingRequests, ProtocolDecoder, Purpose, ResponseStatus,
+    DecodedMessage, DecodedSegment, PENDING_MAX, PendingRequests, ProtocolDecoder, Purpose, ResponseStatus, Session,
     Side, Write,
 };
 
@@ -38,6 +37,12 @@ const READS: &str = "BITCOUNT BITPOS DBSIZE DISCARD DUMP EVALSHA_RO EVAL_RO EXEC
     SRANDMEMBER SSCAN STRLEN SUBSCRIBE SUNION TIME TTL TYPE UNSUBSCRIBE UNWATCH WAIT WATCH XINFO XLEN XPENDING XRANGE XREAD XREVRANGE \
     ZCARD ZCOUNT ZMSCORE ZRANGE ZRANGEBYLEX ZRANGEBYSCORE ZRANK ZREVRANGE ZREVRANGEBYSCORE ZREVRANK ZSCAN ZSCORE";
 
+/// The writes that are named by their first key. Accepted findings depend on this list.
+const KEYED: &str = "APPEND BLMOVE BLPOP BRPOP BRPOPLPUSH BZPOPMAX BZPOPMIN DECR DECRBY DEL EXPIRE EXPIREAT GEOADD GETDEL HDEL HINCRBY \
+    HINCRBYFLOAT HMSET HSET HSETNX INCR INCRBY INCRBYFLOAT LINSERT LMOVE LPOP LPUSH LPUSHX LREM LSET LTRIM MSET PEXPIRE PEXPIREAT PFADD \
+    PSETEX RPOP RPOPLPUSH RPUSH RPUSHX SADD SET SETBIT SETEX SETNX SETRANGE SPOP SREM UNLINK XADD XDEL XTRIM ZADD ZINCRBY ZPOPMAX \
+    ZPOPMIN ZREM ZREMRANGEBYLEX ZREMRANGEBYRANK ZREMRANGEBYSCORE";
+
 /// After these, the replies no longer match the commands.
 const STREAMS: [&str; 3] = ["PSYNC", "SYNC", "MONITOR"];
 
@@ -49,25 +54,22 @@ struct RespDecoder {
     /// The names and the texts of the first different commands after `MULTI`.
     transaction: Option<Vec<(String, String)>>,
     /// What each command of that transaction may write.
-    queued: Vec<Option<PossibleWrite>>,
+    queued: Vec<Option<Write>>,
     /// Whether any command of that transaction writes.
     has_written: bool,
     has_subscribed: bool,
     is_watching: bool,
+    /// The last `AUTH` that the server has accepted.
+    login: Vec<u8>,
 }
 
 struct Request {
     name: String,
     purpose: Purpose,
     /// One for each command, of which only a transaction has several.
-    writes: Vec<Option<PossibleWrite>>,
+    writes: Vec<Option<Write>>,
     is_transaction: bool,
-}
-
-struct PossibleWrite {
-    write: Write,
-    /// Whether it has happened although the reply is 0.
-    may_reply_zero: bool,
+    login: Option<Vec<u8>>,
 }
 
 /// The value that is under way.
@@ -81,8 +83,8 @@ struct PartialValue {
     string: Option<usize>,
     words: Vec<Vec<u8>>,
     count: usize,
-    /// What the value itself tells as a reply, and then each of its elements.
-    replies: Vec<Reply>,
+    /// Whether the value itself is an error, and then each of its elements.
+    errors: Vec<bool>,
 }
 
 pub(super) fn recognise(start: &[u8], port: u16) -> Option<Box<dyn ProtocolDecoder>> {
@@ -124,6 +126,10 @@ impl ProtocolDecoder for RespDecoder {
         !has_state && self.pending.0.is_empty() && self.values.iter().all(|value| value.kind.is_none())
     }
 
+    fn session(&self) -> Option<Session> {
+        Some(Session::Redis { login: self.login.clone() })
+    }
+
     fn faults(&self, heard: &DecodedSegment<'_>) -> DependencyFaults {
         let is_refusable = heard.side == Side::Client && heard.is_whole && replies_while_loading(heard.bytes).is_some();
         DependencyFaults::NONE.with_if(DependencyFault::Loading, is_refusable)
@@ -137,7 +143,7 @@ impl RespDecoder {
         let command = is_word.then(|| shown(command, VALUE_MAX).to_ascii_uppercase())?;
         let (mut name, mut text) = (name_of(&command, arguments), value.text());
         let (mut purpose, mut is_transaction) = (purpose_of(&command), false);
-        let mut writes = vec![(purpose == Purpose::Write).then(|| value.to_write(&command, &text)).flatten()];
+        let mut writes = vec![(purpose == Purpose::Write).then(|| value.to_write(&command, &text))];
         match (command.as_str(), &mut self.transaction) {
             ("MULTI", transaction @ None) => {
                 *transaction = Some(Vec::new());
@@ -169,7 +175,8 @@ impl RespDecoder {
             _ => self.is_watching,
         };
         self.has_subscribed |= command.ends_with("SUBSCRIBE");
-        self.pending.push(Some(Request { name, purpose, writes, is_transaction })).filter(|()| !is_stream)
+        let login = login_of(&command, arguments);
+        self.pending.push(Some(Request { name, purpose, writes, is_transaction, login })).filter(|()| !is_stream)
     }
 
     fn reply(&mut self, value: &PartialValue, messages: &mut Vec<DecodedMessage>) {
@@ -181,18 +188,19 @@ impl RespDecoder {
             _ => value.kind != Some(b'>') && !(is_push && (begins_with(b"message") || begins_with(b"subscribe"))),
         };
         match self.pending.0.pop_front_if(|_| is_due) {
-            Some(Some(Request { name, purpose, writes, is_transaction })) => {
+            Some(Some(Request { name, purpose, writes, is_transaction, login })) => {
                 let status =
                     if matches!(value.kind, Some(b'-' | b'!')) { ResponseStatus::Error } else { ResponseStatus::Done };
-                let done = |(possible, reply): (Option<PossibleWrite>, &Reply)| {
-                    let PossibleWrite { write, may_reply_zero } = possible?;
-                    // A script may write, and then return nothing.
-                    let may_be_silent = write.effect == Effect::Unknown && status == ResponseStatus::Done;
-                    (*reply == Reply::Other || (*reply == Reply::Zero && may_reply_zero) || may_be_silent)
-                        .then_some(write)
-                };
-                let writes =
-                    writes.into_iter().zip(&value.replies[usize::from(is_transaction)..]).filter_map(done).collect();
+                if let Some(login) = login.filter(|_| status == ResponseStatus::Done) {
+                    self.login = login;
+                }
+                // A transaction that has not run has no elements.
+                let errors = value.errors.iter().skip(usize::from(is_transaction));
+                let writes = writes
+                    .into_iter()
+                    .zip(errors)
+                    .filter_map(|(write, is_error)| write.filter(|_| !is_error))
+                    .collect();
                 messages
                     .push(DecodedMessage { writes, ..DecodedMessage::response(name, purpose, status, value.text()) });
             }
@@ -210,12 +218,8 @@ impl PartialValue {
         } else {
             let (kind, rest) = part.split_first()?;
             self.kind.get_or_insert(*kind);
-            if self.open.len() <= 1 && self.replies.len() <= PENDING_MAX {
-                self.replies.push(match (kind, rest) {
-                    (b'-' | b'!' | b'_', _) | (b'$' | b'*', b"-1") | (b'*' | b'~', b"0") => Reply::Nothing,
-                    (b':', [b'0'] | [b'-', ..]) => Reply::Zero,
-                    _ => Reply::Other,
-                });
+            if self.open.len() <= 1 && self.errors.len() <= PENDING_MAX {
+                self.errors.push(matches!(kind, b'-' | b'!'));
             }
             let number = || str::from_utf8(rest).ok()?.parse::<usize>().ok();
             match kind {
@@ -248,13 +252,15 @@ impl PartialValue {
         self.count += 1;
     }
 
-    /// Returns what it may write as this command.
-    fn to_write(&self, command: &str, text: &str) -> Option<PossibleWrite> {
-        let (effect, may_reply_zero) = effect_of(command, &self.words[1..])?;
-        let object = key_of(command, effect, &self.words[1..]).map(masked).unwrap_or_default();
-        let content = sim::content_hash(&(&self.words, self.count));
-        let write = Write { verb: command.to_owned(), object, text: text.to_owned(), content, effect, rows: 1 };
-        Some(PossibleWrite { write, may_reply_zero })
+    /// Returns its name as this command, which has an object only if it changes one key.
+    fn to_write(&self, command: &str, text: &str) -> Write {
+        let has_one_key = match command {
+            "DEL" | "UNLINK" => self.count <= 2,
+            "MSET" => self.count <= 3,
+            _ => KEYED.split(' ').any(|keyed| keyed == command),
+        };
+        let object = self.words.get(1).filter(|_| has_one_key).map(|key| masked(key)).unwrap_or_default();
+        Write { verb: command.to_owned(), object, text: text.to_owned() }
     }
 
     fn text(&self) -> String {
@@ -263,6 +269,20 @@ impl PartialValue {
         words.extend((self.count > WORDS_MAX).then(|| "...".to_owned()));
         if self.count == 0 { "(empty)".to_owned() } else { shown(words.join(" ").as_bytes(), TEXT_MAX) }
     }
+}
+
+/// Returns the `AUTH` with the credentials of a command, if it has any.
+fn login_of(command: &str, arguments: &[Vec<u8>]) -> Option<Vec<u8>> {
+    let credentials = match command {
+        "AUTH" => arguments,
+        "HELLO" => &arguments.windows(3).find(|it| it[0].eq_ignore_ascii_case(b"AUTH"))?[1..],
+        _ => return None,
+    };
+    let mut login = format!("*{}\r\n$4\r\nAUTH\r\n", credentials.len() + 1).into_bytes();
+    for word in credentials {
+        login.extend([format!("${}\r\n", word.len()).as_bytes(), word, b"\r\n"].concat());
+    }
+    Some(login)
 }
 
 fn purpose_of(command: &str) -> Purpose {

@@ -3,13 +3,25 @@
 use std::collections::BTreeSet;
 
 use super::text::{TEXT_MAX, masked, shown, tag, varies};
-use super::write::{Effect, Write};
+use super::write::Write;
 
 /// One query can have thousands.
 const STATEMENTS_MAX: usize = 16;
 
 /// The words that are values, or belong to one.
 const VALUES: [&str; 5] = ["NULL", "TRUE", "FALSE", "E", "ARRAY"];
+
+/// MySQL's prefixes of strings, as in `x'1f'`.
+const PREFIXES: [&str; 6] = ["B", "N", "X", "_BINARY", "_UTF8", "_UTF8MB4"];
+
+/// What MySQL allows between the verb of a write and its table.
+const MODIFIERS: [&str; 7] = ["LOW_PRIORITY", "HIGH_PRIORITY", "DELAYED", "QUICK", "IGNORE", "INTO", "TABLE"];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Dialect {
+    Postgres,
+    Mysql,
+}
 
 #[derive(Clone)]
 pub(super) struct Statement {
@@ -46,35 +58,54 @@ impl Default for Statement {
 
 impl Statement {
     /// Returns the first statements of a query.
-    pub(super) fn all(sql: &[u8]) -> Vec<Statement> {
+    pub(super) fn all(sql: &[u8], dialect: Dialect) -> Vec<Statement> {
         let (mut all, mut words, mut start, mut rest) = (Vec::new(), Vec::new(), sql, sql);
         while all.len() < STATEMENTS_MAX {
-            let token = next_token(&mut rest);
+            let token = match dialect {
+                Dialect::Postgres => next_token(&mut rest),
+                Dialect::Mysql => next_token_of_mysql(&mut rest),
+            };
             if matches!(token, None | Some(b";")) {
                 let text = &start[..start.len() - rest.len() - token.map_or(0, <[u8]>::len)];
-                all.extend(Statement::of(&std::mem::take(&mut words), text));
+                all.extend(Statement::of(&std::mem::take(&mut words), text, dialect));
                 start = rest;
             }
             let Some(token) = token else { break };
-            if token[0].is_ascii_alphabetic() || matches!(token[0], b'_' | b'"') {
-                words.push(String::from_utf8_lossy(token).replace('"', ""));
+            let quote = if dialect == Dialect::Mysql { b'`' } else { b'"' };
+            let is_prefix = dialect == Dialect::Mysql
+                && rest.starts_with(b"'")
+                && PREFIXES.iter().any(|prefix| token.eq_ignore_ascii_case(prefix.as_bytes()));
+            if (token[0].is_ascii_alphabetic() || [b'_', quote].contains(&token[0])) && !is_prefix {
+                words.push(String::from_utf8_lossy(token).replace(char::from(quote), ""));
             }
         }
         all
     }
 
-    fn of(words: &[String], text: &[u8]) -> Option<Statement> {
+    fn of(words: &[String], text: &[u8], dialect: Dialect) -> Option<Statement> {
         let upper = Vec::from_iter(words.iter().map(|word| word.to_ascii_uppercase()));
         let (verb, word) = (masked(upper.first()?.as_bytes()), |at: usize| upper.get(at).map_or("", String::as_str));
         let table = |at: usize| words.get(at).map(|table| format!(" {}", masked(table.as_bytes()))).unwrap_or_default();
-        let write = (0..upper.len()).find_map(|at| match (word(at), word(at + 1)) {
-            ("INSERT" | "MERGE", "INTO") | ("DELETE", "FROM") => Some(format!("{}{}", word(at), table(at + 2))),
-            ("UPDATE", _) if at > 0 && ["FOR", "KEY", "DO"].contains(&word(at - 1)) => None,
-            ("UPDATE" | "TRUNCATE", _) => Some(format!("{}{}", word(at), table(at + 1))),
-            _ => None,
-        });
-        let is_setting = ["SET", "SHOW", "RESET", "DISCARD"].contains(&verb.as_str());
-        let (has_write, last) = (write.is_some(), || upper.last().cloned().unwrap_or_default());
+        // The indexes of the verb and the table.
+        let place = match dialect {
+            Dialect::Postgres => (0..upper.len()).find_map(|at| match (word(at), word(at + 1)) {
+                ("INSERT" | "MERGE", "INTO") | ("DELETE", "FROM") => Some((at, at + 2)),
+                ("UPDATE", _) if at > 0 && ["FOR", "KEY", "DO"].contains(&word(at - 1)) => None,
+                ("UPDATE" | "TRUNCATE", _) => Some((at, at + 1)),
+                _ => None,
+            }),
+            Dialect::Mysql => write_of_mysql(&upper),
+        };
+        let write = place.map(|(verb, at)| format!("{}{}", word(verb), table(at)));
+        let writes = match (place, dialect) {
+            (None, _) => Vec::new(),
+            (Some(_), Dialect::Postgres) => writes_of_postgres(text),
+            (Some((verb, at)), Dialect::Mysql) => {
+                vec![write_to(&word(at).to_ascii_lowercase(), word(verb), text)]
+            }
+        };
+        let is_setting = ["SET", "SHOW", "RESET", "DISCARD", "USE"].contains(&verb.as_str());
+        let last = || upper.last().cloned().unwrap_or_default();
         let (name, effect) = match (verb.as_str(), write) {
             ("BEGIN" | "START", _) => (verb, TransactionEffect::Begin),
             ("ROLLBACK", _) if upper.iter().any(|word| word == "TO") => {
@@ -96,25 +127,19 @@ impl Statement {
                 (format!("{subject} {}", tag(&BTreeSet::from_iter(others))), effect)
             }
         };
-        Some(Statement {
-            name,
-            text: shown(text, TEXT_MAX),
-            effect,
-            writes: if has_write { writes(text) } else { Vec::new() },
-        })
+        Some(Statement { name, text: shown(text, TEXT_MAX), effect, writes })
     }
 }
 
 /// Returns the writes of one statement. All but one of them are within its `WITH`.
-fn writes(sql: &[u8]) -> Vec<Write> {
+fn writes_of_postgres(sql: &[u8]) -> Vec<Write> {
     let mut rest = sql;
     let tokens = std::iter::from_fn(|| Some((rest, next_token(&mut rest)?)));
     let lowered = |(start, token)| (start, String::from_utf8_lossy(token).replace('"', "").to_ascii_lowercase());
     let (starts, tokens): (Vec<&[u8]>, Vec<String>) =
         tokens.filter(|(_, token)| !token[0].is_ascii_whitespace()).map(lowered).unzip();
-    let (mut all, mut depth) = (Vec::new(), 0);
+    let mut all = Vec::new();
     for (at, token) in tokens.iter().enumerate() {
-        depth += nesting(token);
         let word = |offset: usize| tokens.get(at + offset).map_or("", String::as_str);
         let table = match (word(0), word(1)) {
             ("insert" | "merge", "into") | ("delete", "from") | ("update", "only") => word(2),
@@ -122,47 +147,56 @@ fn writes(sql: &[u8]) -> Vec<Write> {
             ("update", table) => table,
             _ => continue,
         };
-        let mut level = 0;
-        let own = Vec::from_iter(tokens[at..].iter().map(String::as_str).take_while(|token| {
-            level += nesting(token);
-            level >= 0
-        }));
-        // The server reports only the rows of the main statement, so a conditional write within its `WITH` may have had none.
-        let is_certain =
-            depth == 0 || (own[0] == "insert" && ["conflict", "select"].iter().all(|it| !own.contains(it)));
-        all.push(Write {
-            verb: token.to_ascii_uppercase(),
-            object: masked(table.rsplit('.').next().unwrap_or(table).as_bytes()),
-            text: shown(starts[at], TEXT_MAX),
-            content: sim::content_hash(sql),
-            effect: if is_certain { effect_of(&own) } else { Effect::Unknown },
-            rows: 1,
-        });
+        all.push(write_to(table, token, starts[at]));
     }
     all
 }
 
-fn nesting(token: &str) -> i32 {
-    i32::from(token == "(") - i32::from(token == ")")
+fn write_to(table: &str, verb: &str, sql: &[u8]) -> Write {
+    let object = masked(table.rsplit('.').next().unwrap_or(table).as_bytes());
+    Write { verb: verb.to_ascii_uppercase(), object, text: shown(sql, TEXT_MAX) }
 }
 
-/// Takes the tokens of a write, in lower case.
-fn effect_of(tokens: &[&str]) -> Effect {
-    let assignments = tokens.iter().skip_while(|it| **it != "set").take_while(|it| **it != "where");
-    let assignments =
-        Vec::from_iter(assignments.filter(|it| **it != "(").map(|it| it.rsplit('.').next().unwrap_or(it)));
-    // `json - 'key'` and `json || '{}'` may be repeated.
-    let counts = assignments
-        .windows(5)
-        .any(|it| matches!(it, [column, "=", same, "+" | "-", by] if column == same && !by.starts_with('\'')));
-    match tokens[0] {
-        "insert" | "update" if counts => Effect::Adds,
-        "insert" if assignments.is_empty() => Effect::Adds,
-        "insert" | "update" => Effect::Sets,
-        "delete" if tokens.contains(&"limit") => Effect::Takes,
-        "delete" => Effect::Clears,
-        _ => Effect::Unknown,
-    }
+/// Returns the indexes of the verb and the table. `INSERT`, `REPLACE` and `TRUNCATE` are also functions, so only a first word counts.
+fn write_of_mysql(words: &[String]) -> Option<(usize, usize)> {
+    let after = |from: usize, word: &str| (from..words.len()).find(|at| words[*at] == word).map(|at| at + 1);
+    let verb = match words.first()?.as_str() {
+        "INSERT" | "REPLACE" | "UPDATE" | "DELETE" | "TRUNCATE" | "LOAD" => 0,
+        "WITH" => (1..words.len()).find(|at| ["UPDATE", "DELETE"].contains(&&*words[*at]) && words[at - 1] != "FOR")?,
+        _ => return None,
+    };
+    let table = match words[verb].as_str() {
+        "DELETE" => after(verb, "FROM")?,
+        "LOAD" => after(verb, "TABLE")?,
+        _ => (verb + 1..words.len()).find(|at| !MODIFIERS.contains(&words[*at].as_str()))?,
+    };
+    Some((verb, table))
+}
+
+/// Like [`next_token`], but backticks quote a name, and both other quotes a string with backslashes.
+fn next_token_of_mysql<'a>(rest: &mut &'a [u8]) -> Option<&'a [u8]> {
+    // Whether the last byte was a backslash, or the name is within its backticks.
+    let mut is_escaped = false;
+    let len = match **rest {
+        [quote @ (b'\'' | b'"'), ..] => {
+            let is_end = |byte: &u8| {
+                let is_end = *byte == quote && !is_escaped;
+                is_escaped = *byte == b'\\' && !is_escaped;
+                is_end
+            };
+            rest[1..].iter().position(is_end).map_or(rest.len(), |at| at + 2)
+        }
+        [b'#', ..] | [b'-', b'-', ..=b' ', ..] => rest.iter().take_while(|byte| **byte != b'\n').count(),
+        [] | [b'/', b'*', ..] => return next_token(rest),
+        _ => {
+            let is_in_name = |byte: &&u8| {
+                is_escaped ^= **byte == b'`';
+                is_escaped || byte.is_ascii_alphanumeric() || b"_.$`".contains(byte)
+            };
+            rest.iter().take_while(is_in_name).count().max(1)
+        }
+    };
+    rest.split_off(..len)
 }
 
 /// Takes the next name, string, comment or other byte. A name can have quotes and dots.

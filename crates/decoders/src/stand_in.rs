@@ -2,11 +2,17 @@
 
 use sim::DependencyFault;
 
+use super::mysql_wire::{self, COM_QUERY};
+
 /// What PostgreSQL 15 sends to each session in a fast shutdown, and after `pg_terminate_backend`.
 const SHUTDOWN: &[u8] = b"SFATAL\0VFATAL\0C57P01\0Mterminating connection due to administrator command\0\0";
 
 /// The server itself raises the error, so it also aborts the transaction, frees its locks, and reports its true status.
 const DEADLOCK: &[u8] = b"DO $$BEGIN RAISE 'deadlock detected' USING ERRCODE = 'deadlock_detected'; END$$\0";
+
+/// A real deadlock rolls the whole transaction back. Only MariaDB runs these comments, so MySQL gets it only outside of a transaction.
+const MYSQL_DEADLOCK: &str = "/*M! BEGIN NOT ATOMIC ROLLBACK AND NO CHAIN NO RELEASE; */ SIGNAL SQLSTATE '40001' SET MYSQL_ERRNO = 1213, \
+    MESSAGE_TEXT = 'Deadlock found when trying to get lock; try restarting transaction' /*M! ; END */";
 
 const LOADING: &str = "-LOADING Redis is loading the dataset in memory\r\n";
 const ABORTED: &str = "-EXECABORT Transaction discarded because of previous errors.\r\n";
@@ -41,6 +47,10 @@ impl InjectedBytes {
             }
             DependencyFault::Shutdown => reply(of_postgres(b'E', SHUTDOWN), true),
             DependencyFault::Deadlock => forward(of_postgres(b'Q', DEADLOCK), false),
+            DependencyFault::MysqlDeadlock => {
+                let has_attributes = matches!(segment, [_, _, _, _, COM_QUERY, 0, 1, ..]);
+                forward(mysql_wire::query(MYSQL_DEADLOCK, has_attributes), false)
+            }
             DependencyFault::Loading => reply(replies_while_loading(segment)?.into_bytes(), false),
             _ => return None,
         })

@@ -1,8 +1,11 @@
 use proptest::collection::vec;
 use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
 
 use super::Side::{Client, Server};
 use super::*;
+
+mod mysql;
 
 type Turns = Vec<(Side, Vec<u8>)>;
 
@@ -189,7 +192,7 @@ fn flush_of_postgres_is_a_request() {
 
 #[test]
 fn name_of_a_statement_has_no_values() {
-    let name = |sql: &str| sql::Statement::all(sql.as_bytes()).remove(0).name;
+    let name = |sql: &str| sql::Statement::all(sql.as_bytes(), sql::Dialect::Postgres).remove(0).name;
     let same = ["UPDATE t SET a = 'x y' WHERE id IN (1)", "/* b */ update t set a = NULL where id in (2, 3) -- c"];
     assert_eq!(name(same[0]), name(same[1]));
     assert_ne!(name(same[0]), name("UPDATE t SET b = 1 WHERE id IN (1)"));
@@ -224,23 +227,25 @@ fn long_body_is_skipped() {
 
 /// Replaces, removes and repeats bytes of a valid conversation.
 fn damaged(valid: Turns) -> impl Strategy<Value = Turns> {
-    let byte = prop_oneof![any::<u8>(), prop::sample::select(&b"\0\r\n*$-019;'"[..])];
-    vec((any::<prop::sample::Index>(), any::<prop::sample::Index>(), 0..3_usize, byte), 0..4).prop_map(move |edits| {
-        let mut turns = valid.clone();
-        for (turn, at, kind, byte) in edits {
-            let bytes = &mut turn.get_mut(&mut turns).1;
-            let at = at.index(bytes.len() + 1);
-            let new = if kind == 2 { bytes[at..].to_vec() } else { vec![byte; kind] };
-            bytes.splice(at..bytes.len().min(at + 1), new);
-        }
-        turns
-    })
+    let byte = prop_oneof![any::<u8>(), prop::sample::select(&b"\0\x01\xfb\xfe\xff\r\n*$-019;'`\\"[..])];
+    vec((any::<prop::sample::Index>(), any::<prop::sample::Index>(), 0..3_usize, byte), 0..effort::effort(4, 12))
+        .prop_map(move |edits| {
+            let mut turns = valid.clone();
+            for (turn, at, kind, byte) in edits {
+                let bytes = &mut turn.get_mut(&mut turns).1;
+                let at = at.index(bytes.len() + 1);
+                let new = if kind == 2 { bytes[at..].to_vec() } else { vec![byte; kind] };
+                bytes.splice(at..bytes.len().min(at + 1), new);
+            }
+            turns
+        })
 }
 
 fn has_one_result(turns: &Turns, lens: &[usize]) -> Result<(), TestCaseError> {
     let whole = decoded(turns, &[]);
     prop_assert_eq!(&decoded(turns, lens), &whole);
-    for DecodedMessage { role, text, .. } in whole.0 {
+    for DecodedMessage { role, text, writes } in whole.0 {
+        prop_assert!(text.len() < 1_000 && writes.len() <= PENDING_MAX, "{text}");
         let name = if let MessageKind::Request { name, .. } | MessageKind::Response { name, .. } = role {
             name
         } else {
@@ -252,8 +257,29 @@ fn has_one_result(turns: &Turns, lens: &[usize]) -> Result<(), TestCaseError> {
     Ok(())
 }
 
-// `PROPTEST_CASES` makes these a fuzzer.
+/// `PROPTEST_CASES` and `PROPTEST_RNG_SEED` make the tests a fuzzer.
+fn config() -> ProptestConfig {
+    let default = ProptestConfig::default();
+    let rng_seed = if default.rng_seed == RngSeed::Random { RngSeed::Fixed(1) } else { default.rng_seed };
+    ProptestConfig {
+        cases: default.cases.max(effort::effort(1, 20_000)),
+        rng_seed,
+        failure_persistence: None,
+        ..default
+    }
+}
+
 proptest! {
+    #![proptest_config(config())]
+
+    #[test]
+    fn each_split_of_mysql_gives_the_same_messages(
+        turns in prop_oneof![damaged(mysql::conversation(mysql::OLD)), damaged(mysql::conversation(mysql::NEW))],
+        lens in vec(1..40_usize, 1..8),
+    ) {
+        has_one_result(&turns, &lens)?;
+    }
+
     #[test]
     fn each_split_of_http_gives_the_same_messages(turns in damaged(http()), lens in vec(1..40_usize, 1..8)) {
         has_one_result(&turns, &lens)?;
@@ -352,20 +378,16 @@ fn postgres_deadlocks_only_the_first_write_of_a_batch_on_a_primary() {
 /// Returns the committed writes of a conversation.
 fn writes(turns: &Turns) -> String {
     let all = decoded(turns, &[]).0.into_iter().flat_map(|message| message.writes);
-    Vec::from_iter(all.map(|it| format!("{:?} {} {}", it.effect, it.rows, it.object))).join(", ")
+    Vec::from_iter(all.map(|it| format!("{} {}", it.verb, it.object))).join(", ")
 }
 
 #[test]
-fn write_of_redis_counts_only_if_its_reply_shows_a_change() {
+fn write_of_redis_counts_unless_it_fails() {
     for (commands, replies, expected) in [
-        ("RPUSH jobs:7 a", ":1", "Adds 1 jobs:#"),
-        ("DECR n;INCRBY n 0;GET n", ":0;:0;$1;0", "Adds 1 n"),
-        ("LPOP q;LPOP q", "$1;0;$-1", "Takes 1 q"),
-        ("SADD s a;SADD s a;HSET h a b", ":1;:0;:0", "Sets 1 s, Sets 1 h"),
-        ("SET a 1 ex 9;SET b EX;SET c 1 NX", "+OK;+OK;$-1", "Expires 1 a, Clears 1 b"),
-        ("DEL a;DEL a b;PUBLISH c m", ":0;:1;:1", "Clears 1 "),
-        ("RPUSH q a;EVAL s 0", "-LOADING;$-1", "Unknown 1 "),
-        ("MULTI;LRANGE q 0 9;LPOP q;INCR n;EXEC", "+OK;+QUEUED;+QUEUED;+QUEUED;*3;*2;:0;:0;$-1;:1", "Adds 1 n"),
+        ("RPUSH jobs:7 a;GET n", ":1;$-1", "RPUSH jobs:#"),
+        ("DEL a;DEL a b;RENAME a b", ":0;:1;+OK", "DEL a, DEL , RENAME "),
+        ("RPUSH q a;EVAL s 0", "-LOADING;$-1", "EVAL "),
+        ("MULTI;LRANGE q 0 9;LPOP q;INCR n;EXEC", "+OK;+QUEUED;+QUEUED;+QUEUED;*3;*2;:0;:0;-WRONGTYPE;:1", "INCR n"),
         ("MULTI;INCR n;EXEC", "+OK;+QUEUED;*-1", ""),
         ("MULTI;INCR n;DISCARD", "+OK;+QUEUED;+OK", ""),
     ] {
@@ -381,23 +403,15 @@ fn write_of_postgres_counts_with_its_commit() {
     const BEGIN: (&str, &str, &str) = ("BEGIN", "BEGIN", "T");
     const COMMIT: (&str, &str, &str) = ("COMMIT", "COMMIT", "I");
     let back = [("SAVEPOINT s", "SAVEPOINT", "T"), INSERT, ("ROLLBACK TO SAVEPOINT s", "ROLLBACK", "T")];
-    let long = format!("INSERT INTO a VALUES {}(1) ON CONFLICT (k) DO UPDATE SET v = 1", "(1), ".repeat(999));
     for (queries, expected) in [
         (&[BEGIN, INSERT][..], ""),
-        (&[(&long, "INSERT 0 1", "I")], "Sets 1 a"),
-        (&[("UPDATE a SET j = j || '{}', k = k - 'a'", "UPDATE 1", "I")], "Sets 1 a"),
-        (&[("WITH x AS (INSERT INTO a SELECT * FROM b) SELECT 1", "SELECT 1", "I")], "Unknown 1 a"),
-        (&[BEGIN, INSERT, COMMIT], "Adds 2 a"),
+        (&[BEGIN, INSERT, COMMIT], "INSERT a"),
         (&[BEGIN, INSERT, ("SELECT 1/0", "", "E"), ("COMMIT", "ROLLBACK", "I")], ""),
-        (&[BEGIN, INSERT, back[0], back[1], back[2], COMMIT], "Adds 2 a"),
+        (&[BEGIN, INSERT, back[0], back[1], back[2], COMMIT], "INSERT a"),
         (&[BEGIN, INSERT, ("COMMIT", "", "I")], ""),
-        (&[("INSERT INTO a VALUES (1) ON CONFLICT DO NOTHING", "INSERT 0 0", "I")], ""),
-        (&[("INSERT INTO a VALUES (1) ON CONFLICT (k) DO UPDATE SET v = 1", "INSERT 0 1", "I")], "Sets 1 a"),
-        (&[("UPDATE \"a\" SET \"n\" = (\"a\".\"n\" + 1) WHERE k = k - 1", "UPDATE 3", "I")], "Adds 3 a"),
-        (&[("UPDATE a SET n = m + 1 WHERE k = k - 1", "UPDATE 1", "I")], "Sets 1 a"),
-        (&[("DELETE FROM a WHERE k IN (SELECT k FROM a LIMIT 1 FOR UPDATE)", "DELETE 1", "I")], "Takes 1 a"),
-        (&[("WITH x AS (INSERT INTO a VALUES (1)) DELETE FROM b WHERE k", "DELETE 4", "I")], "Adds 1 a, Clears 4 b"),
-        (&[("WITH x AS (UPDATE a SET n = n + 1 WHERE k) SELECT 1", "SELECT 1", "I")], "Unknown 1 a"),
+        (&[("INSERT INTO a VALUES (1) ON CONFLICT (k) DO UPDATE SET v = 1", "INSERT 0 1", "I")], "INSERT a"),
+        (&[("DELETE FROM \"a\" WHERE k IN (SELECT k FROM a LIMIT 1 FOR UPDATE)", "DELETE 1", "I")], "DELETE a"),
+        (&[("WITH x AS (INSERT INTO a VALUES (1)) DELETE FROM b WHERE k", "DELETE 4", "I")], "INSERT a, DELETE b"),
     ] {
         let mut turns = postgres()[2..4].to_vec();
         for (sql, tag, status) in queries {
@@ -417,22 +431,44 @@ fn suspended_portal_has_written_once() {
         (Client, frames(&execute)),
         (Server, frames(&[("D", "7"), ("s", ""), ("C", "INSERT 0 1\0"), ("Z", "I")])),
     ]);
-    assert_eq!(writes(&turns), "Adds 1 a");
+    assert_eq!(writes(&turns), "INSERT a");
 }
 
 #[test]
-fn only_a_created_resource_without_a_key_shows_that_a_post_adds() {
-    for (head, status, expected) in [
-        ("POST /a HTTP/1.1", 201, "Adds 1 /a"),
-        ("POST /a HTTP/1.1\r\nIdempotency-Key: 1", 201, "Sets 1 /a"),
-        ("POST /a?idempotency_key=1 HTTP/1.1", 201, "Sets 1 /a"),
-        ("POST /a HTTP/1.1", 200, "Unknown 1 /a"),
-        ("POST /a HTTP/1.1", 503, ""),
-        ("DELETE /a/7 HTTP/1.1", 200, "Clears 1 /a/#"),
-        ("GET /a HTTP/1.1", 200, ""),
+fn recorded_message_of_http_has_its_headers_and_the_beginning_of_its_body() {
+    let message = b"HTTP/1.1 200 OK\r\nA: 1\r\nTransfer-Encoding: chunked\r\na:2 \r\n\r\n4\r\nA: 3\r\n9\r\ncut";
+    assert_eq!(Vec::from_iter(header(message, "a")), [b"1", b"2"]);
+    assert_eq!(&*body(message), b"A: 3cut");
+    assert_eq!(&*body(b"POST / HTTP/1.1\r\n\r\nplain"), b"plain");
+    assert_eq!(&*body(b"POST / HTTP/1.1\r\nA"), b"");
+}
+
+fn after(turns: &[(Side, Vec<u8>)]) -> ConnectionDecoder {
+    let mut conversation = ConnectionDecoder::new(PORT);
+    turns.iter().for_each(|(side, bytes)| _ = conversation.hear(*side, bytes));
+    conversation
+}
+
+#[test]
+fn session_of_postgres_exists_only_between_requests() {
+    let ready = &postgres()[2..4];
+    assert_eq!(after(&ready[..1]).session(), None);
+    assert_eq!(after(ready).session(), Some(Session::Postgres { database: "me".to_owned() }));
+    for bytes in [b"Q".to_vec(), frames(&[("Q", "END\0")]), frames(&[("P", "\0END\0")]), frames(&[("X", "")])] {
+        assert_eq!(after(&[ready, &[(Client, bytes)]].concat()).session(), None);
+    }
+}
+
+#[test]
+fn session_of_redis_has_the_accepted_login_and_does_not_print_it() {
+    for (sent, reply, login) in [
+        ("AUTH secret", "+OK\r\n", command("AUTH secret")),
+        ("HELLO 3 auth me secret SETNAME a", "%0\r\n", command("AUTH me secret")),
+        ("AUTH secret", "-ERR no password is set\r\n", String::new()),
     ] {
-        let turns = turns(&[&format!("{head}\r\n\r\n"), &format!("HTTP/1.1 {status} A\r\nContent-Length: 0\r\n\r\n")]);
-        assert_eq!(writes(&turns), expected, "{head} {status}");
+        let session = after(&turns(&[&command(sent), reply])).session().unwrap();
+        assert_eq!(format!("{session:?}"), "Redis { .. }");
+        assert!(session == Session::Redis { login: login.into_bytes() }, "{sent}");
     }
 }
 

@@ -31,7 +31,7 @@ pub(super) fn shown(bytes: &[u8], len_max: usize) -> String {
 }
 
 /// Masks the numbers and ids in a path or a key: `/jobs/job-17/log` becomes `/jobs/job-#/log`.
-pub(super) fn masked(bytes: &[u8]) -> String {
+pub fn masked(bytes: &[u8]) -> String {
     let is_plain = |byte: &u8| byte.is_ascii_graphic() && !b"\"`\\".contains(byte);
     if !bytes.iter().all(is_plain) {
         return "#".to_owned();

@@ -41,6 +41,9 @@ pub enum DependencyFault {
     /// The same, but the server gets the first segment of the request without its last byte.
     #[serde(rename = "vanishing_client_within_request")]
     LateVanishing,
+    /// MySQL or MariaDB aborts the statement, and rolls its transaction back.
+    #[serde(rename = "mysql_deadlock_error")]
+    MysqlDeadlock,
 }
 
 /// A set of them.
@@ -49,7 +52,7 @@ pub struct DependencyFaults(u16);
 
 impl DependencyFault {
     /// All faults.
-    pub(crate) const ALL: [DependencyFault; 10] = [
+    pub(crate) const ALL: [DependencyFault; 11] = [
         DependencyFault::Unavailable,
         DependencyFault::TooManyRequests,
         DependencyFault::GatewayTimeout,
@@ -60,6 +63,7 @@ impl DependencyFault {
         DependencyFault::Silence,
         DependencyFault::Vanishing,
         DependencyFault::LateVanishing,
+        DependencyFault::MysqlDeadlock,
     ];
 
     /// Whether the caller gets a whole response with an error.
@@ -85,6 +89,7 @@ impl DependencyFault {
             DependencyFault::Silence => "drop its connection silently",
             DependencyFault::Vanishing => "let the sender vanish",
             DependencyFault::LateVanishing => "let the sender vanish within it",
+            DependencyFault::MysqlDeadlock => "respond with MySQL's deadlock",
         }
     }
 }

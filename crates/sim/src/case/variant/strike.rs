@@ -60,7 +60,7 @@ const RESET: &str = "reset";
 const DELAY: &str = "delay";
 
 /// Each fault of each kind of point, with its name and its weight. As in fresh seeds, crashes weigh most.
-const BLOWS: [(PointKind, Blow, &str, u64); 34] = [
+const BLOWS: [(PointKind, Blow, &str, u64); 35] = [
     (PointKind::Sync, Blow::Own(Fault::Crash, BEFORE), "crash", 12),
     (PointKind::Sync, Blow::Own(Fault::Stop, BEFORE), "kill", 1),
     (PointKind::Sync, Blow::Own(Fault::IoError, BEFORE), "disk error", 4),
@@ -78,6 +78,7 @@ const BLOWS: [(PointKind, Blow, &str, u64); 34] = [
     (PointKind::Request, Blow::Dependency(DependencyFault::Shutdown), "shutdown", 1),
     (PointKind::Request, Blow::Dependency(DependencyFault::Deadlock), "deadlock", 1),
     (PointKind::Request, Blow::Dependency(DependencyFault::Loading), "LOADING", 1),
+    (PointKind::Request, Blow::Dependency(DependencyFault::MysqlDeadlock), "MySQL's deadlock", 1),
     (PointKind::Answer, Blow::Reset, RESET, 4),
     (PointKind::Answer, Blow::Delay, DELAY, 1),
     (PointKind::Answer, Blow::Own(Fault::Crash, AFTER), "crash after it", 2),
