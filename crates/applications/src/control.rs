@@ -1,6 +1,7 @@
 //! Control runs: the further runs by which a judge reaches its verdict. Whoever has asked for the judged run does not see them.
 
 use std::collections::BTreeMap;
+use std::hash::Hash;
 use std::sync::Arc;
 
 use campaign::Reruns;
@@ -73,11 +74,11 @@ impl<T: Clone> CaseCache<T> {
         CaseCache { by_hash: Shared::default(), len_max }
     }
 
-    pub(crate) fn get(&self, case: &Case) -> Option<T> {
+    pub(crate) fn get(&self, case: &impl Hash) -> Option<T> {
         self.by_hash.lock().get(&content_hash(case)).cloned()
     }
 
-    pub(crate) fn insert(&self, case: &Case, value: T) {
+    pub(crate) fn insert(&self, case: &impl Hash, value: T) {
         let mut by_hash = self.by_hash.lock();
         if by_hash.len() == self.len_max {
             by_hash.clear();

@@ -48,6 +48,7 @@ impl Application {
             exit_key: None,
             stands_for: None,
             comparison: Vec::new(),
+            differing: Vec::new(),
         }
     }
 }

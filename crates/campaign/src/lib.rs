@@ -160,9 +160,9 @@ pub use rows::Rows;
 pub use run::boots::SuiteMemo;
 pub use run::command::{with_command, with_other_commands};
 pub use run::errors::{
-    DependencyRequest, ErrorLog, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection, OperationNews,
-    Reaction, RequestTimings, Route, RouteEntry, RouteTally, RunErrors, ServerError, TestTally, first_fault,
-    without_faults,
+    DependencyRequest, Doubt, ErrorLog, Excuse, INCIDENT_FAILURE, IncidentKind, IncidentRules, OpenConnection,
+    OperationNews, Reaction, RequestTimings, Route, RouteEntry, RouteTally, RunErrors, ServerError, TestTally,
+    first_fault, without_faults,
 };
 pub use run::flaky::{CalmFailure, CalmTests, EndsAtResult, ListedDelay, TEST_FAILED, TEST_HUNG, TestId, TestNews};
 pub use run::{
@@ -176,7 +176,7 @@ pub use scenario::{
     Builder, CoverageGoal, DIVERGENCE, Exemption, Expectations, HealthCheck, Notes, Scenario, refusing_given_seeds,
     scenario, settled_by,
 };
-pub use secrets::{MissingSecret, Origin, note_arguments, note_dotenv, note_public, note_variable};
+pub use secrets::{MissingSecret, Origin, masked_value, note_arguments, note_dotenv, note_public, note_variable};
 pub use story::Clues;
 pub use sweep::calm_case;
 pub use triage::{Acceptance, SweptFault};

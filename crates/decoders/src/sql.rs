@@ -149,6 +149,7 @@ fn writes_of_postgres(sql: &[u8]) -> Vec<Write> {
         };
         all.push(write_to(table, token, starts[at]));
     }
+    all.truncate(STATEMENTS_MAX);
     all
 }
 

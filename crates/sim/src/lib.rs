@@ -137,7 +137,8 @@ pub use case::labels::{
 };
 pub use case::model::{
     Action, Case, Cue, Delay, DelayAmount, DependencyFault, DependencyFaults, Examination, Item, Learned, MemberStep,
-    Mode, Moment, Plan, READ_TIMEOUT_MAX, RequestId, Settings, SpinLoop, TransactionFault, Trigger, VersionStep, When, Wording,
+    Mode, Moment, Plan, READ_TIMEOUT_MAX, RequestId, Settings, SpinLoop, TransactionFault, Trigger, VersionStep, When,
+    Wording,
 };
 pub use case::operator::{Membership, Operator, Pool, Site, Task};
 pub use case::parts::{

@@ -3,15 +3,17 @@
 use std::cmp::Reverse;
 use std::time::Duration;
 
-use campaign::{OperationNews, Reaction, Route, RouteEntry, without_faults};
-use programs::host::experiment::has_gone_on;
-use programs::host::transcript::{Call, Transcript};
+use campaign::{Doubt, OperationNews, Reaction, Route, RouteEntry, without_faults};
+use programs::host::transcript::{Call, Protocol, Transcript};
+use sim::sweep::Purpose;
 use sim::{
-    Action, Case, DependencyFault, Examination, Fault, ItemOutcome, Outcome, Spec, Time, content_hash, is_disturbance,
+    Action, Case, DependencyFault, Examination, Fault, ItemOutcome, Outcome, Spec, Time, TransactionFault,
+    content_hash, is_disturbance,
 };
 
-use super::operation::{Attribution, Damage, Disturbance, Operation, attribute};
-use super::writes::{has_uncertain_write, repetition_in_background, repetitions};
+use super::background::Retry;
+use super::operation::{Damage, Disturbance, Operation, attribute, has_committed};
+use super::response::Wording;
 use crate::Application;
 
 pub(super) struct DisturbedRun {
@@ -21,7 +23,8 @@ pub(super) struct DisturbedRun {
     pub(super) item: usize,
     pub(super) transcript: Transcript,
     pub(super) fault: Disturbance,
-    pub(super) attribution: Attribution,
+    /// The position of the operation's own request, if the struck one was made for any.
+    pub(super) request: Option<usize>,
     pub(super) end: Time,
 }
 
@@ -50,6 +53,9 @@ pub(super) fn locate(case: &Case, item: usize, outcome: &Outcome, calls: &[Call]
     let (_, Reverse(call), is_response) =
         calls.iter().enumerate().filter_map(passage).filter(|it| it.0 <= time).max()?;
     let damage = match (&item.action, is_response) {
+        (Action::Inject(Fault::Stop), _) if calls[call].protocol == Protocol::Sqlite => Damage::Kill,
+        (Action::FailTransaction(TransactionFault::BusyDatabase), _) => Damage::BusyDatabase,
+        (Action::FailTransaction(_), _) => Damage::FullDisk,
         (Action::Inject(Fault::Clog), true) => Damage::Delay,
         (Action::FailDependency(DependencyFault::Silence), true) => Damage::Silence,
         (Action::Inject(Fault::SessionReset) | Action::FailDependency(_), true) => Damage::LostResponse,
@@ -64,18 +70,13 @@ impl DisturbedRun {
     pub(super) fn new(spec: &Spec, case: &Case, outcome: &Outcome, transcript: Transcript) -> Option<DisturbedRun> {
         let item = only_fault(spec, case)?;
         let fault = locate(case, item, outcome, &transcript.calls)?;
-        let (mut case, attribution) = (case.clone().with_learned(outcome), attribute(&transcript.calls, fault.call));
+        let (mut case, request) = (case.clone().with_learned(outcome), attribute(&transcript.calls, fault.call));
         case.mode.examination = None;
-        Some(DisturbedRun { case, item, transcript, fault, attribution, end: outcome.time })
+        Some(DisturbedRun { case, item, transcript, fault, request, end: outcome.time })
     }
 
     pub(super) fn struck(&self) -> &Call {
         &self.transcript.calls[self.fault.call]
-    }
-
-    /// Returns the position of the operation's own request.
-    pub(super) fn request(&self) -> Option<usize> {
-        if let Attribution::Operation(position) = self.attribution { Some(position) } else { None }
     }
 
     /// Returns the first moment after the fault.
@@ -88,36 +89,36 @@ impl DisturbedRun {
     /// A silent connection does not count: a test need not give its client the timeout that a deployment has.
     pub(super) fn has_stalled(&self) -> bool {
         let caller = self.struck().caller;
-        let is_error = matches!(self.fault.damage, Damage::LostRequest | Damage::Refusal | Damage::LostResponse);
         let has_reacted = self.transcript.calls[self.fault.call..]
             .iter()
             .any(|it| it.caller == caller && it.connection != self.struck().connection);
-        caller.is_client() && is_error && !has_reacted && !has_gone_on(&self.transcript, caller, self.fault.time)
+        caller.is_client()
+            && self.fault.damage.is_error()
+            && !has_reacted
+            && !self.transcript.has_gone_on(caller, self.fault.time)
     }
 
     pub(super) fn route(&self, application: &Application) -> Option<Route> {
-        let (Attribution::Operation(position) | Attribution::Ambiguous(position)) = self.attribution else {
-            return None;
+        let request = &self.transcript.calls[self.request?];
+        let dependency = match self.struck() {
+            Call { protocol: Protocol::Sqlite, name, .. } => name.clone(),
+            struck => application.service_name(struck.callee),
         };
-        let request = &self.transcript.calls[position];
-        let (service, dependency) =
-            (application.service_name(request.callee), application.service_name(self.struck().callee));
-        Some(Route { service, route: request.name.clone(), dependency })
+        Some(Route { service: application.service_name(request.callee), route: request.name.clone(), dependency })
     }
 
     pub(super) fn news(&self, application: &Application) -> OperationNews {
         let (entry, route, damage) = (self.glance(application), self.route(application), self.fault.damage);
-        let operation = self.request().map(|position| Operation::at(&self.transcript.calls, position));
+        let operation = self.request.map(|position| Operation::at(&self.transcript.calls, position));
         // An error has told the client, so no test can add anything.
         let is_write_judged = damage == Damage::LostResponse
-            && operation.as_ref().is_some_and(|it| {
-                it.request.status().is_some() && it.has_reported_outage() && !it.has_undecoded_calls()
-            });
+            && self.struck().protocol != Protocol::Undecoded
+            && operation.as_ref().is_some_and(|it| it.request.status().is_some() && it.has_reported_outage());
         let mut news = OperationNews { is_write_judged, ..OperationNews::default() };
         if let RouteEntry::Suspected(key) = entry {
             news.suspicions.push((key, Examination::Operation));
         }
-        if operation.is_some_and(|it| it.request.end.is_some()) && !matches!(damage, Damage::Delay | Damage::Silence) {
+        if operation.is_some_and(|it| it.request.end.is_some()) && damage.is_error() {
             // An error and a broken connection take different paths through a client.
             let key = content_hash(&(route.as_ref().map(words), &self.struck().name, damage == Damage::Refusal));
             news.suspicions.push((key, Examination::Leak));
@@ -130,47 +131,39 @@ impl DisturbedRun {
     pub(super) fn glance(&self, application: &Application) -> RouteEntry {
         let (calls, fault, route) = (&self.transcript.calls, self.fault, self.route(application));
         let pair = [self.struck().caller, self.struck().callee].map(|node| application.service_name(node));
-        let operation = match self.attribution {
-            Attribution::Operation(position) => Operation::at(calls, position),
-            Attribution::Background if let Some(again) = repetition_in_background(calls, fault, None) => {
-                return RouteEntry::Suspected(content_hash(&(pair, &self.struck().name, again.name())));
-            }
-            Attribution::Background if self.has_stalled() => {
-                return RouteEntry::Suspected(content_hash(&(pair, fault.damage)));
-            }
-            Attribution::Background | Attribution::Ambiguous(_) => return RouteEntry::Seen(Reaction::NotJudged),
+        let Some(position) = self.request else {
+            return match Retry::find(calls, fault) {
+                Some(_) => RouteEntry::Suspected(content_hash(&(pair, &self.struck().name))),
+                None if self.has_stalled() => RouteEntry::Suspected(content_hash(&(pair, fault.damage))),
+                None => RouteEntry::Seen(Reaction::NotJudged(Doubt::Background)),
+            };
         };
-        let is_known =
-            !operation.is_overlapped && !operation.has_undecoded_calls() && !has_uncertain_write(&operation, fault);
-        let is_repeated = repetitions(&operation.writes, fault).next().is_some();
-        let has_only_waited = fault.damage == Damage::Delay
-            && operation.calls.iter().all(|(_, call)| call.end.is_some())
-            && operation.request.end.as_ref().is_some_and(|end| end.time > self.end_of_delay());
+        let (operation, route) = (Operation::at(calls, position), route.as_ref().map(words));
+        // Two runs that have committed the same, and have got the same response, have left the same data.
+        let has_effect = |(at, _): &(usize, &Call)| *at != fault.call || !fault.damage.precedes_effect();
+        let attempts = operation.attempts().filter(has_effect);
+        let attempts = Vec::from_iter(attempts.map(|(_, call)| (&call.name, has_committed(call), call.writes().len())));
+        // A server that commits without a write to its files shows nothing of a function, except that it is called again.
+        let is_sent_again =
+            operation.calls.iter().any(|(at, call)| *at > fault.call && call.name == self.struck().name);
+        let is_called_twice =
+            is_sent_again && !fault.damage.precedes_effect() && self.struck().purpose == Purpose::Other;
         let status = operation.request.status();
-        RouteEntry::Seen(match (&operation.request.end, operation.is_read()) {
+        RouteEntry::Suspected(match &operation.request.end {
             // Nearly each client without keepalive does that, whatever the route is.
-            (None, _) if waits_on_silence(calls, fault) => return RouteEntry::Suspected(content_hash(&pair)),
-            (None, _) => {
-                return RouteEntry::Suspected(content_hash(&(
-                    route.as_ref().map(words),
-                    &self.struck().name,
-                    fault.damage,
-                )));
+            None if waits_on_silence(calls, fault) => content_hash(&pair),
+            None => content_hash(&(route, self.struck().point(), fault.damage)),
+            Some(_) if self.struck().protocol == Protocol::Undecoded => {
+                return RouteEntry::Seen(Reaction::NotJudged(Doubt::Undecoded));
             }
-            (_, true) if !is_repeated && operation.has_reported_outage() => Reaction::FailedCleanly,
-            (_, true) if !is_repeated && operation.has_succeeded() => Reaction::Survived,
-            _ if is_known && operation.has_reported_outage() && operation.writes.is_empty() => Reaction::FailedCleanly,
-            _ if is_known && has_only_waited && !is_repeated && operation.has_succeeded() => Reaction::Survived,
-            _ if operation.is_overlapped || operation.has_undecoded_calls() => Reaction::NotJudged,
-            _ => {
-                let writes = Vec::from_iter(operation.writes.iter().map(|it| (it.name(), it.write.rows)));
-                return RouteEntry::Suspected(content_hash(&(route.as_ref().map(words), status, writes, is_known)));
+            Some(_) if attempts.is_empty() && operation.has_reported_outage() => {
+                return RouteEntry::Seen(Reaction::FailedCleanly);
+            }
+            Some(_) => {
+                let wording = status.is_some_and(|status| status < 400).then(|| Wording::of(operation.request));
+                content_hash(&(route, status, wording, attempts, is_called_twice.then_some(&self.struck().name)))
             }
         })
-    }
-
-    fn end_of_delay(&self) -> Time {
-        self.fault.time + Duration::from_nanos(self.case.plan.items[self.item].lasts_ns.unwrap_or(0))
     }
 }
 

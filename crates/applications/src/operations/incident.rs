@@ -2,21 +2,39 @@
 
 use std::time::Duration;
 
-use campaign::{IncidentKind, ServerError};
-use programs::host::transcript::{Call, Transcript};
+use campaign::{IncidentKind, Reaction, ServerError};
+use programs::host::transcript::{Call, Protocol, Transcript};
 use sim::{Time, content_hash};
+use stores::compare::Difference;
 
 use super::disturbed::{DisturbedRun, waits_on_silence};
-use super::leaks::Resource;
-use super::operation::{Committed, Damage};
+use super::operation::Damage;
+use super::resource::Resource;
+use super::rows;
 use super::side_by_side::SideBySide;
+use super::writes::{Committed, tables};
 use crate::Application;
 use crate::incident::KeyMark;
 
 /// A case ends this long after the last message that its report is about, so that the trace shows its arrival.
 const ARRIVAL: Duration = Duration::from_millis(20);
 
-#[derive(Clone, Copy)]
+/// The end of an examination.
+pub(super) enum Verdict {
+    Cleared(Reaction),
+    Found(Box<ServerError>),
+}
+
+/// A bug, with the runs that prove it.
+pub(super) struct Finding<'a> {
+    pub(super) bug: OperationBug<'a>,
+    pub(super) calm: &'a Transcript,
+    pub(super) disturbed: &'a Transcript,
+    /// How the data differ from the usual ones, and after a retry from those of two requests.
+    pub(super) differences: &'a [Difference],
+    pub(super) beside_twice: &'a [Difference],
+}
+
 pub(super) enum OperationBug<'a> {
     /// The second time that the write has taken effect.
     Repeated(Committed<'a>),
@@ -39,30 +57,41 @@ pub(super) struct IncidentBuilder<'a> {
     pub(super) run: &'a DisturbedRun,
 }
 
+impl<'a> Finding<'a> {
+    /// Describes one that no data show.
+    pub(super) fn new(bug: OperationBug<'a>, calm: &'a Transcript, disturbed: &'a Transcript) -> Finding<'a> {
+        Finding { bug, calm, disturbed, differences: &[], beside_twice: &[] }
+    }
+}
+
 impl IncidentBuilder<'_> {
-    /// `calm` and `disturbed` are the runs that prove the bug.
-    pub(super) fn incident(self, bug: OperationBug<'_>, calm: &Transcript, disturbed: &Transcript) -> ServerError {
-        let IncidentBuilder { application, run } = self;
+    pub(super) fn verdict(self, Finding { bug, calm, disturbed, differences, beside_twice }: Finding<'_>) -> Verdict {
+        let (IncidentBuilder { application, run }, bug) = (self, &bug);
         let (node, kind) = (run.struck().caller, bug.kind());
-        let resource = if let OperationBug::Leak { resource, .. } = bug { Some(resource) } else { None };
+        let resource = if let OperationBug::Leak { resource, .. } = bug { Some(*resource) } else { None };
         let last = if let OperationBug::Repeated(again) = bug { again.position } else { run.fault.call };
-        let end = disturbed.calls[run.request().unwrap_or(last)].end.as_ref().map_or(run.fault.time, |end| end.time);
+        let end = disturbed.calls[run.request.unwrap_or(last)].end.as_ref().map_or(run.fault.time, |end| end.time);
         let is_silent_wait = matches!(bug, OperationBug::Hang) && waits_on_silence(&disturbed.calls, run.fault);
         let mistake = content_hash(&(kind.name(), self.cause(bug, disturbed)));
         // A route with an accepted finding must not hide the same mistake in a new one. But each route waits on a silent connection.
-        let route = run.request().filter(|_| !is_silent_wait).map(|position| &disturbed.calls[position].name);
+        let route = run.request.filter(|_| !is_silent_wait).map(|position| &disturbed.calls[position].name);
         let key = KeyMark::Operation.key(route.map_or(mistake, |route| content_hash(&(mistake, route))));
         let time = (end + ARRIVAL).min(Time::from_nanos(run.end.as_nanos() - 1)).max(run.fault.time);
-        ServerError {
+        let mut comparison =
+            SideBySide { request: run.request, fault: run.fault, last, resource }.lines(calm, disturbed);
+        comparison.extend(rows::lines(differences));
+        let differing = [differences, beside_twice].into_iter().filter_map(tables);
+        Verdict::Found(Box::new(ServerError {
             is_outage: is_silent_wait,
             heads: Vec::from_iter(route.map(|_| KeyMark::Operation.key(mistake))),
-            comparison: SideBySide { request: run.request(), fault: run.fault, last, resource }.lines(calm, disturbed),
+            comparison,
+            differing: differing.map(|tables| tables.into_iter().map(str::to_owned).collect()).collect(),
             ..application.incident(kind, key, node, time, self.sentence(bug, disturbed))
-        }
+        }))
     }
 
     /// Returns what all routes and tests with the same mistake have in common.
-    fn cause(self, bug: OperationBug<'_>, disturbed: &Transcript) -> [String; 3] {
+    fn cause(self, bug: &OperationBug<'_>, disturbed: &Transcript) -> [String; 3] {
         let pair = |call: &Call, detail: String| {
             [self.application.service_name(call.caller), self.application.service_name(call.callee), detail]
         };
@@ -79,15 +108,16 @@ impl IncidentBuilder<'_> {
         }
     }
 
-    fn sentence(self, bug: OperationBug<'_>, disturbed: &Transcript) -> String {
+    fn sentence(self, bug: &OperationBug<'_>, disturbed: &Transcript) -> String {
         let run = self.run;
         let is_struck =
-            |it: Committed<'_>| it.call.name == run.struck().name && it.call.name.starts_with(&it.write.verb);
+            |it: &Committed<'_>| it.call.name == run.struck().name && it.call.name.starts_with(&it.write.verb);
         let fault = match bug {
             OperationBug::Repeated(it) | OperationBug::Lost(it) if is_struck(it) => self.fault("it"),
+            _ if run.struck().protocol == Protocol::Sqlite => self.fault(&run.struck().text),
             _ => self.fault(&format!("`{}`", run.struck().text)),
         };
-        let request = run.request().map(|position| &disturbed.calls[position]);
+        let request = run.request.map(|position| &disturbed.calls[position]);
         let (text, status) = request.map(|it| (it.text.as_str(), it.status().unwrap_or(0))).unwrap_or_default();
         match bug {
             OperationBug::Repeated(again) => {
@@ -101,9 +131,11 @@ impl IncidentBuilder<'_> {
                 )
             }
             OperationBug::HalfDone { missing, repeated } => {
-                let retry = disturbed.resent.last().and_then(|it| disturbed.calls[*it].status()).unwrap_or(0);
-                let rest =
-                    repeated.map_or("did not make that write".to_owned(), |it| format!("repeated `{}`", it.write.text));
+                let retry = disturbed.sent.last().and_then(|it| disturbed.calls[*it].status()).unwrap_or(0);
+                let rest = repeated
+                    .as_ref()
+                    .map_or("did not make that write".to_owned(), |it| format!("repeated `{}`", it.write.text));
+                let status = if status == 0 { "no response".to_owned() } else { status.to_string() };
                 format!(
                     "left `{text}` half done: it got {status} without `{}`, after {fault}; the same request again got {retry}, and {rest}",
                     missing.write.text
@@ -111,6 +143,10 @@ impl IncidentBuilder<'_> {
             }
             OperationBug::Hang if request.is_none() => format!("hung: it did nothing for 5 minutes, after {fault}"),
             OperationBug::Hang => format!("hung: `{text}` got no response within 5 minutes, after {fault}"),
+            OperationBug::Leak { resource: Resource::Pool, faults } => format!(
+                "leaked the connections of its pool: `{text}` no longer reached {}, when {fault} {faults} times",
+                self.application.layout.host_name(run.struck().callee)
+            ),
             OperationBug::Leak { resource, faults } => {
                 let [first, last] =
                     [disturbed.samples.first(), disturbed.samples.last()].map(|it| it.map_or(0, |it| resource.of(it)));
@@ -130,12 +166,15 @@ impl IncidentBuilder<'_> {
             Damage::LostResponse => format!("{peer}'s response to {request} was lost"),
             Damage::Delay => format!("{peer}'s response to {request} came late"),
             Damage::Silence => format!("the connection to {peer} fell silent at {request}"),
+            Damage::Kill => format!("it was killed before {request}"),
+            Damage::BusyDatabase => format!("{request} found the database locked"),
+            Damage::FullDisk => format!("{request} found the disk full"),
         }
     }
 }
 
 impl OperationBug<'_> {
-    fn kind(self) -> IncidentKind {
+    fn kind(&self) -> IncidentKind {
         match self {
             OperationBug::Repeated(_) => IncidentKind::RepeatedWrite,
             OperationBug::Lost(_) => IncidentKind::LostWrite,

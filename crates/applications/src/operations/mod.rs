@@ -1,31 +1,42 @@
 //! Finds repeated, lost and half-done writes, hangs and leaks, without a written check.
 //!
 //! A variant with one fault at a request to a dependency only *suspects*, from its own traffic. The sweep then repeats one variant for each
-//! suspicion with an examination in its mode, and further runs of that case decide. So the verdict depends on the case alone.
+//! suspicion with an examination in its mode, and the data at the end of further runs of that case decide. So the verdict depends on the case alone.
 //!
 //! | module | holds |
 //! |---|---|
 //! | here | makes each run, and adds the verdict to its errors |
 //! | `disturbed` | a run with its only fault, and what that run alone tells |
-//! | `experiments` | the further runs |
-//! | `examination` | the verdict, from these runs |
+//! | `examination` | chooses the judge for a suspicion |
+//! | `verdict` | the verdict on an operation, from its data |
+//! | `comparison` | how these data differ from those of a reference run |
+//! | `trials`, `reads` | the runs that end with the data, and the requests that may repair them |
+//! | `background` | the verdict on a retry without an operation |
+//! | `leaks`, `resource` | the verdict on what a service holds after many faults |
+//! | `experiments` | makes the further runs |
+//! | `snapshot`, `traffic` | the data of stores, and those that only the traffic shows |
+//! | `response` | tells the usual response from an error |
+//! | `incident`, `writes` | the key and the sentence of a finding, and the write that they name |
+//! | `side_by_side`, `rows` | the operation without the fault and with it, and the rows that differ |
 //! | `operation` | the fault, and the operation that it has disturbed |
-//! | `writes` | the verdict on the writes of an operation |
-//! | `bookkeeping` | the writes that may be lost or repeated |
-//! | `leaks` | the verdict on what a service holds after many faults |
-//! | `incident` | the key and the sentence of a finding |
-//! | `side_by_side` | the operation without the fault, and with it |
 
-mod bookkeeping;
+mod background;
+mod comparison;
 mod disturbed;
 mod examination;
 mod experiments;
 mod incident;
 mod leaks;
 mod operation;
+mod reads;
+mod resource;
+mod response;
+mod rows;
 mod side_by_side;
-#[cfg(test)]
-mod tests;
+mod snapshot;
+mod traffic;
+mod trials;
+mod verdict;
 mod writes;
 
 use std::sync::Arc;
@@ -35,12 +46,13 @@ use campaign::{
     judged_by,
 };
 use programs::host::errors::JudgedIncident;
-use programs::host::transcript::{SharedTranscript, Transcript};
+use programs::host::transcript::SharedTranscript;
 use sim::sweep::PointLog;
 use sim::{Case, CaseError, Examination, Outcome, Spec};
 
 use self::disturbed::{DisturbedRun, only_fault};
-use self::experiments::Experiments;
+use self::experiments::{Experiments, Memory};
+use self::incident::Verdict;
 use crate::Application;
 use crate::control::{CaseCache, ControlRun};
 
@@ -50,15 +62,14 @@ const REMEMBERED_MAX: usize = 64;
 struct OperationJudge {
     application: Arc<Application>,
     spec: Spec,
-    /// The last run without faults. All variants of a suite have the same one.
-    calm: CaseCache<Arc<Transcript>>,
+    memory: Memory,
     incidents: CaseCache<Option<ServerError>>,
 }
 
 /// Lets control runs judge each operation that the sweep disturbs.
 pub fn with_judge(scenario: Scenario, application: Arc<Application>) -> Scenario {
-    let (calm, incidents) = (CaseCache::new(1), CaseCache::new(REMEMBERED_MAX));
-    let judge = OperationJudge { application, spec: scenario.spec().clone(), calm, incidents };
+    let (memory, incidents) = (Memory::default(), CaseCache::new(REMEMBERED_MAX));
+    let judge = OperationJudge { application, spec: scenario.spec().clone(), memory, incidents };
     judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run))
 }
 
@@ -100,10 +111,10 @@ impl OperationJudge {
         examination: Examination,
         reruns: &Reruns<'_>,
     ) -> (Reaction, Option<ServerError>) {
-        let experiments = Experiments { spec: &self.spec, run, reruns, calm: &self.calm };
-        match examination::examine(&experiments, examination, &self.application) {
-            Ok(incident) => (incident.incident.map_or(Reaction::NotJudged, Reaction::Finding), Some(incident)),
-            Err(reaction) => (reaction, None),
+        let experiments = Experiments { spec: &self.spec, run, reruns, memory: &self.memory };
+        match examination::examine(experiments, examination, &self.application) {
+            Verdict::Found(it) => (Reaction::Finding(it.incident.expect("a finding is an incident")), Some(*it)),
+            Verdict::Cleared(reaction) => (reaction, None),
         }
     }
 

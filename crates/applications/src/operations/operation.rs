@@ -1,17 +1,16 @@
 //! An *operation* is an HTTP request to a service, with the requests that the service makes for it.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::ops::Range;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
-use decoders::{Effect, Write, wording};
+use decoders::ResponseStatus;
 use programs::host::transcript::{Call, Protocol};
+use sim::Time;
 use sim::sweep::Purpose;
-use sim::{NodeId, Time};
 
 use crate::status::reports_outage;
 
-/// A request that has been open for this long when another one begins is a stream or a long poll, and makes no calls.
+/// A request that has been open for this long is a stream or a long poll, and makes no calls.
 pub(super) const IDLE_AFTER: Duration = Duration::from_secs(1);
 
 /// The only fault of a run.
@@ -32,57 +31,56 @@ pub(crate) enum Damage {
     LostResponse,
     Delay,
     Silence,
-}
-
-/// For whom a program has made a request.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Attribution {
-    /// The position of the operation's own request.
-    Operation(usize),
-    /// It serves no request: it is a worker, or the application runs within the process of a test.
-    Background,
-    /// It serves several, and this is the latest one.
-    Ambiguous(usize),
+    /// These strike a transaction of SQLite before its first write.
+    Kill,
+    BusyDatabase,
+    FullDisk,
 }
 
 pub(crate) struct Operation<'a> {
     pub(crate) request: &'a Call,
     /// The requests that were made for it, also by the services that it calls, each with its position.
     pub(crate) calls: Vec<(usize, &'a Call)>,
-    pub(crate) writes: Vec<Committed<'a>>,
-    rows: BTreeMap<WriteName<'a>, u64>,
-    /// Whether one of these services has begun another operation meanwhile.
+    /// Whether one of these services has worked for another request meanwhile.
     pub(crate) is_overlapped: bool,
-    /// The position of the first request after its end.
-    pub(crate) end: usize,
 }
 
-/// A write, with the request that has committed it.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Committed<'a> {
-    pub(crate) position: usize,
-    pub(crate) call: &'a Call,
-    pub(crate) write: &'a Write,
-}
-
-/// What the same write has in common in all runs: its port, its verb and its object.
-pub(crate) type WriteName<'a> = (u16, &'a str, &'a str);
-
-/// Tells for whom the request at a position was made. If services call each other, the operation is the outermost request.
-pub(crate) fn attribute(calls: &[Call], position: usize) -> Attribution {
-    let is_open = |call: &Call| call.end.as_ref().is_none_or(|end| end.calls > position);
-    let is_served = |call: &Call| call.callee == calls[position].caller && call.protocol == Protocol::Http;
-    let mut open = (0..position).rev().filter(|at| is_served(&calls[*at]) && is_open(&calls[*at]));
-    match (open.next(), open.next()) {
-        (None, _) => Attribution::Background,
-        (Some(latest), Some(other)) if calls[latest].time < calls[other].time + IDLE_AFTER => {
-            Attribution::Ambiguous(latest)
-        }
-        (Some(latest), _) => match attribute(calls, latest) {
-            Attribution::Background => Attribution::Operation(latest),
-            outer => outer,
-        },
+impl Damage {
+    /// Whether a client gets an error on its connection at once.
+    pub(crate) fn is_error(self) -> bool {
+        matches!(self, Damage::LostRequest | Damage::Refusal | Damage::LostResponse)
     }
+
+    /// Whether the struck request has surely had no effect.
+    pub(crate) fn precedes_effect(self) -> bool {
+        !matches!(self, Damage::LostResponse | Damage::Delay | Damage::Silence)
+    }
+}
+
+/// Returns the position of the request for which the call at a position was made. If services call each other, that is the outermost one.
+///
+/// A worker serves none, and neither does an application that runs within the process of its tests.
+pub(crate) fn attribute(calls: &[Call], position: usize) -> Option<usize> {
+    let is_served = |call: &Call| call.callee == calls[position].caller && call.protocol == Protocol::Http;
+    let mut open = (0..position).rev().filter(|at| is_served(&calls[*at]) && is_open_at(&calls[*at], position));
+    let latest = open.next()?;
+    let recent = open.take_while(|at| calls[latest].time < calls[*at].time + IDLE_AFTER);
+    let own = [latest].into_iter().chain(recent).find(|at| !only_waits(&calls[*at])).unwrap_or(latest);
+    Some(attribute(calls, own).unwrap_or(own))
+}
+
+fn is_open_at(call: &Call, position: usize) -> bool {
+    call.end.as_ref().is_none_or(|end| end.calls > position)
+}
+
+fn only_waits(call: &Call) -> bool {
+    call.purpose != Purpose::Write && call.end.as_ref().is_none_or(|end| end.time >= call.time + IDLE_AFTER)
+}
+
+/// Whether a request may have changed data, and its server has said that it has succeeded.
+pub(crate) fn has_committed(call: &Call) -> bool {
+    let status = call.end.as_ref().and_then(|end| end.status);
+    call.may_commit() && matches!(status, Some(ResponseStatus::Done | ResponseStatus::Http(..400)))
 }
 
 impl<'a> Operation<'a> {
@@ -90,85 +88,28 @@ impl<'a> Operation<'a> {
     pub(crate) fn at(all: &'a [Call], position: usize) -> Operation<'a> {
         let request = &all[position];
         let end = request.end.as_ref().map_or(all.len(), |end| end.calls);
-        let (mut services, mut calls, mut is_overlapped) = (BTreeSet::from([request.callee]), Vec::new(), false);
+        let (mut services, mut calls) = (BTreeSet::from([request.callee]), Vec::new());
+        let recent = all[..position].iter().rev().take_while(|it| request.time < it.time + IDLE_AFTER);
+        let mut others = Vec::from_iter(recent.filter(|it| is_open_at(it, position)));
         for (at, call) in all.iter().enumerate().take(end).skip(position + 1) {
             if services.contains(&call.caller) {
                 services.extend((call.protocol == Protocol::Http).then_some(call.callee));
                 calls.push((at, call));
             } else {
-                is_overlapped |= call.protocol == Protocol::Http && services.contains(&call.callee);
+                others.push(call);
             }
         }
-        let mut writes = committed(all, position + 1..end);
-        writes.retain(|it| calls.binary_search_by_key(&it.position, |(at, _)| *at).is_ok());
-        let mut rows = BTreeMap::new();
-        writes.iter().for_each(|it| *rows.entry(it.name()).or_default() += it.write.rows);
-        Operation { request, calls, writes, rows, is_overlapped, end }
+        let competes = |it: &&Call| it.protocol == Protocol::Http && services.contains(&it.callee) && !only_waits(it);
+        Operation { request, is_overlapped: others.iter().any(competes), calls }
     }
 
-    /// Returns the rows of its writes that have the name of this one.
-    pub(crate) fn rows(&self, like: &Committed<'_>) -> u64 {
-        self.rows.get(&like.name()).copied().unwrap_or(0)
-    }
-
-    /// Whether both responses have the same words. GraphQL and many forms report an error with the status 200.
-    pub(crate) fn has_wording_of(&self, other: &Operation<'_>) -> bool {
-        let bodies =
-            self.request.end.as_ref().zip(other.request.end.as_ref()).map(|(own, other)| [own.body(), other.body()]);
-        bodies.is_some_and(|[own, other]| own.1 == other.1 && wording(own.0).eq(wording(other.0)))
-    }
-
-    /// Whether its method promises that it changes nothing.
-    pub(crate) fn is_read(&self) -> bool {
-        self.request.purpose != Purpose::Write
-    }
-
-    pub(crate) fn has_succeeded(&self) -> bool {
-        self.request.status().is_some_and(|status| status < 400)
+    /// Returns the requests that may have changed data. Each of them may also have failed, or may lack its response.
+    pub(crate) fn attempts(&self) -> impl Iterator<Item = (usize, &'a Call)> {
+        self.calls.iter().copied().filter(|(_, call)| call.may_commit())
     }
 
     /// Whether its result is one that tells of an outage.
     pub(crate) fn has_reported_outage(&self) -> bool {
         self.request.status().is_none_or(reports_outage)
-    }
-
-    pub(crate) fn has_undecoded_calls(&self) -> bool {
-        self.calls.iter().any(|(_, call)| call.protocol == Protocol::Undecoded)
-    }
-}
-
-/// Returns the writes of the requests at some positions.
-///
-/// A request to a service that makes requests of its own is no write, because those tell better what it has done.
-pub(crate) fn committed(calls: &[Call], positions: Range<usize>) -> Vec<Committed<'_>> {
-    let callers: BTreeSet<NodeId> = calls[positions.clone()].iter().map(|call| call.caller).collect();
-    let own = positions.map(|position| (position, &calls[position]));
-    let own = own.filter(|(_, call)| call.protocol != Protocol::Http || !callers.contains(&call.callee));
-    own.flat_map(|(position, call)| call.writes().iter().map(move |write| Committed { position, call, write }))
-        .collect()
-}
-
-impl<'a> Committed<'a> {
-    pub(crate) fn name(&self) -> WriteName<'a> {
-        (self.call.port, &self.write.verb, &self.write.object)
-    }
-
-    /// Whether it may change the same data as another write.
-    pub(crate) fn touches(&self, other: &Committed<'_>) -> bool {
-        let (own, object) = (&self.write.object, &other.write.object);
-        // `DELETE /orders/#` belongs to `POST /orders`.
-        let is_within = self.call.protocol == Protocol::Http && own.starts_with(object);
-        self.call.port == other.call.port && (own.is_empty() || own == object || is_within)
-    }
-
-    /// Whether it may take back a write that adds or takes. `DEL list` before `RPUSH list` makes a repetition harmless.
-    pub(crate) fn may_undo(&self, other: &Committed<'_>) -> bool {
-        let is_opposite = match self.write.effect {
-            Effect::Unknown => true,
-            Effect::Adds => other.write.effect == Effect::Takes,
-            Effect::Takes | Effect::Clears => other.write.effect == Effect::Adds,
-            Effect::Sets | Effect::Expires => false,
-        };
-        is_opposite && self.touches(other)
     }
 }

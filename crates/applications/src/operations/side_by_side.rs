@@ -3,8 +3,8 @@
 use programs::host::transcript::{Call, Transcript};
 use sim::sweep::Purpose;
 
-use super::leaks::Resource;
 use super::operation::{Damage, Disturbance, Operation};
+use super::resource::Resource;
 
 /// Two columns fit into a terminal of 120.
 const WIDTH: usize = 57;
@@ -47,9 +47,13 @@ impl SideBySide {
             return vec![calls(&Vec::from_iter(own.map(|(_, call)| call)), fault)];
         };
         let mut parts = Vec::from(operation(&Operation::at(all, request), fault));
-        match (self.resource, transcript.samples.first().zip(transcript.samples.last()), transcript.resent.last()) {
+        match (self.resource, transcript.samples.first().zip(transcript.samples.last()), transcript.sent.last()) {
+            (Some(Resource::Pool), _, Some(last)) => {
+                parts.push(vec![format!("the last of {} such requests:", transcript.sent.len())]);
+                parts.extend(operation(&Operation::at(all, *last), None));
+            }
             (Some(resource), Some((first, last)), _) => {
-                let (name, count) = (resource.name(), transcript.resent.len());
+                let (name, count) = (resource.name(), transcript.sent.len());
                 parts.push(vec![format!(
                     "{name}: {}, and {} after {count} such requests",
                     resource.of(first),
@@ -106,11 +110,14 @@ fn line(call: &Call, damage: Option<Damage>) -> String {
         Some(Damage::Refusal) => format!("{response} [injected]"),
         Some(Damage::LostResponse | Damage::Silence) => format!("{response} [response lost]"),
         Some(Damage::Delay) => format!("{response} [late]"),
+        Some(Damage::Kill) => "[killed]".to_owned(),
+        Some(Damage::BusyDatabase) => "[locked]".to_owned(),
+        Some(Damage::FullDisk) => "[disk full]".to_owned(),
     };
     format!("  {} -> {result}", clipped(&call.text, WIDTH - "   -> ".len() - result.len()))
 }
 
-fn clipped(text: &str, len_max: usize) -> String {
+pub(super) fn clipped(text: &str, len_max: usize) -> String {
     if text.len() <= len_max {
         text.to_owned()
     } else {

@@ -228,6 +228,7 @@ mod tests {
             exit_key: None,
             stands_for: None,
             comparison: Vec::new(),
+            differing: Vec::new(),
         };
         let mut announced = Announced::default();
         assert!(!announced.add(&error(1, IncidentKind::Outage, &[])));

@@ -122,6 +122,11 @@ pub(crate) fn masked(text: &str) -> String {
     values().masked(text)
 }
 
+/// Returns a value without its secrets, or only `***` if one of its names marks it as secret.
+pub fn masked_value<'a>(mut names: impl Iterator<Item = &'a str>, value: &str) -> String {
+    if names.any(names::may_be_secret) { MASK.to_owned() } else { masked(value) }
+}
+
 /// Masks the strings of a JSON text. In the fields that a replay needs, it names the variable of a secret, for [`restored_json`].
 pub(crate) fn masked_json(json: &str) -> String {
     values().masked_json(json)

@@ -24,7 +24,8 @@ impl Sweep<'_> {
     pub(super) fn schedule_of_suite(&self, base: Seed) -> SuiteSchedule<TargetedFault> {
         let (mut first_round, mut further) = (Vec::new(), Vec::new());
         for (position, strike) in self.strikes.iter().enumerate() {
-            let is_cheap = strike.kind.class() == PointClass::Messages && !strike.ends_process() && !strike.is_repeated();
+            let is_cheap =
+                strike.kind.class() == PointClass::Messages && !strike.ends_process() && !strike.is_repeated();
             if is_cheap || strike.first_round().is_some() {
                 let round = if strike.first_round().is_some() { &mut first_round } else { &mut further };
                 let places = match strike.first_round() {

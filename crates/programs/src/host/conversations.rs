@@ -147,7 +147,8 @@ impl ConnectionTracker {
 
     /// Returns a reset for each connection of a client that is unused, or has the status of its last HTTP request.
     pub(super) fn hang_up(&self, client: Ipv4Addr) -> Vec<(Ipv4Addr, Segment)> {
-        let is_served = |TrackedConnection { conversation, sides, .. }: &TrackedConnection| match conversation.is_http() {
+        let is_served = |TrackedConnection { conversation, sides, .. }: &TrackedConnection| match conversation.is_http()
+        {
             true => !conversation.owes_response() || conversation.is_within_response(),
             false => sides[Side::Client as usize].last == 0,
         };
@@ -175,7 +176,8 @@ impl ConnectionTracker {
                 start: (0, Time::ZERO),
             });
         }
-        let Some(TrackedConnection { conversation, sides, start, acceptor, served, .. }) = all.get_mut(connection) else {
+        let Some(TrackedConnection { conversation, sides, start, acceptor, served, .. }) = all.get_mut(connection)
+        else {
             return SegmentMessages::default();
         };
         *acceptor = segment.acceptor.max(*acceptor);

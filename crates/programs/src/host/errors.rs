@@ -323,6 +323,7 @@ impl ErrorWatch {
             exit_key: None,
             stands_for: None,
             comparison: Vec::new(),
+            differing: Vec::new(),
         }
     }
 
@@ -376,6 +377,7 @@ fn incident_without_error(
         exit_key: None,
         stands_for: None,
         comparison: Vec::new(),
+        differing: Vec::new(),
     }
 }
 
@@ -402,6 +404,7 @@ pub(super) fn alarm_of_judged(io: &Io<'_, Vocabulary>) -> Option<Alarm> {
 pub(super) fn fail_as_judged(io: &Io<'_, Vocabulary>) -> ! {
     let incident = io.context().get::<JudgedIncident>().expect("it has set the alarm");
     report_of_suite(incident.0.clone(), io);
+    crate::supervision::known::hear_incident(&incident.0, io);
     fail(incident.0.clone(), io)
 }
 

@@ -383,7 +383,8 @@ impl Transcript {
         let (calls, call) = (self.calls.len(), &self.calls[position]);
         let has_written = self.last_writes.get(&call.callee).is_some_and(|time| *time > call.time);
         let bytes = Some(std::mem::take(&mut connection.sides[1].bytes)).filter(|_| call.protocol == Protocol::Http);
-        let (time, bytes, is_in_transaction) = (envelope.time, bytes.unwrap_or_default(), connection.transaction.is_some());
+        let (time, bytes, is_in_transaction) =
+            (envelope.time, bytes.unwrap_or_default(), connection.transaction.is_some());
         self.calls[position].end = Some(CallEnd { time, calls, bytes, has_written, is_in_transaction, ..end });
         Some(&mut self.calls[position])
     }

@@ -39,7 +39,16 @@ impl BootRunner {
         let recordings = Memo::current::<BootRecordings>().filter(|_| is_warming_up || Memo::is_search());
         let position = recordings.map(|recordings| recordings.root());
         let process = position.is_none().then(|| boot(nursery).with_memory_limit(memory_limit));
-        BootRunner { nursery, memory_limit, process, position, age: None, ends_warm_up: false, wants_snapshot: false, is_recorded: true }
+        BootRunner {
+            nursery,
+            memory_limit,
+            process,
+            position,
+            age: None,
+            ends_warm_up: false,
+            wants_snapshot: false,
+            is_recorded: true,
+        }
     }
 
     /// Announces that other runs will part from this one at its next message.

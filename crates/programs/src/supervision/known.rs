@@ -52,6 +52,8 @@ pub struct KnownFailureRule {
     pub property: String,
     pub message: Option<TextPattern>,
     pub output: Option<TextPattern>,
+    /// The tables and prefixes of keys whose data may differ after a fault.
+    pub data: Option<TextPattern>,
     pub fault: Option<FaultKind>,
     /// Only the lines of these nodes count, if it has any.
     pub nodes: Option<Vec<NodeId>>,
@@ -67,7 +69,8 @@ impl KnownFailure {
     pub fn new(property: &str, reason: &str) -> KnownFailure {
         let (property, reason) = (property_of(property).to_owned(), reason.to_owned());
         let name = String::new();
-        KnownFailure(KnownFailureRule { name, reason, property, message: None, output: None, fault: None, nodes: None })
+        let [message, output, data] = [None, None, None];
+        KnownFailure(KnownFailureRule { name, reason, property, message, output, data, fault: None, nodes: None })
     }
 
     /// Demands that the explanation of the failure contains this text. Each further call adds an alternative.
@@ -101,6 +104,12 @@ impl KnownFailureRule {
         self.fault.is_none_or(|kind| outcome.faults.get(&kind).is_some_and(|count| count.fired > 0))
     }
 
+    /// Whether the data equal those of a reference run, apart from its tables. A further one that differs is news.
+    fn covers_data(&self, error: &ServerError) -> bool {
+        let covers = |it: &TextPattern| error.differing.iter().any(|all| all.iter().all(|table| it.is_match(table)));
+        self.data.as_ref().is_none_or(covers)
+    }
+
     /// The line of any known failure is no news as an incident either. Only its own lines count, or it would silence each later one.
     fn silences(&self, error: &ServerError, outcome: &Outcome) -> bool {
         let message = format!("{} {}", error.host, error.sentence);
@@ -109,7 +118,11 @@ impl KnownFailureRule {
         self.has_fault(outcome)
             && self.concerns(error.node)
             && match self.property == INCIDENT {
-                true => has_output != Some(false) && self.message.as_ref().is_none_or(is_described),
+                true => {
+                    has_output != Some(false)
+                        && self.covers_data(error)
+                        && self.message.as_ref().is_none_or(is_described)
+                }
                 false => has_output == Some(true),
             }
     }
@@ -171,6 +184,14 @@ pub fn hear(line: &str, io: &Io<'_, Vocabulary>) {
     }
 }
 
+/// Takes the incident at which a run ends.
+pub(crate) fn hear_incident(error: &ServerError, io: &Io<'_, Vocabulary>) {
+    let Some(mut heard) = io.context().lock::<OutputMatches>() else { return };
+    let OutputMatches { failures, matched } = &mut *heard;
+    let covering = failures.iter().filter(|known| known.data.is_some() && known.covers_data(error));
+    matched.extend(covering.map(|known| (io.id(), known.name.clone())));
+}
+
 pub fn listener(failures: &Arc<[KnownFailureRule]>) -> KnownOutputCheck {
     let heard = RunState::<OutputMatches>::default();
     heard.lock().failures = Arc::clone(failures);
@@ -193,7 +214,7 @@ fn find(failures: &[KnownFailureRule], outcome: &Outcome) -> Option<Acceptance> 
     let known = failures.iter().find(|known| {
         known.describes(finding)
             && known.has_fault(outcome)
-            && (known.output.is_none() || was_printed(&known.name, blamed(finding), outcome))
+            && ((known.output.is_none() && known.data.is_none()) || was_printed(&known.name, blamed(finding), outcome))
     })?;
     Some(Acceptance::new(&known.name, &known.reason))
 }

@@ -36,21 +36,28 @@ tables! {
         /// A pattern for a line that the failed node has printed since its last boot. Any node counts for a wrong or missing response, and for
         /// a failed script or check, and so do the lines of this script or check.
         output: Option<Regex>,
+        /// A pattern for the tables, or the prefixes of keys, whose [writes may be lost or repeated](../guides/servers/automatic-checks.md#writes-that-may-be-lost).
+        /// It accepts an incident only if no other data differ.
+        data: Option<Regex>,
         /// A [kind of fault](faults.md) that was injected in the run, on any node.
         fault: Option<Keyword<FaultKind>>,
     }
 }
 
 pub(super) fn resolve(name: &str, keys: &Located<KnownKeys>) -> Result<KnownFailureRule, Mistake> {
-    let KnownKeys { reason, property, message, output, fault } = &keys.value;
+    let KnownKeys { reason, property, message, output, data, fault } = &keys.value;
     reason.at.require(!reason.trim().is_empty(), "a `reason` that is not empty")?;
     let half = sim::property_of(property);
     if let Some(expected) = known::expected_property(half, &OF_FILES) {
         return Err(property.at.unexpected(format_args!("`{}`", property.value), expected));
     }
-    let has_pattern = message.is_given || output.is_given;
+    let has_pattern = message.is_given || output.is_given || data.is_given;
+    data.at.require(
+        !data.is_given || (half == "incident" && !output.is_given),
+        "`property = \"incident\"`, and no `output`",
+    )?;
     keys.at.require(has_pattern || !known::needs_pattern(half), "a pattern in `message` or `output`")?;
-    for key in [message, output] {
+    for key in [message, output, data] {
         // A stray `|` would accept every failure of the property.
         if let Some(any) = key.as_ref().filter(|pattern| pattern.is_match("")) {
             return Err(key.at.unexpected(format_args!("`{any}`"), "a pattern that needs some text"));
@@ -62,6 +69,7 @@ pub(super) fn resolve(name: &str, keys: &Located<KnownKeys>) -> Result<KnownFail
         property: half.to_owned(),
         message: message.value.clone().map(TextPattern::Regex),
         output: output.value.clone().map(TextPattern::Regex),
+        data: data.value.clone().map(TextPattern::Regex),
         fault: fault.value,
         nodes: None,
     })

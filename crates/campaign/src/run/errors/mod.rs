@@ -22,7 +22,7 @@ pub use self::rhythms::{DependencyRequest, RequestTimings};
 pub(crate) use self::routes::JudgedWrites;
 #[cfg(feature = "cli")]
 pub(crate) use self::routes::RouteCell;
-pub use self::routes::{OperationNews, Reaction, Route, RouteEntry, RouteTally};
+pub use self::routes::{Doubt, OperationNews, Reaction, Route, RouteEntry, RouteTally};
 pub use self::tally::{Excuse, TestTally};
 pub(crate) use self::verdict::BaselineErrors;
 pub(super) use self::verdict::doubt_spin;
@@ -39,7 +39,7 @@ const KEPT_MAX: usize = 16;
 pub enum IncidentKind {
     /// A test of a suite has failed, and no control run excuses it.
     Suite,
-    /// A write that adds, counts or removes has taken effect twice.
+    /// A write has taken effect twice.
     RepeatedWrite,
     /// A request has got its usual success, but one of its writes never happens.
     LostWrite,
@@ -47,7 +47,7 @@ pub enum IncidentKind {
     HalfDone,
     /// An operation does not end, long after its fault.
     Hang,
-    /// Sockets, threads or open transactions grow with the repetitions of a fault.
+    /// Sockets, threads, open transactions or used connections of a pool grow with the repetitions of a fault.
     Leak,
     /// A ready program has exited by itself, with an accepted code.
     Exit,
@@ -101,6 +101,9 @@ pub struct ServerError {
     /// The lines that show an operation side by side: without the fault, and with it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub comparison: Vec<String>,
+    /// For each reference run, the tables and the prefixes of keys in which the data differ from it.
+    #[serde(skip)]
+    pub differing: Vec<Vec<String>>,
 }
 
 /// The errors of one run.

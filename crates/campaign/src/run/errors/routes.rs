@@ -36,14 +36,44 @@ pub struct Route {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Reaction {
-    /// It has its usual status, and its usual writes.
+    /// It has its usual status, and has left the usual data.
     Survived,
-    /// It has ended with an error, and with all of its writes, with none, or with some that a retry completes.
+    /// It has another response, and has left the usual data, the earlier ones, or some that a retry completes.
     FailedCleanly,
-    /// Its writes cannot be attributed or understood, or the campaign has ended before their examination.
-    NotJudged,
+    /// Nothing is proved.
+    NotJudged(Doubt),
     /// It shows an incident of this kind.
     Finding(IncidentKind),
+}
+
+/// The reason why an operation is not judged.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Doubt {
+    /// It has made a write that it usually does not make, which may leave the work to somebody else.
+    OtherWrite,
+    /// It has written other values than usual, which may be random.
+    OtherValues,
+    /// Nothing tells what a request to another service has changed.
+    UnknownEffect,
+    /// Its table also changes without any request.
+    Background,
+    /// Its service has worked for another request meanwhile.
+    Overlap,
+    /// The fault has struck a connection without a decoder.
+    Undecoded,
+    /// A store has refused to show its data, or no service has logged in to it.
+    Unreadable,
+    /// A store, or a change of it, is beyond the limits.
+    TooLarge,
+    /// The same request again was refused.
+    RetryRefused,
+    /// It gets no response without the fault either.
+    NoResponse,
+    /// A further run has ended early, or has gone another way.
+    NoReference,
+    /// The campaign has ended before its further runs.
+    OutOfTime,
 }
 
 /// What one run adds to its route.
@@ -81,6 +111,9 @@ pub(crate) struct RouteCell {
     survived: u64,
     failed_cleanly: u64,
     not_judged: u64,
+    /// Those that are not judged, by their reason.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    reasons: BTreeMap<Doubt, u64>,
     /// By the kind of incident.
     findings: BTreeMap<String, u64>,
 }
@@ -121,7 +154,7 @@ impl RouteTally {
             };
             *match reaction {
                 Some(Reaction::Finding(IncidentKind::Hang | IncidentKind::Leak)) => continue,
-                Some(Reaction::NotJudged) => &mut writes.not_judged,
+                Some(Reaction::NotJudged(_)) => &mut writes.not_judged,
                 Some(_) => &mut writes.judged,
                 None => &mut writes.pending,
             } += count;
@@ -136,18 +169,23 @@ impl RouteTally {
         for ((route, entry), count) in &self.0 {
             let reaction = match *entry {
                 RouteEntry::Seen(reaction) => reaction,
-                RouteEntry::Suspected(key) => self.examined(route, key).unwrap_or(Reaction::NotJudged),
+                RouteEntry::Suspected(key) => {
+                    self.examined(route, key).unwrap_or(Reaction::NotJudged(Doubt::OutOfTime))
+                }
                 RouteEntry::Examined(..) => continue,
             };
             if cells.last().is_none_or(|cell| cell.route != *route) {
-                let (route, findings) = (route.clone(), BTreeMap::new());
-                cells.push(RouteCell { route, survived: 0, failed_cleanly: 0, not_judged: 0, findings });
+                let (route, reasons, findings) = (route.clone(), BTreeMap::new(), BTreeMap::new());
+                cells.push(RouteCell { route, survived: 0, failed_cleanly: 0, not_judged: 0, reasons, findings });
             }
             let cell = cells.last_mut().expect("it has been added");
             *match reaction {
                 Reaction::Survived => &mut cell.survived,
                 Reaction::FailedCleanly => &mut cell.failed_cleanly,
-                Reaction::NotJudged => &mut cell.not_judged,
+                Reaction::NotJudged(doubt) => {
+                    cell.not_judged += count;
+                    cell.reasons.entry(doubt).or_default()
+                }
                 Reaction::Finding(kind) => cell.findings.entry(kind.name().to_owned()).or_default(),
             } += count;
         }
@@ -173,7 +211,32 @@ impl RouteTally {
         let findings = sum(|it| it.findings.values().sum());
         let counts =
             format!("{survived} survived, {failed} failed cleanly, {findings} with a finding, {open} not judged");
-        (!cells.is_empty()).then(|| format!("requests with a fault of a dependency: {counts}"))
+        let mut reasons = BTreeMap::<Doubt, u64>::new();
+        cells.iter().flat_map(|it| &it.reasons).for_each(|(doubt, count)| *reasons.entry(*doubt).or_default() += count);
+        let reasons = Vec::from_iter(reasons.into_iter().map(|(doubt, count)| format!("{count} {}", doubt.words())));
+        let reasons = if reasons.is_empty() { String::new() } else { format!(" ({})", reasons.join(", ")) };
+        (!cells.is_empty()).then(|| format!("requests with a fault of a dependency: {counts}{reasons}"))
+    }
+}
+
+#[cfg(feature = "cli")]
+impl Doubt {
+    /// They follow a number of requests.
+    fn words(self) -> &'static str {
+        match self {
+            Doubt::OtherWrite => "with an unusual write",
+            Doubt::OtherValues => "with other values",
+            Doubt::UnknownEffect => "with a call of unknown effect",
+            Doubt::Background => "beside background writes",
+            Doubt::Overlap => "beside another request",
+            Doubt::Undecoded => "on an undecoded connection",
+            Doubt::Unreadable => "with unreadable data",
+            Doubt::TooLarge => "with too much data",
+            Doubt::RetryRefused => "with a refused retry",
+            Doubt::NoResponse => "without a usual response",
+            Doubt::NoReference => "without a reference run",
+            Doubt::OutOfTime => "for lack of time",
+        }
     }
 }
 

@@ -27,6 +27,7 @@ fn error(node: NodeId, key: u64, time_ns: u64) -> ServerError {
         exit_key: None,
         stands_for: None,
         comparison: Vec::new(),
+        differing: Vec::new(),
     }
 }
 

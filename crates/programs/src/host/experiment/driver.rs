@@ -52,7 +52,8 @@ impl Driver {
 
     /// Takes a segment on one of its own connections, and returns the reply.
     pub(super) fn on_receive(&mut self, segment: &Segment) -> Option<Segment> {
-        let sending = self.sending.as_mut().filter(|it| it.connection == segment.connection && it.position.is_none())?;
+        let sending =
+            self.sending.as_mut().filter(|it| it.connection == segment.connection && it.position.is_none())?;
         let Content::Accept { .. } = segment.content else { return None };
         let mut transcript = self.transcript.lock();
         let position = transcript.calls.len();
@@ -143,7 +144,8 @@ impl Driver {
         }
         self.cued = Some(now);
         let connection = Connection { opener: addresses.of(io.id()), boot: 0, number: CUE_TO_READ, port: 0 };
-        let cue = Segment { connection, from_opener: true, number: 0, expects: 0, acceptor: 0, content: Content::Nothing };
+        let cue =
+            Segment { connection, from_opener: true, number: 0, expects: 0, acceptor: 0, content: Content::Nothing };
         let due = transcript.readings.iter().filter(|(_, reading)| **reading == Reading::Due);
         due.map(|(store, _)| (addresses.of(store.node()), cue.clone())).collect()
     }

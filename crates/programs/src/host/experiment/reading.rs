@@ -115,9 +115,11 @@ impl Readings {
             // Its login has no challenge, and a service that connects for each request can then go on to its next store.
             session @ Session::Redis { .. } => {
                 let count = self.dialogues.len() as u16;
-                let connection = Connection { opener: driver, boot: 0, number: FIRST_CONNECTION + u64::from(count), port };
+                let connection =
+                    Connection { opener: driver, boot: 0, number: FIRST_CONNECTION + u64::from(count), port };
                 let from = SocketAddr::from((driver, FIRST_PORT - 1 - count));
-                let idle = IdleConnection { connection, acceptor: 0, last: [1, 0], served: 0, session: session.clone() };
+                let idle =
+                    IdleConnection { connection, acceptor: 0, last: [1, 0], served: 0, session: session.clone() };
                 (idle, (1, Content::Open { from, to: own.into(), window: WINDOW }))
             }
             _ => {

@@ -15,7 +15,8 @@ impl State {
 
     /// Whether an item is such a fault.
     pub(super) fn is_interference(&self, action: &Action) -> bool {
-        matches!(action, Action::Hold(_) | Action::FailTransaction(_)) || (action.fault() == Some(Fault::SessionReset) && self.has_connections())
+        matches!(action, Action::Hold(_) | Action::FailTransaction(_))
+            || (action.fault() == Some(Fault::SessionReset) && self.has_connections())
     }
 
     /// Lets an item reach these processes. That takes an event of its own, because the item may strike between two effects. A reset

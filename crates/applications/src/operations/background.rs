@@ -1,0 +1,97 @@
+//! Finds a write that a worker has sent again right after its fault. Without a request, nothing tells what else it should have done.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use campaign::Doubt;
+use programs::host::experiment::{Experiment, Step};
+use programs::host::transcript::{Call, Protocol, Transcript};
+use sim::{Case, Time};
+use stores::compare::{Difference, DifferenceKind, Noise};
+
+use super::experiments::Experiments;
+use super::operation::{Disturbance, has_committed};
+use super::snapshot::{Baseline, Snapshot};
+use super::writes::{Committed, Writes, tables};
+
+/// The time for a server to carry out the last request of a stopped program.
+const SETTLE: Duration = Duration::from_millis(500);
+
+const MOMENT: Duration = Duration::from_nanos(1);
+
+/// The commits whose responses are lost, and as many that follow them, each with its position.
+pub(super) struct Retry<'a> {
+    lost: Vec<(usize, &'a Call)>,
+    again: Vec<(usize, &'a Call)>,
+}
+
+impl<'a> Retry<'a> {
+    /// Returns none unless both have the same names. That is only a suspicion: a test may push two elements.
+    pub(super) fn find(calls: &'a [Call], fault: Disturbance) -> Option<Retry<'a>> {
+        let struck = &calls[fault.call];
+        let own = commits(calls, fault.call, struck).take_while(|(_, it)| it.tests == struck.tests);
+        // A pipeline loses several responses.
+        let (lost, mut again): (Vec<_>, Vec<_>) =
+            own.partition(|(_, it)| it.connection == struck.connection && it.time <= fault.time);
+        again.truncate(lost.len());
+        let is_same = lost.iter().map(|(_, it)| &it.name).eq(again.iter().map(|(_, it)| &it.name));
+        (is_same && !lost.is_empty() && !fault.damage.precedes_effect()).then_some(Retry { lost, again })
+    }
+
+    /// Returns the second write and the differences in the data, if it has taken effect twice.
+    pub(super) fn prove(
+        &self,
+        experiments: Experiments<'_>,
+        calm: &Transcript,
+    ) -> Result<Option<(Committed<'a>, Vec<Difference>)>, Doubt> {
+        let (first, (position, last), (_, retry)) =
+            (self.lost[0].1, self.lost[self.lost.len() - 1], self.again[self.again.len() - 1]);
+        let read = |case: &Case, start: Time| -> Result<Snapshot, Doubt> {
+            let stores = calm.stores.iter().filter(|(store, _)| store.serves(first));
+            let readers = experiments.readers(stores.map(|(store, it)| (store.clone(), it.clone())).collect());
+            let plan = experiments.plan(start, |_| vec![Step::Wait(SETTLE), Step::Read]);
+            let experiment = Experiment { reader: Some(Arc::clone(&readers) as _), ..plan };
+            let (_, transcript) = experiments.carry_out(case, experiment, |run| run)?;
+            Ok(readers.snapshot(&transcript, usize::MAX, &[], &[]))
+        };
+        let calm_case = experiments.calm_case();
+        let (before, once) = (read(&calm_case, first.began)?, read(&calm_case, last.time + MOMENT)?);
+        let found = read(&experiments.run.case, retry.time + MOMENT)?;
+        let needed = vec![true; calm.stores.keys().filter(|store| store.serves(first)).count()];
+        let baseline = Baseline { snapshot: &before, needed: &needed };
+        let mut repeated = baseline.compare(&once, &found, &Noise::default())?;
+        repeated.retain(|it| it.kind == DifferenceKind::Repeated);
+        let Some(write) = tables(&repeated).and_then(|tables| Writes::of(&self.again).behind(&tables)) else {
+            return Ok(None);
+        };
+
+        // The program may have gone on to its next write of that kind.
+        let mut later = commits(&calm.calls, position + 1, first);
+        let next =
+            self.again.iter().map(|(_, own)| later.find(|(_, it)| it.name == own.name)).collect::<Option<Vec<_>>>();
+        if let Some((_, next)) = next.and_then(|all| all.last().copied()) {
+            let further = baseline.compare(&read(&calm_case, next.time + MOMENT)?, &found, &Noise::default())?;
+            let mut further = further.iter().filter(|it| repeated.iter().any(|own| own.row().table == it.row().table));
+            // A loop that trims its list makes the next write at about the same time.
+            let is_due = next.time <= retry.time + (retry.time - last.time);
+            let is_proof = |it: &Difference| match &it.column {
+                Some(column) if it.kind == DifferenceKind::OtherValue => {
+                    let value = it.found.as_ref().and_then(|row| row.get(column));
+                    repeated.iter().filter_map(|own| own.original.as_ref()).any(|row| row.get(column) == value)
+                }
+                _ => !is_due,
+            };
+            if !further.any(is_proof) {
+                return Ok(None);
+            }
+        }
+        Ok(Some((write, repeated)))
+    }
+}
+
+/// Returns the commits of one caller to a database, from a position on.
+fn commits<'a>(calls: &'a [Call], from: usize, like: &Call) -> impl Iterator<Item = (usize, &'a Call)> {
+    let is_commit = |it: &Call| has_committed(it) && it.end.as_ref().is_some_and(|end| !end.is_in_transaction);
+    let is_own = move |it: &Call| (it.caller, it.callee, it.protocol) == (like.caller, like.callee, Protocol::Database);
+    calls.iter().enumerate().skip(from).filter(move |(_, it)| is_own(it) && is_commit(it))
+}

@@ -1,0 +1,35 @@
+//! Tells the usual response from an error. A form fails with a 200 or a redirect, and so does GraphQL.
+
+use std::collections::BTreeMap;
+
+use decoders::{body, header, wording};
+use programs::host::transcript::Call;
+
+/// The words of a response, each with its number.
+#[derive(PartialEq, Eq, Hash)]
+pub(super) struct Wording(BTreeMap<String, usize>);
+
+impl Wording {
+    pub(super) fn of(request: &Call) -> Wording {
+        let bytes = request.end.as_ref().map_or(&[][..], |end| &end.bytes);
+        // A redirect carries its message in a signed cookie, of which only the length says anything.
+        let cookies = header(bytes, "set-cookie").filter(|_| matches!(request.status(), Some(300..400)));
+        let (body, mut counts) = (body(bytes), BTreeMap::new());
+        let words = header(bytes, "location").chain([&*body]).flat_map(wording);
+        for word in words.chain(cookies.map(|cookie| format!("a cookie of {} bytes", cookie.len()))) {
+            *counts.entry(word).or_default() += 1;
+        }
+        Wording(counts)
+    }
+
+    /// Returns the number of its words that another one lacks.
+    fn beyond(&self, other: &Wording) -> usize {
+        self.0.iter().map(|(word, count)| count.saturating_sub(other.0.get(word).copied().unwrap_or(0))).sum()
+    }
+
+    /// Returns how far it is from the usual one. A page that only lacks some words may just show that a write is lost.
+    pub(super) fn distance(&self, usual: &Wording) -> usize {
+        let (lacking, all) = (usual.beyond(self), usual.0.values().sum::<usize>());
+        self.beyond(usual) + if 2 * lacking > all { lacking } else { 0 }
+    }
+}

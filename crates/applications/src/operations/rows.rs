@@ -1,0 +1,98 @@
+//! Shows the rows and keys that differ.
+
+use stores::compare::{Difference, DifferenceKind, Record};
+
+use super::side_by_side::clipped;
+
+const LINES_MAX: usize = 4;
+const LINE_MAX: usize = 116;
+const VALUE_MAX: usize = 32;
+
+/// The column with the name of a key of Redis.
+const KEY: &str = "key";
+
+/// Returns one line for each of the first differences, below a heading.
+pub(super) fn lines(differences: &[Difference]) -> Vec<String> {
+    let heading = (!differences.is_empty()).then(|| "the data, beside those without the fault:".to_owned());
+    let shown = differences.iter().take(LINES_MAX).map(|it| clipped(&format!("  {}", line(it)), LINE_MAX));
+    let more = differences.len().checked_sub(LINES_MAX).filter(|count| *count > 0);
+    heading.into_iter().chain(shown).chain(more.map(|count| format!("  and {count} more"))).collect()
+}
+
+fn line(difference: &Difference) -> String {
+    let row = difference.row();
+    let table = plain(&row.table.name);
+    let Some(column) = &difference.column else {
+        let what = match (difference.kind, &difference.found) {
+            (DifferenceKind::Missing, None) => "missing",
+            (DifferenceKind::Missing, Some(_)) => "not removed",
+            (_, None) => "also removed",
+            (_, Some(_)) => "one more",
+        };
+        let cells = cells(row, row.key.keys().chain(row.values.keys()));
+        return if cells.is_empty() { format!("{table}: {what}") } else { format!("{table}: {what}: {cells}") };
+    };
+    let [usual, found] =
+        [&difference.usual, &difference.found].map(|it| it.as_ref().map(|it| value(it, column)).unwrap_or_default());
+    let identity =
+        cells(row, if row.key.is_empty() { &row.values } else { &row.key }.keys().filter(|it| *it != column).take(2));
+    format!(
+        "{table}: {} is {found}, not {usual}{}{identity}",
+        plain(column),
+        if identity.is_empty() { "" } else { ", at " }
+    )
+}
+
+fn cells<'a>(row: &Record, columns: impl Iterator<Item = &'a String>) -> String {
+    let filled = columns.filter(|column| row.get(column).is_some_and(|it| !it.is_empty()));
+    Vec::from_iter(filled.map(|column| format!("{}={}", plain(column), value(row, column)))).join(", ")
+}
+
+/// A secret has a telling name: that of its column, or in a table of settings or a hash that of its row.
+fn value(row: &Record, column: &str) -> String {
+    let Some(text) = row.get(column) else { return "NULL".to_owned() };
+    let is_name = |it: &&String| it.len() <= 2 * VALUE_MAX && !it.contains(' ') && *it != text;
+    let of_row = row.key.values().chain(row.values.values()).filter(is_name).map(String::as_str);
+    let of_row = of_row.filter(|_| !row.key.contains_key(column));
+    let shown = campaign::masked_value(of_row.chain(Some(column).filter(|it| *it != KEY)), text);
+    clipped(&plain(&shown), VALUE_MAX)
+}
+
+fn plain(text: &str) -> String {
+    text.replace(|letter: char| letter.is_control() || letter == '`', " ")
+}
+
+#[cfg(test)]
+mod tests {
+    use stores::compare::{Changes, Noise, compare};
+    use stores::{Cell, Row};
+
+    use super::*;
+
+    fn changes(rows: &[&[(&str, &str)]]) -> Changes {
+        let cell = |(column, value): &(&str, &str)| Cell { column: (*column).into(), value: Some((*value).into()) };
+        let row = |cells: &&[(&str, &str)]| Row {
+            table: "t".into(),
+            key: vec![cell(&cells[0])],
+            values: cells[1..].iter().map(cell).collect(),
+            expires: false,
+        };
+        let mut changes = Changes::default();
+        changes.extend(0, rows.iter().map(row).collect(), Vec::new());
+        changes
+    }
+
+    #[test]
+    fn lines_show_each_difference_and_no_secret() {
+        let user: &[_] = &[("id", "1"), ("name", "ann\n"), ("password", "hunter2"), ("url", "pg://ann:Xy12345@db")];
+        let setting: &[_] = &[("name", "smtp_password"), ("value", "hunter2")];
+        let shown =
+            |usual, found| lines(&compare(&changes(usual), &changes(found), &Noise::default()).unwrap()).split_off(1);
+        assert_eq!(shown(&[user], &[]), ["  t: missing: id=1, name=ann , password=***, url=pg://ann:***@db"]);
+        assert_eq!(shown(&[], &[setting]), ["  t: one more: name=smtp_password, value=***"]);
+        assert_eq!(
+            shown(&[&[("key", "n"), ("value", "5")]], &[&[("key", "n"), ("value", "10")]]),
+            ["  t: value is 10, not 5, at key=n"]
+        );
+    }
+}

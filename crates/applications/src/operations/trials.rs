@@ -1,0 +1,207 @@
+//! The runs that end with the data after one operation: with its fault, and the reference runs without it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use campaign::Doubt;
+use programs::host::experiment::{Experiment, Reading, Step};
+use programs::host::restart::ScheduledRestarts;
+use programs::host::transcript::{Call, Store, Transcript};
+use sim::Time;
+
+use super::experiments::{Experiments, HANG, NOTHING};
+use super::operation::Operation;
+use super::snapshot::{Readers, Snapshot};
+use crate::status::reports_outage;
+
+/// The time before a user would try again. It changes each digit of a clock from the seconds down.
+const PAUSE: Duration = Duration::from_nanos(5_111_111_111);
+
+/// The time before a further try, if a stale pool or an open circuit breaker has failed the first one.
+const BACK_OFF: Duration = Duration::from_secs(65);
+
+/// The time in which the stores that need no login are read, and the requests that may bring a login to the others.
+const READING: Duration = Duration::from_secs(1);
+const LOGINS_MAX: usize = 3;
+
+/// When the data are read.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(super) enum Horizon {
+    /// This suffices to clear most operations.
+    Soon,
+    /// A finding must outlast the later work of workers and timers.
+    Late,
+}
+
+/// A run without the fault.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(super) enum Reference {
+    NoRequest,
+    Once,
+    Twice,
+    /// The request comes some seconds later, and the kernels give other random bytes.
+    Later,
+    /// The struck service restarts, and gets no request.
+    Restart,
+}
+
+/// What follows the disturbed operation.
+#[derive(Clone, Default)]
+pub(super) struct Sequel {
+    /// Whether the same request is sent again.
+    pub(super) retries: bool,
+    /// The requests at the end.
+    pub(super) reads: Vec<Arc<Call>>,
+}
+
+pub(super) struct Trials<'a> {
+    pub(super) experiments: Experiments<'a>,
+    pub(super) calm: &'a Transcript,
+    subject: Subject,
+    /// For each store of the calm run, whether the operation writes to it.
+    pub(super) needed: Vec<bool>,
+}
+
+/// What a script knows of the operation.
+#[derive(Clone)]
+struct Subject {
+    position: usize,
+    request: Arc<Call>,
+    stores: Vec<Store>,
+}
+
+impl<'a> Trials<'a> {
+    /// Takes the position of the operation's own request.
+    pub(super) fn new(experiments: Experiments<'a>, calm: &'a Transcript, position: usize) -> Trials<'a> {
+        let usual = Operation::at(&calm.calls, position);
+        let is_needed = |store: &Store| usual.attempts().any(|(_, call)| store.serves(call));
+        let stores = calm.stores.keys().filter(|store| is_needed(store)).cloned().collect();
+        let subject = Subject { position, request: Arc::new(usual.request.clone()), stores };
+        Trials { experiments, calm, subject, needed: calm.stores.keys().map(is_needed).collect() }
+    }
+
+    /// Makes the run with the fault. If the operation hangs, it reads nothing.
+    pub(super) fn disturbed(&self, horizon: Horizon, sequel: Sequel) -> Result<(Transcript, Snapshot), Doubt> {
+        let (subject, run) = (self.subject.clone(), self.experiments.run);
+        let steps = move |transcript: &Transcript| {
+            let mut steps = vec![Step::AwaitEnd(subject.position, HANG)];
+            if transcript.end_of(subject.position).is_some() {
+                steps.extend(sequel.retries.then(|| subject.retries(transcript)).into_iter().flatten());
+                steps.push(subject.settle(horizon, transcript));
+                steps.extend(sequel.reads.iter().cloned().map(Step::Send));
+                steps.extend(subject.read(transcript));
+            }
+            steps
+        };
+        let (experiment, readers) = self.plan(run.after_fault(), steps);
+        let (_, transcript) = self.experiments.with_fault(&run.case, experiment)?;
+        let snapshot = self.snapshot(&readers, &transcript, true);
+        Ok((transcript, snapshot))
+    }
+
+    pub(super) fn reference(&self, reference: Reference, horizon: Horizon) -> Result<Arc<Snapshot>, Doubt> {
+        let (case, memory) = (self.experiments.calm_case(), self.experiments.memory);
+        let has_load = matches!(reference, Reference::Once | Reference::Twice);
+        let start = if has_load { self.end_of_load() } else { self.subject.request.began };
+        let restarted = (reference == Reference::Restart).then(|| self.experiments.run.struck().caller);
+        let key = (&case, self.subject.position, start, reference, horizon, restarted);
+        if let Some(known) = memory.references.get(&key) {
+            return known;
+        }
+        let subject = self.subject.clone();
+        let steps = move |transcript: &Transcript| {
+            let (wait, send) = (Step::AwaitEnd(subject.position, HANG), Step::Send(Arc::clone(&subject.request)));
+            let mut steps = match reference {
+                Reference::NoRequest | Reference::Restart => Vec::new(),
+                Reference::Once => vec![wait],
+                Reference::Twice => vec![wait, Step::Wait(PAUSE), send],
+                Reference::Later => vec![Step::Wait(PAUSE), send, Step::Wait(READING)],
+            };
+            steps.push(Step::WaitUntil(subject.request.time + horizon.after_request()));
+            steps.extend(has_load.then(|| subject.settle(horizon, transcript)));
+            steps.extend(subject.read(transcript));
+            steps
+        };
+        let (experiment, readers) = self.plan(start, steps);
+        let experiment = Experiment { reseeds: reference == Reference::Later, ..experiment };
+        let restarts = Arc::new(ScheduledRestarts(restarted.map(|node| (node, start)).into_iter().collect()));
+        let found = self.experiments.carry_out(&case, experiment, |run| run.with(restarts));
+        let found = found.map(|(_, transcript)| Arc::new(self.snapshot(&readers, &transcript, has_load)));
+        memory.references.insert(&key, found.clone());
+        found
+    }
+
+    /// Whether a request writes nothing after the usual operation.
+    pub(super) fn only_reads(&self, request: &Arc<Call>) -> bool {
+        let steps = [Step::AwaitEnd(self.subject.position, HANG), Step::Wait(PAUSE), Step::Send(Arc::clone(request))];
+        let experiment = self.experiments.plan(self.end_of_load(), move |_| steps.to_vec());
+        self.experiments.carry_out(&self.experiments.calm_case(), experiment, |run| run).is_ok_and(|(_, it)| {
+            it.sent.first().is_some_and(|sent| Operation::at(&it.calls, *sent).attempts().next().is_none())
+        })
+    }
+
+    /// Returns a time at which the load has sent the same requests as at the fault. Most faults of one operation have the same.
+    fn end_of_load(&self) -> Time {
+        let until_fault = &self.calm.calls[self.subject.position..=self.experiments.run.fault.call];
+        let last = until_fault.iter().rfind(|it| it.caller.is_client() || it.caller == self.subject.request.caller);
+        last.unwrap_or(&self.subject.request).time + Duration::from_nanos(1)
+    }
+
+    fn plan(
+        &self,
+        start: Time,
+        steps: impl Fn(&Transcript) -> Vec<Step> + Send + Sync + 'static,
+    ) -> (Experiment, Arc<Readers>) {
+        let readers = self.experiments.readers(self.calm.stores.clone());
+        (Experiment { reader: Some(readers.clone()), ..self.experiments.plan(start, steps) }, readers)
+    }
+
+    /// `has_load` says whether the load has sent the request.
+    fn snapshot(&self, readers: &Readers, transcript: &Transcript, has_load: bool) -> Snapshot {
+        let position = self.subject.position;
+        let requests = Vec::from_iter(has_load.then_some(position).into_iter().chain(transcript.sent.iter().copied()));
+        readers.snapshot(transcript, position, &requests, &self.calm.calls)
+    }
+}
+
+impl Horizon {
+    /// All runs read at the same time if they can, so that their timers have done the same.
+    fn after_request(self) -> Duration {
+        match self {
+            Horizon::Soon => Duration::from_secs(2),
+            Horizon::Late => HANG + BACK_OFF + 4 * PAUSE,
+        }
+    }
+
+    fn after_response(self) -> Duration {
+        match self {
+            Horizon::Soon => Duration::from_secs(1),
+            Horizon::Late => HANG,
+        }
+    }
+}
+
+impl Subject {
+    fn settle(&self, horizon: Horizon, transcript: &Transcript) -> Step {
+        let end = transcript.end_of(self.position).unwrap_or(self.request.time);
+        Step::WaitUntil((self.request.time + horizon.after_request()).max(end + horizon.after_response()))
+    }
+
+    fn retries(&self, transcript: &Transcript) -> [Step; 5] {
+        let last = transcript.sent.last().and_then(|position| transcript.calls.get(*position));
+        let has_failed = last.is_none_or(|call| call.status().is_none_or(reports_outage));
+        let send = || Step::Send(Arc::clone(&self.request));
+        let again = |step| if has_failed { step } else { NOTHING };
+        [Step::Wait(PAUSE), send(), again(Step::Wait(BACK_OFF)), again(send()), again(send())]
+    }
+
+    /// A service without an idle connection logs in for a request, and the reader takes that connection before any statement.
+    fn read(&self, transcript: &Transcript) -> impl Iterator<Item = Step> {
+        let awaits = self.stores.iter().any(|store| transcript.readings.get(store) == Some(&Reading::AwaitsLogin));
+        let login = match transcript.read_at.filter(|_| awaits) {
+            Some((time, _)) => [Step::WaitUntil(time + READING), Step::Send(Arc::clone(&self.request)), Step::Read],
+            None => [NOTHING, NOTHING, Step::Read],
+        };
+        [Step::Read].into_iter().chain(std::iter::repeat_n(login, LOGINS_MAX).flatten())
+    }
+}

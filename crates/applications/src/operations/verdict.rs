@@ -1,0 +1,217 @@
+//! Judges an operation by the data that it leaves. They must be those of a reference run.
+//!
+//! | the response is | the references are | otherwise it is |
+//! |---|---|---|
+//! | the usual success | the request | a lost or repeated write |
+//! | anything else | no request; the request; after the same request again, the request once or twice | half done |
+
+use campaign::{Doubt, Reaction};
+use programs::host::transcript::{Call, Protocol, Transcript};
+use stores::compare::Difference;
+use stores::compare::DifferenceKind::{Missing, OtherValue, Repeated, Unusual};
+
+use super::comparison::Comparison;
+use super::incident::{Finding, IncidentBuilder, OperationBug, Verdict};
+use super::operation::Operation;
+use super::reads;
+use super::response::Wording;
+use super::trials::{Horizon, Reference, Sequel, Trials};
+use super::writes::{Writes, tables};
+
+pub(super) struct DataJudge<'a> {
+    pub(super) trials: Trials<'a>,
+    pub(super) position: usize,
+    pub(super) builder: IncidentBuilder<'a>,
+}
+
+const SURVIVED: Verdict = Verdict::Cleared(Reaction::Survived);
+const FAILED_CLEANLY: Verdict = Verdict::Cleared(Reaction::FailedCleanly);
+
+impl DataJudge<'_> {
+    pub(super) fn verdict(&self) -> Result<Verdict, Doubt> {
+        let (usual, run) = (Operation::at(&self.trials.calm.calls, self.position), self.trials.experiments.run);
+        // A stream stays open without faults too.
+        let usual_status = usual.request.status().ok_or(Doubt::NoResponse)?;
+        let cleared = |request: &Call| if request.status() == Some(usual_status) { SURVIVED } else { FAILED_CLEANLY };
+        let seen = Operation::at(&run.transcript.calls, self.position);
+        if seen.request.end.is_some() && usual.attempts().chain(seen.attempts()).next().is_none() {
+            let is_usual = Wording::of(seen.request).distance(&Wording::of(usual.request)) == 0;
+            return Ok(if is_usual { cleared(seen.request) } else { FAILED_CLEANLY });
+        }
+
+        let (transcript, found) = self.trials.disturbed(Horizon::Soon, Sequel::default())?;
+        let request = &transcript.calls[self.position];
+        if request.end.is_none() {
+            // A long poll may wait for the load, which the experiment has stopped.
+            let once = self.trials.reference(Reference::Once, Horizon::Soon)?;
+            once.request.as_ref().and_then(Call::status).ok_or(Doubt::NoResponse)?;
+            return Ok(self.finding(OperationBug::Hang, &transcript, &[], &[]));
+        }
+        let has_promised = self.is_usual_success(request, usual.request);
+        if !has_promised && self.trials.comparison(Reference::NoRequest, &found, Horizon::Soon)?.is_empty() {
+            return Ok(FAILED_CLEANLY);
+        }
+        let soon = self.trials.comparison(Reference::Once, &found, Horizon::Soon)?;
+        if soon.is_empty() {
+            return Ok(cleared(request));
+        } else if usual.is_overlapped {
+            return Err(Doubt::Overlap);
+        }
+        if has_promised || soon.lasting.iter().any(|it| it.kind == Repeated) {
+            let (transcript, found) = self.trials.disturbed(Horizon::Late, Sequel::default())?;
+            let late = self.trials.comparison(Reference::Once, &found, Horizon::Late)?;
+            if let Some(verdict) = self.repetition(&usual, &transcript, &late) {
+                return Ok(verdict);
+            } else if has_promised {
+                return self.loss(&usual, &transcript, &late);
+            }
+        }
+        self.half_done(&usual, &soon)
+    }
+
+    fn is_usual_success(&self, request: &Call, usual: &Call) -> bool {
+        if request.status() != usual.status() || request.status().is_none_or(|status| status >= 400) {
+            return false;
+        }
+        let distance = |call: &Call| Wording::of(call).distance(&Wording::of(usual));
+        let by_chance = || {
+            let later = self.trials.reference(Reference::Later, Horizon::Soon).ok()?;
+            later.request.as_ref().filter(|it| it.status() == usual.status()).map(distance)
+        };
+        distance(request) == 0 || by_chance().is_some_and(|by_chance| distance(request) <= by_chance)
+    }
+
+    fn repetition(&self, usual: &Operation<'_>, transcript: &Transcript, late: &Comparison) -> Option<Verdict> {
+        let tables = tables(late.lasting.iter().filter(|it| it.kind == Repeated))?;
+        let usual = Writes::of(&usual.calls);
+        // A number of a sequence can look like a doubled counter.
+        let further = self.writes_in(transcript, self.position).beyond(&usual).retain(|it| usual.has(it));
+        let struck = self.writes_in(transcript, self.position).retain(|it| it.position == self.fault());
+        let further = if struck.names_any(&tables) { further.retain(|it| struck.has(it)) } else { further };
+        Some(self.finding(OperationBug::Repeated(further.behind(&tables)?), transcript, &late.lasting, &[]))
+    }
+
+    fn loss(&self, usual: &Operation<'_>, transcript: &Transcript, late: &Comparison) -> Result<Verdict, Doubt> {
+        let (usual_writes, writes) = (Writes::of(&usual.calls), self.writes_in(transcript, self.position));
+        let missing = usual_writes.beyond(&writes);
+        // A program that has only skipped writes has drawn no other random values.
+        let has_only_skipped = !missing.is_empty() && writes.beyond(&usual_writes).is_empty();
+        let is_lost = |it: &&Difference| it.kind == Missing || (it.kind == OtherValue && has_only_skipped);
+        let lost = Vec::from_iter(late.lasting.iter().filter(is_lost));
+        // A redirect may have left its error in the session.
+        let is_redirect = matches!(usual.request.status(), Some(300..));
+        if is_redirect && !lost.is_empty() && late.has_passing_news {
+            return Err(Doubt::OtherWrite);
+        }
+        let Some(tables) = tables(self.unrepaired(lost, late, transcript, false)?) else { return Ok(SURVIVED) };
+        let write = missing.behind(&tables).or_else(|| usual_writes.behind(&tables)).ok_or(Doubt::OtherValues)?;
+        Ok(self.finding(OperationBug::Lost(write), transcript, &late.lasting, &[]))
+    }
+
+    /// `soon` has the data that the failed request has left.
+    fn half_done(&self, usual: &Operation<'_>, soon: &Comparison) -> Result<Verdict, Doubt> {
+        let (transcript, found) = self.trials.disturbed(Horizon::Late, Sequel { retries: true, reads: Vec::new() })?;
+        let mut once = self.trials.comparison(Reference::Once, &found, Horizon::Late)?;
+        // A rate limiter rightly counts both requests.
+        once.lasting.retain(|it| !it.expires());
+        if once.is_empty() {
+            return Ok(FAILED_CLEANLY);
+        }
+        let twice = self.trials.beside_twice(&found, &once.noise)?;
+        if twice.is_empty() {
+            return Ok(FAILED_CLEANLY);
+        }
+        // A token may be valid only once, and a proxy knows nothing about the data.
+        let retry = *transcript.sent.last().ok_or(Doubt::RetryRefused)?;
+        if matches!(transcript.calls[retry].status(), None | Some(401 | 403 | 408 | 429 | 502..=504)) {
+            return Err(Doubt::RetryRefused);
+        }
+        let is_left_over = |it: &Difference| {
+            let value = |it: &Difference| Some(it.found.as_ref()?.get(it.column.as_ref()?)?.to_owned());
+            soon.lasting.iter().any(|other| is_same_place(it, other) && value(it) == value(other))
+        };
+        let is_damage =
+            |it: &&Difference| matches!(it.kind, Missing | Repeated) || (it.kind == OtherValue && is_left_over(it));
+        let damage = self.unrepaired(once.lasting.iter().filter(is_damage).collect(), &once, &transcript, true)?;
+
+        let (usual, failed) = (Writes::of(&usual.calls), self.writes_in(&transcript, self.position));
+        let skipped = usual.beyond(&failed);
+        let missing =
+            |tables: &[&str]| skipped.behind(tables).or_else(|| usual.behind(tables)).ok_or(Doubt::OtherValues);
+        let bug = match (tables(damage.iter().copied().filter(|it| it.kind != Repeated)), tables(damage)) {
+            (Some(tables), _) => OperationBug::HalfDone { missing: missing(&tables)?, repeated: None },
+            (None, Some(repeated)) => {
+                // A further entry in a ledger may take the first one back.
+                if self
+                    .writes_in(&transcript, self.position)
+                    .retain(|it| it.position > self.fault())
+                    .names_any(&repeated)
+                {
+                    return Err(Doubt::OtherWrite);
+                }
+                let lacking = tables(soon.lasting.iter().filter(|it| it.kind == Missing)).unwrap_or_default();
+                let again = self.writes_in(&transcript, retry).behind(&repeated).ok_or(Doubt::OtherValues)?;
+                OperationBug::HalfDone { missing: missing(&lacking)?, repeated: Some(again) }
+            }
+            (None, None) => return Ok(FAILED_CLEANLY),
+        };
+        Ok(self.finding(bug, &transcript, &once.lasting, &twice))
+    }
+
+    /// Returns the damage that no later read repairs. Without any, each other difference must be explained too.
+    fn unrepaired<'d>(
+        &self,
+        mut damage: Vec<&'d Difference>,
+        all: &Comparison,
+        transcript: &Transcript,
+        retries: bool,
+    ) -> Result<Vec<&'d Difference>, Doubt> {
+        let is_unread = |(_, call): (usize, &Call)| {
+            call.protocol == Protocol::Database && !self.trials.calm.stores.keys().any(|store| store.serves(call))
+        };
+        // A further write may leave the work to somebody else, as an outbox does.
+        let has_unread = Operation::at(&transcript.calls, self.position).attempts().any(is_unread);
+        if all.lasting.iter().any(|it| it.kind == Unusual) || has_unread || all.doubt == Some(Doubt::OtherWrite) {
+            return Err(Doubt::OtherWrite);
+        }
+        let has_other = damage.len() < all.lasting.len();
+        let mut reads = reads::of_load(&self.trials.calm.calls, self.position);
+        if damage.iter().any(|it| it.kind != Repeated) {
+            // Some servers ignore the method.
+            reads.extend(reads::of_target(&transcript.calls[self.position]).filter(|it| self.trials.only_reads(it)));
+            if !reads.is_empty() {
+                let (_, found) = self.trials.disturbed(Horizon::Late, Sequel { retries, reads })?;
+                let after = self.trials.differences(Reference::Once, &found, Horizon::Late, &all.noise)?;
+                let stays = |it: &Difference| after.iter().any(|other| is_same_place(it, other));
+                damage.retain(|it| it.kind == Repeated || stays(it));
+            }
+        }
+        match all.doubt.or(has_other.then_some(Doubt::OtherValues)) {
+            Some(doubt) if damage.is_empty() => Err(doubt),
+            _ => Ok(damage),
+        }
+    }
+
+    fn writes_in<'t>(&self, transcript: &'t Transcript, request: usize) -> Writes<'t> {
+        Writes::of(&Operation::at(&transcript.calls, request).calls)
+    }
+
+    fn fault(&self) -> usize {
+        self.trials.experiments.run.fault.call
+    }
+
+    fn finding(
+        &self,
+        bug: OperationBug<'_>,
+        disturbed: &Transcript,
+        differences: &[Difference],
+        beside_twice: &[Difference],
+    ) -> Verdict {
+        self.builder.verdict(Finding { bug, calm: self.trials.calm, disturbed, differences, beside_twice })
+    }
+}
+
+fn is_same_place(one: &Difference, other: &Difference) -> bool {
+    (one.kind, &one.row().table, &one.row().key, &one.column)
+        == (other.kind, &other.row().table, &other.row().key, &other.column)
+}
