@@ -96,6 +96,8 @@ const RULES: [Rule; 36] = [
     },
     // The decoders only read bytes. They share the names of faults with the engine.
     Rule { name: "decoders", inside: &["sim"], outside: Only(&["httparse"]) },
+    // The readers of stores make no I/O.
+    Rule { name: "stores", inside: &["decoders"], outside: Only(&["postcard", "serde", "serde_json", "sha1", "thiserror"]) },
     // Only this crate and the tests of users know a runtime. It knows no file format, and only its examples use `async`.
     Rule {
         name: "programs",
@@ -105,7 +107,7 @@ const RULES: [Rule; 36] = [
     // The judges know no scenario file.
     Rule {
         name: "applications",
-        inside: &["campaign", "decoders", "os", "programs", "sim"],
+        inside: &["campaign", "decoders", "os", "programs", "sim", "stores"],
         outside: Only(&["parking_lot", "roxmltree", "serde_json", "shlex", "thiserror"]),
     },
     Rule {

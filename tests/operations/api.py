@@ -1,32 +1,29 @@
-"""An API with five mistakes in its handling of errors, or with their correct twins.
+"""An API with six mistakes in its handling of errors, or with their correct twins.
 
-`api.py STORE careless` and `api.py STORE careful` keep their data in `redis`, `postgres` or `http`.
+`api.py STORE careless` and `api.py STORE careful` keep their data in one of `STORES`.
 `api.py ledger` is the service behind `http`.
 """
 
 import contextlib
+import importlib
 import socket
-import struct
 import sys
 import threading
 import time
 import uuid
 from collections.abc import Callable
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from typing import Any
+
+PASSWORD = "Tr0ub4dor"
+TABLES = ["orders", "items", "members", "debits", "credits", "notes", "likes", "audit"]
 
 
 class Store:
     """One connection. Each method raises `OSError` unless its write is acknowledged."""
 
-    address = ("", 0)
-
-    def __init__(self) -> None:
-        self.peer = socket.create_connection(self.address, 2)
-        self.replies = self.peer.makefile("rb")
-
     def close(self) -> None:
-        self.replies.close()
-        self.peer.close()
+        raise NotImplementedError
 
     def add(self, name: str) -> None:
         raise NotImplementedError
@@ -37,12 +34,27 @@ class Store:
     def add_both(self, first: str, second: str) -> None:
         raise NotImplementedError
 
+    def deposit(self) -> None:
+        raise NotImplementedError
 
-class Redis(Store):
+
+class Server(Store):
+    address = ("", 0)
+
+    def __init__(self) -> None:
+        self.peer = socket.create_connection(self.address, 2)
+        self.replies = self.peer.makefile("rb")
+
+    def close(self) -> None:
+        self.replies.close()
+        self.peer.close()
+
+
+class Redis(Server):
     address = ("db1", 6379)
 
     def ask(self, *commands: str) -> None:
-        for words in map(str.split, commands):
+        for words in map(str.split, [f"AUTH {PASSWORD}", *commands]):
             strings = "".join(f"${len(word)}\r\n{word}\r\n" for word in words)
             self.peer.sendall(f"*{len(words)}\r\n{strings}".encode())
             if self.replies.readline()[:1] not in (b":", b"+", b"*"):
@@ -57,41 +69,82 @@ class Redis(Store):
     def add_both(self, first: str, second: str) -> None:
         self.ask("MULTI", f"RPUSH {first} a", f"RPUSH {second} a", "EXEC")
 
+    def deposit(self) -> None:
+        self.ask("EVAL redis.call('incrby','wallet',5)return(1) 0")
 
-class Postgres(Store):
-    address = ("db1", 5432)
-    is_logged_in = False
 
-    def send(self, kind: bytes, body: bytes) -> None:
-        self.peer.sendall(kind + struct.pack("!I", len(body) + 4) + body)
-        kinds = []
-        while b"Z" not in kinds and len(head := self.replies.read(5)) == 5:
-            self.replies.read(struct.unpack("!I", head[1:])[0] - 4)
-            kinds.append(head[:1])
-        if b"E" in kinds or b"Z" not in kinds:
-            raise OSError
+class Sql(Store):
+    driver_name = ""
+    insert_once = "INSERT INTO {} VALUES ('{}') ON CONFLICT DO NOTHING"
 
-    def ask(self, *queries: str) -> None:
-        if not self.is_logged_in:
-            self.send(b"", b"\0\3\0\0user\0postgres\0\0")
-            self.is_logged_in = True
-        for sql in queries:
-            self.send(b"Q", f"{sql}\0".encode())
+    def __init__(self) -> None:
+        self.driver = importlib.import_module(self.driver_name)
+        try:
+            self.connection = self.connect()
+        except self.driver.Error as error:
+            raise OSError from error
+
+    def connect(self) -> Any:
+        raise NotImplementedError
+
+    def close(self) -> None:
+        self.connection.close()
+
+    def commit(self, *statements: str) -> None:
+        try:
+            for sql in statements:
+                self.connection.cursor().execute(sql)
+            self.connection.commit()
+        except self.driver.Error as error:
+            raise OSError from error
 
     def add(self, name: str) -> None:
-        self.ask(f"INSERT INTO {name} VALUES (NULL)")
+        self.commit(f"INSERT INTO {name} VALUES (NULL)")
 
     def add_once(self, name: str, key: str) -> None:
-        self.ask(f"INSERT INTO {name} VALUES ('{key}') ON CONFLICT DO NOTHING")
+        self.commit(self.insert_once.format(name, key))
 
     def add_both(self, first: str, second: str) -> None:
-        self.ask("BEGIN")
-        self.add(first)
-        self.add(second)
-        self.ask("COMMIT")
+        self.commit(*(f"INSERT INTO {it} VALUES (NULL)" for it in (first, second)))
+
+    def deposit(self) -> None:
+        self.commit("UPDATE wallets SET cents = COALESCE(cents, 0) + 5")
+
+    def create(self) -> None:
+        self.commit(
+            *(f"CREATE TABLE IF NOT EXISTS {it} (name TEXT UNIQUE)" for it in TABLES),
+            "CREATE TABLE IF NOT EXISTS wallets AS SELECT 1 AS id, 100 AS cents",
+        )
+        self.close()
 
 
-class Http(Store):
+class Postgres(Sql):
+    driver_name = "psycopg2"
+
+    def connect(self) -> Any:
+        options = {"keepalives_idle": 1, "keepalives_interval": 1, "connect_timeout": 2}
+        url = f"postgres://postgres:{PASSWORD}@db1?sslmode=disable&gssencmode=disable"
+        return self.driver.connect(url, **options)
+
+
+class Mariadb(Sql):
+    driver_name = "pymysql"
+    insert_once = "INSERT IGNORE INTO {} VALUES ('{}')"
+
+    def connect(self) -> Any:
+        return self.driver.connect(
+            host="db1", user="app", password=PASSWORD, database="app", read_timeout=2
+        )
+
+
+class Sqlite(Sql):
+    driver_name = "sqlite3"
+
+    def connect(self) -> Any:
+        return self.driver.connect("/data/app.db", timeout=1, check_same_thread=False)
+
+
+class Http(Server):
     address = ("db1", 80)
 
     def ask(self, path: str, header: str = "") -> None:
@@ -111,14 +164,22 @@ class Http(Store):
     def add_both(self, first: str, second: str) -> None:
         self.ask(f"{first}/{second}")
 
+    def deposit(self) -> None:
+        self.ask("deposits")
 
-STORES: dict[str, type[Store]] = {"redis": Redis, "postgres": Postgres, "http": Http}
+
+STORES: dict[str, type[Store]] = {
+    it.__name__.lower(): it for it in (Redis, Postgres, Mariadb, Sqlite, Http)
+}
 kept: list[Store] = []
 
 
 def succeeds(write: Callable[[Store], None], keeps: int = 0) -> bool:
     """Makes a write on a new connection. After an error, at most `keeps` connections stay open."""
-    store = STORES[sys.argv[1]]()
+    try:
+        store = STORES[sys.argv[1]]()
+    except OSError:
+        return False
     try:
         write(store)
     except OSError:
@@ -134,7 +195,13 @@ def succeeds(write: Callable[[Store], None], keeps: int = 0) -> bool:
 def careless(route: str) -> bool:
     match route:
         case "orders":
-            return any(succeeds(lambda it: it.add("orders")) for _ in range(2))
+            return any(
+                succeeds(lambda it: it.add("orders"))
+                and succeeds(lambda it: it.add_once("items", "book"))
+                for _ in range(2)
+            )
+        case "deposits":
+            return any(succeeds(lambda it: it.deposit()) for _ in range(2))
         case "members":
             return succeeds(lambda it: it.add("members")) or True
         case "transfers":
@@ -156,10 +223,12 @@ def careful(route: str) -> bool:
 
     match route:
         case "orders":
-            succeeds(lambda it: it.add("cache"))
+            succeeds(lambda it: it.add("audit"))
             return any(
                 succeeds(lambda it: it.add_once("orders", key)) for _ in range(2)
             )
+        case "deposits":
+            return succeeds(lambda it: it.deposit())
         case "members":
             if not succeeds(lambda it: it.add_once("members", key)):
                 threading.Timer(20, later).start()
@@ -191,9 +260,6 @@ class Handler(BaseHTTPRequestHandler):
             super().handle()
 
 
-if sys.argv[1] == "postgres":
-    names = ["orders", "members", "debits", "credits", "notes", "likes", "cache"]
-    Postgres().ask(
-        *(f"CREATE TABLE IF NOT EXISTS {it} (key text UNIQUE)" for it in names)
-    )
+if issubclass(kind := STORES.get(sys.argv[1], Store), Sql):
+    kind().create()
 ThreadingHTTPServer(("", 80), Handler).serve_forever(poll_interval=60)

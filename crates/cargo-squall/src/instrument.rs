@@ -26,7 +26,7 @@ pub const VARIABLES: [&str; 3] = [RUNTIME, "RUSTC_WRAPPER", "CARGO_BUILD_BUILD_D
 const SOURCE: &str = include_str!("../runtime/runtime.rs");
 
 /// The packages without probes.
-pub const HARNESS: [&str; 14] = [
+pub const HARNESS: [&str; 15] = [
     "squall",
     "squall-applications",
     "squall-async",
@@ -41,6 +41,7 @@ pub const HARNESS: [&str; 14] = [
     "squall-programs",
     "squall-scenario-file",
     "squall-sim",
+    "squall-stores",
 ];
 
 /// Both passes of LLVM run on stable Rust. In a function without its attribute, that of ThreadSanitizer replaces only atomic operations.

@@ -19,8 +19,10 @@ const PREPARATION: [&str; 4] = [
     "START TRANSACTION READ ONLY",
 ];
 
-/// The catalog shows each table on which the session has any privilege.
-const TABLES: &str = "SELECT table_schema, table_name, CAST(table_schema AS BINARY) <=> CAST(DATABASE() AS BINARY), 0, \
+/// The catalog shows each table on which the session has any privilege. A client may select its database after the login, so the
+/// name of a table must not depend on that: it is bare if there is only one database.
+const TABLES: &str = "SELECT table_schema, table_name, (SELECT count(*) = 1 FROM information_schema.schemata \
+            WHERE schema_name NOT IN ('information_schema', 'mysql', 'performance_schema', 'sys')), 0, \
         IFNULL(table_rows, 0), IFNULL(data_length, 0) \
     FROM information_schema.tables WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') \
         AND table_schema NOT IN ('information_schema', 'mysql', 'performance_schema', 'sys')";

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use campaign::without_faults;
 use programs::host::experiment::{Experiment, Step};
 use programs::host::transcript::{Call, Sample, Transcript};
-use sim::sweep::Purpose;
 use sim::{ItemOutcome, Time, Trigger, When};
 
 use super::experiments::{Experiments, HANG, NOTHING};
@@ -106,10 +105,9 @@ impl Repetition {
         Some(Operation::at(&transcript.calls, *position))
     }
 
-    /// Whether the last request has failed or waited without any work for the dependency, as it does at an empty pool.
+    /// Whether the last request has failed or waited without any call to the dependency, as it does at an empty pool.
     fn is_starved(&self, transcript: &Transcript) -> bool {
-        let reaches =
-            |(_, call): &(usize, &Call)| call.callee == self.struck.callee && call.purpose != Purpose::Handshake;
+        let reaches = |(_, call): &(usize, &Call)| call.callee == self.struck.callee;
         let has_failed = |it: &Operation<'_>| it.request.status().is_none_or(|status| status >= 500);
         self.last(transcript).is_some_and(|it| has_failed(&it) && !it.calls.iter().any(reaches))
     }

@@ -34,6 +34,8 @@ mod response;
 mod rows;
 mod side_by_side;
 mod snapshot;
+#[cfg(test)]
+mod tests;
 mod traffic;
 mod trials;
 mod verdict;

@@ -18,10 +18,10 @@ fn clerk(keys: &str, role: &str, routes: &str) -> Folder {
         nodes.ledger = {{ command = ['./clerk', 'ledger'], ready.port = 8000 }}
         nodes.api = {{ command = ['./clerk', '{role}'], ready.port = 8000, after = ['ledger'] }}"
     ));
-    let ask = r#"exec 3<>/dev/tcp/api1/8000 && printf "POST /$it HTTP/1.1\r\n\r\n" >&3 && read -t 5 _ status _ <&3"#;
+    let ask = r#"exec 3<>/dev/tcp/api1/8000 && printf "${method[$it]:-POST} /$it HTTP/1.1\r\n\r\n" >&3 && read -t 5 _ status _ <&3"#;
     folder.write(
         "load.sh",
-        format!("for it in {routes}; do {ask} && [ $status = 200 ] || failed=1; done; [ -z $failed ]"),
+        format!("declare -A method=([show]=GET); for it in {routes}; do {ask} && [ $status = 200 ] || failed=1; done; [ -z $failed ]"),
     );
     folder.compile("clerk", &["-pthread"]);
     folder
@@ -78,9 +78,38 @@ fn checks_that_cannot_judge_or_never_start_leave_a_gap() {
     let folder = clerk(&format!("{SUITE}\nfail_on_incidents = ['lost_write']"), "careful", "twice");
     folder.run(&format!("{FUZZ} --seeds 1 --no-sweep")).shows(4, "UNTESTED s: `fail_on_incidents` has `lost_write`");
     folder.run(&format!("{FUZZ} --seeds 1 --without session_reset")).shows(0, "PASS s: ");
+    let ended = clerk(SUITE, "careful", "opaque").run(&format!("{FUZZ} --seeds 1"));
+    ended.shows(4, "UNTESTED s: Squall could judge no write").shows(4, " on an undecoded connection");
+}
+
+#[test]
+fn open_long_poll_hides_nothing() {
+    let folder = clerk(SUITE, "careless", "twice");
     let load = std::fs::read_to_string(folder.0.join("load.sh")).unwrap();
     folder.write("load.sh", format!("exec 4<>/dev/tcp/api1/8000; printf 'GET /poll HTTP/1.1\\r\\n\\r\\n' >&4; {load}"));
-    folder.run(&format!("{FUZZ} --seeds 1")).shows(4, "UNTESTED s: Squall could judge no write");
+    folder.run(&format!("{FUZZ} --seeds 1")).shows(1, "api1 repeated a write in `POST /twice`");
+}
+
+#[test]
+fn pool_that_runs_empty_is_a_leak() {
+    let run = |role| clerk(SUITE, role, "pool").run(&format!("{FUZZ} --seeds 1 --no-shrink"));
+    run("careless").shows(1, "api1 leaked the connections of its pool: `POST /pool` no longer reached ledger1");
+    run("careful").shows(0, " 0 with a finding, 0 not judged");
+}
+
+#[test]
+fn rows_show_what_no_statement_does_and_one_pattern_accepts_their_table() {
+    let folder = clerk(SUITE, "", "orders");
+    folder.compile("teller", &["-pthread"]);
+    folder.run("sed -i -e \"s/clerk', 'ledger/teller', 'db/; s/clerk', '/teller', 'api/; s/ledger/db/\" s.toml");
+    let fuzz = format!("{FUZZ} --seeds 1 --no-shrink");
+    let found = folder.run(&format!("{fuzz} --markdown r.md"));
+    found.shows(1, "`SELECT place()` took effect twice").shows(1, " 0 not judged");
+    folder.run("cat r.md").shows(0, "orders: one more: item=book");
+
+    folder.run("sed -i \"1i known.ok = { reason = 'a', property = 'incident', data = '^audit' }\" s.toml");
+    folder.run(&fuzz).shows(1, "took effect twice");
+    folder.run(&format!("sed -i s/audit/orders/ s.toml; {fuzz}")).shows(0, "PASS s: ");
 }
 
 #[test]
@@ -93,7 +122,7 @@ fn correct_twins_have_none() {
 }
 
 #[test]
-fn write_that_a_later_route_makes_up_is_not_lost() {
+fn write_that_a_later_read_makes_up_is_not_lost() {
     let run = |routes| clerk(SUITE, "careless", routes).run(&format!("{FUZZ} --seeds 1 --sweep"));
     run("join").shows(1, "api1 lost a write: `POST /join`");
     let ended = run("join show");

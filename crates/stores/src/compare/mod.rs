@@ -80,7 +80,7 @@ pub fn compare(usual: &Changes, found: &Changes, noise: &Noise) -> Result<Vec<Di
         all.push(Difference { kind, usual: None, found: Some(row.clone()), column: None, original: original.cloned() });
     }
     all.retain(|difference| !noise.covers(difference));
-    all.sort_by_key(|difference| difference.kind);
+    all.sort_by_key(|difference| (difference.kind, difference.column.is_some()));
     Ok(all)
 }
 

@@ -16,11 +16,20 @@ static int post(const char *path, int has_key, int leaks) {
     int peer = socket(AF_INET, SOCK_STREAM, 0);
     setsockopt(peer, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){2}, sizeof(struct timeval));
     char text[200];
-    int len = sprintf(text, "POST /%s HTTP/1.1\r\n%s\r\n", path, has_key ? "Idempotency-Key: 1\r\n" : "");
+    int len = sprintf(text, "%s /%s HTTP/1.1\r\n%s\r\n", strcmp(path, "opaque") ? "POST" : "PUSH", path, has_key ? "Idempotency-Key: 1\r\n" : "");
     int is_done = !connect(peer, ledger->ai_addr, ledger->ai_addrlen) && send(peer, text, len, MSG_NOSIGNAL) > 0 &&
                   read(peer, text, sizeof text) > 10 && text[9] == '2';
     freeaddrinfo(ledger);
     if (is_done || !leaks) close(peer);
+    return is_done;
+}
+
+// The pool has five places. It closes a broken connection, so no count of sockets shows a place that stays taken.
+static int post_from_pool(int careful) {
+    static _Atomic int taken;
+    if (taken == 5) return 0;
+    int is_done = post("visits", 0, 0);
+    taken += !is_done && !careful;
     return is_done;
 }
 
@@ -31,7 +40,9 @@ static int succeeds(const char *route) {
     if (!strcmp(route, "half")) return post("debits", careful, 0) && post("credits", careful, 0);
     if (!strcmp(route, "hang")) return (post("views", 1, 0) || sleep(20)) && (post("notes", 0, 0) || sleep(careful ? 100 : 9999));
     if (!strcmp(route, "join")) return (has_avatar = post("avatars", 1, 0)) || 1;
-    if (!strcmp(route, "show")) return post("avatars", 1, 0) && (has_avatar || post("avatars", 1, 0));
+    if (!strcmp(route, "show")) return has_avatar || (has_avatar = post("avatars", 1, 0));
+    if (!strcmp(route, "opaque")) return post("opaque", 0, 0);
+    if (!strcmp(route, "pool")) return post_from_pool(careful);
     return post("views", 1, 0) && post("likes", 0, !careful);
 }
 
@@ -40,8 +51,9 @@ static void *serve(void *argument) {
     char text[256] = "", route[16] = "";
     while (got > 0 && !strstr(text, "\r\n\r\n")) len += got = read(client, text + len, sizeof text - 1 - len);
     if (!strncmp(text, "GET /poll", 9)) sleep(9999);
-    if (got > 0 && sscanf(text, "POST /%15s", route) == 1) {
-        int status = !strcmp(role, "ledger") ? 201 : succeeds(route) ? 200 : 503;
+    if (got > 0 && sscanf(text, "%*s /%15s", route) == 1) {
+        int is_refused = text[0] == 'G' && strcmp(route, "show");
+        int status = !strcmp(role, "ledger") ? 201 : is_refused ? 405 : succeeds(route) ? 200 : 503;
         len = sprintf(text, "HTTP/1.1 %d Done\r\nContent-Length: 6\r\n\r\n%06d", status, ++last_id);
         send(client, text, len, MSG_NOSIGNAL);
     }
