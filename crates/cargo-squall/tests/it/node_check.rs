@@ -45,7 +45,7 @@ fn check_waits_for_the_clients_and_warns_without_data() {
 
     if effort(false, true) {
         let idle = cluster("true").replace("echo {name} > own; ", "");
-        Folder::with(idle).fuzz(8).shows(0, "check_without_data");
+        Folder::with(idle).fuzz(8).shows(4, "check_without_data");
     }
 }
 
