@@ -97,7 +97,11 @@ const RULES: [Rule; 36] = [
     // The decoders only read bytes. They share the names of faults with the engine.
     Rule { name: "decoders", inside: &["sim"], outside: Only(&["httparse"]) },
     // The readers of stores make no I/O.
-    Rule { name: "stores", inside: &["decoders"], outside: Only(&["postcard", "serde", "serde_json", "sha1", "thiserror"]) },
+    Rule {
+        name: "stores",
+        inside: &["decoders"],
+        outside: Only(&["postcard", "serde", "serde_json", "sha1", "thiserror"]),
+    },
     // Only this crate and the tests of users know a runtime. It knows no file format, and only its examples use `async`.
     Rule {
         name: "programs",

@@ -49,6 +49,7 @@ impl Application {
             stands_for: None,
             comparison: Vec::new(),
             differing: Vec::new(),
+            aliases: Vec::new(),
         }
     }
 }

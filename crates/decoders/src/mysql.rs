@@ -45,6 +45,7 @@ const PREPARED_MAX: usize = 1_024;
 
 #[derive(Default)]
 struct MysqlDecoder {
+    user: String,
     streams: [Stream; 2],
     phase: Phase,
     capabilities: Capabilities,
@@ -150,7 +151,7 @@ impl ProtocolDecoder for MysqlDecoder {
     }
 
     fn session(&self) -> Option<Session> {
-        self.is_idle().then_some(Session::Mysql { capabilities: self.capabilities })
+        self.is_idle().then(|| Session::Mysql { user: self.user.clone(), capabilities: self.capabilities })
     }
 
     fn faults(&self, DecodedSegment { side, bytes, is_whole, .. }: &DecodedSegment<'_>) -> DependencyFaults {
@@ -187,7 +188,7 @@ impl MysqlDecoder {
     fn login(&mut self, payload: &[u8], messages: &mut Vec<DecodedMessage>) -> Option<()> {
         let field = |at: usize| wire::fixed(&mut payload.get(at..)?, 4);
         self.capabilities.0 &= field(0).filter(|flags| self.is_plain(*flags))? | field(28)? << 32;
-        self.phase = Phase::Authenticating;
+        (self.phase, self.user) = (Phase::Authenticating, user_at(payload.get(32..)?));
         self.upkeep("login", Stage::Login, messages)
     }
 
@@ -233,7 +234,7 @@ impl MysqlDecoder {
                 self.request(message, Stage::Rows { count: 0 }, messages)
             }
             COM_CHANGE_USER => {
-                self.phase = Phase::Authenticating;
+                (self.phase, self.user) = (Phase::Authenticating, user_at(body));
                 self.reset();
                 self.upkeep("change user", Stage::Login, messages)
             }
@@ -374,4 +375,9 @@ fn after_attributes(mut body: &[u8]) -> Option<&[u8]> {
         }
     }
     Some(body)
+}
+
+/// Returns the name with which these bytes begin.
+fn user_at(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes.split(|byte| *byte == 0).next().unwrap_or_default()).into_owned()
 }

@@ -48,8 +48,8 @@ struct PostgresDecoder {
     /// Whether the server has said that it is a primary of PostgreSQL 14 or later. Other servers of this protocol may lack `DO`.
     is_primary: bool,
     commits: Commits,
-    /// The database of a session that takes queries. One for replication has none, and neither has one that has ended.
-    database: Option<String>,
+    /// None for replication, and after its end.
+    session: Option<Session>,
     /// Whether the server waits for the `Sync` after a message of the extended protocol.
     lacks_sync: bool,
 }
@@ -99,10 +99,7 @@ impl ProtocolDecoder for PostgresDecoder {
     }
 
     fn session(&self) -> Option<Session> {
-        self.database
-            .clone()
-            .filter(|_| self.is_idle() && !self.lacks_sync)
-            .map(|database| Session::Postgres { database })
+        self.session.clone().filter(|_| self.is_idle() && !self.lacks_sync)
     }
 
     fn faults(&self, DecodedSegment { side, bytes, messages, is_whole }: &DecodedSegment<'_>) -> DependencyFaults {
@@ -130,7 +127,7 @@ impl PostgresDecoder {
                 messages.push(DecodedMessage::data("asks for encryption".to_owned()));
             }
             0 => {
-                (self.is_started, self.database) = (true, database_of(body));
+                (self.is_started, self.session) = (true, session_of(body));
                 messages.push(DecodedMessage::request(LOGIN, Purpose::Handshake, false, LOGIN.to_owned()));
                 self.commits.on_end_of_request();
                 self.pending.push((LOGIN.to_owned(), Purpose::Handshake))?;
@@ -161,7 +158,7 @@ impl PostgresDecoder {
             // The response has no marked end, and the statements still belong to the next `Sync`.
             b'H' => messages.push(self.describe("flush")),
             b'X' => {
-                self.database = None;
+                self.session = None;
                 messages.push(DecodedMessage::data("logout".to_owned()));
             }
             _ => {}
@@ -244,7 +241,7 @@ impl PostgresDecoder {
             _ => return Some(()),
         };
         if kind == b'E' && matches!(field(b"V").or(field(b"S")), Some(b"FATAL" | b"PANIC")) {
-            self.database = None;
+            self.session = None;
             messages.push(DecodedMessage::new(MessageKind::Fatal, result));
         } else if self.results.len() < NAMED_MAX || kind == b'E' {
             self.results.truncate(NAMED_MAX);
@@ -255,9 +252,11 @@ impl PostgresDecoder {
 }
 
 /// Takes the first message of a client. Returns none if it asks for replication.
-fn database_of(body: &[u8]) -> Option<String> {
+fn session_of(body: &[u8]) -> Option<Session> {
     let strings = Vec::from_iter(body.get(4..)?.split(|byte| *byte == 0));
     let value = |name: &[u8]| strings.chunks_exact(2).find(|it| it[0] == name && !it[1].is_empty()).map(|it| it[1]);
     let is_plain = matches!(value(b"replication"), None | Some(b"0" | b"false" | b"no" | b"off"));
-    value(b"database").or(value(b"user")).filter(|_| is_plain).map(|name| String::from_utf8_lossy(name).into_owned())
+    let text = |name: &[u8]| value(name).map(|it| String::from_utf8_lossy(it).into_owned());
+    let user = text(b"user").filter(|_| is_plain)?;
+    Some(Session::Postgres { database: text(b"database").unwrap_or_else(|| user.clone()), user })
 }

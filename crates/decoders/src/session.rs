@@ -8,9 +8,11 @@ use super::mysql_wire::Capabilities;
 #[derive(Clone, PartialEq, Eq)]
 pub enum Session {
     Postgres {
+        user: String,
         database: String,
     },
     Mysql {
+        user: String,
         capabilities: Capabilities,
     },
     Redis {
@@ -19,11 +21,22 @@ pub enum Session {
     },
 }
 
+impl Session {
+    /// Returns a number that is the same for the sessions of one server that see the same data.
+    pub fn account(&self) -> u64 {
+        match self {
+            Session::Postgres { user, database } => sim::content_hash(&(user, database)),
+            Session::Mysql { user, .. } => sim::content_hash(user),
+            Session::Redis { .. } => 0,
+        }
+    }
+}
+
 impl fmt::Debug for Session {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Session::Postgres { database } => out.debug_struct("Postgres").field("database", database).finish(),
-            Session::Mysql { capabilities } => out.debug_struct("Mysql").field("capabilities", capabilities).finish(),
+            Session::Postgres { user, database } => write!(out, "Postgres({user}, {database})"),
+            Session::Mysql { user, capabilities } => write!(out, "Mysql({user}, {capabilities:?})"),
             // The login has a password.
             Session::Redis { .. } => out.debug_struct("Redis").finish_non_exhaustive(),
         }

@@ -453,7 +453,7 @@ fn after(turns: &[(Side, Vec<u8>)]) -> ConnectionDecoder {
 fn session_of_postgres_exists_only_between_requests() {
     let ready = &postgres()[2..4];
     assert_eq!(after(&ready[..1]).session(), None);
-    assert_eq!(after(ready).session(), Some(Session::Postgres { database: "me".to_owned() }));
+    assert_eq!(after(ready).session(), Some(Session::Postgres { user: "me".to_owned(), database: "me".to_owned() }));
     for bytes in [b"Q".to_vec(), frames(&[("Q", "END\0")]), frames(&[("P", "\0END\0")]), frames(&[("X", "")])] {
         assert_eq!(after(&[ready, &[(Client, bytes)]].concat()).session(), None);
     }

@@ -28,7 +28,9 @@ impl Reader {
         }
         match session {
             Session::Postgres { .. } => boxed(SqlExchange::start(Box::new(Postgres), cache)),
-            Session::Mysql { capabilities } => boxed(SqlExchange::start(Box::new(Mysql::new(*capabilities)), cache)),
+            Session::Mysql { capabilities, .. } => {
+                boxed(SqlExchange::start(Box::new(Mysql::new(*capabilities)), cache))
+            }
             Session::Redis { login } => boxed(RedisExchange::start(login, cache)),
         }
     }

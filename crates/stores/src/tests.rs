@@ -73,7 +73,10 @@ fn read(session: &Session, cache: &Arc<Cache>, responses: &[u8]) -> (Option<Resu
 }
 
 fn servers_of_sql() -> [Session; 2] {
-    [Session::Postgres { database: String::new() }, Session::Mysql { capabilities: Capabilities::default() }]
+    [
+        Session::Postgres { user: String::new(), database: String::new() },
+        Session::Mysql { user: String::new(), capabilities: Capabilities::default() },
+    ]
 }
 
 /// Returns the responses to the preparation, and then results. Commas part their rows, spaces their fields, and `-` is `NULL`.

@@ -12,7 +12,7 @@ use stores::compare::{Difference, DifferenceKind, Noise};
 use super::experiments::Experiments;
 use super::operation::{Disturbance, has_committed};
 use super::snapshot::{Baseline, Snapshot};
-use super::writes::{Committed, Writes, tables};
+use super::writes::{Culprit, Writes};
 
 /// The time for a server to carry out the last request of a stopped program.
 const SETTLE: Duration = Duration::from_millis(500);
@@ -43,7 +43,7 @@ impl<'a> Retry<'a> {
         &self,
         experiments: Experiments<'_>,
         calm: &Transcript,
-    ) -> Result<Option<(Committed<'a>, Vec<Difference>)>, Doubt> {
+    ) -> Result<Option<(Culprit<'a>, Vec<Difference>)>, Doubt> {
         let (first, (position, last), (_, retry)) =
             (self.lost[0].1, self.lost[self.lost.len() - 1], self.again[self.again.len() - 1]);
         let read = |case: &Case, start: Time| -> Result<Snapshot, Doubt> {
@@ -60,10 +60,10 @@ impl<'a> Retry<'a> {
         let needed = vec![true; calm.stores.keys().filter(|store| store.serves(first)).count()];
         let baseline = Baseline { snapshot: &before, needed: &needed };
         let mut repeated = baseline.compare(&once, &found, &Noise::default())?;
-        repeated.retain(|it| it.kind == DifferenceKind::Repeated);
-        let Some(write) = tables(&repeated).and_then(|tables| Writes::of(&self.again).behind(&tables)) else {
-            return Ok(None);
-        };
+        // No reference run shows the noise, so a copy may differ in its times.
+        repeated.retain(|it| matches!(it.kind, DifferenceKind::Repeated | DifferenceKind::Similar));
+        let culprit = Writes::of(&self.again).behind(&Vec::from_iter(&repeated));
+        let Some(write) = culprit.filter(|_| !repeated.is_empty()) else { return Ok(None) };
 
         // The program may have gone on to its next write of that kind.
         let mut later = commits(&calm.calls, position + 1, first);

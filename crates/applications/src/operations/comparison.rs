@@ -2,7 +2,7 @@
 
 use campaign::Doubt;
 use programs::host::transcript::Call;
-use stores::compare::DifferenceKind::{Missing, Repeated, Unusual};
+use stores::compare::DifferenceKind::{Missing, Repeated, Similar, Unusual};
 use stores::compare::{Difference, Evidence, Noise};
 
 use super::operation::Damage;
@@ -11,6 +11,7 @@ use super::traffic::Certainty;
 use super::trials::Horizon::{self, Late, Soon};
 use super::trials::Reference::{self, Later, NoRequest, Once, Restart, Twice};
 use super::trials::Trials;
+use super::writes::Writes;
 
 pub(super) struct Comparison {
     /// The differences that count.
@@ -65,11 +66,17 @@ impl Trials<'_> {
                 all = self.differences(reference, found, horizon, &noise)?;
             }
         }
+        // Only the write whose response was lost is surely the same one. A log has a similar line for each try.
+        let run = self.experiments.run;
+        let struck = Writes::of(&[(run.fault.call, run.struck())]).retain(|_| !run.fault.damage.precedes_effect());
+        for it in all.iter_mut().filter(|it| it.kind == Similar) {
+            it.kind = if struck.names_table_of(it) { Repeated } else { Unusual };
+        }
         let has_passing_news = all.iter().any(|it| it.expires() && it.kind != Missing);
         let (mut lasting, mut doubts) = (Vec::new(), Vec::new());
         for it in all.into_iter().filter(|it| !is_excused(it)) {
             match (self.baseline(found).certainty(&it.row().table), it.kind) {
-                (Some(Certainty::Unknown), Unusual) => doubts.push(Doubt::OtherWrite),
+                (Some(Certainty::Unknown | Certainty::OfWorker), Unusual) => doubts.push(Doubt::OtherWrite),
                 (Some(Certainty::Unknown), _) | (Some(Certainty::Unnamed), Repeated) => {
                     doubts.push(Doubt::UnknownEffect)
                 }
@@ -106,5 +113,5 @@ impl Trials<'_> {
 
 /// A key that expires may be lost or left over. What has happened twice to it counts, if it outlasts the wait.
 fn is_excused(difference: &Difference) -> bool {
-    difference.expires() && difference.kind != Repeated
+    difference.expires() && !matches!(difference.kind, Repeated | Similar)
 }

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use campaign::{Doubt, OperationNews, Reaction, Route, RouteEntry, without_faults};
 use programs::host::transcript::{Call, Protocol, Transcript};
-use sim::sweep::Purpose;
 use sim::{
     Action, Case, DependencyFault, Examination, Fault, ItemOutcome, Outcome, Spec, Time, TransactionFault,
     content_hash, is_disturbance,
@@ -127,6 +126,20 @@ impl DisturbedRun {
         news
     }
 
+    /// Whether the struck request has been sent again within its operation, and has succeeded then.
+    pub(super) fn is_made_up(&self, operation: &Operation<'_>) -> bool {
+        operation
+            .calls
+            .iter()
+            .any(|(at, call)| *at > self.fault.call && call.name == self.struck().name && call.has_succeeded())
+    }
+
+    /// Whether the same commits may have left other data, because the service has gone on without a result.
+    fn may_have_changed_values(&self, operation: &Operation<'_>) -> bool {
+        let goes_on = !operation.has_reported_outage() || operation.attempts().any(|(at, _)| at > self.fault.call);
+        goes_on && !self.is_made_up(operation)
+    }
+
     /// Returns what is plain without further runs, or else the key that all variants with the same doubt have.
     pub(super) fn glance(&self, application: &Application) -> RouteEntry {
         let (calls, fault, route) = (&self.transcript.calls, self.fault, self.route(application));
@@ -139,16 +152,13 @@ impl DisturbedRun {
             };
         };
         let (operation, route) = (Operation::at(calls, position), route.as_ref().map(words));
-        // Two runs that have committed the same, and have got the same response, have left the same data.
+        // Two runs that have committed the same, and have got the same response, share their examination.
         let has_effect = |(at, _): &(usize, &Call)| *at != fault.call || !fault.damage.precedes_effect();
         let attempts = operation.attempts().filter(has_effect);
-        let attempts = Vec::from_iter(attempts.map(|(_, call)| (&call.name, has_committed(call), call.writes().len())));
-        // A server that commits without a write to its files shows nothing of a function, except that it is called again.
-        let is_sent_again =
-            operation.calls.iter().any(|(at, call)| *at > fault.call && call.name == self.struck().name);
-        let is_called_twice =
-            is_sent_again && !fault.damage.precedes_effect() && self.struck().purpose == Purpose::Other;
+        let attempts =
+            Vec::from_iter(attempts.map(|(_, call)| (call.point(), has_committed(call), call.writes().len())));
         let status = operation.request.status();
+        let struck = self.may_have_changed_values(&operation).then(|| (self.struck().point(), fault.damage));
         RouteEntry::Suspected(match &operation.request.end {
             // Nearly each client without keepalive does that, whatever the route is.
             None if waits_on_silence(calls, fault) => content_hash(&pair),
@@ -161,7 +171,7 @@ impl DisturbedRun {
             }
             Some(_) => {
                 let wording = status.is_some_and(|status| status < 400).then(|| Wording::of(operation.request));
-                content_hash(&(route, status, wording, attempts, is_called_twice.then_some(&self.struck().name)))
+                content_hash(&(route, status, wording, attempts, struck))
             }
         })
     }

@@ -12,7 +12,7 @@ use super::operation::Damage;
 use super::resource::Resource;
 use super::rows;
 use super::side_by_side::SideBySide;
-use super::writes::{Committed, tables};
+use super::writes::{Committed, Culprit, tables};
 use crate::Application;
 use crate::incident::KeyMark;
 
@@ -37,12 +37,12 @@ pub(super) struct Finding<'a> {
 
 pub(super) enum OperationBug<'a> {
     /// The second time that the write has taken effect.
-    Repeated(Committed<'a>),
-    Lost(Committed<'a>),
+    Repeated(Culprit<'a>),
+    Lost(Culprit<'a>),
     /// The last missing write. If the same request again makes it, that request has repeated another one.
     HalfDone {
-        missing: Committed<'a>,
-        repeated: Option<Committed<'a>>,
+        missing: Culprit<'a>,
+        repeated: Option<Culprit<'a>>,
     },
     Hang,
     Leak {
@@ -69,43 +69,54 @@ impl IncidentBuilder<'_> {
         let (IncidentBuilder { application, run }, bug) = (self, &bug);
         let (node, kind) = (run.struck().caller, bug.kind());
         let resource = if let OperationBug::Leak { resource, .. } = bug { Some(*resource) } else { None };
-        let last = if let OperationBug::Repeated(again) = bug { again.position } else { run.fault.call };
+        let last = if let OperationBug::Repeated(again) = bug { again.named.position } else { run.fault.call };
         let end = disturbed.calls[run.request.unwrap_or(last)].end.as_ref().map_or(run.fault.time, |end| end.time);
         let is_silent_wait = matches!(bug, OperationBug::Hang) && waits_on_silence(&disturbed.calls, run.fault);
-        let mistake = content_hash(&(kind.name(), self.cause(bug, disturbed)));
         // A route with an accepted finding must not hide the same mistake in a new one. But each route waits on a silent connection.
         let route = run.request.filter(|_| !is_silent_wait).map(|position| &disturbed.calls[position].name);
-        let key = KeyMark::Operation.key(route.map_or(mistake, |route| content_hash(&(mistake, route))));
+        let mistake = |cause: [String; 3]| content_hash(&(kind.name(), cause));
+        let with_route =
+            |mistake: u64| KeyMark::Operation.key(route.map_or(mistake, |it| content_hash(&(mistake, it))));
+        let own = mistake(self.cause(bug, disturbed));
+        let suspects = bug.culprit().into_iter().flat_map(|it| &it.suspects);
+        let of_suspects = Vec::from_iter(suspects.map(|it| mistake(self.cause_of_write(it))));
+        let without_route = of_suspects.iter().chain([&own]).filter(|_| route.is_some());
         let time = (end + ARRIVAL).min(Time::from_nanos(run.end.as_nanos() - 1)).max(run.fault.time);
         let mut comparison =
             SideBySide { request: run.request, fault: run.fault, last, resource }.lines(calm, disturbed);
         comparison.extend(rows::lines(differences));
-        let differing = [differences, beside_twice].into_iter().filter_map(tables);
+        let differing = [differences, beside_twice].into_iter().filter(|it| !it.is_empty());
         Verdict::Found(Box::new(ServerError {
             is_outage: is_silent_wait,
-            heads: Vec::from_iter(route.map(|_| KeyMark::Operation.key(mistake))),
+            heads: without_route.map(|mistake| KeyMark::Operation.key(*mistake)).collect(),
+            aliases: of_suspects.iter().copied().map(with_route).collect(),
             comparison,
-            differing: differing.map(|tables| tables.into_iter().map(str::to_owned).collect()).collect(),
-            ..application.incident(kind, key, node, time, self.sentence(bug, disturbed))
+            differing: differing.map(tables).collect(),
+            ..application.incident(kind, with_route(own), node, time, self.sentence(bug, disturbed))
         }))
     }
 
     /// Returns what all routes and tests with the same mistake have in common.
     fn cause(self, bug: &OperationBug<'_>, disturbed: &Transcript) -> [String; 3] {
-        let pair = |call: &Call, detail: String| {
-            [self.application.service_name(call.caller), self.application.service_name(call.callee), detail]
-        };
         match bug {
             OperationBug::Repeated(it) | OperationBug::Lost(it) | OperationBug::HalfDone { missing: it, .. } => {
-                // One line of code writes `queue:low` and `queue:high`.
-                let object = it.write.object.rsplit_once(':').map_or(&*it.write.object, |(prefix, _)| prefix);
-                pair(it.call, format!("{} {object}", it.write.verb))
+                self.between(it.named.call, it.tables.join(", "))
             }
             OperationBug::Hang => {
-                pair(self.run.struck(), waits_on_silence(&disturbed.calls, self.run.fault).to_string())
+                self.between(self.run.struck(), waits_on_silence(&disturbed.calls, self.run.fault).to_string())
             }
-            OperationBug::Leak { resource, .. } => pair(self.run.struck(), resource.name().to_owned()),
+            OperationBug::Leak { resource, .. } => self.between(self.run.struck(), resource.name().to_owned()),
         }
+    }
+
+    fn cause_of_write(self, Committed { call, write, .. }: &Committed<'_>) -> [String; 3] {
+        // One line of code writes `queue:low` and `queue:high`.
+        let object = write.object.rsplit_once(':').map_or(&*write.object, |(prefix, _)| prefix);
+        self.between(call, format!("{} {object}", write.verb))
+    }
+
+    fn between(self, call: &Call, detail: String) -> [String; 3] {
+        [self.application.service_name(call.caller), self.application.service_name(call.callee), detail]
     }
 
     fn sentence(self, bug: &OperationBug<'_>, disturbed: &Transcript) -> String {
@@ -113,7 +124,7 @@ impl IncidentBuilder<'_> {
         let is_struck =
             |it: &Committed<'_>| it.call.name == run.struck().name && it.call.name.starts_with(&it.write.verb);
         let fault = match bug {
-            OperationBug::Repeated(it) | OperationBug::Lost(it) if is_struck(it) => self.fault("it"),
+            OperationBug::Repeated(it) | OperationBug::Lost(it) if is_struck(&it.named) => self.fault("it"),
             _ if run.struck().protocol == Protocol::Sqlite => self.fault(&run.struck().text),
             _ => self.fault(&format!("`{}`", run.struck().text)),
         };
@@ -122,23 +133,23 @@ impl IncidentBuilder<'_> {
         match bug {
             OperationBug::Repeated(again) => {
                 let within = request.map(|_| format!(" in `{text}`")).unwrap_or_default();
-                format!("repeated a write{within}: `{}` took effect twice, after {fault}", again.write.text)
+                format!("repeated a write{within}: `{}` took effect twice, after {fault}", again.named.write.text)
             }
             OperationBug::Lost(lost) => {
                 format!(
                     "lost a write: `{text}` got its usual {status}, but `{}` never took effect, after {fault}",
-                    lost.write.text
+                    lost.named.write.text
                 )
             }
             OperationBug::HalfDone { missing, repeated } => {
                 let retry = disturbed.sent.last().and_then(|it| disturbed.calls[*it].status()).unwrap_or(0);
                 let rest = repeated
                     .as_ref()
-                    .map_or("did not make that write".to_owned(), |it| format!("repeated `{}`", it.write.text));
+                    .map_or("did not make that write".to_owned(), |it| format!("repeated `{}`", it.named.write.text));
                 let status = if status == 0 { "no response".to_owned() } else { status.to_string() };
                 format!(
                     "left `{text}` half done: it got {status} without `{}`, after {fault}; the same request again got {retry}, and {rest}",
-                    missing.write.text
+                    missing.named.write.text
                 )
             }
             OperationBug::Hang if request.is_none() => format!("hung: it did nothing for 5 minutes, after {fault}"),
@@ -174,6 +185,15 @@ impl IncidentBuilder<'_> {
 }
 
 impl OperationBug<'_> {
+    fn culprit(&self) -> Option<&Culprit<'_>> {
+        match self {
+            OperationBug::Repeated(it) | OperationBug::Lost(it) | OperationBug::HalfDone { missing: it, .. } => {
+                Some(it)
+            }
+            OperationBug::Hang | OperationBug::Leak { .. } => None,
+        }
+    }
+
     fn kind(&self) -> IncidentKind {
         match self {
             OperationBug::Repeated(_) => IncidentKind::RepeatedWrite,

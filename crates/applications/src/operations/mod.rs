@@ -85,7 +85,10 @@ impl OperationJudge {
         if let (Some(examination), Some(awaited)) = (examination, case.learned.incident) {
             // The run must end at its incident, so the verdict comes first.
             let incident = self.incident(case, examination, reruns)?.filter(|it| it.has_key(awaited));
-            let incident = incident.map(|it| Arc::new(JudgedIncident(it)));
+            // An acceptance is compared with the key that its case has stored.
+            let as_stored =
+                |it: ServerError| if it.aliases.contains(&awaited) { ServerError { key: awaited, ..it } } else { it };
+            let incident = incident.map(|it| Arc::new(JudgedIncident(as_stored(it))));
             return run(&|context| incident.iter().for_each(|it| context.insert(Arc::clone(it))));
         }
         let shared = Arc::<SharedTranscript>::default();

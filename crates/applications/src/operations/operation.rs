@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use decoders::ResponseStatus;
 use programs::host::transcript::{Call, Protocol};
 use sim::Time;
 use sim::sweep::Purpose;
@@ -79,8 +78,7 @@ fn only_waits(call: &Call) -> bool {
 
 /// Whether a request may have changed data, and its server has said that it has succeeded.
 pub(crate) fn has_committed(call: &Call) -> bool {
-    let status = call.end.as_ref().and_then(|end| end.status);
-    call.may_commit() && matches!(status, Some(ResponseStatus::Done | ResponseStatus::Http(..400)))
+    call.may_commit() && call.has_succeeded()
 }
 
 impl<'a> Operation<'a> {

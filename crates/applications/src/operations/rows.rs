@@ -1,15 +1,12 @@
 //! Shows the rows and keys that differ.
 
-use stores::compare::{Difference, DifferenceKind, Record};
+use stores::compare::{Difference, DifferenceKind, REDIS_KEY, Record};
 
 use super::side_by_side::clipped;
 
 const LINES_MAX: usize = 4;
 const LINE_MAX: usize = 116;
 const VALUE_MAX: usize = 32;
-
-/// The column with the name of a key of Redis.
-const KEY: &str = "key";
 
 /// Returns one line for each of the first differences, below a heading.
 pub(super) fn lines(differences: &[Difference]) -> Vec<String> {
@@ -48,14 +45,16 @@ fn cells<'a>(row: &Record, columns: impl Iterator<Item = &'a String>) -> String 
     Vec::from_iter(filled.map(|column| format!("{}={}", plain(column), value(row, column)))).join(", ")
 }
 
-/// A secret has a telling name: that of its column, or in a table of settings or a hash that of its row.
+/// A secret has a telling name: that of its column, of its table, or in a table of settings or a hash that of its row.
 fn value(row: &Record, column: &str) -> String {
     let Some(text) = row.get(column) else { return "NULL".to_owned() };
     let is_name = |it: &&String| it.len() <= 2 * VALUE_MAX && !it.contains(' ') && *it != text;
     let of_row = row.key.values().chain(row.values.values()).filter(is_name).map(String::as_str);
     let of_row = of_row.filter(|_| !row.key.contains_key(column));
-    let shown = campaign::masked_value(of_row.chain(Some(column).filter(|it| *it != KEY)), text);
-    clipped(&plain(&shown), VALUE_MAX)
+    let of_column = Some(column).filter(|it| *it != REDIS_KEY || !row.is_of_redis());
+    // The ids in a table of tokens tell the rows apart.
+    let of_table = Some(row.table.name.trim_end_matches('s')).filter(|_| text.parse::<u32>().is_err());
+    clipped(&plain(&campaign::masked_value(of_row.chain(of_column).chain(of_table), text)), VALUE_MAX)
 }
 
 fn plain(text: &str) -> String {
@@ -89,10 +88,11 @@ mod tests {
         let shown =
             |usual, found| lines(&compare(&changes(usual), &changes(found), &Noise::default()).unwrap()).split_off(1);
         assert_eq!(shown(&[user], &[]), ["  t: missing: id=1, name=ann , password=***, url=pg://ann:***@db"]);
+        assert_eq!(shown(&[&[("key", "9944b0")]], &[]), ["  t: missing: key=***"]);
         assert_eq!(shown(&[], &[setting]), ["  t: one more: name=smtp_password, value=***"]);
         assert_eq!(
-            shown(&[&[("key", "n"), ("value", "5")]], &[&[("key", "n"), ("value", "10")]]),
-            ["  t: value is 10, not 5, at key=n"]
+            shown(&[&[("key", "t:n"), ("value", "5")]], &[&[("key", "t:n"), ("value", "10")]]),
+            ["  t: value is 10, not 5, at key=t:n"]
         );
     }
 }

@@ -25,7 +25,7 @@ pub(super) struct Readers {
 pub(super) struct Snapshot {
     /// In the order of the stores.
     stores: Vec<Result<Contents, Doubt>>,
-    resources: [Vec<Row>; 3],
+    resources: [Vec<Row>; 4],
     /// The last request of the load or of the experiment that is the operation's own.
     pub(super) request: Option<Call>,
 }

@@ -48,7 +48,8 @@ fn run(text: &str) -> (Vec<Call>, Disturbance) {
     let mut fault = Disturbance { call: usize::MAX, time: Time::MAX, damage: Damage::LostResponse };
     for word in text.split_whitespace() {
         let (position, own) = (calls.len(), call(word.trim_end_matches('!'), calls.len()));
-        let end = |status| Some(CallEnd { time: own.time, calls: position, status: Some(status), ..CallEnd::default() });
+        let end =
+            |status| Some(CallEnd { time: own.time, calls: position, status: Some(status), ..CallEnd::default() });
         match word {
             "|" => tests += 1,
             "=" => calls.iter_mut().rfind(|it| it.end.is_none()).unwrap().end = end(ResponseStatus::Http(200)),
@@ -116,7 +117,11 @@ fn response_is_an_error_if_it_has_new_words() {
 #[test]
 fn traffic_proves_a_second_resource_only_by_its_name_or_its_key() {
     let post = |key: &str, response: &str| {
-        exchange("POST /a", &if key.is_empty() { String::new() } else { format!("Idempotency-Key: {key}\r\n") }, response)
+        exchange(
+            "POST /a",
+            &if key.is_empty() { String::new() } else { format!("Idempotency-Key: {key}\r\n") },
+            response,
+        )
     };
     let created = |body: &str| post("", &format!("201 \r\n\r\n{body}"));
     let at = |path: &str| post("", &format!("201 \r\nLocation: {path}\r\n\r\n"));
@@ -126,6 +131,7 @@ fn traffic_proves_a_second_resource_only_by_its_name_or_its_key() {
         ([created(r#"{"of":{"id":7},"id":1}"#), created(r#"{"of":{"id":7},"id":2}"#)], [2, 0, 0]),
         ([created(r#"{"token":"a"}"#), created(r#"{"token":"b"}"#)], [0, 2, 0]),
         ([created("17\n"), created("18\n")], [2, 0, 0]),
+        ([created("Created"), created("Created")], [0, 2, 0]),
         ([at("/a/1"), at("/a/2")], [2, 0, 0]),
         ([at("/a/1"), exchange("DELETE /a/1", "", "204 \r\n\r\n")], [0, 0, 0]),
         ([post("k", "201 \r\n\r\n1"), post("k", "200 \r\n\r\n2")], [1, 0, 0]),
@@ -134,7 +140,7 @@ fn traffic_proves_a_second_resource_only_by_its_name_or_its_key() {
         ([exchange("PUT /a/1", "", "200 \r\n\r\n"), exchange("PUT /a/1", "", "200 \r\n\r\n")], [1, 0, 0]),
     ] {
         let rows = traffic::rows(&calls.each_ref().map(|call| (call, true)), &[]);
-        assert_eq!(rows.map(|it| it.len()), expected, "{calls:?}");
+        assert_eq!(rows.map(|it| it.len())[..3], expected, "{calls:?}");
     }
 }
 

@@ -21,6 +21,8 @@ pub(super) enum Certainty {
     Unnamed,
     /// A `POST` may be a search, and a message without a decoder anything.
     Unknown,
+    /// The same, but no request is waiting for it. If one more or one fewer follows a repeated or a lost write, it is that of a job.
+    OfWorker,
 }
 
 struct Resource<'a> {
@@ -31,30 +33,32 @@ struct Resource<'a> {
 }
 
 impl Certainty {
-    pub(super) const ALL: [Certainty; 3] = [Certainty::Named, Certainty::Unnamed, Certainty::Unknown];
+    pub(super) const ALL: [Certainty; 4] =
+        [Certainty::Named, Certainty::Unnamed, Certainty::Unknown, Certainty::OfWorker];
 }
 
 /// Returns the rows of each certainty.
 ///
 /// `calls` are the requests since an operation has begun, each with whether it was made for that operation. `calm` has all requests of
 /// the run without faults.
-pub(super) fn rows(calls: &[(&Call, bool)], calm: &[Call]) -> [Vec<Row>; 3] {
+pub(super) fn rows(calls: &[(&Call, bool)], calm: &[Call]) -> [Vec<Row>; 4] {
     let commits = calm.iter().chain(calls.iter().map(|(call, _)| *call)).filter(|it| it.is_of_dependency);
     let writers = BTreeSet::from_iter(commits.filter(|it| has_committed(it)).map(|it| (it.caller, it.callee)));
     // A service that writes somewhere else shows its data there. A webhook back to its caller shows nothing.
     let passes_on = |call: &Call| writers.iter().any(|(from, to)| *from == call.callee && *to != call.caller);
     let mut all = Vec::<Resource<'_>>::new();
     for (call, is_of_operation) in calls.iter().filter(|(call, _)| call.is_of_dependency && call.may_commit()) {
-        let resource = match call.protocol {
+        let mut resource = match call.protocol {
             Protocol::Http if has_committed(call) && !passes_on(call) => Resource::of(call),
             Protocol::Undecoded => Resource { call, certainty: Certainty::Unknown, key: None, id: None },
             _ => continue,
         };
+        if resource.certainty == Certainty::Unknown && !is_of_operation {
+            resource.certainty = Certainty::OfWorker;
+        }
         if let Some(removed) = all.iter().position(|it| it.is_deleted_by(call)) {
             all.remove(removed);
-        } else if (resource.certainty != Certainty::Unknown || *is_of_operation)
-            && !all.iter().any(|it| it.is(&resource))
-        {
+        } else if !all.iter().any(|it| it.is(&resource)) {
             all.push(resource);
         }
     }
@@ -98,12 +102,16 @@ fn idempotency_key(request: &[u8]) -> Option<Vec<u8>> {
     of_head.map(<[u8]>::to_vec).or_else(of_body)
 }
 
-/// Returns what a response calls its new resource: `Location` (RFC 9110, 15.3.2), its own `id`, or a body of one word.
+/// Returns what a response calls its new resource: `Location` (RFC 9110, 15.3.2), its own `id`, or a body that is only an id.
 fn id(response: &[u8]) -> Option<Vec<u8>> {
     let body = body(response);
     let word = body.trim_ascii();
     let is_in_id = |byte: &u8| byte.is_ascii_alphanumeric() || b"-_".contains(byte);
-    let bare = || ((1..=ID_MAX).contains(&word.len()) && word.iter().all(is_in_id)).then(|| word.to_vec());
+    // `Created` is no id.
+    let bare = || {
+        (word.len() <= ID_MAX && word.iter().all(is_in_id) && word.iter().any(u8::is_ascii_digit))
+            .then(|| word.to_vec())
+    };
     header(response, "location").next().map(<[u8]>::to_vec).or_else(|| member(&body, |name| name == "id")).or_else(bare)
 }
 

@@ -7,16 +7,16 @@
 
 use campaign::{Doubt, Reaction};
 use programs::host::transcript::{Call, Protocol, Transcript};
-use stores::compare::Difference;
 use stores::compare::DifferenceKind::{Missing, OtherValue, Repeated, Unusual};
+use stores::compare::{Difference, Noise};
 
 use super::comparison::Comparison;
 use super::incident::{Finding, IncidentBuilder, OperationBug, Verdict};
-use super::operation::Operation;
+use super::operation::{Damage, Operation};
 use super::reads;
 use super::response::Wording;
 use super::trials::{Horizon, Reference, Sequel, Trials};
-use super::writes::{Writes, tables};
+use super::writes::Writes;
 
 pub(super) struct DataJudge<'a> {
     pub(super) trials: Trials<'a>,
@@ -52,9 +52,9 @@ impl DataJudge<'_> {
             return Ok(FAILED_CLEANLY);
         }
         let soon = self.trials.comparison(Reference::Once, &found, Horizon::Soon)?;
-        if soon.is_empty() {
-            return Ok(cleared(request));
-        } else if usual.is_overlapped {
+        if soon.is_empty() && !(has_promised && self.may_retry_later(&transcript)) {
+            return if has_promised { self.survival(&usual, &transcript) } else { Ok(cleared(request)) };
+        } else if usual.is_overlapped && !soon.is_empty() {
             return Err(Doubt::Overlap);
         }
         if has_promised || soon.lasting.iter().any(|it| it.kind == Repeated) {
@@ -73,6 +73,10 @@ impl DataJudge<'_> {
         if request.status() != usual.status() || request.status().is_none_or(|status| status >= 400) {
             return false;
         }
+        // Only a 200 and a redirect can carry an error.
+        if matches!(request.status(), Some(201..300)) {
+            return true;
+        }
         let distance = |call: &Call| Wording::of(call).distance(&Wording::of(usual));
         let by_chance = || {
             let later = self.trials.reference(Reference::Later, Horizon::Soon).ok()?;
@@ -81,14 +85,42 @@ impl DataJudge<'_> {
         distance(request) == 0 || by_chance().is_some_and(|by_chance| distance(request) <= by_chance)
     }
 
+    /// Whether the service may take a write for failed, although it has taken effect.
+    fn may_retry_later(&self, transcript: &Transcript) -> bool {
+        let run = self.trials.experiments.run;
+        let is_unanswered = matches!(run.fault.damage, Damage::LostResponse | Damage::Silence);
+        is_unanswered && run.struck().may_commit() && !run.is_made_up(&Operation::at(&transcript.calls, self.position))
+    }
+
+    /// Takes a run with the usual data. They prove nothing about a job that leaves no trace.
+    fn survival(&self, usual: &Operation<'_>, transcript: &Transcript) -> Result<Verdict, Doubt> {
+        let (usual, own) = (Writes::of(&usual.calls), self.writes_in(transcript, self.position));
+        if usual.beyond(&own).is_empty() && own.beyond(&usual).is_empty() {
+            return Ok(SURVIVED);
+        }
+        let once = self.trials.reference(Reference::Once, Horizon::Soon)?;
+        let traces = self.trials.differences(Reference::NoRequest, &once, Horizon::Soon, &Noise::default())?;
+        if traces.is_empty() { Err(Doubt::UnknownEffect) } else { Ok(SURVIVED) }
+    }
+
     fn repetition(&self, usual: &Operation<'_>, transcript: &Transcript, late: &Comparison) -> Option<Verdict> {
-        let tables = tables(late.lasting.iter().filter(|it| it.kind == Repeated))?;
+        let repeated = Vec::from_iter(late.lasting.iter().filter(|it| it.kind == Repeated));
         let usual = Writes::of(&usual.calls);
         // A number of a sequence can look like a doubled counter.
         let further = self.writes_in(transcript, self.position).beyond(&usual).retain(|it| usual.has(it));
-        let struck = self.writes_in(transcript, self.position).retain(|it| it.position == self.fault());
-        let further = if struck.names_any(&tables) { further.retain(|it| struck.has(it)) } else { further };
-        Some(self.finding(OperationBug::Repeated(further.behind(&tables)?), transcript, &late.lasting, &[]))
+        let later = || {
+            Writes::of(&self.later_calls(transcript))
+                .retain(|it| it.call.name == self.trials.experiments.run.struck().name)
+        };
+        let culprit = if further.is_empty() && self.may_retry_later(transcript) { later() } else { further };
+        let culprit = culprit.behind(&repeated).filter(|_| !repeated.is_empty())?;
+        Some(self.finding(OperationBug::Repeated(culprit), transcript, &late.lasting, &[]))
+    }
+
+    /// Returns the requests of the struck service after the fault.
+    fn later_calls<'t>(&self, transcript: &'t Transcript) -> Vec<(usize, &'t Call)> {
+        let caller = self.trials.experiments.run.struck().caller;
+        transcript.calls.iter().enumerate().skip(self.fault() + 1).filter(|(_, call)| call.caller == caller).collect()
     }
 
     fn loss(&self, usual: &Operation<'_>, transcript: &Transcript, late: &Comparison) -> Result<Verdict, Doubt> {
@@ -103,9 +135,12 @@ impl DataJudge<'_> {
         if is_redirect && !lost.is_empty() && late.has_passing_news {
             return Err(Doubt::OtherWrite);
         }
-        let Some(tables) = tables(self.unrepaired(lost, late, transcript, false)?) else { return Ok(SURVIVED) };
-        let write = missing.behind(&tables).or_else(|| usual_writes.behind(&tables)).ok_or(Doubt::OtherValues)?;
-        Ok(self.finding(OperationBug::Lost(write), transcript, &late.lasting, &[]))
+        let lost = self.unrepaired(lost, late, transcript, false)?;
+        if lost.is_empty() {
+            return self.survival(usual, transcript);
+        }
+        let culprit = missing.behind(&lost).ok_or(Doubt::OtherValues)?;
+        Ok(self.finding(OperationBug::Lost(culprit), transcript, &late.lasting, &[]))
     }
 
     /// `soon` has the data that the failed request has left.
@@ -134,26 +169,22 @@ impl DataJudge<'_> {
             |it: &&Difference| matches!(it.kind, Missing | Repeated) || (it.kind == OtherValue && is_left_over(it));
         let damage = self.unrepaired(once.lasting.iter().filter(is_damage).collect(), &once, &transcript, true)?;
 
-        let (usual, failed) = (Writes::of(&usual.calls), self.writes_in(&transcript, self.position));
-        let skipped = usual.beyond(&failed);
-        let missing =
-            |tables: &[&str]| skipped.behind(tables).or_else(|| usual.behind(tables)).ok_or(Doubt::OtherValues);
-        let bug = match (tables(damage.iter().copied().filter(|it| it.kind != Repeated)), tables(damage)) {
-            (Some(tables), _) => OperationBug::HalfDone { missing: missing(&tables)?, repeated: None },
-            (None, Some(repeated)) => {
-                // A further entry in a ledger may take the first one back.
-                if self
-                    .writes_in(&transcript, self.position)
-                    .retain(|it| it.position > self.fault())
-                    .names_any(&repeated)
-                {
-                    return Err(Doubt::OtherWrite);
-                }
-                let lacking = tables(soon.lasting.iter().filter(|it| it.kind == Missing)).unwrap_or_default();
-                let again = self.writes_in(&transcript, retry).behind(&repeated).ok_or(Doubt::OtherValues)?;
-                OperationBug::HalfDone { missing: missing(&lacking)?, repeated: Some(again) }
+        let failed = self.writes_in(&transcript, self.position);
+        let skipped = Writes::of(&usual.calls).beyond(&failed);
+        let (repeated, missing): (Vec<_>, Vec<_>) = damage.iter().partition(|it| it.kind == Repeated);
+        let bug = if damage.is_empty() {
+            return Ok(FAILED_CLEANLY);
+        } else if !missing.is_empty() {
+            OperationBug::HalfDone { missing: skipped.behind(&missing).ok_or(Doubt::OtherValues)?, repeated: None }
+        } else {
+            // A further entry in a ledger may take the first one back.
+            let after_fault = failed.retain(|it| it.position > self.fault());
+            if repeated.iter().any(|it| after_fault.names_table_of(it)) {
+                return Err(Doubt::OtherWrite);
             }
-            (None, None) => return Ok(FAILED_CLEANLY),
+            let lacking = Vec::from_iter(soon.lasting.iter().filter(|it| it.kind == Missing));
+            let missing = skipped.behind(&lacking).ok_or(Doubt::OtherValues)?;
+            OperationBug::HalfDone { missing, repeated: self.writes_in(&transcript, retry).behind(&repeated) }
         };
         Ok(self.finding(bug, &transcript, &once.lasting, &twice))
     }

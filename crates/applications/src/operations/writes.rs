@@ -1,5 +1,7 @@
 //! Names the write behind a difference in the data, for the sentence and the key of a finding.
 
+use std::collections::BTreeSet;
+
 use decoders::Write;
 use programs::host::transcript::{Call, Protocol};
 use stores::compare::Difference;
@@ -12,6 +14,14 @@ pub(crate) struct Committed<'a> {
     pub(crate) position: usize,
     pub(crate) call: &'a Call,
     pub(crate) write: Write,
+}
+
+/// What has caused some differences in the data.
+pub(super) struct Culprit<'a> {
+    /// The likeliest one of the `suspects`.
+    pub(super) named: Committed<'a>,
+    pub(super) suspects: Vec<Committed<'a>>,
+    pub(super) tables: Vec<String>,
 }
 
 /// The writes of some requests, in their order.
@@ -56,21 +66,29 @@ impl<'a> Writes<'a> {
         self.0.iter().any(|it| it.name() == like.name())
     }
 
-    pub(super) fn names_any(&self, tables: &[&str]) -> bool {
-        self.0.iter().any(|it| it.names_any(tables))
+    pub(super) fn names_table_of(&self, difference: &Difference) -> bool {
+        self.0.iter().any(|it| it.names(&difference.row().table.name))
     }
 
-    /// Returns the last write that names one of these tables, or else the last one. That may be a function, a script or a trigger's cause.
-    pub(super) fn behind(&self, tables: &[&str]) -> Option<Committed<'a>> {
-        let mut found = self.0.iter().rfind(|it| it.names_any(tables)).or(self.0.last())?.clone();
-        if let Some(table) = tables.first().filter(|_| found.write.object.is_empty()) {
-            found.write.object = (*table).to_owned();
-            if found.call.protocol == Protocol::Sqlite {
-                found.write.text = format!("a write to {table}");
-            }
+    /// Names the last write that has most of the words of some differences. A function or a script may have none.
+    pub(super) fn behind(self, differences: &[&Difference]) -> Option<Culprit<'a>> {
+        let fit = |it: &&Committed<'_>| {
+            let own = differences.iter().filter(|difference| it.names(&difference.row().table.name));
+            own.map(|difference| words(difference).filter(|word| it.write.text.contains(word.as_str())).count()).max()
+        };
+        let (mut named, tables) = (self.0.iter().max_by_key(fit)?.clone(), tables(differences.iter().copied()));
+        if let Some(table) = tables.first().filter(|_| named.call.protocol == Protocol::Sqlite) {
+            named.write.text = format!("a write to {table}");
         }
-        Some(found)
+        Some(Culprit { named, suspects: self.0, tables })
     }
+}
+
+/// Returns what the text of a write may have in common with its effect.
+fn words(difference: &Difference) -> impl Iterator<Item = &String> {
+    let row = difference.row();
+    let columns = row.values.keys().filter(|it| difference.column.as_ref().is_none_or(|own| own == *it));
+    columns.chain(row.key.values().filter(|_| row.is_of_redis()))
 }
 
 fn names(call: &Call) -> Vec<Write> {
@@ -90,24 +108,17 @@ impl Committed<'_> {
         (self.call.port, &self.write.verb, &self.write.object)
     }
 
-    fn names_any(&self, tables: &[&str]) -> bool {
+    fn names(&self, table: &str) -> bool {
         let Write { verb, object, .. } = &self.write;
-        let is_named = |table: &&str| match self.call.protocol {
-            Protocol::Http => **table == format!("{verb} {object}"),
-            // A table may have a schema, and a key begins with the prefix that stands for its table.
-            _ => {
-                let table = decoders::masked(table.rsplit('.').next().unwrap_or(table).as_bytes());
-                object.eq_ignore_ascii_case(&table) || object.starts_with(&format!("{table}:"))
-            }
-        };
-        tables.iter().any(is_named)
+        if self.call.protocol == Protocol::Http {
+            return table == format!("{verb} {object}");
+        }
+        // A table may have a schema, and a key begins with the prefix that stands for its table.
+        let table = decoders::masked(table.rsplit('.').next().unwrap_or(table).as_bytes());
+        object.eq_ignore_ascii_case(&table) || object.starts_with(&format!("{table}:"))
     }
 }
 
-/// Returns the tables of some differences, if there are any.
-pub(super) fn tables<'d>(differences: impl IntoIterator<Item = &'d Difference>) -> Option<Vec<&'d str>> {
-    let mut tables = Vec::from_iter(differences.into_iter().map(|it| it.row().table.name.as_str()));
-    tables.sort_unstable();
-    tables.dedup();
-    (!tables.is_empty()).then_some(tables)
+pub(super) fn tables<'d>(differences: impl IntoIterator<Item = &'d Difference>) -> Vec<String> {
+    Vec::from_iter(BTreeSet::from_iter(differences.into_iter().map(|it| it.row().table.name.clone())))
 }

@@ -229,6 +229,7 @@ mod tests {
             stands_for: None,
             comparison: Vec::new(),
             differing: Vec::new(),
+            aliases: Vec::new(),
         };
         let mut announced = Announced::default();
         assert!(!announced.add(&error(1, IncidentKind::Outage, &[])));

@@ -324,6 +324,7 @@ impl ErrorWatch {
             stands_for: None,
             comparison: Vec::new(),
             differing: Vec::new(),
+            aliases: Vec::new(),
         }
     }
 
@@ -378,6 +379,7 @@ fn incident_without_error(
         stands_for: None,
         comparison: Vec::new(),
         differing: Vec::new(),
+        aliases: Vec::new(),
     }
 }
 

@@ -58,8 +58,8 @@ pub struct Transcript {
 /// A place with the data of a service.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Store {
-    /// Only a session of PostgreSQL is confined to one database.
-    Server { node: NodeId, port: u16, database: String },
+    /// What one [account](Session::account) sees of a server.
+    Server { node: NodeId, port: u16, account: u64 },
     /// A database of SQLite.
     File { node: NodeId, path: String },
 }
@@ -121,6 +121,8 @@ pub struct CallEnd {
     /// Whether the server has written to a file since the request, and whether it has left a transaction open.
     pub has_written: bool,
     pub is_in_transaction: bool,
+    /// That of its session, if it has left its connection to a database idle.
+    pub account: Option<u64>,
 }
 
 /// What one node holds at one time.
@@ -253,8 +255,10 @@ impl Transcript {
 
     /// Takes the session of a server that has just responded.
     pub(super) fn on_session(&mut self, envelope: Envelope, session: &Session) {
-        let answered = self.connections.get(&envelope.connection).and_then(|it| it.answered);
-        if answered.is_some_and(|it| self.calls[it].is_of_dependency && self.calls[it].may_commit()) {
+        let Some(position) = self.connections.get(&envelope.connection).and_then(|it| it.answered) else { return };
+        let call = &mut self.calls[position];
+        call.end.iter_mut().for_each(|end| end.account = Some(session.account()));
+        if call.is_of_dependency && call.may_commit() {
             self.stores.insert(Store::of(envelope.sender, envelope.port, session), Some(session.clone()));
         }
     }
@@ -392,8 +396,7 @@ impl Transcript {
 
 impl Store {
     pub(super) fn of(node: NodeId, port: u16, session: &Session) -> Store {
-        let database = if let Session::Postgres { database } = session { database.clone() } else { String::new() };
-        Store::Server { node, port, database }
+        Store::Server { node, port, account: session.account() }
     }
 
     pub fn node(&self) -> NodeId {
@@ -405,7 +408,9 @@ impl Store {
     pub fn serves(&self, call: &Call) -> bool {
         self.node() == call.callee
             && match self {
-                Store::Server { port, .. } => *port == call.port,
+                Store::Server { port, account, .. } => {
+                    *port == call.port && call.end.as_ref().and_then(|end| end.account).is_none_or(|it| it == *account)
+                }
                 Store::File { .. } => call.protocol == Protocol::Sqlite,
             }
     }
@@ -425,6 +430,10 @@ impl Call {
     /// Whether its server has sent a response.
     pub fn is_answered(&self) -> bool {
         self.points[1].is_some()
+    }
+
+    pub fn has_succeeded(&self) -> bool {
+        matches!(self.end.as_ref().and_then(|end| end.status), Some(ResponseStatus::Done | ResponseStatus::Http(..400)))
     }
 
     /// Whether it may have changed data for good. A `SELECT` can call a function that writes, but a commit shows in the server's files.

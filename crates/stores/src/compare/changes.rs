@@ -9,6 +9,9 @@ use crate::{Cell, Row};
 /// The column by which a key that expires differs from one that does not.
 const EXPIRY: &str = "expiry";
 
+/// The column with the name of a key of Redis.
+pub const REDIS_KEY: &str = "key";
+
 /// A table, or the keys with one prefix.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Table {
@@ -84,6 +87,17 @@ impl Record {
     /// Returns the value of a column.
     pub fn get(&self, column: &str) -> Option<&str> {
         self.values.get(column).or_else(|| self.key.get(column)).map(String::as_str)
+    }
+
+    /// Whether it is a key of Redis or a part of one. Its table is then the beginning of that key.
+    pub fn is_of_redis(&self) -> bool {
+        let start = self.table.name.split('#').next().unwrap_or_default();
+        self.get(REDIS_KEY).is_some_and(|key| key.contains(start))
+    }
+
+    /// Whether it has a name and one value.
+    pub(super) fn is_counter(&self) -> bool {
+        !self.key.is_empty() && self.values.len() == 1 && self.is_of_redis()
     }
 
     pub(super) fn columns(&self) -> impl Iterator<Item = &str> {

@@ -20,9 +20,9 @@ mod values;
 
 use std::collections::BTreeSet;
 
-pub use self::changes::{Changes, Fields, Record, Table};
+pub use self::changes::{Changes, Fields, REDIS_KEY, Record, Table};
 pub use self::noise::{Evidence, Noise};
-use self::pairs::{Pairing, Version, closest};
+use self::pairs::{CANDIDATES_MAX, Pairing, Version, closest};
 use self::values::{Renaming, is_repetition};
 
 /// What a run has done otherwise than the usual one, to a row or to one of its columns.
@@ -42,12 +42,19 @@ pub struct Difference {
 pub enum DifferenceKind {
     /// A usual change has happened more often: a copy of a row, a further removal, or a multiple of a step.
     Repeated,
+    /// A further row has most of the values of a usual one.
+    Similar,
     /// A usual change has not happened.
     Missing,
     /// The usual run makes no such change.
     Unusual,
     /// Both have written the column, with values that have nothing to do with each other.
     OtherValue,
+}
+
+enum Likeness {
+    Equal,
+    Similar,
 }
 
 /// So many rows of one table differ that their comparison would take seconds.
@@ -70,12 +77,16 @@ pub fn compare(usual: &Changes, found: &Changes, noise: &Noise) -> Result<Vec<Di
         };
         all.push(Difference { kind, usual: Some(row.clone()), found: None, column: None, original: None });
     }
+    if only_found.len() * usual.added.len() > CANDIDATES_MAX {
+        return Err(TooManyDifferences);
+    }
     for Version { row, before } in only_found {
         let original = closest(row, usual.inserted(&row.table)).filter(|_| before.is_none());
-        let kind = match original {
+        let kind = match original.and_then(|original| likeness(row, original, noise)) {
             _ if before.is_some() => DifferenceKind::Missing,
-            Some(original) if is_copy(row, original, noise) => DifferenceKind::Repeated,
-            _ => DifferenceKind::Unusual,
+            Some(Likeness::Equal) => DifferenceKind::Repeated,
+            Some(Likeness::Similar) => DifferenceKind::Similar,
+            None => DifferenceKind::Unusual,
         };
         all.push(Difference { kind, usual: None, found: Some(row.clone()), column: None, original: original.cloned() });
     }
@@ -91,7 +102,10 @@ fn of_columns(usual: &Version<'_>, found: &Version<'_>, renaming: &Renaming) -> 
         let kind = match own.zip(other) {
             _ if own == other => return None,
             _ if other == before => DifferenceKind::Missing,
-            Some((own, other)) if renaming.explains(own, other) => return None,
+            Some((own, other)) if renaming.explains(own, other) => {
+                let is_in_doubt = usual.row.is_counter() && renaming.has_several_counters(own, other);
+                is_in_doubt.then_some(DifferenceKind::OtherValue)?
+            }
             _ if own == before => DifferenceKind::Unusual,
             Some((own, other)) if is_repetition(before, own, other) => DifferenceKind::Repeated,
             _ => DifferenceKind::OtherValue,
@@ -102,11 +116,20 @@ fn of_columns(usual: &Version<'_>, found: &Version<'_>, renaming: &Renaming) -> 
     BTreeSet::from_iter(usual.row.columns().chain(found.row.columns())).into_iter().filter_map(of_column).collect()
 }
 
-/// A copy has its own id, and may lack a later update. So half of the columns suffice.
-fn is_copy(row: &Record, original: &Record, noise: &Noise) -> bool {
+/// Returns whether a row equals another one in all columns that do not vary, unless it does so in at most half of them.
+///
+/// A copy has its own id, and may lack a later update.
+fn likeness(row: &Record, original: &Record, noise: &Noise) -> Option<Likeness> {
     let columns = BTreeSet::from_iter(row.values.keys().chain(original.values.keys()));
-    let stable = Vec::from_iter(columns.into_iter().filter(|column| !noise.varies(original, column)));
-    2 * stable.iter().filter(|column| row.get(column) == original.get(column)).count() >= stable.len()
+    // All elements of a list have its name.
+    let counts = |column: &&String| !noise.varies(original, column) && (*column != REDIS_KEY || !row.is_of_redis());
+    let (equal, other): (Vec<_>, Vec<_>) =
+        columns.into_iter().filter(counts).partition(|column| row.get(column) == original.get(column));
+    match other.len() {
+        _ if row.values.get(REDIS_KEY) != original.values.get(REDIS_KEY) && row.is_of_redis() => None,
+        0 => Some(Likeness::Equal),
+        count => (count < equal.len()).then_some(Likeness::Similar),
+    }
 }
 
 impl Difference {

@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::DifferenceKind::{self, Missing, OtherValue, Repeated, Unusual};
-use super::values::number;
+use super::DifferenceKind::{self, Missing, OtherValue, Repeated, Similar, Unusual};
 use super::{Difference, Fields, Record, Table};
 
 /// What two reference runs differ in.
@@ -11,7 +10,7 @@ use super::{Difference, Fields, Record, Table};
 pub enum Evidence {
     /// Their clocks and the random bytes of their kernels, or a restart.
     Circumstances,
-    /// The second one has the request twice. It shows the random values that a program makes by itself, and its sequences.
+    /// The second one has the request twice. Its further rows show the random values that a program makes by itself, and its sequences.
     SecondRequest,
     /// Neither has the request, and the second one has lasted longer. It shows heartbeats and schedulers.
     Background,
@@ -37,7 +36,7 @@ impl Noise {
                     self.add(row, column, true, &[it.kind, Repeated, Unusual, OtherValue])
                 }
                 (Evidence::Circumstances, None) if it.kind == Missing => self.add(row, None, true, &[Missing]),
-                (Evidence::Circumstances, None) => self.add(row, None, false, &[Repeated, Unusual]),
+                (Evidence::Circumstances, None) => self.add(row, None, false, &[Repeated, Similar, Unusual]),
                 (Evidence::Background, Some(_)) => {
                     self.add(row, column, !row.key.is_empty(), &[Missing, Repeated, Unusual, OtherValue]);
                 }
@@ -45,11 +44,8 @@ impl Noise {
                     row.columns().for_each(|column| self.add(row, Some(column), false, &[OtherValue]));
                     self.busy.insert(row.table.clone());
                 }
-                // A number may be the result of a calculation, which a second request rightly repeats.
-                (Evidence::SecondRequest, Some(name)) => {
-                    let is_fresh = it.kind == OtherValue && row.get(name).and_then(number).is_none();
-                    self.add(row, column, true, if is_fresh { &[OtherValue] } else { &[] });
-                }
+                // A second request rightly moves a date or a state further.
+                (Evidence::SecondRequest, Some(_)) => {}
                 (Evidence::SecondRequest, None) => {
                     let Some(original) = &it.original else { continue };
                     for name in original.columns().filter(|name| original.get(name) != row.get(name)) {

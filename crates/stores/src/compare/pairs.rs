@@ -9,7 +9,7 @@ use super::changes::of_table;
 use super::{Changes, Record, Table, TooManyDifferences};
 
 /// The pairs of rows that are tried in one table.
-const CANDIDATES_MAX: usize = 250_000;
+pub(super) const CANDIDATES_MAX: usize = 250_000;
 
 /// A row that only one run has in this form.
 #[derive(Clone, Copy)]

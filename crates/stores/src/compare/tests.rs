@@ -42,6 +42,8 @@ fn each_kind_of_damage_has_its_name() {
         (["", "t *id=1 a=x", "t *id=1 a=x; t *id=2 a=x"], "Repeated t row"),
         (["", "t a=x", "t a=x; t a=x"], "Repeated t row"),
         (["", "t *id=1 a=x", "t *id=1 a=x; t *id=2 a=y"], "Unusual t row"),
+        (["", "t *id=1 a=x b=x c=x", "t *id=1 a=x b=x c=x; t *id=2 a=x b=x c=y"], "Similar t row"),
+        (["", "log key=log value=done", "log key=log value=done; log key=log value=failed"], "Unusual log row"),
         (["", "t *id=1 a=x", "outbox *id=1 a=x"], "Missing t row, Unusual outbox row"),
         (["t *id=1 a=x", "", "t *id=1 a=x"], "Missing t row"),
         (["q v=1; q v=2", "q v=2", ""], "Repeated q row"),
@@ -77,6 +79,8 @@ fn gap_in_the_ids_is_no_damage() {
     }
     let two_counters = ["", "a *key=a value=1; b *key=b value=1", "a *key=a value=2; b *key=b value=2"];
     assert_eq!(verdict(two_counters, &Noise::default()), "Repeated a value, Repeated b value");
+    let state = |id| format!("a *key=a value={id}; b *key=b value={id}; s:# *key=s:{id} value=x");
+    assert_eq!(verdict(["", &state(1), &state(2)], &Noise::default()), "OtherValue a value, OtherValue b value");
 }
 
 #[test]
@@ -90,14 +94,14 @@ fn noise_hides_only_what_reference_runs_have_shown() {
 }
 
 #[test]
-fn second_request_shows_random_values_but_excuses_no_counter() {
+fn second_request_shows_random_values_but_excuses_no_update() {
     let (before, usual) = ("c *id=1 n=0 token=a", "c *id=1 n=5 token=b; t *id=1 salt=p");
     let twice = differences([before, usual, "c *id=1 n=10 token=c; t *id=1 salt=p; t *id=2 salt=q"], &Noise::default());
     let mut noise = Noise::default();
     noise.learn(&twice, Evidence::SecondRequest);
-    assert_eq!(verdict([before, usual, "c *id=1 n=5 token=c; t *id=1 salt=q"], &noise), "");
+    assert_eq!(verdict([before, usual, "c *id=1 n=5 token=c; t *id=1 salt=q"], &noise), "OtherValue c token");
     let found = "c *id=1 n=10 token=c; t *id=1 salt=p; t *id=2 salt=r";
-    assert_eq!(verdict([before, usual, found], &noise), "Repeated c n, Repeated t row");
+    assert_eq!(verdict([before, usual, found], &noise), "Repeated t row, Repeated c n, OtherValue c token");
     let states = [before, "c *id=1 n=10 token=c; t *id=1 salt=p; t *id=2 salt=q", found];
     assert_eq!(verdict(states, &noise.for_further_rows(&twice)), "");
 }

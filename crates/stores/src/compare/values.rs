@@ -10,7 +10,11 @@ const SCALE: usize = 9;
 type Words<'a> = Vec<&'a [u8]>;
 
 /// The ids that the same new rows have got in two runs. A gap in the ids is no damage, wherever they occur.
-pub(super) struct Renaming(BTreeSet<[Vec<u8>; 2]>);
+pub(super) struct Renaming {
+    ids: BTreeSet<[Vec<u8>; 2]>,
+    /// The number of counters that have each pair of values.
+    counters: BTreeMap<[String; 2], usize>,
+}
 
 impl Renaming {
     /// An id is in the key of a new row. An element of a list has no key, so its id must also be in another row, such as its counter.
@@ -31,12 +35,21 @@ impl Renaming {
             }
         }
         seen.retain(|_, (rows, is_in_key, is_in_element)| *is_in_key || (*is_in_element && rows.len() > 1));
-        Renaming(seen.into_keys().map(|words| words.map(<[u8]>::to_vec)).collect())
+        let mut counters = BTreeMap::new();
+        for pair in pairs.iter().filter(|[usual, found]| usual.row.is_counter() && usual.row.key == found.row.key) {
+            *counters.entry(pair.map(|it| it.row.values.values().cloned().collect())).or_default() += 1;
+        }
+        Renaming { ids: seen.into_keys().map(|words| words.map(<[u8]>::to_vec)).collect(), counters }
+    }
+
+    /// One counter has given the id. Another one with the same values may count something else, since both begin at 1.
+    pub(super) fn has_several_counters(&self, usual: &str, found: &str) -> bool {
+        self.counters.get(&[usual, found].map(str::to_owned)).is_some_and(|count| *count > 1)
     }
 
     /// Whether two values differ only in such ids, as `?p=5` and `?p=6` may.
     pub(super) fn explains(&self, usual: &str, found: &str) -> bool {
-        differing_words(usual, found).is_some_and(|all| all.iter().all(|it| self.0.contains(&it.map(<[u8]>::to_vec))))
+        differing_words(usual, found).is_some_and(|all| all.iter().all(|it| self.ids.contains(&it.map(<[u8]>::to_vec))))
     }
 }
 
@@ -76,7 +89,7 @@ fn has_insertion_twice<T: PartialEq + Clone>([before, usual, found]: [&[T]; 3]) 
 }
 
 /// Returns a decimal number in billionths, if that is far from an overflow.
-pub(super) fn number(text: &str) -> Option<i128> {
+fn number(text: &str) -> Option<i128> {
     let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
     let is_plain = (1..=25).contains(&whole.len()) && fraction.bytes().all(|byte| byte.is_ascii_digit());
     format!("{whole}{fraction:0<SCALE$.SCALE$}").parse().ok().filter(|_| is_plain && whole != "-")

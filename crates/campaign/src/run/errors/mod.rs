@@ -89,6 +89,9 @@ pub struct ServerError {
     /// finding without its route or test.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub heads: Vec<u64>,
+    /// The keys of the statements that may have caused a finding in the data. A stored case may have accepted it by one of these.
+    #[serde(skip)]
+    pub aliases: Vec<u64>,
     /// For an exit after an error: the key of that error, and the exit without it.
     #[serde(skip)]
     pub unexplained: Option<(u64, Box<ServerError>)>,
@@ -371,7 +374,7 @@ impl RunErrors {
 impl ServerError {
     /// Whether this is its key, or that of a [shorter form](Self::heads).
     pub fn has_key(&self, key: u64) -> bool {
-        self.key == key || self.heads.contains(&key)
+        self.key == key || self.heads.contains(&key) || self.aliases.contains(&key)
     }
 
     /// Each class has its own room, so that a flood of errors hides no incident.

@@ -28,6 +28,7 @@ fn error(node: NodeId, key: u64, time_ns: u64) -> ServerError {
         stands_for: None,
         comparison: Vec::new(),
         differing: Vec::new(),
+        aliases: Vec::new(),
     }
 }
 

@@ -11,6 +11,9 @@ use crate::message::{DatabaseFiles, Output};
 const RESERVED: Range<u64> = 0x4000_0001..0x4000_0002;
 const WAL_WRITE: Range<u64> = 120..121;
 
+/// The ends of the names of a database, its write-ahead log and its rollback journal.
+const FILES: [&str; 3] = ["", "-wal", "-journal"];
+
 /// The largest file that the engine gets.
 const FILE_MAX: u64 = 256 << 20;
 
@@ -40,6 +43,8 @@ impl Kernel {
         let is_free = self.machine.files.locks.conflict(lock).is_none() && !self.is_database_busy(lock);
         if is_free {
             self.transactions.last.clone_from(&path);
+            // The last transaction may have had nothing to write.
+            self.machine.files.full.clear();
             self.output(Output::Transaction(path));
         }
         is_free
@@ -56,11 +61,11 @@ impl Kernel {
     }
 
     pub(super) fn fill_database(&mut self) {
-        self.machine.files.full_prefix = Some(self.transactions.last.clone());
+        self.machine.files.full = FILES.map(|end| format!("{}{end}", self.transactions.last)).into();
     }
 
     pub(super) fn read_database(&mut self, path: String) {
-        let files = ["", "-wal", "-journal"].map(|end| self.machine.files.content(&format!("{path}{end}"), FILE_MAX));
+        let files = FILES.map(|end| self.machine.files.content(&format!("{path}{end}"), FILE_MAX));
         let contents = match files {
             [Some(database), Some(log), Some(journal)] => Some([database, log, journal].map(Into::into)),
             _ => None,

@@ -170,8 +170,8 @@ impl Files {
 
     /// Returns the end of the bytes that a write gets into the page cache. A disk in trouble takes only some, or none.
     fn admit(&mut self, file: FileId, bytes: Range<u64>, base: &mut Base) -> Result<u64, Error> {
-        if self.full_prefix.as_ref().is_some_and(|prefix| self.path(file).starts_with(prefix)) {
-            self.full_prefix = None;
+        if !self.full.is_empty() && self.full.contains(&self.path(file)) {
+            self.full.clear();
             return Err(self.fail(file, DiskError::NoSpace, base));
         }
         let first = match self.trouble.filter(|_| self.is_on_disk(file)) {

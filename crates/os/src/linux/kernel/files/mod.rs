@@ -118,8 +118,8 @@ pub struct Files {
     touched: BTreeSet<FileId>,
     /// The error of a disk that is failing or full.
     pub trouble: Option<DiskError>,
-    /// The next write to a file whose path begins like this finds no room.
-    pub full_prefix: Option<String>,
+    /// The next write to a file with one of these paths finds no room.
+    pub full: Vec<String>,
     /// Whether that has failed or shortened a call. The crash test excuses errors of an engine only then.
     pub has_failed: bool,
     pub has_had_memfd: bool,
@@ -182,7 +182,7 @@ impl Files {
             real,
             touched: BTreeSet::new(),
             trouble,
-            full_prefix: None,
+            full: Vec::new(),
             has_failed: false,
             has_had_memfd: false,
             is_ext4,
