@@ -1,5 +1,7 @@
 //! Shows the rows and keys that differ.
 
+use std::collections::BTreeMap;
+
 use stores::compare::{Difference, DifferenceKind, REDIS_KEY, Record};
 
 use super::side_by_side::clipped;
@@ -8,12 +10,22 @@ const LINES_MAX: usize = 4;
 const LINE_MAX: usize = 116;
 const VALUE_MAX: usize = 32;
 
-/// Returns one line for each of the first differences, below a heading.
+/// Returns one line for each of a few differences, below a heading. The tables take turns, so that a cache hides no damage.
 pub(super) fn lines(differences: &[Difference]) -> Vec<String> {
+    let (mut turns, mut ordered) = (BTreeMap::<_, usize>::new(), Vec::new());
+    for difference in differences {
+        let turn = turns.entry(&difference.row().table).or_default();
+        ordered.push((*turn, difference));
+        *turn += 1;
+    }
+    ordered.sort_by_key(|(turn, _)| *turn);
+    let (shown, rest) = ordered.split_at(LINES_MAX.min(ordered.len()));
+    let unseen = Vec::from_iter(rest.iter().filter(|(turn, _)| *turn == 0).map(|(_, it)| plain(&it.row().table.name)));
+    let also = if unseen.is_empty() { String::new() } else { format!(", also in {}", unseen.join(", ")) };
+    let more = (!rest.is_empty()).then(|| format!("and {} more{also}", rest.len()));
+    let lines = shown.iter().map(|(_, it)| line(it)).chain(more).map(|it| clipped(&format!("  {it}"), LINE_MAX));
     let heading = (!differences.is_empty()).then(|| "the data, beside those without the fault:".to_owned());
-    let shown = differences.iter().take(LINES_MAX).map(|it| clipped(&format!("  {}", line(it)), LINE_MAX));
-    let more = differences.len().checked_sub(LINES_MAX).filter(|count| *count > 0);
-    heading.into_iter().chain(shown).chain(more.map(|count| format!("  and {count} more"))).collect()
+    heading.into_iter().chain(lines).collect()
 }
 
 fn line(difference: &Difference) -> String {
@@ -81,12 +93,29 @@ mod tests {
         changes
     }
 
+    fn shown(usual: &[&[(&str, &str)]], found: &[&[(&str, &str)]]) -> Vec<String> {
+        lines(&compare(&changes(usual), &changes(found), &Noise::default()).unwrap()).split_off(1)
+    }
+
+    #[test]
+    fn each_table_is_shown_before_a_second_row_of_any() {
+        let row = |(at, table): (usize, char)| Row {
+            table: table.to_string().as_str().into(),
+            key: vec![Cell { column: "id".into(), value: Some(at.to_string().as_str().into()) }],
+            values: Vec::new(),
+            expires: false,
+        };
+        let mut usual = Changes::default();
+        usual.extend(0, "aaabcde".chars().enumerate().map(row).collect(), Vec::new());
+        let lines = lines(&compare(&usual, &Changes::default(), &Noise::default()).unwrap());
+        assert_eq!(lines[1..3], ["  a: missing: id=0", "  b: missing: id=3"]);
+        assert_eq!(lines[5], "  and 3 more, also in e");
+    }
+
     #[test]
     fn lines_show_each_difference_and_no_secret() {
         let user: &[_] = &[("id", "1"), ("name", "ann\n"), ("password", "hunter2"), ("url", "pg://ann:Xy12345@db")];
         let setting: &[_] = &[("name", "smtp_password"), ("value", "hunter2")];
-        let shown =
-            |usual, found| lines(&compare(&changes(usual), &changes(found), &Noise::default()).unwrap()).split_off(1);
         assert_eq!(shown(&[user], &[]), ["  t: missing: id=1, name=ann , password=***, url=pg://ann:***@db"]);
         assert_eq!(shown(&[&[("key", "9944b0")]], &[]), ["  t: missing: key=***"]);
         assert_eq!(shown(&[], &[setting]), ["  t: one more: name=smtp_password, value=***"]);

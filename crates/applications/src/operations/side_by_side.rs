@@ -32,7 +32,9 @@ impl SideBySide {
             rows.extend((0..left.len().max(right.len())).map(|row| (cell(left, row), cell(right, row))));
         }
         let width = rows.iter().map(|(left, _)| left.len()).max().unwrap_or(0);
-        rows.iter().map(|(left, right)| format!("{left:width$} | {right}").trim_end().to_owned()).collect()
+        let request = self.request.map(|it| clipped(&disturbed.calls[it].text, 2 * WIDTH));
+        let rows = rows.iter().map(|(left, right)| format!("{left:width$} | {right}").trim_end().to_owned());
+        request.into_iter().chain(rows).collect()
     }
 
     /// Returns the lines of one column, in parts that begin in the same row in both.
@@ -70,13 +72,13 @@ impl SideBySide {
     }
 }
 
-fn operation(operation: &Operation<'_>, fault: Option<Disturbance>) -> [Vec<String>; 3] {
+fn operation(operation: &Operation<'_>, fault: Option<Disturbance>) -> [Vec<String>; 2] {
     let response = match &operation.request.end {
         Some(end) if end.status.is_some() => format!("-> {}", end.text),
         Some(_) => "-> closes the connection".to_owned(),
         None => "-> no response".to_owned(),
     };
-    [vec![clipped(&operation.request.text, WIDTH)], calls(&operation.calls, fault), vec![clipped(&response, WIDTH)]]
+    [calls(&operation.calls, fault), vec![clipped(&response, WIDTH)]]
 }
 
 fn calls(all: &[(usize, &Call)], fault: Option<Disturbance>) -> Vec<String> {

@@ -258,13 +258,13 @@ impl Followed {
         add(exchanges, Exchange { reports_outage, ..request }, status, since, now);
     }
 
-    /// GraphQL and JSON-RPC report an outage in the body of a 200.
+    /// GraphQL and JSON-RPC report an outage in the body of a 200. So does a page that prints an exception.
     fn look_for_errors(&mut self, bytes: &[u8], exchanges: &mut [Exchange]) {
-        const FORMS: [&[u8]; 2] = [br#""errors":[{"#, br#""error":{""#];
+        const FORMS: [&[u8]; 4] = [br#""errors":[{"#, br#""error":{""#, b"Error:", b"Fatalerror"];
         let Some(response) = self.responding.and_then(|position| exchanges.get_mut(position)) else { return };
         self.tail.extend(bytes.iter().filter(|byte| !byte.is_ascii_whitespace()));
         response.reports_outage |= FORMS.iter().any(|form| self.tail.windows(form.len()).any(|it| it == *form));
-        self.tail.drain(..self.tail.len().saturating_sub(FORMS[1].len() - 1));
+        self.tail.drain(..self.tail.len().saturating_sub(FORMS[0].len() - 1));
     }
 
     /// Gives this result to the oldest open write, to the oldest open request, or else to a response that has begun. A half-closed

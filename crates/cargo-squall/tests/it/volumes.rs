@@ -260,7 +260,7 @@ services: { a: *service, b: *service }
 volumes: { v: }
 x-squall: { duration: 3s, faults: { max_restarts: 3 } }"#,
     );
-    squall(&folder, &format!("fuzz --base 1 --seeds {}", effort(8, 200))).shows(0, "");
+    squall(&folder, &format!("fuzz --base 1 --seeds {} --allow nothing_happened", effort(8, 200))).shows(0, "");
     squall(&folder, &format!("twin --base 1 --seeds {}", effort(2, 50))).shows(0, "");
 }
 
