@@ -18,6 +18,7 @@
 //! | `dialect`, `postgres`, `mysql` | the queries and the messages of each such server |
 //! | `redis` | the script that reads Redis or Valkey, and its reply |
 //! | `sqlite` | the files of SQLite |
+//! | `tests` | whole conversations with servers, and whole files |
 
 #![expect(missing_docs, reason = "only other crates of Squall use these names")]
 

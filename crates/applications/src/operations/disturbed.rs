@@ -10,9 +10,9 @@ use sim::{
     content_hash, is_disturbance,
 };
 
-use super::background::Retry;
 use super::operation::{Damage, Disturbance, Operation, attribute, has_committed};
 use super::response::Wording;
+use super::retry::Retry;
 use crate::Application;
 
 pub(super) struct DisturbedRun {

@@ -5,10 +5,10 @@ use programs::host::experiment::{Experiment, Step};
 use programs::host::transcript::Transcript;
 use sim::Examination;
 
-use super::background::Retry;
 use super::experiments::{Experiments, HANG};
 use super::incident::{Finding, IncidentBuilder, OperationBug, Verdict};
 use super::leaks;
+use super::retry::Retry;
 use super::trials::Trials;
 use super::verdict::DataJudge;
 use crate::Application;

@@ -11,7 +11,7 @@
 //! | `verdict` | the verdict on an operation, from its data |
 //! | `comparison` | how these data differ from those of a reference run |
 //! | `trials`, `reads` | the runs that end with the data, and the requests that may repair them |
-//! | `background` | the verdict on a retry without an operation |
+//! | `retry`, `background` | the verdict on a retry without an operation |
 //! | `leaks`, `resource` | the verdict on what a service holds after many faults |
 //! | `experiments` | makes the further runs |
 //! | `snapshot`, `traffic` | the data of stores, and those that only the traffic shows |
@@ -31,6 +31,7 @@ mod operation;
 mod reads;
 mod resource;
 mod response;
+mod retry;
 mod rows;
 mod side_by_side;
 mod snapshot;

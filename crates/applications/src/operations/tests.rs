@@ -3,9 +3,9 @@ use programs::host::transcript::{Call, CallEnd, Protocol};
 use sim::sweep::Purpose;
 use sim::{NodeId, Time};
 
-use super::background::Retry;
 use super::operation::{Damage, Disturbance, IDLE_AFTER, Operation, attribute};
 use super::response::Wording;
+use super::retry::Retry;
 use super::{reads, traffic};
 
 const API: NodeId = NodeId::node(1);

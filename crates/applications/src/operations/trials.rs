@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::Doubt;
-use programs::host::experiment::{Experiment, Reading, Step};
+use programs::host::experiment::{Experiment, Step};
 use programs::host::restart::ScheduledRestarts;
-use programs::host::transcript::{Call, Store, Transcript};
+use programs::host::transcript::{Call, Reading, Store, Transcript};
 use sim::Time;
 
 use super::experiments::{Experiments, HANG, NOTHING};
@@ -198,10 +198,13 @@ impl Subject {
     /// A service without an idle connection logs in for a request, and the reader takes that connection before any statement.
     fn read(&self, transcript: &Transcript) -> impl Iterator<Item = Step> {
         let awaits = self.stores.iter().any(|store| transcript.readings.get(store) == Some(&Reading::AwaitsLogin));
-        let login = match transcript.read_at.filter(|_| awaits) {
-            Some((time, _)) => [Step::WaitUntil(time + READING), Step::Send(Arc::clone(&self.request)), Step::Read],
+        let since = transcript.read_at.filter(|_| awaits);
+        let login = |delay| match since {
+            Some((time, _)) => [Step::WaitUntil(time + delay), Step::Send(Arc::clone(&self.request)), Step::Read],
             None => [NOTHING, NOTHING, Step::Read],
         };
-        [Step::Read].into_iter().chain(std::iter::repeat_n(login, LOGINS_MAX).flatten())
+        // The fault may still keep the service from its store.
+        let delays = [READING; LOGINS_MAX].into_iter().chain([BACK_OFF]);
+        [Step::Read].into_iter().chain(Vec::from_iter(delays.flat_map(login)))
     }
 }

@@ -93,7 +93,8 @@ impl Incidents {
         let first_fault = first_fault(scenario.spec(), case, outcome);
         let usual = errors.all().iter().filter(|error| error.incident.is_some() && error.time < first_fault);
         let seen = errors.incidents(scenario, case, outcome).into_iter().map(seen).collect();
-        let accepted = errors.all().iter().filter_map(|error| scenario.case_accepting(error)).collect();
+        let accepted =
+            errors.all().iter().filter_map(|error| scenario.case_accepting(error.key, &error.aliases)).collect();
         Incidents { seen, usual: BaselineErrors::of(usual), accepted, tests, routes, control }
     }
 

@@ -28,7 +28,6 @@ pub(crate) use self::health_check::Basis;
 pub use self::health_check::HealthCheck;
 use crate::code_coverage::Measure;
 use crate::expected::Expected;
-use crate::run::errors::ServerError;
 use crate::triage::{Acceptance, AcceptedCase, SuspectedFaults};
 
 /// A named system under test with its expectations. [`scenario`](crate::scenario()) builds one.
@@ -139,10 +138,10 @@ impl Scenario {
         })
     }
 
-    /// Returns the name of the stored case that accepts an incident.
-    pub(crate) fn case_accepting(&self, error: &ServerError) -> Option<String> {
+    /// Returns the name of the stored case that accepts the incident with this key or one of its aliases.
+    pub(crate) fn case_accepting(&self, key: u64, aliases: &[u64]) -> Option<String> {
         let known = self.known_findings.read().expect("no holder panics");
-        let is_its_key = |key: u64| key == error.key || error.aliases.contains(&key);
+        let is_its_key = |it: u64| it == key || aliases.contains(&it);
         known.iter().find(|it| it.incident().is_some_and(is_its_key)).map(|it| it.acceptance.name.clone())
     }
 

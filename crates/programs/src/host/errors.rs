@@ -398,6 +398,10 @@ pub(super) fn due_of_suite(io: &Io<'_, Vocabulary>) -> Option<ServerError> {
 /// A constant that ends the run at an incident, which further runs have proved.
 pub struct JudgedIncident(pub ServerError);
 
+/// That incident, once the run has ended at it.
+#[derive(Clone, Default)]
+pub(crate) struct FinalIncident(pub(crate) Option<ServerError>);
+
 pub(super) fn alarm_of_judged(io: &Io<'_, Vocabulary>) -> Option<Alarm> {
     let incident = io.context().get::<JudgedIncident>().filter(|it| it.0.node == io.id())?;
     Some(Alarm::at(incident.0.time, io).unwrap_or_else(|| fail_as_judged(io)))
@@ -406,7 +410,9 @@ pub(super) fn alarm_of_judged(io: &Io<'_, Vocabulary>) -> Option<Alarm> {
 pub(super) fn fail_as_judged(io: &Io<'_, Vocabulary>) -> ! {
     let incident = io.context().get::<JudgedIncident>().expect("it has set the alarm");
     report_of_suite(incident.0.clone(), io);
-    crate::supervision::known::hear_incident(&incident.0, io);
+    if let Some(mut last) = io.context().lock::<FinalIncident>() {
+        last.0 = Some(incident.0.clone());
+    }
     fail(incident.0.clone(), io)
 }
 

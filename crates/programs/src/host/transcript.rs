@@ -7,8 +7,6 @@ use decoders::{DecodedMessage, MessageKind, ResponseStatus, Session, Write};
 use sim::sweep::{Passage, PointKind, Purpose};
 use sim::{NodeId, Time, content_hash};
 
-use super::experiment::Reading;
-
 /// A fault after this many requests is not judged.
 const CALLS_MAX: usize = 100_000;
 
@@ -53,6 +51,16 @@ pub struct Transcript {
     last_at_point: BTreeMap<u64, usize>,
     /// The last numbers of sockets and threads of the node that it counts.
     pub(super) counts: (u32, u32),
+}
+
+/// How far the reading of one store has come.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Reading {
+    Due,
+    /// No service has an idle connection to it, so only a further request can bring one.
+    AwaitsLogin,
+    UnderWay,
+    Ended,
 }
 
 /// A place with the data of a service.

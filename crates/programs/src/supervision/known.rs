@@ -12,6 +12,7 @@ use sim::{
 };
 
 use super::pattern::TextPattern;
+use crate::host::errors::FinalIncident;
 use crate::vocabulary::Vocabulary;
 
 /// The property by which a known failure silences an incident.
@@ -162,9 +163,9 @@ pub fn expected_property(property: &str, own: &[&str]) -> Option<String> {
         .then(|| format!("one of {} or {ASSERTION_PREFIX}NAME", all.join(", ")))
 }
 
-/// Brings the matches of the patterns `output` into the outcome of a run.
+/// Brings the matches of the patterns `output` and `data` into the outcome of a run.
 #[derive(Clone)]
-pub struct KnownOutputCheck(RunState<OutputMatches>);
+pub struct KnownOutputCheck(RunState<OutputMatches>, RunState<FinalIncident>);
 
 #[derive(Clone, Default)]
 struct OutputMatches {
@@ -184,18 +185,10 @@ pub fn hear(line: &str, io: &Io<'_, Vocabulary>) {
     }
 }
 
-/// Takes the incident at which a run ends.
-pub(crate) fn hear_incident(error: &ServerError, io: &Io<'_, Vocabulary>) {
-    let Some(mut heard) = io.context().lock::<OutputMatches>() else { return };
-    let OutputMatches { failures, matched } = &mut *heard;
-    let covering = failures.iter().filter(|known| known.data.is_some() && known.covers_data(error));
-    matched.extend(covering.map(|known| (io.id(), known.name.clone())));
-}
-
 pub fn listener(failures: &Arc<[KnownFailureRule]>) -> KnownOutputCheck {
     let heard = RunState::<OutputMatches>::default();
     heard.lock().failures = Arc::clone(failures);
-    KnownOutputCheck(heard)
+    KnownOutputCheck(heard, RunState::default())
 }
 
 /// Lets a scenario accept these failures, and gives it its rules for incidents.
@@ -243,6 +236,7 @@ fn was_printed(name: &str, blamed: Option<NodeId>, outcome: &Outcome) -> bool {
 impl Checks<Vocabulary> for KnownOutputCheck {
     fn share_state(&self, context: &mut RunContext) {
         context.share(&self.0);
+        context.share(&self.1);
     }
 
     /// A program prints nothing before the event of its boot.
@@ -253,7 +247,12 @@ impl Checks<Vocabulary> for KnownOutputCheck {
     }
 
     fn add_caveats(&self, caveats: &mut Caveats) {
-        caveats.known_output.clone_from(&self.0.lock().matched);
+        let heard = self.0.lock();
+        caveats.known_output.clone_from(&heard.matched);
+        if let Some(error) = &self.1.lock().0 {
+            let covering = heard.failures.iter().filter(|known| known.data.is_some() && known.covers_data(error));
+            caveats.known_output.extend(covering.map(|known| (error.node, known.name.clone())));
+        }
     }
 }
 

@@ -35,7 +35,7 @@ impl IncidentRules {
 
     /// Whether a pattern or a stored case accepts an incident.
     pub(crate) fn knows(scenario: &Scenario, error: &ServerError, outcome: &Outcome) -> bool {
-        scenario.case_accepting(error).is_some()
+        scenario.case_accepting(error.key, &error.aliases).is_some()
             || scenario.constant::<IncidentRules>().is_some_and(|rules| (rules.is_known)(error, outcome))
     }
 }

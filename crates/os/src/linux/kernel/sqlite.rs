@@ -29,10 +29,10 @@ impl Kernel {
     /// Returns the path of the database, if this is its write lock.
     fn database_of(&self, lock: &Lock) -> Option<String> {
         let path = || self.machine.files.path(lock.file);
-        match &lock.bytes {
+        match lock.bytes {
             _ if !lock.is_exclusive => None,
-            &RESERVED => Some(path()),
-            &WAL_WRITE => path().strip_suffix("-shm").map(str::to_owned),
+            RESERVED => Some(path()),
+            WAL_WRITE => path().strip_suffix("-shm").map(str::to_owned),
             _ => None,
         }
     }

@@ -7,10 +7,10 @@ use std::time::Duration;
 use os::packet::{Connection, Content, Segment};
 use sim::{Io, Time};
 
-use super::{CUE_TO_READ, Experiment, FIRST_CONNECTION, FIRST_PORT, Reading, Step, WINDOW};
+use super::{CUE_TO_READ, Experiment, FIRST_CONNECTION, FIRST_PORT, Step, WINDOW};
 use crate::host::alarm::Alarm;
 use crate::host::conversations::ConnectionTracker;
-use crate::host::transcript::{Call, SharedTranscript, Transcript};
+use crate::host::transcript::{Call, Reading, SharedTranscript, Transcript};
 use crate::vocabulary::Vocabulary;
 use crate::vocabulary::addresses::AddressOverrides;
 

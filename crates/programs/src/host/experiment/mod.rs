@@ -73,7 +73,7 @@ pub enum Step {
     Send(Arc<Call>),
     /// Adds a sample to the transcript.
     Count,
-    /// Begins to read each store, unless an earlier step has. Waits until each one is read, or [awaits a login](Reading::AwaitsLogin).
+    /// Begins to read each store, unless an earlier step has. Waits until each one is read, or [awaits a login](super::transcript::Reading::AwaitsLogin).
     Read,
 }
 
@@ -90,16 +90,6 @@ pub trait StoreReader: Send + Sync {
 
     /// Takes the files of a database of SQLite, unless they are too large.
     fn take_files(&self, store: &Store, files: Option<[&[u8]; 3]>);
-}
-
-/// How far the reading of one store has come.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Reading {
-    Due,
-    /// No service has an idle connection to it, so only a further request can bring one.
-    AwaitsLogin,
-    UnderWay,
-    Ended,
 }
 
 /// The part of one boot in an experiment.

@@ -12,9 +12,9 @@ use os::message::{DatabaseFiles, Input};
 use os::packet::{Connection, Content, Packet, Segment};
 use sim::NodeId;
 
-use super::{FIRST_CONNECTION, FIRST_PORT, Reading, StoreReader, WINDOW};
+use super::{FIRST_CONNECTION, FIRST_PORT, StoreReader, WINDOW};
 use crate::host::conversations::{ConnectionTracker, IdleConnection};
-use crate::host::transcript::{SharedTranscript, Store};
+use crate::host::transcript::{Reading, SharedTranscript, Store};
 
 pub(super) struct Readings {
     reader: Option<Arc<dyn StoreReader>>,
