@@ -172,6 +172,7 @@ STORES: dict[str, type[Store]] = {
     it.__name__.lower(): it for it in (Redis, Postgres, Mariadb, Sqlite, Http)
 }
 kept: list[Store] = []
+pool = threading.Semaphore(8)
 
 
 def succeeds(write: Callable[[Store], None], keeps: int = 0) -> bool:
@@ -211,7 +212,11 @@ def careless(route: str) -> bool:
         case "notes":
             return succeeds(lambda it: it.add("notes")) or threading.Event().wait()
         case _:
-            return succeeds(lambda it: it.add("likes"), keeps=sys.maxsize)
+            # A driver of SQL closes a broken socket itself, so only its place in the pool is lost.
+            if pool.acquire(timeout=1) and succeeds(lambda it: it.add("likes")):
+                pool.release()
+                return True
+            return False
 
 
 def careful(route: str) -> bool:
@@ -238,7 +243,8 @@ def careful(route: str) -> bool:
         case "notes":
             return succeeds(lambda it: it.add("notes")) or threading.Event().wait(120)
         case _:
-            return succeeds(lambda it: it.add("likes"), keeps=30)
+            with pool:
+                return succeeds(lambda it: it.add("likes"), keeps=30)
 
 
 class Handler(BaseHTTPRequestHandler):

@@ -30,6 +30,10 @@ impl Session {
             Session::Redis { .. } => 0,
         }
     }
+
+    pub fn is_of_sql(&self) -> bool {
+        !matches!(self, Session::Redis { .. })
+    }
 }
 
 impl fmt::Debug for Session {

@@ -166,9 +166,10 @@ impl DisturbedRun {
             Some(_) if self.struck().protocol == Protocol::Undecoded => {
                 return RouteEntry::Seen(Reaction::NotJudged(Doubt::Undecoded));
             }
-            Some(_) if attempts.is_empty() && operation.has_reported_outage() => {
-                return RouteEntry::Seen(Reaction::FailedCleanly);
-            }
+            Some(_) if attempts.is_empty() && operation.has_reported_outage() => match operation.queries().next() {
+                Some(_) => content_hash(&route),
+                None => return RouteEntry::Seen(Reaction::FailedCleanly),
+            },
             Some(_) => {
                 let wording = status.is_some_and(|status| status < 400).then(|| Wording::of(operation.request));
                 content_hash(&(route, status, wording, attempts, struck))

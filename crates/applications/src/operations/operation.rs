@@ -106,6 +106,12 @@ impl<'a> Operation<'a> {
         self.calls.iter().copied().filter(|(_, call)| call.may_commit())
     }
 
+    /// Returns the requests that a database has carried out.
+    pub(crate) fn queries(&self) -> impl Iterator<Item = &'a Call> {
+        let is_query = |call: &&Call| call.protocol == Protocol::Database && call.purpose != Purpose::Handshake;
+        self.calls.iter().map(|(_, call)| *call).filter(is_query).filter(|call| call.has_succeeded())
+    }
+
     /// Whether its result is one that tells of an outage.
     pub(crate) fn has_reported_outage(&self) -> bool {
         self.request.status().is_none_or(reports_outage)

@@ -1,9 +1,11 @@
 //! The runs that end with the data after one operation: with its fault, and the reference runs without it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use campaign::Doubt;
+use decoders::Session;
 use programs::host::experiment::{Experiment, Step};
 use programs::host::restart::ScheduledRestarts;
 use programs::host::transcript::{Call, Reading, Store, Transcript};
@@ -58,7 +60,8 @@ pub(super) struct Trials<'a> {
     pub(super) experiments: Experiments<'a>,
     pub(super) calm: &'a Transcript,
     subject: Subject,
-    /// For each store of the calm run, whether the operation writes to it.
+    /// The stores that are read, and for each one whether the operation may write to it.
+    pub(super) stores: BTreeMap<Store, Option<Session>>,
     pub(super) needed: Vec<bool>,
 }
 
@@ -74,10 +77,17 @@ impl<'a> Trials<'a> {
     /// Takes the position of the operation's own request.
     pub(super) fn new(experiments: Experiments<'a>, calm: &'a Transcript, position: usize) -> Trials<'a> {
         let usual = Operation::at(&calm.calls, position);
-        let is_needed = |store: &Store| usual.attempts().any(|(_, call)| store.serves(call));
-        let stores = calm.stores.keys().filter(|store| is_needed(store)).cloned().collect();
-        let subject = Subject { position, request: Arc::new(usual.request.clone()), stores };
-        Trials { experiments, calm, subject, needed: calm.stores.keys().map(is_needed).collect() }
+        let is_needed = |store: &Store, session: &Option<Session>| match usual.attempts().next() {
+            Some(_) => usual.attempts().any(|(_, call)| store.serves(call)),
+            None => session.as_ref().is_some_and(Session::is_of_sql) && usual.queries().any(|it| store.serves(it)),
+        };
+        let is_written = |store: &Store| calm.calls.iter().any(|call| call.may_commit() && store.serves(call));
+        let mut stores = calm.stores.clone();
+        stores.retain(|store, session| is_needed(store, session) || is_written(store));
+        let needed = Vec::from_iter(stores.iter().map(|(store, session)| is_needed(store, session)));
+        let own = stores.keys().zip(&needed).filter(|(_, is_needed)| **is_needed).map(|(store, _)| store.clone());
+        let subject = Subject { position, request: Arc::new(usual.request.clone()), stores: own.collect() };
+        Trials { experiments, calm, subject, stores, needed }
     }
 
     /// Makes the run with the fault. If the operation hangs, it reads nothing.
@@ -152,7 +162,7 @@ impl<'a> Trials<'a> {
         start: Time,
         steps: impl Fn(&Transcript) -> Vec<Step> + Send + Sync + 'static,
     ) -> (Experiment, Arc<Readers>) {
-        let readers = self.experiments.readers(self.calm.stores.clone());
+        let readers = self.experiments.readers(self.stores.clone());
         (Experiment { reader: Some(readers.clone()), ..self.experiments.plan(start, steps) }, readers)
     }
 

@@ -35,6 +35,10 @@ impl DataJudge<'_> {
         let cleared = |request: &Call| if request.status() == Some(usual_status) { SURVIVED } else { FAILED_CLEANLY };
         let seen = Operation::at(&run.transcript.calls, self.position);
         if seen.request.end.is_some() && usual.attempts().chain(seen.attempts()).next().is_none() {
+            // A `SELECT` of a function may commit without a write to a file, as with `synchronous_commit = off`.
+            if self.trials.needed.contains(&true) && self.leaves_traces()? {
+                return Err(Doubt::UnknownEffect);
+            }
             let is_usual = Wording::of(seen.request).distance(&Wording::of(usual.request)) == 0;
             return Ok(if is_usual { cleared(seen.request) } else { FAILED_CLEANLY });
         }
@@ -98,9 +102,13 @@ impl DataJudge<'_> {
         if usual.beyond(&own).is_empty() && own.beyond(&usual).is_empty() {
             return Ok(SURVIVED);
         }
+        if self.leaves_traces()? { Ok(SURVIVED) } else { Err(Doubt::UnknownEffect) }
+    }
+
+    /// Whether the request changes any data without the fault.
+    fn leaves_traces(&self) -> Result<bool, Doubt> {
         let once = self.trials.reference(Reference::Once, Horizon::Soon)?;
-        let traces = self.trials.differences(Reference::NoRequest, &once, Horizon::Soon, &Noise::default())?;
-        if traces.is_empty() { Err(Doubt::UnknownEffect) } else { Ok(SURVIVED) }
+        Ok(!self.trials.differences(Reference::NoRequest, &once, Horizon::Soon, &Noise::default())?.is_empty())
     }
 
     fn repetition(&self, usual: &Operation<'_>, transcript: &Transcript, late: &Comparison) -> Option<Verdict> {
@@ -198,7 +206,7 @@ impl DataJudge<'_> {
         retries: bool,
     ) -> Result<Vec<&'d Difference>, Doubt> {
         let is_unread = |(_, call): (usize, &Call)| {
-            call.protocol == Protocol::Database && !self.trials.calm.stores.keys().any(|store| store.serves(call))
+            call.protocol == Protocol::Database && !self.trials.stores.keys().any(|store| store.serves(call))
         };
         // A further write may leave the work to somebody else, as an outbox does.
         let has_unread = Operation::at(&transcript.calls, self.position).attempts().any(is_unread);

@@ -97,11 +97,23 @@ fn pool_that_runs_empty_is_a_leak() {
     run("careful").shows(0, " 0 with a finding, 0 not judged");
 }
 
-#[test]
-fn rows_show_what_no_statement_does_and_one_pattern_accepts_their_table() {
+fn teller(db: &str) -> Folder {
     let folder = clerk(SUITE, "", "orders");
     folder.compile("teller", &["-pthread"]);
-    folder.run("sed -i -e \"s/clerk', 'ledger/teller', 'db/; s/clerk', '/teller', 'api/; s/ledger/db/\" s.toml");
+    folder
+        .run(&format!("sed -i \"s/clerk', 'ledger/teller', '{db}/; s/clerk', '/teller', 'api/; s/ledger/db/\" s.toml"));
+    folder
+}
+
+#[test]
+fn write_that_only_the_data_show_has_not_survived() {
+    let ended = teller("unlogged").run(&format!("{FUZZ} --seeds 1"));
+    ended.shows(4, ": 0 survived").shows(4, "with a call of unknown effect");
+}
+
+#[test]
+fn rows_show_what_no_statement_does_and_one_pattern_accepts_their_table() {
+    let folder = teller("db");
     let fuzz = format!("{FUZZ} --seeds 1 --no-shrink");
     let found = folder.run(&format!("{fuzz} --markdown r.md"));
     found.shows(1, "`SELECT place()` took effect twice").shows(1, " 0 not judged");

@@ -30,7 +30,7 @@ pub struct Transcript {
     pub last_signs: BTreeMap<NodeId, Time>,
     /// The number of tests of a suite that have a result.
     pub tests: usize,
-    /// The stores to which a service may have written. Each server has the session of such a write.
+    /// The stores to which a service may have written, which any statement of SQL can do. Each server has the session of such a request.
     pub stores: BTreeMap<Store, Option<Session>>,
     /// What an experiment has counted.
     pub samples: Vec<Sample>,
@@ -266,7 +266,8 @@ impl Transcript {
         let Some(position) = self.connections.get(&envelope.connection).and_then(|it| it.answered) else { return };
         let call = &mut self.calls[position];
         call.end.iter_mut().for_each(|end| end.account = Some(session.account()));
-        if call.is_of_dependency && call.may_commit() {
+        let is_statement = call.purpose != Purpose::Handshake && session.is_of_sql();
+        if call.is_of_dependency && (call.may_commit() || is_statement) {
             self.stores.insert(Store::of(envelope.sender, envelope.port, session), Some(session.clone()));
         }
     }

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 static _Atomic int rows;
-static int is_db;
+static int is_db, is_logged;
 
 static void put(int peer, char kind, const char *body, int len) {
     char message[200] = {kind, 0, 0, 0, len + 4};
@@ -43,8 +43,8 @@ static void serve_db(int peer) {
         else if (strstr(sql, "attname")) put_row(peer, strcpy(text, "public orders item text f f"));
         else if (strstr(sql, "count(*)") && rows) sprintf(text, "0 0 %d %d", rows, rows), put_row(peer, text);
         else if (strstr(sql, "\"item\"")) for (int row = 0; row < rows; row++) put_row(peer, strcpy(text, "0 book"));
-        // A real server writes its log before it commits.
-        FILE *log = strstr(sql, "place()") ? fopen("log", "a") : 0;
+        // A real server writes its log before it commits, unless the table is unlogged.
+        FILE *log = is_logged && strstr(sql, "place()") ? fopen("log", "a") : 0;
         if (log) fputc('+', log), fclose(log);
         put(peer, 'C', "SELECT 1", 9);
     }
@@ -83,6 +83,7 @@ int main(int count, char **words) {
     struct sockaddr_in address = {AF_INET, htons(8000)};
     int listener = socket(AF_INET, SOCK_STREAM, 0);
     if (count < 2 || bind(listener, (struct sockaddr *)&address, sizeof address) || listen(listener, 16)) return 1;
-    is_db = !strcmp(words[1], "db");
+    is_logged = !strcmp(words[1], "db");
+    is_db = is_logged || !strcmp(words[1], "unlogged");
     for (pthread_t thread;; pthread_detach(thread)) pthread_create(&thread, 0, serve, (void *)(long)accept(listener, 0, 0));
 }
