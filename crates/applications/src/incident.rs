@@ -12,6 +12,9 @@ const HASH_BITS: u32 = 24;
 pub(crate) enum KeyMark {
     Suite = 0x5e,
     Operation = 0x5f,
+    Race = 0x60,
+    /// An error of overlapping requests with intact data. It must not keep the case of a fixed race alive.
+    Conflict = 0x61,
 }
 
 impl KeyMark {

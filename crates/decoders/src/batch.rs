@@ -1,7 +1,9 @@
 //! Names a request of SQL by its statements. The commit of a read and that of a write are different requests.
 
+use std::collections::BTreeSet;
+
 use super::sql::{Statement, TransactionEffect};
-use super::{DecodedMessage, Purpose};
+use super::{DecodedMessage, OBJECTS_MAX, Purpose};
 
 /// The statements that name a request, and the writes that name a commit.
 pub(super) const NAMED_MAX: usize = 3;
@@ -13,6 +15,7 @@ pub(super) struct Batch {
     named: Vec<(String, String)>,
     /// The foremost purpose of all.
     purpose: Option<Purpose>,
+    tables: BTreeSet<String>,
 }
 
 /// The first different writes that the client has sent in its transaction, if it has begun one.
@@ -24,7 +27,8 @@ impl Batch {
         self.named.is_empty()
     }
 
-    pub(super) fn add(&mut self, Statement { name, text, effect, .. }: &Statement, written: &mut Written) {
+    pub(super) fn add(&mut self, Statement { name, text, effect, tables, .. }: &Statement, written: &mut Written) {
+        self.tables.extend(tables.iter().take(OBJECTS_MAX - self.tables.len()).cloned());
         let mut name = name.clone();
         let purpose = match effect {
             TransactionEffect::Write(_) => Purpose::Write,
@@ -57,7 +61,8 @@ impl Batch {
     /// Returns none without a statement.
     pub(super) fn to_request(&self) -> Option<DecodedMessage> {
         let (names, texts): (Vec<String>, Vec<String>) = self.named.iter().cloned().unzip();
-        Some(DecodedMessage::of_sql(&names.join("; "), self.purpose?, texts.join("; ")))
+        let request = DecodedMessage::of_sql(&names.join("; "), self.purpose?, texts.join("; "));
+        Some(DecodedMessage { objects: self.tables.clone(), ..request })
     }
 
     /// Whether its first statement can be the victim of a deadlock.

@@ -40,7 +40,7 @@ mod tests;
 mod text;
 mod write;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use sim::DependencyFaults;
 use sim::sweep::Purpose;
@@ -69,6 +69,9 @@ const START_MAX: usize = 16;
 /// The requests of a pipeline that can wait for their responses.
 const PENDING_MAX: usize = 4_096;
 
+/// The tables or the keys of one request that are kept.
+const OBJECTS_MAX: usize = 32;
+
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Side {
     /// The side that has opened the connection.
@@ -84,6 +87,8 @@ pub struct DecodedMessage {
     pub text: String,
     /// For a response: what its request has committed.
     pub writes: Vec<Write>,
+    /// For a request to a database: the tables or the keys that it names. A view or a function can use others.
+    pub objects: BTreeSet<String>,
 }
 
 /// A name is a request in its context, without its data, such as `POST /accounts/#`. It has no quotes.
@@ -282,7 +287,7 @@ impl ConnectionDecoder {
 
 impl DecodedMessage {
     fn new(role: MessageKind, text: String) -> DecodedMessage {
-        DecodedMessage { role, text, writes: Vec::new() }
+        DecodedMessage { role, text, writes: Vec::new(), objects: BTreeSet::new() }
     }
 
     fn request(name: &str, purpose: Purpose, is_query: bool, text: String) -> DecodedMessage {

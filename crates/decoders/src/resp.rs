@@ -1,13 +1,15 @@
 //! RESP2 and RESP3, the protocols of Redis. A transaction is one request.
 
+use std::collections::BTreeSet;
+
 use sim::{DependencyFault, DependencyFaults};
 
 use super::framer::ExpectedFrame;
 use super::stand_in::replies_while_loading;
 use super::text::{TEXT_MAX, VALUE_MAX, masked, shown, tag, varies};
 use super::{
-    DecodedMessage, DecodedSegment, PENDING_MAX, PendingRequests, ProtocolDecoder, Purpose, ResponseStatus, Session,
-    Side, Write,
+    DecodedMessage, DecodedSegment, OBJECTS_MAX, PENDING_MAX, PendingRequests, ProtocolDecoder, Purpose,
+    ResponseStatus, Session, Side, Write,
 };
 
 /// Any protocol of lines looks like inline commands, so they count only on this port.
@@ -55,6 +57,8 @@ struct RespDecoder {
     transaction: Option<Vec<(String, String)>>,
     /// What each command of that transaction may write.
     queued: Vec<Option<Write>>,
+    /// The keys of the present request.
+    keys: BTreeSet<String>,
     /// Whether any command of that transaction writes.
     has_written: bool,
     has_subscribed: bool,
@@ -144,6 +148,8 @@ impl RespDecoder {
         let (mut name, mut text) = (name_of(&command, arguments), value.text());
         let (mut purpose, mut is_transaction) = (purpose_of(&command), false);
         let mut writes = vec![(purpose == Purpose::Write).then(|| value.to_write(&command, &text))];
+        let keys = keys_of(&command, arguments).iter().filter(|_| purpose != Purpose::Handshake);
+        self.keys.extend(keys.take(OBJECTS_MAX - self.keys.len()).map(|key| masked(key)));
         match (command.as_str(), &mut self.transaction) {
             ("MULTI", transaction @ None) => {
                 *transaction = Some(Vec::new());
@@ -168,7 +174,8 @@ impl RespDecoder {
             (_, None) => {}
         }
         let is_stream = STREAMS.contains(&command.as_str()) || name.eq_ignore_ascii_case("CLIENT REPLY");
-        messages.push(DecodedMessage::request(&name, purpose, !is_stream && !UPKEEP.contains(&command.as_str()), text));
+        let request = DecodedMessage::request(&name, purpose, !is_stream && !UPKEEP.contains(&command.as_str()), text);
+        messages.push(DecodedMessage { objects: std::mem::take(&mut self.keys), ..request });
         self.is_watching = match command.as_str() {
             "WATCH" => true,
             "EXEC" | "DISCARD" | "UNWATCH" => false,
@@ -283,6 +290,16 @@ fn login_of(command: &str, arguments: &[Vec<u8>]) -> Option<Vec<u8>> {
         login.extend([format!("${}\r\n", word.len()).as_bytes(), word, b"\r\n"].concat());
     }
     Some(login)
+}
+
+/// Most commands have one key, which comes first.
+fn keys_of<'a>(command: &str, arguments: &'a [Vec<u8>]) -> &'a [Vec<u8>] {
+    let count = |word: &[u8]| str::from_utf8(word).ok().and_then(|it| it.parse::<usize>().ok()).unwrap_or(0);
+    match arguments {
+        [_, number, rest @ ..] if SCRIPTS.contains(&command) => &rest[..rest.len().min(count(number))],
+        _ if ["DEL", "UNLINK", "EXISTS", "MGET", "WATCH"].contains(&command) => arguments,
+        _ => &arguments[..arguments.len().min(1)],
+    }
 }
 
 fn purpose_of(command: &str) -> Purpose {

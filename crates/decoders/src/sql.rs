@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use super::OBJECTS_MAX;
 use super::text::{TEXT_MAX, masked, shown, tag, varies};
 use super::write::Write;
 
@@ -31,6 +32,8 @@ pub(super) struct Statement {
     pub(super) effect: TransactionEffect,
     /// What it writes if it affects any row.
     pub(super) writes: Vec<Write>,
+    /// The tables that it names after `FROM`, `JOIN`, `INTO` or `UPDATE`, spelt like the object of a write.
+    pub(super) tables: BTreeSet<String>,
 }
 
 /// What a statement does to its transaction.
@@ -52,7 +55,13 @@ pub(super) enum TransactionEffect {
 impl Default for Statement {
     fn default() -> Statement {
         let name = "a statement".to_owned();
-        Statement { text: name.clone(), name, effect: TransactionEffect::None, writes: Vec::new() }
+        Statement {
+            text: name.clone(),
+            name,
+            effect: TransactionEffect::None,
+            writes: Vec::new(),
+            tables: BTreeSet::new(),
+        }
     }
 }
 
@@ -127,7 +136,9 @@ impl Statement {
                 (format!("{subject} {}", tag(&BTreeSet::from_iter(others))), effect)
             }
         };
-        Some(Statement { name, text: shown(text, TEXT_MAX), effect, writes })
+        let named = (1..words.len()).filter(|at| ["FROM", "JOIN", "INTO", "UPDATE"].contains(&word(at - 1)));
+        let tables = named.take(OBJECTS_MAX).map(|at| object_of(&word(at).to_ascii_lowercase())).collect();
+        Some(Statement { name, text: shown(text, TEXT_MAX), effect, writes, tables })
     }
 }
 
@@ -154,8 +165,11 @@ fn writes_of_postgres(sql: &[u8]) -> Vec<Write> {
 }
 
 fn write_to(table: &str, verb: &str, sql: &[u8]) -> Write {
-    let object = masked(table.rsplit('.').next().unwrap_or(table).as_bytes());
-    Write { verb: verb.to_ascii_uppercase(), object, text: shown(sql, TEXT_MAX) }
+    Write { verb: verb.to_ascii_uppercase(), object: object_of(table), text: shown(sql, TEXT_MAX) }
+}
+
+fn object_of(table: &str) -> String {
+    masked(table.rsplit('.').next().unwrap_or(table).as_bytes())
 }
 
 /// Returns the indexes of the verb and the table. `INSERT`, `REPLACE` and `TRUNCATE` are also functions, so only a first word counts.

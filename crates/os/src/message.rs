@@ -258,6 +258,11 @@ pub enum Input {
         /// That time.
         lasts_ns: u64,
     },
+    /// The same, but only from the thread that has asked for it. To stop that thread would stop all others, because SQLite holds a mutex.
+    HoldTransaction {
+        /// That time.
+        lasts_ns: u64,
+    },
     /// Fails the next write to a file of that database with `ENOSPC`.
     FillDatabase,
     /// Asks for the [`Output::Database`] at this path.

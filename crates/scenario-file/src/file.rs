@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use applications::{operations, periodic};
-use campaign::Scenario;
+use campaign::{HasHttpLoad, Scenario};
 use serde::{Deserialize, Serialize};
 
 use crate::compose::{self, Variables};
@@ -135,6 +135,8 @@ impl ScenarioFile {
             Some(baselines) => applications::suite::with_judge(scenario, Arc::clone(&application), baselines),
             None => scenario,
         };
+        let scenario =
+            if description.has_http_load() { scenario.with_constant(Arc::new(HasHttpLoad)) } else { scenario };
         operations::with_judge(periodic::with_judge(scenario, Arc::clone(&application)), application)
     }
 }

@@ -136,9 +136,9 @@ pub use case::labels::{
     ON_RENAME, ON_RESIZE, ON_SYNC, ON_WRITE, OPERATOR_FACT, RESTARTS, SWITCHES, UNANSWERED, UNREAD,
 };
 pub use case::model::{
-    Action, Case, Cue, Delay, DelayAmount, DependencyFault, DependencyFaults, Examination, Item, Learned, MemberStep,
-    Mode, Moment, Plan, READ_TIMEOUT_MAX, RequestId, Settings, SpinLoop, TransactionFault, Trigger, VersionStep, When,
-    Wording,
+    Action, Case, Cue, Delay, DelayAmount, DependencyFault, DependencyFaults, Examination, Item, Learned, LoadRequest,
+    MemberStep, Mode, Moment, Plan, READ_TIMEOUT_MAX, RequestId, Settings, SpinLoop, TransactionFault, Trigger,
+    VersionStep, When, Wording,
 };
 pub use case::operator::{Membership, Operator, Pool, Site, Task};
 pub use case::parts::{

@@ -112,6 +112,6 @@ impl Trials<'_> {
 }
 
 /// A key that expires may be lost or left over. What has happened twice to it counts, if it outlasts the wait.
-fn is_excused(difference: &Difference) -> bool {
+pub(super) fn is_excused(difference: &Difference) -> bool {
     difference.expires() && !matches!(difference.kind, Repeated | Similar)
 }

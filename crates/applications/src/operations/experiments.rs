@@ -33,7 +33,7 @@ pub(super) struct Memory {
     /// The last run without faults. All variants of a suite have the same one.
     calm: CaseCache<Arc<Transcript>>,
     pub(super) references: CaseCache<Result<Arc<Snapshot>, Doubt>>,
-    chunks: Arc<stores::Cache>,
+    pub(super) chunks: Arc<stores::Cache>,
 }
 
 #[derive(Clone, Copy)]
@@ -48,6 +48,31 @@ impl Default for Memory {
     fn default() -> Memory {
         Memory { calm: CaseCache::new(1), references: CaseCache::new(REFERENCES_MAX), chunks: Arc::default() }
     }
+}
+
+/// Returns an experiment that stops the load at a time. Its script returns all steps, as far as the transcript tells them.
+pub(super) fn plan(
+    driver: NodeId,
+    start: Time,
+    steps: impl Fn(&Transcript) -> Vec<Step> + Send + Sync + 'static,
+) -> Experiment {
+    let script = Box::new(move |transcript: &Transcript, step| steps(transcript).into_iter().nth(step));
+    Experiment { start, driver, stops_load: true, reseeds: false, counted: None, hold: None, reader: None, script }
+}
+
+/// Fails unless the experiment has taken all its steps. A server that exits meanwhile ends the run.
+pub(super) fn carry_out(
+    reruns: &Reruns<'_>,
+    case: &Case,
+    experiment: Experiment,
+    extend: impl FnOnce(ControlRun<'_>) -> ControlRun<'_>,
+) -> Result<(Outcome, Transcript), Doubt> {
+    let mut case = case.clone();
+    case.plan.heal.at_ns = case.plan.heal.at_ns + LONGEST;
+    let run = extend(ControlRun::new(&case).with(Arc::new(experiment))).with_requests();
+    let (outcome, transcript) = run.record::<SharedTranscript>(reruns).or(Err(Doubt::NoReference))?;
+    let transcript = transcript.take();
+    transcript.is_complete.then_some((outcome, transcript)).ok_or(Doubt::NoReference)
 }
 
 impl Experiments<'_> {
@@ -70,22 +95,12 @@ impl Experiments<'_> {
         calm.ok().filter(|calm| self.begins_alike(calm, Time::MAX)).ok_or(Doubt::NoReference)
     }
 
-    /// Returns an experiment that stops the load at a time. Its script returns all steps, as far as the transcript tells them.
     pub(super) fn plan(
         &self,
         start: Time,
         steps: impl Fn(&Transcript) -> Vec<Step> + Send + Sync + 'static,
     ) -> Experiment {
-        let script = Box::new(move |transcript: &Transcript, step| steps(transcript).into_iter().nth(step));
-        Experiment {
-            start,
-            driver: self.driver(),
-            stops_load: true,
-            reseeds: false,
-            counted: None,
-            reader: None,
-            script,
-        }
+        plan(self.driver(), start, steps)
     }
 
     pub(super) fn readers(&self, stores: BTreeMap<Store, Option<Session>>) -> Arc<Readers> {
@@ -99,20 +114,16 @@ impl Experiments<'_> {
         fault.filter(|it| it.call == self.run.fault.call).map(|_| (outcome, transcript)).ok_or(Doubt::NoReference)
     }
 
-    /// Fails unless the experiment has taken all its steps. A server that exits meanwhile ends the run.
+    /// Fails unless the experiment has begun like the disturbed run, and has taken all its steps.
     pub(super) fn carry_out(
         &self,
         case: &Case,
         experiment: Experiment,
         extend: impl FnOnce(ControlRun<'_>) -> ControlRun<'_>,
     ) -> Result<(Outcome, Transcript), Doubt> {
-        let (mut case, start) = (case.clone(), experiment.start);
-        case.plan.heal.at_ns = case.plan.heal.at_ns + LONGEST;
-        let run = extend(ControlRun::new(&case).with(Arc::new(experiment))).with_requests();
-        let (outcome, transcript) = run.record::<SharedTranscript>(self.reruns).or(Err(Doubt::NoReference))?;
-        let transcript = transcript.take();
-        let is_valid = transcript.is_complete && self.begins_alike(&transcript, start);
-        is_valid.then_some((outcome, transcript)).ok_or(Doubt::NoReference)
+        let start = experiment.start;
+        let (outcome, transcript) = carry_out(self.reruns, case, experiment, extend)?;
+        self.begins_alike(&transcript, start).then_some((outcome, transcript)).ok_or(Doubt::NoReference)
     }
 
     fn driver(&self) -> NodeId {

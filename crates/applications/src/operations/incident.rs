@@ -17,7 +17,7 @@ use crate::Application;
 use crate::incident::KeyMark;
 
 /// A case ends this long after the last message that its report is about, so that the trace shows its arrival.
-const ARRIVAL: Duration = Duration::from_millis(20);
+pub(super) const ARRIVAL: Duration = Duration::from_millis(20);
 
 /// The end of an examination.
 pub(super) enum Verdict {
@@ -84,7 +84,7 @@ impl IncidentBuilder<'_> {
         let time = (end + ARRIVAL).min(Time::from_nanos(run.end.as_nanos() - 1)).max(run.fault.time);
         let mut comparison =
             SideBySide { request: run.request, fault: run.fault, last, resource }.lines(calm, disturbed);
-        comparison.extend(rows::lines(differences));
+        comparison.extend(rows::lines("without the fault", differences));
         let differing = [differences, beside_twice].into_iter().filter(|it| !it.is_empty());
         Verdict::Found(Box::new(ServerError {
             is_outage: is_silent_wait,

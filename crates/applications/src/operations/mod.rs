@@ -19,6 +19,7 @@
 //! | `incident`, `writes` | the key and the sentence of a finding, and the write that they name |
 //! | `side_by_side`, `rows` | the operation without the fault and with it, and the rows that differ |
 //! | `operation` | the fault, and the operation that it has disturbed |
+//! | `races` | the same judge for two requests that overlap, without any fault |
 
 mod background;
 mod comparison;
@@ -28,6 +29,7 @@ mod experiments;
 mod incident;
 mod leaks;
 mod operation;
+mod races;
 mod reads;
 mod resource;
 mod response;
@@ -56,6 +58,7 @@ use sim::{Case, CaseError, Examination, Outcome, Spec};
 use self::disturbed::{DisturbedRun, only_fault};
 use self::experiments::{Experiments, Memory};
 use self::incident::Verdict;
+use self::races::RaceJudge;
 use crate::Application;
 use crate::control::{CaseCache, ControlRun};
 
@@ -69,11 +72,15 @@ struct OperationJudge {
     incidents: CaseCache<Option<ServerError>>,
 }
 
-/// Lets control runs judge each operation that the sweep disturbs.
+/// Lets control runs judge each operation that the sweep disturbs, and each pair that it overlaps.
 pub fn with_judge(scenario: Scenario, application: Arc<Application>) -> Scenario {
     let (memory, incidents) = (Memory::default(), CaseCache::new(REMEMBERED_MAX));
+    let races = RaceJudge::new(Arc::clone(&application), scenario.spec().clone(), Arc::clone(&memory.chunks));
     let judge = OperationJudge { application, spec: scenario.spec().clone(), memory, incidents };
-    judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run))
+    judged_by(scenario, move |case, reruns, run| match races.is_concerned(case, reruns) {
+        true => races.run(case, reruns, run),
+        false => judge.run(case, reruns, run),
+    })
 }
 
 impl OperationJudge {

@@ -10,8 +10,9 @@ const LINES_MAX: usize = 4;
 const LINE_MAX: usize = 116;
 const VALUE_MAX: usize = 32;
 
-/// Returns one line for each of a few differences, below a heading. The tables take turns, so that a cache hides no damage.
-pub(super) fn lines(differences: &[Difference]) -> Vec<String> {
+/// Returns one line for each of a few differences, below a heading that names the reference run. The tables take turns, so that a cache
+/// hides no damage.
+pub(super) fn lines(reference: &str, differences: &[Difference]) -> Vec<String> {
     let (mut turns, mut ordered) = (BTreeMap::<_, usize>::new(), Vec::new());
     for difference in differences {
         let turn = turns.entry(&difference.row().table).or_default();
@@ -24,7 +25,7 @@ pub(super) fn lines(differences: &[Difference]) -> Vec<String> {
     let also = if unseen.is_empty() { String::new() } else { format!(", also in {}", unseen.join(", ")) };
     let more = (!rest.is_empty()).then(|| format!("and {} more{also}", rest.len()));
     let lines = shown.iter().map(|(_, it)| line(it)).chain(more).map(|it| clipped(&format!("  {it}"), LINE_MAX));
-    let heading = (!differences.is_empty()).then(|| "the data, beside those without the fault:".to_owned());
+    let heading = (!differences.is_empty()).then(|| format!("the data, beside those {reference}:"));
     heading.into_iter().chain(lines).collect()
 }
 
@@ -94,7 +95,7 @@ mod tests {
     }
 
     fn shown(usual: &[&[(&str, &str)]], found: &[&[(&str, &str)]]) -> Vec<String> {
-        lines(&compare(&changes(usual), &changes(found), &Noise::default()).unwrap()).split_off(1)
+        lines("", &compare(&changes(usual), &changes(found), &Noise::default()).unwrap()).split_off(1)
     }
 
     #[test]
@@ -107,7 +108,7 @@ mod tests {
         };
         let mut usual = Changes::default();
         usual.extend(0, "aaabcde".chars().enumerate().map(row).collect(), Vec::new());
-        let lines = lines(&compare(&usual, &Changes::default(), &Noise::default()).unwrap());
+        let lines = lines("", &compare(&usual, &Changes::default(), &Noise::default()).unwrap());
         assert_eq!(lines[1..3], ["  a: missing: id=0", "  b: missing: id=3"]);
         assert_eq!(lines[5], "  and 3 more, also in e");
     }

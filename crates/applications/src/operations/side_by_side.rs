@@ -7,7 +7,7 @@ use super::operation::{Damage, Disturbance, Operation};
 use super::resource::Resource;
 
 /// Two columns fit into a terminal of 120.
-const WIDTH: usize = 57;
+pub(super) const WIDTH: usize = 57;
 const RESULT_MAX: usize = 18;
 
 /// An operation with more requests shows only its writes and the fault, and at most twice as many of these.
@@ -73,12 +73,15 @@ impl SideBySide {
 }
 
 fn operation(operation: &Operation<'_>, fault: Option<Disturbance>) -> [Vec<String>; 2] {
-    let response = match &operation.request.end {
-        Some(end) if end.status.is_some() => format!("-> {}", end.text),
+    [calls(&operation.calls, fault), vec![response(operation.request)]]
+}
+
+pub(super) fn response(request: &Call) -> String {
+    match &request.end {
+        Some(end) if end.status.is_some() => clipped(&format!("-> {}", end.text), WIDTH),
         Some(_) => "-> closes the connection".to_owned(),
         None => "-> no response".to_owned(),
-    };
-    [calls(&operation.calls, fault), vec![clipped(&response, WIDTH)]]
+    }
 }
 
 fn calls(all: &[(usize, &Call)], fault: Option<Disturbance>) -> Vec<String> {
@@ -104,8 +107,7 @@ fn calls(all: &[(usize, &Call)], fault: Option<Disturbance>) -> Vec<String> {
 }
 
 fn line(call: &Call, damage: Option<Damage>) -> String {
-    let response = call.end.as_ref().filter(|end| end.status.is_some()).map_or("no response", |end| &end.text);
-    let response = clipped(response, RESULT_MAX);
+    let response = result(call);
     let result = match damage {
         None => response,
         Some(Damage::LostRequest) => "[request lost]".to_owned(),
@@ -116,7 +118,16 @@ fn line(call: &Call, damage: Option<Damage>) -> String {
         Some(Damage::BusyDatabase) => "[locked]".to_owned(),
         Some(Damage::FullDisk) => "[disk full]".to_owned(),
     };
-    format!("  {} -> {result}", clipped(&call.text, WIDTH - "   -> ".len() - result.len()))
+    statement(&call.text, &result)
+}
+
+pub(super) fn result(call: &Call) -> String {
+    clipped(call.end.as_ref().filter(|end| end.status.is_some()).map_or("no response", |end| &end.text), RESULT_MAX)
+}
+
+/// Returns the line of a call, which fits into a column.
+pub(super) fn statement(text: &str, result: &str) -> String {
+    format!("  {} -> {result}", clipped(text, WIDTH - "   -> ".len() - result.len()))
 }
 
 pub(super) fn clipped(text: &str, len_max: usize) -> String {

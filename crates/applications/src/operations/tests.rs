@@ -19,6 +19,7 @@ fn call(name: &str, position: usize) -> Call {
         port: 80,
         name: name.to_owned(),
         text: name.to_owned(),
+        objects: Default::default(),
         protocol: Protocol::Http,
         purpose: if name.starts_with("GET") { Purpose::Other } else { Purpose::Write },
         began: time,

@@ -17,7 +17,7 @@ use super::snapshot::{Readers, Snapshot};
 use crate::status::reports_outage;
 
 /// The time before a user would try again. It changes each digit of a clock from the seconds down.
-const PAUSE: Duration = Duration::from_nanos(5_111_111_111);
+pub(super) const PAUSE: Duration = Duration::from_nanos(5_111_111_111);
 
 /// The time before a further try, if a stale pool or an open circuit breaker has failed the first one.
 const BACK_OFF: Duration = Duration::from_secs(65);
@@ -176,14 +176,14 @@ impl<'a> Trials<'a> {
 
 impl Horizon {
     /// All runs read at the same time if they can, so that their timers have done the same.
-    fn after_request(self) -> Duration {
+    pub(super) fn after_request(self) -> Duration {
         match self {
             Horizon::Soon => Duration::from_secs(2),
             Horizon::Late => HANG + BACK_OFF + 4 * PAUSE,
         }
     }
 
-    fn after_response(self) -> Duration {
+    pub(super) fn after_response(self) -> Duration {
         match self {
             Horizon::Soon => Duration::from_secs(1),
             Horizon::Late => HANG,
@@ -205,16 +205,21 @@ impl Subject {
         [Step::Wait(PAUSE), send(), again(Step::Wait(BACK_OFF)), again(send()), again(send())]
     }
 
-    /// A service without an idle connection logs in for a request, and the reader takes that connection before any statement.
-    fn read(&self, transcript: &Transcript) -> impl Iterator<Item = Step> {
-        let awaits = self.stores.iter().any(|store| transcript.readings.get(store) == Some(&Reading::AwaitsLogin));
-        let since = transcript.read_at.filter(|_| awaits);
-        let login = |delay| match since {
-            Some((time, _)) => [Step::WaitUntil(time + delay), Step::Send(Arc::clone(&self.request)), Step::Read],
-            None => [NOTHING, NOTHING, Step::Read],
-        };
-        // The fault may still keep the service from its store.
-        let delays = [READING; LOGINS_MAX].into_iter().chain([BACK_OFF]);
-        [Step::Read].into_iter().chain(Vec::from_iter(delays.flat_map(login)))
+    fn read(&self, transcript: &Transcript) -> Vec<Step> {
+        read(&self.stores, std::slice::from_ref(&self.request), transcript)
     }
+}
+
+/// Returns the steps that read the data. A service without an idle connection to one of these stores logs in for a request, and the reader
+/// takes that connection before any statement.
+pub(super) fn read(stores: &[Store], requests: &[Arc<Call>], transcript: &Transcript) -> Vec<Step> {
+    let awaits = stores.iter().any(|store| transcript.readings.get(store) == Some(&Reading::AwaitsLogin));
+    let since = transcript.read_at.filter(|_| awaits);
+    let login = |(delay, request)| match since {
+        Some((time, _)) => [Step::WaitUntil(time + delay), Step::Send(Arc::clone(request)), Step::Read],
+        None => [NOTHING, NOTHING, Step::Read],
+    };
+    // A fault may still keep the service from its store.
+    let delays = [READING; LOGINS_MAX].into_iter().chain([BACK_OFF]);
+    [Step::Read].into_iter().chain(delays.zip(requests.iter().cycle()).flat_map(login)).collect()
 }

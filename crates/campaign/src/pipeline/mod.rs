@@ -288,6 +288,7 @@ impl ScenarioResult<'_> {
             .chain(of_tests)
             .chain(incidents.tests.lines())
             .chain(incidents.routes.line())
+            .chain(incidents.pairs.line())
             .chain(self.unchecked.iter().filter_map(History::unreproduced))
             .collect()
     }

@@ -28,6 +28,7 @@ pub(crate) struct Extent {
     delays: u64,
     operations: u64,
     targeted_runs: u64,
+    overlapped_runs: u64,
     dense_runs: u64,
     /// What a longer campaign would try, most important first.
     pub(crate) untried: Vec<String>,
@@ -63,8 +64,9 @@ impl Report {
             delays: self.total(DELAYS_LABEL),
             operations: self.answered(),
             targeted_runs,
+            overlapped_runs: self.incidents.pairs.moments(),
             dense_runs: self.dense.variants,
-            untried: of_sweep.chain(self.untried_kinds()).collect(),
+            untried: self.incidents.pairs.untried().chain(of_sweep).chain(self.untried_kinds()).collect(),
             lacks_sweep: false,
             rules_out_one_in: self.clean_seeds() / RULE_OF_THREE,
         }
@@ -94,6 +96,7 @@ impl Extent {
         self.delays += other.delays;
         self.operations += other.operations;
         self.targeted_runs += other.targeted_runs;
+        self.overlapped_runs += other.overlapped_runs;
         self.dense_runs += other.dense_runs;
         self.rules_out_one_in = self.rules_out_one_in.min(other.rules_out_one_in);
         self
@@ -112,6 +115,7 @@ impl Extent {
         let parts = [
             some((self.random_runs, "random run")).map(|runs| runs + &with),
             some((self.targeted_runs, "run")).map(|runs| runs + " with targeted faults"),
+            some((self.overlapped_runs, "run")).map(|runs| runs + " with overlapping requests"),
             some((self.dense_runs, "run")).map(|runs| runs + " with denser faults"),
             some((self.stored_cases, "stored case")),
         ];

@@ -6,7 +6,9 @@ use std::mem;
 use serde::{Deserialize, Serialize};
 use sim::{Case, ItemOutcome, Outcome, Seed, Time, is_disturbance};
 
-use crate::run::errors::{BaselineErrors, IncidentRules, RouteTally, RunErrors, ServerError, TestTally, first_fault};
+use crate::run::errors::{
+    BaselineErrors, IncidentRules, PairTally, RouteTally, RunErrors, ServerError, TestTally, first_fault,
+};
 use crate::run::{RealFiles, StoredCase};
 use crate::scenario::Scenario;
 
@@ -28,6 +30,8 @@ pub(crate) struct Incidents {
     pub(crate) tests: TestTally,
     #[serde(default, skip_serializing_if = "RouteTally::is_empty")]
     pub(crate) routes: RouteTally,
+    #[serde(default, skip_serializing_if = "PairTally::is_empty")]
+    pub(crate) pairs: PairTally,
     /// If they are those of one run that has passed without faults, that run can be the control of its variants.
     #[serde(skip)]
     pub(crate) control: Option<Control>,
@@ -60,12 +64,14 @@ pub(crate) struct Seen {
 
 impl Incidents {
     pub(crate) fn of_run(scenario: &Scenario, case: &Case, outcome: &Outcome, errors: &RunErrors) -> Incidents {
-        let is_control = case.mode.is_calm && case.plan.items.is_empty() && outcome.violation().is_none();
+        let is_calm = case.mode.is_calm && case.mode.overlap.is_none() && case.plan.items.is_empty();
+        let is_control = is_calm && outcome.violation().is_none();
         let (until, is_brief) = (case.plan.heal.at_ns, case.mode.is_brief);
         let control = is_control.then(|| Control { seed: case.seed, until, is_brief, usual: errors.to_usual() });
-        let (tests, routes) = (errors.tests.clone(), errors.operation.routes.clone());
+        let (tests, routes, pairs) =
+            (errors.tests.clone(), errors.operation.routes.clone(), errors.operation.pairs.clone());
         if errors.all().iter().all(|error| error.incident.is_none()) {
-            return Incidents { tests, routes, control, ..Incidents::default() };
+            return Incidents { tests, routes, pairs, control, ..Incidents::default() };
         }
         let seen = |error: &ServerError| {
             let mut case = case.clone().with_learned(outcome);
@@ -95,7 +101,7 @@ impl Incidents {
         let seen = errors.incidents(scenario, case, outcome).into_iter().map(seen).collect();
         let accepted =
             errors.all().iter().filter_map(|error| scenario.case_accepting(error.key, &error.aliases)).collect();
-        Incidents { seen, usual: BaselineErrors::of(usual), accepted, tests, routes, control }
+        Incidents { seen, usual: BaselineErrors::of(usual), accepted, tests, routes, pairs, control }
     }
 
     /// Returns those of some incidents that need a fault.
@@ -110,6 +116,7 @@ impl Incidents {
         self.accepted.extend(other.accepted);
         self.tests.merge(other.tests);
         self.routes.merge(other.routes);
+        self.pairs.merge(other.pairs);
         let all = mem::take(&mut self.seen).into_iter().chain(other.seen);
         for new in all.filter_map(|seen| seen.beyond(&self.usual)) {
             match self.seen.iter_mut().find(|known| known.error.key == new.error.key) {

@@ -385,7 +385,10 @@ impl Report {
         variant: &Variant,
     ) {
         self.incidents.merge(incidents);
-        self.swept.get_or_insert_default().take(&outcome, failure.as_ref());
+        // A pair counts its own runs.
+        if variant.case.mode.overlap.is_none() {
+            self.swept.get_or_insert_default().take(&outcome, failure.as_ref());
+        }
         if let End::Undecided(reason) = &outcome.end {
             let reason = format!("{reason}, {}", variant.describe());
             self.undecided.get_or_insert(Undecided { runs: 0, seed, index, reason }).runs += 1;

@@ -63,7 +63,8 @@ impl Boots {
     /// Returns the memo for a run of the sweep: the one that has recorded its base, or else the latest one.
     pub(crate) fn memo_of_variant(&self, case: &Case, index: u64) -> Memo {
         if let Some(of_suite) = self.of_suite.as_ref().filter(|_| case.mode.is_calm) {
-            return if case.plan.items.is_empty() { of_suite.0.clone() } else { of_suite.0.without_recording() };
+            let is_shared = case.plan.items.is_empty() && case.mode.overlap.is_none();
+            return if is_shared { of_suite.0.clone() } else { of_suite.0.without_recording() };
         }
         let memos = self.memos();
         let known = memos.get(&boot_of(index)).or(memos.values().next_back()).cloned();

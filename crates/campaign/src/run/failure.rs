@@ -219,9 +219,9 @@ impl Failure {
         self.incident_kind().is_some_and(IncidentKind::is_proven)
     }
 
-    /// Whether control runs have shown that it needs its only fault. The shrinker would repeat them for each candidate, in vain.
+    /// Whether control runs have shown that it needs its only fault or its overlap. The shrinker would repeat them for each candidate, in vain.
     pub(crate) fn is_proven_with_one_fault(&self) -> bool {
-        self.is_of_automatic_checks() && self.struck.len() == 1
+        self.is_of_automatic_checks() && self.struck.len() + usize::from(self.stored.case.mode.overlap.is_some()) == 1
     }
 
     /// Whether it ends a campaign that does not keep going.

@@ -58,6 +58,11 @@ impl Memo {
         Memo { records: false, ..self.clone() }
     }
 
+    /// Makes some runs with the memo of this thread's run, or else with a new one. `records` says whether later ones resume from them.
+    pub fn share<T>(records: bool, runs: impl FnMut() -> T) -> T {
+        Memo { records, ..CURRENT.with_borrow(Clone::clone).unwrap_or_default() }.run(runs)
+    }
+
     /// Makes a run with this memo. If that is [spoilt](Self::spoil) by the end of the run, makes it again without.
     pub fn run<T>(&self, mut run: impl FnMut() -> T) -> T {
         struct Restore(Option<Memo>);

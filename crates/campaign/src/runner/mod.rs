@@ -155,9 +155,9 @@ impl Campaign {
     pub(crate) fn run_with(&self, scenario: &Scenario, control: Control<'_>) -> Report {
         let Control { watchdog, is_enough, .. } = control;
         let ends = |report: &Report| self.events.is_some_and(|events| report.events >= events) || is_enough(report);
-        let (spec, Shard { first, of }) = (scenario.spec(), self.shard);
+        let Shard { first, of } = self.shard;
         let sweep =
-            control.sweeps.then(|| Sweep::new(spec, &self.expansion, (first, of), control.swept_before)).flatten();
+            control.sweeps.then(|| Sweep::new(scenario, &self.expansion, (first, of), control.swept_before)).flatten();
         let calm = sweep.as_ref().map(|sweep| self.calm_runs(scenario, sweep)).unwrap_or_default();
         let (sweeps, ended) = (sweep.is_some(), Condvar::new());
         let queue = Mutex::new(Queue::new(self, sweep, calm, &ends, self.empty_report(scenario)));

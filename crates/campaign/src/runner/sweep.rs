@@ -12,7 +12,7 @@ impl Campaign {
     /// Returns the runs without faults whose points the first round visits, if this shard has such a round.
     pub(super) fn calm_runs(&self, scenario: &Scenario, sweep: &Sweep<'_>) -> Vec<Variant> {
         let Shard { first, .. } = self.shard;
-        if !sweep.has_first_round() || self.seeds.is_some_and(|seeds| first >= seeds) {
+        if !sweep.needs_calm_run() || self.seeds.is_some_and(|seeds| first >= seeds) {
             return Vec::new();
         }
         let mut all = Variant::calm(scenario.spec(), &self.expansion, first, self.seed(scenario, first));

@@ -8,6 +8,7 @@ use sim::sweep::{Occurrence, PointClass, Sequel, Tail};
 use sim::{Hex, Seed, content_hash, mix};
 
 use super::budget::{AccountKey, CostEstimate};
+use super::overlaps::{FAULTS_PER_PAIR, PAIRS_AT_ONCE};
 use super::suspicions::LEAK_SHARE;
 use super::variant::{PlannedInjection, TargetedFault, Variant, VariantKind, subject};
 use super::{AMBIGUOUS_TRIES, InjectionPoint, PointOccurrence, Sweep};
@@ -57,6 +58,7 @@ impl Sweep<'_> {
         }
         self.schedule.end_turn_of_seeds();
         let mut runs = self.suspicions.next_runs(LEAK_SHARE);
+        runs.extend(self.overlaps.iter_mut().flat_map(|it| it.next_runs(PAIRS_AT_ONCE)));
         runs.extend(self.plan_faults(base));
         runs
     }
@@ -65,7 +67,14 @@ impl Sweep<'_> {
     /// so that each one resumes from a snapshot that the one before has taken.
     pub(crate) fn plan_more(&mut self, base: Seed) -> Vec<Variant> {
         let faults = self.plan_faults(base);
-        self.suspicions.next_runs(faults.len().div_ceil(LEAK_SHARE)).into_iter().chain(faults).collect()
+        let pairs = self.overlaps.iter_mut().flat_map(|overlaps| match faults.len() {
+            0 => overlaps.urgent_runs(),
+            count => overlaps.next_runs(count.div_ceil(FAULTS_PER_PAIR)),
+        });
+        let mut runs = self.suspicions.next_runs(faults.len().div_ceil(LEAK_SHARE));
+        runs.extend(pairs);
+        runs.extend(faults);
+        runs
     }
 
     fn plan_faults(&mut self, base: Seed) -> Vec<Variant> {

@@ -12,6 +12,7 @@
 //! | `schedule` | the share of the costly ones |
 //! | `periodic` | the runs that wait for a periodic request |
 //! | `suspicions` | the runs that examine a disturbed operation |
+//! | `overlaps` | the runs that overlap two requests |
 //! | `variant` | one run of the sweep, and what it tells |
 //! | `settings` | the values of small knobs, each of which gets a first round |
 //! | `budget` | the rule that divides the work |
@@ -21,6 +22,7 @@ mod budget;
 mod choice;
 mod keys;
 mod order;
+mod overlaps;
 mod periodic;
 mod schedule;
 mod settings;
@@ -38,6 +40,7 @@ use sim::{Expansion, ItemOutcome, NodeId, Outcome, Spec, Time, content_hash, mix
 
 use self::budget::{CostEstimate, WorkBudget};
 use self::keys::{BinaryMessageShapes, PointKeyTrie, begins_with, is_merged};
+use self::overlaps::Overlaps;
 use self::periodic::PeriodicRequests;
 use self::schedule::SuiteSchedule;
 pub(crate) use self::settings::UntestedValues;
@@ -46,7 +49,8 @@ pub use self::variant::calm_case;
 use self::variant::{PlannedInjection, TargetedFault, VariantKind, subject};
 pub(crate) use self::variant::{RunObservations, Variant};
 use crate::run::boots;
-use crate::run::errors::{IncidentKind, ServerError};
+use crate::run::errors::{HasHttpLoad, IncidentKind, ServerError};
+use crate::scenario::Scenario;
 
 /// The occurrences of a point that are kept from fresh seeds. The latest ones still have their snapshots.
 const PLACES_OF_SEEDS: usize = 2;
@@ -90,6 +94,8 @@ pub(crate) struct Sweep<'a> {
     repeats: Vec<TargetedFault>,
     periodic: PeriodicRequests,
     suspicions: Suspicions,
+    /// None unless the load may send HTTP requests.
+    overlaps: Option<Overlaps>,
     /// The faults in the calm run of a suite that are not planned yet.
     schedule: SuiteSchedule<TargetedFault>,
     pub(crate) untested: UntestedValues,
@@ -195,14 +201,15 @@ impl SweptPoint {
 }
 
 impl<'a> Sweep<'a> {
-    /// Returns none if no fault of the scenario can strike at a point.
+    /// Returns none if no fault of the scenario can strike at a point, and it has no requests to overlap.
     pub(crate) fn new(
-        spec: &'a Spec,
+        scenario: &'a Scenario,
         expansion: &Expansion,
         shard: (u64, u64),
         previous: &'a [SweptPoint],
     ) -> Option<Sweep<'a>> {
-        let strikes = Some(Strike::all(spec, expansion)).filter(|strikes| !strikes.is_empty())?;
+        let (spec, overlaps) = (scenario.spec(), scenario.constant::<HasHttpLoad>().map(|_| Overlaps::default()));
+        let strikes = Some(Strike::all(spec, expansion)).filter(|strikes| !strikes.is_empty() || overlaps.is_some())?;
         Some(Sweep {
             spec,
             has_suite: has_suite(spec),
@@ -224,6 +231,7 @@ impl<'a> Sweep<'a> {
             repeats: Vec::new(),
             periodic: PeriodicRequests::default(),
             suspicions: Suspicions::default(),
+            overlaps,
             schedule: SuiteSchedule::default(),
             untested: UntestedValues::all(spec),
             turns: BTreeMap::new(),
@@ -236,9 +244,10 @@ impl<'a> Sweep<'a> {
         })
     }
 
-    /// Whether the scenario allows a fault of the first round.
-    pub(crate) fn has_first_round(&self) -> bool {
-        self.strikes.iter().any(|strike| strike.first_round().is_some() || (self.has_suite && strike.restarts_server()))
+    /// Whether the scenario has requests to overlap, or allows a fault of the first round.
+    pub(crate) fn needs_calm_run(&self) -> bool {
+        let is_early = |strike: &Strike| strike.first_round().is_some() || (self.has_suite && strike.restarts_server());
+        self.overlaps.is_some() || self.strikes.iter().any(is_early)
     }
 
     /// Returns how many variants of a suite's first round have run, and their whole number.
@@ -279,7 +288,13 @@ impl<'a> Sweep<'a> {
         incidents: &[(&ServerError, Time)],
     ) {
         survey.tested.iter().for_each(|knobs| self.untested.remove(knobs));
+        // The pairs of one setting are enough, and their results have no other name.
+        if let Some(overlaps) = self.overlaps.as_mut().filter(|_| !matches!(variant.role, VariantKind::Calm(Some(1..))))
+        {
+            overlaps.take(variant, &survey.operation.to_overlap, self.shard);
+        }
         let PlannedInjection { aim, item, .. } = match &variant.role {
+            VariantKind::Overlap => return,
             VariantKind::Calm(setting) => return self.take_calm(variant, *setting, survey),
             VariantKind::Strike(struck) => &**struck,
             VariantKind::Examination(aim) => {

@@ -36,6 +36,8 @@ pub(super) enum VariantKind {
     Wait(RequestId, Option<Box<TargetedFault>>),
     /// It repeats the variant with this aim, and further runs examine the operation that its fault has disturbed.
     Examination(Box<TargetedFault>),
+    /// Further runs overlap two requests of the calm run.
+    Overlap,
 }
 
 /// One fault at one occurrence of a point.
@@ -170,7 +172,9 @@ impl Variant {
             VariantKind::Strike(strike) => {
                 PointLog::new(self.seed, Time::from_nanos(strike.aim.at.time().as_nanos() + 1))
             }
-            VariantKind::Wait(..) | VariantKind::Examination(_) => PointLog::new(self.seed, Time::MAX),
+            VariantKind::Wait(..) | VariantKind::Examination(_) | VariantKind::Overlap => {
+                PointLog::new(self.seed, Time::MAX)
+            }
         }
     }
 
@@ -196,6 +200,7 @@ impl Variant {
             VariantKind::Strike(strike) => format!("in its variant `{}`", self.case.plan.items[strike.item]),
             VariantKind::Wait(..) => "in its variant that waits for a periodic request".to_owned(),
             VariantKind::Examination(aim) => format!("in its variant that examines {}", aim.key),
+            VariantKind::Overlap => "in its variant that overlaps two requests".to_owned(),
         }
     }
 }

@@ -309,7 +309,7 @@ impl Process for Hosted {
             .chain(supervisor)
             .chain(report)
             .chain(self.restart.filter(|_| supervision.is_some()).map(|it| it.deadline))
-            .chain(self.experiment.iter().filter_map(Participant::alarm).chain(self.incident).map(|it| it.deadline))
+            .chain(self.experiment.iter().flat_map(Participant::alarms).chain(self.incident).map(|it| it.deadline))
             .chain(self.has_urgent_news().then_some(Time::ZERO))
             .min()
     }

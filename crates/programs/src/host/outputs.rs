@@ -42,6 +42,7 @@ impl Hosted {
                 }
             }
             Output::Work(work) => self.points.iter().for_each(|points| points.on_work(&work, io)),
+            Output::Transaction(_) if self.experiment.as_mut().is_some_and(|it| it.holds_transaction()) => {}
             Output::Transaction(path) => self.points.iter().for_each(|points| points.on_transaction(&path, io)),
             Output::Database(files) => self.experiment.iter().for_each(|it| it.on_database(&files, io)),
             Output::Absent(feature) => io.meet(Obstacle::Absent(feature)),
@@ -192,8 +193,8 @@ impl Hosted {
     }
 
     fn send(&mut self, packet: os::packet::Packet, io: &mut Io<'_, Vocabulary>) {
-        if let (os::packet::Packet::Segment(_, segment), Some(experiment)) = (&packet, &mut self.experiment)
-            && experiment.intercepts(segment)
+        if let (os::packet::Packet::Segment(peer, segment), Some(experiment)) = (&packet, &mut self.experiment)
+            && experiment.intercepts(*peer, segment, io)
         {
             return;
         }

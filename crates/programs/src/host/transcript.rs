@@ -1,6 +1,6 @@
 //! The requests of all programs after the warm-up, with their responses and their writes. Only a run that watches its points has one.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use decoders::{DecodedMessage, MessageKind, ResponseStatus, Session, Write};
@@ -82,6 +82,8 @@ pub struct Call {
     /// Such as `POST /accounts/#`, and `POST /accounts/17`.
     pub name: String,
     pub text: String,
+    /// The tables or the keys that it names. A transaction of SQLite has its file.
+    pub objects: BTreeSet<String>,
     pub protocol: Protocol,
     pub purpose: Purpose,
     /// The times of its first byte and of its last one.
@@ -210,10 +212,12 @@ impl Transcript {
     }
 
     pub(super) fn on_message(&mut self, envelope: Envelope, message: &DecodedMessage) {
-        let DecodedMessage { role, text, writes } = message;
+        let DecodedMessage { role, text, writes, objects } = message;
         let end = |status| CallEnd { status: Some(status), text: text.clone(), ..CallEnd::default() };
         match role {
-            MessageKind::Request { name, purpose, .. } => self.on_request(envelope, name, text, *purpose),
+            MessageKind::Request { name, purpose, .. } => {
+                self.on_request(envelope, name, text, *purpose, objects.clone())
+            }
             MessageKind::Response { name, status, .. } => {
                 // A flush of PostgreSQL is a request without a response of its own.
                 while let Some(call) = self.end_oldest(envelope, end(*status)) {
@@ -276,7 +280,7 @@ impl Transcript {
     pub(super) fn on_transaction(&mut self, store: Store, connection: u64, file: &str, point: &str, time: Time) {
         let (sender, receiver, position, protocol) = (store.node(), store.node(), self.calls.len(), Protocol::Sqlite);
         let envelope = Envelope { sender, receiver, connection, port: 0, is_of_client: true, protocol, time };
-        self.on_request(envelope, file, &format!("a transaction on {file}"), Purpose::Write);
+        self.on_request(envelope, file, &format!("a transaction on {file}"), Purpose::Write, [file.to_owned()].into());
         self.connections.remove(&connection);
         if let Some(call) = self.calls.get_mut(position) {
             (call.points[0], call.is_of_dependency) = (Some(point.to_owned()), true);
@@ -302,7 +306,7 @@ impl Transcript {
     /// Takes the first bytes of a request or a response that no decoder knows.
     pub(super) fn on_undecoded(&mut self, envelope: Envelope, name: &str) {
         if envelope.is_of_client {
-            return self.on_request(envelope, name, &format!("a request {name}"), Purpose::Other);
+            return self.on_request(envelope, name, &format!("a request {name}"), Purpose::Other, BTreeSet::new());
         }
         let end = CallEnd { status: Some(ResponseStatus::Done), text: "a response".into(), ..CallEnd::default() };
         while self.end_oldest(envelope, end.clone()).is_some() {}
@@ -355,7 +359,7 @@ impl Transcript {
         self.samples.push(Sample { time, sockets: self.counts.0, threads: self.counts.1, transactions });
     }
 
-    fn on_request(&mut self, envelope: Envelope, name: &str, text: &str, purpose: Purpose) {
+    fn on_request(&mut self, envelope: Envelope, name: &str, text: &str, purpose: Purpose, objects: BTreeSet<String>) {
         let Envelope { sender: caller, receiver: callee, connection, port, protocol, time, .. } = envelope;
         if self.is_full() {
             self.connections.remove(&connection);
@@ -375,6 +379,7 @@ impl Transcript {
             port,
             name,
             text,
+            objects,
             protocol,
             purpose,
             began,

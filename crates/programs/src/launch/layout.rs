@@ -106,7 +106,13 @@ impl ClusterLayout {
         self.member(id).map(|(group, _)| group)
     }
 
-    /// Returns all nodes that a group can have.
+    /// Returns a further node of a group, which no seed has. It shows the races of a server that has only one worker.
+    pub fn copy_of(&self, group: usize) -> Option<NodeId> {
+        let number = u16::try_from(self.members.len() + 1 + group).ok()?;
+        (number <= NodeId::NUMBER_MAX).then(|| NodeId::node(number))
+    }
+
+    /// Returns all nodes that a seed can give a group.
     pub fn members(&self, group: usize) -> impl Iterator<Item = NodeId> {
         (1..=*self.nodes().end()).map(NodeId::node).filter(move |id| self.group_of(*id) == Some(group))
     }
@@ -115,7 +121,7 @@ impl ClusterLayout {
     pub fn host_name(&self, id: NodeId) -> String {
         let Some((group, number)) = self.member(id) else { return id.to_string() };
         let (name, count) = &self.groups[group];
-        if self.hosts.is_some() && *count.end() == 1 { name.clone() } else { format!("{name}{number}") }
+        if self.hosts.is_some() && (number, *count.end()) == (1, 1) { name.clone() } else { format!("{name}{number}") }
     }
 
     /// Returns why the nodes of a case do not fit, as a sentence without its subject. The shrinker knows only the fewest nodes of the
@@ -133,7 +139,9 @@ impl ClusterLayout {
     }
 
     fn member(&self, id: NodeId) -> Option<(usize, u16)> {
-        self.members.get(usize::from(id.number()) - 1).copied().filter(|_| !id.is_client())
+        let position = usize::from(id.number()) - 1;
+        let copy = |group: usize| Some((group, self.groups.get(group)?.1.end() + 1));
+        self.members.get(position).copied().or_else(|| copy(position - self.members.len())).filter(|_| !id.is_client())
     }
 }
 

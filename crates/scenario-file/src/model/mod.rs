@@ -215,6 +215,12 @@ impl ScenarioDescription {
         self.clients.is_some() || self.suite.is_some() || !self.tests.is_empty() || self.nodes.iter().any(completes)
     }
 
+    /// Whether a server of the project may get HTTP requests. A workload with a model has a better judge of their overlaps.
+    pub(crate) fn has_http_load(&self) -> bool {
+        let has_load = self.traffic.is_some() || (self.has_requests() && self.workload().is_none());
+        has_load && self.nodes.iter().any(NodeGroup::has_own_code)
+    }
+
     /// Gives these sites the default traffic, from a further client's machine.
     pub(crate) fn add_traffic(&mut self, sites: Vec<traffic::PublishedPort>) {
         if !sites.is_empty() {

@@ -77,7 +77,8 @@ impl Noise {
         self.has(difference.row(), difference.column.as_deref(), difference.kind)
     }
 
-    pub(super) fn varies(&self, row: &Record, column: &str) -> bool {
+    /// Whether reference runs give a cell different values.
+    pub fn varies(&self, row: &Record, column: &str) -> bool {
         self.has(row, Some(column), OtherValue)
     }
 

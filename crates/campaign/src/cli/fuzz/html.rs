@@ -17,7 +17,7 @@ use crate::environment::unless_interrupted;
 use crate::pipeline::groups::Group;
 use crate::pipeline::history::Fixed;
 use crate::pipeline::{HandledFailure, ScenarioResult};
-use crate::run::errors::RouteCell;
+use crate::run::errors::{PairReport, RouteCell};
 use crate::scenario::Scenario;
 use crate::secrets::masked;
 use crate::view;
@@ -83,21 +83,22 @@ impl Fuzzed<'_> {
         let again = self
             .command()
             .map(|command| format!("<p>One process runs the same seeds with</p>\n<pre>{}</pre>", escaped(&command)));
-        let routes = routes(&result.report.incidents.routes.cells());
+        let incidents = &result.report.incidents;
+        let routes = routes(&incidents.routes.cells(), &Vec::from(incidents.pairs.clone()));
         format!("{routes}<pre>{}</pre>\n{}", escaped(&String::from_utf8_lossy(&printed)), again.unwrap_or_default())
     }
 }
 
-fn routes(cells: &[RouteCell]) -> String {
-    if cells.is_empty() {
+fn routes(cells: &[RouteCell], pairs: &[PairReport]) -> String {
+    if cells.is_empty() && pairs.is_empty() {
         return String::new();
     }
     let row = |(position, cells): (usize, Vec<String>)| {
         let tag = if position == 0 { "th" } else { "td" };
         format!("<tr>{}</tr>\n", String::from_iter(cells.iter().map(|it| format!("<{tag}>{}</{tag}>", escaped(it)))))
     };
-    let rows: String = RouteCell::table(cells).into_iter().enumerate().map(row).collect();
-    format!("<h2>Requests with a fault of a dependency</h2>\n<table>\n{rows}</table>\n")
+    let rows: String = RouteCell::table(cells, pairs).into_iter().enumerate().map(row).collect();
+    format!("<h2>Routes under faults and overlaps</h2>\n<table>\n{rows}</table>\n")
 }
 
 fn fixed_item(Fixed { history, replay }: &Fixed) -> String {

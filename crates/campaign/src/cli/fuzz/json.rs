@@ -28,7 +28,7 @@ use crate::report::recovery::nanos;
 use crate::report::swept::{ClassTotal, FirstRound, Swept};
 use crate::report::{Closest, Failed, GoalTotal, Recoveries, ShardReport};
 use crate::run::Failure;
-use crate::run::errors::{IncidentKind, RouteCell};
+use crate::run::errors::{IncidentKind, PairReport, RouteCell};
 use crate::secrets::masked_json;
 use crate::triage::words::stable;
 
@@ -117,6 +117,8 @@ struct ScenarioDocument<'a> {
     more_incidents: Option<usize>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     routes: Vec<RouteCell>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    overlaps: Vec<PairReport>,
     /// Absent without such runs.
     #[serde(skip_serializing_if = "Option::is_none")]
     beyond_help: Option<StuckDocument>,
@@ -601,6 +603,7 @@ fn scenario<'a>(
         incidents: Vec::new(),
         more_incidents: None,
         routes: report.incidents.routes.cells(),
+        overlaps: report.incidents.pairs.clone().into(),
         beyond_help: report.unrecoverable.as_ref().map(|stuck| StuckDocument {
             seeds: stuck.runs,
             seed: stuck.seed.to_string(),

@@ -66,7 +66,7 @@ impl Results {
         let silence: Vec<String> = simulations.iter().flat_map(silence).collect();
         parts.extend((!silence.is_empty()).then(|| "\n**Further seeds**\n\n".to_owned()));
         parts.extend(silence);
-        parts.extend(simulations.iter().filter(|it| !it.routes.is_empty()).flat_map(routes));
+        parts.extend(simulations.iter().filter(|it| !it.routes.is_empty() || !it.overlaps.is_empty()).flat_map(routes));
         parts
     }
 
@@ -81,10 +81,10 @@ impl Results {
 }
 
 fn routes(simulation: &Simulation<'_>) -> Vec<String> {
-    let table = RouteCell::table(simulation.routes);
+    let table = RouteCell::table(simulation.routes, simulation.overlaps);
     let row = |cells: &Vec<String>| format!("| {} |\n", Vec::from_iter(cells.iter().map(|it| plain(it))).join(" | "));
     let (name, rule) = (code(simulation.name), "|---".repeat(table[0].len()));
-    let heading = format!("\n**Requests with a fault of a dependency** in {name}\n\n{}{rule}|\n", row(&table[0]));
+    let heading = format!("\n**Routes under faults and overlaps** in {name}\n\n{}{rule}|\n", row(&table[0]));
     [heading].into_iter().chain(table[1..].iter().map(row)).collect()
 }
 

@@ -22,7 +22,7 @@ use crate::inert::{inert_json, without_commands};
 use crate::quantity::counted;
 use crate::report::extent::Extent;
 use crate::report::median_seed::MedianSeed;
-use crate::run::errors::RouteCell;
+use crate::run::errors::{PairReport, RouteCell};
 use crate::scenario::HealthCheck;
 
 /// The JSON file of `fuzz`. Unlisted fields stay as they are.
@@ -76,6 +76,8 @@ struct Scenario {
     incidents: Vec<Incident>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     routes: Vec<RouteCell>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    overlaps: Vec<PairReport>,
     #[serde(default)]
     fixed: Vec<Fixed>,
     #[serde(default)]
@@ -179,6 +181,7 @@ struct Simulation<'a> {
     problems: Vec<&'a Problem>,
     incidents: &'a [Incident],
     routes: &'a [RouteCell],
+    overlaps: &'a [PairReport],
     fixed: &'a [Fixed],
     silence: &'a [String],
     /// One line for each warning.
@@ -283,6 +286,7 @@ impl Results {
                 problems: Vec::new(),
                 incidents: &scenario.incidents,
                 routes: &scenario.routes,
+                overlaps: &scenario.overlaps,
                 fixed,
                 // Seeds that tested nothing give no bound on the rate of failures.
                 silence: if is_untested { &[] } else { &silence.lines },

@@ -3,6 +3,7 @@
 //! Nothing here is an event, so no run depends on it. The exception is the case of an incident, whose run ends there.
 
 mod connections;
+mod overlaps;
 mod rhythms;
 mod routes;
 mod tally;
@@ -18,6 +19,7 @@ use serde::{Deserialize, Serialize};
 use sim::{End, Finding, NodeId, Outcome, ServerCauses, ServiceError, Time};
 
 pub use self::connections::OpenConnection;
+pub use self::overlaps::{HasHttpLoad, PairReport, PairResult, PairTally, PairToOverlap};
 pub use self::rhythms::{DependencyRequest, RequestTimings};
 pub(crate) use self::routes::JudgedWrites;
 #[cfg(feature = "cli")]
@@ -45,6 +47,8 @@ pub enum IncidentKind {
     LostWrite,
     /// A request has failed after some of its writes, and the same request again does not repair that.
     HalfDone,
+    /// Two overlapping requests have a result that no serial order gives.
+    Race,
     /// An operation does not end, long after its fault.
     Hang,
     /// Sockets, threads, open transactions or used connections of a pool grow with the repetitions of a fault.
@@ -83,7 +87,7 @@ pub struct ServerError {
     /// The lines that it quotes, for the patterns of known failures.
     #[serde(skip)]
     pub lines: Vec<String>,
-    /// Whether it only tells of a fault, as a refused connection or the wait on a silent one does.
+    /// Whether it only tells of a fault, as a refused connection or the wait on a silent one does. A race that is only listed counts too.
     pub is_outage: bool,
     /// The keys of its shorter forms. In another run, a crash can come between two lines of its traceback. And an older case names a
     /// finding without its route or test.
@@ -154,11 +158,12 @@ impl ErrorLog {
 
 impl IncidentKind {
     /// All kinds.
-    pub const ALL: [IncidentKind; 13] = [
+    pub const ALL: [IncidentKind; 14] = [
         IncidentKind::Suite,
         IncidentKind::RepeatedWrite,
         IncidentKind::LostWrite,
         IncidentKind::HalfDone,
+        IncidentKind::Race,
         IncidentKind::Hang,
         IncidentKind::Leak,
         IncidentKind::Exit,
@@ -177,6 +182,7 @@ impl IncidentKind {
             IncidentKind::RepeatedWrite => "a write took effect twice",
             IncidentKind::LostWrite => "a service reported success for a write that never took effect",
             IncidentKind::HalfDone => "a request was left half done",
+            IncidentKind::Race => "requests have a race",
             IncidentKind::Hang => "a request hung",
             IncidentKind::Leak => "a service leaked sockets, threads or transactions",
             IncidentKind::Exit | IncidentKind::Outage => "a program exited or reported an error",
@@ -195,6 +201,7 @@ impl IncidentKind {
             IncidentKind::RepeatedWrite => "sim::incident::repeated_write",
             IncidentKind::LostWrite => "sim::incident::lost_write",
             IncidentKind::HalfDone => "sim::incident::half_done",
+            IncidentKind::Race => "sim::incident::race",
             IncidentKind::Hang => "sim::incident::hang",
             IncidentKind::Leak => "sim::incident::leak",
             IncidentKind::Exit => "sim::incident::exit",
@@ -207,7 +214,7 @@ impl IncidentKind {
         }
     }
 
-    /// Whether the comparison of one operation with and without its fault shows it.
+    /// Whether the comparison of an operation with its reference runs shows it.
     fn is_of_operation(self) -> bool {
         (IncidentKind::RepeatedWrite..=IncidentKind::Leak).contains(&self)
     }

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use sim::Examination;
 
-use super::IncidentKind;
+#[cfg(feature = "cli")]
+use super::overlaps::{PairReport, in_numbers};
+use super::{IncidentKind, PairTally, PairToOverlap};
 
 /// A path can have random words. The lowest entries are kept, so that the order of the runs does not matter.
 const ENTRIES_MAX: usize = 16_384;
@@ -19,6 +21,10 @@ pub struct OperationNews {
     pub suspicions: Vec<(u64, Examination)>,
     /// Whether the same fault at another occurrence of this write would tell little more.
     pub is_write_judged: bool,
+    /// The pairs of requests that it asks for, the most promising one first, and what it knows of any.
+    pub to_overlap: Vec<PairToOverlap>,
+    /// Its part of their results.
+    pub pairs: PairTally,
 }
 
 /// The requests of one route to one dependency.
@@ -222,7 +228,7 @@ impl RouteTally {
 #[cfg(feature = "cli")]
 impl Doubt {
     /// They follow a number of requests.
-    fn words(self) -> &'static str {
+    pub(super) fn words(self) -> &'static str {
         match self {
             Doubt::OtherWrite => "with an unusual write",
             Doubt::OtherValues => "with other values",
@@ -250,18 +256,33 @@ impl RouteCell {
         Vec::from_iter(all.filter(|(_, count)| *count > 0).map(|(words, count)| format!("{count} {words}"))).join(", ")
     }
 
-    /// Returns a row for each route after that of the headings, and a column for each dependency.
-    pub(crate) fn table(cells: &[RouteCell]) -> Vec<Vec<String>> {
-        let dependencies = std::collections::BTreeSet::from_iter(cells.iter().map(|it| it.route.dependency.as_str()));
-        let heading = ["service", "route"].into_iter().chain(dependencies.iter().copied()).map(str::to_owned).collect();
-        let row = |own: &[RouteCell]| {
-            let text = |name: &&str| own.iter().find(|it| it.route.dependency == *name).map(RouteCell::text);
-            let Route { service, route, .. } = own[0].route.clone();
-            [service, route].into_iter().chain(dependencies.iter().map(|it| text(it).unwrap_or_default())).collect()
-        };
-        let rows = cells
-            .chunk_by(|one, next| (&one.route.service, &one.route.route) == (&next.route.service, &next.route.route));
-        [heading].into_iter().chain(rows.map(row)).collect()
+    /// Returns a row for each route after that of the headings. Each dependency has a column, and so have the overlaps.
+    pub(crate) fn table(cells: &[RouteCell], pairs: &[PairReport]) -> Vec<Vec<String>> {
+        use std::collections::BTreeSet;
+
+        let dependencies = BTreeSet::from_iter(cells.iter().map(|it| it.route.dependency.as_str()));
+        let mut routes = BTreeMap::<[&str; 2], (Vec<&RouteCell>, Vec<&PairReport>)>::new();
+        for cell in cells {
+            routes.entry([&cell.route.service, &cell.route.route]).or_default().0.push(cell);
+        }
+        for pair in pairs {
+            for route in BTreeSet::from_iter(pair.requests.iter().map(|it| it.route.as_str())) {
+                routes.entry([&pair.service, route]).or_default().1.push(pair);
+            }
+        }
+        let last = (!pairs.is_empty()).then_some("overlapped pairs");
+        let heading = ["service", "route"].into_iter().chain(dependencies.iter().copied()).chain(last);
+        let rows = routes.into_iter().map(|(names, (cells, pairs))| {
+            let text = |name: &&str| cells.iter().find(|it| it.route.dependency == *name).map(|it| it.text());
+            let faults = dependencies.iter().map(|it| text(it).unwrap_or_default());
+            names
+                .map(str::to_owned)
+                .into_iter()
+                .chain(faults)
+                .chain(last.map(|_| in_numbers(pairs.into_iter())))
+                .collect()
+        });
+        [heading.map(str::to_owned).collect()].into_iter().chain(rows).collect()
     }
 }
 
@@ -279,6 +300,8 @@ impl From<RouteTally> for Vec<((Route, RouteEntry), u64)> {
 
 #[cfg(all(test, feature = "cli"))]
 mod tests {
+    use super::super::PairResult;
+    use super::super::overlaps::tests::pair;
     use super::*;
 
     #[test]
@@ -292,11 +315,12 @@ mod tests {
         other.add(route("GET /b", "cache"), RouteEntry::Seen(Reaction::Survived));
         one.merge(serde_json::from_str(&serde_json::to_string(&other).unwrap()).unwrap());
         assert_eq!(
-            RouteCell::table(&one.cells()),
+            RouteCell::table(&one.cells(), &[pair(["POST /a", "POST /c"], PairResult::Race, 1)]),
             [
-                ["service", "route", "cache", "db"],
-                ["api", "GET /b", "1 survived", ""],
-                ["api", "POST /a", "", "2 lost_write, 1 not judged"]
+                ["service", "route", "cache", "db", "overlapped pairs"],
+                ["api", "GET /b", "1 survived", "", ""],
+                ["api", "POST /a", "", "2 lost_write, 1 not judged", "1 with a race"],
+                ["api", "POST /c", "", "", "1 with a race"]
             ]
         );
     }

@@ -137,7 +137,7 @@ pub(in crate::run) fn doubt_spin(case: &Case, outcome: &mut Outcome) {
     }
 }
 
-/// Returns the time from which a fault can be the cause of an error.
+/// Returns the time from which a fault can be the cause of an error. The overlap of two requests counts as one.
 pub fn first_fault(spec: &Spec, case: &Case, outcome: &Outcome) -> Time {
     let strike = |(item, outcome): (&sim::Item, &ItemOutcome)| match outcome {
         ItemOutcome::Fired(time) if is_disturbance(spec, item) => Some(*time),
@@ -147,7 +147,8 @@ pub fn first_fault(spec: &Spec, case: &Case, outcome: &Outcome) -> Time {
     let of_network = case.network.rates().into_iter().filter(|(_, ppm)| *ppm > 0).map(|(kind, _)| kind);
     // No outcome has the times of these.
     let by_chance = of_network.chain([FaultKind::DiskDelay, FaultKind::QueueOverflow]).any(|kind| has_struck(&kind))
-        || outcome.reached.contains_key(STARVATIONS);
+        || outcome.reached.contains_key(STARVATIONS)
+        || case.mode.overlap.is_some();
     let strikes = case.plan.items.iter().zip(&outcome.items).filter_map(strike);
     strikes.chain(by_chance.then_some(outcome.plan_origin)).min().unwrap_or(Time::MAX)
 }
@@ -168,6 +169,6 @@ pub fn without_faults(spec: &Spec, case: &Case) -> Case {
     };
     case.disks.delay_ppm = 0;
     case.settings.forbid_starvation();
-    case.learned.incident = None;
+    (case.mode.overlap, case.learned.incident) = (None, None);
     case
 }

@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use super::Kernel;
 use super::files::locks::Lock;
+use super::process::threads::ThreadId;
 use crate::message::{DatabaseFiles, Output};
 
 const RESERVED: Range<u64> = 0x4000_0001..0x4000_0002;
@@ -19,10 +20,25 @@ const FILE_MAX: u64 = 256 << 20;
 
 #[derive(Default)]
 pub(super) struct Transactions {
-    /// The database of the last one.
+    /// The database of the last one, and its thread.
     last: String,
-    /// A database whose write lock seems taken, and the monotonic time until which it does.
-    busy: Option<(String, u64)>,
+    asker: Option<ThreadId>,
+    busy: Option<Busy>,
+}
+
+/// A database whose write lock seems taken.
+struct Busy {
+    path: String,
+    /// By the monotonic clock.
+    until_ns: u64,
+    /// The only thread to which it seems so, unless it does to all.
+    thread: Option<ThreadId>,
+}
+
+/// The threads that do not get a write lock.
+pub(super) enum Excluded {
+    All,
+    Asker,
 }
 
 impl Kernel {
@@ -43,6 +59,7 @@ impl Kernel {
         let is_free = self.machine.files.locks.conflict(lock).is_none() && !self.is_database_busy(lock);
         if is_free {
             self.transactions.last.clone_from(&path);
+            self.transactions.asker = Some(self.process.threads.running());
             // The last transaction may have had nothing to write.
             self.machine.files.full.clear();
             self.output(Output::Transaction(path));
@@ -51,13 +68,17 @@ impl Kernel {
     }
 
     pub fn is_database_busy(&self, lock: &Lock) -> bool {
-        let busy = self.transactions.busy.as_ref().filter(|(_, until_ns)| self.machine.base.now() < *until_ns);
-        busy.is_some_and(|(path, _)| self.database_of(lock).as_ref() == Some(path))
+        self.transactions.busy.as_ref().is_some_and(|Busy { path, until_ns, thread }| {
+            self.machine.base.now() < *until_ns
+                && thread.is_none_or(|it| it == self.process.threads.running())
+                && self.database_of(lock).as_ref() == Some(path)
+        })
     }
 
-    pub(super) fn lock_database(&mut self, lasts_ns: u64) {
+    pub(super) fn lock_database(&mut self, lasts_ns: u64, excluded: Excluded) {
         let until_ns = self.machine.base.now().saturating_add(lasts_ns);
-        self.transactions.busy = Some((self.transactions.last.clone(), until_ns));
+        let thread = self.transactions.asker.filter(|_| matches!(excluded, Excluded::Asker));
+        self.transactions.busy = Some(Busy { path: self.transactions.last.clone(), until_ns, thread });
     }
 
     pub(super) fn fill_database(&mut self) {

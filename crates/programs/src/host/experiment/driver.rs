@@ -29,6 +29,8 @@ pub(super) struct Driver {
     step: Option<Step>,
     since: Time,
     sending: Option<Sending>,
+    /// The requests of earlier steps whose connections are still open.
+    started: Vec<Sending>,
     /// The last time at which it has told the stores to read.
     cued: Option<Time>,
 }
@@ -47,7 +49,8 @@ struct Sending {
 impl Driver {
     pub(super) fn new(experiment: Arc<Experiment>, transcript: Arc<SharedTranscript>) -> Driver {
         let since = experiment.start;
-        Driver { experiment, transcript, alarm: None, number: 0, step: None, since, sending: None, cued: None }
+        let (sending, started) = (None, Vec::new());
+        Driver { experiment, transcript, alarm: None, number: 0, step: None, since, sending, started, cued: None }
     }
 
     /// Takes a segment on one of its own connections, and returns the reply.
@@ -77,6 +80,14 @@ impl Driver {
             return Vec::new();
         }
         let mut transcript = shared.lock();
+        // A server with one thread would wait for a further request on such a connection.
+        let hang_up_at = |it: &Sending| Some(transcript.end_of(it.position?)? + LINGER);
+        let served = self.started.extract_if(.., |it| hang_up_at(it).is_some_and(|time| time <= now));
+        let resets = Vec::from_iter(served.map(|it| it.reset()));
+        if !resets.is_empty() {
+            return resets;
+        }
+        let next_hang_up = self.started.iter().filter_map(hang_up_at).min().unwrap_or(Time::MAX);
         let poll = |since: Time, limit: Duration| (since + limit).min(now + POLL_MIN.max((now - since) / 8));
         loop {
             self.step = self.step.take().or_else(|| (experiment.script)(&transcript, self.number));
@@ -95,7 +106,7 @@ impl Driver {
                     experiment.counted.into_iter().for_each(|node| transcript.take_sample(node, now));
                     now
                 }
-                (Step::Send(request), None) => {
+                (Step::Send(request) | Step::Start(request), None) => {
                     // A server with one thread would wait for the stopped load.
                     let mut segments = connections.hang_up(addresses.of(io.id()));
                     segments.push(self.connect(request, &transcript, addresses, io));
@@ -106,6 +117,11 @@ impl Driver {
                     Some(end) => end + LINGER,
                     None => poll(self.since, RESPONSE_MAX),
                 },
+                (Step::Start(_), Some(Sending { position: None, .. })) => poll(self.since, RESPONSE_MAX),
+                (Step::Start(_), Some(_)) => {
+                    self.started.extend(self.sending.take());
+                    now
+                }
                 (Step::Read, _) => {
                     let cues = self.cues(&mut transcript, addresses, io);
                     if !cues.is_empty() {
@@ -115,13 +131,13 @@ impl Driver {
                     if is_busy { poll(self.since, RESPONSE_MAX) } else { now }
                 }
             };
-            self.alarm = Alarm::at(until, io);
+            self.alarm = Alarm::at(until.min(next_hang_up), io);
             if self.alarm.is_some() {
                 return Vec::new();
             }
             (self.number, self.step, self.since) = (self.number + 1, None, now);
             if let Some(sending) = self.sending.take() {
-                return vec![(sending.peer, sending.segment(0, Content::Reset))];
+                return vec![sending.reset()];
             }
         }
     }
@@ -171,6 +187,10 @@ impl Driver {
 }
 
 impl Sending {
+    fn reset(&self) -> (Ipv4Addr, Segment) {
+        (self.peer, self.segment(0, Content::Reset))
+    }
+
     fn segment(&self, number: u32, content: Content) -> Segment {
         let Sending { connection, acceptor, .. } = *self;
         Segment { connection, from_opener: true, number, expects: number, acceptor, content }

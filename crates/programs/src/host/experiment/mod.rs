@@ -6,9 +6,11 @@
 //! |---|---|
 //! | here | an experiment, and the part of each process in it |
 //! | `driver` | the machine that takes the steps |
+//! | `hold` | the machine of a service, while one of its requests to a store waits |
 //! | `reading` | the machine of a store, while its data are read |
 
 mod driver;
+mod hold;
 mod reading;
 
 use std::collections::BTreeMap;
@@ -22,6 +24,8 @@ use os::packet::Segment;
 use sim::{Io, NodeId, Time};
 
 use self::driver::Driver;
+use self::hold::Holder;
+pub use self::hold::{Access, Hold};
 use self::reading::Readings;
 use super::alarm::Alarm;
 use super::choices;
@@ -54,6 +58,7 @@ pub struct Experiment {
     pub reseeds: bool,
     /// The node whose sockets, threads and transactions it counts.
     pub counted: Option<NodeId>,
+    pub hold: Option<Hold>,
     pub reader: Option<Arc<dyn StoreReader>>,
     pub script: Box<Script>,
 }
@@ -71,6 +76,8 @@ pub enum Step {
     WaitUntil(Time),
     /// Sends the bytes of an HTTP request on a new connection. Waits for its response, or for the login that a store awaits.
     Send(Arc<Call>),
+    /// The same, but it goes on once the request is sent.
+    Start(Arc<Call>),
     /// Adds a sample to the transcript.
     Count,
     /// Begins to read each store, unless an earlier step has. Waits until each one is read, or [awaits a login](super::transcript::Reading::AwaitsLogin).
@@ -98,6 +105,7 @@ pub(super) struct Participant {
     is_load: bool,
     must_reseed: bool,
     driver: Option<Driver>,
+    holder: Option<Holder>,
     readings: Readings,
 }
 
@@ -116,6 +124,7 @@ impl Participant {
             is_load: is_load || is_driver,
             must_reseed: experiment.reseeds,
             driver: is_driver.then(|| Driver::new(Arc::clone(&experiment), Arc::clone(&transcript))),
+            holder: experiment.hold.filter(|it| it.node == io.id()).map(|it| Holder::new(it, Arc::clone(&transcript))),
             readings: Readings::new(experiment.reader.clone(), transcript),
             experiment,
         })
@@ -130,20 +139,21 @@ impl Participant {
         io.run_time() >= self.experiment.start + SILENCE
     }
 
-    pub(super) fn alarm(&self) -> Option<Alarm> {
-        self.driver.as_ref()?.alarm
+    pub(super) fn alarms(&self) -> impl Iterator<Item = Alarm> {
+        self.driver.iter().filter_map(|it| it.alarm).chain(self.holder.iter().filter_map(|it| it.alarm))
     }
 
     /// Returns what the kernel must learn with its next step.
-    pub(super) fn news(&mut self, io: &mut Io<'_, Vocabulary>) -> [Option<Input>; 2] {
+    pub(super) fn news(&mut self, io: &mut Io<'_, Vocabulary>) -> [Option<Input>; 3] {
         if io.run_time() < self.experiment.start {
-            return [None, None];
+            return [None, None, None];
         }
         let reseed = std::mem::take(&mut self.must_reseed).then(|| {
             let behaviour = choices::behaviour(io);
             Input::EndWarmUp(Box::new(Behaviour { seed: !behaviour.seed, ..behaviour }))
         });
-        [reseed, (self.experiment.counted == Some(io.id())).then_some(Input::Count)]
+        let count = (self.experiment.counted == Some(io.id())).then_some(Input::Count);
+        [reseed, count, self.holder.as_mut().and_then(|it| it.news.take())]
     }
 
     /// `is_running` says whether the machine has a program.
@@ -167,8 +177,13 @@ impl Participant {
     }
 
     /// Whether it takes a segment of its kernel off the wire.
-    pub(super) fn intercepts(&mut self, segment: &Segment) -> bool {
-        self.readings.intercepts(segment)
+    pub(super) fn intercepts(&mut self, peer: Ipv4Addr, segment: &Segment, io: &Io<'_, Vocabulary>) -> bool {
+        self.readings.intercepts(segment) || self.holder.as_mut().is_some_and(|it| it.takes_segment(peer, segment, io))
+    }
+
+    /// Whether the transaction of SQLite that its program has just asked for must wait.
+    pub(super) fn holds_transaction(&mut self) -> bool {
+        self.holder.as_mut().is_some_and(Holder::takes_transaction)
     }
 
     pub(super) fn on_database(&self, files: &DatabaseFiles, io: &Io<'_, Vocabulary>) {
@@ -187,6 +202,8 @@ impl Participant {
         addresses: &AddressOverrides,
         io: &Io<'_, Vocabulary>,
     ) -> Vec<(Ipv4Addr, Segment)> {
-        self.driver.as_mut().map_or_else(Vec::new, |driver| driver.act(connections, addresses, io))
+        let mut segments = self.holder.as_mut().map_or_else(Vec::new, |it| it.release(io));
+        segments.extend(self.driver.iter_mut().flat_map(|driver| driver.act(connections, addresses, io)));
+        segments
     }
 }

@@ -27,6 +27,9 @@ pub struct Mode {
     /// Further runs examine what the only fault has done.
     #[serde(skip_serializing_if = "is_default")]
     pub examination: Option<Examination>,
+    /// Further runs send these two requests of the load at the same time.
+    #[serde(skip_serializing_if = "is_default")]
+    pub overlap: Option<Box<[LoadRequest; 2]>>,
     /// A run of `squall test` has only these delays, and not those that its seed draws.
     #[serde(skip_serializing_if = "is_default")]
     pub delays: Option<Vec<Delay>>,
@@ -54,6 +57,16 @@ pub enum Examination {
     Operation,
     /// They repeat the fault, and look for a leak.
     Leak,
+}
+
+/// One HTTP request of the load. It names no statement, so it still fits after a fix.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Hash, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct LoadRequest {
+    /// Such as `POST /accounts/#`.
+    pub route: String,
+    /// The number of earlier requests of that route.
+    pub earlier: u32,
 }
 
 /// One kind of request of one node.

@@ -1,0 +1,261 @@
+//! The key, the sentence and the columns of a finding. Users' patterns match these sentences.
+
+use std::time::Duration;
+
+use campaign::{IncidentKind, PairResult, ServerError};
+use programs::host::experiment::Hold;
+use programs::host::transcript::{Call, Protocol};
+use sim::{Time, content_hash};
+use stores::compare::Difference;
+
+use super::interleaving::{Interleaving, Step};
+use super::moments::{self, Moment};
+use super::stage::Schedule;
+use super::verdict::{Bug, BugKind, Judge, is_deadlock, is_server_error};
+use super::work::{Routine, Work, end_of, writes};
+use crate::Application;
+use crate::incident::KeyMark;
+use crate::operations::incident::ARRIVAL;
+use crate::operations::rows;
+use crate::operations::side_by_side::{WIDTH, clipped, response, result, statement};
+use crate::operations::writes::tables;
+
+/// A run with more accesses shows only those that matter, and at most twice as many of these.
+const STEPS_MAX: usize = 16;
+
+/// The case of a hang ends this long after its hold. PostgreSQL would have ended a deadlock by then.
+const AFTER_HANG: Duration = Duration::from_secs(2);
+
+pub(super) struct Finding {
+    pub(super) incident: ServerError,
+    /// That of the run that shows it.
+    pub(super) schedule: Schedule,
+    /// Whether no other moment of its pair could show anything worse.
+    pub(super) is_final: bool,
+}
+
+pub(super) struct Reporter<'a> {
+    pub(super) application: &'a Application,
+    pub(super) routine: &'a Routine,
+    /// Whether the second request has gone to a copy that the scenario lacks.
+    pub(super) needs_copy: bool,
+}
+
+/// One run with a bug.
+struct Story<'a> {
+    bug: &'a Bug,
+    hold: Hold,
+    held: &'a Call,
+    steps: Interleaving<'a>,
+    /// The side that has acted on old data, and its work if it comes after the other one.
+    late: usize,
+    in_turn: Option<Work>,
+    /// Whether it would then take another way.
+    has_check: bool,
+    /// The position of its read that became stale.
+    stale: Option<usize>,
+}
+
+impl Reporter<'_> {
+    pub(super) fn finding(&self, judge: &Judge<'_>, moment: Moment<'_>, bug: Bug) -> (PairResult, Finding) {
+        let story = Story::new(judge, moment, &bug, self.routine);
+        let (kind, mark, result) = match bug.kind {
+            BugKind::Error => (IncidentKind::Race, KeyMark::Conflict, PairResult::Incident),
+            BugKind::Hang => (IncidentKind::Hang, KeyMark::Race, PairResult::Hang),
+            BugKind::Data | BugKind::BothSucceed | BugKind::Job => {
+                (IncidentKind::Race, KeyMark::Race, PairResult::Race)
+            }
+        };
+        let (node, result) = (moment.call.caller, if self.needs_copy { PairResult::Incident } else { result });
+        let key = mark.key(content_hash(&(kind.name(), self.application.service_name(node), story.cause())));
+        let copy = self.needs_copy.then(|| format!(", with a second copy of {}", self.application.service_name(node)));
+        let mut comparison = story.columns(self.application);
+        comparison.extend(story.serial_result());
+        let reference = if bug.kind == BugKind::Job { "of the usual order" } else { "of one request after the other" };
+        comparison.extend(rows::lines(reference, story.differences()));
+        comparison.push(format!("the usual remedy: {}", story.remedy()));
+        let incident = ServerError {
+            is_outage: result == PairResult::Incident,
+            comparison,
+            differing: bug.differences.iter().map(tables).collect(),
+            ..self.application.incident(kind, key, node, story.end(), story.sentence() + &copy.unwrap_or_default())
+        };
+        (result, Finding { incident, is_final: bug.kind != BugKind::Error, schedule: bug.schedule.clone() })
+    }
+}
+
+impl<'a> Story<'a> {
+    fn new(judge: &'a Judge<'_>, moment: Moment<'a>, bug: &'a Bug, routine: &'a Routine) -> Story<'a> {
+        let (hold, served) = (bug.schedule.hold.expect("a bug needs a hold"), &bug.trial.served);
+        let all = moments::all_of(&judge.alone[judge.held], routine);
+        let rest = all.iter().filter(|it| it.position >= moment.position && it.job.is_some() == moment.job.is_some());
+        let rival_end =
+            served.get(1).map_or(hold.until, |it| it.request.end.as_ref().map_or(Time::MAX, |end| end.time));
+        let steps =
+            Interleaving::new(&bug.trial.accesses, hold, &Vec::from_iter(rest.map(|it| it.call)), rival_end, routine);
+        let late = if bug.kind == BugKind::Job { 1 } else { steps.late_side() };
+        let request = [judge.held, 1 - judge.held][late];
+        let in_turn = judge.second(request).ok().filter(|_| bug.kind != BugKind::Job);
+        let usual = Vec::from_iter(judge.alone[request].calls().map(|call| &call.name));
+        let common =
+            in_turn.iter().flat_map(Work::calls).zip(&usual).take_while(|(own, usual)| own.name == ***usual).count();
+        let has_check = in_turn.is_some() && common < usual.len() && moment.job.is_none();
+        let changed = tables(bug.differences.iter().take(1).flatten());
+        let rank = |position: &usize| {
+            let call = steps.0[*position].call;
+            // A check is the last read before the two ways part.
+            if has_check { usual[..common].contains(&&call.name) } else { changed.iter().any(|it| names(call, it)) }
+        };
+        let stale = steps.stale_reads(late).into_iter().max_by_key(rank);
+        Story { bug, hold, held: moment.call, steps, late, in_turn, has_check, stale }
+    }
+
+    fn request(&self, side: usize) -> &Call {
+        &self.bug.trial.served[side.min(self.bug.trial.served.len() - 1)].request
+    }
+
+    fn differences(&self) -> &[Difference] {
+        self.bug.differences.first().map_or(&[], Vec::as_slice)
+    }
+
+    fn stale_read(&self) -> Option<&Call> {
+        self.stale.map(|position| self.steps.0[position].call)
+    }
+
+    fn end(&self) -> Time {
+        let ends = self.bug.trial.served.iter().map(|it| end_of(&it.request)).chain([self.hold.until]);
+        let last = ends.chain(self.steps.0.iter().filter(|it| writes(it.call)).map(|it| end_of(it.call))).max();
+        if self.bug.kind == BugKind::Hang {
+            self.hold.until + AFTER_HANG
+        } else {
+            last.unwrap_or(self.hold.until) + ARRIVAL
+        }
+    }
+
+    /// Returns what all pairs with the same mistake have in common. One check can guard many routes.
+    fn cause(&self) -> Vec<String> {
+        let places = self.differences().iter().map(|it| format!("{} {:?}", it.row().table.name, it.column));
+        let mut places = Vec::from_iter(places);
+        places.sort();
+        places.dedup();
+        let failed = self.steps.0.iter().map(|it| it.call).find(|call| !call.has_succeeded());
+        match (self.bug.kind, self.stale_read(), failed) {
+            (BugKind::Error | BugKind::Hang, _, Some(call)) => vec![call.name.clone()],
+            (_, Some(read), _) if self.has_check => vec![read.name.clone()],
+            (_, Some(read), _) => [vec![read.name.clone()], places].concat(),
+            _ if places.is_empty() => vec![self.request(self.late).name.clone()],
+            _ => places,
+        }
+    }
+
+    fn sentence(&self) -> String {
+        let [held, rival] = [0, 1].map(|side| self.request(side));
+        let both = match held.bytes == rival.bytes {
+            true => format!("two `{}` at once", held.text),
+            false => format!("`{}` and `{}` at once", held.text, rival.text),
+        };
+        let changed = tables(self.differences()).join(", ");
+        let status = |call: &Call| call.status().map_or("no response".to_owned(), |it| it.to_string());
+        match self.bug.kind {
+            BugKind::Data => format!("has a race: {both} left data in {changed} that no serial order gives"),
+            BugKind::BothSucceed => {
+                let refusal = self.in_turn.as_ref().map(|it| status(&it.request)).unwrap_or_default();
+                format!(
+                    "has a race: {both} both succeeded and wrote, although one after the other the second is refused with {refusal}"
+                )
+            }
+            BugKind::Job => {
+                format!(
+                    "has a race: a job of `{}` ran before its `{}`, and left other data in {changed}",
+                    held.text, self.held.text
+                )
+            }
+            BugKind::Hang => format!("hung: {both} did not end within 5 minutes"),
+            BugKind::Error => {
+                let error =
+                    [held, rival].into_iter().find(|it| is_server_error(it)).map_or("a deadlock".to_owned(), status);
+                format!("failed in a race: {both} gave {error}, with intact data")
+            }
+        }
+    }
+
+    fn serial_result(&self) -> Option<String> {
+        let second = self.in_turn.as_ref().filter(|it| it.request.status() != self.request(self.late).status())?;
+        Some(format!(
+            "one after the other, the second request gets {}",
+            response(&second.request).trim_start_matches("-> ")
+        ))
+    }
+
+    fn remedy(&self) -> &'static str {
+        let is_copy = |it: &Difference| {
+            it.usual.is_none() && self.stale_read().is_none_or(|read| names(read, &it.row().table.name))
+        };
+        let removes = self.steps.of_side(1 - self.late).flat_map(Call::writes).any(|it| it.verb == "DELETE");
+        let is_of_redis = self.differences().iter().any(|it| it.row().is_of_redis())
+            || self.stale_read().is_some_and(|it| !it.name.starts_with("SELECT") && it.protocol == Protocol::Database);
+        let lock = self.held.protocol != Protocol::Sqlite;
+        match self.bug.kind {
+            BugKind::Job => "start the job after the commit, or keep it in a table of the same transaction",
+            BugKind::Hang => "take locks and connections in one order, and give each wait a timeout",
+            BugKind::Error => "catch the conflict, and then repeat the transaction or respond with 409",
+            _ if is_of_redis => "read and write in one step, with a script or with WATCH and MULTI",
+            _ if removes && self.request(0).bytes != self.request(1).bytes => {
+                "a foreign key, or a lock on the row that was read (FOR UPDATE)"
+            }
+            _ if self.has_check && self.differences().iter().any(is_copy) => {
+                "a unique key, and a handler for its conflict"
+            }
+            _ if self.has_check => {
+                "put the check into the write (UPDATE ... WHERE), and go on only if that has changed a row"
+            }
+            _ if lock => "an atomic update (SET n = n + 1), or a lock on the row that was read (FOR UPDATE)",
+            _ => "an atomic update (SET n = n + 1), or one transaction from the read on (BEGIN IMMEDIATE)",
+        }
+    }
+
+    /// Returns the accesses of both sides in their order, each in its column.
+    fn columns(&self, application: &Application) -> Vec<String> {
+        let Story { steps: Interleaving(steps), hold, .. } = self;
+        let matters = |(position, step): &(usize, &Step<'_>)| {
+            steps.len() <= STEPS_MAX || writes(step.call) || !step.call.has_succeeded() || self.stale == Some(*position)
+        };
+        let shown = Vec::from_iter(steps.iter().enumerate().filter(matters));
+        let first = shown.iter().position(|(at, it)| self.stale == Some(*at) || it.call.time >= hold.from).unwrap_or(0);
+        let (head, rest) =
+            shown[first.saturating_sub(STEPS_MAX / 4)..].split_at((first.min(STEPS_MAX / 4) + 1).min(shown.len()));
+        // The writes around the release of the hold tell most.
+        let cut =
+            rest.len().saturating_sub(2 * STEPS_MAX).min(rest.iter().filter(|it| it.1.call.time < hold.until).count());
+        let shown = Vec::from_iter(head.iter().chain(rest.iter().skip(cut).take(2 * STEPS_MAX)));
+        let line = |(position, Step { side, call }): &&(usize, &Step<'_>)| {
+            let has_waited = call.time < hold.until && end_of(call) >= hold.until;
+            let mark = match () {
+                _ if self.stale == Some(*position) => " [stale]",
+                _ if is_deadlock(call) => " [deadlock]",
+                _ if has_waited => " [waits]",
+                _ => "",
+            };
+            let host = (call.caller != hold.node).then(|| application.layout.host_name(call.caller) + ": ");
+            (call.time, *side, statement(&(host.unwrap_or_default() + &call.text), &(result(call) + mark)))
+        };
+        let mut lines = Vec::from_iter(shown.iter().map(line));
+        let ends = self.bug.trial.served.iter().map(|it| &it.request).enumerate();
+        lines.extend(ends.map(|(side, it)| (it.end.as_ref().map_or(Time::MAX, |end| end.time), side, response(it))));
+        lines.sort_by_key(|(time, ..)| *time);
+        let rival = self.bug.trial.served.get(1).map_or("its job", |it| &it.request.text);
+        let [left, right] = [&self.request(0).text, rival].map(|text| clipped(text, WIDTH));
+        let width = lines.iter().filter(|it| it.1 == 0).map(|it| it.2.len()).fold(left.len(), usize::max);
+        let row = |(_, side, text): (Time, usize, String)| {
+            if side == 0 { format!("{text:width$} |") } else { format!("{:width$} | {text}", "") }
+        };
+        let hidden = (steps.len() > shown.len()).then(|| format!("and {} other requests", steps.len() - shown.len()));
+        [format!("{left:width$} | {right}")].into_iter().chain(lines.into_iter().map(row)).chain(hidden).collect()
+    }
+}
+
+/// A table may have a schema, and a key begins with the prefix that stands for its table.
+fn names(call: &Call, table: &str) -> bool {
+    let table = decoders::masked(table.rsplit('.').next().unwrap_or(table).as_bytes());
+    call.objects.iter().any(|it| it.eq_ignore_ascii_case(&table) || it.starts_with(&format!("{table}:")))
+}

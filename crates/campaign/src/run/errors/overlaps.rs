@@ -1,0 +1,179 @@
+//! What the overlap of each pair of requests has shown.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use sim::{LoadRequest, NodeId};
+
+use super::Doubt;
+use crate::quantity::{counted, in_words};
+
+/// The constant of a scenario whose load may send HTTP requests. Its sweep overlaps them, whichever faults it allows.
+pub struct HasHttpLoad;
+
+/// A pair that the sweep should overlap.
+#[derive(Clone, Debug)]
+pub struct PairToOverlap {
+    /// The requests, in the order of the load.
+    pub requests: [LoadRequest; 2],
+    /// A further node that gets the second one, because their server has served them one after the other.
+    pub copy: Option<NodeId>,
+}
+
+/// The result of one pair.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct PairReport {
+    /// The group that serves the first request.
+    pub service: String,
+    /// The requests, in the order of the load.
+    pub requests: [LoadRequest; 2],
+    /// The most telling result of all its moments.
+    #[serde(flatten)]
+    pub result: PairResult,
+    /// The moments at which one request was held.
+    pub moments: u32,
+    /// The other accesses to a store, before which a hold would show nothing new.
+    pub skipped: u32,
+}
+
+/// What a pair has shown. A later variant says more.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case", tag = "result", content = "reason")]
+pub enum PairResult {
+    /// The campaign has ended before its turn.
+    Waiting,
+    /// At no time of the load do both requests get their usual responses.
+    Unfit,
+    /// Its server has served one request after the other.
+    NotOverlapped,
+    /// The data were always those of a serial order.
+    Serial,
+    /// Some moment has proved nothing.
+    NotJudged(Doubt),
+    /// It shows an error with intact data, or a race that needs a second copy of its server.
+    Incident,
+    /// Two requests have not ended.
+    Hang,
+    /// It fails the campaign.
+    Race,
+}
+
+/// The pairs of some runs.
+#[derive(Clone, Default, Debug, Serialize, Deserialize)]
+#[serde(from = "Vec<PairReport>", into = "Vec<PairReport>")]
+pub struct PairTally(BTreeMap<[LoadRequest; 2], PairReport>);
+
+impl PairToOverlap {
+    /// Whether it is one request twice, or a pair whose turn has already come.
+    pub(crate) fn is_urgent(&self) -> bool {
+        self.requests[0] == self.requests[1] || self.copy.is_some()
+    }
+}
+
+impl PairTally {
+    /// Takes a result, unless its pair has one that says more.
+    pub fn add(&mut self, report: PairReport) {
+        if self.0.get(&report.requests).is_none_or(|known| known.result < report.result) {
+            self.0.insert(report.requests.clone(), report);
+        }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub(crate) fn merge(&mut self, other: PairTally) {
+        other.0.into_values().for_each(|report| self.add(report));
+    }
+
+    /// Returns the number of runs in which a request was held.
+    pub(crate) fn moments(&self) -> u64 {
+        self.0.values().map(|it| u64::from(it.moments)).sum()
+    }
+
+    /// Names what is left, for the verdict of a campaign.
+    pub(crate) fn untried(&self) -> impl Iterator<Item = String> {
+        let with = |result| self.0.values().filter(move |it| it.result == result);
+        let services =
+            Vec::from_iter(BTreeSet::from_iter(with(PairResult::NotOverlapped).map(|it| it.service.as_str())));
+        let in_turn = (!services.is_empty()).then(|| {
+            let pairs = counted(with(PairResult::NotOverlapped).count() as u64, "pair");
+            format!("races were not tested in {pairs} of requests, which {} served one at a time", in_words(&services))
+        });
+        let waiting = Some(with(PairResult::Waiting).count()).filter(|count| *count > 0);
+        in_turn.into_iter().chain(waiting.map(|count| format!("{count} of {} pairs of requests", self.0.len())))
+    }
+
+    /// Returns the line of the summary.
+    #[cfg(feature = "cli")]
+    pub(crate) fn line(&self) -> Option<String> {
+        let skipped: u32 = self.0.values().map(|it| it.skipped).sum();
+        let (pairs, moments) = (counted(self.0.len() as u64, "pair"), counted(self.moments(), "moment"));
+        let results = in_numbers(self.0.values());
+        (!self.is_empty()).then(|| {
+            format!("overlapping requests: {pairs}, held at {moments} ({skipped} more cannot differ): {results}")
+        })
+    }
+}
+
+/// For example `1 with a race, 2 serializable`.
+#[cfg(feature = "cli")]
+pub(super) fn in_numbers<'a>(pairs: impl Iterator<Item = &'a PairReport>) -> String {
+    let mut counts = BTreeMap::<PairResult, usize>::new();
+    pairs.for_each(|pair| *counts.entry(pair.result).or_default() += 1);
+    let words = |(result, count): (PairResult, usize)| match result {
+        PairResult::Race => format!("{count} with a race"),
+        PairResult::Hang => format!("{count} with a hang"),
+        PairResult::Incident => format!("{count} with an incident"),
+        PairResult::NotJudged(doubt) => format!("{count} not judged ({})", doubt.words()),
+        PairResult::Serial => format!("{count} serializable"),
+        PairResult::NotOverlapped => format!("{count} served one at a time"),
+        PairResult::Unfit => format!("{count} never possible together"),
+        PairResult::Waiting => format!("{count} left for lack of time"),
+    };
+    Vec::from_iter(counts.into_iter().rev().map(words)).join(", ")
+}
+
+impl From<Vec<PairReport>> for PairTally {
+    fn from(reports: Vec<PairReport>) -> PairTally {
+        PairTally(reports.into_iter().map(|it| (it.requests.clone(), it)).collect())
+    }
+}
+
+impl From<PairTally> for Vec<PairReport> {
+    fn from(tally: PairTally) -> Vec<PairReport> {
+        tally.0.into_values().collect()
+    }
+}
+
+#[cfg(all(test, feature = "cli"))]
+pub(super) mod tests {
+    use super::*;
+
+    pub(in crate::run::errors) fn pair(routes: [&str; 2], result: PairResult, moments: u32) -> PairReport {
+        let requests = routes.map(|route| LoadRequest { route: route.to_owned(), earlier: 0 });
+        PairReport { service: "api".into(), requests, result, moments, skipped: moments }
+    }
+
+    #[test]
+    fn pair_keeps_its_most_telling_result_in_any_order_of_shards() {
+        let doubt = PairResult::NotJudged(Doubt::OtherValues);
+        let one = PairTally::from(vec![pair(["a", "a"], doubt, 2), pair(["a", "b"], PairResult::Waiting, 0)]);
+        let other = vec![pair(["a", "a"], PairResult::Waiting, 0), pair(["b", "b"], PairResult::NotOverlapped, 0)];
+        for [mut first, second] in [[one.clone(), other.clone().into()], [other.into(), one]] {
+            first.merge(serde_json::from_str(&serde_json::to_string(&second).unwrap()).unwrap());
+            assert_eq!(
+                first.line().unwrap(),
+                "overlapping requests: 3 pairs, held at 2 moments (2 more cannot differ): 1 not judged (with other values), \
+                 1 served one at a time, 1 left for lack of time"
+            );
+            assert_eq!(
+                Vec::from_iter(first.untried()),
+                [
+                    "races were not tested in 1 pair of requests, which api served one at a time",
+                    "1 of 3 pairs of requests"
+                ]
+            );
+        }
+    }
+}
