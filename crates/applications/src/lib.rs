@@ -12,7 +12,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `suite` | a project's own tests as the load, and the verdict on each test that fails after a fault |
-//! | `operations` | the automatic checks: repeated, lost and half-done writes, hangs and leaks |
+//! | `operations` | the automatic checks: repeated, lost and half-done writes, hangs, leaks and races |
 //! | `periodic` | the verdict on a regular request that has stopped |
 //! | `flaky` | `squall test`: a project's own tests under delays |
 //! | `runners` | what differs between test runners, and the reader of their output |

@@ -27,10 +27,15 @@ pub const ACTOR_GUIDES: [&str; 3] =
 /// The guides for programs that are linked into a test.
 pub const PROGRAM_GUIDES: [&str; 2] = ["docs/guides/rust/services.md", "docs/guides/rust/threads.md"];
 
-/// Returns the guides that need only the program `squall`.
+/// Returns the pages that need only the program `squall`.
 pub fn server_guides() -> Vec<String> {
     let paths = Page::all().into_iter().map(|page| page.path);
-    paths.filter(|path| path.starts_with("docs/guides/servers/") || path == "docs/guides/flaky-tests.md").collect()
+    paths
+        .filter(|path| {
+            path.starts_with("docs/guides/servers/")
+                || ["docs/guides/flaky-tests.md", "docs/tutorials/races.md"].contains(&path.as_str())
+        })
+        .collect()
 }
 
 /// Returns all pages that are followed by their [steps](crate::steps).

@@ -47,8 +47,8 @@ mod writes;
 use std::sync::Arc;
 
 use campaign::{
-    ErrorLog, IncidentKind, JudgedRun, OperationNews, Reaction, Reruns, RouteEntry, Scenario, ServerError, TestTally,
-    judged_by,
+    ErrorLog, IncidentKind, JudgedRun, Memo, OperationNews, Reaction, Reruns, RouteEntry, Scenario, ServerError,
+    TestTally, judged_by,
 };
 use programs::host::errors::JudgedIncident;
 use programs::host::transcript::SharedTranscript;
@@ -137,13 +137,16 @@ impl OperationJudge {
         examination: Examination,
         reruns: &Reruns<'_>,
     ) -> Result<Option<ServerError>, CaseError> {
-        self.incidents.get_or_find(&without_learned(case), || {
+        let find = || {
             let mut whole = case.clone();
             whole.learned.incident = None;
-            let (outcome, transcript) = ControlRun::new(&whole).record::<SharedTranscript>(reruns)?;
+            let first = || ControlRun::new(&whole).record::<SharedTranscript>(reruns);
+            let (outcome, transcript) = Memo::share(true, first)?;
             let run = DisturbedRun::new(&self.spec, &whole, &outcome, transcript.take());
             Ok(run.and_then(|run| self.examine(&run, examination, reruns).1))
-        })
+        };
+        // A replay has no memo, and each of its many runs would boot again.
+        self.incidents.get_or_find(&without_learned(case), || Memo::share(false, find))
     }
 
     fn news(&self, run: &DisturbedRun, examination: Examination, reaction: Reaction) -> OperationNews {

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use decoders::header;
 use programs::host::transcript::Call;
 use sim::sweep::Purpose;
 
@@ -20,10 +21,23 @@ pub(super) fn of_load(calm: &[Call], position: usize) -> Vec<Arc<Call>> {
 
 /// Returns a `GET` with the target and the credentials of a request that writes.
 pub(super) fn of_target(request: &Call) -> Option<Arc<Call>> {
-    let start = request.bytes.iter().position(|byte| *byte == b' ').filter(|_| request.purpose == Purpose::Write)?;
-    let lines = request.bytes[start..].split_inclusive(|byte| *byte == b'\n');
+    let target = request.bytes.split(|byte| *byte == b' ').nth(1).filter(|_| request.purpose == Purpose::Write)?;
+    get(target, request)
+}
+
+/// Returns the `GET` by which a browser follows the redirect that a request has got.
+pub(super) fn of_redirect(request: &Call) -> Option<Arc<Call>> {
+    let response = &request.end.as_ref().filter(|_| matches!(request.status(), Some(301..=303)))?.bytes;
+    let url = str::from_utf8(header(response, "location").next()?).ok()?;
+    let path = url.split_once("://").map_or(Some(url), |(_, rest)| rest.find('/').map(|at| &rest[at..]))?;
+    get(path.split('#').next().filter(|it| it.starts_with('/'))?.as_bytes(), request)
+}
+
+fn get(target: &[u8], request: &Call) -> Option<Arc<Call>> {
+    let version = request.bytes.windows(6).position(|it| it == b" HTTP/")?;
+    let lines = request.bytes[version..].split_inclusive(|byte| *byte == b'\n');
     let is_of_body = |line: &[u8]| OF_BODY.iter().any(|name| line.to_ascii_lowercase().starts_with(name.as_bytes()));
     let head = lines.take_while(|line| !line.trim_ascii().is_empty()).filter(|line| !is_of_body(line));
-    let bytes = [&b"GET"[..]].into_iter().chain(head).chain([&b"\r\n"[..]]).flatten().copied().collect();
+    let bytes = [&b"GET "[..], target].into_iter().chain(head).chain([&b"\r\n"[..]]).flatten().copied().collect();
     Some(Arc::new(Call { bytes, ..request.clone() }))
 }

@@ -42,8 +42,9 @@ fn line(difference: &Difference) -> String {
         let cells = cells(row, row.key.keys().chain(row.values.keys()));
         return if cells.is_empty() { format!("{table}: {what}") } else { format!("{table}: {what}: {cells}") };
     };
-    let [usual, found] =
+    let values =
         [&difference.usual, &difference.found].map(|it| it.as_ref().map(|it| value(it, column)).unwrap_or_default());
+    let [usual, found] = from_difference(values);
     let identity =
         cells(row, if row.key.is_empty() { &row.values } else { &row.key }.keys().filter(|it| *it != column).take(2));
     format!(
@@ -53,9 +54,20 @@ fn line(difference: &Difference) -> String {
     )
 }
 
+/// Cuts two long values so that they still differ.
+fn from_difference(values: [String; 2]) -> [String; 2] {
+    let common = values[0].bytes().zip(values[1].bytes()).take_while(|(one, other)| one == other).count();
+    let start = if values.iter().all(|it| it.len() <= VALUE_MAX) { 0 } else { common.saturating_sub(VALUE_MAX / 4) };
+    values.map(|text| match text.floor_char_boundary(start) {
+        0 => clipped(&text, VALUE_MAX),
+        start => clipped(&format!("...{}", &text[start..]), VALUE_MAX),
+    })
+}
+
 fn cells<'a>(row: &Record, columns: impl Iterator<Item = &'a String>) -> String {
     let filled = columns.filter(|column| row.get(column).is_some_and(|it| !it.is_empty()));
-    Vec::from_iter(filled.map(|column| format!("{}={}", plain(column), value(row, column)))).join(", ")
+    Vec::from_iter(filled.map(|column| format!("{}={}", plain(column), clipped(&value(row, column), VALUE_MAX))))
+        .join(", ")
 }
 
 /// A secret has a telling name: that of its column, of its table, or in a table of settings or a hash that of its row.
@@ -67,7 +79,7 @@ fn value(row: &Record, column: &str) -> String {
     let of_column = Some(column).filter(|it| *it != REDIS_KEY || !row.is_of_redis());
     // The ids in a table of tokens tell the rows apart.
     let of_table = Some(row.table.name.trim_end_matches('s')).filter(|_| text.parse::<u32>().is_err());
-    clipped(&plain(&campaign::masked_value(of_row.chain(of_column).chain(of_table), text)), VALUE_MAX)
+    plain(&campaign::masked_value(of_row.chain(of_column).chain(of_table), text))
 }
 
 fn plain(text: &str) -> String {
@@ -111,6 +123,13 @@ mod tests {
         let lines = lines("", &compare(&usual, &Changes::default(), &Noise::default()).unwrap());
         assert_eq!(lines[1..3], ["  a: missing: id=0", "  b: missing: id=3"]);
         assert_eq!(lines[5], "  and 3 more, also in e");
+    }
+
+    #[test]
+    fn long_values_show_where_they_differ() {
+        let [usual, found] = ["recent: 2 1", "recent: 1"].map(|end| format!("{} {end}", "a long setting ".repeat(3)));
+        let line = shown(&[&[("id", "1"), ("text", &usual)]], &[&[("id", "1"), ("text", &found)]]);
+        assert_eq!(line, ["  t: text is ...recent: 1, not ...recent: 2 1, at id=1"]);
     }
 
     #[test]

@@ -46,13 +46,17 @@ impl SideBySide {
             let own = own
                 .enumerate()
                 .take_while(|(count, (position, _))| if fault.is_some() { *position <= self.last } else { *count < 2 });
-            return vec![calls(&Vec::from_iter(own.map(|(_, call)| call)), fault)];
+            return vec![calls(&Vec::from_iter(own.map(|(_, call)| call)), self.fault.call, fault)];
         };
-        let mut parts = Vec::from(operation(&Operation::at(all, request), fault));
+        let operation = |position: usize, fault| {
+            let Operation { request, calls: own, .. } = Operation::at(all, position);
+            [calls(&own, self.fault.call, fault), vec![response(request)]]
+        };
+        let mut parts = Vec::from(operation(request, fault));
         match (self.resource, transcript.samples.first().zip(transcript.samples.last()), transcript.sent.last()) {
             (Some(Resource::Pool), _, Some(last)) => {
                 parts.push(vec![format!("the last of {} such requests:", transcript.sent.len())]);
-                parts.extend(operation(&Operation::at(all, *last), None));
+                parts.extend(operation(*last, None));
             }
             (Some(resource), Some((first, last)), _) => {
                 let (name, count) = (resource.name(), transcript.sent.len());
@@ -64,16 +68,12 @@ impl SideBySide {
             }
             (.., Some(retry)) => {
                 parts.push(vec!["the same request again:".to_owned()]);
-                parts.extend(operation(&Operation::at(all, *retry), None));
+                parts.extend(operation(*retry, None));
             }
             _ => {}
         }
         parts
     }
-}
-
-fn operation(operation: &Operation<'_>, fault: Option<Disturbance>) -> [Vec<String>; 2] {
-    [calls(&operation.calls, fault), vec![response(operation.request)]]
 }
 
 pub(super) fn response(request: &Call) -> String {
@@ -84,20 +84,19 @@ pub(super) fn response(request: &Call) -> String {
     }
 }
 
-fn calls(all: &[(usize, &Call)], fault: Option<Disturbance>) -> Vec<String> {
+/// `struck` is the position of the call that gets the fault in one of the columns.
+fn calls(all: &[(usize, &Call)], struck: usize, fault: Option<Disturbance>) -> Vec<String> {
     let damage = |position: usize| fault.filter(|it| it.call == position).map(|it| it.damage);
     let least = if all.iter().filter(|(_, it)| it.purpose != Purpose::Handshake).count() > CALLS_MAX {
         Purpose::Write
     } else {
         Purpose::Other
     };
-    let is_shown = |(position, call): &&(usize, &Call)| {
-        call.purpose <= least || !call.writes().is_empty() || damage(*position).is_some()
-    };
+    let is_shown =
+        |(position, call): &&(usize, &Call)| call.purpose <= least || !call.writes().is_empty() || *position == struck;
     let shown = Vec::from_iter(all.iter().filter(is_shown));
-    // The fault must be among them.
-    let first =
-        shown.iter().position(|(position, _)| damage(*position).is_some()).map_or(0, |at| at.saturating_sub(CALLS_MAX));
+    // That call must be among them, and in the same row of both columns.
+    let first = shown.iter().position(|(position, _)| *position == struck).map_or(0, |at| at.saturating_sub(CALLS_MAX));
     let mut lines = Vec::from_iter(
         shown.iter().skip(first).take(2 * CALLS_MAX).map(|(position, call)| line(call, damage(*position))),
     );
@@ -127,7 +126,12 @@ pub(super) fn result(call: &Call) -> String {
 
 /// Returns the line of a call, which fits into a column.
 pub(super) fn statement(text: &str, result: &str) -> String {
-    format!("  {} -> {result}", clipped(text, WIDTH - "   -> ".len() - result.len()))
+    format!("  {} -> {result}", clipped(&masked(text), WIDTH - "   -> ".len() - result.len()))
+}
+
+/// A secret that the printer masked would shift the columns, and one that is clipped first would show in part.
+pub(super) fn masked(text: &str) -> String {
+    campaign::masked_value(std::iter::empty(), text)
 }
 
 pub(super) fn clipped(text: &str, len_max: usize) -> String {

@@ -10,7 +10,7 @@ use super::{reads, traffic};
 
 const API: NodeId = NodeId::node(1);
 
-fn call(name: &str, position: usize) -> Call {
+pub(super) fn call(name: &str, position: usize) -> Call {
     let time = Time::from_nanos(position as u64);
     Call {
         caller: API,
@@ -22,6 +22,7 @@ fn call(name: &str, position: usize) -> Call {
         objects: Default::default(),
         protocol: Protocol::Http,
         purpose: if name.starts_with("GET") { Purpose::Other } else { Purpose::Write },
+        connected: None,
         began: time,
         time,
         bytes: Vec::new(),
@@ -150,4 +151,9 @@ fn read_of_a_target_keeps_the_credentials_and_has_no_body() {
     let request = exchange("POST /a?b", "Cookie: c\r\nContent-Length: 4\r\n\r\nbody", "200 ");
     assert_eq!(reads::of_target(&request).unwrap().bytes, b"GET /a?b HTTP/1.1\r\nCookie: c\r\n\r\n");
     assert!(reads::of_target(&exchange("GET /a", "\r\n", "200 ")).is_none());
+    for location in ["/a/7?b", "http://api1:80/a/7?b#c"] {
+        let request = exchange("POST /a", "Cookie: c\r\n\r\n", &format!("302 \r\nLocation: {location}\r\n\r\n"));
+        assert_eq!(reads::of_redirect(&request).unwrap().bytes, b"GET /a/7?b HTTP/1.1\r\nCookie: c\r\n\r\n");
+    }
+    assert!(reads::of_redirect(&request).is_none());
 }

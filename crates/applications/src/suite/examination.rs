@@ -77,6 +77,7 @@ impl Examiner<'_> {
                     Err(Excuse::Leftovers) if end < self.first_fault => continue,
                     _ if end < self.first_fault => Some(Excuse::Flaky),
                     Err(excuse) => Some(excuse),
+                    Ok(_) if self.has_failed_form(pass, test) => Some(Excuse::Told),
                     Ok(suspect) => self.examine(&suspect, |proof| Symptom::WrongResult(suspect.breakage, proof)),
                 },
             };
@@ -85,6 +86,15 @@ impl Examiner<'_> {
                 self.verdict.tally.note(flaky_note(test.name.as_deref()));
             }
         }
+    }
+
+    /// Whether a fault has struck during a write of a test, and that write has then been refused as forms are.
+    fn has_failed_form(&self, pass: &SuitePass, test: &Test) -> bool {
+        let Original { log, baseline, .. } = self.original;
+        baseline.first_changed(pass, test).filter(|it| it.may_be_failed_form()).is_some_and(|exchange| {
+            let wait = pass.began + (exchange.ended - exchange.took)..=pass.began + exchange.ended;
+            log.strikes.iter().any(|strike| wait.contains(&strike.time))
+        })
     }
 
     fn judge_recovery(&mut self) {

@@ -90,6 +90,11 @@ impl Exchange {
             || (self.name == UNDECODED && CallKind::of_name(&self.text, Purpose::Other, false) != CallKind::Read)
     }
 
+    /// A form shows its error with 200, with a redirect or with 400. A 404 or a 409 says something about the data.
+    pub(super) fn may_be_failed_form(&self) -> bool {
+        self.is_write && matches!(self.status, Status::Http(200 | 300..=400))
+    }
+
     fn is_read(&self) -> bool {
         matches!(self.status, Status::Http(_))
             && ["GET ", "HEAD ", "OPTIONS "].iter().any(|it| self.name.starts_with(it))

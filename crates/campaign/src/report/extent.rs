@@ -32,6 +32,9 @@ pub(crate) struct Extent {
     dense_runs: u64,
     /// What a longer campaign would try, most important first.
     pub(crate) untried: Vec<String>,
+    /// The races that no longer campaign would find, because their server has served one request at a time.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) races_untested: Option<String>,
     /// Whether no number of seeds would bring the targeted faults, because the sweep is off by default.
     pub(crate) lacks_sweep: bool,
     /// A bug that shows in one of so many runs would have shown, with 95 % confidence.
@@ -42,7 +45,7 @@ impl Report {
     /// An `unbounded` campaign judges no progress.
     pub(crate) fn extent(&self, is_hosted: bool, unbounded: bool, stored_cases: usize) -> Extent {
         let faults = self.faults.values().map(|total| total.fired).sum();
-        let targeted_runs = self.swept.as_ref().map_or(0, |swept| swept.variants);
+        let targeted_runs = self.swept.as_ref().filter(|it| !it.points.is_empty()).map_or(0, |swept| swept.variants);
         let is_unjudged = |name: &str| match is_hosted && name == RECOVERY {
             true => unbounded || faults + targeted_runs == 0,
             false => unbounded && self.recoveries.contains_key(name),
@@ -66,7 +69,8 @@ impl Report {
             targeted_runs,
             overlapped_runs: self.incidents.pairs.moments(),
             dense_runs: self.dense.variants,
-            untried: self.incidents.pairs.untried().chain(of_sweep).chain(self.untried_kinds()).collect(),
+            untried: self.incidents.pairs.untried().into_iter().chain(of_sweep).chain(self.untried_kinds()).collect(),
+            races_untested: self.incidents.pairs.untested(),
             lacks_sweep: false,
             rules_out_one_in: self.clean_seeds() / RULE_OF_THREE,
         }
@@ -97,6 +101,7 @@ impl Extent {
         self.operations += other.operations;
         self.targeted_runs += other.targeted_runs;
         self.overlapped_runs += other.overlapped_runs;
+        self.races_untested = self.races_untested.or(other.races_untested);
         self.dense_runs += other.dense_runs;
         self.rules_out_one_in = self.rules_out_one_in.min(other.rules_out_one_in);
         self

@@ -47,6 +47,8 @@ pub struct Failure {
     /// The exit of a server that is behind it, for a report without a run of its own. Only a run without faults could tell whether the
     /// other errors matter.
     pub(crate) exit: Option<Box<ServerError>>,
+    /// The [columns](ServerError::comparison) of the incident at which it has ended, for such a report.
+    pub(crate) comparison: Vec<String>,
 }
 
 /// A further run of a failing case.
@@ -116,15 +118,18 @@ impl Failure {
             shrink_time: None,
             accepted: accepted(scenario, &stored.case, stored.swept_fault, outcome),
             exit: None,
+            comparison: Vec::new(),
             stored: Box::new(results),
         })
     }
 
-    /// Adds the exit behind it, from the errors of its run.
+    /// Adds the exit or the incident behind it, from the errors of its run.
     pub(crate) fn with_exit(self, errors: &RunErrors) -> Failure {
         // Its sentence quotes a log line, which may have a secret of this seed.
         let exit = errors.exit_behind(&self.finding).filter(|_| crate::secrets::knows_all());
-        Failure { exit: exit.cloned().map(Box::new), ..self }
+        let incident = self.stored.case.learned.incident.and_then(|key| errors.awaited(key));
+        let comparison = incident.filter(|_| crate::secrets::knows_all()).map(|it| it.comparison.clone());
+        Failure { exit: exit.cloned().map(Box::new), comparison: comparison.unwrap_or_default(), ..self }
     }
 
     /// Returns the seed of the run.

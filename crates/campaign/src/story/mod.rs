@@ -162,8 +162,11 @@ impl FailureReport {
         FailureReport {
             has_own_error: has_own_error(failure),
             broken_promise: failure.broken_promise(spec),
-            opening: Account { lines: with_finding.filter(|_| is_hosted(spec)).collect(), details: Vec::new() },
-            cause: Account { lines, details: Vec::new() },
+            opening: Account {
+                lines: with_finding.filter(|_| is_hosted(spec)).collect(),
+                details: failure.comparison.clone(),
+            },
+            cause: Account { lines, details: failure.comparison.clone() },
             error: failure.exit.as_deref().map(|exit| opening::sentence(exit, &wording)),
             story: None,
             backtrace: None,
@@ -309,7 +312,10 @@ impl FailureReport {
             lines.retain(|(_, title, _)| strikes.scripted.is_empty() || ![FAULT, FAULTS].contains(title));
             // The line about an incident is the finding.
             lines.retain(|(_, title, _)| incident.is_none() || *title != "incident");
-            short::add_evidence(&mut lines, story, &block.sentence);
+            // The columns of a race tell its order.
+            if failure.stored.case.mode.overlap.is_none() {
+                short::add_evidence(&mut lines, story, &block.sentence);
+            }
             opening::sort(&mut lines);
             cause =
                 facts.account(lines.into_iter().map(|(time, title, text)| (time, title, wording.explanation(&text))));

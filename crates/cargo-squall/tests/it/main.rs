@@ -51,6 +51,7 @@ mod privileges;
 mod processes;
 mod projects;
 mod promises;
+mod races;
 mod recovery;
 mod released;
 mod replicated;

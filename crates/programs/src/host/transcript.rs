@@ -86,6 +86,8 @@ pub struct Call {
     pub objects: BTreeSet<String>,
     pub protocol: Protocol,
     pub purpose: Purpose,
+    /// The time at which its caller has opened the connection, if it is the first request there.
+    pub connected: Option<Time>,
     /// The times of its first byte and of its last one.
     pub began: Time,
     pub time: Time,
@@ -146,6 +148,8 @@ pub struct Sample {
 
 #[derive(Default)]
 struct OpenConnection {
+    /// Its first request takes this time.
+    opened: Option<Time>,
     /// The positions of its requests without a response, and that of the last one with a response.
     waiting: VecDeque<usize>,
     answered: Option<usize>,
@@ -232,6 +236,12 @@ impl Transcript {
                 connection.sides[1].bytes.clear();
             }
             MessageKind::Data => {}
+        }
+    }
+
+    pub(super) fn on_open(&mut self, Envelope { connection, time, .. }: Envelope) {
+        if !self.is_full() {
+            self.connections.entry(connection).or_default().opened.get_or_insert(time);
         }
     }
 
@@ -382,6 +392,7 @@ impl Transcript {
             objects,
             protocol,
             purpose,
+            connected: open.opened.take(),
             began,
             time,
             bytes,

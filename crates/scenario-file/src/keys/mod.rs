@@ -97,7 +97,7 @@ tables! {
         /// [`sim.writeback`](crash-models.md#writeback), for [the variety of workloads](scenario-files.md#the-variety-of-workloads), or for [`sim.schedule`](../guides/rust/threads.md#policies). In TOML, a name with
         /// dots needs quotes.
         knobs: Map<ValueOrRange<BoundedInteger<u64, 0, { i64::MAX }>>>,
-        /// Further [kinds of incident](../guides/failures/incidents.md) that are failures. The first six always are, except for a wait on a silent connection.
+        /// Further [kinds of incident](../guides/failures/incidents.md) that are failures. The first seven always are, except for a wait on a silent connection, and a race with intact data or with a second copy of its server.
         fail_on_incidents: Vec<Keyword<IncidentKind>>,
         /// The faults of fresh seeds.
         faults: FaultKeys,

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use programs::host::experiment::Hold;
 use programs::host::transcript::Call;
 use sim::Time;
+use sim::sweep::Purpose;
 
 use super::work::{Objects, Placed, Routine, end_of, writes};
 
@@ -64,7 +65,7 @@ impl<'a> Interleaving<'a> {
         let is_stale = |position: &usize| {
             let Step { side: own, call } = self.0[*position];
             let later = self.0[*position..].iter().filter(|it| it.side != side).map(|it| it.call);
-            own == side && !writes(call) && Objects::written_by(later).meet(&Objects::used_by([call]))
+            own == side && call.purpose != Purpose::Write && Objects::written_by(later).meet(&Objects::used_by([call]))
         };
         (0..self.0.len()).filter(is_stale).collect()
     }

@@ -6,7 +6,7 @@ use campaign::{IncidentKind, PairResult, ServerError};
 use programs::host::experiment::Hold;
 use programs::host::transcript::{Call, Protocol};
 use sim::{Time, content_hash};
-use stores::compare::Difference;
+use stores::compare::{Difference, DifferenceKind};
 
 use super::interleaving::{Interleaving, Step};
 use super::moments::{self, Moment};
@@ -17,7 +17,7 @@ use crate::Application;
 use crate::incident::KeyMark;
 use crate::operations::incident::ARRIVAL;
 use crate::operations::rows;
-use crate::operations::side_by_side::{WIDTH, clipped, response, result, statement};
+use crate::operations::side_by_side::{WIDTH, clipped, masked, response, result, statement};
 use crate::operations::writes::tables;
 
 /// A run with more accesses shows only those that matter, and at most twice as many of these.
@@ -189,7 +189,9 @@ impl<'a> Story<'a> {
 
     fn remedy(&self) -> &'static str {
         let is_copy = |it: &Difference| {
-            it.usual.is_none() && self.stale_read().is_none_or(|read| names(read, &it.row().table.name))
+            it.usual.is_none()
+                && it.kind != DifferenceKind::Missing
+                && self.stale_read().is_none_or(|read| names(read, &it.row().table.name))
         };
         let removes = self.steps.of_side(1 - self.late).flat_map(Call::writes).any(|it| it.verb == "DELETE");
         let is_of_redis = self.differences().iter().any(|it| it.row().is_of_redis())
@@ -244,7 +246,7 @@ impl<'a> Story<'a> {
         lines.extend(ends.map(|(side, it)| (it.end.as_ref().map_or(Time::MAX, |end| end.time), side, response(it))));
         lines.sort_by_key(|(time, ..)| *time);
         let rival = self.bug.trial.served.get(1).map_or("its job", |it| &it.request.text);
-        let [left, right] = [&self.request(0).text, rival].map(|text| clipped(text, WIDTH));
+        let [left, right] = [&self.request(0).text, rival].map(|text| clipped(&masked(text), WIDTH));
         let width = lines.iter().filter(|it| it.1 == 0).map(|it| it.2.len()).fold(left.len(), usize::max);
         let row = |(_, side, text): (Time, usize, String)| {
             if side == 0 { format!("{text:width$} |") } else { format!("{:width$} | {text}", "") }

@@ -61,8 +61,7 @@ impl<'a> Search<'a> {
         for server in self.servers(usual[1].request.callee, copy) {
             // The later request may need an id that the load creates in between, and the earlier one a token that it uses up.
             let starts = once(first).chain((second != first).then_some(second));
-            let mut stages =
-                starts.map(|at| Stage::new(self.judge, self.reruns, self.calm, &calls[at], &usual, server));
+            let mut stages = starts.map(|at| Stage::new(self.judge, self.reruns, self.calm, at, &usual, server));
             let found = stages.find_map(|stage| Some(fitting(&stage, &usual).transpose()?.map(|alone| (stage, alone))));
             let tried = found.map(|it| {
                 let (stage, alone) = it?;

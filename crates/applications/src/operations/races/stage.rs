@@ -12,7 +12,7 @@ use sim::{Case, NodeId, Outcome, Time, content_hash};
 use stores::compare::{Difference, Noise};
 
 use super::RaceJudge;
-use super::work::{Placed, Routine, Work, accesses};
+use super::work::{Placed, Routine, Work, accesses, end_of};
 use crate::operations::experiments::{HANG, NOTHING, carry_out, plan};
 use crate::operations::snapshot::{Baseline, Readers, Snapshot};
 use crate::operations::trials::{Horizon, PAUSE, read};
@@ -34,8 +34,9 @@ pub(super) struct Stage<'a> {
     judge: &'a RaceJudge,
     reruns: &'a Reruns<'a>,
     calm: &'a Calm,
-    /// The request of the load in whose place the runs begin.
-    start: &'a Call,
+    /// The machine and the time of the load's request in whose place the runs begin.
+    driver: NodeId,
+    start: Time,
     /// Each with the node that gets it.
     pub(super) requests: [Arc<Call>; 2],
     /// For each store, whether either request writes to it.
@@ -73,12 +74,12 @@ impl Calm {
 }
 
 impl<'a> Stage<'a> {
-    /// `usual` has the two requests as the calm run has served them.
+    /// Takes the position of the request at which it starts. `usual` has the two requests as the calm run has served them.
     pub(super) fn new(
         judge: &'a RaceJudge,
         reruns: &'a Reruns<'a>,
         calm: &'a Calm,
-        start: &'a Call,
+        start: usize,
         usual: &[Work; 2],
         second_server: NodeId,
     ) -> Stage<'a> {
@@ -86,20 +87,17 @@ impl<'a> Stage<'a> {
             |store: &Store| usual.iter().flat_map(Work::calls).any(|it| it.may_commit() && store.serves(it));
         let requests = [usual[0].request.clone(), Call { callee: second_server, ..usual[1].request.clone() }];
         let needed = calm.stores.keys().map(is_needed).collect();
-        Stage { judge, reruns, calm, start, requests: requests.map(Arc::new), needed }
+        let (Call { caller: driver, connected, began, .. }, earlier) = (&calm.calls[start], &calm.calls[..start]);
+        // A server may log an error for a connection on which no request comes. But a pool may have opened it long ago.
+        let last_end = earlier.iter().rfind(|it| it.caller == *driver).map_or(Time::ZERO, end_of);
+        let (driver, start) = (*driver, connected.filter(|time| *time > last_end).unwrap_or(*began));
+        Stage { judge, reruns, calm, driver, start, requests: requests.map(Arc::new), needed }
     }
 
     /// Takes the positions of some of its requests.
     pub(super) fn serial(&self, order: &[usize]) -> Schedule {
         let requests = order.iter().map(|it| Arc::clone(&self.requests[*it])).collect();
-        Schedule {
-            driver: self.start.caller,
-            start: self.start.began,
-            requests,
-            hold: None,
-            is_serial: true,
-            is_later: false,
-        }
+        Schedule { driver: self.driver, start: self.start, requests, hold: None, is_serial: true, is_later: false }
     }
 
     pub(super) fn overlapped(&self, held: usize, hold: Hold) -> Schedule {

@@ -7,7 +7,7 @@ use programs::host::transcript::{Call, Protocol};
 use sim::sweep::Purpose;
 use sim::{NodeId, Time};
 
-use crate::operations::operation::{Operation, has_committed};
+use crate::operations::operation::{IDLE_AFTER, Operation, has_committed};
 use crate::operations::response::Wording;
 
 /// A request to a store, with its position in the transcript.
@@ -58,7 +58,9 @@ impl Work {
 
     /// Returns the accesses of the jobs that it has started.
     pub(super) fn jobs<'a>(&'a self, routine: &'a Routine) -> impl Iterator<Item = &'a Placed> + Clone {
-        self.later.iter().filter(|(_, call)| !routine.has(call))
+        // A worker ends by waiting for its next job.
+        let is_prompt = |call: &Call| call.end.as_ref().is_some_and(|end| end.time < call.time + IDLE_AFTER);
+        self.later.iter().filter(move |(_, call)| !routine.has(call) && is_prompt(call))
     }
 
     pub(super) fn has_committed(&self) -> bool {

@@ -57,6 +57,7 @@ impl Results {
             let sweep = if extent.lacks_sweep { ", and add --sweep for targeted faults" } else { "" };
             rows.push(row("left", format_args!("{}: raise {limits}{sweep}", extent.left())));
         }
+        rows.extend(extent.races_untested.iter().map(|text| row("note", text)));
         rows.extend(self.remarks().map(|remarks| row("note", remarks)));
         let accept = self.accept.iter().filter(|_| self.exit() != Exit::Clean);
         rows.extend(accept.map(|command| row("accept", format_args!("{command} --reason WHY"))));

@@ -91,17 +91,25 @@ impl PairTally {
         self.0.values().map(|it| u64::from(it.moments)).sum()
     }
 
-    /// Names what is left, for the verdict of a campaign.
-    pub(crate) fn untried(&self) -> impl Iterator<Item = String> {
-        let with = |result| self.0.values().filter(move |it| it.result == result);
-        let services =
-            Vec::from_iter(BTreeSet::from_iter(with(PairResult::NotOverlapped).map(|it| it.service.as_str())));
-        let in_turn = (!services.is_empty()).then(|| {
-            let pairs = counted(with(PairResult::NotOverlapped).count() as u64, "pair");
-            format!("races were not tested in {pairs} of requests, which {} served one at a time", in_words(&services))
-        });
-        let waiting = Some(with(PairResult::Waiting).count()).filter(|count| *count > 0);
-        in_turn.into_iter().chain(waiting.map(|count| format!("{count} of {} pairs of requests", self.0.len())))
+    /// Names what a longer campaign would try.
+    pub(crate) fn untried(&self) -> Option<String> {
+        let count = self.with(PairResult::Waiting).count();
+        (count > 0).then(|| format!("{count} of {} pairs of requests", self.0.len()))
+    }
+
+    /// Names what it would not.
+    pub(crate) fn untested(&self) -> Option<String> {
+        let services = BTreeSet::from_iter(self.with(PairResult::NotOverlapped).map(|it| it.service.as_str()));
+        let pairs = counted(self.with(PairResult::NotOverlapped).count() as u64, "pair");
+        let services = Some(Vec::from_iter(services)).filter(|all| !all.is_empty())?;
+        Some(format!(
+            "races were not tested in {pairs} of requests, which {} served one at a time",
+            in_words(&services)
+        ))
+    }
+
+    fn with(&self, result: PairResult) -> impl Iterator<Item = &PairReport> {
+        self.0.values().filter(move |it| it.result == result)
     }
 
     /// Returns the line of the summary.
@@ -168,7 +176,7 @@ pub(super) mod tests {
                  1 served one at a time, 1 left for lack of time"
             );
             assert_eq!(
-                Vec::from_iter(first.untried()),
+                [first.untested().unwrap(), first.untried().unwrap()],
                 [
                     "races were not tested in 1 pair of requests, which api served one at a time",
                     "1 of 3 pairs of requests"

@@ -79,7 +79,9 @@ impl RunErrors {
         let is_known = |error: &ServerError| IncidentRules::knows(scenario, error, outcome);
         let first_fault = first_fault(scenario.spec(), case, outcome);
         let usual = BaselineErrors::of(self.kept.iter().chain(&self.merged).filter(|error| error.time < first_fault));
-        let unknown = self.kept.iter().filter(|error| error.incident.is_some() && !is_known(error));
+        // The case of a pair shows only the verdict on that pair.
+        let has_case = |error: &ServerError| case.mode.overlap.is_none() || error.quota().is_some();
+        let unknown = self.kept.iter().filter(|error| error.incident.is_some() && has_case(error) && !is_known(error));
         unknown
             .filter_map(|error| usual.news(error))
             .filter(|error| (error.time >= first_fault || error.is_spin()) && !is_known(error))

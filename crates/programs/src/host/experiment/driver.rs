@@ -55,6 +55,10 @@ impl Driver {
 
     /// Takes a segment on one of its own connections, and returns the reply.
     pub(super) fn on_receive(&mut self, segment: &Segment) -> Option<Segment> {
+        let is_open = self.sending.iter().chain(&self.started).any(|it| it.connection == segment.connection);
+        if !is_open && matches!(segment.content, Content::Bytes(_) | Content::Finish) {
+            return Some(Segment { from_opener: true, number: 0, expects: 0, content: Content::Reset, ..*segment });
+        }
         let sending =
             self.sending.as_mut().filter(|it| it.connection == segment.connection && it.position.is_none())?;
         let Content::Accept { .. } = segment.content else { return None };
@@ -80,12 +84,12 @@ impl Driver {
             return Vec::new();
         }
         let mut transcript = shared.lock();
-        // A server with one thread would wait for a further request on such a connection.
+        // A server with one thread would wait for a further request on such a connection, and many log a reset.
         let hang_up_at = |it: &Sending| Some(transcript.end_of(it.position?)? + LINGER);
         let served = self.started.extract_if(.., |it| hang_up_at(it).is_some_and(|time| time <= now));
-        let resets = Vec::from_iter(served.map(|it| it.reset()));
-        if !resets.is_empty() {
-            return resets;
+        let farewells = Vec::from_iter(served.map(|it| (it.peer, it.segment(3, Content::Finish))));
+        if !farewells.is_empty() {
+            return farewells;
         }
         let next_hang_up = self.started.iter().filter_map(hang_up_at).min().unwrap_or(Time::MAX);
         let poll = |since: Time, limit: Duration| (since + limit).min(now + POLL_MIN.max((now - since) / 8));
@@ -137,7 +141,7 @@ impl Driver {
             }
             (self.number, self.step, self.since) = (self.number + 1, None, now);
             if let Some(sending) = self.sending.take() {
-                return vec![sending.reset()];
+                return vec![(sending.peer, sending.segment(0, Content::Reset))];
             }
         }
     }
@@ -187,13 +191,10 @@ impl Driver {
 }
 
 impl Sending {
-    fn reset(&self) -> (Ipv4Addr, Segment) {
-        (self.peer, self.segment(0, Content::Reset))
-    }
-
+    /// It acknowledges only the handshake.
     fn segment(&self, number: u32, content: Content) -> Segment {
         let Sending { connection, acceptor, .. } = *self;
-        Segment { connection, from_opener: true, number, expects: number, acceptor, content }
+        Segment { connection, from_opener: true, number, expects: number.min(2), acceptor, content }
     }
 }
 

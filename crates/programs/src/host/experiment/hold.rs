@@ -76,7 +76,9 @@ impl Holder {
     fn begin(&mut self) {
         if !std::mem::replace(&mut self.has_begun, true) && sim::takes_notes() {
             let millis = (self.hold.until - self.hold.from).as_millis();
-            sim::remark(Remark::Delay { text: format!("is held for {millis} ms, before its next access to a store") });
+            sim::remark(Remark::Delay {
+                text: format!("a request is held for {millis} ms, before its next access to a store"),
+            });
         }
     }
 }

@@ -100,6 +100,9 @@ impl InjectionPoints {
         let protocol = if *is_http { Protocol::Http } else { Protocol::Database };
         let (sender, is_of_client, time) = (io.id(), segment.from_opener, io.run_time());
         let envelope = Envelope { sender, receiver: peer, connection, port, is_of_client, protocol, time };
+        if let Content::Open { .. } = segment.content {
+            self.record(io, |transcript| transcript.on_open(envelope));
+        }
         if let Content::Bytes(bytes) = &segment.content {
             self.record(io, |transcript| transcript.on_bytes(envelope, segment.number, bytes, *is_in_transaction));
         }
