@@ -244,7 +244,7 @@ fn damaged(valid: Turns) -> impl Strategy<Value = Turns> {
 fn has_one_result(turns: &Turns, lens: &[usize]) -> Result<(), TestCaseError> {
     let whole = decoded(turns, &[]);
     prop_assert_eq!(&decoded(turns, lens), &whole);
-    for DecodedMessage { role, text, writes } in whole.0 {
+    for DecodedMessage { role, text, writes, .. } in whole.0 {
         prop_assert!(text.len() < 1_000 && writes.len() <= PENDING_MAX, "{text}");
         let name = if let MessageKind::Request { name, .. } | MessageKind::Response { name, .. } = role {
             name
@@ -481,4 +481,18 @@ fn wording_of_a_body_has_its_codes_but_no_ids_or_times() {
     ] {
         assert_eq!(wording(one.as_bytes()).eq(wording(other.as_bytes())), is_same, "{one}");
     }
+}
+
+#[test]
+fn request_names_its_tables_or_its_keys() {
+    let objects = |port, parts: &[&[u8]]| {
+        let mut decoder = ConnectionDecoder::new(port);
+        let last = parts.iter().flat_map(|bytes| decoder.hear(Side::Client, bytes)).last().unwrap();
+        Vec::from_iter(last.objects).join(" ")
+    };
+    let sql = b"SELECT 1 FROM app.\"Notes\" n JOIN folders ON true WHERE id IN (SELECT id FROM pins)\0";
+    let query = [b"Q", &(sql.len() as u32 + 4).to_be_bytes()[..], sql].concat();
+    assert_eq!(objects(5432, &[b"\0\0\0\x10\0\x03\0\0user\0a\0\0", &query]), "folders notes pins");
+    assert_eq!(objects(6379, &[b"GET a\r\nMULTI\r\nINCR b:7\r\nDEL c d\r\nEXEC\r\n"]), "b:# c d");
+    assert_eq!(objects(6379, &[b"EVAL script 1 key argument\r\n"]), "key");
 }

@@ -121,7 +121,9 @@ fn line(call: &Call, damage: Option<Damage>) -> String {
 }
 
 pub(super) fn result(call: &Call) -> String {
-    clipped(call.end.as_ref().filter(|end| end.status.is_some()).map_or("no response", |end| &end.text), RESULT_MAX)
+    let Some(end) = call.end.as_ref().filter(|end| end.status.is_some()) else { return "no response".to_owned() };
+    let keys = call.objects.iter().map(String::as_str).filter(|_| end.is_of_redis && call.purpose != Purpose::Write);
+    clipped(&campaign::masked_value(keys, &end.text), RESULT_MAX)
 }
 
 /// Returns the line of a call, which fits into a column.

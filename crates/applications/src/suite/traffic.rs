@@ -154,6 +154,8 @@ pub(super) mod tests {
     /// Returns an undecoded request of the suite that has got its response.
     pub(in crate::suite) fn call(ordinal: usize, name: &str) -> Call {
         Call {
+            objects: Default::default(),
+            connected: None,
             caller: NodeId::client(1),
             callee: NodeId::node(1),
             connection: 1,

@@ -396,7 +396,7 @@ fn case_that_does_not_fit_the_groups_is_refused() {
     let scenario = cluster("misfits", [idle("db", 1..=2), idle("web", 1..=1)]).build();
     for (nodes, expected) in [
         (&[1, 3][..], "n1 is in a case with 0 nodes of the group `web`: expected at least 1"),
-        (&[1, 2, 4], "n1 is in a case with n4, which belongs to no group: expected n1 = db1, n2 = web1, n3 = db2"),
+        (&[1, 2, 6], "n1 is in a case with n6, which belongs to no group: expected n1 = db1, n2 = web1, n3 = db2"),
     ] {
         assert_eq!(run::case(&scenario, &case_of(&scenario, nodes)).violation().message(), expected);
     }

@@ -9,13 +9,14 @@ use crate::sweep::{Sweep, Variant};
 use crate::triage::{Similarity, SweptFault};
 
 impl Campaign {
-    /// Returns the runs without faults whose points the first round visits, if this shard has such a round.
+    /// Returns the runs without faults whose points the first round visits, and whose requests are overlapped.
     pub(super) fn calm_runs(&self, scenario: &Scenario, sweep: &Sweep<'_>) -> Vec<Variant> {
         let Shard { first, .. } = self.shard;
-        if !sweep.needs_calm_run() || self.seeds.is_some_and(|seeds| first >= seeds) {
+        if !(sweep.has_first_round() || sweep.has_overlaps()) || self.seeds.is_some_and(|seeds| first >= seeds) {
             return Vec::new();
         }
         let mut all = Variant::calm(scenario.spec(), &self.expansion, first, self.seed(scenario, first));
+        all.truncate(if sweep.has_first_round() { usize::MAX } else { 1 });
         all.iter_mut().for_each(|calm| calm.case = self.with_options(calm.case.clone()));
         all
     }

@@ -244,10 +244,14 @@ impl<'a> Sweep<'a> {
         })
     }
 
-    /// Whether the scenario has requests to overlap, or allows a fault of the first round.
-    pub(crate) fn needs_calm_run(&self) -> bool {
-        let is_early = |strike: &Strike| strike.first_round().is_some() || (self.has_suite && strike.restarts_server());
-        self.overlaps.is_some() || self.strikes.iter().any(is_early)
+    /// Whether the scenario may have requests to overlap.
+    pub(crate) fn has_overlaps(&self) -> bool {
+        self.overlaps.is_some()
+    }
+
+    /// Whether the scenario allows a fault of the first round.
+    pub(crate) fn has_first_round(&self) -> bool {
+        self.strikes.iter().any(|strike| strike.first_round().is_some() || (self.has_suite && strike.restarts_server()))
     }
 
     /// Returns how many variants of a suite's first round have run, and their whole number.
@@ -291,10 +295,12 @@ impl<'a> Sweep<'a> {
         // The pairs of one setting are enough, and their results have no other name.
         if let Some(overlaps) = self.overlaps.as_mut().filter(|_| !matches!(variant.role, VariantKind::Calm(Some(1..))))
         {
-            overlaps.take(variant, &survey.operation.to_overlap, self.shard);
+            // Only with a suite do all shards have the same calm run.
+            overlaps.take(variant, &survey.operation.to_overlap, if self.has_suite { self.shard } else { (0, 1) });
         }
         let PlannedInjection { aim, item, .. } = match &variant.role {
             VariantKind::Overlap => return,
+            VariantKind::Calm(_) if !self.has_first_round() => return,
             VariantKind::Calm(setting) => return self.take_calm(variant, *setting, survey),
             VariantKind::Strike(struck) => &**struck,
             VariantKind::Examination(aim) => {

@@ -85,3 +85,13 @@ fn two_requests_that_wait_for_each_other_hang() {
     let ended = racer("tangled", "", "ab ba").run(&format!("{FUZZ} --seeds 1"));
     ended.shows(1, "api1 hung: `POST /ab` and `POST /ba` at once did not end within 5 minutes");
 }
+
+#[test]
+fn stored_case_follows_its_route_and_never_passes_without_it() {
+    let folder = racer("careless", "", "redeem");
+    let found = folder.run(&format!("{FUZZ} --seeds 1"));
+    let replay = found.shows(1, RACE).after("replay:");
+    folder.run(&format!("sed -i 's/in redeem/in redeem?refused redeem/' load.sh; {replay}")).shows(1, RACE);
+    let ended = folder.run(&format!("sed -i 's/in redeem.*redeem/in other/' load.sh; {replay}"));
+    ended.shows(5, "the load no longer has its two requests");
+}

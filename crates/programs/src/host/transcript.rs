@@ -135,6 +135,8 @@ pub struct CallEnd {
     pub is_in_transaction: bool,
     /// That of its session, if it has left its connection to a database idle.
     pub account: Option<u64>,
+    /// Whether the server is Redis, whose responses are the data themselves.
+    pub is_of_redis: bool,
 }
 
 /// What one node holds at one time.
@@ -279,7 +281,9 @@ impl Transcript {
     pub(super) fn on_session(&mut self, envelope: Envelope, session: &Session) {
         let Some(position) = self.connections.get(&envelope.connection).and_then(|it| it.answered) else { return };
         let call = &mut self.calls[position];
-        call.end.iter_mut().for_each(|end| end.account = Some(session.account()));
+        call.end
+            .iter_mut()
+            .for_each(|end| (end.account, end.is_of_redis) = (Some(session.account()), !session.is_of_sql()));
         let is_statement = call.purpose != Purpose::Handshake && session.is_of_sql();
         if call.is_of_dependency && (call.may_commit() || is_statement) {
             self.stores.insert(Store::of(envelope.sender, envelope.port, session), Some(session.clone()));

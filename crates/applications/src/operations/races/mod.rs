@@ -132,15 +132,22 @@ impl RaceJudge {
             let (outcome, transcript) = Memo::share(true, run)?;
             Ok(Arc::new(Calm::new(plain.clone(), outcome, transcript.take())))
         })?;
-        let search = || Ok(Arc::new(Search { judge: self, reruns, calm: &calm }.examine(requests)));
-        let examined = self.examined.get_or_find(&key, search)?;
+        let search = Search { judge: self, reruns, calm: &calm };
+        let find = if case.learned.incident.is_some() { Search::examine_stored } else { Search::examine };
+        let examined = self.examined.get_or_find(&key, || Ok(Arc::new(find(search, requests))))?;
         Ok((calm, examined))
     }
 }
 
-/// Makes the overlapped run that shows a finding. Without any, the case passes as its calm run.
+/// Makes the overlapped run that shows a finding. Without any, the case ends as its calm run.
 fn show(case: &Case, awaited: u64, examined: &Examined, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
-    let Some(finding) = &examined.finding else { return run(&|_| {}) };
+    let Some(finding) = &examined.finding else {
+        let mut outcome = run(&|_| {})?;
+        if let Some(reason) = examined.lack_of_proof().filter(|_| outcome.end == End::Passed) {
+            outcome.end = End::Undecided(reason.to_owned());
+        }
+        return Ok(outcome);
+    };
     // A fix that fails changes the statements, and with them the key.
     let is_same =
         [KeyMark::Race, KeyMark::Conflict].iter().any(|it| it.is_in(awaited) && it.is_in(finding.incident.key));

@@ -30,8 +30,8 @@ pub(super) struct Finding {
     pub(super) incident: ServerError,
     /// That of the run that shows it.
     pub(super) schedule: Schedule,
-    /// Whether no other moment of its pair could show anything worse.
-    pub(super) is_final: bool,
+    /// Whether its data are intact.
+    pub(super) is_harmless: bool,
 }
 
 pub(super) struct Reporter<'a> {
@@ -80,7 +80,7 @@ impl Reporter<'_> {
             differing: bug.differences.iter().map(tables).collect(),
             ..self.application.incident(kind, key, node, story.end(), story.sentence() + &copy.unwrap_or_default())
         };
-        (result, Finding { incident, is_final: bug.kind != BugKind::Error, schedule: bug.schedule.clone() })
+        (result, Finding { incident, is_harmless: bug.kind == BugKind::Error, schedule: bug.schedule.clone() })
     }
 }
 
@@ -132,7 +132,7 @@ impl<'a> Story<'a> {
         }
     }
 
-    /// Returns what all pairs with the same mistake have in common. One check can guard many routes.
+    /// Returns what all pairs with the same mistake have in common. One check can guard many routes, and one query can serve many checks.
     fn cause(&self) -> Vec<String> {
         let places = self.differences().iter().map(|it| format!("{} {:?}", it.row().table.name, it.column));
         let mut places = Vec::from_iter(places);
@@ -141,7 +141,7 @@ impl<'a> Story<'a> {
         let failed = self.steps.0.iter().map(|it| it.call).find(|call| !call.has_succeeded());
         match (self.bug.kind, self.stale_read(), failed) {
             (BugKind::Error | BugKind::Hang, _, Some(call)) => vec![call.name.clone()],
-            (_, Some(read), _) if self.has_check => vec![read.name.clone()],
+            (_, Some(read), _) if self.has_check => [vec![read.name.clone()], tables(self.differences())].concat(),
             (_, Some(read), _) => [vec![read.name.clone()], places].concat(),
             _ if places.is_empty() => vec![self.request(self.late).name.clone()],
             _ => places,
@@ -195,7 +195,7 @@ impl<'a> Story<'a> {
         };
         let removes = self.steps.of_side(1 - self.late).flat_map(Call::writes).any(|it| it.verb == "DELETE");
         let is_of_redis = self.differences().iter().any(|it| it.row().is_of_redis())
-            || self.stale_read().is_some_and(|it| !it.name.starts_with("SELECT") && it.protocol == Protocol::Database);
+            || self.stale_read().and_then(|it| it.end.as_ref()).is_some_and(|end| end.is_of_redis);
         let lock = self.held.protocol != Protocol::Sqlite;
         match self.bug.kind {
             BugKind::Job => "start the job after the commit, or keep it in a table of the same transaction",

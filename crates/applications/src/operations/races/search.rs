@@ -2,7 +2,7 @@
 
 use std::iter::once;
 
-use campaign::{Doubt, PairReport, PairResult, Reruns};
+use campaign::{Doubt, IncidentRules, PairReport, PairResult, Reruns, ServerError};
 use programs::host::transcript::Protocol;
 use sim::{LoadRequest, NodeId};
 
@@ -40,16 +40,46 @@ struct Tally {
     moments: u32,
     skipped: u32,
     finding: Option<Finding>,
+    /// Whether further moments would mostly show the same race again.
+    has_failed: bool,
+    /// Whether a request has run during a hold of the other one, and whether one has only waited.
+    has_overtaken: bool,
+    has_waited: bool,
 }
 
 /// The moments of one request of a stage.
 struct Side<'a> {
+    search: Search<'a>,
     judge: Judge<'a>,
     reporter: Reporter<'a>,
     routine: &'a Routine,
 }
 
+impl Examined {
+    /// Says why the lack of a finding shows no fix.
+    pub(super) fn lack_of_proof(&self) -> Option<&'static str> {
+        match self.report.as_ref().map(|it| it.result) {
+            None | Some(PairResult::Unfit) => Some("the load no longer has its two requests, or they no longer write"),
+            Some(PairResult::NotJudged(
+                Doubt::Unreadable | Doubt::TooLarge | Doubt::Undecoded | Doubt::NoReference,
+            )) => Some("Squall could not judge the data after its two requests"),
+            Some(_) => None,
+        }
+    }
+}
+
 impl<'a> Search<'a> {
+    /// A new test may have moved the requests of a stored case, so the pair of the same routes stands in for a missing one.
+    pub(super) fn examine_stored(self, requests: &[LoadRequest; 2]) -> Examined {
+        let own = self.examine(requests);
+        if own.report.as_ref().is_some_and(|it| it.result != PairResult::Unfit) {
+            return own;
+        }
+        let shape = |[one, other]: &[LoadRequest; 2]| (one.route.clone(), other.route.clone(), one == other);
+        let mut all = pairs::of_load(&self.calm.calls).into_iter().map(|it| it.requests);
+        all.find(|it| it != requests && shape(it) == shape(requests)).map_or(own, |it| self.examine(&it))
+    }
+
     pub(super) fn examine(self, requests: &[LoadRequest; 2]) -> Examined {
         let calls = &self.calm.calls;
         let [Some(first), Some(second)] = requests.each_ref().map(|it| pairs::locate(calls, it)) else {
@@ -57,7 +87,7 @@ impl<'a> Search<'a> {
         };
         let (usual, application) = ([first, second].map(|at| Work::at(calls, at, at)), &self.judge.application);
         let copy = self.copy_for(&usual[1]);
-        let mut tally = Tally { result: PairResult::Unfit, moments: 0, skipped: 0, finding: None };
+        let mut tally = Tally::new();
         for server in self.servers(usual[1].request.callee, copy) {
             // The later request may need an id that the load creates in between, and the earlier one a token that it uses up.
             let starts = once(first).chain((second != first).then_some(second));
@@ -72,13 +102,17 @@ impl<'a> Search<'a> {
                 tally.take(if copy == Some(server) { PairResult::Unfit } else { PairResult::NotJudged(doubt) });
             }
         }
-        let Tally { result, moments, skipped, finding } = tally;
+        let (result, Tally { moments, skipped, finding, .. }) = (tally.result(), tally);
         let service = application.service_name(usual[0].request.callee);
         Examined {
             report: Some(PairReport { service, requests: requests.clone(), result, moments, skipped }),
             finding,
             copy: copy.filter(|it| result == PairResult::NotOverlapped && !self.calm.case.nodes.contains(it)),
         }
+    }
+
+    fn is_known(self, incident: &ServerError) -> bool {
+        self.reruns.constant::<IncidentRules>().is_some_and(|rules| (rules.is_known)(incident, &self.calm.outcome))
     }
 
     /// Returns the further node that could serve a request. It would have a database of SQLite for itself.
@@ -113,7 +147,7 @@ impl<'a> Search<'a> {
         let routine = &stage.routine()?;
         for held in 0..if is_twice { 1 } else { 2 } {
             let reporter = Reporter { application: &self.judge.application, routine, needs_copy };
-            let side = Side { judge: Judge { stage, alone, held }, reporter, routine };
+            let side = Side { search: self, judge: Judge { stage, alone, held }, reporter, routine };
             if is_twice && !needs_copy {
                 side.try_jobs(tally);
             }
@@ -154,7 +188,7 @@ impl Side<'_> {
         let mut all = Vec::from_iter(all.into_iter().filter(|it| it.job.is_none() && has_told(it)));
         all.dedup_by_key(|it| it.transaction.unwrap_or(it.position));
         for moment in all.into_iter().take(MOMENTS_MAX) {
-            if !tally.has_failed() {
+            if !tally.has_failed {
                 let bug = self.judge.overtaken_by_job(moment.hold(work.duration(Some(self.routine))));
                 self.record(bug, moment, tally);
             }
@@ -170,7 +204,7 @@ impl Side<'_> {
             tally.take(PairResult::NotJudged(Doubt::TooLarge));
         }
         let (mut has_run, mut blocked) = (false, 0);
-        while !left.is_empty() && !tally.has_failed() && (has_run || blocked < 2) {
+        while !left.is_empty() && !tally.has_failed && (has_run || blocked < 2) {
             // If a request waits at the first moment and at the last one, its server has one worker.
             let moment = left.remove(if has_run || blocked == 0 { 0 } else { left.len() - 1 });
             match self.try_moment(moment, tally) {
@@ -187,12 +221,12 @@ impl Side<'_> {
             }
         }
         // Requests that share one connection wait for each other. From their first access on, they go on in step.
-        if let Some(first) = all.first().filter(|_| has_any && !has_run && !tally.has_failed()) {
+        if let Some(first) = all.first().filter(|_| has_any && !has_run && !tally.has_failed) {
             self.try_moment(*first, tally);
         }
-        tally.take(if has_any { PairResult::Unfit } else { PairResult::Serial });
+        tally.take(PairResult::NoMoment);
         if has_run || !has_any {
-            let unreached = if tally.has_failed() { left.len() } else { 0 };
+            let unreached = if tally.has_failed { left.len() } else { 0 };
             tally.skipped += (all.len() - unreached).saturating_sub((tally.moments - before) as usize) as u32;
         }
     }
@@ -211,6 +245,10 @@ impl Side<'_> {
                 return Progress::Whole;
             }
         };
+        if moment.job.is_none() {
+            tally.has_overtaken |= progress >= Progress::UntilLock;
+            tally.has_waited |= progress < Progress::UntilLock;
+        }
         match progress {
             Progress::None => tally.take(PairResult::NotOverlapped),
             _ => self.record(self.judge.overlap(hold, of_job.map(|it| it.hold(time))), moment, tally),
@@ -225,7 +263,9 @@ impl Side<'_> {
             Err(doubt) => tally.take(PairResult::NotJudged(doubt)),
             Ok(Some(bug)) => {
                 let (result, finding) = self.reporter.finding(&self.judge, moment, bug);
-                if result > tally.result || tally.finding.is_none() {
+                // An accepted count of views must not hide a later race of the same request.
+                tally.has_failed = !finding.is_harmless && !self.search.is_known(&finding.incident);
+                if tally.has_failed || result > tally.result || tally.finding.is_none() {
                     tally.finding = Some(finding);
                 }
                 tally.take(result);
@@ -235,12 +275,18 @@ impl Side<'_> {
 }
 
 impl Tally {
+    fn new() -> Tally {
+        let (result, finding) = (PairResult::Unfit, None);
+        Tally { result, moments: 0, skipped: 0, finding, has_failed: false, has_overtaken: false, has_waited: false }
+    }
+
     fn take(&mut self, result: PairResult) {
         self.result = self.result.max(result);
     }
 
-    /// Further moments would mostly show the same race again.
-    fn has_failed(&self) -> bool {
-        self.finding.as_ref().is_some_and(|it| it.is_final)
+    /// Serial data prove nothing if the server has kept the requests apart.
+    fn result(&self) -> PairResult {
+        let is_vacuous = self.result == PairResult::Serial && self.has_waited && !self.has_overtaken;
+        if is_vacuous { PairResult::NotOverlapped } else { self.result }
     }
 }

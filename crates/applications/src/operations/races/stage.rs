@@ -116,7 +116,9 @@ impl<'a> Stage<'a> {
     pub(super) fn run(&self, schedule: &Schedule, horizon: Horizon) -> Result<Arc<Trial>, Doubt> {
         let Schedule { start, requests, hold, is_serial, is_later, .. } = schedule;
         let requests = Vec::from_iter(requests.iter().map(|it| (it.callee, it.port, &it.bytes)));
-        let key = (self.calm.hash, &self.needed, start, requests, hold, is_serial, is_later, horizon);
+        let logins = self.requests.each_ref().map(|it| (it.callee, &it.bytes));
+        let key =
+            (self.calm.hash, &self.needed, self.driver, logins, start, requests, hold, is_serial, is_later, horizon);
         self.judge.trials.get(&key).unwrap_or_else(|| {
             let trial = self.carry_out(schedule, horizon).map(Arc::new);
             self.judge.trials.insert(&key, trial.clone());
@@ -131,7 +133,12 @@ impl<'a> Stage<'a> {
         horizon: Horizon,
         noise: &Noise,
     ) -> Result<Vec<Difference>, Doubt> {
-        self.baseline(&self.run(&self.serial(&[]), horizon)?.snapshot).compare(&usual.snapshot, &found.snapshot, noise)
+        // A job may write to a further store.
+        let calls = || usual.accesses.iter().chain(&found.accesses).map(|(_, call)| call);
+        let is_written = |store: &Store| calls().any(|call| call.may_commit() && store.serves(call));
+        let needed = Vec::from_iter(self.calm.stores.keys().map(is_written));
+        let before = self.run(&self.serial(&[]), horizon)?;
+        Baseline { snapshot: &before.snapshot, needed: &needed }.compare(&usual.snapshot, &found.snapshot, noise)
     }
 
     pub(super) fn baseline<'s>(&'s self, snapshot: &'s Snapshot) -> Baseline<'s> {

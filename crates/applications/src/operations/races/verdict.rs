@@ -33,11 +33,11 @@ pub(super) struct Judge<'a> {
 }
 
 /// How far the other request has come during a hold.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum Progress {
     /// It has waited for the end of the held one.
     None,
-    /// It has waited only for the end of the hold.
+    /// It has waited within its server for the end of the hold, as for a mutex or a shared connection.
     Interleaved,
     /// It has waited for a lock in a store.
     UntilLock,
@@ -81,7 +81,7 @@ impl Judge<'_> {
         Ok(match last {
             _ if rival.is_some_and(|end| end < hold.until) => Progress::Whole,
             Some(call) if call.end.is_none() || end_of(call) >= hold.until => Progress::UntilLock,
-            Some(_) => Progress::Whole,
+            Some(_) => Progress::Interleaved,
             None if own.is_none() || rival.is_none() || rival < own || until_own > usual => Progress::Interleaved,
             None => Progress::None,
         })
@@ -95,15 +95,18 @@ impl Judge<'_> {
         let bug = |kind, differences| {
             Ok(Some(Bug { kind, schedule: schedule.clone(), trial: Arc::clone(&trial), differences }))
         };
-        if !has_ended(&trial) {
-            return if has_ended(&*stage.run(&waited, Soon)?) {
-                bug(BugKind::Hang, Vec::new())
-            } else {
-                Err(Doubt::NoResponse)
-            };
-        }
-        let is_usual = [0, 1].map(|it| self.alone[order[it]].has_response_of(&trial.served[it].request));
         let mut references = vec![stage.serial(&order), stage.serial(&[order[1], order[0]])];
+        if !has_ended(&trial) {
+            // A request may wait for data that the other one removes.
+            for reference in references.iter().chain([&waited]) {
+                if !has_ended(&*stage.run(reference, Soon)?) {
+                    return Err(Doubt::NoResponse);
+                }
+            }
+            return bug(BugKind::Hang, Vec::new());
+        }
+        let is_usual =
+            [self.has_succeeded(order[0], &trial.served[0])?, self.has_succeeded(order[1], &trial.served[1])?];
         references.extend((!is_usual[1]).then(|| stage.serial(&order[..1])));
         references.extend((!is_usual[0]).then(|| stage.serial(&order[1..])));
         references.extend((is_usual == [false; 2]).then(|| stage.serial(&[])));
@@ -135,7 +138,11 @@ impl Judge<'_> {
         let schedule = Schedule { hold: Some(hold), ..usual.clone() };
         let trial = self.stage.run(&schedule, Soon)?;
         // A request that gives up on its store has met a fault, and no job.
-        if !work.has_response_of(&trial.served[0].request) || trial.served[0].own.len() != work.own.len() {
+        let mut found = trial.served[0].calls();
+        let has_all =
+            work.calls().all(|usual| found.any(|it| it.name == usual.name && it.is_answered() == usual.is_answered()));
+        drop(found);
+        if !work.has_response_of(&trial.served[0].request) || !has_all {
             return Err(Doubt::NoReference);
         }
         let differences = self.lasting_mismatch(&schedule, &[usual])?;
@@ -147,12 +154,20 @@ impl Judge<'_> {
         Ok(self.stage.run(&self.stage.serial(&[1 - request, request]), Soon)?.served[1].clone())
     }
 
+    /// A request may succeed in two ways: with 201 if it creates its row, and with 200 if it finds it.
+    fn has_succeeded(&self, request: usize, Work { request: found, .. }: &Work) -> Result<bool, Doubt> {
+        let second = self.second(request)?;
+        let is_success = second.request.status().is_some_and(|status| status < 400) && second.has_committed();
+        Ok(self.alone[request].has_response_of(found) || (is_success && second.has_response_of(found)))
+    }
+
     fn have_both_succeeded(&self, trial: &Trial) -> Result<bool, Doubt> {
         for (request, served) in [self.held, 1 - self.held].into_iter().zip(&trial.served) {
             let (usual, second, found) = (&self.alone[request], self.second(request)?, &served.request);
             let class = |call: &Call| call.status().map(|status| status / 100);
             let is_refused = match usual.request.status() == second.request.status() {
-                true => usual.distance_to(found) < second.distance_to(found),
+                // A 200 with other words may only tell of a cache.
+                true => class(found) == Some(3) && usual.distance_to(found) < second.distance_to(found),
                 false => class(&usual.request) != class(&second.request),
             };
             // A `DELETE` promises only that its resource is gone (RFC 9110, 9.2.2).

@@ -98,7 +98,7 @@ pub(super) fn effects<'a>(calls: impl Iterator<Item = &'a Call>) -> BTreeMap<(&'
 }
 
 /// Whether some calls have all effects of others.
-pub(super) fn covers<'a>(found: impl Iterator<Item = &'a Call>, usual: impl Iterator<Item = &'a Call>) -> bool {
+pub(super) fn covers<'a, 'b>(found: impl Iterator<Item = &'a Call>, usual: impl Iterator<Item = &'b Call>) -> bool {
     let found = effects(found);
     effects(usual).iter().all(|(effect, count)| found.get(effect).is_some_and(|own| own >= count))
 }

@@ -3,6 +3,7 @@
 //! Nothing here is an event, so no run depends on it. The exception is the case of an incident, whose run ends there.
 
 mod connections;
+mod doubt;
 mod overlaps;
 mod rhythms;
 mod routes;
@@ -19,12 +20,13 @@ use serde::{Deserialize, Serialize};
 use sim::{End, Finding, NodeId, Outcome, ServerCauses, ServiceError, Time};
 
 pub use self::connections::OpenConnection;
+pub use self::doubt::Doubt;
 pub use self::overlaps::{HasHttpLoad, PairReport, PairResult, PairTally, PairToOverlap};
 pub use self::rhythms::{DependencyRequest, RequestTimings};
 pub(crate) use self::routes::JudgedWrites;
 #[cfg(feature = "cli")]
 pub(crate) use self::routes::RouteCell;
-pub use self::routes::{Doubt, OperationNews, Reaction, Route, RouteEntry, RouteTally};
+pub use self::routes::{OperationNews, Reaction, Route, RouteEntry, RouteTally};
 pub use self::tally::{Excuse, TestTally};
 pub(crate) use self::verdict::BaselineErrors;
 pub(super) use self::verdict::doubt_spin;

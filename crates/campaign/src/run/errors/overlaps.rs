@@ -44,6 +44,8 @@ pub enum PairResult {
     Waiting,
     /// At no time of the load do both requests get their usual responses.
     Unfit,
+    /// Each request has only one access that matters, so any hold would give a serial order.
+    NoMoment,
     /// Its server has served one request after the other.
     NotOverlapped,
     /// The data were always those of a serial order.
@@ -136,6 +138,7 @@ pub(super) fn in_numbers<'a>(pairs: impl Iterator<Item = &'a PairReport>) -> Str
         PairResult::NotJudged(doubt) => format!("{count} not judged ({})", doubt.words()),
         PairResult::Serial => format!("{count} serializable"),
         PairResult::NotOverlapped => format!("{count} served one at a time"),
+        PairResult::NoMoment => format!("{count} with no moment to hold"),
         PairResult::Unfit => format!("{count} never possible together"),
         PairResult::Waiting => format!("{count} left for lack of time"),
     };

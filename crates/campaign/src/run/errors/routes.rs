@@ -7,7 +7,7 @@ use sim::Examination;
 
 #[cfg(feature = "cli")]
 use super::overlaps::{PairReport, in_numbers};
-use super::{IncidentKind, PairTally, PairToOverlap};
+use super::{Doubt, IncidentKind, PairTally, PairToOverlap};
 
 /// A path can have random words. The lowest entries are kept, so that the order of the runs does not matter.
 const ENTRIES_MAX: usize = 16_384;
@@ -50,36 +50,6 @@ pub enum Reaction {
     NotJudged(Doubt),
     /// It shows an incident of this kind.
     Finding(IncidentKind),
-}
-
-/// The reason why an operation is not judged.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Doubt {
-    /// It has made a write that it usually does not make, which may leave the work to somebody else.
-    OtherWrite,
-    /// It has written other values than usual, which may be random.
-    OtherValues,
-    /// Nothing tells what a request to another service has changed.
-    UnknownEffect,
-    /// Its table also changes without any request.
-    Background,
-    /// Its service has worked for another request meanwhile.
-    Overlap,
-    /// The fault has struck a connection without a decoder.
-    Undecoded,
-    /// A store has refused to show its data, or no service has logged in to it.
-    Unreadable,
-    /// A store, or a change of it, is beyond the limits.
-    TooLarge,
-    /// The same request again was refused.
-    RetryRefused,
-    /// It gets no response without the fault either.
-    NoResponse,
-    /// A further run has ended early, or has gone another way.
-    NoReference,
-    /// The campaign has ended before its further runs.
-    OutOfTime,
 }
 
 /// What one run adds to its route.
@@ -222,27 +192,6 @@ impl RouteTally {
         let reasons = Vec::from_iter(reasons.into_iter().map(|(doubt, count)| format!("{count} {}", doubt.words())));
         let reasons = if reasons.is_empty() { String::new() } else { format!(" ({})", reasons.join(", ")) };
         (!cells.is_empty()).then(|| format!("requests with a fault of a dependency: {counts}{reasons}"))
-    }
-}
-
-#[cfg(feature = "cli")]
-impl Doubt {
-    /// They follow a number of requests.
-    pub(super) fn words(self) -> &'static str {
-        match self {
-            Doubt::OtherWrite => "with an unusual write",
-            Doubt::OtherValues => "with other values",
-            Doubt::UnknownEffect => "with a call of unknown effect",
-            Doubt::Background => "beside background writes",
-            Doubt::Overlap => "beside another request",
-            Doubt::Undecoded => "on an undecoded connection",
-            Doubt::Unreadable => "with unreadable data",
-            Doubt::TooLarge => "with too much data",
-            Doubt::RetryRefused => "with a refused retry",
-            Doubt::NoResponse => "without a usual response",
-            Doubt::NoReference => "without a reference run",
-            Doubt::OutOfTime => "for lack of time",
-        }
     }
 }
 

@@ -37,6 +37,7 @@ static int redeem(void) {
 }
 
 static int serve_api(const char *route) {
+    if (strstr(route, "?refused")) return 400;
     if (!is("locked") && !is("tangled")) return redeem();
     int first = is("tangled") && route[0] == 'b';
     pthread_mutex_lock(&locks[first]);
