@@ -45,7 +45,9 @@ def value(db: Any, sql: str) -> Any:
     """Returns the first value of a query, or the number of rows that a write has changed."""
     cursor = db.cursor()
     cursor.execute(sql)
-    return (cursor.fetchall() or [[None]])[0][0] if cursor.description else cursor.rowcount
+    return (
+        (cursor.fetchall() or [[None]])[0][0] if cursor.description else cursor.rowcount
+    )
 
 
 def deposits(db: Any) -> int:
@@ -70,7 +72,11 @@ def tokens(db: Any) -> int:
     if value(db, "SELECT used FROM tokens"):
         return 401
     guard = "WHERE used = 0" if IS_CAREFUL else ""
-    return 200 if value(db, f"UPDATE tokens SET used = {time.time_ns() % 9973 + 1} {guard}") else 401
+    return (
+        200
+        if value(db, f"UPDATE tokens SET used = {time.time_ns() % 9973 + 1} {guard}")
+        else 401
+    )
 
 
 def locked(db: Any) -> int:
