@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::hash::Hash;
 use std::sync::Arc;
 
-use campaign::Reruns;
+use campaign::{Memo, Reruns};
 use parking_lot::{Mutex, MutexGuard};
 use sim::sweep::PointLog;
 use sim::{Case, CaseError, Outcome, RunContext, Time, content_hash};
@@ -79,6 +79,9 @@ impl<T: Clone> CaseCache<T> {
     }
 
     pub(crate) fn insert(&self, case: &impl Hash, value: T) {
+        if Memo::is_run_void() {
+            return;
+        }
         let mut by_hash = self.by_hash.lock();
         if by_hash.len() == self.len_max {
             by_hash.clear();
@@ -92,5 +95,23 @@ impl<T: Clone> CaseCache<T> {
             return Ok(known);
         }
         find().inspect(|found| self.insert(case, found.clone()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn cache_forgets_what_a_run_with_a_spoilt_memo_has_found() {
+        let (cache, mut tries) = (CaseCache::new(1), 0);
+        Memo::with_budget(1).run(|| {
+            Memo::spoil();
+            tries += 1;
+            if cache.get(&"case").is_none() {
+                cache.insert(&"case", tries);
+            }
+        });
+        assert_eq!(cache.get(&"case"), Some(2));
     }
 }

@@ -1,6 +1,6 @@
 //! Decides what a fault has done to its operation. A further run without a result proves nothing, so the operation is then not judged.
 
-use campaign::{Doubt, Reaction};
+use campaign::{Doubt, Memo, Reaction};
 use programs::host::experiment::{Experiment, Step};
 use programs::host::transcript::Transcript;
 use sim::Examination;
@@ -26,6 +26,7 @@ pub(super) fn examine(experiments: Experiments<'_>, examination: Examination, ap
             leak.map(report).ok_or(Doubt::NoReference)
         }
     };
+    let verdict = if Memo::is_run_void() { Err(Doubt::OutOfTime) } else { verdict };
     verdict.unwrap_or_else(|doubt| Verdict::Cleared(Reaction::NotJudged(doubt)))
 }
 

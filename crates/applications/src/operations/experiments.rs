@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use campaign::{Doubt, Reruns, without_faults};
+use campaign::{Doubt, Memo, Reruns, without_faults};
 use decoders::Session;
 use programs::host::experiment::{Experiment, Step};
 use programs::host::transcript::{SharedTranscript, Store, Transcript};
@@ -67,6 +67,9 @@ pub(super) fn carry_out(
     experiment: Experiment,
     extend: impl FnOnce(ControlRun<'_>) -> ControlRun<'_>,
 ) -> Result<(Outcome, Transcript), Doubt> {
+    if Memo::is_run_void() {
+        return Err(Doubt::OutOfTime);
+    }
     let mut case = case.clone();
     case.plan.heal.at_ns = case.plan.heal.at_ns + LONGEST;
     let run = extend(ControlRun::new(&case).with(Arc::new(experiment))).with_requests();

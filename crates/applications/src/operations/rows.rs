@@ -77,8 +77,9 @@ fn value(row: &Record, column: &str) -> String {
     let of_row = row.key.values().chain(row.values.values()).filter(is_name).map(String::as_str);
     let of_row = of_row.filter(|_| !row.key.contains_key(column));
     let of_column = Some(column).filter(|it| *it != REDIS_KEY || !row.is_of_redis());
-    // The ids in a table of tokens tell the rows apart.
-    let of_table = Some(row.table.name.trim_end_matches('s')).filter(|_| text.parse::<u32>().is_err());
+    // The ids and flags in a table of tokens tell the rows apart.
+    let is_plain = text.len() == 1 || text.parse::<i32>().is_ok();
+    let of_table = Some(row.table.name.trim_end_matches('s')).filter(|_| !is_plain);
     plain(&campaign::masked_value(of_row.chain(of_column).chain(of_table), text))
 }
 

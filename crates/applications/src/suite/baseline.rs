@@ -113,15 +113,18 @@ impl Baseline {
         })
     }
 
+    /// Returns the request of a test whose status says most about its failure.
+    pub(crate) fn first_changed<'a>(&self, pass: &'a SuitePass, test: &Test) -> Option<&'a Exchange> {
+        self.first_unusual(pass, test).or_else(|| self.first_deviating(pass, test))
+    }
+
     /// Returns the first request of a test whose status differs from that in the same test without faults. A 404 is usual in one test,
     /// and a lost write in the next.
-    pub(crate) fn first_changed<'a>(&self, pass: &'a SuitePass, test: &Test) -> Option<&'a Exchange> {
+    pub(crate) fn first_deviating<'a>(&self, pass: &'a SuitePass, test: &Test) -> Option<&'a Exchange> {
         let usual = self.usual(test).map(|usual| by_name(&self.first.exchanges[self.first.requests_of(usual)]));
         let mut usual = BTreeMap::from_iter(usual.into_iter().flatten().map(|(name, all)| (name, all.into_iter())));
         let mut own = pass.exchanges[pass.requests_of(test)].iter().filter(|it| it.has_response());
-        let changed =
-            own.find(|it| usual.get_mut(&it.name).and_then(Iterator::next).is_some_and(|one| one != it.response()));
-        self.first_unusual(pass, test).or(changed)
+        own.find(|it| usual.get_mut(&it.name).and_then(Iterator::next).is_some_and(|one| one != it.response()))
     }
 
     /// Returns the same test on fresh data.

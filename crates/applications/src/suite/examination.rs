@@ -91,7 +91,10 @@ impl Examiner<'_> {
     /// Whether a fault has struck during a write of a test, and that write has then been refused as forms are.
     fn has_failed_form(&self, pass: &SuitePass, test: &Test) -> bool {
         let Original { log, baseline, .. } = self.original;
-        baseline.first_changed(pass, test).filter(|it| it.may_be_failed_form()).is_some_and(|exchange| {
+        // With one route for all forms, the 200 of a failed login is no unusual status, but what follows from it is.
+        let changed = [baseline.first_deviating(pass, test), baseline.first_unusual(pass, test)];
+        let first = changed.into_iter().flatten().min_by_key(|it| it.ended);
+        first.filter(|it| it.may_be_failed_form()).is_some_and(|exchange| {
             let wait = pass.began + (exchange.ended - exchange.took)..=pass.began + exchange.ended;
             log.strikes.iter().any(|strike| wait.contains(&strike.time))
         })

@@ -131,9 +131,14 @@ pub(crate) fn show_progress() {
 
 /// Ends the present call to a process if the watchdog has abandoned the run of this thread.
 pub fn halt_if_abandoned() {
-    if SIGNS.with_borrow(Weak::upgrade).is_some_and(|signs| signs.probe.is_abandoned()) {
+    if is_abandoned() {
         sim::halt();
     }
+}
+
+/// Whether the watchdog has abandoned the run of this thread.
+pub(crate) fn is_abandoned() -> bool {
+    SIGNS.with_borrow(Weak::upgrade).is_some_and(|signs| signs.probe.is_abandoned())
 }
 
 /// Limits each further run of this process, in all phases of its command.

@@ -203,8 +203,13 @@ fn show(phase: &Phase<'_>, report: &Report) {
         let failed: u64 = report.unaccepted().map(|failed| failed.hits).sum();
         let known: u64 = report.accepted().map(|(_, failed)| failed.hits).sum();
         let variants = report.runs() - report.seeds;
-        let counts =
-            [(variants, "variants"), (failed, "failed"), (known, "known"), (report.abandoned_seeds(), "abandoned")];
+        let counts = [
+            (variants, "variants"),
+            (report.incidents.pairs.moments(), "overlaps"),
+            (failed, "failed"),
+            (known, "known"),
+            (report.abandoned_seeds(), "abandoned"),
+        ];
         let counts = counts.into_iter().filter(|(count, _)| *count > 0);
         let counts: String = counts.map(|(count, what)| format!(", {count} {what}")).collect();
         let round = match report.swept.as_ref().map(|swept| swept.first_round_progress) {

@@ -5,8 +5,7 @@ use std::cell::RefCell;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 
-use crate::environment::Settings;
-use crate::environment::show_progress;
+use crate::environment::{Settings, is_abandoned, show_progress};
 
 /// A place in which hosted programs keep the beginnings of their runs. The default one serves a search through similar cases.
 ///
@@ -103,6 +102,13 @@ impl Memo {
     /// Declares that this content is wrong.
     pub fn spoil() {
         CURRENT.with_borrow(|memo| memo.iter().for_each(|memo| memo.shared.is_spoilt.store(true, Ordering::Relaxed)));
+    }
+
+    /// Whether the real machine has cut this thread's run short: it is abandoned, or will repeat without its spoilt memo. Nothing that it
+    /// has found out may outlast it.
+    pub fn is_run_void() -> bool {
+        let is_spoilt = |memo: &Memo| memo.shared.is_spoilt.load(Ordering::Relaxed);
+        is_abandoned() || CURRENT.with_borrow(|memo| memo.as_ref().is_some_and(is_spoilt))
     }
 
     /// Tells the watchdog that a call makes progress. One call can replay all that a program has done in an earlier run.

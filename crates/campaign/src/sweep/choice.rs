@@ -8,7 +8,6 @@ use sim::sweep::{Occurrence, PointClass, Sequel, Tail};
 use sim::{Hex, Seed, content_hash, mix};
 
 use super::budget::{AccountKey, CostEstimate};
-use super::overlaps::{FAULTS_PER_PAIR, PAIRS_AT_ONCE};
 use super::suspicions::LEAK_SHARE;
 use super::variant::{PlannedInjection, TargetedFault, Variant, VariantKind, subject};
 use super::{AMBIGUOUS_TRIES, InjectionPoint, PointOccurrence, Sweep};
@@ -57,22 +56,22 @@ impl Sweep<'_> {
             self.schedule = self.schedule_of_suite(base);
         }
         self.schedule.end_turn_of_seeds();
-        let mut runs = self.suspicions.next_runs(LEAK_SHARE);
-        runs.extend(self.overlaps.iter_mut().flat_map(|it| it.next_runs(PAIRS_AT_ONCE)));
-        runs.extend(self.plan_faults(base));
-        runs
+        let faults = self.plan_faults(base);
+        self.with_examinations_and_pairs(faults, LEAK_SHARE)
     }
 
     /// Returns further variants, or none if it is the turn of the seeds. Those of one seed come together, and in the order of their times,
     /// so that each one resumes from a snapshot that the one before has taken.
     pub(crate) fn plan_more(&mut self, base: Seed) -> Vec<Variant> {
         let faults = self.plan_faults(base);
-        let pairs = self.overlaps.iter_mut().flat_map(|overlaps| match faults.len() {
-            0 => overlaps.urgent_runs(),
-            count => overlaps.next_runs(count.div_ceil(FAULTS_PER_PAIR)),
-        });
-        let mut runs = self.suspicions.next_runs(faults.len().div_ceil(LEAK_SHARE));
-        runs.extend(pairs);
+        let leaks = faults.len().div_ceil(LEAK_SHARE);
+        self.with_examinations_and_pairs(faults, leaks)
+    }
+
+    fn with_examinations_and_pairs(&mut self, faults: Vec<Variant>, leaks: usize) -> Vec<Variant> {
+        let mut runs = self.suspicions.next_runs(leaks);
+        let pairs = self.overlaps.as_mut().map(|overlaps| overlaps.next_runs(faults.len(), runs.len()));
+        runs.extend(pairs.into_iter().flatten());
         runs.extend(faults);
         runs
     }

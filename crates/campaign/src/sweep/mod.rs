@@ -208,8 +208,11 @@ impl<'a> Sweep<'a> {
         shard: (u64, u64),
         previous: &'a [SweptPoint],
     ) -> Option<Sweep<'a>> {
-        let (spec, overlaps) = (scenario.spec(), scenario.constant::<HasHttpLoad>().map(|_| Overlaps::default()));
-        let strikes = Some(Strike::all(spec, expansion)).filter(|strikes| !strikes.is_empty() || overlaps.is_some())?;
+        let (spec, strikes) = (scenario.spec(), Strike::all(scenario.spec(), expansion));
+        let overlaps = scenario.constant::<HasHttpLoad>().map(|_| Overlaps::new(!strikes.is_empty()));
+        if strikes.is_empty() && overlaps.is_none() {
+            return None;
+        }
         Some(Sweep {
             spec,
             has_suite: has_suite(spec),
@@ -267,6 +270,7 @@ impl<'a> Sweep<'a> {
     /// Takes the next fresh seed.
     pub(crate) fn take_seed(&mut self, index: u64, survey: RunObservations) {
         self.seeds += 1;
+        self.overlaps.iter_mut().for_each(Overlaps::take_seed);
         survey.tested.iter().for_each(|knobs| self.untested.remove(knobs));
         self.schedule.charge_costly(survey.work + if boots::boots(index) { survey.boot_work } else { 0 });
         self.periodic.suspect(self.spec, index, &survey, None);
@@ -296,7 +300,7 @@ impl<'a> Sweep<'a> {
         if let Some(overlaps) = self.overlaps.as_mut().filter(|_| !matches!(variant.role, VariantKind::Calm(Some(1..))))
         {
             // Only with a suite do all shards have the same calm run.
-            overlaps.take(variant, &survey.operation.to_overlap, if self.has_suite { self.shard } else { (0, 1) });
+            overlaps.take(variant, &survey.operation, if self.has_suite { self.shard } else { (0, 1) });
         }
         let PlannedInjection { aim, item, .. } = match &variant.role {
             VariantKind::Overlap => return,

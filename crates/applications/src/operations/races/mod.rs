@@ -134,7 +134,9 @@ impl RaceJudge {
         })?;
         let search = Search { judge: self, reruns, calm: &calm };
         let find = if case.learned.incident.is_some() { Search::examine_stored } else { Search::examine };
-        let examined = self.examined.get_or_find(&key, || Ok(Arc::new(find(search, requests))))?;
+        // A pair that the end of the campaign has cut short is still waiting.
+        let find = || Some(find(search, requests)).filter(|_| !Memo::is_run_void()).unwrap_or_default();
+        let examined = self.examined.get_or_find(&key, || Ok(Arc::new(find())))?;
         Ok((calm, examined))
     }
 }

@@ -26,7 +26,8 @@ pub(super) struct Moment<'a> {
 
 /// Returns the moments of a request and its jobs that can differ, in their order.
 pub(super) fn that_matter<'a>(held: &'a Work, rival: &Work, routine: &'a Routine) -> Vec<Moment<'a>> {
-    let written = Objects::written_by(rival.calls().chain(rival.jobs(routine).map(|(_, call)| call)));
+    let of_rival = || rival.calls().chain(rival.jobs(routine).map(|(_, call)| call));
+    let (written, used) = (Objects::written_by(of_rival()), Objects::used_by(of_rival()));
     let (mut has_accessed, mut has_conflicted, mut all) = (false, false, Vec::<Moment<'_>>::new());
     for moment in all_of(held, routine) {
         let (call, objects) = (moment.call, Objects::used_by([moment.call]));
@@ -34,7 +35,10 @@ pub(super) fn that_matter<'a>(held: &'a Work, rival: &Work, routine: &'a Routine
         // A view or a function hides what it reads, and SQLite shows no read at all.
         let may_have_read = has_accessed || call.protocol == Protocol::Sqlite;
         let matters = if writes(call) { may_have_read } else { is_conflict && has_conflicted };
-        if matters && all.last().is_none_or(|last| !last.is_sent_with(call)) {
+        // The rival sees nothing of a loop that fills another table within one transaction.
+        let is_unseen = !written.meet(&objects) && !objects.meet(&used);
+        let is_like = |last: &Moment<'_>| last.is_sent_with(call) || (is_unseen && last.is_in_loop_with(&moment));
+        if matters && !all.last().is_some_and(is_like) {
             all.push(moment);
         }
         has_accessed |= writes(call) || !call.name.starts_with("BEGIN") || objects != Objects::default();
@@ -67,6 +71,10 @@ impl Moment<'_> {
             Access::Connection(connection)
         };
         Hold { node: caller, access, from: began, until: began + 2 * work + MARGIN }
+    }
+
+    fn is_in_loop_with(&self, later: &Moment<'_>) -> bool {
+        self.transaction.is_some() && (self.transaction, &self.call.name) == (later.transaction, &later.call.name)
     }
 
     fn is_sent_with(&self, call: &Call) -> bool {

@@ -59,9 +59,10 @@ pub(super) fn of_load(calls: &[Call]) -> Vec<Pair> {
             let (used, written) = (Objects::used_by(work.calls()), Objects::written_by(work.calls()));
             kinds.push(Kind { used, written, first: sent.clone(), last: sent.clone() });
         }
-        for (other, earlier) in
-            kinds.iter().enumerate().filter(|(other, it)| *other != number && it.meets(&kinds[number]))
-        {
+        // Two buyers can take the last seat, although one buyer cannot take it twice.
+        let is_other =
+            |(other, it): &(usize, &Kind)| *other != number || calls[it.last.position].bytes != request.bytes;
+        for (other, earlier) in kinds.iter().enumerate().filter(is_other).filter(|(_, it)| it.meets(&kinds[number])) {
             let rank =
                 (Reverse(common_segments(&calls[earlier.last.position], request)), position - earlier.last.position);
             let pair = || (rank, [earlier.last.clone(), sent.clone()]);

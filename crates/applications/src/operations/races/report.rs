@@ -106,7 +106,8 @@ impl<'a> Story<'a> {
             // A check is the last read before the two ways part.
             if has_check { usual[..common].contains(&&call.name) } else { changed.iter().any(|it| names(call, it)) }
         };
-        let stale = steps.stale_reads(late).into_iter().max_by_key(rank);
+        // The moment before the last such read of the held request has shown no race.
+        let stale = steps.stale_reads(late).into_iter().max_by_key(|position| late == 0 || rank(position));
         Story { bug, hold, held: moment.call, steps, late, in_turn, has_check, stale }
     }
 
@@ -120,6 +121,10 @@ impl<'a> Story<'a> {
 
     fn stale_read(&self) -> Option<&Call> {
         self.stale.map(|position| self.steps.0[position].call)
+    }
+
+    fn failed_call(&self) -> Option<&Call> {
+        self.steps.0.iter().map(|it| it.call).find(|call| !call.has_succeeded())
     }
 
     fn end(&self) -> Time {
@@ -138,8 +143,7 @@ impl<'a> Story<'a> {
         let mut places = Vec::from_iter(places);
         places.sort();
         places.dedup();
-        let failed = self.steps.0.iter().map(|it| it.call).find(|call| !call.has_succeeded());
-        match (self.bug.kind, self.stale_read(), failed) {
+        match (self.bug.kind, self.stale_read(), self.failed_call()) {
             (BugKind::Error | BugKind::Hang, _, Some(call)) => vec![call.name.clone()],
             (_, Some(read), _) if self.has_check => [vec![read.name.clone()], tables(self.differences())].concat(),
             (_, Some(read), _) => [vec![read.name.clone()], places].concat(),
@@ -174,7 +178,9 @@ impl<'a> Story<'a> {
             BugKind::Error => {
                 let error =
                     [held, rival].into_iter().find(|it| is_server_error(it)).map_or("a deadlock".to_owned(), status);
-                format!("failed in a race: {both} gave {error}, with intact data")
+                // A listed incident has only this sentence, and one route can serve many operations.
+                let cause = self.failed_call().map(|it| format!(", after `{}` failed", it.name)).unwrap_or_default();
+                format!("failed in a race: {both} gave {error}, with intact data{cause}")
             }
         }
     }
@@ -188,11 +194,13 @@ impl<'a> Story<'a> {
     }
 
     fn remedy(&self) -> &'static str {
-        let is_copy = |it: &Difference| {
-            it.usual.is_none()
-                && it.kind != DifferenceKind::Missing
-                && self.stale_read().is_none_or(|read| names(read, &it.row().table.name))
+        let inserts = |read: &Call| {
+            let mut all = self.steps.of_side(self.late).flat_map(Call::writes);
+            all.any(|it| it.verb == "INSERT" && names(read, &it.object))
         };
+        // SQLite shows no statements.
+        let is_copy = |it: &Difference| it.usual.is_none() && it.kind != DifferenceKind::Missing;
+        let lacks_key = self.stale_read().map_or(self.has_check && self.differences().iter().any(is_copy), inserts);
         let removes = self.steps.of_side(1 - self.late).flat_map(Call::writes).any(|it| it.verb == "DELETE");
         let is_of_redis = self.differences().iter().any(|it| it.row().is_of_redis())
             || self.stale_read().and_then(|it| it.end.as_ref()).is_some_and(|end| end.is_of_redis);
@@ -205,11 +213,12 @@ impl<'a> Story<'a> {
             _ if removes && self.request(0).bytes != self.request(1).bytes => {
                 "a foreign key, or a lock on the row that was read (FOR UPDATE)"
             }
-            _ if self.has_check && self.differences().iter().any(is_copy) => {
-                "a unique key, and a handler for its conflict"
-            }
+            _ if lacks_key => "a unique key, and a handler for its conflict",
             _ if self.has_check => {
                 "put the check into the write (UPDATE ... WHERE), and go on only if that has changed a row"
+            }
+            _ if lock && self.stale.is_none() => {
+                "one transaction for all writes, which first locks a row that both requests share (FOR UPDATE)"
             }
             _ if lock => "an atomic update (SET n = n + 1), or a lock on the row that was read (FOR UPDATE)",
             _ => "an atomic update (SET n = n + 1), or one transaction from the read on (BEGIN IMMEDIATE)",
@@ -222,7 +231,12 @@ impl<'a> Story<'a> {
         let matters = |(position, step): &(usize, &Step<'_>)| {
             steps.len() <= STEPS_MAX || writes(step.call) || !step.call.has_succeeded() || self.stale == Some(*position)
         };
-        let shown = Vec::from_iter(steps.iter().enumerate().filter(matters));
+        let mut shown = Vec::from_iter(steps.iter().enumerate().filter(matters));
+        // A loop would push out the other column.
+        shown.dedup_by(|(position, step), (_, earlier)| {
+            let is_plain = self.stale != Some(*position) && step.call.has_succeeded();
+            steps.len() > STEPS_MAX && is_plain && (step.side, &step.call.name) == (earlier.side, &earlier.call.name)
+        });
         let first = shown.iter().position(|(at, it)| self.stale == Some(*at) || it.call.time >= hold.from).unwrap_or(0);
         let (head, rest) =
             shown[first.saturating_sub(STEPS_MAX / 4)..].split_at((first.min(STEPS_MAX / 4) + 1).min(shown.len()));
@@ -251,7 +265,7 @@ impl<'a> Story<'a> {
         let row = |(_, side, text): (Time, usize, String)| {
             if side == 0 { format!("{text:width$} |") } else { format!("{:width$} | {text}", "") }
         };
-        let hidden = (steps.len() > shown.len()).then(|| format!("and {} other requests", steps.len() - shown.len()));
+        let hidden = (steps.len() > shown.len()).then(|| format!("and {} other statements", steps.len() - shown.len()));
         [format!("{left:width$} | {right}")].into_iter().chain(lines.into_iter().map(row)).chain(hidden).collect()
     }
 }
