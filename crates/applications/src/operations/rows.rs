@@ -73,7 +73,7 @@ fn cells<'a>(row: &Record, columns: impl Iterator<Item = &'a String>) -> String 
 /// A secret has a telling name: that of its column, of its table, or in a table of settings or a hash that of its row.
 fn value(row: &Record, column: &str) -> String {
     let Some(text) = row.get(column) else { return "NULL".to_owned() };
-    let is_name = |it: &&String| it.len() <= 2 * VALUE_MAX && !it.contains(' ') && *it != text;
+    let is_name = |it: &&String| it.len() <= 2 * VALUE_MAX && !it.contains([' ', '=']) && *it != text;
     let of_row = row.key.values().chain(row.values.values()).filter(is_name).map(String::as_str);
     let of_row = of_row.filter(|_| !row.key.contains_key(column));
     let of_column = Some(column).filter(|it| *it != REDIS_KEY || !row.is_of_redis());
@@ -140,6 +140,8 @@ mod tests {
         assert_eq!(shown(&[user], &[]), ["  t: missing: id=1, name=ann , password=***, url=pg://ann:***@db"]);
         assert_eq!(shown(&[&[("key", "9944b0")]], &[]), ["  t: missing: key=***"]);
         assert_eq!(shown(&[], &[setting]), ["  t: one more: name=smtp_password, value=***"]);
+        let attempt: &[_] = &[("id", "1"), ("form", "password=hunter2"), ("tries", "2")];
+        assert_eq!(shown(&[attempt], &[]), ["  t: missing: id=1, form=password=***, tries=2"]);
         assert_eq!(
             shown(&[&[("key", "t:n"), ("value", "5")]], &[&[("key", "t:n"), ("value", "10")]]),
             ["  t: value is 10, not 5, at key=t:n"]

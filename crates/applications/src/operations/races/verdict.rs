@@ -75,7 +75,7 @@ impl Judge<'_> {
         let calls = || trial.accesses.iter().map(|(_, call)| call).filter(|call| !routine.has(call));
         let is_meanwhile = |call: &&Call| (trial.served[1].request.time..hold.until).contains(&call.time);
         let of_rival = Vec::from_iter(self.alone[1 - self.held].calls().map(|it| &it.name));
-        let last = calls().filter(is_meanwhile).filter(|it| of_rival.contains(&&it.name)).last();
+        let last = calls().filter(is_meanwhile).rfind(|it| of_rival.contains(&&it.name));
         let until_own = calls().filter(|call| own.is_none_or(|end| call.time <= end)).count();
         let usual = self.alone[self.held].calls().filter(|call| !routine.has(call)).count();
         Ok(match last {

@@ -1,27 +1,27 @@
-//! The key, the sentence and the columns of a finding. Users' patterns match these sentences.
+//! The key and the sentence of a finding. Users' patterns match these sentences.
+
+mod columns;
+mod remedy;
 
 use std::time::Duration;
 
 use campaign::{IncidentKind, PairResult, ServerError};
 use programs::host::experiment::Hold;
-use programs::host::transcript::{Call, Protocol};
+use programs::host::transcript::Call;
 use sim::{Time, content_hash};
-use stores::compare::{Difference, DifferenceKind};
+use stores::compare::Difference;
 
-use super::interleaving::{Interleaving, Step};
+use super::interleaving::Interleaving;
 use super::moments::{self, Moment};
 use super::stage::Schedule;
-use super::verdict::{Bug, BugKind, Judge, is_deadlock, is_server_error};
+use super::verdict::{Bug, BugKind, Judge, is_server_error};
 use super::work::{Routine, Work, end_of, writes};
 use crate::Application;
 use crate::incident::KeyMark;
 use crate::operations::incident::ARRIVAL;
 use crate::operations::rows;
-use crate::operations::side_by_side::{WIDTH, clipped, masked, response, result, statement};
+use crate::operations::side_by_side::response;
 use crate::operations::writes::tables;
-
-/// A run with more accesses shows only those that matter, and at most twice as many of these.
-const STEPS_MAX: usize = 16;
 
 /// The case of a hang ends this long after its hold. PostgreSQL would have ended a deadlock by then.
 const AFTER_HANG: Duration = Duration::from_secs(2);
@@ -93,7 +93,12 @@ impl<'a> Story<'a> {
             served.get(1).map_or(hold.until, |it| it.request.end.as_ref().map_or(Time::MAX, |end| end.time));
         let steps =
             Interleaving::new(&bug.trial.accesses, hold, &Vec::from_iter(rest.map(|it| it.call)), rival_end, routine);
-        let late = if bug.kind == BugKind::Job { 1 } else { steps.late_side() };
+        let failed = served.iter().position(|it| is_server_error(&it.request));
+        let late = match (bug.kind, failed) {
+            (BugKind::Job, _) => 1,
+            (BugKind::Error, Some(side)) => side,
+            _ => steps.late_side(),
+        };
         let request = [judge.held, 1 - judge.held][late];
         let in_turn = judge.second(request).ok().filter(|_| bug.kind != BugKind::Job);
         let usual = Vec::from_iter(judge.alone[request].calls().map(|call| &call.name));
@@ -107,7 +112,8 @@ impl<'a> Story<'a> {
             if has_check { usual[..common].contains(&&call.name) } else { changed.iter().any(|it| names(call, it)) }
         };
         // The moment before the last such read of the held request has shown no race.
-        let stale = steps.stale_reads(late).into_iter().max_by_key(|position| late == 0 || rank(position));
+        let order = |at: &usize| (steps.0[*at].call.time < hold.until, late == 0 || rank(at));
+        let stale = steps.stale_reads(late).into_iter().max_by_key(order);
         Story { bug, hold, held: moment.call, steps, late, in_turn, has_check, stale }
     }
 
@@ -191,82 +197,6 @@ impl<'a> Story<'a> {
             "one after the other, the second request gets {}",
             response(&second.request).trim_start_matches("-> ")
         ))
-    }
-
-    fn remedy(&self) -> &'static str {
-        let inserts = |read: &Call| {
-            let mut all = self.steps.of_side(self.late).flat_map(Call::writes);
-            all.any(|it| it.verb == "INSERT" && names(read, &it.object))
-        };
-        // SQLite shows no statements.
-        let is_copy = |it: &Difference| it.usual.is_none() && it.kind != DifferenceKind::Missing;
-        let lacks_key = self.stale_read().map_or(self.has_check && self.differences().iter().any(is_copy), inserts);
-        let removes = self.steps.of_side(1 - self.late).flat_map(Call::writes).any(|it| it.verb == "DELETE");
-        let is_of_redis = self.differences().iter().any(|it| it.row().is_of_redis())
-            || self.stale_read().and_then(|it| it.end.as_ref()).is_some_and(|end| end.is_of_redis);
-        let lock = self.held.protocol != Protocol::Sqlite;
-        match self.bug.kind {
-            BugKind::Job => "start the job after the commit, or keep it in a table of the same transaction",
-            BugKind::Hang => "take locks and connections in one order, and give each wait a timeout",
-            BugKind::Error => "catch the conflict, and then repeat the transaction or respond with 409",
-            _ if is_of_redis => "read and write in one step, with a script or with WATCH and MULTI",
-            _ if removes && self.request(0).bytes != self.request(1).bytes => {
-                "a foreign key, or a lock on the row that was read (FOR UPDATE)"
-            }
-            _ if lacks_key => "a unique key, and a handler for its conflict",
-            _ if self.has_check => {
-                "put the check into the write (UPDATE ... WHERE), and go on only if that has changed a row"
-            }
-            _ if lock && self.stale.is_none() => {
-                "one transaction for all writes, which first locks a row that both requests share (FOR UPDATE)"
-            }
-            _ if lock => "an atomic update (SET n = n + 1), or a lock on the row that was read (FOR UPDATE)",
-            _ => "an atomic update (SET n = n + 1), or one transaction from the read on (BEGIN IMMEDIATE)",
-        }
-    }
-
-    /// Returns the accesses of both sides in their order, each in its column.
-    fn columns(&self, application: &Application) -> Vec<String> {
-        let Story { steps: Interleaving(steps), hold, .. } = self;
-        let matters = |(position, step): &(usize, &Step<'_>)| {
-            steps.len() <= STEPS_MAX || writes(step.call) || !step.call.has_succeeded() || self.stale == Some(*position)
-        };
-        let mut shown = Vec::from_iter(steps.iter().enumerate().filter(matters));
-        // A loop would push out the other column.
-        shown.dedup_by(|(position, step), (_, earlier)| {
-            let is_plain = self.stale != Some(*position) && step.call.has_succeeded();
-            steps.len() > STEPS_MAX && is_plain && (step.side, &step.call.name) == (earlier.side, &earlier.call.name)
-        });
-        let first = shown.iter().position(|(at, it)| self.stale == Some(*at) || it.call.time >= hold.from).unwrap_or(0);
-        let (head, rest) =
-            shown[first.saturating_sub(STEPS_MAX / 4)..].split_at((first.min(STEPS_MAX / 4) + 1).min(shown.len()));
-        // The writes around the release of the hold tell most.
-        let cut =
-            rest.len().saturating_sub(2 * STEPS_MAX).min(rest.iter().filter(|it| it.1.call.time < hold.until).count());
-        let shown = Vec::from_iter(head.iter().chain(rest.iter().skip(cut).take(2 * STEPS_MAX)));
-        let line = |(position, Step { side, call }): &&(usize, &Step<'_>)| {
-            let has_waited = call.time < hold.until && end_of(call) >= hold.until;
-            let mark = match () {
-                _ if self.stale == Some(*position) => " [stale]",
-                _ if is_deadlock(call) => " [deadlock]",
-                _ if has_waited => " [waits]",
-                _ => "",
-            };
-            let host = (call.caller != hold.node).then(|| application.layout.host_name(call.caller) + ": ");
-            (call.time, *side, statement(&(host.unwrap_or_default() + &call.text), &(result(call) + mark)))
-        };
-        let mut lines = Vec::from_iter(shown.iter().map(line));
-        let ends = self.bug.trial.served.iter().map(|it| &it.request).enumerate();
-        lines.extend(ends.map(|(side, it)| (it.end.as_ref().map_or(Time::MAX, |end| end.time), side, response(it))));
-        lines.sort_by_key(|(time, ..)| *time);
-        let rival = self.bug.trial.served.get(1).map_or("its job", |it| &it.request.text);
-        let [left, right] = [&self.request(0).text, rival].map(|text| clipped(&masked(text), WIDTH));
-        let width = lines.iter().filter(|it| it.1 == 0).map(|it| it.2.len()).fold(left.len(), usize::max);
-        let row = |(_, side, text): (Time, usize, String)| {
-            if side == 0 { format!("{text:width$} |") } else { format!("{:width$} | {text}", "") }
-        };
-        let hidden = (steps.len() > shown.len()).then(|| format!("and {} other statements", steps.len() - shown.len()));
-        [format!("{left:width$} | {right}")].into_iter().chain(lines.into_iter().map(row)).chain(hidden).collect()
     }
 }
 
