@@ -111,6 +111,7 @@ impl Context<'_> {
             color::eprint(&FailureReport::of(&runs, &failure, original_run(stored, &outcome), &line).with_lines(&[]).0);
             return Ok(Exit::of_failure(&failure));
         }
+        errors.operation.pairs.line().into_iter().for_each(|line| eprintln!("  {line}"));
         // The saved case records this run, so it is no longer stale.
         let recorded = arguments.save.as_ref().map(|_| with_results(scenario, stored, &outcome));
         let exit = print_result(scenario, recorded.as_ref().unwrap_or(stored), &outcome, &name, arguments.trace);

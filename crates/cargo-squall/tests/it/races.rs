@@ -33,7 +33,8 @@ fn race_fails_with_its_columns_and_its_case_verifies_a_fix() {
     folder.run(replay).shows(1, RACE).shows(1, "[stale]");
     folder.run(&format!("{} --time 2s --save small.json", replay.replace("replay", "shrink"))).shows(1, RACE);
     folder.run(&format!("{} --out page.html; cat page.html", replay.replace("replay", "view"))).shows(0, "is held");
-    folder.run(&format!("sed -i s/careless/clumsy/ s.toml; {replay}")).shows(0, "this case now passes");
+    let fixed = folder.run(&format!("sed -i s/careless/clumsy/ s.toml; {replay}"));
+    fixed.shows(0, "overlapping requests: 1 pair, held at ").shows(0, "this case now passes");
 }
 
 #[test]

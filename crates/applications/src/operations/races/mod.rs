@@ -83,7 +83,16 @@ impl RaceJudge {
         let Some(requests) = case.mode.overlap.as_deref() else { return self.propose(reruns, run) };
         let (calm, examined) = Memo::share(false, || self.examine(case, requests, reruns))?;
         match (case.learned.incident, reruns.constant::<ErrorLog>()) {
-            (Some(awaited), _) => show(case, awaited, &examined, run),
+            (Some(awaited), errors) => {
+                let outcome = show(case, awaited, &examined, run)?;
+                // The run that a replay shows has no overlap, so its summary must tell what has verified the fix.
+                if let Some((errors, report)) =
+                    errors.zip(examined.report.clone()).filter(|_| outcome.end == End::Passed)
+                {
+                    errors.lock().operation.pairs.add(report);
+                }
+                Ok(outcome)
+            }
             (None, Some(errors)) if reruns.constant::<PointLog>().is_some() => {
                 let (mut errors, mut news) = (errors.lock(), OperationNews::default());
                 news.to_overlap

@@ -20,6 +20,9 @@ use crate::operations::trials::{Horizon, PAUSE, read};
 /// The time from one request of a serial order to the next. The jobs of the first one run meanwhile.
 const GAP: Duration = Duration::from_secs(2);
 
+/// The same in a later run. So a value that depends on the time between the requests, such as a mean age, is seen to vary.
+const LATER_GAP: Duration = Duration::from_secs(7);
+
 /// The run without faults.
 pub(super) struct Calm {
     pub(super) case: Case,
@@ -154,7 +157,7 @@ impl<'a> Stage<'a> {
             let ends = transcript.sent.iter().map(|it| transcript.end_of(*it)).collect::<Option<Vec<_>>>();
             // A request that hangs may hold a lock.
             if let Some(ends) = ends {
-                let usual = own.origin() + GAP + horizon.after_request();
+                let usual = own.second_turn() + horizon.after_request();
                 let last = ends.into_iter().chain(own.hold.map(|it| it.until)).max();
                 steps.push(Step::WaitUntil(last.map_or(usual, |it| usual.max(it + horizon.after_response()))));
                 steps.extend(read(&stores, &logins, transcript));
@@ -193,6 +196,10 @@ impl Schedule {
         if self.is_later { self.start + PAUSE } else { self.start }
     }
 
+    fn second_turn(&self) -> Time {
+        self.origin() + if self.is_later { LATER_GAP } else { GAP }
+    }
+
     /// Returns the steps until its requests have ended. All schedules with the same first request are the same until their holds.
     fn steps(&self, transcript: &Transcript) -> Vec<Step> {
         let start = |number: usize| self.requests.get(number).map_or(NOTHING, |it| Step::Start(Arc::clone(it)));
@@ -201,7 +208,7 @@ impl Schedule {
             (Some(hold), false) => (NOTHING, hold.from),
             // What was held needs its time too.
             (Some(hold), true) => (end(0), hold.until + (hold.until - hold.from)),
-            (None, _) => (end(0), self.origin() + GAP),
+            (None, _) => (end(0), self.second_turn()),
         };
         vec![Step::WaitUntil(self.origin()), start(0), wait, Step::WaitUntil(turn), start(1), end(0), end(1)]
     }

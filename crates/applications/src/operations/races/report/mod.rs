@@ -71,7 +71,7 @@ impl Reporter<'_> {
         let copy = self.needs_copy.then(|| format!(", with a second copy of {}", self.application.service_name(node)));
         let mut comparison = story.columns(self.application);
         comparison.extend(story.serial_result());
-        let reference = if bug.kind == BugKind::Job { "of the usual order" } else { "of one request after the other" };
+        let reference = if bug.kind == BugKind::Job { "of the usual order" } else { "of the closest serial order" };
         comparison.extend(rows::lines(reference, story.differences()));
         comparison.push(format!("the usual remedy: {}", story.remedy()));
         let incident = ServerError {
