@@ -14,9 +14,11 @@ impl Story<'_> {
             let mut all = self.steps.of_side(self.late).flat_map(Call::writes);
             all.any(|it| it.verb == "INSERT" && names(read, &it.object))
         };
-        // SQLite shows no statements.
         let is_copy = |it: &Difference| it.usual.is_none() && it.kind != DifferenceKind::Missing;
-        let lacks_key = self.stale_read().map_or(self.has_check && self.differences().iter().any(is_copy), inserts);
+        let has_copy = self.differences().iter().any(is_copy);
+        // An `INSERT` can also update a row, and SQLite shows no statements.
+        let may_be_duplicate = has_copy || (self.has_check && !self.differences().is_empty());
+        let lacks_key = self.stale_read().map_or(self.has_check && has_copy, |read| may_be_duplicate && inserts(read));
         let removes = self.steps.of_side(1 - self.late).flat_map(Call::writes).any(|it| it.verb == "DELETE");
         let is_of_redis = self.differences().iter().any(|it| it.row().is_of_redis())
             || self.stale_read().and_then(|it| it.end.as_ref()).is_some_and(|end| end.is_of_redis);
