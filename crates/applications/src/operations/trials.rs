@@ -143,11 +143,20 @@ impl<'a> Trials<'a> {
 
     /// Whether a request writes nothing after the usual operation.
     pub(super) fn only_reads(&self, request: &Arc<Call>) -> bool {
+        self.writes_of(request).is_some_and(|writes| writes.is_empty())
+    }
+
+    /// Whether it makes all writes of that operation again. A page may count its views, but such a request is no read.
+    pub(super) fn repeats_operation(&self, request: &Arc<Call>) -> bool {
+        let usual = Operation::at(&self.calm.calls, self.subject.position);
+        self.writes_of(request).is_none_or(|writes| usual.attempts().all(|(_, call)| writes.contains(&call.name)))
+    }
+
+    fn writes_of(&self, request: &Arc<Call>) -> Option<Vec<String>> {
         let steps = [Step::AwaitEnd(self.subject.position, HANG), Step::Wait(PAUSE), Step::Send(Arc::clone(request))];
         let experiment = self.experiments.plan(self.end_of_load(), move |_| steps.to_vec());
-        self.experiments.carry_out(&self.experiments.calm_case(), experiment, |run| run).is_ok_and(|(_, it)| {
-            it.sent.first().is_some_and(|sent| Operation::at(&it.calls, *sent).attempts().next().is_none())
-        })
+        let (_, run) = self.experiments.carry_out(&self.experiments.calm_case(), experiment, |run| run).ok()?;
+        Some(Operation::at(&run.calls, *run.sent.first()?).attempts().map(|(_, call)| call.name.clone()).collect())
     }
 
     /// Returns a time at which the load has sent the same requests as at the fault. Most faults of one operation have the same.

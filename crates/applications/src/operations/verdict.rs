@@ -218,7 +218,8 @@ impl DataJudge<'_> {
         if damage.iter().any(|it| it.kind != Repeated) {
             // Some servers ignore the method.
             reads.extend(reads::of_target(&transcript.calls[self.position]).filter(|it| self.trials.only_reads(it)));
-            reads.extend(reads::of_redirect(&self.trials.calm.calls[self.position]));
+            let redirect = reads::of_redirect(&self.trials.calm.calls[self.position]);
+            reads.extend(redirect.filter(|it| !self.trials.repeats_operation(it)));
             if !reads.is_empty() {
                 let (_, found) = self.trials.disturbed(Horizon::Late, Sequel { retries, reads })?;
                 let after = self.trials.differences(Reference::Once, &found, Horizon::Late, &all.noise)?;

@@ -82,11 +82,6 @@ impl Noise {
         self.has(row, Some(column), OtherValue)
     }
 
-    /// Whether they do so in any row of a table.
-    pub fn varies_in(&self, table: &Table, column: &str) -> bool {
-        self.rows.contains_key(&(table.clone(), Some(column.to_owned()), OtherValue))
-    }
-
     fn add(&mut self, row: &Record, column: Option<&str>, is_of_row: bool, kinds: &[DifferenceKind]) {
         for kind in kinds {
             let rows = self.rows.entry((row.table.clone(), column.map(str::to_owned), *kind)).or_default();

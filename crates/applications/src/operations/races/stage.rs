@@ -17,6 +17,10 @@ use crate::operations::experiments::{HANG, NOTHING, carry_out, plan};
 use crate::operations::snapshot::{Baseline, Readers, Snapshot};
 use crate::operations::trials::{Horizon, PAUSE, read};
 
+/// The time from the stop of the load to the first request. An earlier request may still work after its response, and would be a third
+/// party to the race.
+const SETTLING: Duration = Duration::from_secs(1);
+
 /// The time from one request of a serial order to the next. The jobs of the first one run meanwhile.
 const GAP: Duration = Duration::from_secs(2);
 
@@ -172,7 +176,7 @@ impl<'a> Stage<'a> {
             return Err(Doubt::NoReference);
         }
         let (first, end) =
-            (calls.partition_point(|it| it.time < schedule.start), read_at.map_or(calls.len(), |it| it.1));
+            (calls.partition_point(|it| it.time < schedule.start + SETTLING), read_at.map_or(calls.len(), |it| it.1));
         let ends = sent.iter().skip(1).chain([&end]);
         Ok(Trial {
             served: sent.iter().zip(ends).map(|(position, end)| Work::at(calls, *position, *end)).collect(),
@@ -193,7 +197,7 @@ impl Schedule {
     }
 
     fn origin(&self) -> Time {
-        if self.is_later { self.start + PAUSE } else { self.start }
+        self.start + SETTLING + if self.is_later { PAUSE } else { Duration::ZERO }
     }
 
     fn second_turn(&self) -> Time {

@@ -24,9 +24,6 @@ use crate::operations::trials::Horizon::{self, Late, Soon};
 /// Two values that differ in this many characters have nothing to do with each other.
 const RANDOM_MIN: usize = 6;
 
-/// Two close times begin with this many equal characters, as dates and as seconds since 1970.
-const DATE_LEN: usize = 7;
-
 pub(super) struct Judge<'a> {
     pub(super) stage: &'a Stage<'a>,
     /// The work for each request of the stage, if it comes first.
@@ -234,13 +231,8 @@ impl Judge<'_> {
 
     /// Returns the differences that prove something, and the reason why any other one does not.
     fn sort(&self, all: Vec<Difference>, found: &Trial, noise: &Noise) -> (Vec<Difference>, Option<Doubt>) {
-        // Within one second, a timestamp keeps its earlier value. And a hold can delay the late work of an earlier request, whose
-        // rows are the same in each reference run.
-        let is_noise = |it: &Difference| {
-            let Some(column) = &it.column else { return false };
-            let is_time = values(it).is_some_and(|(usual, found)| may_be_close_times(usual, found));
-            noise.varies(it.row(), column) || (is_time && noise.varies_in(&it.row().table, column))
-        };
+        // Within one second, a timestamp keeps its earlier value.
+        let is_noise = |it: &Difference| it.column.as_ref().is_some_and(|column| noise.varies(it.row(), column));
         let (mut lasting, mut doubts) = (Vec::new(), Vec::new());
         for it in all.into_iter().filter(|it| !is_excused(it) && !is_noise(it)) {
             match self.stage.baseline(&found.snapshot).certainty(&it.row().table) {
@@ -256,18 +248,10 @@ impl Judge<'_> {
 
 /// A generator within a program gives its values in the order of the requests, whatever the kernel's random bytes are.
 fn may_be_random(difference: &Difference) -> bool {
-    difference.kind == DifferenceKind::OtherValue
-        && values(difference).is_some_and(|(usual, found)| are_unrelated(usual, found))
-}
-
-fn values(Difference { usual, found, column, .. }: &Difference) -> Option<(&str, &str)> {
-    let column = column.as_ref()?;
-    usual.as_ref()?.get(column).zip(found.as_ref()?.get(column))
-}
-
-pub(super) fn may_be_close_times(one: &str, other: &str) -> bool {
-    let date = one.get(..DATE_LEN).filter(|it| it.starts_with(|letter: char| letter.is_ascii_digit()));
-    date.is_some_and(|date| other.starts_with(date))
+    let value =
+        |row: &'_ Option<stores::compare::Record>| Some(row.as_ref()?.get(difference.column.as_ref()?)?.to_owned());
+    let values = value(&difference.usual).zip(value(&difference.found));
+    difference.kind == DifferenceKind::OtherValue && values.is_some_and(|(usual, found)| are_unrelated(&usual, &found))
 }
 
 pub(super) fn are_unrelated(one: &str, other: &str) -> bool {
