@@ -146,7 +146,7 @@ impl<'a> Trials<'a> {
         self.writes_of(request).is_some_and(|writes| writes.is_empty())
     }
 
-    /// Whether it makes all writes of that operation again. A page may count its views, but such a request is no read.
+    /// Whether a request makes all writes of the usual operation again, as on a server that ignores the method. That is no repair.
     pub(super) fn repeats_operation(&self, request: &Arc<Call>) -> bool {
         let usual = Operation::at(&self.calm.calls, self.subject.position);
         self.writes_of(request).is_none_or(|writes| usual.attempts().all(|(_, call)| writes.contains(&call.name)))

@@ -85,7 +85,7 @@ impl RaceJudge {
         match (case.learned.incident, reruns.constant::<ErrorLog>()) {
             (Some(awaited), errors) => {
                 let outcome = show(case, awaited, &examined, run)?;
-                // The run that a replay shows has no overlap, so its summary must tell what has verified the fix.
+                // After a fix, the replay shows only the calm run. The pair's result is its evidence for the fix.
                 if let Some((errors, report)) =
                     errors.zip(examined.report.clone()).filter(|_| outcome.end == End::Passed)
                 {

@@ -24,7 +24,7 @@ const SETTLING: Duration = Duration::from_secs(1);
 /// The time from one request of a serial order to the next. The jobs of the first one run meanwhile.
 const GAP: Duration = Duration::from_secs(2);
 
-/// The same in a later run. So a value that depends on the time between the requests, such as a mean age, is seen to vary.
+/// The gap in a run that comes later. It differs, so that a value such as the mean age of two rows is seen to vary.
 const LATER_GAP: Duration = Duration::from_secs(7);
 
 /// The run without faults.
