@@ -5,6 +5,7 @@ PostgreSQL, two of Redis, and nginx with `nginx.conf`.
 `probe.py simulated` only sends the same requests, and a plan injects the errors.
 """
 
+import hashlib
 import socket
 import struct
 import sys
@@ -105,6 +106,22 @@ def loading() -> None:
     print("seen redis", ask(peer, "EXISTS alone both"))
 
 
+def refuse_writes(state: str, enter: str, leave: str) -> None:
+    peer, other = socket.create_connection(REDIS), socket.create_connection(REDIS)
+    script = "redis.call('set',KEYS[1],1)"
+    digest = hashlib.sha1(script.encode()).hexdigest()
+    if IS_REAL:
+        ask(other, enter)
+    print("seen", state, ask(peer, f"INCR {state}", "RPUSH list 1"))
+    print("seen", state, ask(peer, "MULTI", "GET other", f"DEL {state}", "EXEC"))
+    print("seen", state, ask(peer, f"EVAL {script} 1 {state}"))
+    print("seen", state, ask(peer, f"EVALSHA {digest} 1 {state}"))
+    print("seen", state, ask(peer, f"LPOP {state}"))
+    print("seen", state, ask(peer, f"EXISTS {state} list"))
+    if IS_REAL:
+        ask(other, leave)
+
+
 def loading_replica() -> None:
     """The sweep injects LOADING only here, and only for reads."""
     primary = socket.create_connection(REDIS)
@@ -150,6 +167,8 @@ deadlock("simple", Session.simple)
 deadlock("extended", Session.extended)
 shutdown()
 loading()
+refuse_writes("demoted", "REPLICAOF 127.0.0.1 0", "REPLICAOF NO ONE")
+refuse_writes("full", "CONFIG SET maxmemory 1", "CONFIG SET maxmemory 0")
 if IS_REAL:
     loading_replica()
     # It accepts connections for the proxy, and never responds.

@@ -95,7 +95,7 @@ const RULES: [Rule; 37] = [
         ]),
     },
     // The decoders only read bytes. They share the names of faults with the engine.
-    Rule { name: "decoders", inside: &["sim"], outside: Only(&["httparse"]) },
+    Rule { name: "decoders", inside: &["sim"], outside: Only(&["httparse", "sha1"]) },
     // The readers of stores make no I/O.
     Rule {
         name: "stores",

@@ -12,6 +12,7 @@
 //! | `framer` | cuts a stream into the parts that a protocol asks for |
 //! | `http`, `resp`, `postgres`, `mysql` | one protocol each |
 //! | `mysql_wire`, `mysql_response` | the packets of MySQL, and their order in a response |
+//! | `resp_refusal` | the commands that Redis refuses in each of its states |
 //! | `http_parts` | the headers and the body of a recorded message |
 //! | `write`, `commits` | the name of a write, and the response of SQL that commits it |
 //! | `session` | what a reader of a store must know about a connection |
@@ -32,6 +33,7 @@ mod mysql_response;
 pub mod mysql_wire;
 mod postgres;
 mod resp;
+mod resp_refusal;
 mod session;
 mod sql;
 mod stand_in;
@@ -47,6 +49,7 @@ use sim::sweep::Purpose;
 
 use self::framer::{ExpectedFrame, Framer};
 pub use self::http_parts::{body, header};
+pub use self::resp_refusal::Script;
 pub use self::session::Session;
 pub use self::stand_in::InjectedBytes;
 pub use self::text::{masked, wording};
@@ -89,6 +92,8 @@ pub struct DecodedMessage {
     pub writes: Vec<Write>,
     /// For a request to a database: the tables or the keys that it names. A view or a function can use others.
     pub objects: BTreeSet<String>,
+    /// For a request to Redis: the script that it runs or loads.
+    pub script: Option<Script>,
 }
 
 /// A name is a request in its context, without its data, such as `POST /accounts/#`. It has no quotes.
@@ -287,7 +292,7 @@ impl ConnectionDecoder {
 
 impl DecodedMessage {
     fn new(role: MessageKind, text: String) -> DecodedMessage {
-        DecodedMessage { role, text, writes: Vec::new(), objects: BTreeSet::new() }
+        DecodedMessage { role, text, writes: Vec::new(), objects: BTreeSet::new(), script: None }
     }
 
     fn request(name: &str, purpose: Purpose, is_query: bool, text: String) -> DecodedMessage {

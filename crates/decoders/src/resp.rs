@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use sim::{DependencyFault, DependencyFaults};
+use sim::DependencyFaults;
 
-use super::framer::ExpectedFrame;
-use super::stand_in::replies_while_loading;
+use super::framer::{ExpectedFrame, KEPT_MAX};
+use super::resp_refusal::{self, REFUSALS, Script};
 use super::text::{TEXT_MAX, VALUE_MAX, masked, shown, tag, varies};
 use super::{
     DecodedMessage, DecodedSegment, OBJECTS_MAX, PENDING_MAX, PendingRequests, ProtocolDecoder, Purpose,
@@ -135,8 +135,9 @@ impl ProtocolDecoder for RespDecoder {
     }
 
     fn faults(&self, heard: &DecodedSegment<'_>) -> DependencyFaults {
-        let is_refusable = heard.side == Side::Client && heard.is_whole && replies_while_loading(heard.bytes).is_some();
-        DependencyFaults::NONE.with_if(DependencyFault::Loading, is_refusable)
+        let is_whole = heard.side == Side::Client && heard.is_whole;
+        let is_possible = |fault| is_whole && resp_refusal::replies(fault, heard.bytes).is_some();
+        REFUSALS.into_iter().fold(DependencyFaults::NONE, |all, fault| all.with_if(fault, is_possible(fault)))
     }
 }
 
@@ -175,7 +176,8 @@ impl RespDecoder {
         }
         let is_stream = STREAMS.contains(&command.as_str()) || name.eq_ignore_ascii_case("CLIENT REPLY");
         let request = DecodedMessage::request(&name, purpose, !is_stream && !UPKEEP.contains(&command.as_str()), text);
-        messages.push(DecodedMessage { objects: std::mem::take(&mut self.keys), ..request });
+        let (objects, script) = (std::mem::take(&mut self.keys), script_of(&command, arguments));
+        messages.push(DecodedMessage { objects, script, ..request });
         self.is_watching = match command.as_str() {
             "WATCH" => true,
             "EXEC" | "DISCARD" | "UNWATCH" => false,
@@ -290,6 +292,17 @@ fn login_of(command: &str, arguments: &[Vec<u8>]) -> Option<Vec<u8>> {
         login.extend([format!("${}\r\n", word.len()).as_bytes(), word, b"\r\n"].concat());
     }
     Some(login)
+}
+
+/// Returns the script that a command runs or loads, unless its text is too long to keep.
+fn script_of(command: &str, arguments: &[Vec<u8>]) -> Option<Script> {
+    let text = match (command, arguments) {
+        ("EVALSHA", [digest, ..]) => return Some(Script::of_digest(digest)),
+        ("EVAL", [text, ..]) => text,
+        ("SCRIPT", [verb, text]) if verb.eq_ignore_ascii_case(b"LOAD") => text,
+        _ => return None,
+    };
+    (text.len() < KEPT_MAX).then(|| Script::of_text(text))
 }
 
 /// Most commands have one key, which comes first.

@@ -341,8 +341,47 @@ fn redis_refuses_only_whole_commands_that_need_its_data() {
         };
         let turns = Vec::from_iter(texts.iter().enumerate().map(bytes));
         let segments = Vec::from_iter(turns.iter().map(|(side, text)| (*side, text.as_bytes())));
-        assert_eq!(possible(&segments) == "Loading", is_refused, "{texts:?}");
+        assert_eq!(possible(&segments).contains("Loading"), is_refused, "{texts:?}");
     }
+}
+
+#[test]
+fn replica_and_full_redis_refuse_only_what_the_real_ones_do() {
+    // The first word of each reply.
+    let replies = |fault, commands: &str| {
+        let segment = String::from_iter(commands.split(", ").map(command));
+        let reply = InjectedBytes::of(fault, segment.as_bytes(), false).map(|it| it.reply).unwrap_or_default();
+        Vec::from_iter(str::from_utf8(&reply).unwrap().lines().filter_map(|it| it.split(' ').next())).join(" ")
+    };
+    for (commands, of_replica, of_full) in [
+        ("set a 1", "-READONLY", "-OOM"),
+        ("EVALSHA 1f 0", "-READONLY", "-OOM"),
+        ("LPOP a", "-READONLY", ""),
+        ("INCR a, EXPIRE a 9", "-READONLY -READONLY", ""),
+        ("GET a", "", ""),
+        ("SET a 1, PUBLISH b c", "", ""),
+        ("MULTI, GET a, DEL a, EXEC", "+OK +QUEUED -READONLY -EXECABORT", "+OK -OOM -OOM -EXECABORT"),
+        ("MULTI, EVALSHA 1f 0, EXEC", "", "+OK -OOM -EXECABORT"),
+        ("MULTI, EXEC", "", ""),
+        ("MULTI, SET a 1", "", ""),
+    ] {
+        let both = [sim::DependencyFault::ReadOnly, sim::DependencyFault::OutOfMemory];
+        assert_eq!(both.map(|fault| replies(fault, commands)), [of_replica, of_full], "{commands}");
+    }
+}
+
+#[test]
+fn script_can_fail_only_at_its_first_write() {
+    for (text, expected) in [
+        ("redis.call('get', 'a') return rcall( \"SET\", 'a', 1)", "[ReadOnly, OutOfMemory]"),
+        ("redis.call('del', 'a') redis.call('set', 'a', 1)", "[ReadOnly]"),
+        ("return redis.call('get', 'set')", "[]"),
+        ("redis.pcall('set', 'a', 1)", "[]"),
+    ] {
+        let errors = Script::of_text(text.as_bytes()).errors.unwrap();
+        assert_eq!(format!("{:?}", Vec::from_iter(errors.iter())), expected, "{text}");
+    }
+    assert_eq!(Script::of_text(b"return 1").digest, "e0e1f9fabfc9d4800c877a703b823ac0578ff8db");
 }
 
 #[test]

@@ -24,7 +24,7 @@ const WAIT_MIN: Duration = Duration::from_secs(1);
 pub(super) const PATIENCE_MIN: Duration = Duration::from_millis(100);
 
 /// The beginnings of the errors by which Redis and PostgreSQL report an outage.
-const OUTAGES: [&str; 13] = [
+const OUTAGES: [&str; 14] = [
     "LOADING ",
     "READONLY ",
     "MISCONF ",
@@ -34,6 +34,7 @@ const OUTAGES: [&str; 13] = [
     "NOREPLICAS ",
     "BUSY ",
     "OOM ",
+    "EXECABORT ",
     "ERROR: could not ",
     "ERROR: canceling statement",
     "ERROR: deadlock detected",

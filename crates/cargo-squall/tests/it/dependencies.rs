@@ -69,28 +69,57 @@ fn error_for_head_has_no_body() {
     }
 }
 
+/// A shell script uses `db`, which has the script `start`. With `ask WORDS`, it sends a command and gets the `reply`.
+pub fn with_redis(keys: &str, start: &str, script: &str) -> Folder {
+    let folder = Folder::with(format!(
+        "faults.styles.long = 1\ncopy = ['tiny_redis']\n{keys}
+        nodes.primary = {{ command = ['./tiny_redis', 'plain'], ready.port = 6379 }}
+        nodes.db = {{ command = ['bash', '-c', '''{start}\nexec ./tiny_redis plain'''], after = ['primary'], ready.port = 6379 }}
+        nodes.app = {{ command = ['bash', 'app.sh'], after = ['db'], ready = '^ready', fail_on = '^BUG' }}"
+    ));
+    // `printf` would write each line by itself.
+    let ask = r#"ask() {
+        local text="*$#"$'\r\n' word; for word; do text+="\$${#word}"$'\r\n'$word$'\r\n'; done
+        reply=; { printf %s "$text" > /tmp/command && cat /tmp/command >&3 && read reply <&3; } 3<>/dev/tcp/${host:-db1}/6379
+    }"#;
+    folder.write("app.sh", format!("{FUNCTIONS}\n{ask}\necho ready; while sleep 1; do {script}; done"));
+    folder.compile("tiny_redis", &[]);
+    folder
+}
+
+const RESETS: &str = "duration = '3s'\nfaults.only = ['session_reset']";
+const FOLLOW: &str = r"exec 4<>/dev/tcp/primary1/6379; printf '*3\r\n$5\r\nPSYNC\r\n$1\r\n?\r\n$2\r\n-1\r\n' >&4";
+const LIMIT: &str = ": --maxmemory 1mb";
+
 #[test]
-fn sweep_lets_only_a_replica_of_redis_say_loading_and_only_to_a_read() {
-    let loading = |start: &str| {
-        let folder = Folder::with(
-            "duration = '3s'\nfaults = { only = ['session_reset'], styles.long = 1 }\ncopy = ['tiny_redis', 'get', 'set']
-            nodes.primary = { command = ['./tiny_redis', 'plain'], ready.port = 6379 }
-            nodes.db = { command = ['bash', 'db.sh'], after = ['primary'], ready.port = 6379 }
-            nodes.app = { command = ['bash', 'app.sh'], after = ['db'], ready = '^ready' }",
-        );
-        folder.write("db.sh", format!("{start}\nexec ./tiny_redis plain"));
-        folder.write("get", "*2\r\n$3\r\nGET\r\n$1\r\na\r\n");
-        folder.write("set", "*3\r\n$3\r\nSET\r\n$1\r\na\r\n$1\r\n1\r\n");
-        let ask = "for command in get set; do (exec 3<>/dev/tcp/db1/6379; cat $command >&3; read <&3); done";
-        folder.write("app.sh", format!("echo ready; while sleep 1; do {ask}; done"));
-        folder.compile("tiny_redis", &[]);
-        let report = report(&folder, "--seeds 1 --sweep");
-        let may_load = points(&report).filter(|point| point["faults"].get("LOADING").is_some());
-        Vec::from_iter(may_load.map(|point| point["point"].as_str().unwrap().to_owned()))
+fn sweep_injects_only_the_errors_that_the_state_of_redis_allows() {
+    let errors = |start: &str, host: &str| {
+        let script = format!("host={host}; ask GET a; ask SET a 1; ask DEL a; ask EVAL 'return(1)' 0");
+        let report = report(&with_redis(RESETS, start, &script), "--seeds 1 --sweep");
+        let at = |error| {
+            let points = points(&report).filter(|point| point["faults"].get(error).is_some());
+            let names = BTreeSet::from_iter(points.map(|it| it["point"].as_str().unwrap().split('"').nth(1).unwrap()));
+            Vec::from_iter(names).join(", ")
+        };
+        ["LOADING", "READONLY", "OOM"].map(at)
     };
-    assert_eq!(loading(""), [""; 0]);
-    let follow = r"exec 4<>/dev/tcp/primary1/6379; printf '*3\r\n$5\r\nPSYNC\r\n$1\r\n?\r\n$2\r\n-1\r\n' >&4";
-    assert_eq!(loading(follow), ["app's request to db:6379 \"GET a\""]);
+    assert_eq!(errors("", "db1"), ["", "", ""]);
+    assert_eq!(errors(FOLLOW, "db1"), ["GET a", "", ""]);
+    assert_eq!(errors(FOLLOW, "primary1"), ["", "DEL a, SET a", ""]);
+    assert_eq!(errors(LIMIT, "db1"), ["", "", "SET a"]);
+}
+
+#[test]
+fn sweep_finds_a_worker_that_takes_an_error_of_redis_for_success() {
+    for (start, host, error) in [(FOLLOW, "primary1", "READONLY"), (LIMIT, "db1", "OOM")] {
+        let fuzz = |is_done: &str| {
+            let script =
+                format!("host={host}; until ask SET a 1; {is_done}; do sleep 1; done; [[ $reply = :* ]] || echo BUG");
+            with_redis(RESETS, start, &script).run(&format!("{FUZZ} --seeds 1 --sweep --no-shrink -v"))
+        };
+        fuzz("[[ $reply ]]").shows(1, &format!("\"SET a\", respond with {error}"));
+        fuzz("[[ $reply = :* ]]").shows(0, "the first round is complete");
+    }
 }
 
 #[test]

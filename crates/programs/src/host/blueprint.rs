@@ -14,10 +14,10 @@ use serde::{Deserialize, Serialize};
 use sim::{Io, NodeId, OperationId, RunContext};
 
 use super::contacts::ClientContactCounter;
-use super::disk;
 use super::errors::ErrorWatch;
 use super::points::InjectionPoints;
 use super::supervisor::Supervisor;
+use super::{disk, redis};
 use crate::context::{self, ClientCall, Host, ProgramContext, version_position};
 use crate::launch::container::ContainerSettings;
 use crate::launch::fingerprints::CopiedFiles;
@@ -170,6 +170,8 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> PreparedProcess {
     let errors =
         (is_server && !place.is_client).then(|| ErrorWatch::new(program.clone(), place.host().name.clone(), io));
     let is_of_harness = supervisor.as_ref().is_some_and(|it| it.is_workload() || (it.is_spared() && !it.is_server()));
+    let points = InjectionPoints::new(layout, is_of_harness, io);
+    points.iter().for_each(|points| points.on_boot(redis::has_memory_limit(&launch, &files), io));
     PreparedProcess {
         errors: errors.flatten(),
         process: BootRunner::new(
@@ -187,7 +189,7 @@ pub(crate) fn prepare(io: &mut Io<'_, Vocabulary>) -> PreparedProcess {
         is_executable,
         supervisor,
         contacts: counts_contacts.then(ClientContactCounter::default),
-        points: InjectionPoints::new(layout, is_of_harness, io),
+        points,
     }
 }
 

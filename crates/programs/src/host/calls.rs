@@ -6,6 +6,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use sim::sweep::Purpose;
 use sim::{NodeId, content_hash};
 
+use super::redis::RedisServers;
+
 /// A request with more calls than this has probably got no response, as a subscription or a one-way message does not.
 const STEPS_MAX: u32 = 32;
 
@@ -27,8 +29,7 @@ pub(super) struct CallGraph {
     /// Those of the pairs of groups that make the same request to each other.
     peers: BTreeSet<u64>,
     databases: BTreeSet<String>,
-    /// The connection on which each replica of Redis follows its primary.
-    replications: BTreeMap<NodeId, u64>,
+    pub(super) redis: RedisServers,
     /// The requests without a response, the latest last.
     served: BTreeMap<NodeId, Vec<OpenRequest>>,
     /// The context of the last undecoded request on each connection, by its fingerprint.
@@ -73,7 +74,6 @@ impl CallGraph {
     pub(super) fn on_boot(&mut self, id: NodeId, caller: CallerKind) {
         self.callers.insert(id, caller);
         self.served.remove(&id);
-        self.replications.remove(&id);
     }
 
     pub(super) fn caller(&self, id: NodeId) -> CallerKind {
@@ -94,19 +94,6 @@ impl CallGraph {
         if !self.databases.contains(group) {
             self.databases.insert(group.to_owned());
         }
-    }
-
-    pub(super) fn on_replication(&mut self, replica: NodeId, connection: u64) {
-        self.replications.insert(replica, connection);
-    }
-
-    /// A promoted replica closes its connection.
-    pub(super) fn on_end_of_sending(&mut self, connection: u64) {
-        self.replications.retain(|_, own| *own != connection);
-    }
-
-    pub(super) fn is_replica(&self, node: NodeId) -> bool {
-        self.replications.contains_key(&node)
     }
 
     /// Whether a group calls a member of its own cluster, and no dependency.
@@ -133,7 +120,7 @@ impl CallGraph {
     pub(super) fn on_close(&mut self, server: NodeId, connection: u64) {
         self.on_response(server, connection);
         self.contexts.remove(&connection);
-        self.on_end_of_sending(connection);
+        self.redis.on_end_of_sending(connection);
     }
 
     pub(super) fn is_serving(&self, node: NodeId) -> bool {

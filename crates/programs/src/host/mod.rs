@@ -30,6 +30,7 @@
 //! | `contacts` | counts whether clients reach the nodes |
 //! | `captions` | marks the connection of a segment, and a retransmission, in a trace |
 //! | `proxy` | the faults of dependencies |
+//! | `redis` | which errors each Redis could send |
 //! | `vanished` | the connections on which a server waits for a vanished client |
 //! | `stranded` | the clients that wait on a connection that a fault has killed silently |
 //! | `points` | the keys of its actions, for the sweep |
@@ -66,6 +67,7 @@ pub mod periodic;
 pub mod points;
 mod proxy;
 pub mod real_files;
+mod redis;
 pub mod restart;
 mod search_path;
 pub mod shared;

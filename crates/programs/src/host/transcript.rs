@@ -218,7 +218,7 @@ impl Transcript {
     }
 
     pub(super) fn on_message(&mut self, envelope: Envelope, message: &DecodedMessage) {
-        let DecodedMessage { role, text, writes, objects } = message;
+        let DecodedMessage { role, text, writes, objects, .. } = message;
         let end = |status| CallEnd { status: Some(status), text: text.clone(), ..CallEnd::default() };
         match role {
             MessageKind::Request { name, purpose, .. } => {

@@ -295,7 +295,7 @@ pub(crate) enum InitialFile {
 /// The part of a set-up that the process of a node carries out.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct ProcessLaunch {
-    arguments: Vec<CString>,
+    pub(crate) arguments: Vec<CString>,
     defaults: Vec<CString>,
     variables: Vec<CString>,
     current_dir: Option<String>,

@@ -1,6 +1,6 @@
 // `tiny_redis MANNER` serves a counter in memory on port 6379, to one client at a time. Its password is `secret`.
 // The manners `http`, `silent`, `garbage` and `endless` spoil some of its answers. With `used` the counter begins at 7, and
-// `proxy` closes the connection at `ROLE`.
+// `proxy` closes the connection at `ROLE`. That of a replica stays open and unserved after `PSYNC`.
 #include <netinet/in.h>
 #include <signal.h>
 #include <stdio.h>
@@ -43,7 +43,8 @@ int main(int count, char **arguments) {
         int peer = accept(own, 0, 0);
         if (peer < 0) continue;
         FILE *input = fdopen(peer, "r");
-        while (read_command(input) && (strcmp(arguments[1], "proxy") || strcmp(words[0], "ROLE"))) answer(peer, arguments[1]);
-        fclose(input);
+        while (read_command(input) && strcmp(words[0], "PSYNC") && (strcmp(arguments[1], "proxy") || strcmp(words[0], "ROLE")))
+            answer(peer, arguments[1]);
+        if (strcmp(words[0], "PSYNC")) fclose(input);
     }
 }

@@ -9,7 +9,8 @@ const OUTAGES: &str = "connectionrefused connectionreset connectionclosed connec
     disconnected econnre econnaborted brokenpipe epipe timeout timedout etimedout deadlineexceeded contextcanceled isunreachable \
     unreachablehost hostunreach ehostunreach enetunreach noroutetohost nameresolution servicenotknown enotfound nosuchhost \
     unexpectedeof eoferror streamreaderror nospaceleft enospc inputoutputerror \
-    systemisstartingup systemisshuttingdown systemisinrecovery notyetaccepting duetoadministratorcommand";
+    systemisstartingup systemisshuttingdown systemisinrecovery notyetaccepting duetoadministratorcommand \
+    readonlyreplica notallowedwhenusedmemory";
 
 /// A line with these tells what the fault has done, as in `dropped 3 jobs after a timeout`.
 const DAMAGE: &str = "corrupt inconsisten invariant dropp discard dataloss assert duplicate";

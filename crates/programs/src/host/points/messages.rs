@@ -7,11 +7,11 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use campaign::DependencyRequest;
-use decoders::{DecodedMessage, MessageKind, ResponseStatus};
+use decoders::{MessageKind, ResponseStatus};
 use os::message::{Message as Write, Turn};
 use os::packet::{Content, Datagram, Payload, Segment, host_of};
 use sim::sweep::{Passage, PointKey, PointKind, Purpose, Shape, pass_point};
-use sim::{DependencyFault, DependencyFaults, Io, NodeId};
+use sim::{DependencyFaults, Io, NodeId};
 
 use super::words::{gist_of_text, is_binary, size_class};
 use super::{CLIENT, InjectionPoints};
@@ -46,6 +46,7 @@ impl InjectionPoints {
             pass_point(io, |_| on_connection(Passage::first_request()));
         }
         let Some((head, len)) = all.undecoded(write) else { return };
+        self.calls.lock().redis.on_undecoded(io.id(), &head);
         // A short record of TLS can look like text by chance.
         let is_encrypted = matches!(head[..], [0x14..=0x17, 3, 1..=4, ..]);
         let mut name = if is_encrypted { size_class(len as usize) } else { gist_of_text(&head, len as usize) };
@@ -94,9 +95,10 @@ impl InjectionPoints {
         if segment.content == Content::Reset || (segment.content == Content::Finish && !segment.from_opener) {
             self.calls.lock().on_close(server, connection);
         } else if segment.content == Content::Finish {
-            self.calls.lock().on_end_of_sending(connection);
+            self.calls.lock().redis.on_end_of_sending(connection);
         }
-        let unreal_faults = self.unreal_faults(peer, messages);
+        messages.iter().for_each(|it| self.calls.lock().redis.on_message(io.id(), peer, connection, it));
+        let unreal_faults = self.calls.lock().redis.unreal_faults(peer, messages);
         let protocol = if *is_http { Protocol::Http } else { Protocol::Database };
         let (sender, is_of_client, time) = (io.id(), segment.from_opener, io.run_time());
         let envelope = Envelope { sender, receiver: peer, connection, port, is_of_client, protocol, time };
@@ -117,9 +119,6 @@ impl InjectionPoints {
                 }
                 MessageKind::Fatal | MessageKind::Data => continue,
             };
-            if turn == Turn::Request && matches!(name.split(' ').next(), Some("PSYNC" | "SYNC")) {
-                self.calls.lock().on_replication(io.id(), connection);
-            }
             let name = format!("\"{name}\"");
             match turn {
                 Turn::Request => self.note_route(peer, port, &name),
@@ -140,13 +139,6 @@ impl InjectionPoints {
             Content::Reset | Content::Finish => transcript.on_close(envelope, segment.content == Content::Reset),
             _ => session.iter().for_each(|session| transcript.on_session(envelope, session)),
         });
-    }
-
-    /// A Redis that has served a connection loads data again only as a replica. That one says `READONLY` to a write, also while it loads.
-    fn unreal_faults(&self, server: NodeId, messages: &[DecodedMessage]) -> DependencyFaults {
-        let writes = |it: &DecodedMessage| matches!(it.role, MessageKind::Request { purpose: Purpose::Write, .. });
-        let may_load = || !messages.iter().any(writes) && self.calls.lock().is_replica(server);
-        DependencyFaults::NONE.with_if(DependencyFault::Loading, !may_load())
     }
 
     /// Takes the reset of a fault, which has no segment.

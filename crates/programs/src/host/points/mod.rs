@@ -84,6 +84,11 @@ impl InjectionPoints {
         })
     }
 
+    /// Takes whether the settings of the program give a Redis a memory limit.
+    pub(super) fn on_boot(&self, has_memory_limit: bool, io: &Io<'_, Vocabulary>) {
+        self.calls.lock().redis.on_boot(io.id(), has_memory_limit);
+    }
+
     fn record(&self, io: &Io<'_, Vocabulary>, action: impl FnOnce(&mut Transcript)) {
         if let Some(transcript) = self.transcript.as_ref().filter(|_| !io.is_warming_up()) {
             action(&mut transcript.lock());

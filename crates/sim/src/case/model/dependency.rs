@@ -44,6 +44,12 @@ pub enum DependencyFault {
     /// MySQL or MariaDB aborts the statement, and rolls its transaction back.
     #[serde(rename = "mysql_deadlock_error")]
     MysqlDeadlock,
+    /// Redis refuses writes, because a failover has made it a replica.
+    #[serde(rename = "redis_readonly_error")]
+    ReadOnly,
+    /// Redis refuses the commands that need memory, because it has reached its limit.
+    #[serde(rename = "redis_oom_error")]
+    OutOfMemory,
 }
 
 /// A set of them.
@@ -52,7 +58,7 @@ pub struct DependencyFaults(u16);
 
 impl DependencyFault {
     /// All faults.
-    pub(crate) const ALL: [DependencyFault; 11] = [
+    pub(crate) const ALL: [DependencyFault; 13] = [
         DependencyFault::Unavailable,
         DependencyFault::TooManyRequests,
         DependencyFault::GatewayTimeout,
@@ -64,6 +70,8 @@ impl DependencyFault {
         DependencyFault::Vanishing,
         DependencyFault::LateVanishing,
         DependencyFault::MysqlDeadlock,
+        DependencyFault::ReadOnly,
+        DependencyFault::OutOfMemory,
     ];
 
     /// Whether the caller gets a whole response with an error.
@@ -90,6 +98,8 @@ impl DependencyFault {
             DependencyFault::Vanishing => "let the sender vanish",
             DependencyFault::LateVanishing => "let the sender vanish within it",
             DependencyFault::MysqlDeadlock => "respond with MySQL's deadlock",
+            DependencyFault::ReadOnly => "respond with READONLY",
+            DependencyFault::OutOfMemory => "respond with OOM",
         }
     }
 }

@@ -113,6 +113,13 @@ const STEPS: [(PointKind, i64, &str); 3] = [
     (PointKind::Request, HOUR_NS, "step the clocks forward"),
 ];
 
+/// The faults that need something of their point, such as a certain kind of server. The position of a strike breaks ties, so these come
+/// last, and change no campaign that has no such point.
+const SPECIFIC_BLOWS: [(PointKind, Blow, &str, u64); 2] = [
+    (PointKind::Request, Blow::Dependency(DependencyFault::ReadOnly), "READONLY", 1),
+    (PointKind::Request, Blow::Dependency(DependencyFault::OutOfMemory), "OOM", 1),
+];
+
 /// The other sizes of delays and pauses, each with the end of its name.
 const SIZES: [(Length, &str); 2] = [(Length::Second, "for a second"), (Length::Minute, "for a minute")];
 
@@ -155,6 +162,7 @@ impl Strike {
             is_repeated: matches!(blow, Blow::Vanish(_)),
             ..Strike::new(PointKind::Request, blow, name, 1)
         }));
+        all.extend(SPECIFIC_BLOWS.map(|(kind, blow, name, weight)| Strike::new(kind, blow, name, weight)));
         all.retain(|strike| spec.faults.plans.is_some() && strike.suits(spec, expansion));
         all
     }
@@ -283,7 +291,7 @@ impl Strike {
     }
 
     fn named(name: &str) -> Option<Strike> {
-        let (kind, blow, _, weight) = BLOWS.into_iter().find(|(_, _, own, _)| *own == name)?;
+        let (kind, blow, _, weight) = BLOWS.into_iter().chain(SPECIFIC_BLOWS).find(|(_, _, own, _)| *own == name)?;
         Some(Strike::new(kind, blow, name, weight))
     }
 
