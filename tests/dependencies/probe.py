@@ -23,6 +23,9 @@ def frame(kind: bytes, body: bytes) -> bytes:
     return kind + struct.pack("!I", len(body) + 4) + body
 
 
+RUN = frame(b"B", bytes(8)) + frame(b"E", bytes(5)) + frame(b"S", b"")
+
+
 class Session:
     def __init__(self) -> None:
         self.peer = socket.create_connection(POSTGRES)
@@ -49,8 +52,12 @@ class Session:
 
     def extended(self, sql: str) -> list[str]:
         parse = frame(b"P", f"\0{sql}\0\0\0".encode())
-        run = frame(b"B", bytes(8)) + frame(b"E", bytes(5)) + frame(b"S", b"")
-        return self.send(parse + run)
+        return self.send(parse + RUN)
+
+    def prepared(self, sql: str) -> list[str]:
+        """Runs the unnamed statement in a request of its own."""
+        self.send(frame(b"P", f"\0{sql}\0\0\0".encode()) + frame(b"S", b""))
+        return self.send(RUN)
 
 
 def begin(table: str) -> Session:
@@ -71,6 +78,28 @@ def deadlock(table: str, send: Callable[[Session, str], list[str]]) -> None:
     print("seen", table, send(session, f"UPDATE {table} SET n = 1"))
     print("seen", table, session.simple("SELECT 1"), session.simple("COMMIT"))
     print("seen", table, session.simple("SELECT n FROM first FOR UPDATE"))
+
+
+def cancel_soon() -> None:
+    victim = "pg_stat_activity WHERE wait_event_type = 'Lock'"
+    sql = f"SELECT pg_cancel_backend(pid) FROM {victim}"
+    threading.Timer(0.3, Session().simple, [sql]).start()
+
+
+def cancellation() -> None:
+    session, rival = begin("slow"), Session()
+    if IS_REAL:
+        rival.simple("BEGIN; UPDATE slow SET n = n")
+        cancel_soon()
+    print("seen slow", session.simple("UPDATE slow SET n = 1"))
+    print("seen slow", session.simple("SELECT 1"), session.simple("COMMIT"))
+    print("seen slow", session.simple("SELECT n FROM first FOR UPDATE"))
+    if IS_REAL:
+        cancel_soon()
+    print("seen unnamed", session.prepared("DELETE FROM slow RETURNING n"))
+    rival.simple("ROLLBACK")
+    print("seen unnamed", session.send(RUN))
+    print("seen unnamed", session.simple("SELECT count(*) FROM pg_prepared_statements"))
 
 
 def shutdown() -> None:
@@ -166,6 +195,7 @@ Session().simple("CREATE TABLE first AS SELECT 0 AS n")
 deadlock("simple", Session.simple)
 deadlock("extended", Session.extended)
 shutdown()
+cancellation()
 loading()
 refuse_writes("demoted", "REPLICAOF 127.0.0.1 0", "REPLICAOF NO ONE")
 refuse_writes("full", "CONFIG SET maxmemory 1", "CONFIG SET maxmemory 0")

@@ -65,6 +65,11 @@ impl Batch {
         Some(DecodedMessage { objects: self.tables.clone(), ..request })
     }
 
+    /// Whether its first statement can be cancelled.
+    pub(super) fn may_be_cancelled(&self) -> bool {
+        self.named.first().is_some_and(|(name, _)| may_run_long(name))
+    }
+
     /// Whether its first statement can be the victim of a deadlock.
     pub(super) fn may_deadlock(&self, had_written: bool) -> bool {
         self.named.first().is_some_and(|(name, _)| may_hold_lock(name, had_written))
@@ -85,4 +90,10 @@ impl Written {
 pub(super) fn may_hold_lock(name: &str, had_written: bool) -> bool {
     ["UPDATE ", "DELETE ", "MERGE ", "REPLACE "].iter().any(|verb| name.starts_with(verb))
         || (name.starts_with("INSERT ") && had_written)
+}
+
+/// A cancellation needs a statement that is still running. One that only controls its transaction or its session is over at once.
+pub(super) fn may_run_long(name: &str) -> bool {
+    let verb = name.split([' ', ';']).next();
+    matches!(verb, Some("SELECT" | "WITH" | "INSERT" | "UPDATE" | "DELETE" | "MERGE" | "REPLACE"))
 }

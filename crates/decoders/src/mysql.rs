@@ -55,8 +55,8 @@ struct MysqlDecoder {
     status: Status,
     written: Written,
     commits: Commits,
-    /// Whether another query can fail in place of the last command, as a victim of a deadlock.
-    may_deadlock: bool,
+    /// The errors that another query can raise in place of the last command.
+    errors: DependencyFaults,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Default)]
@@ -157,7 +157,7 @@ impl ProtocolDecoder for MysqlDecoder {
     fn faults(&self, DecodedSegment { side, bytes, is_whole, .. }: &DecodedSegment<'_>) -> DependencyFaults {
         let is_one_packet = wire::fixed(&mut &**bytes, 3).is_some_and(|len| len as usize + 4 == bytes.len());
         let is_replaceable = *is_whole && *side == Side::Client && is_one_packet;
-        DependencyFaults::NONE.with_if(DependencyFault::MysqlDeadlock, is_replaceable && self.may_deadlock)
+        if is_replaceable { self.errors } else { DependencyFaults::NONE }
     }
 }
 
@@ -196,7 +196,7 @@ impl MysqlDecoder {
         let (command, body) = payload.split_first()?;
         let id = body.first_chunk().copied().map(u32::from_le_bytes);
         let has_attributes = self.capabilities.has(Capabilities::QUERY_ATTRIBUTES);
-        self.may_deadlock = false;
+        self.errors = DependencyFaults::NONE;
         match *command {
             COM_QUERY => {
                 let sql = if has_attributes { after_attributes(body).unwrap_or_default() } else { body };
@@ -277,7 +277,9 @@ impl MysqlDecoder {
         }
         // Only MariaDB can roll back and fail in one statement.
         let can_fail = self.is_mariadb || (self.status.is_autocommit() && !self.status.is_in_transaction());
-        self.may_deadlock = may_skip && can_fail && batch.may_deadlock(had_written);
+        self.errors = DependencyFaults::NONE
+            .with_if(DependencyFault::MysqlDeadlock, may_skip && can_fail && batch.may_deadlock(had_written))
+            .with_if(DependencyFault::MysqlCancellation, may_skip && batch.may_be_cancelled());
         let unknown = || DecodedMessage::of_sql("a statement", Purpose::Other, "a statement".to_owned());
         self.request(batch.to_request().unwrap_or_else(unknown), Stage::Result, messages)
     }

@@ -5,7 +5,7 @@ use std::mem;
 
 use sim::{DependencyFault, DependencyFaults};
 
-use super::batch::{Batch, NAMED_MAX, Written, may_hold_lock};
+use super::batch::{Batch, NAMED_MAX, Written, may_hold_lock, may_run_long};
 use super::commits::Commits;
 use super::framer::ExpectedFrame;
 use super::sql::{Dialect, Statement};
@@ -45,8 +45,8 @@ struct PostgresDecoder {
     /// The results of the response so far.
     results: Vec<String>,
     has_error: bool,
-    /// Whether the server has said that it is a primary of PostgreSQL 14 or later. Other servers of this protocol may lack `DO`.
-    is_primary: bool,
+    /// PostgreSQL says that from version 14 on. Other servers of this protocol may lack `DO`.
+    is_primary: Option<bool>,
     commits: Commits,
     /// None for replication, and after its end.
     session: Option<Session>,
@@ -109,10 +109,12 @@ impl ProtocolDecoder for PostgresDecoder {
         let is_whole = *is_whole && *side == Side::Client && self.headers == [None; 2] && name != LOGIN;
         // The first statement fails, and the server skips the rest until `Sync`. It can wait for a lock from `Parse` on.
         let is_one_batch = self.pending.0.len() == 1 && self.batch.is_empty() && b"QPB".contains(&bytes[0]);
-        let may_hold_lock = may_hold_lock(name, self.had_written);
+        let can_raise = is_whole && is_one_batch && self.is_primary.is_some();
+        let may_deadlock = may_hold_lock(name, self.had_written) && self.is_primary == Some(true);
         DependencyFaults::NONE
             .with_if(DependencyFault::Shutdown, is_whole)
-            .with_if(DependencyFault::Deadlock, is_whole && is_one_batch && may_hold_lock && self.is_primary)
+            .with_if(DependencyFault::Deadlock, can_raise && may_deadlock)
+            .with_if(DependencyFault::Cancellation, can_raise && may_run_long(name))
     }
 }
 
@@ -233,7 +235,7 @@ impl PostgresDecoder {
                 return Some(());
             }
             b'S' if let Some(value) = body.strip_prefix(b"in_hot_standby\0") => {
-                self.is_primary = value == b"off\0";
+                self.is_primary = Some(value == b"off\0");
                 return Some(());
             }
             // Replication follows.

@@ -385,17 +385,19 @@ fn script_can_fail_only_at_its_first_write() {
 }
 
 #[test]
-fn postgres_deadlocks_only_the_first_write_of_a_batch_on_a_primary() {
+fn postgres_cancels_any_first_query_and_deadlocks_only_a_write_on_a_primary() {
     let (primary, update) = ("in_hot_standby\0off\0", ("Q", "UPDATE t SET a = 1\0"));
     let extended = [("P", "\0DELETE FROM t\0"), ("B", "\0\0"), ("E", "\0"), ("S", "")];
     for (status, request, expected) in [
-        (primary, &[update][..], "Shutdown Deadlock"),
-        (primary, &extended, "Shutdown Deadlock"),
-        (primary, &[("Q", "SELECT 1\0")], "Shutdown"),
+        (primary, &[update][..], "Shutdown Deadlock Cancellation"),
+        (primary, &extended, "Shutdown Deadlock Cancellation"),
+        (primary, &[("Q", "SELECT 1\0")], "Shutdown Cancellation"),
+        (primary, &[("Q", "COMMIT\0")], "Shutdown"),
         (primary, &[("Q", "BEGIN; UPDATE t SET a = 1\0")], "Shutdown"),
-        (primary, &[("Q", "INSERT INTO t VALUES (1)\0")], "Shutdown"),
+        (primary, &[("Q", "INSERT INTO t VALUES (1)\0")], "Shutdown Cancellation"),
         (primary, &[update, update], ""),
-        ("in_hot_standby\0on\0", &[update], "Shutdown"),
+        ("in_hot_standby\0on\0", &[("Q", "SELECT 1\0")], "Shutdown Cancellation"),
+        ("in_hot_standby\0on\0", &[update], "Shutdown Cancellation"),
         ("crdb_version\0v1\0", &[update], "Shutdown"),
     ] {
         let (login, welcome) = (frames(&[("", "\0\x03\0\0user\0me\0\0")]), frames(&[("S", status), ("Z", "I")]));
@@ -407,7 +409,9 @@ fn postgres_deadlocks_only_the_first_write_of_a_batch_on_a_primary() {
         );
     }
     let (login, ready) = (frames(&[("", "\0\x03\0\0user\0me\0\0")]), frames(&[("S", primary), ("Z", "I")]));
-    for (before, expected) in [("BEGIN\0", "Shutdown"), ("BEGIN; DELETE FROM t\0", "Shutdown Deadlock")] {
+    for (before, expected) in
+        [("BEGIN\0", "Shutdown Cancellation"), ("BEGIN; DELETE FROM t\0", "Shutdown Deadlock Cancellation")]
+    {
         let [before, insert] = [before, "INSERT INTO t VALUES (1)\0"].map(|sql| frames(&[("Q", sql)]));
         let turns = [&login, &ready, &before, &ready, &insert].map(Vec::as_slice);
         assert_eq!(possible(&Vec::from_iter([Client, Server].into_iter().cycle().zip(turns))), expected);

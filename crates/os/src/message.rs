@@ -567,6 +567,8 @@ pub struct StandIn {
     pub forward: Vec<u8>,
     /// The bytes that the sender gets back.
     pub reply: Vec<u8>,
+    /// The sender does not get the receiver's next bytes, as far as they equal these.
+    pub muted: Vec<u8>,
     /// Whether the receiver then reads the end of its stream. After a reply, so does the sender.
     pub ends: bool,
 }

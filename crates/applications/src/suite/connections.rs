@@ -23,8 +23,8 @@ const WAIT_MIN: Duration = Duration::from_secs(1);
 /// A suite that closes a connection or ends a test after this wait for a response has given up. TLS says goodbye without a wait.
 pub(super) const PATIENCE_MIN: Duration = Duration::from_millis(100);
 
-/// The beginnings of the errors by which Redis and PostgreSQL report an outage.
-const OUTAGES: [&str; 14] = [
+/// The beginnings of the errors by which Redis, PostgreSQL and MySQL report an outage.
+const OUTAGES: [&str; 16] = [
     "LOADING ",
     "READONLY ",
     "MISCONF ",
@@ -39,6 +39,8 @@ const OUTAGES: [&str; 14] = [
     "ERROR: canceling statement",
     "ERROR: deadlock detected",
     "ERROR: cannot execute ",
+    "Deadlock found ",
+    "Query execution was interrupted",
 ];
 
 /// The connections of one pass.

@@ -122,6 +122,22 @@ fn sweep_finds_a_worker_that_takes_an_error_of_redis_for_success() {
     }
 }
 
+/// The careful client also fails on a confirmation that it has not asked for, and its server on the loss of the unnamed statement.
+#[test]
+fn sweep_finds_a_client_that_takes_a_cancelled_statement_for_success() {
+    let fuzz = |manner: &str| {
+        let folder = Folder::with(format!(
+            "{RESETS}\nfaults.styles.long = 1
+            nodes.db = {{ command = ['./tiny_postgres'], ready = '^ready', fail_on = '^BUG' }}
+            nodes.app = {{ command = ['./tiny_postgres', 'db1', '{manner}'], after = ['db'], ready = '^ready', fail_on = '^BUG' }}"
+        ));
+        folder.compile("tiny_postgres", &[]);
+        folder.run(&format!("{FUZZ} --seeds 2 --sweep --no-shrink -v"))
+    };
+    fuzz("careless").shows(1, "cancel its statement").shows(1, "took E for success");
+    fuzz("careful").shows(0, "the first round is complete");
+}
+
 #[test]
 fn request_whose_head_has_arrived_is_not_refused() {
     let send = r#"exec 3<>/dev/tcp/db1/8000; printf 'POST /orders/7 HTTP/1.1\r\nContent-Length: 1\r\n\r\n' >&3"#;

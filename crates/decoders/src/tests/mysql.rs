@@ -138,3 +138,11 @@ fn only_mariadb_deadlocks_within_a_transaction() {
         assert_eq!(after(&turns).faults.contains(DependencyFault::MysqlDeadlock), is_possible, "{version} {sql}");
     }
 }
+
+#[test]
+fn query_can_be_interrupted_within_a_transaction_and_its_end_cannot() {
+    for (sql, is_possible) in [("SELECT 1", true), ("INSERT t", true), ("COMMIT", false), ("SET a = 1", false)] {
+        let turns = [login("8.0.40", OLD), vec![query("DO 1"), packets(Server, &[OPEN]), query(sql)]].concat();
+        assert_eq!(after(&turns).faults.contains(DependencyFault::MysqlCancellation), is_possible, "{sql}");
+    }
+}

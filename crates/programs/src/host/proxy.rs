@@ -90,14 +90,14 @@ impl FaultProxy {
             (Some(_), _) => SegmentFate::Refused(bare(!from_opener, 0, Content::Reset)),
             (None, Content::Bytes(bytes)) => {
                 let fault = self.due.remove(&(connection.fingerprint(), number));
-                let Some(InjectedBytes { forward, reply, ends }) =
+                let Some(InjectedBytes { forward, reply, muted, ends }) =
                     fault.and_then(|(fault, place)| InjectedBytes::of(fault, bytes, place.is_of_head))
                 else {
                     return SegmentFate::Delivered;
                 };
                 let seen = Segment { content: Content::Bytes(forward.clone()), ..*segment };
                 let side = (connection, !from_opener);
-                self.news = Some(StandIn { side, segment: number, forward, reply, ends });
+                self.news = Some(StandIn { side, segment: number, forward, reply, muted, ends });
                 SegmentFate::Replaced(seen)
             }
             (None, _) => SegmentFate::Delivered,

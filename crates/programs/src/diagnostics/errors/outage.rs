@@ -10,7 +10,7 @@ const OUTAGES: &str = "connectionrefused connectionreset connectionclosed connec
     unreachablehost hostunreach ehostunreach enetunreach noroutetohost nameresolution servicenotknown enotfound nosuchhost \
     unexpectedeof eoferror streamreaderror nospaceleft enospc inputoutputerror \
     systemisstartingup systemisshuttingdown systemisinrecovery notyetaccepting duetoadministratorcommand \
-    readonlyreplica notallowedwhenusedmemory";
+    readonlyreplica notallowedwhenusedmemory cancelingstatement executionwasinterrupted";
 
 /// A line with these tells what the fault has done, as in `dropped 3 jobs after a timeout`.
 const DAMAGE: &str = "corrupt inconsisten invariant dropp discard dataloss assert duplicate";

@@ -50,6 +50,12 @@ pub enum DependencyFault {
     /// Redis refuses the commands that need memory, because it has reached its limit.
     #[serde(rename = "redis_oom_error")]
     OutOfMemory,
+    /// PostgreSQL cancels the statement, and aborts its transaction.
+    #[serde(rename = "postgres_cancellation_error")]
+    Cancellation,
+    /// MySQL or MariaDB interrupts the statement. Its transaction stays open.
+    #[serde(rename = "mysql_cancellation_error")]
+    MysqlCancellation,
 }
 
 /// A set of them.
@@ -58,7 +64,7 @@ pub struct DependencyFaults(u16);
 
 impl DependencyFault {
     /// All faults.
-    pub(crate) const ALL: [DependencyFault; 13] = [
+    pub(crate) const ALL: [DependencyFault; 15] = [
         DependencyFault::Unavailable,
         DependencyFault::TooManyRequests,
         DependencyFault::GatewayTimeout,
@@ -72,6 +78,8 @@ impl DependencyFault {
         DependencyFault::MysqlDeadlock,
         DependencyFault::ReadOnly,
         DependencyFault::OutOfMemory,
+        DependencyFault::Cancellation,
+        DependencyFault::MysqlCancellation,
     ];
 
     /// Whether the caller gets a whole response with an error.
@@ -100,6 +108,8 @@ impl DependencyFault {
             DependencyFault::MysqlDeadlock => "respond with MySQL's deadlock",
             DependencyFault::ReadOnly => "respond with READONLY",
             DependencyFault::OutOfMemory => "respond with OOM",
+            DependencyFault::Cancellation => "cancel its statement",
+            DependencyFault::MysqlCancellation => "interrupt its statement",
         }
     }
 }

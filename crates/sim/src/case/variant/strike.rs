@@ -115,9 +115,11 @@ const STEPS: [(PointKind, i64, &str); 3] = [
 
 /// The faults that need something of their point, such as a certain kind of server. The position of a strike breaks ties, so these come
 /// last, and change no campaign that has no such point.
-const SPECIFIC_BLOWS: [(PointKind, Blow, &str, u64); 2] = [
+const SPECIFIC_BLOWS: [(PointKind, Blow, &str, u64); 4] = [
     (PointKind::Request, Blow::Dependency(DependencyFault::ReadOnly), "READONLY", 1),
     (PointKind::Request, Blow::Dependency(DependencyFault::OutOfMemory), "OOM", 1),
+    (PointKind::Request, Blow::Dependency(DependencyFault::Cancellation), "cancel", 1),
+    (PointKind::Request, Blow::Dependency(DependencyFault::MysqlCancellation), "interrupt", 1),
 ];
 
 /// The other sizes of delays and pauses, each with the end of its name.

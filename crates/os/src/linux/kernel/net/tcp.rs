@@ -78,11 +78,20 @@ pub struct Tcp {
     was_full: bool,
     dialogue: Dialogue,
     pub stand_ins: Vec<StandIn>,
+    /// The rest of [`StandIn::muted`].
+    muted: Vec<u8>,
 }
 
 /// The bytes that a peer may be ahead of the reader. Linux reserves the other half of the buffer for its own structures.
 pub fn window(options: &Options) -> u32 {
     options.number(RECEIVE_BUFFER) as u32 / 2
+}
+
+/// Removes the common beginning of both. The first byte that differs ends the muting.
+fn mute(bytes: &mut Vec<u8>, muted: &mut Vec<u8>) {
+    let len = bytes.iter().zip(&*muted).take_while(|(byte, expected)| byte == expected).count();
+    bytes.drain(..len);
+    muted.drain(..if bytes.is_empty() { len } else { muted.len() });
 }
 
 impl Tcp {
@@ -104,6 +113,7 @@ impl Tcp {
             was_full: false,
             dialogue: Dialogue::default(),
             stand_ins: Vec::new(),
+            muted: Vec::new(),
         }
     }
 
@@ -187,7 +197,8 @@ impl Tcp {
             // An edge-triggered writer waits after a short write.
             base.wake(self.id, WRITABLE);
         }
-        let bytes = message.bytes.take(len)?;
+        let mut bytes = message.bytes.take(len)?;
+        mute(&mut bytes, &mut self.muted);
         self.dialogue.say(&bytes, message.bytes.left(), transport, base);
         transport.unsent.extend(bytes);
         transport.corked_until = is_corked.then(|| transport.corked_until.unwrap_or(base.now() + CORK_NS));
@@ -301,7 +312,8 @@ impl Tcp {
     }
 
     /// Takes the place of a segment with this length.
-    fn stand_in(&mut self, StandIn { forward, reply, ends, .. }: StandIn, len: usize, base: &mut Base) {
+    fn stand_in(&mut self, StandIn { forward, reply, muted, ends, .. }: StandIn, len: usize, base: &mut Base) {
+        self.muted = muted;
         let transport = self.transport.as_mut().expect("a segment has found the socket by its transport");
         // The window of the sender counts the bytes that it has sent, and the program will consume others.
         transport.consume((len as u32).wrapping_sub(forward.len() as u32), base);
