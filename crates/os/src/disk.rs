@@ -198,3 +198,20 @@ pub enum DiskOutput {
     /// The disk works again, before its fault was due to end.
     Recovered,
 }
+
+/// Masks the numbers in the name of a file: `00000002-0000001f.snap` becomes `#-#.snap`.
+pub fn file_template(name: &str) -> String {
+    const LEN_MAX: usize = 40;
+    let mut template = String::new();
+    for part in name[..name.floor_char_boundary(LEN_MAX)].split_inclusive(|it: char| !it.is_alphanumeric()) {
+        let word = part.trim_end_matches(|it: char| !it.is_alphanumeric());
+        let stem = word.trim_end_matches(|it: char| it.is_ascii_digit());
+        let is_hex = word.bytes().all(|byte| byte.is_ascii_hexdigit());
+        match stem.contains(|it: char| it.is_ascii_digit()) || (is_hex && (stem != word || word.len() >= 8)) {
+            true => template.push('#'),
+            false => template.extend([stem, if stem == word { "" } else { "#" }]),
+        }
+        template.extend(part[word.len()..].chars().map(|it| if "._-".contains(it) { it } else { '?' }));
+    }
+    template
+}

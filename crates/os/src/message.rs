@@ -265,6 +265,13 @@ pub enum Input {
     },
     /// Fails the next write to a file of that database with `ENOSPC`.
     FillDatabase,
+    /// Fails the creation of a file with `ENOSPC`, and then that of all others, as on a disk without free inodes.
+    FailCreation {
+        /// The [template](crate::disk::file_template) of the first file's name.
+        name: String,
+        /// The time from now until the disk has room again.
+        lasts_ns: u64,
+    },
     /// Asks for the [`Output::Database`] at this path.
     ReadDatabase(String),
     /// Starts a further process beside an executable.

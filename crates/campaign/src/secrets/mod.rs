@@ -33,7 +33,7 @@ use self::values::Values;
 pub(crate) const MASK: &str = "***";
 
 /// The fields of JSON that a later run compares with its own labels and points. A mask would keep a stored fault from striking.
-const EXACT_FIELDS: [&str; 10] = [
+const EXACT_FIELDS: [&str; 11] = [
     "fact",
     "point",
     "reached",
@@ -42,6 +42,7 @@ const EXACT_FIELDS: [&str; 10] = [
     "fail_dependency",
     "run_command",
     "hold_work",
+    "fail_creation",
     "role",
     "output_line",
 ];

@@ -181,6 +181,7 @@ pub(crate) fn action(item: &Item, nodes: &[NodeId], wording: &Wording) -> String
 pub(super) fn gloss(item: &Item) -> &'static str {
     match item.action {
         Action::Inject(Fault::OneWayPartition) => "; a one-way partition drops all messages that leave it",
+        Action::FailCreation(_) => "; the disk has no space for new files",
         Action::FailDependency(DependencyFault::Vanishing) => "; the client disappears without closing the connection",
         Action::FailDependency(DependencyFault::LateVanishing) => {
             "; the client disappears midway without closing the connection"

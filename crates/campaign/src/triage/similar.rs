@@ -71,7 +71,10 @@ impl ItemKey {
         let trigger =
             item.when.trigger.clone().map(|trigger| (trigger.cue, matches!(trigger.point, Point::Effects(_))));
         let of_dependency = if let Action::FailDependency(fault) = item.action { Some(fault) } else { None };
-        let command = if let Action::Run(name) | Action::Hold(name) = &item.action { Some(name.clone()) } else { None };
+        let command = match &item.action {
+            Action::Run(name) | Action::Hold(name) | Action::FailCreation(name) => Some(name.clone()),
+            _ => None,
+        };
         ItemKey { kind, of_dependency, trigger, command, role: item.role().map(str::to_owned) }
     }
 }

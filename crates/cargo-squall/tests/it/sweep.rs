@@ -274,3 +274,27 @@ fn sync_in_a_new_role_is_a_point_of_its_own() {
     let report = report(&folder, "--seeds 4 --sweep");
     assert_eq!(keys(&report), ["db's first sync of `log` as new leader", "db's sync of `log` as leader"].into());
 }
+
+#[test]
+fn full_disk_at_a_creation_blames_only_a_server_that_ignores_it() {
+    let fuzz = |reaction: &str| {
+        let folder = Folder::with(
+            "duration = '4s'\nfaults = { only = ['no_space'], styles.long = 1 }\nknobs.'sim.os.disk_error_ppm' = 0
+            nodes.db = { command = ['bash', 'db.sh'], folders = ['/data'], ready = '^ready', fail_on = '^BUG' }",
+        );
+        let save = format!("save() {{ : > /data/lock-$1 || exit 1; echo $1 > /data/$1.snap || {reaction}; }}");
+        let serve = "while sleep 1; do save $((++n)); [ -e /data/$n.snap ] || echo BUG; done";
+        folder.write("db.sh", format!("{save}\necho ready; {serve}"));
+        (folder.run(&format!("{FUZZ} --seeds 2 --sweep --json report.json")), folder)
+    };
+    let (found, folder) = fuzz("true");
+    found.shows(1, "fail the creation of #.snap on db1").shows(1, "No space left on device");
+    assert_eq!(folder.run(found.after("replay:")).shows(1, "").after("sim: FAILED"), found.after("sim: FAILED"));
+    let with = "squall replay s.toml --seed 1 --with 'at 0.1s fail the creation of #.snap on db1 for 2s'";
+    folder.run(with).shows(1, "BUG");
+    for reaction in ["exit 1", "{ sleep 1; save $1; }"] {
+        let (ended, folder) = fuzz(reaction);
+        ended.shows(0, "PASS");
+        assert!(struck(&read(&folder, "report.json").unwrap()).contains("no space"));
+    }
+}

@@ -272,6 +272,9 @@ impl Process for Hosted {
                     Input::LockDatabase { lasts_ns }
                 }
                 Interference::FailTransaction { .. } => Input::FillDatabase,
+                Interference::FailCreation { name, lasts_ns } => {
+                    Input::FailCreation { name, lasts_ns: lasts_ns.min(io.until_heal().as_nanos() as u64) }
+                }
                 Interference::Hold { work, lasts_ns } => {
                     Input::Hold { work, lasts_ns: lasts_ns.min(io.until_heal().as_nanos() as u64) }
                 }

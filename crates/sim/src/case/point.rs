@@ -39,6 +39,8 @@ pub enum PointKind {
     Wait,
     /// A write, a truncation, a rename or a removal.
     Change,
+    /// The creation of a file or a folder. Its object is the name alone, without the folders in its key.
+    Creation,
     /// A message from the side that has opened the connection.
     Request,
     /// A message from the other side.
@@ -171,7 +173,7 @@ impl PointKind {
     /// Returns the class under which a report counts it.
     pub fn class(self) -> PointClass {
         match self {
-            PointKind::Sync | PointKind::Wait | PointKind::Change => PointClass::Files,
+            PointKind::Sync | PointKind::Wait | PointKind::Change | PointKind::Creation => PointClass::Files,
             PointKind::Request | PointKind::Answer | PointKind::Transaction => PointClass::Messages,
             PointKind::Work => PointClass::Background,
             PointKind::Goal | PointKind::Line => PointClass::Logs,

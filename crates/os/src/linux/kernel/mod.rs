@@ -650,6 +650,9 @@ impl Kernel {
             Input::LockDatabase { lasts_ns } => self.lock_database(lasts_ns, sqlite::Excluded::All),
             Input::HoldTransaction { lasts_ns } => self.lock_database(lasts_ns, sqlite::Excluded::Asker),
             Input::FillDatabase => self.fill_database(),
+            Input::FailCreation { name, lasts_ns } => {
+                self.machine.files.fail_creation(name, self.machine.base.now().saturating_add(lasts_ns));
+            }
             Input::ReadDatabase(path) => self.read_database(path),
             Input::StartJob(job) => self.start_job(job),
             Input::KillJob(job) => self.kill_job(job),

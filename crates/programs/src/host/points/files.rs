@@ -7,12 +7,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
-use os::disk::{DiskOutput, Entry, FileId, Scope};
+use os::disk::{DiskOutput, Entry, FileId, Scope, file_template};
 use sim::Io;
 use sim::sweep::{PointKind, pass_point};
 
 use super::passage_of;
-use super::words::file_template;
 use crate::vocabulary::Vocabulary;
 
 /// A change of role brings syncs of its own. In an idle cluster they would be most of those of a leader, which has not begun to lead yet.
@@ -33,13 +32,15 @@ pub(crate) struct FilePoints {
     dirty: BTreeSet<FileId>,
     /// The files that have had no sync of data since they got their names, and whether they have such data now.
     new: BTreeMap<FileId, bool>,
+    /// The last new file or folder, until it has a name.
+    created: Option<FileId>,
 }
 
 impl FilePoints {
     pub(super) fn new() -> FilePoints {
         let (entries, names, folders, emptied, dirty, new) = Default::default();
         let recent = [Some(ChangeBeforeSync::Boot), None];
-        FilePoints { entries, names, folders, recent, emptied, dirty, new }
+        FilePoints { entries, names, folders, recent, emptied, dirty, new, created: None }
     }
 
     pub(crate) fn name(&mut self, entry: &Entry, file: FileId) {
@@ -52,8 +53,17 @@ impl FilePoints {
     pub(super) fn take(&mut self, output: &DiskOutput, group: &str, io: &mut Io<'_, Vocabulary>) {
         match output {
             DiskOutput::Install(file, _, entry, _) => self.name(entry, *file),
-            DiskOutput::Create(file, _) => _ = self.emptied.insert(*file, "creation"),
-            DiskOutput::Link(file, entry) => {
+            DiskOutput::Create(file, attributes) => {
+                self.emptied.insert(*file, "creation");
+                self.created = (attributes.is_regular() || attributes.is_folder()).then_some(*file);
+            }
+            DiskOutput::Link(file, entry @ (folder, name)) => {
+                if self.created.take() == Some(*file) && !is_cache(name) {
+                    pass_point(io, |_| {
+                        let operation = format!("creation of `{}`", self.template(Some(*folder), name));
+                        passage_of(group, PointKind::Creation, &operation, &file_template(name))
+                    });
+                }
                 self.name(entry, *file);
                 self.dirty.extend([entry.0, *file]);
                 self.new.insert(*file, false);

@@ -1,9 +1,9 @@
 //! The keys of SQLite's transactions. No statement shows, so a key has the place of the transaction in the work of its service.
 
+use os::disk::file_template;
 use sim::sweep::{Passage, PointKind, Purpose, pass_point};
 use sim::{Io, content_hash};
 
-use super::words::file_template;
 use super::{InjectionPoints, passage_of};
 use crate::host::calls::CallerKind;
 use crate::host::transcript::Store;

@@ -1,4 +1,4 @@
-//! What all messages of one kind, or all files of one kind, have in common.
+//! What all messages of one kind have in common.
 
 /// The bytes of a message that count.
 const HEAD_MAX: usize = 128;
@@ -72,22 +72,6 @@ fn is_name(word: &[u8]) -> bool {
     word.iter().filter(|byte| byte.is_ascii_alphabetic()).count() >= LETTERS_MIN && !word.iter().any(u8::is_ascii_digit)
 }
 
-/// Masks the numbers in the name of a file: `00000002-0000001f.snap` becomes `#-#.snap`.
-pub(super) fn file_template(name: &str) -> String {
-    let mut template = String::new();
-    for part in clipped(name).split_inclusive(|it: char| !it.is_alphanumeric()) {
-        let word = part.trim_end_matches(|it: char| !it.is_alphanumeric());
-        let stem = word.trim_end_matches(|it: char| it.is_ascii_digit());
-        let is_hex = word.bytes().all(|byte| byte.is_ascii_hexdigit());
-        match stem.contains(|it: char| it.is_ascii_digit()) || (is_hex && (stem != word || word.len() >= 8)) {
-            true => template.push('#'),
-            false => template.extend([stem, if stem == word { "" } else { "#" }]),
-        }
-        template.extend(part[word.len()..].chars().map(|it| if "._-".contains(it) { it } else { '?' }));
-    }
-    template
-}
-
 /// Returns the beginning of a word that is too long to read.
 pub(super) fn clipped(word: &str) -> &str {
     &word[..word.floor_char_boundary(WORD_MAX)]
@@ -95,6 +79,8 @@ pub(super) fn clipped(word: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
+    use os::disk::file_template;
+
     use super::*;
 
     fn gist_of(bytes: &[u8]) -> String {

@@ -36,6 +36,8 @@ pub enum Action {
     StopGracefully,
     /// Fails the transaction of SQLite that is about to begin at its point.
     FailTransaction(TransactionFault),
+    /// Fails the creation of the next file with a name like this, and then of each file for as long as the item lasts.
+    FailCreation(String),
 }
 
 /// What keeps SQLite from a write.
@@ -100,7 +102,7 @@ impl Action {
             Action::Hold(_) => Some(Fault::Pause),
             Action::FailDependency(_) => Some(Fault::SessionReset),
             Action::FailTransaction(TransactionFault::BusyDatabase) => Some(Fault::DiskStall),
-            Action::FailTransaction(TransactionFault::FullDisk) => Some(Fault::NoSpace),
+            Action::FailTransaction(TransactionFault::FullDisk) | Action::FailCreation(_) => Some(Fault::NoSpace),
             Action::Reseed { .. } | Action::Run(_) | Action::ChangeMember(_) => None,
         }
     }

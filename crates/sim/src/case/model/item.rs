@@ -215,6 +215,8 @@ impl Item {
             Action::Reseed { .. } => return Some(format!("item {id}: expected a reseed of all")),
             Action::Hold(_) if self.when.trigger.is_none() => Fault::Pause,
             Action::Hold(_) => return Some(format!("item {id}: expected a time, and the work to hold")),
+            Action::FailCreation(_) if self.when.trigger.is_none() => Fault::NoSpace,
+            Action::FailCreation(_) => return Some(format!("item {id}: expected a time, and the name of a file")),
             Action::FailDependency(_) if self.precedes_point() && self.lasts_ns.is_none() => return None,
             Action::FailDependency(_) => {
                 return Some(format!("item {id}: expected `before` and a request or a response, and no duration"));

@@ -171,6 +171,7 @@ pub fn struck_points(case: &Case) -> Vec<String> {
     let added = case.plan.items.iter().filter(|item| is_swept(item));
     let point = |item: &Item| match &item.action {
         Action::Hold(work) => Some(format!("the start of {work}")),
+        Action::FailCreation(name) => Some(format!("the creation of `{name}`")),
         _ => item.point().map(str::to_owned),
     };
     added.filter_map(point).collect()
@@ -383,6 +384,11 @@ impl Base {
             Blow::Transaction(fault) => {
                 let lasts_ns = if fault == TransactionFault::BusyDatabase { long_ns } else { MILLISECOND };
                 vec![Item::new(on(BEFORE), Action::FailTransaction(fault), Target::Subject).lasting_ns(lasts_ns)]
+            }
+            // Like a hold, this must reach the node before the step in which it creates the file.
+            Blow::FailCreation => {
+                let action = Action::FailCreation(at.object().to_owned());
+                vec![Item::new(just_before.clone(), action, at.subject).lasting_ns(down_ns)]
             }
             Blow::StepClocks(by_ns) => vec![Item::new(on(BEFORE), Fault::WallJump { by_ns }, Target::All)],
             Blow::Delay => {

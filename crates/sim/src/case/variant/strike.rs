@@ -24,6 +24,7 @@ pub(super) enum Blow {
     Delay,
     Dependency(DependencyFault),
     Transaction(TransactionFault),
+    FailCreation,
     /// Resets the connection of a client, and lets the clients vanish on their next connections.
     Vanish(DependencyFault),
     /// Sends the stop signal to the process after its message, or to the receiver before that arrives.
@@ -115,11 +116,12 @@ const STEPS: [(PointKind, i64, &str); 3] = [
 
 /// The faults that need something of their point, such as a certain kind of server. The position of a strike breaks ties, so these come
 /// last, and change no campaign that has no such point.
-const SPECIFIC_BLOWS: [(PointKind, Blow, &str, u64); 4] = [
+const SPECIFIC_BLOWS: [(PointKind, Blow, &str, u64); 5] = [
     (PointKind::Request, Blow::Dependency(DependencyFault::ReadOnly), "READONLY", 1),
     (PointKind::Request, Blow::Dependency(DependencyFault::OutOfMemory), "OOM", 1),
     (PointKind::Request, Blow::Dependency(DependencyFault::Cancellation), "cancel", 1),
     (PointKind::Request, Blow::Dependency(DependencyFault::MysqlCancellation), "interrupt", 1),
+    (PointKind::Creation, Blow::FailCreation, "no space", 1),
 ];
 
 /// The other sizes of delays and pauses, each with the end of its name.
@@ -203,10 +205,11 @@ impl Strike {
 
     /// Returns what follows it, if a variant has drawn this sequel.
     pub fn sequel(&self, spec: &Spec, drawn: Sequel) -> Sequel {
-        let is_repeatable =
-            !matches!(self.blow, Blow::StepClocks(_) | Blow::Hold | Blow::HoldAndCrash | Blow::ThenCrash(_))
-                && self.length != Length::Minute
-                && spec.may_be_zero(WITHOUT_REPETITION);
+        let is_repeatable = !matches!(
+            self.blow,
+            Blow::StepClocks(_) | Blow::Hold | Blow::HoldAndCrash | Blow::ThenCrash(_) | Blow::FailCreation
+        ) && self.length != Length::Minute
+            && spec.may_be_zero(WITHOUT_REPETITION);
         match drawn {
             _ if self.is_repeated => Sequel::Repeat,
             // A short fault that restarts nothing is cheap enough to strike many occurrences in one run.
@@ -325,6 +328,7 @@ impl Blow {
             Blow::StopGracefully { is_of_peer: true } => [None, Some(FaultKind::Stop)],
             Blow::Reset | Blow::Dependency(_) | Blow::Vanish(_) => [Some(FaultKind::SessionReset); 2],
             Blow::Transaction(fault) => [Action::FailTransaction(fault).kind(), None],
+            Blow::FailCreation => [Some(FaultKind::NoSpace), None],
             Blow::Delay => [Some(FaultKind::Clog), None],
             Blow::StepClocks(_) => [Some(FaultKind::WallJump), None],
             Blow::Hold => [Some(FaultKind::Pause), None],

@@ -142,6 +142,13 @@ pub enum Interference {
         /// The time from now until a busy database is free again.
         lasts_ns: u64,
     },
+    /// Fails the creation of a file, and of all later ones.
+    FailCreation {
+        /// The name of the first file, with its numbers masked.
+        name: String,
+        /// The time from now until the disk has room again.
+        lasts_ns: u64,
+    },
     /// Holds the next child process or thread that begins some work.
     Hold {
         /// The beginning of the name of this work.

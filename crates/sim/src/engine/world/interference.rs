@@ -1,4 +1,4 @@
-//! Faults that the kernel of a hosted program carries out: the faults of TCP connections and of SQLite, and the holding of background work.
+//! Faults that the kernel of a hosted program carries out: the faults of TCP connections, of SQLite and of new files, and the holding of background work.
 
 use super::points::Message;
 use super::{Due, Input, Shell, Slot, State};
@@ -15,7 +15,7 @@ impl State {
 
     /// Whether an item is such a fault.
     pub(super) fn is_interference(&self, action: &Action) -> bool {
-        matches!(action, Action::Hold(_) | Action::FailTransaction(_))
+        matches!(action, Action::Hold(_) | Action::FailTransaction(_) | Action::FailCreation(_))
             || (action.fault() == Some(Fault::SessionReset) && self.has_connections())
     }
 
@@ -30,13 +30,11 @@ impl State {
 impl dyn Shell {
     pub(super) fn interfere(&mut self, slot: Slot, index: usize) {
         let (item, state) = (&self.case.plan.items[index], &self.items[index]);
+        let lasts_ns = self.clamp_hold(item.lasts_ns.unwrap_or(u64::MAX));
         let interference = match item.action {
-            Action::Hold(ref work) => {
-                Interference::Hold { work: work.clone(), lasts_ns: self.clamp_hold(item.lasts_ns.unwrap_or(u64::MAX)) }
-            }
-            Action::FailTransaction(fault) => {
-                Interference::FailTransaction { fault, lasts_ns: self.clamp_hold(item.lasts_ns.unwrap_or(u64::MAX)) }
-            }
+            Action::Hold(ref work) => Interference::Hold { work: work.clone(), lasts_ns },
+            Action::FailTransaction(fault) => Interference::FailTransaction { fault, lasts_ns },
+            Action::FailCreation(ref name) => Interference::FailCreation { name: name.clone(), lasts_ns },
             // A sender that vanishes gets the reset below.
             Action::FailDependency(fault)
                 if let Message { receiver, connection, place, .. } =

@@ -238,6 +238,7 @@ impl dyn Shell {
             | Action::Hold(_)
             | Action::FailDependency(_)
             | Action::FailTransaction(_)
+            | Action::FailCreation(_)
             | Action::StopGracefully => None,
         };
         let Some((fault, kind)) = item.fault().zip(item.kind()) else { return };

@@ -120,6 +120,7 @@ pub struct Files {
     pub trouble: Option<DiskError>,
     /// The next write to a file with one of these paths finds no room.
     pub full: Vec<String>,
+    shortage: Option<InodeShortage>,
     /// Whether that has failed or shortened a call. The crash test excuses errors of an engine only then.
     pub has_failed: bool,
     pub has_had_memfd: bool,
@@ -140,6 +141,14 @@ pub struct Files {
     data_folders: Vec<FileId>,
     /// The user with which the node has started.
     pub first_user: Owner,
+}
+
+/// A time in which the disk has no room for a new file.
+struct InodeShortage {
+    /// The template of the name at which it begins. None once it has begun.
+    first: Option<String>,
+    /// By the monotonic clock.
+    until_ns: u64,
 }
 
 /// What a call needs from the disk.
@@ -182,6 +191,7 @@ impl Files {
             real,
             touched: BTreeSet::new(),
             trouble,
+            shortage: None,
             full: Vec::new(),
             has_failed: false,
             has_had_memfd: false,
@@ -360,6 +370,23 @@ impl Files {
             Some(error) => Err(self.fail(file, error, base)),
             None => Ok(()),
         }
+    }
+
+    pub fn fail_creation(&mut self, first: String, until_ns: u64) {
+        self.shortage = Some(InodeShortage { first: Some(first), until_ns });
+    }
+
+    /// Fails if the disk has no inode for a new file with this name in a stored folder.
+    fn take_inode(&mut self, folder: FileId, name: &str, base: &mut Base) -> Result<(), Error> {
+        let Some(InodeShortage { first, until_ns }) = &self.shortage else { return Ok(()) };
+        let is_due =
+            base.now() < *until_ns && first.as_ref().is_none_or(|first| *first == crate::disk::file_template(name));
+        if !is_due || self.inode(folder).mount.is_tmpfs {
+            return Ok(());
+        }
+        self.shortage = Some(InodeShortage { first: None, until_ns: *until_ns });
+        // The disk of the node does not know the folders of a shared volume.
+        Err(self.fail(if self.is_shared(folder) { ROOT } else { folder }, DiskError::NoSpace, base))
     }
 
     /// Tells the engine of a failed call. Returns its error.

@@ -219,6 +219,8 @@ impl Files {
         base: &mut Base,
     ) -> Result<FileId, Error> {
         self.may_change(at.0, who)?;
+        self.store(at.0, base)?;
+        self.take_inode(at.0, at.1, base)?;
         self.begin_change(at.0, Need::Room, base)?;
         if let Some(path) = self.real_path(at).filter(|_| mode & libc::S_IFMT == libc::S_IFREG) {
             self.real.note_write(Access::Created, &path);
@@ -242,6 +244,7 @@ impl Files {
             return Err(EPERM);
         }
         self.store(folder, base)?;
+        self.take_inode(folder, "", base)?;
         self.attempt(folder, Need::Room, base)?;
         let file = self.add_new(folder, mode, None, who, base);
         let inode = self.inode_mut(file);

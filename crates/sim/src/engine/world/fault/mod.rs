@@ -179,6 +179,7 @@ impl Item {
             Action::FailDependency(fault) => f.write_str(fault.phrase()),
             Action::Reseed { domain, .. } => write!(f, "reseed {domain}"),
             Action::Run(command) => write!(f, "run {command} on {target}"),
+            Action::FailCreation(name) => write!(f, "fail the creation of {name} on {target}"),
             Action::Hold(work) => write!(f, "hold {work} on {target}"),
             action => {
                 let verb = Action::VERBS.into_iter().find_map(|(own, verb)| (own == *action).then_some(verb));

@@ -95,7 +95,9 @@ fn item(when: When, words: &str, wording: &Wording) -> Option<Item> {
         let (name, object) = words.strip_prefix(verb)?.rsplit_once(" on ")?;
         Some((action(name.to_owned()), object))
     };
-    let named = with_name("run ", Action::Run).or_else(|| with_name("hold ", Action::Hold));
+    let named = with_name("run ", Action::Run)
+        .or_else(|| with_name("hold ", Action::Hold))
+        .or_else(|| with_name("fail the creation of ", Action::FailCreation));
     let mut readings = injected.chain(Action::VERBS.into_iter().filter_map(of_verb)).chain(named).chain(of_kinds);
     readings.find_map(|(action, object)| {
         let target = match object.strip_prefix("the ").filter(|role| !role.contains(' ')) {
@@ -105,7 +107,8 @@ fn item(when: When, words: &str, wording: &Wording) -> Option<Item> {
             None => target(object, wording)?,
         };
         let item = Item::new(when.clone(), action, target);
-        let has_name = item.role().is_some() || matches!(item.action, Action::Run(_) | Action::Hold(_));
+        let has_name =
+            item.role().is_some() || matches!(item.action, Action::Run(_) | Action::Hold(_) | Action::FailCreation(_));
         (!has_name || when.trigger.is_none() || item.point().is_some()).then_some(item)
     })
 }
