@@ -43,6 +43,7 @@ mod text;
 mod write;
 
 use std::collections::{BTreeSet, VecDeque};
+use std::time::Duration;
 
 use sim::DependencyFaults;
 use sim::sweep::Purpose;
@@ -94,6 +95,8 @@ pub struct DecodedMessage {
     pub objects: BTreeSet<String>,
     /// For a request to Redis: the script that it runs or loads.
     pub script: Option<Script>,
+    /// For a request to Redis: the shortest time to live that it gives a key.
+    pub expiry: Option<Duration>,
 }
 
 /// A name is a request in its context, without its data, such as `POST /accounts/#`. It has no quotes.
@@ -292,7 +295,7 @@ impl ConnectionDecoder {
 
 impl DecodedMessage {
     fn new(role: MessageKind, text: String) -> DecodedMessage {
-        DecodedMessage { role, text, writes: Vec::new(), objects: BTreeSet::new(), script: None }
+        DecodedMessage { role, text, writes: Vec::new(), objects: BTreeSet::new(), script: None, expiry: None }
     }
 
     fn request(name: &str, purpose: Purpose, is_query: bool, text: String) -> DecodedMessage {

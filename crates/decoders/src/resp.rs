@@ -1,6 +1,7 @@
 //! RESP2 and RESP3, the protocols of Redis. A transaction is one request.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use sim::DependencyFaults;
 
@@ -57,8 +58,9 @@ struct RespDecoder {
     transaction: Option<Vec<(String, String)>>,
     /// What each command of that transaction may write.
     queued: Vec<Option<Write>>,
-    /// The keys of the present request.
+    /// The keys of the present request, and its shortest expiry.
     keys: BTreeSet<String>,
+    expiry: Option<Duration>,
     /// Whether any command of that transaction writes.
     has_written: bool,
     has_subscribed: bool,
@@ -151,6 +153,7 @@ impl RespDecoder {
         let mut writes = vec![(purpose == Purpose::Write).then(|| value.to_write(&command, &text))];
         let keys = keys_of(&command, arguments).iter().filter(|_| purpose != Purpose::Handshake);
         self.keys.extend(keys.take(OBJECTS_MAX - self.keys.len()).map(|key| masked(key)));
+        self.expiry = self.expiry.into_iter().chain(expiry_of(&command, arguments)).min();
         match (command.as_str(), &mut self.transaction) {
             ("MULTI", transaction @ None) => {
                 *transaction = Some(Vec::new());
@@ -177,7 +180,7 @@ impl RespDecoder {
         let is_stream = STREAMS.contains(&command.as_str()) || name.eq_ignore_ascii_case("CLIENT REPLY");
         let request = DecodedMessage::request(&name, purpose, !is_stream && !UPKEEP.contains(&command.as_str()), text);
         let (objects, script) = (std::mem::take(&mut self.keys), script_of(&command, arguments));
-        messages.push(DecodedMessage { objects, script, ..request });
+        messages.push(DecodedMessage { objects, script, expiry: self.expiry.take(), ..request });
         self.is_watching = match command.as_str() {
             "WATCH" => true,
             "EXEC" | "DISCARD" | "UNWATCH" => false,
@@ -303,6 +306,24 @@ fn script_of(command: &str, arguments: &[Vec<u8>]) -> Option<Script> {
         _ => return None,
     };
     (text.len() < KEPT_MAX).then(|| Script::of_text(text))
+}
+
+/// Returns the time to live that a command gives its key.
+fn expiry_of(command: &str, arguments: &[Vec<u8>]) -> Option<Duration> {
+    let (unit_ms, count) = match (command, arguments) {
+        ("EXPIRE" | "SETEX", [_, count, ..]) => (1_000, count),
+        ("PEXPIRE" | "PSETEX", [_, count, ..]) => (1, count),
+        ("SET", [_, _, options @ ..]) | ("GETEX", [_, options @ ..]) => {
+            options.windows(2).find_map(|pair| match &pair[0].to_ascii_uppercase()[..] {
+                b"EX" => Some((1_000, &pair[1])),
+                b"PX" => Some((1, &pair[1])),
+                _ => None,
+            })?
+        }
+        _ => return None,
+    };
+    let count = str::from_utf8(count).ok()?.parse::<u64>().ok().filter(|count| *count > 0)?;
+    Some(Duration::from_millis(count.saturating_mul(unit_ms)))
 }
 
 /// Most commands have one key, which comes first.

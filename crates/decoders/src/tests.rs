@@ -371,6 +371,21 @@ fn replica_and_full_redis_refuse_only_what_the_real_ones_do() {
 }
 
 #[test]
+fn request_to_redis_has_its_shortest_expiry() {
+    for (commands, expected_ms) in [
+        ("set lock me nx px 1500", Some(1_500)),
+        ("SETEX a 30 b", Some(30_000)),
+        ("GETEX a EX 2", Some(2_000)),
+        ("MULTI, EXPIRE a 9, PEXPIRE b 20, INCR c, EXEC", Some(20)),
+        ("SET EX 5", None),
+        ("EXPIRE a 0", None),
+    ] {
+        let (messages, _) = decoded(&turns(&[&String::from_iter(commands.split(", ").map(command))]), &[]);
+        assert_eq!(messages[0].expiry, expected_ms.map(Duration::from_millis), "{commands}");
+    }
+}
+
+#[test]
 fn script_can_fail_only_at_its_first_write() {
     for (text, expected) in [
         ("redis.call('get', 'a') return rcall( \"SET\", 'a', 1)", "[ReadOnly, OutOfMemory]"),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use crate::folder::{Ended, Folder};
-use crate::sweep::{FUZZ, points, report};
+use crate::sweep::{FUZZ, points, read, report};
 
 /// `ask` sends a request, and returns whether its status is a success. The shell writes each line of the head by itself. Neither function
 /// starts a process, which would cost most of the time.
@@ -70,7 +70,7 @@ fn error_for_head_has_no_body() {
 }
 
 /// A shell script uses `db`, which has the script `start`. With `ask WORDS`, it sends a command and gets the `reply`.
-pub fn with_redis(keys: &str, start: &str, script: &str) -> Folder {
+fn with_redis(keys: &str, start: &str, script: &str) -> Folder {
     let folder = Folder::with(format!(
         "faults.styles.long = 1\ncopy = ['tiny_redis']\n{keys}
         nodes.primary = {{ command = ['./tiny_redis', 'plain'], ready.port = 6379 }}
@@ -136,6 +136,22 @@ fn sweep_finds_a_client_that_takes_a_cancelled_statement_for_success() {
     };
     fuzz("careless").shows(1, "cancel its statement").shows(1, "took E for success");
     fuzz("careful").shows(0, "the first round is complete");
+}
+
+/// No other pause of the sweep or of a seed outlasts this lease.
+#[test]
+fn sweep_finds_a_holder_that_works_after_the_end_of_its_lease() {
+    let fuzz = |guard: &str| {
+        let work = "{ ((SECONDS - since < 200)) || echo BUG: another holder has had the lock; }";
+        let script = format!("since=$SECONDS; ask SET lock 1 NX PX 200000; {guard} {work}; sleep 9");
+        let folder = with_redis("faults.only = ['pause']", "", &script);
+        (folder.run(&format!("{FUZZ} --seeds 4 --sweep --no-shrink --json report.json")), folder)
+    };
+    fuzz("").0.shows(1, "after app's request to db:6379 \"SET lock\", pause");
+    let (ended, folder) = fuzz("((SECONDS - since >= 200)) ||");
+    ended.shows(0, "PASS");
+    let report = read(&folder, "report.json").unwrap();
+    assert!(points(&report).any(|point| point["faults"]["pause beyond an expiry"].as_u64() > Some(0)));
 }
 
 #[test]

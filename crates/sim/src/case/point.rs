@@ -4,6 +4,7 @@
 
 use std::fmt;
 use std::sync::Arc;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -123,6 +124,8 @@ pub struct Passage {
     pub unreal_faults: DependencyFaults,
     /// Where such a fault acts.
     pub place: FaultPlace,
+    /// The whole length of the last expiry that the sender of a request has set, unless it is over.
+    pub expiry: Option<Duration>,
     /// The nodes in the group of the process, if the point is a message.
     pub replicas: Option<Arc<[NodeId]>>,
 }
@@ -211,6 +214,7 @@ impl Passage {
             faults: DependencyFaults::NONE,
             unreal_faults: DependencyFaults::NONE,
             place: FaultPlace::default(),
+            expiry: None,
             replicas: None,
         }
     }

@@ -8,12 +8,12 @@
 #include <string.h>
 #include <unistd.h>
 
-static char words[3][64], filling[1 << 16];
+static char words[6][64], filling[1 << 16];
 static long counter;
 
 static int read_command(FILE *input) {
     int count;
-    if (fscanf(input, " *%d", &count) != 1 || count > 3) return 0;
+    if (fscanf(input, " *%d", &count) != 1 || count > 6) return 0;
     for (int index = 0; index < count; index++)
         if (fscanf(input, " $%*d %63s", words[index]) != 1) return 0;
     return 1;

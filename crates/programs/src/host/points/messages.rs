@@ -5,6 +5,7 @@
 
 use std::net::Ipv4Addr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use campaign::DependencyRequest;
 use decoders::{MessageKind, ResponseStatus};
@@ -22,6 +23,9 @@ use crate::vocabulary::Vocabulary;
 
 /// The kernel chooses the ports from here on, so they differ between boots.
 const EPHEMERAL_PORTS: u16 = 32_768;
+
+/// A longer expiry is that of a cache or a session, and a pause beyond it would cost too much.
+const EXPIRY_MAX: Duration = Duration::from_secs(5 * 60);
 
 /// A message on a connection.
 struct SentMessage<'a> {
@@ -130,6 +134,9 @@ impl InjectionPoints {
                 Turn::Request => self.calls.lock().on_request(server, connection, &name, purpose),
                 Turn::Answer | Turn::Push => self.calls.lock().on_response(server, connection),
             }
+            if let Some(length) = message.expiry.filter(|length| *length <= EXPIRY_MAX) {
+                self.expiry = Some((length, time + length));
+            }
             let database = self.groups.get(&peer).filter(|_| is_query).cloned();
             let (faults, place) = (faults.union(DependencyFaults::of_any_message(turn == Turn::Request)), *place);
             let sent = SentMessage { peer, connection, port, turn, name: &name, is_of_database };
@@ -175,7 +182,9 @@ impl InjectionPoints {
             let is_for_caller = self.calls.lock().is_serving(io.id());
             periodic.record(&DependencyRequest { object, words, kind: (port, name), is_for_caller }, io);
         }
-        let mut passage = describe(Passage { connection: Some(connection), is_of_dependency, ..passage });
+        let expiry =
+            self.expiry.filter(|(_, end)| turn == Turn::Request && io.run_time() < *end).map(|(length, _)| length);
+        let mut passage = describe(Passage { connection: Some(connection), is_of_dependency, expiry, ..passage });
         self.record(io, |transcript| {
             let call = transcript.on_point(&passage);
             passage.is_setup = call.zip(self.setup.as_ref()).is_some_and(|(call, setup)| setup.contains(call));

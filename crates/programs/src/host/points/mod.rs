@@ -17,12 +17,13 @@ mod words;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use os::disk::DiskOutput;
 use os::message::Stream;
 use sim::knobs::SUITE_MS;
 use sim::sweep::{Passage, PointKey, PointKind, pass_point, watches_points};
-use sim::{Io, NodeId};
+use sim::{Io, NodeId, Time};
 
 pub(crate) use self::files::FilePoints;
 pub use self::words::gist;
@@ -51,6 +52,8 @@ pub(crate) struct InjectionPoints {
     periodic: Option<RequestRecorder>,
     setup: Option<Arc<SetupRequests>>,
     transcript: Option<Arc<SharedTranscript>>,
+    /// The last expiry that the program has set: its length, and its end in the time of the run.
+    expiry: Option<(Duration, Time)>,
     pub(super) files: FilePoints,
 }
 
@@ -80,6 +83,7 @@ impl InjectionPoints {
             periodic: RequestRecorder::new(io).filter(|_| caller == CallerKind::Application),
             setup: io.context().get(),
             transcript: io.context().get(),
+            expiry: None,
             files: FilePoints::new(),
         })
     }

@@ -212,8 +212,13 @@ impl Base {
         let own = || self.before(at).filter(|item| ids::SWEPT.contains(&item.id));
         strike.kind == at.kind()
             && strike.is_allowed(at)
+            && (strike.length != Length::Expiry || self.can_outlast_expiry(spec, at))
             && own().count() + 2 <= ids::SWEPT.count()
             && (!strike.ends_process() || self.restarts_left(spec, at) > 0)
+    }
+
+    fn can_outlast_expiry(&self, spec: &Spec, at: &Occurrence) -> bool {
+        beyond_expiry_ns(at).is_some_and(|lasts_ns| at.time.plus_nanos(*lasts_ns.start()) < self.latest_heal(spec))
     }
 
     fn restarts_left(&self, spec: &Spec, at: &Occurrence) -> usize {
@@ -349,6 +354,7 @@ impl Base {
             (Length::Timeout, Some(ns)) => ns.saturating_add(ns / 4)..=ns.saturating_mul(2),
             (Length::Timeout, None) => LONG_NS,
             (Length::Minute, _) => MINUTE_NS,
+            (Length::Expiry, _) => beyond_expiry_ns(at).expect("the base admits it"),
         });
         let long_ns = long_ns.min(self.latest_heal(spec).as_nanos().saturating_sub(at.time.as_nanos()).max(2));
         let (down_ns, error_ns) = (stream.between(&DOWN_NS), stream.octaves(&ERROR_NS));
@@ -419,6 +425,11 @@ impl Base {
         };
         (items, effect_ns)
     }
+}
+
+/// The lengths of a pause that just outlasts the expiry at a point. A rival has then taken the lease, and may still hold it.
+fn beyond_expiry_ns(at: &Occurrence) -> Option<RangeInclusive<u64>> {
+    at.passage.expiry.map(nanos).map(|ns| ns + ns / 20..=ns + ns / 4)
 }
 
 fn plans(spec: &Spec) -> Plans {

@@ -49,6 +49,8 @@ pub(super) enum Length {
     /// It exceeds the timeouts of the system.
     Timeout,
     Minute,
+    /// It exceeds the [expiry](crate::case::point::Passage::expiry) at its point.
+    Expiry,
 }
 
 pub(super) const BEFORE: Point = Point::Effects(0);
@@ -167,6 +169,9 @@ impl Strike {
             ..Strike::new(PointKind::Request, blow, name, 1)
         }));
         all.extend(SPECIFIC_BLOWS.map(|(kind, blow, name, weight)| Strike::new(kind, blow, name, weight)));
+        // The response then waits for the sender, which acts on it when its lease is long gone.
+        let pause = Strike::new(PointKind::Request, Blow::Own(Fault::Pause, AFTER), "pause beyond an expiry", 1);
+        all.push(Strike { length: Length::Expiry, ..pause });
         all.retain(|strike| spec.faults.plans.is_some() && strike.suits(spec, expansion));
         all
     }
@@ -198,7 +203,7 @@ impl Strike {
             Blow::Dependency(_) => Some(WITHOUT_ERROR_RESPONSE),
             Blow::StepClocks(_) => Some(WITHOUT_CLOCK_STEP),
             _ if self.length == Length::Second => Some(WITHOUT_SHORT_DELAY),
-            _ if self.length == Length::Minute => Some(WITHOUT_LONG_DELAY),
+            _ if self.is_long() => Some(WITHOUT_LONG_DELAY),
             _ => self.is_repeated.then_some(WITHOUT_REPETITION),
         }
     }
@@ -208,7 +213,7 @@ impl Strike {
         let is_repeatable = !matches!(
             self.blow,
             Blow::StepClocks(_) | Blow::Hold | Blow::HoldAndCrash | Blow::ThenCrash(_) | Blow::FailCreation
-        ) && self.length != Length::Minute
+        ) && !self.is_long()
             && spec.may_be_zero(WITHOUT_REPETITION);
         match drawn {
             _ if self.is_repeated => Sequel::Repeat,
@@ -217,6 +222,10 @@ impl Strike {
             Sequel::Repeat if !is_repeatable => Sequel::None,
             _ => drawn,
         }
+    }
+
+    fn is_long(&self) -> bool {
+        matches!(self.length, Length::Minute | Length::Expiry)
     }
 
     fn is_brief(&self) -> bool {
@@ -233,6 +242,7 @@ impl Strike {
             _ if self.is_repeated || matches!(self.blow, Blow::StepClocks(_)) => 3 * tail,
             _ if self.is_brief() => tail,
             Length::Minute => 8 * tail,
+            Length::Expiry => 4 * tail,
             Length::Second | Length::Timeout => 2 * tail,
         }
     }
