@@ -96,6 +96,9 @@ class Sql(Store):
                 self.connection.cursor().execute(sql)
             self.connection.commit()
         except self.driver.Error as error:
+            # After a cancelled statement, the connection and its transaction are open.
+            with contextlib.suppress(self.driver.Error):
+                self.connection.rollback()
             raise OSError from error
 
     def add(self, name: str) -> None:

@@ -118,8 +118,12 @@ impl DisturbedRun {
             news.suspicions.push((key, Examination::Operation));
         }
         if operation.is_some_and(|it| it.request.end.is_some()) && damage.is_error() {
-            // An error and a broken connection take different paths through a client.
-            let key = content_hash(&(route.as_ref().map(words), &self.struck().name, damage == Damage::Refusal));
+            // An error and a broken connection take different paths through a client. So do the errors of a database: only some of them
+            // end the connection, or its transaction.
+            let is_of_database = self.struck().protocol == Protocol::Database;
+            let error =
+                (damage == Damage::Refusal).then(|| is_of_database.then_some(&self.case.plan.items[self.item].action));
+            let key = content_hash(&(route.as_ref().map(words), &self.struck().name, error));
             news.suspicions.push((key, Examination::Leak));
         }
         route.into_iter().for_each(|route| news.routes.add(route, entry));
