@@ -544,7 +544,7 @@ pub enum Child {
         name: String,
         /// The time since its `fork`.
         lasted_ns: u64,
-        /// The time since its parent has asked it to end.
+        /// The time since another process has asked it to end, with a signal.
         since_signal_ns: Option<u64>,
         /// Whether it is a mere fork of a process that accepts connections, as a backend of PostgreSQL is. The master of a pool of
         /// workers accepts none.

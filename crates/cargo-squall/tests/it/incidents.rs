@@ -214,6 +214,29 @@ fn child_that_obeys_its_parent_or_serves_one_peer_is_not_lost() {
 }
 
 #[test]
+fn child_that_is_stopped_is_not_blamed_for_the_error_of_another() {
+    // The child needs some time to end after a signal. Just before its exit, another process prints a traceback.
+    let child = "trap : TERM HUP; sleep 1.5 & wait; trap '' TERM HUP; until [ -e end ]; do sleep 0.1; done";
+    let traceback = r#"printf 'Traceback (most recent call last):\n  File "w.py", line 3, in run\nKeyError: 7\n'"#;
+    let replay = |start: &str, stop: &str| {
+        let script = format!("{start} & sleep 1.2; {stop}; sleep 2; {traceback}; : > end");
+        let folder = server("copy = ['child.sh']\nfail_on_incidents = ['child']", &script);
+        folder.write("child.sh", child);
+        folder.run(&format!("sed -i s/2s/6s/ s.toml; {STOP} --without stop"))
+    };
+    replay("sh child.sh", ":").shows(1, "lost its child \"sh\", which exited by itself with code 0");
+    for (start, stop) in [
+        ("sh child.sh", "kill $!"),
+        ("sh child.sh", "kill -HUP $!"),
+        ("sh child.sh", "sh -c \"kill $!\""),
+        ("setsid sh -c 'sh child.sh; :'", "kill -TERM -$!"),
+    ] {
+        let ended = replay(start, stop);
+        assert!(!ended.shows(0, "all properties hold").text.contains("lost its child"), "{stop}: {ended:?}");
+    }
+}
+
+#[test]
 fn killed_child_excuses_only_the_lines_about_it() {
     let folder = server("knobs.'sim.os.kill_child_ppm' = 1000000", "true");
     let errors = "echo CRITICAL: worker died; sleep 0.2; echo FATAL: job table is corrupt";

@@ -18,6 +18,9 @@ use crate::vocabulary::Vocabulary;
 /// A program can take this long from an error to its exit.
 const SHUTDOWN_MAX: Duration = Duration::from_secs(5);
 
+/// A child can take this long to finish its work once it is asked to end. That is gunicorn's `graceful_timeout`.
+const GRACE_MAX: Duration = Duration::from_secs(30);
+
 /// A shorter child without a traceback is a command such as `grep`, whose exit code is its answer.
 const WORKER_MIN: Duration = Duration::from_secs(1);
 
@@ -253,8 +256,12 @@ impl ErrorWatch {
                     _ => has_crashed || lasted >= WORKER_MIN,
                 };
                 let is_plain = own.is_none();
-                // Redis cancels a rewrite with SIGUSR1, and the child exits with 255.
-                let has_obeyed = is_plain && since_signal_ns.is_some_and(|ns| Duration::from_nanos(ns) < WORKER_MIN);
+                let has_obeyed = since_signal_ns.map(Duration::from_nanos).is_some_and(|since| match *code {
+                    // The error is often that of a sibling, whose death has made their supervisor stop all children.
+                    0 => since <= GRACE_MAX,
+                    // Redis cancels a rewrite with SIGUSR1, and the child exits with 255.
+                    _ => is_plain && since < WORKER_MIN,
+                });
                 if !has_failed || has_obeyed || own.is_some_and(|(logged, _)| self.is_status(logged)) {
                     return;
                 }

@@ -198,8 +198,9 @@ impl Kernel {
         let signal = match death {
             Death::Exited(code) if is_of_server => {
                 let since = |ns| self.machine.base.now().saturating_sub(ns);
-                let (lasted_ns, since_signal_ns) =
-                    (since(self.process.started_ns), self.process.signalled_ns.map(since));
+                // After a request to reload, only a clean exit is what the sender may have wanted.
+                let asked_ns = self.process.asked_to_end_ns.max(self.process.asked_to_reload_ns.filter(|_| code == 0));
+                let (lasted_ns, since_signal_ns) = (since(self.process.started_ns), asked_ns.map(since));
                 let serves_a_peer = self.process.is_child_of_acceptor && !self.process.has_executed;
                 return self.output(Output::Child(Child::Exited {
                     id,
@@ -242,7 +243,7 @@ impl Kernel {
             let wanted = orphan.threads.alive.values().map(|it| it.parent_death_signal).filter(|signal| *signal != 0);
             farewells.extend(wanted.map(|signal| (orphan.ties.id, self.process.signal(signal, BY_KILL))));
         }
-        farewells.into_iter().for_each(|(orphan, signal)| self.signal(orphan, signal));
+        farewells.into_iter().for_each(|(orphan, signal)| self.deliver_own_signal(orphan, signal));
         let unburied: Vec<Zombie> =
             self.zombies.extract_if(.., |zombie| zombie.process.ties.parent == ties.id).collect();
         for mut zombie in unburied {

@@ -21,8 +21,10 @@ use crate::message::Stream;
 const CRASHES: u64 = bit(SIGABRT) | bit(SIGBUS) | bit(SIGFPE) | bit(SIGILL) | bit(SIGSEGV) | bit(SIGSYS) | bit(SIGTRAP);
 /// The signals that stop a process by default.
 const STOPPING: u64 = bit(libc::SIGSTOP) | bit(libc::SIGTSTP) | bit(libc::SIGTTIN) | bit(libc::SIGTTOU);
-/// The signals by which a parent asks a child to end. Redis uses `SIGUSR1`.
+/// The signals by which one process asks another to end. Redis uses `SIGUSR1`.
 const ENDING: u64 = bit(libc::SIGINT) | bit(libc::SIGQUIT) | bit(libc::SIGTERM) | bit(libc::SIGUSR1);
+/// Most programs reload on these. But uWSGI ends its workers with `SIGHUP`, and supervisord can use both.
+const RELOADING: u64 = bit(libc::SIGHUP) | bit(libc::SIGUSR2);
 /// The codes of `SIGIO`, each with its events (`band_table` in Linux).
 const POLL_IN: (c_int, u32) = (1, READABLE);
 const POLL_OUT: (c_int, u32) = (2, WRITABLE | BAND);
@@ -71,14 +73,23 @@ impl Kernel {
             let line = format!("sim: signal {} does not end process 1, as in a container\n", signal.number);
             self.print(Stream::Stderr.into(), line.into_bytes());
         }
+        self.deliver_own_signal(receiver, signal);
+        Ok(())
+    }
+
+    /// Sends a signal on behalf of the running process, and notes whether it can explain the receiver's exit.
+    ///
+    /// The sender need not be the parent: a supervisor signals a whole group, and a script runs `pkill`.
+    pub(super) fn deliver_own_signal(&mut self, receiver: ProcessId, signal: Signal) {
         let (sender, now) = (self.process.ties.id, self.machine.base.now());
-        if let Some(child) =
-            self.find_process(receiver).filter(|it| it.ties.parent == sender && ENDING & bit(signal.number) != 0)
-        {
-            child.signalled_ns = Some(now);
+        if let Some(other) = self.find_process(receiver).filter(|_| receiver != sender) {
+            match bit(signal.number) {
+                own if own & ENDING != 0 => other.asked_to_end_ns = Some(now),
+                own if own & RELOADING != 0 => other.asked_to_reload_ns = Some(now),
+                _ => {}
+            }
         }
         self.signal(receiver, signal);
-        Ok(())
     }
 
     /// Whether a signal from within the node lacks its default action for process 1, as in pid_namespaces(7).

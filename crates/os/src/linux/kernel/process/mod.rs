@@ -93,8 +93,9 @@ pub struct Process {
     pub exit_signal: c_int,
     /// Whether it has called `execve` since its fork.
     pub has_executed: bool,
-    /// The monotonic time at which its parent has last asked it to end.
-    pub signalled_ns: Option<u64>,
+    /// The monotonic times of the last signals by which another process has asked it to end, and to reload.
+    pub asked_to_end_ns: Option<u64>,
+    pub asked_to_reload_ns: Option<u64>,
     /// Whether it has accepted a connection, and whether its parent had before the fork.
     pub has_accepted: bool,
     pub is_child_of_acceptor: bool,
@@ -139,7 +140,8 @@ impl Process {
             busy_ns: 0,
             children_ns: 0,
             has_executed: false,
-            signalled_ns: None,
+            asked_to_end_ns: None,
+            asked_to_reload_ns: None,
             has_accepted: false,
             is_child_of_acceptor: false,
         }
@@ -172,7 +174,8 @@ impl Process {
             lowest_free: self.lowest_free,
             next_timer: 0,
             has_executed: false,
-            signalled_ns: None,
+            asked_to_end_ns: None,
+            asked_to_reload_ns: None,
             has_accepted: false,
             is_child_of_acceptor: self.has_accepted,
             started_ns,
