@@ -55,6 +55,25 @@ fn each_printed_plan_fires_when_it_is_pasted() {
 }
 
 #[test]
+fn name_can_end_with_dots_within_a_word() {
+    let folder = shop(
+        "duration = '2s'\nfaults.only = []",
+        "while sleep 0.2; do echo cache is warm; : > state.new; sync state.new; done",
+    );
+    let fires = |name: &str| {
+        let mut replay = folder.command(crate::PROGRAM);
+        replay.args(["replay", "s.toml", "--seed", "1", "--with", &format!("before app's {name}, pause it for 1ms")]);
+        let output = replay.output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        !String::from_utf8_lossy(&output.stderr).contains("never fired")
+    };
+    for name in ["line \"cache …\"", "line \"cach…\"", "line \"cache is warm…\"", "sync of `sta…`"] {
+        assert!(fires(name), "{name}");
+    }
+    assert!(!fires("line \"cash…\""));
+}
+
+#[test]
 fn point_with_a_mask_is_refused_with_the_reason() {
     let ended = shop("duration = '2s'", "")
         .run(r#"squall replay s.toml --seed 1 --with "before app's line \"key ***\", crash it""#);

@@ -236,7 +236,7 @@ impl Passage {
 
     /// Returns whether this is its key, or its name in the summary of a campaign. That can have a [shape](Sighting::name), or end with [`REST`].
     pub(crate) fn is_named(&self, name: &str) -> bool {
-        let start = name.trim_end_matches('"').strip_suffix(REST).filter(|start| start.ends_with(' '));
+        let start = name.trim_end_matches(['"', '`']).strip_suffix(REST);
         let key = &self.key.text;
         match (name.strip_prefix(key), start) {
             (Some(""), _) => true,
