@@ -137,8 +137,8 @@ pub use case::labels::{
 };
 pub use case::model::{
     Action, Case, Cue, Delay, DelayAmount, DependencyFault, DependencyFaults, Examination, Item, Learned, LoadRequest,
-    MemberStep, Mode, Moment, Plan, READ_TIMEOUT_MAX, RequestId, Settings, SpinLoop, TransactionFault, Trigger,
-    VersionStep, When, Wording,
+    MemberStep, Mode, Moment, Plan, READ_TIMEOUT_MAX, RUN_TIME, RequestId, Settings, SpinLoop, TransactionFault,
+    Trigger, VersionStep, When, Wording,
 };
 pub use case::operator::{Membership, Operator, Pool, Site, Task};
 pub use case::parts::{

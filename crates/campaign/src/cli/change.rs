@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use clap::Args;
 use sim::{
-    Case, Event, FaultKind, Item, NamedMessage, NodeNames, Record, RunOptions, Time, Trigger, When, Wording, is_hosted,
-    order_before_boot, wording,
+    Case, Event, FaultKind, Item, NamedMessage, NodeNames, RUN_TIME, Record, RunOptions, Time, Trigger, When, Wording,
+    is_hosted, order_before_boot, wording,
 };
 
 use super::error::{ChangeError, Error};
@@ -133,6 +133,8 @@ fn repeated(item: Item, count: u32) -> Result<Vec<Item>, Error> {
 /// Returns the item that these words describe. `known` keeps the wording of the last run for further items.
 fn resolve(runs: &Runs<'_>, case: &Case, words: &str, known: &mut Option<Wording>) -> Result<Item, Error> {
     let what = match parse(words, known.as_ref().unwrap_or(&Wording::default())) {
+        // Only a run tells when the warm-up ends.
+        _ if known.is_none() && words.contains(RUN_TIME) => parse(words, known.insert(wording_of(runs, case)?)),
         // The name of a point can be any text, so it would swallow the words `on db1`.
         Some(what) if known.is_some() || !what.is_at_point() => Some(what),
         // A spare host gets its name only after an earlier item has started it.
@@ -272,6 +274,19 @@ mod tests {
         );
         for wrong in ["at run time 0.299s crash db1", "at 1s crash db2"] {
             assert!(parse(wrong, &wording).is_none(), "{wrong}");
+        }
+    }
+
+    #[test]
+    fn trigger_from_within_the_warm_up_counts_from_its_end() {
+        for words in [
+            "before db's line \"tick\"@, crash it",
+            "in the 2nd sync of db1@ crash it",
+            "on ready(db1)#1@ stop db1 before effects",
+        ] {
+            let [early, plain] =
+                [" from run time 0.204s", ""].map(|from| of_servers().parse_item(&words.replace('@', from)));
+            assert_eq!(early.expect(words), plain.expect(words));
         }
     }
 

@@ -278,6 +278,8 @@ fn report_has_one_clock_and_one_name_and_its_plan_can_be_pasted() {
     assert!(ended.after("replay:").starts_with("squall replay s.toml --seed "), "{ended:?}");
     let pasted = replay(&folder, &format!("--with '{}'", ended.after("plan:")));
     assert_eq!(pasted.after("sim: FAILED"), ended.after("sim: FAILED"));
+    let by_id = replay(&folder, "--with 'at run time 0.400s crash n1 for 10ms'");
+    assert_eq!(by_id.after("plan:"), ended.after("plan:"));
     replay(&folder, "--with 'at 1s crash db7'").shows(64, "the hosts are db1, spare-machine1");
 }
 

@@ -22,8 +22,7 @@ pub use self::mode::{Attack, Delay, DelayAmount, Examination, LoadRequest, Mode,
 pub use self::plan::Plan;
 pub use self::settings::Settings;
 pub use self::when::{Cue, Moment, Trigger, When};
-pub(crate) use self::wording::RUN_TIME;
-pub use self::wording::Wording;
+pub use self::wording::{RUN_TIME, Wording};
 use crate::case::knobs::{SERVICE_NS, SYNC_NS, UNSYNCED_KEPT_PPM, is_choice};
 use crate::case::parts::{Disks, FaultKind, FaultKinds, Harm, Network, Workload};
 use crate::case::style::PlanStyle;

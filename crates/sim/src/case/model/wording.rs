@@ -6,7 +6,7 @@ use std::fmt;
 use crate::vocabulary::{NodeId, Time};
 
 /// Precedes a time of a plan that counts from the first boot. A bare time counts from the end of the warm-up.
-pub(crate) const RUN_TIME: &str = "run time ";
+pub const RUN_TIME: &str = "run time ";
 
 /// The words of a plan that stand in the place of a node.
 const TARGET_WORDS: [&str; 3] = ["all", "any", "it"];

@@ -81,7 +81,7 @@ fn point_of_moment(words: &str, cue: &Cue) -> Option<Point> {
 
 /// ``before db's sync of `#.snap` on n1 the 2nd time from 2.000s``
 fn at_point(words: &str, wording: &Wording) -> Option<When> {
-    let (words, from) = without_end(words, " from ", |rest| time(rest, wording));
+    let (words, from) = without_end(words, " from ", |rest| start(rest, wording));
     let (words, nth) = without_end(words, " the ", |rest| ordinal(rest.strip_suffix(" time")?));
     let (words, node) = without_end(words, " on ", |id| wording.parse_node(id));
     let plain = [("before ", Point::Effects(0)), ("right after ", Point::Effects(1)), ("after ", Point::AfterNs(0))];
@@ -103,13 +103,23 @@ fn without_end<'a, T>(words: &'a str, word: &str, parse: impl Fn(&str) -> Option
 
 /// Removes the optional time from which a trigger counts.
 fn without_start<'a>(words: &'a str, wording: &Wording) -> (Time, &'a str) {
-    words.strip_prefix("from ").and_then(|rest| leading_time(rest, wording)).unwrap_or((Time::ZERO, words))
+    let split = words.strip_prefix("from ").and_then(split_time);
+    split.and_then(|(time, rest)| Some((start(time, wording)?, rest))).unwrap_or((Time::ZERO, words))
 }
 
 /// Returns the time of the plan with which these words begin, and the rest.
 pub(super) fn leading_time<'a>(words: &'a str, wording: &Wording) -> Option<(Time, &'a str)> {
+    split_time(words).and_then(|(first, rest)| Some((time(first, wording)?, rest)))
+}
+
+fn split_time(words: &str) -> Option<(&str, &str)> {
     let (_, rest) = words.strip_prefix(RUN_TIME).unwrap_or(words).split_once(' ')?;
-    Some((time(words[..words.len() - rest.len()].trim_end(), wording)?, rest))
+    Some((words[..words.len() - rest.len()].trim_end(), rest))
+}
+
+/// Reads the time from which a trigger counts. It can lie within the warm-up, if the run that printed it had a shorter one.
+fn start(words: &str, wording: &Wording) -> Option<Time> {
+    time(words, wording).or_else(|| nanos(words.strip_prefix(RUN_TIME)?).map(|_| Time::ZERO))
 }
 
 /// Reads `0.020s`, or `run time 0.320s`. No item is due before the end of the warm-up.
