@@ -149,6 +149,11 @@ fn sockets_know_the_rarer_flags() {
 }
 
 #[test]
+fn socket_options_have_their_effects() {
+    conforms("socket_options");
+}
+
+#[test]
 fn placed_maps_write_to_their_files() {
     conforms("placed_maps");
 }

@@ -260,8 +260,9 @@ pub fn option(descriptor: c_int, level: c_int, name: c_int, out: Pointer, len: P
         let room = len.read::<c_int>()?;
         let room = usize::try_from(room).or(if level == libc::IPPROTO_IPV6 { Ok(usize::MAX) } else { Err(EINVAL) })?;
         let value = kernel.machine.option(socket, (level, name))?.ok_or(Limit::SocketOption)?;
-        // The options of IPv4 come as one byte, if there is no room for a number.
-        let is_byte = level == libc::IPPROTO_IP && (1..4).contains(&room) && matches!(value[..], [_, 0, 0, 0]);
+        // The numbers of IPv4 come as one byte, if there is no room for more.
+        let is_number = level == libc::IPPROTO_IP && name != libc::IP_MULTICAST_IF;
+        let is_byte = is_number && (1..4).contains(&room) && matches!(value[..], [_, 0, 0, 0]);
         let value = &value[..if is_byte { 1 } else { value.len().min(room) }];
         out.write_bytes(value).and(len.write(value.len() as c_int))
     })

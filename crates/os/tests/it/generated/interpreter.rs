@@ -31,8 +31,18 @@ pub trait Machine {
 const WAITS: [&str; 8] = ["read", "readv", "recvfrom", "recvmsg", "recvmmsg", "accept", "accept4", "connect"];
 
 /// The options whose default is a sysctl of the network.
-const TUNED: [&str; 7] =
-    ["TCP_KEEPIDLE", "TCP_KEEPINTVL", "TCP_KEEPCNT", "TCP_SYNCNT", "IP_TTL", "IPV6_UNICAST_HOPS", "IPV6_V6ONLY"];
+const TUNED: [&str; 10] = [
+    "TCP_KEEPIDLE",
+    "TCP_KEEPINTVL",
+    "TCP_KEEPCNT",
+    "TCP_LINGER2",
+    "TCP_SYNCNT",
+    "IP_MTU_DISCOVER",
+    "IP_TTL",
+    "IPV6_AUTOFLOWLABEL",
+    "IPV6_UNICAST_HOPS",
+    "IPV6_V6ONLY",
+];
 
 /// The state of a sequence. Its drop restores that of the process.
 pub struct Interpreter<'a> {

@@ -31,6 +31,7 @@
 //! | `signals` | the handlers and their counts |
 //! | `real`, `simulated` | the two sides |
 //! | `files` | the tests of file calls, and their interpreter |
+//! | `options` | the tests that try each socket option, without a draw |
 //! | `search`, `difference` | finds, shrinks and shows differences |
 //!
 //! A new subject needs a file in `subjects/`, a line in `grammar`, and its names in `constants`. A new structure needs an arm in
@@ -59,7 +60,7 @@
 //! | other hosts, broadcast, multicast | the real side sends only to loopback addresses |
 //! | wild pointers other than null | the two sides have different memory |
 //! | `MSG_OOB`, `O_DIRECT`, `TFD_TIMER_CANCEL_ON_SET`, other processes | the simulation refuses most of their uses |
-//! | before Linux 7.3: the subjects `enclosures`, `errors`, `notices`, `process` and `splices` | their corners are known only for that version |
+//! | before Linux 7.3: the subjects `enclosures`, `errors`, `notices`, `process` and `splices`, and the tests in `options` | their corners are known only for that version |
 //! | a socket that is passed into its own queue; the limit on passed descriptors | a collector frees it at some later time; all processes of the user count |
 //! | a source that changes after `splice`, `vmsplice` or `sendfile`; a pipe that a socket has filled | Linux passes references to pages, and the simulation copies |
 //! | `SIGIO` without news: repeats, reads of a pipe that has room, the socket's own `shutdown`, `SHUT_RD` of its peer | a program must bear needless signals, and cannot rely on them |
@@ -115,6 +116,7 @@ mod files;
 mod grammar;
 mod interpreter;
 mod objects;
+mod options;
 mod real;
 mod records;
 mod search;

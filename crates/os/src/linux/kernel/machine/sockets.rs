@@ -18,7 +18,8 @@ use crate::linux::kernel::net::netlink::{Netlink, Request};
 use crate::linux::kernel::net::routes;
 use crate::linux::kernel::net::tcp::{State, Tcp};
 use crate::linux::kernel::options::{
-    ABSENT, LOW_WATER, Name, RECEIVE_ERRORS, TIMESTAMP, TIMESTAMP_NS, V6_ONLY, V6_RECEIVE_ERRORS, number_at,
+    ABSENT, CONGESTION, DEVICE, LOW_WATER, Name, RECEIVE_BUFFER_FORCED, RECEIVE_ERRORS, SEGMENT_MAX,
+    SEND_BUFFER_FORCED, V6_MTU, V6_ONLY, V6_RECEIVE_ERRORS, WINDOW_MAX, number_at,
 };
 use crate::linux::kernel::socket::{Identity, Incoming, Outgoing, Received, Shut, Socket};
 use crate::linux::kernel::unix::Place;
@@ -248,14 +249,8 @@ impl Machine {
     /// Returns the value of an option, or none if it is not simulated.
     pub fn option(&mut self, id: Id, name: Name) -> Result<Option<Vec<u8>>, Error> {
         let family = self.family(id)?;
-        if (family, name) == (Family::Netlink, (SOL_SOCKET, libc::SO_PROTOCOL)) {
-            return Ok(Some(self.netlink(id).protocol.to_ne_bytes().into()));
-        }
-        if let Some(value) = self.socket(id)?.options.get(name) {
-            return Ok(Some(value));
-        }
-        self.check_known(name)?;
         let number: i32 = match (name, family) {
+            ((SOL_SOCKET, libc::SO_PROTOCOL), Family::Netlink) => self.netlink(id).protocol,
             ((SOL_SOCKET, libc::SO_ERROR), _) => self.socket(id)?.error.take().map_or(0, Error::number),
             ((SOL_SOCKET, libc::SO_ACCEPTCONN), Family::Tcp) => (self.tcp.get(id).state == State::Listen).into(),
             ((SOL_SOCKET, libc::SO_ACCEPTCONN), Family::Udp | Family::Netlink) => 0,
@@ -269,11 +264,18 @@ impl Machine {
             ((IPPROTO_IP, libc::IP_MULTICAST_IF), Family::Udp) => {
                 i32::from_ne_bytes(self.udp.get(id).interface.octets())
             }
-            ((IPPROTO_IP, libc::IP_MTU) | (IPPROTO_IPV6, libc::IPV6_MTU), _) => {
+            ((IPPROTO_IP, libc::IP_MULTICAST_IF), _) => 0,
+            (SEGMENT_MAX, _) => self.tcp.get(id).segment_len(),
+            (WINDOW_MAX, _) => self.tcp.get(id).window_max(),
+            ((IPPROTO_IP, libc::IP_MTU) | V6_MTU, _) => {
                 let peer: SocketAddr = self.endpoint(id)?.and_then(|it| it.peer).ok_or(ENOTCONN)?;
                 Host(self.hosts[0].1).mtu(peer.ip()) as i32
             }
-            _ => return Ok(None),
+            (SEND_BUFFER_FORCED | RECEIVE_BUFFER_FORCED, _)
+            | ((IPPROTO_IP, libc::IP_ADD_MEMBERSHIP | libc::IP_DROP_MEMBERSHIP), _)
+            | ((IPPROTO_IPV6, libc::IPV6_ADD_MEMBERSHIP | libc::IPV6_DROP_MEMBERSHIP), _) => return Err(ENOPROTOOPT),
+            _ if let Some(value) = self.socket(id)?.options.get(name) => return Ok(Some(value)),
+            _ => return self.check_known(name).and(Ok(None)),
         };
         Ok(Some(number.to_ne_bytes().into()))
     }
@@ -291,14 +293,15 @@ impl Machine {
             return Err(if family == Family::Unix { EOPNOTSUPP } else { ENOPROTOOPT });
         }
         let value = &value?;
-        if matches!(name.0, SOL_SOCKET | libc::IPPROTO_TCP | libc::IPPROTO_UDP) && name.1 != libc::SO_BINDTODEVICE {
+        if matches!(name.0, SOL_SOCKET | libc::IPPROTO_TCP | libc::IPPROTO_UDP) && ![DEVICE, CONGESTION].contains(&name)
+        {
             number_at(value, 0)?;
         }
         if name == V6_ONLY && self.endpoint(id)?.is_some_and(|endpoint| endpoint.has_port) {
             return Err(EINVAL);
         }
-        if [TIMESTAMP, TIMESTAMP_NS].contains(&name) && family != Family::Udp {
-            return Ok(false);
+        if name == WINDOW_MAX && number_at(value, 0)? == 0 && self.tcp.get(id).state != State::Closed {
+            return Err(EINVAL);
         }
         let options = &mut self.socket(id)?.options;
         if (caller.can(Capability::NetAdmin) && options.force(name, value)?) || options.set(name, value)? {
@@ -318,6 +321,7 @@ impl Machine {
         let (group, is_local, joins): (IpAddr, bool, bool) = match name {
             (SOL_SOCKET, libc::SO_TYPE | libc::SO_DOMAIN | libc::SO_PROTOCOL | libc::SO_ERROR)
             | (SOL_SOCKET, libc::SO_ACCEPTCONN | libc::SO_SNDLOWAT | libc::SO_PEERCRED)
+            | (IPPROTO_IP, libc::IP_MTU)
             | (libc::IPPROTO_TCP, libc::TCP_INFO) => return Err(ENOPROTOOPT),
             (IPPROTO_IP, libc::IP_MULTICAST_IF) if family == Family::Udp => {
                 self.udp.get_mut(id).interface = self.interface(value, value.len() >= 8)?;

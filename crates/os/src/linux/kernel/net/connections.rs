@@ -17,14 +17,13 @@ use crate::linux::kernel::error::{
     EADDRINUSE, EADDRNOTAVAIL, EAGAIN, EALREADY, ECONNABORTED, ECONNRESET, EINPROGRESS, EINVAL, EISCONN, ENETUNREACH,
     ENOTCONN, ETIMEDOUT, Error,
 };
-use crate::linux::kernel::options::{BIND_NO_PORT, DEFER_ACCEPT_S};
+use crate::linux::kernel::options::{BIND_NO_PORT, DEFER_ACCEPT_S, FIN_WAIT_S};
 use crate::linux::kernel::socket::{Shut, queue_max};
 use crate::message::{Boot, StandIn};
 use crate::packet::{Connection, Content, Packet, Segment, host_of};
 use crate::zone::SERVER;
 
-/// The time for which a closed socket waits for the peer's FIN, and that of TIME-WAIT.
-const LINGER_NS: u64 = 60 * SECOND_NS;
+const TIME_WAIT_NS: u64 = 60 * SECOND_NS;
 
 /// `TCP_DEFER_ACCEPT` ends before the last repetition of a SYN-ACK.
 const DEFER_MAX_S: i32 = 30;
@@ -118,7 +117,10 @@ impl Connections {
         let result = change(tcp, base);
         tcp.wake_writer(base);
         if tcp.is_orphan && tcp.state == State::FinWait2 && !was_waiting {
-            self.lingering.push_back((base.now() + LINGER_NS, id));
+            match u64::try_from(tcp.endpoint.socket.options.number(FIN_WAIT_S)) {
+                Ok(wait_s) => self.linger(id, base.now() + wait_s * SECOND_NS),
+                Err(_) => tcp.abort(base),
+            }
         }
         self.enter_time_wait(id, base);
         let tcp = self.sockets.get_mut(&id).expect("the socket was just changed");
@@ -169,8 +171,13 @@ impl Connections {
         (rest.state, rest.is_orphan, rest.transport) = (State::TimeWait, true, Some(transport));
         let port = rest.endpoint.local.port();
         self.ports.take(rest.id, &mut rest.endpoint, port);
-        self.lingering.push_back((base.now() + LINGER_NS, rest.id));
+        self.linger(rest.id, base.now() + TIME_WAIT_NS);
         self.sockets.insert(rest.id, rest);
+    }
+
+    /// Lets a closed socket end at this time.
+    fn linger(&mut self, id: Id, due: u64) {
+        self.lingering.insert(self.lingering.partition_point(|(other, _)| *other <= due), (due, id));
     }
 
     fn is_taken(&self, id: Id, endpoint: &Endpoint, port: u16) -> bool {
@@ -461,7 +468,8 @@ impl Connections {
         let listener = tcp.listener.filter(|_| tcp.state == State::SynReceived);
         let is_full = |listener: Id| self.get(listener).queue.len() >= self.get(listener).queue_max;
         // The handshake stays open, so the peer acknowledges each repeated SYN-ACK.
-        let defer_ns = tcp.endpoint.socket.options.number(DEFER_ACCEPT_S).clamp(0, DEFER_MAX_S) as u64 * SECOND_NS;
+        let defer_s = listener.map_or(0, |listener| self.get(listener).endpoint.socket.options.number(DEFER_ACCEPT_S));
+        let defer_ns = defer_s.min(DEFER_MAX_S) as u64 * SECOND_NS;
         let is_deferred = segment.content == Content::Nothing
             && tcp.transport.as_ref().is_some_and(|transport| transport.silence_ns(base.now()) < defer_ns);
         if listener.is_some_and(|listener| is_deferred || is_full(listener)) && segment.content != Content::Reset {
@@ -537,6 +545,7 @@ impl Connections {
         let id = base.new_id();
         let mut tcp = Tcp::new(id, Endpoint { local: to, peer: Some(from), keeps_port: false, ..endpoint.clone() });
         (tcp.endpoint.socket.error, tcp.listener) = (None, Some(listener));
+        tcp.endpoint.socket.options.leave_listener();
         self.ports.take(id, &mut tcp.endpoint, to.port());
         self.begin_handshake(tcp, host, open, base);
     }

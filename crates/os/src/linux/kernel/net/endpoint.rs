@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::address::{self, Host};
 use crate::linux::kernel::base::Id;
 use crate::linux::kernel::error::{EADDRNOTAVAIL, EAFNOSUPPORT, EINVAL, Error};
-use crate::linux::kernel::options::{FREE_BIND, Name, REUSE_ADDRESS, REUSE_PORT, V6_FREE_BIND, V6_ONLY};
+use crate::linux::kernel::options::{FREE_BIND, Name, REUSE_ADDRESS, REUSE_PORT, V6_ONLY};
 use crate::linux::kernel::socket::Socket;
 
 /// `ip_local_port_range`.
@@ -73,7 +73,7 @@ impl Endpoint {
         if family != self.domain() && !(self.domain() == AF_INET && family == libc::AF_UNSPEC && ip.is_unspecified()) {
             return Err(EAFNOSUPPORT);
         }
-        let is_free = options.is_on(FREE_BIND) || options.is_on(V6_FREE_BIND);
+        let is_free = options.is_on(FREE_BIND);
         let exists = is_free || ip.is_unspecified() || host.owns(ip) || address::is_group(ip);
         let is_invalid = !is_unused
             || self.has_port

@@ -11,7 +11,9 @@ use crate::choice::Choice;
 use crate::linux::kernel::base::events::{ANY, CLOSED, READABLE, WRITABLE, when};
 use crate::linux::kernel::base::{Base, Id, MILLISECOND_NS};
 use crate::linux::kernel::error::{EAGAIN, ECONNREFUSED, ECONNRESET, ENOTCONN, EPIPE, Error};
-use crate::linux::kernel::options::{CORK, LOW_WATER, Options, RECEIVE_BUFFER, SEND_BUFFER, UNSENT_MAX};
+use crate::linux::kernel::options::{
+    CORK, LOW_WATER, Options, RECEIVE_BUFFER, SEGMENT_MAX, SEND_BUFFER, UNSENT_MAX, WINDOW_MAX,
+};
 use crate::linux::kernel::socket::{Incoming, Outgoing, Shut};
 use crate::message::StandIn;
 use crate::packet::{Content, Segment};
@@ -26,6 +28,14 @@ const CORK_NS: u64 = 200 * MILLISECOND_NS;
 /// The send buffers that Linux gives to a new connection over loopback, and over Ethernet.
 const LOCAL_SEND_BUFFER: i32 = 2_626_560;
 const SEND_BUFFER_BYTES: i32 = 87_040;
+
+/// The segment sizes that Linux reports: without a connection, over loopback, and over Ethernet for IPv4 and for IPv6.
+const DEFAULT_SEGMENT_LEN: i32 = 536;
+const LOCAL_SEGMENT_LEN: i32 = 32_741;
+const SEGMENT_LENS: [i32; 2] = [1_448, 1_428];
+
+/// The bytes that the timestamps take from each segment.
+const TIMESTAMPS_LEN: i32 = 12;
 
 /// The states of RFC 9293, with the numbers of Linux.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -76,6 +86,8 @@ pub struct Tcp {
     pub due: Option<u64>,
     /// Whether a writer may wait for room.
     was_full: bool,
+    /// The segment size that the handshake has fixed. Only `TCP_MAXSEG` shows it.
+    agreed_segment_len: Option<i32>,
     dialogue: Dialogue,
     pub stand_ins: Vec<StandIn>,
     /// The rest of [`StandIn::muted`].
@@ -111,6 +123,7 @@ impl Tcp {
             listener: None,
             due: None,
             was_full: false,
+            agreed_segment_len: None,
             dialogue: Dialogue::default(),
             stand_ins: Vec::new(),
             muted: Vec::new(),
@@ -119,6 +132,23 @@ impl Tcp {
 
     fn options(&self) -> &Options {
         &self.endpoint.socket.options
+    }
+
+    fn chosen_segment_len(&self) -> Option<i32> {
+        Some(self.options().number(SEGMENT_MAX)).filter(|len| *len > 0)
+    }
+
+    /// The value of `TCP_MAXSEG`.
+    pub fn segment_len(&self) -> i32 {
+        self.agreed_segment_len.or_else(|| self.chosen_segment_len()).unwrap_or(DEFAULT_SEGMENT_LEN)
+    }
+
+    /// The value of `TCP_WINDOW_CLAMP`. Each connection has one, even if the program has set none.
+    pub fn window_max(&self) -> i32 {
+        match self.options().number(WINDOW_MAX) {
+            0 if self.transport.is_some() => window(self.options()) as i32,
+            chosen => chosen,
+        }
     }
 
     pub fn queued(&self) -> usize {
@@ -357,6 +387,10 @@ impl Tcp {
         self.state = State::Established;
         let is_local = self.transport.as_ref().is_some_and(Transport::is_local);
         self.endpoint.socket.options.send_buffer = if is_local { LOCAL_SEND_BUFFER } else { SEND_BUFFER_BYTES };
+        let is_v6 = self.endpoint.peer.is_some_and(|peer| peer.is_ipv6());
+        let of_path = if is_local { LOCAL_SEGMENT_LEN } else { SEGMENT_LENS[usize::from(is_v6)] };
+        self.agreed_segment_len =
+            Some(self.chosen_segment_len().map_or(of_path, |len| of_path.min(len - TIMESTAMPS_LEN)));
         base.wake(self.id, ANY);
     }
 

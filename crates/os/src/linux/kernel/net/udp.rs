@@ -241,15 +241,24 @@ impl Udp {
         Ok(Draft { from, to, header, bytes: Vec::new() })
     }
 
+    /// The MTU of the path to this address, unless `IPV6_MTU` is lower.
+    fn mtu(&self, host: Host, to: IpAddr) -> u32 {
+        match self.endpoint.socket.options.number(options::V6_MTU) as u32 {
+            chosen @ 1.. if to.is_ipv6() => chosen.min(host.mtu(to)),
+            _ => host.mtu(to),
+        }
+    }
+
     /// The most bytes in a datagram to this address.
     fn len_max(&self, host: Host, to: IpAddr) -> usize {
         let options = &self.endpoint.socket.options;
         let discovery = options.number(if to.is_ipv4() { options::MTU_DISCOVERY } else { options::V6_MTU_DISCOVERY });
         let stays_whole = (libc::IP_PMTUDISC_DO..=libc::IP_PMTUDISC_INTERFACE).contains(&discovery)
             || (to.is_ipv6() && options.is_on(options::V6_DONT_FRAGMENT));
-        match (stays_whole && !host.owns(to), to.is_ipv4()) {
-            (true, true) => host.mtu(to) as usize - 28,
-            (true, false) => host.mtu(to) as usize - 48,
+        let mtu = self.mtu(host, to) as usize;
+        match (stays_whole && mtu < usize::from(u16::MAX), to.is_ipv4()) {
+            (true, true) => mtu - 28,
+            (true, false) => mtu - 48,
             (false, true) => 65_507,
             (false, false) => 65_527,
         }
@@ -387,7 +396,7 @@ impl Datagrams {
             let entry = Datagram { from: (to.ip(), port).into(), to: from, hops: HOPS, payload: Payload::Refusal };
             // IPv4 refuses what no header can describe before it looks at the route.
             if to.is_ipv6() || len <= usize::from(u16::MAX) {
-                udp.report(id, Cause::TooLong(host.mtu(to.ip())), entry, header, base);
+                udp.report(id, Cause::TooLong(udp.mtu(host, to.ip())), entry, header, base);
             }
             return Err(EMSGSIZE);
         }
