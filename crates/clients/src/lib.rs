@@ -15,6 +15,7 @@
 //! | `redis`, `postgres`, `http` | one protocol each, with its rules for errors |
 //! | `probe` | the protocol of an unknown port, for `squall init` |
 //! | `poller` | the default traffic of a Compose file |
+//! | `recording` | the replay of a HAR file |
 //! | `url` | the value of `clients.url` |
 //! | `operation` | the operations of all models, and their results |
 //! | `bulk` | the large values and bulk transactions beside an operation |
@@ -34,6 +35,7 @@ mod operation;
 pub mod poller;
 pub mod postgres;
 mod probe;
+pub mod recording;
 pub mod redis;
 #[cfg(test)]
 mod scripted;
@@ -69,6 +71,7 @@ pub const SHARDED: &str = "the service is a cluster with shards";
 pub enum Program {
     Client(Box<Job>),
     Poller(poller::Poller),
+    Replay(recording::Recording),
 }
 
 /// What one client needs to know.
@@ -126,6 +129,7 @@ impl Program {
         match self {
             Program::Client(job) => job.run(),
             Program::Poller(poller) => poller.run(),
+            Program::Replay(recording) => recording.replay(),
         }
     }
 }

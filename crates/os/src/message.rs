@@ -88,6 +88,8 @@ pub struct Runtime {
     pub confinement: Confinement,
     /// The servers that a TCP connection to `localhost` reaches, by its port. A listener of the node itself comes first.
     pub published: std::collections::BTreeMap<u16, SocketAddrV4>,
+    /// Whether other hosts also reach a TCP listener on loopback, as a browser does on a developer's machine.
+    pub exposes_loopback: bool,
 }
 
 /// The privileges and limits of a container, as far as they differ from the usual ones.

@@ -136,7 +136,7 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
     let start = move |place: &mut ProgramContext, _: &Setups, io: &mut Io<'_, Vocabulary>| {
         take_calls(place, io);
         let (mut setup, supervisor) = match group_position(place) {
-            Some(group) => groups[group].clone().boot(place, io),
+            Some(group) => groups[group].boot(place, io),
             None => client::boot(&description, &application, place, io),
         };
 

@@ -17,6 +17,9 @@ const NAMELESS_MAX: usize = 100;
 /// A silent pass gets this much longer than twice its longest silence without faults. Most HTTP libraries have no timeout.
 const SILENCE_MAX: Duration = Duration::from_secs(15);
 
+/// A page that only lacks its data keeps its layout, and so more than this part of its size.
+const ERROR_PAGE_ONE_IN: usize = 4;
+
 /// The status of a response, and whether its content reports an outage.
 type Response = (Status, bool);
 
@@ -120,11 +123,26 @@ impl Baseline {
 
     /// Returns the first request of a test whose status differs from that in the same test without faults. A 404 is usual in one test,
     /// and a lost write in the next.
-    pub(crate) fn first_deviating<'a>(&self, pass: &'a SuitePass, test: &Test) -> Option<&'a Exchange> {
+    fn first_deviating<'a>(&self, pass: &'a SuitePass, test: &Test) -> Option<&'a Exchange> {
         let usual = self.usual(test).map(|usual| by_name(&self.first.exchanges[self.first.requests_of(usual)]));
         let mut usual = BTreeMap::from_iter(usual.into_iter().flatten().map(|(name, all)| (name, all.into_iter())));
         let mut own = pass.exchanges[pass.requests_of(test)].iter().filter(|it| it.has_response());
         own.find(|it| usual.get_mut(&it.name).and_then(Iterator::next).is_some_and(|one| one != it.response()))
+    }
+
+    /// Returns the requests of a test that may have told it of a fault without an error status: a refused form, and pages with an error.
+    pub(crate) fn failed_pages<'a>(&self, pass: &'a SuitePass, test: &Test) -> impl Iterator<Item = &'a Exchange> {
+        // With one route for all forms, the 200 of a failed login is no unusual status, but what follows from it is.
+        let changed = [self.first_deviating(pass, test), self.first_unusual(pass, test)];
+        let form = changed.into_iter().flatten().min_by_key(|it| it.ended).filter(|it| it.may_be_failed_form());
+        pass.exchanges[pass.requests_of(test)].iter().filter(|it| self.lacks_page(it)).chain(form)
+    }
+
+    /// Whether a response is cut short, or is a short message in place of its usual page.
+    fn lacks_page(&self, exchange: &Exchange) -> bool {
+        let usual = self.first.exchanges.iter().find(|it| (it.turn, &it.name) == (exchange.turn, &exchange.name));
+        exchange.status == Status::Http(200)
+            && usual.is_some_and(|it| it.page_bytes > ERROR_PAGE_ONE_IN * exchange.page_bytes)
     }
 
     /// Returns the same test on fresh data.
@@ -243,5 +261,32 @@ impl Exchange {
     /// Whether a server has processed the request, and has said so.
     pub(crate) fn has_response(&self) -> bool {
         !self.is_trouble()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::pass::tests::pass;
+    use super::*;
+
+    #[test]
+    fn refused_form_and_error_page_tell_of_a_fault_and_a_page_with_other_data_does_not() {
+        let with_page = |text: &str, bytes| {
+            let mut pass = pass(text);
+            pass.exchanges.last_mut().unwrap().page_bytes = bytes;
+            pass
+        };
+        let baseline = Baseline::new(with_page("POST/=302 +1 POST/=200 +1 GET/a=200 ok", 8_000), &[], None);
+        for (text, bytes, expected) in [
+            ("POST/=302 +1 POST/=200 +1 GET/a=200 FAIL", 5_000, ""),
+            ("POST/=302 +1 POST/=200 +1 GET/a=200 FAIL", 300, "GET/a"),
+            ("POST/=302 +1 POST/=200 +1 GET/a=200 FAIL", 0, "GET/a"),
+            ("POST/=302 +1 POST/=200 +1 GET/a=404 FAIL", 0, ""),
+            ("POST/=200 +1 POST/=200 +1 GET/a=403 FAIL", 0, "POST/"),
+        ] {
+            let pass = with_page(text, bytes);
+            let found = String::from_iter(baseline.failed_pages(&pass, &pass.tests[0]).map(|it| &*it.name));
+            assert_eq!(found, expected, "{text} {bytes}");
+        }
     }
 }

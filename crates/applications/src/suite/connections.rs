@@ -67,8 +67,9 @@ struct Followed {
     /// The place of its last request.
     turn: Turn,
     is_sending: bool,
-    /// The position of its last response of HTTP, whose body may follow, and the last bytes of the server.
+    /// The position of its last response of HTTP, whose body may follow, the size of that so far, and the last bytes of the server.
     responding: Option<usize>,
+    responded: usize,
     tail: Vec<u8>,
     /// The number of the last segment that has been sent, and of the last one that has arrived in order.
     sent: u32,
@@ -180,6 +181,7 @@ impl Followed {
             turn,
             is_sending: false,
             responding: None,
+            responded: 0,
             tail: Vec::new(),
             sent: 0,
             received: 0,
@@ -256,7 +258,7 @@ impl Followed {
             ResponseStatus::Done => Status::Done,
             ResponseStatus::Error => Status::Error,
         };
-        self.responding = matches!(status, Status::Http(200..300)).then_some(exchanges.len());
+        (self.responding, self.responded) = (matches!(status, Status::Http(200..300)).then_some(exchanges.len()), 0);
         let reports_outage = status == Status::Error && OUTAGES.iter().any(|words| text.contains(words));
         add(exchanges, Exchange { reports_outage, ..request }, status, since, now);
     }
@@ -266,7 +268,12 @@ impl Followed {
         const FORMS: [&[u8]; 4] = [br#""errors":[{"#, br#""error":{""#, b"Error:", b"Fatalerror"];
         let Some(response) = self.responding.and_then(|position| exchanges.get_mut(position)) else { return };
         self.tail.extend(bytes.iter().filter(|byte| !byte.is_ascii_whitespace()));
-        response.reports_outage |= FORMS.iter().any(|form| self.tail.windows(form.len()).any(|it| it == *form));
+        let has = |form: &[u8]| self.tail.windows(form.len()).any(|it| it == form);
+        response.reports_outage |= FORMS.into_iter().any(has);
+        self.responded += bytes.len();
+        if has(b"</html>") {
+            response.page_bytes = self.responded;
+        }
         self.tail.drain(..self.tail.len().saturating_sub(FORMS[0].len() - 1));
     }
 

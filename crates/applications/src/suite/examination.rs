@@ -77,7 +77,7 @@ impl Examiner<'_> {
                     Err(Excuse::Leftovers) if end < self.first_fault => continue,
                     _ if end < self.first_fault => Some(Excuse::Flaky),
                     Err(excuse) => Some(excuse),
-                    Ok(_) if self.has_failed_form(pass, test) => Some(Excuse::Told),
+                    Ok(_) if self.has_failed_page(pass, test) => Some(Excuse::Told),
                     Ok(suspect) => self.examine(&suspect, |proof| Symptom::WrongResult(suspect.breakage, proof)),
                 },
             };
@@ -88,13 +88,10 @@ impl Examiner<'_> {
         }
     }
 
-    /// Whether a fault has struck during a write of a test, and that write has then been refused as forms are.
-    fn has_failed_form(&self, pass: &SuitePass, test: &Test) -> bool {
+    /// Whether a fault has struck during a request of a test, which has then failed as pages do: without an error status.
+    fn has_failed_page(&self, pass: &SuitePass, test: &Test) -> bool {
         let Original { log, baseline, .. } = self.original;
-        // With one route for all forms, the 200 of a failed login is no unusual status, but what follows from it is.
-        let changed = [baseline.first_deviating(pass, test), baseline.first_unusual(pass, test)];
-        let first = changed.into_iter().flatten().min_by_key(|it| it.ended);
-        first.filter(|it| it.may_be_failed_form()).is_some_and(|exchange| {
+        baseline.failed_pages(pass, test).any(|exchange| {
             let wait = pass.began + (exchange.ended - exchange.took)..=pass.began + exchange.ended;
             log.strikes.iter().any(|strike| wait.contains(&strike.time))
         })

@@ -29,6 +29,8 @@ pub(crate) struct Exchange {
     pub(crate) status: Status,
     /// Whether the response reports an outage in its content, as GraphQL's `errors` and Redis's `LOADING` do.
     pub(crate) reports_outage: bool,
+    /// The bytes of the response up to `</html>`, or 0 without that.
+    pub(crate) page_bytes: usize,
     pub(crate) port: u16,
     pub(crate) turn: Turn,
     /// The time of the result since the start of the pass, and the wait for it.
@@ -68,6 +70,7 @@ impl Exchange {
             is_handshake: false,
             status: Status::Missing,
             reports_outage: false,
+            page_bytes: 0,
             port: 0,
             turn: Turn::default(),
             ended: Duration::ZERO,

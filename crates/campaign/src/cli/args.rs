@@ -214,6 +214,9 @@ pub(super) struct Definition {
     /// Also aim faults at each distinct request, file operation and log line [default: for a file, unless it has no suite and --seeds or --events is given]
     #[arg(long, overrides_with = "no_sweep", help_heading = SEEDS)]
     pub(super) sweep: bool,
+    /// Run one short round that ends by itself: each write of the suite gets its faults and its races once
+    #[arg(long, conflicts_with = "no_sweep", help_heading = LIMITS)]
+    pub(super) quick: bool,
     /// Run only fresh seeds
     #[arg(long, help_heading = SEEDS)]
     pub(super) no_sweep: bool,
@@ -252,6 +255,7 @@ impl Definition {
         words.extend(self.seed_time.map(|time| format!("--seed-time={}", compact(time))));
         words.extend(self.base.map(|base| format!("--base={}", base.number())));
         words.extend(self.sweep.then(|| "--sweep".into()));
+        words.extend(self.quick.then(|| "--quick".into()));
         words.extend(self.no_sweep.then(|| "--no-sweep".into()));
         words.extend(self.no_shrink.then(|| "--no-shrink".into()));
         words.extend(self.deny_miss.then(|| "--deny-miss".into()));

@@ -63,6 +63,8 @@ pub struct Campaign {
     pub keep_going: bool,
     /// Changes to the expansion of every seed, such as excluded fault kinds.
     pub expansion: Expansion,
+    /// Whether the sweep of a suite has only its faults and races at writes, and then ends.
+    pub is_quick: bool,
     /// Whether faults ignore the survival budget.
     pub unbounded: bool,
     /// The signatures of ignored properties, in addition to those of the scenario.
@@ -131,6 +133,7 @@ impl Campaign {
             shard: Shard::WHOLE,
             keep_going: false,
             expansion: Expansion::default(),
+            is_quick: false,
             unbounded: false,
             ignored_properties: BTreeSet::new(),
             allow: Vec::new(),
@@ -158,6 +161,7 @@ impl Campaign {
         let Shard { first, of } = self.shard;
         let sweep =
             control.sweeps.then(|| Sweep::new(scenario, &self.expansion, (first, of), control.swept_before)).flatten();
+        let sweep = sweep.map(|sweep| if self.is_quick { sweep.into_quick() } else { sweep });
         let calm = sweep.as_ref().map(|sweep| self.calm_runs(scenario, sweep)).unwrap_or_default();
         let (sweeps, ended) = (sweep.is_some(), Condvar::new());
         let queue = Mutex::new(Queue::new(self, sweep, calm, &ends, self.empty_report(scenario)));

@@ -53,7 +53,7 @@ impl Sweep<'_> {
     /// Returns the first variants after the calm run, or after a generation of seeds.
     pub(crate) fn plan(&mut self, base: Seed) -> Vec<Variant> {
         if self.has_suite && self.seeds == 0 {
-            self.schedule = self.schedule_of_suite(base);
+            self.schedule = if self.is_quick { self.quick_schedule() } else { self.schedule_of_suite(base) };
         }
         self.schedule.end_turn_of_seeds();
         let faults = self.plan_faults(base);
@@ -69,7 +69,7 @@ impl Sweep<'_> {
     }
 
     fn with_examinations_and_pairs(&mut self, faults: Vec<Variant>, leaks: usize) -> Vec<Variant> {
-        let mut runs = self.suspicions.next_runs(leaks);
+        let mut runs = if self.is_quick { self.suspicions.first_runs() } else { self.suspicions.next_runs(leaks) };
         let pairs = self.overlaps.as_mut().map(|overlaps| overlaps.next_runs(faults.len(), runs.len()));
         runs.extend(pairs.into_iter().flatten());
         runs.extend(faults);
@@ -78,6 +78,12 @@ impl Sweep<'_> {
 
     fn plan_faults(&mut self, base: Seed) -> Vec<Variant> {
         let mut batch = VariantBatch { base, planned: Vec::new() };
+        if self.is_quick {
+            for aim in self.schedule.next_batch(0) {
+                self.add_unlimited(aim, Sequel::None, &mut batch);
+            }
+            return batch.planned;
+        }
         if !self.schedule.is_empty() && self.schedule.is_past_first_round() {
             self.schedule.extend_first_round(self.discovered(base));
         }

@@ -13,6 +13,7 @@
 //! | `periodic` | the runs that wait for a periodic request |
 //! | `suspicions` | the runs that examine a disturbed operation |
 //! | `overlaps` | the runs that overlap two requests |
+//! | `quick` | the short round of `--quick` |
 //! | `variant` | one run of the sweep, and what it tells |
 //! | `settings` | the values of small knobs, each of which gets a first round |
 //! | `budget` | the rule that divides the work |
@@ -24,6 +25,7 @@ mod keys;
 mod order;
 mod overlaps;
 mod periodic;
+mod quick;
 mod schedule;
 mod settings;
 mod suite;
@@ -68,6 +70,8 @@ const INCIDENTS_MAX: usize = 16;
 pub(crate) struct Sweep<'a> {
     spec: &'a Spec,
     has_suite: bool,
+    /// Whether it ends after its [quick] round.
+    is_quick: bool,
     /// The number of its shard, from 0 on, and that of all.
     shard: (u64, u64),
     strikes: Vec<Strike>,
@@ -216,6 +220,7 @@ impl<'a> Sweep<'a> {
         Some(Sweep {
             spec,
             has_suite: has_suite(spec),
+            is_quick: false,
             shard,
             strikes,
             budget: WorkBudget::default(),
@@ -259,7 +264,9 @@ impl<'a> Sweep<'a> {
 
     /// Returns how many variants of a suite's first round have run, and their whole number.
     pub(crate) fn first_round_progress(&self) -> (usize, usize) {
-        self.schedule.progress()
+        let (done, all) = self.schedule.progress();
+        let (of_pairs, left) = self.overlaps.as_ref().filter(|_| self.is_quick).map_or((0, 0), Overlaps::progress);
+        (done + of_pairs, all + of_pairs + left)
     }
 
     /// Returns the generation of the seed at an index. Two of them make a [round](crate::run::boots) of seeds with one boot.

@@ -1,6 +1,6 @@
 //! Plans the runs that overlap two requests of the load. Pairs and faults get about the same number of runs.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use sim::content_hash;
 
@@ -22,6 +22,8 @@ const MOMENTS_GUESS: usize = 4;
 pub(super) struct Overlaps {
     /// Without any, seeds have little to show, and wait for all pairs.
     has_faults: bool,
+    /// Whether each request meets only itself and one other request, and all these pairs come before the first seed.
+    pub(super) is_quick: bool,
     /// Those that come before the next seeds.
     urgent: VecDeque<Variant>,
     /// Their number can be the square of that of the routes.
@@ -34,12 +36,15 @@ pub(super) struct Overlaps {
 struct Share {
     of_faults: usize,
     of_pairs: usize,
+    /// The pairs that have ended, and those that have been planned.
     pairs: usize,
+    planned: usize,
 }
 
 impl Overlaps {
     pub(super) fn new(has_faults: bool) -> Overlaps {
-        Overlaps { has_faults, urgent: VecDeque::new(), further: VecDeque::new(), share: Share::default() }
+        let (urgent, further) = (VecDeque::new(), VecDeque::new());
+        Overlaps { has_faults, is_quick: false, urgent, further, share: Share::default() }
     }
 
     /// Takes the pairs that a run proposes. Those of the calm run are divided among the shards.
@@ -47,14 +52,24 @@ impl Overlaps {
         if matches!(variant.role, VariantKind::Overlap) {
             self.share.charge_pair(news.pairs.moments() as usize);
         }
-        let all = news.to_overlap.iter();
+        let mut met = BTreeSet::new();
+        let all = news.to_overlap.iter().filter(|pair| {
+            !self.is_quick || pair.is_urgent() || pair.requests.iter().filter(|it| met.insert(*it)).count() > 0
+        });
         for pair in all.filter(|it| it.copy.is_some() || content_hash(&it.requests) % shards == shard) {
             let mut case = variant.case.clone();
             case.mode.overlap = Some(Box::new(pair.requests.clone()));
             case.nodes.extend(pair.copy);
             let run = Variant { case, index: variant.index, seed: variant.seed, role: VariantKind::Overlap };
-            if pair.is_urgent() || !self.has_faults { &mut self.urgent } else { &mut self.further }.push_back(run);
+            let is_urgent = pair.is_urgent() || !self.has_faults || self.is_quick;
+            if is_urgent { &mut self.urgent } else { &mut self.further }.push_back(run);
         }
+    }
+
+    /// Returns the runs so far, and an estimate of those before the next seeds.
+    pub(super) fn progress(&self) -> (usize, usize) {
+        let open = self.urgent.len() + self.share.planned - self.share.pairs;
+        (self.share.of_pairs, open * self.share.usual())
     }
 
     pub(super) fn take_seed(&mut self) {
@@ -65,7 +80,10 @@ impl Overlaps {
     pub(super) fn next_runs(&mut self, faults: usize, examinations: usize) -> Vec<Variant> {
         let due = self.share.pairs_beside(faults + examinations * (1 + REFERENCE_RUNS));
         let count = if faults == 0 { due.max(self.urgent.len().min(PAIRS_AT_ONCE)) } else { due };
-        std::iter::from_fn(|| self.urgent.pop_front().or_else(|| self.further.pop_front())).take(count).collect()
+        let runs = std::iter::from_fn(|| self.urgent.pop_front().or_else(|| self.further.pop_front()));
+        let runs = Vec::from_iter(runs.take(count));
+        self.share.planned += runs.len();
+        runs
     }
 }
 
@@ -78,8 +96,12 @@ impl Share {
     /// Takes further runs with faults, and returns the number of pairs that would catch up with them.
     fn pairs_beside(&mut self, runs: usize) -> usize {
         self.of_faults += runs;
-        let usual = (self.of_pairs + MOMENTS_GUESS + REFERENCE_RUNS) / (self.pairs + 1);
-        self.of_faults.saturating_sub(self.of_pairs).div_ceil(usual)
+        self.of_faults.saturating_sub(self.of_pairs).div_ceil(self.usual())
+    }
+
+    /// Estimates the runs of one pair.
+    fn usual(&self) -> usize {
+        (self.of_pairs + MOMENTS_GUESS + REFERENCE_RUNS) / (self.pairs + 1)
     }
 }
 

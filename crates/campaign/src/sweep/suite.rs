@@ -60,7 +60,7 @@ impl Sweep<'_> {
     }
 
     /// Returns one place of each point that admits a strike. Keys with random text count as one point, which then has several.
-    fn places(&self, strike: usize) -> impl Iterator<Item = CandidateOccurrence<'_>> {
+    pub(super) fn places(&self, strike: usize) -> impl Iterator<Item = CandidateOccurrence<'_>> {
         let mut all = Vec::from_iter(self.places_of_settings(strike));
         all.dedup_by_key(|(key, ..)| *key);
         all.into_iter()
@@ -165,7 +165,7 @@ impl Sweep<'_> {
         at.callee().is_some_and(|node| self.database_nodes.contains(&node))
     }
 
-    fn sender(&self, at: &Occurrence) -> Sender {
+    pub(super) fn sender(&self, at: &Occurrence) -> Sender {
         match at.is_setup() {
             true => Sender::Setup,
             // With an in-process client or a library, the suite's own process is the application.

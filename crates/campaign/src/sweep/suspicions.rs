@@ -46,4 +46,9 @@ impl Suspicions {
         let leaks = std::iter::from_fn(|| self.leaks.pop_first()).take(leaks).map(|(_, run)| run);
         self.operations.drain(..).chain(leaks).collect()
     }
+
+    /// The same with the first search of each route, and no further one.
+    pub(super) fn first_runs(&mut self) -> Vec<Variant> {
+        self.next_runs(self.leaks.range(..(2, 0)).count())
+    }
 }

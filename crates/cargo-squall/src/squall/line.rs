@@ -23,7 +23,7 @@ pub const SUITE: &str = "suite";
 /// The option by which any command gets the tests of `test`.
 pub const COMMAND: &str = "command";
 
-const EXAMPLES: [&str; 21] = [
+const EXAMPLES: [&str; 22] = [
     "test --time 5m -- pytest tests/test_server.py",
     "init -- redis-server --appendonly yes",
     "run redis.toml",
@@ -44,6 +44,7 @@ const EXAMPLES: [&str; 21] = [
     "campaign redis.toml slurm --seeds 100000 --shards 100",
     "merge redis.toml shard-1.json shard-2.json --html report",
     history::EXAMPLE,
+    "skill",
     "completions bash",
 ];
 
@@ -56,6 +57,10 @@ First steps:
   squall run redis.toml
   squall fuzz redis.toml --time 5m
 
+A web application, with the requests that a browser has saved:
+  squall init --migrate 'python manage.py migrate' --suite load.har -- gunicorn shop.wsgi
+  squall fuzz app.toml --quick
+
 Flaky tests need no file:
   squall test -- pytest tests
 
@@ -65,7 +70,7 @@ Flaky tests need no file:
 #[derive(Parser)]
 #[command(after_help = FIRST_STEPS, disable_help_subcommand = true)]
 pub enum Command {
-    /// Boot a server, and write a scenario file for it
+    /// Boot a server or an application, and write a scenario file for it
     Init {
         /// The new scenario file [default: named after the server]
         #[arg(value_name = "SCENARIO_FILE", value_parser = new_file)]
@@ -76,13 +81,23 @@ pub enum Command {
         /// Write a client to fill in [default: shell, unless the protocol has a built-in client]
         #[arg(long, value_name = "LANGUAGE", value_parser = language())]
         client: Option<Language>,
-        /// Command of the server, which must stay in the foreground
+        /// Command that prepares the database of an application, in quotes
+        #[arg(long, value_name = "COMMAND", conflicts_with_all = ["nodes", "client"])]
+        migrate: Option<String>,
+        /// The workload of an application: a HAR file, or the command of its tests in quotes
+        #[arg(long, value_name = "FILE|COMMAND", conflicts_with_all = ["nodes", "client"])]
+        suite: Option<String>,
+        /// Command of the server, which must stay in the foreground; it can begin with NAME=VALUE
         #[arg(last = true, required = true, value_name = "COMMAND")]
         words: Vec<String>,
     },
     #[command(flatten)]
     OnFile(Box<OnFile>),
     History(history::Arguments),
+    /// Print a skill that teaches a coding agent to set up Squall, and to handle a finding
+    ///
+    /// Save it where your agent looks for skills, such as .agents/skills/squall/SKILL.md.
+    Skill,
     /// Print a script that completes commands and options in a shell
     ///
     /// For bash, add `source <(squall completions bash)` to ~/.bashrc.
@@ -152,8 +167,8 @@ fn with_file(command: clap::Command) -> clap::Command {
     let file = Arg::new(FILE).value_name("SCENARIO_FILE").index(1).required(true).allow_hyphen_values(true);
     let file = file.value_parser(value_parser!(OsString)).value_hint(ValueHint::FilePath);
     let suite = Arg::new(SUITE).long(SUITE).value_name("SERVICE|COMMAND");
-    let suite =
-        suite.help("Use the project's tests as the workload: their command in quotes, or their Compose service");
+    let suite = suite
+        .help("Use the project's tests as the workload: their command in quotes, their Compose service, or a HAR file");
     let file = file.help("A scenario file (.toml), or a Compose file (.yaml or .yml)").help_heading(None);
     if command.get_name() == "test" {
         let file = file

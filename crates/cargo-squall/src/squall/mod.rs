@@ -65,8 +65,13 @@ fn run(
     let of_tests = Vec::from_iter(tests.iter().flat_map(|tests| variables_of(tests, delays)));
     let has_news = of_tests.iter().any(|(name, value)| env::var_os(name).as_ref() != Some(value));
     match (command, file) {
-        (Command::Init { file, nodes, client, words }, _) => {
-            eprintln!("{}", campaign::inert(&Init { file, words, nodes, client }.run().map_err(Error::Init)?));
+        (Command::Init { file, nodes, client, migrate, suite, words }, _) => {
+            let init = Init { file, words, nodes, client, migration: migrate, suite };
+            eprintln!("{}", campaign::inert(&init.run().map_err(Error::Init)?));
+            Ok(ExitCode::SUCCESS)
+        }
+        (Command::Skill, _) => {
+            drop(io::stdout().write_all(include_bytes!("SKILL.md")));
             Ok(ExitCode::SUCCESS)
         }
         (Command::OnFile(_), _) if suite.is_some() && tests.is_some() => {

@@ -9,10 +9,13 @@ use std::path::{Component, Path, PathBuf};
 use std::{env, fs, io};
 
 use campaign::outputs::note_input;
+use clients::recording::Recording;
 use os::inputs::{SCENARIO_FOLDER, WORKING_FOLDER};
 use programs::launch::fingerprints::{CopiedFiles, find, start_of};
 use programs::launch::{nurseries, setup};
+use programs::postgres::newest_with;
 use serde::{Deserialize, Serialize};
+use sim::content_hash;
 use sim::knobs::{DATE_DEFAULT_S, DATE_LAG_MAX_S, DATE_MAX_S};
 
 use self::local_files::LocalFiles;
@@ -23,6 +26,8 @@ const TEXT_BYTES_MAX: u64 = 1 << 20;
 /// Each first boot writes them to its disk.
 const COPY_BYTES_MAX: u64 = 16 << 20;
 const COPIES_MAX: usize = 1_000;
+/// A browser also saves each picture and each script.
+const RECORDING_BYTES_MAX: u64 = 128 << 20;
 
 /// The folders in which a project installs its packages, and the folders with their programs.
 const PACKAGES: [&str; 3] = ["node_modules", ".venv", "venv"];
@@ -48,6 +53,9 @@ pub(crate) struct InputFiles {
     pub(crate) local_files: LocalFiles,
     /// By their names in the file.
     pub(crate) images: BTreeMap<String, Image>,
+    recordings: BTreeMap<String, Recording>,
+    /// Whether the key `copy` stands for the whole folder.
+    is_whole: bool,
     /// The absolute path of the folder on the machine that has read the scenario.
     pub(crate) origin: String,
     /// The value of `--suite`.
@@ -75,6 +83,8 @@ impl InputFiles {
             executables: BTreeMap::new(),
             programs: BTreeMap::new(),
             images: BTreeMap::new(),
+            recordings: BTreeMap::new(),
+            is_whole: false,
         }
     }
 
@@ -135,6 +145,25 @@ impl InputFiles {
         self.links.get(&path).cloned().unwrap_or(path)
     }
 
+    pub(crate) fn recording(&mut self, name: &str) -> Result<Recording, Problem> {
+        if let Some(folder) = &self.folder {
+            let text = text_of(&read(&folder.join(name), RECORDING_BYTES_MAX)?)?;
+            let recording = Recording::of_har(&text).map_err(|error| Problem::Refused(error.to_string()))?;
+            self.recordings.insert(name.to_owned(), recording);
+        }
+        Ok(self.recordings[name].clone())
+    }
+
+    /// Whether the names in the key `copy` stand for the whole folder: one of them is `.`, or they have too much to copy.
+    pub(crate) fn stands_for_project(&mut self, names: &[String]) -> bool {
+        if self.folder.is_some() {
+            let before = self.copies.clone();
+            self.is_whole = names.iter().any(|name| Path::new(name) == Path::new(".") || self.tree(name).is_err());
+            self.copies = before;
+        }
+        self.is_whole
+    }
+
     pub(crate) fn has_file(&self, name: &str) -> bool {
         self.below(name).is_some_and(|path| path.is_file())
     }
@@ -145,7 +174,8 @@ impl InputFiles {
             1 => (image.digest.clone(), Vec::new()),
             _ => (key.clone(), image.digest.clone().into()),
         };
-        BTreeMap::from_iter(self.copies.clone().into_iter().chain(self.images.iter().map(named)))
+        let recordings = self.recordings.iter().map(|(name, it)| (name.clone(), content_hash(it).to_le_bytes().into()));
+        BTreeMap::from_iter(self.copies.clone().into_iter().chain(self.images.iter().map(named)).chain(recordings))
     }
 
     /// Returns a date at which the certificates of all images are valid, however a clock jumps. None is the default date.
@@ -206,6 +236,14 @@ impl InputFiles {
         BTreeMap::from_iter(PACKAGES.into_iter().filter(exists).map(link))
     }
 
+    /// Returns a `PATH` that begins with the programs of these packages, if there are any.
+    pub(crate) fn path_with_packages(&self) -> Option<String> {
+        let own = PROGRAMS.iter().filter(|name| self.has_folder(name));
+        Some(String::from_iter(own.map(|name| format!("{SCENARIO_FOLDER}/{name}:"))))
+            .filter(|own| !own.is_empty())
+            .map(|own| own + setup::PATH)
+    }
+
     /// Whether a word names a file behind one of these links.
     pub(crate) fn is_in_packages(&self, word: &str) -> bool {
         let path = Path::new(word.trim_start_matches("./"));
@@ -249,7 +287,7 @@ impl InputFiles {
         folders.extend([":".as_ref(), std::ffi::OsStr::new(setup::PATH)]);
         PROGRAMS.iter().for_each(|own| folders.extend([":".as_ref(), folder.join(own).as_os_str()]));
         let name = if word.contains('/') { folder.join(word) } else { word.into() };
-        let path = find(&name, &folders).ok_or_else(|| Problem::missing_program(word))?;
+        let path = find(&name, &folders).or_else(|| of_postgres(word)).ok_or_else(|| Problem::missing_program(word))?;
         if start_of(&path).starts_with(b"#!") && word.contains('/') && self.text(word)?.is_some() {
             return Ok(None);
         }
@@ -259,8 +297,17 @@ impl InputFiles {
     }
 }
 
+/// The packages of PostgreSQL keep its server out of `PATH`.
+fn of_postgres(name: &str) -> Option<PathBuf> {
+    Some(newest_with(&[name]).filter(|_| !name.contains('/'))?.join(name))
+}
+
 pub(crate) fn read_text(path: &Path) -> Result<String, Problem> {
-    campaign::file::text(&read(path, TEXT_BYTES_MAX)?).ok_or_else(|| Problem::expected("UTF-8"))
+    text_of(&read(path, TEXT_BYTES_MAX)?)
+}
+
+fn text_of(bytes: &[u8]) -> Result<String, Problem> {
+    campaign::file::text(bytes).ok_or_else(|| Problem::expected("UTF-8"))
 }
 
 fn of_image(name: &str, error: io::Error) -> Problem {
@@ -270,9 +317,9 @@ fn of_image(name: &str, error: io::Error) -> Problem {
 /// Reads a file that is no longer than `bytes_max`.
 fn read(path: &Path, bytes_max: u64) -> Result<Vec<u8>, Problem> {
     note_input(path);
-    let mut content = Vec::new();
-    let read = fs::File::open(path).and_then(|file| file.take(bytes_max + 1).read_to_end(&mut content));
-    match read? as u64 > bytes_max {
+    let (file, mut content) = (fs::File::open(path)?, Vec::new());
+    // A pipe or a device does not tell its size.
+    match file.metadata()?.len() > bytes_max || file.take(bytes_max + 1).read_to_end(&mut content)? as u64 > bytes_max {
         true => Err(Problem::expected(format!("at most {} MiB", bytes_max >> 20))),
         false => Ok(content),
     }

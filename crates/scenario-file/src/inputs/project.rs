@@ -119,5 +119,5 @@ fn is_proxy_of(rustup: &Path, name: &str) -> bool {
 )]
 fn installed(name: &str) -> Option<PathBuf> {
     let of_user = env::var_os("PATH").and_then(|folders| find(name.as_ref(), &folders));
-    of_user.or_else(|| find(name.as_ref(), setup::PATH.as_ref()))
+    of_user.or_else(|| find(name.as_ref(), setup::PATH.as_ref())).or_else(|| super::of_postgres(name))
 }

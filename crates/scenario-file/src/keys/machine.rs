@@ -48,7 +48,7 @@ pub(crate) struct MachineSettings {
     pub(crate) container: ContainerSettings,
     /// Where the file names its user, groups and working folder. Without a key, they are those of the image.
     pub(crate) keys: SettingLocations,
-    /// A service has its mounts in place of copies of the files beside the scenario.
+    /// A service has its mounts in place of copies of the files beside the scenario, and a well-known server needs neither.
     pub(crate) is_service: bool,
 }
 
@@ -97,6 +97,8 @@ pub(crate) struct PlaceholderScope<'a> {
     pub(super) groups: Vec<&'a str>,
     pub(super) knobs: Vec<&'a str>,
     pub(super) copy: &'a [Located<String>],
+    /// Whether the machines without an image work in the scenario's folder, in place of these copies.
+    pub(super) is_in_project: bool,
     pub(crate) inputs: &'a mut InputFiles,
 }
 
@@ -154,7 +156,9 @@ impl PlaceholderScope<'_> {
             container: machine.container.clone(),
             ..Command::default()
         };
-        let mut copies = if machine.is_service { CopiedFiles::new() } else { self.listed_copies()? };
+        resolved.container.is_in_project |= self.is_in_project && machine.image.is_none() && !machine.is_service;
+        let has_copies = !machine.is_service && !resolved.container.is_in_project;
+        let mut copies = if has_copies { self.listed_copies()? } else { CopiedFiles::new() };
         if let Some(name) = &machine.image {
             self.copy_texts(if machine.is_service { &[] } else { &given }, &mut copies)?;
             let image = self.inputs.image(name).map_err(|problem| name.at.refuse(problem))?;
@@ -169,11 +173,12 @@ impl PlaceholderScope<'_> {
             resolved.image = Some(image.clone());
         } else if let Some([first, ..]) = entrypoint {
             return Err(first.at.expected("an `image` beside `entrypoint`"));
-        } else if machine.container.is_in_project {
-            copies.clear();
+        } else if given.is_empty() {
+            return Err(at.expected("a `command`, or an `image`"));
+        } else if resolved.container.is_in_project {
             self.place_in_project(machine, &given, at, &mut resolved)?;
         } else {
-            let words = command.ok_or_else(|| at.expected("a `command`, or an `image`"))?;
+            let words = &given[..];
             (resolved.executable, resolved.arguments) = (executable_of(words, at)?, values(&words[1..]));
             let word = &resolved.executable;
             let installed = self.inputs.executable(word).map_err(|problem| words[0].at.refuse(problem))?;
@@ -186,6 +191,9 @@ impl PlaceholderScope<'_> {
             resolved.local_file = installed.as_ref().and_then(|_| self.inputs.local_files.find(word));
             resolved.path = installed.unwrap_or_else(|| Path::new(FOLDER).join(word).components().collect());
             resolved.working_folder = FOLDER.into();
+            if let Some(path) = self.inputs.path_with_packages().filter(|_| has_copies) {
+                resolved.env.entry("PATH".into()).or_insert_with(|| Template::literal(&path));
+            }
             resolved.keys = machine.keys_with(&words[0].at, at);
         }
         machine.check_setup(&resolved)?;

@@ -89,7 +89,8 @@ tables! {
         /// [The wall clock at the start](scenario-files.md#the-date) of each fresh seed: `2026-03-01`, `2026-03-01T12:00:00Z`, or `"today"`.
         /// The default is an hour after the creation of the newest image, or else 14 November 2023.
         date: Option<Date>,
-        /// Further files and directories beside this file, such as the modules that a script imports.
+        /// Further files and directories beside this file, such as the modules that a script imports. With `"."`, the nodes
+        /// [work in this directory](scenario-files.md#in-the-directory-of-the-scenario).
         copy: Vec<String>,
         /// A line of output that a campaign [must see](scenario-files.md#coverage-goals).
         goals: LabelMap<Regex>,
@@ -103,7 +104,7 @@ tables! {
         faults: FaultKeys,
         /// Each client has a machine of its own, which never crashes. `setup` and `check` run there too.
         clients: Option<(ClientKeys, MachineKeys)>,
-        /// [The project's own tests](../guides/servers/suites.md) as the workload, in place of `clients`. The suite has a machine of its own.
+        /// [The project's own tests](../guides/servers/suites.md) or [a HAR file](../guides/servers/recordings.md) as the workload, in place of `clients`. The suite has a machine of its own.
         suite: Option<SuiteValue>,
         /// A command that prepares the service before the clients start.
         setup: Option<SetupKeys>,
@@ -173,6 +174,7 @@ impl TopLevelKeys {
             groups,
             knobs: own.chain(has_interval.then_some(SCRIPT_INTERVAL_MS)).collect(),
             copy: &self.copy,
+            is_in_project: inputs.stands_for_project(&table::values(&self.copy)),
             inputs,
         }
     }

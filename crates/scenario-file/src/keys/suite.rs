@@ -1,9 +1,11 @@
 //! The key `suite`.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use applications::runners::go;
 use applications::suite::Suite;
+use campaign::{Origin, note_variable};
 use sim::NodeId;
 
 use super::limits::LimitKeys;
@@ -14,7 +16,7 @@ use super::tree::{SyntaxNode, SyntaxValue};
 use super::values::{CommandLine, CommandWord};
 use crate::inputs::InputFiles;
 use crate::mistake::{KeyPosition, Mistake};
-use crate::model::command::Command;
+use crate::model::command::{Command, FOLDER};
 use crate::model::template::Template;
 
 /// This variable replaces the key `suite`. The option `--suite` of `squall` sets it.
@@ -22,7 +24,7 @@ pub const VARIABLE: &str = "SIM_SUITE";
 
 tables! {
     struct SuiteKeys {
-        /// The command that runs the tests, and exits with 0 if they pass. `suite = [...]` is short for this key.
+        /// The command that runs the tests, and exits with 0 if they pass; or the name of a HAR file. `suite = [...]` is short for this key.
         command: Option<CommandLine>,
         /// The Compose service that runs the tests. Beside a `command`, the service only lends its image, variables and mounts. `suite: NAME`
         /// is short for this key.
@@ -117,6 +119,9 @@ pub(super) fn resolve(
             && scope.has_program(&in_project, words)
     };
     let (mut command, machine) = match &*keys.command {
+        Some(words) if let Some(command) = recording(words, scope.inputs)? => {
+            (command, if machine.image.is_none() { in_project } else { machine })
+        }
         Some(words) if machine.image.is_none() || leaves_image(words, scope) => {
             if chosen.is_some() {
                 let reason = "all services are databases, so the suite runs with the programs of this machine";
@@ -140,6 +145,15 @@ pub(super) fn resolve(
         command.env.insert(name.to_owned(), Template::literal(&value));
     }
     Ok(((Suite::new(at.to_string(), client, *keys.timeout), command), machine))
+}
+
+/// Returns the replay, if a command is the name of a HAR file.
+fn recording(words: &[CommandWord], inputs: &mut InputFiles) -> Result<Option<Command>, Mistake> {
+    let [word] = words else { return Ok(None) };
+    let Some(name) = word.plain().filter(|name| name.to_ascii_lowercase().ends_with(".har")) else { return Ok(None) };
+    let recording = inputs.recording(name).map_err(|problem| word.at.refuse(problem.in_file(name)))?;
+    recording.fields().for_each(|(name, value)| note_variable(name, value, Origin::Scenario));
+    Ok(Some(Command { recording: Some(Arc::new(recording)), working_folder: FOLDER.into(), ..Command::default() }))
 }
 
 /// A value with a placeholder stays as it is.

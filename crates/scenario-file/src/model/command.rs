@@ -1,13 +1,16 @@
 //! An executable with its arguments and files.
 //!
 //! A process works in [`FOLDER`], with copies of the files that it needs. In the real folder of the scenario, its run would depend on that
-//! path, and on each case that a campaign stores there. Only a suite and its set-up work in that folder, at a fixed path and without those cases.
+//! path, and on each case that a campaign stores there. A suite and an application work in that folder, at a fixed path and without those cases.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
+use clients::Program;
+use clients::recording::Recording;
 use os::inputs::SCENARIO_FOLDER;
 use programs::context::ProgramContext;
 use programs::launch::container::ContainerSettings;
@@ -46,6 +49,8 @@ pub(crate) struct Command {
     pub(crate) keys: SettingLocations,
     /// Whether it asks if a node is ready.
     pub(crate) is_probe: bool,
+    /// What Squall's own client replays, in place of an executable.
+    pub(crate) recording: Option<Arc<Recording>>,
 }
 
 impl Command {
@@ -53,7 +58,8 @@ impl Command {
     pub(crate) fn executable(&self) -> Option<PathBuf> {
         let script = self.copies.get(&self.executable).filter(|_| self.path.starts_with(FOLDER));
         let real = self.local_file.as_ref().map_or(&self.path, |(_, real)| real);
-        self.image.is_none().then(|| script.and_then(|content| interpreter(content)).unwrap_or_else(|| real.clone()))
+        let is_real = self.image.is_none() && self.recording.is_none();
+        is_real.then(|| script.and_then(|content| interpreter(content)).unwrap_or_else(|| real.clone()))
     }
 
     /// Adds the files that the program needs.
@@ -91,7 +97,10 @@ impl Command {
     pub(crate) fn launch(&self, mut setup: Setup, place: &ProgramContext) -> Setup {
         let Command { env, container, .. } = self;
         let boot = BootSettings::of(&mut setup);
-        boot.executable = Some(self.path_in_node().to_owned());
+        match &self.recording {
+            Some(recording) => boot.client = Some(Program::Replay(Recording::clone(recording))),
+            None => boot.executable = Some(self.path_in_node().to_owned()),
+        }
         boot.container = container.clone();
         boot.keys = SettingLocations { jobs: mem::take(&mut boot.keys.jobs), ..self.keys.clone() };
         let variables = BTreeMap::from_iter(env.iter().map(|(name, value)| (name.as_str(), value.fill(place))));

@@ -8,7 +8,7 @@
 //! | `visitor` | the visits of a built-in client to each of its servers |
 //! | `traffic` | the default requests of HTTP |
 //! | `suite` | the machine of a project's own tests |
-//! | `localhost` | the servers that a suite reaches there |
+//! | `localhost` | the servers that a suite or an application reaches there |
 //! | `group` | the part of the model that the nodes of a group share |
 //! | `node` | the stages of a node |
 //! | `server` | what a file adds to the watch over a server: probes, commands and completion |

@@ -15,12 +15,18 @@ use super::group::ServerGroup;
 use super::operator::{NodeCheck, OperatorTasks};
 use super::probe::ReadinessProbe;
 use super::progress::{self, of_node};
-use super::{output, server, view};
+use super::{localhost, output, server, view};
 use crate::model::nodes::{ExitExpectation, MembershipCommands, NodeGroup};
 use crate::model::readiness::ReadinessCheck;
 
 impl ServerGroup {
-    pub(crate) fn boot(self, place: &ProgramContext, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) {
+    pub(crate) fn boot(&self, place: &ProgramContext, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) {
+        let (mut setup, supervisor) = self.clone().stage(place, io);
+        localhost::open(&mut setup, self.nodes(), &self.description, io);
+        (setup, supervisor)
+    }
+
+    fn stage(self, place: &ProgramContext, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<dyn Supervisor>>) {
         let (nodes, tasks) = (self.nodes(), OperatorTasks::new(&self.description, place));
         let (whole, place) = (place, &view::of_program(place, io));
 

@@ -25,6 +25,8 @@ tables! {
         count: ValueOrRange<Count> = 1,
         /// The server, which must stay in the foreground. The default is the image's command.
         command: Option<CommandWords>,
+        /// Or else [a well-known server](../guides/servers/applications.md#servers) of this machine, such as `"postgres://shop@localhost/shop"`.
+        server: Option<String>,
         /// A command that [prepares a new disk](scenario-files.md#the-start-of-a-node), as `initdb` does.
         init: Option<CommandLine>,
         /// Groups that must be ready before this one starts.
@@ -110,6 +112,8 @@ impl GroupKeys {
 
         let mut machine = MachineSettings { folders: self.folders.value.clone(), ..keys.machine(&server.limits)? };
         machine.container.stop_signal = *self.stop_signal;
+        keys.image.only_if(!self.server.is_given, "an `image` or a `server`, but not both")?;
+        machine.is_service = self.server.is_given;
         let (entrypoint, versions) = (keys.entrypoint.as_deref(), self.version_names()?);
         let programs = self.programs(&machine, entrypoint, scope)?;
         let nodes = NodeGroup {

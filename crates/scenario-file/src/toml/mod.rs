@@ -4,9 +4,11 @@
 //! |---|---|
 //! | here | the whole file, and the rules between its groups |
 //! | `group` | the keys of one group |
+//! | `server` | the keys that a well-known server stands for |
 //! | `syntax` | the text as a tree |
 
 mod group;
+pub(super) mod server;
 mod syntax;
 
 use std::collections::BTreeMap;
@@ -44,6 +46,7 @@ pub(super) fn read(text: &str, inputs: &mut InputFiles) -> Result<ScenarioDescri
     if let Some(option) = suite::apply_option(&mut tree, inputs) {
         option.value = suite::split(option, option.scalar().unwrap_or_default())?;
     }
+    server::expand(&mut tree, inputs)?;
     let (top, FileKeys { nodes }) = <(TopLevelKeys, FileKeys)>::read(&tree)?;
     nodes.at.require(!nodes.is_empty(), "at least one table [nodes.NAME]")?;
     let (layout, all) = (layout(&nodes)?, || nodes.values().map(|group| &group.value.0));
@@ -92,7 +95,12 @@ fn add_traffic(
         if let Some(path) = paths.iter().find(|path| !is_path(path)) {
             return Err(path.at.unexpected(&path.value, "a path such as /items?limit=5, without spaces"));
         } else if description.has_requests() {
-            inputs.warn(format!("{}: nobody requests these, because the file has its own clients or tests", paths.at));
+            if inputs.suite.is_none() {
+                inputs.warn(format!(
+                    "{}: nobody requests these, because the file has its own clients or tests",
+                    paths.at
+                ));
+            }
             continue;
         }
         let site = |node| PublishedPort {

@@ -34,6 +34,7 @@ use crate::pipeline::{Findings, Pipeline, Rules, Seeds, Sweeping, Unfit};
 use crate::run::shrinking::ShrinkLimits;
 use crate::runner::{Campaign, Shard};
 use crate::scenario::Scenario;
+use crate::sweep::has_suite;
 
 /// The default time limit.
 const DEFAULT_TIME: Duration = Duration::from_secs(30);
@@ -41,7 +42,7 @@ const DEFAULT_TIME: Duration = Duration::from_secs(30);
 impl Fuzz {
     /// Returns the time for the search, if it has a limit.
     pub(super) fn time(&self) -> Option<Duration> {
-        let is_limited = self.definition.seeds.or(self.events).is_some();
+        let is_limited = self.definition.seeds.or(self.events).is_some() || self.definition.quick;
         self.time.or(if is_limited { None } else { Some(DEFAULT_TIME) })
     }
 }
@@ -49,6 +50,9 @@ impl Fuzz {
 impl Context<'_> {
     pub(super) fn fuzz(&self, arguments: &Fuzz) -> CommandResult {
         let Fuzz { definition, night, shard, handling, .. } = arguments;
+        // The quick round comes before the first seed of each shard.
+        let one_each = NonZeroU64::new(shard.unwrap_or(Shard::WHOLE).count()).filter(|_| definition.quick);
+        let definition = &Definition { seeds: definition.seeds.or(one_each), ..definition.clone() };
         let selected = self.select_for_campaign(definition)?;
         let campaign = Campaign {
             time: arguments.time().map(|time| time / self.sharing()),
@@ -80,6 +84,12 @@ impl Context<'_> {
             let (scenario, program) = (scenario.name().to_owned(), Some(self.program.name.to_owned()));
             return Err(Unfit::NeedsTwin { scenario, program }.into());
         }
+        if definition.quick && !selected.iter().all(|scenario| has_suite(scenario.spec())) {
+            return Err(Error::expected(
+                "--quick",
+                "a suite: the key `suite`, or --suite with a HAR file or your tests",
+            ));
+        }
         Ok(selected)
     }
 
@@ -96,6 +106,7 @@ impl Context<'_> {
             jobs: jobs(handling.jobs),
             keep_going: true,
             expansion: Expansion { without: definition.without.clone() },
+            is_quick: definition.quick,
             unbounded: definition.unbounded,
             ignored_properties: self.ignored(&definition.ignored, selected)?,
             allow: definition.allow.clone(),
@@ -174,7 +185,7 @@ fn sweeping(definition: &Definition, campaign: &Campaign) -> Sweeping {
 /// Returns the source of the seeds. Shards and nights must repeat, so their base is never random.
 fn base(Fuzz { definition, night, shard, .. }: &Fuzz) -> Result<Base, Error> {
     let refuse = |what| Err(Error::expected("--shard", what));
-    if shard.is_some() && definition.seeds.is_none() {
+    if shard.is_some() && definition.seeds.is_none() && !definition.quick {
         return refuse("--seeds, the number of seeds of all shards together");
     }
     match (definition.base, night, shard) {

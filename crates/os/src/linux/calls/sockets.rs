@@ -158,8 +158,12 @@ pub fn listen(descriptor: c_int, backlog: c_int) -> Result<(), Error> {
 
 /// Tells the engine of a port that the program has opened.
 fn announce(socket: Id, kernel: &mut Kernel) {
-    if let Some(address) = kernel.machine.own_address(socket).ok().and_then(|own| read_any(&own)) {
-        kernel.output(Output::Listening { address, is_tcp: kernel.machine.family(socket) == Ok(Family::Tcp) });
+    if let Some(mut address) = kernel.machine.own_address(socket).ok().and_then(|own| read_any(&own)) {
+        let is_tcp = kernel.machine.family(socket) == Ok(Family::Tcp);
+        if is_tcp && kernel.machine.tcp.exposes_loopback && address.ip().to_canonical().is_loopback() {
+            address.set_ip(std::net::Ipv4Addr::UNSPECIFIED.into());
+        }
+        kernel.output(Output::Listening { address, is_tcp });
     }
 }
 

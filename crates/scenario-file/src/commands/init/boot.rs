@@ -1,6 +1,7 @@
 //! The search for the folders and the port of a server.
 
 use std::collections::BTreeSet;
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
 use campaign::plain;
@@ -99,12 +100,17 @@ fn hide(draft: &mut ScenarioDraft, real: &BTreeSet<String>) -> Result<(), Error>
 
 /// Guesses the port for clients. Those for peers and for metrics are mostly higher.
 pub(super) fn likely_port(draft: &ScenarioDraft, survey: &BootObservations) -> u16 {
-    let numbers = || draft.words.iter().flat_map(|word| word.split(|letter: char| !letter.is_ascii_digit()));
-    let ranks = survey.sockets.iter().map(|(address, is_tcp)| {
+    likeliest_port(&draft.words, &survey.sockets).expect("a survey without a port has failed")
+}
+
+/// The same for a command, and its addresses with whether each is one of TCP.
+pub(super) fn likeliest_port(words: &[String], sockets: &[(SocketAddr, bool)]) -> Option<u16> {
+    let numbers = || words.iter().flat_map(|word| word.split(|letter: char| !letter.is_ascii_digit()));
+    let ranks = sockets.iter().map(|(address, is_tcp)| {
         let (port, is_named) = (address.port(), numbers().any(|number| number.parse() == Ok(address.port())));
         (!is_named, EPHEMERAL.contains(&port), address.ip().is_loopback(), !is_tcp, port)
     });
-    ranks.min().expect("a survey without a port has failed").4
+    Some(ranks.min()?.4)
 }
 
 /// Returns the first lines of the report.

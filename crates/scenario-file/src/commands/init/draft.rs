@@ -114,32 +114,22 @@ impl ScenarioDraft {
         self.add(words, reason);
     }
 
-    /// Gives the nodes a file or a folder that the server has missed. Returns whether that is new, and within the limits for copies.
+    /// Gives the nodes a file or a folder that the server has missed. Returns whether that is new.
     pub(super) fn provide(&mut self, name: &str) -> bool {
         let is_source =
             |name: &String| Path::new(name).extension().is_some_and(|end| SOURCES.iter().any(|it| end == *it));
-        let mut more =
-            ScenarioDraft { copies: self.copies.iter().cloned().chain([name.to_owned()]).collect(), ..self.clone() };
+        let before = self.copies.len();
+        self.copies.insert(name.to_owned());
         // A program fails at its first missing module, and each further one would cost a boot.
         let names = fs::read_dir(self.folder())
             .into_iter()
             .flatten()
             .flatten()
             .filter_map(|it| it.file_name().into_string().ok());
-        more.copies.extend(
+        self.copies.extend(
             names.filter(|other| is_source(other) && Path::new(other).extension() == Path::new(name).extension()),
         );
-        if more.copies == self.copies {
-            return false;
-        }
-        let fits = more.file().is_ok();
-        match fits {
-            true => self.copies = more.copies,
-            false => self.warnings.push(format!(
-                "the server looks for {name:?}, which does not fit into the key `copy`; use an absolute path"
-            )),
-        }
-        fits
+        self.copies.len() > before
     }
 
     pub(super) fn is_text(&self, name: &str) -> bool {

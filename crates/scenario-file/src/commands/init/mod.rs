@@ -3,6 +3,7 @@
 //! | module | holds |
 //! |---|---|
 //! | here | the order of the steps, and the report |
+//! | `application` | a program that needs other servers |
 //! | `draft` | the scenario so far, and its text |
 //! | `boot` | the search for the folders and the port of a server |
 //! | `survey` | what one boot shows |
@@ -10,6 +11,7 @@
 //! | `redis`, `postgres`, `http` | the settings, clients and faults for each protocol |
 //! | `script` | a client to fill in |
 
+mod application;
 mod boot;
 mod draft;
 mod http;
@@ -26,7 +28,9 @@ use std::path::{Path, PathBuf};
 use campaign::{plain, shell_quoted};
 use clients::Dialect;
 use programs::launch::layout::ClusterLayout;
+use programs::stock::StockDatabase;
 
+use self::application::Application;
 use self::draft::ScenarioDraft;
 pub use self::script::Language;
 use crate::error::{Error, ErrorCause, InitError};
@@ -46,12 +50,16 @@ pub struct Init {
     pub nodes: u16,
     /// It takes the place of a built-in client.
     pub client: Option<Language>,
+    /// The command that prepares the database of an application.
+    pub migration: Option<String>,
+    /// The command of its tests, or a HAR file.
+    pub suite: Option<String>,
 }
 
 impl ScenarioFile {
     /// Carries out `squall init`, and returns its report. As with [`build`](Self::build), a copy of this program never returns from this call.
     pub fn init(path: Option<PathBuf>, words: Vec<String>) -> Result<String, Error> {
-        Init { file: path, words, nodes: 1, client: None }.write()
+        Init { file: path, words, nodes: 1, client: None, migration: None, suite: None }.write()
     }
 }
 
@@ -67,7 +75,17 @@ impl Init {
     }
 
     fn write(self) -> Result<String, Error> {
-        let Init { file, words, nodes, client } = self;
+        let Init { file, words, nodes, client, migration, suite } = &self;
+        let is_server = *nodes > 1 || client.is_some() || StockDatabase::of_program(&words[0]).is_some();
+        let (migration, suite) = (migration.as_deref(), suite.as_deref());
+        let application = Some(Application { file: file.clone(), words, migration, suite });
+        let report = application.filter(|_| !is_server || migration.or(suite).is_some()).map(Application::write);
+        let report = report.transpose()?.flatten().map_or_else(|| self.write_for_server(), Ok)?;
+        Ok(Vec::from_iter(report.iter().map(|line| plain(line))).join("\n"))
+    }
+
+    fn write_for_server(self) -> Result<Vec<String>, Error> {
+        let Init { file, words, nodes, client, .. } = self;
         let name = name_of(file.as_deref().unwrap_or(words[0].as_ref()));
         let path = file.unwrap_or_else(|| format!("{name}.toml").into());
         refuse_existing(&path)?;
@@ -124,7 +142,7 @@ impl Init {
         };
         report.extend(draft.warnings.iter().map(|warning| format!("warning: {warning}")));
         report.extend([format!("wrote:   {wrote}"), format!("next:    {next}")]);
-        Ok(Vec::from_iter(report.iter().map(|line| plain(line))).join("\n"))
+        Ok(report)
     }
 }
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use programs::postgres::{INITDB_OPTIONS, newest_with};
+use programs::postgres::INITDB_OPTIONS;
 use programs::stock::POSTGRES;
 
 use super::draft::{DraftClients, ReplicaGroup, ScenarioDraft};
@@ -36,9 +36,6 @@ impl PostgresServer {
     pub(super) fn prepare(draft: &mut ScenarioDraft) -> Option<PostgresServer> {
         if !POSTGRES.programs.contains(&draft.program().rsplit('-').next()?) {
             return None;
-        }
-        if !draft.words[0].contains('/') && draft.executable(&draft.words[0]).is_none() {
-            draft.words[0] = newest_installed(&draft.words[0])?;
         }
         let (initdb, settings) = (tool(draft, "initdb")?, settings(draft));
         let setting = |name: &str| settings.get(name).map(String::as_str);
@@ -170,10 +167,6 @@ fn tool(draft: &ScenarioDraft, name: &str) -> Option<String> {
     let real = draft.executable(server)?.with_file_name(name).canonicalize().ok()?;
     let near = Path::new(server).with_file_name(name).into_os_string().into_string().ok()?;
     if draft.executable(&near).as_ref() == Some(&real) { Some(near) } else { real.into_os_string().into_string().ok() }
-}
-
-fn newest_installed(name: &str) -> Option<String> {
-    newest_with(&[name])?.join(name).into_os_string().into_string().ok()
 }
 
 /// Returns the settings of the command line, over those of the file that it names.

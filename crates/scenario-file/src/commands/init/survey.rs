@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::time::Duration;
 
-use os::message::{Output, PathUse};
+use os::message::{Output, PathUse, Stream};
 use parking_lot::Mutex;
 use programs::diagnostics::ending::{after_line, shortened};
 use programs::diagnostics::streams::LineBuffers;
@@ -56,9 +56,19 @@ pub(super) struct BootObservations {
 }
 
 #[derive(Default)]
-struct RecentLog {
+pub(super) struct RecentLog {
     begun: LineBuffers,
-    lines: VecDeque<String>,
+    pub(super) lines: VecDeque<String>,
+}
+
+impl RecentLog {
+    pub(super) fn hear(&mut self, stream: Stream, text: &[u8]) {
+        self.begun.split(stream, text, |line| remember(&mut self.lines, line));
+    }
+
+    pub(super) fn flush(&mut self) {
+        self.begun.flush(|_, line| remember(&mut self.lines, line));
+    }
 }
 
 fn remember(lines: &mut VecDeque<String>, line: &str) {
@@ -78,7 +88,7 @@ impl BootObservations {
         let CalmRun { outcome, .. } =
             file.run_calmly(Hex(1), OutputListener { traces_calls: true, watch: Box::new(watch) }, &mut |_| ());
         let mut survey = mem::take(&mut *survey.lock());
-        survey.logs.values_mut().for_each(|RecentLog { begun, lines }| begun.flush(|_, line| remember(lines, line)));
+        survey.logs.values_mut().for_each(RecentLog::flush);
         let absent = outcome.caveats.obstacles.iter().filter(|(_, it)| matches!(it, Obstacle::Absent(_)));
         survey.absent = absent.map(|(_, it)| it.to_string()).collect();
         let violation = outcome.violation().filter(|violation| violation.signature != HALTED);
@@ -118,10 +128,7 @@ impl BootObservations {
                 self.real_data.extend(path.rsplit_once('/').map(|(folder, _)| folder.to_owned()))
             }
             OutputEvent::Write(path, false) => _ = self.created.insert(path.to_owned()),
-            OutputEvent::Output(Output::Print(stream, text)) => {
-                let RecentLog { begun, lines } = self.logs.entry(id).or_default();
-                begun.split(*stream, text, |line| remember(lines, line));
-            }
+            OutputEvent::Output(Output::Print(stream, text)) => self.logs.entry(id).or_default().hear(*stream, text),
             // A resolver binds such a port too.
             OutputEvent::Output(Output::Listening { address, is_tcp })
                 if is_first && (*is_tcp || !EPHEMERAL.contains(&address.port())) =>

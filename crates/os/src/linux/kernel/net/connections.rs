@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ffi::c_int;
-use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV4};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV4};
 
 use serde::{Deserialize, Serialize};
 
@@ -36,6 +36,8 @@ pub struct Connections {
     has_resolver: bool,
     /// See [`Runtime::published`](crate::message::Runtime::published).
     published: BTreeMap<u16, SocketAddrV4>,
+    /// See [`Runtime::exposes_loopback`](crate::message::Runtime::exposes_loopback).
+    pub exposes_loopback: bool,
     boot: u32,
     /// The secret of the hash for `SO_REUSEPORT`.
     secret: u64,
@@ -64,6 +66,7 @@ impl Connections {
             neighbours: Vec::new(),
             has_resolver: false,
             published: BTreeMap::new(),
+            exposes_loopback: false,
             boot: 0,
             secret: 0,
             opened: 0,
@@ -84,6 +87,7 @@ impl Connections {
         (self.boot, self.secret, self.opened) = (boot.number, random.draw(), 0);
         (self.neighbours, self.has_resolver) = (boot.neighbours.clone(), boot.zone.is_some());
         self.published.clone_from(&boot.runtime.published);
+        self.exposes_loopback = boot.runtime.exposes_loopback;
         self.ports.start_at(random.draw());
         self.accepted.clear();
     }
@@ -231,7 +235,7 @@ impl Connections {
     }
 
     pub fn served_ports(&self) -> impl Iterator<Item = u16> {
-        self.listeners.iter().filter_map(|(_, id)| self.get(*id).endpoint.served_port())
+        self.listeners.iter().filter_map(|(_, id)| self.get(*id).endpoint.served_port(self.exposes_loopback))
     }
 
     /// The listeners, and then the connections.
@@ -514,12 +518,18 @@ impl Connections {
                 return self.begin_handshake(tcp, host, segment, base);
             }
             Content::Open { from, to, .. } => {
-                let users = self.listeners.range((connection.port, 0)..=(connection.port, Id::MAX));
-                let listeners = users.map(|(_, id)| self.get(*id)).filter(|tcp| tcp.endpoint.covers(to));
                 let hash = Random(self.secret ^ u64::from(host.to_bits()) << 16 ^ u64::from(from.port())).draw();
-                let listener = receiver(listeners.map(|tcp| (tcp.id, &tcp.endpoint)), hash);
-                if let Some(listener) = listener.filter(|_| self.host().owns(to)) {
-                    return self.answer(listener, host, (from, SocketAddr::new(to, connection.port)), segment, base);
+                let listener_at = |(from, to): (SocketAddr, IpAddr)| {
+                    let users = self.listeners.range((connection.port, 0)..=(connection.port, Id::MAX));
+                    let listeners = users.map(|(_, id)| self.get(*id)).filter(|tcp| tcp.endpoint.covers(to));
+                    let listener = receiver(listeners.map(|tcp| (tcp.id, &tcp.endpoint)), hash)?;
+                    Some((listener, (from, SocketAddr::new(to, connection.port))))
+                };
+                let loopbacks = [IpAddr::from(Ipv4Addr::LOCALHOST), Ipv6Addr::LOCALHOST.into()].into_iter();
+                let exposed = loopbacks.filter(|_| self.exposes_loopback && !to.is_loopback());
+                let ends = [(from, to)].into_iter().chain(exposed.map(|ip| (SocketAddr::new(ip, from.port()), ip)));
+                if let Some((listener, ends)) = ends.filter(|_| self.host().owns(to)).find_map(listener_at) {
+                    return self.answer(listener, host, ends, segment, base);
                 }
             }
             _ => {}

@@ -56,8 +56,9 @@ impl Endpoint {
     }
 
     /// The port of a server. One that the kernel has chosen would be another one after a restart.
-    pub fn served_port(&self) -> Option<u16> {
-        let is_served = self.keeps_port && self.peer.is_none() && !self.local.ip().to_canonical().is_loopback();
+    pub fn served_port(&self, exposes_loopback: bool) -> Option<u16> {
+        let is_reachable = exposes_loopback || !self.local.ip().to_canonical().is_loopback();
+        let is_served = self.keeps_port && self.peer.is_none() && is_reachable;
         is_served.then(|| self.local.port())
     }
 

@@ -320,7 +320,7 @@ impl Datagrams {
     }
 
     pub fn served_ports(&self) -> impl Iterator<Item = u16> {
-        self.sockets.values().filter_map(|udp| udp.endpoint.served_port())
+        self.sockets.values().filter_map(|udp| udp.endpoint.served_port(false))
     }
 
     /// The sockets that have a port.

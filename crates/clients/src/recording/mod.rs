@@ -1,0 +1,121 @@
+//! A load that a browser has recorded. Its replay is a suite with one test for each request.
+//!
+//! A recording has the ids and the tokens of its own session. So each such value is traced to the earlier response that has brought it,
+//! and the replay takes its new value from the same place.
+//!
+//! | module | holds |
+//! |---|---|
+//! | here | the requests, with their changing values |
+//! | `har` | the file, and which of its requests and headers count |
+//! | `fields` | the values in a URL, a form, a JSON body or a header |
+//! | `origin` | the earlier response that has such a value |
+//! | `place` | where a response has it |
+//! | `replay` | the program |
+
+mod fields;
+mod har;
+mod origin;
+mod place;
+mod replay;
+#[cfg(test)]
+mod tests;
+
+use serde::{Deserialize, Serialize};
+
+use self::fields::Field;
+use self::har::Exchange;
+pub use self::har::HarError;
+use self::origin::Origins;
+use self::place::Place;
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub struct Recording {
+    steps: Vec<Step>,
+    variables: Vec<Variable>,
+    /// The name and the value of each other field. Some are passwords.
+    constants: Vec<(String, String)>,
+}
+
+/// One request.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+struct Step {
+    /// The method and the path, without ids and tokens.
+    route: String,
+    method: String,
+    port: u16,
+    target: Template,
+    headers: Vec<(String, Template)>,
+    body: Template,
+    status: u16,
+}
+
+type Template = Vec<Piece>;
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+enum Piece {
+    Text(String),
+    /// The position of a variable, and whether it needs percent-encoding.
+    Variable(usize, bool),
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+struct Variable {
+    /// That of its first field.
+    name: String,
+    recorded: String,
+    source: Source,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+enum Source {
+    /// The response to the step at this position.
+    Response(usize, Place),
+    /// The latest hidden field or cookie with the name of a token against CSRF. Browsers leave out cookies, and the pages that they have left.
+    Guard,
+}
+
+impl Recording {
+    /// Reads a HAR file.
+    pub fn of_har(text: &str) -> Result<Recording, HarError> {
+        let exchanges = har::read(text)?;
+        let mut origins = Origins::new(&exchanges);
+        let steps = exchanges.iter().enumerate().map(|(position, it)| Step::new(it, position, &mut origins)).collect();
+        Ok(Recording { steps, variables: origins.variables, constants: origins.constants.into_iter().collect() })
+    }
+
+    /// Returns the recorded values that a replay may send, each with the name of its field. A token against CSRF is named `token`.
+    pub fn fields(&self) -> impl Iterator<Item = (&str, &str)> {
+        let guards = self.variables.iter().filter(|it| it.source == Source::Guard).map(|it| ("token", &*it.recorded));
+        self.constants.iter().map(|(name, value)| (&**name, &**value)).chain(guards)
+    }
+}
+
+impl Step {
+    fn new(exchange: &Exchange, position: usize, origins: &mut Origins<'_>) -> Step {
+        let Exchange { method, port, target, headers, body, status, .. } = exchange;
+        let mut template = |text: &str, fields: Vec<Field>| {
+            let (mut pieces, mut end) = (Vec::new(), 0);
+            for field in fields {
+                let Some(variable) = origins.variable_for(&field, position) else { continue };
+                pieces.push(Piece::Text(text[end..field.range.start].to_owned()));
+                pieces.push(Piece::Variable(variable, field.is_encoded));
+                end = field.range.end;
+            }
+            pieces.push(Piece::Text(text[end..].to_owned()));
+            pieces
+        };
+        let (path, kind) = (fields::route(target), exchange.header("content-type").unwrap_or_default());
+        Step {
+            route: format!("{method} {path}"),
+            method: method.clone(),
+            port: *port,
+            target: template(target, fields::of_url(target)),
+            headers: headers
+                .iter()
+                .map(|(name, it)| (name.clone(), template(it, fields::of_header(name, it))))
+                .collect(),
+            body: template(body, fields::of_body(kind, body)),
+            status: *status,
+        }
+    }
+}

@@ -1,0 +1,195 @@
+//! The scenario of an application so far, and its text. That has no absolute path and no secret, so it also works in CI.
+
+use std::collections::BTreeMap;
+use std::fmt::Write;
+use std::path::{Path, PathBuf};
+
+use campaign::masked_value;
+use regex_lite::Regex;
+
+use super::Application;
+use super::watch::Sightings;
+use crate::commands::init::boot::likeliest_port;
+use crate::commands::init::draft::string;
+use crate::error::Error;
+use crate::file::ScenarioFile;
+use crate::model::template::Template;
+use crate::toml::server::SERVERS;
+
+pub(super) const GROUP: &str = "app";
+
+/// It is as long as frameworks demand of their keys.
+const MADE_UP: &str = "made-up-for-tests-0123456789abcdefghijklmnopqrstuvwxyz";
+
+/// A command with one of these needs a shell.
+const OF_SHELL: [char; 7] = ['&', '|', ';', '<', '>', '$', '*'];
+
+#[derive(Clone)]
+pub(super) struct ApplicationDraft {
+    pub(super) path: PathBuf,
+    pub(super) words: Vec<String>,
+    env: BTreeMap<String, String>,
+    migration: Option<Vec<String>>,
+    suite: Option<Vec<String>>,
+    pub(super) port: Option<u16>,
+    /// By their positions in [`SERVERS`].
+    pub(super) servers: BTreeMap<usize, Login>,
+    pub(super) warnings: Vec<String>,
+}
+
+/// What an application asks of a server.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub(super) struct Login {
+    pub(super) user: Option<String>,
+    pub(super) database: Option<String>,
+}
+
+impl ApplicationDraft {
+    pub(super) fn new(Application { file, words, migration, suite }: &Application<'_>) -> ApplicationDraft {
+        let path = file.clone().unwrap_or_else(|| format!("{GROUP}.toml").into());
+        let folder = std::path::absolute(&path).ok().and_then(|path| path.parent()?.canonicalize().ok());
+        let portable = |word: &str| portable(word, folder.as_deref());
+        let command = |line: &str| {
+            let words = shlex::split(line).filter(|_| !line.contains(OF_SHELL));
+            Vec::from_iter(
+                words.unwrap_or_else(|| ["sh", "-ec", line].map(Into::into).into()).iter().map(|it| portable(it)),
+            )
+        };
+        let (given, words) = split_variables(words);
+        let (mut env, mut warnings) = (BTreeMap::new(), Vec::new());
+        for (name, value) in urls_of_shell().into_iter().chain(given) {
+            let is_secret = !masked_value([&*name].into_iter(), "").is_empty();
+            warnings.extend(is_secret.then(|| format!("{name} has a made-up value, so that the file has no secret")));
+            env.insert(name, if is_secret { MADE_UP.to_owned() } else { portable(&value) });
+        }
+        let words = Vec::from_iter(words.iter().map(|word| portable(word)));
+        if masked_value(std::iter::empty(), &words.join(" ")) != words.join(" ") {
+            warnings.push("the command has a secret; use one that is only for tests".into());
+        }
+        let (migration, suite) = (migration.map(command), suite.map(command));
+        ApplicationDraft { path, words, env, migration, suite, port: None, servers: BTreeMap::new(), warnings }
+    }
+
+    /// Takes what a run has shown, and returns whether that is new.
+    pub(super) fn learn(&mut self, seen: &Sightings) -> bool {
+        let before = (self.port, self.servers.clone(), self.env.len());
+        self.servers.extend(seen.servers.clone());
+        if seen.wants_socket_of_postgres {
+            self.env.entry("PGHOST".into()).or_insert("localhost".into());
+        }
+        // An early run ends before the application has opened all its ports.
+        if self.port.is_none() && self.servers == before.1 {
+            self.port = likeliest_port(&self.words, &seen.sockets);
+        }
+        before != (self.port, self.servers.clone(), self.env.len())
+    }
+
+    /// Returns the first lines of the report.
+    pub(super) fn findings(&self) -> Vec<String> {
+        let servers = self.urls().map(|(server, url)| format!("needs:   {}, as {url}", SERVERS[server].name));
+        let names = Vec::from_iter(self.env.keys().cloned()).join(", ");
+        let variables = (!names.is_empty()).then(|| format!("gets:    {names}"));
+        self.port.map(|port| format!("port:    {port}")).into_iter().chain(servers).chain(variables).collect()
+    }
+
+    fn urls(&self) -> impl Iterator<Item = (usize, String)> {
+        self.servers.iter().map(|(server, Login { user, database })| {
+            let user = user.as_ref().map(|user| format!("{user}@")).unwrap_or_default();
+            let database = database.as_ref().map(|name| format!("/{name}")).unwrap_or_default();
+            (*server, format!("{}://{user}localhost{database}", SERVERS[*server].schemes[0]))
+        })
+    }
+
+    pub(super) fn file(&self) -> Result<ScenarioFile, Error> {
+        // Without a port, the run only waits for one.
+        let patience = if self.port.is_none() { "duration = \"60s\"\n" } else { "" };
+        ScenarioFile::of_text(&self.path, Ok(patience.to_owned() + &self.text()))
+    }
+
+    pub(super) fn text(&self) -> String {
+        let quoted = |word: &str| string(&Template::escape_all(word));
+        let list = |words: &[String]| format!("[{}]", Vec::from_iter(words.iter().map(|it| quoted(it))).join(", "));
+        let mut text =
+            "# The application works in this directory, and finds its servers on localhost.\ncopy = [\".\"]\n"
+                .to_owned();
+        if let Some(suite) = self.suite.as_ref().filter(|_| self.port.is_some()) {
+            _ = writeln!(text, "suite = {}", list(suite));
+        }
+        _ = writeln!(text, "\n[nodes.{GROUP}]");
+        if !self.servers.is_empty() {
+            _ = writeln!(text, "after = {:?}", Vec::from_iter(self.servers.keys().map(|it| SERVERS[*it].schemes[0])));
+        }
+        self.migration.iter().for_each(|words| _ = writeln!(text, "init = {}", list(words)));
+        _ = writeln!(text, "command = {}", list(&self.words));
+        self.env.iter().for_each(|(name, value)| _ = writeln!(text, "env.{name} = {}", quoted(value)));
+        if let Some(port) = self.port {
+            _ = writeln!(text, "ready.port = {port}");
+            text += if self.suite.is_none() { "paths = [\"/\"]\n" } else { "" };
+        }
+        for (server, url) in self.urls() {
+            _ = writeln!(text, "\n[nodes.{}]\nserver = {}", SERVERS[server].schemes[0], string(&url));
+        }
+        text
+    }
+}
+
+/// Splits `A=1 server` and `env A=1 server` into the variables and the command.
+fn split_variables(words: &[String]) -> (Vec<(String, String)>, &[String]) {
+    let assignment = |word: &String| {
+        let is_name = |name: &str| !name.is_empty() && name.bytes().all(|it| it.is_ascii_alphanumeric() || it == b'_');
+        word.split_once('=').filter(|(name, _)| is_name(name)).map(|(name, value)| (name.to_owned(), value.to_owned()))
+    };
+    let rest = &words[usize::from(words[0] == "env" && words.get(1).and_then(assignment).is_some())..];
+    let variables = Vec::from_iter(rest[..rest.len() - 1].iter().map_while(assignment));
+    let command = &rest[variables.len()..];
+    (variables, command)
+}
+
+/// Returns the variables of the user's shell that name a local server, such as `DATABASE_URL`.
+#[expect(clippy::disallowed_methods, reason = "the application gets them in that shell, and the new file states them")]
+fn urls_of_shell() -> Vec<(String, String)> {
+    let url = Regex::new(r"^([a-z]+)[\w+]*://([^/@]*@)?(localhost|127\.0\.0\.1)\b").expect("the pattern is valid");
+    let is_known = |scheme: &str| SERVERS.iter().any(|it| it.schemes.contains(&scheme));
+    let all = std::env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
+    all.filter(|(_, value)| url.captures(value).is_some_and(|parts| is_known(&parts[1]))).collect()
+}
+
+/// Removes the password of a local server, which needs none in the simulation, and the path of the checkout.
+fn portable(word: &str, folder: Option<&Path>) -> String {
+    let password = Regex::new(r"(://[^:/@]*):[^/@]*@(localhost|127\.0\.0\.1)\b").expect("the pattern is valid");
+    let word = password.replace_all(word, "$1@$2").replace("://@", "://");
+    let folder = folder.and_then(Path::to_str).filter(|folder| *folder != "/");
+    match folder.and_then(|folder| Path::new(&word).strip_prefix(folder).ok()) {
+        Some(inner) => Path::new(".").join(inner).display().to_string(),
+        None => folder.map_or(word.clone(), |folder| word.replace(&format!("{folder}/"), "/sim/")),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn word_loses_its_password_and_its_checkout() {
+        for (word, expected) in [
+            ("postgres://shop:hunter2@localhost/shop", "postgres://shop@localhost/shop"),
+            ("redis://:hunter2@127.0.0.1:6379/0", "redis://127.0.0.1:6379/0"),
+            ("/home/ann/shop/.venv/bin/gunicorn", "./.venv/bin/gunicorn"),
+            ("sqlite:////home/ann/shop/db.sqlite3", "sqlite:////sim/db.sqlite3"),
+            ("/home/ann/shopping", "/home/ann/shopping"),
+        ] {
+            assert_eq!(portable(word, Some("/home/ann/shop".as_ref())), expected);
+        }
+    }
+
+    #[test]
+    fn variables_come_before_the_command() {
+        for (line, count, first) in
+            [("A=1 B=2 x C=3", 2, "x"), ("env A=1 x", 1, "x"), ("env -i x", 0, "env"), ("A=1", 0, "A=1")]
+        {
+            let words = Vec::from_iter(line.split(' ').map(String::from));
+            let (variables, command) = split_variables(&words);
+            assert_eq!((variables.len(), &*command[0]), (count, first), "{line}");
+        }
+    }
+}
