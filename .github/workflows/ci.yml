@@ -51,6 +51,8 @@ jobs:
         with:
           # `.ci/slow upgrade` builds the releases.
           fetch-depth: 0
+      # In a container, another user owns the checkout, and git would refuse it.
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # The oldest toolchain that is promised to work; its version stands in Cargo.toml alone.
       - name: Install the toolchain of rust-version
         run: |

@@ -15,6 +15,8 @@ jobs:
     timeout-minutes: 45
     steps:
       - uses: actions/checkout@v7
+      # In a container, another user owns the checkout, and git would refuse it.
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: apt-get update && apt-get install --yes python3-venv
       - name: Build the files, and follow the tutorial with the wheel
         run: bash .ci/slow wheel

@@ -4,6 +4,7 @@
 mod accept;
 mod agreement;
 mod aio;
+mod applications;
 mod archives;
 mod boots;
 mod breakpoints;

@@ -34,7 +34,12 @@ pub(crate) const SERVERS: [KnownServer; 4] = [
             init = ["sh", "-ec", '"$(dirname "$(readlink -f "$0")")/initdb" $INITDB /data; "$0" --single -F -D /data template1 < init.sql', "$PROGRAM"]
             files."init.sql" = "CREATE ROLE \"$USER\" LOGIN SUPERUSER\nCREATE DATABASE \"$DATABASE\" OWNER \"$USER\"\n"
             files."hba.conf" = "host all all all trust\n"
-            command = ["$PROGRAM", "-D", "/data", "-h", "*", "-p", $PORT, "-k", "", "-c", "hba_file=/sim/hba.conf", "-c", "shared_buffers=4MB"]
+            # Squall often waits for minutes of virtual time, and an idle server should not work meanwhile.
+            command = [
+                "$PROGRAM", "-D", "/data", "-h", "*", "-p", $PORT, "-k", "", "-c", "hba_file=/sim/hba.conf", "-c", "shared_buffers=4MB",
+                "-c", "autovacuum=off", "-c", "bgwriter_delay=10s", "-c", "wal_writer_delay=10s", "-c", "checkpoint_timeout=1d",
+                "-c", "max_logical_replication_workers=0",
+            ]
             folders = ["/data"]
             stop_signal = "SIGINT"
             ready = "database system is ready to accept"

@@ -9,8 +9,20 @@
 #include <netdb.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+// With `-DLOCAL`, the API knows only loopback, as on a developer's machine.
+#ifdef LOCAL
+#define LEDGER "localhost"
+#define LEDGER_PORT "8001"
+#define ADDRESS (is("ledger") ? INADDR_ANY : INADDR_LOOPBACK)
+#else
+#define LEDGER "ledger1"
+#define LEDGER_PORT "8000"
+#define ADDRESS INADDR_ANY
+#endif
 
 static const char *role;
 static pthread_mutex_t locks[2] = {PTHREAD_MUTEX_INITIALIZER, PTHREAD_MUTEX_INITIALIZER};
@@ -19,8 +31,8 @@ static int is(const char *name) { return !strcmp(role, name); }
 
 static int ask(const char *method, const char *header) {
     struct addrinfo *ledger, hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
-    if (getaddrinfo("ledger1", "8000", &hints, &ledger)) return 0;
-    int peer = socket(AF_INET, SOCK_STREAM, 0), status = 0;
+    if (getaddrinfo(LEDGER, LEDGER_PORT, &hints, &ledger)) return 0;
+    int peer = socket(AF_INET, SOCK_STREAM, 0), status = 503;
     char text[200] = "";
     if (!connect(peer, ledger->ai_addr, ledger->ai_addrlen) && dprintf(peer, "%s /coupons HTTP/1.1\r\n%s\r\n", method, header) > 0 &&
         read(peer, text, sizeof text - 1) > 0)
@@ -64,10 +76,11 @@ static void *serve(void *argument) {
 }
 
 int main(int count, char **words) {
-    struct sockaddr_in address = {AF_INET, htons(8000)};
-    int listener = socket(AF_INET, SOCK_STREAM, 0);
-    if (count < 2 || bind(listener, (struct sockaddr *)&address, sizeof address) || listen(listener, 16)) return 1;
+    if (count < 2) return 1;
     role = words[1];
+    struct sockaddr_in address = {AF_INET, htons(is("ledger") ? atoi(LEDGER_PORT) : 8000), {htonl(ADDRESS)}};
+    int listener = socket(AF_INET, SOCK_STREAM, 0);
+    if (bind(listener, (struct sockaddr *)&address, sizeof address) || listen(listener, 16)) return 1;
     for (pthread_t thread;;) {
         void *client = (void *)(long)accept(listener, 0, 0);
         if (is("single")) serve(client);
