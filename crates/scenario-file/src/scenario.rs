@@ -20,9 +20,7 @@ use programs::supervision::known;
 use programs::vocabulary::Vocabulary;
 use sim::knobs::{BULK_BYTES, BULK_BYTES_MAX, DATE_S, KEY_SUFFIX, MAP_KEYS, MAP_KEYS_MAX, OPERATION_MIX, SUITE_MS};
 use sim::labels::RECOVERY;
-use sim::{
-    AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority, Time, Wording,
-};
+use sim::{AllReturn, Case, DurableMajority, Io, LivenessProperty, MajorityReturns, Plans, StaticMajority};
 
 use super::inputs::InputFiles;
 use super::model::clients::Model;
@@ -130,8 +128,7 @@ pub(super) fn build(name: &str, description: Arc<ScenarioDescription>, inputs: I
     let limits = description.suite.iter().flat_map(|(suite, _)| suite.limits());
     let (notes, links) = (Notes(description.notes.iter().cloned().chain(limits).collect()), inputs.links());
     // The report of an interrupted campaign has no run from which it could learn the names.
-    let nodes = (0..description.nodes.len()).flat_map(|group| layout.members(group));
-    let hosts = Wording::new(&nodes.map(|id| (id, layout.host_name(id))).collect(), Time::ZERO);
+    let hosts = description.wording();
     let application = Arc::new(description.application());
     let start = move |place: &mut ProgramContext, _: &Setups, io: &mut Io<'_, Vocabulary>| {
         take_calls(place, io);

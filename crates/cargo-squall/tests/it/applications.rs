@@ -64,7 +64,10 @@ fn mistake_is_one_line() {
         ("truncate -s 129M load.har", "\"load.har\": expected at most 128 MiB"),
         (&format!("echo '{{\"log\": \"{SECRET}\"}}' > load.har"), "expected a HAR file"),
         ("sed -i /suite/d s.toml", "--quick: expected a suite"),
-        ("sed -i '1i nodes.db.server = \"postgres://a:hunter2@localhost\"' s.toml", "expected a URL without a password"),
+        (
+            "sed -i '1i nodes.db.server = \"postgres://a:hunter2@localhost\"' s.toml",
+            "expected a URL without a password",
+        ),
     ] {
         let ended = folder.run(&format!("{change}; {FUZZ} --quick"));
         assert_eq!(ended.shows(64, expected).text.lines().count(), 1, "{}", ended.text);

@@ -29,7 +29,7 @@ use campaign::IncidentKind;
 use programs::launch::layout::ClusterLayout;
 use programs::supervision::known::KnownFailureRule;
 use sim::knobs::{DEFAULT_GRACE_NS, GRACE_NS, SIGTERM_PPM};
-use sim::{Case, CrashModel, NodeId, PlanStyle, Plans, Site, TestCommand, interned};
+use sim::{Case, CrashModel, NodeId, PlanStyle, Plans, Site, TestCommand, Time, Wording, interned};
 
 use self::clients::{BuiltInClient, ClientProgram, Clients, Workload};
 use self::command::Command;
@@ -144,6 +144,12 @@ impl ScenarioDescription {
     pub(crate) fn members_of(&self, names: &[String]) -> impl Iterator<Item = NodeId> {
         let groups = self.nodes.iter().enumerate().filter(|(_, nodes)| names.contains(&nodes.name));
         groups.flat_map(|(group, _)| self.layout.members(group))
+    }
+
+    /// Returns the host names of all nodes.
+    pub(crate) fn wording(&self) -> Wording {
+        let nodes = (0..self.nodes.len()).flat_map(|group| self.layout.members(group));
+        Wording::new(&nodes.map(|id| (id, self.layout.host_name(id))).collect(), Time::ZERO)
     }
 
     /// Returns the actions for the machines of a group, or else for those of the clients.

@@ -50,7 +50,8 @@ impl ApplicationDraft {
         let folder = std::path::absolute(&path).ok().and_then(|path| path.parent()?.canonicalize().ok());
         let portable = |word: &str| portable(word, folder.as_deref());
         let command = |line: &str| {
-            let words = shlex::split(line).filter(|_| !line.contains(OF_SHELL));
+            let is_plain = |words: &Vec<String>| words.first().is_some_and(|it| !it.contains('='));
+            let words = shlex::split(line).filter(|words| is_plain(words) && !line.contains(OF_SHELL));
             Vec::from_iter(
                 words.unwrap_or_else(|| ["sh", "-ec", line].map(Into::into).into()).iter().map(|it| portable(it)),
             )

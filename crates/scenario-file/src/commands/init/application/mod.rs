@@ -56,9 +56,12 @@ impl Application<'_> {
         let mut report = draft.findings();
         report.extend(seen.warnings().chain(draft.warnings.clone()).map(|it| format!("warning: {it}")));
         let Some(port) = draft.port else {
-            let failure = plain(seen.failure.as_deref().unwrap_or("did not listen on any port"));
+            let failure = seen
+                .failure
+                .as_ref()
+                .map_or("listens on no port".into(), |it| format!("does not start: {}", plain(it)));
             report.extend(seen.log().map(|line| format!("log:     {line}")));
-            return Err(Error::new(InitError::Boot { program: plain(&draft.words[0]), failure, clues: report }));
+            return Err(Error::new(InitError::Boot { program: "the application".into(), failure, clues: report }));
         };
         refuse_existing(&draft.path)?;
         create(&draft.path, &draft.text())?;

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
 
-use os::message::{Call, Output};
+use os::message::{Call, Output, Stream};
 use os::packet::{Content, Packet};
 use parking_lot::Mutex;
 use programs::diagnostics::ending::shortened;
@@ -42,14 +42,15 @@ pub(super) struct Sightings {
     /// The other addresses at which it has found no server.
     unanswered: BTreeSet<String>,
     pub(super) failure: Option<String>,
-    log: RecentLog,
+    /// That of stdout, and that of stderr.
+    logs: [RecentLog; 2],
     ends_at: Option<Time>,
 }
 
 impl Sightings {
     /// Runs the file of a draft, until that shows something new.
     pub(super) fn of(file: ScenarioFile, draft: ApplicationDraft) -> Sightings {
-        let own = file.description.members_of(&[GROUP.to_owned()]).next();
+        let (own, wording) = (file.description.members_of(&[GROUP.to_owned()]).next(), file.description.wording());
         let seen = Arc::new(Mutex::new(Sightings { servers: draft.servers.clone(), ..Sightings::default() }));
         let shared = Arc::clone(&seen);
         let watch = move |id, time, event: OutputEvent<'_>| {
@@ -63,13 +64,15 @@ impl Sightings {
         let CalmRun { outcome, .. } =
             file.run_calmly(Hex(1), OutputListener { traces_calls: true, watch: Box::new(watch) }, &mut |_| ());
         let mut seen = mem::take(&mut *seen.lock());
-        seen.log.flush();
+        seen.logs.iter_mut().for_each(RecentLog::flush);
         let violation = outcome.violation().filter(|it| it.signature != HALTED);
-        Sightings { failure: violation.map(|it| it.claim.to_string().replace('\n', " ")), ..seen }
+        Sightings { failure: violation.map(|it| wording.explanation(&it.claim.to_string()).replace('\n', " ")), ..seen }
     }
 
+    /// A buffered stdout ends after the error, and would hide it.
     pub(super) fn log(&self) -> impl Iterator<Item = String> {
-        self.log.lines.iter().cloned().map(shortened)
+        let log = self.logs.iter().rfind(|log| !log.lines.is_empty());
+        log.into_iter().flat_map(|log| &log.lines).cloned().map(shortened)
     }
 
     pub(super) fn warnings(&self) -> impl Iterator<Item = String> {
@@ -94,9 +97,10 @@ impl Sightings {
                 }
             }
             _ if !is_own => {}
-            Output::Print(stream, text) => self.log.hear(*stream, text),
+            Output::Print(stream, text) => self.logs[usize::from(*stream == Stream::Stderr)].hear(*stream, text),
             Output::Listening { address, is_tcp: true } => {
                 self.sockets.push((*address, true));
+                self.unanswered.retain(|it| !it.ends_with(&format!(":{}", address.port())));
                 self.ends_at = Some(time + AFTERMATH);
             }
             Output::Call(call) if call.text.starts_with("connect(") => self.note_connection(call),
