@@ -1,6 +1,6 @@
 //! Plans the runs that overlap two requests of the load. Pairs and faults get about the same number of runs.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::VecDeque;
 
 use sim::content_hash;
 
@@ -22,7 +22,7 @@ const MOMENTS_GUESS: usize = 4;
 pub(super) struct Overlaps {
     /// Without any, seeds have little to show, and wait for all pairs.
     has_faults: bool,
-    /// Whether each request meets only itself and one other request, and all these pairs come before the first seed.
+    /// Whether only the pairs of the [quick](super::quick) round run.
     pub(super) is_quick: bool,
     /// Those that come before the next seeds.
     urgent: VecDeque<Variant>,
@@ -52,16 +52,13 @@ impl Overlaps {
         if matches!(variant.role, VariantKind::Overlap) {
             self.share.charge_pair(news.pairs.moments() as usize);
         }
-        let mut met = BTreeSet::new();
-        let all = news.to_overlap.iter().filter(|pair| {
-            !self.is_quick || pair.is_urgent() || pair.requests.iter().filter(|it| met.insert(*it)).count() > 0
-        });
+        let all = news.to_overlap.iter().filter(|pair| !self.is_quick || super::quick::has_pair(pair));
         for pair in all.filter(|it| it.copy.is_some() || content_hash(&it.requests) % shards == shard) {
             let mut case = variant.case.clone();
             case.mode.overlap = Some(Box::new(pair.requests.clone()));
             case.nodes.extend(pair.copy);
             let run = Variant { case, index: variant.index, seed: variant.seed, role: VariantKind::Overlap };
-            let is_urgent = pair.is_urgent() || !self.has_faults || self.is_quick;
+            let is_urgent = pair.is_urgent() || !self.has_faults;
             if is_urgent { &mut self.urgent } else { &mut self.further }.push_back(run);
         }
     }

@@ -61,6 +61,8 @@ pub(super) struct Exchange {
     pub(super) body: String,
     pub(super) status: u16,
     pub(super) response: String,
+    /// Whether the browser may have dropped the body of the response.
+    pub(super) is_unsaved: bool,
 }
 
 #[derive(Deserialize)]
@@ -171,6 +173,7 @@ impl Entry {
             (body, *kind) = (body.replace(boundary.trim_matches('"'), BOUNDARY), format!("{start}boundary={BOUNDARY}"));
         }
         let received = response.headers.iter().map(|it| (&*it.name, &*it.value));
+        let text = response.content.text();
         Some(Exchange {
             method: method.clone(),
             port,
@@ -178,7 +181,8 @@ impl Entry {
             headers: headers.into_iter().collect(),
             body,
             status: if status == 304 { 200 } else { status },
-            response: searchable(received, &response.content.text()),
+            response: searchable(received, &text),
+            is_unsaved: status == 200 && text.is_empty(),
         })
     }
 }

@@ -10,6 +10,7 @@
 //! | `fields` | the values in a URL, a form, a JSON body or a header |
 //! | `origin` | the earlier response that has such a value |
 //! | `place` | where a response has it |
+//! | `unsaved` | a value whose response the browser has not saved |
 //! | `replay` | the program |
 
 mod fields;
@@ -19,13 +20,14 @@ mod place;
 mod replay;
 #[cfg(test)]
 mod tests;
+mod unsaved;
 
 use serde::{Deserialize, Serialize};
 
 use self::fields::Field;
 use self::har::Exchange;
 pub use self::har::HarError;
-use self::origin::Origins;
+use self::origin::{Origins, is_guard};
 use self::place::Place;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
@@ -72,6 +74,8 @@ enum Source {
     Response(usize, Place),
     /// The latest hidden field or cookie with the name of a token against CSRF. Browsers leave out cookies, and the pages that they have left.
     Guard,
+    /// A link in a page that the browser has not saved.
+    Link,
 }
 
 impl Recording {
@@ -85,8 +89,9 @@ impl Recording {
 
     /// Returns the recorded values that a replay may send, each with the name of its field. A token against CSRF is named `token`.
     pub fn fields(&self) -> impl Iterator<Item = (&str, &str)> {
-        let guards = self.variables.iter().filter(|it| it.source == Source::Guard).map(|it| ("token", &*it.recorded));
-        self.constants.iter().map(|(name, value)| (&**name, &**value)).chain(guards)
+        let unsaved = self.variables.iter().filter(|it| !matches!(it.source, Source::Response(..)));
+        let unsaved = unsaved.map(|it| (if is_guard(&it.name) { "token" } else { &*it.name }, &*it.recorded));
+        self.constants.iter().map(|(name, value)| (&**name, &**value)).chain(unsaved)
     }
 }
 
@@ -96,7 +101,7 @@ impl Step {
         let mut template = |text: &str, fields: Vec<Field>| {
             let (mut pieces, mut end) = (Vec::new(), 0);
             for field in fields {
-                let Some(variable) = origins.variable_for(&field, position) else { continue };
+                let Some(variable) = origins.variable_for(&field, position, text == target) else { continue };
                 pieces.push(Piece::Text(text[end..field.range.start].to_owned()));
                 pieces.push(Piece::Variable(variable, field.is_encoded));
                 end = field.range.end;

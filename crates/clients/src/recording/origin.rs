@@ -30,7 +30,8 @@ impl<'a> Origins<'a> {
     }
 
     /// Takes a field of the request at a position. Returns the position of its variable, unless it is a constant.
-    pub(super) fn variable_for(&mut self, Field { name, value, .. }: &Field, position: usize) -> Option<usize> {
+    pub(super) fn variable_for(&mut self, field: &Field, position: usize, is_in_url: bool) -> Option<usize> {
+        let Field { name, value, .. } = field;
         let earlier = &self.exchanges[..position];
         let variable = if is_number(value) && value.len() <= SMALL_DIGITS_MAX {
             of_id(name, value, earlier).map(|source| self.add(name, value, source))
@@ -39,7 +40,10 @@ impl<'a> Origins<'a> {
         } else if let Some(known) = self.tokens.get(value) {
             *known
         } else {
-            let source = of_token(value, earlier).or(is_guard(name).then_some(Source::Guard));
+            // A long number in a URL is a time that defeats the cache.
+            let is_link = is_in_url && !is_number(value) && earlier.iter().any(|it| it.is_unsaved);
+            let unsaved = is_link.then_some(Source::Link).or(is_guard(name).then_some(Source::Guard));
+            let source = of_token(value, earlier).or(unsaved);
             let variable = source.map(|source| self.add(name, value, source));
             self.tokens.insert(value.clone(), variable);
             variable

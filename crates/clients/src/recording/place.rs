@@ -10,7 +10,7 @@ use super::fields::{decoded, is_number};
 const HEADERS: [&str; 4] = ["authorization", "etag", "location", "set-cookie"];
 
 /// How HTML and JSON write the characters of base64 and of URLs.
-const ESCAPES: [(&str, &str); 8] = [
+const ESCAPES: [(&str, &str); 9] = [
     ("\\/", "/"),
     ("\\u003d", "="),
     ("&#43;", "+"),
@@ -18,6 +18,7 @@ const ESCAPES: [(&str, &str); 8] = [
     ("&#x2F;", "/"),
     ("&#x3D;", "="),
     ("&quot;", "\""),
+    ("&#038;", "&"),
     ("&amp;", "&"),
 ];
 

@@ -8,7 +8,8 @@ use std::time::Duration;
 use super::fields::{decoded, encoded, is_number};
 use super::origin::is_guard;
 use super::place::searchable;
-use super::{Piece, Recording, Source, Step, Template};
+use super::unsaved::{self, hidden_value};
+use super::{Piece, Recording, Source, Step, Template, Variable};
 use crate::failure::{Failure, quoted};
 use crate::http::wire::{Head, Request};
 use crate::link::{Deadline, Link};
@@ -75,18 +76,36 @@ impl<'a> Session<'a> {
         self.hear(head.headers(), &String::from_utf8_lossy(&body))
     }
 
-    pub(super) fn fill(&self, step: &Step) -> Filled {
-        let text = |template: &Template| {
-            String::from_iter(template.iter().map(|piece| match piece {
-                Piece::Text(text) => text.clone(),
-                Piece::Variable(variable, true) => encoded(&self.value(*variable)),
-                Piece::Variable(variable, false) => self.value(*variable),
-            }))
-        };
+    pub(super) fn fill(&mut self, step: &Step) -> Filled {
+        self.follow_links(&step.target);
+        let text = |template: &Template| self.text(template);
         let mut headers = Vec::from_iter(step.headers.iter().map(|(name, value)| (name.clone(), text(value))));
         let cookies = Vec::from_iter(self.cookies.iter().map(|(name, value)| format!("{name}={value}")));
         headers.extend((!cookies.is_empty()).then(|| ("cookie".to_owned(), cookies.join("; "))));
         Filled { target: text(&step.target), headers, body: text(&step.body) }
+    }
+
+    fn text(&self, pieces: &[Piece]) -> String {
+        String::from_iter(pieces.iter().map(|piece| match piece {
+            Piece::Text(text) => text.clone(),
+            Piece::Variable(variable, true) => encoded(&self.value(*variable)),
+            Piece::Variable(variable, false) => self.value(*variable),
+        }))
+    }
+
+    /// Gives each token of a URL that still has its recorded value the one of a link.
+    fn follow_links(&mut self, url: &[Piece]) {
+        for (position, piece) in url.iter().enumerate() {
+            let Piece::Variable(index, _) = *piece else { continue };
+            let Variable { name, recorded, source } = &self.recording.variables[index];
+            if *source != Source::Link || self.values[index] != *recorded {
+                continue;
+            }
+            let link = unsaved::Link { before: &self.text(&url[..position]), name, recorded };
+            if let Some(token) = link.token(&self.responses, |token| self.values.iter().any(|it| it == token)) {
+                self.values[index] = token.to_owned();
+            }
+        }
     }
 
     /// Takes the response to the next step.
@@ -131,14 +150,6 @@ impl<'a> Session<'a> {
         };
         (variable.source == Source::Guard).then(guard).flatten().unwrap_or_else(|| self.values[position].clone())
     }
-}
-
-/// Returns the value of an `input` or a `meta` with this name.
-fn hidden_value<'a>(page: &'a str, name: &str) -> Option<&'a str> {
-    let (before, after) = page.split_once(&format!("name=\"{name}\""))?;
-    let attributes = [before.rsplit('<').next()?, after.split('>').next()?];
-    let value = |text: &'a str| text.split_once(" value=\"").or_else(|| text.split_once(" content=\""));
-    attributes.into_iter().find_map(value)?.1.split('"').next()
 }
 
 fn send(step: &Step, Filled { target, mut headers, body }: Filled) -> Result<(Head, Vec<u8>), Failure> {

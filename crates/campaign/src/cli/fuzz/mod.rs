@@ -59,7 +59,7 @@ impl Context<'_> {
             events: arguments.events.map(NonZeroU64::get),
             shard: shard.unwrap_or(Shard::WHOLE),
             // An old failure must not hide a new one.
-            keep_going: arguments.keep_going || shard.is_some() || handling.previous.is_some(),
+            keep_going: arguments.keep_going || definition.quick || shard.is_some() || handling.previous.is_some(),
             ..self.campaign(definition, base(arguments)?, handling, &selected)?
         };
         if night.is_some() && definition.seeds.is_some_and(|seeds| seeds.get() > Base::NIGHT_SEEDS) {

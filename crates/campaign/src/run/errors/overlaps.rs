@@ -140,7 +140,7 @@ pub(super) fn in_numbers<'a>(pairs: impl Iterator<Item = &'a PairReport>) -> Str
         PairResult::NotOverlapped => format!("{count} served one at a time"),
         PairResult::NoMoment => format!("{count} with no moment to hold"),
         PairResult::Unfit => format!("{count} never possible together"),
-        PairResult::Waiting => format!("{count} left for lack of time"),
+        PairResult::Waiting => format!("{count} left for a longer campaign"),
     };
     Vec::from_iter(counts.into_iter().rev().map(words)).join(", ")
 }
@@ -176,7 +176,7 @@ pub(super) mod tests {
             assert_eq!(
                 first.line().unwrap(),
                 "overlapping requests: 3 pairs, held at 2 moments (2 more cannot differ): 1 not judged (with other values), \
-                 1 served one at a time, 1 left for lack of time"
+                 1 served one at a time, 1 left for a longer campaign"
             );
             assert_eq!(
                 [first.untested().unwrap(), first.untried().unwrap()],
