@@ -6,7 +6,7 @@ use std::time::Duration;
 use campaign::Excuse;
 
 use super::baseline::Baseline;
-use super::exchange::{CONNECTION, Exchange, UNDECODED};
+use super::exchange::{CONNECTION, Exchange, Status, UNDECODED};
 use super::pass::{SuitePass, Test};
 use crate::runners::result::TestResult;
 
@@ -89,7 +89,9 @@ impl<'a> Evidence<'a> {
         let (seen, broken) = (&pass.exchanges[..own.end], within(&self.broken, &own));
         let last = within(&self.broken, &(0..own.end)).last();
         let ends_in_error = broken.last().is_some_and(|last| !seen[*last..].iter().any(Exchange::has_response));
-        let is_passed_on = |it: &usize| baseline.is_http(&seen[*it]) && !succeeds_later(seen, *it);
+        // A runner without names may note a 500 and go on, or send the request again to confirm it, as Schemathesis does.
+        let is_noted = |it: usize| test.name.is_none() && seen[it].status == Status::Http(500);
+        let is_passed_on = |it: &usize| baseline.is_http(&seen[*it]) && (is_noted(*it) || !succeeds_later(seen, *it));
         let has_given_up = test.abandoned > baseline.usual(test).map_or(0, |usual| usual.abandoned);
         let is_killed = test.name.is_none() && pass.end.as_ref().is_some_and(|end| end.is_killed);
         if ends_in_error || broken.iter().any(is_passed_on) || has_given_up || is_killed {
@@ -238,6 +240,17 @@ mod tests {
             let passes = [pass(text)];
             let found = Evidence::new(&passes, 0, &baseline(usual)).read(passes[0].tests.len() - 1);
             assert_eq!(found.map_or_else(|excuse| format!("{excuse:?}"), describe), expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn runner_without_names_is_told_by_a_500_also_if_it_sends_the_request_again() {
+        for (status, has_name, is_told) in [("500", false, true), ("500", true, false), ("reset", false, false)] {
+            let mut passes = [pass(&format!("POST/a={status} POST/a=200 GET/a=200 FAIL"))];
+            passes[0].tests[0].name.take_if(|_| !has_name);
+            passes[0].positions.insert(None, 0);
+            let found = Evidence::new(&passes, 0, &baseline("POST/a=200 GET/a=200 ok")).read(0);
+            assert_eq!(matches!(found, Err(Excuse::Told)), is_told, "{status}");
         }
     }
 
