@@ -176,7 +176,10 @@ pub use scenario::{
     Builder, CoverageGoal, DIVERGENCE, Exemption, Expectations, HealthCheck, Notes, Scenario, refusing_given_seeds,
     scenario, settled_by,
 };
-pub use secrets::{MissingSecret, Origin, masked_value, note_arguments, note_dotenv, note_public, note_variable};
+pub use secrets::{
+    MissingSecret, Origin, masked_value, note_arguments, note_dotenv, note_public, note_variable, secrets_of_command,
+    secrets_of_variable,
+};
 pub use story::Clues;
 pub use sweep::calm_case;
 pub use triage::{Acceptance, SweptFault};

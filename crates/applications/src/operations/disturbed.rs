@@ -69,7 +69,9 @@ impl DisturbedRun {
     pub(super) fn new(spec: &Spec, case: &Case, outcome: &Outcome, transcript: Transcript) -> Option<DisturbedRun> {
         let item = only_fault(spec, case)?;
         let fault = locate(case, item, outcome, &transcript.calls)?;
-        let (mut case, request) = (case.clone().with_learned(outcome), attribute(&transcript.calls, fault.call));
+        let request =
+            attribute(&transcript.calls, fault.call).filter(|it| !is_past(&transcript.calls, *it, fault.time));
+        let mut case = case.clone().with_learned(outcome);
         case.mode.examination = None;
         Some(DisturbedRun { case, item, transcript, fault, request, end: outcome.time })
     }
@@ -180,6 +182,13 @@ impl DisturbedRun {
             }
         })
     }
+}
+
+/// Whether the request at a position has ended, and its caller has sent the next one, before a time. A call that lasts so long is that
+/// of a worker which waits for a job beside the server, and has only begun during the request.
+fn is_past(calls: &[Call], position: usize, time: Time) -> bool {
+    let Call { caller, end: Some(end), .. } = &calls[position] else { return false };
+    calls[end.calls..].iter().take_while(|it| it.time < time).any(|it| it.caller == *caller)
 }
 
 /// Whether a caller still waits on its silent connection. One that has closed it has got an error, and hangs for another reason.

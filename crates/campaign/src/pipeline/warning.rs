@@ -102,6 +102,9 @@ impl Warning {
 
     /// Tells whether the sweep's faults were in vain. A model or a `check` judges them in place of the automatic checks and the tests.
     fn of_sweep(report: &Report) -> Option<Warning> {
+        if report.swept.as_ref()?.lacks_writes {
+            return Some(Warning::new(HealthCheck::NoWriteSeen, "the quick round has found no write to disturb"));
+        }
         let JudgedWrites { judged, pending, not_judged } = report.incidents.routes.writes();
         let has_checker = report.properties.iter().any(|(name, times)| *times > 0 && judges_data(name));
         let least = if report.swept.as_ref()?.has_finished_first_round() { 1 } else { UNJUDGED_MIN };

@@ -169,6 +169,7 @@ impl<'a> Queue<'a> {
             }
             if let Some((swept, sweep)) = self.report.swept.as_mut().zip(self.sweep.as_ref()) {
                 swept.first_round_progress = sweep.first_round_progress();
+                swept.lacks_writes = sweep.lacks_writes;
             }
             self.folded =
                 if self.folded < self.last_variant { self.folded + 1 } else { (self.folded | (STRIDE - 1)) + 1 };

@@ -130,6 +130,9 @@ health_checks! {
     /// Faults disturbed requests that write, and the automatic checks could judge none of them.
     WritesNotJudged = "writes_not_judged", Other, Gap,
         "Squall needs one request at a time, and HTTP, PostgreSQL or Redis without TLS or scripts; take long polls and parallel requests out of the load, or add a `check`";
+    /// The round of `--quick` had no write to disturb.
+    NoWriteSeen = "no_write_seen", Other, Gap,
+        "let the load change data in PostgreSQL, MySQL, Redis, SQLite or a service of HTTP, or use --time in place of --quick";
     /// Faults reached tests of a suite, and each of these was flaky or undecided.
     TestsNotJudged = "tests_not_judged", Other, Gap,
         "Squall needs tests that always pass without faults, and responses that it can decode; turn TLS off, or add a `check`";

@@ -188,7 +188,8 @@ fn values_mut() -> RwLockWriteGuard<'static, Values> {
 }
 
 /// A variable can hold the options of a command, as `REDIS_ARGS` does.
-fn secrets_of_variable<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
+/// Returns the parts of a value that are secret.
+pub fn secrets_of_variable<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
     let options = if value.contains("--") { secrets_of_command(&[value]) } else { Vec::new() };
     // `POSTGRES_INITDB_ARGS` often has `--auth=scram-sha-256`.
     let certain = options.into_iter().filter(|(option, _)| names::is_credential(option) || *option == "pass");
@@ -212,7 +213,7 @@ fn secrets_of<'a>(name: &str, value: &'a str) -> Vec<&'a str> {
 }
 
 /// Returns the secrets of a command, each with its name.
-fn secrets_of_command<'a>(arguments: &[&'a str]) -> Vec<(&'a str, &'a str)> {
+pub fn secrets_of_command<'a>(arguments: &[&'a str]) -> Vec<(&'a str, &'a str)> {
     // One argument can be a whole line for a shell, and a quoted word in that line can be another one.
     let quoted = Vec::from_iter(arguments.iter().copied().flat_map(shell_words).map(unquoted));
     let words = Vec::from_iter(arguments.iter().copied().flat_map(str::split_whitespace).map(unquoted));

@@ -72,6 +72,8 @@ pub(crate) struct Sweep<'a> {
     has_suite: bool,
     /// Whether it ends after its [quick] round.
     is_quick: bool,
+    /// Whether that round may have faults, and no shard has a write for them.
+    pub(crate) lacks_writes: bool,
     /// The number of its shard, from 0 on, and that of all.
     shard: (u64, u64),
     strikes: Vec<Strike>,
@@ -221,6 +223,7 @@ impl<'a> Sweep<'a> {
             spec,
             has_suite: has_suite(spec),
             is_quick: false,
+            lacks_writes: false,
             shard,
             strikes,
             budget: WorkBudget::default(),

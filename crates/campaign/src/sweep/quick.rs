@@ -26,7 +26,7 @@ impl Sweep<'_> {
 
     /// Returns this shard's part of the faults. Each write of the application loses its request and its response once. A request of the
     /// suite that has no new write gets one other reset, because the search for a leak needs a fault.
-    pub(super) fn quick_schedule(&self) -> SuiteSchedule<TargetedFault> {
+    pub(super) fn quick_schedule(&mut self) -> SuiteSchedule<TargetedFault> {
         let (mut all, mut requests) = (Vec::new(), BTreeSet::new());
         for (position, strike) in self.strikes.iter().enumerate() {
             let is_cheap =
@@ -44,6 +44,7 @@ impl Sweep<'_> {
         all.sort_by_key(|aim| aim.at.time());
         let is_write =
             |aim: &TargetedFault| aim.at.purpose() == Purpose::Write || aim.at.kind() == PointKind::Transaction;
+        self.lacks_writes = self.has_first_round() && !all.iter().any(is_write);
         let request_of = |aim: &TargetedFault| requests.range(..=aim.at.time()).next_back().copied();
         let mut struck = BTreeSet::<Option<Time>>::from_iter(all.iter().filter(|it| is_write(it)).map(request_of));
         all.retain(|aim| is_write(aim) || struck.insert(request_of(aim)));

@@ -50,6 +50,13 @@ fn shards_share_the_quick_round_of_a_correct_twin() {
 }
 
 #[test]
+fn quick_round_without_a_write_is_not_green() {
+    let folder = checkout("careful");
+    folder.write("load.har", har(&[404]).replace("POST", "GET").replace("8000", "8001"));
+    folder.run(&format!("{FUZZ} --quick")).shows(4, "the quick round has found no write to disturb");
+}
+
+#[test]
 fn request_with_another_status_is_named() {
     let folder = checkout("careful");
     folder.write("load.har", format!("\u{feff}{}", har(&[201, 201]).replace(',', ",\r\n")));

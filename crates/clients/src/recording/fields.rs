@@ -4,6 +4,8 @@ use std::ops::Range;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
+use super::unsaved::may_be_link;
+
 /// Each browser draws another boundary for the parts of a form.
 pub(super) const BOUNDARY: &str = "squall-boundary";
 
@@ -92,8 +94,11 @@ fn field(whole: &str, name: &str, value: &str, is_encoded: bool) -> Field {
     Field { name: decoded(name), value: plain, range: start..start + value.len(), is_encoded }
 }
 
-/// Returns `17` for `17.json`.
+/// Returns `17` for `17.json`, and for `17-my-title`.
 fn without_ending(segment: &str) -> &str {
+    if let Some((id, _)) = segment.split_once('-').filter(|(id, title)| is_number(id) && !is_token(title)) {
+        return id;
+    }
     let is_ending = |text: &str| text.len() <= 4 && text.bytes().all(|byte| byte.is_ascii_lowercase());
     segment.rsplit_once('.').filter(|(_, ending)| is_ending(ending)).map_or(segment, |(stem, _)| stem)
 }
@@ -101,7 +106,8 @@ fn without_ending(segment: &str) -> &str {
 /// Returns the path of a target, with `:id` for each number and each token.
 pub(super) fn route(target: &str) -> String {
     let segments = target.split('?').next().unwrap_or_default().split('/');
-    let varies = |segment: &str| is_number(without_ending(segment)) || is_token(without_ending(segment));
+    let is_id = |word: &str| is_number(word) || (is_token(word) && may_be_link(word));
+    let varies = |segment: &str| is_id(without_ending(segment));
     Vec::from_iter(segments.map(|segment| if varies(segment) { ":id" } else { segment })).join("/")
 }
 

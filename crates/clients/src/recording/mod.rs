@@ -27,15 +27,15 @@ use serde::{Deserialize, Serialize};
 use self::fields::Field;
 use self::har::Exchange;
 pub use self::har::HarError;
-use self::origin::{Origins, is_guard};
+use self::origin::Origins;
 use self::place::Place;
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Recording {
     steps: Vec<Step>,
     variables: Vec<Variable>,
-    /// The name and the value of each other field. Some are passwords.
-    constants: Vec<(String, String)>,
+    /// The name and the value of each field that no saved response has brought. Some are passwords.
+    recorded: Vec<(String, String)>,
 }
 
 /// One request.
@@ -84,14 +84,12 @@ impl Recording {
         let exchanges = har::read(text)?;
         let mut origins = Origins::new(&exchanges);
         let steps = exchanges.iter().enumerate().map(|(position, it)| Step::new(it, position, &mut origins)).collect();
-        Ok(Recording { steps, variables: origins.variables, constants: origins.constants.into_iter().collect() })
+        Ok(Recording { steps, variables: origins.variables, recorded: origins.recorded.into_iter().collect() })
     }
 
-    /// Returns the recorded values that a replay may send, each with the name of its field. A token against CSRF is named `token`.
+    /// Returns the recorded values that a replay may send, each with the name of its field. That of a token is `token`.
     pub fn fields(&self) -> impl Iterator<Item = (&str, &str)> {
-        let unsaved = self.variables.iter().filter(|it| !matches!(it.source, Source::Response(..)));
-        let unsaved = unsaved.map(|it| (if is_guard(&it.name) { "token" } else { &*it.name }, &*it.recorded));
-        self.constants.iter().map(|(name, value)| (&**name, &**value)).chain(unsaved)
+        self.recorded.iter().map(|(name, value)| (&**name, &**value))
     }
 }
 

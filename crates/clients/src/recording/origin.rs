@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::fields::{Field, is_number, is_token};
 use super::har::Exchange;
 use super::place::Place;
+use super::unsaved::{DISTINCT_LEN, may_be_link};
 use super::{Source, Variable};
 
 /// The name of a token against CSRF has one of these words.
-const GUARDS: [&str; 5] = ["csrf", "xsrf", "nonce", "authenticity", "_token"];
+const GUARDS: [&str; 5] = ["csrf", "xsrf", "nonce", "authenticity", "verificationtoken"];
 
 /// A number with such a name is the id of the thing that its response is about.
 const OWN_IDS: [&str; 2] = ["id", "pk"];
@@ -19,14 +20,14 @@ const SMALL_DIGITS_MAX: usize = 8;
 pub(super) struct Origins<'a> {
     exchanges: &'a [Exchange],
     pub(super) variables: Vec<Variable>,
-    pub(super) constants: BTreeSet<(String, String)>,
+    pub(super) recorded: BTreeSet<(String, String)>,
     /// The variable of each token so far. One that a request has had before any response is the user's own text, and has none.
     tokens: BTreeMap<String, Option<usize>>,
 }
 
 impl<'a> Origins<'a> {
     pub(super) fn new(exchanges: &'a [Exchange]) -> Origins<'a> {
-        Origins { exchanges, variables: Vec::new(), constants: BTreeSet::new(), tokens: BTreeMap::new() }
+        Origins { exchanges, variables: Vec::new(), recorded: BTreeSet::new(), tokens: BTreeMap::new() }
     }
 
     /// Takes a field of the request at a position. Returns the position of its variable, unless it is a constant.
@@ -40,15 +41,18 @@ impl<'a> Origins<'a> {
         } else if let Some(known) = self.tokens.get(value) {
             *known
         } else {
-            // A long number in a URL is a time that defeats the cache.
-            let is_link = is_in_url && !is_number(value) && earlier.iter().any(|it| it.is_unsaved);
+            let is_link = is_in_url && may_be_link(value) && earlier.iter().any(|it| it.is_unsaved);
             let unsaved = is_link.then_some(Source::Link).or(is_guard(name).then_some(Source::Guard));
             let source = of_token(value, earlier).or(unsaved);
             let variable = source.map(|source| self.add(name, value, source));
             self.tokens.insert(value.clone(), variable);
             variable
         };
-        self.constants.extend(variable.is_none().then(|| (name.clone(), value.clone())));
+        if variable.is_none_or(|it| !matches!(self.variables[it].source, Source::Response(..))) {
+            // No name tells that `/invite/TOKEN` is secret.
+            let is_secret = is_guard(name) || (is_in_url && is_token(value) && value.len() >= DISTINCT_LEN);
+            self.recorded.insert((if is_secret { "token" } else { name }.to_owned(), value.clone()));
+        }
         variable
     }
 
@@ -61,7 +65,8 @@ impl<'a> Origins<'a> {
 }
 
 pub(super) fn is_guard(name: &str) -> bool {
-    GUARDS.iter().any(|word| name.to_ascii_lowercase().contains(word))
+    // That is Laravel's name.
+    name == "_token" || GUARDS.iter().any(|word| name.to_ascii_lowercase().contains(word))
 }
 
 fn of_token(value: &str, earlier: &[Exchange]) -> Option<Source> {

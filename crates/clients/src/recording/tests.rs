@@ -76,6 +76,8 @@ fn token_of_an_unsaved_page_comes_from_the_link_that_is_most_alike() {
         ("http://0123456789abcdef@host/1", "GET /in?key=fedcba9876543210", "/in?key=0123456789abcdef"),
         // The user has typed it.
         (links, "GET /search?q=55cc66", "/search?q=55cc66"),
+        ("</section> </button> /api/profile", "POST /api/addTodo", "/api/addTodo"),
+        ("</section> </button>", "GET /oauth2", "/oauth2"),
         // It is the same in each session.
         ("/t/1111-bbb /t/9999-fff", "GET /t/9999-fff", "/t/9999-fff"),
     ] {
@@ -83,6 +85,23 @@ fn token_of_an_unsaved_page_comes_from_the_link_that_is_most_alike() {
     }
     let saved = ["200\n\nno link", "200\n\n/t/1111-bbb"];
     assert_eq!(second("GET /", saved, "GET /t/9999-fff").unwrap(), "/t/9999-fff");
+}
+
+#[test]
+fn id_before_a_title_gets_its_new_value() {
+    let redirects = ["302\nlocation: /topic/2-first-steps", "302\nlocation: /topic/3-first-steps"];
+    assert_eq!(second("POST /new", redirects, "GET /topic/2-first-steps").unwrap(), "/topic/3-first-steps");
+}
+
+#[test]
+fn fixed_token_is_sent_as_it_was_recorded_and_is_secret() {
+    let cookie = "200\nset-cookie: csrftoken=Zz99887766";
+    assert_eq!(
+        second("GET /", [cookie; 2], &format!("{FORM}api_token=Seed01")).unwrap(),
+        "/a csrftoken=Zz99887766 api_token=Seed01"
+    );
+    let recording = read(&[("POST /invite/9f8e7d6c5b4a39281706Zq", "200")]).unwrap();
+    assert!(recording.fields().any(|it| it == ("token", "9f8e7d6c5b4a39281706Zq")));
 }
 
 #[test]

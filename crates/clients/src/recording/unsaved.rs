@@ -1,9 +1,14 @@
 //! Finds a token whose page is not in the recording. Chromium saves no page that the user has left.
 
-use super::fields::decoded;
+use super::fields::{decoded, is_number};
 
 /// A token of this length is recognised by its shape alone. A shorter one must follow its name.
-const DISTINCT_LEN: usize = 16;
+pub(super) const DISTINCT_LEN: usize = 16;
+
+/// `addTodo` is a route, and a long number is a time that defeats the cache.
+pub(super) fn may_be_link(token: &str) -> bool {
+    !is_number(token) && (token.len() >= DISTINCT_LEN || token.contains(|letter: char| letter.is_ascii_digit()))
+}
 
 /// Returns the value of an `input` or a `meta` with this name.
 pub(super) fn hidden_value<'a>(page: &'a str, name: &str) -> Option<&'a str> {
@@ -34,11 +39,11 @@ impl Link<'_> {
             page.match_indices(move |letter| !is_inner(letter)).filter_map(move |(position, gap)| {
                 let (head, rest) = page.split_at(position + gap.len());
                 let (token, tail) = rest.split_at_checked(self.recorded.len())?;
-                (self.fits(token) && !tail.starts_with(is_inner)).then_some((head, token))
+                (self.fits(token) && may_be_link(token) && !tail.starts_with(is_inner)).then_some((head, token))
             })
         });
         // One character in common, such as `=`, says nothing.
-        let named = |head| Some(common(head)).filter(|len| *len > self.name.len());
+        let named = |head| Some(common(head)).filter(|len| *len > self.name.len().max(1));
         let ranked = candidates.filter(|(_, token)| !is_taken(token)).map(|(head, token)| (named(head), token));
         let ranked = ranked.filter(|(len, _)| len.is_some() || self.recorded.len() >= DISTINCT_LEN);
         ranked.min_by_key(|(len, _)| std::cmp::Reverse(*len)).map(|(_, token)| token)

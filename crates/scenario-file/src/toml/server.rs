@@ -7,7 +7,7 @@ use crate::inputs::InputFiles;
 use crate::keys::tree::{SyntaxNode, SyntaxValue};
 use crate::mistake::{KeyPosition, Mistake, Problem};
 
-/// A server that applications depend on. It lets each of its users in without a password, so a scenario needs no secret.
+/// A server that applications depend on. Its users have no password or the default one, so a scenario needs no secret.
 pub(crate) struct KnownServer {
     /// That of its URLs, which is also the name of its group in a new scenario. Then those of its relatives.
     pub(crate) schemes: &'static [&'static str],
@@ -17,7 +17,7 @@ pub(crate) struct KnownServer {
     package: &'static str,
     /// The first one that is installed counts.
     programs: &'static [&'static str],
-    /// It has the placeholders `$PROGRAM`, `$PORT`, `$USER` and `$DATABASE`.
+    /// It has the placeholders `$PROGRAM`, `$PORT`, `$USER` and `$DATABASE`, and `$FOLDER` for MariaDB's name of that.
     keys: &'static str,
     /// The user and the database for a URL without them.
     defaults: [&'static str; 2],
@@ -57,7 +57,7 @@ pub(crate) const SERVERS: [KnownServer; 4] = [
                 "$PROGRAM", "--no-defaults", "--datadir=/data", "--socket=/tmp/mysql.sock", "--port=$PORT", "--skip-grant-tables",
                 "--skip-name-resolve", "--character-set-server=utf8mb4", "--innodb-log-file-size=8M", "--innodb-buffer-pool-size=16M",
             ]
-            folders = ["/data", "/data/$DATABASE"]
+            folders = ["/data", "/data/$FOLDER"]
             ready = "ready for connections"
         "#,
         defaults: ["root", "test"],
@@ -140,6 +140,7 @@ fn keys_of(url: &SyntaxNode, inputs: &mut InputFiles) -> Result<String, Mistake>
         ("$PORT", &port.to_string()),
         ("$USER", user),
         ("$DATABASE", database),
+        ("$FOLDER", &database.replace('-', "@002d").replace('.', "@002e")),
     ];
     // The application is under test, and the faults of its connections cover an outage of the server.
     Ok(values.iter().fold(format!("faults = false\n{}", server.keys), |keys, (name, value)| keys.replace(name, value)))

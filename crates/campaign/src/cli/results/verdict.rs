@@ -55,7 +55,11 @@ impl Results {
             let limits = Vec::from_iter(["--seeds", "--events", "--time"].into_iter().filter(is_given));
             let limits = if limits.is_empty() { "--time".to_owned() } else { in_words(&limits) };
             let sweep = if extent.lacks_sweep { ", and add --sweep for targeted faults" } else { "" };
-            rows.push(row("left", format_args!("{}: raise {limits}{sweep}", extent.left())));
+            let remedy = match repeat.is_some_and(|command| command.contains(" --quick")) {
+                true => "use --time in place of --quick".to_owned(),
+                false => format!("raise {limits}{sweep}"),
+            };
+            rows.push(row("left", format_args!("{}: {remedy}", extent.left())));
         }
         rows.extend(extent.races_untested.iter().map(|text| row("note", text)));
         rows.extend(self.remarks().map(|remarks| row("note", remarks)));

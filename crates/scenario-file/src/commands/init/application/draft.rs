@@ -1,13 +1,13 @@
-//! The scenario of an application so far, and its text. That has no absolute path and no secret, so it also works in CI.
+//! The scenario of an application so far, and its text.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
-use campaign::masked_value;
 use regex_lite::Regex;
 
 use super::Application;
+use super::portable::Portable;
 use super::watch::Sightings;
 use crate::commands::init::boot::likeliest_port;
 use crate::commands::init::draft::string;
@@ -17,9 +17,6 @@ use crate::model::template::Template;
 use crate::toml::server::SERVERS;
 
 pub(super) const GROUP: &str = "app";
-
-/// It is as long as frameworks demand of their keys.
-const MADE_UP: &str = "made-up-for-tests-0123456789abcdefghijklmnopqrstuvwxyz";
 
 /// A command with one of these needs a shell.
 const OF_SHELL: [char; 7] = ['&', '|', ';', '<', '>', '$', '*'];
@@ -48,26 +45,16 @@ impl ApplicationDraft {
     pub(super) fn new(Application { file, words, migration, suite }: &Application<'_>) -> ApplicationDraft {
         let path = file.clone().unwrap_or_else(|| format!("{GROUP}.toml").into());
         let folder = std::path::absolute(&path).ok().and_then(|path| path.parent()?.canonicalize().ok());
-        let portable = |word: &str| portable(word, folder.as_deref());
-        let command = |line: &str| {
-            let is_plain = |words: &Vec<String>| words.first().is_some_and(|it| !it.contains('='));
-            let words = shlex::split(line).filter(|words| is_plain(words) && !line.contains(OF_SHELL));
-            Vec::from_iter(
-                words.unwrap_or_else(|| ["sh", "-ec", line].map(Into::into).into()).iter().map(|it| portable(it)),
-            )
-        };
+        let load = Vec::from_iter(suite.iter().flat_map(|it| it.split(' ')).filter_map(|it| std::fs::read(it).ok()));
+        let load = String::from_utf8_lossy(&load.concat()).into_owned();
+        let mut portable = Portable { folder: folder.as_deref(), load: &load, made_up: BTreeSet::new() };
         let (given, words) = split_variables(words);
-        let (mut env, mut warnings) = (BTreeMap::new(), Vec::new());
-        for (name, value) in urls_of_shell().into_iter().chain(given) {
-            let is_secret = !masked_value([&*name].into_iter(), "").is_empty();
-            warnings.extend(is_secret.then(|| format!("{name} has a made-up value, so that the file has no secret")));
-            env.insert(name, if is_secret { MADE_UP.to_owned() } else { portable(&value) });
-        }
-        let words = Vec::from_iter(words.iter().map(|word| portable(word)));
-        if masked_value(std::iter::empty(), &words.join(" ")) != words.join(" ") {
-            warnings.push("the command has a secret; use one that is only for tests".into());
-        }
-        let (migration, suite) = (migration.map(command), suite.map(command));
+        let env = BTreeMap::from_iter(urls_of_shell().into_iter().chain(given));
+        let env = env.iter().map(|(name, value)| (name.clone(), portable.variable(name, value))).collect();
+        let words = portable.command(words);
+        let [migration, suite] = [migration, suite].map(|line| line.map(|line| portable.command(&words_of(line))));
+        let warning = |name| format!("{name} has a made-up value, so that the file has no secret");
+        let warnings = portable.made_up.iter().map(warning).collect();
         ApplicationDraft { path, words, env, migration, suite, port: None, servers: BTreeMap::new(), warnings }
     }
 
@@ -134,6 +121,12 @@ impl ApplicationDraft {
     }
 }
 
+fn words_of(line: &str) -> Vec<String> {
+    let is_plain = |words: &Vec<String>| words.first().is_some_and(|it| !it.contains('='));
+    let words = shlex::split(line).filter(|words| is_plain(words) && !line.contains(OF_SHELL));
+    words.unwrap_or_else(|| ["sh", "-ec", line].map(Into::into).into())
+}
+
 /// Splits `A=1 server` and `env A=1 server` into the variables and the command.
 fn split_variables(words: &[String]) -> (Vec<(String, String)>, &[String]) {
     let assignment = |word: &String| {
@@ -149,39 +142,15 @@ fn split_variables(words: &[String]) -> (Vec<(String, String)>, &[String]) {
 /// Returns the variables of the user's shell that name a local server, such as `DATABASE_URL`.
 #[expect(clippy::disallowed_methods, reason = "the application gets them in that shell, and the new file states them")]
 fn urls_of_shell() -> Vec<(String, String)> {
-    let url = Regex::new(r"^([a-z]+)[\w+]*://([^/@]*@)?(localhost|127\.0\.0\.1)\b").expect("the pattern is valid");
+    let url = Regex::new(r"^([a-z]+)[\w+]*://([^/]*@)?(localhost|127\.0\.0\.1)\b").expect("the pattern is valid");
     let is_known = |scheme: &str| SERVERS.iter().any(|it| it.schemes.contains(&scheme));
     let all = std::env::vars_os().filter_map(|(name, value)| name.into_string().ok().zip(value.into_string().ok()));
     all.filter(|(_, value)| url.captures(value).is_some_and(|parts| is_known(&parts[1]))).collect()
 }
 
-/// Removes the password of a local server, which needs none in the simulation, and the path of the checkout.
-fn portable(word: &str, folder: Option<&Path>) -> String {
-    let password = Regex::new(r"(://[^:/@]*):[^/@]*@(localhost|127\.0\.0\.1)\b").expect("the pattern is valid");
-    let word = password.replace_all(word, "$1@$2").replace("://@", "://");
-    let folder = folder.and_then(Path::to_str).filter(|folder| *folder != "/");
-    match folder.and_then(|folder| Path::new(&word).strip_prefix(folder).ok()) {
-        Some(inner) => Path::new(".").join(inner).display().to_string(),
-        None => folder.map_or(word.clone(), |folder| word.replace(&format!("{folder}/"), "/sim/")),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn word_loses_its_password_and_its_checkout() {
-        for (word, expected) in [
-            ("postgres://shop:hunter2@localhost/shop", "postgres://shop@localhost/shop"),
-            ("redis://:hunter2@127.0.0.1:6379/0", "redis://127.0.0.1:6379/0"),
-            ("/home/ann/shop/.venv/bin/gunicorn", "./.venv/bin/gunicorn"),
-            ("sqlite:////home/ann/shop/db.sqlite3", "sqlite:////sim/db.sqlite3"),
-            ("/home/ann/shopping", "/home/ann/shopping"),
-        ] {
-            assert_eq!(portable(word, Some("/home/ann/shop".as_ref())), expected);
-        }
-    }
 
     #[test]
     fn variables_come_before_the_command() {

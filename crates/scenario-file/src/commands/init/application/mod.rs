@@ -9,6 +9,7 @@
 //! | `watch` | what one run shows |
 
 mod draft;
+mod portable;
 mod watch;
 
 use std::path::PathBuf;
