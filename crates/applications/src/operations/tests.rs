@@ -3,6 +3,7 @@ use programs::host::transcript::{Call, CallEnd, Protocol};
 use sim::sweep::Purpose;
 use sim::{NodeId, Time};
 
+use super::disturbed::is_past;
 use super::operation::{Damage, Disturbance, IDLE_AFTER, Operation, attribute};
 use super::response::Wording;
 use super::retry::Retry;
@@ -87,6 +88,14 @@ fn call_belongs_to_the_request_that_its_service_works_for() {
     (calls[1].time, calls[2].caller, calls[2].callee) = (Time::ZERO + IDLE_AFTER, API, NodeId::node(3));
     calls[3].caller = NodeId::node(3);
     assert_eq!(attribute(&calls, 3), Some(1), "a long poll, and a call to a further service");
+}
+
+#[test]
+fn request_is_past_once_the_load_has_gone_on() {
+    for (text, expected) in [("GET a", false), ("GET a =", false), ("GET a = b", false), ("GET a = POST", true)] {
+        assert_eq!(is_past(&run(text).0, 0, Time::MAX), expected, "{text}");
+    }
+    assert!(!is_past(&run("GET a = POST").0, 0, Time::from_nanos(2)));
 }
 
 #[test]

@@ -15,7 +15,9 @@ impl Campaign {
         if !(sweep.has_first_round() || sweep.has_overlaps()) || self.seeds.is_some_and(|seeds| first >= seeds) {
             return Vec::new();
         }
-        let mut all = Variant::calm(scenario.spec(), &self.expansion, first, self.seed(scenario, first));
+        // The shards of a quick round must select the same occurrences, or some faults would belong to none.
+        let seed = self.seed(scenario, if self.is_quick { 0 } else { first });
+        let mut all = Variant::calm(scenario.spec(), &self.expansion, first, seed);
         all.truncate(if sweep.has_first_round() { usize::MAX } else { 1 });
         all.iter_mut().for_each(|calm| calm.case = self.with_options(calm.case.clone()));
         all

@@ -267,9 +267,7 @@ impl<'a> Sweep<'a> {
 
     /// Returns how many variants of a suite's first round have run, and their whole number.
     pub(crate) fn first_round_progress(&self) -> (usize, usize) {
-        let (done, all) = self.schedule.progress();
-        let (of_pairs, left) = self.overlaps.as_ref().filter(|_| self.is_quick).map_or((0, 0), Overlaps::progress);
-        (done + of_pairs, all + of_pairs + left)
+        if self.is_quick { self.quick_progress() } else { self.schedule.progress() }
     }
 
     /// Returns the generation of the seed at an index. Two of them make a [round](crate::run::boots) of seeds with one boot.
@@ -318,6 +316,7 @@ impl<'a> Sweep<'a> {
             VariantKind::Calm(setting) => return self.take_calm(variant, *setting, survey),
             VariantKind::Strike(struck) => &**struck,
             VariantKind::Examination(aim) => {
+                self.suspicions.ended += 1;
                 self.take_outcome(aim, failure, incidents);
                 return self.spare_judged(aim, &survey);
             }

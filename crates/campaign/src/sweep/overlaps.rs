@@ -11,7 +11,7 @@ use crate::run::errors::OperationNews;
 const PAIRS_AT_ONCE: usize = 16;
 
 /// An examination and a pair each need about this many reference runs.
-const REFERENCE_RUNS: usize = 4;
+pub(super) const REFERENCE_RUNS: usize = 4;
 
 /// A seed is as long as about this many runs with a targeted fault, which resume from snapshots and end early.
 const RUNS_PER_SEED: usize = 8;

@@ -7,6 +7,7 @@ use sim::{Time, content_hash};
 
 use super::Sweep;
 use super::order::Sender;
+use super::overlaps::{Overlaps, REFERENCE_RUNS};
 use super::schedule::SuiteSchedule;
 use super::variant::TargetedFault;
 use crate::run::errors::PairToOverlap;
@@ -22,6 +23,15 @@ impl Sweep<'_> {
         self.is_quick = true;
         self.overlaps.iter_mut().for_each(|overlaps| overlaps.is_quick = true);
         self
+    }
+
+    /// Returns the runs so far, and an estimate of all. Most of them examine a fault, and most faults get one examination.
+    pub(super) fn quick_progress(&self) -> (usize, usize) {
+        let (done, all) = self.schedule.progress();
+        let (of_pairs, left) = self.overlaps.as_ref().map_or((0, 0), Overlaps::progress);
+        let [examined, expected] =
+            [self.suspicions.ended, self.suspicions.first_count() + all - done].map(|it| it * (1 + REFERENCE_RUNS));
+        (done + of_pairs + examined, all + of_pairs + left + expected)
     }
 
     /// Returns this shard's part of the faults. Each write of the application loses its request and its response once. A request of the

@@ -19,6 +19,9 @@ pub(super) struct Suspicions {
     /// By their number within their route, so that the routes take turns.
     leaks: BTreeMap<(usize, usize), Variant>,
     leaks_of_routes: BTreeMap<Option<Route>, usize>,
+    /// The examinations that have been planned, and those that have ended.
+    planned: usize,
+    pub(super) ended: usize,
 }
 
 impl Suspicions {
@@ -44,11 +47,22 @@ impl Suspicions {
     /// Returns the next runs, with at most this many searches for leaks.
     pub(super) fn next_runs(&mut self, leaks: usize) -> Vec<Variant> {
         let leaks = std::iter::from_fn(|| self.leaks.pop_first()).take(leaks).map(|(_, run)| run);
-        self.operations.drain(..).chain(leaks).collect()
+        let runs = Vec::from_iter(self.operations.drain(..).chain(leaks));
+        self.planned += runs.len();
+        runs
     }
 
     /// The same with the first search of each route, and no further one.
     pub(super) fn first_runs(&mut self) -> Vec<Variant> {
-        self.next_runs(self.leaks.range(..(2, 0)).count())
+        self.next_runs(self.first_leaks())
+    }
+
+    /// Returns the number of all [first runs](Self::first_runs) so far.
+    pub(super) fn first_count(&self) -> usize {
+        self.planned + self.operations.len() + self.first_leaks()
+    }
+
+    fn first_leaks(&self) -> usize {
+        self.leaks.range(..(2, 0)).count()
     }
 }

@@ -87,9 +87,11 @@ fn node_gets_more_files_than_fit_and_the_programs_of_its_project() {
     let folder = Folder::with("");
     let make = "mkdir -p views .venv/bin; (cd views; touch $(seq 1001)); printf '#!/bin/sh\\nls views | wc -l; echo > new; exec sleep 99' > .venv/bin/count";
     folder.run(&format!("{make}; chmod +x .venv/bin/count; mkdir few; touch few/1"));
-    let node = "nodes.a.command = ['sh', '-c', 'count']";
-    folder.calmly(&format!("copy = ['views']\n{node}")).shows(0, "| 1001");
-    folder.calmly(&format!("copy = ['few']\n{node}")).shows(0, "| 0");
+    for (copied, expected) in [("views", "| 1001"), ("few", "| 0")] {
+        folder
+            .write("s.toml", format!("duration = '1s'\ncopy = ['{copied}']\nnodes.a.command = ['sh', '-c', 'count']"));
+        folder.run("squall run s.toml").shows(0, expected);
+    }
     folder.run("test ! -e new && echo untouched").shows(0, "untouched");
 }
 

@@ -44,7 +44,7 @@ pub enum HarError {
     #[error("line {line}, column {column}: expected a HAR file, as a browser saves it")]
     Syntax { line: usize, column: usize },
     #[error(
-        "expected requests to http://localhost, other than static files; record the application on your own machine"
+        "it has no request to http://localhost, other than static files; record the application on your own machine"
     )]
     Empty,
     #[error("expected at most {REQUESTS_MAX} requests, other than static files; received {0}")]

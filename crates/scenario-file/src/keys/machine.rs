@@ -173,7 +173,7 @@ impl PlaceholderScope<'_> {
             resolved.image = Some(image.clone());
         } else if let Some([first, ..]) = entrypoint {
             return Err(first.at.expected("an `image` beside `entrypoint`"));
-        } else if given.is_empty() {
+        } else if given.is_empty() && command.is_none() {
             return Err(at.expected("a `command`, or an `image`"));
         } else if resolved.container.is_in_project {
             self.place_in_project(machine, &given, at, &mut resolved)?;

@@ -25,7 +25,11 @@ impl Portable<'_> {
     }
 
     pub(super) fn command(&mut self, words: &[String]) -> Vec<String> {
-        let words = Vec::from_iter(words.iter().map(|word| self.local(word)));
+        let mut words = Vec::from_iter(words.iter().map(|word| self.local(word)));
+        // Squall reads the program before there is a `/sim`.
+        if let Some(program) = words[0].strip_prefix("/sim/") {
+            words[0] = format!("./{program}");
+        }
         let secrets = secrets_of_command(&Vec::from_iter(words.iter().map(String::as_str)));
         words.iter().map(|word| self.without(&secrets, word)).collect()
     }
@@ -38,11 +42,12 @@ impl Portable<'_> {
             (scheme, user) if user.is_empty() || scheme.ends_with("amqp://") => format!("{scheme}{}", &parts[3]),
             (scheme, user) => format!("{scheme}{user}@{}", &parts[3]),
         });
-        let folder = self.folder.and_then(Path::to_str).filter(|folder| *folder != "/");
-        match folder.and_then(|folder| Path::new(&*word).strip_prefix(folder).ok()) {
-            Some(inner) => Path::new(".").join(inner).display().to_string(),
-            None => folder.map_or(word.to_string(), |folder| word.replace(&format!("{folder}/"), "/sim/")),
-        }
+        let Some(folder) = self.folder.and_then(Path::to_str).filter(|folder| *folder != "/") else {
+            return word.into();
+        };
+        // Some programs demand an absolute path.
+        let path = Regex::new(&format!(r"{}($|[^\w.-])", regex_lite::escape(folder))).expect("the pattern is valid");
+        path.replace_all(&word, "/sim$1").into()
     }
 
     /// Replaces those of some secrets that are parts of a word.
@@ -86,7 +91,7 @@ mod tests {
             ("A", "postgresql://localhost/x?user=u&password=hunter2", "postgresql://localhost/x?user=u&password=NEW"),
             ("A", "smtp://bob:hunter2@mail.example.com", "smtp://bob:NEW@mail.example.com"),
             ("A", "host=localhost user=shop1 password=shop1", "host=localhost user=shop1 password=NEW"),
-            ("A", "/home/ann/shop/.venv/bin/gunicorn", "./.venv/bin/gunicorn"),
+            ("A", "-w /home/ann/shop -c /home/ann/shop/ini /home/ann/shop", "-w /sim -c /sim/ini /sim"),
             ("A", "sqlite:////home/ann/shop/db.sqlite3", "sqlite:////sim/db.sqlite3"),
             ("A", "/home/ann/shopping", "/home/ann/shopping"),
             ("SECRET_KEY", "hunter2", "NEW"),
