@@ -72,19 +72,19 @@ fn token_of_an_unsaved_page_comes_from_the_link_that_is_most_alike() {
     let links = "<a href=\"/p?do=edit&#038;n=11aa22\"> <a href=\"/p?do=trash&#038;n=33bb44\">";
     for (page, request, expected) in [
         (links, "GET /p?do=trash&n=55cc66", "/p?do=trash&n=33bb44"),
-        ("/t/zzzz-zzz /u/0000-aaa /t/1111-bbb /t/2222-ccc", "GET /t/9999-fff/edit", "/t/1111-bbb/edit"),
+        ("/t/z111-zzz /u/a000-aaa /t/b111-bbb /t/c222-ccc", "GET /t/f999-fff/edit", "/t/b111-bbb/edit"),
         ("http://0123456789abcdef@host/1", "GET /in?key=fedcba9876543210", "/in?key=0123456789abcdef"),
         // The user has typed it.
         (links, "GET /search?q=55cc66", "/search?q=55cc66"),
         ("</section> </button> /api/profile", "POST /api/addTodo", "/api/addTodo"),
         ("</section> </button>", "GET /oauth2", "/oauth2"),
         // It is the same in each session.
-        ("/t/1111-bbb /t/9999-fff", "GET /t/9999-fff", "/t/9999-fff"),
+        ("/t/b111-bbb /t/f999-fff", "GET /t/f999-fff", "/t/f999-fff"),
     ] {
         assert_eq!(second("GET /", ["200", &format!("200\n\n{page}")], request).as_deref(), Ok(expected));
     }
-    let saved = ["200\n\nno link", "200\n\n/t/1111-bbb"];
-    assert_eq!(second("GET /", saved, "GET /t/9999-fff").unwrap(), "/t/9999-fff");
+    let saved = ["200\n\nno link", "200\n\n/t/b111-bbb"];
+    assert_eq!(second("GET /", saved, "GET /t/f999-fff").unwrap(), "/t/f999-fff");
 }
 
 #[test]
