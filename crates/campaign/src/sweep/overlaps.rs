@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use sim::content_hash;
 
 use super::variant::{Variant, VariantKind};
-use crate::run::errors::OperationNews;
+use crate::run::errors::{OperationNews, PairToOverlap};
 
 /// The most pairs in a batch without faults.
 const PAIRS_AT_ONCE: usize = 16;
@@ -22,7 +22,7 @@ const MOMENTS_GUESS: usize = 4;
 pub(super) struct Overlaps {
     /// Without any, seeds have little to show, and wait for all pairs.
     has_faults: bool,
-    /// Whether only the pairs of the [quick](super::quick) round run.
+    /// Whether only the pairs of the quick round run.
     pub(super) is_quick: bool,
     /// Those that come before the next seeds.
     urgent: VecDeque<Variant>,
@@ -52,7 +52,7 @@ impl Overlaps {
         if matches!(variant.role, VariantKind::Overlap) {
             self.share.charge_pair(news.pairs.moments() as usize);
         }
-        let all = news.to_overlap.iter().filter(|pair| !self.is_quick || super::quick::has_pair(pair));
+        let all = news.to_overlap.iter().filter(|pair| !self.is_quick || is_of_quick_round(pair));
         for pair in all.filter(|it| it.copy.is_some() || content_hash(&it.requests) % shards == shard) {
             let mut case = variant.case.clone();
             case.mode.overlap = Some(Box::new(pair.requests.clone()));
@@ -82,6 +82,12 @@ impl Overlaps {
         self.share.planned += runs.len();
         runs
     }
+}
+
+/// Whether the quick round overlaps a pair: a request with itself, as after a double click. What a `GET` writes is mostly a cache, with many
+/// accesses to hold it at.
+fn is_of_quick_round(pair: &PairToOverlap) -> bool {
+    pair.is_urgent() && !pair.requests[0].route.starts_with("GET ")
 }
 
 impl Share {

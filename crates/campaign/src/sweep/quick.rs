@@ -10,13 +10,6 @@ use super::order::Sender;
 use super::overlaps::{Overlaps, REFERENCE_RUNS};
 use super::schedule::SuiteSchedule;
 use super::variant::TargetedFault;
-use crate::run::errors::PairToOverlap;
-
-/// Whether the round overlaps a pair: a request with itself, as after a double click. What a `GET` writes is mostly a cache, with many
-/// accesses to hold it at.
-pub(super) fn has_pair(pair: &PairToOverlap) -> bool {
-    pair.is_urgent() && !pair.requests[0].route.starts_with("GET ")
-}
 
 impl Sweep<'_> {
     pub(crate) fn into_quick(mut self) -> Self {

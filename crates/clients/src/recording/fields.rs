@@ -4,14 +4,15 @@ use std::ops::Range;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
-use super::unsaved::may_be_link;
-
 /// Each browser draws another boundary for the parts of a form.
 pub(super) const BOUNDARY: &str = "squall-boundary";
 
 /// A shorter word is no token, and a longer one is no plain word.
 const TOKEN_LEN_MIN: usize = 6;
 const WORD_LEN_MAX: usize = 15;
+
+/// A token of this length is recognised by its shape alone. A shorter one must follow its name.
+pub(super) const DISTINCT_LEN: usize = 16;
 
 pub(super) struct Field {
     /// For a segment of a path, it is the segment before.
@@ -122,6 +123,11 @@ pub(super) fn is_token(value: &str) -> bool {
     let is_plain =
         value.split(['-', '_', '.', '/']).all(|it| it.len() <= WORD_LEN_MAX) && !value.bytes().skip(1).any(is_odd);
     is_one_word && !is_plain
+}
+
+/// `addTodo` is a route, and a long number is a time that defeats the cache.
+pub(super) fn may_be_link(token: &str) -> bool {
+    !is_number(token) && (token.len() >= DISTINCT_LEN || token.contains(|letter: char| letter.is_ascii_digit()))
 }
 
 pub(super) fn decoded(text: &str) -> String {

@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::fields::{Field, is_number, is_token};
+use super::fields::{DISTINCT_LEN, Field, is_number, is_token, may_be_link};
 use super::har::Exchange;
 use super::place::Place;
-use super::unsaved::{DISTINCT_LEN, may_be_link};
 use super::{Source, Variable};
 
 /// The name of a token against CSRF has one of these words.

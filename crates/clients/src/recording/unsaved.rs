@@ -1,14 +1,6 @@
 //! Finds a token whose page is not in the recording. Chromium saves no page that the user has left.
 
-use super::fields::{decoded, is_number};
-
-/// A token of this length is recognised by its shape alone. A shorter one must follow its name.
-pub(super) const DISTINCT_LEN: usize = 16;
-
-/// `addTodo` is a route, and a long number is a time that defeats the cache.
-pub(super) fn may_be_link(token: &str) -> bool {
-    !is_number(token) && (token.len() >= DISTINCT_LEN || token.contains(|letter: char| letter.is_ascii_digit()))
-}
+use super::fields::{DISTINCT_LEN, decoded, may_be_link};
 
 /// Returns the value of an `input` or a `meta` with this name.
 pub(super) fn hidden_value<'a>(page: &'a str, name: &str) -> Option<&'a str> {

@@ -8,8 +8,6 @@ use regex_lite::Regex;
 
 use super::Application;
 use super::portable::Portable;
-use super::watch::Sightings;
-use crate::commands::init::boot::likeliest_port;
 use crate::commands::init::draft::string;
 use crate::error::Error;
 use crate::file::ScenarioFile;
@@ -25,7 +23,7 @@ const OF_SHELL: [char; 7] = ['&', '|', ';', '<', '>', '$', '*'];
 pub(super) struct ApplicationDraft {
     pub(super) path: PathBuf,
     pub(super) words: Vec<String>,
-    env: BTreeMap<String, String>,
+    pub(super) env: BTreeMap<String, String>,
     migration: Option<Vec<String>>,
     suite: Option<Vec<String>>,
     pub(super) port: Option<u16>,
@@ -56,20 +54,6 @@ impl ApplicationDraft {
         let warning = |name| format!("{name} has a made-up value, so that the file has no secret");
         let warnings = portable.made_up.iter().map(warning).collect();
         ApplicationDraft { path, words, env, migration, suite, port: None, servers: BTreeMap::new(), warnings }
-    }
-
-    /// Takes what a run has shown, and returns whether that is new.
-    pub(super) fn learn(&mut self, seen: &Sightings) -> bool {
-        let before = (self.port, self.servers.clone(), self.env.len());
-        self.servers.extend(seen.servers.clone());
-        if seen.wants_socket_of_postgres {
-            self.env.entry("PGHOST".into()).or_insert("localhost".into());
-        }
-        // An early run ends before the application has opened all its ports.
-        if self.port.is_none() && self.servers == before.1 {
-            self.port = likeliest_port(&self.words, &seen.sockets);
-        }
-        before != (self.port, self.servers.clone(), self.env.len())
     }
 
     /// Returns the first lines of the report.

@@ -47,7 +47,7 @@ impl Application<'_> {
                 Err(_) if !is_certain && draft.servers.is_empty() => return Ok(None),
                 Err(error) => return Err(error),
             };
-            if !draft.learn(&seen) {
+            if !seen.add_to(&mut draft) {
                 break;
             }
         }

@@ -16,6 +16,7 @@ use sim::{HALTED, Hex, Time};
 
 use super::draft::{ApplicationDraft, GROUP, Login};
 use crate::commands::CalmRun;
+use crate::commands::init::boot::likeliest_port;
 use crate::commands::init::survey::RecentLog;
 use crate::file::ScenarioFile;
 use crate::toml::server::SERVERS;
@@ -48,6 +49,20 @@ pub(super) struct Sightings {
 }
 
 impl Sightings {
+    /// Returns whether the draft has lacked any of them.
+    pub(super) fn add_to(&self, draft: &mut ApplicationDraft) -> bool {
+        let before = (draft.port, draft.servers.clone(), draft.env.len());
+        draft.servers.extend(self.servers.clone());
+        if self.wants_socket_of_postgres {
+            draft.env.entry("PGHOST".into()).or_insert("localhost".into());
+        }
+        // An early run ends before the application has opened all its ports.
+        if draft.port.is_none() && draft.servers == before.1 {
+            draft.port = likeliest_port(&draft.words, &self.sockets);
+        }
+        before != (draft.port, draft.servers.clone(), draft.env.len())
+    }
+
     /// Runs the file of a draft, until that shows something new.
     pub(super) fn of(file: ScenarioFile, draft: ApplicationDraft) -> Sightings {
         let (own, wording) = (file.description.members_of(&[GROUP.to_owned()]).next(), file.description.wording());
