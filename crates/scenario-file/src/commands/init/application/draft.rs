@@ -124,7 +124,6 @@ fn split_variables(words: &[String]) -> (Vec<(String, String)>, &[String]) {
 }
 
 /// Returns the variables of the user's shell that name a local server, such as `DATABASE_URL`.
-#[expect(clippy::disallowed_methods, reason = "the application gets them in that shell, and the new file states them")]
 fn urls_of_shell() -> Vec<(String, String)> {
     let url = Regex::new(r"^([a-z]+)[\w+]*://([^/]*@)?(localhost|127\.0\.0\.1)\b").expect("the pattern is valid");
     let is_known = |scheme: &str| SERVERS.iter().any(|it| it.schemes.contains(&scheme));
