@@ -184,8 +184,8 @@ impl DisturbedRun {
     }
 }
 
-/// Whether the request at a position has ended, and its caller has sent the next one, before a time. A call that lasts so long is that
-/// of a worker which waits for a job beside the server, and has only begun during the request.
+/// Whether the request at a position has ended, and its caller has sent the next one, before a time. A call that is still open then
+/// does not belong to the request. It is usually the long poll of a worker on the same node.
 pub(super) fn is_past(calls: &[Call], position: usize, time: Time) -> bool {
     let Call { caller, end: Some(end), .. } = &calls[position] else { return false };
     calls[end.calls..].iter().take_while(|it| it.time < time).any(|it| it.caller == *caller)

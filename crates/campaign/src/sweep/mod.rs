@@ -72,7 +72,7 @@ pub(crate) struct Sweep<'a> {
     has_suite: bool,
     /// Whether it ends after its [quick] round.
     is_quick: bool,
-    /// Whether that round may have faults, and no shard has a write for them.
+    /// Whether the scenario allows faults, but the quick round has found no write to disturb in any shard.
     pub(crate) lacks_writes: bool,
     /// The number of its shard, from 0 on, and that of all.
     shard: (u64, u64),

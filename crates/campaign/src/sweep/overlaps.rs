@@ -84,8 +84,8 @@ impl Overlaps {
     }
 }
 
-/// Whether the quick round overlaps a pair: a request with itself, as after a double click. What a `GET` writes is mostly a cache, with many
-/// accesses to hold it at.
+/// Whether the quick round overlaps a pair: a request with itself, as after a double click. A `GET` is left out, because it
+/// mostly writes to caches, and needs a run for each of its many accesses.
 fn is_of_quick_round(pair: &PairToOverlap) -> bool {
     pair.is_urgent() && !pair.requests[0].route.starts_with("GET ")
 }

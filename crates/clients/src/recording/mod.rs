@@ -72,7 +72,7 @@ struct Variable {
 enum Source {
     /// The response to the step at this position.
     Response(usize, Place),
-    /// The latest hidden field or cookie with the name of a token against CSRF. Browsers leave out cookies, and the pages that they have left.
+    /// The latest hidden field or cookie with the name of a CSRF token. Browsers leave out cookies, and the pages that they have left.
     Guard,
     /// A link in a page that the browser has not saved.
     Link,

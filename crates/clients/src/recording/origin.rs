@@ -7,7 +7,7 @@ use super::har::Exchange;
 use super::place::Place;
 use super::{Source, Variable};
 
-/// The name of a token against CSRF has one of these words.
+/// The name of a CSRF token has one of these words.
 const GUARDS: [&str; 5] = ["csrf", "xsrf", "nonce", "authenticity", "verificationtoken"];
 
 /// A number with such a name is the id of the thing that its response is about.

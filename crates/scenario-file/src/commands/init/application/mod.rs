@@ -1,11 +1,12 @@
 //! Sets up an application in its checkout, with the servers to which it connects.
 //!
-//! Each run teaches one thing, such as a server or its database, and the next run has it.
+//! Each run shows one missing thing, such as a server or its database, which is added for the next run.
 //!
 //! | module | holds |
 //! |---|---|
 //! | here | the runs, and the report |
 //! | `draft` | the scenario so far, and its text |
+//! | `portable` | the removal of absolute paths and secrets |
 //! | `watch` | what one run shows |
 
 mod draft;

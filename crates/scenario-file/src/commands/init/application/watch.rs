@@ -43,13 +43,13 @@ pub(super) struct Sightings {
     /// The other addresses at which it has found no server.
     unanswered: BTreeSet<String>,
     pub(super) failure: Option<String>,
-    /// That of stdout, and that of stderr.
+    /// The last lines of stdout, and those of stderr.
     logs: [RecentLog; 2],
     ends_at: Option<Time>,
 }
 
 impl Sightings {
-    /// Returns whether the draft has lacked any of them.
+    /// Adds the servers and the port to a draft, and returns whether the draft has changed.
     pub(super) fn add_to(&self, draft: &mut ApplicationDraft) -> bool {
         let before = (draft.port, draft.servers.clone(), draft.env.len());
         draft.servers.extend(self.servers.clone());
