@@ -31,6 +31,14 @@ fn key_takes_a_date_in_each_spelling() {
 }
 
 #[test]
+fn files_of_a_checkout_are_not_from_the_future() {
+    let command = "nodes.a.command = ['sh', '-c', ': > new; test new -nt s.toml && echo in the past; sleep 99']";
+    Folder::with(format!("duration = '1s'\ncopy = ['.']\n{command}"))
+        .run("squall run s.toml")
+        .shows(0, "| in the past");
+}
+
+#[test]
 fn default_follows_the_newest_image_that_knows_its_age() {
     let date = |created: [Value; 2], keys: &str| {
         let service =

@@ -35,7 +35,7 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::time::Duration;
 
-use campaign::IncidentKind;
+use campaign::{IncidentKind, resolve_date};
 use programs::host::choices;
 use programs::launch::layout::ClusterLayout;
 use programs::supervision::startup::RECOVER_WITHIN;
@@ -56,7 +56,7 @@ use self::values::{
     BoundedInteger, CommandLine, Date, Keyword, KeywordEnum, LabelMap, Map, ValueOrRange, is_plain, words,
 };
 use super::inputs::InputFiles;
-use super::mistake::{KeyPosition, Mistake};
+use super::mistake::{KeyPosition, Mistake, Problem};
 use super::model::clients::OPERATIONS_MAX;
 use super::model::nodes::NodeGroup;
 use super::model::patterns::GoalPatterns;
@@ -87,7 +87,7 @@ tables! {
         /// The level of [the virtual processor](linux.md#the-processor). The default is `"x86-64-v3"`.
         processor: Option<Keyword<ProcessorLevel>>,
         /// [The wall clock at the start](scenario-files.md#the-date) of each fresh seed: `2026-03-01`, `2026-03-01T12:00:00Z`, or `"today"`.
-        /// The default is an hour after the creation of the newest image, or else 14 November 2023.
+        /// With `copy = ["."]` the default is `"today"`. Otherwise it is an hour after the creation of the newest image, or 14 November 2023.
         date: Option<Date>,
         /// Further files and directories beside this file, such as the modules that a script imports. With `"."`, the nodes
         /// [work in this directory](scenario-files.md#in-the-directory-of-the-scenario).
@@ -225,7 +225,7 @@ impl TopLevelKeys {
             suite,
             test_runner: None,
             notes: Vec::new(),
-            date_s: *self.date,
+            date_s: None,
             duration: self.duration.value.clone(),
             is_open_ended: !self.duration.is_given,
             longest_timeout: *self.longest_timeout,
@@ -252,8 +252,15 @@ impl TopLevelKeys {
             turn_rules: cluster.turn_rules,
         };
         // Only now are the images of the clients open too.
-        let of_images = scope.inputs.date_of_images();
-        Ok(ScenarioDescription { date_s: description.date_s.or(of_images), ..description })
+        Ok(ScenarioDescription { date_s: self.date_s(scope)?, ..description })
+    }
+
+    /// The files of a project keep their real times, and must not be from the future: PHP would compile each one for each request.
+    fn date_s(&self, scope: &PlaceholderScope<'_>) -> Result<Option<u64>, Mistake> {
+        if self.date.is_given || !scope.is_in_project {
+            return Ok(self.date.or_else(|| scope.inputs.date_of_images()));
+        }
+        resolve_date("today").map(Some).map_err(|error| self.date.at.refuse(Problem::Refused(error.to_string())))
     }
 
     fn check_of_clients(&self) -> Option<&CheckKeys> {
