@@ -26,9 +26,19 @@ pub(super) struct Field {
 /// Takes a whole URL, or a path with its query.
 pub(super) fn of_url(url: &str) -> Vec<Field> {
     let (path, query) = url.split_once('?').unwrap_or((url, &url[url.len()..]));
-    let segments = Vec::from_iter(path.split('/').skip(if path.starts_with('/') { 0 } else { 2 }));
-    let of_path = segments.windows(2).map(|pair| field(url, pair[0], without_ending(pair[1]), true));
-    of_path.chain(of_form(url, query)).collect()
+    of_path(url, path, true).into_iter().chain(of_form(url, query)).collect()
+}
+
+/// Returns the ids within a field, as in `{"author": "http://localhost/users/17"}`.
+pub(super) fn within(whole: &str, Field { range, is_encoded, .. }: &Field) -> Vec<Field> {
+    of_path(whole, &whole[range.clone()], *is_encoded)
+}
+
+/// Only a number or a token is a value. In `/auth/reset`, `auth` is not the name of a secret.
+fn of_path(whole: &str, path: &str, is_encoded: bool) -> Vec<Field> {
+    let segments = Vec::from_iter(path.split('/').skip(if path.contains("://") { 2 } else { 0 }));
+    let all = segments.windows(2).map(|pair| field(whole, pair[0], without_ending(pair[1]), is_encoded));
+    all.filter(|it| is_number(&it.value) || is_token(&it.value)).collect()
 }
 
 pub(super) fn of_header(name: &str, value: &str) -> Vec<Field> {

@@ -98,11 +98,17 @@ impl Step {
         let Exchange { method, port, target, headers, body, status, .. } = exchange;
         let mut template = |text: &str, fields: Vec<Field>| {
             let (mut pieces, mut end) = (Vec::new(), 0);
-            for field in fields {
-                let Some(variable) = origins.variable_for(&field, position, text == target) else { continue };
+            let mut replace = |field: &Field| {
+                let variable = origins.variable_for(field, position, text == target)?;
                 pieces.push(Piece::Text(text[end..field.range.start].to_owned()));
                 pieces.push(Piece::Variable(variable, field.is_encoded));
                 end = field.range.end;
+                Some(())
+            };
+            for field in fields {
+                if replace(&field).is_none() {
+                    fields::within(text, &field).iter().for_each(|part| _ = replace(part));
+                }
             }
             pieces.push(Piece::Text(text[end..].to_owned()));
             pieces

@@ -48,8 +48,11 @@ impl<'a> Origins<'a> {
             variable
         };
         if variable.is_none_or(|it| !matches!(self.variables[it].source, Source::Response(..))) {
-            // No name tells that `/invite/TOKEN` is secret.
-            let is_secret = is_guard(name) || (is_in_url && is_token(value) && value.len() >= DISTINCT_LEN);
+            // No name tells that `/invite/TOKEN` is secret. `Special:UserLogin` and a list of fields are only words,
+            // and the segments of another URL are fields of their own.
+            let is_distinct = |part: &str| is_token(part) && part.len() >= DISTINCT_LEN;
+            let is_in_link = is_in_url && !value.contains("://");
+            let is_secret = is_guard(name) || (is_in_link && value.split([':', ',']).any(is_distinct));
             self.recorded.insert((if is_secret { "token" } else { name }.to_owned(), value.clone()));
         }
         variable

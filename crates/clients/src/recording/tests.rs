@@ -56,6 +56,8 @@ fn each_kind_of_token_gets_its_new_value() {
             "PUT /a/OLD\n\n{\"of\":[\"OLD\"],\"n\":1}",
             "/a/NEW {\"of\":[\"NEW\"],\"n\":1}",
         ),
+        ("200\n\n{\"id\":\"OLD\"}", "POST /a\n\n{\"of\":\"runs:/OLD/m\"}", "/a {\"of\":\"runs:/NEW/m\"}"),
+        ("200\n\n{\"id\":\"OLD\"}", "GET /a?next=/runs/OLD/edit", "/a?next=/runs/NEW/edit"),
         ("200\nset-cookie: k=OLD; Path=/", "POST /a\nCookie: k=OLD\nX-Key: OLD", "/a NEW k=NEW"),
         ("302\nlocation: /reset/7/OLD?x", "GET /reset/7/OLD?x", "/reset/7/NEW?x"),
         ("200\netag: \"OLD\"", "PUT /a\nIf-Match: \"OLD\"", "/a \"NEW\""),
@@ -102,6 +104,19 @@ fn fixed_token_is_sent_as_it_was_recorded_and_is_secret() {
     );
     let recording = read(&[("POST /invite/9f8e7d6c5b4a39281706Zq", "200")]).unwrap();
     assert!(recording.fields().any(|it| it == ("token", "9f8e7d6c5b4a39281706Zq")));
+}
+
+#[test]
+fn words_of_a_url_are_no_secret() {
+    for url in [
+        "/auth/reset-password",
+        "/wiki/Special:UserLogin",
+        "/a?fields=description,gmt_offset,name",
+        "/a?u=http://b:8000/page.html",
+    ] {
+        let recording = read(&[(&format!("GET {url}"), "200")]).unwrap();
+        assert!(recording.fields().all(|(name, _)| name != "token" && name != "auth"), "{url}");
+    }
 }
 
 #[test]
