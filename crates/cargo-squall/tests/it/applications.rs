@@ -105,3 +105,10 @@ fn init_writes_a_file_without_a_path_or_a_secret() {
     text.shows(0, "command = [\"./racer\", \"ledger\"]").shows(0, "init = [\"sh\", \"-ec\", \"true && true\"]");
     assert!(!text.text.contains("hunter2"), "{}", text.text);
 }
+
+#[test]
+fn init_refuses_a_wrong_recording_before_any_boot() {
+    let folder = checkout("careful");
+    folder.write("load.har", "{}");
+    folder.run("squall init --suite load.har -- false").shows(64, "--suite: ");
+}

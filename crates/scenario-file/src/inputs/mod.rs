@@ -297,6 +297,11 @@ impl InputFiles {
     }
 }
 
+/// Whether a command of one word names a HAR file.
+pub(crate) fn is_recording(name: &str) -> bool {
+    name.to_ascii_lowercase().ends_with(".har")
+}
+
 /// The packages of PostgreSQL keep its server out of `PATH`.
 fn of_postgres(name: &str) -> Option<PathBuf> {
     Some(newest_with(&[name]).filter(|_| !name.contains('/'))?.join(name))

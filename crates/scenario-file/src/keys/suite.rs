@@ -15,6 +15,7 @@ use super::table::{KeyTable, Located, ValueParser, tables};
 use super::tree::{SyntaxNode, SyntaxValue};
 use super::values::{CommandLine, CommandWord};
 use crate::inputs::InputFiles;
+use crate::inputs::is_recording;
 use crate::mistake::{KeyPosition, Mistake};
 use crate::model::command::{Command, FOLDER};
 use crate::model::template::Template;
@@ -150,7 +151,7 @@ pub(super) fn resolve(
 /// Returns the replay, if a command is the name of a HAR file.
 fn recording(words: &[CommandWord], inputs: &mut InputFiles) -> Result<Option<Command>, Mistake> {
     let [word] = words else { return Ok(None) };
-    let Some(name) = word.plain().filter(|name| name.to_ascii_lowercase().ends_with(".har")) else { return Ok(None) };
+    let Some(name) = word.plain().filter(|name| is_recording(name)) else { return Ok(None) };
     let recording = inputs.recording(name).map_err(|problem| word.at.refuse(problem.in_file(name)))?;
     recording.fields().for_each(|(name, value)| note_variable(name, value, Origin::Scenario));
     Ok(Some(Command { recording: Some(Arc::new(recording)), working_folder: FOLDER.into(), ..Command::default() }))

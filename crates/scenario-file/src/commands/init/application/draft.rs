@@ -9,8 +9,10 @@ use regex_lite::Regex;
 use super::Application;
 use super::portable::Portable;
 use crate::commands::init::draft::string;
-use crate::error::Error;
+use crate::error::{Error, ErrorCause};
 use crate::file::ScenarioFile;
+use crate::inputs::{InputFiles, is_recording};
+use crate::mistake::KeyPosition;
 use crate::model::template::Template;
 use crate::toml::server::SERVERS;
 
@@ -54,6 +56,16 @@ impl ApplicationDraft {
         let warning = |name| format!("{name} has a made-up value, so that the file has no secret");
         let warnings = portable.made_up.iter().map(warning).collect();
         ApplicationDraft { path, words, env, migration, suite, port: None, servers: BTreeMap::new(), warnings }
+    }
+
+    /// Refuses a wrong HAR file. The scenario would read it only after a boot, which can take minutes.
+    pub(super) fn check_recording(&self) -> Result<(), Error> {
+        let Some([name]) = self.suite.as_deref().filter(|words| words.iter().all(|it| is_recording(it))) else {
+            return Ok(());
+        };
+        let read = InputFiles::in_folder(self.path.parent().map(PathBuf::from).unwrap_or_default()).recording(name);
+        read.map(drop)
+            .map_err(|problem| Error::new(ErrorCause::AtKey(KeyPosition::of_option("--suite").refuse(problem))))
     }
 
     /// Returns the first lines of the report.

@@ -40,6 +40,7 @@ impl Application<'_> {
         let mut draft = ApplicationDraft::new(&self);
         if is_certain {
             refuse_existing(&draft.path)?;
+            draft.check_recording()?;
         }
         let mut seen = Sightings::default();
         for _ in 0..RUNS_MAX {

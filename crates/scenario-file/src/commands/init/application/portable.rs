@@ -55,8 +55,12 @@ impl Portable<'_> {
         // As in `PASSWORD_MIN_LENGTH=8` and `USE_TOKEN=false`.
         let is_setting =
             |value: &str| value.parse::<u16>().is_ok() || value.to_ascii_lowercase().parse::<bool>().is_ok();
+        // As in `--key dev.pem` and `--basic-auth=*,htpasswd,realm`.
+        let folder = self.folder;
+        let is_file = |name: &str| folder.is_some_and(|it| it.join(name.trim_start_matches("/sim/")).is_file());
+        let is_needed = |value: &str| is_setting(value) || self.load.contains(value) || value.split(',').any(is_file);
         let mut places = BTreeSet::new();
-        for (name, secret) in secrets.iter().filter(|(_, it)| !is_setting(it) && !self.load.contains(it)) {
+        for (name, secret) in secrets.iter().filter(|(_, it)| !is_needed(it)) {
             if word.as_bytes().as_ptr_range().contains(&secret.as_ptr()) {
                 let start = secret.as_ptr().addr() - word.as_ptr().addr();
                 places.insert((start, start + secret.len()));
@@ -101,6 +105,15 @@ mod tests {
             ("REDIS_PASSWORD", "", ""),
         ] {
             assert_eq!(portable().variable(name, value).replace(MADE_UP, "NEW"), expected);
+        }
+    }
+
+    #[test]
+    fn name_of_a_file_in_the_checkout_is_no_secret() {
+        let mut portable = Portable { folder: Some(env!("CARGO_MANIFEST_DIR").as_ref()), ..portable() };
+        for (value, stays) in [("*,Cargo.toml,realm", true), ("*,Absent.toml,realm", false)] {
+            let words = ["serve".to_owned(), format!("--basic-auth={value}")];
+            assert_eq!(portable.command(&words) == words, stays, "{value}");
         }
     }
 
