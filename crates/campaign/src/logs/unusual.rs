@@ -7,6 +7,7 @@ use sim::{Case, End, NodeId, Record, Remark, RunOptions, Time};
 use super::template;
 use super::text::plain;
 use crate::run::Runs;
+use crate::run::boots::SuiteMemo;
 use crate::run::errors::{RunErrors, without_faults};
 
 /// The lines of a run, by template.
@@ -51,8 +52,11 @@ impl Kinds {
             return Default::default();
         }
         let mut forget = |record: &Record| _ = record.log_line().map(|line| self.0.remove(&template(&line)));
-        let options = RunOptions { trace: Some(&mut forget), ..RunOptions::default() };
-        match runs.run_watched(&calm, options, None, &|_| {}) {
+        let mut run =
+            || runs.run_watched(&calm, RunOptions { trace: Some(&mut forget), ..RunOptions::default() }, None, &|_| {});
+        // Most findings of a suite have the same run without faults, and an application can take a minute to boot.
+        let shared = runs.scenario.constant::<SuiteMemo>();
+        match if let Some(memo) = shared { memo.0.run(run) } else { run() } {
             Ok((outcome, errors)) if matches!(outcome.end, End::Passed) => (self, errors),
             _ => Default::default(),
         }

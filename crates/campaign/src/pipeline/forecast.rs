@@ -33,7 +33,7 @@ impl Forecast {
 fn line((done, all): (usize, usize), elapsed: Duration) -> Option<String> {
     (done > SAMPLE && done < all && elapsed >= BRIEF).then(|| {
         let left = elapsed / (done - 1) as u32 * (all - done) as u32;
-        format!("the first round has {all} variants, and at this pace needs at least {} more", Span(left))
+        format!("the first round has {all} variants, and at this pace needs about {} more", Span(left))
     })
 }
 
@@ -44,7 +44,7 @@ mod tests {
     #[test]
     fn estimate_needs_a_sample_and_a_round_that_is_not_over() {
         let seconds = Duration::from_secs;
-        let expected = "the first round has 921 variants, and at this pace needs at least 3.0 min more";
+        let expected = "the first round has 921 variants, and at this pace needs about 3.0 min more";
         assert_eq!(line((21, 921), seconds(4)).as_deref(), Some(expected));
         for (progress, elapsed) in [((3, 921), 9), ((21, 921), 1), ((921, 921), 9)] {
             assert_eq!(line(progress, seconds(elapsed)), None);

@@ -8,6 +8,7 @@ use sim::sweep::{Occurrence, PointClass, Sequel, Tail};
 use sim::{Hex, Seed, content_hash, mix};
 
 use super::budget::{AccountKey, CostEstimate};
+use super::quick::QUICK_BATCH;
 use super::suspicions::LEAK_SHARE;
 use super::variant::{PlannedInjection, TargetedFault, Variant, VariantKind, subject};
 use super::{AMBIGUOUS_TRIES, InjectionPoint, PointOccurrence, Sweep};
@@ -52,7 +53,8 @@ struct NextVariant {
 impl Sweep<'_> {
     /// Returns the first variants after the calm run, or after a generation of seeds.
     pub(crate) fn plan(&mut self, base: Seed) -> Vec<Variant> {
-        if self.has_suite && self.seeds == 0 {
+        // An abandoned seed does not count, and must not begin the round again.
+        if self.has_suite && self.seeds == 0 && self.schedule.progress() == (0, 0) {
             self.schedule = if self.is_quick { self.quick_schedule() } else { self.schedule_of_suite(base) };
         }
         self.schedule.end_turn_of_seeds();
@@ -79,7 +81,7 @@ impl Sweep<'_> {
     fn plan_faults(&mut self, base: Seed) -> Vec<Variant> {
         let mut batch = VariantBatch { base, planned: Vec::new() };
         if self.is_quick {
-            for aim in self.schedule.next_batch(0) {
+            for aim in self.schedule.next_of_first_round(QUICK_BATCH) {
                 self.add_unlimited(aim, Sequel::None, &mut batch);
             }
             return batch.planned;

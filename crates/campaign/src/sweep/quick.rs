@@ -11,6 +11,9 @@ use super::overlaps::{Overlaps, REFERENCE_RUNS};
 use super::schedule::SuiteSchedule;
 use super::variant::TargetedFault;
 
+/// The faults that run before their examinations. Few let the first finding come early, while the snapshots of its request are there.
+pub(super) const QUICK_BATCH: usize = 16;
+
 impl Sweep<'_> {
     pub(crate) fn into_quick(mut self) -> Self {
         self.is_quick = true;

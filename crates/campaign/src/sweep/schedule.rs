@@ -108,6 +108,13 @@ impl<T> SuiteSchedule<T> {
         }
     }
 
+    /// Returns at most this many faults of the first round.
+    pub(super) fn next_of_first_round(&mut self, most: usize) -> Vec<T> {
+        let count = self.first.len().min(most);
+        self.planned += count;
+        self.first.drain(..count).collect()
+    }
+
     /// Returns the next faults, or none if it is the turn of the seeds. These wait for the costly faults, and for the end of the first round.
     ///
     /// The caller has `taken` some of the room for runs of its own.
