@@ -1,6 +1,7 @@
 //! The name of a statement of SQL, and what it writes. A name has the verb, the table, and a tag for the other words. Values do not count.
 
 use std::collections::BTreeSet;
+use std::mem;
 
 use super::OBJECTS_MAX;
 use super::text::{TEXT_MAX, masked, shown, tag, varies};
@@ -68,18 +69,18 @@ impl Default for Statement {
 impl Statement {
     /// Returns the first statements of a query.
     pub(super) fn all(sql: &[u8], dialect: Dialect) -> Vec<Statement> {
-        let (mut all, mut words, mut start, mut rest) = (Vec::new(), Vec::new(), sql, sql);
+        let (mut all, mut words, mut text, mut rest) = (Vec::new(), Vec::new(), Vec::new(), sql);
         while all.len() < STATEMENTS_MAX {
             let token = match dialect {
                 Dialect::Postgres => next_token(&mut rest),
                 Dialect::Mysql => next_token_of_mysql(&mut rest),
             };
             if matches!(token, None | Some(b";")) {
-                let text = &start[..start.len() - rest.len() - token.map_or(0, <[u8]>::len)];
-                all.extend(Statement::of(&std::mem::take(&mut words), text, dialect));
-                start = rest;
+                all.extend(Statement::of(&mem::take(&mut words), &mem::take(&mut text), dialect));
             }
             let Some(token) = token else { break };
+            // MediaWiki and Rails name the caller in a comment, which would fill the line of a report.
+            text.extend_from_slice(if token == b";" || token.starts_with(b"/* ") { b" " } else { token });
             let quote = if dialect == Dialect::Mysql { b'`' } else { b'"' };
             let is_prefix = dialect == Dialect::Mysql
                 && rest.starts_with(b"'")

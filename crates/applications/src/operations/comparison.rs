@@ -8,7 +8,7 @@ use stores::compare::{Difference, Evidence, Noise};
 use super::operation::Damage;
 use super::snapshot::{Baseline, Snapshot};
 use super::traffic::Certainty;
-use super::trials::Horizon::{self, Late, Soon};
+use super::trials::Horizon::{self, Late, Now, Soon};
 use super::trials::Reference::{self, Later, NoRequest, Once, Restart, Twice};
 use super::trials::Trials;
 use super::writes::Writes;
@@ -24,7 +24,8 @@ pub(super) struct Comparison {
 }
 
 /// The reference run that shows some noise, and the one from which it then differs.
-const LESSONS: [(Evidence, Reference, Reference); 4] = [
+const LESSONS: [(Evidence, Reference, Reference); 5] = [
+    (Evidence::WorkUnderWay, NoRequest, NoRequest),
     (Evidence::Circumstances, Later, Once),
     (Evidence::Circumstances, Restart, NoRequest),
     (Evidence::SecondRequest, Twice, Once),
@@ -49,6 +50,7 @@ impl Trials<'_> {
         let mut all = self.differences(reference, found, horizon, &noise)?;
         for (evidence, other, usual) in LESSONS {
             let applies = match other {
+                _ if evidence == Evidence::WorkUnderWay => all.iter().any(is_stray_cell),
                 Later => true,
                 Restart => self.experiments.run.fault.damage == Damage::Kill,
                 _ => horizon == Late,
@@ -56,7 +58,11 @@ impl Trials<'_> {
             if !applies || all.iter().all(is_excused) {
                 continue;
             }
-            let earlier = if evidence == Evidence::Background { Soon } else { horizon };
+            let earlier = match evidence {
+                Evidence::WorkUnderWay => Now,
+                Evidence::Background => Soon,
+                Evidence::Circumstances | Evidence::SecondRequest => horizon,
+            };
             let (before, usual) = (self.reference(NoRequest, earlier)?, self.reference(usual, earlier)?);
             let other = self.reference(other, horizon)?;
             // A token may have expired before the later request.
@@ -109,6 +115,10 @@ impl Trials<'_> {
     fn baseline<'s>(&'s self, snapshot: &'s Snapshot) -> Baseline<'s> {
         Baseline { snapshot, needed: &self.needed }
     }
+}
+
+fn is_stray_cell(difference: &Difference) -> bool {
+    difference.kind == Unusual && difference.column.is_some() && !is_excused(difference)
 }
 
 /// A key that expires may be lost or left over. What has happened twice to it counts, if it outlasts the wait.

@@ -69,14 +69,20 @@ struct OperationJudge {
     application: Arc<Application>,
     spec: Spec,
     memory: Memory,
+    /// The last variants. Their examinations follow in the next batch of the sweep.
+    variants: CaseCache<Variant>,
     incidents: CaseCache<Option<ServerError>>,
 }
 
+/// The outcome of a case with one fault, and its run if that fault has struck a dependency.
+type Variant = (Outcome, Option<Arc<DisturbedRun>>);
+
 /// Lets control runs judge each operation that the sweep disturbs, and each pair that it overlaps.
 pub fn with_judge(scenario: Scenario, application: Arc<Application>) -> Scenario {
-    let (memory, incidents) = (Memory::default(), CaseCache::new(REMEMBERED_MAX));
+    let (memory, variants, incidents) =
+        (Memory::default(), CaseCache::new(REMEMBERED_MAX), CaseCache::new(REMEMBERED_MAX));
     let races = RaceJudge::new(Arc::clone(&application), scenario.spec().clone(), Arc::clone(&memory.chunks));
-    let judge = OperationJudge { application, spec: scenario.spec().clone(), memory, incidents };
+    let judge = OperationJudge { application, spec: scenario.spec().clone(), memory, variants, incidents };
     judged_by(scenario, move |case, reruns, run| match races.is_concerned(case, reruns) {
         true => races.run(case, reruns, run),
         false => judge.run(case, reruns, run),
@@ -85,9 +91,8 @@ pub fn with_judge(scenario: Scenario, application: Arc<Application>) -> Scenario
 
 impl OperationJudge {
     fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
-        let examination = case.mode.examination;
-        let is_wanted = examination.is_some() || reruns.constant::<PointLog>().is_some();
-        if !is_wanted || only_fault(&self.spec, case).is_none() {
+        let (examination, is_swept) = (case.mode.examination, reruns.constant::<PointLog>().is_some());
+        if !(examination.is_some() || is_swept) || only_fault(&self.spec, case).is_none() {
             return run(&|_| {});
         }
         if let (Some(examination), Some(awaited)) = (examination, case.learned.incident) {
@@ -99,14 +104,19 @@ impl OperationJudge {
             let incident = incident.map(|it| Arc::new(JudgedIncident(as_stored(it))));
             return run(&|context| incident.iter().for_each(|it| context.insert(Arc::clone(it))));
         }
-        let shared = Arc::<SharedTranscript>::default();
-        let outcome = run(&|context| context.insert(Arc::clone(&shared)))?;
-        let errors = reruns.constant::<ErrorLog>().filter(|_| outcome.violation().is_none() && !reruns.ends_at_heal());
-        let (Some(errors), Some(run)) = (errors, DisturbedRun::new(&self.spec, case, &outcome, shared.take())) else {
-            return Ok(outcome);
+        let (outcome, run) = if examination.is_some() && is_swept {
+            self.variant(case, reruns)?
+        } else {
+            let shared = Arc::<SharedTranscript>::default();
+            let outcome = run(&|context| context.insert(Arc::clone(&shared)))?;
+            let run = DisturbedRun::new(&self.spec, case, &outcome, shared.take());
+            (outcome, run.map(Arc::new))
         };
+        let errors = reruns.constant::<ErrorLog>().filter(|_| outcome.violation().is_none() && !reruns.ends_at_heal());
+        let (Some(errors), Some(run)) = (errors, run) else { return Ok(outcome) };
         let Some(examination) = examination else {
             errors.lock().operation = run.news(&self.application);
+            self.variants.insert(case, (outcome.clone(), Some(run)));
             return Ok(outcome);
         };
         let (reaction, incident) = self.examine(&run, examination, reruns);
@@ -116,6 +126,18 @@ impl OperationJudge {
         (errors.tests, errors.operation) = (TestTally::default(), self.news(&run, examination, reaction));
         incident.into_iter().for_each(|incident| errors.add(incident));
         Ok(outcome)
+    }
+
+    /// Returns the variant that a case examines.
+    fn variant(&self, case: &Case, reruns: &Reruns<'_>) -> Result<Variant, CaseError> {
+        let mut case = case.clone();
+        (case.mode.examination, case.learned.incident) = (None, None);
+        if let Some(known) = self.variants.get(&case) {
+            return Ok(known);
+        }
+        let (outcome, transcript) = Memo::share(true, || ControlRun::new(&case).record::<SharedTranscript>(reruns))?;
+        let run = DisturbedRun::new(&self.spec, &case, &outcome, transcript.take());
+        Ok((outcome, run.map(Arc::new)))
     }
 
     fn examine(
@@ -137,14 +159,7 @@ impl OperationJudge {
         examination: Examination,
         reruns: &Reruns<'_>,
     ) -> Result<Option<ServerError>, CaseError> {
-        let find = || {
-            let mut whole = case.clone();
-            whole.learned.incident = None;
-            let first = || ControlRun::new(&whole).record::<SharedTranscript>(reruns);
-            let (outcome, transcript) = Memo::share(true, first)?;
-            let run = DisturbedRun::new(&self.spec, &whole, &outcome, transcript.take());
-            Ok(run.and_then(|run| self.examine(&run, examination, reruns).1))
-        };
+        let find = || Ok(self.variant(case, reruns)?.1.and_then(|run| self.examine(&run, examination, reruns).1));
         // A replay has no memo, and each of its many runs would boot again.
         self.incidents.get_or_find(&without_learned(case), || Memo::share(false, find))
     }

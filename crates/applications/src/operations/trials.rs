@@ -13,6 +13,8 @@ use sim::Time;
 
 use super::experiments::{Experiments, HANG, NOTHING};
 use super::operation::Operation;
+use super::reads;
+use super::response::Wording;
 use super::snapshot::{Readers, Snapshot};
 use crate::status::reports_outage;
 
@@ -29,6 +31,8 @@ const LOGINS_MAX: usize = 3;
 /// When the data are read.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(super) enum Horizon {
+    /// At the time of the request.
+    Now,
     /// This suffices to clear most operations.
     Soon,
     /// A finding must outlast the later work of workers and timers.
@@ -141,6 +145,25 @@ impl<'a> Trials<'a> {
         found
     }
 
+    /// Whether the page after the redirect has words that it has neither with the usual request nor without any. A form leaves its
+    /// error message in the session, which may be a file.
+    pub(super) fn lands_on_error(&self) -> bool {
+        let (Subject { position, request, .. }, experiments) = (self.subject.clone(), self.experiments);
+        let Some(usual) = reads::of_redirect(&request) else { return false };
+        let follow = move |transcript: &Transcript| {
+            let landing = transcript.calls.get(position).and_then(reads::of_redirect);
+            vec![Step::AwaitEnd(position, HANG), landing.map_or(NOTHING, Step::Send)]
+        };
+        let page = |(_, run): (_, Transcript)| Some(Wording::of(run.calls.get(*run.sent.first()?)?));
+        let calm = |plan| experiments.carry_out(&experiments.calm_case(), plan, |run| run).ok().and_then(page);
+        let found =
+            experiments.with_fault(&experiments.run.case, experiments.plan(experiments.run.after_fault(), follow));
+        let once = calm(experiments.plan(self.end_of_load(), follow));
+        let without = calm(experiments.plan(request.began, move |_| vec![Step::Send(Arc::clone(&usual))]));
+        let others = once.zip(without).map(<[Wording; 2]>::from);
+        found.ok().and_then(page).zip(others).is_some_and(|(found, others)| found.has_news(&others))
+    }
+
     /// Whether a request writes nothing after the usual operation.
     pub(super) fn only_reads(&self, request: &Arc<Call>) -> bool {
         self.writes_of(request).is_some_and(|writes| writes.is_empty())
@@ -187,6 +210,7 @@ impl Horizon {
     /// All runs read at the same time if they can, so that their timers have done the same.
     pub(super) fn after_request(self) -> Duration {
         match self {
+            Horizon::Now => Duration::ZERO,
             Horizon::Soon => Duration::from_secs(2),
             Horizon::Late => HANG + BACK_OFF + 4 * PAUSE,
         }
@@ -194,6 +218,7 @@ impl Horizon {
 
     pub(super) fn after_response(self) -> Duration {
         match self {
+            Horizon::Now => Duration::ZERO,
             Horizon::Soon => Duration::from_secs(1),
             Horizon::Late => HANG,
         }

@@ -51,7 +51,9 @@ impl DataJudge<'_> {
             once.request.as_ref().and_then(Call::status).ok_or(Doubt::NoResponse)?;
             return Ok(self.finding(OperationBug::Hang, &transcript, &[], &[]));
         }
-        let has_promised = self.is_usual_success(request, usual.request);
+        let differs = || self.trials.comparison(Reference::Once, &found, Horizon::Soon).is_ok_and(|it| !it.is_empty());
+        let has_promised =
+            self.is_usual_success(request, usual.request) && !(differs() && self.trials.lands_on_error());
         if !has_promised && self.trials.comparison(Reference::NoRequest, &found, Horizon::Soon)?.is_empty() {
             return Ok(FAILED_CLEANLY);
         }
@@ -177,7 +179,9 @@ impl DataJudge<'_> {
             |it: &&Difference| matches!(it.kind, Missing | Repeated) || (it.kind == OtherValue && is_left_over(it));
         let damage = self.unrepaired(once.lasting.iter().filter(is_damage).collect(), &once, &transcript, true)?;
 
-        let failed = self.writes_in(&transcript, self.position);
+        // After a kill, the writes of the next boot look like those of the request.
+        let is_killed = self.trials.experiments.run.fault.damage == Damage::Kill;
+        let failed = self.writes_in(&transcript, self.position).retain(|it| !is_killed || it.position < self.fault());
         let skipped = Writes::of(&usual.calls).beyond(&failed);
         let (repeated, missing): (Vec<_>, Vec<_>) = damage.iter().partition(|it| it.kind == Repeated);
         let bug = if damage.is_empty() {

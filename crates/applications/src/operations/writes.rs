@@ -77,7 +77,11 @@ impl<'a> Writes<'a> {
             own.map(|difference| words(difference).filter(|word| it.write.text.contains(word.as_str())).count()).max()
         };
         let (mut named, tables) = (self.0.iter().max_by_key(fit)?.clone(), tables(differences.iter().copied()));
-        if let Some(table) = tables.first().filter(|_| named.call.protocol == Protocol::Sqlite) {
+        // A service may write the differing rows after its response. Its statement about another table would then mislead.
+        let is_beside = !named.write.object.is_empty()
+            && named.call.protocol == Protocol::Database
+            && differences.iter().all(|it| !it.row().is_of_redis() && !named.names(&it.row().table.name));
+        if let Some(table) = tables.first().filter(|_| is_beside || named.call.protocol == Protocol::Sqlite) {
             named.write.text = format!("a write to {table}");
         }
         Some(Culprit { named, suspects: self.0, tables })

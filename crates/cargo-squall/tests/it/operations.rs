@@ -142,6 +142,14 @@ fn write_that_a_later_read_makes_up_is_not_lost() {
 }
 
 #[test]
+fn redirect_is_no_success_if_its_page_shows_an_error() {
+    let run =
+        |role| clerk(SUITE, role, "form").run(&format!("sed -i s/200/302/ load.sh; {FUZZ} --seeds 1 --no-shrink"));
+    run("careless").shows(1, "api1 lost a write: `POST /form` got its usual 302");
+    run("careful").shows(0, " 0 with a finding, 0 not judged");
+}
+
+#[test]
 fn finding_of_a_script_shrinks_and_a_pattern_can_accept_it() {
     let folder = clerk(
         "clients.script = ['bash', '-c', 'while :; do bash load.sh; sleep 1; done']\ncopy = ['load.sh']",

@@ -14,6 +14,9 @@ pub enum Evidence {
     SecondRequest,
     /// Neither has the request, and the second one has lasted longer. It shows heartbeats and schedulers.
     Background,
+    /// The same, but the first one has read at once. It shows the work that is under way, such as the start of a worker.
+    /// A fault shifts that work. But its tables may be those of the request, so it excuses only cells that the request leaves alone.
+    WorkUnderWay,
 }
 
 /// A kind of difference in a column, or in whole rows.
@@ -43,6 +46,10 @@ impl Noise {
                 (Evidence::Background, None) => {
                     row.columns().for_each(|column| self.add(row, Some(column), false, &[OtherValue]));
                     self.busy.insert(row.table.clone());
+                }
+                (Evidence::WorkUnderWay, _) => {
+                    let columns = row.columns().filter(|name| column.is_none_or(|own| own == *name));
+                    columns.for_each(|name| self.add(row, Some(name), !row.key.is_empty(), &[Unusual]));
                 }
                 // A second request rightly moves a date or a state further.
                 (Evidence::SecondRequest, Some(_)) => {}

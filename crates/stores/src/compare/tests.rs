@@ -49,6 +49,8 @@ fn each_kind_of_damage_has_its_name() {
         (["q v=1; q v=2", "q v=2", ""], "Repeated q row"),
         (["t *id=1 a=x", "t *id=1 a=x", ""], "Unusual t row"),
         (["t *id=1 n=100", "t *id=1 n=105", "t *id=1 n=110"], "Repeated t n"),
+        (["t *id=1 n=0", "t *id=1 n=2; p *id=1", "t *id=1 n=4; p *id=3"], "Repeated t n"),
+        (["", "a at=10; b at=10", "a at=15; b at=15"], "OtherValue a at, OtherValue b at"),
         (["t *id=1 n=1.5", "t *id=1 n=0.25", "t *id=1 n=-1.00"], "Repeated t n"),
         (["t id=1 n=0", "t id=1 n=500", "t id=1 n=1000"], "Repeated t n"),
         (["t id=1 n=0", "t id=1 n=500", "t id=1 n=0"], "Missing t n"),
@@ -71,6 +73,7 @@ fn gap_in_the_ids_is_no_damage() {
     for states in [
         ["", "post *id=5 url=/p/5; tag *id=1 post=5", "post *id=6 url=/p/6; tag *id=1 post=6"],
         ["", "t *id=5 a=x; t *id=6 a=y", "t *id=6 a=x; t *id=7 a=y"],
+        ["o *id=3 next=1", "o *id=3 next=2; url *name=1", "o *id=3 next=3; url *name=2"],
         ["forum *id=1 last=4", "forum *id=1 last=5; post *id=5", "forum *id=1 last=6; post *id=6"],
         ["", "next *key=next value=1; h *key=h *field=1 value=a", "next *key=next value=2; h *key=h *field=2 value=a"],
         ["", "next *key=next value=1; l key=l value=1", "next *key=next value=2; l key=l value=2"],
@@ -91,6 +94,22 @@ fn noise_hides_only_what_reference_runs_have_shown() {
     assert_eq!(verdict([before, usual, "o *name=seen v=3; o *name=count v=2"], &noise), "");
     assert_eq!(verdict([before, usual, "o *name=seen v=3; o *name=count v=3"], &noise), "Repeated o v");
     assert_eq!(verdict([before, usual, "o *name=seen v=1; o *name=count v=2"], &noise), "Missing o v");
+}
+
+#[test]
+fn work_under_way_excuses_only_cells_that_the_request_leaves_alone() {
+    let (start, before) = ("c *id=1 n=0", "c *id=1 n=1; w *id=1 since=5; w *id=2 since=5");
+    let mut noise = Noise::default();
+    noise.learn(&differences([start, start, "c *id=1 n=1; w *id=1 since=5"], &noise), Evidence::WorkUnderWay);
+    let usual = before.replace("n=1", "n=2");
+    for (found, expected) in [
+        ("c *id=1 n=2; w *id=1 since=6; w *id=2 since=5", ""),
+        ("c *id=1 n=2; w *id=1 since=5; w *id=2 since=6", "Unusual w since"),
+        ("c *id=1 n=1; w *id=1 since=6; w *id=2 since=5", "Missing c n"),
+        ("c *id=1 n=3; w *id=1 since=6; w *id=2 since=5", "Repeated c n"),
+    ] {
+        assert_eq!(verdict([before, &usual, found], &noise), expected, "{found}");
+    }
 }
 
 #[test]

@@ -30,7 +30,7 @@ impl Renaming {
                     let (rows, is_in_key, is_in_element) = seen.entry(*words).or_default();
                     rows.insert(position);
                     *is_in_key |= is_new && usual.row.key.contains_key(column);
-                    *is_in_element |= is_new && usual.row.key.is_empty();
+                    *is_in_element |= is_new && usual.row.key.is_empty() && usual.row.is_of_redis();
                 }
             }
         }
@@ -45,6 +45,12 @@ impl Renaming {
     /// One counter has given the id. Another one with the same values may count something else, since both begin at 1.
     pub(super) fn has_several_counters(&self, usual: &str, found: &str) -> bool {
         self.counters.get(&[usual, found].map(str::to_owned)).is_some_and(|count| *count > 1)
+    }
+
+    /// Whether a counter has given out such an id, and now holds the next one.
+    pub(super) fn precedes(&self, before: Option<&str>, usual: &str, found: &str) -> bool {
+        let last = |next: &str| Some(next.parse::<u64>().ok()?.checked_sub(1)?.to_string());
+        last(usual).zip(last(found)).is_some_and(|(own, other)| before == Some(&own) && self.explains(&own, &other))
     }
 
     /// Whether two values differ only in such ids, as `?p=5` and `?p=6` may.

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 static const char *role;
-static _Atomic int last_id, has_avatar;
+static _Atomic int last_id, has_avatar, has_message;
 
 // Returns whether the ledger has acknowledged a write. A key lets it recognise a repetition.
 static int post(const char *path, int has_key, int leaks) {
@@ -41,6 +41,7 @@ static int succeeds(const char *route) {
     if (!strcmp(route, "hang")) return (post("views", 1, 0) || sleep(20)) && (post("notes", 0, 0) || sleep(careful ? 100 : 9999));
     if (!strcmp(route, "join")) return (has_avatar = post("avatars", 1, 0)) || 1;
     if (!strcmp(route, "show")) return has_avatar || (has_avatar = post("avatars", 1, 0));
+    if (!strcmp(route, "form")) return (has_message = !post("labels", 0, 0) && careful) || 1;
     if (!strcmp(route, "opaque")) return post("opaque", 0, 0);
     if (!strcmp(route, "pool")) return post_from_pool(careful);
     return post("views", 1, 0) && post("likes", 0, !careful);
@@ -55,6 +56,8 @@ static void *serve(void *argument) {
         int is_refused = text[0] == 'G' && strcmp(route, "show");
         int status = !strcmp(role, "ledger") ? 201 : is_refused ? 405 : succeeds(route) ? 200 : 503;
         len = sprintf(text, "HTTP/1.1 %d Done\r\nContent-Length: 6\r\n\r\n%06d", status, ++last_id);
+        if (status == 200 && !strcmp(route, "form")) len = sprintf(text, "HTTP/1.1 302 Found\r\nLocation: /home\r\nContent-Length: 0\r\n\r\n");
+        if (!strcmp(route, "home")) len = sprintf(text, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n%s", has_message ? "sorry" : "hello");
         send(client, text, len, MSG_NOSIGNAL);
     }
     close(client);
