@@ -164,7 +164,10 @@ pub use run::errors::{
     OpenConnection, OperationNews, PairReport, PairResult, PairTally, PairToOverlap, Reaction, RequestTimings, Route,
     RouteEntry, RouteTally, RunErrors, ServerError, TestTally, first_fault, without_faults,
 };
-pub use run::flaky::{CalmFailure, CalmTests, EndsAtResult, ListedDelay, TEST_FAILED, TEST_HUNG, TestId, TestNews};
+pub use run::flaky::{
+    CalmFailure, CalmTests, EndsAtResult, FailedTest, ListedDelay, TEST_FAILED, TEST_HUNG, TestId, TestNews, TestTrail,
+};
+pub use run::test_choice::TestChoice;
 pub use run::{
     CASE_FORMAT, CONTENT_MARK, Expect, Failure, FailureClass, ForReport, Found, Memo, RealFiles, RealInputs, RunError,
     SHRINK_EVENTS_MAX, SHRINK_TIME, Shrinking, StoredCase, TIMED_BITS, TestCommand, refuse_mistake,

@@ -5,7 +5,7 @@ use std::path::Path;
 use std::process::ExitStatus;
 use std::{fmt, io};
 
-use applications::flaky::{CalmRunError, CommandError};
+use applications::flaky::{CalmRunError, CommandError, JunitError};
 use campaign::file::FileError;
 use campaign::outputs::Refusal;
 use campaign::{Expected, MissingSecret, WrongDate, WrongVariable};
@@ -74,6 +74,8 @@ pub enum Error {
     Io(#[from] io::Error),
     #[error(transparent)]
     Json(#[from] serde_json::Error),
+    #[error(transparent)]
+    Junit(#[from] JunitError),
     #[error(transparent)]
     Output(#[from] Refusal),
     #[error(transparent)]

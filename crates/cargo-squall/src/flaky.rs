@@ -3,20 +3,23 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
-use std::{env, process};
+use std::{env, fs, process};
 
-use applications::flaky::MAX_STALL;
+use applications::flaky::{MAX_STALL, Suspects};
 use campaign::cli;
 use campaign::cli::shell_line;
-use clap::{Arg, ArgAction, ArgMatches};
+use clap::{Arg, ArgAction, ArgMatches, ValueHint};
 
 use crate::error::Error;
+use crate::merge_base::git;
 use crate::options::CargoOptions;
 use crate::project;
 
 /// The ids of the options.
 const MAX_STALL_OPTION: &str = "max-stall";
 const RARE_OPTION: &str = "rare";
+const FAILED_OPTION: &str = "failed-in";
+const CHANGED_OPTION: &str = "changed-since";
 
 /// The variable with the script that runs the test programs of a project. Each node starts this program again, and must not build them.
 const SCRIPT: &str = "SIM_TEST_PROGRAMS";
@@ -24,14 +27,17 @@ const SCRIPT: &str = "SIM_TEST_PROGRAMS";
 /// The options of `fuzz` that concern faults. `test` has no use for them.
 const OF_FAULTS: [&str; 6] = ["sweep", "no_sweep", "without", "unbounded", "allow", "properties"];
 
-/// The delays of fresh seeds.
-#[derive(Clone, Copy, PartialEq, Eq, Default)]
-pub struct DelayOptions {
+/// The delays and the tests of fresh seeds.
+#[derive(Clone, PartialEq, Eq, Default)]
+pub struct TestOptions {
     pub max_stall: Option<Duration>,
     pub has_rare: bool,
+    /// The path of a JUnit report, and a commit.
+    pub failed_in: Option<String>,
+    pub changed_since: Option<String>,
 }
 
-impl DelayOptions {
+impl TestOptions {
     /// Adds them to a command. Another one than `test` needs them only to repeat a seed.
     pub fn add_to(command: clap::Command) -> clap::Command {
         let is_test = command.get_name() == "test";
@@ -44,6 +50,10 @@ impl DelayOptions {
                     .action(ArgAction::SetTrue)
                     .help("Also do what Linux hardly ever does: split writes, and wake threads spuriously"),
             );
+        let of_tests = |name, value, help| option(name).value_name(value).help(help).help_heading("Tests");
+        let failed = of_tests(FAILED_OPTION, "FILE", "Run only the tests that have failed in this JUnit report");
+        let changed = of_tests(CHANGED_OPTION, "REV", "Run only the tests whose files have changed since this commit");
+        let command = command.arg(failed.value_hint(ValueHint::FilePath)).arg(changed.conflicts_with(FAILED_OPTION));
         command.mut_args(|it| match it.get_id().as_str() {
             id if is_test && OF_FAULTS.contains(&id) => it.hide(true),
             // Clap would give a list of operands some of the words behind `--`.
@@ -53,18 +63,38 @@ impl DelayOptions {
     }
 
     /// Reads them from the matches of a command, which may lack them.
-    pub fn of(matches: &ArgMatches) -> DelayOptions {
-        DelayOptions {
+    pub fn of(matches: &ArgMatches) -> TestOptions {
+        TestOptions {
             max_stall: matches.try_get_one(MAX_STALL_OPTION).ok().flatten().copied(),
             has_rare: matches!(matches.try_get_one(RARE_OPTION), Ok(Some(true))),
+            failed_in: matches.try_get_one(FAILED_OPTION).ok().flatten().cloned(),
+            changed_since: matches.try_get_one(CHANGED_OPTION).ok().flatten().cloned(),
         }
     }
 
     /// Returns them for a printed command, each after a space.
-    pub fn words(self) -> String {
+    pub fn words(&self) -> String {
         let stall =
             self.max_stall.map(|time| format!(" --{MAX_STALL_OPTION} {}us", time.as_micros()).replace("000us", "ms"));
-        stall.unwrap_or_default() + &if self.has_rare { format!(" --{RARE_OPTION}") } else { String::new() }
+        let rare = self.has_rare.then(|| format!(" --{RARE_OPTION}"));
+        let of_tests = [(FAILED_OPTION, &self.failed_in), (CHANGED_OPTION, &self.changed_since)]
+            .map(|(name, value)| value.as_ref().map(|value| format!(" --{name}={}", shell_line(&[value]))));
+        [stall, rare].into_iter().chain(of_tests).flatten().collect()
+    }
+
+    /// Reads the report, or the files that differ from the merge base.
+    pub fn suspects(&self) -> Result<Suspects, Error> {
+        if let Some(path) = &self.failed_in {
+            let bytes = fs::read(path).map_err(|error| Error::file(path.as_ref(), error))?;
+            return Suspects::failed_in(&String::from_utf8_lossy(&bytes)).map_err(|error| Error::about(path, error));
+        }
+        let Some(revision) = &self.changed_since else { return Ok(Suspects::None) };
+        let changed = ["diff", "-z", "--name-only", "--relative", "--merge-base", "--end-of-options", revision, "--"];
+        let changed =
+            git(Path::new("."), &changed).map_err(|error| Error::about(format!("--{CHANGED_OPTION}"), error))?;
+        let new = git(Path::new("."), &["ls-files", "-z", "--others", "--exclude-standard"])?;
+        let text = |path: &str| Some((path.to_owned(), fs::read_to_string(path).ok()?));
+        Ok(Suspects::InFiles(changed.split('\0').chain(new.split('\0')).filter_map(text).collect()))
     }
 }
 
@@ -87,7 +117,7 @@ pub fn script(filter: &str, cargo: &CargoOptions) -> Result<String, Error> {
         let assignments = variables.iter().map(|(name, value)| format!("{name}={value}"));
         let words = shell_line(&Vec::from_iter(assignments.chain([program.display().to_string()])));
         let [title, folder] = [title, folder.unwrap_or_else(|| ".".into())].map(|word| shell_line(&[word]));
-        format!("echo {title} && cd {folder} && exec env {words} {filter}")
+        format!("echo {title} && cd {folder} && exec env {words} {filter} \"$@\"")
     };
     Ok(match &Vec::from_iter(project::test_programs(cargo)?.into_iter().map(line))[..] {
         // A debugger sees only the first process.

@@ -64,7 +64,7 @@ use campaign::{Base, Expected, Place, TestCommand, outputs};
 
 use self::coverage::{Blocks, Coverage};
 use self::error::Error;
-use self::flaky::DelayOptions;
+use self::flaky::TestOptions;
 use self::line::Line;
 use self::options::CargoOptions;
 use self::session::Session;
@@ -108,8 +108,8 @@ pub fn main() -> ExitCode {
         Ok((Line { command: line::Command::Common(command), filter: Some(filter), delays, .. }, _)) => {
             return run_tests(*command, filter, delays, &cargo).unwrap_or_else(refuse).into();
         }
-        Ok((Line { delays, .. }, _)) if delays != DelayOptions::default() => {
-            return refuse(Error::expected("--max-stall and --rare", "--filter beside them")).into();
+        Ok((Line { delays, .. }, _)) if delays != TestOptions::default() => {
+            return refuse(Error::expected("the options of `test`", "--filter beside them")).into();
         }
         Ok((Line { command: line::Command::Common(command), instrument, .. }, words)) => {
             let has_instrumented_input = || command.inputs().iter().any(|file| instrument::is_needed_by(file));
@@ -152,7 +152,7 @@ fn refuse(error: Error) -> Exit {
 }
 
 /// Carries out a command for the test programs of the project. `filter` has their arguments, as a shell takes them.
-fn run_tests(command: Command, filter: String, delays: DelayOptions, cargo: &CargoOptions) -> Result<Exit, Error> {
+fn run_tests(command: Command, filter: String, delays: TestOptions, cargo: &CargoOptions) -> Result<Exit, Error> {
     workload::shippable(&command)?;
     command.limit_runs();
     let workload = Workload { file: None, delays, out: command.out().map(Path::to_owned) };

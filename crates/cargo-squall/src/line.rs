@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use campaign::cli;
 use clap::{Arg, ArgAction, CommandFactory, Parser, Subcommand};
 
-use crate::flaky::DelayOptions;
+use crate::flaky::TestOptions;
 use crate::words::Words;
 
 const FILTER: &str = "filter";
@@ -32,7 +32,7 @@ pub struct Line {
     #[arg(skip)]
     pub filter: Option<String>,
     #[arg(skip)]
-    pub delays: DelayOptions,
+    pub delays: TestOptions,
 }
 
 #[derive(Subcommand)]
@@ -57,7 +57,7 @@ impl Line {
         let (line, matches) = cli::parse(tree.clone(), arguments)?;
         let own = matches.subcommand().map_or(&matches, |(_, own)| own);
         let filter = own.try_get_one(FILTER).ok().flatten().cloned();
-        Ok((Line { filter, delays: DelayOptions::of(own), ..line }, Words::of(&tree, &matches)))
+        Ok((Line { filter, delays: TestOptions::of(own), ..line }, Words::of(&tree, &matches)))
     }
 }
 
@@ -72,7 +72,7 @@ pub fn tree() -> clap::Command {
     let tree = Line::command()
         .mut_subcommand("fuzz", |fuzz| with_reports(fuzz).arg(against))
         .mut_subcommand("merge", with_reports)
-        .mut_subcommand("test", |test| DelayOptions::add_to(test.mut_args(as_filter)))
+        .mut_subcommand("test", |test| TestOptions::add_to(test.mut_args(as_filter)))
         .mut_subcommands(|it| {
             if ["replay", "view", "shrink", "merge"].contains(&it.get_name()) { with_filter(it) } else { it }
         })
@@ -91,7 +91,7 @@ fn as_filter(operand: Arg) -> Arg {
 
 fn with_filter(command: clap::Command) -> clap::Command {
     let filter = Arg::new(FILTER).long(FILTER).value_name("WORDS").allow_hyphen_values(true);
-    DelayOptions::add_to(command.arg(filter.help("For a case of `test`: its filter and its arguments, in quotes")))
+    TestOptions::add_to(command.arg(filter.help("For a case of `test`: its filter and its arguments, in quotes")))
 }
 
 /// This program handles these options for all tests together. If one is repeated, the last one counts.

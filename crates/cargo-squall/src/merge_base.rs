@@ -128,7 +128,7 @@ fn build(commit: &str, project: &Project, options: &CargoOptions) -> Result<Sess
     Session::start(&files.join(below_root), &variables, options)
 }
 
-fn git(directory: &Path, arguments: &[&str]) -> Result<String, Error> {
+pub(crate) fn git(directory: &Path, arguments: &[&str]) -> Result<String, Error> {
     text_of(Command::new("git").args(arguments).current_dir(directory))
 }
 

@@ -5,7 +5,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use applications::flaky::{MAX_STALL, TestRunner, with_judge};
+use applications::flaky::{MAX_STALL, Suspects, TestRunner, with_judge};
 use campaign::cli::{Exit, shell_line, shell_quoted};
 use campaign::{
     Expected, Place, Scenario, TestCommand, cli, inert, note_dotenv, outputs, resolve_date, with_command,
@@ -14,7 +14,7 @@ use campaign::{
 use scenario_file::{ScenarioFile, name_of_tests, scenario_of_tests};
 
 use crate::error::Error;
-use crate::flaky::{DelayOptions, own_script, script};
+use crate::flaky::{TestOptions, own_script, script};
 use crate::options::CargoOptions;
 
 /// The options with which cargo runs any program natively. No file gets to choose them.
@@ -24,16 +24,18 @@ const UNTRUSTED: [&str; 2] = ["--config", "-Z"];
 #[derive(Clone, Default)]
 pub struct Workload {
     pub file: Option<PathBuf>,
-    pub delays: DelayOptions,
+    pub delays: TestOptions,
     /// The folder for new cases.
     pub out: Option<PathBuf>,
 }
 
 /// Who has named a command.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Chooser {
-    /// The command line, or the case that it names.
+enum Chooser<'a> {
+    /// The command line.
     Line,
+    /// The case that it names.
+    Case(&'a Path),
     /// Another case of the corpus.
     Corpus,
 }
@@ -41,12 +43,16 @@ enum Chooser {
 impl Workload {
     /// Returns the scenario of the command line, and its command with placeholders. It runs each stored case with the command of that.
     pub fn scenario(&self, command: &TestCommand) -> Result<(Scenario, TestCommand), Error> {
-        Ok((self.with_other_commands(self.build(command, Chooser::Line)?), command.with_placeholders()))
+        self.scenario_for(command, Chooser::Line)
+    }
+
+    fn scenario_for(&self, command: &TestCommand, chooser: Chooser<'_>) -> Result<(Scenario, TestCommand), Error> {
+        Ok((self.with_other_commands(self.build(command, chooser)?), command.with_placeholders()))
     }
 
     /// The same for the command of a case, which is stale if that cannot run.
     pub fn scenario_of_case(&self, case: &Path, command: &TestCommand) -> Result<(Scenario, TestCommand), Exit> {
-        trusted(command).and_then(|()| self.scenario(command)).map_err(|reason| {
+        trusted(command).and_then(|()| self.scenario_for(command, Chooser::Case(case))).map_err(|reason| {
             eprintln!("sim: {}", inert(&format!("STALE {}: {reason}", case.display())));
             Exit::Corpus
         })
@@ -91,24 +97,39 @@ impl Workload {
         })
     }
 
-    fn build(&self, command: &TestCommand, chooser: Chooser) -> Result<Scenario, Error> {
+    fn build(&self, command: &TestCommand, chooser: Chooser<'_>) -> Result<Scenario, Error> {
         let command = self.with_secrets(command)?;
         let of_file = |suite| Ok::<_, Error>(self.read(suite)?.ok_or(Expected::new("its scenario file"))?.build());
         let scenario = match &command {
             TestCommand::Suite(suite) => of_file(Some(suite.clone()))?,
             TestCommand::Test { line, directory } => {
                 let folder = PathBuf::from_iter(root()?.0.join(directory).components());
-                judged(self.runner(line, &folder)?, self.read(None)?)?
+                self.judged(self.runner(line, &folder)?, self.read(None)?, chooser)?
             }
             TestCommand::Cargo { options, filter } => {
                 let (cargo, _) = CargoOptions::split(options.iter().map(OsString::from).collect())?;
-                let script = if chooser == Chooser::Line { own_script(filter, &cargo) } else { script(filter, &cargo) };
-                let runner = self.runner(&shell_line(&["sh", "-c", &script?]), &current_directory()?)?;
-                judged(runner.named(&format!("{} {filter}", cargo.program())), None)?
+                let script =
+                    if chooser == Chooser::Corpus { script(filter, &cargo) } else { own_script(filter, &cargo) };
+                let runner = self.runner(&shell_line(&["sh", "-c", &script?, "sh"]), &current_directory()?)?;
+                self.judged(runner.of_rust_programs(&format!("{} {filter}", cargo.program())), None, chooser)?
             }
             _ => of_file(None)?,
         };
         Ok(with_command(scenario, &command))
+    }
+
+    /// Returns the scenario of a command, after its run without delays.
+    fn judged(&self, runner: TestRunner, file: Option<ScenarioFile>, chooser: Chooser<'_>) -> Result<Scenario, Error> {
+        let runner = Arc::new(runner);
+        let scenario = scenario_of_tests(&runner, file, resolve_date("today")?);
+        let suspects = match chooser {
+            Chooser::Line => self.delays.suspects()?,
+            Chooser::Case(case) => {
+                cli::delayed_tests_of(&Place::from_env()?.resolve(case)).map(Suspects::Named).unwrap_or_default()
+            }
+            Chooser::Corpus => Suspects::None,
+        };
+        Ok(with_judge(scenario, runner, &suspects)?)
     }
 
     /// Fills the placeholders of a command in. No message about the result shows one of its secrets.
@@ -125,7 +146,7 @@ impl Workload {
         note_dotenv(folder);
         // Nothing tells which files of their project the tests read.
         outputs::note_input(folder);
-        let DelayOptions { max_stall, has_rare } = self.delays;
+        let TestOptions { max_stall, has_rare, .. } = self.delays;
         let runner = TestRunner::new(line, folder, max_stall.unwrap_or(MAX_STALL), has_rare)?;
         Ok(self.out.iter().fold(runner, |runner, out| runner.with_cases_in(out)))
     }
@@ -147,12 +168,6 @@ pub fn shippable(command: &cli::Command) -> Result<(), Error> {
         cli::Command::Campaign(_) => Err(Error::Unshippable),
         _ => Ok(()),
     }
-}
-
-/// Returns the scenario of a command, after its run without delays.
-fn judged(runner: TestRunner, file: Option<ScenarioFile>) -> Result<Scenario, Error> {
-    let runner = Arc::new(runner);
-    Ok(with_judge(scenario_of_tests(&runner, file, resolve_date("today")?), runner)?)
 }
 
 fn trusted(command: &TestCommand) -> Result<(), Error> {

@@ -521,6 +521,8 @@ pub enum Output {
     },
     /// The threads of an executable.
     Stacks(Vec<ThreadStack>),
+    /// For the first time since the last [`Input::Delay`], a thread has waited, or has woken or started another one.
+    Scheduled,
 }
 
 /// Whether a signal is `SIGILL`, `SIGTRAP`, `SIGABRT`, `SIGBUS`, `SIGFPE`, `SIGSEGV` or `SIGSYS`. No parent ends a healthy child by one of these.

@@ -12,7 +12,9 @@ use programs::launch::fingerprints::find;
 use sim::knobs::{MAX_STALL_NS, RARE_DELAYS};
 use sim::{THREAD_SCHEDULE, ThreadSchedule};
 
-use crate::runners::go;
+use super::record::TestRecord;
+use crate::runners::selection::{Arguments, Obedience};
+use crate::runners::{go, rust};
 
 /// Four periods of a CPU quota and a few time slices. Tests often wait for one second, and must pass with that.
 pub const MAX_STALL: Duration = Duration::from_millis(800);
@@ -29,6 +31,8 @@ pub struct TestRunner {
     pub(crate) name: String,
     pub(crate) executable: PathBuf,
     pub(crate) arguments: Vec<String>,
+    /// How they select tests.
+    pub(crate) selecting: Arguments,
     pub(crate) variables: BTreeMap<String, String>,
     pub(crate) folder: String,
     /// The folder for new cases, which the tests must not see.
@@ -83,6 +87,7 @@ impl TestRunner {
         let [program, arguments @ ..] = &words[assignments.len()..] else {
             return Err(CommandError::NoProgram);
         };
+        let selecting = Arguments::of(&words[assignments.len()..], folder);
         let file = if program.contains('/') { folder.join(program) } else { program.into() };
         let is_current = env::current_dir().is_ok_and(|current| current == folder);
         let folder = folder.to_str().ok_or(CommandError::DirectoryNotUtf8)?.to_owned();
@@ -98,6 +103,7 @@ impl TestRunner {
             name,
             executable,
             arguments,
+            selecting,
             variables,
             folder,
             cases: None,
@@ -107,10 +113,16 @@ impl TestRunner {
         })
     }
 
-    /// Replaces the text by which cases know a generated command.
+    /// Declares that the command is a script which passes its arguments on to test programs of Rust. Cases know it by this name.
     #[must_use]
-    pub fn named(self, name: &str) -> TestRunner {
-        TestRunner { name: name.to_owned(), ..self }
+    pub fn of_rust_programs(self, name: &str) -> TestRunner {
+        let selecting = Arguments { selector: Some(rust::select), needs_dashes: false };
+        TestRunner { name: name.to_owned(), selecting, ..self }
+    }
+
+    /// Whether it can run only some of its tests, by its words or by the output of a run.
+    pub(super) fn can_select(&self, record: &TestRecord) -> bool {
+        self.selecting.selector.is_some() || record.obedience != Obedience::None
     }
 
     /// Hides the folder for new cases from the tests, unless it has other content. Otherwise the first case would change what pytest lists.

@@ -7,6 +7,7 @@ use os::delay::{DelayPlace, Delayed, Moment};
 use programs::host::delays::describe;
 
 use super::failures::TestFailure;
+use super::order;
 use super::places::{self, ThreadPlace};
 use super::record::{Ending, TestRecord};
 use super::schedule::Question;
@@ -27,6 +28,8 @@ pub(super) struct Explanation<'a> {
     pub(super) failure: &'a TestFailure,
     pub(super) record: &'a TestRecord,
     pub(super) calm: &'a TestRecord,
+    /// The tests of the run, up to this one. There are none if the runner cannot select any.
+    pub(super) tests: &'a [String],
     pub(super) folder: &'a str,
     /// Repeats the run.
     pub(super) again: &'a dyn Fn(Question) -> Option<TestRecord>,
@@ -36,10 +39,17 @@ impl Explanation<'_> {
     pub(super) fn story(&self, delays: &[(usize, Delayed)]) -> Vec<String> {
         let Explanation { failure, record, calm, folder, .. } = *self;
         let mut lines = match delays.len() {
-            0 => vec![self.without_delays().to_owned()],
+            0 => vec![self.of_order().unwrap_or_else(|| self.without_delays().to_owned())],
             1..=EXPLAINED_MAX => delays.iter().flat_map(|(period, delayed)| self.of_delay(*period, delayed)).collect(),
             count => vec![format!("the run had {count} delays; `shrink` finds those that matter")],
         };
+        // Before it is shrunk, a case has all tests of its seed.
+        if let ([earlier @ .., _], 1..=EXPLAINED_MAX) = (self.tests, delays.len())
+            && record.is_partial
+            && !earlier.is_empty()
+        {
+            lines.push(format!("the test has run after {}", order::listed(earlier)));
+        }
         let subject = &failure.subject;
         if let Some(Ending::Hung(time)) = failure.ending {
             lines.push(format!("then {subject} did not end within {} s, and these threads were left:", time.as_secs()));
@@ -57,6 +67,14 @@ impl Explanation<'_> {
         let is_new = |what: &str| calm.absent.iter().all(|(_, usual)| usual != what);
         lines.extend(absent(failure, record, is_new).map(|absent| format!("it may also matter that {absent}")));
         lines
+    }
+
+    fn of_order(&self) -> Option<String> {
+        let ((own, earlier), usual) = (self.tests.split_last()?, self.calm.units(|_| true));
+        let usual = &usual[..usual.iter().position(|it| it == own)?];
+        let fails =
+            |tests: &[String]| (self.again)(Question::Tests(tests.to_vec())).is_some_and(|it| self.failure.is_in(&it));
+        order::cause(own, earlier, usual, &fails)
     }
 
     fn without_delays(&self) -> &'static str {

@@ -1,10 +1,13 @@
 //! The failures that the record of a run proves.
 
+use std::collections::BTreeSet;
+
 use campaign::{TEST_FAILED, TEST_HUNG, TestId};
 use sim::{Claim, Class, Outcome, Time};
 
 use super::record::{Ending, FailedTest, TestRecord};
 use crate::runners::first_name;
+use crate::runners::selection::Obedience;
 
 /// A test that has failed or hung, or the command itself.
 #[derive(Clone)]
@@ -32,8 +35,16 @@ pub(super) fn failures(record: &TestRecord, calm: &TestRecord, end: Time) -> Vec
         period,
         line,
     };
-    let failed = Vec::from_iter(record.failed.iter().filter(|test| counts(test, record, calm)));
-    let has_new_failure = failed.iter().any(|test| !calm.has_failed(&test.name));
+    // A test can start a runner of its own, and expect failures there. Then the command succeeds in spite of them, also without delays.
+    let expects_failures =
+        calm.ending == Some(Ending::Succeeded) && calm.failed.iter().any(|it| !is_of_retry(it, calm));
+    // Go repeats the failure of a subtest for its parents.
+    let of_go = record.failed.iter().filter(|_| record.obedience == Obedience::Go);
+    let parents = BTreeSet::from_iter(of_go.filter_map(|test| Some(test.name.rsplit_once('/')?.0)));
+    let is_own = |test: &&FailedTest| !parents.contains(&*test.name) && counts(test, record, calm, expects_failures);
+    let failed = Vec::from_iter(record.failed.iter().filter(is_own));
+    let usual = BTreeSet::from_iter(calm.failed.iter().map(|test| &test.name));
+    let has_new_failure = failed.iter().any(|test| !usual.contains(&test.name));
     let unended = Vec::from_iter(calm.unended_in(record));
     let (culprit, is_news) = match &record.ending {
         None => return Vec::new(),
@@ -43,6 +54,8 @@ pub(super) fn failures(record: &TestRecord, calm: &TestRecord, end: Time) -> Vec
             let culprit = record.running.as_ref().or(unended.first().copied());
             (culprit, culprit.is_some() || !has_new_failure)
         }
+        // A runner may refuse a part of its suite, for example for too little coverage.
+        Some(Ending::Failed(_)) if record.is_partial && record.running.is_none() && unended.is_empty() => (None, false),
         // Any of several tests in flight can have crashed the runner. One that always fails does not explain another exit code.
         Some(Ending::Failed(_)) => {
             let differs = record.ending != calm.ending || !unended.is_empty();
@@ -63,12 +76,9 @@ pub(super) fn failures(record: &TestRecord, calm: &TestRecord, end: Time) -> Vec
 }
 
 /// Whether a line such as `not ok` is the failure of a test, and of its first try.
-fn counts(test: &FailedTest, record: &TestRecord, calm: &TestRecord) -> bool {
+fn counts(test: &FailedTest, record: &TestRecord, calm: &TestRecord, expects_failures: bool) -> bool {
     let (first, is_known) = (first_name(&test.name), calm.ended.contains(&TestId::of_name(&test.name)));
     let is_later_try = !is_known && first != test.name && record.has_failed(first);
-    // A test can start a runner of its own, and expect failures there. Then the command succeeds in spite of them, also without delays.
-    let expects_failures =
-        calm.ending == Some(Ending::Succeeded) && calm.failed.iter().any(|it| !is_of_retry(it, calm));
     let is_expected = expects_failures && (!is_known || calm.has_failed(&test.name));
     test.is_retried || !(is_later_try || is_expected)
 }

@@ -1,109 +1,45 @@
-//! Makes the run without delays, and gives each other run the verdict on its tests.
+//! Gives each run the verdict on its tests.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use campaign::{
-    CalmFailure, CalmTests, EndsAtResult, ErrorLog, ForReport, JudgedRun, Reruns, Scenario, TestId, TestNews,
-    count_tests, first_run, judged_by,
+    CalmTests, EndsAtResult, ErrorLog, FailedTest, ForReport, JudgedRun, Reruns, Scenario, TestId, TestNews, TestTrail,
+    count_tests, judged_by,
 };
-use programs::host::delays::short_time;
 use sim::{Case, CaseError, End, Expansion, Hex, Outcome};
 
+use super::calm::{Calm, CalmRunError};
 use super::command::TestRunner;
-use super::explanation::{self, Explanation, quoted};
+use super::explanation::Explanation;
 use super::failures::{TestFailure, failures};
 use super::record::{Ending, SharedRecord, TestRecord};
 use super::schedule::Schedule;
-use crate::control::ControlRun;
+use super::suspects::Suspects;
+use crate::control::{CaseCache, ControlRun};
 
 struct FlakyJudge {
     runner: Arc<TestRunner>,
-    calm: Arc<TestRecord>,
-    calm_tests: Arc<CalmTests>,
-}
-
-/// Why no seed could test anything.
-#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error("{reason}{}", String::from_iter(.output.iter().map(|line| format!("\n{line}"))))]
-pub struct CalmRunError {
-    reason: Refusal,
-    /// The last lines of the command, quoted.
-    output: Vec<String>,
-}
-
-#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-enum Refusal {
-    #[error("the command has not ended, even without delays: {0}")]
-    Unfinished(String),
-    #[error("the command runs no test: it finds none, or skips all")]
-    NoTest,
-    #[error("the command runs no test: it {0}")]
-    Exit(String),
-    #[error("the command runs no test: it prints nothing, and starts no thread")]
-    Idle,
+    calm: Calm,
+    /// The case of a run of all tests without delays, and its record if `calm` has only some of them.
+    whole: (Case, CaseCache<Arc<TestRecord>>),
 }
 
 /// Makes the run without delays, and lets it judge each further run of the scenario.
 ///
 /// # Errors
 /// Fails if that run has no test.
-pub fn with_judge(scenario: Scenario, runner: Arc<TestRunner>) -> Result<Scenario, CalmRunError> {
-    let case = scenario.spec().expand(Hex(1), &Expansion::default());
-    let first = Arc::<SharedRecord>::default();
-    // Each later run replaces both by its own.
-    let scenario = scenario.with_constant(Arc::new(Schedule::of(&case, None))).with_constant(Arc::clone(&first));
-    let progress = || format!("{}: running without delays; {} tests so far", case.scenario, first.lock().periods.len());
-    let outcome = first_run(&scenario, &case, progress);
-    let calm = Arc::new(first.take());
-    if let Some(reason) = refusal(&calm, &outcome) {
-        return Err(CalmRunError { reason, output: quoted(&calm.lines, true) });
-    }
-
-    let failures = failures(&calm, &calm, outcome.time);
-    // `pytest -x` says so.
-    let has_stopped = calm.lines.iter().any(|line| line.contains("! stopping after "));
-    let of_calm = |failure: &TestFailure| CalmFailure {
-        signature: failure.signature(),
-        name: if failure.id == TestId::COMMAND { runner.name.clone() } else { failure.name.clone() },
-        sentence: explanation::of_calm_failure(failure, &calm, &runner.folder),
-        ends_command: has_stopped || failure.has_hung() || (failure.ending.is_some() && calm.running.is_some()),
-    };
-    let rare = if runner.has_rare { ", and writes can be split" } else { "" };
-    let stall = short_time(runner.max_stall.as_nanos() as u64);
-    let calm_tests = Arc::new(CalmTests {
-        tests: calm
-            .ended
-            .difference(&calm.skipped)
-            .copied()
-            .chain([TestId::COMMAND])
-            .chain(failures.iter().map(|it| it.id))
-            .collect(),
-        names_all: calm.names_passes && !matches!(calm.ending, Some(Ending::Hung(_))),
-        failures: failures.iter().map(|it| (it.id, of_calm(it))).collect(),
-        command: runner.name.clone(),
-        bound: format!("the delays of a test add up to at most {stall} (--max-stall){rare}"),
-    });
-    let (scenario, judge) = (scenario.with_constant(Arc::clone(&calm_tests)), FlakyJudge { runner, calm, calm_tests });
+pub fn with_judge(scenario: Scenario, runner: Arc<TestRunner>, suspects: &Suspects) -> Result<Scenario, CalmRunError> {
+    let (scenario, calm) = Calm::run(scenario, &runner, suspects)?;
+    let whole = (scenario.spec().expand(Hex(1), &Expansion::default()), CaseCache::new(1));
+    let (scenario, judge) = (scenario.with_constant(Arc::clone(&calm.tests)), FlakyJudge { runner, calm, whole });
     Ok(judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run)))
-}
-
-fn refusal(calm: &TestRecord, outcome: &Outcome) -> Option<Refusal> {
-    if let Some(violation) = outcome.violation() {
-        return Some(Refusal::Unfinished(violation.message()));
-    }
-    match &calm.ending {
-        _ if !calm.failed.is_empty() => None,
-        _ if calm.has_counted_none => Some(Refusal::NoTest),
-        _ if calm.passed > 0 || calm.is_concurrent => None,
-        Some(Ending::Failed(reason)) => Some(Refusal::Exit(reason.clone())),
-        _ => calm.lines.is_empty().then_some(Refusal::Idle),
-    }
 }
 
 impl FlakyJudge {
     fn run(&self, case: &Case, reruns: &Reruns<'_>, run: &mut JudgedRun<'_>) -> Result<Outcome, CaseError> {
-        let mut schedule = Schedule::of(case, Some(Arc::clone(&self.calm)));
+        let calm = self.calm_of(case, reruns)?;
+        let mut schedule = Schedule::of(case, Some(Arc::clone(&calm)), Arc::clone(&self.calm.set_aside));
         schedule.ends_at_failure = reruns.constant::<EndsAtResult>().is_some();
         let (schedule, record) = (Arc::new(schedule), Arc::<SharedRecord>::default());
         let mut outcome = run(&|context| {
@@ -116,16 +52,17 @@ impl FlakyJudge {
             return Ok(outcome);
         }
 
-        let mut all = failures(record, &self.calm, outcome.time);
+        let mut all = failures(record, &calm, outcome.time);
         self.count(record, &all, &mut outcome);
-        let needs_delays = |it: &TestFailure| !self.calm_tests.has_failure(it.id, it.signature());
+        let needs_delays = |it: &TestFailure| !self.calm.tests.has_failure(it.id, it.signature());
         let has_flaky_test = all.iter().any(needs_delays);
+        let trail = self.trail(record, &all, &schedule);
         all.retain(|it| schedule.test.is_none_or(|test| test == it.id));
         // The seed is known by a test that needs its delays, if it has one.
         let Some(first) = (!all.is_empty()).then(|| all.remove(all.iter().position(needs_delays).unwrap_or(0))) else {
-            if self.calm_tests.lacks_test_of(case) {
+            if self.calm.tests.lacks_test_of(case) {
                 outcome.end = End::Undecided("the command does not run the test of this case".into());
-            } else if has_flaky_test && !self.calm_tests.names_all {
+            } else if has_flaky_test && !self.calm.tests.names_all {
                 outcome.end = End::Undecided(CalmTests::REPLACED.into());
             }
             return Ok(outcome);
@@ -139,18 +76,56 @@ impl FlakyJudge {
                 let run = ControlRun::new(case).with(Arc::new(schedule.asking(question)));
                 Some(run.record::<SharedRecord>(reruns).ok()?.1.take())
             };
-            let (calm, folder) = (&*self.calm, self.runner.folder.as_str());
-            Explanation { failure: &first, record, calm, folder, again: &again }.story(&delays)
+            let (calm, folder) = (&*self.calm.record, self.runner.folder.as_str());
+            let tests = &trail.tests[..trail.failed[&first.id].position.map_or(0, |position| position + 1)];
+            Explanation { failure: &first, record, calm, tests, folder, again: &again }.story(&delays)
         });
         if let Some(errors) = reruns.constant::<ErrorLog>() {
             errors.lock().test_news = TestNews {
                 has_failed: true,
                 further: all.iter().map(|it| (it.id, it.violation(&outcome))).collect(),
-                delays: delays.iter().map(|(period, delayed)| schedule.list(*period, delayed.delay)).collect(),
+                trail: Arc::new(trail),
                 story: story.unwrap_or_default(),
             };
         }
         Ok(outcome)
+    }
+
+    /// Returns what the tests of a case do without delays.
+    fn calm_of(&self, case: &Case, reruns: &Reruns<'_>) -> Result<Arc<TestRecord>, CaseError> {
+        let (Calm { record, set_aside, .. }, (whole, known)) = (&self.calm, &self.whole);
+        match &case.mode.tests {
+            Some(tests) => Ok(Arc::new(record.only(tests))),
+            // A stored case may need the tests that this campaign leaves out.
+            None if record.is_partial && self.runner.can_select(record) => known.get_or_find(whole, || {
+                let run = ControlRun::new(whole).with(Arc::new(Schedule::of(whole, None, Arc::clone(set_aside))));
+                Ok(Arc::new(run.record::<SharedRecord>(reruns)?.1.take()))
+            }),
+            None => Ok(Arc::clone(record)),
+        }
+    }
+
+    fn trail(&self, record: &TestRecord, failures: &[TestFailure], schedule: &Schedule) -> TestTrail {
+        if failures.is_empty() {
+            return TestTrail::default();
+        }
+        let can_select = self.runner.can_select(record);
+        let mut tests = record.units(|_| can_select && self.calm.record.names_passes);
+        let mut positions = BTreeMap::from_iter(tests.iter().cloned().zip(0..));
+        let mut place = |failure: &TestFailure| {
+            // A test that hangs has no period, and neither has one whose runner names only failures.
+            let position = (can_select && failure.id != TestId::COMMAND).then(|| {
+                *positions.entry(record.unit_of(&failure.name).to_owned()).or_insert_with_key(|unit| {
+                    tests.push(unit.clone());
+                    tests.len() - 1
+                })
+            });
+            let is_new = !self.calm.tests.has_failure(failure.id, failure.signature());
+            (failure.id, FailedTest { position, period: failure.period, is_new })
+        };
+        let failed = failures.iter().map(&mut place).collect();
+        let delays = record.delays.iter().map(|(period, delayed)| schedule.list(*period, delayed.delay)).collect();
+        TestTrail { tests, delays, failed }
     }
 
     fn count(&self, record: &TestRecord, failures: &[TestFailure], outcome: &mut Outcome) {
@@ -158,8 +133,11 @@ impl FlakyJudge {
             (BTreeSet::from_iter(failures.iter().map(|it| it.id)), record.ending == Some(Ending::Succeeded));
         // A runner that names only its failures has passed all others, if it has come to its end.
         let is_complete = !record.names_passes && failures.iter().all(|it| it.ending.is_none());
-        let has_ended = |id: &TestId| has_succeeded || record.has_run(*id) || (is_complete && *id != TestId::COMMAND);
-        let recovered = self.calm_tests.failures.keys().copied().filter(|id| has_ended(id) && !failed.contains(id));
+        let has_all = !record.is_partial && self.calm.set_aside.is_empty();
+        let has_ended = |id: &TestId| {
+            record.has_run(*id) || (has_all && (has_succeeded || (is_complete && *id != TestId::COMMAND)))
+        };
+        let recovered = self.calm.tests.failures.keys().copied().filter(|id| has_ended(id) && !failed.contains(id));
         count_tests(record.passed.max(has_succeeded.into()), record.delays.len(), recovered, outcome);
     }
 }

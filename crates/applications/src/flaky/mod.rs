@@ -10,27 +10,36 @@
 //! | `schedule` | the delays of each period, from a seed or from the knobs of a case |
 //! | `record` | what a run has done |
 //! | `failures` | the failures that this proves |
-//! | `judge` | the run without delays, and the verdict on each other one |
+//! | `suspects` | the tests that CI already suspects |
+//! | `calm` | the run without delays |
+//! | `judge` | the verdict on each other run |
+//! | `order` | the other test on which a failure depends |
 //! | `explanation` | the delays of a failure, with the place of each thread |
 //! | `places` | those places, from the stacks of an executable or from the output of Python |
 
+mod calm;
 mod command;
 mod explanation;
 mod failures;
 mod judge;
+mod order;
 mod places;
 mod record;
 mod schedule;
 mod supervisor;
+mod suspects;
 
 use std::time::Duration;
 
 use sim::knobs::{SERVICE_NS, SYNC_NS};
 use sim::{Case, Time};
 
+pub use self::calm::CalmRunError;
 pub use self::command::{CommandError, MAX_STALL, TestRunner};
-pub use self::judge::{CalmRunError, with_judge};
+pub use self::judge::with_judge;
 pub use self::supervisor::boot;
+pub use self::suspects::Suspects;
+pub use crate::runners::JunitError;
 
 /// The run ends with its command, long before the heal.
 const HEAL: Duration = Duration::from_secs(7 * 86_400);

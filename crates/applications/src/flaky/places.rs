@@ -32,6 +32,9 @@ const OF_RUNTIME: [&str; 14] = [
 /// The beginnings of their functions, for a program without lines.
 const RUNTIME_FUNCTIONS: [&str; 8] = ["std::", "core::", "alloc::", "test::", "<std::", "<core::", "<alloc::", "_"];
 
+/// Those of the runtime of Go.
+const OF_GO: [&str; 5] = ["runtime.", "runtime/", "testing.", "syscall.", "internal/"];
+
 /// Parts of the paths of installed packages.
 const OF_PACKAGES: [&str; 4] = ["-packages/", "/node_modules/", "/vendor/", "/.cargo/"];
 
@@ -70,7 +73,8 @@ fn of_python(lines: &[String]) -> BTreeMap<u64, Vec<Frame>> {
             frames.push(frame);
         }
     }
-    threads.into_iter().collect()
+    // A forked child has the pointer of its parent. The running thread prints first, and its stack is the first one too.
+    threads.into_iter().rev().collect()
 }
 
 fn python_frame(line: &str) -> Option<Frame> {
@@ -103,7 +107,7 @@ fn abridged(mut frames: Vec<Frame>, folder: &str) -> (Vec<String>, Option<String
 fn is_of_runtime(Frame { function, line }: &Frame) -> bool {
     match (line, function) {
         // The path of Go's runtime is also that of tokio's.
-        (_, Some(name)) if name.starts_with("runtime.") || name.starts_with("testing.") => true,
+        (_, Some(name)) if OF_GO.iter().any(|start| name.starts_with(start)) => true,
         (Some((file, _)), _) => OF_RUNTIME.iter().any(|part| file.contains(part)),
         // A name without a path is one of the C library.
         (None, Some(name)) => {

@@ -1,6 +1,6 @@
 //! What a run of the command has done.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use campaign::TestId;
@@ -8,9 +8,14 @@ use os::delay::{Delayed, ThreadStack};
 use sim::Time;
 
 use crate::control::Shared;
+use crate::runners::go;
+use crate::runners::selection::Obedience;
 
-/// Of all further lines, only the last one is kept.
-const LINES_MAX: usize = 100_000;
+/// Of a long output between two results, this many of the first lines are kept, and at least as many of the last ones.
+const LINES_KEPT: usize = 500;
+
+/// It stands for the others.
+const GAP: &str = "[Squall has left lines out here]";
 
 /// A constant in the context of a run.
 pub(super) type SharedRecord = Shared<TestRecord>;
@@ -19,6 +24,11 @@ pub(super) type SharedRecord = Shared<TestRecord>;
 pub(super) struct TestRecord {
     /// For each period that has ended, the name of the test that has ended it.
     pub(super) periods: Vec<Option<String>>,
+    /// The periods in which a thread has waited, or has woken or started another one.
+    pub(super) active: BTreeSet<usize>,
+    pub(super) obedience: Obedience,
+    /// Whether the command has had a list of tests.
+    pub(super) is_partial: bool,
     /// The longest period.
     pub(super) longest: Duration,
     /// The number of tests that have passed.
@@ -46,6 +56,8 @@ pub(super) struct TestRecord {
     pub(super) has_left_start: bool,
     /// Whether it has opened a port, or has started a thread or a process.
     pub(super) is_concurrent: bool,
+    /// Whether it has changed a file.
+    pub(super) has_written: bool,
     /// The threads at a hang, or at the delay that a report has asked for, and the position of the next line.
     pub(super) stacks: Option<(Vec<ThreadStack>, usize)>,
     pub(super) ending: Option<Ending>,
@@ -75,10 +87,42 @@ pub(super) enum Ending {
 
 impl TestRecord {
     pub(super) fn print(&mut self, line: String) {
-        if self.lines.len() == LINES_MAX {
-            self.lines.pop();
+        let gap = self.event_lines.last().map_or(0, |line| line + 1) + LINES_KEPT;
+        if self.lines.len() == gap + 2 * LINES_KEPT && self.stacks.is_none() {
+            self.lines.splice(gap..gap + LINES_KEPT, [GAP.to_owned()]);
         }
         self.lines.push(line);
+    }
+
+    /// Returns the name by which the runner selects a test.
+    pub(super) fn unit_of<'a>(&self, name: &'a str) -> &'a str {
+        if self.obedience == Obedience::Go { go::parent_of(name) } else { name }
+    }
+
+    /// Returns those names for some periods, in their order and each once.
+    pub(super) fn units(&self, is_meant: impl Fn(usize) -> bool) -> Vec<String> {
+        let (periods, mut seen) = (self.periods.iter().enumerate(), BTreeSet::new());
+        let units = periods.filter_map(|(at, name)| Some(self.unit_of(name.as_ref().filter(|_| is_meant(at))?)));
+        units.filter(|unit| seen.insert(*unit)).map(str::to_owned).collect()
+    }
+
+    /// Returns what a run of only these tests would have done, as far as a verdict needs it.
+    pub(super) fn only(&self, tests: &[String]) -> TestRecord {
+        let mut by_unit = BTreeMap::<&str, Vec<_>>::new();
+        for name in self.periods.iter().flatten() {
+            by_unit.entry(self.unit_of(name)).or_default().push(Some(name.clone()));
+        }
+        let of_unit = |unit: &String| by_unit.remove(unit.as_str()).unwrap_or_else(|| vec![Some(unit.clone())]);
+        TestRecord {
+            periods: if self.names_passes { tests.iter().flat_map(of_unit).collect() } else { Vec::new() },
+            longest: self.longest,
+            ended: self.ended.clone(),
+            failed: self.failed.clone(),
+            has_told_start: self.has_told_start,
+            has_left_start: self.has_left_start,
+            ending: self.ending.clone(),
+            ..TestRecord::default()
+        }
     }
 
     /// Notes that a test has had a further try, in case it has failed.
@@ -102,7 +146,8 @@ impl TestRecord {
 
     /// Returns the lines that follow the one at a position, up to the next test.
     pub(super) fn lines_after(&self, position: usize) -> &[String] {
-        let next = self.event_lines.iter().copied().find(|line| *line > position).unwrap_or(self.lines.len());
+        let next = self.event_lines.get(self.event_lines.partition_point(|line| *line <= position));
+        let next = next.copied().unwrap_or(self.lines.len());
         &self.lines[(position + 1).min(next)..next]
     }
 }

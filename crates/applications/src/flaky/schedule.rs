@@ -9,6 +9,7 @@ use sim::knobs::{MAX_STALL_NS, RARE_DELAYS};
 use sim::{Case, DelayAmount, content_hash, mix};
 
 use super::record::TestRecord;
+use crate::runners::selection::Selection;
 
 /// If the runner does not tell of its start, one of this many seeds has delays from its boot on. Those cannot share a snapshot.
 const SEEDS_PER_COLD_START: u64 = 8;
@@ -17,19 +18,24 @@ const SEEDS_PER_COLD_START: u64 = 8;
 const FEW_TESTS: usize = 16;
 
 /// What a further run of a failure finds out for its report.
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub(super) enum Question {
     /// Where are the threads at this moment of this period?
     Threads(usize, Moment),
     /// Does the test also fail with the random bytes that this number selects?
     OtherBytes(u64),
+    /// Does it also fail in a run of these tests?
+    Tests(Vec<String>),
 }
 
 /// A constant in the context of a run.
 #[derive(Clone)]
 pub(super) struct Schedule {
-    /// The run without delays, unless this is that run.
+    /// What the same tests have done without delays, unless this is that run.
     pub(super) calm: Option<Arc<TestRecord>>,
+    /// None runs all tests that are not set aside.
+    tests: Option<Vec<String>>,
+    set_aside: Arc<[String]>,
     pub(super) test: Option<TestId>,
     pub(super) boot_seed: u64,
     /// Whether the run ends once that test has failed.
@@ -45,7 +51,7 @@ pub(super) struct Schedule {
 }
 
 impl Schedule {
-    pub(super) fn of(case: &Case, calm: Option<Arc<TestRecord>>) -> Schedule {
+    pub(super) fn of(case: &Case, calm: Option<Arc<TestRecord>>, set_aside: Arc<[String]>) -> Schedule {
         let knob = |name| case.knobs.get(name).copied().unwrap_or(0);
         let mut listed = BTreeMap::<u64, Vec<Delay>>::new();
         for (period, delay) in case.mode.delays.iter().flatten().filter_map(read) {
@@ -58,6 +64,8 @@ impl Schedule {
                 1
             },
             calm,
+            tests: case.mode.tests.clone(),
+            set_aside,
             test: TestId::of_case(case),
             boot_seed: case.boot_seed().unwrap_or(case.seed).0,
             ends_at_failure: false,
@@ -73,6 +81,13 @@ impl Schedule {
         Schedule { question: Some(question), ..self.clone() }
     }
 
+    pub(super) fn selection(&self) -> Option<Selection<'_>> {
+        match (&self.question, &self.tests) {
+            (Some(Question::Tests(tests)), _) | (_, Some(tests)) => Some(Selection::Only(tests)),
+            (_, None) => (!self.set_aside.is_empty()).then(|| Selection::Without(&self.set_aside)),
+        }
+    }
+
     /// Whether the first period begins with the boot.
     pub(super) fn starts_cold(&self) -> bool {
         let is_chosen = content_hash(&self.seed).is_multiple_of(SEEDS_PER_COLD_START);
@@ -81,7 +96,9 @@ impl Schedule {
 
     pub(super) fn plan(&self, period: usize) -> DelayPlan {
         let id = self.id_of(period);
-        let is_varied = || self.listed.contains_key(&id) || self.test.is_some_and(|test| test.number() == id);
+        // A subtest runs within the period of its parent.
+        let is_alone = self.tests.as_ref().is_some_and(|tests| tests.len() == 1);
+        let is_varied = || is_alone || self.listed.contains_key(&id) || self.test.is_some_and(|it| it.number() == id);
         let source = if self.listing == 0 || (self.listing > 1 && is_varied()) {
             let seed = mix(mix(self.seed, self.listing), id);
             let is_short = self.calm.as_ref().is_some_and(|calm| calm.periods.len() <= FEW_TESTS);

@@ -18,8 +18,9 @@ use sim::{Io, Time};
 use super::command::TestRunner;
 use super::record::{Ending, FailedTest, SharedRecord, TestRecord};
 use super::schedule::Schedule;
-use crate::runners::python::{FIRST_TRY, STARTS, install_plugins};
-use crate::runners::{OutputReader, RunnerEvent, TestStatus, first_name, go};
+use crate::runners::python::{FIRST_TRY, SELECTION, STARTS, UNITTEST_SHIM, install_plugins};
+use crate::runners::selection::Selection;
+use crate::runners::{OutputReader, RunnerEvent, TestStatus, first_name, go, ruby};
 
 /// A period hangs after this time, plus four times the longest one without delays. Most timeouts of tests and of TCP are shorter.
 const HANG: Duration = Duration::from_secs(300);
@@ -36,11 +37,14 @@ pub fn boot(runner: &TestRunner, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<
     let schedule = io.context().get::<Schedule>().expect("the judge makes each run");
     let record = io.context().get::<SharedRecord>().expect("the judge makes each run");
     // A run that learns a spin loop begins again.
-    *record.lock() = TestRecord::default();
-    let TestRunner { executable, arguments, variables, folder, .. } = runner;
-    let setup = Setup::new().env("PYTHONFAULTHANDLER", "1").envs(variables).current_dir(folder);
-    let setup = setup.file(go::STARTER, go::STARTER_SCRIPT);
-    let mut setup = install_plugins(setup, &[STARTS, FIRST_TRY], variables.get("PYTHONPATH").cloned()).args(arguments);
+    let is_partial = matches!(schedule.selection(), Some(Selection::Only(_)));
+    *record.lock() = TestRecord { is_partial, ..TestRecord::default() };
+    let TestRunner { executable, arguments, selecting, variables, folder, .. } = runner;
+    let setup = Setup::new().env("PYTHONFAULTHANDLER", "1").env("CTEST_OUTPUT_ON_FAILURE", "1");
+    let setup = ruby::install_plugin(setup.envs(variables).current_dir(folder), variables.get("RUBYOPT"));
+    let setup = setup.file(go::STARTER, go::STARTER_SCRIPT).file(UNITTEST_SHIM.0, UNITTEST_SHIM.1);
+    let setup = install_plugins(setup, &[STARTS, FIRST_TRY, SELECTION], variables.get("PYTHONPATH").cloned());
+    let mut setup = selecting.apply(schedule.selection(), arguments.clone(), setup);
     let (boot, stage) =
         (BootSettings::of(&mut setup), if io.incarnation() == 1 { Stage::Waiting } else { Stage::Starting });
     boot.executable = (stage == Stage::Starting).then(|| executable.clone());
@@ -195,6 +199,8 @@ impl Supervisor for TestSupervisor {
         let record = &mut *shared.lock();
         match output {
             Output::Delayed(delayed) => record.delays.push((self.period, **delayed)),
+            Output::Scheduled => _ = record.active.insert(self.period),
+            Output::Disk(_) => record.has_written = true,
             Output::Absent(feature) => record.absent.push((self.period, feature.clone())),
             Output::OutsideName(name) => record.absent.push((self.period, format!("the host {name}"))),
             Output::Concurrent { is_early } => {
@@ -223,7 +229,7 @@ impl Supervisor for TestSupervisor {
         let record = &mut *shared.lock();
         let event = self.reader.read(&line).filter(|_| matches!(self.stage, Stage::Starting | Stage::Testing));
         record.print(line);
-        record.has_counted_none = self.reader.has_counted_none();
+        (record.has_counted_none, record.obedience) = (self.reader.has_counted_none(), self.reader.obedience());
         if let Some(event) = event {
             let position = (event != RunnerEvent::Group).then_some(record.lines.len() - 1);
             self.take(event, record, io);

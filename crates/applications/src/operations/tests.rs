@@ -129,7 +129,9 @@ fn response_is_an_error_if_it_has_new_words() {
 fn page_has_news_by_its_prose_and_not_by_its_tokens() {
     let page = |text: &str| Wording::of(&exchange("GET /", "", &format!("200 OK\r\n\r\n{text}")));
     let others = [page("Labels: urgent"), page("Labels: nothing")];
-    for (text, is_new) in [("Labels: nothing aBcdeF+xy/Qk7 12", false), ("Sorry! Labels: nothing", true), ("失败", true)] {
+    for (text, is_new) in
+        [("Labels: nothing aBcdeF+xy/Qk7 12", false), ("Sorry! Labels: nothing", true), ("失败", true)]
+    {
         assert_eq!(page(text).has_news(&others), is_new, "{text}");
     }
 }

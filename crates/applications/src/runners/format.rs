@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use super::selection::{Obedience, Selector};
+
 /// How one runner prints its tests. Each list has the beginnings of lines.
 pub(super) struct RunnerFormat {
     /// Returns what a line means for a single test.
@@ -9,6 +11,8 @@ pub(super) struct RunnerFormat {
     /// Returns what a line adds to the number of tests that have passed or failed. A test can count twice, by its result and in a
     /// summary, so only a sum of zero is exact.
     pub(super) count: fn(&Line<'_>, &mut Memory) -> Option<i32>,
+    /// A word of its command, and the arguments by which it runs only some tests.
+    pub(super) selector: Option<(&'static str, Selector)>,
     /// The runner has no test so far.
     pub(super) no_test: &'static [&'static str],
     /// The line names a failed test.
@@ -25,6 +29,7 @@ pub(super) struct RunnerFormat {
 pub(super) const SILENT: RunnerFormat = RunnerFormat {
     event: |_, _| None,
     count: |_, _| None,
+    selector: None,
     no_test: &[],
     failed_test: &[],
     reason: &[],
@@ -74,6 +79,9 @@ pub(super) struct Line<'a> {
 #[derive(Default)]
 pub(super) struct Memory {
     pub(super) names: UniqueNames,
+    pub(super) obedience: Obedience,
+    /// The groups and the expected failures of Node.js. It marks them like failed tests.
+    pub(super) unjudged_in_node: Vec<String>,
     /// The last line, under which Maven lists the tries of a test.
     pub(super) last_line: String,
     /// The failed tests of TAP whose parents may follow, each with its indentation.
@@ -82,7 +90,7 @@ pub(super) struct Memory {
     pub(super) program: String,
     /// The test of Cargo whose output stands between its name and its result.
     pub(super) unfinished: Option<String>,
-    /// Mocha numbers its failures, and reports them by these numbers after its summary.
+    /// Mocha numbers its failures, and reports them by these numbers after its summary. nextest repeats them there.
     pub(super) numbered: Vec<String>,
     pub(super) is_after_summary: bool,
     /// RSpec lists its pending tests in the same form, until its failures begin.

@@ -1,6 +1,7 @@
 //! `go test`, and the variables that make it run its tests alike each time. Each command gets them, because a script may call Go.
 
 use super::format::{Line, Memory, RunnerEvent, RunnerFormat, SILENT, TestStatus, without_time};
+use super::selection::{Obedience, Selection};
 
 pub(super) const GO: RunnerFormat =
     RunnerFormat { event, count, failed_test: &["--- FAIL"], noise: &["# go test starts", "---", "==="], ..SILENT };
@@ -12,6 +13,9 @@ pub const UNCACHED: &str = "-count=1";
 pub(crate) const STARTER: &str = "/squall-plugins/go-exec";
 pub(crate) const STARTER_SCRIPT: &str = include_str!("plugins/go-exec.sh");
 
+/// The file from which that script reads a further flag.
+pub(super) const FLAG: &str = "/squall-plugins/go-flag";
+
 /// Go names its index of a package by the size and time of each file in that directory, even of a log:
 ///
 /// 1. `squall test -- go test ./... | tee log` finds a failure, and prints it, so `log` grows.
@@ -22,6 +26,17 @@ const NO_INDEX: &str = "goindex=0";
 /// Returns the flags with which Go also tells of each test as it goes. While it tests several packages at once, it holds their output back.
 pub(crate) fn flags_for_delays() -> String {
     format!("{UNCACHED} -test.v -p=1 -exec={STARTER}")
+}
+
+/// Returns the line of that file.
+pub(super) fn flag(selection: Selection<'_>) -> String {
+    let name = if let Selection::Only(_) = selection { "run" } else { "skip" };
+    format!("-test.{name}=^{}$\n", selection.pattern(|name| parent_of(name).to_owned()))
+}
+
+/// Returns `TestAdd` for `TestAdd/small`.
+pub(crate) fn parent_of(name: &str) -> &str {
+    name.split(['/', ' ']).next().unwrap_or(name)
 }
 
 /// Returns the variables to set. The user's own settings come last, and so prevail.
@@ -64,6 +79,7 @@ fn event(line: &Line<'_>, memory: &mut Memory) -> Option<RunnerEvent> {
     } else if let Some(name) = line.after("--- FAIL: ").and_then(without_time) {
         Some(RunnerEvent::end(Some(memory.names.take(name)), TestStatus::Failed))
     } else if line.text == "# go test starts" {
+        memory.obedience = Obedience::Go;
         Some(RunnerEvent::Start(None))
     } else if let Some(name) = line.after("=== RUN   ") {
         Some(RunnerEvent::Start(Some(name.to_owned())))

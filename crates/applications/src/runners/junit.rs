@@ -1,6 +1,6 @@
 //! JUnit XML. A runner writes it at its end, so all its tests share the requests of the whole pass.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use os::disk::FileId;
 use roxmltree::{Document, Node};
@@ -12,11 +12,17 @@ const BYTES_MAX: usize = 16 << 20;
 
 /// Why a document gives no results.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-pub(crate) enum JunitError {
+#[non_exhaustive]
+pub enum JunitError {
+    /// It is too long.
     #[error("it has more than {} MiB", BYTES_MAX >> 20)]
     TooLong,
+    /// It is no XML.
     #[error(transparent)]
     Syntax(roxmltree::Error),
+    /// It is XML of another kind.
+    #[error("expected a JUnit report, with the element `testsuite`")]
+    OtherKind,
 }
 
 /// The texts that begin like such a document.
@@ -57,8 +63,7 @@ impl Documents {
         let mut tests = Vec::new();
         let mut problem = (self.bytes > BYTES_MAX).then_some(JunitError::TooLong);
         for bytes in self.files.values().map(Vec::as_slice).chain([printed]) {
-            // Runners copy the colour codes of a test's output, which XML forbids.
-            let text = String::from_utf8_lossy(bytes).replace(|it: char| it < ' ' && !it.is_ascii_whitespace(), "");
+            let text = without_controls(&String::from_utf8_lossy(bytes));
             match Document::parse(text.trim()) {
                 Ok(document) => tests.extend(document.descendants().filter(|it| it.has_tag_name("testcase")).map(test)),
                 // A report of coverage is XML too.
@@ -68,6 +73,25 @@ impl Documents {
         }
         (tests, problem)
     }
+}
+
+/// Returns the names of the tests that have failed. Some runners know a test by its class and its name, and others by its name alone.
+pub(crate) fn failed_in_junit(text: &str) -> Result<Vec<String>, JunitError> {
+    let text = without_controls(Some(text).filter(|it| it.len() <= BYTES_MAX).ok_or(JunitError::TooLong)?);
+    let document = Document::parse(text.trim()).map_err(JunitError::Syntax)?;
+    let mut elements = document.descendants();
+    elements.find(|it| it.tag_name().name().starts_with("testsuite")).ok_or(JunitError::OtherKind)?;
+    let names = |case: Node<'_, '_>| match test(case) {
+        (whole, TestResult::Failed(_)) => Some([whole, case.attribute("name")?.to_owned()]),
+        _ => None,
+    };
+    let all = elements.filter(|it| it.has_tag_name("testcase")).filter_map(names).flatten();
+    Ok(Vec::from_iter(BTreeSet::from_iter(all)))
+}
+
+/// Runners copy the colour codes of a test's output, which XML forbids.
+fn without_controls(text: &str) -> String {
+    text.replace(|it: char| it < ' ' && !it.is_ascii_whitespace(), "")
 }
 
 fn is_start(bytes: &[u8]) -> bool {

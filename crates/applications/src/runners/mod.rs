@@ -5,6 +5,7 @@
 //! | module | holds |
 //! |---|---|
 //! | `reader` | the reader, which suites and flaky tests share |
+//! | `selection` | the arguments and variables by which a command runs only some tests |
 //! | `excerpt` | the lines that tell of a failure |
 //! | `python`, `javascript`, `rust`, `go`, `ruby`, `others` | the formats, and the plugins and variables that a runner gets |
 //! | `tap` | the Test Anything Protocol, which our plugin also gives to pytest |
@@ -21,15 +22,17 @@ mod others;
 pub(crate) mod python;
 mod reader;
 pub(crate) mod result;
-mod ruby;
-mod rust;
+pub(crate) mod ruby;
+pub(crate) mod rust;
+pub(crate) mod selection;
 mod tap;
 #[cfg(test)]
 mod tests;
 
 use self::format::RunnerFormat;
 pub(crate) use self::format::{RunnerEvent, TestStatus, first_name};
-pub(crate) use self::junit::JunitError;
+pub use self::junit::JunitError;
+pub(crate) use self::junit::failed_in_junit;
 pub(crate) use self::reader::{OutputReader, Timing};
 
 /// The first one that knows a line decides. So Vitest's `✓ a 3ms (retry x1)` is a retry and no success of Node.js, and Cargo's
@@ -41,6 +44,7 @@ const FORMATS: &[RunnerFormat] = &[
     rust::NEXTEST,
     others::CTEST,
     others::MAVEN,
+    others::JUNIT,
     tap::TAP,
     rust::CARGO,
     javascript::MOCHA,

@@ -3,6 +3,7 @@
 use programs::launch::setup::Setup;
 
 use super::format::{Line, Memory, RunnerEvent, RunnerFormat, SILENT, TestStatus, number};
+use super::selection::Obedience;
 
 /// The directory of the plugin for pytest.
 const PLUGINS: &str = "/squall-plugins";
@@ -13,12 +14,18 @@ type Plugin = (&'static str, &'static str);
 const TAP: Plugin = ("squall_tap", include_str!("plugins/pytest.py"));
 pub(crate) const FIRST_TRY: Plugin = ("squall_first_try", include_str!("plugins/first_try.py"));
 pub(crate) const STARTS: Plugin = ("squall_starts", include_str!("plugins/starts.py"));
+pub(crate) const SELECTION: Plugin = ("squall_selection", include_str!("plugins/selection.py"));
 
-/// Our plugins print the results as TAP, and the lines that begin with `#`.
+/// The path and the text of the plugin for unittest. It takes the place of that package.
+pub(crate) const UNITTEST_SHIM: (&str, &str) =
+    ("/squall-plugins/unittest/__init__.py", include_str!("plugins/unittest_shim.py"));
+
+/// Our plugins, also those for unittest and Ruby, print the results as TAP, and the lines that begin with `#`.
 pub(super) const PYTEST: RunnerFormat = RunnerFormat {
-    event: |line, _| {
-        let start = || Some(RunnerEvent::Start(Some(line.after("# started ")?.to_owned())));
-        line.after("# retried ").map(RunnerEvent::retry).or_else(start)
+    event: |line, memory| {
+        let started = line.after("# started ").inspect(|_| memory.obedience = Obedience::Plugin);
+        let start = started.map(|name| RunnerEvent::Start(Some(name.to_owned())));
+        start.or_else(|| line.after("# retried ").map(RunnerEvent::retry))
     },
     count: |line, _| match line.words[..] {
         ["no", "tests", "ran", "in", _] => Some(0),
@@ -58,7 +65,11 @@ pub(crate) fn install_plugins(mut setup: Setup, further: &[Plugin], python_path:
         .env("PYTHONPATH", own.map_or(PLUGINS.to_owned(), |own| format!("{own}:{PLUGINS}")))
 }
 
-fn event_of_unittest(line: &Line<'_>, _: &mut Memory) -> Option<RunnerEvent> {
+/// Python ignores our plugin with `-I` or `-E`, and its own lines then stand in.
+fn event_of_unittest(line: &Line<'_>, memory: &mut Memory) -> Option<RunnerEvent> {
+    if memory.obedience == Obedience::Plugin {
+        return None;
+    }
     let is_test =
         |name: &&str| ["test", "setUp", "tearDown"].iter().any(|start| name.starts_with(start)) && name.contains(" (");
     if let Some(name) = line.after("FAIL: ").or(line.after("ERROR: ")).filter(is_test) {

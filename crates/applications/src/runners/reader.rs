@@ -7,6 +7,7 @@ use super::excerpt::Excerpt;
 use super::format::{Line, Memory, RunnerEvent, UniqueNames};
 use super::junit::{Documents, JunitError};
 use super::result::{Named, TestError, mark};
+use super::selection::Obedience;
 use super::tap::TapResults;
 use super::{FORMATS, begins_with};
 
@@ -60,6 +61,10 @@ impl OutputReader {
     /// test itself.
     pub(crate) fn has_counted_none(&self) -> bool {
         self.count == Some(0)
+    }
+
+    pub(crate) fn obedience(&self) -> Obedience {
+        self.memory.obedience
     }
 
     /// Returns the results since the last call.

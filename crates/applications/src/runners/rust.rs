@@ -1,10 +1,12 @@
 //! `cargo test` and nextest.
 
-use super::format::{Line, Memory, RunnerEvent, RunnerFormat, SILENT, TestStatus};
+use super::format::{Line, Memory, RunnerEvent, RunnerFormat, SILENT, TestStatus, first_name};
+use super::selection::Selection;
 
 pub(super) const CARGO: RunnerFormat = RunnerFormat {
     event: event_of_cargo,
     count: |line, _| matches!(line.words[..], ["test", "result:", ..]).then(|| line.passed_and_failed()),
+    selector: Some(("cargo", select)),
     no_test: &["running 0 tests"],
     failed_test: &["---- "],
     reason: &["assertion "],
@@ -12,17 +14,52 @@ pub(super) const CARGO: RunnerFormat = RunnerFormat {
     noise: &["at /rustc/", "note: Some details", "note: run with"],
 };
 
-/// It names only the tests that it tries again.
 pub(super) const NEXTEST: RunnerFormat = RunnerFormat {
-    event: |line, _| {
-        let (status, rest) = line.after("TRY 1 ")?.split_once("] ")?;
-        let name = rest.strip_prefix('(').and_then(|rest| rest.split_once(") ")).map_or(rest, |(_, name)| name);
-        let has_failed = !["PASS", "SLOW", "START", "LEAK"].iter().any(|it| status.starts_with(it));
-        has_failed.then(|| RunnerEvent::retry(name))
-    },
+    event: event_of_nextest,
+    selector: Some(("nextest", |selection, arguments| {
+        let tests =
+            Vec::from_iter(selection.names().iter().map(|name| format!("test(={})", path_of(name)))).join(" | ");
+        let filter = if let Selection::Only(_) = selection { tests } else { format!("not ({tests})") };
+        let at = arguments.iter().position(|it| it == "--").unwrap_or(arguments.len());
+        arguments.splice(at..at, ["-E".to_owned(), filter]);
+    })),
+    noise: &["stdout ─", "stderr ─", "running 1 test"],
     count: |line, _| matches!(line.words[..], ["Summary", .., _, "skipped"]).then(|| line.passed_and_failed()),
     ..SILENT
 };
+
+/// Adds the arguments of a test program.
+pub(crate) fn select(selection: Selection<'_>, arguments: &mut Vec<String>) {
+    let paths = selection.names().iter().map(|name| path_of(name).to_owned());
+    if let Selection::Only(_) = selection {
+        // It refuses a second one.
+        let is_exact = arguments.iter().any(|it| it.contains("--exact"));
+        arguments.extend((!is_exact).then(|| "--exact".to_owned()).into_iter().chain(paths));
+    } else {
+        arguments.extend(paths.flat_map(|path| ["--skip".to_owned(), path]));
+    }
+}
+
+/// Returns the name of a test without that of its program.
+fn path_of(name: &str) -> &str {
+    first_name(name).rsplit(' ').next().unwrap_or(name)
+}
+
+/// Reads a line such as `PASS [   0.007s] (1/3) shop cart::adds`.
+fn event_of_nextest(line: &Line<'_>, memory: &mut Memory) -> Option<RunnerEvent> {
+    let (status, rest) = line.text.split_once(" [")?;
+    let (_, rest) = rest.split_once("s] ").filter(|(time, _)| time.contains('.'))?;
+    let name = rest.strip_prefix('(').and_then(|rest| rest.split_once(") ")).map_or(rest, |(_, name)| name);
+    memory.is_after_summary |= status == "Summary";
+    let is_failure = |word: &str| ["FAIL", "SIG", "ABORT", "TIMEOUT", "TMT"].iter().any(|it| word.starts_with(it));
+    let result = match status.strip_prefix("TRY 1 ") {
+        _ if memory.is_after_summary => return None,
+        Some(first) => return is_failure(first).then(|| RunnerEvent::retry(name)),
+        None if is_failure(status) => TestStatus::Failed,
+        None => matches!(status, "PASS" | "LEAK").then_some(TestStatus::Passed)?,
+    };
+    Some(RunnerEvent::end(Some(memory.names.take(name.to_owned())), result))
+}
 
 fn event_of_cargo(&Line { whole, .. }: &Line<'_>, memory: &mut Memory) -> Option<RunnerEvent> {
     let between = |start: &str, end: &str| whole.strip_prefix(start)?.strip_suffix(end);

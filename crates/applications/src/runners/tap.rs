@@ -15,6 +15,7 @@ pub(super) const TAP: RunnerFormat = RunnerFormat {
         ["Files", _, "Tests", tests, ..] => number(tests),
         _ => test_point(line.text).map(|(_, status)| (status != TestStatus::Other).into()),
     },
+    selector: None,
     no_test: &["1..0"],
     failed_test: &["not ok "],
     reason: &["expected:", "actual:"],
@@ -119,13 +120,14 @@ impl TapResults {
 }
 
 fn event(line: &Line<'_>, Memory { names, subtests, .. }: &mut Memory) -> Option<RunnerEvent> {
-    let Some((name, status)) = test_point(line.text) else {
-        // Vitest prints a parent first, and its tests in braces.
-        subtests.retain(|_| line.text != "}");
-        return None;
-    };
+    subtests.retain(|_| line.text != "}");
+    let (name, mut status) = test_point(line.text)?;
     let (name, indent, mut excused) = (names.take(name), line.indent(), Vec::new());
     if status == TestStatus::Failed {
+        // A parent only repeats the failure of its subtest.
+        if subtests.iter().any(|(own, _)| *own > indent) {
+            status = TestStatus::Other;
+        }
         // From now on the parent of this test answers for its children too.
         subtests.iter_mut().for_each(|(own, _)| *own = indent.min(*own));
         subtests.push((indent, name.clone()));
@@ -137,7 +139,8 @@ fn event(line: &Line<'_>, Memory { names, subtests, .. }: &mut Memory) -> Option
 
 /// Returns the name and the status of a test. Without a number, `ok` can be the body of a response.
 fn test_point(line: &str) -> Option<(String, TestStatus)> {
-    let rest = line.strip_prefix("not ").unwrap_or(line).strip_prefix("ok ")?;
+    // Vitest prints the result of a group first, and its tests in braces.
+    let rest = line.strip_prefix("not ").unwrap_or(line).strip_prefix("ok ").filter(|it| !it.ends_with(" {"))?;
     let (number, description) = rest.split_once(' ').unwrap_or((rest, ""));
     number.parse::<u32>().ok()?;
     let description = format!(" {description}");

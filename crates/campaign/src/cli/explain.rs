@@ -9,7 +9,7 @@ use crate::quantity::Percent;
 impl Context<'_> {
     pub(super) fn explain(&self, arguments: &Explain) -> CommandResult {
         let scenario = self.scenario_of_seed(arguments.scenario.as_deref())?;
-        let mut case = scenario.spec().expand(arguments.seed, &Expansion { without: arguments.without.clone() });
+        let mut case = scenario.expand(arguments.seed, &Expansion { without: arguments.without.clone() });
         case.ignored_properties = arguments.ignored.of(&[scenario])?;
         let about = if scenario.about.is_empty() { String::new() } else { format!(": {}", scenario.about) };
         print_line!("{}  seed {}{about}", scenario.name(), case.seed);

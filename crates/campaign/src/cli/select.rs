@@ -122,7 +122,7 @@ impl Context<'_> {
             }
             (None, name, Some(seed)) => {
                 let scenario = self.scenario_of_seed(name.as_deref())?;
-                (scenario.spec().expand(seed, &Expansion { without: which.changes.without.clone() }).into(), scenario)
+                (scenario.expand(seed, &Expansion { without: which.changes.without.clone() }).into(), scenario)
             }
             _ if self.only_scenario().is_some() => return Err(Error::expected(command, "a case, or --seed")),
             _ => return Err(Error::expected(command, "a case, or --scenario and --seed")),

@@ -160,6 +160,14 @@ impl Pipeline<'_> {
                 (_, Effort::Full(_)) if is_small => Effort::Full(None),
                 (_, effort) => effort.after_alike(!group_key.is_of_servers() && !alike.is_empty()),
             };
+            let (pending, effort) = match effort {
+                Effort::Full(Some(limits)) if pending.failure.test().is_some() => {
+                    let small = self.shrunk_test(scenario, pending.failure, limits, &provisional.first_test);
+                    let Some(failure) = small else { continue };
+                    (Pending { failure, ..pending }, Effort::Full(None))
+                }
+                _ => (pending, effort),
+            };
             let handled = self.handle_failure(scenario, pending, effort, of_stored, provisional);
             let is_last = self.is_test() && handled.counts() && !self.goes_on_after(scenario, &handled.failure);
             handled.add_to(failures);
@@ -202,7 +210,7 @@ impl Pipeline<'_> {
     }
 
     pub(super) fn case_of(&self, scenario: &Scenario, seed: Seed) -> Case {
-        self.campaign_of(scenario).with_options(scenario.spec().expand(seed, &self.campaign.expansion))
+        self.campaign_of(scenario).with_options(scenario.expand(seed, &self.campaign.expansion))
     }
 
     /// Returns the work for a failure with this time for shrinking. Without one, or after a signal, the user waits for the end.

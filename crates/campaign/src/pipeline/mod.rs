@@ -3,7 +3,7 @@
 //! | stage | module | does |
 //! |---|---|---|
 //! | 1 | `stored` | runs the stored cases; their variations wait for the fresh seeds |
-//! | 2 | `seeds`, `forecast`, `provisional`, `shards` | runs the fresh seeds and stores each failure at once, or merges the shards that ran them |
+//! | 2 | `seeds`, `forecast`, `provisional`, `flaky`, `shards` | runs the fresh seeds and stores each failure at once, or merges the shards that ran them |
 //! | 3 | `warning`, `luck`, `repeats`, `accepted`, `incidents` | judges whether the seeds tested enough, runs a few of them twice, and lists their incidents |
 //! | 4 | `compare`, `history`, `previous`, `failures`, `effort`, `lines`, `leftovers` | compares each failure with the last campaign, then shrinks and stores it |
 //!
@@ -16,6 +16,7 @@ mod accepted;
 mod compare;
 mod effort;
 pub(crate) mod failures;
+mod flaky;
 mod forecast;
 pub(crate) mod groups;
 pub(crate) mod history;

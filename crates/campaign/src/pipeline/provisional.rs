@@ -7,6 +7,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use super::flaky::FirstTest;
 use crate::corpus;
 use crate::corpus::store::unused;
 use crate::run::Failure;
@@ -17,7 +18,10 @@ const SIGNATURE_MAX: usize = 100;
 
 /// The failures so far.
 #[derive(Default)]
-pub(super) struct Provisional(Mutex<Vec<Entry>>);
+pub(super) struct Provisional {
+    entries: Mutex<Vec<Entry>>,
+    pub(super) first_test: FirstTest,
+}
 
 struct Entry {
     scenario: String,
@@ -117,7 +121,7 @@ impl Provisional {
     }
 
     fn entries(&self) -> MutexGuard<'_, Vec<Entry>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -80,6 +80,7 @@ impl Pipeline<'_> {
         let stores = self.awaited(scenario).is_none() && (keeps_going || !self.is_test());
         let failing = Vec::from_iter(findings.cases_of(scenario).filter_map(|it| it.failure.as_ref()));
         let announced = Mutex::new(BTreeSet::new());
+        let explain_early = self.explainer(scenario, &provisional.first_test);
         let on_failure = |failure: &Failure| {
             // The stored case of this finding has had its line.
             if failing.iter().any(|stored| stored.file_for(failure, directory).is_some()) {
@@ -95,8 +96,8 @@ impl Pipeline<'_> {
             let is_asked_to_go_on = keeps_going || failure.is_of_automatic_checks();
             let written = stores.then(|| provisional.store(failure, directory, by, is_asked_to_go_on));
             let Some(written) = written.flatten() else { return };
-            let case = match written {
-                Ok(path) => place.shown(&path).display().to_string(),
+            let case = match &written {
+                Ok(path) => place.shown(path).display().to_string(),
                 Err(error) => format!("cannot write its case: {error}"),
             };
             let mut line = found_line(failure, case);
@@ -114,6 +115,9 @@ impl Pipeline<'_> {
             } else if !may_be_known {
                 // Its report follows at once, unless a lower seed is slow.
                 phase.notice(BRIEF, line);
+            }
+            if let Some(path) = written.ok().filter(|_| !may_be_known) {
+                explain_early(failure, &path);
             }
         };
         let announcer = stores.then(|| self.announcer(scenario));

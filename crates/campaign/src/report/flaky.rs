@@ -51,6 +51,6 @@ impl CalmTests {
         let totals = format!("{seeds} have added {delays} delays, and {tests} passed in a typical one; {}", self.bound);
         let flaky = report.unaccepted().filter(|failed| failed.failure.test().is_some());
         let rates = flaky.map(|failed| format!("{} in {} of {seeds}", failed.failure.finding.message(), failed.hits));
-        [totals].into_iter().chain(rates).collect()
+        self.scope.clone().into_iter().chain([totals]).chain(rates).collect()
     }
 }

@@ -1,6 +1,7 @@
 //! A failed run and its case.
 
 use std::fmt;
+use std::sync::Arc;
 use std::time::Duration;
 
 use sim::labels::is_reserved;
@@ -10,7 +11,7 @@ use sim::{
 };
 
 use super::errors::{IncidentKind, RunErrors, ServerError, is_incident};
-use super::flaky::{CalmTests, TestId, TestNews};
+use super::flaky::{CalmTests, TestId, TestNews, TestTrail};
 use super::stored::{Expect, StoredCase};
 use super::{RealInputs, RunError, Runs};
 use crate::environment::progress::Phase;
@@ -49,6 +50,8 @@ pub struct Failure {
     pub(crate) exit: Option<Box<ServerError>>,
     /// The [columns](ServerError::comparison) of the incident at which it has ended, for such a report.
     pub(crate) comparison: Vec<String>,
+    /// That of its run, if it is a failed test of a fresh seed.
+    pub(crate) trail: Option<Arc<TestTrail>>,
 }
 
 /// A further run of a failing case.
@@ -119,6 +122,7 @@ impl Failure {
             accepted: accepted(scenario, &stored.case, stored.swept_fault, outcome),
             exit: None,
             comparison: Vec::new(),
+            trail: None,
             stored: Box::new(results),
         })
     }
@@ -129,7 +133,8 @@ impl Failure {
         let exit = errors.exit_behind(&self.finding).filter(|_| crate::secrets::knows_all());
         let incident = self.stored.case.learned.incident.and_then(|key| errors.awaited(key));
         let comparison = incident.filter(|_| crate::secrets::knows_all()).map(|it| it.comparison.clone());
-        Failure { exit: exit.cloned().map(Box::new), comparison: comparison.unwrap_or_default(), ..self }
+        let trail = errors.test_news.has_failed.then(|| Arc::clone(&errors.test_news.trail));
+        Failure { exit: exit.cloned().map(Box::new), comparison: comparison.unwrap_or_default(), trail, ..self }
     }
 
     /// Returns the seed of the run.
@@ -147,7 +152,7 @@ impl Failure {
         let failure = |(id, violation): &(TestId, Finding)| {
             let mut own = outcome.clone();
             id.fail(violation.clone(), &mut own);
-            Failure::of(scenario, stored, &own)
+            Some(Failure { trail: Some(Arc::clone(&news.trail)), ..Failure::of(scenario, stored, &own)? })
         };
         news.further.iter().filter_map(failure).collect()
     }

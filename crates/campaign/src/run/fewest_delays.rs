@@ -1,17 +1,19 @@
 //! Finds the few delays that a test needs to fail.
 //!
-//! 1. The case lists the delays that its seed has drawn, which gives the same run.
+//! 1. The case lists the delays that its seed has drawn, which gives the same run, and then [the fewest tests](super::fewest_tests).
 //! 2. It loses those of earlier tests, and then halves, quarters and single ones of the rest.
 //! 3. Delays that only add up become one.
 //! 4. Each remaining delay gets as short as it can be, which tells the reader the timeout or the sleep that it outlasts.
 
+use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 
 use sim::knobs::MAX_STALL_NS;
 use sim::{Case, DelayAmount, Outcome, RunOptions, Shrunk, Size};
 
-use super::flaky::{EndsAtResult, ListedDelay};
+use super::fewest_tests::{self, Delays};
+use super::flaky::{EndsAtResult, ListedDelay, TestTrail, variation};
 use super::{Failure, Memo, Runs, StoredCase};
 use crate::environment::{unless_slow, within};
 
@@ -22,42 +24,61 @@ const PRECISION: u64 = 8;
 const SHORTEST_NS: u64 = 1_000;
 
 /// Returns the failure with the smallest case so far, once the search has ended or has no `time_left` after so many runs.
-pub(crate) fn shrink(runs: &Runs<'_>, failure: Failure, time_left: &dyn Fn(u64) -> Option<Duration>) -> Failure {
-    let (memo, phase) = (Memo::default(), failure.phase(runs, "shrinking"));
-    let (mut count, mut events, mut is_cut_short) = (0, 0, false);
-    let mut run = |case: &Case| -> Option<Vec<ListedDelay>> {
-        // The first run only repeats the failure, and no case could list its delays without it.
+/// Returns none for the consequence of another failure.
+pub(crate) fn shrink(
+    runs: &Runs<'_>,
+    failure: Failure,
+    time_left: &dyn Fn(u64) -> Option<Duration>,
+) -> Option<Failure> {
+    let (memo, phase, test) = (Memo::default(), failure.phase(runs, "shrinking"), failure.test()?);
+    let (mut count, mut events, is_cut_short) = (0, 0, Cell::new(false));
+    let mut run = |case: &Case| -> Option<Arc<TestTrail>> {
+        // Without its first run, no case could list its delays or its tests.
         let time = if count == 0 { Some(Duration::MAX) } else { time_left(count) };
         let add = |context: &mut sim::RunContext| context.insert(Arc::new(EndsAtResult));
         let run = || memo.run(|| runs.run_watched(case, RunOptions::default(), None, &add));
-        let ended = time.filter(|_| !is_cut_short).and_then(|time| within(move |age| age >= time, run).ok());
-        is_cut_short |= ended.is_none();
+        let ended = time.filter(|_| !is_cut_short.get()).and_then(|time| within(move |age| age >= time, run).ok());
+        is_cut_short.set(ended.is_none());
         let (outcome, errors) = ended?.ok()?;
         (count, events) = (count + 1, events + outcome.events);
         phase.update(|| format!("{}: shrinking a flaky test, {count} runs", case.scenario));
-        repeats(&failure, &outcome).then_some(errors.test_news.delays)
+        repeats(&failure, &outcome).then_some(errors.test_news.trail)
     };
-    let original = &failure.stored.case;
-    let Some(all) = run(original) else { return failure };
-    let few = fewest(all.clone(), original.knobs.get(MAX_STALL_NS).copied().unwrap_or(0), &mut |delays| {
-        run(&with_delays(original, delays))
+    let mut original = failure.stored.case.clone();
+    let Some(trail) = failure.trail.clone().or_else(|| run(&original)) else { return Some(failure) };
+    let mut delays_after = |case: &Case| run(case).map(|trail| trail.delays_of(trail.failed[&test]).to_vec());
+    let failed = trail.failed[&test];
+    let mut delays = trail.delays_of(failed).to_vec();
+    let with_few_tests = fewest_tests::fewest(&trail, failed, &mut |tests, delays| {
+        let mut case = match delays {
+            Delays::Listed(delays) => with_delays(&original, delays),
+            Delays::Varied(number) => variation(with_delays(&original, &[]), number),
+        };
+        case.mode.tests = Some(tests.to_vec());
+        delays_after(&case)
     });
+    match with_few_tests {
+        Some((tests, own)) => (original.mode.tests, delays) = (Some(tests), own),
+        None if trail.has_failure_before(failed) && !is_cut_short.get() => return None,
+        None => {}
+    }
+    let (all, max_stall_ns) = (delays.len(), original.knobs.get(MAX_STALL_NS).copied().unwrap_or(0));
+    let few = fewest(delays, max_stall_ns, &mut |delays| delays_after(&with_delays(&original, delays)));
 
     // The search has left out the rest of the command, whose exit code must still confirm the failure.
-    let case = with_delays(original, &few);
-    let Some(Ok(outcome)) = unless_slow(|| runs.run(&case)) else { return failure };
-    let size = |delays: &[ListedDelay], time: sim::Time| Size {
-        faults: delays.len() as u32,
+    let case = with_delays(&original, &few);
+    let Some(Ok(outcome)) = unless_slow(|| memo.run(|| runs.run(&case))) else { return Some(failure) };
+    let size = |delays: usize, time: sim::Time| Size {
+        faults: delays as u32,
         nodes: 0,
         operations: 0,
         virtual_ns: time.as_nanos(),
     };
     let (from, to) =
-        (size(&all, failure.finding.time), size(&few, outcome.violation().map_or(outcome.time, |it| it.time)));
-    let shrunk = Some(Shrunk { from, to, runs: count, events, minimal: !is_cut_short });
+        (size(all, failure.finding.time), size(few.len(), outcome.violation().map_or(outcome.time, |it| it.time)));
+    let shrunk = Some(Shrunk { from, to, runs: count, events, minimal: !is_cut_short.get() });
     let stored = StoredCase { case, shrunk, ..(*failure.stored).clone() };
-    let small = Failure::of(runs.scenario, &stored, &outcome).filter(|_| repeats(&failure, &outcome));
-    small.map_or(failure, |small| small.confirmed(runs))
+    Some(Failure::of(runs.scenario, &stored, &outcome).filter(|_| repeats(&failure, &outcome)).unwrap_or(failure))
 }
 
 fn repeats(failure: &Failure, outcome: &Outcome) -> bool {

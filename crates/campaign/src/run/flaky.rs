@@ -1,10 +1,13 @@
 //! A project's own tests under the delays of a loaded machine, which `squall test` runs. One run can show several failures.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
-use sim::{Case, Delay, End, Finding, Outcome};
+use sim::{Case, Delay, DelayAmount, End, Expansion, Finding, Outcome, Seed};
 
-use super::StoredCase;
+use super::test_choice::TestChoice;
+use super::{Failure, StoredCase};
+use crate::scenario::Scenario;
 
 /// The signature of a test that has failed.
 pub const TEST_FAILED: &str = "sim::test_failed";
@@ -49,10 +52,44 @@ pub struct TestNews {
     pub has_failed: bool,
     /// The failures besides that of the outcome.
     pub further: Vec<(TestId, Finding)>,
-    /// The delays up to the failure of the outcome, in their order.
-    pub delays: Vec<ListedDelay>,
-    /// The cause and the output of that failure. Only a run for a report has them.
+    /// What has led to the failures.
+    pub trail: Arc<TestTrail>,
+    /// The cause and the output of the outcome's failure. Only a run for a report has them.
     pub story: Vec<String>,
+}
+
+/// The tests and the delays of a run. With these, the search for a small case need not repeat that run.
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub struct TestTrail {
+    /// In their order. It is empty if the runner cannot select tests.
+    pub tests: Vec<String>,
+    /// In their order.
+    pub delays: Vec<ListedDelay>,
+    /// The tests that have failed.
+    pub failed: BTreeMap<TestId, FailedTest>,
+}
+
+/// The place of a failure in its run.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct FailedTest {
+    /// Its position among the tests of the trail.
+    pub position: Option<usize>,
+    /// The number of tests that had ended before it.
+    pub period: usize,
+    /// Whether it passes in the run without delays.
+    pub is_new: bool,
+}
+
+impl TestTrail {
+    /// Returns the delays up to a failure.
+    pub(crate) fn delays_of(&self, failed: FailedTest) -> &[ListedDelay] {
+        &self.delays[..self.delays.partition_point(|it| it.period <= failed.period)]
+    }
+
+    /// Whether another test has newly failed before this one.
+    pub(crate) fn has_failure_before(&self, failed: FailedTest) -> bool {
+        self.failed.values().any(|it| it.is_new && it.position.is_some() && it.position < failed.position)
+    }
 }
 
 /// A delay that has taken place.
@@ -79,6 +116,10 @@ pub struct CalmTests {
     pub command: String,
     /// A sentence about the delays of fresh seeds.
     pub bound: String,
+    /// A sentence about their tests, if the user has asked for only some.
+    pub scope: Option<String>,
+    /// The tests of fresh seeds.
+    pub choice: TestChoice,
 }
 
 /// The failure of a test in the run without delays.
@@ -130,6 +171,31 @@ impl CalmTests {
     /// Whether a test has this failure without delays too.
     pub fn has_failure(&self, id: TestId, signature: &str) -> bool {
         self.failures.get(&id).is_some_and(|failure| failure.signature == signature)
+    }
+}
+
+impl Scenario {
+    /// Returns the case of a fresh seed.
+    pub(crate) fn expand(&self, seed: Seed, expansion: &Expansion) -> Case {
+        let mut case = self.spec().expand(seed, expansion);
+        self.constant::<CalmTests>().iter().for_each(|calm| calm.choice.apply(&mut case));
+        case
+    }
+}
+
+impl Failure {
+    /// Returns the time for which a machine must stall so that a test fails. The shorter it is, the more often that happens in CI.
+    pub(crate) fn stall_ns(&self) -> u64 {
+        let time_ns = |delay: &Delay| match delay.amount {
+            // It holds for each system call of the test.
+            _ if delay.kind == "slow" => u64::MAX,
+            DelayAmount::TimeNs(time_ns) => time_ns,
+            DelayAmount::Seed(_) => 0,
+        };
+        match &self.stored.case.mode.delays {
+            Some(delays) => delays.iter().map(time_ns).fold(0, u64::saturating_add),
+            None => self.test().map_or(0, |_| u64::MAX),
+        }
     }
 }
 

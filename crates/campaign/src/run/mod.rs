@@ -7,12 +7,14 @@ pub(crate) mod errors;
 pub(crate) mod ext4;
 pub(crate) mod failure;
 mod fewest_delays;
+mod fewest_tests;
 pub(crate) mod flaky;
 mod inputs;
 mod memo;
 pub(crate) mod needs;
 pub(crate) mod shrinking;
 mod stored;
+pub(crate) mod test_choice;
 
 use std::any::Any;
 use std::io::{self, Write};

@@ -111,6 +111,14 @@ impl ShrinkLimits {
         }
     }
 
+    /// Returns the smallest case of a failed test, unconfirmed. Returns none if the test fails only after another one has.
+    pub(crate) fn shrink_test(&self, runs: &Runs<'_>, failure: Failure, stop: &AtomicBool) -> Option<Failure> {
+        let started = Stopwatch::start();
+        let time_left = |count| self.time_left(started.elapsed(), count).filter(|_| !stop.load(Ordering::Relaxed));
+        let small = fewest_delays::shrink(runs, failure, &time_left)?;
+        Some(Failure { shrink_time: Some(started.elapsed()), ..small })
+    }
+
     /// Searches for the smallest case with the same failure, until `stop` is set.
     /// Returns the original failure if the case does not fail again or is nondeterministic. A harness error ends the
     /// search with the best case so far.
@@ -119,10 +127,7 @@ impl ShrinkLimits {
             return failure;
         }
         if failure.test().is_some() {
-            let started = Stopwatch::start();
-            let time_left = |count| self.time_left(started.elapsed(), count).filter(|_| !stop.load(Ordering::Relaxed));
-            let small = fewest_delays::shrink(runs, failure, &time_left);
-            return Failure { shrink_time: Some(started.elapsed()), ..small };
+            return self.shrink_test(runs, failure.clone(), stop).map_or(failure, |small| small.confirmed(runs));
         }
         let (stored, signature, identity) = (&failure.stored, &failure.finding.signature, failure.finding.identity());
         let spec = runs.scenario.spec();

@@ -16,7 +16,7 @@ impl Campaign {
         learned: &Learned,
         log: Option<PointLog>,
     ) -> Result<Run, RunError> {
-        let mut case = runs.scenario.spec().expand(self.seed(runs.scenario, index), &self.expansion);
+        let mut case = runs.scenario.expand(self.seed(runs.scenario, index), &self.expansion);
         case.learned.extend(learned);
         Ok(Run { is_fresh: true, ..self.run_case(runs, self.with_options(case), index, log)? })
     }

@@ -39,6 +39,7 @@ use crate::environment::{Base, Watchdog};
 use crate::report::incidents::Incidents;
 use crate::report::{Failed, Report, Run};
 use crate::run::boots::{self, Boots};
+use crate::run::flaky::CalmTests;
 use crate::run::{Failure, RunError, Runs};
 use crate::scenario::{HealthCheck, Scenario};
 use crate::sweep::{RunObservations, Sweep, SweptPoint};
@@ -211,7 +212,8 @@ impl Campaign {
     }
 
     pub(crate) fn seed(&self, scenario: &Scenario, index: u64) -> Seed {
-        boots::seed(self.base, scenario.spec(), index)
+        let seed = boots::seed(self.base, scenario.spec(), index);
+        scenario.constant::<CalmTests>().map_or(seed, |calm| calm.choice.seed(index, seed))
     }
 
     /// Returns the case with the options of this campaign.

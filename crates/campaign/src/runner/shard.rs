@@ -74,7 +74,7 @@ impl Campaign {
             let again = || match variant {
                 Some(stored) => self.run_case(Runs { scenario, watchdog }, stored.case.clone(), *index, None),
                 None => {
-                    let mut case = scenario.spec().expand(self.seed(scenario, *index), &self.expansion);
+                    let mut case = scenario.expand(self.seed(scenario, *index), &self.expansion);
                     case.learned.extend(learned);
                     // The merge may run on another day.
                     case.knobs.extend(today_s.map(|date_s| (DATE_S.to_owned(), date_s)));

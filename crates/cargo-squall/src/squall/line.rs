@@ -11,7 +11,7 @@ use clap_complete::Shell;
 use scenario_file::{Language, NODES_MAX, ScenarioFile};
 use sim::Seed;
 
-use crate::flaky::DelayOptions;
+use crate::flaky::TestOptions;
 use crate::line::with_version;
 
 /// The id of the scenario file in the tree.
@@ -141,7 +141,7 @@ pub struct Line {
     pub suite: Option<OsString>,
     /// The command of `test`, or the value of `--command`.
     pub tests: Option<String>,
-    pub delays: DelayOptions,
+    pub delays: TestOptions,
     /// All other words.
     pub others: Vec<OsString>,
 }
@@ -175,12 +175,12 @@ fn with_file(command: clap::Command) -> clap::Command {
             .required(false)
             .allow_hyphen_values(false)
             .help("A file whose servers run beside the tests, without faults");
-        return DelayOptions::add_to(command.arg(file));
+        return TestOptions::add_to(command.arg(file));
     }
     let tests = Arg::new(COMMAND).long(COMMAND).value_name("COMMAND");
     let tests =
         tests.help("The command of `test`, in quotes [default: that of the case]; the scenario file is then optional");
-    DelayOptions::add_to(command.arg(file).arg(suite).arg(tests))
+    TestOptions::add_to(command.arg(file).arg(suite).arg(tests))
 }
 
 impl Line {
@@ -209,7 +209,7 @@ impl Line {
             Command::OnFile(command) if let OnFile::Test { words, .. } = &**command => Some(cli::shell_line(words)),
             _ => own.try_get_one(COMMAND).ok().flatten().cloned(),
         };
-        Ok(Line { command, file, suite, tests, delays: DelayOptions::of(own), others })
+        Ok(Line { command, file, suite, tests, delays: TestOptions::of(own), others })
     }
 }
 

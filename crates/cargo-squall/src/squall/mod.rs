@@ -14,7 +14,7 @@ use scenario_file::{Init, SUITE, ScenarioFile};
 
 use self::line::{Command, Line, OnFile};
 use crate::error::Error;
-use crate::flaky::{DelayOptions, replace_by};
+use crate::flaky::{TestOptions, replace_by};
 use crate::project;
 use crate::workload::{Workload, command_of, shippable, test_here};
 
@@ -26,6 +26,8 @@ const FILE: &str = "SIM_FILE";
 const TESTS: &str = "SIM_COMMAND";
 const MAX_STALL: &str = "SIM_MAX_STALL";
 const RARE: &str = "SIM_RARE";
+const FAILED_IN: &str = "SIM_FAILED_IN";
+const CHANGED_SINCE: &str = "SIM_CHANGED_SINCE";
 
 /// The scenario of a bundle, beside its program `sim`.
 const PACKED: &str = "scenario";
@@ -62,7 +64,7 @@ fn run(
     Line { command, file, suite, tests, delays, others }: Line,
     inherited: Option<&Path>,
 ) -> Result<ExitCode, Error> {
-    let of_tests = Vec::from_iter(tests.iter().flat_map(|tests| variables_of(tests, delays)));
+    let of_tests = Vec::from_iter(tests.iter().flat_map(|tests| variables_of(tests, &delays)));
     let has_news = of_tests.iter().any(|(name, value)| env::var_os(name).as_ref() != Some(value));
     match (command, file) {
         (Command::Init { file, nodes, client, migrate, suite, words }, _) => {
@@ -77,8 +79,8 @@ fn run(
         (Command::OnFile(_), _) if suite.is_some() && tests.is_some() => {
             Err(Error::expected("--suite", "no further command for the tests"))
         }
-        (Command::OnFile(_), _) if tests.is_none() && delays != DelayOptions::default() => {
-            Err(Error::expected("--max-stall and --rare", format!("--{} beside them", line::COMMAND)))
+        (Command::OnFile(_), _) if tests.is_none() && delays != TestOptions::default() => {
+            Err(Error::expected("the options of `test`", format!("--{} beside them", line::COMMAND)))
         }
         (Command::OnFile(_), None) if suite.is_some() => {
             Err(Error::expected("--suite", "a scenario file or a Compose file beside it; `squall test` needs none"))
@@ -105,7 +107,10 @@ fn run_on_scenario(command: OnFile, file: Option<&Path>) -> Result<ExitCode, Err
         command.limit_runs();
     }
     let max_stall = env::var(MAX_STALL).ok().and_then(|text| cli::duration(&text).ok());
-    let delays = DelayOptions { max_stall, has_rare: env::var(RARE).is_ok_and(|value| value == "1") };
+    let [failed_in, changed_since] =
+        [FAILED_IN, CHANGED_SINCE].map(|name| env::var(name).ok().filter(|it| !it.is_empty()));
+    let delays =
+        TestOptions { max_stall, has_rare: env::var(RARE).is_ok_and(|value| value == "1"), failed_in, changed_since };
     let workload = Workload { file: file.map(Path::to_owned), delays, out: None };
     if let Ok(line) = env::var(TESTS) {
         return run_on_tests(command, workload, &test_here(line)?).map(Into::into);
@@ -192,9 +197,16 @@ fn run_in_bundle(command: OnFile, file: ScenarioFile) -> ExitCode {
     }
 }
 
-fn variables_of(tests: &str, DelayOptions { max_stall, has_rare }: DelayOptions) -> [(&'static str, OsString); 3] {
-    let stall = max_stall.map(|time| format!("{}ns", time.as_nanos())).unwrap_or_default();
-    [(TESTS, tests.into()), (MAX_STALL, stall.into()), (RARE, u8::from(has_rare).to_string().into())]
+fn variables_of(tests: &str, options: &TestOptions) -> [(&'static str, OsString); 5] {
+    let TestOptions { max_stall, has_rare, failed_in, changed_since } = options.clone();
+    [
+        (TESTS, tests.to_owned()),
+        (MAX_STALL, max_stall.map(|time| format!("{}ns", time.as_nanos())).unwrap_or_default()),
+        (RARE, u8::from(has_rare).to_string()),
+        (FAILED_IN, failed_in.unwrap_or_default()),
+        (CHANGED_SINCE, changed_since.unwrap_or_default()),
+    ]
+    .map(|(name, value)| (name, value.into()))
 }
 
 fn run_on_tests(command: OnFile, workload: Workload, tests: &TestCommand) -> Result<Exit, Error> {

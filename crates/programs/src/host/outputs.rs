@@ -87,7 +87,11 @@ impl Hosted {
             Output::Delayed(delayed) if sim::takes_notes() => {
                 self.printed.remark(Remark::Delay { text: delays::describe(&delayed) }, io)
             }
-            Output::Call(_) | Output::Delayed(_) | Output::Concurrent { .. } | Output::Stacks(_) => {}
+            Output::Call(_)
+            | Output::Delayed(_)
+            | Output::Concurrent { .. }
+            | Output::Stacks(_)
+            | Output::Scheduled => {}
             Output::Asserted(text) => {
                 if self.assertions.hear(&text, io) {
                     self.supervision.iter_mut().for_each(|it| it.supervisor.on_setup(io));

@@ -11,3 +11,4 @@ def pytest_runtest_logstart(nodeid: str) -> None:
     if stream is not None:
         name = " ".join(nodeid.split())
         os.write(stream, f"\n# started {name}\n".encode(errors="replace"))
+    importlib.import_module("squall_selection").reseed()

@@ -46,7 +46,7 @@ impl Context<'_> {
         let learns = scenario.spec().has_executables;
         let cases = seeds(&arguments.which, scenario.spec())?
             .into_iter()
-            .map(|seed| scenario.spec().expand(seed, &Expansion::default()));
+            .map(|seed| scenario.expand(seed, &Expansion::default()));
         let mut cases =
             cases.map(|case| ((learns && !arguments.follows).then(|| runs.run_recorded(&case)), case)).peekable();
         while let Some((recorded, mut case)) = cases.next() {

@@ -98,7 +98,7 @@ pub fn change_times(target: Result<Target, Error>, times: Option<[[i64; 2]; 2]>)
         return Ok(());
     }
     let is_valid = times.iter().all(|[_, fraction]| matches!(*fraction, 0..1_000_000_000 | UTIME_NOW | UTIME_OMIT));
-    let now = with(|kernel| timestamp(kernel.machine.base.time.wall_ns));
+    let now = with(|kernel| timestamp(kernel.machine.base.file_time_ns()));
     let set = |time: &mut Timestamp, [seconds, fraction]: [i64; 2]| match fraction {
         UTIME_OMIT => {}
         UTIME_NOW => *time = now,

@@ -15,6 +15,9 @@ pub const MILLISECOND_NS: u64 = 1_000_000;
 /// A program that tries each number of a call would flood the report.
 const ABSENT_MAX: usize = 256;
 
+/// Linux takes the times of files from a coarse clock. This is its tick with the usual `CONFIG_HZ=250`.
+const FILE_TICK_NS: u64 = 4 * MILLISECOND_NS;
+
 /// A program can look up a new name for each request.
 const OUTSIDE_NAMES_MAX: usize = 8;
 
@@ -195,6 +198,8 @@ pub struct Base {
     pub looped: VecDeque<Packet>,
     /// Whether [`Choice::Split`] applies to them too.
     pub splits_loopback: bool,
+    /// The times of files are multiples of this.
+    file_tick_ns: u64,
     /// The objects that have changed, with the events that concern their waiters.
     pub woken: VecDeque<(Id, u32)>,
     pub last_id: Id,
@@ -213,12 +218,18 @@ impl Base {
             written_len: 0,
             looped: VecDeque::new(),
             splits_loopback: false,
+            file_tick_ns: if super::has_delays(boot) { FILE_TICK_NS } else { 1 },
             woken: VecDeque::new(),
             last_id: 0,
             absent: BTreeSet::new(),
             outside_names: BTreeSet::new(),
             exhausted: BTreeSet::new(),
         }
+    }
+
+    /// The wall time that a file gets for a change.
+    pub fn file_time_ns(&self) -> u64 {
+        self.time.wall_ns - self.time.wall_ns % self.file_tick_ns
     }
 
     /// The monotonic time.

@@ -216,11 +216,16 @@ pub enum Spin {
     Hangs,
 }
 
+/// Whether the run puts delays into a test suite, as `squall test` does.
+fn has_delays(boot: &Boot<'_>) -> bool {
+    boot.schedule.is_some_and(|it| it.policy == Policy::RoundRobin)
+}
+
 impl Kernel {
     /// Starts a process with one thread and the three standard descriptors.
     pub fn boot(boot: &mut Boot<'static>, real: &'static dyn RealFiles, hooks: Hooks) -> Kernel {
         let mut order = Random(boot.seed.rotate_left(32));
-        let has_delays = boot.schedule.is_some_and(|it| it.policy == Policy::RoundRobin);
+        let has_delays = has_delays(boot);
         let mut kernel = Kernel {
             machine: Machine::boot(boot, real, &mut order),
             process: Process::new(boot.time.monotonic_ns),

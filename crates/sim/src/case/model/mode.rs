@@ -30,6 +30,9 @@ pub struct Mode {
     /// Further runs send these two requests of the load at the same time.
     #[serde(skip_serializing_if = "is_default")]
     pub overlap: Option<Box<[LoadRequest; 2]>>,
+    /// A run of `squall test` has only these tests. Some runners also keep to their order.
+    #[serde(skip_serializing_if = "is_default")]
+    pub tests: Option<Vec<String>>,
     /// A run of `squall test` has only these delays, and not those that its seed draws.
     #[serde(skip_serializing_if = "is_default")]
     pub delays: Option<Vec<Delay>>,

@@ -44,6 +44,7 @@ pub struct Delays {
     contended_ns: Option<u64>,
     /// Of the late kind, and of the early one.
     has_told_of_concurrency: [bool; 2],
+    has_scheduled: bool,
     /// Without it, only the listed delays take place.
     draw: Option<Draw>,
     listed: BTreeMap<u32, Delay>,
@@ -225,11 +226,15 @@ impl Kernel {
         // The start of a plan is no turn.
         let has_waited =
             if before.turns[0] == delays.plans { before.turns[1] != delays.turns } else { delays.turns > 0 };
-        match threads.own().ending {
+        let place = match threads.own().ending {
             Ending::TimedOut if has_waited => Some(DelayPlace::AfterTimeout(number)),
             _ if has_waited => Some(DelayPlace::AfterWait(number)),
             _ => (runnable > before.runnable).then_some(DelayPlace::AfterWaking(number)),
+        };
+        if place.is_some() && !std::mem::replace(&mut delays.has_scheduled, true) {
+            self.machine.base.outputs.push(Output::Scheduled);
         }
+        place
     }
 
     /// Delivers a packet on loopback, now or later.

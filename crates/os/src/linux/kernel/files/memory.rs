@@ -32,7 +32,7 @@ impl Files {
             _ => (0o777, F_SEAL_SEAL),
         };
         (self.last_inode, self.has_had_memfd) = (self.last_inode + 1, true);
-        let attributes = Attributes::new(self.last_inode, libc::S_IFREG | mode, base.time.wall_ns);
+        let attributes = Attributes::new(self.last_inode, libc::S_IFREG | mode, base.file_time_ns());
         let inode = Inode::new(Attributes { owner: Some(owner), ..attributes }, false);
         let file = self.add(Inode {
             name: (ROOT, format!("memfd:{name}")),

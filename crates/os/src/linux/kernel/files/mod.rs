@@ -241,7 +241,8 @@ impl Files {
         let mount = folder.mount;
         self.last_inode += u64::from(mount.volume.is_none());
         let number = mount.volume.map_or(self.last_inode, |volume| self.replicas.new_inode(volume));
-        let attributes = Attributes { target, owner: Some(owner), ..Attributes::new(number, mode, base.time.wall_ns) };
+        let attributes =
+            Attributes { target, owner: Some(owner), ..Attributes::new(number, mode, base.file_time_ns()) };
         let file = self.add(Inode { mount, ..Inode::new(attributes.clone(), true) });
         self.tell(file, DiskOutput::Create(file, attributes.into()), base);
         file
@@ -320,14 +321,14 @@ impl Files {
 
     fn note_change(&mut self, file: FileId, base: &Base) {
         if !self.replicas.is_following {
-            self.inode_mut(file).attributes.changed = timestamp(base.time.wall_ns);
+            self.inode_mut(file).attributes.changed = timestamp(base.file_time_ns());
             self.touched.insert(file);
         }
     }
 
     pub fn note_modification(&mut self, file: FileId, base: &Base) {
         let inode = self.inode_mut(file);
-        inode.attributes.modified = timestamp(base.time.wall_ns);
+        inode.attributes.modified = timestamp(base.file_time_ns());
 
         self.note_change(file, base);
     }
@@ -342,7 +343,7 @@ impl Files {
 
     /// Notes a read by the rule of `relatime`. A real file keeps its time.
     pub fn note_access(&mut self, file: FileId, base: &Base) {
-        let now: Timestamp = timestamp(base.time.wall_ns);
+        let now: Timestamp = timestamp(base.file_time_ns());
         let Inode { attributes, is_stored: true, .. } = self.inode_mut(file) else { return };
         if attributes.accessed <= attributes.modified.max(attributes.changed).max((now.0 - DAY, now.1)) {
             attributes.accessed = now;

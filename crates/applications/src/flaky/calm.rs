@@ -1,0 +1,162 @@
+//! The run without delays, from which a campaign learns the tests.
+
+use std::sync::Arc;
+
+use campaign::{CalmFailure, CalmTests, Scenario, TEST_FAILED, TestChoice, TestId, first_run};
+use programs::host::delays::short_time;
+use sim::{Expansion, Hex, Outcome};
+
+use super::command::TestRunner;
+use super::explanation::{self, quoted};
+use super::failures::{TestFailure, failures};
+use super::record::{Ending, SharedRecord, TestRecord};
+use super::schedule::Schedule;
+use super::suspects::Suspects;
+use crate::runners::selection::Obedience;
+
+/// The most tests that are set aside. The suite begins again after each one.
+const SET_ASIDE_MAX: usize = 8;
+
+/// A list with more bytes may not fit into one argument.
+const LIST_BYTES_MAX: usize = 64 << 10;
+
+/// Why no seed could test anything.
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("{reason}{}", String::from_iter(.output.iter().map(|line| format!("\n{line}"))))]
+pub struct CalmRunError {
+    reason: Refusal,
+    /// The last lines of the command, quoted.
+    output: Vec<String>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
+enum Refusal {
+    #[error("the command has not ended, even without delays: {0}")]
+    Unfinished(String),
+    #[error("the command runs no test: it finds none, or skips all")]
+    NoTest,
+    #[error("the command runs no test: it {0}")]
+    Exit(String),
+    #[error("the command runs no test: it prints nothing, and starts no thread")]
+    Idle,
+}
+
+pub(super) struct Calm {
+    pub(super) record: Arc<TestRecord>,
+    pub(super) tests: Arc<CalmTests>,
+    /// The tests that would end the command. No further run has them.
+    pub(super) set_aside: Arc<[String]>,
+}
+
+impl Calm {
+    /// Runs the tests until none of them ends the command. Also returns the scenario with the constants that each run replaces.
+    pub(super) fn run(
+        mut scenario: Scenario,
+        runner: &TestRunner,
+        suspects: &Suspects,
+    ) -> Result<(Scenario, Calm), CalmRunError> {
+        let mut case = scenario.spec().expand(Hex(1), &Expansion::default());
+        let mut set_aside = Vec::<CalmFailure>::new();
+        loop {
+            let names = Arc::<[String]>::from_iter(set_aside.iter().map(|it| it.name.clone()));
+            case.mode.tests =
+                suspects.names().map(|all| all.iter().filter(|it| !names.contains(it)).cloned().collect());
+            let (first, schedule) = (Arc::<SharedRecord>::default(), Schedule::of(&case, None, Arc::clone(&names)));
+            scenario = scenario.with_constant(Arc::new(schedule)).with_constant(Arc::clone(&first));
+            let progress =
+                || format!("{}: running without delays; {} tests so far", case.scenario, first.lock().periods.len());
+            let outcome = first_run(&scenario, &case, progress);
+            let record = first.take();
+            let obstacle = obstacle(&record, &outcome, runner).filter(|it| !names.contains(&it.name));
+            if let Some(obstacle) = obstacle.filter(|_| set_aside.len() < SET_ASIDE_MAX) {
+                set_aside.push(obstacle);
+            } else if let Some(reason) = refusal(&record, &outcome).filter(|it| names.is_empty() || it.is_unfinished())
+            {
+                return Err(CalmRunError { reason, output: quoted(&record.lines, true) });
+            } else {
+                let tests = Arc::new(describe(&record, &outcome, runner, suspects, set_aside));
+                return Ok((scenario, Calm { record: Arc::new(record), tests, set_aside: names }));
+            }
+        }
+    }
+}
+
+impl Refusal {
+    fn is_unfinished(&self) -> bool {
+        matches!(self, Refusal::Unfinished(_))
+    }
+}
+
+/// Returns the test in which the command has hung, crashed or met a limit of the simulation, if the runner can leave it out.
+fn obstacle(calm: &TestRecord, outcome: &Outcome, runner: &TestRunner) -> Option<CalmFailure> {
+    let name = calm.unit_of(calm.running.as_ref().filter(|_| runner.can_select(calm))?).to_owned();
+    let (signature, sentence) = match outcome.violation() {
+        Some(violation) => (TEST_FAILED, format!("test `{name}` does not end: {}", violation.message())),
+        None => {
+            let last = failures(calm, calm, outcome.time).pop().filter(|it| it.ending.is_some())?;
+            (last.signature(), explanation::of_calm_failure(&last, calm, &runner.folder))
+        }
+    };
+    Some(CalmFailure { signature, name, sentence: sentence + "; the other tests run without it", ends_command: false })
+}
+
+fn refusal(calm: &TestRecord, outcome: &Outcome) -> Option<Refusal> {
+    if let Some(violation) = outcome.violation() {
+        return Some(Refusal::Unfinished(violation.message()));
+    }
+    match &calm.ending {
+        _ if !calm.failed.is_empty() => None,
+        _ if calm.has_counted_none => Some(Refusal::NoTest),
+        _ if calm.passed > 0 || calm.is_concurrent => None,
+        Some(Ending::Failed(reason)) => Some(Refusal::Exit(reason.clone())),
+        _ => (calm.lines.is_empty() && !calm.has_written).then_some(Refusal::Idle),
+    }
+}
+
+fn describe(
+    calm: &TestRecord,
+    outcome: &Outcome,
+    runner: &TestRunner,
+    suspects: &Suspects,
+    set_aside: Vec<CalmFailure>,
+) -> CalmTests {
+    let failures = failures(calm, calm, outcome.time);
+    // `pytest -x` says so.
+    let has_stopped = calm.lines.iter().any(|line| line.contains("! stopping after "));
+    let of_calm = |failure: &TestFailure| CalmFailure {
+        signature: failure.signature(),
+        name: if failure.id == TestId::COMMAND { runner.name.clone() } else { failure.name.clone() },
+        sentence: explanation::of_calm_failure(failure, calm, &runner.folder),
+        ends_command: has_stopped || failure.has_hung() || (failure.ending.is_some() && calm.running.is_some()),
+    };
+    let rare = if runner.has_rare { ", and writes can be split" } else { "" };
+    let stall = short_time(runner.max_stall.as_nanos() as u64);
+    let set_aside = set_aside.into_iter().map(|it| (TestId::of_name(&it.name), it));
+    let run = calm.ended.difference(&calm.skipped).copied();
+    let choice = if runner.can_select(calm) { choice(calm, suspects) } else { TestChoice::default() };
+    CalmTests {
+        tests: run.chain([TestId::COMMAND]).chain(failures.iter().map(|it| it.id)).collect(),
+        names_all: calm.names_passes && !calm.is_partial && !matches!(calm.ending, Some(Ending::Hung(_))),
+        failures: failures.iter().map(|it| (it.id, of_calm(it))).chain(set_aside).collect(),
+        command: runner.name.clone(),
+        bound: format!("the delays of a test add up to at most {stall} (--max-stall){rare}"),
+        scope: suspects.scope(&choice),
+        choice,
+    }
+}
+
+fn choice(calm: &TestRecord, suspects: &Suspects) -> TestChoice {
+    if !calm.names_passes {
+        let all = suspects.names().unwrap_or_default().to_vec();
+        return TestChoice { is_partial: !all.is_empty(), all, ..TestChoice::default() };
+    }
+    let (units, can_order) = (calm.units(|_| true), calm.obedience == Obedience::Plugin);
+    let changed = suspects.changed_among(&units);
+    let is_partial = calm.is_partial || !changed.is_empty();
+    // Each suspect deserves each seed.
+    let mut active = calm.units(|period| !is_partial && calm.active.contains(&period));
+    if !can_order && active.iter().map(String::len).sum::<usize>() > LIST_BYTES_MAX {
+        active.clear();
+    }
+    TestChoice { all: if changed.is_empty() { units } else { changed }, active, is_partial, can_order }
+}

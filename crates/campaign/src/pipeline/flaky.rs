@@ -1,0 +1,63 @@
+//! Shrinks the failure of a test before any other run, which would have the whole suite. The first one is explained at once.
+
+use std::path::Path;
+use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use sim::Digest;
+
+use super::Pipeline;
+use crate::corpus;
+use crate::environment::unless_interrupted;
+use crate::logs::plain;
+use crate::run::Failure;
+use crate::run::failure::Rerun;
+use crate::run::shrinking::ShrinkLimits;
+use crate::scenario::Scenario;
+
+/// The test that was explained while the seeds ran.
+#[derive(Default)]
+pub(super) struct FirstTest {
+    is_taken: AtomicBool,
+    /// The digest of its seed, and its small case.
+    shrunk: OnceLock<(Digest, Failure)>,
+}
+
+impl Pipeline<'_> {
+    /// Returns what the workers call with a failure and its file. The first failed test is explained, and its small case replaces the stored one.
+    pub(super) fn explainer<'a>(
+        &'a self,
+        scenario: &'a Scenario,
+        first: &'a FirstTest,
+    ) -> impl Fn(&Failure, &Path) + Sync + 'a {
+        let (runs, limits, stop, finder) = (self.runs(scenario), self.shrink_time, self.stop, &self.finder);
+        move |failure, path| {
+            let Some(limits) = limits.filter(|_| failure.test().is_some()) else { return };
+            if first.is_taken.swap(true, Ordering::Relaxed) {
+                return;
+            }
+            let Some(small) = limits.shrink_test(&runs, failure.clone(), stop) else { return };
+            if let Some(Ok(rerun)) = unless_interrupted(|| Rerun::for_report(&runs, &small.stored.case)) {
+                // An error is ignored, because the end of the campaign writes this file again.
+                _ = corpus::write(path, &corpus::with_origin(&small, finder));
+                let lines = rerun.errors.test_news.story.iter().map(|line| format!("\n  {}", plain(line)));
+                let headline = format!("{}: {}", scenario.name(), plain(&small.finding.message()));
+                runs.watchdog.progress().print(&(headline + &String::from_iter(lines)));
+            }
+            _ = first.shrunk.set((failure.digest, small));
+        }
+    }
+
+    /// Returns the small case of a failed test, or none if that was only the consequence of another failure.
+    pub(super) fn shrunk_test(
+        &self,
+        scenario: &Scenario,
+        failure: Failure,
+        limits: ShrinkLimits,
+        first: &FirstTest,
+    ) -> Option<Failure> {
+        let early =
+            first.shrunk.get().filter(|(digest, small)| (*digest, small.test()) == (failure.digest, failure.test()));
+        early.map(|(_, small)| small.clone()).or_else(|| limits.shrink_test(&self.runs(scenario), failure, self.stop))
+    }
+}

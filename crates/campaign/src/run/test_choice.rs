@@ -1,0 +1,94 @@
+//! Which tests a fresh seed of `squall test` runs, and in which order.
+
+use sim::{Case, Hex, Seed, mix};
+
+/// The upper half of a seed that runs the suite backwards. That swaps each pair of tests, so one such run finds most dependencies.
+const BACKWARDS: u64 = u32::MAX as u64;
+
+/// The index of that seed in a campaign.
+const INDEX_OF_BACKWARDS: u64 = 1;
+
+/// However few tests are active, one of so many seeds runs the whole suite.
+const SEEDS_PER_WHOLE_MAX: usize = 256;
+
+/// A shuffled suite has no delays and needs a boot of its own, so it is this much rarer than a whole one.
+const WHOLE_PER_SHUFFLED: u64 = 16;
+
+/// The tests among which the seeds choose. The default leaves each command as it is.
+#[derive(Default)]
+pub struct TestChoice {
+    /// In the order of the run without delays.
+    pub all: Vec<String>,
+    /// Those that have waited, or have woken or started a thread or a process. A delay seldom matters to the others.
+    pub active: Vec<String>,
+    /// Whether the command has further tests, which no seed runs.
+    pub is_partial: bool,
+    /// Whether the runner keeps to the order of a list.
+    pub can_order: bool,
+}
+
+impl TestChoice {
+    /// Returns the seed at an index of a campaign, in place of its usual one.
+    pub(crate) fn seed(&self, index: u64, usual: Seed) -> Seed {
+        let is_backwards = index == INDEX_OF_BACKWARDS && self.has_orders();
+        if is_backwards { Hex(usual.0 | BACKWARDS << u32::BITS) } else { usual }
+    }
+
+    /// Lists the tests of a fresh case. The whole suite gets about a third of the time.
+    pub(crate) fn apply(&self, case: &mut Case) {
+        let (seed, mode) = (case.seed.0, &mut case.mode);
+        let has_few = !self.active.is_empty() && 2 * self.active.len() <= self.all.len();
+        let seeds_per_whole =
+            if has_few { (2 * self.all.len() / self.active.len()).min(SEEDS_PER_WHOLE_MAX) } else { 1 };
+        let one_in = |seeds: u64| mix(seed, 0).is_multiple_of(seeds);
+        let is_backwards = seed >> u32::BITS == BACKWARDS;
+        if self.has_orders() && (is_backwards || one_in(seeds_per_whole as u64 * WHOLE_PER_SHUFFLED)) {
+            let mut order = Vec::from_iter(self.all.iter().zip(1..));
+            order.sort_by_key(|(_, number)| if is_backwards { !number } else { mix(seed, *number) });
+            mode.tests = Some(order.into_iter().map(|(name, _)| name.clone()).collect());
+            mode.delays = Some(Vec::new());
+        } else if !one_in(seeds_per_whole as u64) {
+            mode.tests = Some(self.active.clone());
+        } else if self.is_partial {
+            mode.tests = Some(self.all.clone());
+        }
+    }
+
+    fn has_orders(&self) -> bool {
+        self.can_order && self.all.len() > 1
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use sim::{Expansion, Spec};
+
+    use super::*;
+
+    fn choice(all: usize, active: usize) -> TestChoice {
+        let names = |count: usize| Vec::from_iter((0..count).map(|number| number.to_string()));
+        TestChoice { all: names(all), active: names(active), is_partial: false, can_order: true }
+    }
+
+    fn tests_of(choice: &TestChoice, index: u64) -> Option<Vec<String>> {
+        let mut case = Spec::new("tests").expand(choice.seed(index, Hex(mix(7, index))), &Expansion::default());
+        choice.apply(&mut case);
+        case.mode.tests
+    }
+
+    #[test]
+    fn second_seed_runs_backwards_if_the_runner_can() {
+        assert_eq!(tests_of(&choice(3, 0), 1).unwrap(), ["2", "1", "0"]);
+        assert_eq!(tests_of(&TestChoice { can_order: false, ..choice(3, 0) }, 1), None);
+    }
+
+    #[test]
+    fn active_tests_get_most_of_the_time_and_the_others_some() {
+        for (all, active) in [(100, 10), (2_000, 20), (40, 20)] {
+            let choice = choice(all, active);
+            let lengths = Vec::from_iter((2..4_000).map(|index| tests_of(&choice, index).map_or(all, |it| it.len())));
+            let of_whole = lengths.iter().filter(|it| **it == all).sum::<usize>() * 100 / lengths.iter().sum::<usize>();
+            assert!((20..50).contains(&of_whole), "{all} and {active}: {of_whole} %");
+        }
+    }
+}

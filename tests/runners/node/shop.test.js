@@ -1,0 +1,14 @@
+const { statSync } = require("node:fs");
+const { describe, it } = require("node:test");
+
+describe("shop", () => {
+  it("passes", () => {});
+
+  it("hurries", () => {
+    const start = performance.now();
+    for (let i = 0; i < 200; i++) statSync(".");
+    if (performance.now() - start > 50) throw new Error("too slow");
+  });
+
+  it("passes_too", () => {});
+});

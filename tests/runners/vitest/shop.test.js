@@ -1,0 +1,14 @@
+import { statSync } from "node:fs";
+import { describe, it } from "vitest";
+
+describe("shop", () => {
+  it("passes", () => {});
+
+  it("hurries", () => {
+    const start = performance.now();
+    for (let i = 0; i < 200; i++) statSync(".");
+    if (performance.now() - start > 50) throw new Error("too slow");
+  });
+
+  it("passes_too", () => {});
+});
