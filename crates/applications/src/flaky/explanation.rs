@@ -84,7 +84,7 @@ impl Explanation<'_> {
         } else if self.failure.is_in(self.calm) {
             "no delay is needed: the test fails if each thread runs until it must wait, and passes only after some delay"
         } else {
-            "no delay is needed, but the test passes with other random bytes at the start of the process, such as its hash seed"
+            "no delay is needed, but the test passes with other random bytes at the start of the process, which seed its hash maps and some schedulers"
         }
     }
 

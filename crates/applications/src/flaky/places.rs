@@ -30,7 +30,8 @@ const OF_RUNTIME: [&str; 14] = [
 ];
 
 /// The beginnings of their functions, for a program without lines.
-const RUNTIME_FUNCTIONS: [&str; 8] = ["std::", "core::", "alloc::", "test::", "<std::", "<core::", "<alloc::", "_"];
+const RUNTIME_FUNCTIONS: [&str; 10] =
+    ["std::", "core::", "alloc::", "test::", "<std::", "<core::", "<alloc::", "v8::", "node::", "_"];
 
 /// Those of the runtime of Go.
 const OF_GO: [&str; 5] = ["runtime.", "runtime/", "testing.", "syscall.", "internal/"];

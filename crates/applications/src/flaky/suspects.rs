@@ -36,8 +36,8 @@ impl Suspects {
         let is_in = |name: &str, (path, text): &(String, String)| match name.split_once(".py::") {
             Some((stem, _)) => format!("/{path}").ends_with(&format!("/{stem}.py")),
             None => {
-                let own = name.rsplit([' ', '.', ':', '#']).find(|part| !part.is_empty()).unwrap_or(name);
                 let is_in_word = |letter: char| letter.is_alphanumeric() || letter == '_';
+                let own = name.rsplit(|letter| !is_in_word(letter)).find(|part| !part.is_empty()).unwrap_or(name);
                 let is_whole =
                     |at: usize| !text[..at].ends_with(is_in_word) && !text[at + own.len()..].starts_with(is_in_word);
                 text.match_indices(own).any(|(at, _)| is_whole(at))
@@ -70,7 +70,8 @@ mod tests {
     fn changed_file_has_its_path_or_the_name_of_the_test() {
         let files = [("tests/test_a.py", "def test_b(): pass"), ("a_test.go", "func TestAdd(t *T) {}")];
         let suspects = Suspects::InFiles(files.map(|(path, text)| (path.to_owned(), text.to_owned())).into());
-        let tests = ["tests/test_a.py::test_c", "tests/test_b.py::test_b", "a.Case.test_b", "TestAdd", "TestAd"];
+        let tests =
+            ["tests/test_a.py::test_c", "tests/test_b.py::test_b", "test_b (a.Case.test_b)", "TestAdd", "TestAd"];
         assert_eq!(suspects.changed_among(&tests.map(String::from)), [tests[0], tests[2], tests[3]]);
     }
 }

@@ -8,6 +8,7 @@ use super::Pipeline;
 use crate::environment::unless_interrupted;
 use crate::report::{Report, Warning};
 use crate::run::Runs;
+use crate::run::flaky::CalmTests;
 use crate::scenario::{HealthCheck, Scenario};
 
 /// Keeps the cost at 5 %, apart from the first repeat.
@@ -22,8 +23,10 @@ const EVENT_CHARS_MAX: usize = 120;
 impl Pipeline<'_> {
     /// Returns a warning about the first seed whose second run has another digest.
     pub(super) fn repeat_seeds(&self, scenario: &Scenario, report: &Report) -> Option<Warning> {
-        // The run that confirms a failure shows the same, and `--no-shrink` asks for a quick end.
-        if self.shrink_time.is_none() && report.unaccepted().next().is_some() {
+        // The run that confirms a failure shows the same, and `--no-shrink` asks for a quick end. A seed of a suite is slow.
+        if (self.shrink_time.is_none() || scenario.constant::<CalmTests>().is_some())
+            && report.unaccepted().next().is_some()
+        {
             return None;
         }
         let _phase = self.watchdog.progress().phase(format!("{}: running a few seeds twice", scenario.name()));

@@ -8,6 +8,9 @@ const BACKWARDS: u64 = u32::MAX as u64;
 /// The index of that seed in a campaign.
 const INDEX_OF_BACKWARDS: u64 = 1;
 
+/// To leave out fewer tests saves little, because the runner must start anyway.
+const LEFT_OUT_MIN: usize = 20;
+
 /// However few tests are active, one of so many seeds runs the whole suite.
 const SEEDS_PER_WHOLE_MAX: usize = 256;
 
@@ -37,7 +40,8 @@ impl TestChoice {
     /// Lists the tests of a fresh case. The whole suite gets about a third of the time.
     pub(crate) fn apply(&self, case: &mut Case) {
         let (seed, mode) = (case.seed.0, &mut case.mode);
-        let has_few = !self.active.is_empty() && 2 * self.active.len() <= self.all.len();
+        let has_few =
+            !self.active.is_empty() && self.active.len() + self.active.len().max(LEFT_OUT_MIN) <= self.all.len();
         let seeds_per_whole =
             if has_few { (2 * self.all.len() / self.active.len()).min(SEEDS_PER_WHOLE_MAX) } else { 1 };
         let one_in = |seeds: u64| mix(seed, 0).is_multiple_of(seeds);

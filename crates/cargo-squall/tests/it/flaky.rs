@@ -98,6 +98,48 @@ fn test_that_always_hangs_is_no_success() {
     ended.shows(4, "the command hangs in every seed at ").shows(4, "tests_not_run");
 }
 
+/// A runner that obeys the variables of the plugins. Its tests are commands.
+fn with_runner(tests: &[&str]) -> Folder {
+    let folder = project();
+    folder.write("all", tests.join("\n"));
+    let script = r##"grep -vxFf "${SQUALL_SKIPPED:-/dev/null}" "${SQUALL_TESTS:-all}" | while read -r test; do
+        echo "# started $test"
+        if $test > /dev/null; then echo "ok - $test"; else echo "not ok - $test"; fi
+    done"##;
+    folder.write("runner", script);
+    folder
+}
+
+#[test]
+fn test_that_depends_on_the_order_is_reported_with_the_other_one() {
+    let run = |tests: &[&str]| with_runner(tests).run(&format!("{TEST} --seeds 4 -- sh runner"));
+    run(&["touch a", "true", "cat a"]).shows(1, "fails alone, and passes after `touch a`");
+    run(&["cat s.toml", "true", "rm s.toml"]).shows(1, "passes alone, and fails after `rm s.toml`");
+    run(&["touch a", "true", "cat s.toml"]).shows(0, "3 tests passed");
+}
+
+#[test]
+fn test_that_hangs_is_left_out_and_a_flaky_one_runs_alone() {
+    let folder = with_runner(&["./flaky hangs_always", "true", "./flaky waits_briefly"]);
+    let found = folder.run(&format!("{TEST} --seeds 100 -- sh runner"));
+    found.shows(1, "the other tests run without it").shows(1, "test `./flaky waits_briefly` failed in ");
+    let case = folder.run("cat sim-seeds/tests/*.json");
+    let case: serde_json::Value = serde_json::from_str(&case.text).unwrap();
+    assert_eq!(case["mode"]["tests"], serde_json::json!(["./flaky waits_briefly"]));
+}
+
+#[test]
+fn junit_report_selects_its_failed_tests() {
+    let folder = with_runner(&["true", "./flaky waits_briefly"]);
+    let run = |failed: &str| {
+        folder.write("r.xml", format!("<testsuite><testcase name='{failed}'><failure/></testcase></testsuite>"));
+        folder.run(&format!("{TEST} --seeds 100 --no-shrink --failed-in r.xml -- sh runner"))
+    };
+    run("true").shows(0, "the seeds run only the tests that have failed");
+    run("./flaky waits_briefly").shows(1, "test `./flaky waits_briefly` failed in ");
+    folder.run(&format!("{TEST} --failed-in all -- sh runner")).shows(64, "all: ");
+}
+
 #[test]
 fn command_that_tests_nothing_fails() {
     let folder = project();

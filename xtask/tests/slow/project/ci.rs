@@ -5,7 +5,7 @@ use yaml_rust2::{Yaml, YamlLoader};
 use super::assert_refused;
 use super::place::{Project, counter, run};
 use crate::tutorial::{read, root};
-use tests::program::Desk;
+use tests::program::{Desk, programs};
 
 /// The variables of both CI servers in the commands.
 const VARIABLES: [(&str, &str); 5] = [
@@ -76,6 +76,29 @@ fn job_installs_the_revision_or_the_path_that_the_project_uses() {
     assert_eq!(installed(), "first", "the lock file names the first revision");
     depend("path = \"../squall/crates/campaign\"");
     assert_eq!(installed(), "second");
+}
+
+/// It needs `pytest-3`.
+#[test]
+fn job_for_flaky_tests_finds_only_the_changed_one() {
+    let mut arguments = Vec::new();
+    examples().iter().for_each(|example| collect(example, "--changed-since", &mut arguments));
+    let desk = Desk::new("projects/flaky");
+    let test = read(&root().join("tests/runners/pytest/test_shop.py"));
+    desk.write("test_old.py", &test);
+    let commit = "git init -q && git add --all && git commit -qm Begin && git update-ref refs/remotes/origin/main HEAD";
+    assert_eq!(run(&desk.path, &[], commit).exit, Some(0));
+    desk.write("test_new.py", &test);
+
+    let (arguments, programs) =
+        (arguments[0].replace("${{ github.base_ref }}", "main"), programs().display().to_string());
+    let variables = [("COMMAND", "test"), ("ARGUMENTS", &arguments), ("BASE", "1"), ("PROGRAMS", &programs)];
+    let step = r#"export RUNNER_TEMP=$PWD/.git GITHUB_STEP_SUMMARY=.git/summary.md
+        mkdir -p .git/squall/bin && ln -s "$PROGRAMS/squall" .git/squall/bin && "$SQUALL/.github/action" run"#;
+    let ended = run(&desk.path, &variables, step);
+    assert_eq!(ended.exit, Some(1), "{ended:?}");
+    let summary = desk.read(".git/summary.md").replace('\\', "");
+    assert!(summary.contains("test_new.py::test_hurries") && !summary.contains("test_old"), "{summary}");
 }
 
 fn examples() -> Vec<Yaml> {

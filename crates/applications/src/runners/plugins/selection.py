@@ -46,7 +46,8 @@ def listed(path: str, names: list[str]) -> list[int]:
 
 
 def words(name: str) -> tuple[str, ...]:
-    # A JUnit report has other separators, and no file extension.
+    # A JUnit report has other separators, no file extension, and the method last.
+    name = re.sub(r"^(\w+) \(([\w.]+?)(\.\1)?\)$", r"\2.\1", name)
     return tuple(word for word in re.findall(r"\w+", name) if word != "py")
 
 
@@ -96,6 +97,23 @@ def pytest_unconfigure(config: Any) -> None:
 def pytest_configure_node(node: Any) -> None:
     # By its environment, a worker of xdist looks like a nested pytest.
     node.workerinput["squall_selects"] = is_outermost(node.config)
+
+
+def pytest_collectstart(collector: Any) -> None:
+    """Imports no module without a listed test, which saves most of the start."""
+    wanted, config = os.environ.get("SQUALL_TESTS"), collector.config
+    module = re.search(r"(\w+)\.py$", collector.nodeid)
+    # pytest must find each test that its arguments name.
+    if not wanted or not module or any("::" in word for word in config.args):
+        return
+    if is_outermost(config) and module[1] not in words_in(wanted) | {"__init__"}:
+        collector.collect = list
+
+
+@functools.lru_cache(maxsize=None)
+def words_in(path: str) -> set[str]:
+    with open(path, encoding="utf-8", errors="replace") as file:
+        return set(words(file.read()))
 
 
 def pytest_collection_modifyitems(

@@ -95,7 +95,7 @@ def regrouped(chosen: list[tuple[Any, ...]]) -> Iterator[Any]:
 
 
 def name_of(test: Any) -> str:
-    return " ".join((test.id() if hasattr(test, "id") else str(test)).split())
+    return " ".join(str(test).split())
 
 
 class Tap:
