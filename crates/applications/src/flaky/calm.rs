@@ -70,6 +70,9 @@ impl Calm {
             let obstacle = obstacle(&record, &outcome, runner).filter(|it| !names.contains(&it.name));
             if let Some(obstacle) = obstacle.filter(|_| set_aside.len() < SET_ASIDE_MAX) {
                 set_aside.push(obstacle);
+            } else if suspects.names().is_some() && names.is_empty() && refusal(&record, &outcome).is_some() {
+                // The report is that of other tests.
+                return Calm::run(scenario, runner, &Suspects::Named(Vec::new()));
             } else if let Some(reason) = refusal(&record, &outcome).filter(|it| names.is_empty() || it.is_unfinished())
             {
                 return Err(CalmRunError { reason, output: quoted(&record.lines, true) });

@@ -54,8 +54,7 @@ pub(super) fn failures(record: &TestRecord, calm: &TestRecord, end: Time) -> Vec
             let culprit = record.running.as_ref().or(unended.first().copied());
             (culprit, culprit.is_some() || !has_new_failure)
         }
-        // A runner may refuse a part of its suite, for example for too little coverage.
-        Some(Ending::Failed(_)) if record.is_partial && record.running.is_none() && unended.is_empty() => (None, false),
+        _ if record.may_be_refusal() && record.delays.is_empty() => (None, false),
         // Any of several tests in flight can have crashed the runner. One that always fails does not explain another exit code.
         Some(Ending::Failed(_)) => {
             let differs = record.ending != calm.ending || !unended.is_empty();

@@ -18,11 +18,14 @@ use super::schedule::Schedule;
 use super::suspects::Suspects;
 use crate::control::{CaseCache, ControlRun};
 
+const CALM_RUNS_MAX: usize = 8;
+
 struct FlakyJudge {
     runner: Arc<TestRunner>,
     calm: Calm,
-    /// The case of a run of all tests without delays, and its record if `calm` has only some of them.
-    whole: (Case, CaseCache<Arc<TestRecord>>),
+    /// The case of a run without delays, and its records with other tests than `calm` has.
+    calm_case: Case,
+    calm_runs: CaseCache<Arc<TestRecord>>,
 }
 
 /// Makes the run without delays, and lets it judge each further run of the scenario.
@@ -31,8 +34,9 @@ struct FlakyJudge {
 /// Fails if that run has no test.
 pub fn with_judge(scenario: Scenario, runner: Arc<TestRunner>, suspects: &Suspects) -> Result<Scenario, CalmRunError> {
     let (scenario, calm) = Calm::run(scenario, &runner, suspects)?;
-    let whole = (scenario.spec().expand(Hex(1), &Expansion::default()), CaseCache::new(1));
-    let (scenario, judge) = (scenario.with_constant(Arc::clone(&calm.tests)), FlakyJudge { runner, calm, whole });
+    let calm_case = scenario.spec().expand(Hex(1), &Expansion::default());
+    let scenario = scenario.with_constant(Arc::clone(&calm.tests));
+    let judge = FlakyJudge { runner, calm, calm_case, calm_runs: CaseCache::new(CALM_RUNS_MAX) };
     Ok(judged_by(scenario, move |case, reruns, run| judge.run(case, reruns, run)))
 }
 
@@ -53,6 +57,12 @@ impl FlakyJudge {
         }
 
         let mut all = failures(record, &calm, outcome.time);
+        if record.may_be_refusal()
+            && all.last().is_some_and(|it| it.ending.is_some())
+            && self.without_delays(case.mode.tests.clone(), reruns)?.ending == record.ending
+        {
+            all.pop();
+        }
         self.count(record, &all, &mut outcome);
         let needs_delays = |it: &TestFailure| !self.calm.tests.has_failure(it.id, it.signature());
         let has_flaky_test = all.iter().any(needs_delays);
@@ -93,16 +103,24 @@ impl FlakyJudge {
 
     /// Returns what the tests of a case do without delays.
     fn calm_of(&self, case: &Case, reruns: &Reruns<'_>) -> Result<Arc<TestRecord>, CaseError> {
-        let (Calm { record, set_aside, .. }, (whole, known)) = (&self.calm, &self.whole);
+        let record = &self.calm.record;
         match &case.mode.tests {
             Some(tests) => Ok(Arc::new(record.only(tests))),
             // A stored case may need the tests that this campaign leaves out.
-            None if record.is_partial && self.runner.can_select(record) => known.get_or_find(whole, || {
-                let run = ControlRun::new(whole).with(Arc::new(Schedule::of(whole, None, Arc::clone(set_aside))));
-                Ok(Arc::new(run.record::<SharedRecord>(reruns)?.1.take()))
-            }),
+            None if record.is_partial && self.runner.can_select(record) => self.without_delays(None, reruns),
             None => Ok(Arc::clone(record)),
         }
+    }
+
+    /// Runs some tests, or all of them.
+    fn without_delays(&self, tests: Option<Vec<String>>, reruns: &Reruns<'_>) -> Result<Arc<TestRecord>, CaseError> {
+        let mut case = self.calm_case.clone();
+        case.mode.tests = tests;
+        self.calm_runs.get_or_find(&case, || {
+            let run =
+                ControlRun::new(&case).with(Arc::new(Schedule::of(&case, None, Arc::clone(&self.calm.set_aside))));
+            Ok(Arc::new(run.record::<SharedRecord>(reruns)?.1.take()))
+        })
     }
 
     fn trail(&self, record: &TestRecord, failures: &[TestFailure], schedule: &Schedule) -> TestTrail {

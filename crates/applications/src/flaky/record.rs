@@ -61,6 +61,8 @@ pub(super) struct TestRecord {
     /// The threads at a hang, or at the delay that a report has asked for, and the position of the next line.
     pub(super) stacks: Option<(Vec<ThreadStack>, usize)>,
     pub(super) ending: Option<Ending>,
+    /// Whether a signal has ended the command, or a child whose status it passes on.
+    pub(super) is_killed: bool,
 }
 
 #[derive(Clone)]
@@ -123,6 +125,11 @@ impl TestRecord {
             ending: self.ending.clone(),
             ..TestRecord::default()
         }
+    }
+
+    /// Whether the runner may have refused a part of its suite, for example for too little coverage.
+    pub(super) fn may_be_refusal(&self) -> bool {
+        self.is_partial && matches!(self.ending, Some(Ending::Failed(_))) && !self.is_killed && self.running.is_none()
     }
 
     /// Notes that a test has had a further try, in case it has failed.

@@ -242,6 +242,7 @@ impl Supervisor for TestSupervisor {
         if matches!(self.stage, Stage::Starting | Stage::Testing) {
             state(TEST_FACT, 0, format_args!("ran the command, which {}", exit.reason), io);
         }
+        self.record.lock().is_killed = exit.code > 128;
         self.end(ending, &mut Arc::clone(&self.record).lock(), io);
         ExitVerdict::Planned
     }

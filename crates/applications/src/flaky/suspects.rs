@@ -40,7 +40,10 @@ impl Suspects {
                 let own = name.rsplit(|letter| !is_in_word(letter)).find(|part| !part.is_empty()).unwrap_or(name);
                 let is_whole =
                     |at: usize| !text[..at].ends_with(is_in_word) && !text[at + own.len()..].starts_with(is_in_word);
+                // Rails makes `test_new_thing` of `test "new thing"`.
+                let title = own.strip_prefix("test_").map(|title| format!("{}\"", title.replace('_', " ")));
                 text.match_indices(own).any(|(at, _)| is_whole(at))
+                    || title.is_some_and(|title| text.replace('\'', "\"").contains(&title))
             }
         };
         tests.iter().filter(|name| files.iter().any(|file| is_in(name, file))).cloned().collect()

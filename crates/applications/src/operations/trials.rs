@@ -145,23 +145,25 @@ impl<'a> Trials<'a> {
         found
     }
 
-    /// Whether the page after the redirect has words that it has neither with the usual request nor without any. A form leaves its
-    /// error message in the session, which may be a file.
+    /// Whether the page after the redirect shows a message once: a form leaves its error in the session, which may be a file. Words that
+    /// stay may be the effect of a lost write.
     pub(super) fn lands_on_error(&self) -> bool {
         let (Subject { position, request, .. }, experiments) = (self.subject.clone(), self.experiments);
         let Some(usual) = reads::of_redirect(&request) else { return false };
         let follow = move |transcript: &Transcript| {
-            let landing = transcript.calls.get(position).and_then(reads::of_redirect);
-            vec![Step::AwaitEnd(position, HANG), landing.map_or(NOTHING, Step::Send)]
+            let visit = || transcript.calls.get(position).and_then(reads::of_redirect).map_or(NOTHING, Step::Send);
+            vec![Step::AwaitEnd(position, HANG), visit(), Step::Wait(PAUSE), visit()]
         };
-        let page = |(_, run): (_, Transcript)| Some(Wording::of(run.calls.get(*run.sent.first()?)?));
-        let calm = |plan| experiments.carry_out(&experiments.calm_case(), plan, |run| run).ok().and_then(page);
-        let found =
-            experiments.with_fault(&experiments.run.case, experiments.plan(experiments.run.after_fault(), follow));
-        let once = calm(experiments.plan(self.end_of_load(), follow));
-        let without = calm(experiments.plan(request.began, move |_| vec![Step::Send(Arc::clone(&usual))]));
-        let others = once.zip(without).map(<[Wording; 2]>::from);
-        found.ok().and_then(page).zip(others).is_some_and(|(found, others)| found.has_news(&others))
+        let page = |run: &Transcript, visit: usize| Some(Wording::of(run.calls.get(*run.sent.get(visit)?)?));
+        let calm = |plan| page(&experiments.carry_out(&experiments.calm_case(), plan, |run| run).ok()?.1, 0);
+        let has_message = || {
+            let plan = experiments.plan(experiments.run.after_fault(), follow);
+            let (_, found) = experiments.with_fault(&experiments.run.case, plan).ok()?;
+            let once = calm(experiments.plan(self.end_of_load(), follow))?;
+            let without = calm(experiments.plan(request.began, move |_| vec![Step::Send(Arc::clone(&usual))]))?;
+            Some(page(&found, 0)?.has_news(&[page(&found, 1)?, once, without]))
+        };
+        has_message() == Some(true)
     }
 
     /// Whether a request writes nothing after the usual operation.

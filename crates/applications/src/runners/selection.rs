@@ -13,6 +13,10 @@ const NAMES: &str = "/squall-plugins/tests";
 /// A script of these is in `package.json`.
 const PACKAGE_MANAGERS: [&str; 3] = ["npm", "pnpm", "yarn"];
 
+/// The words that may come before the name of a runner.
+const LAUNCHERS: [&str; 12] =
+    ["c8", "cargo", "cross-env", "env", "exec", "node", "npm", "npx", "nyc", "pnpm", "run", "yarn"];
+
 #[derive(Clone, Copy)]
 pub(crate) enum Selection<'a> {
     /// A plugin also keeps to their order.
@@ -45,7 +49,7 @@ impl Arguments {
     /// Finds the runner among the words of a command, or of the script that it names.
     pub(crate) fn of(words: &[String], folder: &Path) -> Arguments {
         let script = script_of(words, folder).unwrap_or_default();
-        let words = Vec::from_iter(words.iter().chain(&script).filter_map(|word| word.rsplit('/').next()));
+        let words = Vec::from_iter(up_to_program(words).chain(up_to_program(&script)));
         let own = FORMATS.iter().filter_map(|format| format.selector).find(|(word, _)| words.contains(word));
         let needs_dashes = own.is_some_and(|(word, _)| word == "cargo") || words.first() == Some(&"npm");
         Arguments { selector: own.map(|(_, selector)| selector), needs_dashes }
@@ -62,6 +66,17 @@ impl Arguments {
         let setup = setup.file(NAMES, selection.names().join("\n")).env(variable, NAMES);
         setup.file(go::FLAG, go::flag(selection)).args(arguments)
     }
+}
+
+/// Returns the words of a command up to the program that does the work. A later one may be any directory.
+fn up_to_program(words: &[String]) -> impl Iterator<Item = &str> {
+    let passes_on =
+        |word: &str| LAUNCHERS.contains(&file_name(word)) || word.starts_with(['-', '+']) || word.contains('=');
+    words.iter().take(words.iter().take_while(|word| passes_on(word)).count() + 1).map(|word| file_name(word))
+}
+
+fn file_name(word: &str) -> &str {
+    word.rsplit('/').next().unwrap_or(word)
 }
 
 /// Returns the last command of the script that `npm test` or `yarn run unit` names. Only that one gets further arguments.
@@ -114,6 +129,9 @@ mod tests {
                 arguments.join(" ")
             });
             assert_eq!(added, [only, without], "{command}");
+        }
+        for command in ["pytest -q cargo", "go test ./cmd/ctest", "make mocha"] {
+            assert!(Arguments::of(&shlex::split(command).unwrap(), &folder).selector.is_none(), "{command}");
         }
     }
 }

@@ -162,8 +162,12 @@ impl Pipeline<'_> {
             };
             let (pending, effort) = match effort {
                 Effort::Full(Some(limits)) if pending.failure.test().is_some() => {
-                    let small = self.shrunk_test(scenario, pending.failure, limits, &provisional.first_test);
-                    let Some(failure) = small else { continue };
+                    let small = self.shrunk_test(scenario, pending.failure.clone(), limits, &provisional.first_test);
+                    // A consequence needs no report of its own, unless the campaign would then pass.
+                    if small.is_none() && failures.iter().chain(of_stored.iter().copied()).any(HandledFailure::counts) {
+                        continue;
+                    }
+                    let failure = small.unwrap_or(pending.failure);
                     (Pending { failure, ..pending }, Effort::Full(None))
                 }
                 _ => (pending, effort),

@@ -147,12 +147,14 @@ impl CalmTests {
     /// and an older case has only a hash of that.
     pub(crate) fn objection(
         &self,
-        StoredCase { case, command, command_hash, .. }: &StoredCase,
+        StoredCase { case, command, command_hash, shrunk, .. }: &StoredCase,
         end: &End,
     ) -> Option<&'static str> {
         let has_names = self.names_all && TestId::of_case(case) != Some(TestId::COMMAND);
+        let mut needed = case.mode.tests.iter().flatten().filter(|_| shrunk.is_some() && self.names_all);
+        let lacks_needed = needed.any(|name| !self.runs_test(name));
         match command_hash.filter(|_| command.is_none() && !has_names) {
-            _ if self.lacks_test_of(case) => {
+            _ if lacks_needed || self.lacks_test_of(case) => {
                 Some("the command does not run its test; if that was renamed or removed, delete the case")
             }
             _ if matches!(end, End::Undecided(reason) if reason == CalmTests::REPLACED) => Some(CalmTests::REPLACED),

@@ -33,7 +33,8 @@ use self::values::Values;
 pub(crate) const MASK: &str = "***";
 
 /// The fields of JSON that a later run compares with its own labels and points. A mask would keep a stored fault from striking.
-const EXACT_FIELDS: [&str; 11] = [
+const EXACT_FIELDS: [&str; 12] = [
+    "tests",
     "fact",
     "point",
     "reached",

@@ -102,7 +102,7 @@ fn test_that_always_hangs_is_no_success() {
 fn with_runner(tests: &[&str]) -> Folder {
     let folder = project();
     folder.write("all", tests.join("\n"));
-    let script = r##"grep -vxFf "${SQUALL_SKIPPED:-/dev/null}" "${SQUALL_TESTS:-all}" | while read -r test; do
+    let script = r##"grep -vxFf "${SQUALL_SKIPPED:-/dev/null}" "${SQUALL_TESTS:-all}" | grep -xFf all | while read -r test; do
         echo "# started $test"
         if $test > /dev/null; then echo "ok - $test"; else echo "not ok - $test"; fi
     done"##;
@@ -116,6 +116,11 @@ fn test_that_depends_on_the_order_is_reported_with_the_other_one() {
     run(&["touch a", "true", "cat a"]).shows(1, "fails alone, and passes after `touch a`");
     run(&["cat s.toml", "true", "rm s.toml"]).shows(1, "passes alone, and fails after `rm s.toml`");
     run(&["touch a", "true", "cat s.toml"]).shows(0, "3 tests passed");
+
+    let folder = with_runner(&["cat s.toml", "rm s.toml"]);
+    let found = folder.run(&format!("{TEST} --seeds 4 -- sh runner"));
+    folder.write("all", "cat s.toml\nrm -f s.toml");
+    folder.run(found.after("replay:")).shows(6, "STALE");
 }
 
 #[test]
@@ -137,6 +142,14 @@ fn junit_report_selects_its_failed_tests() {
     };
     run("true").shows(0, "the seeds run only the tests that have failed");
     run("./flaky waits_briefly").shows(1, "test `./flaky waits_briefly` failed in ");
+    let with_end = |end: &str| {
+        let runner = format!("sh -c 'sh runner; [ -z $SQUALL_TESTS ] || {end}'");
+        folder.write("r.xml", "<testsuite><testcase name='true'><failure/></testcase></testsuite>");
+        folder.run(&format!("rm -rf sim-seeds; {TEST} --seeds 100 --no-shrink --failed-in r.xml -- {runner}"))
+    };
+    with_end("exit 3").shows(0, "1 test passed");
+    with_end("kill -9 $$").shows(4, "SIGKILL");
+    with_end("./flaky waits_briefly > /dev/null").shows(1, "the command failed in ");
     folder.run(&format!("{TEST} --failed-in all -- sh runner")).shows(64, "all: ");
 }
 

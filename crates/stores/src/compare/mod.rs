@@ -106,7 +106,8 @@ fn of_columns(usual: &Version<'_>, found: &Version<'_>, renaming: &Renaming) -> 
                 let is_in_doubt = usual.row.is_counter() && renaming.has_several_counters(own, other);
                 is_in_doubt.then_some(DifferenceKind::OtherValue)?
             }
-            Some((own, other)) if renaming.precedes(before, own, other) => return None,
+            // A count that has taken its step twice looks the same, since counts and ids both begin at 1.
+            Some((own, other)) if renaming.precedes(before, own, other) => DifferenceKind::OtherValue,
             _ if own == before => DifferenceKind::Unusual,
             Some((own, other)) if is_repetition(before, own, other) => DifferenceKind::Repeated,
             _ => DifferenceKind::OtherValue,

@@ -50,6 +50,7 @@ fn each_kind_of_damage_has_its_name() {
         (["t *id=1 a=x", "t *id=1 a=x", ""], "Unusual t row"),
         (["t *id=1 n=100", "t *id=1 n=105", "t *id=1 n=110"], "Repeated t n"),
         (["t *id=1 n=0", "t *id=1 n=2; p *id=1", "t *id=1 n=4; p *id=3"], "Repeated t n"),
+        (["o *id=3 next=1", "o *id=3 next=2; url *name=1", "o *id=3 next=3; url *name=2"], "OtherValue o next"),
         (["", "a at=10; b at=10", "a at=15; b at=15"], "OtherValue a at, OtherValue b at"),
         (["t *id=1 n=1.5", "t *id=1 n=0.25", "t *id=1 n=-1.00"], "Repeated t n"),
         (["t id=1 n=0", "t id=1 n=500", "t id=1 n=1000"], "Repeated t n"),
@@ -73,7 +74,6 @@ fn gap_in_the_ids_is_no_damage() {
     for states in [
         ["", "post *id=5 url=/p/5; tag *id=1 post=5", "post *id=6 url=/p/6; tag *id=1 post=6"],
         ["", "t *id=5 a=x; t *id=6 a=y", "t *id=6 a=x; t *id=7 a=y"],
-        ["o *id=3 next=1", "o *id=3 next=2; url *name=1", "o *id=3 next=3; url *name=2"],
         ["forum *id=1 last=4", "forum *id=1 last=5; post *id=5", "forum *id=1 last=6; post *id=6"],
         ["", "next *key=next value=1; h *key=h *field=1 value=a", "next *key=next value=2; h *key=h *field=2 value=a"],
         ["", "next *key=next value=1; l key=l value=1", "next *key=next value=2; l key=l value=2"],

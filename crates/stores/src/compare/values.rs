@@ -47,7 +47,7 @@ impl Renaming {
         self.counters.get(&[usual, found].map(str::to_owned)).is_some_and(|count| *count > 1)
     }
 
-    /// Whether a counter has given out such an id, and now holds the next one.
+    /// Whether a counter may have given out such an id, and now holds the next one.
     pub(super) fn precedes(&self, before: Option<&str>, usual: &str, found: &str) -> bool {
         let last = |next: &str| Some(next.parse::<u64>().ok()?.checked_sub(1)?.to_string());
         last(usual).zip(last(found)).is_some_and(|(own, other)| before == Some(&own) && self.explains(&own, &other))

@@ -38,10 +38,17 @@ def listed(path: str, names: list[str]) -> list[int]:
     for index, name in enumerate(names):
         by_name.setdefault(name, []).append(index)
         by_words.setdefault(words(name), []).append(index)
+        # A parameter may be random, and then no two runs have the same names.
+        by_name.setdefault(name.partition("[")[0] + "[", []).append(index)
     by_words.pop((), None)
     with open(path, encoding="utf-8", errors="replace") as file:
         lines = dict.fromkeys(" ".join(line.split()) for line in file)
-    found = (by_name.get(line) or by_words.pop(words(line), []) for line in lines)
+    found = (
+        by_name.get(line)
+        or by_words.pop(words(line), None)
+        or by_name.get("".join(line.partition("[")[:2]), [])
+        for line in lines
+    )
     return list(dict.fromkeys(index for indexes in found for index in indexes))
 
 

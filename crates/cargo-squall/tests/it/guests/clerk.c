@@ -57,7 +57,7 @@ static void *serve(void *argument) {
         int status = !strcmp(role, "ledger") ? 201 : is_refused ? 405 : succeeds(route) ? 200 : 503;
         len = sprintf(text, "HTTP/1.1 %d Done\r\nContent-Length: 6\r\n\r\n%06d", status, ++last_id);
         if (status == 200 && !strcmp(route, "form")) len = sprintf(text, "HTTP/1.1 302 Found\r\nLocation: /home\r\nContent-Length: 0\r\n\r\n");
-        if (!strcmp(route, "home")) len = sprintf(text, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n%s", has_message ? "sorry" : "hello");
+        if (!strcmp(route, "home")) len = sprintf(text, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n%s", has_message ? "sorry" : "hello"), has_message = 0;
         send(client, text, len, MSG_NOSIGNAL);
     }
     close(client);
