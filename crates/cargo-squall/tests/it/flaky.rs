@@ -104,7 +104,7 @@ fn with_runner(tests: &[&str]) -> Folder {
     folder.write("all", tests.join("\n"));
     let script = r##"grep -vxFf "${SQUALL_SKIPPED:-/dev/null}" "${SQUALL_TESTS:-all}" | grep -xFf all | while read -r test; do
         echo "# started $test"
-        if $test > /dev/null; then echo "ok - $test"; else echo "not ok - $test"; fi
+        if $test > /dev/null; then echo "ok 1 - $test"; else echo "not ok 1 - $test"; fi
     done"##;
     folder.write("runner", script);
     folder
