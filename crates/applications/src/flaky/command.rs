@@ -13,7 +13,8 @@ use sim::knobs::{MAX_STALL_NS, RARE_DELAYS};
 use sim::{THREAD_SCHEDULE, ThreadSchedule};
 
 use super::record::TestRecord;
-use crate::runners::selection::{Arguments, Obedience};
+use crate::runners::arguments::Arguments;
+use crate::runners::selection::Obedience;
 use crate::runners::{go, rust};
 
 /// Four periods of a CPU quota and a few time slices. Tests often wait for one second, and must pass with that.

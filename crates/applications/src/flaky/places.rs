@@ -112,6 +112,7 @@ fn is_of_runtime(Frame { function, line }: &Frame) -> bool {
         (Some((file, _)), _) => OF_RUNTIME.iter().any(|part| file.contains(part)),
         // A name without a path is one of the C library.
         (None, Some(name)) => {
+            let name = name.trim_start_matches("non-virtual thunk to ");
             !name.contains([':', '.']) || RUNTIME_FUNCTIONS.iter().any(|start| name.starts_with(start))
         }
         (None, None) => true,
@@ -131,14 +132,20 @@ fn line_of(frame: &Frame, folder: &str) -> Option<String> {
 fn shortened(function: &str) -> String {
     const CHARACTERS_MAX: usize = 100;
     let function = &function.replace("(anonymous namespace)::", "");
-    let name =
-        function.split_once('(').map_or(function.as_str(), |(name, _)| if name.is_empty() { function } else { name });
+    // Go has the receiver of a method in parentheses.
+    let name = function.split_once('(').map(|(name, _)| name).filter(|name| !name.is_empty() && !name.ends_with('.'));
+    let name = name.unwrap_or(function);
     name.char_indices().nth(CHARACTERS_MAX).map_or(name.to_owned(), |(end, _)| format!("{}…", &name[..end]))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn function_loses_its_arguments_and_keeps_its_receiver() {
+        assert_eq!(["pool::run(int)", "pond.(*pool).worker"].map(shortened), ["pool::run", "pond.(*pool).worker"]);
+    }
 
     #[test]
     fn threads_of_python_keep_the_lines_of_the_project() {

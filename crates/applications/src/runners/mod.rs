@@ -13,6 +13,7 @@
 //! | `format` | the type of a format, and what it finds in a line |
 //! | `result` | the result of a test, and what tells one failure from another |
 
+pub(crate) mod arguments;
 mod excerpt;
 mod format;
 pub mod go;
