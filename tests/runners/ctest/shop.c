@@ -13,7 +13,7 @@ int main(int argc, char **argv) {
     if (argc < 2 || strcmp(argv[1], "hurries") != 0) return 0;
     struct stat status;
     long long start = nanoseconds();
-    for (int i = 0; i < 200; i++) stat(".", &status);
+    for (int i = 0; i < 2000; i++) stat(".", &status);
     if (nanoseconds() - start <= 50000000) return 0;
     fputs("too slow\n", stderr);
     return 1;

@@ -10,7 +10,7 @@ func Test_passes(t *testing.T) {}
 
 func Test_hurries(t *testing.T) {
 	start := time.Now()
-	for i := 0; i < 200; i++ {
+	for i := 0; i < 2000; i++ {
 		os.Stat(".")
 	}
 	if time.Since(start) > 50*time.Millisecond {

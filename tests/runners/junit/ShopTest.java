@@ -13,7 +13,7 @@ class ShopTest {
     void hurries() {
         File directory = new File(".");
         long start = System.nanoTime();
-        for (int i = 0; i < 200; i++) {
+        for (int i = 0; i < 2000; i++) {
             directory.exists();
         }
         if (System.nanoTime() - start > 50_000_000) {

@@ -5,7 +5,7 @@ class Shop < Minitest::Test
 
   def test_hurries
     start = Process.clock_gettime(Process::CLOCK_MONOTONIC)
-    200.times { File.stat(".") }
+    2000.times { File.stat(".") }
     flunk "too slow" if Process.clock_gettime(Process::CLOCK_MONOTONIC) - start > 0.05
   end
 

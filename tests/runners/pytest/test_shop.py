@@ -8,7 +8,7 @@ def test_passes() -> None:
 
 def test_hurries() -> None:
     start = time.monotonic()
-    for _ in range(200):
+    for _ in range(2000):
         os.stat(".")
     assert time.monotonic() - start <= 0.05, "too slow"
 

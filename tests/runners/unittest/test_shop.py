@@ -9,7 +9,7 @@ class Shop(unittest.TestCase):
 
     def test_hurries(self) -> None:
         start = time.monotonic()
-        for _ in range(200):
+        for _ in range(2000):
             os.stat(".")
         if time.monotonic() - start > 0.05:
             self.fail("too slow")

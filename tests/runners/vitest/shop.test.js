@@ -6,7 +6,7 @@ describe("shop", () => {
 
   it("hurries", () => {
     const start = performance.now();
-    for (let i = 0; i < 200; i++) statSync(".");
+    for (let i = 0; i < 2000; i++) statSync(".");
     if (performance.now() - start > 50) throw new Error("too slow");
   });
 

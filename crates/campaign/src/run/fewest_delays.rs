@@ -81,6 +81,22 @@ pub(crate) fn shrink(
     Some(Failure::of(runs.scenario, &stored, &outcome).filter(|_| repeats(&failure, &outcome)).unwrap_or(failure))
 }
 
+impl Failure {
+    /// Returns the time for which a machine must stall so that a test fails. The shorter it is, the more often that happens in CI.
+    pub(crate) fn stall_ns(&self) -> u64 {
+        let time_ns = |delay: &sim::Delay| match delay.amount {
+            // It holds for each system call of the test.
+            _ if delay.kind == "slow" => u64::MAX,
+            DelayAmount::TimeNs(time_ns) => time_ns,
+            DelayAmount::Seed(_) => 0,
+        };
+        match &self.stored.case.mode.delays {
+            Some(delays) => delays.iter().map(time_ns).fold(0, u64::saturating_add),
+            None => self.test().map_or(0, |_| u64::MAX),
+        }
+    }
+}
+
 fn repeats(failure: &Failure, outcome: &Outcome) -> bool {
     outcome
         .violation()

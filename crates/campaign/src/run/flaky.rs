@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use sim::{Case, Delay, DelayAmount, End, Expansion, Finding, Outcome, Seed};
+use sim::{Case, Delay, End, Expansion, Finding, Outcome, Seed};
 
+use super::StoredCase;
 use super::test_choice::TestChoice;
-use super::{Failure, StoredCase};
 use crate::scenario::Scenario;
 
 /// The signature of a test that has failed.
@@ -182,22 +182,6 @@ impl Scenario {
         let mut case = self.spec().expand(seed, expansion);
         self.constant::<CalmTests>().iter().for_each(|calm| calm.choice.apply(&mut case));
         case
-    }
-}
-
-impl Failure {
-    /// Returns the time for which a machine must stall so that a test fails. The shorter it is, the more often that happens in CI.
-    pub(crate) fn stall_ns(&self) -> u64 {
-        let time_ns = |delay: &Delay| match delay.amount {
-            // It holds for each system call of the test.
-            _ if delay.kind == "slow" => u64::MAX,
-            DelayAmount::TimeNs(time_ns) => time_ns,
-            DelayAmount::Seed(_) => 0,
-        };
-        match &self.stored.case.mode.delays {
-            Some(delays) => delays.iter().map(time_ns).fold(0, u64::saturating_add),
-            None => self.test().map_or(0, |_| u64::MAX),
-        }
     }
 }
 

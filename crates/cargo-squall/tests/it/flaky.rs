@@ -125,31 +125,31 @@ fn test_that_depends_on_the_order_is_reported_with_the_other_one() {
 
 #[test]
 fn test_that_hangs_is_left_out_and_a_flaky_one_runs_alone() {
-    let folder = with_runner(&["./flaky hangs_always", "true", "./flaky waits_briefly"]);
+    let folder = with_runner(&["./flaky hangs_always", "true", "./flaky expects_instant_delivery"]);
     let found = folder.run(&format!("{TEST} --seeds 100 -- sh runner"));
-    found.shows(1, "the other tests run without it").shows(1, "test `./flaky waits_briefly` failed in ");
+    found.shows(1, "the other tests run without it").shows(1, "test `./flaky expects_instant_delivery` failed in ");
     let case = folder.run("cat sim-seeds/tests/*.json");
     let case: serde_json::Value = serde_json::from_str(&case.text).unwrap();
-    assert_eq!(case["mode"]["tests"], serde_json::json!(["./flaky waits_briefly"]));
+    assert_eq!(case["mode"]["tests"], serde_json::json!(["./flaky expects_instant_delivery"]));
 }
 
 #[test]
 fn junit_report_selects_its_failed_tests() {
-    let folder = with_runner(&["true", "./flaky waits_briefly"]);
+    let folder = with_runner(&["true", "./flaky expects_instant_delivery"]);
     let run = |failed: &str| {
         folder.write("r.xml", format!("<testsuite><testcase name='{failed}'><failure/></testcase></testsuite>"));
         folder.run(&format!("{TEST} --seeds 100 --no-shrink --failed-in r.xml -- sh runner"))
     };
     run("true").shows(0, "the seeds run only the tests that have failed");
-    run("./flaky waits_briefly").shows(1, "test `./flaky waits_briefly` failed in ");
+    run("./flaky expects_instant_delivery").shows(1, "test `./flaky expects_instant_delivery` failed in ");
     let with_end = |end: &str| {
         let runner = format!("sh -c 'sh runner; [ -z $SQUALL_TESTS ] || {end}'");
         folder.write("r.xml", "<testsuite><testcase name='true'><failure/></testcase></testsuite>");
         folder.run(&format!("rm -rf sim-seeds; {TEST} --seeds 100 --no-shrink --failed-in r.xml -- {runner}"))
     };
     with_end("exit 3").shows(0, "1 test passed");
-    with_end("kill -9 $$").shows(4, "SIGKILL");
-    with_end("./flaky waits_briefly > /dev/null").shows(1, "the command failed in ");
+    with_end("kill -9 $$").shows(4, "the command fails in every seed");
+    with_end("./flaky expects_instant_delivery > /dev/null").shows(1, "the command failed in ");
     folder.run(&format!("{TEST} --failed-in all -- sh runner")).shows(64, "all: ");
 }
 

@@ -8,7 +8,7 @@ mod shop {
     #[test]
     fn hurries() {
         let start = Instant::now();
-        for _ in 0..200 {
+        for _ in 0..2000 {
             std::fs::metadata(".").unwrap();
         }
         assert!(start.elapsed() <= Duration::from_millis(50), "too slow");
