@@ -117,7 +117,7 @@ def pytest_collectstart(collector: Any) -> None:
         collector.collect = list
 
 
-@functools.lru_cache(maxsize=None)
+@functools.lru_cache(maxsize=1)
 def words_in(path: str) -> set[str]:
     with open(path, encoding="utf-8", errors="replace") as file:
         return set(words(file.read()))
