@@ -105,9 +105,7 @@ impl Schedule {
             let plans_per_sites = if is_short { 2 } else { 4 };
             DelaySource::Random { seed, budget_ns: self.max_stall_ns, has_rare: self.has_rare, plans_per_sites }
         } else {
-            // A case has the position of a test if the runner had named none.
-            let listed = self.listed.get(&id).or_else(|| self.listed.get(&(period as u64)));
-            DelaySource::Listed(listed.cloned().unwrap_or_default())
+            DelaySource::Listed(self.listed.get(&id).cloned().unwrap_or_default())
         };
         let (shown, salt) = match self.question {
             Some(Question::Threads(own, moment)) if own == period => (Some(moment), 0),
