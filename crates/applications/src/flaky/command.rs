@@ -117,7 +117,7 @@ impl TestRunner {
     /// Declares that the command is a script which passes its arguments on to test programs of Rust. Cases know it by this name.
     #[must_use]
     pub fn of_rust_programs(self, name: &str) -> TestRunner {
-        let selecting = Arguments { selector: Some(rust::select), needs_dashes: false };
+        let selecting = Arguments { selector: Some(rust::select), ..Arguments::default() };
         TestRunner { name: name.to_owned(), selecting, ..self }
     }
 

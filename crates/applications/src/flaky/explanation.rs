@@ -11,7 +11,7 @@ use super::order;
 use super::places::{self, ThreadPlace};
 use super::record::{Ending, TestRecord};
 use super::schedule::Question;
-use crate::runners::{self, go};
+use crate::runners::{self, go, listener};
 
 /// Each one takes a further run. A case with more delays has not been shrunk.
 const EXPLAINED_MAX: usize = 8;
@@ -143,6 +143,9 @@ fn absent(failure: &TestFailure, record: &TestRecord, is_wanted: impl Fn(&str) -
 
 fn output_of(failure: &TestFailure, record: &TestRecord) -> Vec<String> {
     let own = failure.line.map(|line| record.lines_after(line)).unwrap_or_default();
+    if let Some(error) = listener::error_in(own) {
+        return quoted(&error, false);
+    }
     if let Some(log) = failure.line.and_then(|line| go::log_of_test(&record.lines[..=line])) {
         // A panic follows the result.
         let panic = own.iter().take_while(|line| !line.starts_with("FAIL")).cloned();

@@ -20,7 +20,7 @@ use super::record::{Ending, FailedTest, SharedRecord, TestRecord};
 use super::schedule::Schedule;
 use crate::runners::python::{FIRST_TRY, SELECTION, STARTS, UNITTEST_SHIM, install_plugins};
 use crate::runners::selection::Selection;
-use crate::runners::{OutputReader, RunnerEvent, TestStatus, first_name, go, ruby};
+use crate::runners::{OutputReader, RunnerEvent, TestStatus, first_name, go, listener, ruby};
 
 /// A period hangs after this time, plus four times the longest one without delays. Most timeouts of tests and of TCP are shorter.
 const HANG: Duration = Duration::from_secs(300);
@@ -42,6 +42,7 @@ pub fn boot(runner: &TestRunner, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<
     let TestRunner { executable, arguments, selecting, variables, folder, .. } = runner;
     let setup = Setup::new().env("PYTHONFAULTHANDLER", "1").env("CTEST_OUTPUT_ON_FAILURE", "1");
     let setup = ruby::install_plugin(setup.envs(variables).current_dir(folder), variables.get("RUBYOPT"));
+    let setup = listener::install(setup, variables.get("NODE_OPTIONS"));
     let setup = setup.file(go::STARTER, go::STARTER_SCRIPT).file(UNITTEST_SHIM.0, UNITTEST_SHIM.1);
     let setup = install_plugins(setup, &[STARTS, FIRST_TRY, SELECTION], variables.get("PYTHONPATH").cloned());
     let mut setup = selecting.apply(schedule.selection(), arguments.clone(), setup);

@@ -1,10 +1,11 @@
-//! Makes a command run only some of its tests. Python, Ruby and Go learn them from variables, and the other runners from arguments.
+//! Makes a command run only some of its tests. Some runners learn them from variables, and the others from arguments.
 
 use std::fs;
 use std::path::Path;
 
 use programs::launch::setup::Setup;
 
+use super::others::CONSOLE_LAUNCHER;
 use super::selection::{Selection, Selector};
 use super::{FORMATS, go};
 
@@ -22,6 +23,8 @@ const LAUNCHERS: [&str; 12] =
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Arguments {
     pub(crate) selector: Option<Selector>,
+    /// They load our listener.
+    pub(crate) listener: &'static [&'static str],
     /// Whether the program keeps the words before `--` for itself.
     pub(crate) needs_dashes: bool,
 }
@@ -30,25 +33,37 @@ impl Arguments {
     /// Finds the runner among the words of a command, or of the script that it names.
     pub(crate) fn of(words: &[String], folder: &Path) -> Arguments {
         let script = script_of(words, folder).unwrap_or_default();
-        // An option of Node.js must stand before the files, where no argument of a script can go.
-        let of_script = up_to_program(&script).filter(|word| !word.starts_with('-'));
-        let words = Vec::from_iter(up_to_program(words).chain(of_script));
-        let own = FORMATS.iter().filter_map(|format| format.selector).find(|(word, _)| words.contains(word));
-        let needs_dashes = own.is_some_and(|(word, _)| word == "cargo") || words.first() == Some(&"npm");
-        Arguments { selector: own.map(|(_, selector)| selector), needs_dashes }
+        let words = Vec::from_iter(up_to_program(words).chain(up_to_program(&script)).chain(main_class(words)));
+        let own = FORMATS.iter().find(|format| format.selector.is_some_and(|(word, _)| words.contains(&word)));
+        let Some(((word, selector), listener)) = own.and_then(|own| Some((own.selector?, own.listener))) else {
+            return Arguments::default();
+        };
+        Arguments { selector: Some(selector), listener, needs_dashes: word == "cargo" || words[0] == "npm" }
     }
 
     /// Gives a command its arguments, and the variables of all runners. A script may call any of them.
     pub(crate) fn apply(self, selection: Option<Selection<'_>>, mut arguments: Vec<String>, setup: Setup) -> Setup {
-        let Some(selection) = selection else { return setup.args(arguments) };
-        if let Some(selector) = self.selector {
-            arguments.extend((self.needs_dashes && !arguments.iter().any(|it| it == "--")).then(|| "--".to_owned()));
+        let selector = self.selector.zip(selection);
+        let has_more = selector.is_some() || !self.listener.is_empty();
+        if has_more && self.needs_dashes && !arguments.iter().any(|it| it == "--") {
+            arguments.push("--".to_owned());
+        }
+        if let Some((selector, selection)) = selector {
             selector(selection, &mut arguments);
         }
+        // They come last, because Jest takes each further word for a reporter.
+        let setup = setup.args(arguments).args(self.listener.iter().copied());
+        let Some(selection) = selection else { return setup };
         let variable = if let Selection::Only(_) = selection { "SQUALL_TESTS" } else { "SQUALL_SKIPPED" };
-        let setup = setup.file(NAMES, selection.names().join("\n")).env(variable, NAMES);
-        setup.file(go::FLAG, go::flag(selection)).args(arguments)
+        setup.file(NAMES, selection.names().join("\n")).env(variable, NAMES).file(go::FLAG, go::flag(selection))
     }
+}
+
+/// Returns JUnit's launcher, if `java` starts it by its name or by its archive.
+fn main_class(words: &[String]) -> Option<&'static str> {
+    let is_archive = |pair: &[String]| pair[0] == "-jar" && file_name(&pair[1]).starts_with("junit-platform-console");
+    let has_launcher = words.iter().any(|word| word == CONSOLE_LAUNCHER) || words.windows(2).any(is_archive);
+    (has_launcher && up_to_program(words).last() == Some("java")).then_some(CONSOLE_LAUNCHER)
 }
 
 /// Returns the words of a command up to the program that does the work. A later one may be any directory.
@@ -85,7 +100,15 @@ mod tests {
                 r"--testNamePattern=^(?!(.* )?(a b \(c\))$)",
             ),
             ("npm test", "a", "--testNamePattern=(^| )(a)$", "--testNamePattern=^(?!(.* )?(a)$)"),
-            ("vitest run", "t.js > a > b", "--testNamePattern=(^| )(a b)$ t.js", "--testNamePattern=^(?!(.* )?(a b)$)"),
+            ("jest", "[t].js > a", r"--testNamePattern=(^| )(a)$ \[t\]\.js", "--testNamePattern=^(?!(.* )?(a)$)"),
+            (
+                "vitest run",
+                "t.js > a > b",
+                "--testNamePattern=(^| )(a( >)? b)$ t.js",
+                "--testNamePattern=^(?!(.* )?(a( >)? b)$)",
+            ),
+            ("vitest", "1 > 0", "--testNamePattern=(^| )(1( >)? 0)$", "--testNamePattern=^(?!(.* )?(1( >)? 0)$)"),
+            ("java -jar lib/junit-platform-console-standalone-1.9.jar", "A.b", "", ""),
             ("bin/mocha", "b", "--grep=(^| )(b)$", "--grep=^(?!(.* )?(b)$)"),
             ("cargo test", "app a::b", "--exact a::b", "--skip a::b"),
             ("cargo nextest run", "app a::b", "-E test(=a::b)", "-E not (test(=a::b))"),
@@ -99,7 +122,9 @@ mod tests {
             });
             assert_eq!(added, [only, without], "{command}");
         }
-        for command in ["pytest -q cargo", "go test ./cmd/ctest", "make mocha"] {
+        for command in
+            ["pytest -q cargo", "go test ./cmd/ctest", "make mocha", "java -cp junit-platform-console.jar Main"]
+        {
             assert!(Arguments::of(&shlex::split(command).unwrap(), &folder).selector.is_none(), "{command}");
         }
     }

@@ -13,6 +13,10 @@ pub(super) struct RunnerFormat {
     pub(super) count: fn(&Line<'_>, &mut Memory) -> Option<i32>,
     /// A word of its command, and the arguments by which it runs only some tests.
     pub(super) selector: Option<(&'static str, Selector)>,
+    /// The arguments by which that command loads our listener.
+    pub(super) listener: &'static [&'static str],
+    /// Whether its lines only repeat those of a listener, once one has spoken.
+    pub(super) repeats_listener: bool,
     /// The runner has no test so far.
     pub(super) no_test: &'static [&'static str],
     /// The line names a failed test.
@@ -30,6 +34,8 @@ pub(super) const SILENT: RunnerFormat = RunnerFormat {
     event: |_, _| None,
     count: |_, _| None,
     selector: None,
+    listener: &[],
+    repeats_listener: false,
     no_test: &[],
     failed_test: &[],
     reason: &[],

@@ -1,18 +1,14 @@
 //! The runner of Node.js, Jest, Vitest and Mocha.
 
+use std::collections::BTreeSet;
+
 use super::format::{Line, Memory, RunnerEvent, RunnerFormat, SILENT, TestStatus, first_name, number, without_time};
-use super::selection::Selection;
+use super::selection::{Selection, escaped};
 
 /// The others have its mark for a success too.
 pub(super) const NODE: RunnerFormat = RunnerFormat {
     event: event_of_node,
-    selector: Some(("--test", |selection, arguments| {
-        // Node.js takes each word after the first file for a file. Before version 22 it cannot leave a test out.
-        if let (Selection::Only(_), Some(at)) = (selection, arguments.iter().position(|it| it == "--test")) {
-            let pattern = selection.pattern(|name| first_name(name).to_owned());
-            arguments.insert(at + 1, format!("--test-name-pattern=^{pattern}$"));
-        }
-    })),
+    repeats_listener: true,
     count: |line, _| match line.words[..] {
         _ if line.text.starts_with(['✔', '✓']) => Some((!line.text.contains(" # TODO")).into()),
         // It reports each group as a test that has passed.
@@ -34,7 +30,12 @@ pub(super) const JEST: RunnerFormat = RunnerFormat {
         line.after("LOGGING RETRY ERRORS ").map(RunnerEvent::retry).or(details)
     },
     count: |line, _| matches!(line.words[..], ["Tests:", .., _, "total"]).then(|| line.passed_and_failed()),
-    selector: Some(("jest", |selection, arguments| arguments.push(format!("--testNamePattern={}", titles(selection))))),
+    selector: Some(("jest", |selection, arguments| {
+        arguments.push(format!("--testNamePattern={}", titles(selection)));
+        arguments.extend(files(selection).into_iter().map(escaped));
+    })),
+    listener: &["--reporters=default", "--reporters=/squall-plugins/jest.cjs"],
+    repeats_listener: true,
     no_test: &["No tests found"],
     failed_test: &["● "],
     reason: &["Expected:", "Received:"],
@@ -56,11 +57,10 @@ pub(super) const VITEST: RunnerFormat = RunnerFormat {
     },
     selector: Some(("vitest", |selection, arguments| {
         arguments.push(format!("--testNamePattern={}", titles(selection)));
-        if let Selection::Only(names) = selection {
-            let files = names.iter().map(|name| Some(name.split_once(" > ")?.0.to_owned()));
-            arguments.extend(files.collect::<Option<Vec<_>>>().into_iter().flatten());
-        }
+        arguments.extend(files(selection).into_iter().map(str::to_owned));
     })),
+    listener: &["--reporter=default", "--reporter=/squall-plugins/vitest.mjs"],
+    repeats_listener: true,
     no_test: &["No test files found"],
     ..SILENT
 };
@@ -68,6 +68,8 @@ pub(super) const VITEST: RunnerFormat = RunnerFormat {
 pub(super) const MOCHA: RunnerFormat = RunnerFormat {
     event: numbered_failure,
     selector: Some(("mocha", |selection, arguments| arguments.push(format!("--grep={}", titles(selection))))),
+    listener: &["--reporter=/squall-plugins/mocha.cjs"],
+    repeats_listener: true,
     count: |line, _| match line.words[..] {
         [tests, "passing", _] | [tests, "failing"] => number(tests),
         _ => None,
@@ -75,16 +77,26 @@ pub(super) const MOCHA: RunnerFormat = RunnerFormat {
     ..SILENT
 };
 
-/// Returns a pattern for the whole title of each test. Mocha names a test without its groups, and Vitest with its file.
+/// Returns a pattern for the whole title of each test, in which a space follows each group. A JUnit report may lack the groups.
 fn titles(selection: Selection<'_>) -> String {
-    let title = |name: &str| {
-        let name = first_name(name);
-        name.split_once(" > ").map_or(name, |(_, title)| title).replace(" > ", " ").replace(" › ", " ")
-    };
+    let title = |name: &str| first_name(split_file(name).map_or(name, |(_, title)| title)).replace(" › ", " ");
+    // A title may have that sign itself.
+    let pattern = selection.pattern(title).replace(" > ", "( >)? ");
     match selection {
-        Selection::Only(_) => format!("(^| ){}$", selection.pattern(title)),
-        Selection::Without(_) => format!("^(?!(.* )?{}$)", selection.pattern(title)),
+        Selection::Only(_) => format!("(^| ){pattern}$"),
+        Selection::Without(_) => format!("^(?!(.* )?{pattern}$)"),
     }
+}
+
+/// Returns the only files that the runner must load, if each name begins with one.
+fn files(selection: Selection<'_>) -> BTreeSet<&str> {
+    let Selection::Only(names) = selection else { return BTreeSet::new() };
+    names.iter().map(|name| Some(split_file(name)?.0)).collect::<Option<_>>().unwrap_or_default()
+}
+
+fn split_file(name: &str) -> Option<(&str, &str)> {
+    let is_extension = |text: &str| matches!(text.trim_start_matches(['c', 'm']), "js" | "jsx" | "ts" | "tsx");
+    name.split_once(" > ").filter(|(file, _)| file.rsplit_once('.').is_some_and(|(_, last)| is_extension(last)))
 }
 
 fn event_of_node(line: &Line<'_>, Memory { unjudged_in_node: unjudged, .. }: &mut Memory) -> Option<RunnerEvent> {

@@ -8,6 +8,7 @@
 //! | `selection` | the arguments and variables by which a command runs only some tests |
 //! | `excerpt` | the lines that tell of a failure |
 //! | `python`, `javascript`, `rust`, `go`, `ruby`, `others` | the formats, and the plugins and variables that a runner gets |
+//! | `listener` | the lines and the files of our listeners for JavaScript and Java |
 //! | `tap` | the Test Anything Protocol, which our plugin also gives to pytest |
 //! | `junit` | JUnit XML, in a file or on a stream |
 //! | `format` | the type of a format, and what it finds in a line |
@@ -19,6 +20,7 @@ mod format;
 pub mod go;
 mod javascript;
 mod junit;
+pub(crate) mod listener;
 mod others;
 pub(crate) mod python;
 mod reader;
@@ -39,6 +41,7 @@ pub(crate) use self::reader::{OutputReader, Timing};
 /// The first one that knows a line decides. So Vitest's `✓ a 3ms (retry x1)` is a retry and no success of Node.js, and Cargo's
 /// `test a ... ok` keeps the name that a line of unittest would lack.
 const FORMATS: &[RunnerFormat] = &[
+    listener::LISTENER,
     python::PYTEST,
     javascript::JEST,
     javascript::VITEST,

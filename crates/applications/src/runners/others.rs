@@ -40,8 +40,13 @@ pub(super) const MAVEN: RunnerFormat = RunnerFormat {
     ..SILENT
 };
 
-/// The console launcher.
+pub(super) const CONSOLE_LAUNCHER: &str = "org.junit.platform.console.ConsoleLauncher";
+
 pub(super) const JUNIT: RunnerFormat = RunnerFormat {
+    // The listener reads the selection.
+    selector: Some((CONSOLE_LAUNCHER, |_, _| {})),
+    listener: &["--class-path=/squall-plugins/junit"],
+    repeats_listener: true,
     event: |line, _| {
         let (class, rest) = line.after("MethodSource [className = '")?.split_once("', methodName = '")?;
         Some(RunnerEvent::Details(format!("{class}.{}", rest.split_once('\'')?.0)))

@@ -44,11 +44,13 @@ impl OutputReader {
         if !self.tap.hear(line) {
             self.excerpt.hear(line);
         }
-        let change = FORMATS.iter().find_map(|format| (format.count)(line, &mut self.memory));
+        let has_listener = self.memory.obedience == Obedience::Listener;
+        let formats = || FORMATS.iter().filter(|format| !(has_listener && format.repeats_listener));
+        let change = formats().find_map(|format| (format.count)(line, &mut self.memory));
         if let Some(change) = change.or_else(|| begins_with(line.text, |format| format.no_test).then_some(0)) {
             self.count = Some(self.count.unwrap_or(0).saturating_add_signed(change));
         }
-        let event = FORMATS.iter().find_map(|format| (format.event)(line, &mut self.memory));
+        let event = formats().find_map(|format| (format.event)(line, &mut self.memory));
         line.text.clone_into(&mut self.memory.last_line);
         event
     }

@@ -12,6 +12,7 @@ pub(super) const CARGO: RunnerFormat = RunnerFormat {
     reason: &["assertion "],
     summary: &["failures:", "test result:"],
     noise: &["at /rustc/", "note: Some details", "note: run with"],
+    ..SILENT
 };
 
 pub(super) const NEXTEST: RunnerFormat = RunnerFormat {

@@ -17,6 +17,9 @@ pub(crate) enum Obedience {
     None,
     /// It selects whole tests, with their subtests.
     Go,
+    /// It selects tests, and keeps its own order.
+    Listener,
+    /// It also keeps to the order of the list.
     Plugin,
 }
 
@@ -28,8 +31,12 @@ impl<'a> Selection<'a> {
 
     /// Returns a regular expression such as `(a|b\.c)`, with one part of each name.
     pub(super) fn pattern(self, part: impl Fn(&str) -> String) -> String {
-        let escape = |letter: char| r"\^$.|?*+()[]{}".contains(letter).then_some('\\').into_iter().chain([letter]);
-        let escaped = self.names().iter().map(|name| String::from_iter(part(name).chars().flat_map(escape)));
-        format!("({})", Vec::from_iter(escaped).join("|"))
+        format!("({})", Vec::from_iter(self.names().iter().map(|name| escaped(&part(name)))).join("|"))
     }
+}
+
+/// Returns the regular expression that matches a text.
+pub(super) fn escaped(text: &str) -> String {
+    let escape = |letter: char| r"\^$.|?*+()[]{}".contains(letter).then_some('\\').into_iter().chain([letter]);
+    text.chars().flat_map(escape).collect()
 }

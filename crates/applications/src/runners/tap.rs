@@ -2,7 +2,7 @@
 
 use sim::content_hash;
 
-use super::format::{Line, Memory, RunnerEvent, RunnerFormat, TestStatus, number};
+use super::format::{Line, Memory, RunnerEvent, RunnerFormat, SILENT, TestStatus, number};
 use super::result::{MESSAGE_LINES, Named, TestResult, error_of, mark_of_failure};
 
 /// The lines of a diagnostic that are read.
@@ -15,12 +15,13 @@ pub(super) const TAP: RunnerFormat = RunnerFormat {
         ["Files", _, "Tests", tests, ..] => number(tests),
         _ => test_point(line.text).map(|(_, status)| (status != TestStatus::Other).into()),
     },
-    selector: None,
+    repeats_listener: true,
     no_test: &["1..0"],
     failed_test: &["not ok "],
     reason: &["expected:", "actual:"],
     summary: &["1.."],
     noise: &["---", "...", "# Subtest:"],
+    ..SILENT
 };
 
 /// Collects the result of each test with the diagnostic that follows it.

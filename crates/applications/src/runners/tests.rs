@@ -51,6 +51,11 @@ fn usual_runners_are_understood() {
             "# started t.py::a\nok 1 - t.py::a\nnot ok 2 - t.py::b\nok 3 - c # SKIP",
             "start t.py::a; +t.py::a; -t.py::b; c",
         ),
+        (
+            "# squall listens \n# squall started a\n# squall failed a\n# squall | not ok 1\nnot ok 1 - a\n  ● a\n\
+             # squall passed a\n✔ a\n# squall skipped b\n# started t.py::c\nok 1 - t.py::c",
+            "start a; -a; +a (2); b; start t.py::c; +t.py::c",
+        ),
         ("ok 1 - a\n  not ok 1 - a\nnot ok 2 - all\n  failureType: 'subtestsFailed'", "+a; -a (2); all; group"),
         (
             "running 2 tests\ntest a ... ok\ntest b - should panic ... FAILED\n---- b stdout ----",

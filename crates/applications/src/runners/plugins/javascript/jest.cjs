@@ -1,0 +1,24 @@
+// A reporter for Jest. Before version 29.6, it learns only the results.
+"use strict";
+
+const { relative } = require("node:path");
+const listener = require("./listener.cjs");
+
+const nameOf = (file, test) => [relative(".", file.path), ...test.ancestorTitles, test.title].join(" > ");
+
+module.exports = class {
+  onRunStart() {
+    listener.begin();
+  }
+
+  onTestCaseStart(file, test) {
+    listener.start(nameOf(file, test));
+  }
+
+  onTestCaseResult(file, test) {
+    const name = nameOf(file, test);
+    if (test.status === "failed") listener.fail(name, test.failureMessages[0]);
+    else if (test.status === "passed") listener.pass(name);
+    else listener.skip(name);
+  }
+};
