@@ -20,8 +20,11 @@ const LINES_MAX: usize = 15;
 pub struct LastLines(Mutex<VecDeque<String>>);
 
 impl LastLines {
-    /// Takes a line of the command.
+    /// Takes a line of the command, unless it is empty.
     pub fn push(&self, line: &str) {
+        if line.is_empty() {
+            return;
+        }
         let mut lines = self.lines();
         if lines.len() == LINES_MAX {
             lines.pop_front();

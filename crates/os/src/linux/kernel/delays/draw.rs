@@ -28,6 +28,14 @@ const DELIVERY_MAX_NS: u64 = 20 * MILLISECOND_NS;
 const SLOW_CALLS_NS: [u64; 3] = [10_000, 50_000, 250_000];
 const PLANS_PER_SLOW: u64 = 8;
 
+/// A test that sleeps in place of a wait fails only if another thread is late by that very time. So one of so many plans aims its delays
+/// at the timers of other threads, with these odds.
+const PLANS_PER_AIMING: u64 = 2;
+const ODDS_OF_AIMING: [u64; 3] = [1, 2, 8];
+
+/// The time that the woken thread then has to itself.
+const LEAD_NS: u64 = MILLISECOND_NS;
+
 pub(super) struct Draw {
     seed: u64,
     has_rare: bool,
@@ -40,6 +48,7 @@ pub(super) struct Draw {
     /// Whether no thread waits for any time. A wait would part two threads that must be in the same few lines at once.
     only_preempts: bool,
     wakeup_preemptions: u64,
+    odds_of_aiming: Option<u64>,
 }
 
 impl Draw {
@@ -59,6 +68,8 @@ impl Draw {
             site_delays: 0,
             only_preempts,
             wakeup_preemptions: pick(WAKEUP_PREEMPTIONS, &mut random),
+            odds_of_aiming: (!only_preempts && random.draw().is_multiple_of(PLANS_PER_AIMING))
+                .then(|| pick(ODDS_OF_AIMING, &mut random)),
         }
     }
 
@@ -76,6 +87,18 @@ impl Draw {
             _ => (!kind.is_rare() || (self.has_rare && random.below(2) == 0)).then_some(seed),
         };
         Some(Delay { kind, key: 0, value: value? })
+    }
+
+    /// Whether the plan may [outlast a timer](Self::outlasting) at this place.
+    pub(super) fn aims_at(&self, place: DelayPlace) -> bool {
+        self.odds_of_aiming.is_some() && !matches!(place, DelayPlace::Site(_) | DelayPlace::Packet(_))
+    }
+
+    /// Decides whether the running thread waits until a timer has fired, which takes this time.
+    pub(super) fn outlasting(&self, key: u32, visits: u32, timer_ns: u64) -> Option<Delay> {
+        let mut random = Random(Random(!self.seed ^ u64::from(key) << 8).draw());
+        let is_chosen = random.draw().is_multiple_of(self.odds_of_aiming? * u64::from(visits + 1));
+        is_chosen.then_some(Delay { kind: DelayKind::Wait, key, value: timer_ns + LEAD_NS })
     }
 
     /// Decides at a place that the running thread has visited so often before.

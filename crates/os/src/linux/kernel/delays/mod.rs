@@ -8,7 +8,7 @@ use std::ffi::c_long;
 use self::draw::Draw;
 use super::Kernel;
 use super::base::{Choices, MILLISECOND_NS, Random};
-use super::process::threads::{Ending, ThreadId};
+use super::process::threads::{Awaited, Ending, ThreadId};
 use super::scheduler::Turn;
 use crate::choice::Choice;
 use crate::code::Location;
@@ -110,7 +110,8 @@ impl Delays {
         *self.visits.entry(hash).and_modify(|visits| *visits = visits.saturating_add(1)).or_insert(0)
     }
 
-    fn decide(&mut self, thread: ThreadId, place: DelayPlace) -> Option<Delay> {
+    /// `timer_ns` is the time until the timer of another thread fires, if the plan aims at that.
+    fn decide(&mut self, thread: ThreadId, place: DelayPlace, timer_ns: Option<u64>) -> Option<Delay> {
         if self.draw.is_none() && self.listed.is_empty() {
             return None;
         }
@@ -119,7 +120,10 @@ impl Delays {
         let visits = self.visit(hash);
         let key = (mix(hash, visits.into()) as u32) << 1 | u32::from(matches!(place, DelayPlace::Site(_)));
         match &mut self.draw {
-            Some(draw) => draw.at(key, place, visits).filter(|delay| self.takes(delay.value)),
+            Some(draw) => {
+                let aimed = timer_ns.and_then(|timer_ns| draw.outlasting(key, visits, timer_ns));
+                aimed.or_else(|| draw.at(key, place, visits)).filter(|delay| self.takes(delay.value))
+            }
             None => self.listed.get(&key).copied(),
         }
     }
@@ -179,7 +183,8 @@ impl Kernel {
     /// Decides whether the running thread goes on. Also returns whether the node must show its threads once it does.
     pub fn delay_at(&mut self, place: DelayPlace) -> (Turn, bool) {
         let (thread, next) = (self.process.threads.running(), self.next_in_line());
-        let delay = self.delays.as_mut().and_then(|delays| delays.decide(thread, place));
+        let timer_ns = self.timer_to_outlast(place);
+        let delay = self.delays.as_mut().and_then(|delays| delays.decide(thread, place, timer_ns));
         let Some(delay) = delay.filter(|it| it.value > 0 || next.is_some()) else {
             return (Turn::Continues, false);
         };
@@ -198,6 +203,13 @@ impl Kernel {
             }
         };
         (turn, is_shown)
+    }
+
+    /// Returns the time until the last timer that the budget can outlast. The timers of locks and runtimes are mostly shorter.
+    fn timer_to_outlast(&self, place: DelayPlace) -> Option<u64> {
+        let delays = self.delays.as_ref().filter(|it| it.draw.as_ref().is_some_and(|draw| draw.aims_at(place)))?;
+        let waits = self.processes().flat_map(|it| it.threads.waits()).filter(|wait| wait.on != Awaited::Turn);
+        waits.filter_map(|wait| Some(self.machine.base.until(wait.until?))).filter(|it| *it < delays.budget_ns).max()
     }
 
     /// Counts the hit of a site. Returns the time of its [clock](Delays::site_clock) at which it is armed again.
@@ -242,7 +254,7 @@ impl Kernel {
         let (thread, now_ns, kind) = (self.process.threads.running(), self.machine.base.now(), kind_of(&packet));
         let Some(delays) = &mut self.delays else { return self.machine.take_packet(packet) };
         let place = kind.map(DelayPlace::Packet);
-        let delay = place.and_then(|place| delays.decide(thread, place)).filter(|delay| delay.value > 0);
+        let delay = place.and_then(|place| delays.decide(thread, place, None)).filter(|delay| delay.value > 0);
         delays.held_until_ns = delays.held_until_ns.max(delay.map_or(0, |delay| now_ns + delay.value));
         if delay.is_some() || !delays.held.is_empty() {
             delays.held.push_back(packet);
