@@ -1,7 +1,7 @@
 //! Finds the few delays that a test needs to fail.
 //!
 //! 1. The case lists the delays that its seed has drawn, which gives the same run, and then [the fewest tests](super::fewest_tests).
-//! 2. It loses those of earlier tests, and then halves, quarters and single ones of the rest.
+//! 2. It keeps only the longest one. If that is not enough, it loses those of earlier tests, and then halves, quarters and single ones of the rest.
 //! 3. Delays that only add up become one.
 //! 4. Each remaining delay gets as short as it can be, which tells the reader the timeout or the sleep that it outlasts.
 
@@ -59,7 +59,8 @@ pub(crate) fn shrink(
     });
     match with_few_tests {
         Some((tests, own)) => (original.mode.tests, delays) = (Some(tests), own),
-        None if trail.has_failure_before(failed) && !is_cut_short.get() => return None,
+        // Also if the time is over: it has passed alone, and each run for its report would take the whole suite.
+        None if trail.has_failure_before(failed) => return None,
         None => {}
     }
     let (all, max_stall_ns) = (delays.len(), original.knobs.get(MAX_STALL_NS).copied().unwrap_or(0));
@@ -114,6 +115,12 @@ type Trial<'a> = dyn FnMut(&[ListedDelay]) -> Option<Vec<ListedDelay>> + 'a;
 
 fn fewest(mut delays: Vec<ListedDelay>, max_stall_ns: u64, fails: &mut Trial<'_>) -> Vec<ListedDelay> {
     let last = delays.last().map_or(0, |delay| delay.period);
+    // Most failures need only one long stall.
+    let time_ns = |it: &&ListedDelay| if let DelayAmount::TimeNs(time_ns) = it.delay.amount { time_ns } else { 0 };
+    let longest = delays.iter().filter(|it| it.period == last).max_by_key(time_ns).filter(|_| delays.len() > 1);
+    if let Some(one) = longest.and_then(|longest| fails(std::slice::from_ref(longest))) {
+        delays = one;
+    }
     let spans = [0].into_iter().chain((0..usize::BITS).map(|bit| 1 << bit)).take_while(|span| *span <= last);
     let starts = Vec::from_iter(spans.map(|span| delays.partition_point(|delay| delay.period + span <= last)));
     if let Some(fewer) = starts.into_iter().filter(|start| *start > 0).find_map(|start| fails(&delays[start..])) {

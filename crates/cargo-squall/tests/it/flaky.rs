@@ -63,6 +63,11 @@ fn no_stall_exceeds_the_limit() {
 }
 
 #[test]
+fn delay_aims_at_the_timer_of_another_thread() {
+    project().run(&format!("{TEST} --seeds 8 -- ./flaky waits_long")).shows(1, " waited 79");
+}
+
+#[test]
 fn loop_on_the_clock_starves_no_other_thread() {
     project().run(&format!("{TEST} --seeds 30 --max-stall 10ms -- ./flaky polls_the_clock")).shows(0, "1 test passed");
 }

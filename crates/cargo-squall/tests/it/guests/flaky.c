@@ -63,6 +63,7 @@ static int waits(int time_ms) {
 }
 
 static int waits_briefly(void) { return waits(FIXED ? -1 : 50); }
+static int waits_long(void) { return waits(790); }
 static int waits_a_second(void) { return waits(1000); }
 
 static int reads_once(void) {
@@ -142,7 +143,7 @@ static const struct {
     int (*passes)(void);
 } tests[] = {TEST(counts_too_late), TEST(waits_briefly),   TEST(waits_a_second),    TEST(reads_once),     TEST(expects_instant_delivery),
              TEST(hangs_sometimes), TEST(crashes_sometimes), TEST(draws_a_number), TEST(needs_bpf), TEST(hangs_always),
-             TEST(polls_the_clock), TEST(loses_an_update)};
+             TEST(polls_the_clock), TEST(loses_an_update), TEST(waits_long)};
 
 int main(int count, char **names) {
     int failed = 0;
