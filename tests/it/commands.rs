@@ -48,7 +48,7 @@ fn bisection_judges_only_the_sought_failure_of_an_unchanged_case() {
 fn canary_without_crashes_does_not_fail() {
     let ended = Desk::new("calm_canary").sim(&["fuzz", "canary", "--seeds", "200", "--without", "crash"]);
     assert_eq!((ended.exit, ended.stderr.as_str()), (Some(0), ""));
-    let verdict = "PASS canary: `election_safety` held\n  tested   200 random runs ";
+    let verdict = "PASS canary: one leader per term held\n  tested   200 random runs ";
     assert!(ended.stdout.starts_with(verdict), "{}", ended.stdout);
 }
 

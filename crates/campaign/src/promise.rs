@@ -19,6 +19,14 @@ const OF_PROGRAMS: [(&str, &str, &str); 8] = [
     ("recovery", "the system always recovered", "the system did not recover after the faults"),
 ];
 
+/// The best known properties of our checkers for replicated logs and hash rings. A verdict names them first.
+const OF_PROTOCOLS: [(&str, &str); 4] = [
+    ("election_safety", "one leader per term"),
+    ("log_matching", "log matching"),
+    ("bounded_movement", "bounded key movement"),
+    ("linearizability", "`linearizability`"),
+];
+
 /// That a client or a setup has not failed is no news, so these have only the words for their violation.
 const OF_HELPERS: [(&str, &str); 5] = [
     ("client", "a client failed"),
@@ -42,13 +50,15 @@ const OF_ENGINE: [(&str, &str); 11] = [
     ("test_hung", "a test hangs at times"),
 ];
 
-/// Says what these properties have shown. Those of a state machine have the names that their author has chosen.
+/// Says what these properties have shown. A user's own have the names that their author has chosen.
 pub(crate) fn kept(properties: &[&str], is_hosted: bool) -> String {
     let known = OF_PROGRAMS.iter().filter(|(name, ..)| is_hosted && properties.contains(name));
     let mut parts = Vec::from_iter(known.map(|(_, kept, _)| (*kept).to_owned()));
     let (assertions, own): (Vec<&str>, Vec<&str>) = properties.iter().partition(|it| it.starts_with(ASSERTION_PREFIX));
     let own = Vec::from_iter(own.into_iter().filter(|name| !is_hosted || words_of_program(name).is_none()));
-    let mut names = Vec::from_iter(own.iter().take(NAMED_MAX).map(|name| format!("`{name}`")));
+    let first = OF_PROTOCOLS.iter().filter(|(name, _)| own.contains(name)).map(|(_, words)| (*words).to_owned());
+    let others = own.iter().filter(|name| OF_PROTOCOLS.iter().all(|(known, _)| known != *name));
+    let mut names = Vec::from_iter(first.chain(others.map(|name| format!("`{name}`"))).take(NAMED_MAX));
     names.extend((own.len() > NAMED_MAX).then(|| format!("{} more", own.len() - NAMED_MAX)));
     names.extend((!assertions.is_empty()).then(|| "each assertion".to_owned()));
     if !names.is_empty() {
@@ -101,6 +111,10 @@ mod tests {
         assert_eq!(
             [true, false].map(|is_hosted| broken("s::check", is_hosted)),
             ["the check failed", "the property `check` was violated"]
+        );
+        assert_eq!(
+            kept(&["a", "b", "election_safety", "log_matching"], false),
+            "one leader per term, log matching, `a` and 1 more held"
         );
         assert_eq!(broken("sim::panic", false), "a program crashed");
     }

@@ -152,6 +152,31 @@ fn closure_over_facts_names_the_earlier_fact_and_shrinks_to_one_crash() {
 }
 
 #[test]
+fn story_has_the_message_behind_its_evidence_and_is_complete_if_it_says_so() {
+    let scenario = with_facts(election(NEVER_SYNCS), votes_once);
+    let mut complete = 0;
+    for first in [0, 1000, 2000, 3000, 4000] {
+        let report = scenario.try_check(first..first + 1000).expect_err("a seed fails").to_string();
+        let lines = Vec::from_iter(report.lines().map(|line| Vec::from_iter(line.split_whitespace())));
+        let has_arrival =
+            |time: &str, node: &str| lines.iter().any(|words| words.windows(3).any(|it| it == [time, node, "<-"]));
+        let evidence = Vec::from_iter(lines.iter().filter(|words| words.first() == Some(&">")));
+        assert!(evidence.len() == 2 && evidence.iter().all(|words| has_arrival(words[1], words[2])), "{report}");
+        if report.contains("these are all steps of the run") {
+            complete += 1;
+            for words in lines.iter().filter(|words| words.get(2) == Some(&"->")) {
+                let Some(pair) = words.windows(2).find(|pair| pair[0] == "arrives") else { continue };
+                let (time, seconds) =
+                    (pair[1].trim_end_matches(';'), |it: &str| it.trim_end_matches('s').parse::<f64>());
+                let is_in_run = seconds(time).unwrap() < seconds(evidence[1][1]).unwrap();
+                assert!(!is_in_run || has_arrival(time, words[3]), "{words:?} in {report}");
+            }
+        }
+    }
+    assert!(complete > 0);
+}
+
+#[test]
 fn evidence_of_a_closure_is_no_gap_in_the_history() {
     // Only the vote directly before the fourth election is wrong. A search from the oldest fact on would blame the first one.
     let holds: Holds =

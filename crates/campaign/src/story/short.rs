@@ -23,6 +23,9 @@ const EVIDENCE_CHARACTERS_MAX: usize = 200;
 /// The last events that stand for the cause of a failure without a fault.
 const LAST_EVENTS_MAX: usize = 3;
 
+/// A finding has no room to explain that word.
+const HEAL: &str = "the moment at which the faults end. From then on, the system must recover";
+
 /// A failure in the last lines of a campaign or a test.
 pub(crate) struct ShortReport {
     /// What comes before these lines, such as the events of state machines. An empty line ends each paragraph.
@@ -73,6 +76,7 @@ impl FailureReport {
         let mut parts: Vec<(Urgency, Vec<Row>)> = vec![
             (Urgency::Essential, head),
             (Urgency::Sentence, sentence.collect()),
+            (Urgency::Sentence, labelled("heal", block.sentence.contains(" the heal").then_some(HEAL))),
             (Urgency::Essential, labelled("known", &block.known_as)),
             (Urgency::Essential, cause.rows(LABEL_WIDTH)),
             (Urgency::Script, facts.script_lines()),

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::messages::Message;
 use crate::engine::state_log::NodeState;
 use crate::event::debug_text::{Difference, Kind, differences};
-use crate::event::{Event, Record};
+use crate::event::{Event, Record, Taken};
 use crate::judge::finding::Finding;
 use crate::vocabulary::NodeId;
 
@@ -57,6 +57,8 @@ impl Changes {
         match (&record.what, &mut self.messages, Message::of(record)) {
             // A node with a status has a state only at its boots, and the difference between these is not that of one step.
             (Event::Status(_), ..) => _ = self.states.remove(&node),
+            // No process has received it.
+            (Event::Arrived { taken: Taken::Nobody | Taken::Reset, .. }, ..) => {}
             (_, Some(last), Some(Message { peer, is_sent: false, text, .. }))
                 if !peer.is_client() && !node.is_client() =>
             {
@@ -152,6 +154,19 @@ fn values(text: &str) -> impl Iterator<Item = &str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn node_that_is_down_learns_nothing() {
+        let (mut changes, node) = (Changes::of_messages(), NodeId::node(2));
+        for (event, taken) in [(1, Taken::Handled), (2, Taken::Nobody), (3, Taken::Reset), (4, Taken::Handled)] {
+            let (from, message) = (NodeId::node(1), format!("Heartbeat {{ epoch: {event} }}"));
+            let what = Event::Arrived { from, tag: crate::Hex(0), occurrence: 0, message, taken };
+            let (time, digest) = (crate::Time::ZERO, crate::Digest::START);
+            changes.observe(&Record { event, time, node: Some(node), causes: None, what, digest, segment: None });
+        }
+        assert_eq!([2, 3].map(|event| changes.describe(event, node)), [None, None]);
+        assert_eq!(changes.describe(4, node).as_deref(), Some("learns of a change: epoch: 1 -> 4"));
+    }
 
     #[test]
     fn message_shows_a_change_only_if_the_line_can_name_it() {

@@ -34,6 +34,14 @@ const ROUTINE_REPEATS: u64 = 3;
 /// The number of first actions or messages that are shown of a long step, and that of its last ones.
 const TEXTS_MAX: usize = 4;
 
+/// The deliveries of messages that get a line.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Deliveries {
+    All,
+    /// Those that lead to evidence, or that a reader cannot infer from their sending.
+    Telling,
+}
+
 /// What the lines of a run are made from.
 pub(super) struct Detail<'a> {
     events: &'a Events,
@@ -50,12 +58,15 @@ impl<'a> Detail<'a> {
         Detail { events, violation, system, steps, calls, changes }
     }
 
-    /// Adds all steps to a story, if the run is short.
+    /// Adds all steps to a story, if the run is short. If only that makes them fit, it leaves out some deliveries, and counts them.
     pub(super) fn whole(&self, story: &Story) -> Option<Story> {
         // Few steps have more records than lines.
-        let is_short = self.steps.all().count() <= 8 * WHOLE_LINES_MAX;
-        let whole = is_short.then(|| self.add(story, &mut self.steps.all(), &self.calls.remarks));
-        whole.filter(|whole| whole.height() <= WHOLE_LINES_MAX + self.room_for_changes())
+        if self.steps.all().count() > 8 * WHOLE_LINES_MAX {
+            return None;
+        }
+        let with = |deliveries| self.add(story, &mut self.steps.all(), &self.calls.remarks, deliveries);
+        let fits = |whole: &Story| whole.height() <= WHOLE_LINES_MAX + self.room_for_changes();
+        [Deliveries::All, Deliveries::Telling].into_iter().map(with).find(fits)
     }
 
     /// Adds the attempts of calls, the steps before the evidence and the most telling changes, as far as they fit.
@@ -72,7 +83,9 @@ impl<'a> Detail<'a> {
         let mut groups: Vec<&[u64]> = self.calls.starts.iter().map(Vec::as_slice).collect();
         groups.extend(self.calls.ends.iter().map(Vec::as_slice));
         groups.extend(nearest.iter().map(|step| step.records));
-        let with = |groups: &[&[u64]]| self.add(story, &mut groups.iter().copied().flatten().copied(), &remarks);
+        let with = |groups: &[&[u64]]| {
+            self.add(story, &mut groups.iter().copied().flatten().copied(), &remarks, Deliveries::Telling)
+        };
         let fit = |groups: &mut Vec<&[u64]>, room: usize| {
             let counts: Vec<usize> = (1..=groups.len()).collect();
             groups.truncate(counts.partition_point(|count| with(&groups[..*count]).height() <= story.height() + room));
@@ -99,7 +112,13 @@ impl<'a> Detail<'a> {
         Some(StoryLine { part: Part::Context, text, ..*line })
     }
 
-    fn add(&self, story: &Story, records: &mut dyn Iterator<Item = u64>, remarks: &BTreeMap<u64, String>) -> Story {
+    fn add(
+        &self,
+        story: &Story,
+        records: &mut dyn Iterator<Item = u64>,
+        remarks: &BTreeMap<u64, String>,
+        deliveries: Deliveries,
+    ) -> Story {
         // What follows the last evidence has not led to the failure.
         let evidence =
             story.lines.iter().rfind(|line| line.part == Part::Evidence && line.event == self.violation.event);
@@ -113,20 +132,24 @@ impl<'a> Detail<'a> {
         }
         lines.sort_by_key(|line| (line.record, line.part == Part::Evidence));
         lines.dedup_by(|next, line| self.join(line, next));
-        let mut shown: Vec<StoryLine> = Vec::new();
+        let (mut shown, mut left_out) = (Vec::<StoryLine>::new(), 0);
         for (index, line) in lines.iter().enumerate() {
             let is_first = index == 0 || lines[index - 1].record != line.record;
             let remark = remarks.get(&line.record).filter(|_| is_first);
             let change = self.change_after(line).filter(|_| is_first);
-            let is_needed = line.part == Part::Evidence || remark.is_some() || change.is_some();
+            let mut rest_of_step = lines[index..].iter().take_while(|next| next.event == line.event);
+            let leads_to_evidence = rest_of_step.any(|next| next.part == Part::Evidence);
+            let is_needed = deliveries == Deliveries::All || leads_to_evidence || remark.is_some() || change.is_some();
             let has_effect = lines.get(index + 1).is_some_and(|next| next.event == line.event);
             if is_needed || !self.is_implied(line, has_effect, &shown) {
                 let remark = remark.map(|remark| format!("  ({remark})")).unwrap_or_default();
                 shown.push(StoryLine { text: line.text.clone().and(&remark), ..line.clone() });
                 shown.extend(change);
+            } else {
+                left_out += 1;
             }
         }
-        Story { lines: shown, left_out: 0 }
+        Story { lines: shown, left_out }
     }
 
     /// Adds a line for each of some records of one step, unless the story has it.

@@ -242,11 +242,17 @@ impl StoryTeller {
         let (events, changes) = before_retries.map_or((&events, &self.changes), |it| (&it.events, &it.changes));
         let detail = Detail::new(events, &self.violation, self.system, changes);
         let has_all = self.cuts.is_some() && events.all().count() as u64 == self.heard;
-        has_all.then(|| detail.whole(&Story::of(drafts, usize::MAX))).flatten().unwrap_or_else(|| {
-            let mut story = detail.recent(&story);
-            repetition.add_lines(&mut story, end);
-            Story { left_out: (self.heard as usize).saturating_sub(story.lines.len()).max(1), ..story }
-        })
+        let story = match has_all.then(|| detail.whole(&Story::of(drafts, usize::MAX))).flatten() {
+            // What executables print and write has no lines.
+            Some(whole) if self.system != System::Executables => return whole,
+            Some(whole) => whole,
+            None => {
+                let mut story = detail.recent(&story);
+                repetition.add_lines(&mut story, end);
+                story
+            }
+        };
+        Story { left_out: (self.heard as usize).saturating_sub(story.lines.len()).max(1), ..story }
     }
 }
 
@@ -380,7 +386,9 @@ impl Story {
 /// Prints a heading, the lines, and the number of omitted lines.
 impl fmt::Display for Story {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("sim: events that led to the failure; `>` marks the evidence")?;
+        f.write_str(
+            "sim: events that led to the failure; `>` marks the evidence, `->` a message sent, and `<-` one received",
+        )?;
         for StoryLine { time, part, text, .. } in &self.lines {
             let mark = if *part == Part::Evidence { '>' } else { ' ' };
             // A line without a node continues the one before.
@@ -509,7 +517,7 @@ mod tests {
         let twice = violation(Class::Safety, 12, &[(6, 1, 7), (12, 3, 7), (3, 2, 7), (11, 2, 7)]);
         let story = story_of(&twice, &promised_twice());
         let expected = "\
-sim: events that led to the failure; `>` marks the evidence
+sim: events that led to the failure; `>` marks the evidence, `->` a message sent, and `<-` one received
      0.002s  n1 -> n2  asks for 7, arrives 0.003s
 >    0.003s  n2        promised 7 to n1
      0.003s  n2 -> n1  promised 7, arrives 0.005s
@@ -548,7 +556,7 @@ sim: events that led to the failure; `>` marks the evidence
             fact(2, 2, 7, "has another 7"),
         ];
         let expected = "\
-sim: events that led to the failure; `>` marks the evidence
+sim: events that led to the failure; `>` marks the evidence, `->` a message sent, and `<-` one received
 >    0.001s  n1        has 7
      0.001s  n1 -> n2  append [entry, entry, entry, entry, entry, entry, entry, entry, entry, entry, entry,
                          entry, entry, entry, entry, entry, entry, (93 more characters), arrives 0.002s
@@ -571,7 +579,7 @@ sim: events that led to the failure; `>` marks the evidence
             [fact(1, 1, 5, "has 5"), fact(9, 2, 5, &long(5)), fact(9, 2, 6, &long(6)), fact(9, 2, 7, "7 is gone")];
         let story = story_of(&violation(Class::Safety, 9, &[(1, 1, 5), (9, 2, 6), (9, 2, 7)]), &records);
         let expected = "\
-sim: events that led to the failure; `>` marks the evidence
+sim: events that led to the failure; `>` marks the evidence, `->` a message sent, and `<-` one received
 >    0.001s  n1        has 5
      0.009s  n2        5 is put where it has to be, in the order of all
 >    0.009s  n2        6 is put where it has to be, in the order of all; 7 is gone";
@@ -635,7 +643,7 @@ sim: events that led to the failure; `>` marks the evidence
         let mut stale = violation(Class::Safety, 8, &[]);
         stale.witnesses = vec![witness(3, 1), witness(8, 2)];
         let expected = "\
-sim: events that led to the failure; `>` marks the evidence
+sim: events that led to the failure; `>` marks the evidence, `->` a message sent, and `<-` one received
      0.001s  c1        invokes #3 put x 5
      0.001s  c1 -> n1  asks, arrives 0.002s
      0.002s  n1        writes 16 bytes at 0 of file 0, not synced before the crash at 0.004s
@@ -682,7 +690,7 @@ sim: events that led to the failure; `>` marks the evidence
             fact(8, 2, 7, "has another 7"),
         ];
         let expected = "\
-sim: events that led to the failure; `>` marks the evidence
+sim: events that led to the failure; `>` marks the evidence, `->` a message sent, and `<-` one received
      0.003s  n1        writes 16 bytes at 0 of file 0, durable at 0.006s
      0.003s  n1        puts 7
 >    0.006s  n1        has 7 on disk
@@ -775,7 +783,7 @@ sim: events that led to the failure; `>` marks the evidence
         ];
         let stuck = violation(Class::Liveness, 11, &[]);
         let expected = "\
-sim: events that led to the failure; `>` marks the evidence
+sim: events that led to the failure; `>` marks the evidence, `->` a message sent, and `<-` one received
      0.001s  *         item 1: at 0.001s cut off it
      0.004s  n4        crashes: 1 unsynced write kept  (item 3: at 0.004s crash it)
 >    0.007s  *         heal of [n1, n2]; other nodes stay as they are

@@ -6,7 +6,9 @@ use super::events::Events;
 use super::messages::Message;
 use crate::case::model::{Item, Wording};
 use crate::case::parts::FaultKind;
-use crate::event::{Death, DiskEvent, Event, Loss, PlanEvent, ProcessEvent, RETRANSMISSION, Record, Taken, on_file};
+use crate::event::{
+    Death, DiskEvent, Event, Input, Loss, PlanEvent, ProcessEvent, RETRANSMISSION, Record, Taken, on_file,
+};
 use crate::vocabulary::{NodeId, Time};
 
 /// The number of characters shown of a value of the protocol, such as a message. It takes two lines at most.
@@ -169,7 +171,7 @@ fn describe_kept(events: &Events, ordinal: u64) -> String {
         }
         (Event::Plan(PlanEvent::Struck { item, .. }), _) => describe_item(&events.wording, item),
         (Event::Plan(PlanEvent::Healed { core }), _) => {
-            format!("heal of [{}]; other nodes stay as they are", events.wording.nodes(core, ", "))
+            format!("heal: the faults end for [{}]; other nodes stay as they are", events.wording.nodes(core, ", "))
         }
         _ => describe(record),
     }
@@ -193,6 +195,7 @@ pub(super) fn describe(record: &Record) -> String {
             let (text, mark) = record.repeated_segment().map_or((&**message, ""), |it| (it, RETRANSMISSION));
             format!("{}{mark}, {arrives}{struck}", abridged_message(text))
         }
+        Event::Deadline | Event::Took(Input::Deadline) => "timer fires".to_owned(),
         Event::Disk(DiskEvent::Renamed { change, .. }) => change.to_string(),
         Event::Plan(PlanEvent::ItemEnded { id }) => format!("item {id} ends"),
         Event::Invoked { id, operation } => invocation(id.ordinal) + &abridged(operation),
