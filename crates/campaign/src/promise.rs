@@ -20,11 +20,10 @@ const OF_PROGRAMS: [(&str, &str, &str); 8] = [
 ];
 
 /// The best known properties of our checkers for replicated logs and hash rings. A verdict names them first.
-const OF_PROTOCOLS: [(&str, &str); 4] = [
+const OF_PROTOCOLS: [(&str, &str); 3] = [
     ("election_safety", "one leader per term"),
     ("log_matching", "log matching"),
     ("bounded_movement", "bounded key movement"),
-    ("linearizability", "`linearizability`"),
 ];
 
 /// That a client or a setup has not failed is no news, so these have only the words for their violation.

@@ -70,8 +70,7 @@ impl Calm {
             let obstacle = obstacle(&record, &outcome, runner).filter(|it| !names.contains(&it.name));
             if let Some(obstacle) = obstacle.filter(|_| set_aside.len() < SET_ASIDE_MAX) {
                 set_aside.push(obstacle);
-            } else if suspects.names().is_some() && names.is_empty() && refusal(&record, &outcome).is_some() {
-                // The report is that of other tests.
+            } else if suspects.names().is_some() && names.is_empty() && needs_others(&record, &outcome) {
                 return Calm::run(scenario, runner, &Suspects::Named(Vec::new()));
             } else if let Some(reason) = refusal(&record, &outcome).filter(|it| names.is_empty() || it.is_unfinished())
             {
@@ -101,6 +100,11 @@ fn obstacle(calm: &TestRecord, outcome: &Outcome, runner: &TestRunner) -> Option
         }
     };
     Some(CalmFailure { signature, name, sentence: sentence + "; the other tests run without it", ends_command: false })
+}
+
+/// Whether the suspects are no tests of this command, or may rely on earlier ones in their files.
+fn needs_others(calm: &TestRecord, outcome: &Outcome) -> bool {
+    refusal(calm, outcome).is_some() || (calm.obedience == Obedience::Listener && !calm.failed.is_empty())
 }
 
 fn refusal(calm: &TestRecord, outcome: &Outcome) -> Option<Refusal> {

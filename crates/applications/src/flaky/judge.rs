@@ -17,6 +17,7 @@ use super::record::{Ending, SharedRecord, TestRecord};
 use super::schedule::Schedule;
 use super::suspects::Suspects;
 use crate::control::{CaseCache, ControlRun};
+use crate::runners::selection::Obedience;
 
 const CALM_RUNS_MAX: usize = 8;
 
@@ -63,6 +64,7 @@ impl FlakyJudge {
         {
             all.pop();
         }
+        self.excuse_missing_predecessors(case, &mut all, reruns)?;
         self.count(record, &all, &mut outcome);
         let needs_delays = |it: &TestFailure| !self.calm.tests.has_failure(it.id, it.signature());
         let has_flaky_test = all.iter().any(needs_delays);
@@ -99,6 +101,22 @@ impl FlakyJudge {
             };
         }
         Ok(outcome)
+    }
+
+    /// A runner with a listener promises the order of a file, so a test may rely on an earlier one that this case leaves out.
+    fn excuse_missing_predecessors(
+        &self,
+        case: &Case,
+        failures: &mut Vec<TestFailure>,
+        reruns: &Reruns<'_>,
+    ) -> Result<(), CaseError> {
+        let is_new = |it: &TestFailure| !self.calm.tests.has_failure(it.id, it.signature());
+        let is_part = case.mode.tests.is_some() && self.calm.record.obedience == Obedience::Listener;
+        if is_part && failures.iter().any(is_new) {
+            let part = self.without_delays(case.mode.tests.clone(), reruns)?;
+            failures.retain(|it| !(is_new(it) && it.is_in(&part)));
+        }
+        Ok(())
     }
 
     /// Returns what the tests of a case do without delays.

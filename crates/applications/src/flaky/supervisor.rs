@@ -42,7 +42,7 @@ pub fn boot(runner: &TestRunner, io: &Io<'_, Vocabulary>) -> (Setup, Option<Box<
     let TestRunner { executable, arguments, selecting, variables, folder, .. } = runner;
     let setup = Setup::new().env("PYTHONFAULTHANDLER", "1").env("CTEST_OUTPUT_ON_FAILURE", "1");
     let setup = ruby::install_plugin(setup.envs(variables).current_dir(folder), variables.get("RUBYOPT"));
-    let setup = listener::install(setup, variables.get("NODE_OPTIONS"));
+    let setup = listener::install(setup, variables.get("NODE_OPTIONS"), arguments);
     let setup = setup.file(go::STARTER, go::STARTER_SCRIPT).file(UNITTEST_SHIM.0, UNITTEST_SHIM.1);
     let setup = install_plugins(setup, &[STARTS, FIRST_TRY, SELECTION], variables.get("PYTHONPATH").cloned());
     let mut setup = selecting.apply(schedule.selection(), arguments.clone(), setup);

@@ -80,9 +80,13 @@ fn file_name(word: &str) -> &str {
 /// Returns the last command of the script that `npm test` or `yarn run unit` names. Only that one gets further arguments.
 fn script_of(words: &[String], folder: &Path) -> Option<Vec<String>> {
     let (_, rest) = words.split_first().filter(|(program, _)| PACKAGE_MANAGERS.contains(&program.as_str()))?;
-    let name = rest.iter().find(|word| *word != "run" && !word.starts_with('-'))?;
+    // Options such as `--workspace` and `--prefix` lead to another file.
+    let own = rest.iter().take_while(|word| *word != "--");
+    let mut own = own.filter(|word| !["run", "-s", "--silent"].contains(&word.as_str()));
+    let name = own.next().filter(|_| own.all(|word| !word.starts_with('-')))?;
     let package: serde_json::Value = serde_json::from_slice(&fs::read(folder.join("package.json")).ok()?).ok()?;
-    shlex::split(package["scripts"][name].as_str()?.rsplit("&&").next()?)
+    let words = shlex::split(package["scripts"][name].as_str()?.rsplit("&&").next()?)?;
+    (!words.iter().any(|word| word.starts_with('|') || word.ends_with(';'))).then_some(words)
 }
 
 #[cfg(test)]
@@ -90,41 +94,50 @@ mod tests {
     use super::*;
 
     #[test]
+    fn runners_of_javascript_get_a_pattern_and_the_files() {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/runners/jest");
+        for (command, name, option, title, files) in [
+            ("npx jest", "a › b (c)", "--testNamePattern", r"a\s*›?\s*b\s*\(c\)", ""),
+            ("npm test", "[t].js > a", "--testNamePattern", "a", r" \[t\]\.js"),
+            ("vitest run", "t.js > a > b", "--testNamePattern", r"a\s*>?\s*b", " t.js"),
+            ("bin/mocha", "1 > 0 (404)", "--grep", r"1\s*>?\s*0\s*(\(404\))?", ""),
+        ] {
+            let expected =
+                [format!(r"{option}=(^|\s)({title})\s*${files}"), format!(r"{option}=^(?!([^]*\s)?({title})\s*$)")];
+            assert_eq!(added(command, name, &folder), expected);
+        }
+    }
+
+    /// Returns the arguments that run only one test, and those that leave it out.
+    fn added(command: &str, name: &str, folder: &Path) -> [String; 2] {
+        let (words, names) = (shlex::split(command).unwrap(), [name.to_owned()]);
+        [Selection::Only(&names), Selection::Without(&names)].map(|selection| {
+            let mut arguments = Vec::new();
+            Arguments::of(&words, folder).selector.expect(command)(selection, &mut arguments);
+            arguments.join(" ")
+        })
+    }
+
+    #[test]
     fn each_runner_gets_its_own_words() {
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/runners/jest");
         for (command, name, only, without) in [
-            (
-                "npx jest",
-                "a › b (c)",
-                r"--testNamePattern=(^| )(a b \(c\))$",
-                r"--testNamePattern=^(?!(.* )?(a b \(c\))$)",
-            ),
-            ("npm test", "a", "--testNamePattern=(^| )(a)$", "--testNamePattern=^(?!(.* )?(a)$)"),
-            ("jest", "[t].js > a", r"--testNamePattern=(^| )(a)$ \[t\]\.js", "--testNamePattern=^(?!(.* )?(a)$)"),
-            (
-                "vitest run",
-                "t.js > a > b",
-                "--testNamePattern=(^| )(a( >)? b)$ t.js",
-                "--testNamePattern=^(?!(.* )?(a( >)? b)$)",
-            ),
-            ("vitest", "1 > 0", "--testNamePattern=(^| )(1( >)? 0)$", "--testNamePattern=^(?!(.* )?(1( >)? 0)$)"),
             ("java -jar lib/junit-platform-console-standalone-1.9.jar", "A.b", "", ""),
             ("bin/mocha", "b", "--grep=(^| )(b)$", "--grep=^(?!(.* )?(b)$)"),
             ("cargo test", "app a::b", "--exact a::b", "--skip a::b"),
             ("cargo nextest run", "app a::b", "-E test(=a::b)", "-E not (test(=a::b))"),
             ("ctest", "a", "-R ^(a)$", "-E ^(a)$"),
         ] {
-            let (words, names) = (shlex::split(command).unwrap(), [name.to_owned()]);
-            let added = [Selection::Only(&names), Selection::Without(&names)].map(|selection| {
-                let mut arguments = Vec::new();
-                Arguments::of(&words, &folder).selector.expect(command)(selection, &mut arguments);
-                arguments.join(" ")
-            });
-            assert_eq!(added, [only, without], "{command}");
+            assert_eq!(added(command, name, &folder), [only, without], "{command}");
         }
-        for command in
-            ["pytest -q cargo", "go test ./cmd/ctest", "make mocha", "java -cp junit-platform-console.jar Main"]
-        {
+        for command in [
+            "pytest -q cargo",
+            "go test ./cmd/ctest",
+            "make mocha",
+            "npm test -w a",
+            "npm run logged",
+            "java -cp junit-platform-console.jar Main",
+        ] {
             assert!(Arguments::of(&shlex::split(command).unwrap(), &folder).selector.is_none(), "{command}");
         }
     }

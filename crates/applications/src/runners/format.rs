@@ -15,7 +15,7 @@ pub(super) struct RunnerFormat {
     pub(super) selector: Option<(&'static str, Selector)>,
     /// The arguments by which that command loads our listener.
     pub(super) listener: &'static [&'static str],
-    /// Whether its lines only repeat those of a listener, once one has spoken.
+    /// Whether its lines only repeat those of a listener, while there is one.
     pub(super) repeats_listener: bool,
     /// The runner has no test so far.
     pub(super) no_test: &'static [&'static str],
@@ -86,6 +86,8 @@ pub(super) struct Line<'a> {
 pub(super) struct Memory {
     pub(super) names: UniqueNames,
     pub(super) obedience: Obedience,
+    /// Whether a listener reports the tests of the present runner.
+    pub(super) is_listening: bool,
     /// The groups and the expected failures of Node.js. It marks them like failed tests.
     pub(super) unjudged_in_node: Vec<String>,
     /// The last line, under which Maven lists the tries of a test.

@@ -79,12 +79,18 @@ pub(super) const MOCHA: RunnerFormat = RunnerFormat {
 
 /// Returns a pattern for the whole title of each test, in which a space follows each group. A JUnit report may lack the groups.
 fn titles(selection: Selection<'_>) -> String {
-    let title = |name: &str| first_name(split_file(name).map_or(name, |(_, title)| title)).replace(" › ", " ");
-    // A title may have that sign itself.
-    let pattern = selection.pattern(title).replace(" > ", "( >)? ");
+    // Our names have other white space. The sign between groups and our number for a repeated name may also belong to the title.
+    let title = |name: &String| {
+        let name = split_file(name).map_or(name.as_str(), |(_, title)| title);
+        let (first, number) = name.split_at(first_name(name).len());
+        let word = |word: &str| if [">", "›"].contains(&word) { format!("{word}?") } else { escaped(word) };
+        let number = (!number.is_empty()).then(|| format!("({})?", escaped(number.trim())));
+        Vec::from_iter(first.split_whitespace().map(word).chain(number)).join(r"\s*")
+    };
+    let all = Vec::from_iter(selection.names().iter().map(title)).join("|");
     match selection {
-        Selection::Only(_) => format!("(^| ){pattern}$"),
-        Selection::Without(_) => format!("^(?!(.* )?{pattern}$)"),
+        Selection::Only(_) => format!(r"(^|\s)({all})\s*$"),
+        Selection::Without(_) => format!(r"^(?!([^]*\s)?({all})\s*$)"),
     }
 }
 

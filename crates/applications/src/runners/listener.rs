@@ -31,14 +31,16 @@ pub(super) const LISTENER: RunnerFormat = RunnerFormat {
         ["#", "squall", "passed" | "failed", ..] => Some(1),
         _ => None,
     },
-    noise: &["# squall listens", "# squall started ", "# squall passed ", "# squall skipped "],
+    noise: &["# squall listens", "# squall ends", "# squall started ", "# squall passed ", "# squall skipped "],
     ..SILENT
 };
 
 /// Lets each Node.js load the listener for its own runner. The others get theirs from an argument. Takes the user's own `NODE_OPTIONS`.
-pub(crate) fn install(setup: Setup, options: Option<&String>) -> Setup {
+pub(crate) fn install(setup: Setup, options: Option<&String>, arguments: &[String]) -> Setup {
     let options = format!("--require=/squall-plugins/node.cjs {}", options.map_or("", String::as_str));
-    let setup = setup.env("NODE_OPTIONS", options.trim_end());
+    // With its permission model, Node.js may not read that file.
+    let may_read = !arguments.iter().chain([&options]).any(|it| it.contains("-permission"));
+    let setup = if may_read { setup.env("NODE_OPTIONS", options.trim_end()) } else { setup };
     FILES.into_iter().fold(setup, |setup, (name, content)| setup.file(format!("/squall-plugins/{name}"), content))
 }
 
@@ -52,8 +54,9 @@ fn event(line: &Line<'_>, memory: &mut Memory) -> Option<RunnerEvent> {
     let rest = line.after(MARK)?;
     let (word, name) = rest.split_once(' ').unwrap_or((rest, ""));
     let status = match word {
-        "listens" => {
-            memory.obedience = Obedience::Listener;
+        "listens" | "ends" => {
+            memory.is_listening = word == "listens";
+            memory.obedience = if memory.is_listening { Obedience::Listener } else { memory.obedience };
             return None;
         }
         "started" => return Some(RunnerEvent::Start(Some(name.to_owned()))),

@@ -44,7 +44,7 @@ impl OutputReader {
         if !self.tap.hear(line) {
             self.excerpt.hear(line);
         }
-        let has_listener = self.memory.obedience == Obedience::Listener;
+        let has_listener = self.memory.is_listening;
         let formats = || FORMATS.iter().filter(|format| !(has_listener && format.repeats_listener));
         let change = formats().find_map(|format| (format.count)(line, &mut self.memory));
         if let Some(change) = change.or_else(|| begins_with(line.text, |format| format.no_test).then_some(0)) {

@@ -53,7 +53,7 @@ fn usual_runners_are_understood() {
         ),
         (
             "# squall listens \n# squall started a\n# squall failed a\n# squall | not ok 1\nnot ok 1 - a\n  ● a\n\
-             # squall passed a\n✔ a\n# squall skipped b\n# started t.py::c\nok 1 - t.py::c",
+             # squall passed a\n✔ a\n# squall skipped b\n# squall ends\n# started t.py::c\nok 1 - t.py::c",
             "start a; -a; +a (2); b; start t.py::c; +t.py::c",
         ),
         ("ok 1 - a\n  not ok 1 - a\nnot ok 2 - all\n  failureType: 'subtestsFailed'", "+a; -a (2); all; group"),

@@ -116,8 +116,8 @@ type Trial<'a> = dyn FnMut(&[ListedDelay]) -> Option<Vec<ListedDelay>> + 'a;
 fn fewest(mut delays: Vec<ListedDelay>, max_stall_ns: u64, fails: &mut Trial<'_>) -> Vec<ListedDelay> {
     let last = delays.last().map_or(0, |delay| delay.period);
     // Most failures need only one long stall.
-    let time_ns = |it: &&ListedDelay| if let DelayAmount::TimeNs(time_ns) = it.delay.amount { time_ns } else { 0 };
-    let longest = delays.iter().filter(|it| it.period == last).max_by_key(time_ns).filter(|_| delays.len() > 1);
+    let longest =
+        delays.iter().filter(|it| it.period == last).max_by_key(|it| time_ns(it)).filter(|_| delays.len() > 1);
     if let Some(one) = longest.and_then(|longest| fails(std::slice::from_ref(longest))) {
         delays = one;
     }

@@ -8,7 +8,10 @@ const { openSync, writeSync } = require("node:fs");
 const stream = openSync("/proc/1/fd/2", "a");
 
 // A test may start a runner of its own, whose results are not those of the suite.
-process.env.SQUALL_TAP = "1";
+function keepFromChildren() {
+  process.env.SQUALL_TAP = "1";
+  process.env.NODE_OPTIONS = (process.env.NODE_OPTIONS ?? "").replace(`--require=${__dirname}/node.cjs`, "").trim();
+}
 
 const collapse = (name) => String(name).trim().replace(/\s+/g, " ");
 const say = (word, name = "", details = "") => writeSync(stream, `\n# squall ${word} ${collapse(name)}\n${details}`);
@@ -22,7 +25,10 @@ function describe(error) {
 
 module.exports = {
   collapse,
+  keepFromChildren,
+  // Between these two, Squall ignores the runner's own report.
   begin: () => say("listens"),
+  endAtExit: () => process.on("exit", () => say("ends")),
   start: (name) => say("started", name),
   pass: (name) => say("passed", name),
   skip: (name) => say("skipped", name),

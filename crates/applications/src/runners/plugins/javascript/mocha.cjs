@@ -17,7 +17,9 @@ module.exports = function (runner) {
     listener.fail(test.fullTitle(), error);
   };
 
+  listener.keepFromChildren();
   listener.begin();
+  listener.endAtExit();
   for (const event of ["suite", "suite end", "test", "end"]) runner.on(event, flush);
   runner.on("test", (test) => test.pending || listener.start(test.fullTitle()));
   runner.on("pass", (test) => (passed = test));

@@ -3,20 +3,21 @@
 // A reporter would hear of a start only after the test has run, and could select no test. So this file wraps the runner's own class.
 "use strict";
 
-if (process.env.NODE_TEST_CONTEXT && !process.env.SQUALL_TAP) listen();
+if (!process.env.SQUALL_TAP) {
+  if (process.env.NODE_TEST_CONTEXT) listen();
+  else if (process.execArgv.includes("--test")) require("./listener.cjs").endAtExit();
+}
 
 function listen() {
   const { readFileSync } = require("node:fs");
   const listener = require("./listener.cjs");
   const file = require("node:path").relative(".", process.argv[1] ?? "");
-  process.env.NODE_OPTIONS = process.env.NODE_OPTIONS.replace(`--require=${__filename}`, "").trim();
+  listener.keepFromChildren();
+  listener.begin();
 
   const read = (path) => path && readFileSync(path, "utf8").split("\n");
   const [wanted, skipped] = [read(process.env.SQUALL_TESTS), read(process.env.SQUALL_SKIPPED)];
-  if (wanted?.every((line) => line.includes(" > ") && !line.startsWith(`${file} > `))) {
-    listener.begin();
-    process.exit(0);
-  }
+  if (wanted?.every((line) => line.includes(" > ") && !line.startsWith(`${file} > `))) process.exit(0);
 
   const titles = (test) => (test.parent ? [...titles(test.parent), test.name] : []);
   const nameOf = (test) => listener.collapse([file, ...titles(test)].join(" > "));
@@ -34,12 +35,21 @@ function listen() {
   };
 
   const running = new Set();
-  let ending;
+  let [ending, hasTests, hasFailed] = [undefined, false, false];
+  const fail = (name, error) => {
+    hasFailed = true;
+    listener.fail(name, error);
+  };
+  // A file can fail outside of its tests, and a file without any is a test itself.
+  process.on("exit", (code) => {
+    if (code !== 0 && !hasFailed && running.size === 0) fail(file, `it exited with code ${code}`);
+    else if (!hasTests) listener.pass(file);
+  });
   const reportEnd = () => {
     if (!running.delete(ending)) return;
     if (ending.isTodo || (ending.skipped && ending.passed)) listener.skip(nameOf(ending));
     else if (ending.passed) listener.pass(nameOf(ending));
-    else listener.fail(nameOf(ending), errorOf(ending));
+    else fail(nameOf(ending), errorOf(ending));
   };
 
   const wrap = (prototype) => {
@@ -58,6 +68,8 @@ function listen() {
       return run.apply(this, rest);
     };
     prototype.postRun = function (...rest) {
+      // A hook of the group has failed.
+      if (this.constructor.name === "Suite" && this.error?.failureType === "hookFailed") fail(nameOf(this), errorOf(this));
       if (!running.has(this)) return postRun.apply(this, rest);
       ending = this;
       postRun.apply(this, rest);
@@ -70,7 +82,7 @@ function listen() {
     init(_id, type, _trigger, resource) {
       if (type !== "Test") return;
       hook.disable();
-      listener.begin();
+      hasTests = true;
       wrap(Object.getPrototypeOf(resource));
     },
   });
